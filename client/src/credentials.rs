@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use env::{Disk, Env};
 use futures::future::join_all;
-use net::{Client, ClientConfig, ClientIdentity, Counters, Credentials, Transport, Trust};
+use net::{Client, ClientConfig, ClientIdentity, Counters, Credentials, Roaming, Transport, Trust, WebEntry};
 use proto::accounts::SignedIn;
 use serde::Deserialize;
 use types::{Error, ErrorKind, Result, decode_text_file};
@@ -46,6 +46,10 @@ pub struct StoredCredentials {
     pub hosts: Vec<HostName>,
     /// The endpoints that are addresses, which may be none, and the identity.
     pub file: CredentialFile,
+    /// The web address, after a sign-in by address.
+    pub web: Option<String>,
+    /// The private authority of its certificate, as PEM.
+    pub web_authority: Option<String>,
 }
 
 /// A client's own connections to a cluster.
@@ -63,7 +67,7 @@ impl CredentialFile {
     /// Reads a credential file and resolves its host names, which blocks. The `NotFound` error explains how to get
     /// one; `Invalid` describes the defect. To edit the file, use [`StoredCredentials`], which keeps the names.
     pub fn load(disk: &dyn Disk, path: &Path) -> Result<Self> {
-        let StoredCredentials { hosts, file } = StoredCredentials::load(disk, path)?;
+        let StoredCredentials { hosts, file, .. } = StoredCredentials::load(disk, path)?;
         let endpoints = addresses(hosts.iter().map(HostName::resolve), &file.endpoints, None)?;
         Ok(Self { endpoints, ..file })
     }
@@ -87,7 +91,7 @@ impl CredentialFile {
         Credentials::from_pem(&self.identity)
     }
 
-    /// Connects over QUIC as the holder of the file. Every request gives up after `timeout`.
+    /// Connects as the holder of the file, over QUIC or else TCP. Every request gives up after `timeout`.
     pub async fn connect(&self, env: &Env, config: ClientConfig, timeout: Duration) -> Result<Connection> {
         self.connect_from(env, config, timeout, None).await
     }
@@ -101,15 +105,27 @@ impl CredentialFile {
         timeout: Duration,
         path: Option<&Path>,
     ) -> Result<Connection> {
+        self.connect_roaming(env, config, timeout, path, Roaming::default()).await
+    }
+
+    /// The same, with the further paths in [`StoredCredentials::roaming`].
+    pub async fn connect_roaming(
+        &self,
+        env: &Env,
+        config: ClientConfig,
+        timeout: Duration,
+        path: Option<&Path>,
+        roaming: Roaming,
+    ) -> Result<Connection> {
         let endpoints = Endpoints { addresses: self.endpoints.clone(), transport: Transport::Quic };
         let Some(token) = &self.token else {
-            let client = Client::new(env, &self.credentials()?, config)?;
+            let client = Client::new(env, &self.credentials()?, config)?.roaming(roaming);
             let counters = client.counters();
             let cluster = Cluster::connect(env.clone(), Arc::new(client), endpoints, timeout).await?;
             return Ok(Connection { cluster, counters, signed: None });
         };
         let client_identity = ClientIdentity::anonymous(&Trust::from_pem(&self.identity)?);
-        let client = Client::new(env, &client_identity, config)?;
+        let client = Client::new(env, &client_identity, config)?.roaming(roaming);
         let (counters, token) = (client.counters(), line::token_of(token)?);
         let kept = path.map(|path| SessionTokenFile::for_credentials(env, path, token.id));
         let (dial, signed) =
@@ -123,7 +139,7 @@ impl CredentialFile {
 
 impl From<CredentialFile> for StoredCredentials {
     fn from(file: CredentialFile) -> Self {
-        Self { hosts: Vec::new(), file }
+        Self { hosts: Vec::new(), file, web: None, web_authority: None }
     }
 }
 
@@ -165,6 +181,12 @@ impl StoredCredentials {
         })
     }
 
+    /// The ways to the cluster, which include the tunnel if there is a web address.
+    pub fn roaming(&self, env: &Env) -> Result<Roaming> {
+        let web = self.web.as_deref().map(|address| WebEntry::new(env, address, self.web_authority.clone()));
+        Ok(Roaming::new(web.transpose()?))
+    }
+
     /// The nodes last seen with these credentials, which are at `path`. They are kept beside it, or else in `spare_dir`.
     pub fn known_nodes(&self, env: &Env, path: &Path, spare_dir: Option<&Path>) -> KnownNodes {
         let key = format!("{}\n{}", self.endpoints().join(" "), self.file.identity);
@@ -187,15 +209,19 @@ impl StoredCredentials {
             endpoints: Vec<String>,
             identity: String,
             token: Option<String>,
+            web: Option<String>,
+            web_authority: Option<String>,
         }
         let bad =
             |why: &str| Error::invalid(format!("{why}; copy the whole file again from where it was created"));
         let text = decode_text_file(bytes).map_err(|_| bad("it is not text"))?;
-        let Fields { endpoints, identity, token } = toml::from_str(&text).map_err(|e| bad(e.message()))?;
+        let Fields { endpoints, identity, token, web, web_authority } =
+            toml::from_str(&text).map_err(|e| bad(e.message()))?;
         if endpoints.is_empty() {
             return Err(bad("it names no endpoints"));
         }
-        let mut stored = Self::from(CredentialFile { endpoints: Vec::new(), identity, token });
+        let mut stored =
+            Self { web, web_authority, ..CredentialFile { endpoints: Vec::new(), identity, token }.into() };
         for endpoint in endpoints {
             match endpoint.parse() {
                 Ok(address) => stored.file.endpoints.push(address),
@@ -207,12 +233,16 @@ impl StoredCredentials {
 
     fn to_text(&self) -> String {
         let endpoints = Vec::from_iter(self.endpoints().iter().map(|endpoint| format!("\"{endpoint}\"")));
-        let token = self.file.token.iter().map(|token| format!("token = \"{token}\"\n"));
+        let optional =
+            [("web", &self.web), ("web_authority", &self.web_authority), ("token", &self.file.token)];
+        let optional = optional
+            .into_iter()
+            .filter_map(|(key, text)| Some(format!("{key} = {}\n", toml::Value::from(text.as_deref()?))));
         format!(
             "# Whoever has this file can do in the cluster whatever its owner may. Keep it private.\n\
              endpoints = [{}]\n{}identity = \"\"\"\n{}\"\"\"\n",
             endpoints.join(", "),
-            token.collect::<String>(),
+            optional.collect::<String>(),
             self.file.identity
         )
     }
@@ -270,12 +300,22 @@ mod tests {
     fn host_names_are_kept_in_the_file_and_resolved_for_use() {
         let (disk, path) = (SimDisk::new(0), Path::new(PATH));
         let hosts = vec!["localhost:7410".parse().unwrap()];
-        let stored = StoredCredentials { hosts, file: CredentialFile { endpoints: Vec::new(), ..file() } };
+        let stored = StoredCredentials { hosts, ..CredentialFile { endpoints: Vec::new(), ..file() }.into() };
         stored.save(&disk, path).unwrap();
         assert_eq!(StoredCredentials::load(&disk, path).unwrap().endpoints(), ["localhost:7410"]);
         let resolved = env::task::run(stored.resolve(None)).unwrap().endpoints;
         assert!(resolved.iter().all(|address| address.ip().is_loopback() && address.port() == 7410));
         assert_eq!(CredentialFile::load(&disk, path).unwrap().endpoints, resolved);
+    }
+
+    #[test]
+    fn the_web_address_and_its_authority_are_kept() {
+        let (disk, path) = (SimDisk::new(0), Path::new(PATH));
+        let (web, web_authority) = (Some("https://a".to_owned()), Some("subject=\"A\\B\"\r\n'''".to_owned()));
+        let stored = StoredCredentials { web, web_authority, ..file().into() };
+        stored.save(&disk, path).unwrap();
+        let found = StoredCredentials::load(&disk, path).unwrap();
+        assert_eq!((found.web, found.web_authority), (stored.web, stored.web_authority));
     }
 
     #[test]

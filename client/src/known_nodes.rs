@@ -66,7 +66,7 @@ impl KnownNodes {
                     Ok(Err(_)) => return,
                     // A client whose requests all succeed has no other reason to fetch the map.
                     Err(_) => match cluster.upgrade() {
-                        Some(cluster) => cluster.refresh_map(cluster.map().epoch).await,
+                        Some(cluster) => cluster.poll_map().await,
                         None => return,
                     },
                 }

@@ -129,6 +129,11 @@ impl Cluster {
         Ok(self.ask(login_slot(login), &question).await?.devices)
     }
 
+    /// Gives the signed-in account another device, as a sign-in with a password would.
+    pub async fn add_device(&self, login: &Login, name: String) -> Result<DeviceToken> {
+        Ok(self.change(login_slot(login), &proto::approvals::AddDevice { name }).await?.token)
+    }
+
     /// Creates an API token for the caller.
     pub async fn create_device(&self, login: &Login, new: CreateDevice) -> Result<DeviceToken> {
         Ok(self.ask(login_slot(login), &new).await?.token)

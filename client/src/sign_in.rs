@@ -123,7 +123,7 @@ impl SignedDial {
         cache: Option<SessionTokenFile>,
     ) -> Result<(Arc<Self>, SignedIn)> {
         let config = ClientConfig { tcp_connections: 1, quic_connections: 1 };
-        let anonymous = Client::anonymous(env, client_identity.trust(), config)?;
+        let anonymous = client.to_anonymous(env, config)?;
         let signed = match cache.as_ref().and_then(SessionTokenFile::load) {
             Some(signed) => signed,
             None => {
@@ -194,5 +194,9 @@ impl Dial for SignedDial {
             }
         }
         self.client.call(target, request, timeout).await
+    }
+
+    fn open_target(&self) -> Option<Target> {
+        self.client.open_target()
     }
 }

@@ -273,3 +273,10 @@ pub const SAMPLE_SIZE: usize = 512;
 pub const AUDIT_LOOK_PERIOD: Duration = Duration::from_secs(600);
 /// Looks that a node remembers. Beyond that it forgets them all, and audits them again.
 pub const AUDIT_LOOK_COUNT_MAX: usize = 100_000;
+
+/// Maximum number of devices that wait for approval at once.
+pub const APPROVAL_COUNT_MAX: usize = 10_000;
+/// The same for one address, behind which there may be a whole office.
+pub const APPROVAL_PER_ADDRESS_COUNT_MAX: usize = 200;
+/// A waiting device that has not asked for this long has given up.
+pub const APPROVAL_SILENCE_MS_MAX: u64 = 30_000;

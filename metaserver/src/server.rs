@@ -9,6 +9,7 @@
 mod accounts;
 mod addresses;
 mod alarms;
+mod approvals;
 mod archive;
 mod assembly;
 mod audit;

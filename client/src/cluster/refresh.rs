@@ -33,6 +33,18 @@ impl Cluster {
         }
     }
 
+    /// Looks for a newer map, over an open connection if there is one: a handshake would cost an idle client more
+    /// than all its other traffic.
+    pub(crate) async fn poll_map(&self) {
+        let have = self.map().epoch;
+        if let Some(target) = self.dial.open_target()
+            && let Ok(newer) = fetch_map(&*self.dial, &target, have, LEADER_ATTEMPT_TIMEOUT).await
+        {
+            return newer.into_iter().for_each(|map| self.offer_map(map));
+        }
+        self.refresh_map(have).await;
+    }
+
     /// Asks these nodes in turn for a map newer than `have`. Returns whether any answered.
     async fn refresh_from(&self, addresses: &[SocketAddr], have: Epoch) -> bool {
         let mut is_answered = false;

@@ -48,7 +48,8 @@ pub use lan::LanArgs;
 pub use mount::MountArgs;
 pub use people::{
     AccessCommand, AdminTenant, AdminUser, AuditCommand, AuditRequest, BreakGlassRequest, CodesCommand,
-    DeviceCommand, DeviceSelector, GroupCommand, LoginRequest, PasswordArgs, Quota, TokenCommand, bytes,
+    DeviceCommand, DeviceSelector, GroupCommand, LoginRequest, LoginTarget, PasswordArgs, Quota,
+    TokenCommand, bytes,
 };
 pub use preview::ExtractArgs;
 pub use protection::{AdminArchive, AdminHold, AdminProtection, ArchiveArgs, OfflineArchive, PointArgs};

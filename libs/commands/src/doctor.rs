@@ -8,6 +8,7 @@ mod filesystem;
 use std::path::Path;
 
 use env::Env;
+use net::NetworkPath;
 use serde_json::{Value, json};
 use types::Error;
 
@@ -62,8 +63,17 @@ pub(crate) async fn run(env: &Env, global: &Global, dir: Option<&Path>) -> Outco
 }
 
 /// Says how the session reaches the cluster.
-pub fn connection(_session: &Session) -> Finding {
-    Finding::good("connection", "QUIC")
+pub fn connection(session: &Session) -> Finding {
+    let (web, proxy) = (session.web_address().unwrap_or_default(), session.proxy());
+    let found = match session.network_path() {
+        NetworkPath::Quic => "QUIC, directly to the nodes".to_owned(),
+        NetworkPath::Tcp => "TCP, directly to the nodes; UDP did not get through".to_owned(),
+        NetworkPath::Tunnel => {
+            let proxy = proxy.map(|proxy| format!(" and the proxy {proxy}")).unwrap_or_default();
+            format!("tunnel through {web}{proxy}; the nodes did not answer directly")
+        }
+    };
+    Finding::good("connection", found)
 }
 
 /// Prints each finding with its fix below it. Exits with code 3 if any check failed.

@@ -21,6 +21,10 @@ pub const JOURNAL_CATCH_UP: Duration = Duration::from_secs(1);
 
 /// How long the CLI waits for a browser sign-in.
 pub const BROWSER_SIGN_IN_TIMEOUT: Duration = Duration::from_secs(600);
+/// How often a device asks whether it is approved. The server forgets it after 30 s without a poll.
+pub const APPROVAL_POLL_PERIOD: Duration = Duration::from_secs(1);
+/// Number of leading parts of a pasted address's path that are tried as the web app's own.
+pub const ADDRESS_PART_COUNT_MAX: usize = 4;
 
 /// Size at which a log file is rotated.
 pub const LOG_FILE_SIZE_MAX: u64 = 16 * MIB as u64;

@@ -10,7 +10,7 @@ use client::{
     LanPeers, Namespace, StoredCredentials, entry_points, line,
 };
 use env::Env;
-use net::{ClientConfig, Counters, Trust};
+use net::{ClientConfig, Counters, NetworkPath, Roaming, Trust, WebEntry};
 use proto::accounts::SignedIn;
 use types::{DeviceId, Error, ErrorKind, Login, NamespaceId, Principal, Result};
 
@@ -44,6 +44,7 @@ pub struct Session {
     /// The signed-in user, if any.
     signed: Option<SignedIn>,
     counters: Arc<Counters>,
+    roaming: Roaming,
     edge: Option<Arc<EdgeLink>>,
     lan: Option<Arc<LanPeers>>,
     /// Set when a response may be stale; `None` forbids stale reads.
@@ -56,10 +57,15 @@ impl Session {
         let (path, format) = (credentials::path(env, global, is_admin_command), global.format);
         let stored = credentials::load(env, global, &path)?;
         let known_nodes = credentials::known_nodes(env, &stored, &path);
-        let with_hint = |e| credentials::with_credential_hint(e, &path);
+        let roaming = stored.roaming(env)?;
+        // With a web address, the endpoints are not what the user would have to mend.
+        let with_hint =
+            |e| if stored.web.is_some() { e } else { credentials::with_credential_hint(e, &path) };
         let credentials = stored.resolve(Some(&known_nodes)).await.map_err(with_hint)?;
         let timeout = Duration::from_secs(global.timeout);
-        let connected = credentials.connect_from(env, ClientConfig::default(), timeout, Some(&path)).await;
+        let connected = credentials
+            .connect_roaming(env, ClientConfig::default(), timeout, Some(&path), roaming.clone())
+            .await;
         let Connection { cluster, counters, signed } = connected.map_err(with_hint)?;
         known_nodes.clone().follow(&cluster);
         let (env, name) = (env.clone(), global.namespace.clone());
@@ -79,6 +85,7 @@ impl Session {
             resolved,
             signed,
             counters,
+            roaming,
             edge,
             lan,
             stale: None,
@@ -88,7 +95,25 @@ impl Session {
     /// A credential file for another holder. It names the cluster's current nodes and this session's host names.
     pub fn credentials_for(&self, identity: String, token: Option<String>) -> StoredCredentials {
         let file = CredentialFile { endpoints: entry_points(&self.cluster.map()), identity, token };
-        StoredCredentials { hosts: self.hosts.clone(), file }
+        let web = self.roaming.web();
+        let (web_authority, hosts) =
+            (web.and_then(WebEntry::authority).map(str::to_owned), self.hosts.clone());
+        StoredCredentials { hosts, file, web: self.web_address().map(str::to_owned), web_authority }
+    }
+
+    /// The web app's address; `None` after a sign-in by connection string.
+    pub fn web_address(&self) -> Option<&str> {
+        self.roaming.web().map(WebEntry::address)
+    }
+
+    /// The path of the newest connection.
+    pub fn network_path(&self) -> NetworkPath {
+        self.roaming.path().unwrap_or(NetworkPath::Quic)
+    }
+
+    /// The proxy on the way to the web address, if any.
+    pub fn proxy(&self) -> Option<String> {
+        self.roaming.web()?.proxy()
     }
 
     /// The argument of `login --cluster`, with the same endpoints.

@@ -8,10 +8,13 @@ mod dialer;
 mod distance;
 mod grpc;
 mod link;
+mod liveness;
 mod pool;
 mod quic;
+mod roaming;
 mod tcp;
 mod unreachable_watcher;
+mod usage;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -23,10 +26,12 @@ use tokio_rustls::TlsConnector;
 use types::{Error, Result};
 
 use crate::frame::check_size;
+use crate::quic::{End, transport_config};
 use crate::{ClientIdentity, Counters, Dial, Reply, Request, Target, Transport, Trust, tls};
 use dialer::Dialer;
 pub use distance::DELAYS_VARIABLE;
 use pool::Pool;
+pub use roaming::{NetworkPath, Roaming};
 
 /// How a client uses connections.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -74,8 +79,24 @@ impl Client {
             native: TlsConnector::from(Arc::new(native)),
             control: TlsConnector::from(Arc::new(control)),
             counters: Arc::default(),
+            roaming: None,
         };
         Ok(Self { config, dialer: Arc::new(dialer), pools: Mutex::default() })
+    }
+
+    /// Suits the client to a user's device. A QUIC target is then reached by the best path that works, idle connections
+    /// are silent, and timeouts leave out the time that a slow link takes.
+    #[must_use]
+    pub fn roaming(self, roaming: Roaming) -> Self {
+        let mut dialer = Dialer { roaming: Some(roaming), ..Dialer::clone(&self.dialer) };
+        dialer.quic.transport_config(transport_config(End::Roaming, 0));
+        Self { config: self.config, dialer: Arc::new(dialer), pools: Mutex::default() }
+    }
+
+    /// A client without credentials that reaches the cluster in the same way.
+    pub fn to_anonymous(&self, env: &Env, config: ClientConfig) -> Result<Self> {
+        let client = Self::anonymous(env, self.dialer.own.trust(), config)?;
+        Ok(self.dialer.roaming.iter().fold(client, |client, roaming| client.roaming(roaming.clone())))
     }
 
     /// Traffic counters.
@@ -115,5 +136,10 @@ impl Dial for Client {
             tally.count_error();
         }
         result
+    }
+
+    fn open_target(&self) -> Option<Target> {
+        let pools = self.pools.lock().expect("lock poisoned");
+        pools.iter().find(|(_, pool)| pool.is_in_use()).map(|(target, _)| *target)
     }
 }

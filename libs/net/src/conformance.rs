@@ -104,10 +104,18 @@ struct Fixture {
 
 impl Fixture {
     async fn real(transport: Transport, load: Load) -> Self {
+        Self::with_client(transport, load, |client| client).await
+    }
+
+    async fn roaming(transport: Transport, load: Load) -> Self {
+        Self::with_client(transport, load, |client| client.roaming(Roaming::default())).await
+    }
+
+    async fn with_client(transport: Transport, load: Load, adapt: fn(Client) -> Client) -> Self {
         let (env, authority, service) = (Env::real(), authority(1), TestService::new());
         let config = ServerConfig { load, ..loopback() };
         let server = Server::start(&env, config, &node(&authority, 1), service.clone()).await.unwrap();
-        let client = Client::new(&env, &node(&authority, 2), ClientConfig::default()).unwrap();
+        let client = adapt(Client::new(&env, &node(&authority, 2), ClientConfig::default()).unwrap());
         Self { dial: Arc::new(client), target: target(&server, transport), service, _server: Some(server) }
     }
 
@@ -139,6 +147,7 @@ macro_rules! suite {
     ($($case:ident),* $(,)?) => {
         mod quic { $(#[tokio::test] async fn $case() { super::$case(super::Fixture::real(super::Transport::Quic, super::small_load()).await).await })* }
         mod tcp { $(#[tokio::test] async fn $case() { super::$case(super::Fixture::real(super::Transport::Tcp, super::small_load()).await).await })* }
+        mod roaming_tcp { $(#[tokio::test] async fn $case() { super::$case(super::Fixture::roaming(super::Transport::Tcp, super::small_load()).await).await })* }
         mod grpc { $(#[tokio::test] async fn $case() { super::$case(super::Fixture::real(super::Transport::Grpc, super::small_load()).await).await })* }
         mod switchboard { $(#[tokio::test(start_paused = true)] async fn $case() { super::$case(super::Fixture::simulated(super::small_load())).await })* }
     };

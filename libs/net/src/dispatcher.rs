@@ -6,9 +6,11 @@ use std::sync::Arc;
 
 use env::time::{self, Duration, Instant};
 use futures::FutureExt;
+use proto::Method;
 use types::{ClusterId, Error, Result};
 
 use crate::admission::{Admission, ConnectionQuota, Load, Permit};
+use crate::announced_tunnels::AnnouncedTunnels;
 use crate::frame::{Frame, Hello, Prefix};
 use crate::limits::FINAL_FLUSH_TIMEOUT;
 use crate::limits::{REQUEST_DEADLINE_MS_DEFAULT, REQUEST_DEADLINE_MS_MAX};
@@ -25,6 +27,7 @@ pub(crate) struct Dispatcher {
     cluster: ClusterId,
     service: Arc<dyn Service>,
     admission: Arc<Admission>,
+    tunnels: AnnouncedTunnels,
     pub counters: Arc<Counters>,
 }
 
@@ -32,6 +35,8 @@ pub(crate) struct Dispatcher {
 pub(crate) struct ConnectionPeer {
     pub caller: Arc<Caller>,
     pub quota: ConnectionQuota,
+    /// Whether it may be silent while idle, and slow to send.
+    pub is_roaming: bool,
     guest: Option<Guest>,
 }
 
@@ -58,14 +63,22 @@ impl ConnectionPeer {
 pub(crate) struct Admitted {
     pub id: u64,
     pub deadline: Instant,
+    timeout: Duration,
     permit: Permit,
+}
+
+impl Admitted {
+    /// Does not count the time that the request took to arrive.
+    pub(crate) fn starting_now(self) -> Self {
+        Self { deadline: time::now() + self.timeout, ..self }
+    }
 }
 
 impl Dispatcher {
     pub(crate) fn new(cluster: ClusterId, service: Arc<dyn Service>, load: Load) -> Arc<Self> {
         let counters: Arc<Counters> = Arc::default();
         let admission = Admission::new(load, counters.clone());
-        Arc::new(Self { cluster, service, admission, counters })
+        Arc::new(Self { cluster, service, admission, tunnels: AnnouncedTunnels::default(), counters })
     }
 
     /// Admits a connection; `Busy` if there are too many.
@@ -76,7 +89,9 @@ impl Dispatcher {
     /// Handles a connection's hello and authenticates any session token.
     pub(crate) fn handle_hello(&self, caller: Caller, first: &Frame) -> Result<(Frame, ConnectionPeer)> {
         let answer = self.greet(first)?;
-        Ok((answer, self.admit_caller(caller, first.pass())?))
+        let is_roaming = hello::is_roaming(&hello::newest(self.cluster), &Hello::decode(first)?);
+        let peer = self.admit_caller(self.tunnels.trace(caller), first.pass())?;
+        Ok((answer, ConnectionPeer { is_roaming, ..peer }))
     }
 
     /// Admits a caller's connection, with an optional session token.
@@ -90,12 +105,12 @@ impl Dispatcher {
             None => caller,
         };
         let quota = self.connect(&caller)?;
-        Ok(ConnectionPeer { caller: Arc::new(caller), quota, guest })
+        Ok(ConnectionPeer { caller: Arc::new(caller), quota, is_roaming: false, guest })
     }
 
     /// Answers a peer's first frame; an error means that the connection ends here.
     pub(crate) fn greet(&self, first: &Frame) -> Result<Frame> {
-        let ours = hello::ours(self.cluster);
+        let ours = hello::newest(self.cluster);
         hello::check(&ours, &Hello::decode(first)?)?;
         Ok(Frame::hello(&ours))
     }
@@ -118,8 +133,8 @@ impl Dispatcher {
             0 => REQUEST_DEADLINE_MS_DEFAULT,
             ms => ms.min(REQUEST_DEADLINE_MS_MAX),
         };
-        let deadline = time::now() + Duration::from_millis(u64::from(ms));
-        Ok(Admitted { id: prefix.id, deadline, permit })
+        let timeout = Duration::from_millis(u64::from(ms));
+        Ok(Admitted { id: prefix.id, deadline: time::now() + timeout, timeout, permit })
     }
 
     /// Runs the service to completion, even past the deadline. The permit is held until then, so abandoned
@@ -131,10 +146,13 @@ impl Dispatcher {
         request: Request,
         sink: impl ResponseSink,
     ) {
-        let Admitted { id, deadline, permit } = admitted;
+        let Admitted { id, deadline, permit, .. } = admitted;
         let lane = permit.lane();
         let permit_slot = Arc::new(PermitSlot::new(permit));
-        let call = permit_slot.clone().hold(self.service.call(caller, request, deadline));
+        let call = permit_slot.clone().hold(match request.method == Method::AnnounceTunnel as u16 {
+            true => std::future::ready(self.tunnels.announce(caller, &request)).boxed(),
+            false => self.service.call(caller, request, deadline),
+        });
         let mut work = std::pin::pin!(AssertUnwindSafe(call).catch_unwind());
         let done = time::timeout_at(deadline, &mut work).await;
         let late = done.is_err();

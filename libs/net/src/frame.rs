@@ -188,6 +188,11 @@ impl Frame {
         Self::new(Kind::Ping, 0, Bytes::new(), Bytes::new())
     }
 
+    /// A ping that tells a roaming client how many of its bytes have arrived.
+    pub(crate) fn echo(received: u64) -> Self {
+        Self::new(Kind::Ping, received, Bytes::new(), Bytes::new())
+    }
+
     /// Total size in bytes.
     pub(crate) fn size(&self) -> usize {
         PREFIX_SIZE + self.prefix.payload_size()

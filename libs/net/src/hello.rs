@@ -4,14 +4,26 @@ use types::{ClusterId, Error, Result};
 
 use crate::frame::Hello;
 
-/// The protocol this build speaks.
-pub(crate) const VERSION: u16 = 1;
+/// The protocol of peers that send heartbeats all the time, as nodes do among themselves.
+const STEADY: u16 = 1;
+/// The protocol in which an idle client may be silent, and the server only answers pings.
+const ROAMING: u16 = 2;
 /// The oldest protocol this build accepts.
 pub(crate) const OLDEST: u16 = 1;
 
-/// This side's hello.
+/// The hello of a client that sends heartbeats.
 pub(crate) fn ours(cluster: ClusterId) -> Hello {
-    Hello { version: VERSION, oldest: OLDEST, cluster }
+    Hello { version: STEADY, oldest: OLDEST, cluster }
+}
+
+/// The hello of a server or a roaming client.
+pub(crate) fn newest(cluster: ClusterId) -> Hello {
+    Hello { version: ROAMING, ..ours(cluster) }
+}
+
+/// Whether both sides let the connection be silent.
+pub(crate) fn is_roaming(ours: &Hello, theirs: &Hello) -> bool {
+    ours.version.min(theirs.version) >= ROAMING
 }
 
 /// Checks our hello against the peer's. Both sides reach the same result.

@@ -9,6 +9,7 @@
 //! its timeout.
 
 mod admission;
+mod announced_tunnels;
 mod call;
 mod client;
 mod client_identity;
@@ -27,6 +28,7 @@ mod line;
 mod pages;
 mod permit_slot;
 pub mod pki;
+mod proxy;
 mod quic;
 mod reroute;
 mod revocation_cache;
@@ -37,8 +39,10 @@ mod tcp;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;
 mod tls;
+pub mod tunnel;
 mod upstream;
 mod web;
+mod web_entry;
 
 #[cfg(test)]
 mod conformance;
@@ -60,7 +64,7 @@ use types::{Error, Identity, NodeId, Result, RevocationId};
 
 pub use admission::{Allowance, Load};
 pub use call::Routes;
-pub use client::{Client, ClientConfig, DELAYS_VARIABLE};
+pub use client::{Client, ClientConfig, DELAYS_VARIABLE, NetworkPath, Roaming};
 pub use client_identity::ClientIdentity;
 pub use counters::{BusyReason, Counters, LaneTraffic, Traffic};
 pub use explain::is_certificate_rejection;
@@ -77,6 +81,7 @@ pub use server::{Server, ServerConfig};
 pub use subnet::{Subnet, is_public};
 pub use upstream::Upstream;
 pub use web::{PublicOnly, Reach, Web, WebClient, look_up};
+pub use web_entry::WebEntry;
 
 /// The name under which the client library's public API was released.
 #[deprecated(note = "renamed to `ClientIdentity`")]
@@ -105,7 +110,7 @@ pub struct Reply {
 /// A transport protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Transport {
-    /// QUIC on UDP: the open internet.
+    /// QUIC on UDP: the open internet. A roaming client falls back to other paths.
     Quic,
     /// TLS on TCP: between nodes, and where UDP is blocked.
     Tcp,
@@ -192,4 +197,9 @@ pub trait Dial: Send + Sync + 'static {
     ///
     /// `Unavailable` means that the request may or may not have run. It is never sent twice.
     async fn call(&self, target: &Target, request: Request, timeout: Duration) -> Result<Reply>;
+
+    /// A target that can be asked without opening a connection, if one is known.
+    fn open_target(&self) -> Option<Target> {
+        None
+    }
 }

@@ -24,6 +24,8 @@ pub const REVOCATION_WAIT_MAX: Duration = Duration::from_secs(1);
 
 /// Maximum response size. The largest providers' key sets take a few dozen KiB.
 pub const WEB_ANSWER_SIZE_MAX: usize = MIB;
+/// Maximum size of a cluster's web address, with the path of a page that may have been pasted along.
+pub const WEB_ADDRESS_SIZE_MAX: usize = KIB;
 /// How long the check of a new URL waits for its name. The request that asks for the check has a deadline too.
 pub const WEB_LOOKUP_TIMEOUT: Duration = Duration::from_secs(1);
 /// Retry delay when the web client has too many requests in flight.
@@ -57,9 +59,39 @@ pub const PAGE_REQUEST_SIZE_MAX: usize = 8 * KIB;
 pub const HEARTBEAT_MS: u64 = 600;
 /// A peer that is silent for four heartbeats is presumed dead.
 pub const PEER_SILENCE_MS_MAX: u64 = 2_500;
-/// A client closes a QUIC connection that has carried no request for this long, or at most twice as long, which ends its
+/// A client closes a QUIC or roaming connection that has carried no request for this long, or at most twice as long, which ends its
 /// heartbeats. By then they have cost about as many bytes as a new handshake.
-pub const QUIC_UNUSED_TIMEOUT: Duration = Duration::from_secs(15);
+pub const UNUSED_TIMEOUT: Duration = Duration::from_secs(15);
+/// How long a roaming client that only waits for changes stays silent. Most routers forget a UDP flow after 30 s.
+pub const IDLE_PING_PERIOD: Duration = Duration::from_secs(25);
+/// A server drops a roaming client that has missed three such pings.
+pub const IDLE_SILENCE_MAX: Duration = Duration::from_secs(80);
+/// A roaming client allows a node this many round trips of silence beyond `PEER_SILENCE_MS_MAX`: mobile links stall.
+pub const SILENT_ROUND_TRIP_COUNT: u32 = 16;
+/// No link is allowed more silence than this while work is pending.
+pub const ROAMING_SILENCE_MAX: Duration = Duration::from_secs(20);
+/// The least for TCP, where one lost packet holds up everything behind it.
+pub const ROAMING_TCP_SILENCE_MIN: Duration = Duration::from_secs(10);
+/// How long after a roaming client's bytes a server acknowledges them on TCP.
+pub const ECHO_DELAY: Duration = Duration::from_millis(HEARTBEAT_MS / 2);
+/// A connection that moves this much per heartbeat is transferring: more than pings, and less than 2G manages.
+pub const TRANSFER_SIZE_MIN: u64 = 1200;
+/// How long a request or its response may spend on a slow link, on top of its timeout: 4 MiB at 300 kbit/s.
+pub const TRANSFER_TIME_MAX: Duration = Duration::from_secs(120);
+/// How long a roaming client waits for the first answer of an address.
+pub const ROAMING_CONNECT_MS_MAX: u64 = 3_000;
+/// How long each later step of its handshake may take, on either side. A satellite link needs two seconds.
+pub const SLOW_HANDSHAKE_MS_MAX: u64 = 5_000;
+/// The head start of each path over the next.
+pub const PATH_HEAD_START: Duration = Duration::from_millis(250);
+/// How long the tunnel may take to open: a name, a proxy, TLS and HTTP.
+pub const TUNNEL_OPEN_TIMEOUT: Duration = Duration::from_secs(15);
+/// Size of the tunnel's messages. Each is passed on only when it is whole, so slow links need small ones.
+pub const TUNNEL_MESSAGE_SIZE: usize = 16 * KIB;
+/// How much either end of the tunnel reads at once, and the largest message that it accepts.
+pub const TUNNEL_BUFFER_SIZE: usize = 64 * KIB;
+/// Number of announced tunnels that a node remembers. Each is needed only until its hello.
+pub const ANNOUNCED_TUNNEL_COUNT_MAX: usize = 1024;
 /// Number of requests that share a QUIC connection before the next is used, so that a long poll and a few calls need
 /// only one.
 pub const QUIC_SHARED_REQUEST_COUNT: usize = 4;
@@ -88,6 +120,7 @@ const _: () = assert!(FRAME_SIZE_MAX <= CONSENSUS_REQUEST_BYTES_MAX);
 const _: () = assert!(ms(NODE_REQUEST_DEADLINE) <= REQUEST_DEADLINE_MS_MAX as u64);
 /// A journal long poll returns before its deadline.
 const _: () = assert!(JOURNAL_WAIT_MS_MAX < REQUEST_DEADLINE_MS_MAX);
+const _: () = assert!(ms(IDLE_SILENCE_MAX) > 3 * (ms(IDLE_PING_PERIOD) + HEARTBEAT_MS));
 /// The server is the last to notice that a connection is dead.
 const _: () = assert!(ms(SERVER_SILENCE_MAX) > PEER_SILENCE_MS_MAX);
 const _: () = assert!(ms(DISK_ADOPT_TIMEOUT) < REQUEST_DEADLINE_MS_DEFAULT as u64);

@@ -8,8 +8,8 @@ use bytes::{Bytes, BytesMut};
 use env::time::Duration;
 use quinn::udp::UdpSocketState;
 use quinn::{
-    Connection, EndpointConfig, IdleTimeout, MtuDiscoveryConfig, RecvStream, SendStream, Side,
-    TransportConfig, VarInt, WriteError,
+    Connection, EndpointConfig, IdleTimeout, MtuDiscoveryConfig, RecvStream, SendStream, TransportConfig,
+    VarInt, WriteError,
 };
 use rustls::pki_types::CertificateDer;
 use types::limits::MIB;
@@ -17,7 +17,7 @@ use types::{Error, Identity, Result, Serial};
 
 use crate::explain;
 use crate::frame::{Frame, PREFIX_SIZE, Prefix};
-use crate::limits::{HEARTBEAT_MS, PEER_SILENCE_MS_MAX, QUIC_INITIAL_RTT};
+use crate::limits::{HEARTBEAT_MS, IDLE_SILENCE_MAX, PEER_SILENCE_MS_MAX, QUIC_INITIAL_RTT};
 use crate::{Counters, Transport, tls};
 
 /// The peer's certified identity and certificate serial.
@@ -39,6 +39,9 @@ pub(crate) const REJECTED: VarInt = VarInt::from_u32(3);
 pub(crate) const GONE: VarInt = VarInt::from_u32(4);
 /// A connection that its client no longer needs.
 pub(crate) const UNUSED: VarInt = VarInt::from_u32(5);
+
+/// A roaming client pings with empty one-way streams. The server grants more after each eighth of this number.
+const PING_STREAM_COUNT: u32 = 32;
 
 /// Maximum number of stream buffers read per call.
 const PIECE_COUNT: usize = 64;
@@ -65,14 +68,25 @@ pub(crate) fn endpoint_config() -> EndpointConfig {
     config
 }
 
+/// Who uses a connection configuration.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum End {
+    Server,
+    /// A client that sends heartbeats.
+    Steady,
+    /// A client that watches its connections itself.
+    Roaming,
+}
+
 /// The connection configuration. To measure it, run `cargo run --release -p net --example speed`.
-pub(crate) fn transport_config(side: Side, peer_streams: u32) -> Arc<TransportConfig> {
+pub(crate) fn transport_config(end: End, peer_streams: u32) -> Arc<TransportConfig> {
     let mut config = TransportConfig::default();
     let var = |n: usize| VarInt::try_from(n as u64).expect("the constants are far below 2^62");
     // One stream may use a full long-distance link: 16 MiB at 100 ms are 1.3 Gbit/s.
     config.stream_receive_window(var(16 * MIB)).receive_window(var(64 * MIB)).send_window(64 * MIB as u64);
     config.max_concurrent_bidi_streams(VarInt::from_u32(peer_streams));
-    config.max_concurrent_uni_streams(VarInt::from_u32(0)).datagram_receive_buffer_size(None);
+    let ping_count = if end == End::Server { PING_STREAM_COUNT } else { 0 };
+    config.max_concurrent_uni_streams(VarInt::from_u32(ping_count)).datagram_receive_buffer_size(None);
     // Streams are sent sequentially: chunks complete early, and an upload that is killed wastes at most one
     // chunk per connection.
     config.send_fairness(false);
@@ -80,8 +94,10 @@ pub(crate) fn transport_config(side: Side, peer_streams: u32) -> Arc<TransportCo
     mtu.upper_bound(PACKET_SIZE_MAX);
     config.mtu_discovery_config(Some(mtu));
     // The client's heartbeat and its acknowledgement show both ends that the other is alive.
-    config.keep_alive_interval(side.is_client().then_some(Duration::from_millis(HEARTBEAT_MS)));
-    let silence = Duration::from_millis(PEER_SILENCE_MS_MAX);
+    config.keep_alive_interval((end == End::Steady).then_some(Duration::from_millis(HEARTBEAT_MS)));
+    // The shorter timeout of the two ends applies.
+    let silence =
+        if end == End::Steady { Duration::from_millis(PEER_SILENCE_MS_MAX) } else { IDLE_SILENCE_MAX };
     config.max_idle_timeout(Some(IdleTimeout::try_from(silence).expect("seconds fit")));
     config.initial_rtt(QUIC_INITIAL_RTT);
     Arc::new(config)

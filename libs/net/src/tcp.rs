@@ -9,16 +9,17 @@
 use std::io::{self, IoSlice};
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use env::time::{self, Duration};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
-use tokio::sync::mpsc;
+use tokio::sync::{Notify, mpsc};
 use types::{Error, Result};
 
 use crate::explain;
 use crate::frame::{Frame, Kind, PREFIX_SIZE, Prefix};
-use crate::limits::{HEARTBEAT_MS, PEER_STALL_MAX};
+use crate::limits::{HEARTBEAT_MS, IDLE_SILENCE_MAX, PEER_STALL_MAX, ROAMING_SILENCE_MAX, TRANSFER_TIME_MAX};
 use crate::{Counters, Transport};
 
 /// Maximum number of frames queued for one connection's writer. Beyond this, senders wait.
@@ -28,25 +29,46 @@ const BATCH_SIZE: usize = 64 * 1024;
 /// A payload of this size or more is not copied through the batch.
 const LARGE_SIZE_MIN: usize = 16 * 1024;
 
+/// What has arrived on a connection, for the task that watches it.
+#[derive(Default)]
+pub(crate) struct Arrivals {
+    /// Bytes read.
+    pub size: AtomicU64,
+    /// Bytes of ours that the peer has read, by its last echo.
+    pub acknowledged: AtomicU64,
+    /// Notified after each read.
+    pub read: Notify,
+}
+
 /// Reads frames.
 pub(crate) struct FrameReader<R> {
     io: R,
     buffer: BytesMut,
+    /// The longest silence within a frame.
     silence: Duration,
+    /// The longest silence between frames.
+    idle_silence: Duration,
     counters: Arc<Counters>,
+    pub(crate) arrivals: Arc<Arrivals>,
 }
 
 impl<R: AsyncRead + Unpin> FrameReader<R> {
     /// A reader that gives up when nothing arrives for `silence`.
     pub(crate) fn new(io: R, silence: Duration, counters: Arc<Counters>) -> Self {
-        Self { io, buffer: BytesMut::with_capacity(BATCH_SIZE), silence, counters }
+        let (buffer, arrivals) = (BytesMut::with_capacity(BATCH_SIZE), Arc::default());
+        Self { io, buffer, silence, idle_silence: silence, counters, arrivals }
+    }
+
+    /// Allows the silence of a roaming connection from now on.
+    pub(crate) fn allow_idling(&mut self) {
+        (self.silence, self.idle_silence) = (ROAMING_SILENCE_MAX, IDLE_SILENCE_MAX);
     }
 
     /// The next frame's prefix, skipping pings; `None` at the end of the stream.
     pub(crate) async fn prefix(&mut self) -> Result<Option<Prefix>> {
         loop {
             while self.buffer.len() < PREFIX_SIZE {
-                if self.fill(BATCH_SIZE).await? == 0 {
+                if self.fill(self.idle_silence).await? == 0 {
                     return if self.buffer.is_empty() { Ok(None) } else { Err(explain::closed()) };
                 }
             }
@@ -56,6 +78,7 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
             if prefix.kind != Kind::Ping {
                 return Ok(Some(prefix));
             }
+            self.arrivals.acknowledged.store(prefix.id, Relaxed);
             self.skip(&prefix).await?;
         }
     }
@@ -72,14 +95,14 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
             let missing = size - payload.len();
             let count = if missing < LARGE_SIZE_MIN {
                 // Little is missing, so read ahead into the next frames.
-                let count = self.fill(BATCH_SIZE).await?;
+                let count = self.fill(self.silence).await?;
                 let taken = missing.min(self.buffer.len());
                 payload.extend_from_slice(&self.buffer[..taken]);
                 self.buffer.advance(taken);
                 count
             } else {
                 let mut target = (&mut payload).limit(missing);
-                read_some(&mut self.io, &mut target, self.silence, &self.counters).await?
+                read_some(&mut self.io, &mut target, self.silence, &self.counters, &self.arrivals).await?
             };
             if count == 0 {
                 return Err(explain::closed());
@@ -98,7 +121,7 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
             if missing == 0 {
                 return Ok(());
             }
-            if self.fill(BATCH_SIZE).await? == 0 {
+            if self.fill(self.silence).await? == 0 {
                 return Err(explain::closed());
             }
         }
@@ -115,9 +138,9 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
         self.io
     }
 
-    async fn fill(&mut self, wanted: usize) -> Result<usize> {
-        self.buffer.reserve(wanted);
-        read_some(&mut self.io, &mut self.buffer, self.silence, &self.counters).await
+    async fn fill(&mut self, silence: Duration) -> Result<usize> {
+        self.buffer.reserve(BATCH_SIZE);
+        read_some(&mut self.io, &mut self.buffer, silence, &self.counters, &self.arrivals).await
     }
 }
 
@@ -126,10 +149,13 @@ async fn read_some<R: AsyncRead + Unpin>(
     target: &mut impl BufMut,
     silence: Duration,
     counters: &Counters,
+    arrivals: &Arrivals,
 ) -> Result<usize> {
     match time::timeout(silence, io.read_buf(target)).await {
         Ok(Ok(count)) => {
             counters.tally(Transport::Tcp).count_received(count);
+            arrivals.size.fetch_add(count as u64, Relaxed);
+            arrivals.read.notify_one();
             Ok(count)
         }
         Ok(Err(e)) => Err(explain::from_io(&e)),
@@ -137,17 +163,21 @@ async fn read_some<R: AsyncRead + Unpin>(
     }
 }
 
-/// Writes queued frames in batches, with pings in between, until the queue is closed and empty. Then shuts
-/// the stream down cleanly.
+/// Writes queued frames in batches until the queue is closed and empty. Then shuts the stream down cleanly. Heartbeats
+/// fill the pauses, unless the connection is roaming.
 pub(crate) async fn write_frames<W: AsyncWrite + Unpin>(
     io: &mut W,
     queue: &mut mpsc::Receiver<Frame>,
     counters: &Counters,
+    is_roaming: bool,
 ) -> Result<()> {
+    // On a slow link, the kernel takes more only after it has sent a third of its large buffer.
+    let stall = if is_roaming { TRANSFER_TIME_MAX } else { PEER_STALL_MAX };
     let mut batch = BytesMut::with_capacity(2 * BATCH_SIZE);
     loop {
         let frame = match queue.try_recv() {
             Ok(frame) => Some(frame),
+            Err(_) if is_roaming => queue.recv().await,
             Err(_) => match time::timeout(Duration::from_millis(HEARTBEAT_MS), queue.recv()).await {
                 Ok(next) => next,
                 Err(time::Elapsed) => Some(Frame::ping()),
@@ -155,16 +185,16 @@ pub(crate) async fn write_frames<W: AsyncWrite + Unpin>(
         };
         let Some(mut frame) = frame else { break };
         loop {
-            write_frame(io, &mut batch, frame, counters).await?;
+            write_frame(io, &mut batch, frame, counters, stall).await?;
             match queue.try_recv() {
                 Ok(next) => frame = next,
                 Err(_) => break,
             }
         }
-        write_all(io, &mut batch, [Bytes::new(), Bytes::new()], counters).await?;
-        guard(io.flush()).await?;
+        write_all(io, &mut batch, [Bytes::new(), Bytes::new()], counters, stall).await?;
+        guard(stall, io.flush()).await?;
     }
-    guard(io.shutdown()).await
+    guard(stall, io.shutdown()).await
 }
 
 /// Writes one frame at once: the hello of a connection that has no writer task yet.
@@ -174,9 +204,9 @@ pub(crate) async fn write_now<W: AsyncWrite + Unpin>(
     counters: &Counters,
 ) -> Result<()> {
     let mut batch = BytesMut::new();
-    write_frame(io, &mut batch, frame, counters).await?;
-    write_all(io, &mut batch, [Bytes::new(), Bytes::new()], counters).await?;
-    guard(io.flush()).await
+    write_frame(io, &mut batch, frame, counters, PEER_STALL_MAX).await?;
+    write_all(io, &mut batch, [Bytes::new(), Bytes::new()], counters, PEER_STALL_MAX).await?;
+    guard(PEER_STALL_MAX, io.flush()).await
 }
 
 /// Adds a small frame to the batch; writes a large one together with the batch before it.
@@ -185,15 +215,16 @@ async fn write_frame<W: AsyncWrite + Unpin>(
     batch: &mut BytesMut,
     frame: Frame,
     counters: &Counters,
+    stall: Duration,
 ) -> Result<()> {
     batch.put_slice(&frame.prefix.encode());
     if frame.prefix.payload_size() >= LARGE_SIZE_MIN {
-        return write_all(io, batch, [frame.header, frame.body], counters).await;
+        return write_all(io, batch, [frame.header, frame.body], counters, stall).await;
     }
     batch.put_slice(&frame.header);
     batch.put_slice(&frame.body);
     if batch.len() >= BATCH_SIZE {
-        write_all(io, batch, [Bytes::new(), Bytes::new()], counters).await?;
+        write_all(io, batch, [Bytes::new(), Bytes::new()], counters, stall).await?;
     }
     Ok(())
 }
@@ -204,10 +235,11 @@ async fn write_all<W: AsyncWrite + Unpin>(
     batch: &mut BytesMut,
     [mut first, mut second]: [Bytes; 2],
     counters: &Counters,
+    stall: Duration,
 ) -> Result<()> {
     while !batch.is_empty() || !first.is_empty() || !second.is_empty() {
         let slices = [IoSlice::new(batch), IoSlice::new(&first), IoSlice::new(&second)];
-        let mut count = guard(write_some(io, &slices)).await?;
+        let mut count = guard(stall, write_some(io, &slices)).await?;
         counters.tally(Transport::Tcp).count_sent(count);
         for buffer in [batch as &mut dyn Buf, &mut first, &mut second] {
             let taken = count.min(buffer.remaining());
@@ -224,8 +256,8 @@ async fn write_some<W: AsyncWrite + Unpin>(io: &mut W, slices: &[IoSlice<'_>]) -
     if count == 0 { Err(io::ErrorKind::WriteZero.into()) } else { Ok(count) }
 }
 
-async fn guard<T>(step: impl Future<Output = io::Result<T>>) -> Result<T> {
-    match time::timeout(PEER_STALL_MAX, step).await {
+async fn guard<T>(stall: Duration, step: impl Future<Output = io::Result<T>>) -> Result<T> {
+    match time::timeout(stall, step).await {
         Ok(result) => result.map_err(|e| explain::from_io(&e)),
         Err(time::Elapsed) => Err(Error::unavailable("the peer is not reading; it may be stuck, try again")),
     }
@@ -260,7 +292,7 @@ mod tests {
             }
             frames
         };
-        let (written, frames) = tokio::join!(write_frames(&mut near, &mut queued, &counters), read);
+        let (written, frames) = tokio::join!(write_frames(&mut near, &mut queued, &counters, false), read);
         written.unwrap();
         let size: usize = frames.iter().map(Frame::size).sum();
         let traffic = counters.of(Transport::Tcp);
@@ -295,7 +327,7 @@ mod tests {
         let mut reader = FrameReader::new(far, silence, counters.clone());
         let started = time::now();
         {
-            let writer = write_frames(&mut near, &mut queued, &counters);
+            let writer = write_frames(&mut near, &mut queued, &counters, false);
             let read = time::timeout(Duration::from_secs(60), reader.prefix());
             tokio::select! {
                 _ = writer => panic!("the queue is open"),

@@ -79,25 +79,8 @@ impl fmt::Debug for WebClient {
 impl WebClient {
     /// Trusts the public web roots plus `authorities` (PEM), such as a company's own.
     pub fn new(env: &Env, reach: Reach, authorities: Option<&str>) -> Result<Self> {
-        let mut roots = RootCertStore { roots: webpki_roots::TLS_SERVER_ROOTS.to_vec() };
-        if let Some(text) = authorities {
-            let count = roots.len();
-            for certificate in CertificateDer::pem_slice_iter(text.as_bytes()) {
-                let added = certificate.map_err(|e| e.to_string());
-                let added = added.and_then(|one| roots.add(one).map_err(|e| e.to_string()));
-                added.map_err(|e| Error::invalid(format!("a certificate cannot be read: {e}")))?;
-            }
-            if roots.len() == count {
-                return Err(Error::invalid("there is no certificate in it (PEM)"));
-            }
-        }
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
-        let config = ClientConfig::builder_with_details(provider, Arc::new(tls::Time(env.clock.clone())))
-            .with_protocol_versions(&[&version::TLS13, &version::TLS12])
-            .map_err(tls::internal)?
-            .with_root_certificates(roots)
-            .with_no_client_auth();
-        let (tls, slots) = (TlsConnector::from(Arc::new(config)), Semaphore::new(WEB_REQUEST_COUNT_MAX));
+        let (tls, slots) =
+            (connector(env, public_roots(authorities)?)?, Semaphore::new(WEB_REQUEST_COUNT_MAX));
         Ok(Self {
             tls,
             reach,
@@ -143,7 +126,7 @@ impl WebClient {
         }
         let stream = connect(addresses, is_plain).await?;
         if is_plain {
-            return self.exchange(stream, request).await;
+            return exchange(stream, request, self.answer_size_max).await;
         }
         let name = ServerName::try_from(host).map_err(|e| Error::invalid(e.to_string()))?;
         let stream = self.tls.connect(name, stream).await.map_err(|e| {
@@ -151,23 +134,7 @@ impl WebClient {
                 "its certificate could not be verified ({e}); a private CA must be configured"
             ))
         })?;
-        self.exchange(stream, request).await
-    }
-
-    async fn exchange(
-        &self,
-        stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
-        request: Request<Vec<u8>>,
-    ) -> Result<Response<Vec<u8>>> {
-        let broken = |e: hyper::Error| Error::unavailable(format!("the connection was interrupted: {e}"));
-        let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await.map_err(broken)?;
-        // The task ends when the sender is dropped.
-        env::task::spawn(async move { drop(connection.await) });
-        let answer = sender.send_request(with_host(request)?).await.map_err(broken)?;
-        let (head, body) = answer.into_parts();
-        let body = Limited::new(body, self.answer_size_max).collect().await;
-        let body = body.map_err(|e| Error::unavailable(format!("its response cannot be read: {e}")))?;
-        Ok(Response::from_parts(head, body.to_bytes().to_vec()))
+        exchange(stream, request, self.answer_size_max).await
     }
 }
 
@@ -193,6 +160,50 @@ impl Web for WebClient {
             _ => Ok(()),
         }
     }
+}
+
+/// The public web roots plus `authorities` (PEM).
+pub(crate) fn public_roots(authorities: Option<&str>) -> Result<RootCertStore> {
+    let mut roots = RootCertStore { roots: webpki_roots::TLS_SERVER_ROOTS.to_vec() };
+    if let Some(text) = authorities {
+        let count = roots.len();
+        for certificate in CertificateDer::pem_slice_iter(text.as_bytes()) {
+            let added = certificate.map_err(|e| e.to_string());
+            let added = added.and_then(|one| roots.add(one).map_err(|e| e.to_string()));
+            added.map_err(|e| Error::invalid(format!("a certificate cannot be read: {e}")))?;
+        }
+        if roots.len() == count {
+            return Err(Error::invalid("there is no certificate in it (PEM)"));
+        }
+    }
+    Ok(roots)
+}
+
+pub(crate) fn connector(env: &Env, roots: RootCertStore) -> Result<TlsConnector> {
+    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let config = ClientConfig::builder_with_details(provider, Arc::new(tls::Time(env.clock.clone())))
+        .with_protocol_versions(&[&version::TLS13, &version::TLS12])
+        .map_err(tls::internal)?
+        .with_root_certificates(roots)
+        .with_no_client_auth();
+    Ok(TlsConnector::from(Arc::new(config)))
+}
+
+/// Sends one request over a connection.
+pub(crate) async fn exchange(
+    stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
+    request: Request<Vec<u8>>,
+    answer_size_max: usize,
+) -> Result<Response<Vec<u8>>> {
+    let broken = |e: hyper::Error| Error::unavailable(format!("the connection was interrupted: {e}"));
+    let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await.map_err(broken)?;
+    // The task ends when the sender is dropped.
+    env::task::spawn(async move { drop(connection.await) });
+    let answer = sender.send_request(with_host(request)?).await.map_err(broken)?;
+    let (head, body) = answer.into_parts();
+    let body = Limited::new(body, answer_size_max).collect().await;
+    let body = body.map_err(|e| Error::unavailable(format!("its response cannot be read: {e}")))?;
+    Ok(Response::from_parts(head, body.to_bytes().to_vec()))
 }
 
 /// Host, port, and whether to use plain HTTP.
@@ -221,7 +232,7 @@ pub(crate) async fn connect(mut addresses: Vec<SocketAddr>, is_plain: bool) -> R
 }
 
 /// Races all addresses. Tried in turn, one that drops packets (broken IPv6, say) would use up the timeout.
-async fn connect_any(addresses: Vec<SocketAddr>) -> Result<TcpStream> {
+pub(crate) async fn connect_any(addresses: Vec<SocketAddr>) -> Result<TcpStream> {
     if addresses.is_empty() {
         return Err(Error::denied("nodes are not allowed to connect to this address"));
     }

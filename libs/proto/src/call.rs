@@ -5,9 +5,9 @@ use serde::de::DeserializeOwned;
 
 use crate::map::Role;
 use crate::{
-    accounts, archive, audit, audit_chain, backup, block, buckets, catalog, certificates, cluster, comments,
-    directory, disks, distance, documents, drive, edge, export, feed, files, gc, groups, hooks, index,
-    indexing, keys, layout, links, marks, namespace, protection, provider, push, quotas, regions,
+    accounts, approvals, archive, audit, audit_chain, backup, block, buckets, catalog, certificates, cluster,
+    comments, directory, disks, distance, documents, drive, edge, export, feed, files, gc, groups, hooks,
+    index, indexing, keys, layout, links, marks, namespace, protection, provider, push, quotas, regions,
     replication, restore, retention, revocations, rewind, search, shares, slot_moves, transfer, usage,
     verify,
 };
@@ -330,6 +330,11 @@ calls! {
     FetchArchived = 353, META => archive::FetchArchived => ();
     ReadLog = 354, META => archive::ReadLog => archive::LogRead;
     ListReferences = 355, META => archive::ListReferences => archive::ReferencePage;
+
+    TrackApproval = 360, META => approvals::TrackApproval => approvals::Approval;
+    AddDevice = 361, META => approvals::AddDevice => accounts::DeviceCreated;
+    // Served by the transport.
+    AnnounceTunnel = 362, None => approvals::AnnounceTunnel => ();
 }
 
 const META: Option<Role> = Some(Role::Meta);

@@ -5,6 +5,7 @@
 
 mod access_key;
 pub mod accounts;
+pub mod approvals;
 pub mod archive;
 pub mod audit;
 pub mod audit_chain;

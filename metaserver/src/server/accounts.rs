@@ -11,10 +11,12 @@ use proto::accounts::{
     DeviceKind, DeviceList, DeviceToken, ExpireDevice, FetchAccount, FindAccounts, Invite, KeyCreated,
     ListAccounts, ListDevices, PrepareCodes, RemoveDevice, login_slot,
 };
+use proto::approvals::AddDevice;
 use proto::audit::Actor;
 use proto::command::LEVEL_TEAMS;
 use proto::people::{AccountEdit, CodeUsed, Codes, NewAccount, NewDevice, PeopleChange};
 use proto::revocations::About;
+use proto::session_token::DeviceBounds;
 use raft::State;
 use tree::namespace::{self, Account};
 use types::limits::ACCESS_CHANGE_COUNT_MAX;
@@ -271,13 +273,27 @@ impl Accounts {
         caller: &Caller,
         request: CreateDevice,
     ) -> Result<DeviceCreated> {
+        self.create_of_kind(caller, DeviceKind::Token, request).await
+    }
+
+    pub(super) async fn add_device(&self, caller: &Caller, request: AddDevice) -> Result<DeviceCreated> {
+        let device = CreateDevice { name: request.name, bounds: DeviceBounds::default(), valid_ms: None };
+        self.create_of_kind(caller, DeviceKind::Device, device).await
+    }
+
+    async fn create_of_kind(
+        &self,
+        caller: &Caller,
+        kind: DeviceKind,
+        request: CreateDevice,
+    ) -> Result<DeviceCreated> {
         let pass = caller
             .pass
             .as_ref()
             .ok_or_else(|| Error::denied("only user accounts have tokens: sign in first"))?;
         authorize(caller.who(), Action::ActForAccount(&pass.login))?;
         let secret: [u8; 32] = self.server.env.random.bytes();
-        let id = self.make_token(caller, &pass.login, DeviceKind::Token, secret, request);
+        let id = self.make_token(caller, &pass.login, kind, secret, request);
         Ok(DeviceCreated { token: DeviceToken { id: id.await?, secret } })
     }
 
@@ -295,7 +311,7 @@ impl Accounts {
         Ok(KeyCreated { key: AccessKey { device: id.await?, salt }, secret })
     }
 
-    /// Creates a non-interactive device.
+    /// Creates a device for somebody who is signed in.
     async fn make_token(
         &self,
         caller: &Caller,

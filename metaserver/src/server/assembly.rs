@@ -17,6 +17,7 @@ use types::Result;
 use super::accounts::Accounts;
 use super::addresses::Addresses;
 use super::alarms::Alarms;
+use super::approvals::Approvals;
 use super::archive::ArchiveKeeper;
 use super::audit::AuditLog;
 use super::backup::BackupSource;
@@ -296,6 +297,7 @@ pub(super) struct People {
     pub sign_ins: Arc<SignIns>,
     pub accounts: Accounts,
     pub addresses: Addresses,
+    pub approvals: Approvals,
     pub share_links: ShareLinks,
     pub shares: Shares,
     pub announcer: Announcer,
@@ -333,6 +335,7 @@ impl People {
                 sign_ins.clone(),
             ),
             addresses: Addresses::new(server.clone(), revoker.clone(), passwords.clone()),
+            approvals: Approvals::new(server.clone()),
             share_links: ShareLinks::new(server.clone(), revoker.clone(), passwords),
             shares: Shares::new(server.clone(), revoker.clone(), push_backlog),
             announcer: Announcer::new(server.clone()),

@@ -138,6 +138,8 @@ fn people_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.people.accounts.change_account(caller, request).boxed())
         .on(|s, caller, request| s.people.accounts.prepare_codes(caller, request).boxed())
         .on(|s, caller, request| s.people.accounts.create_device(caller, request).boxed())
+        .on(|s, caller, request| s.people.accounts.add_device(caller, request).boxed())
+        .on(|s, caller, request| s.people.approvals.track(caller, request).boxed())
         .on(|s, caller, request| s.people.accounts.list_devices(caller, request).boxed())
         .on(|s, caller, request| s.people.accounts.remove_device(caller, request).boxed())
         .on(|s, caller, request| s.people.accounts.create_key(caller, request).boxed())

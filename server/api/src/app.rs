@@ -13,7 +13,9 @@ use tokio::sync::Semaphore;
 
 use crate::brand::Brand;
 use crate::follower::Follower;
-use crate::limits::{INVITATION_COUNT_MAX, LETTER_COUNT_MAX, LIVE_CLIENT_COUNT_MAX, MENTION_MAIL_COUNT_MAX};
+use crate::limits::{
+    INVITATION_COUNT_MAX, LETTER_COUNT_MAX, LIVE_CLIENT_COUNT_MAX, MENTION_MAIL_COUNT_MAX, TUNNEL_COUNT_MAX,
+};
 use crate::mail::Mailer;
 use crate::mail_limiter::MailLimiter;
 use crate::person::{Person, SessionCache};
@@ -69,6 +71,12 @@ pub struct Config {
     pub brand: Brand,
     /// The hosting node's address in the cluster map.
     pub node_address: SocketAddr,
+    /// The certificate of the cluster's authority, as PEM.
+    pub authority: String,
+    /// Lets native clients reach the nodes through this port.
+    pub has_tunnel: bool,
+    /// The directory with the desktop client's packages.
+    pub desktop_dir: Option<std::path::PathBuf>,
     /// The S3 endpoint, if enabled.
     pub s3: Option<S3Endpoint>,
     /// The mailer, if configured.
@@ -100,6 +108,8 @@ pub struct App {
     pub rooms: Rooms,
     /// Limits the number of live connections.
     pub live: Arc<Semaphore>,
+    /// Limits the number of tunnels.
+    pub tunnels: Arc<Semaphore>,
 }
 
 impl App {
@@ -124,6 +134,7 @@ impl App {
             invitations,
             letters,
             live,
+            tunnels: Arc::new(Semaphore::new(TUNNEL_COUNT_MAX)),
         }
     }
 

@@ -93,3 +93,12 @@ pub const LIVE_BUFFER_SIZE: usize = 2 * KIB;
 
 /// Chunks of large files average at least 1 MiB.
 const _: () = assert!(RESUMABLE_SIZE_MAX < (PART_COUNT_MAX * MANIFEST_INLINE_COUNT_MAX * MIB) as u64);
+
+/// Minimum size of the secret with which a device waits for approval.
+pub const APPROVAL_SECRET_SIZE_MIN: usize = 32;
+/// Maximum number of tunnels per node. Each takes two file descriptors and about 200 KiB.
+pub const TUNNEL_COUNT_MAX: usize = 4096;
+/// Maximum number of desktop packages that are offered.
+pub const PACKAGE_COUNT_MAX: usize = 100;
+/// A package is read in pieces of this size.
+pub const PACKAGE_PIECE_SIZE: usize = 256 * 1024;

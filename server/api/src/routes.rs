@@ -17,14 +17,17 @@ use crate::link_key::BASE;
 use crate::problem::Problem;
 use crate::sub_path::SubPath;
 use crate::{
-    account, accounts, addresses, archive, brand, changes, comments, conflicts, content, devices, documents,
-    entries, groups, history, hooks, invitations, items, jobs, keys, link_page, links, live, maintenance,
-    marks, mentions, overview, past, people, provider, push, rewinds, search, session, shared, sharing,
-    thumbnails, trash, uploads, usage, whole,
+    account, accounts, addresses, approvals, archive, brand, changes, comments, conflicts, content, desktop,
+    devices, documents, entries, groups, history, hooks, invitations, items, jobs, keys, link_page, links,
+    live, maintenance, marks, mentions, overview, past, people, provider, push, rewinds, search, session,
+    shared, sharing, thumbnails, trash, tunnel, uploads, usage, whole,
 };
 
 /// The operations that need no token.
-const ANONYMOUS_OPERATIONS: [&str; 11] = [
+const ANONYMOUS_OPERATIONS: [&str; 14] = [
+    "get_connection",
+    "post_approvals",
+    "get_tunnel",
     "get_site",
     "get_site_logo",
     "post_password_forgot",
@@ -81,6 +84,12 @@ fn api() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(provider::callback))
         .routes(routes!(devices::list, devices::remove_others))
         .routes(routes!(devices::remove))
+        .routes(routes!(approvals::connection))
+        .routes(routes!(approvals::poll))
+        .routes(routes!(approvals::show, approvals::decide))
+        .routes(routes!(tunnel::connect))
+        .routes(routes!(desktop::list))
+        .routes(routes!(desktop::download))
         .routes(routes!(keys::create_key))
         .routes(routes!(keys::create_token))
         .routes(routes!(account::describe))

@@ -55,7 +55,8 @@ impl Listeners {
     ) -> Result<Self> {
         let mut listeners = Self { s3: None, web: None, renewals: Vec::new() };
         if let Some(listen) = config.web.listen {
-            listeners.open_web(env, config, listen, secret.clone(), &view).await?;
+            let own = net::Credentials::from_pem(credentials)?;
+            listeners.open_web(env, config, listen, own.trust(), secret.clone(), &view).await?;
         }
         if let Some(listen) = config.s3.listen {
             listeners.open_s3(env, config, listen, credentials, secret, view).await?;
@@ -68,6 +69,7 @@ impl Listeners {
         env: &Env,
         config: &NodeConfig,
         listen: SocketAddr,
+        trust: &net::Trust,
         secret: ClusterSecret,
         view: &View,
     ) -> Result<()> {
@@ -93,6 +95,9 @@ impl Listeners {
             can_browse_people: config.browse_people,
             brand: config.brand(env)?,
             node_address,
+            authority: trust.to_pem(),
+            has_tunnel: config.tunnel,
+            desktop_dir: config.desktop_dir.clone(),
             s3,
             mailer,
             proxies: config.proxies.clone(),

@@ -282,7 +282,9 @@ mod tests {
         let [one, two, three] = [1, 2, 3].map(|number| SocketAddr::from(([10, 0, 0, number], 7400)));
         let hosts = vec!["files.example.org:7400".parse().unwrap()];
         let file = CredentialFile { endpoints: vec![one], identity: "PEM".into(), token: None };
-        StoredCredentials { hosts: hosts.clone(), file }.save(&*env.disk, &home.join(ADMIN_FILE)).unwrap();
+        StoredCredentials { hosts: hosts.clone(), ..file.into() }
+            .save(&*env.disk, &home.join(ADMIN_FILE))
+            .unwrap();
         update_admin_nodes(&env, &home, &[one], &[one, two]);
         update_admin_nodes(&env, &home, &[one, two], &[two, three]);
         let stored = StoredCredentials::load(&*env.disk, &home.join(ADMIN_FILE)).unwrap();

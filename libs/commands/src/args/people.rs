@@ -20,17 +20,26 @@ pub struct PasswordArgs {
 /// Arguments of `login`.
 #[derive(Clone, Debug, Args)]
 pub struct LoginRequest {
-    /// Your login name
-    #[arg(value_parser = login, required_unless_present = "sso", conflicts_with = "sso")]
-    pub login: Option<Login>,
+    /// The web app's address, to approve this device in a browser; or your login name, to use a password
+    #[arg(value_name = "ADDRESS|LOGIN", value_parser = login_target, conflicts_with = "sso")]
+    pub target: Option<LoginTarget>,
+    /// With an address: refuse an approval by anybody else
+    #[arg(long = "as", value_name = "LOGIN", value_parser = login, conflicts_with = "sso")]
+    pub expected: Option<Login>,
+    /// With an address: only print the page and the code, for a browser on another machine
+    #[arg(long, conflicts_with = "sso")]
+    pub no_browser: bool,
+    /// Also trust this certificate authority (PEM) for the web address
+    #[arg(long, value_name = "FILE")]
+    pub ca_file: Option<std::path::PathBuf>,
     /// Sign in through your organisation's identity provider in a browser
     #[arg(long, conflicts_with_all = ["code", "password_stdin"])]
     pub sso: bool,
     /// Use a browser on another machine, and paste the URL that it is redirected to
     #[arg(long, requires = "sso")]
     pub paste: bool,
-    /// Connection string printed by `admin user create`, or a file containing it; defaults to the cluster in the
-    /// current credential file
+    /// The web app's address, the connection string printed by `admin user create`, or a file containing that;
+    /// defaults to the cluster in the current credential file
     #[arg(long, value_name = "LINE")]
     pub cluster: Option<String>,
     /// Device name; defaults to the host name
@@ -42,6 +51,22 @@ pub struct LoginRequest {
     /// Password input options.
     #[command(flatten)]
     pub password: PasswordArgs,
+}
+
+/// The argument of `login`.
+#[derive(Clone, Debug)]
+pub enum LoginTarget {
+    /// The web app's address, as typed.
+    Address(String),
+    /// A login name. One that looks like a host name may still be an address.
+    Login(Login),
+}
+
+fn login_target(text: &str) -> Result<LoginTarget, String> {
+    match login(text) {
+        Err(_) if text.contains([':', '/']) => Ok(LoginTarget::Address(text.to_owned())),
+        parsed => parsed.map(LoginTarget::Login),
+    }
 }
 
 /// Commands of `codes`.

@@ -1,7 +1,6 @@
 //! One gRPC channel.
 
 use std::net::SocketAddr;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::task::{Context, Poll};
 
@@ -11,7 +10,6 @@ use futures::future::BoxFuture;
 use http::Uri;
 use http::uri::PathAndQuery;
 use hyper_util::rt::TokioIo;
-use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 use tonic::client::Grpc;
 use tonic::transport::{Channel, Endpoint};
@@ -21,12 +19,12 @@ use types::limits::HANDSHAKE_MS_MAX;
 use types::{Error, Result};
 
 use super::attempt::{Failure, deadline_ms};
-use super::dialer::{Dialer, secure};
+use super::dialer::Dialer;
 use crate::frame::{Frame, Hello};
 use crate::grpc::{FirstFailure, FrameCodec, MESSAGE_SIZE_MAX, METHOD, WINDOW, Watched};
 use crate::limits::{HEARTBEAT_MS, PEER_SILENCE_MS_MAX};
 use crate::tls::Socket;
-use crate::{Counters, Request, explain, hello, tls};
+use crate::{Request, explain, hello, tls};
 
 pub(super) struct GrpcLink {
     channel: Channel,
@@ -37,12 +35,7 @@ pub(super) struct GrpcLink {
 impl GrpcLink {
     pub(super) async fn open(dialer: &Dialer, address: SocketAddr) -> Result<Self> {
         let failure = FirstFailure::default();
-        let connector = Connector {
-            address,
-            tls: dialer.control.clone(),
-            counters: dialer.counters.clone(),
-            failure: failure.clone(),
-        };
+        let connector = Connector { address, dialer: dialer.clone(), failure: failure.clone() };
         // The connector does TLS itself, so for the library this is plain HTTP/2.
         let endpoint = Endpoint::from_shared(format!("http://{address}"))
             .map_err(|e| Error::invalid(format!("address {address}: {e}")))?
@@ -98,8 +91,7 @@ impl GrpcLink {
 /// Opens the stream below HTTP/2.
 struct Connector {
     address: SocketAddr,
-    tls: TlsConnector,
-    counters: Arc<Counters>,
+    dialer: Dialer,
     failure: FirstFailure,
 }
 
@@ -113,10 +105,10 @@ impl HttpService<Uri> for Connector {
     }
 
     fn call(&mut self, _uri: Uri) -> Self::Future {
-        let (tls, address) = (self.tls.clone(), self.address);
-        let (counters, failure) = (self.counters.clone(), self.failure.clone());
+        let (dialer, address) = (self.dialer.clone(), self.address);
+        let (counters, failure) = (dialer.counters.clone(), self.failure.clone());
         async move {
-            let io = secure(&tls, address).await?;
+            let io = dialer.secure(&dialer.control, dialer.connect(address).await?).await?;
             if io.get_ref().1.alpn_protocol() != Some(tls::ALPN_CONTROL) {
                 return Err(explain::other_protocol());
             }

@@ -1,15 +1,17 @@
 //! One connection, whatever its transport.
 
 use env::time::{self, Instant};
+use proto::Method;
 use types::{Error, Result};
 
 use super::attempt::Failure;
 use super::dialer::Dialer;
 use super::grpc::GrpcLink;
+use super::liveness::Liveness;
 use super::quic::QuicLink;
 use super::tcp::TcpLink;
 use crate::frame::Frame;
-use crate::{Request, Target, Transport};
+use crate::{Request, Target, Transport, explain};
 
 /// One connection that is ready for requests.
 pub(super) enum Link {
@@ -21,10 +23,11 @@ pub(super) enum Link {
 impl Link {
     /// Opens a connection and greets the server.
     pub(super) async fn open(dialer: &Dialer, target: Target) -> Result<Self> {
-        let link = match target.transport {
-            Transport::Tcp => Link::Tcp(TcpLink::open(dialer, target.address).await?),
-            Transport::Quic => Link::Quic(QuicLink::open(dialer, target.address).await?),
-            Transport::Grpc => Link::Grpc(GrpcLink::open(dialer, target.address).await?),
+        let link = match (target.transport, &dialer.roaming) {
+            (Transport::Quic, Some(roaming)) => roaming.open(dialer, target).await?,
+            (Transport::Quic, None) => Link::Quic(QuicLink::open(dialer, target.address).await?),
+            (Transport::Tcp, _) => Link::Tcp(TcpLink::open(dialer, target.address).await?),
+            (Transport::Grpc, _) => Link::Grpc(GrpcLink::open(dialer, target.address).await?),
         };
         link.check_server(target)?;
         Ok(link)
@@ -47,6 +50,7 @@ impl Link {
     }
 
     pub(super) async fn call(&self, request: Request, deadline: Instant) -> Result<Frame, Failure> {
+        let (liveness, is_work) = (self.liveness(), request.method != Method::PullJournal as u16);
         let exchange = async {
             match self {
                 Link::Tcp(link) => link.call(request, deadline).await,
@@ -55,11 +59,19 @@ impl Link {
                 Link::Grpc(link) => Box::pin(link.call(request, deadline)).await,
             }
         };
-        time::timeout_at(deadline, exchange).await.unwrap_or_else(|time::Elapsed| {
-            Err(Failure::broken(Error::unavailable(
-                "no answer in time; the peer is slow or stuck, try again",
-            )))
-        })
+        let answer = match liveness {
+            Some(liveness) => liveness.attend(is_work, deadline, exchange).await,
+            None => time::timeout_at(deadline, exchange).await,
+        };
+        answer.unwrap_or_else(|time::Elapsed| Err(Failure::broken(explain::late())))
+    }
+
+    fn liveness(&self) -> Option<&Liveness> {
+        match self {
+            Link::Tcp(link) => link.liveness(),
+            Link::Quic(link) => link.liveness.as_deref(),
+            Link::Grpc(_) => None,
+        }
     }
 
     pub(super) fn is_alive(&self) -> bool {

@@ -4,13 +4,14 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
-use env::time::{self, Instant};
+use env::time::{self, Duration, Instant};
 use futures::FutureExt;
 use futures::future::{BoxFuture, Shared};
 use types::{Error, Result};
 
 use super::dialer::Dialer;
 use super::link::Link;
+use super::roaming::Roaming;
 use crate::limits::QUIC_SHARED_REQUEST_COUNT;
 use crate::{Reply, Request, Target, Transport};
 
@@ -36,7 +37,7 @@ impl Pool {
     }
 
     /// Calls over the least busy connection. A request that was provably not sent is tried once more, over a new one.
-    pub(super) async fn call(&self, request: Request, deadline: Instant) -> Result<Reply> {
+    pub(super) async fn call(&self, request: Request, mut deadline: Instant) -> Result<Reply> {
         let share = if self.target.transport == Transport::Quic { QUIC_SHARED_REQUEST_COUNT } else { 1 };
         let load = |slot: &&PoolSlot| slot.in_flight.load(Relaxed) / share;
         let slot = self.slots.iter().min_by_key(load).expect("a pool has a connection");
@@ -44,13 +45,22 @@ impl Pool {
         let _in_flight = InFlightGuard(slot);
         let mut may_retry = true;
         loop {
-            let link = self.link(slot, deadline).await.map_err(|e| e.context(self.target))?;
+            // On a slow link, the time that a connection needs to open is not the request's.
+            let grace = self.dialer.roaming.as_ref().map_or(Duration::ZERO, Roaming::opening_time);
+            let asked = time::now();
+            let link = self.link(slot, deadline + grace).await.map_err(|e| e.context(self.target))?;
+            deadline += asked.elapsed().min(grace);
             match link.call(request.clone(), deadline).await {
                 Ok(frame) => return frame.into_result(),
                 Err(failure) if failure.unsent && may_retry => may_retry = false,
                 Err(failure) => return Err(failure.error.context(self.target)),
             }
         }
+    }
+
+    /// Whether a call is waiting for its answer, which keeps a connection open.
+    pub(super) fn is_in_use(&self) -> bool {
+        self.slots.iter().any(|slot| slot.in_flight.load(Relaxed) > 0)
     }
 
     async fn link(&self, slot: &PoolSlot, deadline: Instant) -> Result<Arc<Link>> {

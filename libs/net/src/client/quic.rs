@@ -1,28 +1,29 @@
 //! One QUIC connection: one stream per request.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
-use env::time::{self, Instant};
+use env::time::{Duration, Instant};
+use futures::FutureExt;
 use quinn::crypto::rustls::QuicClientConfig;
-use quinn::{Connection, Endpoint, SendStream, Side, TokioRuntime};
-use types::limits::{CONNECT_MS_MAX, HANDSHAKE_MS_MAX};
+use quinn::{Connection, Endpoint, SendStream, TokioRuntime};
 use types::{Error, Identity, Result};
 
 use super::attempt::{Failure, deadline_ms};
 use super::dialer::Dialer;
+use super::liveness::{Liveness, Probe, Reading};
 use super::unreachable_watcher::UnreachableWatcher;
+use super::usage::Usage;
 use crate::frame::{Frame, Hello};
-use crate::limits::QUIC_UNUSED_TIMEOUT;
 use crate::pki::NODE_DNS_NAME;
-use crate::quic::{ABANDONED, GONE, UNUSED, read_frame, transport_config, write_frame};
+use crate::quic::{ABANDONED, End, GONE, UNUSED, read_frame, transport_config, write_frame};
 use crate::{Counters, Request, explain, hello, quic};
 
 pub(super) fn config(tls: &rustls::ClientConfig) -> Result<quinn::ClientConfig> {
     let crypto =
         QuicClientConfig::try_from(tls.clone()).map_err(|e| Error::internal(format!("QUIC: {e}")))?;
     let mut config = quinn::ClientConfig::new(Arc::new(crypto));
-    config.transport_config(transport_config(Side::Client, 0));
+    config.transport_config(transport_config(End::Steady, 0));
     Ok(config)
 }
 
@@ -30,6 +31,8 @@ pub(super) struct QuicLink {
     connection: Connection,
     counters: Arc<Counters>,
     usage: Arc<Usage>,
+    /// `None` unless the client is roaming.
+    pub(super) liveness: Option<Arc<Liveness>>,
     /// The server's certified identity.
     pub(super) server: Identity,
 }
@@ -46,22 +49,40 @@ impl QuicLink {
                 () = unreachable_watcher.refused() => Err(explain::refused()),
             }
         };
-        let connection = explain::within(CONNECT_MS_MAX, connect).await?;
+        let connection = explain::within(dialer.connect_ms(), connect).await?;
         let usage = Arc::new(Usage::default());
         env::task::spawn(guard(connection.clone(), unreachable_watcher, usage.clone()));
         let (server, _) = quic::peer(&connection)?;
-        let link = Self { connection, counters: dialer.counters.clone(), usage, server };
-        let ours = hello::ours(dialer.own.trust().cluster());
+        let mut link = Self { connection, counters: dialer.counters.clone(), usage, liveness: None, server };
+        let ours = dialer.hello();
         let greet = async {
             let first = link
                 .exchange(Frame::hello(&ours).with_session_token(dialer.own.pass()))
                 .await
                 .map_err(|failure| failure.error)?;
-            hello::check(&ours, &Hello::decode(&first)?)
+            let theirs = Hello::decode(&first)?;
+            hello::check(&ours, &theirs).map(|()| hello::is_roaming(&ours, &theirs))
         };
         // A certificate rejection arrives only now, as a connection close.
-        explain::within(HANDSHAKE_MS_MAX, greet).await.map_err(|e| link.end_reason().unwrap_or(e))?;
+        let may_idle = explain::within(dialer.handshake_ms(), greet)
+            .await
+            .map_err(|e| link.end_reason().unwrap_or(e))?;
+        link.liveness = dialer.roaming.is_some().then(|| link.watch(may_idle));
         Ok(link)
+    }
+
+    /// Starts a task that closes the connection when the server falls silent.
+    fn watch(&self, may_idle: bool) -> Arc<Liveness> {
+        let liveness = Arc::new(Liveness::new(may_idle, self.connection.rtt()));
+        let (watched, probe) =
+            (liveness.clone(), QuicProbe { connection: self.connection.clone(), may_idle });
+        env::task::spawn(async move {
+            tokio::select! {
+                _ = probe.connection.closed() => {}
+                () = watched.until_silent(&probe) => probe.connection.close(GONE, b""),
+            }
+        });
+        liveness
     }
 
     pub(super) async fn call(&self, request: Request, deadline: Instant) -> Result<Frame, Failure> {
@@ -89,6 +110,29 @@ impl QuicLink {
     }
 }
 
+struct QuicProbe {
+    connection: Connection,
+    may_idle: bool,
+}
+
+impl Probe for QuicProbe {
+    const SILENCE_MIN: Duration = Duration::ZERO;
+
+    fn read(&self) -> Reading {
+        let stats = self.connection.stats();
+        let (received, sent) = (stats.udp_rx.bytes, stats.udp_tx.bytes);
+        Reading { received, sent, backlog: 0, round_trip: stats.path.rtt }
+    }
+
+    /// Dropping a stream sends its end. Older servers accept only streams in both directions.
+    fn ping(&self) {
+        match self.may_idle {
+            true => drop(self.connection.open_uni().now_or_never()),
+            false => drop(self.connection.open_bi().now_or_never()),
+        }
+    }
+}
+
 /// Each connection gets its own endpoint. Receiving can then use several cores, and the socket can be
 /// connected, which is needed to detect an unreachable port.
 fn endpoint(address: SocketAddr) -> Result<(Endpoint, UnreachableWatcher)> {
@@ -109,48 +153,10 @@ fn endpoint(address: SocketAddr) -> Result<(Endpoint, UnreachableWatcher)> {
 
 /// Closes the connection when the server's process is gone or the connection is idle.
 async fn guard(connection: Connection, unreachable_watcher: UnreachableWatcher, usage: Arc<Usage>) {
-    let retire = async {
-        while !usage.close_if_unused(|| connection.close(UNUSED, b"")) {
-            time::sleep(QUIC_UNUSED_TIMEOUT).await;
-        }
-    };
     tokio::select! {
         _ = connection.closed() => {}
         () = unreachable_watcher.refused() => connection.close(GONE, b""),
-        () = retire => {}
-    }
-}
-
-/// Whether a connection is needed.
-#[derive(Default)]
-struct Usage(Mutex<UsageState>);
-
-#[derive(Default)]
-struct UsageState {
-    /// Every request in flight holds a clone.
-    in_flight: Arc<()>,
-    /// No request was in flight at the last check, and none has begun since.
-    is_unused: bool,
-}
-
-impl Usage {
-    /// Counts a request until the result is dropped.
-    fn begin(&self) -> Arc<()> {
-        let mut state = self.0.lock().expect("lock poisoned");
-        state.is_unused = false;
-        state.in_flight.clone()
-    }
-
-    /// Calls `close` and returns true if there was no request since the previous check. The lock makes a concurrent
-    /// request either prevent that or fail as unsent, in which case the pool sends it over a new connection.
-    fn close_if_unused(&self, close: impl FnOnce()) -> bool {
-        let mut state = self.0.lock().expect("lock poisoned");
-        if state.is_unused {
-            close();
-            return true;
-        }
-        state.is_unused = Arc::strong_count(&state.in_flight) == 1;
-        false
+        () = usage.retire(|| connection.close(UNUSED, b"")) => {}
     }
 }
 
@@ -169,22 +175,5 @@ impl Drop for Sending {
         if let Some(stream) = &mut self.0 {
             let _ = stream.reset(ABANDONED);
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_connection_closes_only_after_a_whole_period_without_requests() {
-        let usage = Usage::default();
-        let closes = || usage.close_if_unused(|| {});
-        let long_poll = usage.begin();
-        assert_eq!([closes(), closes(), closes()], [false; 3]);
-        drop(long_poll);
-        assert!(!closes());
-        drop(usage.begin());
-        assert_eq!([closes(), closes()], [false, true]);
     }
 }

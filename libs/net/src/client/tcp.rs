@@ -5,17 +5,18 @@ use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use env::time::{Duration, Instant};
-use tokio::io::AsyncRead;
+use env::time::{self, Duration, Instant};
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::{mpsc, oneshot};
-use types::limits::HANDSHAKE_MS_MAX;
 use types::{Error, Identity, Result};
 
 use super::attempt::{Failure, deadline_ms};
-use super::dialer::{Dialer, secure};
+use super::dialer::Dialer;
+use super::liveness::{Liveness, Probe, Reading};
+use super::usage::Usage;
 use crate::frame::{Frame, Hello, Kind};
-use crate::limits::PEER_SILENCE_MS_MAX;
-use crate::tcp::{FrameReader, QUEUE_COUNT_MAX, write_frames, write_now};
+use crate::limits::{PEER_SILENCE_MS_MAX, ROAMING_TCP_SILENCE_MIN};
+use crate::tcp::{Arrivals, FrameReader, QUEUE_COUNT_MAX, write_frames, write_now};
 use crate::{Request, explain, hello, tls};
 
 /// TLS plaintext buffer size. Fits a whole batch, to minimize system calls.
@@ -25,13 +26,23 @@ pub(super) struct TcpLink {
     queue: mpsc::Sender<Frame>,
     pending: Arc<Pending>,
     next_id: AtomicU64,
+    /// `None` unless the client is roaming.
+    watched: Option<Arc<Watched>>,
     /// The server's certified identity.
     pub(super) server: Identity,
 }
 
 impl TcpLink {
     pub(super) async fn open(dialer: &Dialer, address: SocketAddr) -> Result<Self> {
-        let mut stream = secure(&dialer.native, address).await?;
+        Self::over(dialer, dialer.connect(address).await?).await
+    }
+
+    /// Starts TLS on a stream that leads to a node, and greets it.
+    pub(super) async fn over<S>(dialer: &Dialer, socket: S) -> Result<Self>
+    where
+        S: AsyncRead + AsyncWrite + Send + Unpin + 'static,
+    {
+        let mut stream = dialer.secure(&dialer.native, socket).await?;
         if stream.get_ref().1.alpn_protocol() != Some(tls::ALPN_NATIVE) {
             return Err(explain::other_protocol());
         }
@@ -40,40 +51,99 @@ impl TcpLink {
         let (read, mut write) = tokio::io::split(stream);
         let counters = dialer.counters.clone();
         let mut reader = FrameReader::new(read, Duration::from_millis(PEER_SILENCE_MS_MAX), counters.clone());
-        let ours = hello::ours(dialer.own.trust().cluster());
+        if dialer.roaming.is_some() {
+            reader.allow_idling();
+        }
+        let (ours, greeted) = (dialer.hello(), time::now());
+        let first = Frame::hello(&ours).with_session_token(dialer.own.pass());
+        let sent = AtomicU64::new(first.size() as u64);
         let greet = async {
             // If the write fails, the read reports why: a certificate rejection arrives only now.
-            let _ =
-                write_now(&mut write, Frame::hello(&ours).with_session_token(dialer.own.pass()), &counters)
-                    .await;
-            hello::check(&ours, &Hello::decode(&reader.frame().await?)?)
+            let _ = write_now(&mut write, first, &counters).await;
+            let theirs = Hello::decode(&reader.frame().await?)?;
+            hello::check(&ours, &theirs).map(|()| hello::is_roaming(&ours, &theirs))
         };
-        explain::within(HANDSHAKE_MS_MAX, greet).await?;
+        let may_idle = explain::within(dialer.handshake_ms(), greet).await?;
 
         let (queue, mut queued) = mpsc::channel(QUEUE_COUNT_MAX);
-        let pending = Arc::<Pending>::default();
-        let waiting = pending.clone();
+        let (pending, round_trip) = (Arc::<Pending>::default(), greeted.elapsed());
+        let watched = dialer.roaming.is_some().then(|| {
+            let (liveness, usage) = (Liveness::new(may_idle, round_trip), Usage::default());
+            let (arrivals, queue) = (reader.arrivals.clone(), queue.downgrade());
+            Arc::new(Watched { liveness, usage, arrivals, queue, sent, round_trip, may_idle })
+        });
+        let (waiting, watch) = (pending.clone(), watched.clone());
         env::task::spawn(async move {
             let end = tokio::select! {
                 end = receive(&mut reader, &waiting) => end,
-                end = write_frames(&mut write, &mut queued, &counters) => end,
+                end = write_frames(&mut write, &mut queued, &counters, may_idle) => end,
+                Some(end) = async { Some(watch.as_ref()?.end().await) } => end,
             };
             waiting.end(end.err().unwrap_or_else(explain::closed), queued);
         });
-        Ok(Self { queue, pending, next_id: AtomicU64::new(1), server })
+        Ok(Self { queue, pending, next_id: AtomicU64::new(1), watched, server })
     }
 
     pub(super) async fn call(&self, request: Request, deadline: Instant) -> Result<Frame, Failure> {
+        let _in_flight = self.watched.as_ref().map(|watched| watched.usage.begin());
         let id = self.next_id.fetch_add(1, Relaxed);
         let mut answer = self.pending.expect(id)?;
-        if self.queue.send(Frame::request(id, request, deadline_ms(deadline))).await.is_err() {
+        let frame = Frame::request(id, request, deadline_ms(deadline));
+        let size = frame.size() as u64;
+        if self.queue.send(frame).await.is_err() {
             return Err(Failure::unsent(explain::closed()));
+        }
+        if let Some(watched) = &self.watched {
+            watched.sent.fetch_add(size, Relaxed);
         }
         (&mut answer.response).await.unwrap_or_else(|_| Err(Failure::broken(explain::closed())))
     }
 
     pub(super) fn is_alive(&self) -> bool {
         self.pending.lock().close_reason.is_none()
+    }
+
+    pub(super) fn liveness(&self) -> Option<&Liveness> {
+        self.watched.as_ref().map(|watched| &watched.liveness)
+    }
+}
+
+/// What a roaming client knows about its connection.
+struct Watched {
+    liveness: Liveness,
+    usage: Usage,
+    arrivals: Arc<Arrivals>,
+    queue: mpsc::WeakSender<Frame>,
+    /// Bytes queued so far.
+    sent: AtomicU64,
+    round_trip: Duration,
+    may_idle: bool,
+}
+
+impl Watched {
+    /// Completes when the connection is dead or no longer needed.
+    async fn end(&self) -> Result<()> {
+        tokio::select! {
+            () = self.liveness.until_silent(self) => Err(explain::silent()),
+            () = self.usage.retire(|| {}) => Ok(()),
+        }
+    }
+}
+
+impl Probe for Watched {
+    const SILENCE_MIN: Duration = ROAMING_TCP_SILENCE_MIN;
+
+    /// What the kernel has taken may wait there for long, so only the server's echo counts as sent.
+    fn read(&self) -> Reading {
+        let (received, sent) = (self.arrivals.size.load(Relaxed), self.arrivals.acknowledged.load(Relaxed));
+        let backlog = if self.may_idle { self.sent.load(Relaxed).saturating_sub(sent) } else { 0 };
+        Reading { received, sent, backlog, round_trip: self.round_trip }
+    }
+
+    fn ping(&self) {
+        if self.queue.upgrade().is_some_and(|queue| queue.try_send(Frame::ping()).is_ok()) {
+            self.sent.fetch_add(Frame::ping().size() as u64, Relaxed);
+        }
     }
 }
 

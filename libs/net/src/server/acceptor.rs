@@ -18,7 +18,7 @@ use types::{Error, Serial};
 
 use super::stop::Stop;
 use crate::client_identity::RevocationWatcher;
-use crate::limits::{ACCEPT_PAUSE, CONNECTION_COUNT_MAX};
+use crate::limits::{ACCEPT_PAUSE, CONNECTION_COUNT_MAX, SLOW_HANDSHAKE_MS_MAX};
 use crate::tls::{self, Socket};
 use crate::{Caller, ClientIdentity, Transport, explain};
 
@@ -87,7 +87,7 @@ async fn secure(
     transport: Transport,
 ) -> Option<(TlsStream<Socket>, Caller, Option<Serial>)> {
     let accept = tls.accept(tls::socket(socket)).into_fallible();
-    let handshake = time::timeout(Duration::from_millis(HANDSHAKE_MS_MAX), accept);
+    let handshake = time::timeout(Duration::from_millis(SLOW_HANDSHAKE_MS_MAX), accept);
     let (error, socket) = match handshake.await {
         Ok(Ok(stream)) => {
             let (_, session) = stream.get_ref();

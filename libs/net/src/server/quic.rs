@@ -6,7 +6,7 @@ use std::sync::Arc;
 use env::task::JoinSet;
 use env::time::{self, Duration};
 use quinn::crypto::rustls::QuicServerConfig;
-use quinn::{Connection, Endpoint, RecvStream, SendStream, Side, TokioRuntime};
+use quinn::{Connection, Endpoint, RecvStream, SendStream, TokioRuntime};
 use tokio::sync::mpsc;
 use types::limits::HANDSHAKE_MS_MAX;
 use types::{Error, Result};
@@ -16,10 +16,12 @@ use super::stop::Stop;
 use crate::admission::ConnectionQuota;
 use crate::dispatcher::{ConnectionPeer, Dispatcher, ResponseSink};
 use crate::frame::{Frame, Kind};
-use crate::limits::FINAL_FLUSH_TIMEOUT;
-use crate::limits::{CONNECTION_COUNT_MAX, CONNECTION_REQUEST_COUNT_MAX, LATCH_COUNT};
+use crate::limits::{
+    CONNECTION_COUNT_MAX, CONNECTION_REQUEST_COUNT_MAX, FINAL_FLUSH_TIMEOUT, LATCH_COUNT,
+    ROAMING_SILENCE_MAX, SLOW_HANDSHAKE_MS_MAX, TRANSFER_TIME_MAX,
+};
 use crate::quic::{
-    ABANDONED, REJECTED, STOPPING, read_frame, read_payload, read_prefix, transport_config, write_frame,
+    ABANDONED, End, REJECTED, STOPPING, read_frame, read_payload, read_prefix, transport_config, write_frame,
 };
 use crate::{Caller, ClientIdentity, Counters, Transport, explain, quic};
 
@@ -32,7 +34,7 @@ pub(super) fn bind(address: SocketAddr, tls: &rustls::ServerConfig) -> Result<En
     let crypto =
         QuicServerConfig::try_from(tls.clone()).map_err(|e| Error::internal(format!("QUIC: {e}")))?;
     let mut config = quinn::ServerConfig::with_crypto(Arc::new(crypto));
-    config.transport_config(transport_config(Side::Server, INITIAL_STREAM_COUNT));
+    config.transport_config(transport_config(End::Server, INITIAL_STREAM_COUNT));
     let make = || {
         let socket = UdpSocket::bind(address)?;
         quic::enlarge_buffers(&socket)?;
@@ -62,7 +64,7 @@ pub(super) async fn serve(
         let (dispatcher, own, stop) = (dispatcher.clone(), own.clone(), stop.clone());
         connections.spawn(async move {
             let handshake = async { incoming.await.map_err(|e| explain::from_quic(&e)) };
-            match explain::within(HANDSHAKE_MS_MAX, handshake).await {
+            match explain::within(SLOW_HANDSHAKE_MS_MAX, handshake).await {
                 Ok(accepted) => serve_until_revoked(accepted, dispatcher, &own, stop).await,
                 Err(error) => tracing::debug!(%error, "refused a caller"),
             }
@@ -93,7 +95,7 @@ async fn serve_until_revoked(
 
 async fn connection(connection: Connection, caller: Caller, dispatcher: Arc<Dispatcher>, mut stop: Stop) {
     let address = caller.address;
-    let peer = match explain::within(HANDSHAKE_MS_MAX, greet(caller, &connection, &dispatcher)).await {
+    let peer = match explain::within(SLOW_HANDSHAKE_MS_MAX, greet(caller, &connection, &dispatcher)).await {
         Ok(peer) => peer,
         Err(error) => {
             tracing::debug!(%address, %error, "refused a caller");
@@ -107,6 +109,8 @@ async fn connection(connection: Connection, caller: Caller, dispatcher: Arc<Disp
         let stream = tokio::select! {
             () = stop.wait() => break,
             () = peer.dismissed() => return connection.close(REJECTED, b"your permissions have changed"),
+            // QUIC has acknowledged it, which is all that a ping asks for.
+            Ok(_ping) = connection.accept_uni() => continue,
             stream = connection.accept_bi() => stream,
         };
         let Ok((send, receive)) = stream else { break };
@@ -117,8 +121,9 @@ async fn connection(connection: Connection, caller: Caller, dispatcher: Arc<Disp
         }
         let (dispatcher, busy) = (dispatcher.clone(), busy.clone());
         let (caller, quota) = (peer.caller.clone(), peer.quota.clone());
+        let roaming = peer.is_roaming.then(|| connection.clone());
         env::task::spawn(async move {
-            request(send, receive, &caller, &quota, &dispatcher).await;
+            request(send, receive, &caller, &quota, &dispatcher, roaming).await;
             drop(busy);
         });
     }
@@ -151,9 +156,10 @@ async fn request(
     caller: &Caller,
     quota: &ConnectionQuota,
     dispatcher: &Dispatcher,
+    roaming: Option<Connection>,
 ) {
     let prefix = time::timeout(
-        Duration::from_millis(HANDSHAKE_MS_MAX),
+        if roaming.is_some() { ROAMING_SILENCE_MAX } else { Duration::from_millis(HANDSHAKE_MS_MAX) },
         read_prefix(&mut receive, &dispatcher.counters),
     );
     let prefix = match prefix.await {
@@ -180,9 +186,18 @@ async fn request(
             return ReplyStream { stream: send, counters: &dispatcher.counters }.deliver(refusal).await;
         }
     };
-    match time::timeout_at(admission.deadline, read_payload(&mut receive, prefix, &dispatcher.counters)).await
-    {
+    let payload = read_payload(&mut receive, prefix, &dispatcher.counters);
+    let arrived = match &roaming {
+        None => time::timeout_at(admission.deadline, payload).await,
+        Some(connection) => tokio::select! {
+            biased;
+            arrived = time::timeout(TRANSFER_TIME_MAX, payload) => arrived,
+            () = stalled(connection) => Err(time::Elapsed),
+        },
+    };
+    match arrived {
         Ok(Ok(frame)) => {
+            let admission = if roaming.is_some() { admission.starting_now() } else { admission };
             let sink = ReplyStream { stream: send, counters: &dispatcher.counters };
             dispatcher.answer(caller, admission, frame.into_request(), sink).await;
         }
@@ -190,6 +205,17 @@ async fn request(
         Err(time::Elapsed) => {
             let late = Error::unavailable("the request did not arrive before its deadline; try a longer one");
             refuse(send, receive, &late, dispatcher).await;
+        }
+    }
+}
+
+/// Completes when a client in the middle of a request has gone, so that it no longer takes up its share of the server.
+async fn stalled(connection: &Connection) {
+    loop {
+        let before = connection.stats().udp_rx.datagrams;
+        time::sleep(ROAMING_SILENCE_MAX / 2).await;
+        if connection.stats().udp_rx.datagrams == before {
+            return;
         }
     }
 }

@@ -1,11 +1,11 @@
 //! Serves frames on TLS/TCP: many requests per connection, with responses in any order.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 
 use tokio::io::{AsyncRead, AsyncWrite, WriteHalf};
 use tokio::sync::mpsc;
 use tokio_rustls::server::TlsStream;
-use types::limits::HANDSHAKE_MS_MAX;
 use types::{Error, Result};
 
 use super::acceptor::{Acceptor, linger};
@@ -13,8 +13,8 @@ use super::stop::Stop;
 use crate::client_identity::RevocationWatcher;
 use crate::dispatcher::{ConnectionPeer, Dispatcher, ResponseSink};
 use crate::frame::{Frame, Kind};
-use crate::limits::SERVER_SILENCE_MAX;
-use crate::tcp::{FrameReader, QUEUE_COUNT_MAX, write_frames, write_now};
+use crate::limits::{ECHO_DELAY, SERVER_SILENCE_MAX, SLOW_HANDSHAKE_MS_MAX};
+use crate::tcp::{Arrivals, FrameReader, QUEUE_COUNT_MAX, write_frames, write_now};
 use crate::tls::Socket;
 use crate::{Caller, explain, tls};
 
@@ -49,7 +49,7 @@ async fn connection(
     let (read, mut write) = tokio::io::split(stream);
     let mut reader = FrameReader::new(read, SERVER_SILENCE_MAX, dispatcher.counters.clone());
     let greeted = if agreed {
-        explain::within(HANDSHAKE_MS_MAX, greet(caller, &dispatcher, &mut reader, &mut write)).await
+        explain::within(SLOW_HANDSHAKE_MS_MAX, greet(caller, &dispatcher, &mut reader, &mut write)).await
     } else {
         Err(explain::other_protocol())
     };
@@ -64,9 +64,14 @@ async fn connection(
         }
     };
     let (queue, mut queued) = mpsc::channel(QUEUE_COUNT_MAX);
+    if peer.is_roaming {
+        reader.allow_idling();
+    }
+    let echoes = echo(reader.arrivals.clone(), queue.downgrade());
     let receive = async {
         tokio::select! {
             () = stop.wait() => {}
+            () = echoes, if peer.is_roaming => {}
             result = receive(&mut reader, &peer, &dispatcher, queue.clone()) => if let Err(error) = result {
                 tracing::debug!(%address, %error, "closing the connection");
                 // Id 0 addresses the connection as a whole.
@@ -77,7 +82,7 @@ async fn connection(
     };
     let counters = dispatcher.counters.clone();
     let send = async {
-        let _ = write_frames(&mut write, &mut queued, &counters).await;
+        let _ = write_frames(&mut write, &mut queued, &counters, peer.is_roaming).await;
         // Later responses cannot be delivered.
         queued.close();
     };
@@ -89,6 +94,21 @@ async fn connection(
         () = &mut send => {}
         // In-flight responses can no longer be delivered.
         () = peer.dismissed() => {}
+    }
+}
+
+/// Acknowledges whatever a roaming client sends. It cannot ping while it uploads, and must still hear from us.
+async fn echo(arrivals: Arc<Arrivals>, queue: mpsc::WeakSender<Frame>) {
+    let mut acknowledged = 0;
+    loop {
+        arrivals.read.notified().await;
+        env::time::sleep(ECHO_DELAY).await;
+        let size = arrivals.size.load(Relaxed);
+        let Some(queue) = queue.upgrade() else { return };
+        if std::mem::replace(&mut acknowledged, size) != size {
+            // Behind a full queue, the client hears enough.
+            let _ = queue.try_send(Frame::echo(size));
+        }
     }
 }
 
@@ -122,6 +142,7 @@ async fn receive<R: AsyncRead + Unpin>(
         match dispatcher.admit(caller, quota, &prefix) {
             Ok(admission) => {
                 let request = reader.payload(prefix).await?.into_request();
+                let admission = if peer.is_roaming { admission.starting_now() } else { admission };
                 let (dispatcher, caller, queue) = (dispatcher.clone(), caller.clone(), queue.clone());
                 env::task::spawn(async move {
                     dispatcher.answer(&caller, admission, request, Queue(queue)).await

@@ -103,6 +103,8 @@ fn check_cluster_responses(table: &str) {
         ChangeAccount Denied
         PrepareCodes Denied
         CreateDevice Denied
+        AddDevice Denied
+        TrackApproval StaleEpoch
         ListDevices Denied
         RemoveDevice Denied
         ChangeGroup StaleEpoch

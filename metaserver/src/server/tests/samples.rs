@@ -8,6 +8,7 @@ use proto::accounts::{
     AccountChange, ChangeAccount, CreateAccount, CreateDevice, CreateKey, ExpireDevice, FetchAccount,
     FindAccounts, Invite, ListAccounts, ListDevices, PrepareCodes, Proof, RemoveDevice, SignIn,
 };
+use proto::approvals::{AddDevice, TrackApproval};
 use proto::audit::{Actor, BreakGlass, ListAuditEvents, Remember};
 use proto::backup::{BackUp, BackupStep, FetchBackupStatus, ListBackups};
 use proto::buckets::{
@@ -397,6 +398,8 @@ fn account_requests() -> Vec<Request> {
         }),
         of(PrepareCodes {}),
         of(CreateDevice { name: "t".into(), bounds: DeviceBounds::default(), valid_ms: None }),
+        of(AddDevice { name: "d".into() }),
+        of(TrackApproval::Poll { secret: [1; 32], device: "d".into(), from: [10, 0, 0, 9].into() }),
         of(ListDevices { login: login.clone() }),
         of(RemoveDevice { login, device: None }),
         of(ChangeGroup { tenant, group: group.clone(), change: GroupChange::Create }),

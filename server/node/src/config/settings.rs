@@ -166,6 +166,10 @@ pub struct WebConfig {
     pub logo_file: Option<PathBuf>,
     /// Trusted reverse proxies, whose forwarded client addresses are accepted.
     pub proxies: Vec<IpAddr>,
+    /// Lets native clients reach the nodes through the web port.
+    pub tunnel: bool,
+    /// The directory with the desktop client's packages.
+    pub desktop_dir: Option<PathBuf>,
 }
 
 /// Settings for search and thumbnails.

@@ -111,6 +111,18 @@ pub(super) const WEB_KEYS: &[Key] = &[
         set: |config, raw| store(&mut config.web.proxies, raw.addresses()),
         show: |config| list(config.web.proxies.iter()),
     },
+    Key {
+        name: "web.tunnel",
+        allowed: "true to let native clients reach the nodes through the web port, or false",
+        set: |config, raw| store(&mut config.web.tunnel, raw.flag()),
+        show: |config| toml::Value::Boolean(config.web.tunnel),
+    },
+    Key {
+        name: "web.desktop_dir",
+        allowed: "the path of a directory with the desktop client's packages, or \"\"",
+        set: |config, raw| store(&mut config.web.desktop_dir, raw.optional_path()),
+        show: |config| path_text(&config.web.desktop_dir),
+    },
 ];
 
 /// Validates and normalises `host`, `host:port` or `*.domain`.
@@ -136,6 +148,8 @@ impl Default for WebConfig {
             name: "CloudSync".to_owned(),
             logo_file: None,
             proxies: Vec::new(),
+            tunnel: true,
+            desktop_dir: None,
         }
     }
 }
@@ -148,6 +162,7 @@ impl WebConfig {
             .chain(&mut self.key_file)
             .chain(&mut self.hook_ca_file)
             .chain(&mut self.logo_file)
+            .chain(&mut self.desktop_dir)
     }
 
     /// Reads the logo.

@@ -1,0 +1,221 @@
+//! Tells a dead connection from an idle or a slow one, for roaming clients.
+//!
+//! Owns: when to ping, when silence is death, and how much a transfer extends a timeout.
+//! Knows nothing of: transports.
+
+use std::pin::pin;
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+
+use env::time::{self, Duration, Instant};
+use tokio::sync::Notify;
+
+use crate::limits::{
+    HEARTBEAT_MS, IDLE_PING_PERIOD, PEER_SILENCE_MS_MAX, ROAMING_SILENCE_MAX, SILENT_ROUND_TRIP_COUNT,
+    TRANSFER_SIZE_MIN, TRANSFER_TIME_MAX,
+};
+
+const HEARTBEAT: Duration = Duration::from_millis(HEARTBEAT_MS);
+
+/// A transport's view of its connection.
+pub(super) trait Probe {
+    /// Silence that never counts as death.
+    const SILENCE_MIN: Duration;
+
+    fn read(&self) -> Reading;
+
+    /// Sends something that the server acknowledges.
+    fn ping(&self);
+}
+
+/// A connection's totals at one time, in bytes.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Reading {
+    pub received: u64,
+    pub sent: u64,
+    /// Handed to the transport, and not yet in `sent`.
+    pub backlog: u64,
+    pub round_trip: Duration,
+}
+
+impl Reading {
+    fn is_transferring(&self, before: &Self) -> bool {
+        let moved = (self.received + self.sent).saturating_sub(before.received + before.sent);
+        (self.received > before.received && moved >= TRANSFER_SIZE_MIN) || self.backlog >= TRANSFER_SIZE_MIN
+    }
+
+    fn silence_max(&self) -> Duration {
+        (Duration::from_millis(PEER_SILENCE_MS_MAX) + self.round_trip * SILENT_ROUND_TRIP_COUNT)
+            .min(ROAMING_SILENCE_MAX)
+    }
+}
+
+/// The state that a connection's calls share with its watchdog.
+pub(super) struct Liveness {
+    /// False for an older server, which drops a silent client.
+    may_idle: bool,
+    /// The calls in flight that somebody is waiting for: all but long polls.
+    work_count: AtomicUsize,
+    called: Notify,
+    /// When a transfer was last seen, and the round trip.
+    pace: Mutex<(Instant, Duration)>,
+}
+
+impl Liveness {
+    pub(super) fn new(may_idle: bool, round_trip: Duration) -> Self {
+        let pace = Mutex::new((time::now(), round_trip));
+        Self { may_idle, work_count: AtomicUsize::new(0), called: Notify::new(), pace }
+    }
+
+    /// Runs a call. Its timeout starts again for as long as the connection is transferring: the server keeps to the
+    /// deadline once it has the request, so only the link can be the cause of a longer wait.
+    pub(super) async fn attend<T>(
+        &self,
+        is_work: bool,
+        deadline: Instant,
+        call: impl Future<Output = T>,
+    ) -> Result<T, time::Elapsed> {
+        let _work = is_work.then(|| Work::begin(&self.work_count));
+        self.called.notify_one();
+        let (mut call, mut end) = (pin!(call), deadline);
+        let timeout = deadline.saturating_duration_since(time::now());
+        loop {
+            if let Ok(answer) = time::timeout_at(end, &mut call).await {
+                return Ok(answer);
+            }
+            let (transferred, round_trip) = *self.pace.lock().expect("lock poisoned");
+            end = (deadline.max(transferred + timeout) + 2 * round_trip).min(deadline + TRANSFER_TIME_MAX);
+            if end <= time::now() {
+                return Err(time::Elapsed);
+            }
+        }
+    }
+
+    /// Completes when the server has not answered for too long. It counts its own looks rather than time, so a process
+    /// that was stopped does not blame the server.
+    pub(super) async fn until_silent<P: Probe>(&self, probe: &P) {
+        let (mut before, mut silence) = (probe.read(), Duration::ZERO);
+        loop {
+            let is_idle = self.may_idle && silence.is_zero() && self.work_count.load(Relaxed) == 0;
+            if is_idle && time::timeout(IDLE_PING_PERIOD, self.called.notified()).await.is_err() {
+                before = probe.read();
+                probe.ping();
+            }
+            time::sleep(HEARTBEAT).await;
+            let now = probe.read();
+            silence = if now.received > before.received { Duration::ZERO } else { silence + HEARTBEAT };
+            if silence > now.silence_max().max(P::SILENCE_MIN) {
+                return;
+            }
+            if !silence.is_zero() || !self.may_idle {
+                probe.ping();
+            }
+            let mut pace = self.pace.lock().expect("lock poisoned");
+            *pace = (if now.is_transferring(&before) { time::now() } else { pace.0 }, now.round_trip);
+            before = now;
+        }
+    }
+}
+
+/// Counts a call as work until it is dropped.
+struct Work<'a>(&'a AtomicUsize);
+
+impl<'a> Work<'a> {
+    fn begin(count: &'a AtomicUsize) -> Self {
+        count.fetch_add(1, Relaxed);
+        Self(count)
+    }
+}
+
+impl Drop for Work<'_> {
+    fn drop(&mut self) {
+        self.0.fetch_sub(1, Relaxed);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    //! All times are those of a paused clock.
+
+    use std::cell::{Cell, RefCell};
+    use std::future::pending;
+
+    use super::*;
+
+    /// A server that answers pings until `dies`, and receives `rate` bytes between two looks until then.
+    struct Server {
+        started: Instant,
+        dies: Duration,
+        rate: u64,
+        reading: Cell<Reading>,
+        pings: RefCell<Vec<Duration>>,
+    }
+
+    impl Server {
+        fn new(dies: u64, rate: u64, round_trip_ms: u64) -> Self {
+            let reading = Reading { round_trip: Duration::from_millis(round_trip_ms), ..Reading::default() };
+            let dies = Duration::from_secs(dies);
+            Self { started: time::now(), dies, rate, reading: reading.into(), pings: RefCell::default() }
+        }
+
+        fn answer(&self, size: u64) {
+            let now = self.reading.get();
+            if self.started.elapsed() < self.dies {
+                self.reading.set(Reading { received: now.received + size, ..now });
+            }
+        }
+
+        /// How long a call lasts that is never answered, and whether the connection was given up.
+        async fn ends_call(&self, may_idle: bool, is_work: bool, timeout: u64) -> (u64, bool) {
+            let liveness = Liveness::new(may_idle, self.reading.get().round_trip);
+            let call = liveness.attend(is_work, time::now() + Duration::from_secs(timeout), pending::<()>());
+            let is_dead = tokio::select! {
+                biased;
+                _ = call => false,
+                () = liveness.until_silent(self) => true,
+            };
+            (self.started.elapsed().as_secs(), is_dead)
+        }
+    }
+
+    impl Probe for Server {
+        const SILENCE_MIN: Duration = Duration::ZERO;
+
+        fn read(&self) -> Reading {
+            let reading = self.reading.get();
+            self.answer(self.rate);
+            reading
+        }
+
+        fn ping(&self) {
+            self.pings.borrow_mut().push(self.started.elapsed());
+            self.answer(30);
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_long_poll_pings_rarely_unless_the_server_is_old() {
+        let gaps =
+            |server: &Server| Vec::from_iter(server.pings.borrow().windows(2).map(|two| two[1] - two[0]));
+        let (new, old) = (Server::new(999, 0, 0), Server::new(9999, 0, 0));
+        assert_eq!(new.ends_call(true, false, 600).await, (600, false));
+        assert!(gaps(&new).len() > 20 && gaps(&new).iter().all(|gap| *gap >= IDLE_PING_PERIOD));
+        assert!(!old.ends_call(false, false, 600).await.1);
+        assert!(gaps(&old).iter().all(|gap| *gap == HEARTBEAT));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn death_is_noticed_quickly_only_while_work_is_pending_and_the_link_is_fast() {
+        for (is_work, round_trip_ms, seconds) in [(true, 1, 13), (true, 600, 22), (false, 1, 29)] {
+            let server = Server::new(10, 0, round_trip_ms);
+            assert_eq!(server.ends_call(true, is_work, 600).await, (seconds, true));
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_a_transfer_extends_a_timeout_and_not_for_ever() {
+        assert_eq!(Server::new(999, 0, 0).ends_call(true, true, 10).await, (10, false));
+        assert_eq!(Server::new(999, 0, 1000).ends_call(true, true, 10).await, (12, false));
+        assert_eq!(Server::new(999, 5000, 0).ends_call(true, true, 10).await, (130, false));
+    }
+}
