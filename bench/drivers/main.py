@@ -14,6 +14,7 @@ import builds
 import drive
 import files
 import find
+import office
 import recovery
 import s3
 import sync
@@ -27,6 +28,8 @@ DRIVERS = {
     "sync": sync.run,
     "sync-scale": sync.run_at_scale,
     "sync-rescan": sync.run_rescan,
+    "office": office.run,
+    "idle": office.run_idle,
     "drive": drive.run,
     "recovery": recovery.run,
     "rewind": recovery.run_rewind,

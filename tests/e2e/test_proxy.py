@@ -7,24 +7,19 @@ import socket
 import pytest
 import requests
 
-from harness import ROOT
 from harness.certificates import issue_certificate
+from harness.office import example
 from harness.proxies import start_caddy, start_nginx
 from harness.s3 import Gateway, all_keys, create_key, new_bucket, read
 from harness.web_api import PASSWORD, Browser, Upload, expect, sign_in
 
 pytestmark = [pytest.mark.slow, pytest.mark.root]
 
-PAGE = (ROOT / "docs/operations/proxy.md").read_text()
 WEB, S3, SHARED = "files.example.org", "s3.example.org", "www.example.org"
 PROXIES = {"nginx": start_nginx, "caddy": start_caddy}
 CLIENT = "127.0.0.9"
 # More than nginx accepts by default, and than the sockets hold.
 LARGE = os.urandom(30 << 20)
-
-
-def block(section, language):
-    return re.search(f"## {section}\\n.*?```{language}\n(.*?)```", PAGE, re.DOTALL)[1]
 
 
 @pytest.fixture
@@ -43,10 +38,10 @@ def names(monkeypatch):
 
 def deploy(cluster, proxy, section):
     """Starts the node and the proxy as a section of the manual says. Returns the certificate's authority."""
-    (cluster.work / "up.toml").write_text(block(section, "toml"))
+    (cluster.work / "up.toml").write_text(example(section, "toml"))
     cluster.up("--config", cluster.work / "up.toml")
     certificate = issue_certificate(cluster.sandbox, WEB, S3, SHARED)
-    site = block(section, proxy).replace("/etc/cloudsync/files.pem", str(certificate.chain))
+    site = example(section, proxy).replace("/etc/cloudsync/files.pem", str(certificate.chain))
     PROXIES[proxy](cluster.sandbox, site.replace("/etc/cloudsync/files.key", str(certificate.key)))
     return certificate.authority
 

@@ -5,7 +5,6 @@ KILLS and SAVES set the length of the runs. `-s` prints the longest wait for an 
 
 import os
 import random
-import re
 import shutil
 import signal
 import threading
@@ -56,12 +55,7 @@ class Typist:
 def test_nothing_is_lost_while_leaders_are_killed_and_paused(cluster):
     nodes = cluster.up_nodes("--nodes", 3, "--zones", 3, "--profile", "1+1")
     ports = {node: free_port() for node in (1, 2, 3)}
-    for node, port in ports.items():
-        nodes.config(node).write_text(
-            re.sub(r"(?m)^\[web\]\n(.+\n)*", "", nodes.config(node).read_text())
-            + f'\n[web]\nlisten = "127.0.0.1:{port}"\n'
-        )
-    nodes.start(*ports)
+    nodes.serve_web(ports)
     cluster.wait_for_voters()
     ann, token = cluster.user("ann"), token_in(cluster.work / "ann.cred")
     browsers = [Browser(f"http://127.0.0.1:{port}", authorization=f"Bearer {token}") for port in ports.values()]

@@ -50,6 +50,13 @@ class Nodes:
                 assert count, f"{config} has no {name}"
             config.write_text(text)
 
+    def serve_web(self, ports: dict[int, int]) -> None:
+        """Restarts nodes with the web app on these loopback ports."""
+        for node, port in ports.items():
+            others = re.sub(r"(?m)^\[web\]\n(.+\n)*", "", self.config(node).read_text())
+            self.config(node).write_text(f'{others}\n[web]\nlisten = "127.0.0.1:{port}"\n')
+        self.start(*ports)
+
     def log(self, node: int) -> str:
         """What the node has logged since `forget_logs`, or else ever."""
         written = (self.directory / f"node{node}/log").read_bytes()

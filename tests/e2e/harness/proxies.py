@@ -1,10 +1,13 @@
-"""Real reverse proxies. Start them only in a private network, since they listen on every address."""
+"""Real proxies. Start them only in a private network, since they listen on every address."""
 
+from collections.abc import Callable
 from pathlib import Path
 
 from harness.network import machine_network
-from harness.programs import Program, Sandbox
+from harness.programs import Process, Program, Sandbox
 from harness.waiting import eventually
+
+PROXY_PORT = 3128
 
 
 def start_nginx(sandbox: Sandbox, site: str, port: int = 443) -> None:
@@ -19,6 +22,14 @@ def start_caddy(sandbox: Sandbox, site: str, port: int = 443) -> None:
     (sandbox.directory / "Caddyfile").write_text("{\nadmin off\nauto_https off\nocsp_stapling off\n}\n" + site)
     _unpack(sandbox, "caddy", "usr/bin/caddy").with_env(XDG_DATA_HOME=sandbox.directory).spawn("run")
     _wait_for_port(sandbox, port)
+
+
+def start_tinyproxy(sandbox: Sandbox, wrap: Callable[[Program], Program], *settings: str) -> Process:
+    """Starts a forward proxy for port 443."""
+    (sandbox.directory / "tinyproxy.conf").write_text("\n".join([f"Port {PROXY_PORT}", "ConnectPort 443", *settings, ""]))
+    proxy = wrap(_unpack(sandbox, "tinyproxy-bin", "usr/bin/tinyproxy")).spawn("-d", "-c", "tinyproxy.conf")
+    _wait_for_port(sandbox, PROXY_PORT)
+    return proxy
 
 
 def _unpack(sandbox: Sandbox, package: str, program: str) -> Program:
