@@ -72,7 +72,7 @@ def edit(a: Device, b: Device) -> float:
 def edits(a: Device, b: Device) -> list[float]:
     for device in (a, b):
         device.once()
-        device.launch()
+        device.launch("daemon", "--page", "off")
         device.settle()
     seconds = sorted(edit(a, b) for _ in range(setting("OFFICE_EDITS", 50)))
     for device in (a, b):
@@ -112,7 +112,7 @@ def run_idle() -> None:
             device = Device(enrol(office, "a"), "a")
             choose(office, device.cloudsync, path)
             device.once()
-            daemon = device.launch()
+            daemon = device.launch("daemon", "--page", "off")
             device.settle()
             time.sleep(SETTLING_SECONDS)
             size, used = sum(traffic(office.laptop.link)), running_seconds(daemon)

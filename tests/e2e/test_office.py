@@ -25,7 +25,7 @@ def office(private_network, cluster):
 def start_syncing(cloudsync):
     device = Device(cloudsync, "laptop")
     device.once()
-    device.launch()
+    device.launch("daemon", "--page", "off")
     return device
 
 

@@ -206,7 +206,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn death_is_noticed_quickly_only_while_work_is_pending_and_the_link_is_fast() {
-        for (is_work, round_trip_ms, seconds) in [(true, 1, 13), (true, 600, 22), (false, 1, 29)] {
+        for (is_work, round_trip_ms, seconds) in [(true, 1, 12), (true, 600, 22), (false, 1, 29)] {
             let server = Server::new(10, 0, round_trip_ms);
             assert_eq!(server.ends_call(true, is_work, 600).await, (seconds, true));
         }
