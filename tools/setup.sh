@@ -5,6 +5,7 @@
 #   tools/setup.sh clients       also the test clients
 #   tools/setup.sh slow          also the programs and file systems of the slow tests
 #   tools/setup.sh acceptance    also the programs of the acceptance tests
+#   tools/setup.sh windows       also what builds that desktop package; or macos, linux-arm64, linux-x86_64
 set -euo pipefail
 
 say() { echo "setup: $*" >&2; }
@@ -20,11 +21,21 @@ if [ "${1:-}" = acceptance ]; then
 fi
 if [ "${1:-}" = slow ] || [ "${1:-}" = acceptance ]; then
     for pair in bindfs:bindfs git:git lowriter:libreoffice-writer mkfs.exfat:exfatprogs mkfs.ext4:e2fsprogs \
-        mkfs.xfs:xfsprogs mount.exfat-fuse:exfat-fuse ntfs-3g:ntfs-3g sqlite3:sqlite3 vim:vim; do
+        mkfs.xfs:xfsprogs mount.exfat-fuse:exfat-fuse nft:nftables ntfs-3g:ntfs-3g qemu-aarch64:qemu-user \
+        sqlite3:sqlite3 tinyproxy:tinyproxy-bin vim:vim; do
         PATH=$PATH:/usr/sbin:/sbin command -v "${pair%:*}" >/dev/null || missing+=("${pair#*:}")
     done
+    command -v wine >/dev/null || missing+=(wine wine64)
 fi
-if [ $# -gt 0 ]; then
+case ${1:-} in
+windows)
+    command -v x86_64-w64-mingw32-gcc >/dev/null || missing+=(gcc-mingw-w64-x86-64-win32)
+    command -v wixl >/dev/null || missing+=(wixl)
+    ;;
+linux-arm64) command -v aarch64-linux-gnu-gcc >/dev/null || missing+=(gcc-aarch64-linux-gnu libc6-dev-arm64-cross) ;;
+linux-x86_64) command -v x86_64-linux-gnu-gcc >/dev/null || missing+=(gcc-x86-64-linux-gnu libc6-dev-amd64-cross) ;;
+esac
+if [[ ${1:-} =~ ^(clients|slow|acceptance)$ ]]; then
     for client in openssl rclone restic s3cmd; do
         command -v "$client" >/dev/null || missing+=("$client")
     done

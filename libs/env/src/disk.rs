@@ -3,9 +3,11 @@
 //! All calls block, so use a dedicated thread or [`crate::task::blocking`].
 
 mod cause;
+mod codes;
 mod conformance;
 mod entry;
 mod faulty;
+#[cfg(unix)]
 mod real;
 mod sim;
 
@@ -13,6 +15,7 @@ use std::ffi::{OsStr, OsString};
 use std::fmt::Debug;
 use std::io;
 use std::ops::Range;
+#[cfg(unix)]
 use std::os::fd::BorrowedFd;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -21,11 +24,15 @@ use std::time::Duration;
 use bytes::BytesMut;
 use types::Nanos;
 
+#[cfg(windows)]
+pub use crate::windows::files::RealDisk;
 pub use cause::Cause;
 pub use entry::{FileKind, Metadata};
 pub(crate) use faulty::real_or_faulty;
 pub use faulty::{FAULTS_VARIABLE, FaultyDisk};
+#[cfg(unix)]
 pub use real::RealDisk;
+#[cfg(unix)]
 pub(crate) use real::RealFile;
 pub use sim::{DiskCounts, DiskFault, DiskFaults, DiskImage, FaultRule, SimDisk, When};
 
@@ -192,6 +199,7 @@ pub trait File: Send + Sync + Debug {
     }
 
     /// The system's handle; `None` for a simulated file.
+    #[cfg(unix)]
     fn descriptor(&self) -> Option<BorrowedFd<'_>> {
         None
     }

@@ -5,11 +5,14 @@
 //! Knows nothing of: the product.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
+#[cfg(target_os = "linux")]
 pub mod converter;
 pub mod disk;
+#[cfg(target_os = "linux")]
 pub mod fork_server;
 mod limits;
 pub mod mutant;
+#[cfg(target_os = "linux")]
 pub mod network;
 pub mod process;
 pub mod supervisor;
@@ -17,9 +20,12 @@ pub mod task;
 pub mod testing;
 pub mod time;
 pub mod volume;
+#[cfg(windows)]
+pub mod windows;
 
 mod clock;
 mod input;
+#[cfg(target_os = "linux")]
 mod memory;
 mod random;
 mod stop;
@@ -30,7 +36,7 @@ pub use clock::Clock;
 pub use disk::{Disk, File, FileKind, Metadata, OpenMode, Space};
 pub use input::standard_input;
 pub use random::{Choices, Random};
-pub use stop::{Stop, on_hangup};
+pub use stop::{Stop, StopSignals, on_hangup};
 
 /// A crate's only access to the machine. Cheap to clone.
 #[derive(Clone, Debug)]

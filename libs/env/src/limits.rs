@@ -7,6 +7,7 @@ pub const SIMULATED_WORK_MS_MAX: u64 = 2;
 /// How long the allocator keeps freed memory before returning it to the OS. A 1 GiB put causes 100,000 page
 /// faults with this value and 240,000 with the default (decision 0010). Never returning memory saves little
 /// more.
+#[cfg(target_os = "linux")]
 pub const PURGE_DELAY_MS: i32 = 10_000;
 /// Polling interval of an injected hang. Its wake-up latency is never measured.
 pub const HUNG_DISK_PERIOD: Duration = Duration::from_millis(50);
@@ -18,4 +19,17 @@ pub const DISK_JOB_COUNT_MAX: usize = 1024;
 
 /// Maximum number of bytes kept from a converter's standard error: enough for the last few lines, which give its
 /// reason.
+#[cfg(target_os = "linux")]
 pub const STDERR_SIZE_MAX: u64 = 2048;
+
+/// The pauses between attempts to replace or remove a file that another program holds: about two seconds in all.
+#[cfg(windows)]
+pub const HELD_FILE_PAUSES_MS: [u64; 7] = [5, 20, 50, 125, 300, 500, 1000];
+
+/// How long a client waits before it tries a named pipe again whose server is accepting another.
+#[cfg(windows)]
+pub const PIPE_BUSY_PAUSE: Duration = Duration::from_millis(10);
+
+/// The tray icon's thread says once whether it has started.
+#[cfg(windows)]
+pub const ANSWER_COUNT_MAX: usize = 1;

@@ -1,15 +1,21 @@
 //! Signal handling for servers: SIGTERM and Ctrl-C stop the process, and SIGHUP does not.
 
-use std::io::{self, IsTerminal};
+use std::io;
 use std::time::Duration;
 
-use tokio::signal::unix::{SignalKind, signal};
-use tokio::sync::watch;
+#[cfg(unix)]
+use tokio::signal::unix::{self, SignalKind, signal};
+#[cfg(windows)]
+use tokio::signal::windows;
+use tokio::sync::{Notify, watch};
 
-use crate::process::{self, Signal, exit_now};
+use crate::process::{Signal, exit_now};
 
 /// Exit code for an incomplete shutdown.
 const CODE_UNFINISHED: i32 = 3;
+
+/// See [`Stop::request`].
+static REQUEST: Notify = Notify::const_new();
 
 /// Tracks whether this process has been told to stop. Clones share state.
 #[derive(Clone, Debug)]
@@ -21,22 +27,16 @@ impl Stop {
     pub fn listen(grace: Duration, why: &'static str) -> io::Result<Self> {
         let (requested, stop) = watch::channel(false);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-        let (mut interrupt, mut terminate) = {
+        let mut signals = {
             let _inside = runtime.enter();
-            (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?)
-        };
-        let mut next = async move || {
-            tokio::select! {
-                _ = interrupt.recv() => SignalKind::interrupt(),
-                _ = terminate.recv() => SignalKind::terminate(),
-            }
+            StopSignals::listen()?
         };
         let listen = async move {
-            next().await;
+            signals.next().await;
             requested.send_replace(true);
-            match tokio::time::timeout(grace, next()).await {
+            match tokio::time::timeout(grace, signals.next()).await {
                 // The shell's convention for death by signal.
-                Ok(signal) => exit_now(128 + signal.as_raw_value()),
+                Ok(signal) => exit_now(128 + signal.number()),
                 Err(_) => {
                     eprintln!("not done after {} s: {why}", grace.as_secs());
                     exit_now(CODE_UNFINISHED)
@@ -47,6 +47,11 @@ impl Stop {
         Ok(Self(stop))
     }
 
+    /// Tells this process to stop, as SIGTERM does.
+    pub fn request() {
+        REQUEST.notify_one();
+    }
+
     /// Waits for a stop signal.
     pub async fn requested(&mut self) {
         // The sender lives as long as the process.
@@ -54,9 +59,46 @@ impl Stop {
     }
 }
 
+/// Ctrl-C, and SIGTERM or the closing of a Windows console. They no longer end the process.
+#[derive(Debug)]
+pub struct StopSignals {
+    #[cfg(unix)]
+    streams: (unix::Signal, unix::Signal),
+    #[cfg(windows)]
+    streams: (windows::CtrlC, windows::CtrlClose),
+}
+
+impl StopSignals {
+    /// Starts listening on the current runtime.
+    pub fn listen() -> io::Result<Self> {
+        #[cfg(unix)]
+        let streams = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
+        #[cfg(windows)]
+        let streams = (windows::ctrl_c()?, windows::ctrl_close()?);
+        Ok(Self { streams })
+    }
+
+    /// Waits for [`Signal::Interrupt`] or [`Signal::Terminate`].
+    pub async fn next(&mut self) -> Signal {
+        tokio::select! {
+            _ = self.streams.0.recv() => Signal::Interrupt,
+            _ = self.streams.1.recv() => Signal::Terminate,
+            () = REQUEST.notified() => Signal::Terminate,
+        }
+    }
+}
+
+/// Windows has no SIGHUP.
+#[cfg(windows)]
+pub fn on_hangup(_reopen: impl Fn() + Send + 'static) -> io::Result<()> {
+    Ok(())
+}
+
 /// Calls `reopen` on SIGHUP, for log rotation. If standard error was a terminal that has closed, stops as on
 /// SIGTERM instead, so that no unreachable server is left running.
+#[cfg(unix)]
 pub fn on_hangup(reopen: impl Fn() + Send + 'static) -> io::Result<()> {
+    use std::io::IsTerminal;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let mut hangup = {
         let _inside = runtime.enter();
@@ -66,7 +108,7 @@ pub fn on_hangup(reopen: impl Fn() + Send + 'static) -> io::Result<()> {
     let listen = async move {
         while hangup.recv().await.is_some() {
             if had_terminal && !io::stderr().is_terminal() {
-                process::signal(std::process::id(), Signal::Terminate);
+                crate::process::signal(std::process::id(), Signal::Terminate);
             } else {
                 reopen();
             }
@@ -77,6 +119,7 @@ pub fn on_hangup(reopen: impl Fn() + Send + 'static) -> io::Result<()> {
 }
 
 #[cfg(test)]
+#[cfg(unix)]
 mod tests {
     use std::sync::mpsc::channel;
 
@@ -87,7 +130,7 @@ mod tests {
         let (sender, hangups) = channel();
         on_hangup(move || sender.send(()).unwrap()).unwrap();
         for _ in 0..2 {
-            assert!(process::signal(std::process::id(), Signal::Hangup));
+            assert!(crate::process::signal(std::process::id(), Signal::Hangup));
             hangups.recv().unwrap();
         }
     }

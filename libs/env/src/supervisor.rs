@@ -2,9 +2,10 @@
 
 use std::ffi::OsStr;
 use std::io;
-use std::os::linux::net::SocketAddrExt;
-use std::os::unix::ffi::OsStrExt;
-use std::os::unix::net::{SocketAddr, UnixDatagram};
+#[cfg(target_os = "linux")]
+use std::os::{
+    linux::net::SocketAddrExt, unix::ffi::OsStrExt, unix::net::SocketAddr, unix::net::UnixDatagram,
+};
 use std::time::Duration;
 
 /// Names the supervisor's socket: a path, or `@` and an abstract name.
@@ -31,6 +32,12 @@ pub fn notify(event: SupervisorEvent) -> io::Result<()> {
     }
 }
 
+#[cfg(not(target_os = "linux"))]
+fn notify_at(_: &OsStr, _: SupervisorEvent) -> io::Result<()> {
+    Ok(())
+}
+
+#[cfg(target_os = "linux")]
 fn notify_at(socket: &OsStr, event: SupervisorEvent) -> io::Result<()> {
     let address = match socket.as_bytes().strip_prefix(b"@") {
         Some(name) => SocketAddr::from_abstract_name(name)?,
@@ -59,6 +66,7 @@ pub async fn send_keepalives() {
 }
 
 #[cfg(test)]
+#[cfg(target_os = "linux")]
 mod tests {
     use super::*;
     use crate::testing::temp_dir;

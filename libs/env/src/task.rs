@@ -135,8 +135,13 @@ pub fn run<F: Future>(program: F) -> F::Output {
 
 /// Runs a program with at most `blocking_count` blocking threads.
 pub fn run_with<F: Future>(blocking_count: usize, program: F) -> F::Output {
-    crate::memory::tune();
-    crate::process::prefer_throughput();
+    #[cfg(target_os = "linux")]
+    {
+        crate::memory::tune();
+        crate::process::prefer_throughput();
+    }
+    #[cfg(windows)]
+    crate::process::enable_escape_sequences();
     // Best effort: with a low limit, a busy node only sheds load earlier.
     let _ = crate::process::raise_descriptor_limit();
     let mut runtime = tokio::runtime::Builder::new_multi_thread();
@@ -148,6 +153,7 @@ pub fn run_with<F: Future>(blocking_count: usize, program: F) -> F::Output {
 /// from `seed`. Tasks without another owner belong to the simulation.
 #[cfg(tokio_unstable)]
 pub fn run_simulated<F: Future>(seed: u64, program: F) -> F::Output {
+    #[cfg(target_os = "linux")]
     crate::memory::tune();
     let owner = Owner::new("simulation", crate::Random::seeded(seed));
     let seed = tokio::runtime::RngSeed::from_bytes(&seed.to_le_bytes());

@@ -1,10 +1,15 @@
 //! A file system that holds a user's folder, which other programs change concurrently.
 //!
 //! Owns: the calls that make this safe: file identity, renames that never overwrite, and change notification.
-//! All calls block. Only Linux is built and tested; the branches for other systems have never been run.
+//! All calls block.
 
+#[cfg(target_os = "linux")]
 mod kinds;
+#[cfg(not(target_os = "linux"))]
+pub(crate) mod notified;
+#[cfg(unix)]
 mod real;
+#[cfg(target_os = "linux")]
 mod watch;
 
 use std::ffi::OsString;
@@ -13,8 +18,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use types::Nanos;
-
-pub use real::reflink;
 
 use crate::disk::{Disk, File, FileKind};
 
@@ -35,7 +38,7 @@ pub trait Volume: Disk {
     /// Starts change notification. `sink` is called from another thread until the watcher is dropped.
     fn watcher(&self, sink: HintSink) -> io::Result<Box<dyn Watcher>>;
     /// Whether a program has the file open for writing, or mapped. False if that cannot be found out: on a network
-    /// file system, or for another user's file.
+    /// file system, for another user's file, or on macOS.
     fn has_writer(&self, path: &Path) -> bool;
     /// What the file system that holds `path` is known to guarantee.
     fn guarantees(&self, path: &Path) -> io::Result<Guarantees>;
@@ -69,7 +72,7 @@ pub trait Watcher: Send {
 pub enum Hint {
     /// The entry was created, renamed or removed, or its attributes changed.
     Changed(PathBuf),
-    /// The file is being written; `Closed` follows.
+    /// The file is being written; on Linux, `Closed` follows.
     Writing(PathBuf),
     /// A writer has closed the file. Writes through a mapping may have left no other trace, not even a timestamp.
     Closed(PathBuf),
@@ -82,7 +85,7 @@ pub enum Hint {
 pub struct FileId {
     /// Unique among the existing files of a file system.
     pub inode: u64,
-    /// Zero where the file system does not record it.
+    /// Zero where the file system does not record it, and on Windows, which passes it on to a file's successor.
     pub born: Nanos,
 }
 
@@ -106,4 +109,15 @@ pub struct FileStatus {
 /// This machine's file system.
 pub fn real() -> Arc<dyn Volume> {
     Arc::new(crate::disk::RealDisk)
+}
+
+/// Gives `target` the content of `source` without copying it, on file systems with reflinks such as XFS and btrfs.
+/// After an error, `target` may hold a part of it.
+#[cfg_attr(not(target_os = "linux"), expect(unused_variables))]
+pub fn reflink(source: &dyn File, target: &dyn File) -> io::Result<()> {
+    #[cfg(target_os = "linux")]
+    if let (Some(source), Some(target)) = (source.descriptor(), target.descriptor()) {
+        return Ok(rustix::fs::ioctl_ficlone(target, source)?);
+    }
+    Err(io::ErrorKind::Unsupported.into())
 }

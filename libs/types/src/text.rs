@@ -21,6 +21,7 @@ pub fn printable(text: impl AsRef<OsStr>) -> String {
         for c in part.valid().chars() {
             match c {
                 '\'' | '"' => shown.push(c),
+                '\\' if cfg!(windows) => shown.push(c),
                 // Prefix a character so that a combining accent is not escaped.
                 _ => shown.extend(format!("a{c}").escape_debug().skip(1)),
             }

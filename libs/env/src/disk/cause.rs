@@ -19,22 +19,10 @@ impl Cause {
     /// Classifies an error.
     pub fn of(error: &io::Error) -> Self {
         match error.raw_os_error() {
-            // Linux errors for a bad sector, a failed integrity check, a target failure and file system
-            // corruption.
-            Some(
-                libc::EIO | libc::ENODATA | libc::EILSEQ | libc::EREMOTEIO | libc::EUCLEAN | libc::EBADMSG,
-            ) => Cause::Medium,
-            Some(
-                libc::EMFILE
-                | libc::ENFILE
-                | libc::ENOMEM
-                | libc::ENOBUFS
-                | libc::EINTR
-                | libc::EAGAIN
-                | libc::EBUSY,
-            ) => Cause::Resource,
-            Some(libc::ENOSPC | libc::EDQUOT | libc::EFBIG) => Cause::Space,
-            Some(_) => Cause::Device,
+            #[cfg(unix)]
+            Some(code) => Self::of_errno(code),
+            #[cfg(windows)]
+            Some(code) => Self::of_windows_code(code),
             None => match error.kind() {
                 io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded | io::ErrorKind::FileTooLarge => {
                     Cause::Space
@@ -47,12 +35,47 @@ impl Cause {
             },
         }
     }
+
+    #[cfg(unix)]
+    fn of_errno(code: i32) -> Self {
+        use libc::{EAGAIN, EBUSY, EINTR, EMFILE, ENFILE, ENOBUFS, ENOMEM};
+        match code {
+            // A bad sector, a failed integrity check, a target failure and file system corruption.
+            libc::EIO | libc::ENODATA | libc::EILSEQ | libc::EBADMSG => Cause::Medium,
+            #[cfg(target_os = "linux")]
+            libc::EREMOTEIO | libc::EUCLEAN => Cause::Medium,
+            EMFILE | ENFILE | ENOMEM | ENOBUFS | EINTR | EAGAIN | EBUSY => Cause::Resource,
+            libc::ENOSPC | libc::EDQUOT | libc::EFBIG => Cause::Space,
+            _ => Cause::Device,
+        }
+    }
+
+    #[cfg(any(windows, test))]
+    fn of_windows_code(code: i32) -> Self {
+        match code {
+            // CRC, SECTOR_NOT_FOUND, IO_DEVICE, FILE_CORRUPT, DISK_CORRUPT.
+            23 | 27 | 1117 | 1392 | 1393 => Cause::Medium,
+            // TOO_MANY_OPEN_FILES, NOT_ENOUGH_MEMORY, OUTOFMEMORY, SHARING_ and LOCK_VIOLATION, NO_SYSTEM_RESOURCES.
+            4 | 8 | 14 | 32 | 33 | 1450 => Cause::Resource,
+            // HANDLE_DISK_FULL, DISK_FULL, FILE_TOO_LARGE, DISK_QUOTA_EXCEEDED.
+            39 | 112 | 223 | 1295 => Cause::Space,
+            _ => Cause::Device,
+        }
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    #[test]
+    fn windows_numbers_are_not_read_as_linux_ones() {
+        // On Linux, 5 is a bad sector and 28 a full disk.
+        let want = [Cause::Space, Cause::Resource, Cause::Medium, Cause::Device, Cause::Device];
+        assert_eq!([112, 32, 23, 5, 28].map(Cause::of_windows_code), want);
+    }
+
+    #[cfg(target_os = "linux")]
     #[test]
     fn errors_are_classified_by_remedy() {
         for (code, want) in [

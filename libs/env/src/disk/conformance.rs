@@ -8,7 +8,7 @@ use bytes::BytesMut;
 
 use types::Nanos;
 
-use super::{Disk, FaultyDisk, FileKind, OpenMode, RealDisk, SimDisk};
+use super::{Disk, FaultyDisk, FileKind, OpenMode, RealDisk};
 use crate::testing::temp_dir;
 
 #[test]
@@ -23,9 +23,10 @@ fn faulty_without_rules() {
     suite(&FaultyDisk::new(dir.path().join("no rules")), dir.path());
 }
 
+#[cfg(unix)]
 #[test]
 fn simulated() {
-    suite(&SimDisk::new(0), Path::new("/"));
+    suite(&super::SimDisk::new(0), Path::new("/"));
 }
 
 fn suite(disk: &dyn Disk, root: &Path) {
@@ -33,6 +34,7 @@ fn suite(disk: &dyn Disk, root: &Path) {
     names(disk, &root.join("n"));
     open_files(disk, &root.join("o"));
     entries(disk, &root.join("e"));
+    links_and_modes(disk, &root.join("l"));
 }
 
 fn files(disk: &dyn Disk, root: &Path) {
@@ -165,13 +167,44 @@ fn open_files(disk: &dyn Disk, root: &Path) {
     file.write_at(&[b"A"], 5).unwrap();
     assert_eq!(&disk.read(&root.join("g")).unwrap()[5..8], b"Abc");
     disk.remove_file(&root.join("g")).unwrap();
-    disk.write_atomic(&root.join("g"), b"another").unwrap();
     assert_eq!(reader.read_at(&mut bytes, 0).unwrap(), 9, "a removed file stays readable while it is open");
+    // On Windows, its name may stay taken until then.
+    let still_open = Some((file, reader)).filter(|_| cfg!(unix));
+    disk.write_atomic(&root.join("g"), b"another").unwrap();
+    assert!(still_open.is_none_or(|(_, reader)| reader.read_at(&mut bytes, 0).unwrap() == 9));
     assert_eq!(disk.read(&root.join("g")).unwrap(), b"another");
 }
 
-/// File metadata: kinds, permissions, times, links and holes.
+/// File metadata: kinds, times and holes.
 fn entries(disk: &dyn Disk, root: &Path) {
+    let at = |name: &str| root.join(name);
+    disk.create_dir_all(&at("d")).unwrap();
+    disk.write_atomic(&at("f"), b"abc").unwrap();
+    for (name, kind) in [("d", FileKind::Dir), ("f", FileKind::File)] {
+        assert_eq!(disk.metadata(&at(name)).unwrap().kind, kind, "{name}");
+        // Windows counts in steps of 100 ns.
+        for time in [Nanos(-1_500_000_100), Nanos(0), Nanos(4_102_444_800_123_456_700)] {
+            disk.set_attributes(&at(name), None, Some(time)).unwrap();
+            assert_eq!(disk.metadata(&at(name)).unwrap().modified, time, "{name}");
+        }
+    }
+
+    let file = disk.open(&at("holes"), OpenMode::CreateNew).unwrap();
+    file.set_len(1 << 20).unwrap();
+    file.write_at(&[b"x"], 500_000).unwrap();
+    let data = file.next_data(0).unwrap().expect("there is a byte");
+    assert!(data.contains(&500_000), "{data:?}");
+    assert!(file.next_data(500_001).unwrap().is_none_or(|data| data.start >= 500_001));
+    assert_eq!(file.next_data(1 << 20).unwrap(), None);
+    assert_eq!(file.metadata().unwrap(), disk.metadata(&at("holes")).unwrap());
+
+    assert_eq!(disk.remove_dir(root).unwrap_err().kind(), ErrorKind::DirectoryNotEmpty);
+    disk.remove_dir(&at("d")).unwrap();
+    assert_eq!(disk.read_dir(root).unwrap(), ["f", "holes"]);
+}
+
+#[cfg(unix)]
+fn links_and_modes(disk: &dyn Disk, root: &Path) {
     let at = |name: &str| root.join(name);
     disk.create_dir_all(&at("d")).unwrap();
     disk.write_atomic(&at("f"), b"abc").unwrap();
@@ -200,18 +233,14 @@ fn entries(disk: &dyn Disk, root: &Path) {
             assert_eq!(disk.metadata(&at(name)).unwrap().mode, Some(mode), "{name}");
         }
     }
-
-    let file = disk.open(&at("holes"), OpenMode::CreateNew).unwrap();
-    file.set_len(1 << 20).unwrap();
-    file.write_at(&[b"x"], 500_000).unwrap();
-    let data = file.next_data(0).unwrap().expect("there is a byte");
-    assert!(data.contains(&500_000), "{data:?}");
-    assert!(file.next_data(500_001).unwrap().is_none_or(|data| data.start >= 500_001));
-    assert_eq!(file.next_data(1 << 20).unwrap(), None);
-    assert_eq!(file.metadata().unwrap(), disk.metadata(&at("holes")).unwrap());
-
-    assert_eq!(disk.remove_dir(root).unwrap_err().kind(), ErrorKind::DirectoryNotEmpty);
-    disk.remove_dir(&at("d")).unwrap();
     disk.remove_file(&at("l")).unwrap();
-    assert_eq!(disk.read_dir(root).unwrap(), ["f", "holes"]);
+    assert_eq!(disk.read_dir(root).unwrap(), ["d", "f"]);
+}
+
+#[cfg(windows)]
+fn links_and_modes(disk: &dyn Disk, root: &Path) {
+    disk.create_dir_all(root).unwrap();
+    assert_eq!(disk.symlink(Path::new("x"), &root.join("l")).unwrap_err().kind(), ErrorKind::Unsupported);
+    disk.set_attributes(root, Some(0o700), None).unwrap();
+    assert_eq!(disk.metadata(root).unwrap().mode, None);
 }

@@ -18,6 +18,7 @@ use bytes::BytesMut;
 use types::Nanos;
 
 use super::{Disk, File, Metadata, OpenMode, RealDisk, Space};
+use crate::disk::codes;
 use crate::limits::HUNG_DISK_PERIOD;
 
 /// The variable that names the rules file, which is reloaded whenever it changes.
@@ -124,7 +125,7 @@ impl Plan {
                     Fault::Delay(time) => std::thread::sleep(*time),
                     Fault::Error(code) => return Err(io::Error::from_raw_os_error(*code)),
                     Fault::Full if operation == Operation::Write => {
-                        return Err(io::Error::from_raw_os_error(libc::ENOSPC));
+                        return Err(io::Error::from_raw_os_error(codes::ENOSPC));
                     }
                     Fault::Hang | Fault::Flip | Fault::Full => {}
                 }
@@ -188,13 +189,13 @@ fn rule(line: &str) -> Option<Rule> {
 
 fn code(name: &str) -> Option<i32> {
     let codes = [
-        ("EIO", libc::EIO),
-        ("ENOSPC", libc::ENOSPC),
-        ("EMFILE", libc::EMFILE),
-        ("ENOMEM", libc::ENOMEM),
-        ("EROFS", libc::EROFS),
-        ("ENODEV", libc::ENODEV),
-        ("EUCLEAN", libc::EUCLEAN),
+        ("EIO", codes::EIO),
+        ("ENOSPC", codes::ENOSPC),
+        ("EMFILE", codes::EMFILE),
+        ("ENOMEM", codes::ENOMEM),
+        ("EROFS", codes::EROFS),
+        ("ENODEV", codes::ENODEV),
+        ("EUCLEAN", codes::EUCLEAN),
     ];
     codes.iter().find(|(known, _)| *known == name).map(|(_, code)| *code)
 }

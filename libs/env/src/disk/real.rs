@@ -1,13 +1,12 @@
-//! The operating system's files.
+//! The files of Linux and macOS.
 
 mod entry;
 
-use std::ffi::{CString, OsStr, OsString};
+use std::ffi::{OsStr, OsString};
 use std::fs;
 use std::io;
 use std::ops::Range;
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd};
-use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -42,11 +41,6 @@ impl RealFile {
             return false;
         }
         io::Error::last_os_error().kind() == io::ErrorKind::WouldBlock
-    }
-
-    #[cfg(not(target_os = "linux"))]
-    pub(crate) fn is_lease_refused(&self) -> bool {
-        false
     }
 }
 
@@ -104,6 +98,7 @@ impl Disk for RealDisk {
         fs::File::open(path)?.sync_all()
     }
 
+    #[cfg(target_os = "linux")]
     fn sync_all(&self, path: &Path) -> io::Result<bool> {
         let dir = fs::File::open(path)?;
         // SAFETY: syncfs has no memory effects.
@@ -111,15 +106,7 @@ impl Disk for RealDisk {
     }
 
     fn space(&self, path: &Path) -> io::Result<Space> {
-        let path = CString::new(path.as_os_str().as_bytes())?;
-        // SAFETY: statvfs fills the struct it is given; the path is a valid C string.
-        let found = unsafe {
-            let mut found: libc::statvfs = std::mem::zeroed();
-            if libc::statvfs(path.as_ptr(), &mut found) != 0 {
-                return Err(io::Error::last_os_error());
-            }
-            found
-        };
+        let found = rustix::fs::statvfs(path)?;
         // Exclude blocks reserved for root, or the disk would look full too early.
         let used = found.f_blocks - found.f_bfree;
         let (free, total) = (found.f_bavail, used + found.f_bavail);
@@ -206,6 +193,7 @@ impl File for RealFile {
         self.0.sync_data()
     }
 
+    #[cfg(target_os = "linux")]
     fn check_written(&self) -> io::Result<()> {
         // This flag alone starts no writeback; it waits for pending writes and reports their errors.
         let flags = libc::SYNC_FILE_RANGE_WAIT_BEFORE;
@@ -218,6 +206,7 @@ impl File for RealFile {
         Some(self.0.as_fd())
     }
 
+    #[cfg(target_os = "linux")]
     fn start_writeback(&self, range: Range<u64>) {
         let (start, count) = (range.start as libc::off_t, (range.end - range.start) as libc::off_t);
         // SAFETY: sync_file_range has no memory effects. The later sync reports any error.
@@ -232,6 +221,7 @@ impl File for RealFile {
         self.0.set_len(len)
     }
 
+    #[cfg(target_os = "linux")]
     fn allocate(&self, len: u64) -> io::Result<()> {
         // SAFETY: fallocate has no memory effects.
         let done =
@@ -243,6 +233,7 @@ impl File for RealFile {
         }
     }
 
+    #[cfg(target_os = "linux")]
     fn uncache(&self, range: Range<u64>) {
         // A file's last page is an exception: the system drops it even when it is not full, and the next append must
         // read it from the disk first.
@@ -254,6 +245,14 @@ impl File for RealFile {
         // SAFETY: posix_fadvise has no memory effects. Its failure only means that the advice was not taken.
         unsafe { libc::posix_fadvise(self.0.as_raw_fd(), offset, len, libc::POSIX_FADV_DONTNEED) };
     }
+
+    #[cfg(target_os = "macos")]
+    fn allocate(&self, _: u64) -> io::Result<()> {
+        Ok(())
+    }
+
+    #[cfg(target_os = "macos")]
+    fn uncache(&self, _: Range<u64>) {}
 
     fn try_lock(&self) -> io::Result<bool> {
         // SAFETY: flock has no memory effects.
@@ -289,6 +288,7 @@ impl File for RealFile {
 }
 
 /// Size of a page of memory in bytes.
+#[cfg(target_os = "linux")]
 fn page_size() -> u64 {
     // SAFETY: sysconf has no memory effects.
     u64::try_from(unsafe { libc::sysconf(libc::_SC_PAGESIZE) }).expect("every system has pages")
@@ -310,6 +310,7 @@ fn skip_written(mut parts: &mut [libc::iovec], mut written: usize) -> &mut [libc
 }
 
 #[cfg(test)]
+#[cfg(target_os = "linux")]
 mod tests {
     use super::*;
     use crate::testing::temp_dir;

@@ -24,6 +24,7 @@ use types::Nanos;
 
 use super::{Disk, File, FileKind, Metadata, OpenMode, Space};
 use crate::Random;
+use crate::disk::codes;
 use file::SimFile;
 use state::State;
 
@@ -178,7 +179,7 @@ impl Disk for SimDisk {
             return Err(io::ErrorKind::IsADirectory.into());
         }
         if state.tree.attributes(inode).link.is_some() {
-            return Err(io::Error::from_raw_os_error(libc::ELOOP));
+            return Err(io::Error::from_raw_os_error(codes::ELOOP));
         }
         Ok(Arc::new(SimFile::open(&self.state, &mut state, inode, !reads)))
     }

@@ -1,4 +1,4 @@
-//! The operating system's implementation of [`Volume`].
+//! [`Volume`] on Linux and macOS.
 
 use std::ffi::OsString;
 use std::fs;
@@ -8,12 +8,15 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::UNIX_EPOCH;
 
-use rustix::fs::{CWD, RenameFlags, StatFs, fstatfs, renameat_with, statfs};
+use rustix::fs::{CWD, RenameFlags, renameat_with, statfs};
 use rustix::io::Errno;
 use types::Nanos;
 
-use super::watch::SystemWatcher;
-use super::{FileId, FileStatus, Guarantees, HintSink, Volume, Watcher, kinds};
+#[cfg(target_os = "macos")]
+use super::notified::SystemWatcher;
+use super::{FileId, FileStatus, Guarantees, HintSink, Volume, Watcher};
+#[cfg(target_os = "linux")]
+use super::{kinds, watch::SystemWatcher};
 use crate::disk::{File, FileKind, RealDisk, RealFile};
 
 impl Volume for RealDisk {
@@ -66,7 +69,9 @@ impl Volume for RealDisk {
         Ok(Box::new(SystemWatcher::start(sink)?))
     }
 
+    #[cfg(target_os = "linux")]
     fn has_writer(&self, path: &Path) -> bool {
+        use rustix::fs::{StatFs, fstatfs};
         let flags = libc::O_NOFOLLOW | libc::O_NONBLOCK;
         fs::OpenOptions::new().read(true).custom_flags(flags).open(path).map(RealFile).is_ok_and(|file| {
             let has_local_leases = |found: StatFs| kinds::has_local_leases(found.f_type as u32);
@@ -74,8 +79,22 @@ impl Volume for RealDisk {
         })
     }
 
+    #[cfg(target_os = "linux")]
     fn guarantees(&self, path: &Path) -> io::Result<Guarantees> {
         Ok(kinds::guarantees(statfs(path)?.f_type as u32))
+    }
+
+    #[cfg(target_os = "macos")]
+    fn has_writer(&self, _: &Path) -> bool {
+        false
+    }
+
+    #[cfg(target_os = "macos")]
+    fn guarantees(&self, path: &Path) -> io::Result<Guarantees> {
+        let found = statfs(path)?;
+        let name: Vec<u8> = found.f_fstypename.iter().map(|c| *c as u8).take_while(|c| *c != 0).collect();
+        let is_local = found.f_flags & libc::MNT_LOCAL as u32 != 0;
+        Ok(Guarantees { keeps_ids: matches!(&*name, b"apfs" | b"hfs"), reports_changes: is_local })
     }
 }
 
@@ -89,15 +108,5 @@ fn status(found: &fs::Metadata) -> FileStatus {
         modified: nanos(found.mtime(), found.mtime_nsec()),
         changed: nanos(found.ctime(), found.ctime_nsec()),
         mode: (found.mode() & 0o7777) as u16,
-    }
-}
-
-/// Gives `target` the content of `source` without copying it, on file systems with reflinks such as XFS and btrfs.
-/// After an error, `target` may hold a part of it.
-pub fn reflink(source: &dyn File, target: &dyn File) -> io::Result<()> {
-    match (source.descriptor(), target.descriptor()) {
-        #[cfg(target_os = "linux")]
-        (Some(source), Some(target)) => Ok(rustix::fs::ioctl_ficlone(target, source)?),
-        _ => Err(io::ErrorKind::Unsupported.into()),
     }
 }

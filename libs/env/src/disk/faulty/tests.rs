@@ -1,6 +1,7 @@
 //! Goal: faults occur exactly where configured. Method: real files with fault rules.
 
 use super::*;
+use crate::disk::codes;
 use crate::testing::temp_dir;
 
 #[track_caller]
@@ -18,7 +19,7 @@ fn rules_are_lines() {
     check("", Ok(&[]));
     check(
         "# nothing\n\n/a read EIO\n /b  any delay 20 \n",
-        Ok(&[Fault::Error(libc::EIO), Fault::Delay(Duration::from_millis(20))]),
+        Ok(&[Fault::Error(codes::EIO), Fault::Delay(Duration::from_millis(20))]),
     );
     check("/a any hang\n/a read flip\n/a any full", Ok(&[Fault::Hang, Fault::Flip, Fault::Full]));
     for line in
@@ -58,12 +59,12 @@ fn faults_affect_only_their_target() {
     let dir = dir.path();
     let (disk, bad, good) = disk(dir);
     set_rules(dir, "DIR/bad read EIO");
-    assert_eq!((read(&bad), read(&good).is_ok()), (Err(libc::EIO), true));
+    assert_eq!((read(&bad), read(&good).is_ok()), (Err(codes::EIO), true));
     bad.write_at(&[b"x"], 0).unwrap();
     set_rules(dir, "DIR/bad write ENOSPC\nDIR/bad sync EIO");
     assert_eq!(read(&bad).unwrap(), b"x123456789");
-    assert_eq!(bad.write_at(&[b"x"], 0).unwrap_err().raw_os_error(), Some(libc::ENOSPC));
-    assert_eq!(bad.sync_data().unwrap_err().raw_os_error(), Some(libc::EIO));
+    assert_eq!(bad.write_at(&[b"x"], 0).unwrap_err().raw_os_error(), Some(codes::ENOSPC));
+    assert_eq!(bad.sync_data().unwrap_err().raw_os_error(), Some(codes::EIO));
     good.sync_data().unwrap();
     set_rules(dir, "DIR/bad read flip");
     assert_eq!(read(&bad).unwrap(), b"x1234%6789");
@@ -73,7 +74,10 @@ fn faults_affect_only_their_target() {
     assert_ne!(disk.space(&dir.join("badly")).unwrap().free, 0);
     assert!(bad.write_at(&[b"x"], 0).is_err() && read(&bad).is_ok());
     set_rules(dir, "DIR/bad open EMFILE");
-    assert_eq!(disk.open(&dir.join("bad/f"), OpenMode::Read).unwrap_err().raw_os_error(), Some(libc::EMFILE));
+    assert_eq!(
+        disk.open(&dir.join("bad/f"), OpenMode::Read).unwrap_err().raw_os_error(),
+        Some(codes::EMFILE)
+    );
     set_rules(dir, "rubbish");
     assert!(disk.open(&dir.join("bad/f"), OpenMode::Read).is_err(), "the previous rules stay in force");
     RealDisk.remove_file(&dir.join("rules")).unwrap();

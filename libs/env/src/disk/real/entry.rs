@@ -1,19 +1,25 @@
 //! Entry metadata from the operating system: kind, permissions, times and extended attributes.
 
-use std::ffi::{CStr, CString, OsStr, OsString};
+use std::ffi::{CString, OsStr, OsString};
 use std::fs;
 use std::io;
-use std::os::fd::AsRawFd;
-use std::os::unix::ffi::{OsStrExt, OsStringExt};
-use std::os::unix::fs::{FileTypeExt, MetadataExt, OpenOptionsExt};
+use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::{FileTypeExt, MetadataExt};
 use std::path::Path;
 
+use rustix::fs::{XattrFlags, lgetxattr, llistxattr, lsetxattr};
+use rustix::io::Errno;
 use types::Nanos;
 
 use crate::disk::{FileKind, Metadata};
 use crate::process;
 
 const NANOS_PER_SECOND: i64 = 1_000_000_000;
+
+#[cfg(target_os = "linux")]
+const NO_ATTRIBUTE: Errno = Errno::NODATA;
+#[cfg(target_os = "macos")]
+const NO_ATTRIBUTE: Errno = Errno::NOATTR;
 
 impl FileKind {
     /// Converts the standard library's file type.
@@ -47,7 +53,17 @@ pub(super) fn describe(found: &fs::Metadata) -> Metadata {
 
 /// See [`crate::Disk::set_attributes`].
 pub(super) fn set_attributes(path: &Path, mode: Option<u16>, modified: Option<Nanos>) -> io::Result<()> {
+    #[cfg(target_os = "macos")]
     if let Some(mode) = mode {
+        // SAFETY: the path is a valid C string.
+        check(unsafe {
+            libc::fchmodat(libc::AT_FDCWD, c_path(path)?.as_ptr(), mode, libc::AT_SYMLINK_NOFOLLOW)
+        })?;
+    }
+    #[cfg(target_os = "linux")]
+    if let Some(mode) = mode {
+        use std::os::fd::AsRawFd;
+        use std::os::unix::fs::OpenOptionsExt;
         // A path-only handle needs no read permission and does not follow a substituted symlink.
         let flags = libc::O_PATH | libc::O_NOFOLLOW;
         let path_handle = fs::OpenOptions::new().read(true).custom_flags(flags).open(path)?;
@@ -74,27 +90,18 @@ pub(super) fn set_attributes(path: &Path, mode: Option<u16>, modified: Option<Na
 
 /// See [`crate::Disk::xattrs`].
 pub(super) fn xattrs(path: &Path) -> io::Result<Vec<(OsString, Vec<u8>)>> {
-    let path = c_path(path)?;
-    // SAFETY: the kernel writes at most `size` bytes, and nothing when that is 0.
-    let names = read_sized(|buffer, size| unsafe { libc::llistxattr(path.as_ptr(), buffer.cast(), size) });
-    let names = match names {
-        Err(e) if e.raw_os_error() == Some(libc::ENOTSUP) => return Ok(Vec::new()),
+    let names = match read_sized(|buffer| llistxattr(path, buffer)) {
+        Err(Errno::NOTSUP) => return Ok(Vec::new()),
         names => names?,
     };
-    // SAFETY: geteuid has no memory effects and always succeeds.
-    let is_root = unsafe { libc::geteuid() } == 0;
+    let takes_all = cfg!(target_os = "macos") || process::user_id() == 0;
+    let is_taken = |name: &&[u8]| !name.is_empty() && (takes_all || name.starts_with(b"user."));
     let mut found = Vec::new();
-    for name in names.split_inclusive(|byte| *byte == 0).filter(|name| is_root || name.starts_with(b"user."))
-    {
-        let name = CStr::from_bytes_with_nul(name).map_err(io::Error::other)?;
-        // SAFETY: as above.
-        let value = read_sized(|buffer, size| unsafe {
-            libc::lgetxattr(path.as_ptr(), name.as_ptr(), buffer.cast(), size)
-        });
-        match value {
+    for name in names.split(|byte| *byte == 0).filter(is_taken).map(OsStr::from_bytes) {
+        match read_sized(|buffer| lgetxattr(path, name, buffer)) {
             // Removed since the names were listed.
-            Err(e) if e.raw_os_error() == Some(libc::ENODATA) => {}
-            value => found.push((OsString::from_vec(name.to_bytes().to_vec()), value?)),
+            Err(NO_ATTRIBUTE) => {}
+            value => found.push((name.to_owned(), value?)),
         }
     }
     found.sort();
@@ -103,26 +110,20 @@ pub(super) fn xattrs(path: &Path) -> io::Result<Vec<(OsString, Vec<u8>)>> {
 
 /// See [`crate::Disk::set_xattr`].
 pub(super) fn set_xattr(path: &Path, name: &OsStr, value: &[u8]) -> io::Result<()> {
-    let (path, name) = (c_path(path)?, CString::new(name.as_bytes())?);
-    // SAFETY: the strings are valid C strings, and the value has its length.
-    check(unsafe { libc::lsetxattr(path.as_ptr(), name.as_ptr(), value.as_ptr().cast(), value.len(), 0) })
+    Ok(lsetxattr(path, name, value, XattrFlags::empty())?)
 }
 
 /// Queries the size, then the data, retrying if it grew in between.
-fn read_sized(syscall: impl Fn(*mut u8, usize) -> isize) -> io::Result<Vec<u8>> {
+fn read_sized(syscall: impl Fn(&mut [u8]) -> Result<usize, Errno>) -> Result<Vec<u8>, Errno> {
     loop {
-        let size =
-            usize::try_from(syscall(std::ptr::null_mut(), 0)).map_err(|_| io::Error::last_os_error())?;
-        let mut bytes = vec![0; size];
-        match usize::try_from(syscall(bytes.as_mut_ptr(), size)) {
+        let mut bytes = vec![0; syscall(&mut [])?];
+        match syscall(&mut bytes) {
             Ok(filled) => {
                 bytes.truncate(filled);
                 return Ok(bytes);
             }
-            Err(_) => match io::Error::last_os_error() {
-                e if e.raw_os_error() == Some(libc::ERANGE) => {}
-                e => return Err(e),
-            },
+            Err(Errno::RANGE) => {}
+            Err(errno) => return Err(errno),
         }
     }
 }

@@ -8,6 +8,7 @@ use std::path::{Component, Path, PathBuf};
 use std::time::Duration;
 
 use crate::Random;
+use crate::disk::codes;
 
 /// The default capacity: 1 TiB.
 const CAPACITY_DEFAULT: u64 = 1 << 40;
@@ -224,5 +225,5 @@ fn names(path: &Path) -> impl Iterator<Item = Component<'_>> {
 
 /// The error that a failing disk returns.
 pub fn io_error() -> io::Error {
-    io::Error::from_raw_os_error(libc::EIO)
+    io::Error::from_raw_os_error(codes::EIO)
 }

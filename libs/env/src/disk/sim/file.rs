@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use super::faults::{DiskFault, io_error};
 use super::names::InodeNumber;
 use super::state::State;
+use crate::disk::codes;
 use crate::disk::{File, Metadata};
 
 /// A file handle, valid until the next crash or restart.
@@ -42,7 +43,7 @@ impl SimFile {
     fn lock_to_write(&self) -> io::Result<MutexGuard<'_, State>> {
         let mut state = self.lock()?;
         if !self.is_writable {
-            return Err(io::Error::from_raw_os_error(libc::EBADF));
+            return Err(io::Error::from_raw_os_error(codes::EBADF));
         }
         let path = state.path(self.inode);
         state.injector.check(DiskFault::WriteError, &path)?;
@@ -61,7 +62,7 @@ impl SimFile {
 }
 
 fn no_space() -> io::Error {
-    io::Error::from_raw_os_error(libc::ENOSPC)
+    io::Error::from_raw_os_error(codes::ENOSPC)
 }
 
 impl File for SimFile {

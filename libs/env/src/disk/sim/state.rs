@@ -10,6 +10,7 @@ use super::faults::{DiskFault, FaultInjector, FaultRule, When, is_below};
 use super::names::InodeNumber;
 use super::tree::Tree;
 use crate::Random;
+use crate::disk::codes;
 use crate::disk::{FileKind, Metadata};
 
 /// Alignment of misdirected I/O.
@@ -63,7 +64,7 @@ impl State {
     /// The error for a stale handle.
     pub fn stale(&mut self) -> io::Error {
         self.injector.counts.stale += 1;
-        io::Error::from_raw_os_error(libc::ESTALE)
+        io::Error::from_raw_os_error(codes::ESTALE)
     }
 
     /// Adds a rule for one path.

@@ -7,6 +7,7 @@ mod model;
 mod replay;
 
 use super::*;
+use crate::disk::codes;
 
 fn path(name: &str) -> &Path {
     Path::new(name)
@@ -71,7 +72,7 @@ fn errors_come_from_the_operations_they_are_for() {
         let file = open(&disk, "/d/a");
         disk.set_faults(plan("/d", fault, When::Next(2)));
         for _ in 0..2 {
-            check_code(operation(&disk, &*file), libc::EIO);
+            check_code(operation(&disk, &*file), codes::EIO);
         }
         assert_eq!(disk.read(path("/d/a")).unwrap(), b"bytes", "operation {index} has changed something");
         operation(&disk, &*file).unwrap();
@@ -108,11 +109,11 @@ fn a_rule_follows_the_file_to_its_new_name() {
     disk.set_faults(plan("/b", DiskFault::ReadError, When::Always));
     file.read_at(&mut [0], 0).unwrap();
     disk.rename(path("/a"), path("/b")).unwrap();
-    check_code(file.read_at(&mut [0], 0), libc::EIO);
+    check_code(file.read_at(&mut [0], 0), codes::EIO);
     disk.remove_file(path("/b")).unwrap();
     file.read_at(&mut [0], 0).unwrap();
     disk.set_faults(plan("/", DiskFault::ReadError, When::Always));
-    check_code(file.read_at(&mut [0], 0), libc::EIO);
+    check_code(file.read_at(&mut [0], 0), codes::EIO);
 }
 
 #[test]
@@ -134,23 +135,23 @@ fn a_full_disk_takes_what_fits() {
     disk.set_capacity(8);
     let file = disk.open(path("/a"), OpenMode::CreateNew).unwrap();
     file.write_at(&[b"12345"], 0).unwrap();
-    check_code(file.write_at(&[b"678", b"9"], 5), libc::ENOSPC);
+    check_code(file.write_at(&[b"678", b"9"], 5), codes::ENOSPC);
     assert_eq!(disk.read(path("/a")).unwrap(), b"12345678");
     file.write_at(&[b"X"], 7).unwrap();
-    check_code(file.write_at(&[b"9"], 20), libc::ENOSPC);
+    check_code(file.write_at(&[b"9"], 20), codes::ENOSPC);
     assert_eq!(file.len().unwrap(), 8);
 
-    check_code(file.set_len(9), libc::ENOSPC);
+    check_code(file.set_len(9), codes::ENOSPC);
 
     // Reserved space counts as used and stays writable.
     file.set_len(1).unwrap();
     file.allocate(6).unwrap();
     assert_eq!(disk.space(path("/")).unwrap(), Space { free: 2, total: 8 });
     let other = disk.open(path("/b"), OpenMode::CreateNew).unwrap();
-    check_code(other.allocate(3), libc::ENOSPC);
+    check_code(other.allocate(3), codes::ENOSPC);
     other.write_at(&[b"12"], 0).unwrap();
     file.write_at(&[b"23456"], 1).unwrap();
-    check_code(other.write_at(&[b"3"], 2), libc::ENOSPC);
+    check_code(other.write_at(&[b"3"], 2), codes::ENOSPC);
 
     // A removed file takes space as long as it is open.
     disk.remove_file(path("/a")).unwrap();
@@ -186,7 +187,7 @@ fn stale_handles_fail() {
             file.allocate(9),
             file.try_lock().map(drop),
         ];
-        results.into_iter().for_each(|result| check_code(result, libc::ESTALE));
+        results.into_iter().for_each(|result| check_code(result, codes::ESTALE));
         file.uncache(0..9);
         assert_eq!(disk.counts().stale, 8);
         // The lock died with the process, and its stale handle does not release the next one's lock.
@@ -205,11 +206,11 @@ fn an_exited_process_cannot_use_the_disk() {
     disk.open(path("/new"), OpenMode::CreateNew).unwrap();
     let next = disk.reopen();
     assert_eq!(next.read_dir(path("/")).unwrap(), ["a", "new"], "only a power cut loses anything");
-    check_code(disk.open(path("/a"), OpenMode::Read), libc::ESTALE);
-    check_code(disk.metadata(path("/a")), libc::ESTALE);
-    check_code(disk.remove_file(path("/a")), libc::ESTALE);
-    check_code(disk.sync_dir(path("/")), libc::ESTALE);
-    check_code(disk.space(path("/")), libc::ESTALE);
+    check_code(disk.open(path("/a"), OpenMode::Read), codes::ESTALE);
+    check_code(disk.metadata(path("/a")), codes::ESTALE);
+    check_code(disk.remove_file(path("/a")), codes::ESTALE);
+    check_code(disk.sync_dir(path("/")), codes::ESTALE);
+    check_code(disk.space(path("/")), codes::ESTALE);
     assert_eq!(next.read(path("/a")).unwrap(), b"bytes");
     assert_eq!(disk.counts(), next.counts(), "the harness may use any handle");
 }

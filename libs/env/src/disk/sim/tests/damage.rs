@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::*;
+use crate::disk::codes;
 
 const SEEDS: u64 = 100;
 
@@ -66,7 +67,7 @@ fn a_short_write_is_an_error_and_leaves_a_prefix() {
         let disk = SimDisk::new(seed);
         store(&disk, "/a", b"....");
         disk.set_faults(plan("/", DiskFault::ShortWrite, When::Next(1)));
-        check_code(open(&disk, "/a").write_at(&[b"ab", b"cd"], 2), libc::EIO);
+        check_code(open(&disk, "/a").write_at(&[b"ab", b"cd"], 2), codes::EIO);
         kept.insert(String::from_utf8(disk.read(path("/a")).unwrap()).unwrap());
         assert_eq!(counted(&disk), [("short_writes", 1)]);
     }
@@ -230,7 +231,7 @@ fn a_later_sync_does_not_recover_writes_lost_by_a_failed_one() {
         let file = open(&disk, "/a");
         file.write_at(&[b"ab"], 0).unwrap();
         file.write_at(&[b"xyz"], 3).unwrap();
-        check_code(file.sync_data(), libc::EIO);
+        check_code(file.sync_data(), codes::EIO);
         assert_eq!(disk.read(path("/a")).unwrap(), b"ab.xyz");
         file.sync_data().unwrap();
         assert_eq!(disk.read(path("/a")).unwrap(), b"ab.xyz");
