@@ -86,7 +86,7 @@ pub use namespace::Namespace;
 pub use past::Past;
 pub use plan_source::PlanSource;
 pub use route::Route;
-pub use seeds::entry_points;
+pub use seeds::{entry_points, first_live};
 pub use session_token_file::SessionTokenFile;
 pub use sharing::{NewLink, SharedWithMe};
 pub use sign_in::{SignedDial, sign_in};

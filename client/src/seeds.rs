@@ -57,16 +57,24 @@ pub(crate) async fn race<T, F: Future<Output = Result<T>>>(
     }
 }
 
-/// Moves an address that answers to the front, for a request that must not run twice at once. A refusal
-/// counts as an answer.
-pub(crate) async fn prefer_live(dial: &dyn Dial, transport: Transport, addresses: &mut [SocketAddr]) {
+/// The first address at which a node answers. A refusal counts as an answer.
+pub async fn first_live(
+    dial: &dyn Dial,
+    transport: Transport,
+    addresses: &[SocketAddr],
+) -> Result<SocketAddr> {
     let ask = |address| async move {
         match dial.call(&Target { transport, address, node: None }, ping(), LEADER_ATTEMPT_TIMEOUT).await {
             Err(e) if e.is_transient() => Err(e),
             _ => Ok(address),
         }
     };
-    if let Ok(live) = race(addresses, ask).await {
+    race(addresses, ask).await
+}
+
+/// Moves an address that answers to the front, for a request that must not run twice at once.
+pub(crate) async fn prefer_live(dial: &dyn Dial, transport: Transport, addresses: &mut [SocketAddr]) {
+    if let Ok(live) = first_live(dial, transport, addresses).await {
         addresses.sort_by_key(|address| *address != live);
     }
 }

@@ -6,6 +6,7 @@ import tomllib
 import pytest
 
 from harness import binary, eventually
+from harness.certificates import NEW_KEY, Certificate
 from harness.delay import DelayingRelay
 from harness.devices import Device
 from harness.http_server import HttpServer, Reply
@@ -90,7 +91,9 @@ def test_only_a_signed_in_person_can_approve(site, ann):
     owner = desktop(site, "owner")
     Login(owner, site.web, "--no-browser").approve(ann)
     owner("token", "create", "script", "--role", "viewer", "--out", site.work / "script.cred")
-    assert tomllib.loads((site.work / "script.cred").read_text())["web"] == site.web, "a token keeps the tunnel"
+    text = (site.work / "script.cred").read_text()
+    assert site.web in text, "a token keeps the tunnel"
+    assert set(tomllib.loads(text)) == {"endpoints", "identity", "token"}, "older clients refuse any other key"
     script = Browser(site.web, authorization=f"Bearer {token_in(site.work / 'script.cred')}")
     login = Login(desktop(site, "waiting"), site.web, "--no-browser", "--device", "waiting")
     expect(Browser(site.web).post(f"/approvals/{login.code}", {"approve": True}), 401, "sign_in_needed")
@@ -122,6 +125,21 @@ def test_the_tunnel_leads_to_nodes_only(site):
 def test_a_stranger_at_the_address_is_named(site, reply, advice):
     stranger = HttpServer(site.sandbox, lambda _: reply)
     assert advice in desktop(site, "stranger").refusal("login", stranger.url, "--no-browser")
+
+
+def test_a_self_signed_certificate_is_accepted_once_it_is_named(site):
+    def self_signed(name):
+        chain, key = site.work / f"{name}.pem", site.work / f"{name}.key"
+        subject = ("-subj", f"/CN={name}", "-addext", f"subjectAltName=DNS:{name}")
+        site.sandbox.run("openssl", *NEW_KEY, *subject, "-keyout", key, "-out", chain)
+        return HttpServer(site.sandbox, lambda _: Reply(502), Certificate(chain, chain, key)).url, chain
+
+    (url, own), (other_url, other) = self_signed("localhost"), self_signed("elsewhere")
+    login = desktop(site, "self-signed").with_options("login")
+    assert "--ca-file" in login.refusal(url)
+    assert "--ca-file" in login.refusal(url, "--ca-file", other)
+    assert "not valid for name" in login.refusal(other_url, "--ca-file", other)
+    assert "502" in login.refusal(url, "--ca-file", own), "it gets as far as the answer"
 
 
 def test_the_operators_packages_are_offered(site, ann):

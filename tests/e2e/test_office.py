@@ -64,6 +64,25 @@ def test_a_connection_string_is_enough_without_udp(office):
     assert round_trip(laptop, "/file")
 
 
+def test_a_firewall_may_cut_flows_after_their_handshake(office):
+    laptop = office.enrol(office.client("laptop"))
+    office.block("meta l4proto udp ct packets > 30")
+    assert round_trip(laptop, "/file", size=2_000_000)
+    office.block("meta l4proto udp ct packets > 30", "tcp dport != 443 ct packets > 20")
+    assert round_trip(laptop, "/other", size=2_000_000)
+
+
+def test_no_code_is_shown_unless_a_path_works(office):
+    office.cluster.stop()
+    config = office.cluster.work / "up.toml"
+    config.write_text(config.read_text().replace("[web]", "[web]\ntunnel = false"))
+    office.start_cluster()
+    office.allow_only(443)
+    refusal = office.client("laptop").refusal("login", ADDRESS, "--ca-file", office.certificate.authority)
+    assert "turned the tunnel off" in refusal
+    assert "the code" not in refusal
+
+
 def test_a_daemon_follows_changes_of_the_network(office):
     device = start_syncing(office.enrol(office.client("laptop")))
     assert carries_changes(device, office.ann, "home")

@@ -87,7 +87,7 @@ pub fn with_credential_hint(error: Error, path: &Path) -> Error {
     }
     let text = format!(
         "{}; if the cluster has moved, put the address or host name of one of its nodes in `endpoints` of the \
-         credential file {}",
+         credential file {}; behind a firewall, run `cloudsync login` with the web app's address",
         error.message(),
         printable(path)
     );

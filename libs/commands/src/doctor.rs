@@ -52,11 +52,18 @@ pub(crate) async fn run(env: &Env, global: &Global, dir: Option<&Path>) -> Outco
     }
     report(&match Session::open(env, global, false).await {
         Ok(session) => {
-            let who = session.principal().map(|who| Finding::good("sign-in", who.to_string()));
+            let who = session.principal().map(|who| match session.is_link() {
+                true => Finding::good("sign-in", format!("a link of {who}")),
+                false => Finding::good("sign-in", who.to_string()),
+            });
             Vec::from_iter(who.into_iter().chain([connection(&session)]))
         }
         Err(e) if e.is_transient() => {
-            vec![Finding::error("connection", &e, "check the network, and HTTPS_PROXY if it needs a proxy")]
+            vec![Finding::error(
+                "connection",
+                &e,
+                "if that does not help, check that the web app opens in a browser here",
+            )]
         }
         Err(e) => vec![Finding::error("sign-in", &e, "run `cloudsync login` with the web app's address")],
     })

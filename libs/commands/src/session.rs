@@ -149,6 +149,11 @@ impl Session {
         self.credentials.token.as_deref().and_then(|token| line::token_of(token).ok()).map(|token| token.id)
     }
 
+    /// Whether the credentials are those of a link.
+    pub fn is_link(&self) -> bool {
+        self.signed.as_ref().is_some_and(|signed| signed.link.is_some())
+    }
+
     /// The caller as a principal for grants.
     pub fn principal(&self) -> Result<Principal> {
         match &self.signed {

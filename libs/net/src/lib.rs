@@ -32,6 +32,7 @@ mod proxy;
 mod quic;
 mod reroute;
 mod revocation_cache;
+mod self_signed;
 mod server;
 mod stall;
 mod subnet;

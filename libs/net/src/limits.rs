@@ -57,10 +57,12 @@ pub const PAGE_CONNECTION_COUNT_MAX: usize = 16;
 pub const PAGE_REQUEST_SIZE_MAX: usize = 8 * KIB;
 /// Keep-alive interval of an idle connection.
 pub const HEARTBEAT_MS: u64 = 600;
+/// The same as a duration.
+pub const HEARTBEAT: Duration = Duration::from_millis(HEARTBEAT_MS);
 /// A peer that is silent for four heartbeats is presumed dead.
 pub const PEER_SILENCE_MS_MAX: u64 = 2_500;
-/// A client closes a QUIC or roaming connection that has carried no request for this long, or at most twice as long, which ends its
-/// heartbeats. By then they have cost about as many bytes as a new handshake.
+/// A client closes a QUIC or roaming connection that has carried no request for this long, or at most twice as long,
+/// which ends its heartbeats. By then they have cost about as many bytes as a new handshake.
 pub const UNUSED_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long a roaming client that only waits for changes stays silent. Most routers forget a UDP flow after 30 s.
 pub const IDLE_PING_PERIOD: Duration = Duration::from_secs(25);
@@ -84,6 +86,8 @@ pub const ROAMING_CONNECT_MS_MAX: u64 = 3_000;
 pub const SLOW_HANDSHAKE_MS_MAX: u64 = 5_000;
 /// The head start of each path over the next.
 pub const PATH_HEAD_START: Duration = Duration::from_millis(250);
+/// How long a path is tried last after a connection on it has fallen silent.
+pub const STALLED_PATH_PENALTY: Duration = Duration::from_secs(600);
 /// How long the tunnel may take to open: a name, a proxy, TLS and HTTP.
 pub const TUNNEL_OPEN_TIMEOUT: Duration = Duration::from_secs(15);
 /// Size of the tunnel's messages. Each is passed on only when it is whole, so slow links need small ones.

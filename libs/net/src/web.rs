@@ -79,8 +79,10 @@ impl fmt::Debug for WebClient {
 impl WebClient {
     /// Trusts the public web roots plus `authorities` (PEM), such as a company's own.
     pub fn new(env: &Env, reach: Reach, authorities: Option<&str>) -> Result<Self> {
-        let (tls, slots) =
-            (connector(env, public_roots(authorities)?)?, Semaphore::new(WEB_REQUEST_COUNT_MAX));
+        let (tls, slots) = (
+            Arc::new(client_config(env, public_roots(authorities)?)?).into(),
+            Semaphore::new(WEB_REQUEST_COUNT_MAX),
+        );
         Ok(Self {
             tls,
             reach,
@@ -179,14 +181,13 @@ pub(crate) fn public_roots(authorities: Option<&str>) -> Result<RootCertStore> {
     Ok(roots)
 }
 
-pub(crate) fn connector(env: &Env, roots: RootCertStore) -> Result<TlsConnector> {
+pub(crate) fn client_config(env: &Env, roots: RootCertStore) -> Result<ClientConfig> {
     let provider = Arc::new(rustls::crypto::ring::default_provider());
-    let config = ClientConfig::builder_with_details(provider, Arc::new(tls::Time(env.clock.clone())))
+    Ok(ClientConfig::builder_with_details(provider, Arc::new(tls::Time(env.clock.clone())))
         .with_protocol_versions(&[&version::TLS13, &version::TLS12])
         .map_err(tls::internal)?
         .with_root_certificates(roots)
-        .with_no_client_auth();
-    Ok(TlsConnector::from(Arc::new(config)))
+        .with_no_client_auth())
 }
 
 /// Sends one request over a connection.

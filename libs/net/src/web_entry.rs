@@ -8,7 +8,9 @@ use std::sync::Arc;
 
 use env::Env;
 use http::{Request, Response, StatusCode, Uri, header};
-use rustls::pki_types::ServerName;
+use rustls::client::WebPkiServerVerifier;
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, ServerName};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio::sync::OnceCell;
@@ -17,7 +19,8 @@ use types::{Error, Result, printable};
 
 use crate::limits::{TUNNEL_OPEN_TIMEOUT, WEB_ADDRESS_SIZE_MAX, WEB_ANSWER_SIZE_MAX};
 use crate::proxy::Proxy;
-use crate::web::{connect_any, connector, exchange, host_and_port, public_roots};
+use crate::self_signed::SelfSignedVerifier;
+use crate::web::{client_config, connect_any, exchange, host_and_port, public_roots};
 
 pub(crate) trait Duplex: AsyncRead + AsyncWrite + Send + Unpin {}
 
@@ -123,9 +126,18 @@ impl WebEntry {
 
     async fn trust(&self) -> Result<TlsConnector> {
         let (env, mut roots) = (self.env.clone(), public_roots(self.authority())?);
+        let given = CertificateDer::pem_slice_iter(self.authority().unwrap_or_default().as_bytes());
+        let mut authorities = Vec::from_iter(given.flatten());
         env::task::blocking(move || {
-            roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-            connector(&env, roots)
+            let installed = rustls_native_certs::load_native_certs().certs;
+            roots.add_parsable_certificates(installed.iter().cloned());
+            authorities.extend(installed);
+            let mut config = client_config(&env, roots.clone())?;
+            let provider = config.crypto_provider().clone();
+            let usual = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), provider).build();
+            let usual = usual.map_err(|e| Error::internal(e.to_string()))?;
+            config.dangerous().set_certificate_verifier(Arc::new(SelfSignedVerifier { usual, authorities }));
+            Ok(Arc::new(config).into())
         })
         .await
     }
@@ -163,7 +175,9 @@ fn normalized(typed: &str) -> Result<String> {
 }
 
 fn not_an_address(typed: &str) -> Error {
-    let shown = String::from_iter(typed.rsplit('@').next().unwrap_or_default().chars().take(80));
+    // What comes before an `@` may be a password.
+    let shown = typed.rsplit_once('@').map_or_else(|| typed.to_owned(), |(_, rest)| format!("…@{rest}"));
+    let shown = String::from_iter(shown.chars().take(80));
     Error::invalid(format!("{shown:?} is not a web address: write it as https://files.example.org"))
 }
 
@@ -171,10 +185,10 @@ fn explain_tls(error: &std::io::Error) -> Error {
     const PORTAL: &str = "on a hotel or guest network, sign in to that network in a browser first";
     Error::unavailable(match error.get_ref().and_then(|inner| inner.downcast_ref()) {
         Some(rustls::Error::InvalidCertificate(rustls::CertificateError::UnknownIssuer)) => format!(
-            "its certificate is not from an authority that this machine trusts; {PORTAL}; for your organisation's own \
-             authority, install it on this machine or sign in with --ca-file"
+            "its certificate is not from an authority that this machine trusts; {PORTAL}; install a private \
+             authority or a self-signed certificate on this machine, or sign in with --ca-file"
         ),
-        Some(rustls::Error::InvalidCertificate(why)) => {
+        Some(why @ rustls::Error::InvalidCertificate(_)) => {
             format!(
                 "its certificate is not accepted ({why}); check the address and this machine's clock; {PORTAL}"
             )
@@ -196,7 +210,7 @@ pub(crate) fn unexpected(response: &Response<Vec<u8>>) -> Error {
         (Some(elsewhere), _) if status.is_redirection() => format!(
             "it redirects to {}: if that is the network's own sign-in page, open it in a browser first; otherwise use \
              that address",
-            printable(elsewhere.split('?').next().unwrap_or_default())
+            printable(elsewhere.split('?').next().unwrap_or_default().trim_end_matches("/api/v1/connection"))
         ),
         (_, Some("application/problem+json")) => match status {
             StatusCode::NOT_FOUND => "the server is older than this client, or has no such node".to_owned(),

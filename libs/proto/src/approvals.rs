@@ -49,9 +49,9 @@ pub enum TrackApproval {
     Poll {
         /// Known to that device alone.
         secret: [u8; 32],
-        /// Its name.
+        /// The name that it gives itself.
         device: String,
-        /// Its address.
+        /// Where it asks from, behind any trusted proxy.
         from: IpAddr,
     },
     /// Looks up an undecided device.
@@ -85,7 +85,7 @@ pub struct Approval {
 /// Gives the caller's account another device, as a sign-in with a password would.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct AddDevice {
-    /// Its name.
+    /// As `device list` shows it.
     pub name: String,
 }
 

@@ -26,7 +26,8 @@ def start_caddy(sandbox: Sandbox, site: str, port: int = 443) -> None:
 
 def start_tinyproxy(sandbox: Sandbox, wrap: Callable[[Program], Program], *settings: str) -> Process:
     """Starts a forward proxy for port 443."""
-    (sandbox.directory / "tinyproxy.conf").write_text("\n".join([f"Port {PROXY_PORT}", "ConnectPort 443", *settings, ""]))
+    lines = [f"Port {PROXY_PORT}", "ConnectPort 443", *settings, ""]
+    (sandbox.directory / "tinyproxy.conf").write_text("\n".join(lines))
     proxy = wrap(_unpack(sandbox, "tinyproxy-bin", "usr/bin/tinyproxy")).spawn("-d", "-c", "tinyproxy.conf")
     _wait_for_port(sandbox, PROXY_PORT)
     return proxy

@@ -175,8 +175,13 @@ async fn create(session: &Session, new: CreateAccount, out: Option<PathBuf>) -> 
     let created = session.cluster.create_account(new).await?;
     let password =
         created.password.as_deref().map(|password| format!("\npassword: {password}")).unwrap_or_default();
-    let text =
-        format!("created {login}. They sign in with\ncloudsync login {login} --cluster {shown}{password}");
+    let by_address = format!(
+        "With the web app, this is shorter and passes firewalls: cloudsync login {}",
+        session.web_address().unwrap_or("WEB-ADDRESS")
+    );
+    let text = format!(
+        "created {login}. They sign in with\ncloudsync login {login} --cluster {shown}{password}\n{by_address}"
+    );
     let alike: Vec<&str> = created.alike.iter().map(Login::as_str).collect();
     let json = json!({
         "login": login.as_str(),

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use client::line::token_of;
 use env::{Env, time};
-use net::WebEntry;
+use net::{Transport, WebEntry};
 use proto::accounts::{Proof, SignedIn};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -42,6 +42,8 @@ impl Enrolment {
                 "give the web app's address or your login name: `cloudsync login https://files.example.org`",
             )
         })?;
+        // Otherwise the account would get a device that never signs in.
+        client::first_live(&entrance.client, Transport::Quic, &entrance.line.endpoints).await?;
         let secret = hex(&entrance.env.random.bytes::<32>());
         let request = json!({ "secret": secret, "device": device }).to_string().into_bytes();
         let code = poll(&web, &request).await?.code;

@@ -27,7 +27,11 @@ pub async fn login(env: &Env, global: &Global, request: LoginRequest) -> exit::R
     let path = path.ok_or_else(|| usage("no home directory: choose a credential file with --credentials"))?;
     let (entrance, login) = find_cluster(env, global, &request).await?;
     let device = request.device.clone().unwrap_or_else(env::process::host_name);
-    let is_plain = entrance.web().is_some_and(|web| is_unprotected(web.address()));
+    if entrance.web().is_some_and(|web| is_unprotected(web.address())) {
+        eprintln!(
+            "warning: this address has no HTTPS, so others on the network can take its place or read along"
+        );
+    }
     let signed = if login.is_some() || request.sso {
         let signed = match &login {
             Some(login) => with_password(&entrance, login, &device, &request).await?,
@@ -52,11 +56,6 @@ pub async fn login(env: &Env, global: &Global, request: LoginRequest) -> exit::R
     );
     if signed.is_temporary {
         outcome.warnings.push("this is an initial password: change it with `cloudsync passwd`".to_owned());
-    }
-    if is_plain {
-        outcome
-            .warnings
-            .push("this address has no HTTPS, so others on the network could have read along".to_owned());
     }
     Ok(outcome)
 }
@@ -125,9 +124,13 @@ fn names_host(stored: &StoredCredentials, login: &Login) -> bool {
 }
 
 fn read_authority(env: &Env, path: &Path) -> Result<String> {
-    let text = env.disk.read(path).map_err(Error::from).and_then(|bytes| decode_text_file(&bytes));
-    let text =
-        text.map_err(|e| e.context(format!("--ca-file needs certificates in PEM form: {}", path.display())))?;
+    let bytes = env.disk.read(path).map_err(|e| Error::from(e).context(path.display()))?;
+    let text = decode_text_file(&bytes).map_err(|_| {
+        let file = path.display();
+        Error::invalid(format!(
+            "{file} is not PEM: convert it with `openssl x509 -inform der -in FILE -out ca.pem`"
+        ))
+    })?;
     // Whatever else the file holds, a key above all, stays out of the credential file.
     let certificates = text.split("-----BEGIN CERTIFICATE-----").skip(1).filter_map(|rest| {
         let (body, _) = rest.split_once("-----END CERTIFICATE-----")?;

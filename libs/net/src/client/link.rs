@@ -9,9 +9,10 @@ use super::dialer::Dialer;
 use super::grpc::GrpcLink;
 use super::liveness::Liveness;
 use super::quic::QuicLink;
+use super::roaming::{NetworkPath, Roaming};
 use super::tcp::TcpLink;
 use crate::frame::Frame;
-use crate::{Request, Target, Transport, explain};
+use crate::{Request, Target, Transport, explain, tunnel};
 
 /// One connection that is ready for requests.
 pub(super) enum Link {
@@ -24,13 +25,30 @@ impl Link {
     /// Opens a connection and greets the server.
     pub(super) async fn open(dialer: &Dialer, target: Target) -> Result<Self> {
         let link = match (target.transport, &dialer.roaming) {
-            (Transport::Quic, Some(roaming)) => roaming.open(dialer, target).await?,
+            (Transport::Quic, Some(roaming)) => {
+                roaming.race(|path| Box::pin(Self::open_path(dialer, roaming, target, path))).await?
+            }
             (Transport::Quic, None) => Link::Quic(QuicLink::open(dialer, target.address).await?),
             (Transport::Tcp, _) => Link::Tcp(TcpLink::open(dialer, target.address).await?),
             (Transport::Grpc, _) => Link::Grpc(GrpcLink::open(dialer, target.address).await?),
         };
         link.check_server(target)?;
         Ok(link)
+    }
+
+    async fn open_path(
+        dialer: &Dialer,
+        roaming: &Roaming,
+        target: Target,
+        path: NetworkPath,
+    ) -> Result<Self> {
+        match (path, roaming.web()) {
+            (NetworkPath::Quic, _) => QuicLink::open(dialer, target.address).await.map(Link::Quic),
+            (NetworkPath::Tunnel, Some(web)) => {
+                TcpLink::over(dialer, tunnel::open(web, target.node).await?, path).await.map(Link::Tcp)
+            }
+            _ => TcpLink::open(dialer, target.address).await.map(Link::Tcp),
+        }
     }
 
     /// `StaleEpoch` if another node now has this address.
@@ -74,9 +92,10 @@ impl Link {
         }
     }
 
-    pub(super) fn is_alive(&self) -> bool {
+    /// Whether further calls should use it.
+    pub(super) fn is_usable(&self) -> bool {
         match self {
-            Link::Tcp(link) => link.is_alive(),
+            Link::Tcp(link) => link.is_alive() && !link.is_detour(),
             Link::Quic(link) => link.is_alive(),
             Link::Grpc(link) => link.is_alive(),
         }

@@ -11,17 +11,12 @@ use env::time::{self, Duration, Instant};
 use tokio::sync::Notify;
 
 use crate::limits::{
-    HEARTBEAT_MS, IDLE_PING_PERIOD, PEER_SILENCE_MS_MAX, ROAMING_SILENCE_MAX, SILENT_ROUND_TRIP_COUNT,
+    HEARTBEAT, IDLE_PING_PERIOD, PEER_SILENCE_MS_MAX, ROAMING_SILENCE_MAX, SILENT_ROUND_TRIP_COUNT,
     TRANSFER_SIZE_MIN, TRANSFER_TIME_MAX,
 };
 
-const HEARTBEAT: Duration = Duration::from_millis(HEARTBEAT_MS);
-
 /// A transport's view of its connection.
 pub(super) trait Probe {
-    /// Silence that never counts as death.
-    const SILENCE_MIN: Duration;
-
     fn read(&self) -> Reading;
 
     /// Sends something that the server acknowledges.
@@ -36,6 +31,8 @@ pub(super) struct Reading {
     /// Handed to the transport, and not yet in `sent`.
     pub backlog: u64,
     pub round_trip: Duration,
+    /// Silence that never counts as death.
+    pub silence_min: Duration,
 }
 
 impl Reading {
@@ -46,7 +43,7 @@ impl Reading {
 
     fn silence_max(&self) -> Duration {
         (Duration::from_millis(PEER_SILENCE_MS_MAX) + self.round_trip * SILENT_ROUND_TRIP_COUNT)
-            .min(ROAMING_SILENCE_MAX)
+            .clamp(self.silence_min, ROAMING_SILENCE_MAX)
     }
 }
 
@@ -93,7 +90,7 @@ impl Liveness {
 
     /// Completes when the server has not answered for too long. It counts its own looks rather than time, so a process
     /// that was stopped does not blame the server.
-    pub(super) async fn until_silent<P: Probe>(&self, probe: &P) {
+    pub(super) async fn until_silent(&self, probe: &impl Probe) {
         let (mut before, mut silence) = (probe.read(), Duration::ZERO);
         loop {
             let is_idle = self.may_idle && silence.is_zero() && self.work_count.load(Relaxed) == 0;
@@ -104,7 +101,7 @@ impl Liveness {
             time::sleep(HEARTBEAT).await;
             let now = probe.read();
             silence = if now.received > before.received { Duration::ZERO } else { silence + HEARTBEAT };
-            if silence > now.silence_max().max(P::SILENCE_MIN) {
+            if silence > now.silence_max() {
                 return;
             }
             if !silence.is_zero() || !self.may_idle {
@@ -179,8 +176,6 @@ mod tests {
     }
 
     impl Probe for Server {
-        const SILENCE_MIN: Duration = Duration::ZERO;
-
         fn read(&self) -> Reading {
             let reading = self.reading.get();
             self.answer(self.rate);

@@ -69,13 +69,17 @@ impl Pool {
             return Ok(link.clone());
         }
         time::timeout_at(deadline, dialing).await.unwrap_or_else(|time::Elapsed| {
-            Err(Error::unavailable(
-                "no connection within the time of this call; check that the node runs, or wait longer",
-            ))
+            let late = "no connection within the time of this call; check that the node runs, or wait longer";
+            Err(self
+                .dialer
+                .roaming
+                .as_ref()
+                .and_then(Roaming::trouble)
+                .unwrap_or_else(|| Error::unavailable(late)))
         })
     }
 
-    /// Returns the connection, replacing it if it is broken, failed to open, or uses an old session token.
+    /// Returns the connection, replacing it if it is broken, a detour, failed to open, or uses an old session token.
     fn dialing(&self, slot: &PoolSlot) -> Dialing {
         let mut held = slot.dialing.lock().expect("lock poisoned");
         let pass = self.dialer.own.pass();
@@ -84,7 +88,7 @@ impl Pool {
         {
             let usable = match dialing.peek() {
                 None => true,
-                Some(Ok(link)) => link.is_alive(),
+                Some(Ok(link)) => link.is_usable(),
                 Some(Err(_)) => false,
             };
             if usable {

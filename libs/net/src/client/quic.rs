@@ -3,7 +3,7 @@
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::sync::Arc;
 
-use env::time::{Duration, Instant};
+use env::time::Instant;
 use futures::FutureExt;
 use quinn::crypto::rustls::QuicClientConfig;
 use quinn::{Connection, Endpoint, SendStream, TokioRuntime};
@@ -12,6 +12,7 @@ use types::{Error, Identity, Result};
 use super::attempt::{Failure, deadline_ms};
 use super::dialer::Dialer;
 use super::liveness::{Liveness, Probe, Reading};
+use super::roaming::{NetworkPath, Roaming};
 use super::unreachable_watcher::UnreachableWatcher;
 use super::usage::Usage;
 use crate::frame::{Frame, Hello};
@@ -67,19 +68,22 @@ impl QuicLink {
         let may_idle = explain::within(dialer.handshake_ms(), greet)
             .await
             .map_err(|e| link.end_reason().unwrap_or(e))?;
-        link.liveness = dialer.roaming.is_some().then(|| link.watch(may_idle));
+        link.liveness = dialer.roaming.clone().map(|roaming| link.watch(roaming, may_idle));
         Ok(link)
     }
 
     /// Starts a task that closes the connection when the server falls silent.
-    fn watch(&self, may_idle: bool) -> Arc<Liveness> {
+    fn watch(&self, roaming: Roaming, may_idle: bool) -> Arc<Liveness> {
         let liveness = Arc::new(Liveness::new(may_idle, self.connection.rtt()));
         let (watched, probe) =
             (liveness.clone(), QuicProbe { connection: self.connection.clone(), may_idle });
         env::task::spawn(async move {
             tokio::select! {
                 _ = probe.connection.closed() => {}
-                () = watched.until_silent(&probe) => probe.connection.close(GONE, b""),
+                () = watched.until_silent(&probe) => {
+                    roaming.report_stall(NetworkPath::Quic);
+                    probe.connection.close(GONE, b"");
+                }
             }
         });
         liveness
@@ -116,12 +120,10 @@ struct QuicProbe {
 }
 
 impl Probe for QuicProbe {
-    const SILENCE_MIN: Duration = Duration::ZERO;
-
     fn read(&self) -> Reading {
         let stats = self.connection.stats();
         let (received, sent) = (stats.udp_rx.bytes, stats.udp_tx.bytes);
-        Reading { received, sent, backlog: 0, round_trip: stats.path.rtt }
+        Reading { received, sent, round_trip: stats.path.rtt, ..Reading::default() }
     }
 
     /// Dropping a stream sends its end. Older servers accept only streams in both directions.

@@ -1,21 +1,17 @@
 //! Chooses the path from a user's device to a node: QUIC, TCP, or the tunnel through the web port.
 //!
-//! Owns: the race between the paths, and which failure to report.
+//! Owns: the race between the paths, what it learns from each, and which failure to report.
 //! Knows nothing of: what each path carries. All of them end in the same TLS with the node.
 
 use std::fmt;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard};
 
-use env::time::{self, Duration};
+use env::time::{self, Duration, Instant};
 use futures::stream::{FuturesUnordered, StreamExt};
 use types::{Error, ErrorKind, Result};
 
-use super::dialer::Dialer;
-use super::link::Link;
-use super::quic::QuicLink;
-use super::tcp::TcpLink;
-use crate::limits::{PATH_HEAD_START, TUNNEL_OPEN_TIMEOUT};
-use crate::{Target, WebEntry, tunnel};
+use crate::WebEntry;
+use crate::limits::{PATH_HEAD_START, STALLED_PATH_PENALTY, TUNNEL_OPEN_TIMEOUT};
 
 /// A way to a node, the best first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -42,14 +38,23 @@ impl fmt::Display for NetworkPath {
 #[derive(Clone, Debug, Default)]
 pub struct Roaming {
     web: Option<WebEntry>,
+    experience: Arc<Mutex<Experience>>,
+}
+
+#[derive(Debug, Default)]
+struct Experience {
     /// The path of the newest connection, and how long that took to open.
-    last: Arc<Mutex<Option<(NetworkPath, Duration)>>>,
+    opened: Option<(NetworkPath, Duration)>,
+    /// The path on which a connection last fell silent, and when.
+    stalled: Option<(NetworkPath, Instant)>,
+    /// Why the tunnel failed, unless a connection has opened since.
+    trouble: Option<Error>,
 }
 
 impl Roaming {
     /// Without a web address there is no tunnel.
     pub fn new(web: Option<WebEntry>) -> Self {
-        Self { web, last: Arc::default() }
+        Self { web, experience: Arc::default() }
     }
 
     /// The web address, if one is known.
@@ -59,116 +64,149 @@ impl Roaming {
 
     /// The path of the newest connection.
     pub fn path(&self) -> Option<NetworkPath> {
-        self.last().map(|(path, _)| path)
+        self.experience().opened.map(|(path, _)| path)
     }
 
-    fn last(&self) -> Option<(NetworkPath, Duration)> {
-        *self.last.lock().expect("lock poisoned")
+    fn experience(&self) -> MutexGuard<'_, Experience> {
+        self.experience.lock().expect("lock poisoned")
     }
 
     /// How long a new connection may be expected to take at most.
     pub(super) fn opening_time(&self) -> Duration {
-        self.last().map_or(TUNNEL_OPEN_TIMEOUT, |(_, time)| 2 * time)
+        self.experience().opened.map_or(TUNNEL_OPEN_TIMEOUT, |(_, time)| 2 * time)
     }
 
-    pub(super) async fn open(&self, dialer: &Dialer, target: Target) -> Result<Link> {
-        let open = async |path| match (path, &self.web) {
-            (NetworkPath::Quic, _) => QuicLink::open(dialer, target.address).await.map(Link::Quic),
-            (NetworkPath::Tunnel, Some(web)) => {
-                TcpLink::over(dialer, tunnel::open(web, target.node).await?).await.map(Link::Tcp)
-            }
-            _ => TcpLink::open(dialer, target.address).await.map(Link::Tcp),
+    /// What is known to be wrong, for a caller that cannot wait until every path has failed.
+    pub(super) fn trouble(&self) -> Option<Error> {
+        self.experience().trouble.clone()
+    }
+
+    /// Tries a path last for a while. Some firewalls let a handshake through, and drop what follows.
+    pub(super) fn report_stall(&self, path: NetworkPath) {
+        self.experience().stalled = Some((path, time::now()));
+    }
+
+    /// The paths in the order to try them, and how many start at once. Those up to the last that worked do, so a
+    /// better one that works again wins by its fewer round trips.
+    fn plan(&self) -> (Vec<NetworkPath>, usize) {
+        let mut paths = vec![NetworkPath::Quic, NetworkPath::Tcp];
+        paths.extend(self.web.is_some().then_some(NetworkPath::Tunnel));
+        let Experience { opened, stalled, .. } = *self.experience();
+        let stalled = stalled.filter(|(_, at)| at.elapsed() < STALLED_PATH_PENALTY);
+        let passed = stalled.map_or(0, |(path, _)| (path as usize + 1) % paths.len());
+        paths.rotate_left(passed);
+        let last = opened.map_or(0, |(path, _)| path as usize);
+        (paths, last.saturating_sub(passed) + 1)
+    }
+
+    /// Opens the best path that works. Each starts when the one before has failed or had its head start.
+    pub(super) async fn race<T, F: Future<Output = Result<T>>>(
+        &self,
+        open: impl Fn(NetworkPath) -> F,
+    ) -> Result<T> {
+        let start = |path| {
+            let opening = open(path);
+            async move { (path, opening.await) }
         };
-        let (started, worst) =
-            (time::now(), if self.web.is_some() { NetworkPath::Tunnel } else { NetworkPath::Tcp });
-        let (path, link) =
-            race(self.path().unwrap_or(NetworkPath::Quic), worst, |path| Box::pin(open(path))).await?;
-        *self.last.lock().expect("lock poisoned") = Some((path, started.elapsed()));
-        Ok(link)
-    }
-}
-
-/// Tries the paths up to `worst`. Those up to the `last` that worked start at once, so a better one that works again
-/// wins by its fewer round trips. Each of the others starts when the one before has failed or had its head start.
-async fn race<T, F: Future<Output = Result<T>>>(
-    last: NetworkPath,
-    worst: NetworkPath,
-    open: impl Fn(NetworkPath) -> F,
-) -> Result<(NetworkPath, T)> {
-    let start = |path| {
-        let opening = open(path);
-        async move { (path, opening.await) }
-    };
-    let all = [NetworkPath::Quic, NetworkPath::Tcp, NetworkPath::Tunnel];
-    let mut running = FuturesUnordered::from_iter(all.into_iter().filter(|path| *path <= last).map(start));
-    let mut waiting = all.into_iter().filter(|path| last < *path && *path <= worst);
-    // The tunnel's failure says most about a strict network; without one, QUIC's is the usual.
-    let telling = if worst == NetworkPath::Tunnel { worst } else { NetworkPath::Quic };
-    let mut failure = Error::unavailable("no path leads to the node");
-    while !running.is_empty() {
-        match time::timeout(PATH_HEAD_START, running.next()).await {
-            Ok(Some((path, Ok(link)))) => return Ok((path, link)),
-            Ok(Some((path, Err(e)))) if is_final(&e, path, worst) => return Err(e),
-            Ok(Some((path, Err(e)))) if path == telling => failure = e,
-            _ => {}
+        let ((paths, count), started) = (self.plan(), time::now());
+        let mut waiting = paths.into_iter();
+        let mut running = FuturesUnordered::from_iter(waiting.by_ref().take(count).map(start));
+        let mut failure = Error::unavailable("no path leads to the node");
+        while !running.is_empty() {
+            match time::timeout(PATH_HEAD_START, running.next()).await {
+                Ok(Some((path, Ok(link)))) => {
+                    let mut experience = self.experience();
+                    (experience.opened, experience.trouble) = (Some((path, started.elapsed())), None);
+                    return Ok(link);
+                }
+                Ok(Some((path, Err(e)))) if self.is_final(&e, path) => return Err(e),
+                // The tunnel's failure says most about a strict network; without one, QUIC's is the usual.
+                Ok(Some((NetworkPath::Tunnel, Err(e)))) => {
+                    self.experience().trouble = Some(e.clone());
+                    failure = e;
+                }
+                Ok(Some((NetworkPath::Quic, Err(e)))) if self.web.is_none() => failure = e,
+                _ => {}
+            }
+            running.extend(waiting.next().map(start));
         }
-        running.extend(waiting.next().map(start));
+        Err(failure)
     }
-    Err(failure)
-}
 
-/// Whether no other path can do better. On a foreign network, a stranger may answer at a node's private address.
-fn is_final(error: &Error, path: NetworkPath, worst: NetworkPath) -> bool {
-    let is_from_cluster = error.code().is_some() || error.kind() == ErrorKind::Busy;
-    let may_be_stranger = worst == NetworkPath::Tunnel && path != worst;
-    is_from_cluster || (error.kind() != ErrorKind::Unavailable && !may_be_stranger)
+    /// Whether no other path can do better. On a foreign network, a stranger may answer at a node's private address.
+    fn is_final(&self, error: &Error, path: NetworkPath) -> bool {
+        let is_from_cluster = error.code().is_some() || error.kind() == ErrorKind::Busy;
+        let may_be_stranger = self.web.is_some() && path != NetworkPath::Tunnel;
+        is_from_cluster || (error.kind() != ErrorKind::Unavailable && !may_be_stranger)
+    }
 }
 
 #[cfg(test)]
 mod tests {
+    //! All times are those of a paused clock.
+
+    use env::Env;
     use types::ErrorCode;
 
     use super::*;
 
+    fn with_tunnel() -> Roaming {
+        Roaming::new(WebEntry::new(&Env::simulated(1), "example.org", None).ok())
+    }
+
     /// Each path opens (`o`), is dropped (`d`), is refused (`r`), leads to a stranger (`s`), or finds the session ended
-    /// (`e`). All times are those of a paused clock.
-    async fn check(paths: &str, last: NetworkPath, want: &str) {
-        let (started, worst) =
-            (time::now(), if paths.len() == 3 { NetworkPath::Tunnel } else { NetworkPath::Tcp });
+    /// (`e`).
+    async fn check(roaming: &Roaming, paths: &str, want: &str) {
+        let started = time::now();
         let open = |path: NetworkPath| async move {
             let outcome = paths.as_bytes()[path as usize];
             time::sleep(Duration::from_millis(if outcome == b'd' { 3000 } else { 10 * (path as u64 + 1) }))
                 .await;
             match outcome {
-                b'o' => Ok(()),
+                b'o' => Ok(path.to_string()),
                 b's' => Err(Error::denied("stranger")),
                 b'e' => Err(Error::denied("ended").with_code(ErrorCode::SignInAgain)),
                 _ => Err(Error::unavailable(format!("no {path}"))),
             }
         };
-        let found = race(last, worst, open)
-            .await
-            .map_or_else(|e| e.message().to_owned(), |(path, ())| path.to_string());
+        let found = roaming.race(open).await.unwrap_or_else(|e| e.message().to_owned());
         assert_eq!(format!("{found} after {}", started.elapsed().as_millis()), want, "{paths}");
     }
 
     #[tokio::test(start_paused = true)]
     async fn the_best_path_that_works_is_taken() {
-        check("ooo", NetworkPath::Quic, "QUIC after 10").await;
-        check("doo", NetworkPath::Quic, "TCP after 270").await;
-        check("ddo", NetworkPath::Quic, "tunnel after 530").await;
-        check("rro", NetworkPath::Quic, "tunnel after 60").await;
-        check("sso", NetworkPath::Quic, "tunnel after 60").await;
-        check("ddo", NetworkPath::Tunnel, "tunnel after 30").await;
-        check("ooo", NetworkPath::Tunnel, "QUIC after 10").await;
+        check(&with_tunnel(), "ooo", "QUIC after 10").await;
+        check(&with_tunnel(), "doo", "TCP after 270").await;
+        check(&with_tunnel(), "rro", "tunnel after 60").await;
+        check(&with_tunnel(), "sso", "tunnel after 60").await;
+        let laptop = with_tunnel();
+        check(&laptop, "ddo", "tunnel after 530").await;
+        check(&laptop, "ddo", "tunnel after 30").await;
+        check(&laptop, "ooo", "QUIC after 10").await;
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_path_that_has_stalled_comes_last_for_a_while() {
+        let laptop = with_tunnel();
+        laptop.report_stall(NetworkPath::Quic);
+        check(&laptop, "ooo", "TCP after 20").await;
+        check(&laptop, "odd", "QUIC after 510").await;
+        laptop.report_stall(NetworkPath::Tcp);
+        check(&laptop, "ooo", "tunnel after 30").await;
+        time::sleep(STALLED_PATH_PENALTY).await;
+        check(&laptop, "ooo", "QUIC after 10").await;
     }
 
     #[tokio::test(start_paused = true)]
     async fn the_most_telling_failure_is_reported() {
-        check("rr", NetworkPath::Quic, "no QUIC after 30").await;
-        check("ds", NetworkPath::Quic, "stranger after 270").await;
-        check("ssr", NetworkPath::Quic, "no tunnel after 60").await;
-        check("edd", NetworkPath::Quic, "ended after 10").await;
-        check("dde", NetworkPath::Quic, "ended after 530").await;
+        check(&Roaming::default(), "rr", "no QUIC after 30").await;
+        check(&Roaming::default(), "ds", "stranger after 270").await;
+        check(&with_tunnel(), "edd", "ended after 10").await;
+        check(&with_tunnel(), "dde", "ended after 530").await;
+        let laptop = with_tunnel();
+        check(&laptop, "ssr", "no tunnel after 60").await;
+        assert_eq!(laptop.trouble().unwrap().message(), "no tunnel");
+        check(&laptop, "ooo", "QUIC after 10").await;
+        assert!(laptop.trouble().is_none());
     }
 }

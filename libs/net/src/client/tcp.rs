@@ -13,6 +13,7 @@ use types::{Error, Identity, Result};
 use super::attempt::{Failure, deadline_ms};
 use super::dialer::Dialer;
 use super::liveness::{Liveness, Probe, Reading};
+use super::roaming::{NetworkPath, Roaming};
 use super::usage::Usage;
 use crate::frame::{Frame, Hello, Kind};
 use crate::limits::{PEER_SILENCE_MS_MAX, ROAMING_TCP_SILENCE_MIN};
@@ -34,11 +35,11 @@ pub(super) struct TcpLink {
 
 impl TcpLink {
     pub(super) async fn open(dialer: &Dialer, address: SocketAddr) -> Result<Self> {
-        Self::over(dialer, dialer.connect(address).await?).await
+        Self::over(dialer, dialer.connect(address).await?, NetworkPath::Tcp).await
     }
 
     /// Starts TLS on a stream that leads to a node, and greets it.
-    pub(super) async fn over<S>(dialer: &Dialer, socket: S) -> Result<Self>
+    pub(super) async fn over<S>(dialer: &Dialer, socket: S, path: NetworkPath) -> Result<Self>
     where
         S: AsyncRead + AsyncWrite + Send + Unpin + 'static,
     {
@@ -67,10 +68,10 @@ impl TcpLink {
 
         let (queue, mut queued) = mpsc::channel(QUEUE_COUNT_MAX);
         let (pending, round_trip) = (Arc::<Pending>::default(), greeted.elapsed());
-        let watched = dialer.roaming.is_some().then(|| {
+        let watched = dialer.roaming.clone().map(|roaming| {
             let (liveness, usage) = (Liveness::new(may_idle, round_trip), Usage::default());
             let (arrivals, queue) = (reader.arrivals.clone(), queue.downgrade());
-            Arc::new(Watched { liveness, usage, arrivals, queue, sent, round_trip, may_idle })
+            Arc::new(Watched { roaming, path, liveness, usage, arrivals, queue, sent, round_trip, may_idle })
         });
         let (waiting, watch) = (pending.clone(), watched.clone());
         env::task::spawn(async move {
@@ -103,6 +104,11 @@ impl TcpLink {
         self.pending.lock().close_reason.is_none()
     }
 
+    /// Whether a newer connection has found a better path.
+    pub(super) fn is_detour(&self) -> bool {
+        self.watched.as_ref().is_some_and(|own| own.roaming.path().is_some_and(|newest| newest < own.path))
+    }
+
     pub(super) fn liveness(&self) -> Option<&Liveness> {
         self.watched.as_ref().map(|watched| &watched.liveness)
     }
@@ -110,6 +116,8 @@ impl TcpLink {
 
 /// What a roaming client knows about its connection.
 struct Watched {
+    roaming: Roaming,
+    path: NetworkPath,
     liveness: Liveness,
     usage: Usage,
     arrivals: Arc<Arrivals>,
@@ -124,20 +132,21 @@ impl Watched {
     /// Completes when the connection is dead or no longer needed.
     async fn end(&self) -> Result<()> {
         tokio::select! {
-            () = self.liveness.until_silent(self) => Err(explain::silent()),
+            () = self.liveness.until_silent(self) => {
+                self.roaming.report_stall(self.path);
+                Err(explain::silent())
+            }
             () = self.usage.retire(|| {}) => Ok(()),
         }
     }
 }
 
 impl Probe for Watched {
-    const SILENCE_MIN: Duration = ROAMING_TCP_SILENCE_MIN;
-
     /// What the kernel has taken may wait there for long, so only the server's echo counts as sent.
     fn read(&self) -> Reading {
         let (received, sent) = (self.arrivals.size.load(Relaxed), self.arrivals.acknowledged.load(Relaxed));
         let backlog = if self.may_idle { self.sent.load(Relaxed).saturating_sub(sent) } else { 0 };
-        Reading { received, sent, backlog, round_trip: self.round_trip }
+        Reading { received, sent, backlog, round_trip: self.round_trip, silence_min: ROAMING_TCP_SILENCE_MIN }
     }
 
     fn ping(&self) {
