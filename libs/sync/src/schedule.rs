@@ -31,6 +31,8 @@ struct Retry {
     due: Option<Instant>,
     /// Set once the user should know.
     problem: Option<String>,
+    /// A quota caused the latest failure.
+    lacks_room: bool,
 }
 
 /// The items that need attention, by what they wait for.
@@ -134,7 +136,8 @@ impl Schedule {
         let retry = self.retries.entry(id).or_default();
         retry.failures += 1;
         let is_race = matches!(error.kind(), ErrorKind::Conflict | ErrorKind::Exists | ErrorKind::NotFound);
-        let is_quiet = (is_race || error.is_transient()) && error.code() != Some(ErrorCode::NoRoom);
+        retry.lacks_room = error.code() == Some(ErrorCode::NoRoom);
+        let is_quiet = (is_race || error.is_transient()) && !retry.lacks_room;
         retry.problem =
             (!is_quiet || retry.failures > QUIET_RETRY_COUNT_MAX).then(|| error.message().to_owned());
         let due = now + backoff(retry.failures, RETRY_DELAY_MAX);
@@ -178,6 +181,11 @@ impl Schedule {
     /// The items that keep failing, with the cause.
     pub fn problems(&self) -> impl Iterator<Item = (ItemId, &str)> {
         self.retries.iter().filter_map(|(id, retry)| Some((*id, retry.problem.as_deref()?)))
+    }
+
+    /// Whether an item is waiting for room in a quota.
+    pub fn lacks_room(&self) -> bool {
+        self.retries.values().any(|retry| retry.lacks_room)
     }
 
     /// The number of scheduled items. One that waits for two things counts twice.

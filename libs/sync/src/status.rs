@@ -32,6 +32,12 @@ pub struct FolderStatus {
     pub guard: Option<Guard>,
     /// Why the whole folder is offline or has failed. It is retried.
     pub error: Option<String>,
+    /// That error is a refusal: the device was signed out, or has lost access to the folder.
+    #[serde(default)]
+    pub is_denied: bool,
+    /// An upload is waiting because a quota is used up.
+    #[serde(default)]
+    pub is_over_quota: bool,
     /// Directories that this device leaves out, relative to the folder.
     pub excluded: Vec<String>,
     /// The latest changes that this device has made on either side, newest first.

@@ -31,6 +31,8 @@ pub enum ControlRequest {
     Why { dir: PathBuf, path: String },
     /// Excludes a directory on this device, or includes it again.
     Exclude { dir: PathBuf, path: String, is_excluded: bool },
+    /// A one-time address of the app's page.
+    Ticket,
 }
 
 /// Sends a request; `None` if no daemon is running.

@@ -16,6 +16,7 @@ use types::{Error, Result, printable};
 
 use super::control::{self, ControlListener, ControlRequest};
 use super::daemon::SyncDaemon;
+use super::page::PageAddress;
 use super::profile::SyncProfile;
 use super::report::{DaemonReport, StatusView};
 use super::{page, sign_in, tray};
@@ -50,11 +51,7 @@ pub async fn run(profile: &SyncProfile, global: &Global, options: DaemonOptions)
     };
     let address = page.as_ref().map(|(_, address)| address.clone());
     let mut tasks = JoinSet::new();
-    tasks.spawn(accept(
-        control::listen(profile)?,
-        daemon.clone(),
-        address.as_ref().map(page::PageAddress::secret_url),
-    ));
+    tasks.spawn(accept(control::listen(profile)?, daemon.clone(), address.clone()));
     tasks.spawn(follow_power(daemon.clone()));
     if options.has_tray {
         tasks.spawn(tray::show(daemon.clone(), address));
@@ -78,7 +75,7 @@ pub async fn run(profile: &SyncProfile, global: &Global, options: DaemonOptions)
     outcome
 }
 
-async fn accept(mut listener: ControlListener, daemon: Arc<SyncDaemon>, page: Option<String>) {
+async fn accept(mut listener: ControlListener, daemon: Arc<SyncDaemon>, page: Option<PageAddress>) {
     let mut connections = JoinSet::new();
     loop {
         tokio::select! {
@@ -94,7 +91,11 @@ async fn accept(mut listener: ControlListener, daemon: Arc<SyncDaemon>, page: Op
     }
 }
 
-async fn handle(daemon: Arc<SyncDaemon>, page: Option<String>, request: ControlRequest) -> Result<Value> {
+async fn handle(
+    daemon: Arc<SyncDaemon>,
+    page: Option<PageAddress>,
+    request: ControlRequest,
+) -> Result<Value> {
     Ok(match request {
         ControlRequest::Reload { start } => json!(daemon.reload(start).await?),
         ControlRequest::Status { dir, wait } => {
@@ -103,12 +104,17 @@ async fn handle(daemon: Arc<SyncDaemon>, page: Option<String>, request: ControlR
             if let Some(dir) = dir.filter(|_| report.folders.is_empty()) {
                 daemon.folder(&dir)?;
             }
-            json!(DaemonReport { page, ..report })
+            json!(DaemonReport { page: page.as_ref().map(PageAddress::secret_url), ..report })
         }
         ControlRequest::Resume { dir, answer } => json!(daemon.resume(dir.as_deref(), answer).await?),
         ControlRequest::Why { dir, path } => json!(daemon.connected_folder(&dir).await?.why(&path).await),
         ControlRequest::Exclude { dir, path, is_excluded } => {
             json!(daemon.connected_folder(&dir).await?.set_excluded(&path, is_excluded).await?)
+        }
+        ControlRequest::Ticket => {
+            let is_off =
+                || Error::invalid("sync is running without its page: restart it without `--page off`");
+            json!(page.ok_or_else(is_off)?.one_time_url(&daemon.profile.env))
         }
     })
 }

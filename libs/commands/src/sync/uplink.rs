@@ -17,6 +17,7 @@ const MACHINE_VARIABLE: &str = "CLOUDSYNC_MACHINE_ID";
 
 /// One sign-in's connection.
 pub struct Uplink {
+    pub session: Session,
     remote: Arc<ClusterRemote>,
     transfers: Arc<FileTransfers>,
     cluster: String,
@@ -33,6 +34,7 @@ impl Uplink {
             transfers,
             cluster: session.cluster.map().cluster.to_string(),
             device: device_name(&session).await.unwrap_or_else(env::process::host_name),
+            session,
         })
     }
 

@@ -1,7 +1,7 @@
 //! Answers the user: the status, explanations, and exclusions.
 
 use proto::namespace::Kind;
-use types::{Error, Result};
+use types::{Error, ErrorKind, Result};
 
 use super::{Engine, Request};
 use crate::config::Direction;
@@ -68,6 +68,8 @@ impl Engine {
             problems,
             guard,
             error: error.map(Error::to_string),
+            is_denied: error.is_some_and(|error| error.kind() == ErrorKind::Denied),
+            is_over_quota: self.schedule.lacks_room(),
             excluded: self
                 .store
                 .excluded()
