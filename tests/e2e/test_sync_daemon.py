@@ -9,6 +9,7 @@ import pytest
 
 from harness import eventually
 from harness.devices import Device
+from harness.session_bus import start_bus
 from harness.trees import write
 
 pytestmark = pytest.mark.slow
@@ -36,12 +37,7 @@ def test_the_status_page_is_private(device, sandbox):
 
 @pytest.mark.skipif(not (shutil.which("dbus-daemon") and shutil.which("gdbus")), reason="it needs D-Bus")
 def test_the_tray_icon_shows_and_pauses_sync(cluster, device, sandbox, work):
-    address = f"unix:path={work}/bus"
-    # A bus of our own that can start no services.
-    config = f"""<busconfig><type>session</type><listen>{address}</listen><policy context="default">
-        <allow own="*"/><allow send_destination="*"/><allow receive_sender="*"/></policy></busconfig>"""
-    sandbox.program("dbus-daemon").spawn("--config-file", write(work / "bus.conf", config), "--nofork")
-    eventually((work / "bus").is_socket)
+    address = start_bus(sandbox)
     write(work / "bin/xdg-open", f'#!/bin/sh\necho "$1" >{work}/opened\n', 0o755)
     path = f"{work}/bin:{os.environ['PATH']}"
     device.cloudsync = device.cloudsync.with_env(DBUS_SESSION_BUS_ADDRESS=address, PATH=path)

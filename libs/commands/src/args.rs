@@ -61,7 +61,8 @@ pub use sharing::{LinkCommand, ShareRequest, SharedCommand, UnshareRequest, Webh
 pub use slots::{AdminSlot, SlotRef};
 pub use support::{BundleRequest, Support};
 pub use sync::{
-    ConflictMode, FolderBinding, LimitArgs, ResolveArgs, Switch, SyncArgs, SyncCommand, SyncDirection,
+    ConflictMode, FolderBinding, LimitArgs, MenuCommand, ResolveArgs, Switch, SyncArgs, SyncCommand,
+    SyncDirection,
 };
 
 use crate::log::Logging;

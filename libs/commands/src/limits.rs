@@ -67,7 +67,23 @@ pub const SYNC_BATTERY_PERIOD: Duration = Duration::from_secs(60);
 pub const SYNC_DISPLAY_PAUSE: Duration = Duration::from_millis(500);
 /// Maximum number of tray menu clicks waiting to be handled.
 pub const SYNC_CLICK_COUNT_MAX: usize = 8;
-/// How long a one-time address of the status page is valid: enough for a browser to start.
+/// Shortest time between two desktop notifications of one kind. Later events are told together.
+pub const SYNC_NOTICE_PAUSE: Duration = Duration::from_secs(60);
+/// How long `sync app` waits for the daemon to start, and `sync quit` for it to stop.
+pub const SYNC_LAUNCH_TIMEOUT: Duration = Duration::from_secs(30);
+/// Delay between their checks.
+pub const SYNC_LAUNCH_PAUSE: Duration = Duration::from_millis(50);
+/// How long the app's page waits for a change before it asks again. Browsers give up after five minutes or less.
+pub const SYNC_PAGE_WAIT: Duration = Duration::from_secs(50);
+/// Maximum size of a request from that page. The largest one lists exclusions, which must fit in the settings file.
+pub const SYNC_PAGE_REQUEST_SIZE_MAX: usize = SYNC_SETTINGS_SIZE_MAX as usize;
+/// Maximum number of subfolders that the page offers for one folder: as many as can be excluded at first.
+pub const SYNC_CHOICE_COUNT_MAX: usize = SYNC_EXCLUDE_COUNT_MAX;
+/// How many of them show their size, which costs a request each.
+pub const SYNC_CHOICE_SIZED_COUNT_MAX: usize = 200;
+/// How much of the system's table of TCP sockets is searched for a browser: about 100,000 sockets.
+pub const SYNC_SOCKET_TABLE_SIZE_MAX: usize = 16 * MIB;
+/// How long a one-time address of the app's page is valid: enough for a browser to start.
 pub const SYNC_TICKET_LIFE: Duration = Duration::from_secs(60);
 
 /// How long a desktop may take to accept a notification.

@@ -10,6 +10,7 @@ export class Program {
   constructor(
     readonly binary: string,
     readonly directory: string,
+    readonly variables: Record<string, string> = {},
   ) {}
 
   /** Runs a command that must succeed, and returns its output. */
@@ -29,6 +30,9 @@ export class Program {
     const homes = ['CONFIG', 'STATE', 'CACHE'].map(
       (kind) => [`XDG_${kind}_HOME`, join(this.directory, kind.toLowerCase())] as const,
     );
-    return { cwd: this.directory, env: { ...Object.fromEntries([...inherited, ...homes]), ...variables } };
+    return {
+      cwd: this.directory,
+      env: { ...Object.fromEntries([...inherited, ...homes]), ...this.variables, ...variables },
+    };
   }
 }

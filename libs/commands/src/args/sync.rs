@@ -19,6 +19,7 @@ before anything that looks like an accident, such as an unmounted disk.
 A .cloudsyncignore file excludes entries, using .gitignore syntax.
 
 Examples:
+  cloudsync sync app
   cloudsync sync ~/CloudSync
   cloudsync sync ~/CloudSync --exclude videos --exclude work/archive
   cloudsync sync --once ~/photos /photos --direction upload
@@ -125,14 +126,21 @@ pub enum Switch {
 /// The subcommands of `cloudsync sync`.
 #[derive(Debug, Subcommand)]
 pub enum SyncCommand {
+    /// Open the app in the browser, starting sync in the background if necessary; it also signs you in
+    App,
+    /// Stop the daemon until it is started again
+    Quit,
     /// Sync all folders until stopped
     Daemon {
-        /// Loopback address of the status page, or `off`; defaults to a free port
+        /// Loopback address of the app's page, or `off`; defaults to a free port
         #[arg(long, value_name = "ADDR", value_parser = page_address)]
         page: Option<ListenAddress>,
         /// Do not show a tray icon
         #[arg(long)]
         no_tray: bool,
+        /// Also start if nobody is signed in, so that the app can do it
+        #[arg(long)]
+        wait_for_sign_in: bool,
         /// LAN peers.
         #[command(flatten)]
         lan: LanArgs,
@@ -210,6 +218,30 @@ pub enum SyncCommand {
         /// The directory's local path
         path: PathBuf,
     },
+    /// Set up the menu in the file manager, or run one of its actions
+    #[command(subcommand)]
+    Menu(MenuCommand),
+}
+
+/// The subcommands of `cloudsync sync menu`. A file manager may pass several paths, which a notification then refuses.
+#[derive(Debug, Subcommand)]
+pub enum MenuCommand {
+    /// Copy a link with which anyone can view a synced file or folder; an equal link of yours is reused
+    CopyLink {
+        /// A local path in a synced folder
+        #[arg(value_name = "PATH")]
+        paths: Vec<PathBuf>,
+    },
+    /// Open a synced file's versions in the web app
+    History {
+        /// A local path in a synced folder
+        #[arg(value_name = "PATH")]
+        paths: Vec<PathBuf>,
+    },
+    /// Add the menu to Nautilus and Dolphin, for this user
+    Install,
+    /// Remove the menu from Nautilus and Dolphin
+    Remove,
 }
 
 /// A conflict and how to resolve it.
@@ -253,7 +285,7 @@ pub struct LimitArgs {
 /// The page is plain HTTP, so it must not leave this machine.
 fn page_address(text: &str) -> Result<ListenAddress, String> {
     if text.parse::<SocketAddr>().is_ok_and(|address| !address.ip().is_loopback()) {
-        return Err("the status page must listen on loopback, such as 127.0.0.1:7470".to_owned());
+        return Err("the app's page must listen on loopback, such as 127.0.0.1:7470".to_owned());
     }
     listen_address(text)
 }

@@ -61,7 +61,7 @@ fn every_command_exists() {
         "sync d",
         "sync --once d /p --conflicts copies",
         "sync -o json status --wait",
-        "sync daemon --page off --no-tray",
+        "sync daemon --page off --no-tray --wait-for-sign-in",
         "sync --once --strict ./d /p --merge off --direction upload --exclude a --exclude b/c",
         "sync status --strict --recent",
         "history notes.txt",

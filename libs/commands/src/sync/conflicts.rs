@@ -7,6 +7,7 @@ use std::sync::Arc;
 use client::Namespace;
 use client::conflicts::{Resolution, SyncConflict, list_conflicts, resolve_conflict};
 use proto::namespace::Entry;
+use serde::Deserialize;
 use serde_json::{Value, json};
 use types::{Error, Name, NamespaceId, Path, Result, printable};
 
@@ -20,6 +21,15 @@ use crate::session::Session;
 struct PlacedConflict {
     conflict: SyncConflict,
     local: Option<PathBuf>,
+}
+
+/// Which edit a resolution keeps. Mine is the one that lost.
+#[derive(Clone, Copy, Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum KeptSide {
+    Mine,
+    Theirs,
+    Both,
 }
 
 /// Lists the conflicts of the command's namespace and of all synced folders.
@@ -44,18 +54,40 @@ pub async fn list(session: &Session, profile: &SyncProfile) -> Result<Outcome> {
 
 /// Resolves one conflict.
 pub async fn resolve(session: &Session, profile: &SyncProfile, request: ResolveArgs) -> Result<Outcome> {
-    let conflict = choose(gather(session, profile).await?, &request.conflict)?;
-    let namespace = Namespace::of(session.cluster.clone(), conflict.mine_at.0);
-    let keep =
-        async |resolution| resolve_conflict(&namespace, &session.blocks(), &conflict, resolution).await;
-    let (kept, path) = match &request.tool {
-        Some(tool) => ("merged", merge_tool::merge(session, profile, &conflict, tool).await?),
-        None if request.mine => ("mine", keep(Resolution::Mine).await?),
-        None if request.both => ("both", keep(Resolution::Both).await?),
-        None => ("theirs", keep(Resolution::Theirs).await?),
+    let side = match &request.tool {
+        Some(tool) => {
+            let conflict = choose(gather(session, profile).await?, &request.conflict)?;
+            let path = merge_tool::merge(session, profile, &conflict, tool).await?;
+            return Ok(kept_outcome(&conflict, "merged", &path));
+        }
+        None if request.mine => KeptSide::Mine,
+        None if request.both => KeptSide::Both,
+        None => KeptSide::Theirs,
     };
+    keep(session, profile, &request.conflict, side).await
+}
+
+/// Resolves the conflict with this path or id without merging.
+pub async fn keep(
+    session: &Session,
+    profile: &SyncProfile,
+    wanted: &LocalPath,
+    side: KeptSide,
+) -> Result<Outcome> {
+    let conflict = choose(gather(session, profile).await?, wanted)?;
+    let namespace = Namespace::of(session.cluster.clone(), conflict.mine_at.0);
+    let (kept, resolution) = match side {
+        KeptSide::Mine => ("mine", Resolution::Mine),
+        KeptSide::Theirs => ("theirs", Resolution::Theirs),
+        KeptSide::Both => ("both", Resolution::Both),
+    };
+    let path = resolve_conflict(&namespace, &session.blocks(), &conflict, resolution).await?;
+    Ok(kept_outcome(&conflict, kept, &path))
+}
+
+fn kept_outcome(conflict: &SyncConflict, kept: &str, path: &Path) -> Outcome {
     let json = json!({ "id": conflict.mine.name, "kept": kept, "path": path.to_string() });
-    Ok(Outcome::ok(format!("kept {kept}: {}", printable(path.to_string())), json))
+    Outcome::ok(format!("kept {kept}: {}", printable(path.to_string())), json)
 }
 
 async fn gather(session: &Session, profile: &SyncProfile) -> Result<Vec<PlacedConflict>> {
@@ -111,7 +143,7 @@ impl PlacedConflict {
     }
 
     fn to_json(&self) -> Value {
-        let side = |entry: &Entry, (namespace, path): &(NamespaceId, Path)| json!({ "namespace": namespace.0, "path": path.to_string(), "version": entry.version.0, "size": entry.size });
+        let side = |entry: &Entry, (namespace, path): &(NamespaceId, Path)| json!({ "namespace": namespace.0, "path": path.to_string(), "version": entry.version.0, "size": entry.size, "time_ms": entry.changed.0 });
         let SyncConflict { path, device, mine, mine_at, theirs, theirs_at } = &self.conflict;
         json!({
             "id": mine.name,

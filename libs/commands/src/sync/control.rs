@@ -17,6 +17,9 @@ use types::{Error, Result, printable};
 use super::profile::SyncProfile;
 use crate::limits::{SYNC_CONTROL_SIZE_MAX, SYNC_CONTROL_TIMEOUT};
 
+/// The lock that a profile's daemon holds for as long as it runs.
+pub const DAEMON_LOCK: &str = "daemon.lock";
+
 /// A request to the daemon.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -33,6 +36,8 @@ pub enum ControlRequest {
     Exclude { dir: PathBuf, path: String, is_excluded: bool },
     /// A one-time address of the app's page.
     Ticket,
+    /// Stops the daemon, which may exit before it answers.
+    Quit,
 }
 
 /// Sends a request; `None` if no daemon is running.

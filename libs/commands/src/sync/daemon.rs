@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 
 use ::sync::{FolderState, FolderStatus, GuardAnswer, SyncedFolder};
 use futures::future::{self, FutureExt};
-use tokio::sync::{Mutex, watch};
-use types::{Error, Result, printable};
+use tokio::sync::{Mutex, Notify, watch};
+use types::{Error, ErrorKind, Result, printable};
 
 use super::power::is_on_battery;
 use super::profile::SyncProfile;
@@ -17,16 +17,19 @@ use super::report::{DaemonReport, FolderReport};
 use super::settings::{FolderEntry, SyncLimits};
 use super::uplink::Uplink;
 use crate::args::Global;
+use crate::session::Session;
 
 /// Runs the folders in a settings file.
 pub struct SyncDaemon {
     pub profile: SyncProfile,
-    global: Global,
+    /// The command's options, with the profile's credential file.
+    pub global: Global,
     /// The credential file as of the latest connection attempt. Held during one, which must not block other requests.
     connecting: Mutex<Vec<u8>>,
     /// Held while folders are started or stopped.
     inputs: Mutex<DaemonInputs>,
     roster: watch::Sender<FolderRoster>,
+    quit: Notify,
 }
 
 /// The inputs, other than the settings, that decide which folders run.
@@ -43,6 +46,8 @@ struct DaemonInputs {
 struct FolderRoster {
     folders: Vec<(FolderEntry, Result<SyncedFolder>)>,
     limits: SyncLimits,
+    /// The connection that they use, or why there is none; `None` while it is being made.
+    session: Option<Result<Session>>,
 }
 
 impl SyncDaemon {
@@ -56,6 +61,7 @@ impl SyncDaemon {
             connecting: Mutex::default(),
             inputs: Mutex::new(inputs),
             roster: watch::Sender::default(),
+            quit: Notify::new(),
         }
     }
 
@@ -65,6 +71,7 @@ impl SyncDaemon {
         // Without a file there is nothing to connect with, and the cluster tells the folders of a sign-out.
         let current = self.profile.env.disk.read(&self.profile.credentials).unwrap_or_else(|_| used.clone());
         if current == *used && self.inputs.lock().await.uplink.is_ok() {
+            self.roster.send_modify(|_| {}); // The app shows whether the file exists.
             return Ok(());
         }
         let uplink = Uplink::open(&self.profile.env, &self.global).await;
@@ -72,7 +79,8 @@ impl SyncDaemon {
         let mut inputs = self.inputs.lock().await;
         future::join_all(self.handles(None).iter().map(SyncedFolder::stop)).await;
         self.roster.send_modify(|roster| {
-            roster.folders.iter_mut().for_each(|(_, folder)| *folder = Err(connecting()))
+            roster.folders.iter_mut().for_each(|(_, folder)| *folder = Err(connecting()));
+            roster.session = None;
         });
         (inputs.uplink, *used) = (uplink, current);
         self.apply(&inputs).await.and(connected)
@@ -93,12 +101,27 @@ impl SyncDaemon {
         future::join_all(folders.iter().map(SyncedFolder::stop)).await;
     }
 
+    /// Tells whoever runs the daemon to end it.
+    pub fn ask_to_quit(&self) {
+        self.quit.notify_one();
+    }
+
+    /// Completes after [`Self::ask_to_quit`], for one caller.
+    pub async fn asked_to_quit(&self) {
+        self.quit.notified().await;
+    }
+
     /// The current status of one folder or all.
     pub fn report(&self, dir: Option<&Path>) -> DaemonReport {
         let roster = self.roster.borrow();
         let chosen = roster.folders.iter().filter(|(entry, _)| dir.is_none_or(|dir| dir == entry.dir));
         let folders = chosen.map(|(entry, folder)| report(entry, folder)).collect();
         DaemonReport { folders, limits: roster.limits, page: None }
+    }
+
+    /// The current connection, or why there is none.
+    pub fn session(&self) -> Result<Session> {
+        self.roster.borrow().session.clone().unwrap_or_else(|| Err(connecting()))
     }
 
     /// Syncs what has changed so far, and reports the result.
@@ -236,7 +259,8 @@ impl SyncDaemon {
                 .extend(folder.clone().ok().filter(|_| was_paused != entry.paused).zip(Some(entry.paused)));
             folders.push((entry, folder));
         }
-        self.roster.send_replace(FolderRoster { folders, limits: settings.limits });
+        let session = Some(inputs.uplink.as_ref().map(|uplink| uplink.session.clone()).map_err(Error::clone));
+        self.roster.send_replace(FolderRoster { folders, limits: settings.limits, session });
         self.apply_hold().await;
         for (folder, is_paused) in toggled {
             set_paused(&folder, is_paused).await;
@@ -267,7 +291,10 @@ fn report(entry: &FolderEntry, folder: &Result<SyncedFolder>) -> FolderReport {
         Ok(folder) => folder.status().borrow().clone(),
         Err(_) if entry.paused => stopped(FolderState::Paused, None),
         Err(e) if e.is_transient() => stopped(FolderState::Offline, Some(e.message().to_owned())),
-        Err(e) => stopped(FolderState::Attention, Some(e.message().to_owned())),
+        Err(e) => FolderStatus {
+            is_denied: e.kind() == ErrorKind::Denied,
+            ..stopped(FolderState::Attention, Some(e.message().to_owned()))
+        },
     };
     FolderReport { dir: entry.dir.clone(), remote: entry.remote.clone(), status }
 }

@@ -1,7 +1,7 @@
 //! Adds a folder to the settings, and cleans up after a removed one.
 
 use std::io;
-use std::path::{Component, Path as LocalPath, PathBuf};
+use std::path::{Component, MAIN_SEPARATOR, Path as LocalPath, PathBuf};
 
 use ::sync::Direction;
 use env::Disk;
@@ -65,7 +65,7 @@ fn add_exclusions(disk: &dyn Disk, folder: &mut FolderEntry, paths: &[PathBuf]) 
         let names = full.strip_prefix(&folder.dir).unwrap_or(&full).components();
         let inner: PathBuf = names.filter(|name| *name != Component::CurDir).collect();
         let not_text = || Error::invalid(format!("{} is not UTF-8", printable(path)));
-        let inner = inner.to_str().ok_or_else(not_text)?.to_owned();
+        let inner = inner.to_str().ok_or_else(not_text)?.replace(MAIN_SEPARATOR, "/");
         if folder.excluded_at_first.contains(&inner) {
             continue;
         }

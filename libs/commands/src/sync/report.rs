@@ -1,4 +1,4 @@
-//! Output of the `sync` commands. The status page and the tray icon use the same words. Pure.
+//! Output of the `sync` commands. The tray icon uses the same words. Pure.
 
 use std::path::PathBuf;
 
@@ -16,7 +16,7 @@ use crate::output::{Outcome, Table, describe, size, span, time};
 pub struct DaemonReport {
     pub folders: Vec<FolderReport>,
     pub limits: SyncLimits,
-    /// The status page's URL, which contains its secret.
+    /// The URL of the app's page, which contains its secret.
     pub page: Option<String>,
 }
 
@@ -99,7 +99,8 @@ impl FolderReport {
         let mut lines: Vec<String> = status.error.iter().cloned().collect();
         if let Some(guard) = &status.guard {
             lines.push(guard.to_string());
-            lines.extend(advice(guard).iter().map(|line| line.replace("DIR", &self.quoted_dir())));
+            let dir = shell_word(&self.dir.to_string_lossy());
+            lines.extend(advice(guard).iter().map(|line| line.replace("DIR", &dir)));
         }
         if status.open_conflicts > 0 {
             lines.push("to list the conflicts: cloudsync sync conflicts".to_owned());
@@ -146,14 +147,13 @@ impl FolderReport {
             _ => Exit::Error,
         }
     }
+}
 
-    /// The directory as one word of a shell command. It uses no backslash, which printing would escape.
-    fn quoted_dir(&self) -> String {
-        let dir = self.dir.to_string_lossy();
-        match dir.chars().all(|c| c.is_alphanumeric() || "/._-".contains(c)) {
-            true => dir.into_owned(),
-            false => format!("'{}'", dir.replace('\'', r#"'"'"'"#)),
-        }
+/// Text as one word of a shell command. It uses no backslash, which printing would escape.
+pub fn shell_word(text: &str) -> String {
+    match text.chars().all(|c| c.is_alphanumeric() || "/._-".contains(c)) {
+        true => text.to_owned(),
+        false => format!("'{}'", text.replace('\'', r#"'"'"'"#)),
     }
 }
 

@@ -1,4 +1,4 @@
-//! Runs the sync daemon: its socket, status page, tray icon and retries, until it is stopped.
+//! Runs the sync daemon: its socket, page, tray icon, notifications and retries, until it is stopped.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -14,12 +14,12 @@ use tracing::{info, warn};
 use types::limits::STOP_TIMEOUT;
 use types::{Error, Result, printable};
 
-use super::control::{self, ControlListener, ControlRequest};
+use super::control::{self, ControlListener, ControlRequest, DAEMON_LOCK};
 use super::daemon::SyncDaemon;
 use super::page::PageAddress;
 use super::profile::SyncProfile;
 use super::report::{DaemonReport, StatusView};
-use super::{page, sign_in, tray};
+use super::{notices, page, sign_in, tray};
 use crate::args::Global;
 use crate::limits::{SYNC_BATTERY_PERIOD, SYNC_CONTROL_COUNT_MAX, SYNC_DISPLAY_PAUSE, SYNC_RETRY_PAUSE_MIN};
 use crate::output::Outcome;
@@ -30,17 +30,17 @@ use crate::service::notify;
 pub struct DaemonOptions {
     /// The folder to sync; `None` for all.
     pub only: Option<PathBuf>,
-    /// The status page's address.
+    /// The address of the app's page.
     pub page: Option<SocketAddr>,
     pub has_tray: bool,
     /// Exit once nothing is left to do, and report in this way.
     pub once: Option<StatusView>,
 }
 
-/// Runs until SIGTERM or Ctrl-C. Fails if another daemon is running for the same credential file.
+/// Runs until SIGTERM, Ctrl-C or `sync quit`. Fails if another daemon is running for the same credential file.
 pub async fn run(profile: &SyncProfile, global: &Global, options: DaemonOptions) -> Result<Outcome> {
     let running = || Error::exists("sync is already running: see `cloudsync sync status`");
-    let _lock = profile.try_lock("daemon.lock")?.ok_or_else(running)?;
+    let _lock = profile.try_lock(DAEMON_LOCK)?.ok_or_else(running)?;
     let mut stop = Stop::listen(STOP_TIMEOUT, "a disk is not responding, exiting anyway; no data is lost")?;
     let _ = env::process::raise_descriptor_limit(); // A low limit only means fewer transfers at once.
     let daemon = Arc::new(SyncDaemon::new(profile, global, options.only));
@@ -56,17 +56,24 @@ pub async fn run(profile: &SyncProfile, global: &Global, options: DaemonOptions)
     if options.has_tray {
         tasks.spawn(tray::show(daemon.clone(), address));
     }
+    let stopped = async {
+        tokio::select! {
+            () = stop.requested() => {}
+            () = daemon.asked_to_quit() => {}
+        }
+    };
     let outcome = if let Some(view) = options.once {
         tokio::select! {
             report = daemon.flush(None) => Ok(report.outcome(view)),
-            () = stop.requested() => Err(Error::unavailable("stopped: run the same command to continue")),
+            () = stopped => Err(Error::unavailable("stopped: run the same command to continue")),
         }
     } else {
         tasks.spawn(sign_in::follow(daemon.clone()));
         tasks.spawn(log_changes(daemon.clone()));
-        info!("sync is running; `cloudsync sync status` shows its progress and the status page");
+        tasks.spawn(notices::follow(daemon.clone()));
+        info!("sync is running; `cloudsync sync status` or `cloudsync sync app` shows its progress");
         notify(SupervisorEvent::Ready);
-        stop.requested().await;
+        stopped.await;
         notify(SupervisorEvent::Stopping);
         Ok(Outcome::default())
     };
@@ -110,6 +117,10 @@ async fn handle(
         ControlRequest::Why { dir, path } => json!(daemon.connected_folder(&dir).await?.why(&path).await),
         ControlRequest::Exclude { dir, path, is_excluded } => {
             json!(daemon.connected_folder(&dir).await?.set_excluded(&path, is_excluded).await?)
+        }
+        ControlRequest::Quit => {
+            daemon.ask_to_quit();
+            Value::Null
         }
         ControlRequest::Ticket => {
             let is_off =

@@ -17,12 +17,13 @@ pub async fn follow(daemon: Arc<SyncDaemon>) {
     let mut pause = SYNC_RETRY_PAUSE_MIN;
     loop {
         let is_connected = daemon.connect().await.is_ok();
+        let is_signed_in = daemon.profile.env.disk.exists(&daemon.profile.credentials);
         // Jitter keeps devices from all reconnecting at once after a cluster outage.
         let retry = pause / 2 + pause * daemon.profile.env.random.below(50) as u32 / 100;
         pause = if is_connected { SYNC_RETRY_PAUSE_MIN } else { (pause * 2).min(SYNC_RETRY_PAUSE_MAX) };
         tokio::select! {
             () = changed.notified() => {}
-            () = time::sleep(retry), if !is_connected => {}
+            () = time::sleep(retry), if !is_connected && is_signed_in => {}
             () = time::sleep(SYNC_RETRY_PAUSE_MAX), if watcher.is_none() => {}
         }
     }

@@ -1,0 +1,130 @@
+//! `sync menu`: what a file manager's menu does with a synced file.
+
+mod install;
+
+use std::path::{Path as LocalPath, PathBuf};
+
+use client::{NewLink, line};
+use proto::links::{LinkDetails, LinkScope, LinkTerms};
+use proto::namespace::Entry;
+use proto::shares::AccessRole;
+use serde_json::json;
+use types::{Error, NamespaceId, Path, Result, printable};
+
+use super::local_path::{at_path, locate};
+use super::profile::SyncProfile;
+use crate::args::{Global, MenuCommand, RemoteOrLocal};
+use crate::output::Outcome;
+use crate::session::Session;
+use crate::system;
+pub use install::{install, is_installed, remove};
+
+/// The entry in the cluster that a local path stands for.
+struct Selected {
+    session: Session,
+    /// The web app's address.
+    web: String,
+    namespace: NamespaceId,
+    entry: Entry,
+    path: Path,
+}
+
+/// Runs a `menu` subcommand. A file manager shows no output, so a failure is also a notification.
+pub async fn run(profile: &SyncProfile, global: &Global, command: MenuCommand) -> Result<Outcome> {
+    let env = &profile.env;
+    let (title, outcome) = match command {
+        MenuCommand::CopyLink { paths } => {
+            ("No link was copied", async { copy_link(select(profile, global, &paths).await?).await }.await)
+        }
+        MenuCommand::History { paths } => {
+            ("Cannot show the versions", select(profile, global, &paths).await.and_then(open_history))
+        }
+        MenuCommand::Install => return install(env, global).map(|files| files_outcome("wrote", &files)),
+        MenuCommand::Remove => return remove(env).map(|files| files_outcome("removed", &files)),
+    };
+    if let Err(e) = &outcome {
+        system::notify(title, e.message()).await;
+    }
+    outcome
+}
+
+async fn select(profile: &SyncProfile, global: &Global, paths: &[PathBuf]) -> Result<Selected> {
+    let [local] = paths else { return Err(Error::invalid("select one file or folder")) };
+    locate(&profile.load()?, local)?;
+    let session = Session::open(&profile.env, global, false).await?;
+    let no_web =
+        || Error::invalid("the web app's address is not known: sign in with `cloudsync login ADDRESS`");
+    let web = session.web_address().ok_or_else(no_web)?.trim_end_matches('/').to_owned();
+    let argument = RemoteOrLocal { remote: None, local: local.clone() };
+    let found = at_path(&session, &argument, async |session, path| {
+        let (namespace, at) = session.namespace().await?.follow(path).await?;
+        let entry = namespace.stat(&at).await?.ok_or_else(|| not_uploaded(local))?;
+        Ok((namespace.id(), entry, path.clone()))
+    });
+    let (namespace, entry, path) = found.await.map_err(|failure| failure.error)?;
+    Ok(Selected { session, web, namespace, entry, path })
+}
+
+fn not_uploaded(local: &LocalPath) -> Error {
+    Error::not_found(format!("{} has not been uploaded: `cloudsync sync why` says why", printable(local)))
+}
+
+async fn copy_link(Selected { session, web, namespace, entry, path }: Selected) -> Result<Outcome> {
+    if path.is_root() {
+        return Err(Error::invalid("that would publish all your files: select a file or folder inside"));
+    }
+    let login = session.login()?;
+    let links = session.cluster.find_links(LinkScope::Creator(login.clone())).await?;
+    let known = links.into_iter().filter(|link| link.info.inode == entry.inode && is_plain(link));
+    let token = match known.into_iter().find_map(|link| link.token) {
+        Some(token) => token,
+        None => {
+            let new = NewLink {
+                namespace,
+                inode: entry.inode,
+                role: AccessRole::Viewer,
+                password: None,
+                valid_ms: None,
+                name: path.to_string(),
+                download_limit: None,
+            };
+            session.cluster.create_link(login, new).await?
+        }
+    };
+    let url = format!("{web}/s/{}", line::to_line("", &token));
+    let mut outcome = Outcome::ok(url.clone(), json!({ "url": url, "link": token.id.0 }));
+    let access = format!("Anyone with the link can view {}.", printable(path.to_string()));
+    match system::copy_to_clipboard(&url) {
+        Ok(()) => system::notify("Link copied", &access).await,
+        Err(e) => {
+            system::notify(
+                "The link is ready, but was not copied",
+                &format!("{}. {access} {url}", e.message()),
+            )
+            .await;
+            outcome.warnings.push(format!("not copied: {}", e.message()));
+        }
+    }
+    Ok(outcome)
+}
+
+/// Whether a link is what the menu would create, so that handing it out grants neither more nor less.
+fn is_plain(LinkDetails { info, terms, is_lapsed, .. }: &LinkDetails) -> bool {
+    let is_limited = info.has_password || info.expires.is_some() || info.download_limit.is_some();
+    info.role == AccessRole::Viewer && !is_limited && !is_lapsed && *terms == LinkTerms::default()
+}
+
+fn open_history(Selected { web, entry, path, .. }: Selected) -> Result<Outcome> {
+    if entry.is_dir() {
+        return Err(Error::invalid(format!("{path} is a folder, and only files have versions")));
+    }
+    let url = format!("{web}/versions/{}", entry.inode);
+    let mut outcome = Outcome::ok(url.clone(), json!({ "url": url }));
+    outcome.warnings.extend(system::open(&url).err().map(|e| format!("not opened: {}", e.message())));
+    Ok(outcome)
+}
+
+fn files_outcome(verb: &str, files: &[PathBuf]) -> Outcome {
+    let lines: String = files.iter().map(|file| format!("{verb} {}\n", printable(file))).collect();
+    Outcome::ok(lines, json!({ "files": files }))
+}
