@@ -23,6 +23,7 @@ mod pieces;
 mod plan;
 mod remove;
 mod rules;
+mod taken;
 mod target;
 mod tree;
 mod work_queue;

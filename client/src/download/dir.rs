@@ -23,8 +23,10 @@ use super::file::existing_metadata;
 use super::partial::{is_partial, sweep};
 use super::remove::{ParentDir, Remover};
 use super::rules::Rules;
+use super::taken::TakenNames;
 use super::target::{check_destination, filling_mode, modified, refill_modes};
 use crate::local::local;
+use crate::names::local_name;
 use crate::transfer::{Change, IGNORE_FILE, Item, TransferOptions, TreeReport, is_same_mtime};
 
 /// A directory being filled. Dropping it reverts any temporary permissions.
@@ -60,6 +62,7 @@ struct DirState {
     is_listed: bool,
     /// Local names not yet seen in the source.
     extraneous: BTreeSet<OsString>,
+    taken: TakenNames,
     /// Names that may be temporary files left by killed processes.
     leftovers: Arc<[OsString]>,
     /// Final permissions, if they differ from the current ones.
@@ -80,7 +83,8 @@ impl Dir {
 
     /// A directory in this one.
     pub(super) fn child(self: &Arc<Self>, path: Path, entry: Entry) -> Self {
-        let names = (self.local_path.join(&entry.name), format!("{}{}/", self.relative_path, entry.name));
+        let names =
+            (self.local_path.join(local_name(&entry.name)), format!("{}{}/", self.relative_path, entry.name));
         Self::new(self.disk.clone(), path, names, Some(self.clone()), entry)
     }
 
@@ -211,11 +215,16 @@ impl Dir {
         self.state().leftovers.clone()
     }
 
-    /// Keeps a name that exists in the source.
+    /// Keeps the local name of an entry that exists in the source.
     pub(super) fn keep(&self, name: &str) {
         let mut state = self.state();
         state.has_entries = true;
         state.extraneous.remove(std::ffi::OsStr::new(name));
+    }
+
+    /// Reserves a local name for one entry.
+    pub(super) fn take(&self, name: &str) -> Result<()> {
+        self.state().taken.take(name)
     }
 
     /// Marks the source listing complete; the remaining local names are extraneous.
@@ -274,7 +283,7 @@ impl Dir {
             let (ignore_files, extraneous): (Vec<_>, Vec<_>) = state
                 .extraneous
                 .iter()
-                .filter(|name| !is_partial(name))
+                .filter(|name| !is_partial(name) && !state.taken.has(name))
                 .partition(|name| *name == IGNORE_FILE);
             removed = extraneous.into_iter().filter(|name| remover.remove(within, name)).count();
             if remover.has_kept {

@@ -25,6 +25,7 @@ use super::target::{FileStep, check_destination, file_step, is_replaced, modifie
 use crate::blocks::Blocks;
 use crate::local::local;
 use crate::mounts::mount_of;
+use crate::names::local_name;
 use crate::namespace::Namespace;
 use crate::transfer::{Change, Item, TransferOptions, TreeReport, is_same_mtime};
 use crate::upload::Progress;
@@ -109,15 +110,16 @@ impl DownloadContext {
                     continue;
                 }
             };
-            dir.keep(name.as_str());
+            let on_disk = local_name(name.as_str());
+            dir.keep(&on_disk);
             let mount = mount_of(&entry).filter(|_| !self.options.one_namespace);
             let kind = if mount.is_some() { Kind::Dir } else { entry.kind };
             let entry = Entry { kind, ..entry };
             if !self.options.filter.takes(&format!("{}{name}", dir.relative_path), entry.is_dir()) {
                 continue;
             }
-            let local_path = dir.local_path.join(name.as_str());
-            let classified = dir.path.join(name).and_then(|path| {
+            let local_path = dir.local_path.join(&on_disk);
+            let classified = dir.take(&on_disk).and_then(|()| dir.path.join(name)).and_then(|path| {
                 if self.options.delete
                     && is_replaced(entry.kind, existing_metadata(&*self.disk, &local_path)?.as_ref())
                 {
@@ -130,7 +132,7 @@ impl DownloadContext {
                         rules: &rules,
                         device,
                     };
-                    let is_gone = remover.remove(within, entry.name.as_ref());
+                    let is_gone = remover.remove(within, on_disk.as_ref());
                     if remover.has_kept {
                         dir.mark_kept();
                     }

@@ -122,6 +122,7 @@ impl Writer {
             copied?;
         }
         drop(copies);
+        drop(old); // Windows may refuse to replace an open file.
         let writer = self.clone();
         let finish = move |_: &dyn Disk| writer.finish(partial, &file, size);
         self.disk.submit(finish).await.map_err(DownloadError::from_local)

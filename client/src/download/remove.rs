@@ -15,6 +15,7 @@ use super::partial::{is_partial, sweep};
 use super::rules::{RuleVerdict, Rules};
 use super::target::opened_mode;
 use crate::local::local;
+use crate::names::cluster_name;
 use crate::transfer::{Change, IGNORE_FILE, Item, TransferOptions, TreeReport};
 use crate::upload::is_data_dir;
 
@@ -60,7 +61,7 @@ impl Remover<'_> {
             FileKind::Pipe | FileKind::Socket | FileKind::Device => return false,
         };
         // Neither can names that are not UTF-8.
-        let Some(name) = name.to_str() else { return false };
+        let Ok(name) = cluster_name(name).into_string() else { return false };
         let relative_path = format!("{}{name}", dir.relative_path);
         match dir.rules.judge(self.options, &relative_path, kind == Kind::Dir) {
             RuleVerdict::Delete => {}

@@ -256,7 +256,7 @@ impl Transfer<'_> {
         let UploadPage { visit, found, extra, has_more } = page;
         let mut visits = Vec::new();
         for (name, found, existing) in found {
-            let source = visit.dir.path.join(&name);
+            let source = visit.dir.path_of(&name);
             let planned = match found {
                 Found::Excluded => Ok(None),
                 Found::Skipped(why) => {

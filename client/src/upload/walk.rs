@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
-use std::os::unix::ffi::OsStringExt;
 use std::path::{Path as LocalPath, PathBuf};
 use std::sync::Arc;
 
@@ -17,6 +16,7 @@ use super::decide::SourceEntry;
 use super::source::{kind_name, unreadable};
 use crate::download::is_partial;
 use crate::limits::{LINK_FOLLOW_COUNT_MAX, SOURCE_PAGE_COUNT};
+use crate::names::{cluster_name, local_name};
 use crate::transfer::{IGNORE_FILE, IgnoreFiles, TransferOptions};
 
 /// Names and magic bytes of the files that mark a node's data directory or disk (docs/internals/formats/node-files.md,
@@ -48,7 +48,7 @@ pub(super) struct SourceDir {
     pub ignored: IgnoreFiles,
     /// This directory and its ancestors, for detecting symlink cycles.
     ancestry: Option<Arc<Ancestor>>,
-    /// Names not yet examined; `None` until the directory is read.
+    /// Names not yet examined, as the cluster spells them; `None` until the directory is read.
     names: Option<std::vec::IntoIter<OsString>>,
 }
 
@@ -74,7 +74,8 @@ impl SourceDir {
 
     /// A placeholder for a nonexistent subdirectory, for evaluating rules.
     pub(super) fn placeholder_child(&self, name: &Name) -> Self {
-        let (path, relative_path) = (self.path.join(name.as_str()), format!("{}{name}/", self.relative_path));
+        let (path, relative_path) =
+            (self.path.join(local_name(name.as_str())), format!("{}{name}/", self.relative_path));
         Self { path, relative_path, ..self.for_rules() }
     }
 
@@ -83,6 +84,11 @@ impl SourceDir {
         let (path, relative_path, ignored) =
             (self.path.clone(), self.relative_path.clone(), self.ignored.clone());
         Self { path, relative_path, ignored, ancestry: None, names: None }
+    }
+
+    /// The local path of an entry, given its name in the cluster.
+    pub(super) fn path_of(&self, name: &OsStr) -> PathBuf {
+        self.path.join(name.to_str().map_or_else(|| name.to_owned(), |name| local_name(name).into()))
     }
 
     /// Whether the named entry is included.
@@ -109,7 +115,11 @@ impl SourceDir {
         let mut names = match self.names.take() {
             Some(names) => names,
             None => {
-                let names = disk.read_dir(&self.path).map_err(unreadable)?;
+                let mut names = disk.read_dir(&self.path).map_err(unreadable)?;
+                if cfg!(windows) {
+                    names.iter_mut().for_each(|name| *name = cluster_name(name));
+                    names.sort();
+                }
                 if names.binary_search_by(|name| name.as_os_str().cmp(OsStr::new(IGNORE_FILE))).is_ok() {
                     // If the rules are unreadable, fail the directory rather than upload excluded files.
                     self.ignored = self.ignored.with_file_of(disk, &self.path, &self.relative_path)?;
@@ -128,7 +138,7 @@ impl SourceDir {
     }
 
     fn examine(&self, disk: &dyn Disk, name: &OsStr, options: &TransferOptions) -> Result<Found> {
-        let mut path = self.path.join(name);
+        let mut path = self.path_of(name);
         let mut metadata = disk.metadata(&path).map_err(unreadable)?;
         if options.follow_links && metadata.kind == FileKind::Symlink {
             (path, metadata) = follow(disk, path)?;
@@ -232,7 +242,7 @@ fn link_text(disk: &dyn Disk, path: &LocalPath) -> Result<String> {
 fn xattrs(disk: &dyn Disk, path: &LocalPath) -> Result<BTreeMap<String, Bytes>> {
     let found = disk.xattrs(path).map_err(unreadable)?;
     let parse = |(name, value): (OsString, Vec<u8>)| {
-        let name = String::from_utf8(name.into_vec())
+        let name = String::from_utf8(name.into_encoded_bytes())
             .map_err(|e| Error::invalid(format!("the name of an extended attribute is not UTF-8: {e}")))?;
         Ok((name, Bytes::from(value)))
     };

@@ -6,7 +6,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use env::mutant::Mutant;
-use env::volume::FileStatus;
+use env::volume::{FileStatus, Volume};
 use proto::namespace::Kind;
 use types::{Millis, Nanos, Result};
 
@@ -106,9 +106,7 @@ impl Applier<'_> {
         volume.rename_new(&staged, &trashed)?;
         let swap = || match volume.exchange(&trashed, &path) {
             Err(e) if e.kind() == io::ErrorKind::Unsupported => {
-                volume.rename_new(&trashed, &staged)?;
-                volume.rename_new(&path, &trashed)?;
-                volume.rename_new(&staged, &path)
+                rename_all(&**volume, &[(&trashed, &staged), (&path, &trashed), (&staged, &path)])
             }
             exchanged => exchanged,
         };
@@ -302,6 +300,20 @@ pub fn check_unused(folder: &LocalFolder, path: &Path) -> StepResult {
 pub fn check_database(folder: &LocalFolder, path: &Path) -> StepResult {
     let text = "the database is in use or was not closed: it is synced once its program has closed it";
     live_side_file(&*folder.volume, path).map_or(Ok(()), |_| Err(StepFailure::Blocked(text.to_owned())))
+}
+
+/// Makes all of the renames, or tries to undo them. On Windows, any program that opens a file can prevent one.
+fn rename_all(volume: &dyn Volume, renames: &[(&Path, &Path)]) -> io::Result<()> {
+    for (done, (source, target)) in renames.iter().enumerate() {
+        if let Err(error) = volume.rename_new(source, target) {
+            let _ = renames[..done]
+                .iter()
+                .rev()
+                .try_for_each(|(source, target)| volume.rename_new(target, source));
+            return Err(error);
+        }
+    }
+    Ok(())
 }
 
 /// Explains a file system's refusal of a name, such as `AUX` on NTFS.

@@ -39,6 +39,8 @@ impl From<io::Error> for StepFailure {
             NotFound | AlreadyExists | NotADirectory | DirectoryNotEmpty | UnexpectedEof => {
                 StepFailure::Stale
             }
+            // A virus scanner lets go soon, so this is reported only if it lasts.
+            io::ErrorKind::ResourceBusy => StepFailure::Failed(Error::conflict(error.to_string())),
             _ if Cause::of(&error) == Cause::Space => StepFailure::Failed(disk_is_full()),
             // Not one of the transient kinds, which would pass for a network problem.
             _ => StepFailure::Failed(Error::new(ErrorKind::Invalid, error.to_string())),

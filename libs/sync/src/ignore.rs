@@ -28,6 +28,7 @@ lu*.tmp
 Thumbs.db
 desktop.ini
 .Trash-*/
+.cloudsync-check-*/
 /lost+found/
 **/.git/**/*.lock
 **/.git/objects/**/tmp_*

@@ -1,7 +1,7 @@
 //! The entries of a folder that exist nowhere else, because they are ignored or cannot be synced. Blocking.
 
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{MAIN_SEPARATOR, Path};
 
 use env::FileKind;
 use env::volume::FileStatus;
@@ -29,7 +29,8 @@ pub struct Leftover {
 
 /// Whether an entry that is not synced may go to the trash with its directory.
 pub fn is_disposable(folder: &LocalFolder, path: &Path, status: &FileStatus) -> bool {
-    let relative = path.strip_prefix(&folder.root).unwrap_or(path).to_string_lossy();
+    let relative =
+        path.strip_prefix(&folder.root).unwrap_or(path).to_string_lossy().replace(MAIN_SEPARATOR, "/");
     match status.kind {
         FileKind::Dir => false,
         FileKind::Pipe | FileKind::Socket => true,

@@ -6,6 +6,7 @@
 
 mod activity;
 mod apply;
+mod checks;
 mod commit;
 mod config;
 mod copies;
@@ -26,7 +27,6 @@ mod leftovers;
 mod limits;
 mod local;
 mod merge;
-mod names;
 mod open;
 mod plan;
 mod remote;
@@ -43,6 +43,7 @@ mod transfer;
 mod trash;
 mod trees;
 
+pub use checks::{VolumeCheck, check_volume, require_safe_volume};
 pub use config::{Direction, FolderConfig};
 pub use folder::SyncedFolder;
 pub use ignore::IGNORE_FILE;

@@ -132,6 +132,13 @@ pub const TRASH_GROWTH_SIZE: u64 = GIB;
 pub const TRASH_PURGE_PERIOD: Duration = Duration::from_secs(24 * 3600);
 
 /// Simulated time that passes while a device is killed.
+#[cfg(any(test, feature = "testing"))]
 pub const SIM_KILL_TIME: Duration = Duration::from_millis(1);
 /// How often a simulation checks whether its devices are synced: longer than any delay of a healthy device.
+#[cfg(any(test, feature = "testing"))]
 pub const SIM_POLL_PERIOD: Duration = Duration::from_secs(3);
+
+/// How long a check of the file system waits to hear of a change. It takes milliseconds unless it never comes.
+pub const CHECK_HINT_TIMEOUT: Duration = Duration::from_secs(10);
+/// It needs only the first report.
+pub const CHECK_HINT_COUNT_MAX: usize = 1;

@@ -4,6 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use client::NameRules;
 use env::FileKind;
 use env::time::Duration;
 use env::volume::{Guarantees, Volume};
@@ -11,7 +12,6 @@ use types::{Error, Nanos, Result, printable};
 
 use crate::item::{Fingerprint, ItemId, Location, Side};
 use crate::limits::{COARSE_TICK, FINE_TICK};
-use crate::names::NameRules;
 use crate::trees::Trees;
 
 /// The directory at the top of a synced folder that holds its state, downloads in progress and trash. An entry
@@ -62,7 +62,7 @@ impl LocalFolder {
             ignores_case: finds("probe\u{e9}"),
             ignores_form: finds("Probee\u{301}"),
             is_windows: volume.has_windows_names(),
-            lacks_symbols: !takes_name(&*volume, &probe, "Probe?")?,
+            lacks_symbols: volume.has_windows_names() || !takes_name(&*volume, &probe, "Probe?")?,
         };
         let keeps = |mode| {
             volume.set_attributes(&probe, Some(mode), None).is_ok()
@@ -111,6 +111,11 @@ impl LocalFolder {
     /// The path of a location in the local tree.
     pub fn path_at(&self, trees: &impl Trees, at: &Location) -> Result<PathBuf> {
         Ok(self.path(trees, at.parent)?.join(&*self.rules.to_disk(&at.name)))
+    }
+
+    /// The path of a `/`-separated list of names in the cluster's spelling, from the folder's root.
+    pub fn path_of(&self, names: &str) -> PathBuf {
+        names.split('/').fold(self.root.clone(), |path, name| path.join(&*self.rules.to_disk(name)))
     }
 
     /// Whether timestamps are too coarse to rule out that two writes get the same one by chance.

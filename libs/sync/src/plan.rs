@@ -9,13 +9,13 @@ mod model;
 #[cfg(test)]
 mod tests;
 
+use client::NameRules;
 use env::mutant::Mutant;
 use proto::namespace::Kind;
 use types::{Result, numbered};
 
 use crate::item::{Data, Item, ItemId, Location, ROOT, Side, TreeNode};
 use crate::limits::{DEPTH_MAX, WAIT_CHAIN_COUNT_MAX};
-use crate::names::NameRules;
 use crate::rewrite::Rewrite;
 use crate::trees::Trees;
 

@@ -13,7 +13,7 @@ use std::ffi::OsString;
 use std::io;
 use std::path::Path;
 
-use client::IgnoreFiles;
+use client::{IgnoreFiles, NameRules};
 use env::volume::{FileStatus, Watcher};
 use proto::namespace::Kind;
 use types::{Error, Nanos, Result, decode_text_file};
@@ -24,7 +24,6 @@ use crate::ignore::{IGNORE_FILE, default_rules};
 use crate::item::{Fingerprint, Item, ItemId, Location, ROOT, Side, local_kind};
 use crate::limits::IGNORE_FILE_SIZE_MAX;
 use crate::local::LocalFolder;
-use crate::names::NameRules;
 use crate::rewrite::remove_tree;
 use crate::store::Store;
 use crate::trees::Trees;

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use client::NameRules;
 use proto::namespace::Kind;
 use types::{Error, Result};
 
 use crate::item::{Data, Item, ItemId, Location, ROOT, Side};
 use crate::limits::DEPTH_MAX;
-use crate::names::NameRules;
 
 /// The local, remote and base trees, keyed by item.
 pub trait Trees {

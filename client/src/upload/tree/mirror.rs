@@ -73,7 +73,7 @@ impl Transfer<'_> {
         if mount_of(&entry).is_some() || !visit.dir.takes(&entry.name, entry.is_dir(), &self.options) {
             return;
         }
-        let source = visit.dir.path.join(&entry.name);
+        let source = visit.dir.path_of(entry.name.as_ref());
         let path = Name::parse(&entry.name).and_then(|name| visit.target.join(name));
         match path {
             Err(e) => self.report.fail(source, e),

@@ -4,7 +4,7 @@ use std::path::{Path as LocalPath, PathBuf};
 use std::sync::Arc;
 
 use client::drive::reword;
-use client::{Change, Downloader, Progress, TransferOptions, TreeReport};
+use client::{Change, Downloader, Progress, TransferOptions, TreeReport, local_name};
 use proto::namespace::{Entry, Version};
 use types::{Error, Name, Path, Result, VersionId, counted, printable};
 
@@ -95,13 +95,13 @@ fn refuse_to_empty(path: &Path, dest: &LocalPath, planned: &TreeReport) -> exit:
 /// Resolves and validates a file's local destination.
 fn file_target(disk: &dyn env::Disk, name: &Name, dest: &LocalPath) -> Result<PathBuf> {
     if is_local_dir(disk, dest) {
-        return Ok(dest.join(name.as_str()));
+        return Ok(dest.join(local_name(name.as_str())));
     }
     let parent = match dest.parent() {
         Some(parent) if !parent.as_os_str().is_empty() => parent,
         _ => LocalPath::new("."),
     };
-    let missing = if dest.as_os_str().as_encoded_bytes().ends_with(b"/") { dest } else { parent };
+    let missing = if dest.to_string_lossy().ends_with(std::path::is_separator) { dest } else { parent };
     if !is_local_dir(disk, missing) {
         return Err(Error::not_found(format!(
             "there is no directory {}: create it first",

@@ -152,7 +152,7 @@ fn source_name(source: &LocalPath) -> Result<Name> {
     let name = source.file_name().ok_or_else(|| {
         Error::invalid("the path does not end in a name: specify the directory by its name")
     })?;
-    Name::parse_os(name)
+    Name::parse_os(&client::cluster_name(name))
 }
 
 /// The name to store a source under; `None` for a directory, whose entries are stored directly.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use client::{
     Downloader, Export, ExportContent, ExportItem, Namespace, Progress, TransferOptions, TreeReport,
-    download_file,
+    download_file, local_name,
 };
 use proto::audit::AuditEvent;
 use proto::groups::GroupMember;
@@ -90,7 +90,7 @@ async fn history(
         export => export?,
     };
     while let Some(ExportItem { names, content }) = export.next().await? {
-        let path = names.iter().fold(dir.to_owned(), |path, name| path.join(name));
+        let path = names.iter().fold(dir.to_owned(), |path, name| path.join(local_name(name)));
         let save = async {
             disk.create_dir_all(path.parent().unwrap_or(dir))?;
             match content {
@@ -139,7 +139,7 @@ fn membership(group: &GroupName, own: &GroupMember) -> Value {
 async fn files(session: &Session, namespace: &ReachedNamespace, dir: &LocalPath) -> TreeReport {
     let name =
         if namespace.name.is_empty() { format!("id-{}", namespace.id) } else { namespace.name.clone() };
-    let local_path = dir.join(name);
+    let local_path = dir.join(local_name(&name));
     let source = Arc::new(Namespace::of(session.cluster.clone(), namespace.id));
     let mut report = TreeReport::default();
     let top = match source.describe(&Path::root()).await {

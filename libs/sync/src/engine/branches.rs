@@ -33,7 +33,7 @@ impl Engine {
                 Some(_) => {
                     let path = self.store.path(Side::Local, id)?;
                     if let Some((git, branch)) = branch_of_log(&path)
-                        && let Err(error) = self.rescue(id, &self.folder.root.join(git), branch)
+                        && let Err(error) = self.rescue(id, git, branch)
                     {
                         tracing::warn!(%error, path, "cannot save the losing tip of a branch");
                     }
@@ -47,8 +47,11 @@ impl Engine {
     }
 
     /// Creates a branch for each tip of the fork that no branch has. It is then synced like any new file.
-    fn rescue(&mut self, id: ItemId, git: &Path, branch: &str) -> io::Result<()> {
-        let (volume, loose) = (self.folder.volume.clone(), git.join("refs/heads").join(branch));
+    fn rescue(&mut self, id: ItemId, git: &str, branch: &str) -> io::Result<()> {
+        let paths =
+            [format!("refs/heads/{branch}"), format!("logs/refs/heads/{branch}"), "packed-refs".into()];
+        let [loose, log, packed_refs] = paths.map(|inner| self.folder.path_of(&format!("{git}/{inner}")));
+        let volume = self.folder.volume.clone();
         let read = |path: &Path| {
             let is_small = volume.stat(path).is_ok_and(|found| found.size <= 2 * MERGE_SIZE_MAX);
             is_small
@@ -57,18 +60,16 @@ impl Engine {
         };
         let packed = || {
             let suffix = format!(" refs/heads/{branch}");
-            read(&git.join("packed-refs"))?
-                .lines()
-                .find_map(|line| line.strip_suffix(&suffix).map(str::to_owned))
+            read(&packed_refs)?.lines().find_map(|line| line.strip_suffix(&suffix).map(str::to_owned))
         };
         let (Some(dir), Some(current)) = (loose.parent(), read(&loose).or_else(packed)) else {
             return Ok(());
         };
-        let log = read(&git.join("logs/refs/heads").join(branch)).unwrap_or_default();
+        let log = read(&log).unwrap_or_default();
         for tip in forked_tips(&log).into_iter().filter(|tip| *tip != current.trim()) {
             let (content, name) = (format!("{tip}\n"), branch.rsplit('/').next().unwrap_or(branch));
-            let target =
-                dir.join(rescue_branch(name, &self.config.device, &chunk::chunk_id(content.as_bytes())));
+            let name = rescue_branch(name, &self.config.device, &chunk::chunk_id(content.as_bytes()));
+            let target = dir.join(&*self.folder.rules.to_disk(&name));
             if !volume.exists(&target) {
                 let staged = self.folder.state("staging").join(format!("{}-tip", id.0));
                 let file = volume.create(&staged)?;

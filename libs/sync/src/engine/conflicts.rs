@@ -1,7 +1,7 @@
 //! Settles two edits of one item, and counts the conflicts that are still open.
 
 use chunk::manifest::content_root;
-use client::{StoredFile, conflicts};
+use client::{NameRules, StoredFile, conflicts};
 use futures::future::FutureExt;
 use proto::namespace::{Attributes, Expect};
 use types::{Result, numbered};
@@ -15,7 +15,6 @@ use crate::failure::{StepFailure, StepResult};
 use crate::git::{GitFile, git_file, rescue_branch};
 use crate::item::{Data, Item, ItemId, Location, Sent, Side};
 use crate::merge::{Merge, mark_merged};
-use crate::names::NameRules;
 use crate::open::FirstSync;
 use crate::status::ActivityKind;
 use crate::transfer::{self, Divergence, Prepared, Verdict, data_of};

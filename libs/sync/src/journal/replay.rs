@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use client::{NameRules, loose_key};
 use env::mutant::Mutant;
 use proto::namespace::{Change, Entry, JournalPage, Kind, Listing, Record};
 use types::{Error, InodeId, Name, Path, Result};
@@ -10,7 +11,6 @@ use super::follower::{Follower, Position};
 use crate::failure::EngineStop;
 use crate::item::{Item, ItemId, Location, ROOT, RemoteEntry, Sent, Side, TreeNode, kind_of};
 use crate::local::STATE_DIR;
-use crate::names::{NameRules, loose_key};
 use crate::remote::RemoteRoot;
 use crate::rewrite::remove_tree;
 use crate::status::Guard;

@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use client::NameRules;
 use env::Random;
 use proto::namespace::{Entry, Kind};
 use types::{ChunkId, InodeId, NamespaceId, Result};
 
 use super::{Plan, Planner, Step};
 use crate::item::{Data, Item, ItemId, Location, ROOT, RemoteEntry, Sent, Side, TreeNode};
-use crate::names::NameRules;
 use crate::rewrite::{moved_locally, remove_tree};
 use crate::trees::Trees;
 

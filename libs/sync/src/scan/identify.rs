@@ -39,7 +39,10 @@ impl Scan<'_> {
             if rules.collide(&at.name, STATE_DIR) {
                 continue;
             }
-            let kind = match (Name::parse_os(&listed), local_kind(&status)) {
+            // An alias has more bytes than its name.
+            let name =
+                if listed.to_str().is_some() { Name::parse(&at.name) } else { Name::parse_os(&listed) };
+            let kind = match (name, local_kind(&status)) {
                 (Ok(_), Some(kind)) => kind,
                 (name, _) => {
                     let special = || "pipes, sockets and devices are not synced".to_owned();

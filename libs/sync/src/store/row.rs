@@ -3,13 +3,13 @@
 use std::borrow::Cow;
 use std::fmt::Display;
 
+use client::loose_key;
 use proto::namespace::Kind;
 use serde::{Deserialize, Serialize};
 use types::limits::INLINE_SIZE_MAX;
 use types::{ChunkId, Error, Result};
 
 use crate::item::{Data, Fingerprint, Item, ItemId, RemoteEntry, Sent, TreeNode};
-use crate::names::loose_key;
 
 /// An item in postcard encoding. A node equal to the base, as nearly all are, takes one byte.
 #[derive(Serialize, Deserialize)]

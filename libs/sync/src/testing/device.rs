@@ -98,7 +98,7 @@ impl SimDevice {
 
     pub(super) fn snapshot(&self) -> Snapshot {
         let files = &self.volume.machine().files;
-        let rules = crate::names::NameRules {
+        let rules = client::NameRules {
             ignores_case: false,
             ignores_form: files.personality == Personality::Hfs,
             is_windows: files.personality == Personality::Ntfs,

@@ -14,7 +14,7 @@ use unicode_normalization::UnicodeNormalization;
 pub enum Personality {
     /// Names are bytes.
     Ext4,
-    /// Ignores case, and forbids the names that Windows forbids.
+    /// Ignores case, forbids the names that Windows forbids, has no atomic exchange, and moves nothing that is open.
     Ntfs,
     /// Ignores case, and stores names decomposed.
     Hfs,
@@ -48,6 +48,8 @@ pub(super) struct Files {
     pub drops_events: bool,
     /// The inodes that a program has open for writing.
     pub writers: BTreeSet<u64>,
+    /// The inodes that a program, such as a virus scanner, has open for reading.
+    pub readers: BTreeSet<u64>,
     /// Changes made by users cause no events, as on a network share.
     pub is_remote: bool,
     clock: Clock,
@@ -55,7 +57,7 @@ pub(super) struct Files {
 
 impl Files {
     pub(super) fn new(personality: Personality, clock: Clock) -> Self {
-        let (inodes, entries, watched, writers) = Default::default();
+        let (inodes, entries, watched, writers, readers) = Default::default();
         let mut files = Self {
             personality,
             inodes,
@@ -65,6 +67,7 @@ impl Files {
             watched,
             drops_events: false,
             writers,
+            readers,
             is_remote: false,
             clock,
         };
@@ -98,8 +101,10 @@ impl Files {
     fn allocate(&mut self, kind: FileKind, bytes: Vec<u8>) -> u64 {
         let (inode, now) = (self.inodes.len() as u64 + TOP, self.now());
         let mode = if kind == FileKind::File && self.personality != Personality::Fat { 0o644 } else { 0o755 };
+        let born =
+            if matches!(self.personality, Personality::Fat | Personality::Ntfs) { Nanos(0) } else { now };
         let status = FileStatus {
-            id: FileId { inode, born: if self.personality == Personality::Fat { Nanos(0) } else { now } },
+            id: FileId { inode, born },
             kind,
             size: bytes.len() as u64,
             modified: now,
@@ -137,10 +142,25 @@ impl Files {
         let (dir, name) = (self.lookup(dir)?, name.to_string_lossy());
         match self.personality {
             _ if self.inodes[&dir].status.kind != FileKind::Dir => Err(ErrorKind::NotADirectory.into()),
-            Personality::Ntfs if name.contains([':', '?']) => Err(ErrorKind::InvalidInput.into()),
+            Personality::Ntfs
+                if name.contains([':', '?', '\\']) || name.ends_with(['.', ' ']) || name == "aux" =>
+            {
+                Err(ErrorKind::InvalidFilename.into())
+            }
             Personality::Hfs => Ok((self.key(dir, &name), name.nfd().collect())),
             _ => Ok((self.key(dir, &name), name.into())),
         }
+    }
+
+    /// Fails where an open file keeps itself and the directories above it in place.
+    pub(super) fn check_movable(&self, path: &Path) -> io::Result<()> {
+        let is_open = |inode: u64| self.writers.contains(&inode) || self.readers.contains(&inode);
+        if self.personality == Personality::Ntfs
+            && (is_open(self.lookup(path)?) || self.walk(path).iter().any(|(_, inode)| is_open(*inode)))
+        {
+            return Err(io::Error::new(ErrorKind::ResourceBusy, "another program has it open"));
+        }
+        Ok(())
     }
 
     pub(super) fn children(&self, dir: u64) -> impl Iterator<Item = &(String, u64)> {

@@ -9,6 +9,7 @@ mod only_copies;
 mod pair;
 mod programs;
 mod weak_disks;
+mod windows;
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;

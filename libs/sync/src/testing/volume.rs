@@ -32,6 +32,8 @@ pub(super) struct Machine {
     pub mount_points: BTreeSet<u64>,
     /// Every exchange fails.
     pub refuses_exchange: bool,
+    /// A faulty driver: every rename replaces its target.
+    pub overwrites: bool,
     /// Writes fail while this is 0.
     pub free: u64,
 }
@@ -60,6 +62,7 @@ impl SimVolume {
             locked,
             mount_points,
             refuses_exchange: false,
+            overwrites: false,
             free: 1 << 40,
         };
         Self(Arc::new(Mutex::new(machine)))
@@ -125,11 +128,13 @@ impl Disk for SimVolume {
     }
 
     fn rename(&self, source: &Path, target: &Path) -> io::Result<()> {
-        self.change(&[source, target], |files| files.rename(source, target, true))
+        self.change(&[source, target], |files| {
+            files.check_movable(source).and_then(|()| files.rename(source, target, true))
+        })
     }
 
     fn remove_file(&self, path: &Path) -> io::Result<()> {
-        self.change(&[path], |files| files.remove(path))
+        self.change(&[path], |files| files.check_movable(path).and_then(|()| files.remove(path)))
     }
 
     fn remove_dir_all(&self, path: &Path) -> io::Result<()> {
@@ -209,12 +214,18 @@ impl Volume for SimVolume {
     }
 
     fn rename_new(&self, source: &Path, target: &Path) -> io::Result<()> {
-        self.change(&[source, target], |files| files.rename(source, target, false))
+        let overwrites = self.machine().overwrites;
+        self.change(&[source, target], |files| {
+            files.check_movable(source).and_then(|()| files.rename(source, target, overwrites))
+        })
     }
 
     fn exchange(&self, a: &Path, b: &Path) -> io::Result<()> {
         if self.machine().refuses_exchange {
             return Err(ErrorKind::PermissionDenied.into());
+        }
+        if self.has_windows_names() {
+            return Err(ErrorKind::Unsupported.into());
         }
         self.change(&[a, b], |files| files.exchange(a, b))
     }

@@ -3,10 +3,12 @@
 use std::io::ErrorKind;
 use std::path::Path;
 
+use env::Random;
 use env::testing::temp_dir;
 use env::volume::{Hint, Volume};
 use tokio::sync::mpsc;
 
+use crate::checks::{check_volume, require_safe_volume};
 use crate::testing::Personality;
 use crate::testing::files::Files;
 use crate::testing::volume::SimVolume;
@@ -18,7 +20,14 @@ async fn conforms(volume: &dyn Volume, top: &Path) {
     volume.create(&b).unwrap();
     let ids = [id(&a), id(&b)];
     assert_eq!(volume.rename_new(&a, &b).unwrap_err().kind(), ErrorKind::AlreadyExists);
-    volume.exchange(&a, &b).unwrap();
+    if volume.has_windows_names() {
+        assert_eq!(volume.exchange(&a, &b).unwrap_err().kind(), ErrorKind::Unsupported);
+        [(&a, &moved), (&b, &a), (&moved, &b)]
+            .iter()
+            .for_each(|(old, new)| volume.rename_new(old, new).unwrap());
+    } else {
+        volume.exchange(&a, &b).unwrap();
+    }
     assert_eq!(([id(&b), id(&a)], volume.read(&b).unwrap()), (ids, b"first".to_vec()));
     volume.create_dir(&dir).unwrap();
     assert_eq!(volume.create_dir(&dir).unwrap_err().kind(), ErrorKind::AlreadyExists);
@@ -49,6 +58,27 @@ async fn the_real_volume_conforms() {
 
 #[tokio::test]
 async fn the_simulated_volume_conforms() {
-    let volume = SimVolume::new(Files::new(Personality::Ext4, env::Env::simulated(1).clock));
-    conforms(&volume, Path::new("/")).await;
+    for personality in [Personality::Ext4, Personality::Ntfs] {
+        let volume = SimVolume::new(Files::new(personality, env::Env::simulated(1).clock));
+        conforms(&volume, Path::new("/")).await;
+    }
+}
+
+#[test]
+fn the_checks_for_users_pass_on_the_real_volume_and_leave_nothing() {
+    let (volume, dir) = (env::volume::real(), temp_dir());
+    let checks = check_volume(&*volume, dir.path(), &env::Env::real().random).unwrap();
+    assert!(checks.len() > 5 && checks.iter().all(|check| check.found.is_ok()), "{checks:?}");
+    assert_eq!(volume.list(dir.path()).unwrap(), []);
+}
+
+#[test]
+fn a_volume_that_overwrites_is_refused() {
+    for personality in [Personality::Ext4, Personality::Ntfs, Personality::Hfs, Personality::Fat] {
+        let volume = SimVolume::new(Files::new(personality, env::Env::simulated(1).clock));
+        let require = || require_safe_volume(&volume, Path::new("/"), &Random::seeded(1));
+        assert_eq!(require(), Ok(()));
+        volume.machine().overwrites = true;
+        assert!(require().unwrap_err().message().contains("a rename has replaced a file"));
+    }
 }

@@ -1,6 +1,7 @@
 //! How file systems compare and restrict names.
 
 use std::borrow::Cow;
+use std::ffi::{OsStr, OsString};
 
 use env::mutant::Mutant;
 use unicode_normalization::UnicodeNormalization;
@@ -22,6 +23,14 @@ pub struct NameRules {
 const ALIAS_OFFSET: u32 = 0xf000;
 
 impl NameRules {
+    /// The rules of this operating system's usual file system.
+    pub const NATIVE: Self = Self {
+        ignores_case: cfg!(any(windows, target_os = "macos")),
+        ignores_form: cfg!(target_os = "macos"),
+        is_windows: cfg!(windows),
+        lacks_symbols: false,
+    };
+
     /// A form of the name that is equal for all names that collide with it.
     pub fn key(self, name: &str) -> Cow<'_, str> {
         let name: Cow<'_, str> =
@@ -44,7 +53,7 @@ impl NameRules {
         Self { ignores_case: false, ..self }.collide(listed, name)
     }
 
-    /// The name on disk for a name in the cluster.
+    /// The name on disk for a name in the cluster. It is a single component of a path, and no device.
     pub fn to_disk(self, name: &str) -> Cow<'_, str> {
         if !self.has_aliases() {
             return name.into();
@@ -78,6 +87,19 @@ impl NameRules {
     }
 }
 
+/// [`NameRules::to_disk`] on this operating system. No name from the cluster is joined to a local path without it.
+pub fn local_name(name: &str) -> String {
+    NameRules::NATIVE.to_disk(name).into_owned()
+}
+
+/// Undoes [`local_name`].
+pub fn cluster_name(listed: &OsStr) -> OsString {
+    match listed.to_str().filter(|_| NameRules::NATIVE.has_aliases()) {
+        Some(listed) => NameRules::NATIVE.to_cluster(listed).into(),
+        None => listed.to_owned(),
+    }
+}
+
 /// A key that is equal for names that collide under any rules.
 pub fn loose_key(name: &str) -> String {
     if name.is_ascii() {
@@ -90,9 +112,9 @@ fn is_windows_device(name: &str) -> bool {
     let stem = name.split('.').next().unwrap_or(name).trim_end_matches(' ').to_ascii_uppercase();
     let is_port = |prefix| {
         let number = stem.strip_prefix(prefix);
-        number.is_some_and(|number| number.chars().count() == 1 && "123456789¹²³".contains(number))
+        number.is_some_and(|number| number.chars().count() == 1 && "0123456789¹²³".contains(number))
     };
-    matches!(&*stem, "CON" | "PRN" | "AUX" | "NUL") || is_port("COM") || is_port("LPT")
+    matches!(&*stem, "CON" | "PRN" | "AUX" | "NUL" | "CONIN$" | "CONOUT$") || is_port("COM") || is_port("LPT")
 }
 
 #[cfg(test)]
@@ -123,6 +145,18 @@ mod tests {
         assert_eq!(rules.to_disk("a:b?"), WINDOWS.to_disk("a:b?"));
         assert_eq!(rules.to_cluster(&rules.to_disk("a:b?")), "a:b?");
         assert_eq!([rules.to_disk("aux.c"), rules.to_disk("dot.")], ["aux.c", "dot."]);
+    }
+
+    #[test]
+    fn no_name_leaves_its_directory_on_windows() {
+        for name in
+            [r"..\x", r"D:\x", "D:x", r"\x", r"\\host\share", ".. ", "...", "a:stream", "CONOUT$", "NUL .x"]
+        {
+            let alias = WINDOWS.to_disk(name);
+            let is_plain = !alias.contains(['\\', ':']) && !alias.ends_with(['.', ' ']);
+            assert!(is_plain && !is_windows_device(&alias), "{name}");
+            assert_eq!(WINDOWS.to_cluster(&alias), name);
+        }
     }
 
     #[test]
