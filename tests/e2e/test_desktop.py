@@ -25,6 +25,15 @@ def test_the_desktop_client_stores_and_syncs_files(cluster, desktop, work):
     assert ann("cat", "/synced").text == "hello", "the folder's file is in the cluster"
 
 
+def test_doctor_checks_a_file_system_without_a_sign_in(desktop, work):
+    (work / "folder").mkdir()
+    checks = desktop.json("doctor", "--filesystem", "folder")
+    assert {"renames", "changes"} <= {check["subject"] for check in checks if check["good"]}
+    assert not list((work / "folder").iterdir()), "it leaves nothing behind"
+    missing = desktop.attempt("doctor", "--filesystem", "missing")
+    assert (missing.code, "name an existing directory" in missing) == (3, True)
+
+
 def test_the_desktop_client_offers_what_it_can_do(cluster, desktop):
     def offered(program):
         return {line.split()[0] for line in program("--help").text.split("\n\n")[2].splitlines() if line[2] != " "}

@@ -54,7 +54,7 @@ def test_the_tray_icon_shows_and_pauses_sync(cluster, device, sandbox, work):
         return menu("com.canonical.dbusmenu.Event", item, "clicked", "<0>", 0)
 
     assert eventually(lambda: "emblem-default" in icon()), "the tray icon shows that all is synced"
-    click("Open status page")
+    click("Open CloudSync")
     url, curl = eventually(lambda: (work / "opened").read_text().strip()), sandbox.program("curl", "-sSL")
     assert url.startswith("http://127.0.0.1:"), "the browser gets an address, not a file"
     assert str(device.folder) in curl(url), "which leads to the page"

@@ -1,5 +1,8 @@
 //! Locates and issues credentials. Private keys are generated locally and certified by the cluster.
 
+#[cfg(windows)]
+mod vault;
+
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -12,6 +15,7 @@ use types::{Error, Identity, Millis, Result, counted, printable};
 
 use crate::args::Global;
 use crate::limits::CREDENTIALS_WARN_BEFORE;
+use crate::system;
 
 /// Administrator credentials for a cluster started in this directory.
 const LOCAL: &str = "./cloudsync-data/admin.cred";
@@ -21,9 +25,7 @@ const INSTALLED: &str = "/var/lib/cloudsync";
 
 /// Where `login` saves credentials; `None` without a home directory.
 pub fn login_path() -> Option<PathBuf> {
-    let config = std::env::var_os("XDG_CONFIG_HOME").filter(|dir| !dir.is_empty()).map(PathBuf::from);
-    let home = std::env::var_os("HOME").filter(|dir| !dir.is_empty()).map(PathBuf::from);
-    Some(config.or_else(|| Some(home?.join(".config")))?.join("cloudsync/signed-in.cred"))
+    Some(system::config_dir()?.join("signed-in.cred"))
 }
 
 /// Picks the credential file: the explicit one, then the current login, then the local administrator's. Admin commands
@@ -40,7 +42,10 @@ pub fn load(env: &Env, global: &Global, path: &Path) -> Result<StoredCredentials
     if global.credentials.is_none() && is_missing {
         return Err(Error::not_found(missing_hint(env.disk.metadata(Path::new(INSTALLED)).is_ok())));
     }
-    StoredCredentials::load(&*env.disk, path)
+    let stored = StoredCredentials::load(&*env.disk, path);
+    #[cfg(windows)]
+    let stored = stored.and_then(vault::fill_in);
+    stored
 }
 
 /// Saves this user's own sign-in, creating the file's directory.
@@ -48,11 +53,17 @@ pub fn save(env: &Env, stored: &StoredCredentials, path: &Path) -> Result<()> {
     if let Some(dir) = path.parent() {
         env.disk.create_dir_all(dir).map_err(|e| Error::from(e).context(printable(dir)))?;
     }
+    #[cfg(windows)]
+    if login_path().is_some_and(|usual| usual == path) {
+        return vault::save(env, stored, path);
+    }
     stored.save(&*env.disk, path)
 }
 
 /// Removes what [`save`] has written.
 pub fn remove(env: &Env, path: &Path) -> Result<()> {
+    #[cfg(windows)]
+    vault::forget(StoredCredentials::load(&*env.disk, path));
     env.disk.remove_file(path).map_err(|e| Error::from(e).context(printable(path)))
 }
 
@@ -63,9 +74,7 @@ pub fn known_nodes(env: &Env, stored: &StoredCredentials, path: &Path) -> KnownN
 
 /// Where this user's commands keep state; `None` without a home directory.
 pub fn state_dir() -> Option<PathBuf> {
-    let variable = |name| std::env::var_os(name).map(PathBuf::from).filter(|dir| dir.is_absolute());
-    let home = variable("XDG_STATE_HOME").or_else(|| Some(variable("HOME")?.join(".local/state")));
-    Some(home?.join("cloudsync"))
+    system::data_dir("XDG_STATE_HOME", ".local/state")
 }
 
 fn missing_hint(is_installed: bool) -> String {
@@ -151,7 +160,7 @@ mod tests {
     #[test]
     fn the_file_is_named_when_no_node_answers() {
         let refused = with_credential_hint(Error::unavailable("connection refused"), Path::new("/a/b.cred"));
-        assert!(refused.message().ends_with("of the credential file /a/b.cred"), "{refused}");
+        assert!(refused.message().contains("of the credential file /a/b.cred;"), "{refused}");
         let denied = Error::denied("it was revoked");
         assert_eq!(with_credential_hint(denied.clone(), Path::new("/a")), denied);
     }

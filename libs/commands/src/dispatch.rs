@@ -10,7 +10,7 @@ use crate::exit::{self, Failure};
 use crate::interrupt::until_stopped;
 use crate::invocation::Invocation;
 use crate::output::Outcome;
-use crate::{doctor, files, manual, mount, people, sync};
+use crate::{doctor, files, manual, people, sync};
 
 /// Runs a command that the desktop client has too.
 pub fn run(invocation: &Invocation, command: Command) -> LocalBoxFuture<'_, exit::Result<Outcome>> {
@@ -31,7 +31,12 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
         sync::check_path(env, global, path)?;
     }
     Ok(match command {
-        Command::Mount { args, .. } => Box::pin(mount::run(env, global, args)).await?,
+        #[cfg(target_os = "linux")]
+        Command::Mount { args, .. } => Box::pin(crate::mount::run(env, global, args)).await?,
+        #[cfg(not(target_os = "linux"))]
+        Command::Mount { .. } => {
+            return Err(Failure::usage(Error::invalid("mount needs Linux: use `cloudsync sync` here")));
+        }
         Command::Sync(args) => Box::pin(sync::run(env, global, args)).await?,
         Command::Put { paths, transfer, one_file_system, follow_links, allow_growing } => {
             let options = transfer.options().map_err(Failure::usage)?;

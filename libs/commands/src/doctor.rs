@@ -4,46 +4,19 @@
 //! Knows nothing of: checking a server, which the full program adds.
 
 mod filesystem;
+mod finding;
 
 use std::path::Path;
 
 use env::Env;
 use net::NetworkPath;
 use serde_json::{Value, json};
-use types::Error;
 
 use crate::args::Global;
 use crate::exit::Exit;
 use crate::output::Outcome;
 use crate::session::Session;
-
-/// The result of one check.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Finding {
-    /// What was checked.
-    pub subject: &'static str,
-    /// What was found.
-    pub found: String,
-    /// The suggested fix; `None` if the check passed.
-    pub remedy: Option<String>,
-}
-
-impl Finding {
-    /// A check that passed.
-    pub fn good(subject: &'static str, found: impl Into<String>) -> Self {
-        Self { subject, found: found.into(), remedy: None }
-    }
-
-    /// A check that failed.
-    pub fn bad(subject: &'static str, found: impl Into<String>, remedy: impl Into<String>) -> Self {
-        Self { subject, found: found.into(), remedy: Some(remedy.into()) }
-    }
-
-    /// A finding with the error's message, whatever its kind.
-    pub fn error(subject: &'static str, error: &Error, remedy: &str) -> Self {
-        Self::bad(subject, error.message(), remedy)
-    }
-}
+pub use finding::Finding;
 
 /// Checks the file system of a directory if one is given, and otherwise the connection.
 pub(crate) async fn run(env: &Env, global: &Global, dir: Option<&Path>) -> Outcome {

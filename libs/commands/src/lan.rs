@@ -1,14 +1,13 @@
 //! Joins the LAN peers for a command that runs until it is stopped.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 
-use client::{LanConfig, LanPeers};
+use client::{LanConfig, LanPeers, local_name};
 use env::Env;
 use types::{Error, Result};
 
 use crate::args::{Global, LanArgs};
-use crate::credentials;
+use crate::{credentials, system};
 
 /// Returns the options for the command's sessions, which keep the peers running.
 pub async fn join(env: &Env, global: &Global, args: &LanArgs) -> Result<Global> {
@@ -16,8 +15,7 @@ pub async fn join(env: &Env, global: &Global, args: &LanArgs) -> Result<Global> 
     if listen.port() == 0 {
         return Err(Error::invalid("--lan needs a fixed port, the same on all devices"));
     }
-    let variable = |name| std::env::var_os(name).map(PathBuf::from).filter(|dir| dir.is_absolute());
-    let caches = variable("XDG_CACHE_HOME").or_else(|| Some(variable("HOME")?.join(".cache")));
+    let caches = system::data_dir("XDG_CACHE_HOME", ".cache");
     let caches =
         caches.ok_or_else(|| Error::invalid("--lan needs a cache directory: set HOME or XDG_CACHE_HOME"))?;
     let credentials = credentials::load(env, global, &credentials::path(env, global, false))?;
@@ -26,7 +24,7 @@ pub async fn join(env: &Env, global: &Global, args: &LanArgs) -> Result<Global> 
         peers: args.lan_peer.clone(),
         authority: credentials.file.cluster_line()?.authority,
         // Only one process can listen on this address, so no other process uses this directory.
-        dir: caches.join(format!("cloudsync/lan-{listen}")),
+        dir: caches.join(local_name(&format!("lan-{listen}"))),
     };
     Ok(Global { peers: Some(Arc::new(LanPeers::start(env, config).await?)), ..global.clone() })
 }

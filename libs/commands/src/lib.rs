@@ -22,6 +22,7 @@ mod invocation;
 mod lan;
 mod limits;
 mod manual;
+#[cfg(target_os = "linux")]
 mod mount;
 mod program;
 mod sync;

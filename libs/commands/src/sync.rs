@@ -4,6 +4,7 @@
 //! Knows nothing of: the sync engine (the `sync` crate).
 
 mod change;
+mod channel;
 mod conflicts;
 pub(crate) mod control;
 mod daemon;
@@ -20,6 +21,7 @@ mod report;
 mod serve;
 mod settings;
 mod sign_in;
+#[cfg(not(target_os = "macos"))]
 mod tray;
 mod uplink;
 
@@ -61,7 +63,9 @@ pub async fn run(env: &Env, global: &Global, args: SyncArgs) -> exit::Result<Out
             Ok(run_command(&profile_for(env, global, &command)?, global, command).await?)
         }
         // A mistyped subcommand must not create a folder and download everything into it.
-        (Some(dir), None) if !dir.to_string_lossy().contains('/') && !env.disk.exists(&dir) => {
+        (Some(dir), None)
+            if !dir.to_string_lossy().contains(std::path::is_separator) && !env.disk.exists(&dir) =>
+        {
             let dir = printable(&dir);
             usage(format!("{dir} is neither a command nor a directory: write ./{dir} to create it"))
         }

@@ -5,17 +5,28 @@
 
 #[cfg(target_os = "linux")]
 mod linux;
+#[cfg(target_os = "macos")]
+mod macos;
+mod places;
+mod programs;
+#[cfg(windows)]
+pub(crate) mod windows;
 
 use std::ffi::OsString;
-use std::path::PathBuf;
 
-use env::{Env, task, time};
-use tracing::{debug, warn};
+use env::{Env, time};
+use tracing::debug;
 use types::Result;
 
 use crate::limits::NOTIFY_TIMEOUT;
 #[cfg(target_os = "linux")]
 use linux as native;
+#[cfg(target_os = "macos")]
+use macos as native;
+pub use places::{config_dir, data_dir, home_dir};
+use programs::start;
+#[cfg(windows)]
+use windows as native;
 
 /// Opens a URL or a folder in the user's browser or file manager, without waiting. `$BROWSER` overrides the browser.
 pub fn open(target: &str) -> Result<()> {
@@ -43,18 +54,9 @@ pub fn is_autostart(env: &Env) -> bool {
     native::is_autostart(env)
 }
 
-/// The user's home directory.
-pub fn home_dir() -> Option<PathBuf> {
-    dir_in(if cfg!(windows) { "USERPROFILE" } else { "HOME" })
-}
-
 /// Replaces the clipboard's content.
 pub fn copy_to_clipboard(text: &str) -> Result<()> {
     native::copy_to_clipboard(text)
-}
-
-fn dir_in(variable: &str) -> Option<PathBuf> {
-    std::env::var_os(variable).filter(|dir| !dir.is_empty()).map(PathBuf::from)
 }
 
 /// The first browser of a list like `firefox --new-tab %s:lynx`. Without `%s`, the URL comes last.
@@ -62,13 +64,4 @@ fn browser_command(browsers: &str, url: &str) -> Vec<OsString> {
     let first = browsers.split(if cfg!(windows) { ';' } else { ':' }).next().unwrap_or_default();
     let words = first.split_whitespace().map(|word| word.replace("%s", url));
     words.chain((!first.contains("%s")).then(|| url.to_owned())).map(OsString::from).collect()
-}
-
-fn start(command: Vec<OsString>) -> Result<()> {
-    task::thread("open", move || {
-        if !env::process::run_attached(&command).unwrap_or(false) {
-            warn!("{} failed", command[0].display());
-        }
-    });
-    Ok(())
 }

@@ -3,6 +3,7 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 
+#[cfg(target_os = "linux")]
 use ::mount::UnsentAction;
 use clap::Args;
 
@@ -99,6 +100,7 @@ impl MountArgs {
     }
 }
 
+#[cfg(target_os = "linux")]
 impl MountStatusArgs {
     /// What to do with the changes.
     pub fn action(&self) -> Option<UnsentAction> {

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::path::{Path as LocalPath, PathBuf};
 use std::sync::Arc;
 
-use client::Namespace;
 use client::conflicts::{Resolution, SyncConflict, list_conflicts, resolve_conflict};
+use client::{Namespace, local_name};
 use proto::namespace::Entry;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use types::{Error, Name, NamespaceId, Path, Result, printable};
+use types::{Error, NamespaceId, Path, Result, printable};
 
 use super::merge_tool;
 use super::profile::{SyncProfile, resolved};
@@ -106,7 +106,10 @@ async fn gather(session: &Session, profile: &SyncProfile) -> Result<Vec<PlacedCo
                 folders.iter().find(|(namespace, top, _)| *namespace == id && conflict.path.is_within(top));
             let local = holder.map(|(_, top, dir)| {
                 dir.join(
-                    conflict.path.names()[top.names().len()..].iter().map(Name::as_str).collect::<PathBuf>(),
+                    conflict.path.names()[top.names().len()..]
+                        .iter()
+                        .map(|name| local_name(name.as_str()))
+                        .collect::<PathBuf>(),
                 )
             });
             // A shared folder can be reached from several namespaces.

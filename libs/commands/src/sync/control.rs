@@ -1,9 +1,8 @@
 //! The daemon's control socket: one line of JSON in each direction per connection.
 //!
-//! Owns: the messages and their size limit. Only the user can reach the socket, since its directory is private.
+//! Owns: the messages and their size limit.
 //! Knows nothing of: how requests are handled.
 
-use std::io;
 use std::path::PathBuf;
 
 use ::sync::GuardAnswer;
@@ -11,9 +10,10 @@ use env::time;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader};
-use tokio::net::{UnixListener, UnixStream};
-use types::{Error, Result, printable};
+use types::{Error, Result};
 
+pub use super::channel::{ControlListener, listen};
+use super::channel::{ServerStream, connect};
 use super::profile::SyncProfile;
 use crate::limits::{SYNC_CONTROL_SIZE_MAX, SYNC_CONTROL_TIMEOUT};
 
@@ -45,14 +45,7 @@ pub async fn ask_if_running<T: DeserializeOwned>(
     profile: &SyncProfile,
     request: &ControlRequest,
 ) -> Result<Option<T>> {
-    let (path, _handle) = profile.socket()?;
-    let mut stream = match UnixStream::connect(&path).await {
-        Ok(stream) => stream,
-        Err(e) if matches!(e.kind(), io::ErrorKind::NotFound | io::ErrorKind::ConnectionRefused) => {
-            return Ok(None);
-        }
-        Err(e) => return Err(Error::from(e).context(printable(&path))),
-    };
+    let Some(mut stream) = connect(profile).await? else { return Ok(None) };
     let exchange = async {
         send(&mut stream, request).await?;
         receive::<Result<T>>(&mut stream).await
@@ -72,28 +65,14 @@ pub async fn ask<T: DeserializeOwned>(profile: &SyncProfile, request: &ControlRe
 }
 
 /// How to start the daemon.
-pub const START_HINT: &str = "run `cloudsync sync daemon` or `systemctl --user enable --now cloudsync-sync`";
-
-/// The daemon's end of the socket.
-pub struct ControlListener(UnixListener);
-
-impl ControlListener {
-    /// Waits for a connection. Cancel safe.
-    pub async fn accept(&mut self) -> io::Result<UnixStream> {
-        Ok(self.0.accept().await?.0)
-    }
-}
-
-/// Listens on the socket, replacing one left by a crash. The caller must hold the daemon's lock.
-pub fn listen(profile: &SyncProfile) -> Result<ControlListener> {
-    let (path, _handle) = profile.socket()?;
-    let _ = profile.env.disk.remove_file(&path); // Binding reports a real failure.
-    UnixListener::bind(&path).map(ControlListener).map_err(|e| Error::from(e).context(printable(&path)))
-}
+pub const START_HINT: &str = match cfg!(target_os = "linux") {
+    true => "run `cloudsync sync daemon` or `systemctl --user enable --now cloudsync-sync`",
+    false => "run `cloudsync sync app` or `cloudsync sync daemon`",
+};
 
 /// Serves one connection. If the client goes away, a change still runs to completion, so that it is never
 /// half applied.
-pub async fn serve<F>(mut stream: UnixStream, handle: impl FnOnce(ControlRequest) -> F)
+pub async fn serve<F>(mut stream: ServerStream, handle: impl FnOnce(ControlRequest) -> F)
 where
     F: Future<Output = Result<serde_json::Value>> + Send + 'static,
 {

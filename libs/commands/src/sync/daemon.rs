@@ -163,6 +163,7 @@ impl SyncDaemon {
     }
 
     /// Pauses or resumes all folders, and saves the setting.
+    #[cfg(not(target_os = "macos"))]
     pub async fn set_paused(&self, is_paused: bool) -> Result<()> {
         self.profile.edit(|settings| Ok(settings.set_paused(None, is_paused))).await?;
         self.reload(None).await

@@ -35,7 +35,9 @@ pub async fn add(
         // Never create it for a known folder: a missing state directory is how sync detects an unmounted
         // disk.
         if is_new {
-            ::sync::prepare(&*env::volume::real(), &wanted.dir)
+            let (volume, state) = (env::volume::real(), wanted.dir.join(::sync::STATE_DIR));
+            ::sync::prepare(&*volume, &wanted.dir)
+                .and_then(|()| ::sync::require_safe_volume(&*volume, &state, &profile.env.random))
                 .map_err(|e| e.context(printable(&wanted.dir)))?;
         }
         let folder =

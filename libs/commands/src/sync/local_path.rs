@@ -2,6 +2,7 @@
 
 use std::path::Path as LocalPath;
 
+use client::cluster_name;
 use env::Env;
 use types::{Error, ErrorKind, Name, NamespaceId, Path, Result, printable};
 
@@ -47,7 +48,8 @@ pub(super) fn locate<'a>(settings: &'a SyncSettings, path: &LocalPath) -> Result
         .containing_folder(&resolved(path)?)
         .or_else(|_| settings.containing_folder(&resolved_dir(path)?))?;
     let not_text = || Error::invalid(format!("{} is not UTF-8: rename it to sync it", printable(path)));
-    Ok((folder, inner.to_str().ok_or_else(not_text)?.to_owned()))
+    let names: Option<Vec<String>> = inner.iter().map(|name| cluster_name(name).into_string().ok()).collect();
+    Ok((folder, names.ok_or_else(not_text)?.join("/")))
 }
 
 fn in_cluster(session: &Session, path: &LocalPath) -> Result<(NamespaceId, Path)> {

@@ -1,12 +1,11 @@
 //! Resolves a conflict with an external merge tool.
 
-use std::ffi::OsString;
 use std::path::{Path as LocalPath, PathBuf};
 use std::sync::Arc;
 
 use bytes::BytesMut;
 use client::conflicts::{Resolution, SyncConflict, resolve_conflict};
-use client::{Namespace, Progress, Uploader, download_file};
+use client::{Namespace, Progress, Uploader, download_file, local_name};
 use env::{OpenMode, task};
 use futures::stream::{self, StreamExt};
 use proto::namespace::Kind;
@@ -52,7 +51,7 @@ async fn edit(session: &Session, conflict: &SyncConflict, tool: &str, dir: &Loca
     ] {
         disk.create_dir_all(&dir.join(side))?;
         // Tools choose their syntax by the file's name.
-        let file = dir.join(side).join(&theirs.name);
+        let file = dir.join(side).join(local_name(&theirs.name));
         let opened = Namespace::of(session.cluster.clone(), *namespace)
             .open_version(path, Some(entry.version))
             .await?;
@@ -62,9 +61,8 @@ async fn edit(session: &Session, conflict: &SyncConflict, tool: &str, dir: &Loca
     let merged = files[1].clone();
     let before = disk.metadata(&merged)?;
     // Only the user's own command is shell text. File names are passed as arguments.
-    let shell = ["sh", "-c", &format!("{tool} \"$@\""), "sh"].map(OsString::from);
-    let command: Vec<OsString> = shell.into_iter().chain(files.into_iter().map(OsString::from)).collect();
-    if !task::blocking(move || Ok(env::process::run_attached(&command)?)).await? {
+    let tool = tool.to_owned();
+    if !task::blocking(move || Ok(env::process::run_in_shell(&tool, &files)?)).await? {
         return Err(Error::invalid("the merge tool failed"));
     }
     let after = disk.metadata(&merged)?;

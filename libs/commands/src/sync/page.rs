@@ -21,7 +21,7 @@ use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::Incoming;
 use net::{HttpBody, HttpPeer, HttpServer, HttpService};
 use serde_json::Value;
-use types::{Error, Result, printable};
+use types::{Error, Result};
 
 use super::daemon::SyncDaemon;
 use super::report::StatusView;
@@ -213,8 +213,9 @@ fn admit<'a>(
 }
 
 /// Text for use between tags.
+#[cfg(target_os = "linux")]
 pub fn escaped(text: &str) -> String {
-    as_markup(&printable(text))
+    as_markup(&types::printable(text))
 }
 
 fn as_markup(text: &str) -> String {

@@ -1,4 +1,4 @@
-//! Detects whether this machine runs on battery. Only Linux reports it.
+//! Detects whether this machine runs on battery. On macOS, the answer is always no.
 
 use std::path::Path;
 
@@ -8,6 +8,10 @@ const SUPPLIES: &str = "/sys/class/power_supply";
 
 /// Whether a battery that powers the system is discharging.
 pub fn is_on_battery(disk: &dyn Disk) -> bool {
+    #[cfg(windows)]
+    if env::process::is_on_battery() {
+        return true;
+    }
     disk.read_dir(Path::new(SUPPLIES)).unwrap_or_default().iter().any(|name| {
         let has_value = |file: &str, want: &str| {
             // Files in sysfs do not report their true length.

@@ -1,10 +1,9 @@
-//! The files that sync keeps beside a credential file: settings, locks and the daemon's socket.
+//! The files that sync keeps beside a credential file: settings, locks and a private directory.
 //!
 //! Owns: their names and permissions, and serialising concurrent edits of the settings.
 //! Knows nothing of: the meaning of the settings, the socket protocol.
 
 use std::io;
-use std::os::fd::AsRawFd;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -15,9 +14,6 @@ use super::settings::SyncSettings;
 use crate::args::Global;
 use crate::credentials;
 use crate::limits::{SYNC_LOCK_PAUSE, SYNC_LOCK_TIMEOUT, SYNC_SETTINGS_SIZE_MAX};
-
-/// The longest path that fits in a socket address on every Unix.
-const SOCKET_PATH_SIZE_MAX: usize = 103;
 
 /// One identity's sync files: for `NAME.cred`, `NAME.sync.toml` and the directory `NAME.sync`.
 #[derive(Clone, Debug)]
@@ -81,20 +77,6 @@ impl SyncProfile {
         Ok(dir)
     }
 
-    /// The path of the daemon's socket. A path that is too long for a socket address is shortened through the
-    /// returned handle, which must stay open while the path is used.
-    pub fn socket(&self) -> Result<(PathBuf, Option<Arc<dyn File>>)> {
-        let dir = self.private_dir()?;
-        let path = dir.join("socket");
-        if path.as_os_str().len() <= SOCKET_PATH_SIZE_MAX {
-            return Ok((path, None));
-        }
-        let handle = self.env.disk.open(&dir, OpenMode::Read)?;
-        let short =
-            handle.descriptor().map(|fd| PathBuf::from(format!("/proc/self/fd/{}/socket", fd.as_raw_fd())));
-        Ok((short.unwrap_or(path), Some(handle)))
-    }
-
     fn settings_path(&self) -> PathBuf {
         self.credentials.with_extension("sync.toml")
     }
@@ -105,11 +87,23 @@ pub fn resolved(path: &Path) -> Result<PathBuf> {
     let path = std::path::absolute(path).map_err(|e| Error::from(e).context(printable(path)))?;
     Ok(match (path.parent(), path.file_name()) {
         (Some(parent), Some(name)) => resolved_dir(parent)?.join(name),
-        _ => path.canonicalize().map_err(|e| Error::from(e).context(printable(&path)))?,
+        _ => canonical(&path).map_err(|e| Error::from(e).context(printable(&path)))?,
     })
 }
 
 /// As [`resolved`], but also follows a final link.
 pub fn resolved_dir(path: &Path) -> Result<PathBuf> {
-    path.canonicalize().or_else(|_| resolved(path))
+    canonical(path).or_else(|_| resolved(path))
+}
+
+/// Without the `\\?\` that Windows puts in front, which users and Explorer do not know.
+fn canonical(path: &Path) -> io::Result<PathBuf> {
+    let path = path.canonicalize()?;
+    Ok(match path.to_str().and_then(|text| text.strip_prefix(r"\\?\")) {
+        Some(rest) if rest.get(1..2) == Some(":") => rest.into(),
+        Some(rest) => {
+            rest.strip_prefix("UNC").map_or_else(|| path.clone(), |share| format!(r"\{share}").into())
+        }
+        None => path,
+    })
 }

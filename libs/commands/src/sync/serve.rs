@@ -19,7 +19,7 @@ use super::daemon::SyncDaemon;
 use super::page::PageAddress;
 use super::profile::SyncProfile;
 use super::report::{DaemonReport, StatusView};
-use super::{notices, page, sign_in, tray};
+use super::{notices, page, sign_in};
 use crate::args::Global;
 use crate::limits::{SYNC_BATTERY_PERIOD, SYNC_CONTROL_COUNT_MAX, SYNC_DISPLAY_PAUSE, SYNC_RETRY_PAUSE_MIN};
 use crate::output::Outcome;
@@ -54,7 +54,8 @@ pub async fn run(profile: &SyncProfile, global: &Global, options: DaemonOptions)
     tasks.spawn(accept(control::listen(profile)?, daemon.clone(), address.clone()));
     tasks.spawn(follow_power(daemon.clone()));
     if options.has_tray {
-        tasks.spawn(tray::show(daemon.clone(), address));
+        #[cfg(not(target_os = "macos"))]
+        tasks.spawn(super::tray::show(daemon.clone(), address));
     }
     let stopped = async {
         tokio::select! {

@@ -1,6 +1,5 @@
 //! The daemon's connection to the cluster, on which it starts folders.
 
-use std::path::Path;
 use std::sync::Arc;
 
 use ::sync::{ClusterRemote, FolderConfig, SyncedFolder};
@@ -56,7 +55,7 @@ impl Uplink {
             namespace,
             path,
             device: self.device.clone(),
-            machine: machine_id(env),
+            machine: machine_id(),
             conflict_copies: entry.conflicted_copies,
             merges: !entry.never_merge,
             direction: entry.direction,
@@ -75,10 +74,7 @@ async fn device_name(session: &Session) -> Option<String> {
     devices.into_iter().find(|device| device.id == id).map(|device| device.name)
 }
 
-fn machine_id(env: &Env) -> String {
-    let stored = || {
-        Some(String::from_utf8_lossy(&env.disk.read(Path::new("/etc/machine-id")).ok()?).trim().to_owned())
-    };
-    let id = std::env::var(MACHINE_VARIABLE).ok().or_else(stored);
+fn machine_id() -> String {
+    let id = std::env::var(MACHINE_VARIABLE).ok().or_else(env::process::machine_id);
     id.filter(|id| !id.is_empty()).unwrap_or_else(env::process::host_name)
 }

@@ -9,7 +9,8 @@ use env::Env;
 use types::{Error, Result};
 use zbus::zvariant::Value;
 
-use super::{dir_in, home_dir, start};
+use super::places::{dir_in, home_dir};
+use super::programs::start;
 
 pub(super) fn open(target: &str) -> Result<()> {
     require_desktop()?;
@@ -77,5 +78,7 @@ fn desktop_entry(program: &str) -> String {
         _ => c.to_string(),
     };
     let program: String = program.chars().map(escape).collect();
-    format!("[Desktop Entry]\nType=Application\nName=CloudSync\nExec=\"{program}\" sync daemon\n")
+    format!(
+        "[Desktop Entry]\nType=Application\nName=CloudSync\nExec=\"{program}\" sync daemon --wait-for-sign-in\n"
+    )
 }
