@@ -24,7 +24,7 @@ cargo = cargo $(1) --profile $(PROFILE) --locked --workspace
 # $(call run,PROGRAM[,CARGO OPTIONS]) builds one of the workspace's tools and starts it.
 run = $(call cargo,build) --bin $(1) $(2) && "$(PROGRAMS)/$(1)"
 
-bench chaos sim sim-run sim-shrink sync-sim mutants accept fuzz deb: PROFILE = release
+bench chaos sim sim-run sim-shrink sync-sim mutants accept fuzz deb dist: PROFILE = release
 
 .PHONY: up
 up: build ## Build and start a cluster on this machine (PROFILE=release for full speed)
@@ -46,6 +46,11 @@ desktop: ## Build only the desktop client: the user's commands, sync and mount
 deb: setup ## Build a Debian package with a systemd unit in dist/ (docs/operations/service.md)
 	cargo build --release --locked --package cloudsync
 	@CLOUDSYNC_BIN="$(PROGRAMS)/cloudsync" tools/deb.sh
+
+.PHONY: dist
+dist: ## Build the desktop client's packages for Windows, macOS and Linux in dist/ (ARGS=windows)
+	@tools/claim_cache.py "$(CARGO_TARGET_DIR)"
+	tools/dist.sh $(ARGS)
 
 .PHONY: test
 test: setup test-clients ## Run formats, lints, tidy, the Rust tests and the core end-to-end tests

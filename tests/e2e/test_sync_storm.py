@@ -95,7 +95,7 @@ def storm(victims, users, nodes, rng, steps):
     return counts
 
 
-def have_converged(devices, has_modes=True):
+def have_converged(devices, has_modes=True, describe=snapshot):
     """Every device reports that it is synced, and all trees are equal."""
     statuses = []
     for device in devices:
@@ -104,7 +104,7 @@ def have_converged(devices, has_modes=True):
         if "mass-deletion" in str(statuses[-1].get("guard")):
             device.sync("resume", "--delete", device.folder)
     assert all(status.get("state") == "synced" for status in statuses), statuses
-    first, *others = (snapshot(device.folder, has_modes) for device in devices)
+    first, *others = (describe(device.folder, has_modes) for device in devices)
     for other in others:
         assert other == first
     return True

@@ -5,7 +5,9 @@ import os
 import random
 import shutil
 from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager
 from pathlib import Path
+from typing import BinaryIO
 
 # Few names, so that devices collide often.
 FILE_NAMES = [f"{stem}.{kind}" for stem in "abcdef" for kind in ("txt", "bin")]
@@ -47,6 +49,8 @@ def digests(top: Path) -> set[str]:
 
 class RandomUser:
     """Works in one folder, and records the contents that must survive."""
+
+    file_names, dir_names = FILE_NAMES, DIR_NAMES
 
     def __init__(self, root: Path, rng: random.Random, makes_links: bool = True) -> None:
         self.root, self.name, self.rng = root, root.name, rng
@@ -102,18 +106,29 @@ class RandomUser:
         self.expected.pop(digest(old), None)
         self.expected[digest(new)] = (len(new), path)
 
+    def open_to_write(self, path: Path, is_new: bool) -> AbstractContextManager[BinaryIO]:
+        """Like `rename` and `mkdir`, a call in which operating systems differ."""
+        return path.open("xb") if is_new else path.open("r+b")
+
+    def rename(self, source: Path, target: Path) -> None:
+        """Moves an entry to a name that was free a moment ago."""
+        source.rename(target)
+
+    def mkdir(self, path: Path) -> None:
+        path.mkdir()
+
     def create(self) -> None:
         """Creates a file."""
-        path = self.free_path(FILE_NAMES)
+        path = self.free_path(self.file_names)
         new = self.content(path, b"")
-        with path.open("xb") as file:
+        with self.open_to_write(path, is_new=True) as file:
             file.write(new)
         self.wrote(path, new)
 
     def edit(self) -> None:
         """Overwrites a file in place."""
         path = self.file()
-        with path.open("r+b") as file:
+        with self.open_to_write(path, is_new=False) as file:
             old = file.read()
             new = self.content(path, old)
             file.seek(0)
@@ -134,7 +149,7 @@ class RandomUser:
 
     def move(self) -> None:
         """Moves a file."""
-        self.file().rename(self.free_path(FILE_NAMES))
+        self.rename(self.file(), self.free_path(self.file_names))
 
     def swap(self) -> None:
         """Exchanges the names of two files."""
@@ -142,9 +157,9 @@ class RandomUser:
         self.count += 1
         temporary = one.with_name(f"swap-{self.name}-{self.count}")
         if one != other:
-            one.rename(temporary)
-            other.rename(one)
-            temporary.rename(other)
+            self.rename(one, temporary)
+            self.rename(other, one)
+            self.rename(temporary, other)
 
     def delete(self) -> None:
         """Deletes a file."""
@@ -155,11 +170,11 @@ class RandomUser:
 
     def make_dir(self) -> None:
         """Creates a directory."""
-        self.free_path(DIR_NAMES).mkdir()
+        self.mkdir(self.free_path(self.dir_names))
 
     def move_dir(self) -> None:
         """Moves a directory, possibly creating a cycle with a move on another device."""
-        self.rng.choice(self.dirs()).rename(self.free_path(DIR_NAMES))
+        self.rename(self.rng.choice(self.dirs()), self.free_path(self.dir_names))
 
     def delete_dir(self) -> None:
         """Moves a directory out of the folder, as a file manager's trash does."""

@@ -7,8 +7,13 @@ use cargo_metadata::{DependencyKind, NodeDep, Package};
 
 use crate::metadata;
 
-/// The target platform of the shipped programs.
-const PLATFORM: &str = "x86_64-unknown-linux-gnu";
+/// The platforms of the desktop client. The full program is shipped for the first.
+const PLATFORMS: [&str; 4] = [
+    "x86_64-unknown-linux-gnu",
+    "aarch64-unknown-linux-gnu",
+    "x86_64-pc-windows-gnu",
+    "aarch64-apple-darwin",
+];
 
 /// A bundled library.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -26,7 +31,9 @@ pub struct Library {
 /// The program's transitive runtime dependencies, without build scripts and procedural macros, sorted by name. Works
 /// offline once they have been fetched.
 pub fn load(root: &Path, program: &str) -> Result<Vec<Library>, String> {
-    let metadata = metadata::run(root, &["--locked", "--filter-platform", PLATFORM])?;
+    let platforms = if program == "cloudsync-desktop" { &PLATFORMS[..] } else { &PLATFORMS[..1] };
+    let filters = platforms.iter().flat_map(|platform| ["--filter-platform", platform]);
+    let metadata = metadata::run(root, &Vec::from_iter(filters.chain(["--locked"])))?;
     let resolve = metadata.resolve.as_ref().ok_or("cargo metadata resolves no dependencies")?;
     let first = metadata.packages.iter().find(|package| *package.name == program);
     let mut waiting = vec![&first.ok_or_else(|| format!("there is no package {program}"))?.id];

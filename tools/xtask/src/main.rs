@@ -28,11 +28,9 @@ fn main() -> ExitCode {
         ["tidy"] => root().and_then(|root| tidy::run(&root, None)),
         ["tidy", "--rule", rule] => root().and_then(|root| tidy::run(&root, Some(rule))),
         ["licences"] => root().and_then(|root| write_licences(&root)),
-        ["licences", "--texts"] => root().and_then(|root| {
-            print!("{}", libraries::texts(&libraries::load(&root, "cloudsync")?)?);
-            Ok(true)
-        }),
-        _ => Err("usage: cargo xtask tidy [--rule NAME] | licences [--texts]".to_owned()),
+        ["licences", "--texts"] => print_licence_texts("cloudsync"),
+        ["licences", "--texts", program] => print_licence_texts(program),
+        _ => Err("usage: cargo xtask tidy [--rule NAME] | licences [--texts [PROGRAM]]".to_owned()),
     };
     match outcome {
         Ok(true) => ExitCode::SUCCESS,
@@ -42,6 +40,11 @@ fn main() -> ExitCode {
             ExitCode::from(2)
         }
     }
+}
+
+fn print_licence_texts(program: &str) -> Result<bool, String> {
+    print!("{}", libraries::texts(&libraries::load(&root()?, program)?)?);
+    Ok(true)
 }
 
 /// Writes the lists of libraries, which a tidy rule checks.
