@@ -44,7 +44,7 @@ impl Enrolment {
         })?;
         // Otherwise the account would get a device that never signs in.
         client::first_live(&entrance.client, Transport::Quic, &entrance.line.endpoints).await?;
-        let secret = hex(&entrance.env.random.bytes::<32>());
+        let secret = hex(entrance.env.random.bytes::<32>());
         let request = json!({ "secret": secret, "device": device }).to_string().into_bytes();
         let code = poll(&web, &request).await?.code;
         // It goes into an address and onto a terminal.
