@@ -41,7 +41,7 @@ archive() {
 
 windows() {
     prepare windows x86_64-pc-windows-gnu
-    cargo build "${options[@]}"
+    cargo build "${options[@]}" --features launcher
     contents windows-x86_64
     x86_64-w64-mingw32-strip -o "$tree/cloudsync.exe" "$programs/cloudsync-desktop.exe"
     x86_64-w64-mingw32-strip -o "$tree/cloudsync-launcher.exe" "$programs/cloudsync-launcher.exe"

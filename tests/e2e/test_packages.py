@@ -32,7 +32,7 @@ def test_a_linux_package_signs_in_and_syncs(cluster, sandbox, work, system, mach
     assert agree(packaged, other), "files travel both ways"
     (packaged.folder / "from").rename(packaged.folder / "moved")
     write(packaged.folder / "moved/other", "edited")
-    assert eventually(lambda: (other.folder / "moved/other").read_text() == "edited"), "changes are noticed"
+    assert eventually(lambda: (other.folder / "moved/other").read_bytes() == b"edited"), "changes are noticed"
     assert agree(other, packaged)
     assert packaged.quit()
 

@@ -1,7 +1,7 @@
 """The desktop client's packages, as tools/dist.sh has built them."""
 
 import os
-import tarfile
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -22,6 +22,5 @@ def built(pattern: str) -> Path:
 def unpacked(system: str, directory: Path) -> Path:
     """The program in a system's archive."""
     package = built(f"*-{system}.tar.gz")
-    with tarfile.open(package) as archive:
-        archive.extractall(directory, filter="data")
+    subprocess.run(["tar", "-xf", package, "-C", directory], check=True)
     return directory / package.name.removesuffix(".tar.gz") / "cloudsync"

@@ -6,7 +6,6 @@
 
 use std::process::ExitCode;
 
-#[cfg(windows)]
 fn main() -> ExitCode {
     let args: Vec<_> = std::env::args_os().skip(1).collect();
     let run =
@@ -19,11 +18,5 @@ fn main() -> ExitCode {
     if !failure.is_empty() && args.get(1).is_none_or(|command| command != "menu") {
         env::windows::shell::show_error("CloudSync", &failure);
     }
-    ExitCode::FAILURE
-}
-
-#[cfg(not(windows))]
-fn main() -> ExitCode {
-    eprintln!("only Windows needs this program");
     ExitCode::FAILURE
 }
