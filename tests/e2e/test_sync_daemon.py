@@ -40,7 +40,7 @@ def test_the_tray_icon_shows_and_pauses_sync(cluster, device, sandbox, work):
     address = start_bus(sandbox)
     write(work / "bin/xdg-open", f'#!/bin/sh\necho "$1" >{work}/opened\n', 0o755)
     path = f"{work}/bin:{os.environ['PATH']}"
-    device.cloudsync = device.cloudsync.with_env(DBUS_SESSION_BUS_ADDRESS=address, PATH=path)
+    device.cloudsync = device.cloudsync.with_env(DISPLAY=":none", DBUS_SESSION_BUS_ADDRESS=address, PATH=path)
     name = f"org.kde.StatusNotifierItem-{device.launch().pid}-1"
     tray = sandbox.program("gdbus", "call", "--address", address, "--dest", name, "--object-path")
     menu = tray.with_options("/MenuBar", "--method")
