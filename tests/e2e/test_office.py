@@ -64,12 +64,18 @@ def test_a_connection_string_is_enough_without_udp(office):
     assert round_trip(laptop, "/file")
 
 
-def test_a_firewall_may_cut_flows_after_their_handshake(office):
+def test_a_command_leaves_a_path_whose_answers_are_cut(office):
     laptop = office.enrol(office.client("laptop"))
-    office.block("meta l4proto udp ct packets > 30")
+    office.block_answers("meta l4proto udp ct packets > 30")
     assert round_trip(laptop, "/file", size=2_000_000)
+
+
+def test_a_daemon_leaves_paths_that_are_cut_after_their_handshake(office):
+    device = start_syncing(office.enrol(office.client("laptop")))
+    office.block("meta l4proto udp ct packets > 30")
+    assert carries_changes(device, office.ann, "over-tcp")
     office.block("meta l4proto udp ct packets > 30", "tcp dport != 443 ct packets > 20")
-    assert round_trip(laptop, "/other", size=2_000_000)
+    assert carries_changes(device, office.ann, "tunnelled")
 
 
 def test_no_code_is_shown_unless_a_path_works(office):

@@ -75,8 +75,15 @@ class Office:
 
     def block(self, *rules: str) -> None:
         """From now on, exactly those of the laptop's packets are dropped that match one of these nftables rules."""
-        drops = "".join(f'iifname "{self.laptop.link}" {rule} drop;' for rule in rules)
-        chain = f"chain input {{ type filter hook input priority 0; {drops} }}"
+        self._filter("input", "iifname", rules)
+
+    def block_answers(self, *rules: str) -> None:
+        """The same for packets to the laptop."""
+        self._filter("output", "oifname", rules)
+
+    def _filter(self, hook: str, selector: str, rules: tuple[str, ...]) -> None:
+        drops = "".join(f'{selector} "{self.laptop.link}" {rule} drop;' for rule in rules)
+        chain = f"chain firewall {{ type filter hook {hook} priority 0; {drops} }}"
         self.sandbox.run("nft", "-f", "-", stdin=f"flush ruleset\ntable inet office {{\n{chain}\n}}\n")
 
     def allow_only(self, port: int) -> None:
