@@ -1,5 +1,6 @@
 //! Diagnoses and their output.
 
+use commands::exit::Exit;
 use expect_test::expect;
 
 use super::*;
