@@ -10,6 +10,7 @@ use std::path::Path;
 use rustix::fs::{XattrFlags, lgetxattr, llistxattr, lsetxattr};
 use rustix::io::Errno;
 use types::Nanos;
+use types::limits::KIB;
 
 use crate::disk::{FileKind, Metadata};
 use crate::process;
@@ -113,16 +114,16 @@ pub(super) fn set_xattr(path: &Path, name: &OsStr, value: &[u8]) -> io::Result<(
     Ok(lsetxattr(path, name, value, XattrFlags::empty())?)
 }
 
-/// Queries the size, then the data, retrying if it grew in between.
+/// Doubles the buffer until the data fits.
 fn read_sized(syscall: impl Fn(&mut [u8]) -> Result<usize, Errno>) -> Result<Vec<u8>, Errno> {
+    let mut bytes = vec![0; KIB];
     loop {
-        let mut bytes = vec![0; syscall(&mut [])?];
         match syscall(&mut bytes) {
             Ok(filled) => {
                 bytes.truncate(filled);
                 return Ok(bytes);
             }
-            Err(Errno::RANGE) => {}
+            Err(Errno::RANGE) => bytes.resize(2 * bytes.len(), 0),
             Err(errno) => return Err(errno),
         }
     }
@@ -134,4 +135,24 @@ fn c_path(path: &Path) -> io::Result<CString> {
 
 fn check(code: libc::c_int) -> io::Result<()> {
     if code == 0 { Ok(()) } else { Err(io::Error::last_os_error()) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn extended_attributes_of_any_size_are_read_back() {
+        let dir = crate::testing::temp_dir();
+        let want = [("user.empty", vec![]), ("user.large", vec![7; 3000]), ("user.small", vec![1])];
+        for (name, value) in &want {
+            match set_xattr(dir.path(), name.as_ref(), value) {
+                Err(e) if e.kind() == io::ErrorKind::Unsupported => return,
+                done => done.unwrap(),
+            }
+        }
+        let mut found = xattrs(dir.path()).unwrap();
+        found.retain(|(name, _)| name.as_bytes().starts_with(b"user."));
+        assert_eq!(found, want.map(|(name, value)| (OsString::from(name), value)));
+    }
 }
