@@ -6,6 +6,7 @@ use std::time::Duration;
 use env::time::now;
 use proto::gc::{ControlGc, GcCommand, GcHaste, GcStatus, GcTally};
 use proto::namespace::{Attributes, Expect, Op};
+use proto::protection::ControlProtection;
 use proto::retention::PurgeItem;
 use types::limits::{GC_POLL_PERIOD, KIB};
 use types::{Error, Result};
@@ -30,6 +31,8 @@ const IMMEDIATE: GcHaste = GcHaste { without_grace: true, force: true };
 pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
     let deployment = Deployment::start(bench, Kind::Embedded).await?;
     let session = Session::open(&bench.env, &deployment.credentials()).await?;
+    // Otherwise a purge frees nothing for a week.
+    session.cluster.control_protection(ControlProtection::Window { window_ms: 0, at_once: true }).await?;
     let count = bench.plan.collect_count;
     log_progress(format_args!("space: {count} files"));
     store(&session, "kept", count / 2).await?;
