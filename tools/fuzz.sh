@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# Fuzzes the parsers of the S3 gateway and of live documents. Each target has a directory of seeds.
+# Fuzzes the parsers of the S3 gateway, of live documents and of what people type. Each target has a directory of seeds.
 #
 #   tools/fuzz.sh [CRATE]          SECONDS_EACH=600 for longer than a minute
 set -euo pipefail
-cd "$(dirname "$0")/../server"
+cd "$(dirname "$0")/.."
 command -v cargo-fuzz >/dev/null || cargo install --quiet --locked cargo-fuzz
 corpus=${CLOUDSYNC_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/cloudsync}/fuzz
 export CARGO_TARGET_DIR=$corpus/target
-for seeds in "$PWD"/*/fuzz/seeds/*; do
+for seeds in "$PWD"/*/*/fuzz/seeds/*; do
     target=${seeds##*/} crate=${seeds%/fuzz/seeds/*}
     [ "${1:-${crate##*/}}" = "${crate##*/}" ] || continue
     mkdir -p "$corpus/$target"

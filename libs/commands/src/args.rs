@@ -45,6 +45,7 @@ pub use edge::EdgeArgs;
 pub use find::FindArgs;
 pub use key::KeyCommand;
 pub use lan::LanArgs;
+pub use moment::MomentArgs;
 pub use mount::MountArgs;
 pub use people::{
     AccessCommand, AdminTenant, AdminUser, AuditCommand, AuditRequest, BreakGlassRequest, CodesCommand,

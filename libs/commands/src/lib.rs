@@ -7,6 +7,8 @@ pub mod args;
 pub mod credentials;
 pub mod doctor;
 pub mod exit;
+#[cfg(any(test, fuzzing))]
+pub mod fuzz;
 pub mod log;
 pub mod output;
 pub mod people;

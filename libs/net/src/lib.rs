@@ -17,6 +17,8 @@ mod counters;
 mod dispatcher;
 mod explain;
 mod frame;
+#[cfg(any(test, fuzzing))]
+pub mod fuzz;
 mod grpc;
 mod hello;
 mod http;

@@ -45,7 +45,7 @@ impl Proxy {
     }
 
     /// Errors do not repeat the text, which may hold a password.
-    fn parse(text: &str) -> Result<Self> {
+    pub(crate) fn parse(text: &str) -> Result<Self> {
         let bad =
             || Error::invalid("HTTPS_PROXY must be an HTTP proxy, written as http://NAME:PASSWORD@HOST:PORT");
         let (scheme, rest) = text.split_once("://").unwrap_or(("http", text));
@@ -162,9 +162,7 @@ mod tests {
     proptest! {
         #[test]
         fn any_text_gives_a_proxy_or_advice(text in "[a-z0-9:/@%\\[\\]. é]{1,30}") {
-            if let Err(e) = Proxy::parse(&text) {
-                prop_assert!(e.message().starts_with("HTTPS_PROXY must be"));
-            }
+            crate::fuzz::proxy(&text);
         }
     }
 }

@@ -151,7 +151,7 @@ async fn dial(host: &str, port: u16) -> Result<TcpStream> {
     Ok(socket)
 }
 
-fn normalized(typed: &str) -> Result<String> {
+pub(crate) fn normalized(typed: &str) -> Result<String> {
     let text = typed.trim().split(['?', '#']).next().unwrap_or_default();
     let (scheme, rest) = text.split_once("://").unwrap_or(("https", text));
     let (place, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
@@ -269,10 +269,7 @@ mod tests {
     proptest! {
         #[test]
         fn what_is_accepted_is_stable_and_needs_no_quoting(typed in "(https?://)?[a-zA-Z0-9:/@%?#\"\\\\. é-]{0,30}") {
-            if let Ok(address) = normalized(&typed) {
-                prop_assert!(!address.contains(['"', '\\', ' ']));
-                prop_assert_eq!(normalized(&address), Ok(address));
-            }
+            crate::fuzz::address(&typed);
         }
     }
 }

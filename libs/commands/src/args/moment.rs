@@ -285,6 +285,7 @@ mod tests {
 
         #[test]
         fn any_text_is_read_or_refused(text in "[0-9:. TZ+apmé/@-]{0,30}") {
+            crate::fuzz::moment(&text);
             prop_assert!(seconds_ago(&text).is_none_or(f64::is_finite));
         }
     }
