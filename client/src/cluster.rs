@@ -78,7 +78,10 @@ impl Cluster {
         let (dialer, transport) = (&*dial, endpoints.transport);
         let ask = |address| async move {
             let target = Target { transport, address, node: None };
-            let map = fetch_map(dialer, &target, Epoch(0), LEADER_ATTEMPT_TIMEOUT * 2).await?;
+            let request = Request::of(&FetchMap { have: Epoch(0) }, Bytes::new());
+            let reply =
+                seeds::call_on_any_path(dialer, &target, &request, LEADER_ATTEMPT_TIMEOUT * 2).await?;
+            let map = reply.answer::<FetchMap>()?.map;
             map.ok_or_else(|| Error::unavailable(format!("{address} has no map of the cluster yet")))
         };
         let (map, _) = watch::channel(Arc::new(seeds::race(&endpoints.addresses, ask).await?));

@@ -46,6 +46,8 @@ pub const POLL_RETRY_TIME: Duration = Duration::from_secs(5);
 pub const CLIENT_BACKOFF_MS: [u64; 5] = [10, 30, 60, 100, 150];
 /// Head start of each seed address over the next, so that dead ones cost little.
 pub const SEED_HEAD_START: Duration = Duration::from_millis(250);
+/// QUIC, TCP and the tunnel.
+pub const NETWORK_PATH_COUNT: usize = 3;
 /// Nodes that a client remembers, or takes from one host name. More than any partition has voters.
 pub const KNOWN_NODE_COUNT_MAX: usize = 16;
 /// How often a long-running client asks for a newer map. Far less than it takes to replace a machine.

@@ -1,16 +1,17 @@
 //! Finds a live node among seed addresses, even if a whole region is unresponsive.
 
 use std::net::SocketAddr;
+use std::time::Duration;
 
 use bytes::Bytes;
 use futures::stream::{FuturesUnordered, StreamExt};
-use net::{Dial, Request, Target, Transport};
+use net::{Dial, Reply, Request, Target, Transport};
 use proto::cluster::FetchMap;
 use proto::map::{ClusterMap, ROOT, Role};
 use types::limits::LEADER_ATTEMPT_TIMEOUT;
 use types::{Epoch, Error, ErrorKind, Result};
 
-use crate::limits::{KNOWN_NODE_COUNT_MAX, SEED_HEAD_START};
+use crate::limits::{KNOWN_NODE_COUNT_MAX, NETWORK_PATH_COUNT, SEED_HEAD_START};
 
 /// The cheapest request that every node answers.
 pub(crate) fn ping() -> Request {
@@ -57,6 +58,23 @@ pub(crate) async fn race<T, F: Future<Output = Result<T>>>(
     }
 }
 
+/// Sends a request that may run twice. If its connection falls silent, the other network paths get their turn.
+pub(crate) async fn call_on_any_path(
+    dial: &dyn Dial,
+    target: &Target,
+    request: &Request,
+    timeout: Duration,
+) -> Result<Reply> {
+    for _ in 1..NETWORK_PATH_COUNT {
+        let stall_count = dial.stall_count();
+        match dial.call(target, request.clone(), timeout).await {
+            Err(e) if e.is_transient() && dial.stall_count() > stall_count => {}
+            answer => return answer,
+        }
+    }
+    dial.call(target, request.clone(), timeout).await
+}
+
 /// The first address at which a node answers. A refusal counts as an answer.
 pub async fn first_live(
     dial: &dyn Dial,
@@ -64,7 +82,8 @@ pub async fn first_live(
     addresses: &[SocketAddr],
 ) -> Result<SocketAddr> {
     let ask = |address| async move {
-        match dial.call(&Target { transport, address, node: None }, ping(), LEADER_ATTEMPT_TIMEOUT).await {
+        let target = Target { transport, address, node: None };
+        match call_on_any_path(dial, &target, &ping(), LEADER_ATTEMPT_TIMEOUT).await {
             Err(e) if e.is_transient() => Err(e),
             _ => Ok(address),
         }

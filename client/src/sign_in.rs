@@ -22,7 +22,7 @@ use types::{Error, ErrorCode, ErrorKind, Millis, Result};
 
 use crate::cluster::{Cluster, Endpoints};
 use crate::limits::{SESSION_TOKEN_ATTEMPT_COUNT, SILENCE_MIN, SLOT_POLL_PERIOD};
-use crate::seeds::{entry_points, merge, prefer_live};
+use crate::seeds::{call_on_any_path, entry_points, merge, prefer_live};
 use crate::session_token_file::SessionTokenFile;
 
 /// Tries to sign in at each of `endpoints` in turn. Returns the last error if all fail.
@@ -66,7 +66,7 @@ pub(crate) async fn ask_in_turn<Q: Call>(
                 is_sorted = true;
             }
             let target = Target { transport, address: left.remove(0), node: None };
-            match dial.call(&target, request.clone(), timeout).await {
+            match call_on_any_path(dial, &target, &request, timeout).await {
                 Ok(reply) => return reply.answer::<Q>(),
                 Err(e) if e.kind() == ErrorKind::StaleEpoch => (last_error, is_in_transit) = (e, true),
                 // We present no certificate, so a certificate rejection concerns that node, not us.
@@ -198,5 +198,9 @@ impl Dial for SignedDial {
 
     fn open_target(&self) -> Option<Target> {
         self.client.open_target()
+    }
+
+    fn stall_count(&self) -> usize {
+        self.client.stall_count()
     }
 }

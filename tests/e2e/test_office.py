@@ -73,12 +73,14 @@ def test_a_daemon_leaves_paths_that_are_cut_after_their_handshake(office, cut):
     assert carries_changes(device, office.ann, "tunnelled")
 
 
-@pytest.mark.xfail(reason="a command gives up before, or as, its first connection is found dead")
-def test_a_command_leaves_a_path_that_is_cut_after_its_handshake(office):
+@pytest.mark.parametrize("cut", [Office.block, Office.block_answers])
+def test_a_command_leaves_paths_that_are_cut_after_their_handshake(office, cut):
     laptop = office.enrol(office.client("laptop"))
-    for cut in (office.block, office.block_answers):
-        cut("meta l4proto udp ct packets > 30")
-        assert round_trip(laptop, f"/{cut.__name__}", size=2_000_000)
+    for packets in (6, 8, 10, 12, 30):
+        cut(office, f"meta l4proto udp ct packets > {packets}")
+        assert round_trip(laptop, f"/over-tcp-{packets}", size=2_000_000)
+    cut(office, "meta l4proto udp ct packets > 30", "meta l4proto tcp ct original proto-dst != 443 ct packets > 20")
+    assert round_trip(laptop, "/tunnelled", size=2_000_000)
 
 
 def test_no_code_is_shown_unless_a_path_works(office):

@@ -142,4 +142,8 @@ impl Dial for Client {
         let pools = self.pools.lock().expect("lock poisoned");
         pools.iter().find(|(_, pool)| pool.is_in_use()).map(|(target, _)| *target)
     }
+
+    fn stall_count(&self) -> usize {
+        self.dialer.roaming.as_ref().map_or(0, Roaming::stall_count)
+    }
 }

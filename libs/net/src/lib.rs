@@ -205,4 +205,9 @@ pub trait Dial: Send + Sync + 'static {
     fn open_target(&self) -> Option<Target> {
         None
     }
+
+    /// How many connections have fallen silent. After each, calls take another network path.
+    fn stall_count(&self) -> usize {
+        0
+    }
 }

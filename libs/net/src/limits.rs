@@ -74,6 +74,10 @@ pub const SILENT_ROUND_TRIP_COUNT: u32 = 16;
 pub const ROAMING_SILENCE_MAX: Duration = Duration::from_secs(20);
 /// The least for TCP, where one lost packet holds up everything behind it.
 pub const ROAMING_TCP_SILENCE_MIN: Duration = Duration::from_secs(10);
+/// A call that has waited this long in silence gives up its path. A live server is heard twice in that time.
+pub const STALL_TIME_MIN: Duration = Duration::from_millis(2 * HEARTBEAT_MS);
+/// QUIC sends at most this many packets each time that it misses an acknowledgement (RFC 9002, 6.2.4).
+pub const RESENT_PACKET_COUNT_MAX: u64 = 2;
 /// How long after a roaming client's bytes a server acknowledges them on TCP.
 pub const ECHO_DELAY: Duration = Duration::from_millis(HEARTBEAT_MS / 2);
 /// A connection that moves this much per heartbeat is transferring: more than pings, and less than 2G manages.

@@ -7,7 +7,7 @@ use types::{Error, Result};
 use super::attempt::Failure;
 use super::dialer::Dialer;
 use super::grpc::GrpcLink;
-use super::liveness::Liveness;
+use super::liveness::{Liveness, Probe};
 use super::quic::QuicLink;
 use super::roaming::{NetworkPath, Roaming};
 use super::tcp::TcpLink;
@@ -78,26 +78,32 @@ impl Link {
             }
         };
         let answer = match liveness {
-            Some(liveness) => liveness.attend(is_work, deadline, exchange).await,
+            Some((liveness, probe)) => liveness.attend(probe, is_work, deadline, exchange).await,
             None => time::timeout_at(deadline, exchange).await,
         };
-        answer.unwrap_or_else(|time::Elapsed| Err(Failure::broken(explain::late())))
+        let answer = answer.unwrap_or_else(|time::Elapsed| Err(Failure::broken(explain::late())));
+        answer.map_err(|failure| match liveness {
+            Some((liveness, _)) if liveness.has_stalled() => Failure { error: explain::silent(), ..failure },
+            _ => failure,
+        })
     }
 
-    fn liveness(&self) -> Option<&Liveness> {
+    fn liveness(&self) -> Option<(&Liveness, &dyn Probe)> {
         match self {
             Link::Tcp(link) => link.liveness(),
-            Link::Quic(link) => link.liveness.as_deref(),
+            Link::Quic(link) => link.liveness(),
             Link::Grpc(_) => None,
         }
     }
 
     /// Whether further calls should use it.
     pub(super) fn is_usable(&self) -> bool {
-        match self {
-            Link::Tcp(link) => link.is_alive() && !link.is_detour(),
+        let is_alive = match self {
+            Link::Tcp(link) => link.is_alive(),
             Link::Quic(link) => link.is_alive(),
             Link::Grpc(link) => link.is_alive(),
-        }
+        };
+        is_alive
+            && !self.liveness().is_some_and(|(liveness, _)| liveness.has_stalled() || liveness.is_detour())
     }
 }

@@ -5,27 +5,32 @@
 
 use std::pin::pin;
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
 
 use env::time::{self, Duration, Instant};
 use tokio::sync::Notify;
 
+use super::roaming::{NetworkPath, Roaming};
 use crate::limits::{
-    HEARTBEAT, IDLE_PING_PERIOD, PEER_SILENCE_MS_MAX, ROAMING_SILENCE_MAX, SILENT_ROUND_TRIP_COUNT,
-    TRANSFER_SIZE_MIN, TRANSFER_TIME_MAX,
+    HEARTBEAT, IDLE_PING_PERIOD, PEER_SILENCE_MS_MAX, RESENT_PACKET_COUNT_MAX, ROAMING_SILENCE_MAX,
+    SILENT_ROUND_TRIP_COUNT, STALL_TIME_MIN, TRANSFER_SIZE_MIN, TRANSFER_TIME_MAX,
 };
 
 /// A transport's view of its connection.
-pub(super) trait Probe {
+pub(super) trait Probe: Sync {
     fn read(&self) -> Reading;
 
     /// Sends something that the server acknowledges.
     fn ping(&self);
 }
 
-/// A connection's totals at one time, in bytes.
+/// A connection's totals at one time. Sizes are in bytes.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Reading {
+    /// Changes whenever the server shows that it hears us.
+    pub pulse: u64,
+    /// Packets received, if the transport tells.
+    pub packet_count: u64,
     pub received: u64,
     pub sent: u64,
     /// Handed to the transport, and not yet in `sent`.
@@ -36,6 +41,11 @@ pub(super) struct Reading {
 }
 
 impl Reading {
+    /// A server that does not hear us still resends a few packets.
+    fn is_alive(&self, before: &Self) -> bool {
+        self.pulse != before.pulse || self.packet_count > before.packet_count + RESENT_PACKET_COUNT_MAX
+    }
+
     fn is_transferring(&self, before: &Self) -> bool {
         let moved = (self.received + self.sent).saturating_sub(before.received + before.sent);
         (self.received > before.received && moved >= TRANSFER_SIZE_MIN) || self.backlog >= TRANSFER_SIZE_MIN
@@ -56,18 +66,43 @@ pub(super) struct Liveness {
     called: Notify,
     /// When a transfer was last seen, and the round trip.
     pace: Mutex<(Instant, Duration)>,
+    /// A ping is overdue.
+    is_quiet: AtomicBool,
+    has_stalled: AtomicBool,
+    roaming: Roaming,
+    path: NetworkPath,
 }
 
 impl Liveness {
-    pub(super) fn new(may_idle: bool, round_trip: Duration) -> Self {
+    pub(super) fn new(roaming: Roaming, path: NetworkPath, may_idle: bool, round_trip: Duration) -> Self {
         let pace = Mutex::new((time::now(), round_trip));
-        Self { may_idle, work_count: AtomicUsize::new(0), called: Notify::new(), pace }
+        let (work_count, called, is_quiet, has_stalled) = Default::default();
+        Self { may_idle, work_count, called, pace, is_quiet, has_stalled, roaming, path }
+    }
+
+    /// Whether the server has been silent for so long that further calls should try another path.
+    pub(super) fn has_stalled(&self) -> bool {
+        self.has_stalled.load(Relaxed)
+    }
+
+    /// Whether a newer connection has found a better path.
+    pub(super) fn is_detour(&self) -> bool {
+        self.roaming.path().is_some_and(|newest| newest < self.path)
+    }
+
+    fn stall(&self) {
+        if !self.has_stalled.swap(true, Relaxed) {
+            self.roaming.report_stall(self.path);
+        }
     }
 
     /// Runs a call. Its timeout starts again for as long as the connection is transferring: the server keeps to the
     /// deadline once it has the request, so only the link can be the cause of a longer wait.
+    ///
+    /// A call that ends in silence stalls the connection, because its caller cannot wait until that counts as dead.
     pub(super) async fn attend<T>(
         &self,
+        probe: &dyn Probe,
         is_work: bool,
         deadline: Instant,
         call: impl Future<Output = T>,
@@ -75,7 +110,7 @@ impl Liveness {
         let _work = is_work.then(|| Work::begin(&self.work_count));
         self.called.notify_one();
         let (mut call, mut end) = (pin!(call), deadline);
-        let timeout = deadline.saturating_duration_since(time::now());
+        let (timeout, before) = (deadline.saturating_duration_since(time::now()), probe.read());
         loop {
             if let Ok(answer) = time::timeout_at(end, &mut call).await {
                 return Ok(answer);
@@ -83,6 +118,10 @@ impl Liveness {
             let (transferred, round_trip) = *self.pace.lock().expect("lock poisoned");
             end = (deadline.max(transferred + timeout) + 2 * round_trip).min(deadline + TRANSFER_TIME_MAX);
             if end <= time::now() {
+                let is_unheard = !probe.read().is_alive(&before);
+                if timeout >= STALL_TIME_MIN && (is_unheard || self.is_quiet.load(Relaxed)) {
+                    self.stall();
+                }
                 return Err(time::Elapsed);
             }
         }
@@ -100,10 +139,11 @@ impl Liveness {
             }
             time::sleep(HEARTBEAT).await;
             let now = probe.read();
-            silence = if now.received > before.received { Duration::ZERO } else { silence + HEARTBEAT };
+            silence = if now.is_alive(&before) { Duration::ZERO } else { silence + HEARTBEAT };
             if silence > now.silence_max() {
-                return;
+                return self.stall();
             }
+            self.is_quiet.store(silence >= STALL_TIME_MIN + 2 * now.round_trip, Relaxed);
             if !silence.is_zero() || !self.may_idle {
                 probe.ping();
             }
@@ -134,7 +174,6 @@ impl Drop for Work<'_> {
 mod tests {
     //! All times are those of a paused clock.
 
-    use std::cell::{Cell, RefCell};
     use std::future::pending;
 
     use super::*;
@@ -144,28 +183,38 @@ mod tests {
         started: Instant,
         dies: Duration,
         rate: u64,
-        reading: Cell<Reading>,
-        pings: RefCell<Vec<Duration>>,
+        reading: Mutex<Reading>,
+        pings: Mutex<Vec<Duration>>,
     }
 
     impl Server {
         fn new(dies: u64, rate: u64, round_trip_ms: u64) -> Self {
             let reading = Reading { round_trip: Duration::from_millis(round_trip_ms), ..Reading::default() };
             let dies = Duration::from_secs(dies);
-            Self { started: time::now(), dies, rate, reading: reading.into(), pings: RefCell::default() }
+            Self { started: time::now(), dies, rate, reading: reading.into(), pings: Mutex::default() }
         }
 
         fn answer(&self, size: u64) {
-            let now = self.reading.get();
+            let mut now = self.reading.lock().unwrap();
             if self.started.elapsed() < self.dies {
-                self.reading.set(Reading { received: now.received + size, ..now });
+                (now.received, now.pulse) = (now.received + size, now.pulse + size);
             }
+        }
+
+        fn liveness(&self, roaming: &Roaming, may_idle: bool) -> Liveness {
+            Liveness::new(
+                roaming.clone(),
+                NetworkPath::Quic,
+                may_idle,
+                self.reading.lock().unwrap().round_trip,
+            )
         }
 
         /// How long a call lasts that is never answered, and whether the connection was given up.
         async fn ends_call(&self, may_idle: bool, is_work: bool, timeout: u64) -> (u64, bool) {
-            let liveness = Liveness::new(may_idle, self.reading.get().round_trip);
-            let call = liveness.attend(is_work, time::now() + Duration::from_secs(timeout), pending::<()>());
+            let liveness = self.liveness(&Roaming::default(), may_idle);
+            let call =
+                liveness.attend(self, is_work, time::now() + Duration::from_secs(timeout), pending::<()>());
             let is_dead = tokio::select! {
                 biased;
                 _ = call => false,
@@ -177,21 +226,22 @@ mod tests {
 
     impl Probe for Server {
         fn read(&self) -> Reading {
-            let reading = self.reading.get();
+            let reading = *self.reading.lock().unwrap();
             self.answer(self.rate);
             reading
         }
 
         fn ping(&self) {
-            self.pings.borrow_mut().push(self.started.elapsed());
+            self.pings.lock().unwrap().push(self.started.elapsed());
             self.answer(30);
         }
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_long_poll_pings_rarely_unless_the_server_is_old() {
-        let gaps =
-            |server: &Server| Vec::from_iter(server.pings.borrow().windows(2).map(|two| two[1] - two[0]));
+        let gaps = |server: &Server| {
+            Vec::from_iter(server.pings.lock().unwrap().windows(2).map(|two| two[1] - two[0]))
+        };
         let (new, old) = (Server::new(999, 0, 0), Server::new(9999, 0, 0));
         assert_eq!(new.ends_call(true, false, 600).await, (600, false));
         assert!(gaps(&new).len() > 20 && gaps(&new).iter().all(|gap| *gap >= IDLE_PING_PERIOD));
@@ -204,6 +254,33 @@ mod tests {
         for (is_work, round_trip_ms, seconds) in [(true, 1, 12), (true, 600, 22), (false, 1, 29)] {
             let server = Server::new(10, 0, round_trip_ms);
             assert_eq!(server.ends_call(true, is_work, 600).await, (seconds, true));
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn calls_that_hear_nothing_stall_their_connection_once_unless_they_are_brief() {
+        for (dies, timeout_ms, stall_count) in [(0, 1500, 1), (0, 300, 0), (999, 1500, 0)] {
+            let (server, roaming) = (Server::new(dies, 1, 1), Roaming::default());
+            let liveness = server.liveness(&roaming, true);
+            for _ in 0..2 {
+                let deadline = time::now() + Duration::from_millis(timeout_ms);
+                liveness.attend(&server, true, deadline, pending::<()>()).await.unwrap_err();
+            }
+            assert_eq!((liveness.has_stalled(), roaming.stall_count()), (stall_count > 0, stall_count));
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_call_that_ends_in_silence_stalls_its_connection_before_that_is_dead() {
+        for (dies, has_stalled) in [(1, true), (999, false)] {
+            let server = Server::new(dies, 0, 1);
+            let liveness = server.liveness(&Roaming::default(), true);
+            let deadline = time::now() + Duration::from_secs(3);
+            tokio::select! {
+                _ = liveness.attend(&server, true, deadline, pending::<()>()) => {}
+                () = liveness.until_silent(&server) => panic!("it is too early for that"),
+            }
+            assert_eq!(liveness.has_stalled(), has_stalled);
         }
     }
 

@@ -48,13 +48,21 @@ impl Pool {
             // On a slow link, the time that a connection needs to open is not the request's.
             let grace = self.dialer.roaming.as_ref().map_or(Duration::ZERO, Roaming::opening_time);
             let asked = time::now();
-            let link = self.link(slot, deadline + grace).await.map_err(|e| e.context(self.target))?;
+            let link = self.link(slot, deadline + grace).await.map_err(|e| self.locate(e))?;
             deadline += asked.elapsed().min(grace);
             match link.call(request.clone(), deadline).await {
                 Ok(frame) => return frame.into_result(),
                 Err(failure) if failure.unsent && may_retry => may_retry = false,
-                Err(failure) => return Err(failure.error.context(self.target)),
+                Err(failure) => return Err(self.locate(failure.error)),
             }
+        }
+    }
+
+    /// Adds the target to an error. A roaming client may have used any transport.
+    fn locate(&self, error: Error) -> Error {
+        match self.dialer.roaming {
+            Some(_) => error.context(self.target.address),
+            None => error.context(self.target),
         }
     }
 
@@ -79,7 +87,7 @@ impl Pool {
         })
     }
 
-    /// Returns the connection, replacing it if it is broken, a detour, failed to open, or uses an old session token.
+    /// Returns the connection, replacing it if it is broken, stalled, a detour, failed to open, or uses an old session token.
     fn dialing(&self, slot: &PoolSlot) -> Dialing {
         let mut held = slot.dialing.lock().expect("lock poisoned");
         let pass = self.dialer.own.pass();

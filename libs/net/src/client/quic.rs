@@ -33,7 +33,7 @@ pub(super) struct QuicLink {
     counters: Arc<Counters>,
     usage: Arc<Usage>,
     /// `None` unless the client is roaming.
-    pub(super) liveness: Option<Arc<Liveness>>,
+    watched: Option<Arc<Watched>>,
     /// The server's certified identity.
     pub(super) server: Identity,
 }
@@ -54,7 +54,7 @@ impl QuicLink {
         let usage = Arc::new(Usage::default());
         env::task::spawn(guard(connection.clone(), unreachable_watcher, usage.clone()));
         let (server, _) = quic::peer(&connection)?;
-        let mut link = Self { connection, counters: dialer.counters.clone(), usage, liveness: None, server };
+        let mut link = Self { connection, counters: dialer.counters.clone(), usage, watched: None, server };
         let ours = dialer.hello();
         let greet = async {
             let first = link
@@ -68,25 +68,26 @@ impl QuicLink {
         let may_idle = explain::within(dialer.handshake_ms(), greet)
             .await
             .map_err(|e| link.end_reason().unwrap_or(e))?;
-        link.liveness = dialer.roaming.clone().map(|roaming| link.watch(roaming, may_idle));
+        link.watched = dialer.roaming.clone().map(|roaming| link.watch(roaming, may_idle));
         Ok(link)
     }
 
     /// Starts a task that closes the connection when the server falls silent.
-    fn watch(&self, roaming: Roaming, may_idle: bool) -> Arc<Liveness> {
-        let liveness = Arc::new(Liveness::new(may_idle, self.connection.rtt()));
-        let (watched, probe) =
-            (liveness.clone(), QuicProbe { connection: self.connection.clone(), may_idle });
+    fn watch(&self, roaming: Roaming, may_idle: bool) -> Arc<Watched> {
+        let liveness = Liveness::new(roaming, NetworkPath::Quic, may_idle, self.connection.rtt());
+        let watched = Arc::new(Watched { connection: self.connection.clone(), liveness, may_idle });
+        let own = watched.clone();
         env::task::spawn(async move {
             tokio::select! {
-                _ = probe.connection.closed() => {}
-                () = watched.until_silent(&probe) => {
-                    roaming.report_stall(NetworkPath::Quic);
-                    probe.connection.close(GONE, b"");
-                }
+                _ = own.connection.closed() => {}
+                () = own.liveness.until_silent(&*own) => own.connection.close(GONE, b""),
             }
         });
-        liveness
+        watched
+    }
+
+    pub(super) fn liveness(&self) -> Option<(&Liveness, &dyn Probe)> {
+        self.watched.as_deref().map(|watched| (&watched.liveness, watched as &dyn Probe))
     }
 
     pub(super) async fn call(&self, request: Request, deadline: Instant) -> Result<Frame, Failure> {
@@ -114,16 +115,27 @@ impl QuicLink {
     }
 }
 
-struct QuicProbe {
+/// What a roaming client knows about its connection.
+struct Watched {
     connection: Connection,
+    liveness: Liveness,
     may_idle: bool,
 }
 
-impl Probe for QuicProbe {
+impl Probe for Watched {
     fn read(&self) -> Reading {
         let stats = self.connection.stats();
         let (received, sent) = (stats.udp_rx.bytes, stats.udp_tx.bytes);
-        Reading { received, sent, round_trip: stats.path.rtt, ..Reading::default() }
+        // Each new acknowledgement moves the estimate of the round trip. Resent packets repeat old ones.
+        let (round_trip, packet_count) = (stats.path.rtt, stats.udp_rx.datagrams);
+        Reading {
+            pulse: round_trip.as_nanos() as u64,
+            packet_count,
+            received,
+            sent,
+            round_trip,
+            ..Reading::default()
+        }
     }
 
     /// Dropping a stream sends its end. Older servers accept only streams in both directions.

@@ -47,6 +47,7 @@ struct Experience {
     opened: Option<(NetworkPath, Duration)>,
     /// The path on which a connection last fell silent, and when.
     stalled: Option<(NetworkPath, Instant)>,
+    stall_count: usize,
     /// Why the tunnel failed, unless a connection has opened since.
     trouble: Option<Error>,
 }
@@ -83,7 +84,13 @@ impl Roaming {
 
     /// Tries a path last for a while. Some firewalls let a handshake through, and drop what follows.
     pub(super) fn report_stall(&self, path: NetworkPath) {
-        self.experience().stalled = Some((path, time::now()));
+        let mut experience = self.experience();
+        experience.stalled = Some((path, time::now()));
+        experience.stall_count += 1;
+    }
+
+    pub(super) fn stall_count(&self) -> usize {
+        self.experience().stall_count
     }
 
     /// The paths in the order to try them, and how many start at once. Those up to the last that worked do, so a

@@ -13,7 +13,7 @@ use types::{Error, Identity, Result};
 use super::attempt::{Failure, deadline_ms};
 use super::dialer::Dialer;
 use super::liveness::{Liveness, Probe, Reading};
-use super::roaming::{NetworkPath, Roaming};
+use super::roaming::NetworkPath;
 use super::usage::Usage;
 use crate::frame::{Frame, Hello, Kind};
 use crate::limits::{PEER_SILENCE_MS_MAX, ROAMING_TCP_SILENCE_MIN};
@@ -69,9 +69,9 @@ impl TcpLink {
         let (queue, mut queued) = mpsc::channel(QUEUE_COUNT_MAX);
         let (pending, round_trip) = (Arc::<Pending>::default(), greeted.elapsed());
         let watched = dialer.roaming.clone().map(|roaming| {
-            let (liveness, usage) = (Liveness::new(may_idle, round_trip), Usage::default());
+            let (liveness, usage) = (Liveness::new(roaming, path, may_idle, round_trip), Usage::default());
             let (arrivals, queue) = (reader.arrivals.clone(), queue.downgrade());
-            Arc::new(Watched { roaming, path, liveness, usage, arrivals, queue, sent, round_trip, may_idle })
+            Arc::new(Watched { liveness, usage, arrivals, queue, sent, round_trip, may_idle })
         });
         let (waiting, watch) = (pending.clone(), watched.clone());
         env::task::spawn(async move {
@@ -104,20 +104,13 @@ impl TcpLink {
         self.pending.lock().close_reason.is_none()
     }
 
-    /// Whether a newer connection has found a better path.
-    pub(super) fn is_detour(&self) -> bool {
-        self.watched.as_ref().is_some_and(|own| own.roaming.path().is_some_and(|newest| newest < own.path))
-    }
-
-    pub(super) fn liveness(&self) -> Option<&Liveness> {
-        self.watched.as_ref().map(|watched| &watched.liveness)
+    pub(super) fn liveness(&self) -> Option<(&Liveness, &dyn Probe)> {
+        self.watched.as_deref().map(|watched| (&watched.liveness, watched as &dyn Probe))
     }
 }
 
 /// What a roaming client knows about its connection.
 struct Watched {
-    roaming: Roaming,
-    path: NetworkPath,
     liveness: Liveness,
     usage: Usage,
     arrivals: Arc<Arrivals>,
@@ -132,10 +125,7 @@ impl Watched {
     /// Completes when the connection is dead or no longer needed.
     async fn end(&self) -> Result<()> {
         tokio::select! {
-            () = self.liveness.until_silent(self) => {
-                self.roaming.report_stall(self.path);
-                Err(explain::silent())
-            }
+            () = self.liveness.until_silent(self) => Err(explain::silent()),
             () = self.usage.retire(|| {}) => Ok(()),
         }
     }
@@ -146,7 +136,8 @@ impl Probe for Watched {
     fn read(&self) -> Reading {
         let (received, sent) = (self.arrivals.size.load(Relaxed), self.arrivals.acknowledged.load(Relaxed));
         let backlog = if self.may_idle { self.sent.load(Relaxed).saturating_sub(sent) } else { 0 };
-        Reading { received, sent, backlog, round_trip: self.round_trip, silence_min: ROAMING_TCP_SILENCE_MIN }
+        let (round_trip, silence_min) = (self.round_trip, ROAMING_TCP_SILENCE_MIN);
+        Reading { pulse: received, packet_count: 0, received, sent, backlog, round_trip, silence_min }
     }
 
     fn ping(&self) {
