@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex};
 
 use client::Cluster;
 use env::time::{Duration, Instant};
-use net::{Counters, Transport};
+use net::{Counters, Lane};
 use proto::cluster::{Heartbeat, HeartbeatSeen};
 use proto::command::LEVEL_NEWEST;
 use proto::map::ROOT;
@@ -121,8 +121,7 @@ impl Reporter {
     fn heartbeat(&self) -> Heartbeat {
         let (block, disks) = (self.service.block.get(), self.service.disks.get());
         let meta = self.service.meta();
-        // Clients speak QUIC, nodes TLS/TCP.
-        let traffic = self.counters.of(Transport::Quic);
+        let traffic = self.counters.lane(Lane::Clients);
         Heartbeat {
             node: self.node,
             native: self.config.announced(self.config.native),
