@@ -47,6 +47,8 @@ windows() {
     x86_64-w64-mingw32-strip -o "$tree/cloudsync-launcher.exe" "$programs/cloudsync-launcher.exe"
     cp deploy/desktop/windows/cloudsync.wxs "$tree"
     (cd "$tree" && wixl --arch x64 --define "Version=$version" --output package.msi cloudsync.wxs)
+    # An upgrade leaves the start at login off if it is. wixl cannot give a component a condition.
+    msibuild "$tree/package.msi" -q "UPDATE Component SET Condition='AUTOSTARTS OR NOT REPLACED' WHERE Component='Autostart'"
     install -m 0644 "$tree/package.msi" "$dir/$package.msi"
     echo "$dir/$package.msi"
 }

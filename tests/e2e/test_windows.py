@@ -94,6 +94,18 @@ def test_from_installation_to_removal(cluster, pair, wine):
     assert document.read_text() == "two", "the user's files stay"
 
 
+def test_an_upgrade_restarts_sync_and_keeps_the_choice_about_login(wine):
+    cloudsync = wine.install()
+    wine.upgrade()
+    assert wine.registry(RUN_KEY, "CloudSync")
+    log = wine.user_dir / "AppData/Local/CloudSync/signed-in.sync/daemon.log"
+    assert eventually(lambda: log.exists() and cloudsync.json("sync", "quit")["stopped"]), "the daemon was started"
+    wine.run("reg", "delete", f"HKCU\\{RUN_KEY}", "/v", "CloudSync", "/f")
+    wine.upgrade()
+    assert wine.registry(RUN_KEY, "CloudSync") is None
+    assert cloudsync("--version")
+
+
 def test_no_name_leaves_its_directory(pair, wine, work):
     windows, linux = pair
     names = [*FORBIDDEN, r"..\..\dir/file", ".. /file", "/".join(["long" * 30] * 3), "?" * 80]

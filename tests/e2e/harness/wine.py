@@ -3,7 +3,9 @@
 import contextlib
 import random
 import re
+import shutil
 import subprocess
+import uuid
 from collections.abc import Iterator
 from pathlib import Path
 from typing import BinaryIO
@@ -70,6 +72,14 @@ class Wine:
         """Returns the installed client."""
         assert self.msiexec("/i") == 0
         return self.run.with_options(self.program_dir / "cloudsync.exe")
+
+    def upgrade(self) -> None:
+        """Installs the same files as another build, without a window."""
+        self.package = Path(shutil.copy(self.package, self.sandbox.directory / f"{uuid.uuid4()}.msi"))
+        code = f"{{{self.package.stem.upper()}}}"
+        change = f"UPDATE Property SET Value='{code}' WHERE Property='ProductCode'"
+        self.sandbox.run("msibuild", self.package, "-q", change)
+        assert self.msiexec("/i") == 0
 
     def registry(self, key: str, name: str | None = None) -> str | None:
         """A text value of the user, or the key's default value."""
