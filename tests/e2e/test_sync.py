@@ -208,6 +208,28 @@ def test_a_missing_restored_or_cloned_folder_stops_sync(pair, sandbox, work):
     assert agree(a, b), "--restore adopts it"
 
 
+def test_another_account_does_not_take_a_folder_over_unasked(cluster, pair):
+    a, _ = pair
+    (a.folder / "private").write_text("mine")
+    a.settle()
+    a.quit()
+    cluster.create_account("zoe")
+    other = Device.join(cluster, "zoe", "second")
+    other.folder = a.folder
+    assert "another account" in other.sync.refusal("--once", other.folder, "/box")
+    assert not other.cloudsync.attempt("stat", "/box/private"), "nothing is uploaded"
+    a.launch()
+    assert a.settle(), "its owner is not disturbed"
+    a.quit()
+    other.launch()
+    other.sync("resume", "--restore", other.folder)
+    other.settle()
+    assert other.cloudsync("cat", "/box/private").text == "mine", "--restore hands it over"
+    other.quit()
+    a.launch()
+    assert a.guard() == "other-remote"
+
+
 def test_local_files_outlast_their_remote_directory(pair):
     a, b = pair
     a.cloudsync("rm", "-r", "/box")

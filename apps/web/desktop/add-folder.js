@@ -52,7 +52,15 @@ export function addScreen(account, { dir, is_autostart, has_menu }, isFirst) {
         'Files that are already in it are uploaded.',
       ),
       isFirst ? h('details', {}, h('summary', {}, 'Sync only one folder of the server'), remote) : remote,
-      h('div', { class: 'field' }, h('h2', {}, 'Folders to keep on this computer'), chooser.view()),
+      h(
+        'div',
+        { class: 'field' },
+        h('h2', {}, 'Folders to keep on this computer'),
+        chooser.view(),
+        soft(
+          'If you untick a folder that is here already, its files are uploaded and then removed from this computer.',
+        ),
+      ),
       isFirst &&
         is_autostart === false &&
         checkbox('Start CloudSync when I log in', { name: 'autostart', checked: true }),

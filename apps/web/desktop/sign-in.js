@@ -27,9 +27,9 @@ let typed;
  * @param {State} state
  * @param {Machine} machine
  */
-export function signInScreen({ sign_in, account }, machine) {
+export function signInScreen({ sign_in, account, folders }, machine) {
   if (sign_in.stage === 'waiting') return waiting(sign_in);
-  if (sign_in.stage === 'approved') return approved(sign_in);
+  if (sign_in.stage === 'approved') return approved(sign_in, folders.length > 0);
   const address = {
     name: 'address',
     value: typed?.address ?? account?.web ?? '',
@@ -105,8 +105,11 @@ function isUnprotected(url) {
   return protocol === 'http:' && !['localhost', '127.0.0.1', '[::1]'].includes(hostname);
 }
 
-/** @param {{ login: string }} signIn */
-function approved({ login }) {
+/**
+ * @param {{ login: string }} signIn
+ * @param {boolean} hasFolders
+ */
+function approved({ login }, hasFolders) {
   const confirm = async () => {
     await ask('confirm-sign-in', { login });
     location.hash = '';
@@ -114,7 +117,11 @@ function approved({ login }) {
   return gate(
     'Is this you?',
     h('p', { class: 'account-name' }, 'Signed in as ', h('strong', {}, name(login))),
-    soft('The files that you sync go to this account.'),
+    soft(
+      hasFolders
+        ? 'Your folders stay with the account that added them, and sync only while that one is signed in. To move a folder to another account, remove it in Settings and add it again.'
+        : 'The files that you sync go to this account.',
+    ),
     errorOf('confirm'),
     buttons(
       actionButton('confirm', 'Yes, continue', confirm, 'main'),

@@ -70,6 +70,7 @@ export type Guard =
   | 'folder-missing'
   | 'folder-restored'
   | 'machine-cloned'
+  | 'other-remote'
   | 'remote-missing'
   | 'cluster-restored'
   | { 'mass-deletion': { count: number } }

@@ -36,10 +36,13 @@ export function counted(count, noun) {
  * @param {string} message
  */
 export function sentence(message) {
-  const text = message.replace(
-    /^[a-z]+(?=[ :,] ?[^/])/,
-    (word) => word.charAt(0).toUpperCase() + word.slice(1),
-  );
+  const text = message
+    .replace(
+      /the quota leaves (\d+) bytes, and this needs (\d+)/,
+      (_, free, needed) => `the quota leaves ${size(Number(free))}, and this needs ${size(Number(needed))}`,
+    )
+    .replace('sign in with --ca-file', 'choose its file under “More options”')
+    .replace(/^[a-z]+(?=[ :,] ?[^/])/, (word) => word.charAt(0).toUpperCase() + word.slice(1));
   return /[.?!]$/.test(text) ? text : `${text}.`;
 }
 
@@ -83,6 +86,7 @@ export const ACTIVITY = {
 const MISMATCHES = {
   'folder-restored': 'This folder was copied or restored from a backup',
   'machine-cloned': 'Another computer synced this folder last',
+  'other-remote': 'This folder was last synced with another account, or another folder on the server',
   'remote-missing': 'This folder was removed or replaced on the server',
   'cluster-restored': 'The server was restored from a backup',
 };

@@ -1,4 +1,4 @@
-//! Opens a folder and its state, unless it is missing, restored or on a cloned machine. Blocking.
+//! Opens a folder and its state, unless it is missing, restored, on a cloned machine or another account's. Blocking.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path as LocalPath;
@@ -54,7 +54,8 @@ pub fn open(
     let owner: StateOwner =
         (folder.identity, config.machine.clone(), (config.namespace, config.path.clone()));
     match store.setting::<StateOwner>(OWNER)? {
-        Some(old) if restores || old.2 != owner.2 => forget_history(&mut store, restores)?,
+        Some(old) if restores => forget_history(&mut store, old.2 == owner.2)?,
+        Some(old) if old.2 != owner.2 => return Err(EngineStop::Guard(Guard::OtherRemote)),
         Some(old) if old.0 != owner.0 && folder.guarantees.keeps_ids => {
             return Err(EngineStop::Guard(Guard::FolderRestored));
         }

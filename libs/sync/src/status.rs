@@ -133,6 +133,8 @@ pub enum Guard {
     FolderRestored,
     /// The folder was last synced by another machine.
     MachineCloned,
+    /// The folder was last synced with another account, or another of its directories.
+    OtherRemote,
     /// The folder's remote directory was removed or replaced.
     RemoteMissing,
     /// The cluster was restored from a backup.
@@ -177,6 +179,9 @@ impl fmt::Display for Guard {
             Guard::FolderMissing => f.write_str("the folder is missing, or its disk is not mounted"),
             Guard::FolderRestored => f.write_str("the folder was copied or restored from a backup"),
             Guard::MachineCloned => f.write_str("the folder was last synced by another machine"),
+            Guard::OtherRemote => {
+                f.write_str("the folder was last synced with another account or remote directory")
+            }
             Guard::RemoteMissing => f.write_str("the folder was removed or replaced in the cluster"),
             Guard::ClusterRestored => f.write_str("the cluster was restored from a backup"),
             Guard::MassDeletion { count } => write!(f, "{count} files have vanished from the folder"),

@@ -100,9 +100,7 @@ impl Engine {
         let (copy, expect) = self.free_location(Location { parent: at.parent, name }, &data_of(&mine))?;
         let op = commit(self.locate(&copy)?.1, expect, mine, attributes);
         self.commits.add(namespace, id, purpose, vec![op], self.parent_of(&copy)?);
-        let path = format!("{}/{}", self.store.path(Side::Remote, at.parent)?, copy.name);
-        self.activity.expect(id, path.trim_start_matches('/').to_owned(), ActivityKind::KeptBoth);
-        Ok(())
+        Ok(self.note_arrival(id, &copy, ActivityKind::KeptBoth)?)
     }
 
     /// The name under which the losing content stays beside the file, if it does. A retry gets the same name.

@@ -91,7 +91,8 @@ impl Engine {
             target,
             replace: Expect::Absent,
         };
-        self.push(namespace, id, (!is_edit).then(|| Sent::Move(to.clone())), op, Some(&to))
+        self.push(namespace, id, (!is_edit).then(|| Sent::Move(to.clone())), op, Some(&to))?;
+        Ok(self.note_arrival(id, &to, ActivityKind::Moved)?)
     }
 
     /// Moves the item to another namespace, with its history. If the cluster refuses, it is detached instead.
@@ -180,6 +181,13 @@ impl Engine {
     pub(super) fn note_sending(&mut self, id: ItemId, kind: ActivityKind) -> Result<()> {
         let path = self.shown_path(id)?;
         self.activity.expect(id, path, kind);
+        Ok(())
+    }
+
+    /// Like [`Engine::note_sending`], under a name that the item does not have on this device.
+    pub(super) fn note_arrival(&mut self, id: ItemId, at: &Location, kind: ActivityKind) -> Result<()> {
+        let path = format!("{}/{}", self.store.path(Side::Remote, at.parent)?, at.name);
+        self.activity.expect(id, path.trim_start_matches('/').to_owned(), kind);
         Ok(())
     }
 
