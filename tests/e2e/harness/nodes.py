@@ -1,10 +1,12 @@
 """The processes and files of a cluster that `cloudsync dev cluster` runs."""
 
 import contextlib
+import functools
 import json
 import os
 import re
 import signal
+import socket
 from pathlib import Path
 from typing import Any
 
@@ -56,6 +58,9 @@ class Nodes:
             others = re.sub(r"(?m)^\[web\]\n(.+\n)*", "", self.config(node).read_text())
             self.config(node).write_text(f'{others}\n[web]\nlisten = "127.0.0.1:{port}"\n')
         self.start(*ports)
+        # A node opens its front ends last.
+        for port in ports.values():
+            eventually(functools.partial(socket.create_connection, ("127.0.0.1", port))).close()
 
     def log(self, node: int) -> str:
         """What the node has logged since `forget_logs`, or else ever."""
