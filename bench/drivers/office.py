@@ -12,11 +12,11 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from harness import Cluster, Process, Program, binary
+from harness import Cluster, Program, binary
 from harness.devices import Device
 from harness.network import traffic
 from harness.office import Office, connection
-from measuring import install, print_load, private_network, scratch, setting, timed, until
+from measuring import install, print_load, private_network, running_seconds, scratch, setting, timed, until
 
 MIB = 1 << 20
 # What `doctor` calls each path.
@@ -96,12 +96,6 @@ def run() -> None:
             seconds = edits(a, b)
             print(f"edit visible, {path}: median {statistics.median(seconds) * 1000:.0f} ms,", end=" ")
             print(f"worst {seconds[-1] * 1000:.0f} ms", flush=True)
-
-
-def running_seconds(process: Process) -> float:
-    """CPU time of all threads, also of those that have ended, in finer steps than /proc has."""
-    # This is how the C library's clock_getcpuclockid names another process's clock.
-    return time.clock_gettime((~process.pid << 3) | 2)
 
 
 def run_idle() -> None:

@@ -48,6 +48,9 @@ struct Options {
     /// Objects created in advance for `get`, `list` and `delete`
     #[arg(long, default_value_t = 2_000)]
     objects: usize,
+    /// An earlier run has created those objects
+    #[arg(long)]
+    prepared: bool,
     /// The cases to run, in order
     #[arg(required = true, value_enum)]
     cases: Vec<Case>,
@@ -83,6 +86,7 @@ async fn run(args: Options) -> Result<()> {
         time: Duration::from_secs(args.seconds),
         rate: args.rate,
         objects: args.objects,
+        is_prepared: args.prepared,
     };
     for case in args.cases {
         let line = work::measure(&target, &load, case).await?;

@@ -43,6 +43,8 @@ pub struct Load {
     /// Total requests per second; `None` for unlimited.
     pub rate: Option<u32>,
     pub objects: usize,
+    /// The objects to read exist already.
+    pub is_prepared: bool,
 }
 
 const PART: usize = 8 * MIB;
@@ -130,6 +132,7 @@ impl Fixtures {
         let count = if case == Case::Get64m { LARGE_COUNT } else { load.objects };
         let fixtures = Self { count, large, next: AtomicU64::new(0) };
         let (prefix, size) = match case {
+            _ if load.is_prepared => return Ok(fixtures),
             Case::Get4k | Case::Mixed => ("4k", 4 * KIB),
             Case::Get64k => ("64k", 64 * KIB),
             Case::List => ("list", 1),
