@@ -6,7 +6,7 @@ use access::{Action, authorize};
 use bytes::Bytes;
 use chunk::compress::decompress;
 use chunk::manifest::parse_node;
-use chunk::sealed::{SealKey, open, open_range};
+use chunk::sealed::{SealKey, open_parts};
 use futures::FutureExt;
 use net::Caller;
 use placement::SlotState;
@@ -26,7 +26,8 @@ pub(crate) struct Sealed {
     /// The first shard found.
     pub(crate) key: ShardKey,
     pub(crate) meta: ShardMeta,
-    pub(crate) bytes: Bytes,
+    /// In order, and never none.
+    pub(crate) parts: Vec<Bytes>,
     /// The disks that were searched.
     pub(crate) sources: Sources,
 }
@@ -115,8 +116,8 @@ impl Blockserver {
         }
         let found = self.read_payload(&map, chunk).await?;
         let meta = found.meta;
-        let error = match self.keys.of(&found.bytes).await {
-            Ok(key) => match unseal(chunk, meta, key, found.bytes.clone(), range).await {
+        let error = match self.keys.of(&found.parts[0]).await {
+            Ok(key) => match unseal(chunk, meta, key, found.parts.clone(), range).await {
                 Err(e) if e.kind() == ErrorKind::Corrupt => e,
                 done => return done,
             },
@@ -126,7 +127,7 @@ impl Blockserver {
         };
         warn!(%chunk, "its shards are inconsistent: {error}");
         let (key, bytes) = self.find_corrupt(&map, found).await.map_err(|e| e.context(error.message()))?;
-        unseal(chunk, meta, key, bytes, range).await
+        unseal(chunk, meta, key, vec![bytes], range).await
     }
 
     /// Reassembles a chunk's encrypted payload. Consults the index if the shards are not where the table
@@ -176,12 +177,14 @@ impl Blockserver {
         let mut part = self.find_any(map, &sources, chunk, None).await?;
         loop {
             let (key, meta, bytes) = part;
-            let Layout::Shard { k, m } = meta.layout else { return Ok(Sealed { key, meta, bytes, sources }) };
+            let Layout::Shard { k, m } = meta.layout else {
+                return Ok(Sealed { key, meta, parts: vec![bytes], sources });
+            };
             tried.insert(key.generation);
             match self.gather(map, &sources, (key, meta), Profile { k, m }, bytes).await {
                 Ok(shards) => {
-                    let bytes = self.join(Profile { k, m }, meta, shards).await?;
-                    return Ok(Sealed { key, meta, bytes, sources });
+                    let parts = self.join(Profile { k, m }, meta, shards).await?;
+                    return Ok(Sealed { key, meta, parts, sources });
                 }
                 // The first shard found may be left over from an unfinished write.
                 Err((e, others)) => {
@@ -199,16 +202,16 @@ async fn unseal(
     chunk: ChunkKey,
     meta: ShardMeta,
     key: SealKey,
-    sealed: Bytes,
+    parts: Vec<Bytes>,
     range: Option<(u32, u32)>,
 ) -> Result<Bytes> {
     let plain_size = meta.plain_size as usize;
     let open = move || match range {
         Some((offset, count)) if !meta.compressed => {
-            open_range(&key, &chunk.id, &sealed, offset as usize, count as usize)
+            open_parts(&key, &chunk.id, &parts, offset as usize..offset as usize + count as usize)
         }
         _ => {
-            let payload = open(&key, &chunk.id, &sealed)?;
+            let payload = open_parts(&key, &chunk.id, &parts, 0..usize::MAX)?;
             let plain = if meta.compressed { decompress(&payload, plain_size)? } else { payload };
             Ok(range.map_or_else(|| plain.clone(), |wanted| slice_range(&plain, wanted)))
         }

@@ -135,9 +135,13 @@ impl Blockserver {
         self.reads.lock().expect("lock poisoned").limit(SHARD_HEDGE_MIN, SHARD_HEDGE_AFTER)
     }
 
-    /// Reassembles a payload.
-    pub(crate) async fn join(&self, profile: Profile, meta: ShardMeta, found: Shards) -> Result<Bytes> {
-        self.join_parts(profile, meta, by_slot(profile, found)).await
+    /// A payload in consecutive parts.
+    pub(crate) async fn join(&self, profile: Profile, meta: ShardMeta, found: Shards) -> Result<Vec<Bytes>> {
+        let shards = by_slot(profile, found);
+        match self.stripes.get(profile)?.data(&shards, meta.stored_size as usize) {
+            Some(parts) => Ok(parts),
+            None => Ok(vec![self.join_parts(profile, meta, shards).await?]),
+        }
     }
 
     /// Reassembles a payload from shards indexed by slot.

@@ -40,14 +40,22 @@ pub fn sealed_with(sealed: &[u8]) -> Result<(TenantId, KeyId)> {
 
 /// Decrypts a payload. Returns `Corrupt` and no data unless every byte authenticates for this key and chunk.
 pub fn open(key: &SealKey, id: &ChunkId, sealed: &[u8]) -> Result<Bytes> {
-    let (frames, bytes) = Frames::of(key, id, sealed)?;
-    frames.open(bytes, 0..usize::MAX)
+    open_parts(key, id, &[sealed], 0..usize::MAX)
 }
 
 /// Decrypts bytes `offset..offset + count`, clamped to the payload, touching only the frames needed.
 pub fn open_range(key: &SealKey, id: &ChunkId, sealed: &[u8], offset: usize, count: usize) -> Result<Bytes> {
-    let (frames, bytes) = Frames::of(key, id, sealed)?;
-    frames.open(bytes, offset..offset.saturating_add(count))
+    open_parts(key, id, &[sealed], offset..offset.saturating_add(count))
+}
+
+/// Like [`open_range`], for a payload in consecutive parts, such as its data shards. The first holds the header.
+pub fn open_parts(
+    key: &SealKey,
+    id: &ChunkId,
+    parts: &[impl AsRef<[u8]>],
+    range: Range<usize>,
+) -> Result<Bytes> {
+    Frames::of(key, id, parts.first().map_or(&[], AsRef::as_ref))?.open(parts, range)
 }
 
 /// A range read that fetches only the frames covering the range.

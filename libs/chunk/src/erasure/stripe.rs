@@ -47,6 +47,16 @@ impl Stripe {
         Ok(shards)
     }
 
+    /// The payload in consecutive parts, without a copy. `None` if it needs [`Stripe::decode`].
+    pub fn data(&self, shards: &[Option<Bytes>], payload_len: usize) -> Option<Vec<Bytes>> {
+        let size = shard_size(self.profile(), payload_len);
+        let part = |(index, shard): (usize, &Option<Bytes>)| {
+            let shard = shard.as_ref().filter(|shard| shard.len() == size)?;
+            Some(shard.slice(..payload_len.saturating_sub(index * size).min(size)))
+        };
+        shards.get(..self.codec.k())?.iter().enumerate().map(part).collect()
+    }
+
     /// The payload of a stripe from any `k` of its shards (`None` where one is missing); `Unavailable` with fewer.
     pub fn decode(&self, shards: &[Option<Bytes>], payload_len: usize) -> Result<Bytes> {
         let sources = sources(self.profile(), shards)?;

@@ -26,12 +26,12 @@ impl<'a> Frames<'a> {
         Self { cipher: key.payload_key(id, &header), header: header.to_bytes(), key, id }
     }
 
-    /// Parses a payload into its cipher and its frames.
-    pub(super) fn of<'b>(key: &'a SealKey, id: &'a ChunkId, sealed: &'b [u8]) -> Result<(Self, &'b [u8])> {
-        let (header, bytes) = Header::split(sealed)?;
+    /// The cipher of a payload that begins with these bytes.
+    pub(super) fn of(key: &'a SealKey, id: &'a ChunkId, start: &[u8]) -> Result<Self> {
+        let (header, _) = Header::split(start)?;
         let frames = Self::new(key, id, header);
         if (header.tenant, header.key) == (key.tenant, key.id) {
-            Ok((frames, bytes))
+            Ok(frames)
         } else {
             Err(frames.damaged(&format!("it is sealed with key {} of tenant {}", header.key, header.tenant)))
         }
@@ -54,14 +54,15 @@ impl<'a> Frames<'a> {
         sealed.into()
     }
 
-    /// Decrypts a range, clamped to the payload.
-    pub(super) fn open(&self, frames: &[u8], range: Range<usize>) -> Result<Bytes> {
-        let count = frames.len().div_ceil(FRAME_SIZE);
-        if count == 0 || frames.len() - (count - 1) * FRAME_SIZE < SEALED_TAG_SIZE {
-            return Err(self.damaged(&format!("{} bytes is not a valid length for frames", frames.len())));
+    /// Decrypts a range, clamped to the payload. `parts` are all of the payload, in order.
+    pub(super) fn open(&self, parts: &[impl AsRef<[u8]>], range: Range<usize>) -> Result<Bytes> {
+        let size = parts.iter().map(|part| part.as_ref().len()).sum::<usize>() - SEALED_HEADER_SIZE;
+        let count = size.div_ceil(FRAME_SIZE);
+        if count == 0 || size - (count - 1) * FRAME_SIZE < SEALED_TAG_SIZE {
+            return Err(self.damaged(&format!("{size} bytes is not a valid length for frames")));
         }
-        let span = Span::of(frames.len() - count * SEALED_TAG_SIZE, range);
-        self.open_span(&frames[span.bytes()], &span)
+        let span = Span::of(size - count * SEALED_TAG_SIZE, range);
+        self.decrypt(parts, SEALED_HEADER_SIZE + span.bytes().start, &span)
     }
 
     /// Decrypts a range, given only the frames that cover it.
@@ -70,11 +71,16 @@ impl<'a> Frames<'a> {
             let (found, wanted) = (frames.len(), span.bytes().len());
             return Err(self.damaged(&format!("{found} bytes of frames instead of {wanted}")));
         }
-        let count = span.count;
-        let mut payload = Vec::with_capacity(frames.len());
-        for (index, frame) in span.frames.clone().zip(frames.chunks(FRAME_SIZE)) {
+        self.decrypt(&[frames], 0, span)
+    }
+
+    /// The span's frames begin at `start` of the joined parts.
+    fn decrypt(&self, parts: &[impl AsRef<[u8]>], start: usize, span: &Span) -> Result<Bytes> {
+        let (count, end) = (span.count, start + span.bytes().len());
+        let mut payload = Vec::with_capacity(end - start);
+        for (index, from) in span.frames.clone().zip((start..end).step_by(FRAME_SIZE)) {
             let at = payload.len();
-            payload.extend_from_slice(frame);
+            append(&mut payload, parts, from..end.min(from + FRAME_SIZE));
             let (nonce, aad) = (nonce(index, count), Aad::from(&self.header));
             if self.cipher.open_in_place(nonce, aad, &mut payload[at..]).is_err() {
                 return Err(self.damaged(&format!("cannot decrypt frame {index} of {count}")));
@@ -91,6 +97,14 @@ impl<'a> Frames<'a> {
             "the stored data of chunk {} does not match key {id} of tenant {tenant}: {what}",
             self.id
         ))
+    }
+}
+
+/// Appends a range of the joined parts.
+fn append(bytes: &mut Vec<u8>, parts: &[impl AsRef<[u8]>], Range { mut start, mut end }: Range<usize>) {
+    for part in parts.iter().map(AsRef::as_ref) {
+        bytes.extend_from_slice(&part[start.min(part.len())..end.min(part.len())]);
+        (start, end) = (start.saturating_sub(part.len()), end.saturating_sub(part.len()));
     }
 }
 

@@ -21,8 +21,8 @@ pub fn open_secret(key: &SealKey, purpose: &str, sealed: &[u8]) -> Result<Bytes>
     let opened = || {
         let (name, sealed) = sealed.split_first_chunk::<ID_SIZE>()?;
         let name = ChunkId(*name);
-        let (frames, bytes) = Frames::of(key, &name, sealed).ok()?;
-        Some((name, frames.open(bytes, 0..usize::MAX).ok()?))
+        let frames = Frames::of(key, &name, sealed).ok()?;
+        Some((name, frames.open(&[sealed], 0..usize::MAX).ok()?))
     };
     match opened() {
         Some((found, secret)) if found == name(key, purpose, &secret) => Ok(secret),

@@ -174,6 +174,23 @@ fn secrets_open_for_their_purpose_only() {
 
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
+    #[test]
+    fn a_payload_opens_from_its_data_shards(size in 1000..300_000_usize, start in 0..310_000_usize, k in 2..9_u8) {
+        use crate::erasure::{Kernel, Stripe};
+        let key = SealKey { tenant: TenantId(1), id: KeyId(1), secret: [7; 32] };
+        let plain = Bytes::from_iter((0..size).map(|at| (at % 251) as u8));
+        let id = crate::chunk_id(&plain);
+        let sealed = seal(&key, &id, &Stored { bytes: plain.clone(), compressed: false });
+        let stripe = Stripe::new(types::Profile { k, m: 1 }, Kernel::Scalar).unwrap();
+        let mut shards = Vec::from_iter(stripe.encode(&sealed).unwrap().into_iter().map(Some));
+        let mut parts = stripe.data(&shards, sealed.len()).unwrap();
+        prop_assert_eq!(open_parts(&key, &id, &parts, start..usize::MAX), Ok(plain.slice(start.min(size)..)));
+        parts.swap(0, 1);
+        prop_assert!(open_parts(&key, &id, &parts, 0..usize::MAX).is_err());
+        shards[1] = None;
+        prop_assert_eq!(stripe.data(&shards, sealed.len()), None);
+    }
+
 
     /// Corruption, truncation and extension are rejected in every part of the format.
     #[test]
