@@ -22,7 +22,6 @@ use proto::namespace::{Done, Freshness, Mode, Op, View};
 use proto::objects::{BucketChange, Content, Fields, ObjectOp};
 use proto::seal::Receipt;
 use tokio::sync::mpsc;
-use types::limits::DOWNLOAD_CHUNK_COUNT_MAX;
 use types::{
     ChunkId, Error, ErrorKind, NamespaceId, NamespaceName, ObjectKey, ObjectVersion, Result, VersionId,
 };
@@ -31,6 +30,7 @@ use crate::blocks::Blocks;
 use crate::cipher::{Cipher, NONCE};
 use crate::cluster::Cluster;
 use crate::download::Download;
+use crate::limits::OBJECT_QUEUE_COUNT;
 use crate::namespace::Namespace;
 use crate::upload::{Progress, Uploader, quota_exceeded};
 
@@ -248,7 +248,8 @@ impl Bucket {
                 cipher.map_or(bytes.clone(), |cipher| cipher.stream(nonce_of(fields, &opened), start)(bytes));
             return stream::iter([Ok(bytes)]).boxed();
         }
-        let (sender, mut receiver) = mpsc::channel(DOWNLOAD_CHUNK_COUNT_MAX);
+        // The download reads ahead by itself.
+        let (sender, mut receiver) = mpsc::channel(OBJECT_QUEUE_COUNT);
         let bucket = self.clone();
         env::task::spawn(async move {
             if let Err(e) = bucket.send(opened, cipher, &sender).await {

@@ -10,6 +10,8 @@ pub const REPLICA_BEHIND_MS_MAX: u64 = 5_000;
 
 /// Maximum bytes in flight between the servers and the local disk, across all files.
 pub const DOWNLOAD_WINDOW_SIZE: usize = 64 * MIB;
+/// Number of an object's chunks that wait for its reader, in addition to those being fetched.
+pub const OBJECT_QUEUE_COUNT: usize = 1;
 /// Maximum number of concurrent file downloads. Higher concurrency amortizes disk syncs.
 pub const DOWNLOAD_FILE_COUNT_MAX: usize = 256;
 /// Number of small files at which one file system sync becomes cheaper than syncing each file.
