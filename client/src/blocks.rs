@@ -98,7 +98,7 @@ impl Blocks {
     /// Any node can exchange tickets; the first chunk picks one nearby.
     pub(crate) async fn exchange_tickets(&self, request: &ExchangeTickets) -> Result<Vec<EdgeTicket>> {
         let Some((first, _)) = request.tickets.first() else { return Ok(Vec::new()) };
-        self.call_holders(first, Request::of(request, Bytes::new()), |reply| {
+        self.call_holders(first, Request::of(request, Bytes::new()), |_, reply| {
             reply.answer::<ExchangeTickets>()
         })
         .await
@@ -167,7 +167,7 @@ impl Blocks {
             Copies::One => Request::of(&PutLocal(put), bytes),
             Copies::Two => Request::of(&put, bytes),
         };
-        let reply = self.call_holders(&id, request, |reply| reply.answer::<PutChunk>()).await;
+        let reply = self.call_holders(&id, request, |_, reply| reply.answer::<PutChunk>()).await;
         Ok(reply.map_err(|e| e.context(format!("storing chunk {id}")))?.receipt)
     }
 
@@ -185,8 +185,10 @@ impl Blocks {
             Wanted::Node => (ChunkKind::ManifestNode, None),
         };
         let request = Request::of(&GetChunk { id, ticket, kind, range }, Bytes::new());
-        let checked = |reply: net::Reply| {
+        let checked = |node, reply: net::Reply| {
             let found = match wanted {
+                // This process has just decrypted it with a key that is derived from the id.
+                Wanted::Data if self.cluster.dial.is_local(node) => id,
                 Wanted::Data => chunk::chunk_id(&reply.body),
                 Wanted::Excerpt(_) => id,
                 Wanted::Node => chunk::manifest::node_id(&reply.body),
@@ -222,7 +224,7 @@ impl Blocks {
         &self,
         id: &ChunkId,
         request: Request,
-        accept: impl Fn(net::Reply) -> Result<T>,
+        accept: impl Fn(NodeId, net::Reply) -> Result<T>,
     ) -> Result<T> {
         let deadline = self.cluster.deadline();
         for attempt in 0.. {
@@ -235,7 +237,7 @@ impl Blocks {
                     self.cluster
                         .call_node(node, request.clone(), CHUNK_ATTEMPT_TIMEOUT.min(left))
                         .await
-                        .and_then(&accept)
+                        .and_then(|reply| accept(node, reply))
                 }
                 Err(e) => Err(e),
             };

@@ -18,7 +18,7 @@ use proto::accounts::{Proof, SignIn, SignedIn};
 use proto::map::ClusterMap;
 use tokio::sync::watch;
 use types::limits::{EXCHANGE_TIMEOUT, LEADER_ATTEMPT_TIMEOUT};
-use types::{Error, ErrorCode, ErrorKind, Millis, Result};
+use types::{Error, ErrorCode, ErrorKind, Millis, NodeId, Result};
 
 use crate::cluster::{Cluster, Endpoints};
 use crate::limits::{SESSION_TOKEN_ATTEMPT_COUNT, SILENCE_MIN, SLOT_POLL_PERIOD};
@@ -198,6 +198,10 @@ impl Dial for SignedDial {
 
     fn open_target(&self) -> Option<Target> {
         self.client.open_target()
+    }
+
+    fn is_local(&self, node: NodeId) -> bool {
+        self.client.is_local(node)
     }
 
     fn stall_count(&self) -> usize {

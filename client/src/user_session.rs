@@ -17,7 +17,7 @@ use proto::accounts::{Proof, SignIn, SignedIn};
 use proto::map::Role;
 use proto::session_token::AskFor;
 use types::limits::{GATEWAY_DEADLINE, LEADER_WAIT_TIMEOUT};
-use types::{ErrorCode, ErrorKind, Millis, Result};
+use types::{ErrorCode, ErrorKind, Millis, NodeId, Result};
 
 use crate::browser::BrowserSignIn;
 use crate::cluster::Cluster;
@@ -150,5 +150,9 @@ impl Dial for UserSession {
             }
         }
         unreachable!("the last attempt returns its answer")
+    }
+
+    fn is_local(&self, node: NodeId) -> bool {
+        self.node.dial.is_local(node)
     }
 }

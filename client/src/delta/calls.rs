@@ -34,14 +34,14 @@ impl Blocks {
         question: &Q,
         body: Bytes,
     ) -> Result<(Q::Answer, Bytes)> {
-        let accept = |reply: net::Reply| Ok((reply.answer::<Q>()?, reply.body));
+        let accept = |_, reply: net::Reply| Ok((reply.answer::<Q>()?, reply.body));
         self.call_holders(&id, Request::of(question, body), accept).await
     }
 
     /// Reads and verifies a whole chunk, through the servers' cache.
     pub(super) async fn get_cached(&self, chunk: TicketedChunk, kind: ChunkKind) -> Result<Bytes> {
         let request = Request::of(&GetDelta { chunk, kind, block_size: None }, Bytes::new());
-        let accept = |reply: net::Reply| match id_of(kind, &reply.body) {
+        let accept = |_, reply: net::Reply| match id_of(kind, &reply.body) {
             found if found == chunk.id => Ok(reply.body),
             found => Err(Error::unavailable(format!("a node answered with {found}"))),
         };

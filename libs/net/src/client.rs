@@ -23,11 +23,11 @@ use async_trait::async_trait;
 use env::Env;
 use env::time::{self, Duration};
 use tokio_rustls::TlsConnector;
-use types::{Error, Result};
+use types::{Error, NodeId, Result};
 
 use crate::frame::check_size;
 use crate::quic::{End, transport_config};
-use crate::{ClientIdentity, Counters, Dial, Reply, Request, Target, Transport, Trust, tls};
+use crate::{ClientIdentity, Counters, Dial, LocalPort, Reply, Request, Target, Transport, Trust, tls};
 use dialer::Dialer;
 pub use distance::DELAYS_VARIABLE;
 use pool::Pool;
@@ -80,6 +80,7 @@ impl Client {
             control: TlsConnector::from(Arc::new(control)),
             counters: Arc::default(),
             roaming: None,
+            local: None,
         };
         Ok(Self { config, dialer: Arc::new(dialer), pools: Mutex::default() })
     }
@@ -90,6 +91,13 @@ impl Client {
     pub fn roaming(self, roaming: Roaming) -> Self {
         let mut dialer = Dialer { roaming: Some(roaming), ..Dialer::clone(&self.dialer) };
         dialer.quic.transport_config(transport_config(End::Roaming, 0));
+        Self { config: self.config, dialer: Arc::new(dialer), pools: Mutex::default() }
+    }
+
+    /// Calls the node that this process is through `port`.
+    #[must_use]
+    pub fn with_local(self, port: LocalPort) -> Self {
+        let dialer = Dialer { local: Some(port), ..Dialer::clone(&self.dialer) };
         Self { config: self.config, dialer: Arc::new(dialer), pools: Mutex::default() }
     }
 
@@ -141,6 +149,10 @@ impl Dial for Client {
     fn open_target(&self) -> Option<Target> {
         let pools = self.pools.lock().expect("lock poisoned");
         pools.iter().find(|(_, pool)| pool.is_in_use()).map(|(target, _)| *target)
+    }
+
+    fn is_local(&self, node: NodeId) -> bool {
+        self.dialer.local.as_ref().is_some_and(|port| port.leads_to(node))
     }
 
     fn stall_count(&self) -> usize {

@@ -1,5 +1,5 @@
-//! Goal: the four ways to call a service behave the same.
-//! Method: one suite, run over QUIC, TLS/TCP and gRPC on loopback and over the switchboard in memory.
+//! Goal: the five ways to call a service behave the same.
+//! Method: one suite, run over QUIC, TLS/TCP and gRPC on loopback, within the process and over the switchboard in memory.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
@@ -111,7 +111,16 @@ impl Fixture {
         Self::with_client(transport, load, |client| client.roaming(Roaming::default())).await
     }
 
-    async fn with_client(transport: Transport, load: Load, adapt: fn(Client) -> Client) -> Self {
+    async fn local(load: Load) -> Self {
+        let port = LocalPort::default();
+        let fixture = Self::with_client(Transport::Tcp, load, |client| client.with_local(port.clone())).await;
+        fixture._server.as_ref().unwrap().attach(&port);
+        // Nothing listens there.
+        let address = "127.0.0.1:0".parse().unwrap();
+        Self { target: Target { address, node: Some(NodeId(1)), ..fixture.target }, ..fixture }
+    }
+
+    async fn with_client(transport: Transport, load: Load, adapt: impl Fn(Client) -> Client) -> Self {
         let (env, authority, service) = (Env::real(), authority(1), TestService::new());
         let config = ServerConfig { load, ..loopback() };
         let server = Server::start(&env, config, &node(&authority, 1), service.clone()).await.unwrap();
@@ -149,6 +158,7 @@ macro_rules! suite {
         mod tcp { $(#[tokio::test] async fn $case() { super::$case(super::Fixture::real(super::Transport::Tcp, super::small_load()).await).await })* }
         mod roaming_tcp { $(#[tokio::test] async fn $case() { super::$case(super::Fixture::roaming(super::Transport::Tcp, super::small_load()).await).await })* }
         mod grpc { $(#[tokio::test] async fn $case() { super::$case(super::Fixture::real(super::Transport::Grpc, super::small_load()).await).await })* }
+        mod local { $(#[tokio::test] async fn $case() { super::$case(super::Fixture::local(super::small_load()).await).await })* }
         mod switchboard { $(#[tokio::test(start_paused = true)] async fn $case() { super::$case(super::Fixture::simulated(super::small_load())).await })* }
     };
 }

@@ -42,7 +42,6 @@ pub(crate) struct ConnectionPeer {
 
 impl ConnectionPeer {
     /// False once the session token has been invalidated.
-    #[cfg(any(test, feature = "testing"))]
     pub(crate) fn is_session_valid(&self) -> bool {
         self.guest.as_ref().is_none_or(Guest::is_session_valid)
     }

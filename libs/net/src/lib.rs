@@ -27,6 +27,7 @@ mod identity;
 mod lane;
 mod limits;
 mod line;
+mod local;
 mod pages;
 mod permit_slot;
 pub mod pki;
@@ -75,6 +76,7 @@ pub use http::{HttpBody, HttpCounters, HttpLimits, HttpPeer, HttpServer, HttpSer
 pub use http_certificate::HttpCertificate;
 pub use lane::Lane;
 pub use line::HttpConnection;
+pub use local::LocalPort;
 pub use pages::{Page, PageServer};
 pub use permit_slot::without_permit;
 pub use pki::{Authority, Credentials, KeyPair, Terms, Trust};
@@ -204,6 +206,11 @@ pub trait Dial: Send + Sync + 'static {
     /// A target that can be asked without opening a connection, if one is known.
     fn open_target(&self) -> Option<Target> {
         None
+    }
+
+    /// Whether this process is that node, so that calls to it cross no trust boundary.
+    fn is_local(&self, _node: NodeId) -> bool {
+        false
     }
 
     /// How many connections have fallen silent. After each, calls take another network path.

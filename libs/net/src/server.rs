@@ -22,7 +22,8 @@ use types::Result;
 use crate::admission::Load;
 use crate::dispatcher::Dispatcher;
 use crate::limits::SHUTDOWN_MS_MAX;
-use crate::{ClientIdentity, Counters, Service, Transport, tls};
+use crate::local::LocalServer;
+use crate::{ClientIdentity, Counters, LocalPort, Service, Transport, tls};
 use acceptor::Acceptor;
 pub(crate) use acceptor::bind_error;
 use stop::Stop;
@@ -44,6 +45,7 @@ pub struct Server {
     native: SocketAddr,
     control: Option<SocketAddr>,
     counters: Arc<Counters>,
+    local: Arc<LocalServer>,
     stop: watch::Sender<bool>,
     acceptors: Mutex<JoinSet<()>>,
 }
@@ -60,6 +62,7 @@ impl Server {
         let own = own.into();
         let dispatcher = Dispatcher::new(own.trust().cluster(), service, config.load);
         let counters = dispatcher.counters.clone();
+        let local = LocalServer::new(env, own.clone(), dispatcher.clone());
         let (stop, stopping) = watch::channel(false);
         let stopping = Stop::new(stopping);
         let mut acceptors = JoinSet::new();
@@ -79,7 +82,12 @@ impl Server {
             let control_tls = tls::server(env, &own, tls::ALPN_CONTROL)?;
             acceptors.spawn(grpc::serve(acceptor(listener, control_tls, Transport::Grpc), dispatcher));
         }
-        Ok(Self { native, control, counters, stop, acceptors: Mutex::new(acceptors) })
+        Ok(Self { native, control, counters, local, stop, acceptors: Mutex::new(acceptors) })
+    }
+
+    /// Lets the clients that have this port call the server without the network.
+    pub fn attach(&self, port: &LocalPort) {
+        port.attach(&self.local);
     }
 
     /// Where QUIC and TLS/TCP listen.
@@ -102,7 +110,10 @@ impl Server {
     pub async fn shutdown(&self) {
         self.stop.send_replace(true);
         let mut acceptors = std::mem::take(&mut *self.acceptors.lock().expect("lock poisoned"));
-        let all_closed = async { while acceptors.join_next().await.is_some() {} };
+        let all_closed = async {
+            self.local.drain().await;
+            while acceptors.join_next().await.is_some() {}
+        };
         if time::timeout(Duration::from_millis(SHUTDOWN_MS_MAX), all_closed).await.is_err() {
             tracing::warn!(
                 "calls in progress did not finish in {SHUTDOWN_MS_MAX} ms; their callers are cut off"

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use client::Cluster;
 use env::Env;
-use net::{HttpCounters, Trust, Web};
+use net::{HttpCounters, LocalPort, Trust, Web};
 use proto::map::ClusterMap;
 use proto::seal::ClusterSecret;
 use tokio::sync::watch;
@@ -22,6 +22,8 @@ pub struct Config {
     pub trust: Trust,
     /// A cluster view with the node's own permissions.
     pub cluster: Arc<Cluster>,
+    /// The way to the node's own services.
+    pub local: LocalPort,
     /// Serves read plans to edges in place of downloads.
     pub edges: Arc<edge::EdgeOrigin>,
     /// The cluster map, kept current by the node.

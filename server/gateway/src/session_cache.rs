@@ -100,7 +100,7 @@ impl SessionCache {
     }
 
     async fn sign_in(&self, key: &AccessKey) -> Result<Session> {
-        let Config { env, secret, trust, map, .. } = &self.config;
+        let Config { env, secret, trust, map, local, .. } = &self.config;
         let nodes = map.borrow().nodes.clone();
         let metas = nodes.values().filter(|node| node.roles.contains(&Role::Meta));
         // If none seems up, try them anyway: a busy node's heartbeats may be late.
@@ -108,7 +108,7 @@ impl SessionCache {
         let addresses = metas.filter(|node| node.up || !is_any_up).map(|node| node.native).collect();
         let endpoints = Endpoints { addresses, transport: Transport::Tcp };
         let client_identity = ClientIdentity::anonymous(trust);
-        let client = Client::new(env, &client_identity, ClientConfig::default())?;
+        let client = Client::new(env, &client_identity, ClientConfig::default())?.with_local(local.clone());
         let token = secret.key_token(key);
         let (dial, signed) = SignedDial::open(env, client, client_identity, endpoints.clone(), token).await?;
         let cluster = Cluster::new(env.clone(), dial.clone(), endpoints, map.clone(), GATEWAY_DEADLINE);

@@ -122,6 +122,10 @@ impl Dial for OnBehalf {
     async fn call(&self, target: &Target, request: Request, timeout: Duration) -> Result<Reply> {
         self.0.call(target, request, timeout).await.map_err(mask_node_rejection)
     }
+
+    fn is_local(&self, node: NodeId) -> bool {
+        self.0.is_local(node)
+    }
 }
 
 /// The metaserver's access to other nodes.

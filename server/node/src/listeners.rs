@@ -8,7 +8,7 @@ use client::Cluster;
 use env::Env;
 use env::task::JoinHandle;
 use gateway::Gateway;
-use net::{Credentials, HttpCounters, RevocationCache};
+use net::{Credentials, HttpCounters, LocalPort, RevocationCache};
 use proto::map::ClusterMap;
 use proto::seal::ClusterSecret;
 use tokio::sync::watch;
@@ -22,6 +22,8 @@ use crate::config::NodeConfig;
 pub struct View {
     /// A cluster view with the node's own permissions.
     pub cluster: Arc<Cluster>,
+    /// The way to the node's own services.
+    pub local: LocalPort,
     /// Answers edges' download requests with read plans.
     pub edges: Arc<edge::EdgeOrigin>,
     /// The cluster map, kept current by the node.
@@ -128,6 +130,7 @@ impl Listeners {
             secret,
             trust: Credentials::from_pem(credentials)?.trust().clone(),
             cluster: view.cluster,
+            local: view.local,
             map: view.map,
             region: config.region.clone(),
             web_domain: some(&config.web_domain),

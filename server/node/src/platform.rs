@@ -14,8 +14,8 @@ use env::Env;
 use extract::{Extractor, Sandbox};
 use kv::{Kv, RocksKv};
 use net::{
-    Authority, Client, ClientConfig, ClientIdentity, Counters, Credentials, Dial, KeyPair, Load, Page,
-    PageServer, Server, ServerConfig, Service, Terms, Trust,
+    Authority, Client, ClientConfig, ClientIdentity, Counters, Credentials, Dial, KeyPair, Load, LocalPort,
+    Page, PageServer, Server, ServerConfig, Service, Terms, Trust,
 };
 use proto::seal::ClusterSecret;
 use types::{ClusterId, Millis, Result, Serial};
@@ -85,6 +85,11 @@ pub trait Presence: Send + Sync + 'static {
 
     /// Creates a client with its own connections.
     fn dial(&self) -> Result<Arc<dyn Dial>>;
+
+    /// The way from this process to its own listener. A simulated node has none.
+    fn local_port(&self) -> LocalPort {
+        LocalPort::default()
+    }
 
     /// Details of the current credentials.
     fn credential_status(&self) -> CredentialStatus;
@@ -156,7 +161,12 @@ impl Platform for RealPlatform {
         let client_identity = ClientIdentity::from(&Credentials::from_pem(credentials)?);
         let listen =
             ServerConfig { native: config.native, control: Some(config.control), load: Load::default() };
-        Ok(Arc::new(RealPresence { env: self.0.clone(), listen, client_identity }))
+        Ok(Arc::new(RealPresence {
+            env: self.0.clone(),
+            listen,
+            client_identity,
+            local: LocalPort::default(),
+        }))
     }
 
     fn dial_anonymously(&self, _: &NodeConfig, authority: &str) -> Result<Arc<dyn Dial>> {
@@ -190,16 +200,24 @@ struct RealPresence {
     env: Env,
     listen: ServerConfig,
     client_identity: ClientIdentity,
+    local: LocalPort,
 }
 
 #[async_trait]
 impl Presence for RealPresence {
     async fn listen(&self, service: Arc<dyn Service>) -> Result<Box<dyn Listener>> {
-        Ok(Box::new(Server::start(&self.env, self.listen.clone(), &self.client_identity, service).await?))
+        let server = Server::start(&self.env, self.listen.clone(), &self.client_identity, service).await?;
+        server.attach(&self.local);
+        Ok(Box::new(server))
     }
 
     fn dial(&self) -> Result<Arc<dyn Dial>> {
-        Ok(Arc::new(Client::new(&self.env, &self.client_identity, ClientConfig::default())?))
+        let client = Client::new(&self.env, &self.client_identity, ClientConfig::default())?;
+        Ok(Arc::new(client.with_local(self.local_port())))
+    }
+
+    fn local_port(&self) -> LocalPort {
+        self.local.clone()
     }
 
     fn credential_status(&self) -> CredentialStatus {

@@ -136,11 +136,12 @@ impl Node {
         let (platform, config, map) = (platform.clone(), config.clone(), map.clone());
         let (credentials, secret) = (membership.credentials.clone(), membership.secret.clone());
         let cluster = start.view_through(Arc::new(OnBehalf(start.presence.dial()?)))?;
+        let local = start.presence.local_port();
         node.start_services(start).await?;
         let (revocation_cache, ResponseCounters { s3, web }) =
             (node.service.revocation_cache.clone(), node.responses.clone());
         let certificates = node.certificates.clone();
-        let view = View { cluster, edges, map, revocation_cache, s3, web, certificates };
+        let view = View { cluster, local, edges, map, revocation_cache, s3, web, certificates };
         node.listeners = platform.open_listeners(&config, &credentials, secret, view).await?;
         info!(node = %node.id, %native, "node is up");
         Ok(node)

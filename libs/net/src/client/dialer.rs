@@ -14,7 +14,7 @@ use super::roaming::Roaming;
 use crate::frame::Hello;
 use crate::limits::{ROAMING_CONNECT_MS_MAX, SLOW_HANDSHAKE_MS_MAX};
 use crate::tls::{self, Socket};
-use crate::{ClientIdentity, Counters, explain, hello, pki};
+use crate::{ClientIdentity, Counters, LocalPort, explain, hello, pki};
 
 /// Shared configuration for opening connections on any transport.
 #[derive(Clone)]
@@ -26,6 +26,7 @@ pub(super) struct Dialer {
     pub(super) quic: quinn::ClientConfig,
     pub(super) counters: Arc<Counters>,
     pub(super) roaming: Option<Roaming>,
+    pub(super) local: Option<LocalPort>,
 }
 
 impl Dialer {

@@ -4,7 +4,7 @@ use env::time::{self, Instant};
 use proto::Method;
 use types::{Error, Result};
 
-use super::attempt::Failure;
+use super::attempt::{Failure, deadline_ms};
 use super::dialer::Dialer;
 use super::grpc::GrpcLink;
 use super::liveness::{Liveness, Probe};
@@ -12,6 +12,7 @@ use super::quic::QuicLink;
 use super::roaming::{NetworkPath, Roaming};
 use super::tcp::TcpLink;
 use crate::frame::Frame;
+use crate::local::LocalLink;
 use crate::{Request, Target, Transport, explain, tunnel};
 
 /// One connection that is ready for requests.
@@ -19,11 +20,16 @@ pub(super) enum Link {
     Tcp(TcpLink),
     Quic(QuicLink),
     Grpc(GrpcLink),
+    Local(LocalLink),
 }
 
 impl Link {
     /// Opens a connection and greets the server.
     pub(super) async fn open(dialer: &Dialer, target: Target) -> Result<Self> {
+        let local = dialer.local.as_ref().zip(target.node).filter(|_| target.transport == Transport::Tcp);
+        if let Some(link) = local.and_then(|(port, node)| port.open(node, &dialer.own)) {
+            return link.map(Link::Local);
+        }
         let link = match (target.transport, &dialer.roaming) {
             (Transport::Quic, Some(roaming)) => {
                 roaming.race(|path| Box::pin(Self::open_path(dialer, roaming, target, path))).await?
@@ -57,7 +63,7 @@ impl Link {
             Link::Tcp(link) => &link.server,
             Link::Quic(link) => &link.server,
             // For joining and administration, where any node will do.
-            Link::Grpc(_) => return Ok(()),
+            Link::Grpc(_) | Link::Local(_) => return Ok(()),
         };
         match target.node {
             Some(node) if !server.is_of(node) => {
@@ -75,6 +81,10 @@ impl Link {
                 Link::Quic(link) => link.call(request, deadline).await,
                 // Boxed because it is rare, and far larger than the others.
                 Link::Grpc(link) => Box::pin(link.call(request, deadline)).await,
+                Link::Local(link) => match link.start(Frame::request(1, request, deadline_ms(deadline))) {
+                    Some(answer) => answer.await.map_err(Failure::broken),
+                    None => Err(Failure::unsent(explain::closed())),
+                },
             }
         };
         let answer = match liveness {
@@ -92,7 +102,7 @@ impl Link {
         match self {
             Link::Tcp(link) => link.liveness(),
             Link::Quic(link) => link.liveness(),
-            Link::Grpc(_) => None,
+            Link::Grpc(_) | Link::Local(_) => None,
         }
     }
 
@@ -102,6 +112,7 @@ impl Link {
             Link::Tcp(link) => link.is_alive(),
             Link::Quic(link) => link.is_alive(),
             Link::Grpc(link) => link.is_alive(),
+            Link::Local(link) => link.is_alive(),
         };
         is_alive
             && !self.liveness().is_some_and(|(liveness, _)| liveness.has_stalled() || liveness.is_detour())
