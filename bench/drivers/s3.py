@@ -105,13 +105,12 @@ def cell(case: str, runs: list[Any]) -> str:
 
 def run() -> None:
     starts = {"minio": start_minio, "weed": start_seaweedfs}
-    if not all(peer in starts and shutil.which(peer) for peer in PEERS):
-        sys.exit(
-            "bench: put minio and weed on the path, or name fewer PEERS; conda-forge has minio-server and seaweedfs"
-        )
+    peers = [peer for peer in starts if peer in PEERS and shutil.which(peer)]
+    if missing := sorted(set(PEERS) - set(peers)):
+        print(f"bench: without {', '.join(missing)}; conda-forge has minio-server and seaweedfs", file=sys.stderr)
     print_load()
     with private_network(), scratch() as sandbox:
-        systems = [start_cloudsync(sandbox), *(starts[peer](sandbox) for peer in PEERS)]
+        systems = [start_cloudsync(sandbox), *(starts[peer](sandbox) for peer in peers)]
         idle = [system.megabytes("VmRSS") for system in systems]
         for system in systems:
             eventually(system.load.with_options("--seconds", 1, "--objects", 1, "put4k"))
