@@ -183,7 +183,7 @@ impl Blockserver {
             tried.insert(key.generation);
             match self.gather(map, &sources, (key, meta), Profile { k, m }, bytes).await {
                 Ok(shards) => {
-                    let parts = self.join(Profile { k, m }, meta, shards).await?;
+                    let parts = self.payload_parts(Profile { k, m }, meta, shards).await?;
                     return Ok(Sealed { key, meta, parts, sources });
                 }
                 // The first shard found may be left over from an unfinished write.

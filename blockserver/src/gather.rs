@@ -136,7 +136,12 @@ impl Blockserver {
     }
 
     /// A payload in consecutive parts.
-    pub(crate) async fn join(&self, profile: Profile, meta: ShardMeta, found: Shards) -> Result<Vec<Bytes>> {
+    pub(crate) async fn payload_parts(
+        &self,
+        profile: Profile,
+        meta: ShardMeta,
+        found: Shards,
+    ) -> Result<Vec<Bytes>> {
         let shards = by_slot(profile, found);
         match self.stripes.get(profile)?.data(&shards, meta.stored_size as usize) {
             Some(parts) => Ok(parts),

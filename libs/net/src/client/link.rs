@@ -63,7 +63,9 @@ impl Link {
             Link::Tcp(link) => &link.server,
             Link::Quic(link) => &link.server,
             // For joining and administration, where any node will do.
-            Link::Grpc(_) | Link::Local(_) => return Ok(()),
+            Link::Grpc(_) => return Ok(()),
+            // It was found by the node's id.
+            Link::Local(_) => return Ok(()),
         };
         match target.node {
             Some(node) if !server.is_of(node) => {
