@@ -5,12 +5,13 @@ use std::task::{Context, Poll, ready};
 
 use bytes::Bytes;
 use client::{Bucket, Cipher, NONCE};
+use etag::BodyMd5;
 use futures::{Stream, StreamExt};
 use http::{HeaderMap, StatusCode};
 use proto::buckets::Part;
 use proto::objects::{Content, Fields};
 use s3s::checksum::ChecksumHasher;
-use s3s::crypto::{Checksum as _, Crc32, Crc32c, Crc64Nvme, Md5, Sha1, Sha256};
+use s3s::crypto::{Checksum as _, Crc32, Crc32c, Crc64Nvme, Sha1, Sha256};
 use s3s::dto::{Checksum, StreamingBlob};
 use s3s::{Body, S3Error, S3Request, S3Result, StdError, s3_error};
 use types::limits::INLINE_SIZE_MAX;
@@ -34,7 +35,7 @@ pub const ALGORITHMS: [Algorithm; 5] = [
 /// Reads the body of a request.
 pub struct Incoming {
     source: StreamingBlob,
-    md5: Md5,
+    md5: BodyMd5,
     hasher: ChecksumHasher,
     size: u64,
     /// The declared checksums, by header name.
@@ -117,7 +118,7 @@ impl Incoming {
     fn plain(source: StreamingBlob, hasher: ChecksumHasher) -> Self {
         let (announced, content_md5, content_length) = Default::default();
         let (expected_trailer, trailers, refusal) = Default::default();
-        let (md5, size) = (Md5::new(), 0);
+        let (md5, size) = (BodyMd5::default(), 0);
         Self {
             source,
             md5,
@@ -142,7 +143,7 @@ impl Incoming {
         if let Some(announced) = self.content_md5 {
             let announced = base64(&announced).filter(|bytes| bytes.len() == 16);
             let announced = announced.ok_or_else(|| s3_error!(InvalidDigest))?;
-            if announced != digest.as_ref() {
+            if announced != digest {
                 return Err(s3_error!(BadDigest, "the MD5 of the body does not match"));
             }
         }
@@ -319,7 +320,7 @@ impl Stream for Incoming {
             if this.content_length.is_some_and(|length| this.size > length) {
                 return Err(Error::invalid("the body is longer than declared"));
             }
-            this.md5.update(&bytes);
+            this.md5.update(bytes.clone());
             this.hasher.update(&bytes);
             Ok(bytes)
         }))
