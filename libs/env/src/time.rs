@@ -10,6 +10,9 @@ use crate::task::Owner;
 /// A point on the monotonic clock.
 pub use tokio::time::Instant;
 
+/// A point on that clock as other libraries pass it.
+pub type ForeignInstant = std::time::Instant;
+
 /// The monotonic time. As on Linux, it stops while the machine is suspended.
 pub fn now() -> Instant {
     Instant::now() - Owner::time_suspended()

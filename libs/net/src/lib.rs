@@ -13,6 +13,7 @@ mod announced_tunnels;
 mod call;
 mod client;
 mod client_identity;
+mod congestion;
 mod counters;
 mod dispatcher;
 mod explain;

@@ -145,3 +145,8 @@ pub const FINAL_FLUSH_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// A stopping node has time to transfer leadership, drain requests and close its stores.
 const _: () = assert!(ms(STOP_TIMEOUT) > ms(HAND_OVER_TIMEOUT) + SHUTDOWN_MS_MAX + ms(FINAL_FLUSH_TIMEOUT));
+
+/// A larger share of lost bytes is congestion, whatever the round trip.
+pub const RANDOM_LOSS_PERCENT_MAX: u64 = 3;
+/// Bytes over which that share is taken: so many packets that 1% of random loss does not look like 3%.
+pub const RANDOM_LOSS_SAMPLE_SIZE: u64 = 1 << 20;

@@ -15,6 +15,7 @@ use rustls::pki_types::CertificateDer;
 use types::limits::MIB;
 use types::{Error, Identity, Result, Serial};
 
+use crate::congestion::FlooredCubicConfig;
 use crate::explain;
 use crate::frame::{Frame, PREFIX_SIZE, Prefix};
 use crate::limits::{HEARTBEAT_MS, IDLE_SILENCE_MAX, PEER_SILENCE_MS_MAX, QUIC_INITIAL_RTT};
@@ -99,6 +100,7 @@ pub(crate) fn transport_config(end: End, peer_streams: u32) -> Arc<TransportConf
     let silence =
         if end == End::Steady { Duration::from_millis(PEER_SILENCE_MS_MAX) } else { IDLE_SILENCE_MAX };
     config.max_idle_timeout(Some(IdleTimeout::try_from(silence).expect("seconds fit")));
+    config.congestion_controller_factory(Arc::new(FlooredCubicConfig));
     config.initial_rtt(QUIC_INITIAL_RTT);
     Arc::new(config)
 }
