@@ -76,6 +76,9 @@ impl Blockserver {
 
     /// Reads a whole chunk, sharing the read with concurrent readers.
     async fn read_whole(&self, chunk: ChunkKey, kind: ChunkKind) -> Result<Bytes> {
+        if let Some(bytes) = self.read_cached(&self.current_map(), chunk).await {
+            return Ok(bytes);
+        }
         let server = self.handle()?;
         let start = || {
             let server = server.clone();
@@ -197,7 +200,7 @@ impl Blockserver {
     }
 }
 
-/// Decrypts a payload, off the runtime's threads if it is large.
+/// Decrypts a payload, or a range (offset and length) of its plaintext.
 async fn unseal(
     chunk: ChunkKey,
     meta: ShardMeta,
@@ -205,18 +208,21 @@ async fn unseal(
     parts: Vec<Bytes>,
     range: Option<(u32, u32)>,
 ) -> Result<Bytes> {
-    let plain_size = meta.plain_size as usize;
-    let open = move || match range {
-        Some((offset, count)) if !meta.compressed => {
-            open_parts(&key, &chunk.id, &parts, offset as usize..offset as usize + count as usize)
-        }
-        _ => {
-            let payload = open_parts(&key, &chunk.id, &parts, 0..usize::MAX)?;
-            let plain = if meta.compressed { decompress(&payload, plain_size)? } else { payload };
-            Ok(range.map_or_else(|| plain.clone(), |wanted| slice_range(&plain, wanted)))
-        }
-    };
-    if plain_size < STRIPE_SIZE_MIN { open() } else { env::task::blocking(open).await }
+    let (offset, count) = range.unwrap_or((0, u32::MAX));
+    if !meta.compressed {
+        return open_parts(&key, &chunk.id, &parts, offset as usize..offset as usize + count as usize);
+    }
+    let plain = expand(meta, open_parts(&key, &chunk.id, &parts, 0..usize::MAX)?).await?;
+    Ok(slice_range(&plain, (offset, count)))
+}
+
+/// Decompresses a payload if it is compressed, off the runtime's threads if it is large.
+pub(crate) async fn expand(meta: ShardMeta, payload: Bytes) -> Result<Bytes> {
+    match meta.plain_size as usize {
+        _ if !meta.compressed => Ok(payload),
+        size @ ..STRIPE_SIZE_MIN => decompress(&payload, size),
+        size => env::task::blocking(move || decompress(&payload, size)).await,
+    }
 }
 
 /// Slices a chunk by offset and length, clamped to its end.

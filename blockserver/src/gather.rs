@@ -33,7 +33,7 @@ impl Blockserver {
         generation: Option<Generation>,
     ) -> Result<FoundShard> {
         let mut waiting = self.by_preference(map, sources.all(), |disk| *disk);
-        let mut error = Error::not_found(format!("chunk {chunk} is on none of its disks"));
+        let mut error = None;
         let mut reads = FuturesUnordered::new();
         let mut absent = 0;
         loop {
@@ -45,16 +45,16 @@ impl Blockserver {
             match env::time::timeout(self.read_hedge_delay(), reads.next()).await {
                 Ok(Some(Ok(found))) => return Ok(found),
                 Ok(Some(Err(e))) if is_gone(&e) => absent += 1,
-                Ok(Some(Err(e))) => error = e,
+                Ok(Some(Err(e))) => error = Some(e),
                 Ok(None) => break,
                 // Hedge with one more disk.
                 Err(_) => {}
             }
         }
         // The chunk is not found only if every disk says so.
-        if error.kind() == ErrorKind::NotFound {
-            return Err(error);
-        }
+        let Some(error) = error else {
+            return Err(Error::not_found(format!("chunk {chunk} is on none of its disks")));
+        };
         Err(Error::unavailable(format!(
             "no disk that may hold chunk {chunk} answers ({absent} do not have it): {error}"
         )))
@@ -174,8 +174,7 @@ impl Blockserver {
         key: ShardKey,
         meta: ShardMeta,
     ) -> Result<Bytes, (Error, Option<FoundShard>)> {
-        let mut error = Error::not_found(format!("no disk has slot {} of chunk {}", key.slot, key.chunk));
-        let mut other = None;
+        let (mut error, mut other) = (None::<Error>, None);
         for &disk in sources.of_slot(key.slot) {
             for generation in [Some(key.generation), None] {
                 let (chunk, slot) = (key.chunk, Some(key.slot));
@@ -188,20 +187,21 @@ impl Blockserver {
                     }
                     Ok(part) => other = Some(part),
                     // Corruption is more informative than another disk's "not found".
-                    Err(e) if e.kind() == ErrorKind::Corrupt => error = e,
+                    Err(e) if e.kind() == ErrorKind::Corrupt => error = Some(e),
                     Err(e) if e.kind() == ErrorKind::NotFound => {
-                        if error.kind() == ErrorKind::NotFound {
-                            error = e;
+                        if error.as_ref().is_none_or(|error| error.kind() == ErrorKind::NotFound) {
+                            error = Some(e);
                         }
                     }
                     Err(e) => {
-                        error = e;
+                        error = Some(e);
                         break;
                     }
                 }
             }
         }
-        Err((error, other))
+        let absent = || Error::not_found(format!("no disk has slot {} of chunk {}", key.slot, key.chunk));
+        Err((error.unwrap_or_else(absent), other))
     }
 
     /// Reads and verifies a shard from a local or remote disk.

@@ -15,6 +15,8 @@ const TIMES_MEDIAN: u32 = 4;
 #[derive(Debug, Default)]
 pub(crate) struct HedgeTimer {
     recent: VecDeque<Duration>,
+    /// The same, shortest first.
+    sorted: Vec<Duration>,
     /// The hedging budget, in hundredths of a request.
     credit: u32,
 }
@@ -22,18 +24,19 @@ pub(crate) struct HedgeTimer {
 impl HedgeTimer {
     /// Records a latency sample.
     pub(crate) fn record(&mut self, took: Duration) {
-        if self.recent.len() == COUNT {
-            self.recent.pop_front();
+        if self.recent.len() == COUNT
+            && let Some(oldest) = self.recent.pop_front()
+        {
+            self.sorted.remove(self.sorted.partition_point(|other| *other < oldest));
         }
+        self.sorted.insert(self.sorted.partition_point(|other| *other < took), took);
         self.recent.push_back(took);
         self.credit = (self.credit + SHARD_HEDGE_PER_HUNDRED).min(100 * SHARD_HEDGE_PER_HUNDRED);
     }
 
     /// The hedge delay, clamped to these bounds.
     pub(crate) fn limit(&self, min: Duration, max: Duration) -> Duration {
-        let mut sorted: Vec<Duration> = self.recent.iter().copied().collect();
-        sorted.sort_unstable();
-        let median = sorted.get(sorted.len() / 2).copied().unwrap_or(max);
+        let median = self.sorted.get(self.sorted.len() / 2).copied().unwrap_or(max);
         (median * TIMES_MEDIAN).clamp(min, max)
     }
 

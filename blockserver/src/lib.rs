@@ -5,6 +5,7 @@
 //! Knows nothing of: the namespace, chunk-to-file mapping, on-disk shard storage (`segments`), node connections and key
 //! storage ([`ClusterLinks`]).
 
+mod cached;
 mod corrupt_shards;
 mod detours;
 mod disks;

@@ -7,14 +7,14 @@
 
 use access::{Action, authorize};
 use bytes::Bytes;
-use chunk::compress::compress;
-use chunk::erasure::{CodeId, shard_size};
+use chunk::compress::{Stored, compress, is_promising};
+use chunk::erasure::{CodeId, Stripe, shard_size};
 use chunk::manifest::{node_id, parse_node};
 use chunk::sealed::{fingerprint, seal};
 use env::mutant::Mutant;
 use futures::future::try_join;
 use net::Caller;
-use proto::block::{ChunkKind, ChunkStored, Layout, PutChunk, ShardKey, ShardMeta};
+use proto::block::{ChunkKind, ChunkStored, Layout, PutChunk, PutHashed, ShardKey, ShardMeta};
 use proto::index::{Locator, Registration, Sizes, StoredChunk};
 use proto::map::ClusterMap;
 use proto::replication::{Copies, Coverage};
@@ -32,6 +32,8 @@ pub(crate) struct Incoming {
     /// Number of file bytes that it covers.
     pub(crate) content_size: u64,
     pub(crate) body: Bytes,
+    /// `None` until it is computed.
+    possession: Option<Possession>,
 }
 
 /// Verified facts about a chunk's content.
@@ -40,15 +42,6 @@ struct VerifiedContent {
     children: Vec<(Receipt, Coverage)>,
     /// Number of file bytes that it covers.
     content_size: u64,
-}
-
-/// A chunk in its on-disk form.
-struct EncodedChunk {
-    meta: ShardMeta,
-    possession: Possession,
-    fingerprint: u64,
-    /// All shards, or one copy.
-    shards: Vec<Bytes>,
 }
 
 /// The writes needed for a chunk.
@@ -65,7 +58,7 @@ impl Incoming {
             ChunkKind::Data => body.len() as u64,
             ChunkKind::ManifestNode => parse_node(&body)?.size(),
         };
-        Ok(Self { chunk, kind, content_size, body })
+        Ok(Self { chunk, kind, content_size, body, possession: None })
     }
 }
 
@@ -77,6 +70,28 @@ impl Blockserver {
         body: Bytes,
         copies: Copies,
     ) -> Result<ChunkStored> {
+        self.put(caller, request, body, copies, None).await
+    }
+
+    pub(crate) async fn put_hashed(
+        &self,
+        caller: &Caller,
+        request: PutHashed,
+        body: Bytes,
+    ) -> Result<ChunkStored> {
+        let PutHashed { put, possession, copies } = request;
+        self.put(caller, put, body, copies, caller.is_in_process.then_some(possession)).await
+    }
+
+    /// With a `possession`, this process has already computed it and the id from the body.
+    async fn put(
+        &self,
+        caller: &Caller,
+        request: PutChunk,
+        body: Bytes,
+        copies: Copies,
+        possession: Option<Possession>,
+    ) -> Result<ChunkStored> {
         authorize(caller.who(), Action::StoreChunks(request.scope))?;
         let _request_guard = self.throttle.begin_request();
         if body.is_empty() || body.len() > CHUNK_SIZE_MAX {
@@ -86,13 +101,16 @@ impl Blockserver {
             )));
         }
         let chunk = ChunkKey { id: request.id, scope: request.scope };
+        if possession.is_none() {
+            check_id(&request, &body)?;
+        }
         let VerifiedContent { children, content_size } = self.check_content(&request, &body)?;
         let map = self.cluster_map();
         let region = map.region_of(self.node);
         if map.regions.all.get(&region).is_some_and(|region| region.is_evacuating) {
             return Err(Error::stale_epoch("this region is being evacuated: refresh the map"));
         }
-        let incoming = Incoming { chunk, kind: request.kind, content_size, body: body.clone() };
+        let incoming = Incoming { chunk, kind: request.kind, content_size, body: body.clone(), possession };
         let export = async {
             match copies.min(map.copies_max()) {
                 Copies::One => Ok(None),
@@ -118,18 +136,8 @@ impl Blockserver {
         Ok(ChunkStored { receipt: self.secret.cover(&chunk, receipt, coverage) })
     }
 
-    /// Verifies the chunk's hash and, for a manifest node, the receipts and sizes of its children.
+    /// Verifies the receipts and sizes of a manifest node's children.
     fn check_content(&self, request: &PutChunk, body: &Bytes) -> Result<VerifiedContent> {
-        let found = match request.kind {
-            ChunkKind::Data => chunk::chunk_id(body),
-            ChunkKind::ManifestNode => node_id(body),
-        };
-        if found != request.id {
-            return Err(Error::invalid(format!(
-                "the bytes sent as chunk {} hash to {found}: send them again",
-                request.id
-            )));
-        }
         if request.kind == ChunkKind::Data {
             return Ok(VerifiedContent { children: Vec::new(), content_size: body.len() as u64 });
         }
@@ -186,49 +194,28 @@ impl Blockserver {
         })
     }
 
-    /// Encrypts the chunk, chooses its layout and encodes it, off the runtime's threads if it is large.
+    /// Compresses and encrypts the chunk, chooses its layout and encodes it.
     async fn plan(&self, map: &ClusterMap, incoming: Incoming) -> Result<Plan> {
-        let Incoming { chunk, body, .. } = incoming;
+        let Incoming { chunk, body, possession, .. } = incoming;
         let profile = map.profile;
         let slots: Vec<DiskId> = map.slots(map.pg(&chunk.id))?.iter().map(|slot| slot.disk).collect();
         let stripe = self.stripes.get(profile)?;
         let key = self.keys.current(chunk.scope.tenant()).await?;
         let plain_size = body.len() as u32;
-        let code = move || -> Result<EncodedChunk> {
-            let possession = chunk::possession(&body);
-            let stored = compress(&body);
-            assert!(stored.bytes.len() <= body.len(), "incompressible data is stored uncompressed");
-            let bytes = seal(&key, &chunk.id, &stored);
-            let stored_size = bytes.len() as u32;
-            let meta = |layout| ShardMeta {
-                layout,
-                plain_size,
-                stored_size,
-                compressed: stored.compressed,
-                key: key.id,
-            };
-            if bytes.len() < STRIPE_SIZE_MIN {
-                let fingerprint = fingerprint(&bytes, 0)?;
-                return Ok(EncodedChunk {
-                    meta: meta(Layout::Replica),
-                    possession,
-                    fingerprint,
-                    shards: vec![bytes],
-                });
-            }
-            let fingerprint = fingerprint(&bytes, CodeId::new(profile).number())?;
-            let shards = stripe.encode(&bytes)?;
-            let size = shard_size(profile, bytes.len());
-            assert_eq!(shards.len(), profile.n(), "a shard per slot");
-            assert!(
-                shards[0].len() == size && shards[profile.n() - 1].len() == size,
-                "shards are of one size"
-            );
-            let layout = Layout::Shard { k: profile.k, m: profile.m };
-            Ok(EncodedChunk { meta: meta(layout), possession, fingerprint, shards })
+        let possession = possession.unwrap_or_else(|| chunk::possession(&body));
+        // Only compression is slow enough to be worth another thread, which would find the chunk outside its cache.
+        let stored = match body.len() {
+            ..STRIPE_SIZE_MIN => compress(&body),
+            _ if is_promising(&body) => env::task::blocking(move || Ok(compress(&body))).await?,
+            _ => Stored::as_is(body),
         };
-        let EncodedChunk { meta, possession, fingerprint, shards } =
-            if (plain_size as usize) < STRIPE_SIZE_MIN { code()? } else { env::task::blocking(code).await? };
+        assert!(stored.bytes.len() <= plain_size as usize, "incompressible data is stored uncompressed");
+        let bytes = seal(&key, &chunk.id, &stored);
+        let is_striped = bytes.len() >= STRIPE_SIZE_MIN;
+        let layout = if is_striped { Layout::Shard { k: profile.k, m: profile.m } } else { Layout::Replica };
+        let (stored_size, compressed) = (bytes.len() as u32, stored.compressed);
+        let meta = ShardMeta { layout, plain_size, stored_size, compressed, key: key.id };
+        let fingerprint = fingerprint(&bytes, if is_striped { CodeId::new(profile).number() } else { 0 })?;
         // Equal bytes get the same generation, so a retry writes identical shards (decision 0007).
         let fingerprint =
             if Mutant::DrawnGeneration.is_planted() { self.env.random.u64() } else { fingerprint };
@@ -238,9 +225,29 @@ impl Blockserver {
             key: ShardKey { chunk, generation, slot: slot as u8 },
             bytes,
         };
-        let copies = |bytes: &Bytes| vec![bytes.clone(); profile.replicas()];
-        let bytes = if meta.layout == Layout::Replica { copies(&shards[0]) } else { shards };
+        let bytes = if is_striped { encode(&stripe, &bytes)? } else { vec![bytes; profile.replicas()] };
         let parts = bytes.into_iter().enumerate().map(part).collect();
         Ok(Plan { meta, possession, parts })
     }
+}
+
+fn check_id(request: &PutChunk, body: &[u8]) -> Result<()> {
+    let found = match request.kind {
+        ChunkKind::Data => chunk::chunk_id(body),
+        ChunkKind::ManifestNode => node_id(body),
+    };
+    if found != request.id {
+        return Err(Error::invalid(format!(
+            "the bytes sent as chunk {} hash to {found}: send them again",
+            request.id
+        )));
+    }
+    Ok(())
+}
+
+fn encode(stripe: &Stripe, payload: &Bytes) -> Result<Vec<Bytes>> {
+    let (shards, size) = (stripe.encode(payload)?, shard_size(stripe.profile(), payload.len()));
+    assert_eq!(shards.len(), stripe.profile().n(), "a shard per slot");
+    assert!(shards.iter().all(|shard| shard.len() == size), "shards are of one size");
+    Ok(shards)
 }

@@ -252,9 +252,13 @@ fn routes() -> Routes<Blockserver> {
         .on_with_body(|s: &Blockserver, caller, PutLocal(request), body| {
             s.put_chunk(caller, request, body, Copies::One).map_ok(without_body).boxed()
         })
+        .on_with_body(|s: &Blockserver, caller, request, body| {
+            s.put_hashed(caller, request, body).map_ok(without_body).boxed()
+        })
         .on_with_body(|s: &Blockserver, caller, request, _| s.get_local(caller, request).boxed())
         .on(|s: &Blockserver, caller, request| s.import_chunk(caller, request).boxed())
         .on_with_body(|s: &Blockserver, caller, request, _| s.get_chunk(caller, request).boxed())
+        .on_with_body(|s: &Blockserver, caller, request, _| s.get_cached(caller, request).boxed())
         .on_with_body(|s: &Blockserver, caller, request, _| s.sign_chunk(caller, request).boxed())
         .on_with_body(|s: &Blockserver, caller, request, body| {
             s.patch_chunk(caller, request, body).map_ok(without_body).boxed()

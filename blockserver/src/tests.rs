@@ -361,3 +361,22 @@ fn a_manifest_node_vouches_for_what_it_lists() {
         SECRET.check_ticket(ALICE, &first.within(SCOPE), &read.tickets[0], bench.env.clock.wall()).unwrap();
     });
 }
+
+#[test]
+fn only_its_own_process_is_believed_or_served_from_the_cache() {
+    use proto::block::{GetCached, PutHashed};
+    run_simulated(1, async {
+        let (bench, bytes) = (Bench::new(), noise(1, 1000));
+        let (server, remote) = (bench.server(1), caller(alice()));
+        let (id, copies) = (chunk::chunk_id(&bytes), Copies::Two);
+        let put = PutChunk { scope: SCOPE, id, kind: ChunkKind::Data, receipts: Vec::new() };
+        let request = PutHashed { put, possession: types::Possession([0; 16]), copies };
+        let error = server.put_hashed(&remote, request.clone(), noise(2, 1000)).await.unwrap_err();
+        assert!(error.message().contains("send them again"), "{error}");
+        server.put_hashed(&remote, request, bytes.clone()).await.unwrap();
+        let stored = bench.fake.index.lock().unwrap()[&id.within(SCOPE)].stored;
+        assert_eq!(stored.possession, chunk::possession(&bytes));
+        let error = server.get_cached(&remote, GetCached(Vec::new())).await.unwrap_err();
+        assert_eq!(error.kind(), ErrorKind::Denied);
+    });
+}

@@ -1,14 +1,15 @@
 //! Chunk operations: existence checks, writes and reads.
 
+mod stats;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
-use futures::stream::{self, StreamExt, TryStreamExt};
 use net::Request;
-use proto::block::{ChunkKind, GetChunk, PutChunk};
+use proto::block::{ChunkKind, GetChunk, PutChunk, PutHashed};
 use proto::edge::{EdgeTicket, ExchangeTickets};
-use proto::index::{FetchFilter, FetchIndexStats, FilterStats, IndexStats, Pin};
+use proto::index::Pin;
 use proto::map::PartitionKind;
 use proto::namespace::{Freshness, RenewTickets, View};
 use proto::replication::{Copies, PinLocal, PutLocal};
@@ -24,7 +25,7 @@ use crate::batch::{BatchLimits, Batcher};
 use crate::cluster::Cluster;
 use crate::edge::EdgeLink;
 use crate::lan::LanPeers;
-use crate::limits::{INDEX_QUERY_COUNT_MAX, REGION_HOLDER_COUNT};
+use crate::limits::REGION_HOLDER_COUNT;
 use crate::regions::PolicyCache;
 use crate::single_flight::SingleFlight;
 
@@ -162,13 +163,30 @@ impl Blocks {
         copies: Copies,
     ) -> Result<Receipt> {
         let ChunkKey { id, scope } = chunk;
-        let put = PutChunk { scope, id, kind, receipts };
-        let request = match copies {
-            Copies::One => Request::of(&PutLocal(put), bytes),
-            Copies::Two => Request::of(&put, bytes),
+        self.put(PutChunk { scope, id, kind, receipts }, bytes, copies, None).await
+    }
+
+    /// `possession` says that the caller has just computed it and the id from these bytes.
+    pub(crate) async fn put(
+        &self,
+        put: PutChunk,
+        bytes: Bytes,
+        copies: Copies,
+        possession: Option<Possession>,
+    ) -> Result<Receipt> {
+        let request = |node| match (possession.filter(|_| self.is_own(node)), copies) {
+            (Some(possession), _) => {
+                Request::of(&PutHashed { put: put.clone(), possession, copies }, bytes.clone())
+            }
+            (None, Copies::One) => Request::of(&PutLocal(put.clone()), bytes.clone()),
+            (None, Copies::Two) => Request::of(&put, bytes.clone()),
         };
-        let reply = self.call_holders(&id, request, |_, reply| reply.answer::<PutChunk>()).await;
-        Ok(reply.map_err(|e| e.context(format!("storing chunk {id}")))?.receipt)
+        let reply = self.call_holders_with(&put.id, request, |_, reply| reply.answer::<PutChunk>()).await;
+        Ok(reply.map_err(|e| e.context(format!("storing chunk {}", put.id)))?.receipt)
+    }
+
+    fn is_own(&self, node: NodeId) -> bool {
+        self.cluster.dial.own_node() == Some(node)
     }
 
     /// Reads a chunk, or a part of it, and checks that it is the one asked for (I-READ). A manifest node comes with its
@@ -188,7 +206,7 @@ impl Blocks {
         let checked = |node, reply: net::Reply| {
             let found = match wanted {
                 // This process has just decrypted it with a key that is derived from the id.
-                Wanted::Data if self.cluster.dial.is_local(node) => id,
+                Wanted::Data if self.is_own(node) => id,
                 Wanted::Data => chunk::chunk_id(&reply.body),
                 Wanted::Excerpt(_) => id,
                 Wanted::Node => chunk::manifest::node_id(&reply.body),
@@ -203,27 +221,20 @@ impl Blocks {
         read.map_err(|e| e.context(format!("reading chunk {id}")))
     }
 
-    /// Sums over all partitions of the index. A chunk counts once per live region that holds it.
-    pub async fn stats(&self) -> Result<IndexStats> {
-        let partitions = self.cluster.map().live_index_partitions();
-        let ask = async |partition| self.cluster.ask(partition, &FetchIndexStats { partition }).await;
-        let parts = stream::iter(partitions).map(ask).buffer_unordered(INDEX_QUERY_COUNT_MAX);
-        parts.try_fold(IndexStats::default(), async |sum, part| Ok(add(sum, part))).await
-    }
-
-    /// Bloom filter statistics of all index partitions. Administrators only.
-    pub async fn filters(&self) -> Result<Vec<(PartitionId, FilterStats)>> {
-        let partitions = self.cluster.map().live_index_partitions();
-        let ask =
-            async |partition| Ok((partition, self.cluster.ask(partition, &FetchFilter { partition }).await?));
-        stream::iter(partitions).map(ask).buffered(INDEX_QUERY_COUNT_MAX).try_collect().await
-    }
-
     /// Tries the holders of the chunk's slots in turn, starting with the first live one, until the deadline.
     pub(crate) async fn call_holders<T>(
         &self,
         id: &ChunkId,
         request: Request,
+        accept: impl Fn(NodeId, net::Reply) -> Result<T>,
+    ) -> Result<T> {
+        self.call_holders_with(id, |_| request.clone(), accept).await
+    }
+
+    async fn call_holders_with<T>(
+        &self,
+        id: &ChunkId,
+        request: impl Fn(NodeId) -> Request,
         accept: impl Fn(NodeId, net::Reply) -> Result<T>,
     ) -> Result<T> {
         let deadline = self.cluster.deadline();
@@ -235,7 +246,7 @@ impl Blocks {
                     let node = holders[attempt % holders.len()];
                     let left = deadline.saturating_duration_since(env::time::now());
                     self.cluster
-                        .call_node(node, request.clone(), CHUNK_ATTEMPT_TIMEOUT.min(left))
+                        .call_node(node, request(node), CHUNK_ATTEMPT_TIMEOUT.min(left))
                         .await
                         .and_then(|reply| accept(node, reply))
                 }
@@ -270,22 +281,15 @@ impl Blocks {
         if holders.is_empty() {
             return Err(Error::unavailable(format!("no node that holds chunk {id} is up")));
         }
+        // A node with disks coordinates its own front ends' chunks, which saves them a trip over the network.
+        if let Some(own) = self.cluster.dial.own_node().filter(|own| *own != holders[0])
+            && map.region_of(own) == map.region_of(holders[0])
+            && map.disks.iter().any(|(id, disk)| disk.node == own && map.is_live(*id))
+        {
+            holders.retain(|node| *node != own);
+            holders.insert(0, own);
+        }
         Ok(holders)
-    }
-}
-
-/// Adds two sets of index statistics. Saturates, since the values come from servers.
-fn add(a: IndexStats, b: IndexStats) -> IndexStats {
-    IndexStats {
-        chunks: a.chunks.saturating_add(b.chunks),
-        plain_bytes: a.plain_bytes.saturating_add(b.plain_bytes),
-        disk_bytes: a.disk_bytes.saturating_add(b.disk_bytes),
-        epoch: a.epoch.max(b.epoch),
-        displaced: a.displaced.saturating_add(b.displaced),
-        thin: a.thin.saturating_add(b.thin),
-        lost: a.lost.saturating_add(b.lost),
-        filter_negatives: a.filter_negatives.saturating_add(b.filter_negatives),
-        filter_positives: a.filter_positives.saturating_add(b.filter_positives),
     }
 }
 
@@ -335,33 +339,4 @@ async fn pin(
         indices.into_iter().zip(pinned.receipts).for_each(|(at, receipt)| receipts[at] = Ok(receipt));
     }
     Ok(receipts)
-}
-
-#[cfg(test)]
-mod tests {
-    use types::GcEpoch;
-
-    use super::*;
-
-    fn stats(n: u64) -> IndexStats {
-        IndexStats {
-            chunks: n,
-            plain_bytes: n,
-            disk_bytes: n,
-            epoch: GcEpoch(n as u32),
-            displaced: n,
-            thin: n,
-            lost: n,
-            filter_negatives: n,
-            filter_positives: n,
-        }
-    }
-
-    #[test]
-    fn figures_add_up_and_do_not_overflow() {
-        assert_eq!(add(stats(0), stats(0)), stats(0));
-        assert_eq!(add(stats(2), stats(3)), IndexStats { epoch: GcEpoch(3), ..stats(5) });
-        assert_eq!(add(stats(3), stats(2)), IndexStats { epoch: GcEpoch(3), ..stats(5) });
-        assert_eq!(add(stats(u64::MAX), stats(u64::MAX)), stats(u64::MAX));
-    }
 }

@@ -3,6 +3,7 @@
 //! Reads are linearizable: each sees every write acknowledged before it began. Applications that share a
 //! bucket rely on this.
 
+mod join;
 mod nested;
 
 use std::ops::Range;
@@ -319,14 +320,14 @@ impl Bucket {
             let nonce = fields.get(NONCE).map_or(object_nonce, |nonce| &nonce[..]);
             let mut open = cipher.map(|cipher| cipher.stream(nonce, range.start));
             let mut bytes = std::pin::pin!(download.read(range));
-            while let Some(bytes) = bytes.next().await {
-                let bytes = match &mut open {
+            loop {
+                // Read only what can be passed on at once, while it is in the processor's cache.
+                let Ok(room) = sender.reserve().await else { return Ok(None) };
+                let Some(bytes) = bytes.next().await else { break };
+                room.send(match &mut open {
                     Some(open) => bytes.map(open),
                     None => bytes,
-                };
-                if sender.send(bytes).await.is_err() {
-                    return Ok(None);
-                }
+                });
             }
             at = piece_end;
         }

@@ -7,6 +7,7 @@
 //! Knows nothing of: permissions, chunk locations.
 
 mod attributes;
+mod cached;
 mod dir;
 mod durable;
 mod edge;
@@ -26,6 +27,7 @@ mod rules;
 mod taken;
 mod target;
 mod tree;
+mod window;
 mod work_queue;
 
 use std::collections::BTreeMap;
@@ -38,12 +40,14 @@ use types::ChunkId;
 
 use crate::blocks::Blocks;
 use layout::FileLayout;
+pub(crate) use layout::ReadStep;
 
 pub use file::download_file;
 pub(crate) use hole::{is_zeros, write_sparse, write_whole};
 pub use partial::is_partial;
 pub use pieces::Pieces;
 pub use tree::Downloader;
+pub(crate) use window::copy_all;
 
 /// The content of one version, ready to be read.
 #[derive(Debug)]

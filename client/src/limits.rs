@@ -12,6 +12,15 @@ pub const REPLICA_BEHIND_MS_MAX: u64 = 5_000;
 pub const DOWNLOAD_WINDOW_SIZE: usize = 64 * MIB;
 /// Number of an object's chunks that wait for its reader, in addition to those being fetched.
 pub const OBJECT_QUEUE_COUNT: usize = 1;
+/// A node's own front ends read cached chunks in runs of about this size: enough to share the cost of a request, and
+/// little enough to stay in the processor's cache.
+pub const CACHED_RUN_SIZE_MAX: usize = 2 * MIB;
+/// Chunks that a stream may upload when the memory budget is used up, so that it never waits for other streams.
+pub const OWN_CHUNK_COUNT: usize = 1;
+/// Most chunks of one file that are fetched at once if they are small: fewer bytes than sixteen large ones.
+pub const SMALL_CHUNK_COUNT_MAX: usize = 48;
+/// A chunk that arrives within this time shows that the link can take one more at once.
+pub const PROMPT_CHUNK_TIME: Duration = Duration::from_secs(1);
 /// Maximum number of concurrent file downloads. Higher concurrency amortizes disk syncs.
 pub const DOWNLOAD_FILE_COUNT_MAX: usize = 256;
 /// Number of small files at which one file system sync becomes cheaper than syncing each file.

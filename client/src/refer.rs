@@ -64,7 +64,10 @@ impl Blocks {
     }
 
     /// Gets each receipt from the nearest region that has the chunk.
-    async fn receipts(&self, mut chunks: Vec<Readable>) -> Result<BTreeMap<ChunkId, Option<Receipt>>> {
+    pub(crate) async fn receipts(
+        &self,
+        mut chunks: Vec<Readable>,
+    ) -> Result<BTreeMap<ChunkId, Option<Receipt>>> {
         let (map, mut found, mut error) = (self.cluster.map(), BTreeMap::new(), None);
         for store in map.stores_near(self.cluster.region()) {
             match self.receipts_in(store, chunks.clone()).await {
@@ -99,7 +102,7 @@ impl Blocks {
     }
 }
 
-fn found(known: &BTreeMap<ChunkId, Option<Receipt>>, id: &ChunkId) -> Result<Receipt> {
+pub(crate) fn found(known: &BTreeMap<ChunkId, Option<Receipt>>, id: &ChunkId) -> Result<Receipt> {
     let receipt = known.get(id).copied().flatten();
     receipt.ok_or_else(|| Error::corrupt(format!("chunk {id} is lost: store the source again")))
 }

@@ -200,8 +200,8 @@ impl Dial for SignedDial {
         self.client.open_target()
     }
 
-    fn is_local(&self, node: NodeId) -> bool {
-        self.client.is_local(node)
+    fn own_node(&self) -> Option<NodeId> {
+        self.client.own_node()
     }
 
     fn stall_count(&self) -> usize {

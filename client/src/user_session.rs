@@ -152,7 +152,7 @@ impl Dial for UserSession {
         unreachable!("the last attempt returns its answer")
     }
 
-    fn is_local(&self, node: NodeId) -> bool {
-        self.node.dial.is_local(node)
+    fn own_node(&self) -> Option<NodeId> {
+        self.node.dial.own_node()
     }
 }

@@ -317,7 +317,13 @@ pub fn alice() -> Identity {
 }
 
 pub fn caller(identity: Identity) -> Caller {
-    Caller { identity, pass: None, address: "127.0.0.1:1".parse().unwrap(), transport: Transport::Tcp }
+    Caller {
+        identity,
+        pass: None,
+        address: "127.0.0.1:1".parse().unwrap(),
+        transport: Transport::Tcp,
+        is_in_process: false,
+    }
 }
 
 /// Bytes that do not compress.

@@ -12,12 +12,11 @@ use bytes::{Bytes, BytesMut};
 use chunk::manifest::{ChunkRef, Content, Manifest};
 use chunk::split::SplitRule;
 use env::File;
-use futures::stream::{self, StreamExt, TryStreamExt};
+use futures::{FutureExt, StreamExt};
 use proto::block::ChunkKind;
 use proto::namespace::Opened;
 use tokio::sync::RwLock;
 use tracing::debug;
-use types::limits::DOWNLOAD_CHUNK_COUNT_MAX;
 use types::{Error, ErrorKind, Result};
 
 use super::calls::SignedBase;
@@ -116,8 +115,7 @@ async fn fetch_chunked(
         let count = move |()| _ = done.fetch_add(chunk.size.into(), Ordering::Relaxed);
         futures::TryFutureExt::map_ok(download.copy(chunk, offset, counterpart), count)
     };
-    let copies = stream::iter(steps).map(copy).buffer_unordered(DOWNLOAD_CHUNK_COUNT_MAX);
-    let copied = copies.boxed().try_collect::<()>().await;
+    let copied = crate::download::copy_all(size, steps.into_iter().map(copy)).boxed().await;
     // After an error the caller may reuse the target, so no write may still be in flight.
     drop(download.writes.write().await);
     copied?;

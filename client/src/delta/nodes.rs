@@ -11,7 +11,7 @@ use chunk::delta;
 use chunk::manifest::{Content, ManifestNode};
 use env::File;
 use futures::stream::{self, StreamExt, TryStreamExt};
-use proto::block::ChunkKind;
+use proto::block::{ChunkKind, PutChunk};
 use proto::seal::Receipt;
 use proto::transfer::PATCH_BASE_COUNT_MAX;
 use tracing::debug;
@@ -65,7 +65,11 @@ impl ManifestWriter<'_> {
                 Err(e) => debug!(%id, "sending the whole manifest node instead of a patch: {e}"),
             }
         }
-        self.sender.chunks.put(id, ChunkKind::ManifestNode, self.receipts_of(ids).await?, bytes).await
+        let (scope, receipts) = (self.sender.chunks.scope, self.receipts_of(ids).await?);
+        self.sender
+            .chunks
+            .put(PutChunk { scope, id, kind: ChunkKind::ManifestNode, receipts }, bytes, None)
+            .await
     }
 
     /// Describes a leaf in terms of the previous leaves that list its unchanged chunks, if there are only a

@@ -20,7 +20,6 @@ use tokio::sync::Semaphore;
 use types::limits::DOWNLOAD_CHUNK_COUNT_MAX;
 use types::{ChunkId, Error, Result, printable};
 
-use super::Download;
 use super::attributes::{Xattrs, set_attributes};
 use super::durable::{self, Written};
 use super::error::DownloadError;
@@ -28,6 +27,7 @@ use super::hole::{write_sparse, write_whole};
 use super::layout::ReadStep;
 use super::partial::Partial;
 use super::target::{check_destination, file_mode, modified};
+use super::{Download, copy_all};
 use crate::batch::Batcher;
 use crate::blocks::Blocks;
 use crate::limits::{DOWNLOAD_WINDOW_SIZE, SPACE_CHECK_SIZE_MIN};
@@ -114,14 +114,8 @@ impl Writer {
             Ok((writer.begin(&file, data_size)?, OldFile::open(disk, &file.local_path), file))
         };
         let (partial, old, file) = self.disk.submit(begin).await.map_err(DownloadError::from_local)?;
-        let steps = stream::iter(download.layout.read(0..size));
-        let mut copies = steps
-            .map(|step| self.copy(download, step, &partial, old.as_ref(), progress))
-            .buffer_unordered(DOWNLOAD_CHUNK_COUNT_MAX);
-        while let Some(copied) = copies.next().await {
-            copied?;
-        }
-        drop(copies);
+        let copy = |step| self.copy(download, step, &partial, old.as_ref(), progress);
+        copy_all(size, download.layout.read(0..size).map(copy)).await?;
         drop(old); // Windows may refuse to replace an open file.
         let writer = self.clone();
         let finish = move |_: &dyn Disk| writer.finish(partial, &file, size);

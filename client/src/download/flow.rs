@@ -9,7 +9,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use chunk::manifest::Manifest;
 use env::time::Instant;
-use futures::stream::{self, StreamExt};
+use futures::FutureExt;
+use futures::stream::{self, FuturesOrdered, StreamExt};
 use proto::namespace::Opened;
 use proto::seal::Ticket;
 use types::limits::{DOWNLOAD_CHUNK_COUNT_MAX, NODE_HEARTBEAT_PERIOD, TICKET_RENEW_AFTER};
@@ -65,12 +66,41 @@ impl Download {
     /// bytes are read.
     pub fn read(&self, range: Range<u64>) -> impl futures::Stream<Item = Result<Bytes>> + '_ {
         let range = range.start.max(self.range.start)..range.end.min(self.range.end);
-        let steps = stream::iter(self.layout.read(range));
-        steps.map(|step| self.perform(step)).buffered(DOWNLOAD_CHUNK_COUNT_MAX)
+        let first = stream::unfold(Some(range), move |range| async move {
+            let range = range?;
+            Some(match self.read_cached(range.clone()).await {
+                Some(bytes) => {
+                    let rest = range.start + bytes.len() as u64..range.end;
+                    (stream::iter([Ok(bytes)]).left_stream(), Some(rest))
+                }
+                None => (self.read_ahead(range).right_stream(), None),
+            })
+        });
+        Box::pin(first.flatten())
+    }
+
+    /// Reads as many steps at once as the memory budget allows.
+    fn read_ahead(&self, range: Range<u64>) -> impl futures::Stream<Item = Result<Bytes>> + '_ {
+        let (mut steps, mut reads) = (self.layout.read(range).peekable(), FuturesOrdered::new());
+        stream::poll_fn(move |context| {
+            while reads.len() < DOWNLOAD_CHUNK_COUNT_MAX
+                && let Some(step) = steps.peek()
+            {
+                let loan = env::budget::borrow(step.size());
+                let Some(step) = steps.next_if(|_| loan.is_some() || reads.is_empty()) else { break };
+                reads.push_back(self.perform(step).map(|read| (read, loan)));
+            }
+            reads.poll_next_unpin(context).map(|next| next.map(|(read, _)| read))
+        })
+    }
+
+    /// The steps that read all of the opened range.
+    pub(crate) fn steps(&self) -> Vec<ReadStep> {
+        self.layout.read(self.range.clone()).collect()
     }
 
     /// Reads the bytes for one step.
-    pub(super) async fn perform(&self, step: ReadStep) -> Result<Bytes> {
+    pub(crate) async fn perform(&self, step: ReadStep) -> Result<Bytes> {
         match step {
             ReadStep::Take { bytes, .. } => Ok(bytes),
             ReadStep::Zeros { count, .. } => Ok(vec![0; count].into()),

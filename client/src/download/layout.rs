@@ -47,7 +47,7 @@ enum PartSource {
 
 /// How to obtain the next bytes of a range.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum ReadStep {
+pub(crate) enum ReadStep {
     /// The bytes are already available and start at `offset` in the file.
     Take { offset: u64, bytes: Bytes },
     /// Read this chunk and give its bytes to [`PartRead::take`].
@@ -58,7 +58,7 @@ pub(super) enum ReadStep {
 
 /// The bytes of a chunk that a range needs.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct PartRead {
+pub(crate) struct PartRead {
     /// The chunk that holds the bytes.
     pub chunk: ChunkId,
     /// The chunk's read ticket.
@@ -66,7 +66,7 @@ pub(super) struct PartRead {
     /// File offset of the first needed byte.
     pub offset: u64,
     /// Chunk size according to the manifest.
-    size: usize,
+    pub size: usize,
     /// The needed range within the chunk.
     pub needed: Range<usize>,
 }
@@ -157,7 +157,7 @@ impl FilePart {
 
 impl ReadStep {
     /// File offset of the first byte.
-    pub(super) fn offset(&self) -> u64 {
+    pub(crate) fn offset(&self) -> u64 {
         match self {
             ReadStep::Take { offset, .. } | ReadStep::Zeros { offset, .. } => *offset,
             ReadStep::Fetch(part) => part.offset,
@@ -165,7 +165,7 @@ impl ReadStep {
     }
 
     /// Length in bytes.
-    pub(super) fn size(&self) -> usize {
+    pub(crate) fn size(&self) -> usize {
         match self {
             ReadStep::Take { bytes, .. } => bytes.len(),
             ReadStep::Fetch(part) => part.needed.len(),

@@ -12,6 +12,7 @@ use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
 use chunk::split::{SplitRule, Splitter};
+use env::budget::Loan;
 use env::{Disk, File};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use types::limits::{INLINE_SIZE_MAX, UPLOAD_QUEUE_COUNT_MAX, UPLOAD_READ_SIZE};
@@ -29,8 +30,16 @@ pub(super) struct Piece {
     pub possession: Possession,
     /// A slice of the read buffer.
     pub bytes: Bytes,
-    /// Its share of the window, released on drop.
-    pub permit: OwnedSemaphorePermit,
+    /// Released on drop.
+    pub permit: Room,
+}
+
+/// The memory that a chunk may use.
+#[derive(Debug)]
+pub(super) struct Room {
+    pub _window: OwnedSemaphorePermit,
+    /// For a stream: a part of the process's budget, or else the one chunk that each stream may always have.
+    pub _budget: Option<Result<Loan, OwnedSemaphorePermit>>,
 }
 
 /// Parameters for chunking a file.
@@ -94,7 +103,7 @@ async fn cut_file(
 async fn send(chunks: Vec<CutChunk>, window: &Arc<Semaphore>, pieces: &mpsc::Sender<Result<Piece>>) -> bool {
     for (id, possession, bytes) in chunks {
         let permit = window.clone().acquire_many_owned(bytes.len() as u32).await;
-        let permit = permit.expect("the window is never closed");
+        let permit = Room { _window: permit.expect("the window is never closed"), _budget: None };
         if pieces.send(Ok(Piece { id, possession, bytes, permit })).await.is_err() {
             return false;
         }

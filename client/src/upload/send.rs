@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::future::{BoxFuture, FutureExt};
-use proto::block::ChunkKind;
+use proto::block::PutChunk;
 use proto::replication::Copies;
 use proto::seal::Receipt;
-use types::{ChunkId, Possession, Result, Scope};
+use types::{Possession, Result, Scope};
 
 use super::store::{StorePlan, StoreStep};
 use crate::blocks::Blocks;
@@ -58,7 +58,12 @@ impl ChunkSender {
                     {
                         return Ok(receipt);
                     }
-                    self.put(chunk.id, kind, receipts, bytes).await
+                    self.put(
+                        PutChunk { scope: self.scope, id: chunk.id, kind, receipts },
+                        bytes,
+                        Some(possession),
+                    )
+                    .await
                 }
             }
         };
@@ -68,14 +73,13 @@ impl ChunkSender {
     /// Sends a whole chunk or node.
     pub(crate) async fn put(
         &self,
-        id: ChunkId,
-        kind: ChunkKind,
-        receipts: Vec<Receipt>,
+        put: PutChunk,
         bytes: Bytes,
+        possession: Option<Possession>,
     ) -> Result<Receipt> {
         if let Some(throttle) = &self.throttle {
             throttle.take(bytes.len()).await;
         }
-        self.blocks.put_copies(id.within(self.scope), kind, receipts, bytes, self.copies).await
+        self.blocks.put(put, bytes, self.copies, possession).await
     }
 }

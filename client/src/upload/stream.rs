@@ -19,12 +19,13 @@ use types::{ChunkId, Error, ErrorCode, Path, Result};
 
 use super::Uploader;
 use super::chunks::ChunkList;
-use super::cut::Piece;
+use super::cut::{Piece, Room};
 use super::ends::{FileState, Uploaded};
 use super::plan::{commit_op, expect, is_content_of};
 use super::quota::Reserved;
 use super::store::StorePlan;
 use super::tree_plan::TreePlan;
+use crate::limits::OWN_CHUNK_COUNT;
 
 impl Uploader {
     /// Stores a stream as the newest version at `target`, whose observed state is `state`. The size is
@@ -139,8 +140,15 @@ impl Uploader {
         self.list(rule, chunks, receipts).await
     }
 
+    /// Stores one chunk of a file.
+    pub(crate) async fn store_chunk(&self, bytes: Bytes) -> Result<(ChunkRef, Receipt)> {
+        let chunk = ChunkRef { id: chunk::chunk_id(&bytes), size: bytes.len() as u32 };
+        let (_, receipt) = self.store(StorePlan::chunk(chunk.id), chunk::possession(&bytes), bytes).await?;
+        Ok((chunk, receipt))
+    }
+
     /// Builds the manifest and receipts for stored chunks. A long list becomes a tree.
-    pub(super) async fn list(
+    pub(crate) async fn list(
         &self,
         rule: SplitRule,
         chunks: Vec<ChunkRef>,
@@ -160,7 +168,7 @@ impl Uploader {
     }
 }
 
-/// Chunks the stream and hashes the chunks off the runtime's threads.
+/// Chunks the stream, and hashes each chunk while it is in the processor's cache.
 pub(super) async fn cut(
     rule: SplitRule,
     first: Bytes,
@@ -169,17 +177,20 @@ pub(super) async fn cut(
     pieces: mpsc::Sender<Piece>,
 ) -> Result<()> {
     let (mut splitter, mut next) = (Splitter::new(rule), Some(first));
+    let own_chunk = Arc::new(Semaphore::new(OWN_CHUNK_COUNT));
     loop {
         match &next {
             Some(bytes) => splitter.push(bytes),
             None => splitter.finish(),
         }
         while let Some(bytes) = splitter.next_chunk() {
-            let named = bytes.clone();
-            let name = move || Ok((chunk::chunk_id(&named), chunk::possession(&named)));
-            let (id, possession) = env::task::blocking(name).await?;
+            let (id, possession) = (chunk::chunk_id(&bytes), chunk::possession(&bytes));
+            let budget = match env::budget::borrow(bytes.len()) {
+                Some(loan) => Ok(loan),
+                None => Err(own_chunk.clone().acquire_owned().await.expect("never closed")),
+            };
             let permit = window.clone().acquire_many_owned(bytes.len() as u32).await;
-            let permit = permit.expect("the window is never closed");
+            let permit = Room { _window: permit.expect("the window is never closed"), _budget: Some(budget) };
             if pieces.send(Piece { id, possession, bytes, permit }).await.is_err() {
                 return Ok(()); // The upload side has failed and reports the error.
             }

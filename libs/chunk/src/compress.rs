@@ -36,16 +36,24 @@ thread_local! {
         RefCell::new(Decompressor::new().expect("in-memory zstd calls do not fail"));
 }
 
+impl Stored {
+    /// A chunk that is not compressed.
+    pub fn as_is(plain: Bytes) -> Self {
+        Self { bytes: plain, compressed: false }
+    }
+}
+
 /// Compresses a chunk if that saves at least an eighth; otherwise keeps it as it is, without copying.
 pub fn compress(plain: &Bytes) -> Stored {
-    let as_is = || Stored { bytes: plain.clone(), compressed: false };
-    if plain.len() >= SAMPLED_SIZE_MIN && !samples_shrink(plain) {
-        return as_is();
-    }
-    match shrink(plain) {
+    match is_promising(plain).then(|| shrink(plain)).flatten() {
         Some(bytes) => Stored { bytes: bytes.into(), compressed: true },
-        None => as_is(),
+        None => Stored::as_is(plain.clone()),
     }
+}
+
+/// False if [`compress`] would not even try. It takes microseconds.
+pub fn is_promising(plain: &[u8]) -> bool {
+    plain.len() < SAMPLED_SIZE_MIN || samples_shrink(plain)
 }
 
 /// Undoes [`compress`] for a payload that was compressed from `plain_size` bytes; `Corrupt` when it was not.

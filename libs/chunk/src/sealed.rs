@@ -43,12 +43,14 @@ pub fn open(key: &SealKey, id: &ChunkId, sealed: &[u8]) -> Result<Bytes> {
     open_parts(key, id, &[sealed], 0..usize::MAX)
 }
 
-/// Decrypts bytes `offset..offset + count`, clamped to the payload, touching only the frames needed.
-pub fn open_range(key: &SealKey, id: &ChunkId, sealed: &[u8], offset: usize, count: usize) -> Result<Bytes> {
-    open_parts(key, id, &[sealed], offset..offset.saturating_add(count))
+/// Like [`open`], for the payload in `bytes` from `start` on, which becomes its plaintext. After an error, that part is
+/// garbage.
+pub fn open_in_place(key: &SealKey, id: &ChunkId, bytes: &mut Vec<u8>, start: usize) -> Result<()> {
+    Frames::of(key, id, &bytes[start..])?.open_in_place(bytes, start)
 }
 
-/// Like [`open_range`], for a payload in consecutive parts, such as its data shards. The first holds the header.
+/// Decrypts a range, clamped to the payload, touching only the frames needed. The payload is in consecutive parts, such
+/// as its data shards. The first holds the header.
 pub fn open_parts(
     key: &SealKey,
     id: &ChunkId,

@@ -236,6 +236,15 @@ pub trait File: Send + Sync + Debug {
         read
     }
 
+    /// Appends `count` bytes to `bytes` if they can all be had without waiting for the disk, and returns whether it did.
+    /// It does not block, so async code may call it.
+    fn read_cached(&self, _bytes: &mut Vec<u8>, _count: usize, _offset: u64) -> bool {
+        false
+    }
+
+    /// Asks the system not to record this handle's reads, which would make them wait for the file system's journal.
+    fn skip_access_times(&self) {}
+
     /// Appends `count` bytes to `bytes`; an error of kind `UnexpectedEof` when the file ends first.
     fn read_append_exact(&self, bytes: &mut BytesMut, count: usize, offset: u64) -> io::Result<()> {
         let mut done = 0;

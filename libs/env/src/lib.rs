@@ -5,6 +5,7 @@
 //! Knows nothing of: the product.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
+pub mod budget;
 #[cfg(target_os = "linux")]
 pub mod converter;
 pub mod disk;

@@ -52,7 +52,13 @@ mod tests {
     #[test]
     fn only_a_node_can_name_the_client_and_only_for_one_connection() {
         let (relay, client) = ("10.0.0.1:5000".parse().unwrap(), "203.0.113.7".parse().unwrap());
-        let caller = |identity| Caller { identity, pass: None, address: relay, transport: Transport::Tcp };
+        let caller = |identity| Caller {
+            identity,
+            pass: None,
+            address: relay,
+            transport: Transport::Tcp,
+            is_in_process: false,
+        };
         let (tunnels, request) =
             (AnnouncedTunnels::default(), Request::of(&AnnounceTunnel { relay, client }, Bytes::new()));
         let seen = || tunnels.trace(caller(Identity::Anonymous)).address.ip();

@@ -153,6 +153,7 @@ mod tests {
             pass: None,
             address: "127.0.0.1:1".parse().unwrap(),
             transport: Transport::Tcp,
+            is_in_process: false,
         };
         routes().dispatch(&Server(7), &caller, request).await
     }

@@ -151,8 +151,8 @@ impl Dial for Client {
         pools.iter().find(|(_, pool)| pool.is_in_use()).map(|(target, _)| *target)
     }
 
-    fn is_local(&self, node: NodeId) -> bool {
-        self.dialer.local.as_ref().is_some_and(|port| port.leads_to(node))
+    fn own_node(&self) -> Option<NodeId> {
+        self.dialer.local.as_ref()?.node()
     }
 
     fn stall_count(&self) -> usize {

@@ -168,6 +168,8 @@ pub struct Caller {
     pub address: SocketAddr,
     /// The transport used.
     pub transport: Transport,
+    /// The request was made by this very program, in this process.
+    pub is_in_process: bool,
 }
 
 impl Caller {
@@ -209,9 +211,9 @@ pub trait Dial: Send + Sync + 'static {
         None
     }
 
-    /// Whether this process is that node, so that calls to it cross no trust boundary.
-    fn is_local(&self, _node: NodeId) -> bool {
-        false
+    /// The node that this process is. Calls to it cross no trust boundary.
+    fn own_node(&self) -> Option<NodeId> {
+        None
     }
 
     /// How many connections have fallen silent. After each, calls take another network path.

@@ -62,9 +62,9 @@ impl LocalPort {
         server.identity.as_ref()?.is_of(node).then_some(server)
     }
 
-    /// Whether this process is that node.
-    pub(crate) fn leads_to(&self, node: NodeId) -> bool {
-        self.server(node).is_some()
+    /// The node that this process is.
+    pub(crate) fn node(&self) -> Option<NodeId> {
+        self.0.lock().expect("lock poisoned").upgrade()?.identity.as_ref()?.node()
     }
 
     /// `None` if this process is not that node, or if a handshake would fail: the network then says why.
@@ -79,7 +79,7 @@ impl LocalPort {
         }
         let identity = shown.map_or(Identity::Anonymous, |shown| shown.identity().clone());
         let address = (Ipv4Addr::LOCALHOST, 0).into();
-        let caller = Caller { identity, pass: None, address, transport: Transport::Tcp };
+        let caller = Caller { identity, pass: None, address, transport: Transport::Tcp, is_in_process: true };
         let peer = server.dispatcher.admit_caller(caller, own.pass().as_deref());
         Some(peer.map(|peer| LocalLink { server: Arc::downgrade(&server), peer, serials }))
     }
@@ -180,7 +180,7 @@ mod tests {
             [echo(Some(NodeId(1))).await, echo(Some(NodeId(2))).await, echo(None).await],
             [true, false, false]
         );
-        assert_eq!([1, 2].map(|node| client.is_local(NodeId(node))), [true, false]);
+        assert_eq!(client.own_node(), Some(NodeId(1)));
         own.refuse([own.credentials().unwrap().serial()].into());
         assert!(!echo(Some(NodeId(1))).await);
     }

@@ -31,12 +31,29 @@ pub struct PutChunk {
     pub receipts: Vec<Receipt>,
 }
 
+/// Like [`PutChunk`], from a front end that has just hashed the body. Only the node of its own process believes it
+/// (decision 0057).
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PutHashed {
+    /// Its `id` is the hash that the front end has computed.
+    pub put: PutChunk,
+    /// The body's proof of possession.
+    pub possession: types::Possession,
+    /// The number of regions to store it in.
+    pub copies: crate::replication::Copies,
+}
+
 /// Response to [`PutChunk`]: the chunk is as durable as I-ACK promises, and registered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChunkStored {
     /// The receipt needed to commit the chunk.
     pub receipt: Receipt,
 }
+
+/// From a front end to the node of its own process: reads the first of these data chunks that can be had without
+/// waiting. The answer is their sizes, and its body their plaintexts (decision 0058).
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GetCached(pub Vec<(ChunkId, Ticket)>);
 
 /// Reads a chunk; the reply's body is its plaintext, cut to the requested range. `NotFound` when no disk
 /// has it.

@@ -335,6 +335,9 @@ calls! {
     AddDevice = 361, META => approvals::AddDevice => accounts::DeviceCreated;
     // Served by the transport.
     AnnounceTunnel = 362, None => approvals::AnnounceTunnel => ();
+
+    PutHashed = 370, BLOCK => block::PutHashed => block::ChunkStored;
+    GetCached = 371, BLOCK => block::GetCached => Vec<u32>;
 }
 
 const META: Option<Role> = Some(Role::Meta);

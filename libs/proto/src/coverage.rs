@@ -1,11 +1,12 @@
 //! Which regions hold a piece of content, as recorded in a receipt.
 
+use serde::{Deserialize, Serialize};
 use types::RegionId;
 
 use crate::limits::REGION_COUNT_MAX;
 
 /// How many regions hold a chunk.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Copies {
     /// The writer's region.
     One = 1,

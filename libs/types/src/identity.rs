@@ -44,6 +44,11 @@ impl Identity {
         *self == Identity::Node(node)
     }
 
+    /// The node that it is, if it is one.
+    pub fn node(&self) -> Option<NodeId> {
+        if let Identity::Node(node) = self { Some(*node) } else { None }
+    }
+
     /// Checks that a certificate can name this identity; `Invalid` if not.
     pub fn check(&self) -> Result<()> {
         match self {

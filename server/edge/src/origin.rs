@@ -143,7 +143,13 @@ mod tests {
 
     fn caller(name: &str) -> Caller {
         let identity = Identity::parse(name).unwrap_or(Identity::Anonymous);
-        Caller { identity, pass: None, address: ([127, 0, 0, 1], 1).into(), transport: net::Transport::Tcp }
+        Caller {
+            identity,
+            pass: None,
+            address: ([127, 0, 0, 1], 1).into(),
+            transport: net::Transport::Tcp,
+            is_in_process: false,
+        }
     }
 
     #[tokio::test(start_paused = true)]

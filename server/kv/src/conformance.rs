@@ -330,3 +330,24 @@ fn prefix_end_bounds_the_prefix() {
     let end = String::from_utf8(prefix_end(b"a")).unwrap();
     assert_eq!(list(&kv, "a", &end, Order::Forward), "a=1 ab=2");
 }
+
+#[test]
+fn a_view_of_memory_never_mistakes_what_is_on_disk_for_absent() {
+    let dir = temp_dir();
+    let open = || RocksKv::open(dir.path(), Options::default()).unwrap();
+    let kv = open();
+    for value in ["old", "new"] {
+        kv.write(batch(&[("a", Some(value))]), Durability::Buffered).unwrap();
+        kv.flush().unwrap();
+    }
+    drop(kv);
+    let kv = open();
+    kv.write(batch(&[("b", Some("2"))]), Durability::Buffered).unwrap();
+    let view = kv.in_memory().unwrap();
+    assert_eq!(view.get(b"b").unwrap().unwrap(), "2");
+    assert_eq!(view.get(b"a").unwrap_err().kind(), ErrorKind::Unavailable);
+    let scan = view.scan(b"a", b"b", Order::Backward, &mut |_, _| std::ops::ControlFlow::Break(()));
+    assert_eq!(scan.unwrap_err().kind(), ErrorKind::Unavailable);
+    assert_eq!(kv.get(b"a").unwrap().unwrap(), "new");
+    assert_eq!(view.get(b"a").unwrap().unwrap(), "new");
+}

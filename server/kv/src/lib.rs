@@ -79,6 +79,10 @@ pub trait Kv: Read + Debug {
     }
     /// A snapshot of the current state.
     fn snapshot(&self) -> Arc<dyn Snapshot>;
+    /// The same store, for reads that must not block: they are `Unavailable` where they would need the disk.
+    fn in_memory(&self) -> Option<Arc<dyn Kv>> {
+        None
+    }
     /// Makes all earlier writes durable.
     fn flush(&self) -> Result<()>;
     /// About how many bytes the entries with `start <= key < end` take on disk (empty `end`: no bound).

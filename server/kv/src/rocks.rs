@@ -9,7 +9,7 @@ use bytes::Bytes;
 use env::disk::{Disk, RealDisk};
 use rocksdb::{
     BlockBasedIndexType, BlockBasedOptions, Cache, DB, DBCompressionType, DBRawIterator, FlushOptions,
-    IngestExternalFileOptions, ReadOptions, SstFileWriter, WriteBatch, WriteOptions,
+    IngestExternalFileOptions, ReadOptions, ReadTier, SstFileWriter, WriteBatch, WriteOptions,
 };
 use types::limits::{KIB, MIB};
 use types::{Error, Result};
@@ -41,6 +41,8 @@ pub struct RocksKv {
     options: Options,
     /// Number of the next file that is ingested.
     ingested: Arc<AtomicU64>,
+    /// False in the view of [`Kv::in_memory`].
+    reads_disk: bool,
 }
 
 struct RocksSnapshot {
@@ -58,12 +60,22 @@ impl RocksKv {
         let db = opened.map_err(|e| open_error(path, &e))?;
         remove_ingest_leftovers(path)?;
         reserve::ensure(path);
-        Ok(Self { db: Arc::new(db), options, ingested: Arc::default() })
+        Ok(Self { db: Arc::new(db), options, ingested: Arc::default(), reads_disk: true })
     }
 
     /// Where the store lives.
     pub fn path(&self) -> PathBuf {
         self.db.path().to_owned()
+    }
+
+    fn get_in_memory(&self, key: &[u8]) -> Result<Option<Bytes>> {
+        let mut read = ReadOptions::default();
+        read.set_read_tier(ReadTier::BlockCache);
+        match self.db.get_pinned_opt(key, &read).map_err(|e| rocks_error("get", &e))? {
+            // RocksDB's way of saying that the key may exist.
+            Some(value) if value.is_empty() => Err(Error::unavailable("the value is not in memory")),
+            value => Ok(value.map(|value| Bytes::copy_from_slice(&value))),
+        }
     }
 }
 
@@ -193,6 +205,9 @@ fn visit_all(mut iterator: DBRawIterator<'_>, order: Order, visit: &mut Visit<'_
 
 impl Read for RocksKv {
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>> {
+        if !self.reads_disk {
+            return self.get_in_memory(key);
+        }
         let value = self.db.get_pinned(key).map_err(|e| rocks_error("get", &e))?;
         Ok(value.map(|value| Bytes::copy_from_slice(&value)))
     }
@@ -201,7 +216,11 @@ impl Read for RocksKv {
         if is_empty_range(start, end) {
             return Ok(());
         }
-        visit_all(self.db.raw_iterator_opt(bounded(start, end)), order, visit)
+        let mut read = bounded(start, end);
+        if !self.reads_disk {
+            read.set_read_tier(ReadTier::BlockCache);
+        }
+        visit_all(self.db.raw_iterator_opt(read), order, visit)
     }
 }
 
@@ -246,6 +265,10 @@ impl Kv for RocksKv {
             std::mem::transmute::<rocksdb::Snapshot<'_>, rocksdb::Snapshot<'static>>(db.snapshot())
         };
         Arc::new(RocksSnapshot { snapshot, db: self.db.clone() })
+    }
+
+    fn in_memory(&self) -> Option<Arc<dyn Kv>> {
+        Some(Arc::new(Self { reads_disk: false, ..self.clone() }))
     }
 
     fn flush(&self) -> Result<()> {

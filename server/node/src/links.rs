@@ -123,8 +123,8 @@ impl Dial for OnBehalf {
         self.0.call(target, request, timeout).await.map_err(mask_node_rejection)
     }
 
-    fn is_local(&self, node: NodeId) -> bool {
-        self.0.is_local(node)
+    fn own_node(&self) -> Option<NodeId> {
+        self.0.own_node()
     }
 }
 

@@ -11,6 +11,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use env::Env;
+use env::budget::scaled;
 use extract::{Extractor, Sandbox};
 use kv::{Kv, RocksKv};
 use net::{
@@ -28,6 +29,8 @@ use crate::listeners::{Listeners, View};
 pub trait Platform: Send + Sync + Debug + 'static {
     /// Opens a store, creating it when missing.
     fn open_kv(&self, path: &Path) -> Result<Arc<dyn Kv>>;
+    /// Sets the process's memory budget. Simulated nodes share a process, and have none.
+    fn limit_memory(&self, _mib: u32) {}
 
     /// Attaches a node with this configuration and `credentials` to the network.
     fn appear(&self, config: &NodeConfig, credentials: &str) -> Result<Arc<dyn Presence>>;
@@ -126,6 +129,16 @@ pub trait Listener: Send + Sync {
     async fn shutdown(&self);
 }
 
+/// The requests that the memory budget allows.
+fn scaled_load() -> Load {
+    let mut load = Load::default();
+    for lane in [net::Lane::Nodes, net::Lane::Clients] {
+        let allowance = &mut load.lanes[lane as usize];
+        allowance.bytes = scaled(allowance.bytes);
+    }
+    load
+}
+
 /// RocksDB, sockets, and keys from the operating system's randomness.
 #[derive(Clone, Debug)]
 pub struct RealPlatform(pub Env);
@@ -133,7 +146,14 @@ pub struct RealPlatform(pub Env);
 #[async_trait]
 impl Platform for RealPlatform {
     fn open_kv(&self, path: &Path) -> Result<Arc<dyn Kv>> {
-        Ok(Arc::new(RocksKv::open(path, kv::Options::default())?))
+        let kv::Options { write_buffer_size, cache_size } = kv::Options::default();
+        let options =
+            kv::Options { write_buffer_size: scaled(write_buffer_size), cache_size: scaled(cache_size) };
+        Ok(Arc::new(RocksKv::open(path, options)?))
+    }
+
+    fn limit_memory(&self, mib: u32) {
+        env::budget::set(mib);
     }
 
     fn extractor(&self) -> Option<Arc<dyn Extractor>> {
@@ -160,7 +180,7 @@ impl Platform for RealPlatform {
     fn appear(&self, config: &NodeConfig, credentials: &str) -> Result<Arc<dyn Presence>> {
         let client_identity = ClientIdentity::from(&Credentials::from_pem(credentials)?);
         let listen =
-            ServerConfig { native: config.native, control: Some(config.control), load: Load::default() };
+            ServerConfig { native: config.native, control: Some(config.control), load: scaled_load() };
         Ok(Arc::new(RealPresence {
             env: self.0.clone(),
             listen,

@@ -91,6 +91,7 @@ impl Node {
     /// use, `Denied` if the certificate has expired.
     #[boxed]
     pub async fn start(env: Env, platform: Arc<dyn Platform>, config: NodeConfig) -> Result<Self> {
+        platform.limit_memory(config.memory_mib);
         let home = Arc::new(Home::find(&env, &config.data)?);
         let membership = home.membership()?;
         let presence = platform.appear(&config, &membership.credentials)?;

@@ -62,7 +62,9 @@ impl Storage {
 
     /// Accounts for decrypted bytes, unless too many are in memory.
     fn reserve(&self, size: usize) -> bool {
-        let add = |used: usize| Some(used + size).filter(|used| *used <= PLAINTEXT_MEMORY_SIZE);
+        let add = |used: usize| {
+            Some(used + size).filter(|used| *used <= env::budget::scaled(PLAINTEXT_MEMORY_SIZE))
+        };
         self.resident.fetch_update(Ordering::Relaxed, Ordering::Relaxed, add).is_ok()
     }
 }

@@ -52,6 +52,7 @@ impl SegmentFiles {
         };
         // Do I/O outside the lock, so that a hung disk does not block other callers.
         let file = self.disk.open(&segment::path(&self.root, number), OpenMode::Read)?;
+        file.skip_access_times();
         let mut open = self.lock();
         // This file may have been deleted meanwhile, and caching it would keep its disk space in use.
         if open.closed == closed {
@@ -60,8 +61,14 @@ impl SegmentFiles {
         Ok(file)
     }
 
+    /// The segment, if it is open.
+    pub(crate) fn opened(&self, number: u32) -> Option<Arc<dyn File>> {
+        self.lock().used(number)
+    }
+
     /// Sets the active segment.
     pub(crate) fn set_active(&self, number: u32, file: Arc<dyn File>) {
+        file.skip_access_times();
         let mut open = self.lock();
         open.active = Some(number);
         open.insert(number, file);

@@ -105,6 +105,13 @@ impl Health {
     }
 }
 
+impl Operation {
+    /// Ends it without counting its latency.
+    pub(crate) fn cancel(mut self) {
+        self.kind = Kind::Maintenance;
+    }
+}
+
 impl Drop for Operation {
     fn drop(&mut self) {
         self.health.pending().since.remove(&self.id);

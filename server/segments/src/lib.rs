@@ -9,6 +9,7 @@
 
 mod active;
 mod background;
+mod cached;
 mod change;
 mod committer;
 mod compact;
@@ -39,6 +40,7 @@ mod store;
 mod superblock;
 mod unsealed;
 
+pub use cached::CachedShard;
 pub use compact::Compacted;
 pub use health::{DiskFailures, is_slow};
 pub use identity::{DiskIdentity, hand_over, identify};

@@ -81,6 +81,7 @@ pub(crate) fn open_engine(
         disk,
         root,
         index,
+        uuid: superblock.uuid,
         superblock: Mutex::new(superblock),
         unsealed: Mutex::new(Unsealed::default()),
         compaction: Mutex::default(),

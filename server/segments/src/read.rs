@@ -15,7 +15,7 @@ use types::{Error, Result};
 
 use crate::index::{Entry, ShardState, index_unavailable};
 use crate::limits::RECORD_BLOCK_SIZE;
-use crate::record::{self, Blocks, HEADER_SIZE, Header};
+use crate::record::{self, Blocks, Flaw, HEADER_SIZE, Header};
 use crate::shared::Shared;
 use crate::superblock;
 
@@ -51,6 +51,18 @@ pub(crate) fn read_record(
     let table = reading.read(blocks.table_end - blocks.table_start, at + blocks.table_start as u64)?;
     blocks.check(&bytes, &table).map_err(|flaw| reading.damaged(flaw))?;
     Ok(bytes.slice(range.start - blocks.start..range.end - blocks.start))
+}
+
+pub(crate) fn parse_header(
+    shared: &Shared,
+    key: &ShardKey,
+    entry: &Entry,
+    bytes: &[u8],
+) -> Result<Header, Flaw> {
+    let bytes: &[u8; HEADER_SIZE] = bytes.try_into().expect("HEADER_SIZE bytes were read");
+    let header = Header::parse(bytes, shared.segment_id(entry.segment), entry.offset)?;
+    let same = header.key == *key && Entry::of(&header, entry.segment) == Some(*entry);
+    if same { Ok(header) } else { Err("another record is there") }
 }
 
 fn corrupt(key: &ShardKey, entry: &Entry, flaw: &str) -> Error {
@@ -136,11 +148,6 @@ impl Reading<'_> {
     }
 
     fn check_header(&self, bytes: &[u8]) -> Result<Header> {
-        let bytes: &[u8; HEADER_SIZE] = bytes.try_into().expect("HEADER_SIZE bytes were read");
-        let segment_id = self.shared.segment_id(self.entry.segment);
-        let header =
-            Header::parse(bytes, segment_id, self.entry.offset).map_err(|flaw| self.damaged(flaw))?;
-        let same = header.key == *self.key && Entry::of(&header, self.entry.segment) == Some(*self.entry);
-        if same { Ok(header) } else { Err(self.damaged("another record is there")) }
+        parse_header(self.shared, self.key, self.entry, bytes).map_err(|flaw| self.damaged(flaw))
     }
 }

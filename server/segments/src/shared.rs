@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use env::{Disk, Space};
 use proto::block::ShardKey;
-use types::{Error, ErrorKind, Result};
+use types::{DiskUuid, Error, ErrorKind, Result};
 
 use crate::compaction_state::Compaction;
 use crate::files::SegmentFiles;
@@ -26,6 +26,8 @@ pub(crate) struct Shared {
     pub(crate) disk: Arc<dyn Disk>,
     pub(crate) root: PathBuf,
     pub(crate) index: ShardIndex,
+    /// Also in the superblock, whose lock is held while it is written.
+    pub(crate) uuid: DiskUuid,
     pub(crate) superblock: Mutex<Superblock>,
     pub(crate) files: SegmentFiles,
     pub(crate) unsealed: Mutex<Unsealed>,
@@ -79,7 +81,7 @@ impl Shared {
     }
 
     pub(crate) fn segment_id(&self, segment: u32) -> SegmentId {
-        let disk = self.superblock().uuid.0[..8].try_into().expect("a uuid has 16 bytes");
+        let disk = self.uuid.0[..8].try_into().expect("a uuid has 16 bytes");
         SegmentId { disk, segment }
     }
 
@@ -150,9 +152,14 @@ impl Shared {
         Ok(space)
     }
 
+    /// Whether an operation has been pending for so long that the next one may hang too.
+    pub(crate) fn may_hang(&self) -> bool {
+        self.health.oldest() > DISK_SPACE_SKIP_AFTER
+    }
+
     /// Queries free space, unless the disk may be hung.
     pub(crate) fn refresh_space(&self) -> Result<()> {
-        match self.health.oldest() > DISK_SPACE_SKIP_AFTER {
+        match self.may_hang() {
             true => Ok(()),
             false => self.query_space().map(drop),
         }

@@ -15,6 +15,7 @@ use tokio::sync::oneshot;
 use types::limits::DISK_READ_TIMEOUT;
 use types::{ChunkId, ChunkKey, DiskId, DiskUuid, Error, ErrorKind, Generation, Result};
 
+use crate::cached::CachedShard;
 use crate::change::Change;
 use crate::committer::Committer;
 use crate::compact::{self, Compacted};
@@ -155,6 +156,12 @@ impl DiskStore {
         generation: Option<Generation>,
         range: Option<Range<u32>>,
     ) -> Result<ShardFound> {
+        if range.is_none()
+            && let Some(shard) = self.find_cached(chunk, slot, generation)
+            && let Some(bytes) = shard.read(&self.shared)
+        {
+            return Ok(ShardFound { key: shard.key, meta: shard.meta(), size: bytes.len() as u32, bytes });
+        }
         let committer = self.committer.clone();
         let read = self.blocking(move |shared| {
             loop {
@@ -198,6 +205,16 @@ impl DiskStore {
             tracing::error!("disk {}: could not record a loss: {failed}", self.shared.root.display());
         }
         Err(error)
+    }
+
+    /// Like [`DiskStore::get_shard`], but only looks the shard up, and only in memory. It does not block.
+    pub fn find_cached(
+        &self,
+        chunk: ChunkKey,
+        slot: Option<u8>,
+        generation: Option<Generation>,
+    ) -> Option<CachedShard> {
+        CachedShard::find(&self.shared, chunk, slot, generation)
     }
 
     /// Whether the index lists the shard. Its bytes are not checked.

@@ -56,13 +56,37 @@ impl<'a> Frames<'a> {
 
     /// Decrypts a range, clamped to the payload. `parts` are all of the payload, in order.
     pub(super) fn open(&self, parts: &[impl AsRef<[u8]>], range: Range<usize>) -> Result<Bytes> {
-        let size = parts.iter().map(|part| part.as_ref().len()).sum::<usize>() - SEALED_HEADER_SIZE;
+        let span = self.span(parts.iter().map(|part| part.as_ref().len()).sum(), range)?;
+        self.decrypt(parts, SEALED_HEADER_SIZE + span.bytes().start, &span)
+    }
+
+    /// Replaces the payload that begins at `start` by its plaintext. Each frame moves down over the tags before it.
+    pub(super) fn open_in_place(&self, bytes: &mut Vec<u8>, start: usize) -> Result<()> {
+        let sealed = &mut bytes[start..];
+        let Span { size, count, .. } = self.span(sealed.len(), 0..usize::MAX)?;
+        for index in 0..count {
+            let end = sealed.len().min(SEALED_HEADER_SIZE + (index + 1) * FRAME_SIZE);
+            let gap = SEALED_HEADER_SIZE + index * SEALED_TAG_SIZE;
+            self.open_frame((index, count), &mut sealed[index * SEALED_FRAME_SIZE..end], gap)?;
+        }
+        bytes.truncate(start + size);
+        Ok(())
+    }
+
+    /// Decrypts the frame that follows `gap` bytes to the start of `bytes`.
+    fn open_frame(&self, (index, count): (usize, usize), bytes: &mut [u8], gap: usize) -> Result<()> {
+        let opened = self.cipher.open_within(nonce(index, count), Aad::from(&self.header), bytes, gap..);
+        opened.map(drop).map_err(|_| self.damaged(&format!("cannot decrypt frame {index} of {count}")))
+    }
+
+    /// The frames of a range, in a payload of `sealed_size` bytes with its header.
+    fn span(&self, sealed_size: usize, range: Range<usize>) -> Result<Span> {
+        let size = sealed_size - SEALED_HEADER_SIZE;
         let count = size.div_ceil(FRAME_SIZE);
         if count == 0 || size - (count - 1) * FRAME_SIZE < SEALED_TAG_SIZE {
             return Err(self.damaged(&format!("{size} bytes is not a valid length for frames")));
         }
-        let span = Span::of(size - count * SEALED_TAG_SIZE, range);
-        self.decrypt(parts, SEALED_HEADER_SIZE + span.bytes().start, &span)
+        Ok(Span::of(size - count * SEALED_TAG_SIZE, range))
     }
 
     /// Decrypts a range, given only the frames that cover it.
@@ -81,10 +105,7 @@ impl<'a> Frames<'a> {
         for (index, from) in span.frames.clone().zip((start..end).step_by(FRAME_SIZE)) {
             let at = payload.len();
             append(&mut payload, parts, from..end.min(from + FRAME_SIZE));
-            let (nonce, aad) = (nonce(index, count), Aad::from(&self.header));
-            if self.cipher.open_in_place(nonce, aad, &mut payload[at..]).is_err() {
-                return Err(self.damaged(&format!("cannot decrypt frame {index} of {count}")));
-            }
+            self.open_frame((index, count), &mut payload[at..], 0)?;
             payload.truncate(payload.len() - SEALED_TAG_SIZE);
         }
         Ok(Bytes::from(payload).slice(span.wanted()))

@@ -222,3 +222,15 @@ proptest! {
         }
     }
 }
+
+fn open_range(key: &SealKey, id: &ChunkId, sealed: &[u8], offset: usize, count: usize) -> Result<Bytes> {
+    open_parts(key, id, &[sealed], offset..offset.saturating_add(count))
+}
+
+/// Both ways to open a whole payload, which must agree.
+fn open(key: &SealKey, id: &ChunkId, sealed: &[u8]) -> Result<Bytes> {
+    let opened = super::open(key, id, sealed);
+    let mut bytes = [b"before", sealed].concat();
+    assert_eq!(open_in_place(key, id, &mut bytes, 6).map(|()| Bytes::from(bytes).slice(6..)), opened);
+    opened
+}

@@ -23,7 +23,7 @@ const WINDOW_SIZE: usize = u64::BITS as usize;
 /// Number of parallel chains. With more, their hashes do not fit in registers.
 const LANES: usize = 4;
 /// Bytes per lane: much larger than [`WINDOW_SIZE`], but cheap to search again when a lane contains a cut.
-const LANE_SIZE: usize = 4 * KIB;
+const LANE_SIZE: usize = 2 * KIB;
 
 /// The search for the end of one chunk. It resumes where it stopped when more of the chunk has arrived.
 #[derive(Debug)]
@@ -50,15 +50,23 @@ impl Scan {
         let end = bytes.len() & !1;
         self.done = self.done.max(rule.min);
         let (strict, relaxed) = v2020::select_masks(rule.avg, NORMALIZATION);
+        let is_complete = bytes.len() == rule.max || is_last;
         for (limit, mask) in [(rule.avg.min(end), strict), (end, relaxed)] {
             if self.done < limit {
-                if let Some(index) = self.find(&bytes[self.done..limit], mask) {
+                // Less than a block is slow to search, so it waits for the bytes that follow.
+                let is_open = !is_complete && limit == end;
+                let size = limit - self.done;
+                let size = if is_open { size - size % (LANES * LANE_SIZE) } else { size };
+                if let Some(index) = self.find(&bytes[self.done..][..size], mask) {
                     return Some(self.done + index);
                 }
-                self.done = limit;
+                self.done += size;
+                if is_open {
+                    break;
+                }
             }
         }
-        (bytes.len() == rule.max || is_last).then_some(bytes.len())
+        is_complete.then_some(bytes.len())
     }
 
     /// Index of the first byte of `piece` at which the hash, after that byte, has no bit of `mask`.

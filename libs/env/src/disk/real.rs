@@ -160,6 +160,27 @@ impl File for RealFile {
         Ok(read)
     }
 
+    #[cfg(target_os = "linux")]
+    fn read_cached(&self, bytes: &mut Vec<u8>, count: usize, offset: u64) -> bool {
+        bytes.reserve(count);
+        let part = libc::iovec { iov_base: bytes.spare_capacity_mut().as_mut_ptr().cast(), iov_len: count };
+        // SAFETY: preadv2 writes at most `count` bytes into the spare capacity.
+        let read =
+            unsafe { libc::preadv2(self.0.as_raw_fd(), &part, 1, offset as libc::off_t, libc::RWF_NOWAIT) };
+        let is_complete = usize::try_from(read) == Ok(count);
+        if is_complete {
+            // SAFETY: preadv2 has filled this many bytes after the old length.
+            unsafe { bytes.set_len(bytes.len() + count) };
+        }
+        is_complete
+    }
+
+    #[cfg(target_os = "linux")]
+    fn skip_access_times(&self) {
+        // Only the file's owner may.
+        let _ = rustix::fs::fcntl_setfl(&self.0, rustix::fs::OFlags::NOATIME);
+    }
+
     fn write_at(&self, parts: &[&[u8]], mut offset: u64) -> io::Result<()> {
         /// Maximum number of buffers per system call; Linux accepts 1024.
         const PART_COUNT_MAX: usize = 512;

@@ -92,7 +92,11 @@ async fn secure(
         Ok(Ok(stream)) => {
             let (_, session) = stream.get_ref();
             let (identity, serial) = tls::peer_of(session.peer_certificates()).ok()?;
-            return Some((stream, Caller { identity, pass: None, address, transport }, serial));
+            return Some((
+                stream,
+                Caller { identity, pass: None, address, transport, is_in_process: false },
+                serial,
+            ));
         }
         Ok(Err((error, socket))) => (explain::from_io(&error), socket),
         Err(time::Elapsed) => return None,

@@ -86,7 +86,7 @@ async fn serve_until_revoked(
         return accepted.close(REJECTED, b"no identity");
     };
     let address = accepted.remote_address();
-    let caller = Caller { identity, pass: None, address, transport: Transport::Quic };
+    let caller = Caller { identity, pass: None, address, transport: Transport::Quic, is_in_process: false };
     tokio::select! {
         () = connection(accepted.clone(), caller, dispatcher, stop) => {}
         () = own.revocation_watcher(serial).wait() => accepted.close(REJECTED, b"the certificate was revoked"),

@@ -13,7 +13,7 @@ use types::limits::{OBJECT_PAGE_COUNT_MAX, PART_SIZE_MIN};
 use types::{ErrorCode, Millis, NamespaceName, ObjectKey, ObjectVersion, VersionId};
 
 use super::app_state::{AppState, bucket_name};
-use super::body::{self, ALGORITHMS, Incoming, checksum_fields};
+use super::body::{self, ALGORITHMS, checksum_fields};
 use super::encryption;
 use super::error::{default_message, to_s3_error};
 use super::events::Event;
@@ -25,7 +25,7 @@ use super::upload::{part_number, upload_id};
 use super::{address, conflict, convert, object};
 use crate::session_cache::{Session, with_bucket};
 
-/// Largest upload that can be re-read within a few seconds, so that it needs no keep-alives.
+/// Largest upload that can be joined within a few seconds, so that it needs no keep-alives.
 const KEEPALIVE_THRESHOLD: u64 = 256 << 20;
 
 /// The multipart ETag: a hash of the concatenated part ETags, plus the part count.
@@ -208,7 +208,7 @@ pub async fn complete(
         let about = Details { etag: etag.clone(), fields: all, ..Details::default() };
         let app = app.clone();
         let store = async move {
-            let done = as_file(&app, &session, (&name, &key, upload), condition, about).await?;
+            let done = as_file(&session, (&name, &key, upload), condition, about).await?;
             publish(&app, &rules, &request, (size, &etag, done));
             Ok(respond(&app, &request, &etag, done, (&initial, &fields)))
         };
@@ -290,9 +290,8 @@ fn respond(
     response
 }
 
-/// Completes an upload as a file by re-reading its parts into one manifest.
+/// Completes an upload as a file by joining its parts into one manifest.
 async fn as_file(
-    app: &AppState,
     session: &Session,
     (name, key, upload): (&NamespaceName, &ObjectKey, VersionId),
     condition: Condition,
@@ -307,8 +306,7 @@ async fn as_file(
             "folder buckets do not support multipart uploads with a separate encryption key: use a single request"
         ));
     }
-    let body = Incoming::internal(opened.range.1, convert::body(bucket.read(opened, None)), None)?;
-    let (content, _) = body::store(app, &bucket, body, None).await?;
+    let content = bucket.join(opened).await.map_err(to_s3_error)?;
     let put = ObjectOp::Put { key: key.clone(), condition, content, about };
     bucket.store_uploaded(upload, put).await.map_err(to_s3_error)
 }

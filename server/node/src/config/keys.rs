@@ -98,6 +98,14 @@ pub(super) const KEYS: &[Key] = &[
         show: |config| path_text(&config.ca_file),
     },
     Key {
+        name: "memory_mib",
+        allowed: "a number of MiB, at least 512",
+        set: |config, raw| {
+            store(&mut config.memory_mib, raw.number().filter(|mib| *mib >= types::limits::MEMORY_MIB_MIN))
+        },
+        show: |config| number(config.memory_mib),
+    },
+    Key {
         name: "cluster.profile",
         allowed: "k+m such as \"4+2\"",
         set: |config, raw| store(&mut config.cluster.profile, raw.profile()),

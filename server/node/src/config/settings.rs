@@ -69,6 +69,8 @@ pub struct NodeConfig {
     pub gc_backups: String,
     /// Number of backups to keep.
     pub gc_backups_kept: u32,
+    /// The budget for caches, queues and transfers.
+    pub memory_mib: u32,
     /// Megabits per second that the node grants to background downloads; 0 is unlimited.
     pub sync_download_mbps: u32,
     /// Log entries retained per partition for lagging voters. Set only by the simulator.
@@ -265,6 +267,7 @@ impl Default for NodeConfig {
             gc_grace: GC_GRACE_DEFAULT,
             gc_backups: String::new(),
             gc_backups_kept: BACKUP_KEPT_COUNT_DEFAULT,
+            memory_mib: types::limits::MEMORY_MIB_DEFAULT,
             sync_download_mbps: DOWNLOAD_MBPS_DEFAULT,
             log_tail_count: LOG_TAIL_COUNT_MAX,
         }

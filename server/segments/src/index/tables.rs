@@ -47,6 +47,11 @@ impl Tables {
         Self { kv }
     }
 
+    /// The same tables, for lookups that fail where they would need the disk.
+    pub(crate) fn in_memory(&self) -> Option<Self> {
+        self.kv.in_memory().map(Self::new)
+    }
+
     pub(crate) fn is_same(&self, other: &Tables) -> bool {
         Arc::ptr_eq(&self.kv, &other.kv)
     }
