@@ -11,6 +11,7 @@ from pathlib import Path
 
 import browser
 import builds
+import distance
 import drive
 import files
 import find
@@ -29,6 +30,7 @@ DRIVERS = {
     "sync-scale": sync.run_at_scale,
     "sync-rescan": sync.run_rescan,
     "office": office.run,
+    "distance": distance.run,
     "idle": office.run_idle,
     "drive": drive.run,
     "recovery": recovery.run,

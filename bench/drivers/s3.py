@@ -103,12 +103,27 @@ def cell(case: str, runs: list[Any]) -> str:
     return f"{median('per_second'):,.0f}/s, p50 {median('p50_ms'):.1f} ms, p99 {median('p99_ms'):.1f} ms"
 
 
+def print_limits(ours: dict[str, list[Any]]) -> None:
+    """The rates if the server paid only for the required passes, and the load generator what it just has."""
+    with scratch() as sandbox:
+        table = sandbox.run(binary("bench"), "--only", "passes", "--runs", RUNS, "--dir", sandbox.directory).text
+    print(table[table.index("###") :])
+    for case, verb in (("parts64m", "put"), ("get64m", "get")):
+        if runs := ours.get(case):
+            passes = float(table.split(f"{verb}: all passes |")[1].split()[0])
+            client = statistics.median(figures["cpu_seconds"] * 1e9 / figures["bytes"] for figures in runs)
+            limit = 1000 * len(os.sched_getaffinity(0)) / (passes + client)
+            share = statistics.median(figures["mb_per_second"] for figures in runs) / limit
+            print(f"{case}: limit {limit:,.0f} MB/s with {client:.2f} core-s/GB for the client; reached {share:.0%}")
+
+
 def run() -> None:
     starts = {"minio": start_minio, "weed": start_seaweedfs}
     peers = [peer for peer in starts if peer in PEERS and shutil.which(peer)]
     if missing := sorted(set(PEERS) - set(peers)):
         print(f"bench: without {', '.join(missing)}; conda-forge has minio-server and seaweedfs", file=sys.stderr)
     print_load()
+    ours = {}
     with private_network(), scratch() as sandbox:
         systems = [start_cloudsync(sandbox), *(starts[peer](sandbox) for peer in peers)]
         idle = [system.megabytes("VmRSS") for system in systems]
@@ -119,7 +134,9 @@ def run() -> None:
             found: dict[str, list[Any]] = {system.name: [] for system in systems}
             for system in systems * RUNS:
                 found[system.name] += measure(system, case)
+            ours[case] = found[systems[0].name]
             print(f"| {case} | {' | '.join(cell(case, runs) for runs in found.values())} |", flush=True)
         peaks = [system.megabytes("VmHWM") for system in systems]
         cells = [f"{first} at first, {peak} at most" for first, peak in zip(idle, peaks, strict=True)]
         print(f"| memory | {' | '.join(cells)} |")
+    print_limits(ours)

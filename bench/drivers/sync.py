@@ -100,8 +100,8 @@ class Syncthing(Peer):
     def start(self) -> None:
         homes, ids = [self.work / "home-a", self.work / "home-b"], []
         for home in homes:
-            self.sandbox.run("syncthing", "generate", "--home", home, "--no-default-folder", "--skip-port-probing")
-            ids.append(self.sandbox.run("syncthing", "serve", "--home", home, "--device-id").text.strip())
+            self.sandbox.run("syncthing", "generate", "--home", home, "--no-port-probing")
+            ids.append(self.sandbox.run("syncthing", "device-id", "--home", home).text.strip())
         addresses = ["tcp://127.0.0.1:22001", "tcp://127.0.0.1:22002"]
         members = "".join(f'<device id="{id}"/>' for id in ids)
         devices = "".join(
@@ -314,11 +314,20 @@ def rescan(peer: CloudSync) -> None:
         sys.exit("bench: the rescan is slower than its limit")
 
 
+def has_syncthing_2() -> bool:
+    """Debian 12 has version 1."""
+    with scratch() as sandbox:
+        return bool(shutil.which("syncthing")) and "syncthing v1." not in sandbox.run("syncthing", "--version")
+
+
 def run() -> None:
     kinds = {"cloudsync": CloudSync, "syncthing": Syncthing, "unison": Unison, "rsync": Rsync}
     names = os.environ.get("PEERS", "").split() or list(kinds)
     if unknown := set(names) - set(kinds):
         sys.exit(f"bench: PEERS may contain {', '.join(kinds)}, but not {unknown.pop()}")
+    if "syncthing" in names and not has_syncthing_2():
+        print("bench: without Syncthing 2; conda-forge has syncthing", file=sys.stderr)
+        names.remove("syncthing")
     require(*(name for name in names if name != "cloudsync"))
     print_load()
     rows: dict[str, dict[str, list[Cost]]] = {}

@@ -3,6 +3,7 @@
 mod disk;
 mod kernel;
 mod network;
+pub mod passes;
 
 use types::Result;
 

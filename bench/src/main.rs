@@ -123,6 +123,9 @@ async fn measure_all(bench: Bench, mut report: Report) -> Result<Report> {
     if bench.plan.has(Part::Limits) {
         report.add_limits(&limits::measure(&bench).await?);
     }
+    if bench.plan.has(Part::Passes) {
+        report.add("Required passes", limits::passes::measure(&bench).await?);
+    }
     for (part, kind) in [(Part::Cluster, Kind::Cluster), (Part::Embedded, Kind::Embedded)] {
         if bench.plan.has(part) {
             let deployment = Deployment::start(&bench, kind).await?;

@@ -13,6 +13,8 @@ pub use block::BlockPlan;
 pub enum Part {
     /// Disk, network and CPU without CloudSync
     Limits,
+    /// The CPU time that a put and a get through S3 cannot do without
+    Passes,
     /// Eight nodes, 4+2
     Cluster,
     /// One process, six disks, 4+2
@@ -83,8 +85,9 @@ pub struct Plan {
     parts: Vec<Part>,
 }
 
-const ALL: [Part; 8] = [
+const ALL: [Part; 9] = [
     Part::Limits,
+    Part::Passes,
     Part::Cluster,
     Part::Embedded,
     Part::Meta,

@@ -37,10 +37,17 @@ def test_every_benchmark_runs_at_a_tiny_size(sandbox):
     assert "leader: apply" in bench("--only", "meta", "--trace"), "bench traces a commit through all its steps"
 
 
-def instructions(sandbox, requests, batch):
+def instructions(sandbox, *workload):
     callgrind = sandbox.program("valgrind", "--tool=callgrind", "--callgrind-out-file=/dev/null")
-    result = callgrind(os.environ.get("SIM_BIN") or binary("sim"), "commits", "--requests", requests, "--batch", batch)
+    result = callgrind(os.environ.get("SIM_BIN") or binary("sim"), *workload)
     return int(re.search(r"Collected : (\d+)", result.output)[1])
+
+
+def check_cost(cost, baseline, unit):
+    version = subprocess.check_output(["rustc", "--version"], cwd=ROOT, text=True).split()[1]
+    if (toolchain := f"{version} {platform.machine()}") != TOOLCHAIN:
+        pytest.skip(f"{cost} instructions per {unit}; the baseline is for Rust {TOOLCHAIN}, not {toolchain}")
+    assert cost <= baseline * 1.1, f"{cost} instructions per {unit}, baseline {baseline}"
 
 
 @pytest.mark.release
@@ -53,11 +60,18 @@ def test_a_commit_costs_at_most_a_tenth_more_instructions_than_the_baseline(sand
     It covers everything except RocksDB, TLS and the kernel. Update the baseline, in instructions per file, when a
     change makes commits cheaper or is worth its cost.
     """
-    cost = (instructions(sandbox, requests, batch) - instructions(sandbox, 0, 1)) // (requests * batch)
-    version = subprocess.check_output(["rustc", "--version"], cwd=ROOT, text=True).split()[1]
-    if (toolchain := f"{version} {platform.machine()}") != TOOLCHAIN:
-        pytest.skip(f"{cost} instructions per file; the baseline is for Rust {TOOLCHAIN}, not {toolchain}")
-    assert cost <= baseline * 1.1, f"{cost} instructions per file, baseline {baseline}"
+    loaded, idle = (instructions(sandbox, "commits", "--requests", count, "--batch", batch) for count in (requests, 0))
+    check_cost((loaded - idle) // (requests * batch), baseline, "file")
+
+
+@pytest.mark.release
+def test_a_put_and_a_get_cost_at_most_a_tenth_more_instructions_than_the_baselines(sandbox):
+    """As for commits, with 2+1 on three nodes. The front ends and the reading of cached runs are not covered."""
+    idle, put, both = (
+        instructions(sandbox, "transfers", "--mib", mib, "--reads", reads) for mib, reads in [(0, 0), (32, 0), (32, 1)]
+    )
+    check_cost((put - idle) * 32, 1, "GiB put")
+    check_cost((both - put) * 32, 1, "GiB read")
 
 
 def test_nodes_are_restarted_while_their_killed_processes_are_still_exiting(cluster):

@@ -77,6 +77,15 @@ pub async fn measure(bench: &Bench) -> Result<DiskLimits> {
     })
 }
 
+/// CPU seconds per GB of writing with eviction, in each run.
+pub async fn measure_cpu(bench: &Bench) -> Result<Vec<f64>> {
+    let size = bench.plan.probe_size;
+    let written =
+        run(bench, Pattern { name: "cpu", files: FILE_COUNT, block: MIB, size, uncache: true }).await?;
+    bench.env.disk.remove_dir_all(&bench.scratch.join(DIR))?;
+    Ok(written.iter().map(|written| written.cpu_per_gb).collect())
+}
+
 async fn run(bench: &Bench, pattern: Pattern) -> Result<Vec<WriteRates>> {
     let (disk, runs) = (bench.env.disk.clone(), bench.plan.runs);
     let dir = bench.scratch.join(DIR).join(pattern.name);

@@ -100,7 +100,7 @@ fn measure_on_this_thread(runs: usize, size: usize) -> Result<CpuLimits> {
 
 /// Uses a fixed chunk id, since hashing is measured separately.
 fn seal(key: &SealKey, chunk: &Bytes) -> Bytes {
-    let stored = Stored { bytes: chunk.clone(), compressed: false };
+    let stored = Stored::as_is(chunk.clone());
     chunk::sealed::seal(key, &FIXED_ID, &stored)
 }
 

@@ -95,6 +95,15 @@ class Host:
         """Lets the host reach our loopback addresses, with loopback's MTU. Each host needs its own number."""
         network = f"10.77.{number}"
         self._connect(f"{network}.2", mtu=65535)
+        self._route_loopback(network)
+
+    def share_loopback_over(self, far_end: str, number: int) -> None:
+        """Like `share_loopback`, over existing devices: `self.link`, and this one, which moves to the host."""
+        self._ip("link", "set", far_end, "name", "uplink", "netns", self._pid)
+        self._bring_up(f"10.77.{number}.2")
+        self._route_loopback(f"10.77.{number}")
+
+    def _route_loopback(self, network: str) -> None:
         self._ip("address", "add", f"{network}.1/24", "dev", self.link)
         route_localnet = self.sandbox.program("tee", "/proc/sys/net/ipv4/conf/all/route_localnet")
         route_localnet(stdin="1")
@@ -110,6 +119,9 @@ class Host:
     def _connect(self, address: str, mtu: int) -> None:
         far_end = ("name", "uplink", "mtu", mtu, "netns", self._pid)
         self._ip("link", "add", self.link, "mtu", mtu, "type", "veth", "peer", *far_end)
+        self._bring_up(address)
+
+    def _bring_up(self, address: str) -> None:
         self.reconnect()
         self.runs(self._ip)("address", "add", f"{address}/24", "dev", "uplink")
         self.runs(self._ip)("link", "set", "uplink", "up")

@@ -12,6 +12,7 @@ mod outcome;
 mod progress;
 mod seeds;
 mod shrink;
+mod transfers;
 
 use std::process::ExitCode;
 
@@ -74,6 +75,15 @@ enum Command {
         #[arg(long, default_value_t = 1)]
         batch: usize,
     },
+    /// Store and read one file on a healthy cluster, for counting instructions
+    Transfers {
+        /// Its size in MiB, at most 32
+        #[arg(long)]
+        mib: usize,
+        /// How often it is read
+        #[arg(long, default_value_t = 0)]
+        reads: usize,
+    },
     /// Plant bugs, one at a time, and report which are found
     Mutants {
         /// Seeds per bug
@@ -93,6 +103,7 @@ fn main() -> ExitCode {
         Command::Batch { seeds, first, twice, args } => batch::all(first, seeds, twice, &args),
         Command::Shrink { seed, args } => shrink::shrink(seed, &args),
         Command::Commits { requests, batch } => commits::run(requests, batch).map(|()| true),
+        Command::Transfers { mib, reads } => transfers::run(mib, reads).map(|()| true),
         Command::Mutants { seeds, only, args } => mutants::run(seeds, &only, &args),
     };
     match done {

@@ -70,6 +70,7 @@ pub async fn measure(target: &Target, load: &Load, case: Case) -> Result<String>
         });
     }
     let (started, time) = (now(), load.time);
+    let used_before = cpu_seconds();
     let interval = load.rate.map(|rate| Duration::from_secs(1) * clients as u32 / rate);
     let mut all = JoinSet::new();
     for (index, mut worker) in workers.into_iter().enumerate() {
@@ -111,9 +112,16 @@ pub async fn measure(target: &Target, load: &Load, case: Case) -> Result<String>
     let line = json!({
         "case": name, "per_second": count as f64 / seconds, "mb_per_second": bytes as f64 / 1e6 / seconds, "p50_ms": p50,
         "p99_ms": p99, "requests": count, "bytes": bytes, "seconds": seconds, "errors": errors.len(),
+        "cpu_seconds": cpu_seconds() - used_before,
         "error": errors.first().map(ToString::to_string),
     });
     Ok(line.to_string())
+}
+
+/// The CPU time of the load generator itself.
+fn cpu_seconds() -> f64 {
+    let (user, system) = env::process::cpu_seconds();
+    user + system
 }
 
 /// Data prepared before timing starts.
