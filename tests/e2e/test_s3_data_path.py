@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from harness.damage import flip
-from harness.s3 import MIB, announced_gateway, begin_upload, complete, new_bucket, read
+from harness.s3 import MIB, announced_gateway, begin_upload, complete, new_bucket, read, refusal
 
 
 def counter(process, file, name):
@@ -72,8 +72,7 @@ def test_a_damaged_shard_in_the_page_cache_is_noticed_and_not_served(cluster):
 )
 @pytest.mark.parametrize("make", [os.urandom, bytes], ids=["noise", "zeros"])
 def test_a_file_that_came_in_parts_equals_one_that_came_whole(node, ann, s3, sizes, make):
-    name, parts = f"folder-{os.urandom(4).hex()}", [make(size) for size in sizes]
-    node.admin("admin", "namespace", "create", name, "--owner", "user/ann")
+    name, parts = new_folder_bucket(node), [make(size) for size in sizes]
     upload = begin_upload(s3, name, "parts")
     complete(s3, upload, *(s3.upload_part(**upload, PartNumber=n, Body=part) for n, part in enumerate(parts, 1)))
     assert read(s3, name, "parts") == b"".join(parts)
@@ -114,3 +113,58 @@ def test_stalled_downloads_stay_within_the_memory_budget_and_stop_nobody(cluster
         assert read(s3, bucket, "k") == data
         s3.put_object(Bucket=bucket, Key="other", Body=chance.randbytes(16 * MIB))
         assert counter(cluster.server, "status", "VmHWM") * 1024 < (512 + 200) * MIB
+
+
+@pytest.fixture(params=["objects", "files"])
+def any_bucket(request, node, s3):
+    return new_bucket(s3) if request.param == "objects" else new_folder_bucket(node)
+
+
+def new_folder_bucket(node):
+    name = f"folder-{os.urandom(4).hex()}"
+    node.admin("admin", "namespace", "create", name, "--owner", "user/ann")
+    return name
+
+
+def complete_with(s3, upload, tags):
+    parts = [{"PartNumber": number, "ETag": tag} for number, tag in tags.items()]
+    return s3.complete_multipart_upload(**upload, MultipartUpload={"Parts": parts})
+
+
+@pytest.mark.parametrize("listed", [[1], [1, 3], [2, 3], [1, 2], [4], [2, 5], [5]], ids=str)
+def test_only_the_listed_parts_are_stored(s3, any_bucket, listed):
+    upload = begin_upload(s3, any_bucket, "k")
+    parts = dict(enumerate(map(os.urandom, [5 * MIB, 5 * MIB + 1, 9000, 100, 0]), 1))
+    tags = {number: s3.upload_part(**upload, PartNumber=number, Body=part)["ETag"] for number, part in parts.items()}
+    complete_with(s3, upload, {number: tags[number] for number in listed})
+    assert read(s3, any_bucket, "k") == b"".join(parts[number] for number in listed)
+
+
+def test_a_completion_must_name_the_parts_as_they_are_and_can_be_repeated(s3, any_bucket):
+    upload = begin_upload(s3, any_bucket, "k")
+    old, new = (s3.upload_part(**upload, PartNumber=1, Body=body)["ETag"] for body in (b"old", b"new"))
+    for tags in ({1: old}, {2: new}, {1: new, 2: new}):
+        assert "InvalidPart" in refusal(complete_with, s3, upload, tags)
+    with ThreadPoolExecutor(4) as pool:
+        answers = list(pool.map(lambda _: complete_with(s3, upload, {1: new}), range(4)))
+    assert len({answer["ETag"] for answer in [*answers, complete_with(s3, upload, {1: new})]}) == 1
+    assert read(s3, any_bucket, "k") == b"new"
+    assert "NoSuchUpload" in refusal(complete_with, s3, upload, {1: old})
+    aborted = begin_upload(s3, any_bucket, "other")
+    s3.abort_multipart_upload(**aborted)
+    assert "NoSuchUpload" in refusal(complete_with, s3, aborted, {1: new})
+
+
+def test_a_file_that_asks_for_a_named_key_stays_readable_outside_s3(node, ann, s3):
+    name, named = new_folder_bucket(node), {"ServerSideEncryption": "aws:kms", "SSEKMSKeyId": "k1"}
+    assert s3.put_object(Bucket=name, Key="whole", Body=b"hello", **named)["ServerSideEncryption"] == "AES256"
+    upload = begin_upload(s3, name, "parts", **named)
+    complete(s3, upload, s3.upload_part(**upload, PartNumber=1, Body=b"hello"))
+    for key in ("whole", "parts"):
+        assert ann("--namespace", name, "cat", f"/{key}").text == "hello"
+    own = {"SSECustomerAlgorithm": "AES256", "SSECustomerKey": "k" * 32}
+    assert 501 in refusal(begin_upload, s3, name, "secret", **own), "before any part is sent"
+    s3.put_object(Bucket=name, Key="secret", Body=b"hello", **own)
+    source = {f"CopySource{field}": value for field, value in own.items()}
+    s3.copy_object(Bucket=name, Key="secret", CopySource=f"{name}/secret", MetadataDirective="REPLACE", **source)
+    assert ann("--namespace", name, "cat", "/secret").text == "hello"

@@ -4,16 +4,18 @@
 //! and goes on until it meets one of the next part's boundaries. The file gets the chunks of a single upload.
 
 use std::collections::VecDeque;
+use std::ops::Range;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use chunk::manifest::ChunkRef;
 use chunk::split::{SplitRule, Splitter};
-use proto::buckets::{ObjectOpened, Piece};
+use futures::stream;
+use proto::buckets::{Piece, Span};
 use proto::objects::Content;
 use proto::seal::{Receipt, Ticket};
 use types::limits::{INLINE_SIZE_MAX, PIN_COUNT_MAX};
-use types::{Error, Result};
+use types::{Error, ObjectKey, ObjectVersion, Result, VersionId};
 
 use super::Bucket;
 use crate::download::{Download, ReadStep};
@@ -39,31 +41,46 @@ struct Joiner<'a> {
     stored: Vec<(ChunkRef, Receipt)>,
     reused: Vec<(ChunkRef, Ticket)>,
     size: u64,
+    /// The size of the parts so far.
+    added: u64,
 }
 
 impl Bucket {
-    /// The content of an upload, opened from its start, as one file.
-    pub async fn join(self: &Arc<Self>, mut opened: ObjectOpened) -> Result<Content> {
-        let size = opened.entry.size;
-        let Some(first) = opened.pieces.first().filter(|_| size > INLINE_SIZE_MAX as u64) else {
-            return self.store(size, self.read(opened, None)).await;
+    /// Some of an upload's parts as one file. `parts` are their extents among all its parts, in order.
+    pub async fn join(
+        self: &Arc<Self>,
+        key: &ObjectKey,
+        upload: VersionId,
+        parts: &[Range<u64>],
+    ) -> Result<Content> {
+        let size: u64 = parts.iter().map(|part| part.end - part.start).sum();
+        let filled = Vec::from_iter(parts.iter().filter(|part| !part.is_empty()));
+        let (Some(first), Some(last)) = (filled.first(), filled.last()) else {
+            return self.store(0, stream::empty()).await;
         };
-        let rule = SplitRule::by_id(first.manifest.rule).unwrap_or(SplitRule::for_size(size));
+        let span = Span::Range(first.start, last.end);
+        let mut opened = self.open(key, Some(ObjectVersion::Upload(upload)), span).await?;
+        if size <= INLINE_SIZE_MAX as u64 && filled.len() == 1 {
+            return self.store(size, self.read(opened, None)).await;
+        }
+        let rule = SplitRule::by_id(opened.pieces.first().ok_or_else(missing)?.manifest.rule)?;
         let (seam, stored, reused) = Default::default();
-        let mut joiner =
-            Joiner { bucket: self, rule, splitter: Splitter::new(rule), seam, stored, reused, size: 0 };
-        let mut end = 0;
+        let splitter = Splitter::new(rule);
+        let mut joiner = Joiner { bucket: self, rule, splitter, seam, stored, reused, size: 0, added: 0 };
         loop {
+            let mut end = None;
             for piece in std::mem::take(&mut opened.pieces) {
-                end = piece.offset + piece.manifest.size;
-                joiner.add_part(piece, end == size).await?;
+                let extent = piece.offset..*end.insert(piece.offset + piece.manifest.size);
+                if filled
+                    .binary_search_by_key(&(extent.start, extent.end), |part| (part.start, part.end))
+                    .is_ok()
+                {
+                    joiner.add_part(piece, extent.end == last.end).await?;
+                }
             }
-            if end >= size {
-                return joiner.finish(size).await;
-            }
-            opened = self.reopen(&opened, end..size).await?;
-            if opened.pieces.is_empty() {
-                return Err(missing());
+            match end.ok_or_else(missing)? {
+                end if end >= last.end => return joiner.finish(size).await,
+                end => opened = self.reopen(&opened, end..last.end).await?,
             }
         }
     }
@@ -83,9 +100,10 @@ impl Joiner<'_> {
                 }
                 _ => None,
             };
-            let offset = part.offset + step.offset();
+            let offset = self.added + step.offset();
             self.add(PartChunk { download: download.clone(), step, offset, reusable }).await?;
         }
+        self.added += size;
         Ok(())
     }
 
@@ -152,5 +170,5 @@ impl Joiner<'_> {
 }
 
 fn missing() -> Error {
-    Error::corrupt("part of the upload is missing: start a new one")
+    Error::conflict("a part was replaced while the upload was completed: list the parts, and try again")
 }

@@ -5,12 +5,12 @@ use crc_fast::{CrcAlgorithm, checksum_combine};
 use net::HttpPeer;
 use proto::buckets::{Part as StoredPart, PartPage, Span};
 use proto::namespace::Done;
-use proto::objects::{Condition, Details, Fields, ObjectOp};
+use proto::objects::{Condition, Details, Fields, NO_PART, NO_UPLOAD, ObjectOp};
 use s3s::crypto::{Checksum as _, Md5};
 use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
 use types::limits::{OBJECT_PAGE_COUNT_MAX, PART_SIZE_MIN};
-use types::{ErrorCode, Millis, NamespaceName, ObjectKey, ObjectVersion, VersionId};
+use types::{Error, ErrorCode, Millis, NamespaceName, ObjectKey, VersionId};
 
 use super::app_state::{AppState, bucket_name};
 use super::body::{self, ALGORITHMS, checksum_fields};
@@ -174,43 +174,41 @@ pub async fn complete(
         (bucket_name(&input.bucket)?, convert::key(&input.key)?, upload_id(&input.upload_id)?);
     let wanted = input.multipart_upload.as_ref().and_then(|upload| upload.parts.clone()).unwrap_or_default();
     let parts = choose(&wanted)?;
-    let ((initial, started), mut stored) = match with_bucket!(session, &name, bucket => all_parts(&bucket, &key, upload))
+    let etag = multipart_etag(parts.iter().map(|(_, tag)| &tag[..]))?;
+    let ((initial, started), uploaded) = match with_bucket!(session, &name, bucket => all_parts(&bucket, &key, upload))
     {
-        // An earlier attempt may have completed and lost its response; if so, respond as before.
-        Err(e) if e.code() == Some(ErrorCode::NoUpload) => Default::default(),
+        Err(e) if e.code() == Some(ErrorCode::NoUpload) => {
+            return respond_again(app, &session, &request, &etag).await;
+        }
         found => found.map_err(to_s3_error)?,
     };
-    stored.retain(|part| parts.iter().any(|(number, _)| *number == part.number));
+    let stored = select(&uploaded, &parts)?;
     check_parts(&wanted, &stored)?;
-    let etag = multipart_etag(parts.iter().map(|(_, tag)| &tag[..]))?;
     let kind = input.checksum_type.as_ref().map(|kind| kind.as_str());
     let fields = combined_checksum(&stored, kind.or(initial.get(CHECKSUM_TYPE).map(|kind| &kind[..])))
         .unwrap_or_default();
     let size = stored.iter().map(|part| part.size).sum();
-    if !stored.is_empty() {
-        encryption::check_customer_key(&request.headers, &initial)?;
-        check_whole(input, (&initial, &fields), size)?;
-    }
+    encryption::check_customer_key(&request.headers, &initial)?;
+    check_whole(input, (&initial, &fields), size)?;
     let condition = object::condition(&request.headers, "")?;
-    if !stored.is_empty() {
-        conflict::check(&session, (&input.bucket, &input.key), (started, &initial), &condition).await?;
-    }
+    conflict::check(&session, (&input.bucket, &input.key), (started, &initial), &condition).await?;
     let rules = app.rules_of(&input.bucket).await?;
-    if rules.objects.has_files && !stored.is_empty() {
-        let sizes = stored.iter().map(|part| part.size);
-        if stored.len() != parts.len() || sizes.rev().skip(1).any(|size| size < PART_SIZE_MIN) {
-            return Err(s3_error!(
-                EntityTooSmall,
-                "all parts must be listed, and each but the last must be at least 5 MiB"
-            ));
-        }
+    if rules.objects.has_files {
+        encryption::check_multipart(&rules, &initial)?;
         let all = initial.clone().into_iter().chain(fields.clone()).collect();
         let about = Details { etag: etag.clone(), fields: all, ..Details::default() };
         let app = app.clone();
         let store = async move {
-            let done = as_file(&session, (&name, &key, upload), condition, about).await?;
+            let done = match as_file(&session, (&name, &key, upload), (&uploaded, &stored), condition, about)
+                .await
+            {
+                Err(e) if e.code() == Some(ErrorCode::NoUpload) => {
+                    return respond_again(&app, &session, &request, &etag).await;
+                }
+                done => done.map_err(to_s3_error)?,
+            };
             publish(&app, &rules, &request, (size, &etag, done));
-            Ok(respond(&app, &request, &etag, done, (&initial, &fields)))
+            Ok(respond(&app, &request, &etag, done.version, (&initial, &fields)))
         };
         return if size > KEEPALIVE_THRESHOLD {
             Ok(respond_with_keepalives(store))
@@ -222,15 +220,36 @@ pub async fn complete(
     let op = ObjectOp::CompleteUpload { key, upload, condition, parts, part_size_min: PART_SIZE_MIN, about };
     let done = session.apply(&name, &op).await.map_err(to_s3_error)?;
     publish(app, &rules, &request, (size, &etag, done));
-    let (initial, fields) = match stored.is_empty() {
-        // A retry: reconstruct the response from the object.
-        true => {
-            let found = open_with(&session, (&input.bucket, &input.key, None), Span::Nothing).await?.1.fields;
-            (found.clone(), found)
-        }
-        false => (initial, fields),
+    Ok(respond(app, &request, &etag, done.version, (&initial, &fields)))
+}
+
+/// The uploaded parts that the client lists, by number and ETag.
+fn select(uploaded: &[StoredPart], listed: &[(u32, String)]) -> S3Result<Vec<StoredPart>> {
+    let find = |(number, etag): &(u32, String)| {
+        let part = uploaded.binary_search_by_key(number, |part| part.number).ok().map(|at| &uploaded[at]);
+        part.filter(|part| part.etag == *etag).cloned().ok_or_else(|| s3_error!(InvalidPart, "{NO_PART}"))
     };
-    Ok(respond(app, &request, &etag, done, (&initial, &fields)))
+    let parts: Vec<StoredPart> = listed.iter().map(find).collect::<S3Result<_>>()?;
+    match parts.iter().rev().skip(1).any(|part| part.size < PART_SIZE_MIN) {
+        true => Err(s3_error!(EntityTooSmall, "each part but the last must be at least 5 MiB")),
+        false => Ok(parts),
+    }
+}
+
+/// The upload is gone. If the object consists of the listed parts, an earlier attempt has lost its response.
+async fn respond_again(
+    app: &AppState,
+    session: &Session,
+    request: &S3Request<CompleteMultipartUploadInput>,
+    etag: &str,
+) -> S3Result<S3Response<CompleteMultipartUploadOutput>> {
+    match open_with(session, (&request.input.bucket, &request.input.key, None), Span::Nothing).await {
+        Ok((_, found)) if found.entry.etag == etag => {
+            Ok(respond(app, request, etag, found.shown, (&found.fields, &found.fields)))
+        }
+        Err(e) if e.status_code().is_some_and(|status| status.is_server_error()) => Err(e),
+        _ => Err(s3_error!(NoSuchUpload, "{NO_UPLOAD}")),
+    }
 }
 
 /// Responds immediately and sends whitespace until the result is ready, so that clients do not time out.
@@ -264,7 +283,7 @@ fn respond(
     app: &AppState,
     request: &S3Request<CompleteMultipartUploadInput>,
     etag: &str,
-    done: Done,
+    version: Option<VersionId>,
     (initial, fields): (&Fields, &Fields),
 ) -> S3Response<CompleteMultipartUploadOutput> {
     let (input, sse) = (&request.input, encryption::response_values(initial));
@@ -275,7 +294,7 @@ fn respond(
         key: Some(input.key.clone()),
         location: Some(address::of(&request.headers, origin, (&input.bucket, &input.key))),
         e_tag: convert::tag(etag),
-        version_id: convert::new_version(done.version),
+        version_id: convert::new_version(version),
         checksum_crc32: sum(0),
         checksum_crc32c: sum(1),
         checksum_crc64nvme: sum(2),
@@ -294,21 +313,29 @@ fn respond(
 async fn as_file(
     session: &Session,
     (name, key, upload): (&NamespaceName, &ObjectKey, VersionId),
+    (uploaded, listed): (&[StoredPart], &[StoredPart]),
     condition: Condition,
     about: Details,
-) -> S3Result<Done> {
-    let bucket = with_bucket!(session, name, bucket => bucket.ready()).map_err(to_s3_error)?;
-    let opened = bucket.open(key, Some(ObjectVersion::Upload(upload)), Span::Range(0, u64::MAX)).await;
-    let opened = opened.map_err(to_s3_error)?;
-    if encryption::is_encrypted(&opened.fields) {
-        return Err(s3_error!(
-            NotImplemented,
-            "folder buckets do not support multipart uploads with a separate encryption key: use a single request"
-        ));
+) -> types::Result<Done> {
+    let bucket = with_bucket!(session, name, bucket => bucket.ready())?;
+    let (mut extents, mut end) = (Vec::new(), 0);
+    for part in uploaded {
+        end += part.size;
+        if listed.binary_search_by_key(&part.number, |part| part.number).is_ok() {
+            extents.push(end - part.size..end);
+        }
     }
-    let content = bucket.join(opened).await.map_err(to_s3_error)?;
-    let put = ObjectOp::Put { key: key.clone(), condition, content, about };
-    bucket.store_uploaded(upload, put).await.map_err(to_s3_error)
+    let content = bucket.join(key, upload, &extents).await;
+    // The extents were the listed parts only if none has been replaced meanwhile.
+    let (_, now) = all_parts(&bucket, key, upload).await?;
+    let is_same =
+        |(a, b): (&StoredPart, &StoredPart)| (a.number, &a.etag, a.size) == (b.number, &b.etag, b.size);
+    if !uploaded.iter().zip(&now).all(is_same) {
+        return Err(Error::invalid(NO_PART).with_code(ErrorCode::NoPart));
+    }
+    bucket
+        .store_uploaded(upload, ObjectOp::Put { key: key.clone(), condition, content: content?, about })
+        .await
 }
 
 #[cfg(test)]

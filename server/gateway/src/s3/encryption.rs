@@ -75,6 +75,8 @@ pub fn for_new_object(
     };
     match (kind.as_deref(), kms_key_id) {
         (None | Some(ServerSideEncryption::AES256), None) => Ok((Fields::new(), None)),
+        // A file must stay readable outside S3. The cluster's own key encrypts it, and the response says so.
+        (Some(ServerSideEncryption::AWS_KMS), _) if rules.objects.has_files => Ok((Fields::new(), None)),
         (Some(ServerSideEncryption::AWS_KMS), kms_key_id) => {
             let kms_key_id = kms_key_id.unwrap_or_else(|| DEFAULT_KEY.to_owned());
             let cipher = named_key(app, &kms_key_id);
@@ -144,6 +146,17 @@ pub fn check_customer_key(headers: &HeaderMap, fields: &Fields) -> S3Result<()> 
             InvalidRequest,
             "the SSE-C key does not match the one that the upload was created with"
         )),
+    }
+}
+
+/// Rejects a multipart upload with these fields if its parts could not be joined into a file.
+pub fn check_multipart(rules: &Rules, fields: &Fields) -> S3Result<()> {
+    match rules.objects.has_files && is_encrypted(fields) {
+        true => Err(s3_error!(
+            NotImplemented,
+            "folder buckets do not support multipart uploads with a separate encryption key: use an object bucket"
+        )),
+        false => Ok(()),
     }
 }
 

@@ -61,6 +61,7 @@ pub async fn begin(
         about.fields.extend(value.map(|value| (name.to_owned(), value.to_owned())));
     }
     let rules = app.rules_of(&input.bucket).await?;
+    encryption::check_multipart(&rules, &about.fields)?;
     conflict::record_replacement(&session, &rules, &input.key, &mut about.fields).await;
     let fields = about.fields.clone();
     let (checksum_algorithm, checksum_type) = sums(&fields);

@@ -99,7 +99,7 @@ pub(super) const KEYS: &[Key] = &[
     },
     Key {
         name: "memory_mib",
-        allowed: "a number of MiB, at least 512",
+        allowed: "a number of MiB from 512 to 4294967295",
         set: |config, raw| {
             store(&mut config.memory_mib, raw.number().filter(|mib| *mib >= types::limits::MEMORY_MIB_MIN))
         },
