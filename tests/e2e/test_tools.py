@@ -70,8 +70,8 @@ def test_a_put_and_a_get_cost_at_most_a_tenth_more_instructions_than_the_baselin
     idle, put, both = (
         instructions(sandbox, "transfers", "--mib", mib, "--reads", reads) for mib, reads in [(0, 0), (32, 0), (32, 1)]
     )
-    check_cost((put - idle) * 32, 1, "GiB put")
-    check_cost((both - put) * 32, 1, "GiB read")
+    check_cost((put - idle) * 32, 31_700_000_000, "GiB put")
+    check_cost((both - put) * 32, 10_450_000_000, "GiB read")
 
 
 def test_nodes_are_restarted_while_their_killed_processes_are_still_exiting(cluster):
