@@ -182,7 +182,14 @@ pub async fn complete(
         }
         found => found.map_err(to_s3_error)?,
     };
-    let stored = select(&uploaded, &parts)?;
+    let rules = app.rules_of(&input.bucket).await?;
+    let is_listed =
+        |part: &&StoredPart| parts.binary_search_by_key(&part.number, |(number, _)| *number).is_ok();
+    // An object bucket checks the list itself, after the caller's right to write.
+    let stored = match rules.objects.has_files {
+        true => select(&uploaded, &parts)?,
+        false => uploaded.iter().filter(is_listed).cloned().collect(),
+    };
     check_parts(&wanted, &stored)?;
     let kind = input.checksum_type.as_ref().map(|kind| kind.as_str());
     let fields = combined_checksum(&stored, kind.or(initial.get(CHECKSUM_TYPE).map(|kind| &kind[..])))
@@ -192,7 +199,6 @@ pub async fn complete(
     check_whole(input, (&initial, &fields), size)?;
     let condition = object::condition(&request.headers, "")?;
     conflict::check(&session, (&input.bucket, &input.key), (started, &initial), &condition).await?;
-    let rules = app.rules_of(&input.bucket).await?;
     if rules.objects.has_files {
         encryption::check_multipart(&rules, &initial)?;
         let all = initial.clone().into_iter().chain(fields.clone()).collect();
