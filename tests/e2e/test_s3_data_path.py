@@ -142,13 +142,14 @@ def test_only_the_listed_parts_are_stored(s3, any_bucket, listed):
 
 def test_a_completion_must_name_the_parts_as_they_are_and_can_be_repeated(s3, any_bucket):
     upload = begin_upload(s3, any_bucket, "k")
-    old, new = (s3.upload_part(**upload, PartNumber=1, Body=body)["ETag"] for body in (b"old", b"new"))
+    bodies = [b"old", b"new" * 2 * MIB]
+    old, new = (s3.upload_part(**upload, PartNumber=1, Body=body)["ETag"] for body in bodies)
     for tags in ({1: old}, {2: new}, {1: new, 2: new}):
         assert "InvalidPart" in refusal(complete_with, s3, upload, tags)
     with ThreadPoolExecutor(4) as pool:
         answers = list(pool.map(lambda _: complete_with(s3, upload, {1: new}), range(4)))
     assert len({answer["ETag"] for answer in [*answers, complete_with(s3, upload, {1: new})]}) == 1
-    assert read(s3, any_bucket, "k") == b"new"
+    assert read(s3, any_bucket, "k") == bodies[1]
     assert "NoSuchUpload" in refusal(complete_with, s3, upload, {1: old})
     aborted = begin_upload(s3, any_bucket, "other")
     s3.abort_multipart_upload(**aborted)
