@@ -13,6 +13,7 @@ use proto::rewind::{RewindAction, RewindCommand, RewindJob, RewindPreview, Rewin
 use types::DeviceId;
 
 use super::*;
+use crate::namespace::sharing::nesting::nested_at;
 
 /// A drive whose changes are each a millisecond later than the last.
 struct Timed(Bench);
@@ -66,7 +67,8 @@ impl Timed {
         (id, inner)
     }
 
-    /// The kind and size of every entry, through shared folders.
+    /// The kind and size of every entry, through shared folders. A copy of a mount is only a link, which may lead to a
+    /// folder around it.
     fn tree(&self) -> BTreeMap<String, String> {
         let (mut found, mut todo) = (BTreeMap::new(), vec![(NS, String::new(), String::new())]);
         while let Some((namespace, top, dir)) = todo.pop() {
@@ -79,6 +81,7 @@ impl Timed {
                 todo.extend(
                     entry
                         .mount()
+                        .filter(|id| nested_at(&self.0.kv, entry.inode, *id).unwrap().is_some())
                         .map(|id| (id, path.clone(), String::new()))
                         .or(entry.is_dir().then(|| (namespace, top.clone(), inner))),
                 );
