@@ -4,6 +4,9 @@
 //! Owns: recognising that case. Decryption authenticates every byte, so no checksum is computed (I-READ).
 //! Knows nothing of: failures. It leaves them to the ordinary read, which finds their cause.
 
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, MutexGuard};
+
 use bytes::Bytes;
 use chunk::sealed::open_in_place;
 use net::Caller;
@@ -13,6 +16,7 @@ use segments::CachedShard;
 use types::{ChunkKey, Error, Result};
 
 use crate::fetch::expand;
+use crate::limits::LOCATED_CHUNK_COUNT_MAX;
 use crate::server::Blockserver;
 
 /// The shards that make up a chunk's payload, in order.
@@ -20,6 +24,26 @@ struct Located {
     chunk: ChunkKey,
     meta: ShardMeta,
     shards: Vec<CachedShard>,
+}
+
+/// Where the chunks that were read lately are, which saves a lookup in each disk's index. An outdated entry only makes its
+/// read fail, and is dropped then.
+#[derive(Default)]
+pub(crate) struct Locations(Mutex<HashMap<ChunkKey, Arc<Located>>>);
+
+impl Locations {
+    /// Empties itself when it is full: hot chunks return with their next read.
+    fn keep(&self, located: Arc<Located>) {
+        let mut known = self.lock();
+        if known.len() >= LOCATED_CHUNK_COUNT_MAX {
+            known.clear();
+        }
+        known.insert(located.chunk, located);
+    }
+
+    fn lock(&self) -> MutexGuard<'_, HashMap<ChunkKey, Arc<Located>>> {
+        self.0.lock().expect("lock poisoned")
+    }
 }
 
 impl Located {
@@ -66,7 +90,12 @@ impl Blockserver {
         Ok((sizes, bytes.into()))
     }
 
-    fn locate(&self, map: &ClusterMap, chunk: ChunkKey) -> Option<Located> {
+    fn locate(&self, map: &ClusterMap, chunk: ChunkKey) -> Option<Arc<Located>> {
+        let known = self.locations.lock().get(&chunk).cloned();
+        known.or_else(|| self.look_up(map, chunk).map(Arc::new).inspect(|it| self.locations.keep(it.clone())))
+    }
+
+    fn look_up(&self, map: &ClusterMap, chunk: ChunkKey) -> Option<Located> {
         let slots = map.slots(map.pg(&chunk.id)).ok()?.iter().take(map.profile.k.into());
         let disks: Vec<_> = slots.map(|slot| self.disks.get(&slot.disk)).collect::<Option<_>>()?;
         let first = disks.first()?.find_cached(chunk, Some(0), None)?;
@@ -79,6 +108,14 @@ impl Blockserver {
 
     /// Appends the decrypted payload, or garbage if it fails.
     async fn append(&self, located: &Located, bytes: &mut Vec<u8>) -> Option<()> {
+        let appended = self.decrypt(located, bytes).await;
+        if appended.is_none() {
+            self.locations.lock().remove(&located.chunk);
+        }
+        appended
+    }
+
+    async fn decrypt(&self, located: &Located, bytes: &mut Vec<u8>) -> Option<()> {
         let start = bytes.len();
         located.shards.iter().all(|shard| shard.append_unchecked(bytes)).then_some(())?;
         bytes.truncate(start + located.meta.stored_size as usize);

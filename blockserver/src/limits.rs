@@ -89,3 +89,6 @@ pub const DOWNLOAD_QUEUE_TIME_MAX: Duration = Duration::from_secs(20);
 
 const _: () = assert!(ms(DOWNLOAD_QUEUE_TIME_MAX) < ms(CHUNK_CACHE_TIME));
 const _: () = assert!(ms(CHUNK_RELAY_TIMEOUT) + ms(REGION_CALL_TIMEOUT) < ms(CHUNK_ATTEMPT_TIMEOUT));
+
+/// Maximum number of chunks whose shards' locations a node keeps in memory: 5 MB, for at least 2 GB of files.
+pub const LOCATED_CHUNK_COUNT_MAX: usize = 8192;

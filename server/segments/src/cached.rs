@@ -3,7 +3,7 @@
 //! Owns: never waiting for the disk. Whatever is absent, damaged or in doubt is left to an ordinary read.
 //! Knows nothing of: errors, quarantine.
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use bytes::Bytes;
 use env::File;
@@ -16,13 +16,13 @@ use crate::read::parse_header;
 use crate::record::{self, HEADER_SIZE};
 use crate::shared::Shared;
 
-/// A shard whose index row is in memory. Its bytes may be too.
+/// A shard whose index row is in memory. Its bytes may be too. It does not keep its segment open.
 #[derive(Debug)]
 pub struct CachedShard {
     /// The shard's key.
     pub key: ShardKey,
     entry: Entry,
-    file: Arc<dyn File>,
+    file: Weak<dyn File>,
 }
 
 impl CachedShard {
@@ -35,7 +35,7 @@ impl CachedShard {
         let (tables, Mode::Ready) = shared.index.view() else { return None };
         let tables = tables.in_memory().filter(|_| !shared.may_hang())?;
         let (key, entry) = tables.newest(chunk, slot, generation).ok()??;
-        Some(Self { key, entry, file: shared.files.opened(entry.segment)? })
+        Some(Self { key, entry, file: Arc::downgrade(&shared.files.opened(entry.segment)?) })
     }
 
     /// How its chunk was coded.
@@ -47,14 +47,18 @@ impl CachedShard {
     #[must_use]
     pub fn append_unchecked(&self, bytes: &mut Vec<u8>) -> bool {
         let start = u64::from(self.entry.offset) + HEADER_SIZE as u64;
-        self.file.read_cached(bytes, self.entry.payload_size as usize, start)
+        self.read_cached(bytes, self.entry.payload_size as usize, start)
+    }
+
+    fn read_cached(&self, bytes: &mut Vec<u8>, count: usize, offset: u64) -> bool {
+        self.file.upgrade().is_some_and(|file| file.read_cached(bytes, count, offset))
     }
 
     /// The shard, if it is in memory and matches its checksums.
     pub(crate) fn read(&self, shared: &Shared) -> Option<Bytes> {
         let (size, mut bytes) = (self.entry.payload_size as usize, Vec::new());
         let operation = shared.health.begin(Kind::Read);
-        if !self.file.read_cached(&mut bytes, record::record_size(size) as usize, self.entry.offset.into()) {
+        if !self.read_cached(&mut bytes, record::record_size(size) as usize, self.entry.offset.into()) {
             operation.cancel();
             return None;
         }

@@ -169,7 +169,7 @@ impl Engine {
     }
 
     /// Looks up a shard, requiring a complete index.
-    fn definite_state(&self, group: &Group, key: &ShardKey) -> Result<ShardState> {
+    fn definite_state(&self, group: &mut Group, key: &ShardKey) -> Result<ShardState> {
         match group.change.known(key)? {
             ShardState::Unknown => Err(index_unavailable()),
             known => Ok(known),

@@ -39,10 +39,15 @@ impl IndexChange {
         Self { tables, is_fresh, batch: Batch::new(), pending, segments, totals, damage }
     }
 
-    pub(crate) fn known(&self, key: &ShardKey) -> Result<ShardState> {
+    /// Remembers the answer, since a shard is looked up before it is changed, and again to change it.
+    pub(crate) fn known(&mut self, key: &ShardKey) -> Result<ShardState> {
         if let Some(known) = self.pending.get(key) {
             return Ok(*known);
         }
+        self.look_up(key).inspect(|known| _ = self.pending.insert(*key, *known))
+    }
+
+    fn look_up(&self, key: &ShardKey) -> Result<ShardState> {
         if self.is_fresh {
             return self.tables.fresh(key);
         }
