@@ -74,7 +74,14 @@ impl<J> JobQueue<J> {
         let jobs = self.admit(jobs, lane, now);
         let hold = self.held.entry(source).or_insert(HeldBatch { jobs: Vec::new(), since: now, due: now });
         hold.jobs.extend(jobs);
-        hold.due = (now + HOLD_QUIET_TIME).min(hold.since + HOLD_TIME_MAX);
+        self.extend_hold(source, now);
+    }
+
+    /// Takes a bulk upload to be busy until this time.
+    pub fn extend_hold(&mut self, source: NamespaceId, until: Instant) {
+        if let Some(hold) = self.held.get_mut(&source) {
+            hold.due = (until + HOLD_QUIET_TIME).min(hold.since + HOLD_TIME_MAX);
+        }
     }
 
     fn admit(&mut self, jobs: impl IntoIterator<Item = J>, lane: JobLane, now: Instant) -> Vec<Running<J>> {

@@ -15,7 +15,7 @@ use futures::future::join_all;
 use tantivy::schema::Schema;
 use tokio::sync::Semaphore;
 use tracing::{debug, warn};
-use types::{Error, ErrorKind, NamespaceId, Result};
+use types::{Error, ErrorKind, NamespaceId, Result, Seq};
 
 use crate::bucket::{IndexBucket, SHARD_NAMES, Shards};
 use crate::checkpoint::Checkpoints;
@@ -24,7 +24,8 @@ use crate::directory::{SealedDirectory, Storage};
 use crate::jobs::Jobs;
 use crate::limits::{
     BATCH_TIME_MAX, BATCH_UPDATE_COUNT_MAX, BULK_COMMIT_PAUSE, BULK_FILE_COUNT, COMMIT_PAUSE, FAILURE_PAUSE,
-    RESTORE_ATTEMPT_COUNT, TAIL_COUNT_MAX, TAIL_TIMEOUT, WRITER_IDLE_TIME,
+    RESTORE_ATTEMPT_COUNT, TAIL_COUNT_MAX, TAIL_TIMEOUT, UPLOAD_YIELD_FACTOR, UPLOAD_YIELD_RECORD_COUNT,
+    UPLOAD_YIELD_TIME_MAX, WRITER_IDLE_TIME,
 };
 use crate::names::batch::{NameBatch, NameChanges};
 use crate::names::{NAMES, Position};
@@ -61,7 +62,7 @@ pub struct BucketFollower {
     bucket: Arc<IndexBucket>,
     /// The journal tails of namespaces that are being indexed.
     tails: BTreeMap<NamespaceId, Tail>,
-    /// Namespaces that could not be read, and when to try again.
+    /// Namespaces that could not be read or are being filled, and when to go on.
     deferred: BTreeMap<NamespaceId, Instant>,
     /// Number of failed checkpoint downloads.
     restore_failures: u32,
@@ -214,11 +215,13 @@ impl BucketFollower {
             return Ok(Some(COMMIT_PAUSE));
         }
         let (started, taken) = (env::time::now(), active.clone());
+        let heads = self.heads(&taken);
         let (mut batch, mut count) = (NameBatch::new(shards.names.searcher(), self.bucket.id.tenant), 0);
 
         while !active.is_empty()
             && count < BATCH_UPDATE_COUNT_MAX
             && env::time::now() < started + BATCH_TIME_MAX
+            && (count == 0 || self.being_filled(&heads).is_empty())
         {
             let tails = self.tails.iter_mut().filter(|(id, _)| active.contains(id));
             let mut pages = Vec::new();
@@ -262,9 +265,37 @@ impl BucketFollower {
             Ok(changes)
         };
         let changes = self.context.commit(commit).await?;
+        let filling = self.being_filled(&heads);
         self.note(changes, &taken, started);
+        self.yield_to(filling, started);
         let pause = if count >= BULK_FILE_COUNT { BULK_COMMIT_PAUSE } else { COMMIT_PAUSE };
         Ok((active.is_empty() && taken.len() < TAIL_COUNT_MAX).then_some(pause))
+    }
+
+    /// The newest known journal position of each of these namespaces.
+    fn heads(&self, ids: &BTreeSet<NamespaceId>) -> Vec<(NamespaceId, Seq)> {
+        let state = self.bucket.state();
+        ids.iter().filter_map(|id| Some((*id, state.behind.get(id)?.0))).collect()
+    }
+
+    /// The namespaces that a bulk upload has added to since they had these heads.
+    fn being_filled(&self, before: &[(NamespaceId, Seq)]) -> Vec<NamespaceId> {
+        let state = self.bucket.state();
+        let has_grown = |(id, old): &&(NamespaceId, Seq)| {
+            state.behind.get(id).is_some_and(|(head, _)| head.0 >= old.0 + UPLOAD_YIELD_RECORD_COUNT)
+        };
+        before.iter().filter(has_grown).map(|(id, _)| *id).collect()
+    }
+
+    /// Makes up for the time that a batch has taken from the uploads to these namespaces.
+    fn yield_to(&mut self, filling: Vec<NamespaceId>, started: Instant) {
+        let now = env::time::now();
+        let until =
+            now + (now.saturating_duration_since(started) * UPLOAD_YIELD_FACTOR).min(UPLOAD_YIELD_TIME_MAX);
+        for id in filling {
+            self.deferred.insert(id, until);
+            self.context.jobs.extend_hold(id, until);
+        }
     }
 
     /// Picks the namespaces for a batch, round-robin, and gives each a tail.

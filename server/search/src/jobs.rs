@@ -9,7 +9,7 @@ use follow::{JobLane, JobQueue, Running};
 use proto::search::{NodeJobs, Placeholder, THUMBNAIL_SIZES};
 use tokio::sync::{Notify, Semaphore, oneshot};
 use tracing::debug;
-use types::{Error, Result};
+use types::{Error, NamespaceId, Result};
 
 use crate::bucket::{Finished, IndexBucket};
 use crate::cache::Derived;
@@ -93,6 +93,11 @@ impl Jobs {
             }
         }
         self.wake.notify_waiters();
+    }
+
+    /// Keeps back the jobs of a bulk upload whose next names are not indexed before this time.
+    pub fn extend_hold(&self, namespace: NamespaceId, until: env::time::Instant) {
+        self.state().queue.extend_hold(namespace, until);
     }
 
     /// A thumbnail, made ahead of all other jobs if it is not cached.

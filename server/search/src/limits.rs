@@ -61,6 +61,15 @@ pub const BULK_FILE_COUNT: usize = 64;
 /// Pause after a commit of that many names. Fewer, larger segments need less merging.
 pub const BULK_COMMIT_PAUSE: Duration = Duration::from_millis(600);
 
+/// A namespace that gains this many records while a batch of its names is indexed is being filled at full speed.
+pub const UPLOAD_YIELD_RECORD_COUNT: u64 = 500;
+
+/// It then waits this many times as long as the batch took, so that the upload keeps most of the processor,
+pub const UPLOAD_YIELD_FACTOR: u32 = 15;
+
+/// but no longer than this, since the upload may end meanwhile.
+pub const UPLOAD_YIELD_TIME_MAX: Duration = Duration::from_secs(3);
+
 /// Minimum time between text commits, which cost more than name commits.
 pub const TEXT_COMMIT_PERIOD: Duration = Duration::from_secs(1);
 
