@@ -103,7 +103,7 @@ impl Recent {
         self.size += bytes.len();
         self.chunks.insert(chunk, (bytes, now));
         self.by_use.insert((now, chunk));
-        while self.size > CHUNK_CACHE_SIZE_MAX
+        while self.size > env::budget::scaled(CHUNK_CACHE_SIZE_MAX)
             && let Some((_, oldest)) = self.by_use.first().copied()
         {
             self.remove(oldest);

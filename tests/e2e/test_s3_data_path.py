@@ -115,6 +115,33 @@ def test_stalled_downloads_stay_within_the_memory_budget_and_stop_nobody(cluster
         assert counter(cluster.server, "status", "VmHWM") * 1024 < (512 + 200) * MIB
 
 
+@pytest.mark.slow
+def test_a_mixed_load_stays_within_the_memory_budget(cluster, work):
+    cluster.cloudsync = cluster.cloudsync.with_env(CLOUDSYNC_MEMORY_MIB=512)
+    cluster.up("--web", "off")
+    ann = cluster.user("ann")
+    s3 = announced_gateway(cluster, ann).client()
+    bucket, data = new_bucket(s3), os.urandom(64 * MIB)
+    (work / "shared").write_bytes(data)
+    ann("put", work / "shared", "/shared")
+
+    def natively(number):
+        (work / f"up{number}").write_bytes(os.urandom(48 * MIB))
+        ann("put", work / f"up{number}", f"/up{number}")
+        ann("get", "/shared", work / f"down{number}")
+        return (work / f"down{number}").read_bytes() == data
+
+    def through_s3(number):
+        body = os.urandom(16 * MIB)
+        s3.put_object(Bucket=bucket, Key=str(number), Body=body)
+        return read(s3, bucket, str(number)) == body
+
+    with ThreadPoolExecutor(40) as pool:
+        assert all([*pool.map(lambda number: (through_s3 if number % 5 else natively)(number), range(80))])
+    # The manual allows 4 MiB more for each upload through S3.
+    assert counter(cluster.server, "status", "VmHWM") * 1024 < (512 + 40 * 4) * MIB
+
+
 @pytest.fixture(params=["objects", "files"])
 def any_bucket(request, node, s3):
     return new_bucket(s3) if request.param == "objects" else new_folder_bucket(node)

@@ -1,19 +1,57 @@
 //! A process's budget for the memory that grows with its load. Unlimited until it is set.
 //!
-//! Owns: the size of each cache and queue for a given budget, and the pool that transfers share.
+//! Owns: the size of each cache and queue for a given budget, the pool that transfers share, and noticing that the
+//! process is near its budget.
 //! Knows nothing of: what the memory holds.
 
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::time::Instant;
 
-use types::limits::{MEMORY_MIB_DEFAULT, TRANSFER_POOL_SIZE};
+use types::limits::{KIB, MEMORY_MIB_DEFAULT, MIB, TRANSFER_POOL_SIZE};
+
+use crate::limits::{MEMORY_CHECK_PERIOD, TIGHT_POOL_DIVISOR};
 
 static MIB_COUNT: AtomicUsize = AtomicUsize::new(MEMORY_MIB_DEFAULT as usize);
 static POOL: Pool = Pool::new(usize::MAX);
+/// When to measure the process again, and whether it was near its budget. `None` without a budget.
+static WATCH: Mutex<Option<(Instant, bool)>> = Mutex::new(None);
 
 /// Sets the budget. Caches and queues that exist already keep their sizes.
 pub fn set(mib: u32) {
     MIB_COUNT.store(mib as usize, Relaxed);
     POOL.size.store(scaled(TRANSFER_POOL_SIZE), Relaxed);
+    *WATCH.lock().expect("lock poisoned") = Some((Instant::now(), false));
+}
+
+/// Whether the process is near its budget, in which case freed memory goes back to the system at once, and the pool
+/// is small. Callers should hold as little as they can.
+pub fn is_tight() -> bool {
+    let Some((due, is_tight)) = &mut *WATCH.lock().expect("lock poisoned") else { return false };
+    if Instant::now() >= *due {
+        *due = Instant::now() + MEMORY_CHECK_PERIOD;
+        let was_tight = *is_tight;
+        *is_tight = is_near(resident_size(), MIB_COUNT.load(Relaxed) * MIB, was_tight);
+        if *is_tight != was_tight {
+            #[cfg(target_os = "linux")]
+            crate::memory::keep_freed(!*is_tight);
+            POOL.size
+                .store(scaled(TRANSFER_POOL_SIZE) / if *is_tight { TIGHT_POOL_DIVISOR } else { 1 }, Relaxed);
+        }
+    }
+    *is_tight
+}
+
+/// The process's resident memory in bytes; 0 where the system does not say.
+fn resident_size() -> usize {
+    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:")?.strip_suffix("kB"));
+    line.and_then(|kib| kib.trim().parse().ok()).map_or(0, |kib: usize| kib * KIB)
+}
+
+/// The two thresholds leave room for the work in progress, and keep the state from flapping.
+fn is_near(used: usize, budget: usize, was_near: bool) -> bool {
+    used > budget / 8 * if was_near { 5 } else { 6 }
 }
 
 /// The size of something that has `size` bytes with the default budget.
@@ -24,6 +62,7 @@ pub fn scaled(size: usize) -> usize {
 /// Room for a chunk that only makes its transfer faster; `None` if the pool is used up. Nobody waits for the pool, so a
 /// slow transfer cannot stop another.
 pub fn borrow(size: usize) -> Option<Loan> {
+    is_tight(); // It resizes the pool.
     POOL.borrow(size)
 }
 

@@ -33,3 +33,8 @@ pub const PIPE_BUSY_PAUSE: Duration = Duration::from_millis(10);
 /// The tray icon's thread says once whether it has started.
 #[cfg(windows)]
 pub const ANSWER_COUNT_MAX: usize = 1;
+
+/// A busy process compares its memory with its budget this often. It cannot fill more than a few dozen MiB meanwhile.
+pub const MEMORY_CHECK_PERIOD: std::time::Duration = std::time::Duration::from_millis(25);
+/// Near the budget, the transfers' pool shrinks by this factor. That still fills a local network with the default budget.
+pub const TIGHT_POOL_DIVISOR: usize = 8;

@@ -14,6 +14,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 // SAFETY: matches mimalloc's declaration.
 unsafe extern "C" {
     fn mi_option_set(option: c_int, value: c_long);
+    fn mi_collect(force: bool);
 }
 
 /// `mi_option_purge_delay` in the header of mimalloc 3: milliseconds until freed memory goes back to the kernel.
@@ -21,8 +22,17 @@ const PURGE_DELAY: c_int = 15;
 /// Tunes the allocator. Call it first in every program.
 pub(crate) fn tune() {
     refuse_huge_pages();
+    keep_freed(true);
+}
+
+/// Sets whether freed memory is kept for reuse. If not, what has been kept goes back to the kernel too.
+pub(crate) fn keep_freed(keeps: bool) {
+    if !keeps {
+        // SAFETY: it may be called at any time. It does nothing once the delay is 0.
+        unsafe { mi_collect(true) };
+    }
     // SAFETY: the allocator reads the option at every use; an unknown one is ignored.
-    unsafe { mi_option_set(PURGE_DELAY, c_long::from(PURGE_DELAY_MS)) };
+    unsafe { mi_option_set(PURGE_DELAY, c_long::from(if keeps { PURGE_DELAY_MS } else { 0 })) };
 }
 
 /// Makes the kernel give this process and its children small pages only. A huge page is zeroed as a whole when its

@@ -7,6 +7,8 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard};
 
+use proto::Method;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use types::limits::NODE_REQUEST_COUNT_MAX;
 use types::{Error, Identity, Result};
 
@@ -15,7 +17,7 @@ use crate::lane::Lane;
 use crate::limits::{
     CONNECTION_CLIENT_COUNT_MAX, CONNECTION_REQUEST_COUNT_MAX, CONSENSUS_REQUEST_BYTES_MAX,
     CONSENSUS_REQUEST_COUNT_MAX, CONTROL_REQUEST_BYTES_MAX, CONTROL_REQUEST_COUNT_MAX,
-    NODE_REQUEST_BYTES_MAX, REQUEST_RETRY_MS,
+    NODE_REQUEST_BYTES_MAX, REQUEST_RETRY_MS, TIGHT_READ_COUNT_MAX,
 };
 
 /// A number of in-flight requests and their total size.
@@ -87,6 +89,8 @@ struct ConnectionState {
     admission: Arc<Admission>,
     identity: Identity,
     requests: AtomicUsize,
+    /// See [`Permit::read_turn`].
+    reads: Arc<Semaphore>,
 }
 
 /// A request's connection, lane and size, whether or not it is currently admitted.
@@ -120,7 +124,8 @@ impl Admission {
             held.client_connections += 1;
         }
         let (admission, identity) = (self.clone(), identity.clone());
-        Ok(ConnectionQuota(Arc::new(ConnectionState { admission, identity, requests: AtomicUsize::new(0) })))
+        let (requests, reads) = (AtomicUsize::new(0), Arc::new(Semaphore::new(TIGHT_READ_COUNT_MAX)));
+        Ok(ConnectionQuota(Arc::new(ConnectionState { admission, identity, requests, reads })))
     }
 
     fn lock(&self) -> MutexGuard<'_, InFlight> {
@@ -215,6 +220,16 @@ impl Allowance {
 impl Permit {
     pub(crate) fn lane(&self) -> Lane {
         self.0.lane
+    }
+
+    /// A request's size says nothing about its answer's. So near the memory budget, a client's chunk reads take turns,
+    /// each until its answer has been sent.
+    pub(crate) async fn read_turn(&self, method: u16) -> Option<OwnedSemaphorePermit> {
+        let is_read = method == Method::GetChunk as u16 || method == Method::GetDelta as u16;
+        match is_read && self.lane() == Lane::Clients && env::budget::is_tight() {
+            true => self.0.quota.0.reads.clone().acquire_owned().await.ok(),
+            false => None,
+        }
     }
 
     /// A handle for readmitting the request after this permit is dropped.

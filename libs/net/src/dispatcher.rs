@@ -148,6 +148,8 @@ impl Dispatcher {
     ) {
         let Admitted { id, deadline, permit, .. } = admitted;
         let lane = permit.lane();
+        // The transfers of a node's own front ends share a connection, and borrow their memory from the pool.
+        let _turn = if caller.is_in_process { None } else { permit.read_turn(request.method).await };
         let permit_slot = Arc::new(PermitSlot::new(permit));
         let call = permit_slot.clone().hold(match request.method == Method::AnnounceTunnel as u16 {
             true => std::future::ready(self.tunnels.announce(caller, &request)).boxed(),

@@ -28,7 +28,7 @@ use types::limits::{GATEWAY_HEAD_SIZE_MAX, GATEWAY_STOP_TIMEOUT};
 use crate::http_certificate::HttpCertificate;
 use crate::limits::{
     ACCEPT_PAUSE, GATEWAY_CONNECTION_COUNT_MAX, GATEWAY_HEAD_TIMEOUT, GATEWAY_IDLE_TIMEOUT,
-    SILENT_CONNECTION_GRACE,
+    GATEWAY_READ_SIZE_MAX, SILENT_CONNECTION_GRACE,
 };
 use crate::server::bind_error;
 use crate::stall::StallGuard;
@@ -248,7 +248,10 @@ impl Port {
             let (service, usage) = (service.clone(), weak_usage.upgrade());
             usage.iter().for_each(|usage| usage.was_used.store(true, Ordering::Relaxed));
             async move {
-                let response = service.answer(peer, request).await.ok_or(NoResponse)?;
+                let response = match head_size(&request) > head_size_max {
+                    true => head_too_large(),
+                    false => service.answer(peer, request).await.ok_or(NoResponse)?,
+                };
                 Ok::<_, NoResponse>(response.map(|body| holding(usage, body)))
             }
         });
@@ -256,7 +259,7 @@ impl Port {
         http.http1()
             .timer(TokioTimer::new())
             .header_read_timeout(GATEWAY_HEAD_TIMEOUT)
-            .max_buf_size(head_size_max)
+            .max_buf_size(if keeps_connections { GATEWAY_READ_SIZE_MAX } else { head_size_max })
             .keep_alive(keeps_connections)
             .half_close(true);
         http.http2().timer(TokioTimer::new()).max_header_list_size(head_size_max as u32);
@@ -270,6 +273,19 @@ impl Port {
         connection.as_mut().graceful_shutdown();
         let _ = connection.await;
     }
+}
+
+/// The size of a request's target and headers. The library limits it only by the size of its read buffer.
+fn head_size(request: &Request<Incoming>) -> usize {
+    let headers =
+        request.headers().iter().map(|(name, value)| name.as_str().len() + value.len() + ": \r\n".len());
+    request.uri().path_and_query().map_or(0, |target| target.as_str().len()) + headers.sum::<usize>()
+}
+
+fn head_too_large() -> Response<HttpBody> {
+    let mut response = Response::new(HttpBody::default());
+    *response.status_mut() = http::StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE;
+    response
 }
 
 /// The requests of a connection. Each one in progress holds a reference.

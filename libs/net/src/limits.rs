@@ -150,3 +150,8 @@ const _: () = assert!(ms(STOP_TIMEOUT) > ms(HAND_OVER_TIMEOUT) + SHUTDOWN_MS_MAX
 pub const RANDOM_LOSS_PERCENT_MAX: u64 = 3;
 /// Bytes over which that share is taken: so many packets that 1% of random loss does not look like 3%.
 pub const RANDOM_LOSS_SAMPLE_SIZE: u64 = 1 << 20;
+
+/// Maximum number of bytes per read of an HTTP/1 connection. Larger reads would not stay in the processor's cache.
+pub const GATEWAY_READ_SIZE_MAX: usize = 256 << 10;
+/// Number of chunks that a client's connection may be reading at once while the node is short of memory.
+pub const TIGHT_READ_COUNT_MAX: usize = 2;
