@@ -200,6 +200,16 @@ impl Cluster {
         self.send_in_rounds(slot.into(), Request::of(question, Bytes::new()), times, 1).await?.answer::<Q>()
     }
 
+    /// Asks all live voters at once. False if each has refused for good.
+    pub(crate) async fn tell_voters<Q: Call>(&self, slot: Slot, question: &Q) -> bool {
+        let (map, request) = (self.map(), Request::of(question, Bytes::new()));
+        let voters = self.voters_in_order(Route::from(slot).partition(&map), false).into_iter();
+        let live = voters.filter(|node| map.nodes.get(node).is_some_and(|node| node.up));
+        let calls = live.map(|node| self.call_node(node, request.clone(), LEADER_ATTEMPT_TIMEOUT));
+        let replies = futures::future::join_all(calls).await;
+        replies.iter().any(|reply| reply.as_ref().err().is_none_or(Error::is_transient))
+    }
+
     /// Goes through the voters up to `round_count` times.
     async fn send_in_rounds(
         &self,

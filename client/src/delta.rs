@@ -1,6 +1,6 @@
 //! Transfers between open local files and versions, moving only the bytes that the other side lacks (decision 0047).
 //!
-//! Owns: the API that sync and the mount use. `scan`, `store`, `patch` and `nodes` upload; `fetch` downloads; `remote`
+//! Owns: the API that sync and the mount use. `scan`, `store`, `patch` and `nodes` upload; `fetch` and `prefetch` download; `remote`
 //! reads a version's chunk list; `chunk_map` relates two chunk lists; `pace` decides when bytes
 //! may be transferred.
 //! Knows nothing of: paths, commits, when a file is synced to disk.
@@ -15,6 +15,7 @@ mod opens;
 mod outline;
 mod pace;
 mod patch;
+mod prefetch;
 mod reading;
 mod remote;
 mod scan;
@@ -25,11 +26,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use env::File;
-use types::{InodeId, Result, VersionId};
+use futures::future::BoxFuture;
+use proto::streaming::ListAnnounced;
+use types::{InodeId, NamespaceId, Path, Result, VersionId};
 
 use crate::blocks::Blocks;
 use crate::cluster::Cluster;
 use crate::namespace::Namespace;
+use crate::upload::Announcer;
 use context::TransferContext;
 pub use fetch::Basis;
 pub use outline::Outline;
@@ -82,7 +86,35 @@ impl FileTransfers {
         previous: Option<Previous>,
         done: &AtomicU64,
     ) -> Result<StoredFile> {
-        store::store(&self.0, namespace, file, size, previous, done).await
+        store::store(&self.0, namespace, file, size, (previous, None), done).await
+    }
+
+    /// Like [`FileTransfers::store_counting`], for a file that is going to be created at `path`. If it is large, other
+    /// devices can download it meanwhile.
+    #[env::task::boxed]
+    pub async fn store_new(
+        &self,
+        namespace: &Arc<Namespace>,
+        path: &Path,
+        file: Arc<dyn File>,
+        size: u64,
+        done: &AtomicU64,
+    ) -> Result<StoredFile> {
+        store::store(&self.0, namespace, file, size, (None, Announcer::start(namespace, path, size)), done)
+            .await
+    }
+
+    /// Writes the chunks of a running upload into `target` as they are announced, until the upload ends or `stop`
+    /// completes. A later [`FileTransfers::fetch`] into that file verifies them, and downloads the rest.
+    #[env::task::boxed]
+    pub async fn prefetch(
+        &self,
+        namespace: NamespaceId,
+        upload: u64,
+        target: Arc<dyn File>,
+        stop: BoxFuture<'static, ()>,
+    ) -> Result<()> {
+        prefetch::prefetch(&self.0, ListAnnounced { namespace, upload, first: 0 }, target, stop).await
     }
 
     /// Writes a version into `target` and sets its length, without syncing it. Every chunk is verified, including those

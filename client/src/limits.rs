@@ -240,3 +240,7 @@ pub const JOB_POLL_PERIOD: Duration = Duration::from_millis(200);
 pub const SLOW_REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 /// Shared folders whose rewinds are listed at once.
 pub const REWIND_LISTS_IN_FLIGHT: usize = 16;
+/// A new file of at least this size is announced while it is uploaded, so that other devices can start on it.
+pub const ANNOUNCED_FILE_SIZE_MIN: u64 = 16 * MIB as u64;
+/// Pause between an upload's announcements, and between a reader's requests for them.
+pub const ANNOUNCEMENT_PAUSE: Duration = Duration::from_millis(250);

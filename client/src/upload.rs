@@ -8,6 +8,7 @@
 //! Servers keep no upload session: an interrupted put is simply rerun, and pinning reveals which chunks exist
 //! (decision 0005). Clients that cannot chunk and hash, such as browsers, use `resume`.
 
+mod announce;
 mod chunks;
 mod cut;
 mod decide;
@@ -38,6 +39,7 @@ use crate::blocks::Blocks;
 use crate::cluster::Cluster;
 use crate::limits::SOURCE_FILE_COUNT_MAX;
 use crate::namespace::Namespace;
+pub(crate) use announce::Announcer;
 pub(crate) use cut::{CutChunk, Cutter};
 pub use ends::{FileState, Uploaded};
 #[cfg(test)]

@@ -5,6 +5,7 @@
 //! acknowledging it (I-ACL).
 //! Knows nothing of: sockets, openraft types, the effects of commands, on-disk shard layout.
 
+mod announcements;
 mod backup_schedule;
 mod balancer;
 mod board;

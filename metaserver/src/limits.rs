@@ -280,3 +280,8 @@ pub const APPROVAL_COUNT_MAX: usize = 10_000;
 pub const APPROVAL_PER_ADDRESS_COUNT_MAX: usize = 200;
 /// A waiting device that has not asked for this long has given up.
 pub const APPROVAL_SILENCE_MS_MAX: u64 = 30_000;
+
+/// Maximum number of announced uploads that a node remembers. Each takes up to 100 KiB.
+pub const ANNOUNCED_UPLOAD_COUNT_MAX: usize = 256;
+/// Maximum number of those in one namespace. Every answer to a long poll lists them.
+pub const NAMESPACE_UPLOAD_COUNT_MAX: usize = 8;

@@ -67,6 +67,7 @@ mod sharing;
 mod sign_in;
 mod slots;
 mod status;
+mod streaming;
 mod tenure;
 mod traffic;
 mod upkeep;

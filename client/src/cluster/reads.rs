@@ -22,7 +22,7 @@ pub(super) fn suits_any_replica(request: &Request) -> bool {
                 // A caller that does not wait expects all records up to the head that it knows.
                 Some(Method::PullJournal) => proto::decode::<PullJournal>(&request.header)
                     .is_ok_and(|pull| pull.wait_ms > 0),
-                Some(Method::FetchContentPolicy | Method::FetchMap) => true,
+                Some(Method::FetchContentPolicy | Method::FetchMap | Method::FollowJournal) => true,
                 _ => false,
             }
         };

@@ -15,6 +15,7 @@ use env::File;
 use futures::{FutureExt, StreamExt};
 use proto::block::ChunkKind;
 use proto::namespace::Opened;
+use proto::seal::Ticket;
 use tokio::sync::RwLock;
 use tracing::debug;
 use types::{Error, ErrorKind, Result};
@@ -27,7 +28,7 @@ use super::outline::Outline;
 use super::pace::Pace;
 use super::reading::{count_present, is_blank, read_chunk, read_exact};
 use super::remote::RemoteContent;
-use crate::download::{Download, is_zeros, write_sparse, write_whole};
+use crate::download::{Download, copy_all, is_zeros, write_sparse, write_whole};
 use crate::limits::{BASIS_EXCESS_SIZE_MAX, PATCH_SIZE_MIN};
 use crate::local::local;
 use crate::upload::{Cutter, unreadable};
@@ -115,12 +116,24 @@ async fn fetch_chunked(
         let count = move |()| _ = done.fetch_add(chunk.size.into(), Ordering::Relaxed);
         futures::TryFutureExt::map_ok(download.copy(chunk, offset, counterpart), count)
     };
-    let copied = crate::download::copy_all(size, steps.into_iter().map(copy)).boxed().await;
-    // After an error the caller may reuse the target, so no write may still be in flight.
-    drop(download.writes.write().await);
-    copied?;
+    download.finish(copy_all(size, steps.into_iter().map(copy)).boxed()).await?;
     download.with_target(move |target| set_len(target, size)).await?;
     Ok(Outline::of(download.remote.rule, download.remote.map.chunks()))
+}
+
+/// Downloads chunks that belong to no version yet, each to its offset.
+pub(super) async fn fetch_listed(
+    context: &TransferContext,
+    chunks: Vec<(u64, ChunkRef, Ticket)>,
+    target: Arc<dyn File>,
+) -> Result<()> {
+    let size = chunks.iter().map(|(_, chunk, _)| u64::from(chunk.size)).sum();
+    let tickets = chunks.iter().map(|(_, chunk, ticket)| (chunk.id, *ticket));
+    let remote = RemoteContent::of_tickets(context.blocks.clone(), tickets);
+    let (pace, odds, (old, writes)) = (Pace::new(u64::MAX, size), PatchOdds::new(), Default::default());
+    let download = FileFetch { context, remote, basis: None, old, target, stale_size: 0, writes, pace, odds };
+    let copy = |(offset, chunk, _)| download.copy(chunk, offset, Counterpart::Near(0..0));
+    download.finish(copy_all(size, chunks.into_iter().map(copy)).boxed()).await
 }
 
 /// The chunks that the basis probably has: those of its outline, or else as many as can be read.
@@ -193,6 +206,13 @@ struct Position {
 }
 
 impl FileFetch<'_> {
+    /// After an error the caller may reuse the target, so no write may still be in flight.
+    async fn finish(&self, copies: impl Future<Output = Result<()>>) -> Result<()> {
+        let copied = copies.await;
+        drop(self.writes.write().await);
+        copied
+    }
+
     async fn copy(&self, chunk: ChunkRef, offset: u64, counterpart: Counterpart) -> Result<()> {
         let source = match &counterpart {
             Counterpart::Equal(index) => self.basis.clone().map(|file| (file, self.old.range(*index).start)),

@@ -116,6 +116,6 @@ impl ManifestWriter<'_> {
             let bytes = read_chunk(&*file, chunk, offset).map_err(unreadable)?.ok_or_else(changed)?;
             Ok((id, chunk::possession(&bytes), bytes))
         };
-        self.sender.store(env::task::blocking(read).await?, None).await
+        self.sender.store(env::task::blocking(read).await?, None, None).await
     }
 }

@@ -18,7 +18,7 @@ use super::context::TransferContext;
 use super::odds::PatchOdds;
 use super::remote::RemoteContent;
 use crate::limits::PATCH_SIZE_MIN;
-use crate::upload::{ChunkSender, CutChunk, StorePlan};
+use crate::upload::{Announcer, ChunkSender, CutChunk, StorePlan};
 
 #[derive(Debug)]
 pub(super) struct PatchSender {
@@ -42,7 +42,12 @@ pub(super) struct ChunkPatch {
 
 impl PatchSender {
     /// Stores a chunk unless the cluster has it. `near` is where the previous version may have similar bytes.
-    pub(super) async fn store(self: &Arc<Self>, cut: CutChunk, near: Option<Range<u64>>) -> Result<Receipt> {
+    pub(super) async fn store(
+        self: &Arc<Self>,
+        cut: CutChunk,
+        near: Option<Range<u64>>,
+        announcer: Option<Announcer>,
+    ) -> Result<Receipt> {
         let (id, possession, bytes) = cut;
         let patch = near.map(|near| {
             let (this, bytes) = (self.clone(), bytes.clone());
@@ -54,7 +59,9 @@ impl PatchSender {
             };
             attempt.boxed()
         });
-        self.chunks.clone().store(StorePlan::chunk(id), possession, bytes, patch).await
+        ChunkSender { announcer, ..self.chunks.clone() }
+            .store(StorePlan::chunk(id), possession, bytes, patch)
+            .await
     }
 
     /// Sends a data chunk as a patch if that is worthwhile. The old bytes are gone from the disk, so the

@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use bytes::Bytes;
 use chunk::manifest::{ChunkRef, Content, Entry, Manifest, ManifestNode, parse_node};
+use chunk::split::SplitRule;
 use env::time::Instant;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use proto::block::ChunkKind;
@@ -45,8 +46,7 @@ impl RemoteContent {
     pub(super) async fn open(blocks: Arc<Blocks>, opened: Opened, similar: &[ChunkRef]) -> Result<Self> {
         opened.manifest.check().map_err(|e| Error::corrupt(e.message().to_owned()))?;
         let Manifest { size, rule, content } = opened.manifest;
-        let (map, nodes, parents, tickets, issuing) = Default::default();
-        let mut remote = Self { blocks, rule, map, nodes, parents, tickets, issuing };
+        let mut remote = Self { rule, ..Self::of_tickets(blocks, std::iter::empty()) };
         remote.map = ChunkMap::new(match content {
             Content::Chunks(chunks) => {
                 remote.hold(chunks.iter().map(|chunk| chunk.id).zip(opened.tickets));
@@ -59,6 +59,14 @@ impl RemoteContent {
             Content::Inline(_) | Content::Sealed { .. } => Vec::new(),
         });
         Ok(remote)
+    }
+
+    /// Loose chunks, without a list.
+    pub(super) fn of_tickets(blocks: Arc<Blocks>, held: impl Iterator<Item = (ChunkId, Ticket)>) -> Self {
+        let (map, nodes, parents, tickets, issuing) = Default::default();
+        let remote = Self { blocks, rule: SplitRule::for_size(0).id, map, nodes, parents, tickets, issuing };
+        remote.hold(held);
+        remote
     }
 
     pub(super) fn is_tree(&self) -> bool {

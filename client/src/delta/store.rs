@@ -24,7 +24,7 @@ use super::reading::{changed, read_exact};
 use super::remote::RemoteContent;
 use super::scan::{FileScan, Scanned};
 use crate::namespace::Namespace;
-use crate::upload::{ChunkSender, unreadable};
+use crate::upload::{Announcer, ChunkSender, unreadable};
 
 /// Content that is stored and ready to be committed.
 #[derive(Clone, Debug)]
@@ -53,7 +53,7 @@ pub(super) async fn store(
     namespace: &Arc<Namespace>,
     file: Arc<dyn File>,
     size: u64,
-    previous: Option<Previous>,
+    (previous, announcer): (Option<Previous>, Option<Announcer>),
     done: &AtomicU64,
 ) -> Result<StoredFile> {
     if size > FILE_SIZE_MAX {
@@ -61,7 +61,7 @@ pub(super) async fn store(
     }
     if size > INLINE_SIZE_MAX as u64 {
         // Boxed, so that the many calls for inline files have small futures.
-        return Box::pin(store_chunked(context, namespace, file, size, previous, done)).await;
+        return Box::pin(store_chunked(context, namespace, file, size, (previous, announcer), done)).await;
     }
     let read = move || read_exact(&*file, 0, size as usize).map_err(unreadable)?.ok_or_else(changed);
     let bytes = env::task::blocking(read).await?;
@@ -74,7 +74,7 @@ async fn store_chunked(
     namespace: &Arc<Namespace>,
     file: Arc<dyn File>,
     size: u64,
-    previous: Option<Previous>,
+    (previous, announcer): (Option<Previous>, Option<Announcer>),
     done: &AtomicU64,
 ) -> Result<StoredFile> {
     let hinted_rule = previous.as_ref().and_then(|previous| Some(previous.outline.parse()?.0));
@@ -101,7 +101,8 @@ async fn store_chunked(
     let old = tree.map_or(&nothing, |previous| &previous.map);
     let (output, scanned) = mpsc::channel(UPLOAD_QUEUE_COUNT_MAX);
     let scan = FileScan { context, file: &file, size, rule, old, output };
-    let ((), (chunks, receipts)) = futures::try_join!(scan.run(), store_scanned(&sender, scanned, done))?;
+    let ((), (chunks, receipts)) =
+        futures::try_join!(scan.run(), store_scanned(&sender, scanned, announcer, done))?;
 
     let (outline, map) = (Outline::of(rule.id, &chunks), ChunkMap::new(chunks));
     let (content, receipts) =
@@ -130,6 +131,7 @@ async fn open_previous(
 async fn store_scanned(
     sender: &Arc<PatchSender>,
     mut scanned: mpsc::Receiver<Scanned>,
+    mut announcer: Option<Announcer>,
     done: &AtomicU64,
 ) -> Result<(Vec<ChunkRef>, BTreeMap<ChunkId, Receipt>)> {
     let (mut chunks, mut receipts, mut started) = (Vec::new(), BTreeMap::new(), BTreeSet::new());
@@ -142,12 +144,14 @@ async fn store_scanned(
                     Scanned::Read((id, _, bytes), _) => ChunkRef { id: *id, size: bytes.len() as u32 },
                 };
                 chunks.push(chunk);
+                let announcer = announcer.as_mut().map(|file| file.next_chunk(chunk.size as usize));
                 let near = match sender.previous.as_ref().map(|old| alignment.advance(&old.map, chunk)) {
                     Some(Counterpart::Near(range)) => Some(range),
                     Some(Counterpart::Equal(_)) | None => None,
                 };
                 if let Scanned::Read(cut, permit) = next && started.insert(chunk.id) {
-                    in_flight.push(sender.store(cut, near).map_ok(move |receipt| (chunk, receipt, permit)));
+                    let store = sender.store(cut, near, announcer);
+                    in_flight.push(store.map_ok(move |receipt| (chunk, receipt, permit)));
                 } else {
                     done.fetch_add(chunk.size.into(), Ordering::Relaxed);
                 }

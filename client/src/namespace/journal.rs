@@ -5,8 +5,9 @@ use std::time::Duration;
 use env::time::Instant;
 use proto::drive::KNOWS_ARRIVALS;
 use proto::namespace::{JournalPage, PullJournal, Record};
+use proto::streaming::{FollowJournal, Followed};
 use types::limits::LEADER_ATTEMPT_TIMEOUT;
-use types::{Result, Seq};
+use types::{ErrorKind, Result, Seq};
 
 use super::Namespace;
 use crate::limits::{POLL_RETRY_PAUSE, POLL_RETRY_TIME};
@@ -22,14 +23,29 @@ impl Namespace {
     pub async fn poll_journal(&self, after: Seq, wait: Duration) -> Result<JournalPage> {
         let (question, attempt) = (self.journal_question(after, wait), wait + LEADER_ATTEMPT_TIMEOUT);
         match self.cluster.ask_once(self.id.slot(), &question, attempt).await {
-            Err(e) if e.is_transient() => {
-                // A node with too many polls refuses each at once, and would be asked again without a pause.
-                env::time::sleep(POLL_RETRY_PAUSE).await;
-                let deadline = self.cluster.deadline().min(env::time::now() + POLL_RETRY_TIME);
-                self.pull_until(after, Duration::ZERO, deadline).await
-            }
+            Err(e) if e.is_transient() => self.pull_after_failure(after).await,
             page => page.inspect(|page| self.see_page(after, page)),
         }
+    }
+
+    /// Like [`Namespace::poll_journal`], but also returns when there is a running upload whose id is not `known`.
+    pub async fn follow_journal(&self, after: Seq, wait: Duration, known: Vec<u64>) -> Result<Followed> {
+        let question = FollowJournal { pull: self.journal_question(after, wait), known };
+        let page = match self.cluster.ask_once(self.id.slot(), &question, wait + LEADER_ATTEMPT_TIMEOUT).await
+        {
+            Err(e) if e.is_transient() => self.pull_after_failure(after).await?,
+            // Probably an older server.
+            Err(e) if e.kind() == ErrorKind::Invalid => self.poll_journal(after, wait).await?,
+            followed => return followed.inspect(|followed| self.see_page(after, &followed.page)),
+        };
+        Ok(Followed { page, uploads: Vec::new() })
+    }
+
+    async fn pull_after_failure(&self, after: Seq) -> Result<JournalPage> {
+        // A node with too many polls refuses each at once, and would be asked again without a pause.
+        env::time::sleep(POLL_RETRY_PAUSE).await;
+        let deadline = self.cluster.deadline().min(env::time::now() + POLL_RETRY_TIME);
+        self.pull_until(after, Duration::ZERO, deadline).await
     }
 
     async fn pull_until(&self, after: Seq, wait: Duration, deadline: Instant) -> Result<JournalPage> {

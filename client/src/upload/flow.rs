@@ -18,6 +18,7 @@ use proto::seal::Receipt;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use types::{ChunkId, ErrorCode, Possession, Result};
 
+use super::announce::Announcer;
 use super::cut::{CutParams, Piece, read_pieces};
 use super::plan::{UploadFact, UploadPlan, UploadStep};
 use super::send::ChunkSender;
@@ -32,7 +33,7 @@ impl Uploader {
         let mut in_flight: FuturesOrdered<BoxFuture<'_, Result<UploadFact>>> = FuturesOrdered::new();
         let mut pieces: Option<mpsc::Receiver<Result<Piece>>> = None;
         let mut cut: Option<Piece> = None;
-        let mut reserved = None;
+        let (mut reserved, mut announcer) = (None, None);
         let mut step = plan.begin();
         loop {
             match step {
@@ -43,13 +44,17 @@ impl Uploader {
                     drop(reserved.take()); // Release the previous attempt's reservation.
                     reserved = Some(self.reserve(params.size.saturating_sub(plan.replaced_size()), 0).await?);
                     pieces = Some(self.read(source, params).await);
+                    announcer =
+                        plan.new_path().and_then(|path| Announcer::start(&self.namespace, path, params.size));
                 }
                 UploadStep::StoreChunk(chunk) => {
                     let piece = cut.take().expect("a chunk is stored right after it was cut");
-                    in_flight.push_back(self.store_piece(chunk, piece).boxed());
+                    let announcer = announcer.as_mut().map(|file| file.next_chunk(piece.bytes.len()));
+                    in_flight.push_back(self.store_piece(chunk, piece, announcer).boxed());
                 }
                 UploadStep::RepeatChunk => {
                     let piece = cut.take().expect("a repeat is reported right after the chunk is cut");
+                    announcer.as_mut().map(|file| file.next_chunk(piece.bytes.len()));
                     self.progress.bytes_done.fetch_add(piece.bytes.len() as u64, Ordering::Relaxed);
                 }
                 UploadStep::StoreNode(node, bytes) => {
@@ -99,10 +104,16 @@ impl Uploader {
         self.open_files.clone().acquire_owned().await.expect("the semaphore is never closed")
     }
 
-    async fn store_piece(&self, chunk: StorePlan, piece: Piece) -> Result<UploadFact> {
-        let Piece { bytes, possession, permit, .. } = piece;
+    async fn store_piece(
+        &self,
+        chunk: StorePlan,
+        piece: Piece,
+        announcer: Option<Announcer>,
+    ) -> Result<UploadFact> {
+        let Piece { id, bytes, possession, permit } = piece;
         let size = bytes.len() as u64;
-        let (id, receipt) = self.store(chunk, possession, bytes).await?;
+        let receipt =
+            ChunkSender { announcer, ..self.sender().await? }.store(chunk, possession, bytes, None).await?;
         drop(permit); // Let the reader continue.
         self.progress.bytes_done.fetch_add(size, Ordering::Relaxed);
         Ok(UploadFact::Stored { id, receipt })
@@ -119,8 +130,11 @@ impl Uploader {
         possession: Possession,
         bytes: Bytes,
     ) -> Result<(ChunkId, Receipt)> {
-        let sender = ChunkSender::new(&self.cluster, self.blocks.clone(), &self.namespace).await?;
-        Ok((plan.id(), sender.store(plan, possession, bytes, None).await?))
+        Ok((plan.id(), self.sender().await?.store(plan, possession, bytes, None).await?))
+    }
+
+    async fn sender(&self) -> Result<ChunkSender> {
+        ChunkSender::new(&self.cluster, self.blocks.clone(), &self.namespace).await
     }
 
     async fn commit_version(&self, op: Op, weight: usize) -> Result<UploadFact> {

@@ -141,6 +141,11 @@ impl<'a> UploadPlan<'a> {
         self.seen.entry().map_or(0, |entry| entry.size)
     }
 
+    /// The target, unless the file replaces another.
+    pub(super) fn new_path(&self) -> Option<&Path> {
+        self.seen.entry().is_none().then_some(self.target)
+    }
+
     /// The first step.
     pub(super) fn begin(&mut self) -> UploadStep {
         assert!(matches!(self.state, UploadState::New), "an upload begins once");

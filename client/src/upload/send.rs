@@ -10,6 +10,7 @@ use proto::replication::Copies;
 use proto::seal::Receipt;
 use types::{Possession, Result, Scope};
 
+use super::announce::Announcer;
 use super::store::{StorePlan, StoreStep};
 use crate::blocks::Blocks;
 use crate::cluster::Cluster;
@@ -23,6 +24,8 @@ pub(crate) struct ChunkSender {
     pub scope: Scope,
     pub copies: Copies,
     pub throttle: Option<Arc<Throttle>>,
+    /// Set in the sender of a single chunk.
+    pub announcer: Option<Announcer>,
 }
 
 /// Tries to store a chunk as a patch. It is polled only if the cluster lacks the chunk.
@@ -37,7 +40,7 @@ impl ChunkSender {
     ) -> Result<Self> {
         let copies = blocks.policies.copies(cluster, namespace.id());
         let (scope, copies) = futures::future::join(namespace.scope(), copies).await;
-        Ok(Self { blocks, scope: scope?, copies, throttle: None })
+        Ok(Self { blocks, scope: scope?, copies, throttle: None, announcer: None })
     }
 
     /// Stores a chunk or node unless the cluster has it, or another upload of this process is sending it.
@@ -80,6 +83,9 @@ impl ChunkSender {
         if let Some(throttle) = &self.throttle {
             throttle.take(bytes.len()).await;
         }
-        self.blocks.put(put, bytes, self.copies, possession).await
+        let id = put.id;
+        let receipt = self.blocks.put(put, bytes, self.copies, possession).await?;
+        self.announcer.iter().for_each(|announcer| announcer.note_sent(id, receipt));
+        Ok(receipt)
     }
 }

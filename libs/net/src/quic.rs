@@ -109,6 +109,10 @@ pub(crate) fn transport_config(end: End, peer_streams: u32) -> Arc<TransportConf
 /// stream.
 pub(crate) async fn write_frame(stream: &mut SendStream, frame: Frame, counters: &Counters) -> Result<bool> {
     let size = frame.size();
+    if frame.body.is_empty() {
+        // It overtakes the chunks that are queued, which take minutes on a slow link. The write reports a closed stream.
+        let _ = stream.set_priority(1);
+    }
     let start = Bytes::copy_from_slice(&frame.prefix.encode());
     match stream.write_all_chunks(&mut [start, frame.header, frame.body]).await {
         Ok(()) => {

@@ -8,8 +8,8 @@ use crate::{
     accounts, approvals, archive, audit, audit_chain, backup, block, buckets, catalog, certificates, cluster,
     comments, directory, disks, distance, documents, drive, edge, export, feed, files, gc, groups, hooks,
     index, indexing, keys, layout, links, marks, namespace, protection, provider, push, quotas, regions,
-    replication, restore, retention, revocations, rewind, search, shares, slot_moves, transfer, usage,
-    verify,
+    replication, restore, retention, revocations, rewind, search, shares, slot_moves, streaming, transfer,
+    usage, verify,
 };
 
 /// A request from one process to another.
@@ -338,6 +338,10 @@ calls! {
 
     PutHashed = 370, BLOCK => block::PutHashed => block::ChunkStored;
     GetCached = 371, BLOCK => block::GetCached => Vec<u32>;
+
+    AnnounceChunks = 372, META => streaming::AnnounceChunks => ();
+    FollowJournal = 373, META => streaming::FollowJournal => streaming::Followed;
+    ListAnnounced = 374, META => streaming::ListAnnounced => streaming::Announced;
 }
 
 const META: Option<Role> = Some(Role::Meta);
@@ -347,6 +351,11 @@ impl Method {
     /// The method with this number.
     pub fn from_number(number: u16) -> Option<Self> {
         Self::ALL.iter().copied().find(|method| *method as u16 == number)
+    }
+
+    /// Whether this is the number of a client's long poll.
+    pub fn is_poll(number: u16) -> bool {
+        number == Self::PullJournal as u16 || number == Self::FollowJournal as u16
     }
 }
 

@@ -68,6 +68,7 @@ pub mod shares;
 pub mod slot_moves;
 pub mod slots;
 pub mod store;
+pub mod streaming;
 mod trailing;
 pub mod transfer;
 mod trash;

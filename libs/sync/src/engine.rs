@@ -13,6 +13,7 @@ mod guards;
 mod holds;
 mod housekeeping;
 mod one_way;
+mod prefetch;
 mod push;
 mod report;
 
@@ -26,9 +27,11 @@ use env::time::Instant;
 use env::volume::{HintSink, Volume};
 use futures::future::{BoxFuture, FutureExt};
 use proto::namespace::{Attributes, Done};
+use proto::streaming::Followed;
 use tokio::sync::oneshot;
 use types::{NamespaceId, Result};
 
+use self::prefetch::Prefetches;
 use crate::activity::{ActivityLog, RunningTransfer};
 use crate::apply::Unsynced;
 use crate::commit::Commits;
@@ -77,6 +80,10 @@ pub enum Event {
     Request(Request),
     /// The cluster has answered a follower.
     Reply(QueryId, Result<Reply>),
+    /// A follower's long poll of this namespace has ended.
+    Followed(QueryId, NamespaceId, Followed),
+    /// This upload's chunks are no longer being downloaded.
+    Prefetched(u64),
     /// The cluster has answered a commit request.
     Committed(u64, Result<Vec<Result<Done>>>),
     /// A transfer has finished.
@@ -121,6 +128,7 @@ pub struct Engine {
     unsynced: Unsynced,
     /// The running transfers.
     transfers: BTreeMap<ItemId, RunningTransfer>,
+    prefetches: Prefetches,
     /// The results of finished transfers, until they are used.
     prepared: BTreeMap<ItemId, Prepared>,
     /// Small downloads that are not durable yet.
@@ -192,6 +200,7 @@ impl Engine {
             commits: Commits::default(),
             deletions: Deletions::new(now),
             transfers: BTreeMap::new(),
+            prefetches: Prefetches::default(),
             prepared: BTreeMap::new(),
             staged: Vec::new(),
             torn_reads: BTreeMap::new(),
@@ -227,6 +236,7 @@ impl Engine {
         // A long poll that ends without changes must not wake the disk.
         let is_empty_poll = |event: &Event| match event {
             Event::Reply(_, Ok(Reply::Pulled(page))) => page.records.is_empty(),
+            Event::Followed(.., Followed { page, uploads }) => page.records.is_empty() && uploads.is_empty(),
             _ => false,
         };
         self.is_quiescent &= events.iter().all(is_empty_poll);
@@ -286,13 +296,23 @@ impl Engine {
                 self.wake_blocked(|dir| hints.concern(dir));
                 self.debouncer.add(self.now, hints);
             }
-            Event::HoldLarge(holds) => self.holds_large = holds,
+            Event::HoldLarge(holds) => {
+                self.holds_large = holds;
+                if holds {
+                    self.prefetches.stop();
+                }
+            }
             Event::Resume(answer) => {
                 answer.map_or(Ok(()), |answer| self.answer_mass_deletion(answer))?;
                 self.retry_now();
             }
             Event::Request(request) => return Ok(Some(request)),
             Event::Reply(id, reply) => self.receive(id, reply)?,
+            Event::Followed(id, namespace, Followed { page, uploads }) => {
+                self.receive(id, Ok(Reply::Pulled(page)))?;
+                self.note_uploads((id.0, namespace), uploads)?;
+            }
+            Event::Prefetched(upload) => self.prefetches.ended(upload, self.now),
             Event::Committed(number, results) => self.committed(number, results)?,
             Event::Prepared(id, result) => self.transferred(id, result)?,
         }
@@ -354,18 +374,26 @@ impl Engine {
 
     fn ask(&mut self, id: QueryId, namespace: NamespaceId, query: Query) {
         let (remote, attributes) = (self.remote.clone(), Attributes::at(self.env.clock.wall().into()));
+        let known = self.prefetches.known(id.0);
         let reply = async move {
-            match query {
+            let reply = match query {
                 Query::Open { path, creates } => {
                     remote.open(namespace, &path, creates.then_some(attributes)).await.map(Reply::Opened)
                 }
                 Query::List(dir, after) => remote.list_dir(namespace, dir, after).await.map(Reply::Listed),
-                Query::Pull(after, wait) => {
+                Query::Pull(after, wait) if wait.is_zero() => {
                     remote.pull_journal(namespace, after, wait).await.map(Reply::Pulled)
                 }
-            }
+                Query::Pull(after, wait) => {
+                    match remote.follow_journal(namespace, after, wait, known).await {
+                        Ok(followed) => return Event::Followed(id, namespace, followed),
+                        Err(error) => Err(error),
+                    }
+                }
+            };
+            Event::Reply(id, reply)
         };
-        self.jobs.push(reply.map(move |reply| Event::Reply(id, reply)).boxed());
+        self.jobs.push(reply.boxed());
     }
 
     fn is_idle(&self) -> bool {
@@ -389,6 +417,7 @@ impl Engine {
         let others = [
             self.debouncer.next_due(self.now),
             self.journal.next_due(),
+            self.prefetches.next_due(self.now),
             self.doubts.next_scan,
             self.doubts.next_check,
             (self.transfer_counts()[1] > 0).then_some(self.now + PROGRESS_PERIOD),

@@ -9,6 +9,7 @@ mod replay;
 
 use std::collections::BTreeMap;
 
+use client::NameRules;
 use env::time::Instant;
 use proto::namespace::{JournalPage, Listing};
 use types::{Error, ErrorKind, InodeId, Name, NamespaceId, Path, Result, Seq};
@@ -220,6 +221,23 @@ impl Journal {
             Some(follower) => Ok(follower.position.inode),
             None => Ok(store.item(dir)?.entry.as_ref().map(|entry| entry.inode)),
         }
+    }
+
+    /// The location of a path in a follower's namespace; `None` unless its directory is in the remote tree.
+    pub fn location_of(&self, store: &Store, top: ItemId, path: &Path) -> Result<Option<Location>> {
+        let below = self.followers.get(&top).and_then(|follower| path.below(&follower.position.path));
+        let Some((name, dirs)) = below.as_ref().and_then(|below| below.names().split_last()) else {
+            return Ok(None);
+        };
+        let mut parent = top;
+        for dir in dirs {
+            let at = Location { parent, name: dir.as_str().to_owned() };
+            match store.occupants(Side::Remote, &at, NameRules::default())?.first() {
+                Some((id, _)) => parent = *id,
+                None => return Ok(None),
+            }
+        }
+        Ok(Some(Location { parent, name: name.as_str().to_owned() }))
     }
 
     /// The namespace and path of a location in the remote tree. The inner error is a path over the limits.

@@ -142,3 +142,8 @@ pub const SIM_POLL_PERIOD: Duration = Duration::from_secs(3);
 pub const CHECK_HINT_TIMEOUT: Duration = Duration::from_secs(10);
 /// It needs only the first report.
 pub const CHECK_HINT_COUNT_MAX: usize = 1;
+
+/// Maximum number of files that a folder downloads while they are still being uploaded.
+pub const PREFETCH_COUNT_MAX: usize = 4;
+/// What was downloaded of an upload is deleted if the file has not appeared this long after its end.
+pub const PREFETCH_KEEP_TIME: Duration = Duration::from_secs(30);

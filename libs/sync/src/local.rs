@@ -99,6 +99,11 @@ impl LocalFolder {
         self.state("staging").join(id.0.to_string())
     }
 
+    /// Where another device's running upload is downloaded to.
+    pub fn prefetch_staging(&self, upload: u64) -> PathBuf {
+        self.state("staging").join(format!("upload-{upload:016x}"))
+    }
+
     /// The path of an item that is in the local tree.
     pub fn path(&self, trees: &impl Trees, id: ItemId) -> Result<PathBuf> {
         let mut path = self.root.clone();

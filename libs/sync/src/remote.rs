@@ -9,10 +9,12 @@ use async_trait::async_trait;
 use client::{Basis, Cluster, FileTransfers, Namespace, Outline, Previous, StoredFile};
 use env::File;
 use env::time::{Duration, Instant, now};
+use futures::future::BoxFuture;
 use proto::files::FileRef;
 use proto::namespace::{
     Attributes, DirRef, Done, JournalPage, Listing, Mode, Op, OrderBy, PageToken, Version,
 };
+use proto::streaming::Followed;
 use types::limits::LIST_PAGE_COUNT_MAX;
 use types::{Error, InodeId, NamespaceId, Path, Result, Seq, VersionId};
 
@@ -78,6 +80,36 @@ pub trait Remote: Send + Sync + Debug {
     async fn compare(&self, version: VersionRef, file: Arc<dyn File>) -> Result<Option<Outline>>;
     /// See [`client::conflicts::count_conflicts`].
     async fn count_conflicts(&self, namespace: NamespaceId, top: &Path) -> Result<usize>;
+
+    /// See [`Namespace::follow_journal`]. Like an older cluster, this default announces no uploads.
+    async fn follow_journal(
+        &self,
+        namespace: NamespaceId,
+        after: Seq,
+        wait: Duration,
+        _known: Vec<u64>,
+    ) -> Result<Followed> {
+        Ok(Followed { page: self.pull_journal(namespace, after, wait).await?, uploads: Vec::new() })
+    }
+    /// See [`FileTransfers::store_new`].
+    async fn store_new(
+        &self,
+        (namespace, _): (NamespaceId, Path),
+        file: Arc<dyn File>,
+        size: u64,
+        done: &AtomicU64,
+    ) -> Result<StoredFile> {
+        self.store(namespace, file, size, None, done).await
+    }
+    /// See [`FileTransfers::prefetch`].
+    async fn prefetch(
+        &self,
+        _upload: (NamespaceId, u64),
+        _target: Arc<dyn File>,
+        _stop: BoxFuture<'static, ()>,
+    ) -> Result<()> {
+        Ok(())
+    }
 }
 
 /// A real cluster. One instance serves all folders in a process.
@@ -95,6 +127,11 @@ impl ClusterRemote {
     /// Uses an established connection.
     pub fn new(cluster: Arc<Cluster>, transfers: Arc<FileTransfers>) -> Self {
         Self { cluster, transfers, namespaces: Mutex::default(), written: Mutex::default() }
+    }
+
+    fn report_use(&self) {
+        let written = *self.written.lock().expect("lock poisoned");
+        self.transfers.set_in_use(written.is_some_and(|written| now() < written + IN_USE_TIME));
     }
 
     fn namespace(&self, id: NamespaceId) -> Arc<Namespace> {
@@ -138,12 +175,38 @@ impl Remote for ClusterRemote {
     }
 
     async fn pull_journal(&self, namespace: NamespaceId, after: Seq, wait: Duration) -> Result<JournalPage> {
-        let namespace = self.namespace(namespace);
-        match wait.is_zero() {
-            true => namespace.pull_journal(after, wait).await,
-            // An idle folder must not go on saying that it is synced.
-            false => namespace.poll_journal(after, wait).await,
-        }
+        self.namespace(namespace).pull_journal(after, wait).await
+    }
+
+    /// It fails soon after the cluster has, since an idle folder must not go on saying that it is synced.
+    async fn follow_journal(
+        &self,
+        namespace: NamespaceId,
+        after: Seq,
+        wait: Duration,
+        known: Vec<u64>,
+    ) -> Result<Followed> {
+        self.namespace(namespace).follow_journal(after, wait, known).await
+    }
+
+    async fn store_new(
+        &self,
+        (namespace, path): (NamespaceId, Path),
+        file: Arc<dyn File>,
+        size: u64,
+        done: &AtomicU64,
+    ) -> Result<StoredFile> {
+        self.transfers.store_new(&self.namespace(namespace), &path, file, size, done).await
+    }
+
+    async fn prefetch(
+        &self,
+        (namespace, upload): (NamespaceId, u64),
+        target: Arc<dyn File>,
+        stop: BoxFuture<'static, ()>,
+    ) -> Result<()> {
+        self.report_use();
+        self.transfers.prefetch(namespace, upload, target, stop).await
     }
 
     async fn write(&self, namespace: NamespaceId, mode: Mode, ops: Vec<Op>) -> Result<Vec<Result<Done>>> {
@@ -174,8 +237,7 @@ impl Remote for ClusterRemote {
         done: &AtomicU64,
     ) -> Result<Outline> {
         let (namespace, inode, version) = version;
-        let written = *self.written.lock().expect("lock poisoned");
-        self.transfers.set_in_use(written.is_some_and(|written| now() < written + IN_USE_TIME));
+        self.report_use();
         self.transfers.fetch_counting(&self.namespace(namespace), (inode, version), basis, target, done).await
     }
 

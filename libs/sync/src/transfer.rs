@@ -13,7 +13,7 @@ use client::{Basis, Outline, Previous, StoredFile};
 use env::mutant::Mutant;
 use env::volume::Volume;
 use env::{File, OpenMode};
-use types::{ChunkId, NamespaceId};
+use types::{ChunkId, NamespaceId, Path, Result};
 
 use crate::digest::{digest, read_whole};
 use crate::failure::{StepFailure, StepResult};
@@ -62,6 +62,12 @@ impl Source {
     pub fn inline(&self) -> StepResult<StoredFile> {
         let manifest = Manifest::inline(read_whole(&*self.open()?, self.fingerprint.size)?);
         self.check().map(|()| StoredFile { manifest, receipts: Vec::new(), outline: Outline::default() })
+    }
+
+    /// The outcome of its upload. A change of the file explains any failure.
+    async fn uploaded(&self, stored: Result<StoredFile>) -> StepResult<Prepared> {
+        self.run(Source::check).await?;
+        Ok(Prepared::Upload(Some(self.fingerprint), stored.map_err(StepFailure::Failed)?))
     }
 
     async fn run<T: Send + 'static>(&self, work: fn(&Source) -> StepResult<T>) -> StepResult<T> {
@@ -117,9 +123,18 @@ pub async fn upload(
     done: Arc<AtomicU64>,
 ) -> StepResult<Prepared> {
     let file = source.run(Source::open).await?;
-    let stored = remote.store(namespace, file, source.fingerprint.size, previous, &done).await;
-    source.run(Source::check).await?;
-    Ok(Prepared::Upload(Some(source.fingerprint), stored.map_err(StepFailure::Failed)?))
+    source.uploaded(remote.store(namespace, file, source.fingerprint.size, previous, &done).await).await
+}
+
+/// Uploads the chunks of a file that is going to be created at `target`.
+pub async fn upload_new(
+    remote: Arc<dyn Remote>,
+    target: (NamespaceId, Path),
+    source: Source,
+    done: Arc<AtomicU64>,
+) -> StepResult<Prepared> {
+    let file = source.run(Source::open).await?;
+    source.uploaded(remote.store_new(target, file, source.fingerprint.size, &done).await).await
 }
 
 /// Uploads the scanned length of a file that never stops changing, such as a log, if those bytes are the same

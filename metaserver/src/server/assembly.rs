@@ -61,6 +61,7 @@ use super::shares::Shares;
 use super::sharing::ShareLinks;
 use super::sign_in::SignIns;
 use super::slots::{Balancer, SlotControl};
+use super::streaming::Streaming;
 use super::traffic::Traffic;
 use super::upkeep::NodeWatcher;
 use super::voters::VoterKeeper;
@@ -149,6 +150,7 @@ pub(super) struct Base {
     pub keys: Arc<ClusterKeys>,
     pub map_changes: Arc<MapChanges>,
     pub feeds: Arc<Feeds>,
+    pub streaming: Streaming,
     pub indexes: Arc<Indexes>,
     pub replicas: Arc<Replicas>,
     pub quotas: Arc<Quotas>,
@@ -175,6 +177,7 @@ impl Base {
             map_changes: Arc::new(MapChanges::new(server.clone())),
             replicas: Arc::new(Replicas::new(server.clone(), feeds.clone(), indexes.clone())),
             quotas: Arc::new(Quotas::new(server.clone())),
+            streaming: Streaming::new(server.clone(), audit_log.clone(), feeds.clone()),
             revoker: Arc::new(Revoker::new(server.clone(), level.clone())),
             server,
             level,

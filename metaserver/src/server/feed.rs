@@ -89,6 +89,16 @@ impl Feeds {
 
     /// Returns a journal page, empty only once the capped wait has elapsed.
     pub(super) async fn pull_journal(&self, caller: &Caller, request: PullJournal) -> Result<JournalPage> {
+        self.pull_until(caller, request, || false).await
+    }
+
+    /// Like [`Feeds::pull_journal`], but also ends once there is other news, after which [`Feeds::wake`] must be called.
+    pub(super) async fn pull_until(
+        &self,
+        caller: &Caller,
+        request: PullJournal,
+        has_news: impl Fn() -> bool,
+    ) -> Result<JournalPage> {
         let PullJournal { namespace, after, limit, wait_ms } = request;
         let wait = Duration::from_millis(u64::from(wait_ms.min(JOURNAL_WAIT_MS_MAX)));
         let deadline = env::time::now() + wait;
@@ -105,7 +115,7 @@ impl Feeds {
                 stop_at_arrival(&mut journal);
             }
             let waited = env::time::now() >= deadline;
-            if !journal.records.is_empty() || journal.floor > after || waited {
+            if !journal.records.is_empty() || journal.floor > after || waited || has_news() {
                 return Ok(journal);
             }
             if self.server.is_retired() || applied.has_changed().is_err() {
@@ -128,6 +138,10 @@ impl Feeds {
             while applied.changed().await.is_ok() {}
             polls.wake_all();
         });
+    }
+
+    pub(super) fn wake(&self, namespace: NamespaceId) {
+        self.polls.wake(&[namespace]);
     }
 
     pub(super) fn wake_all(&self) {

@@ -35,6 +35,7 @@ mod samples;
 mod sharing;
 mod slots;
 mod spread;
+mod streaming;
 mod upkeep;
 mod world;
 mod write;

@@ -161,7 +161,7 @@ impl NodeService {
         let caller = Caller { identity, pass, ..node.clone() };
         let request = Request { method, header, body: request.body };
         let answer = self.call(&caller, request, deadline);
-        if method != Method::PullJournal as u16 {
+        if !Method::is_poll(method) {
             return answer.await;
         }
         // End a long poll as soon as the user's access is revoked.

@@ -76,7 +76,7 @@ impl Link {
     }
 
     pub(super) async fn call(&self, request: Request, deadline: Instant) -> Result<Frame, Failure> {
-        let (liveness, is_work) = (self.liveness(), request.method != Method::PullJournal as u16);
+        let (liveness, is_work) = (self.liveness(), !Method::is_poll(request.method));
         let exchange = async {
             match self {
                 Link::Tcp(link) => link.call(request, deadline).await,

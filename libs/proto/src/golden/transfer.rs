@@ -32,3 +32,30 @@ fn transfer_requests_are_frozen() {
     "#]]
     .assert_eq(&lines.concat());
 }
+
+#[test]
+fn streaming_requests_are_frozen() {
+    use crate::streaming::*;
+    let (secret, namespace, chunk) = (ClusterSecret::first([1; 32]), NamespaceId(2), CHUNK.within(SCOPE));
+    let receipt = secret.receipt(&chunk, types::Generation::new(types::GcEpoch(3), 4), types::GcEpoch(3), 5);
+    let ticket = secret.ticket("r", namespace, &chunk, Millis(3));
+    let upload = RunningUpload { id: 6, path: types::Path::parse("/f").unwrap(), size: 7 };
+    let pull = crate::namespace::PullJournal { namespace, after: Seq(8), limit: 9, wait_ms: 10 };
+    let page = crate::namespace::JournalPage { records: Vec::new(), head: Seq(8), floor: Seq(1) };
+    let (chunks, listed) = (vec![(2, CHUNK, receipt)], chunk::manifest::ChunkRef { id: CHUNK, size: 5 });
+    let lines = [
+        hex("followed", &Followed { page, uploads: vec![upload.clone()] }),
+        hex("announce", &AnnounceChunks { namespace, upload, first: 11, chunks, is_last: true }),
+        hex("follow", &FollowJournal { pull, known: vec![6] }),
+        hex("list", &ListAnnounced { namespace, upload: 6, first: 11 }),
+        hex("announced", &Announced { chunks: vec![(2, listed, ticket)], next: 12 }),
+    ];
+    expect![[r#"
+        followed 0100000801010601016607
+        announce 01000206010166070b010220(chunk)84808080806003050110d3b25830b765536a25d9e0355ceb5a8601
+        follow 01000208090a0106
+        list 010002060b
+        announced 0100010220(chunk)050102e0d4030110b388bd2cd5a8f3917e1e27eee0db13670c
+    "#]]
+    .assert_eq(&lines.concat());
+}

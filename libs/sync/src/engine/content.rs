@@ -131,9 +131,11 @@ impl Engine {
             });
         }
         let remote = self.remote.clone();
-        let job = |done| match keeps_changing {
-            true => transfer::upload_prefix(remote, namespace, source, previous, done).boxed(),
-            false => transfer::upload(remote, namespace, source, previous, done).boxed(),
+        let target = self.locate(&item.node(Side::Local)?.at).ok();
+        let job = |done| match target.filter(|(holder, _)| *holder == namespace && previous.is_none()) {
+            _ if keeps_changing => transfer::upload_prefix(remote, namespace, source, previous, done).boxed(),
+            Some(target) => transfer::upload_new(remote, target, source, done).boxed(),
+            None => transfer::upload(remote, namespace, source, previous, done).boxed(),
         };
         self.start(id, Side::Local, size, job).map(|()| None)
     }
@@ -193,9 +195,10 @@ impl Engine {
         }
         let similar =
             if spec.size > INLINE_SIZE_MAX as u64 { self.similar_file(id, item, content)? } else { None };
-        let remote = self.remote.clone();
+        let (remote, handover) =
+            (self.remote.clone(), self.hand_over_prefetch(id, &item.node(Side::Remote)?.at));
         self.start(id, Side::Remote, spec.size, |done| {
-            transfer::download(remote, spec, similar, done).boxed()
+            handover.then(|()| transfer::download(remote, spec, similar, done)).boxed()
         })
     }
 

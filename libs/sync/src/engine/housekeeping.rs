@@ -22,7 +22,11 @@ impl Engine {
             self.advance_first_sync(FirstSync::Done)?;
             self.store.commit()?;
         }
-        if is_at_rest && self.schedule.len() == 0 && std::mem::take(&mut self.has_leftovers) {
+        if is_idle {
+            self.expire_prefetches();
+        }
+        let is_done = is_at_rest && self.schedule.len() == 0 && self.prefetches.is_empty();
+        if is_done && std::mem::take(&mut self.has_leftovers) {
             self.prepared.clear();
             self.copies = Copies::default();
             if let Err(error) = self.folder.clear_staging() {

@@ -12,3 +12,6 @@ pub const UPLOAD_READ_SIZE: usize = MIB;
 pub const UPLOAD_QUEUE_COUNT_MAX: usize = 4;
 /// A resumable upload expires after this long without data.
 pub const RESUMABLE_TIME_MAX: Duration = Duration::from_secs(60 * 60 * 24 * 7);
+
+/// An announced upload counts as ended after this long without another announcement.
+pub const ANNOUNCEMENT_LIFETIME: std::time::Duration = std::time::Duration::from_secs(60);

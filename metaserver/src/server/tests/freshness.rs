@@ -200,6 +200,9 @@ fn check_data_responses(table: &str) {
         Locate StaleEpoch
         CheckMove StaleEpoch
         OpenFiles StaleEpoch
+        AnnounceChunks ok
+        FollowJournal ok
+        ListAnnounced StaleEpoch
         ListShared Invalid
         CreateLink Denied
         ListLinks Denied
