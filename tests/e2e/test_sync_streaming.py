@@ -103,8 +103,10 @@ def test_an_abandoned_upload_leaves_nothing(cluster):
         device.launch()
     start_slow_upload(a, "film")
     wait_for_a_piece(b)
+    before = traffic("lo")[0]
     (a.folder / "film").unlink()
-    finish_upload(a)
+    a.settle()
+    assert traffic("lo")[0] - before < len(FILM) / 2, "the upload stops"
     assert eventually(lambda: not prefetched(b), seconds=120)
     assert [path.name for path in b.folder.iterdir()] == [".cloudsync"]
 
@@ -125,3 +127,20 @@ def test_put_announces_its_file_too(cluster, sandbox, work):
     assert put.wait() == 0
     b.settle()
     assert ((b.folder / "film").read_bytes() == FILM, (b.folder / "film").stat().st_ino) == (True, inode)
+
+
+def test_a_file_that_is_being_copied_in_gets_no_truncated_version(cluster):
+    a, b = new_pair(cluster)
+    exchange(a)
+    a.launch()
+    a.sync("limit", "--upload", "2MB")
+    with (a.folder / "film").open("wb", buffering=0) as file:
+        for start in range(0, len(FILM), 512):
+            file.write(FILM[start : start + 512])
+            # This hides from the watcher that the file is still open.
+            os.fchmod(file.fileno(), 0o644)
+            if start % 8192 == 0:
+                os.fsync(file.fileno())
+    a.settle()
+    versions = b.cloudsync.json("history", "/box/film")
+    assert [version["size"] for version in versions if version["size"]] == [len(FILM)]

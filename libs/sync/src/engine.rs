@@ -133,8 +133,8 @@ pub struct Engine {
     prepared: BTreeMap<ItemId, Prepared>,
     /// Small downloads that are not durable yet.
     staged: Vec<ItemId>,
-    /// Number of consecutive reads of each file that a concurrent writer has torn.
-    torn_reads: BTreeMap<ItemId, u32>,
+    /// Number of consecutive reads of each file that a concurrent writer has torn, and the time of the first.
+    torn_reads: BTreeMap<ItemId, (u32, Instant)>,
     /// The items that the cluster has refused to move to another namespace.
     uncrossable: BTreeSet<ItemId>,
     copies: Copies,

@@ -22,6 +22,8 @@ pub const COARSE_TICK: Duration = Duration::from_secs(2);
 pub const EMPTY_FILE_DELAY: Duration = Duration::from_millis(500);
 /// After this many reads torn by a concurrent writer, a file is uploaded if two reads agree.
 pub const TORN_READ_COUNT_MAX: u32 = 5;
+/// How often a running upload checks that its file is still the same, and stops if not.
+pub const UPLOAD_CHECK_PERIOD: Duration = Duration::from_secs(1);
 /// Scan period for a folder whose changes may go unreported.
 pub const UNWATCHED_SCAN_PERIOD: Duration = Duration::from_secs(30);
 /// The pause after such a scan is at least this many times as long as the scan.

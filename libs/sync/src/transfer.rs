@@ -18,7 +18,7 @@ use types::{ChunkId, NamespaceId, Path, Result};
 use crate::digest::{digest, read_whole};
 use crate::failure::{StepFailure, StepResult};
 use crate::item::{Data, Fingerprint};
-use crate::limits::{MERGE_SIZE_MAX, SMALL_FILE_SIZE_MAX};
+use crate::limits::{MERGE_SIZE_MAX, SMALL_FILE_SIZE_MAX, UPLOAD_CHECK_PERIOD};
 use crate::merge::Merge;
 use crate::remote::{Remote, VersionRef};
 
@@ -64,8 +64,15 @@ impl Source {
         self.check().map(|()| StoredFile { manifest, receipts: Vec::new(), outline: Outline::default() })
     }
 
-    /// The outcome of its upload. A change of the file explains any failure.
-    async fn uploaded(&self, stored: Result<StoredFile>) -> StepResult<Prepared> {
+    /// Runs its upload until it ends or the file changes. A change explains any failure.
+    async fn upload(&self, store: impl Future<Output = Result<StoredFile>>) -> StepResult<Prepared> {
+        let mut store = std::pin::pin!(store);
+        let stored = loop {
+            match env::time::timeout(UPLOAD_CHECK_PERIOD, &mut store).await {
+                Ok(stored) => break stored,
+                Err(_) => self.run(Source::check).await?,
+            }
+        };
         self.run(Source::check).await?;
         Ok(Prepared::Upload(Some(self.fingerprint), stored.map_err(StepFailure::Failed)?))
     }
@@ -123,7 +130,7 @@ pub async fn upload(
     done: Arc<AtomicU64>,
 ) -> StepResult<Prepared> {
     let file = source.run(Source::open).await?;
-    source.uploaded(remote.store(namespace, file, source.fingerprint.size, previous, &done).await).await
+    source.upload(remote.store(namespace, file, source.fingerprint.size, previous, &done)).await
 }
 
 /// Uploads the chunks of a file that is going to be created at `target`.
@@ -134,7 +141,7 @@ pub async fn upload_new(
     done: Arc<AtomicU64>,
 ) -> StepResult<Prepared> {
     let file = source.run(Source::open).await?;
-    source.uploaded(remote.store_new(target, file, source.fingerprint.size, &done).await).await
+    source.upload(remote.store_new(target, file, source.fingerprint.size, &done)).await
 }
 
 /// Uploads the scanned length of a file that never stops changing, such as a log, if those bytes are the same

@@ -10,7 +10,7 @@ use env::mutant::Mutant;
 use futures::future::{BoxFuture, FutureExt};
 use proto::namespace::Kind;
 use types::limits::INLINE_SIZE_MAX;
-use types::{ChunkId, NamespaceId, Result};
+use types::{ChunkId, NamespaceId, Nanos, Result};
 
 use super::{Engine, Event};
 use crate::activity::RunningTransfer;
@@ -19,7 +19,7 @@ use crate::failure::{StepFailure, StepResult, disk_is_full};
 use crate::item::{Data, Fingerprint, Item, ItemId, Side};
 use crate::limits::{
     EMPTY_FILE_DELAY, FREE_SPACE_MIN, LARGE_TRANSFER_COUNT_MAX, SINGLE_SYNC_COUNT_MAX, SMALL_FILE_SIZE_MAX,
-    SMALL_TRANSFER_COUNT_MAX, SPACE_RETRY_DELAY, TORN_READ_COUNT_MAX,
+    SMALL_TRANSFER_COUNT_MAX, SPACE_RETRY_DELAY, TORN_READ_COUNT_MAX, WRITE_QUIET_TIME, WRITE_WAIT_MAX,
 };
 use crate::schedule::WaitReason;
 use crate::status::ActivityKind;
@@ -97,13 +97,12 @@ impl Engine {
         if let Some(Prepared::Upload(fingerprint, stored)) = self.prepared.remove(&id)
             && fingerprint.is_none_or(|fingerprint| Some(fingerprint) == item.fingerprint)
             && is_new(&stored)
+            // A part of a file is no version once the file has come to rest.
+            && (fingerprint.is_some() || self.was_just_written(id)?)
         {
             return Ok(Some(stored));
         }
-        let keeps_changing = self.torn_reads.get(&id).is_some_and(|count| *count >= TORN_READ_COUNT_MAX);
-        // Pages of a database that keeps changing may belong to different transactions.
-        let keeps_changing =
-            keeps_changing && !is_database(&*self.folder.volume, &self.folder.path(&self.store, id)?);
+        let keeps_changing = self.keeps_changing(id)?;
         let source = self.source(id, item, keeps_changing)?;
         let Fingerprint { size, modified, .. } = source.fingerprint;
         if size <= INLINE_SIZE_MAX as u64 && !keeps_changing {
@@ -260,7 +259,31 @@ impl Engine {
     }
 
     fn note_torn_read(&mut self, id: ItemId) {
-        *self.torn_reads.entry(id).or_default() += 1;
+        self.torn_reads.entry(id).or_insert((0, self.now)).0 += 1;
+    }
+
+    /// Whether a file never rests, so that what it has so far should be uploaded.
+    fn keeps_changing(&self, id: ItemId) -> StepResult<bool> {
+        let torn = self.torn_reads.get(&id).filter(|(count, _)| *count >= TORN_READ_COUNT_MAX);
+        let Some((_, since)) = torn else { return Ok(false) };
+        if !self.was_just_written(id)? {
+            return Ok(false);
+        }
+        let (volume, path) = (&*self.folder.volume, self.folder.path(&self.store, id)?);
+        // It is probably still being copied here.
+        if self.now < *since + WRITE_WAIT_MAX && volume.has_writer(&path) {
+            return Err(StepFailure::Later(self.now + WRITE_QUIET_TIME));
+        }
+        // Pages of a database that keeps changing may belong to different transactions.
+        Ok(!is_database(volume, &path))
+    }
+
+    fn was_just_written(&self, id: ItemId) -> StepResult<bool> {
+        let found = Fingerprint::from(&self.folder.volume.stat(&self.folder.path(&self.store, id)?)?);
+        let (now, quiet) = (Nanos::from(self.env.clock.wall()), WRITE_QUIET_TIME + self.folder.tick);
+        Ok([found.modified, found.changed]
+            .iter()
+            .any(|time| u128::from(time.0.abs_diff(now.0)) <= quiet.as_nanos()))
     }
 
     /// Records the content of a local file, unless it has changed since it was read.
