@@ -4,54 +4,18 @@
 //! Owns: recognising that case. Decryption authenticates every byte, so no checksum is computed (I-READ).
 //! Knows nothing of: failures. It leaves them to the ordinary read, which finds their cause.
 
-use std::collections::HashMap;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use chunk::sealed::open_in_place;
 use net::Caller;
-use proto::block::{GetCached, Layout, ShardMeta};
+use proto::block::{GetCached, Layout};
 use proto::map::ClusterMap;
-use segments::CachedShard;
 use types::{ChunkKey, Error, Result};
 
 use crate::fetch::expand;
-use crate::limits::LOCATED_CHUNK_COUNT_MAX;
+use crate::locations::Located;
 use crate::server::Blockserver;
-
-/// The shards that make up a chunk's payload, in order.
-struct Located {
-    chunk: ChunkKey,
-    meta: ShardMeta,
-    shards: Vec<CachedShard>,
-}
-
-/// Where the chunks that were read lately are, which saves a lookup in each disk's index. An outdated entry only makes its
-/// read fail, and is dropped then.
-#[derive(Default)]
-pub(crate) struct Locations(Mutex<HashMap<ChunkKey, Arc<Located>>>);
-
-impl Locations {
-    /// Empties itself when it is full: hot chunks return with their next read.
-    fn keep(&self, located: Arc<Located>) {
-        let mut known = self.lock();
-        if known.len() >= LOCATED_CHUNK_COUNT_MAX {
-            known.clear();
-        }
-        known.insert(located.chunk, located);
-    }
-
-    fn lock(&self) -> MutexGuard<'_, HashMap<ChunkKey, Arc<Located>>> {
-        self.0.lock().expect("lock poisoned")
-    }
-}
-
-impl Located {
-    /// Bytes that reading it takes. The last shard is padded.
-    fn size(&self) -> usize {
-        self.meta.stored_size as usize + self.shards.len()
-    }
-}
 
 impl Blockserver {
     /// A chunk's plaintext.
@@ -91,7 +55,7 @@ impl Blockserver {
     }
 
     fn locate(&self, map: &ClusterMap, chunk: ChunkKey) -> Option<Arc<Located>> {
-        let known = self.locations.lock().get(&chunk).cloned();
+        let known = self.locations.get(chunk);
         known.or_else(|| self.look_up(map, chunk).map(Arc::new).inspect(|it| self.locations.keep(it.clone())))
     }
 
@@ -110,7 +74,7 @@ impl Blockserver {
     async fn append(&self, located: &Located, bytes: &mut Vec<u8>) -> Option<()> {
         let appended = self.decrypt(located, bytes).await;
         if appended.is_none() {
-            self.locations.lock().remove(&located.chunk);
+            self.locations.forget(located.chunk);
         }
         appended
     }

@@ -18,6 +18,7 @@ mod hedge_timer;
 mod keys;
 mod limits;
 mod links;
+mod locations;
 mod orphans;
 mod progress;
 mod put;

@@ -67,7 +67,7 @@ pub struct Blockserver {
     pub(crate) imports: SingleFlight<Outcome<Bytes>>,
     pub(crate) reads_in_flight: SharedReads,
     pub(crate) recent: RecentChunks,
-    pub(crate) locations: crate::cached::Locations,
+    pub(crate) locations: crate::locations::Locations,
     pub(crate) downloads: Mutex<DownloadSchedule>,
     pub(crate) suspect_regions: crate::detours::SuspectRegions,
     pub(crate) detours: Mutex<crate::detours::Detours>,

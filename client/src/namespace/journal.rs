@@ -5,7 +5,7 @@ use std::time::Duration;
 use env::time::Instant;
 use proto::drive::KNOWS_ARRIVALS;
 use proto::namespace::{JournalPage, PullJournal, Record};
-use proto::streaming::{FollowJournal, Followed};
+use proto::streaming::{FollowJournal, JournalNews};
 use types::limits::LEADER_ATTEMPT_TIMEOUT;
 use types::{ErrorKind, Result, Seq};
 
@@ -29,7 +29,7 @@ impl Namespace {
     }
 
     /// Like [`Namespace::poll_journal`], but also returns when there is a running upload whose id is not `known`.
-    pub async fn follow_journal(&self, after: Seq, wait: Duration, known: Vec<u64>) -> Result<Followed> {
+    pub async fn follow_journal(&self, after: Seq, wait: Duration, known: Vec<u64>) -> Result<JournalNews> {
         let question = FollowJournal { pull: self.journal_question(after, wait), known };
         let page = match self.cluster.ask_once(self.id.slot(), &question, wait + LEADER_ATTEMPT_TIMEOUT).await
         {
@@ -38,7 +38,7 @@ impl Namespace {
             Err(e) if e.kind() == ErrorKind::Invalid => self.poll_journal(after, wait).await?,
             followed => return followed.inspect(|followed| self.see_page(after, &followed.page)),
         };
-        Ok(Followed { page, uploads: Vec::new() })
+        Ok(JournalNews { page, uploads: Vec::new() })
     }
 
     async fn pull_after_failure(&self, after: Seq) -> Result<JournalPage> {

@@ -340,7 +340,7 @@ calls! {
     GetCached = 371, BLOCK => block::GetCached => Vec<u32>;
 
     AnnounceChunks = 372, META => streaming::AnnounceChunks => ();
-    FollowJournal = 373, META => streaming::FollowJournal => streaming::Followed;
+    FollowJournal = 373, META => streaming::FollowJournal => streaming::JournalNews;
     ListAnnounced = 374, META => streaming::ListAnnounced => streaming::Announced;
 }
 

@@ -48,7 +48,7 @@ pub struct FollowJournal {
 
 /// Response to [`FollowJournal`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Followed {
+pub struct JournalNews {
     /// The new records, if any.
     pub page: JournalPage,
     /// All announced uploads.
@@ -60,7 +60,7 @@ pub struct Followed {
 pub struct ListAnnounced {
     /// The namespace of the upload.
     pub namespace: NamespaceId,
-    /// Its id.
+    /// A [`RunningUpload::id`].
     pub upload: u64,
     /// 0, or the `next` of the previous response.
     pub first: u64,

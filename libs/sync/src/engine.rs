@@ -27,11 +27,10 @@ use env::time::Instant;
 use env::volume::{HintSink, Volume};
 use futures::future::{BoxFuture, FutureExt};
 use proto::namespace::{Attributes, Done};
-use proto::streaming::Followed;
+use proto::streaming::JournalNews;
 use tokio::sync::oneshot;
 use types::{NamespaceId, Result};
 
-use self::prefetch::Prefetches;
 use crate::activity::{ActivityLog, RunningTransfer};
 use crate::apply::Unsynced;
 use crate::commit::Commits;
@@ -47,6 +46,7 @@ use crate::journal::{Journal, Query, QueryId, Reply};
 use crate::limits::{PROGRESS_PERIOD, RECONNECT_DELAY_MAX};
 use crate::local::LocalFolder;
 use crate::open::{FIRST_SYNC, FirstSync, open};
+use crate::prefetches::Prefetches;
 use crate::remote::Remote;
 use crate::scan::Scanner;
 use crate::schedule::{Schedule, WaitReason, backoff};
@@ -81,7 +81,7 @@ pub enum Event {
     /// The cluster has answered a follower.
     Reply(QueryId, Result<Reply>),
     /// A follower's long poll of this namespace has ended.
-    Followed(QueryId, NamespaceId, Followed),
+    Followed(QueryId, NamespaceId, JournalNews),
     /// This upload's chunks are no longer being downloaded.
     Prefetched(u64),
     /// The cluster has answered a commit request.
@@ -236,7 +236,9 @@ impl Engine {
         // A long poll that ends without changes must not wake the disk.
         let is_empty_poll = |event: &Event| match event {
             Event::Reply(_, Ok(Reply::Pulled(page))) => page.records.is_empty(),
-            Event::Followed(.., Followed { page, uploads }) => page.records.is_empty() && uploads.is_empty(),
+            Event::Followed(.., JournalNews { page, uploads }) => {
+                page.records.is_empty() && uploads.is_empty()
+            }
             _ => false,
         };
         self.is_quiescent &= events.iter().all(is_empty_poll);
@@ -308,7 +310,7 @@ impl Engine {
             }
             Event::Request(request) => return Ok(Some(request)),
             Event::Reply(id, reply) => self.receive(id, reply)?,
-            Event::Followed(id, namespace, Followed { page, uploads }) => {
+            Event::Followed(id, namespace, JournalNews { page, uploads }) => {
                 self.receive(id, Ok(Reply::Pulled(page)))?;
                 self.note_uploads((id.0, namespace), uploads)?;
             }

@@ -29,6 +29,7 @@ mod local;
 mod merge;
 mod open;
 mod plan;
+mod prefetches;
 mod remote;
 mod rewrite;
 mod scan;

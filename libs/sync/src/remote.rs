@@ -14,7 +14,7 @@ use proto::files::FileRef;
 use proto::namespace::{
     Attributes, DirRef, Done, JournalPage, Listing, Mode, Op, OrderBy, PageToken, Version,
 };
-use proto::streaming::Followed;
+use proto::streaming::JournalNews;
 use types::limits::LIST_PAGE_COUNT_MAX;
 use types::{Error, InodeId, NamespaceId, Path, Result, Seq, VersionId};
 
@@ -88,8 +88,8 @@ pub trait Remote: Send + Sync + Debug {
         after: Seq,
         wait: Duration,
         _known: Vec<u64>,
-    ) -> Result<Followed> {
-        Ok(Followed { page: self.pull_journal(namespace, after, wait).await?, uploads: Vec::new() })
+    ) -> Result<JournalNews> {
+        Ok(JournalNews { page: self.pull_journal(namespace, after, wait).await?, uploads: Vec::new() })
     }
     /// See [`FileTransfers::store_new`].
     async fn store_new(
@@ -185,7 +185,7 @@ impl Remote for ClusterRemote {
         after: Seq,
         wait: Duration,
         known: Vec<u64>,
-    ) -> Result<Followed> {
+    ) -> Result<JournalNews> {
         self.namespace(namespace).follow_journal(after, wait, known).await
     }
 

@@ -8,7 +8,7 @@ use env::time::now;
 use net::Caller;
 use proto::namespace::{Freshness, View};
 use proto::streaming::{
-    ANNOUNCED_CHUNK_COUNT_MAX, AnnounceChunks, Announced, FollowJournal, Followed, ListAnnounced,
+    ANNOUNCED_CHUNK_COUNT_MAX, AnnounceChunks, Announced, FollowJournal, JournalNews, ListAnnounced,
 };
 use raft::State;
 use tree::namespace;
@@ -62,11 +62,15 @@ impl Streaming {
         Ok(())
     }
 
-    pub(super) async fn follow_journal(&self, caller: &Caller, request: FollowJournal) -> Result<Followed> {
+    pub(super) async fn follow_journal(
+        &self,
+        caller: &Caller,
+        request: FollowJournal,
+    ) -> Result<JournalNews> {
         let (FollowJournal { known, .. }, namespace) = (&request, request.pull.namespace);
         let has_news = || self.lock().running(namespace, now()).any(|upload| !known.contains(&upload.id));
         let page = self.feeds.pull_until(caller, request.pull.clone(), has_news).await?;
-        Ok(Followed { page, uploads: self.lock().running(namespace, now()).cloned().collect() })
+        Ok(JournalNews { page, uploads: self.lock().running(namespace, now()).cloned().collect() })
     }
 
     pub(super) async fn list_announced(&self, caller: &Caller, request: ListAnnounced) -> Result<Announced> {

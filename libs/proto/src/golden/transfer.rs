@@ -44,7 +44,7 @@ fn streaming_requests_are_frozen() {
     let page = crate::namespace::JournalPage { records: Vec::new(), head: Seq(8), floor: Seq(1) };
     let (chunks, listed) = (vec![(2, CHUNK, receipt)], chunk::manifest::ChunkRef { id: CHUNK, size: 5 });
     let lines = [
-        hex("followed", &Followed { page, uploads: vec![upload.clone()] }),
+        hex("followed", &JournalNews { page, uploads: vec![upload.clone()] }),
         hex("announce", &AnnounceChunks { namespace, upload, first: 11, chunks, is_last: true }),
         hex("follow", &FollowJournal { pull, known: vec![6] }),
         hex("list", &ListAnnounced { namespace, upload: 6, first: 11 }),

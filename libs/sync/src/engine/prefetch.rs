@@ -3,11 +3,7 @@
 //! Owns: which uploads this folder wants, and the life of their files. Nothing here is trusted or stored: the download
 //! after the commit takes the file over and verifies every chunk.
 
-use std::collections::BTreeMap;
-use std::path::PathBuf;
-
 use env::task::blocking;
-use env::time::Instant;
 use futures::future::{BoxFuture, FutureExt, ready};
 use proto::streaming::RunningUpload;
 use tokio::sync::oneshot;
@@ -16,52 +12,10 @@ use types::{NamespaceId, Result};
 use super::{Engine, Event};
 use crate::config::Direction;
 use crate::item::{ItemId, Location, Side};
-use crate::limits::{FREE_SPACE_MIN, PREFETCH_COUNT_MAX, PREFETCH_KEEP_TIME};
+use crate::limits::{FREE_SPACE_MIN, PREFETCH_COUNT_MAX};
 use crate::open::FirstSync;
+use crate::prefetches::Prefetch;
 use crate::trees::Trees;
-
-/// What a folder knows of other devices' uploads.
-#[derive(Debug, Default)]
-pub(super) struct Prefetches {
-    /// The ids of the uploads that each follower was last told of.
-    known: BTreeMap<ItemId, Vec<u64>>,
-    by_upload: BTreeMap<u64, Prefetch>,
-}
-
-#[derive(Debug)]
-struct Prefetch {
-    at: Location,
-    path: PathBuf,
-    /// Dropping it stops the job.
-    keep_going: Option<oneshot::Sender<()>>,
-    /// Completes once the job has closed the file.
-    closed: oneshot::Receiver<()>,
-    /// Set once the job has ended.
-    expires: Option<Instant>,
-}
-
-impl Prefetches {
-    pub(super) fn known(&self, top: ItemId) -> Vec<u64> {
-        self.known.get(&top).cloned().unwrap_or_default()
-    }
-
-    /// Whether none has a file in staging.
-    pub(super) fn is_empty(&self) -> bool {
-        self.by_upload.is_empty()
-    }
-
-    pub(super) fn stop(&mut self) {
-        self.by_upload.values_mut().for_each(|prefetch| prefetch.keep_going = None);
-    }
-
-    pub(super) fn ended(&mut self, upload: u64, now: Instant) {
-        self.by_upload.entry(upload).and_modify(|prefetch| prefetch.expires = Some(now + PREFETCH_KEEP_TIME));
-    }
-
-    pub(super) fn next_due(&self, now: Instant) -> Option<Instant> {
-        self.by_upload.values().filter_map(|prefetch| prefetch.expires).filter(|due| *due > now).min()
-    }
-}
 
 impl Engine {
     /// Starts on the uploads that a follower has just learnt of.
