@@ -15,10 +15,11 @@ use crate::seeds::each;
 const QUIET_KINDS: [&str; 3] = ["clock", "diskspace", "disktime"];
 
 /// Bugs that need specific faults to show.
-const KINDS: [(Mutant, &str); 4] = [
+const KINDS: [(Mutant, &str); 5] = [
     (Mutant::LeaseOverSuspend, "pause"),
     (Mutant::IdentityUnchecked, "metadata"),
     (Mutant::LossUnnoticed, "diskrot"),
+    (Mutant::SkippedSync, "crash"),
     (Mutant::Unreconciled, "diskrot"),
 ];
 

@@ -179,16 +179,20 @@ fn content_survives_garbage_collection_and_leaves_an_evacuated_region() {
         let single = with_policy(&safe, ContentPolicy::OneRegion).await;
         put(&safe, "/safe").await;
         put(&single, "/single").await;
-        let (chunk, kind) = (
-            chunk::chunk_id(&content("/garbage")).within(types::Scope::FIRST),
-            proto::block::ChunkKind::Data,
-        );
-        client::Blocks::new(safe.cluster.clone())
-            .put_chunk(chunk, kind, Vec::new(), content("/garbage"))
-            .await
-            .unwrap();
-        until("garbage is deleted everywhere", async || regions_of(&world, "/garbage").await.is_empty())
-            .await;
+        // Copying and auditing touch the files' chunks, which can keep them a cycle longer than the first garbage.
+        until_audited(&safe).await;
+        for garbage in ["/garbage", "/later"] {
+            let (chunk, kind) = (
+                chunk::chunk_id(&content(garbage)).within(types::Scope::FIRST),
+                proto::block::ChunkKind::Data,
+            );
+            let blocks = client::Blocks::new(safe.cluster.clone());
+            blocks.put_chunk(chunk, kind, Vec::new(), content(garbage)).await.unwrap();
+            assert!(!regions_of(&world, garbage).await.is_empty());
+            until("garbage is deleted everywhere", async || regions_of(&world, garbage).await.is_empty())
+                .await;
+        }
+        assert_eq!(regions_of(&world, "/single").await, [2]);
         assert_eq!(regions_of(&world, "/safe").await, [0, 2]);
 
         let change = async |change| east.cluster.ask_root(&ChangeRegions { change, dry_run: false }).await;
