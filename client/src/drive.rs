@@ -13,6 +13,7 @@ mod events;
 mod paths;
 mod restore;
 mod rewind;
+mod stamps;
 mod trash;
 mod volumes;
 mod walk;
@@ -22,6 +23,7 @@ use proto::drive::{DriveMount, Locate, Located};
 use proto::namespace::Contents;
 use types::limits::MOUNT_DEPTH_MAX;
 use types::{Error, ErrorKind, InodeId, Name, NamespaceId, Path, Result};
+use unicode_normalization::UnicodeNormalization;
 
 use crate::limits::DRIVE_READ_COUNT_MAX;
 pub use activity::{Activity, ActivityPage};
@@ -31,6 +33,7 @@ pub(crate) use events::{Event, join_moves};
 pub use paths::{Drive, reword};
 pub use restore::TrashRestorer;
 pub use rewind::{DriveRewind, RewindJobs};
+pub use stamps::{Stamp, Stamper, Standing};
 pub use trash::{TrashPage, TrashRow};
 pub(crate) use volumes::{DriveVolume, Volumes};
 pub use walk::{DriveEntry, EntryKind, Walk};
@@ -55,6 +58,32 @@ impl Drive {
     /// Like [`Drive::stat`], but `NotFound` if there is none.
     pub async fn entry(&self, path: &Path) -> Result<DriveEntry> {
         self.stat(path).await?.ok_or_else(|| Error::not_found(format!("{path} does not exist")))
+    }
+
+    /// The path with each name in the Unicode normal form in which it exists, preferably the given one.
+    pub async fn existing_spelling(&self, path: &Path) -> Result<Path> {
+        let mut found = Path::root();
+        for name in path.names() {
+            let (text, given) = (name.as_str(), found.join(name.clone())?);
+            let others = [text.nfc().collect::<String>(), text.nfd().collect()];
+            let others = others.iter().filter(|other| *other != text);
+            let mut others = Vec::from_iter(others.flat_map(|other| found.join(Name::parse(other)?)));
+            if !others.is_empty() {
+                others.insert(0, given.clone());
+            }
+            found = given;
+            for candidate in others {
+                match self.stat(&candidate).await {
+                    Err(e) if e.is_transient() => return Err(e),
+                    Ok(Some(_)) => {
+                        found = candidate;
+                        break;
+                    }
+                    _ => {}
+                }
+            }
+        }
+        Ok(found)
     }
 
     /// Adds what the nested shared folders hold to the totals of a directory in a volume. The digest stays its own.

@@ -12,7 +12,7 @@ use futures::stream::{self, StreamExt, TryStreamExt};
 use proto::drive::{CheckMove, Leaving};
 use proto::namespace::{Done, Entry, Expect, Kind, Mode, Op};
 use types::limits::BATCH_OP_COUNT_MAX;
-use types::{Error, ErrorKind, InodeId, Name, Path, Result, VersionId};
+use types::{Error, ErrorCode, ErrorKind, InodeId, Name, Path, Result, VersionId};
 
 use crate::blocks::Blocks;
 use crate::limits::COPY_FILE_COUNT_MAX;
@@ -112,8 +112,11 @@ impl Namespace {
     ) -> Result<()> {
         let op = Op::Remove { path: path.clone(), expect: expect(top), recursive: true };
         match source.apply_one(op).await {
-            // The caller can only read the source, so the move must not take effect.
-            Err(e) if e.kind() == ErrorKind::Denied && replace == Expect::Absent => {
+            // The caller may not change the source, so the move must not take effect.
+            Err(e)
+                if (e.kind() == ErrorKind::Denied || e.code() == Some(ErrorCode::FileIsLocked))
+                    && replace == Expect::Absent =>
+            {
                 self.discard(target.clone()).await;
                 Err(e)
             }

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use proto::Call;
 use proto::files::{FileRef, ListFileVersions, OpenFile, StatFile};
+use proto::locks::{ListLocks, LockList, LockToken};
 use proto::namespace::{
     DirRef, Done, Entry, FetchNamespace, Found, Freshness, InspectVersion, ListDir, ListRemoved, ListTrash,
     ListVersions, Listing, Mode, NamespaceStats, Op, OpenVersion, Opened, OrderBy, PageToken, Stat,
@@ -40,6 +41,8 @@ pub struct Namespace {
     stale: Option<Arc<AtomicBool>>,
     /// Fetched on the first chunk upload.
     scope: OnceCell<Scope>,
+    /// Presented with every write.
+    tokens: Arc<[LockToken]>,
 }
 
 impl std::fmt::Debug for Namespace {
@@ -57,18 +60,23 @@ impl Namespace {
 
     /// Creates a handle without checking that the namespace exists.
     pub fn of(cluster: Arc<Cluster>, id: NamespaceId) -> Self {
+        Self::with_tokens(cluster, id, Arc::default())
+    }
+
+    /// A handle whose writes pass the caller's locks that have these tokens.
+    pub fn with_tokens(cluster: Arc<Cluster>, id: NamespaceId, tokens: Arc<[LockToken]>) -> Self {
         let seen = Arc::new(AtomicU64::new(0));
         let limits =
             BatchLimits { count_max: BATCH_OP_COUNT_MAX, size_max: BATCH_SIZE_MAX, in_flight_max: 4 };
-        let (writer, writer_seen) = (cluster.clone(), seen.clone());
+        let (writer, writer_seen, writer_tokens) = (cluster.clone(), seen.clone(), tokens.clone());
         let writes = Batcher::start(limits, move |ops| {
-            let (cluster, seen) = (writer.clone(), writer_seen.clone());
+            let (cluster, seen, tokens) = (writer.clone(), writer_seen.clone(), writer_tokens.clone());
             async move {
                 let request = RequestId(cluster.env.random.bytes());
-                write_namespace(&cluster, id, (request, Mode::PerItem), ops, &seen).await
+                write_namespace(&cluster, id, (request, Mode::PerItem), ops, &tokens, &seen).await
             }
         });
-        Self { cluster, id, seen, writes, stale: None, scope: OnceCell::new() }
+        Self { cluster, id, seen, writes, stale: None, scope: OnceCell::new(), tokens }
     }
 
     /// Lets reads fall back to a possibly lagging replica when no leader responds, and sets `was_stale` when
@@ -79,7 +87,7 @@ impl Namespace {
 
     /// A handle to another namespace with the same read freshness.
     pub(crate) fn for_namespace(&self, id: NamespaceId) -> Self {
-        Self { stale: self.stale.clone(), ..Self::of(self.cluster.clone(), id) }
+        Self { stale: self.stale.clone(), ..Self::with_tokens(self.cluster.clone(), id, self.tokens.clone()) }
     }
 
     pub(crate) fn cluster(&self) -> &Arc<Cluster> {
@@ -121,7 +129,23 @@ impl Namespace {
         ops: Vec<Op>,
     ) -> Result<Vec<Result<Done>>> {
         let request = request.unwrap_or_else(|| RequestId(self.cluster.env.random.bytes()));
-        write_namespace(&self.cluster, self.id, (request, mode), ops, &self.seen).await
+        write_namespace(&self.cluster, self.id, (request, mode), ops, &self.tokens, &self.seen).await
+    }
+
+    /// Applies changes atomically; the error is that of the change that was refused.
+    pub async fn apply_together(&self, ops: Vec<Op>) -> Result<Vec<Done>> {
+        all_or_cause(self.apply_all(Mode::Atomic, ops).await?)
+    }
+
+    /// The locks that cover an entry and, if wanted, those on a folder's own entries.
+    pub async fn list_locks(&self, path: &Path, with_entries: bool) -> Result<LockList> {
+        // Locks are not journaled, so no position says that a replica has the newest.
+        let view = View { namespace: self.id, freshness: Freshness::Linearizable };
+        match self.cluster.ask(self.id.slot(), &ListLocks { view, path: path.clone(), with_entries }).await {
+            // An older cluster has no locks.
+            Err(e) if e.kind() == ErrorKind::Invalid => Ok(LockList::default()),
+            found => found,
+        }
     }
 
     /// The entry at a path; `None` when there is none.
@@ -371,7 +395,8 @@ async fn write_namespace(
     cluster: &Cluster,
     namespace: NamespaceId,
     (request, mode): (RequestId, Mode),
-    ops: Vec<Op>,
+    mut ops: Vec<Op>,
+    tokens: &[LockToken],
     seen: &AtomicU64,
 ) -> Result<Vec<Result<Done>>> {
     if ops.len() > BATCH_OP_COUNT_MAX {
@@ -380,13 +405,29 @@ async fn write_namespace(
             ops.len()
         )));
     }
+    if !tokens.is_empty() {
+        ops.insert(0, Op::PresentTokens(tokens.to_vec()));
+    }
     let count = ops.len();
-    let written = cluster.ask(namespace.slot(), &WriteNamespace { namespace, request, mode, ops }).await?;
+    let mut written =
+        cluster.ask(namespace.slot(), &WriteNamespace { namespace, request, mode, ops }).await?;
     seen.fetch_max(written.seq.0, Ordering::Relaxed);
     if written.results.len() != count {
         return Err(Error::internal(format!("{} answers to {count} changes", written.results.len())));
     }
+    written.results.drain(..usize::from(!tokens.is_empty()));
     Ok(written.results)
+}
+
+/// The results of an atomic batch, or the refusal that stopped it.
+pub(crate) fn all_or_cause(results: Vec<Result<Done>>) -> Result<Vec<Done>> {
+    // The other changes of a refused batch are reported as conflicts.
+    let is_cause = |e: &Error| e.kind() != ErrorKind::Conflict || e.code().is_some();
+    let cause = results.iter().position(|done| done.as_ref().is_err_and(is_cause));
+    if let Some(Err(e)) = cause.or(results.len().checked_sub(1)).map(|at| &results[at]) {
+        return Err(e.clone());
+    }
+    results.into_iter().collect()
 }
 
 /// Appends a page and returns the continuation token. Returns `Corrupt` if the page does not advance, which

@@ -6,10 +6,10 @@
 use std::sync::Arc;
 
 use proto::namespace::{Attributes, Done, Entry, Expect, Op};
-use types::{Error, ErrorKind, Name, Nanos, Path, Result, Seq};
+use types::{Error, Name, Nanos, Path, Result, Seq};
 
 use crate::drive::Drive;
-use crate::namespace::Namespace;
+use crate::namespace::{Namespace, all_or_cause};
 
 /// Name prefix of a directory that makes way for its namesake from the trash.
 pub(crate) const HELD: &str = ".cloudsync-held-";
@@ -61,11 +61,7 @@ impl Namespace {
 
 /// The last result of an atomic batch, or the refusal that stopped it.
 pub(crate) fn outcome(results: Vec<Result<Done>>) -> Result<Done> {
-    // The other changes of a refused batch are reported as conflicts.
-    let cause = results
-        .iter()
-        .find(|done| done.as_ref().is_err_and(|e| e.kind() != ErrorKind::Conflict || e.code().is_some()));
-    cause.or(results.last()).cloned().unwrap_or_else(|| Err(Error::internal("the batch returned no results")))
+    all_or_cause(results)?.pop().ok_or_else(|| Error::internal("the batch returned no results"))
 }
 
 /// Atomically extracts one entry from a trashed directory by restoring the directory and trashing the rest

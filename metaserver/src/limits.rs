@@ -280,6 +280,8 @@ pub const APPROVAL_COUNT_MAX: usize = 10_000;
 pub const APPROVAL_PER_ADDRESS_COUNT_MAX: usize = 200;
 /// A waiting device that has not asked for this long has given up.
 pub const APPROVAL_SILENCE_MS_MAX: u64 = 30_000;
+/// How long an app that need not keep asking waits, which is what Nextcloud's apps expect.
+pub const APP_APPROVAL_MS_MAX: u64 = 20 * 60_000;
 
 /// Maximum number of announced uploads that a node remembers. Each takes up to 100 KiB.
 pub const ANNOUNCED_UPLOAD_COUNT_MAX: usize = 256;

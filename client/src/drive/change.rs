@@ -9,7 +9,7 @@ use types::limits::BATCH_OP_COUNT_MAX;
 use types::{Error, Path, RequestId, Result};
 
 use super::paths::{Drive, reword_all};
-use crate::namespace::Namespace;
+use crate::namespace::{Namespace, all_or_cause};
 
 /// A change in the terms of its volume.
 #[derive(Clone, Debug)]
@@ -59,6 +59,19 @@ impl Drive {
         self.send_one(self.route(op, self).await?).await
     }
 
+    /// Applies changes in order until one is refused, and neighbours in one volume atomically. No change may alter
+    /// which volume a later one belongs to.
+    pub async fn apply_in_order(&self, ops: Vec<Op>) -> Result<Vec<Done>> {
+        let (mut changes, mut done) = (Vec::new(), Vec::new());
+        for op in ops {
+            changes.push(self.route(op, self).await?);
+        }
+        for run in changes.chunk_by(Routed::can_join) {
+            done.extend(all_or_cause(self.send(run.to_vec(), Mode::Atomic, None).await?)?);
+        }
+        Ok(done)
+    }
+
     pub(super) async fn send_one(&self, change: Routed) -> Result<Done> {
         self.send(vec![change], Mode::Atomic, None).await?.remove(0)
     }
@@ -72,6 +85,7 @@ impl Drive {
             Op::Mkdir { path, .. }
             | Op::Share { dir: DirRef::Path(path) }
             | Op::RestoreVersion { path, .. }
+            | Op::Lock { path, .. }
             | Op::PinVersion { path, .. } => {
                 let (volume, inner) = self.resolve(path).await?;
                 let paths = vec![(inner.clone(), std::mem::replace(path, inner))];
@@ -79,6 +93,7 @@ impl Drive {
             }
             Op::CommitVersion { path, .. }
             | Op::SetAttributes { path, .. }
+            | Op::PatchAttributes { path, .. }
             | Op::Remove { path, .. }
             | Op::Undelete { path }
             | Op::Split { path, .. } => {
@@ -86,7 +101,11 @@ impl Drive {
                 let paths = vec![(inner.clone(), std::mem::replace(path, inner))];
                 return Ok(Routed::new(volume, op, paths));
             }
-            Op::RestoreRemoved { .. } | Op::MoveFrom { .. } | Op::Object(_) | Op::Share { .. } => {
+            Op::RestoreRemoved { .. }
+            | Op::MoveFrom { .. }
+            | Op::Object(_)
+            | Op::Share { .. }
+            | Op::PresentTokens(_) => {
                 return Ok(Routed::new(self.top.clone(), op, Vec::new()));
             }
         };

@@ -65,6 +65,13 @@ impl Namespace {
         self.see(page.records.last().map_or(after, |record| record.seq));
     }
 
+    /// The latest records, oldest first.
+    pub async fn last_records(&self, count: u64) -> Result<Vec<Record>> {
+        let stats = self.fetch_namespace().await?;
+        let after = Seq(stats.seq.0.saturating_sub(count)).max(stats.floor);
+        Ok(self.pull_journal(after, Duration::ZERO).await?.records)
+    }
+
     /// One record of the journal; `None` if it has been trimmed.
     pub(crate) async fn record_at(&self, seq: Seq) -> Result<Option<Record>> {
         let question = PullJournal { namespace: self.id, after: Seq(seq.0 - 1), limit: 1, wait_ms: 0 };

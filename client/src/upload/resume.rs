@@ -33,7 +33,7 @@ use super::store::StorePlan;
 use super::stream::cut;
 use crate::limits::UPLOAD_KEEP_PERIOD;
 pub use keeper::{Keeper, Kept};
-use keeper::{LENGTH, PREFIX, TURN_IS_OVER};
+use keeper::{LENGTH, TURN_IS_OVER};
 use part::{OpenPart, Stored};
 
 /// An upload opened for appending.
@@ -63,7 +63,7 @@ fn abort(key: &ObjectKey, upload: VersionId) -> Op {
 impl Uploader {
     /// Starts a resumable upload of `length` bytes under a unique name.
     pub async fn begin(&self, name: &str, length: u64, mut fields: Fields) -> Result<()> {
-        let key = ObjectKey::parse(&format!("{PREFIX}{name}"))?;
+        let key = Keeper::key_of(name)?;
         fields.insert(LENGTH.to_owned(), length.to_string());
         let ops = vec![begin(&key, &fields), begin(&key, &fields)];
         let done = self.namespace.apply_all(Mode::Atomic, ops).await?;

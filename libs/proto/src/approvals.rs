@@ -58,6 +58,17 @@ pub enum TrackApproval {
     Find(ApprovalCode),
     /// Decides, once.
     Decide(ApprovalCode, Decision),
+    /// Begins the wait of another maker's app, which shows no code and may be asleep while the person decides.
+    Begin {
+        /// Known to that app alone.
+        secret: [u8; 32],
+        /// The name that it gives itself.
+        device: String,
+        /// Where it asks from, behind any trusted proxy.
+        from: IpAddr,
+    },
+    /// Such an app asks for its outcome, which it gets only once.
+    Collect([u8; 32]),
 }
 
 /// A person's answer to a device.
@@ -80,6 +91,9 @@ pub struct Approval {
     pub started: Millis,
     /// `None` while it waits.
     pub decision: Option<Decision>,
+    /// When an app that need not keep asking gives up.
+    #[serde(with = "crate::trailing")]
+    pub until: Option<Millis>,
 }
 
 /// Gives the caller's account another device, as a sign-in with a password would.

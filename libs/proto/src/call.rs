@@ -7,9 +7,9 @@ use crate::map::Role;
 use crate::{
     accounts, approvals, archive, audit, audit_chain, backup, block, buckets, catalog, certificates, cluster,
     comments, directory, disks, distance, documents, drive, edge, export, feed, files, gc, groups, hooks,
-    index, indexing, keys, layout, links, marks, namespace, protection, provider, push, quotas, regions,
-    replication, restore, retention, revocations, rewind, search, shares, slot_moves, streaming, transfer,
-    usage, verify,
+    index, indexing, keys, layout, links, locks, marks, namespace, protection, provider, push, quotas,
+    regions, replication, restore, retention, revocations, rewind, search, shares, slot_moves, stamps,
+    streaming, transfer, usage, verify,
 };
 
 /// A request from one process to another.
@@ -342,6 +342,8 @@ calls! {
     AnnounceChunks = 372, META => streaming::AnnounceChunks => ();
     FollowJournal = 373, META => streaming::FollowJournal => streaming::JournalNews;
     ListAnnounced = 374, META => streaming::ListAnnounced => streaming::Announced;
+    ListLocks = 380, META => locks::ListLocks => locks::LockList;
+    StampFolders = 381, META => stamps::StampFolders => stamps::FolderStamps;
 }
 
 const META: Option<Role> = Some(Role::Meta);

@@ -3,6 +3,7 @@
 
 mod documents;
 mod gc;
+mod locks;
 mod objects;
 mod people;
 mod provider;

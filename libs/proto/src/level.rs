@@ -28,7 +28,9 @@ pub const LEVEL_TEAMS: FeatureLevel = FeatureLevel(11);
 pub const LEVEL_DOCUMENTS: FeatureLevel = FeatureLevel(12);
 /// The level that adds the protection window, rewinds, the archive, legal holds, erasure and the audit chain.
 pub const LEVEL_REWIND: FeatureLevel = FeatureLevel(13);
+/// The level that adds file locks, changes to single attributes, and a change counter in every directory.
+pub const LEVEL_LOCKS: FeatureLevel = FeatureLevel(14);
 /// A future level, for testing mixed-version clusters.
-pub const LEVEL_NEXT: FeatureLevel = FeatureLevel(14);
+pub const LEVEL_NEXT: FeatureLevel = FeatureLevel(15);
 /// The newest feature level that this build supports.
-pub const LEVEL_NEWEST: FeatureLevel = if cfg!(feature = "next-level") { LEVEL_NEXT } else { LEVEL_REWIND };
+pub const LEVEL_NEWEST: FeatureLevel = if cfg!(feature = "next-level") { LEVEL_NEXT } else { LEVEL_LOCKS };

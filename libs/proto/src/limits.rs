@@ -96,3 +96,10 @@ pub const ARCHIVE_LAG_MAX: Duration = Duration::from_secs(60);
 pub const DRILL_AGE_MAX: Duration = Duration::from_secs(2 * 24 * 3600);
 /// Audit events kept per partition; the oldest are evicted beyond that.
 pub const AUDIT_EVENT_COUNT_MAX: u64 = 1_000_000;
+
+/// How long a program's lock lasts unless it is refreshed, and so how long a crashed program keeps others out.
+pub const PROGRAM_LOCK_MS_MAX: u64 = 3_600_000;
+/// How long a person's lock lasts: a week.
+pub const MANUAL_LOCK_MS_MAX: u64 = 7 * 24 * PROGRAM_LOCK_MS_MAX;
+/// Maximum size of a lock's description of its user. Programs send a name or a URL.
+pub const LOCK_OWNER_SIZE_MAX: usize = 1024;

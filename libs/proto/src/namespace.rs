@@ -1,15 +1,20 @@
 //! Messages about files and directories.
 
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
 use chunk::manifest::Manifest;
 use serde::{Deserialize, Serialize};
 use types::{
-    ChunkId, Error, FeatureLevel, InodeId, Millis, Name, NamespaceId, Path, RequestId, Scope, Seq, VersionId,
+    ChunkId, Error, FeatureLevel, InodeId, Millis, Name, NamespaceId, Nanos, Path, RequestId, Scope, Seq,
+    VersionId,
 };
 
 use crate::drive::Leaving;
 pub use crate::entry::{Attributes, Contents, Entry, HIDDEN_DIR, Kind, Place, Totals, check_link};
 pub use crate::journal::{Change, JournalPage, ObjectAction, PullJournal, Record};
-use crate::level::{LEVEL_BUCKETS, LEVEL_DRIVES, LEVEL_GC, LEVEL_SHARING};
+use crate::level::{LEVEL_BUCKETS, LEVEL_DRIVES, LEVEL_GC, LEVEL_LOCKS, LEVEL_SHARING};
+use crate::locks::{LockOp, LockToken};
 pub use crate::mount::{mount_target, mounted};
 use crate::objects::ObjectOp;
 use crate::seal::{Receipt, Ticket};
@@ -167,6 +172,26 @@ pub enum Op {
         /// As for `Rename`. A trash entry replaces nothing.
         replace: Expect,
     },
+    /// Takes, refreshes or ends a lock. That is not journaled. Level 14.
+    Lock {
+        /// The file or folder.
+        path: Path,
+        /// The change to apply.
+        op: LockOp,
+    },
+    /// Presents the tokens of the caller's locks for the rest of the batch, in which it must come first. Level 14.
+    PresentTokens(Vec<LockToken>),
+    /// Changes some attributes of an entry, and keeps the others. Level 14.
+    PatchAttributes {
+        /// The target entry.
+        path: Path,
+        /// Precondition on the current entry.
+        expect: Expect,
+        /// A new modification time.
+        modified: Option<Nanos>,
+        /// Extended attributes to set or, with `None`, to remove.
+        xattrs: BTreeMap<String, Option<Bytes>>,
+    },
 }
 
 impl Op {
@@ -177,6 +202,7 @@ impl Op {
             Self::PinVersion { .. } => LEVEL_GC,
             Self::Share { .. } => LEVEL_SHARING,
             Self::MoveFrom { .. } => LEVEL_DRIVES,
+            Self::Lock { .. } | Self::PresentTokens(_) | Self::PatchAttributes { .. } => LEVEL_LOCKS,
             _ => FeatureLevel::FIRST,
         }
     }

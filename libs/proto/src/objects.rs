@@ -113,6 +113,13 @@ pub struct Content {
     pub receipts: Vec<Receipt>,
 }
 
+impl Content {
+    /// Identifies it, like an entry's `content_root`.
+    pub fn root(&self) -> types::ChunkId {
+        chunk::manifest::content_root(&self.manifest)
+    }
+}
+
 /// An operation on a bucket. The response carries the new version or the removed delete marker: 0 for the
 /// null version, none if versioning was never enabled.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -57,6 +57,8 @@ pub const MAJORITY_DELETION_COUNT: usize = 50;
 pub const RETRY_DELAY_MIN: Duration = Duration::from_millis(50);
 /// Maximum retry delay for one entry.
 pub const RETRY_DELAY_MAX: Duration = Duration::from_secs(300);
+/// The same for a change that a lock keeps out. The journal does not say when that ends.
+pub const LOCKED_RETRY_DELAY_MAX: Duration = Duration::from_secs(30);
 /// Longest delay between attempts to reach the cluster.
 pub const RECONNECT_DELAY_MAX: Duration = Duration::from_secs(10);
 /// A step that has lost a race this often in a row is reported as a problem.

@@ -6,7 +6,9 @@ use env::time::{Duration, Instant};
 use types::{Error, ErrorCode, ErrorKind};
 
 use crate::item::ItemId;
-use crate::limits::{QUIET_RETRY_COUNT_MAX, RETRY_DELAY_MAX, RETRY_DELAY_MIN, URGENT_COUNT_MAX};
+use crate::limits::{
+    LOCKED_RETRY_DELAY_MAX, QUIET_RETRY_COUNT_MAX, RETRY_DELAY_MAX, RETRY_DELAY_MIN, URGENT_COUNT_MAX,
+};
 
 /// A resource or approval that many items can wait for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -137,10 +139,12 @@ impl Schedule {
         retry.failures += 1;
         let is_race = matches!(error.kind(), ErrorKind::Conflict | ErrorKind::Exists | ErrorKind::NotFound);
         retry.lacks_room = error.code() == Some(ErrorCode::NoRoom);
-        let is_quiet = (is_race || error.is_transient()) && !retry.lacks_room;
+        let is_locked = error.code() == Some(ErrorCode::FileIsLocked);
+        let is_quiet = (is_race || error.is_transient()) && !retry.lacks_room && !is_locked;
         retry.problem =
             (!is_quiet || retry.failures > QUIET_RETRY_COUNT_MAX).then(|| error.message().to_owned());
-        let due = now + backoff(retry.failures, RETRY_DELAY_MAX);
+        let due =
+            now + backoff(retry.failures, if is_locked { LOCKED_RETRY_DELAY_MAX } else { RETRY_DELAY_MAX });
         self.set_due(id, Some(due));
     }
 

@@ -43,11 +43,13 @@ pub enum ErrorCode {
     CodeNeeded = 15,
     /// A peer rejects this process's certificate, regardless of the user it acts for.
     CertificateRefused = 16,
+    /// A file lock stands in the way.
+    FileIsLocked = 17,
 }
 
 impl ErrorCode {
     /// All codes, by number.
-    pub const ALL: [Self; 16] = [
+    pub const ALL: [Self; 17] = [
         Self::NoObject,
         Self::NoVersion,
         Self::NoUpload,
@@ -64,6 +66,7 @@ impl ErrorCode {
         Self::WrongPassword,
         Self::CodeNeeded,
         Self::CertificateRefused,
+        Self::FileIsLocked,
     ];
 
     /// The serialized value; never 0.
@@ -101,6 +104,7 @@ mod tests {
             "14 WrongPassword",
             "15 CodeNeeded",
             "16 CertificateRefused",
+            "17 FileIsLocked",
         ];
         assert_eq!(lines, frozen);
     }
@@ -110,6 +114,6 @@ mod tests {
         for code in ErrorCode::ALL {
             assert_eq!(ErrorCode::from_number(code.number()), Some(code));
         }
-        assert_eq!([0, 17, u32::MAX].map(ErrorCode::from_number), [None; 3]);
+        assert_eq!([0, 18, u32::MAX].map(ErrorCode::from_number), [None; 3]);
     }
 }

@@ -13,7 +13,9 @@ use types::{Error, Millis, Result};
 
 use super::core::Metaserver;
 use super::sign_in::check_label;
-use crate::limits::{APPROVAL_COUNT_MAX, APPROVAL_PER_ADDRESS_COUNT_MAX, APPROVAL_SILENCE_MS_MAX};
+use crate::limits::{
+    APP_APPROVAL_MS_MAX, APPROVAL_COUNT_MAX, APPROVAL_PER_ADDRESS_COUNT_MAX, APPROVAL_SILENCE_MS_MAX,
+};
 
 #[derive(Debug)]
 pub(super) struct Approvals {
@@ -51,7 +53,7 @@ struct WaitingDevice {
 
 impl WaitingDevice {
     fn is_there(&self, now: Millis) -> bool {
-        now.since(self.polled) <= APPROVAL_SILENCE_MS_MAX
+        self.approval.until.map_or(now.since(self.polled) <= APPROVAL_SILENCE_MS_MAX, |until| now <= until)
     }
 }
 
@@ -59,8 +61,14 @@ impl WaitingDevices {
     fn track(&mut self, now: Millis, request: TrackApproval) -> Result<Approval> {
         let (code, decision) = match request {
             TrackApproval::Poll { secret, device, from } => {
-                return self.poll(&secret, Approval { device, from, started: now, decision: None });
+                return self
+                    .poll(&secret, Approval { device, from, started: now, decision: None, until: None });
             }
+            TrackApproval::Begin { secret, device, from } => {
+                let until = Some(now.plus(APP_APPROVAL_MS_MAX));
+                return self.poll(&secret, Approval { device, from, started: now, decision: None, until });
+            }
+            TrackApproval::Collect(secret) => return self.collect(&secret, now),
             TrackApproval::Find(code) => (code, None),
             TrackApproval::Decide(code, decision) => (code, Some(decision)),
         };
@@ -73,6 +81,18 @@ impl WaitingDevices {
         })?;
         known.approval.decision = decision;
         Ok(known.approval.clone())
+    }
+
+    fn collect(&mut self, secret: &[u8; 32], now: Millis) -> Result<Approval> {
+        let code = ApprovalCode::of(secret);
+        let known =
+            self.0.get(&code).filter(|known| known.secret == blake3::hash(secret) && known.is_there(now));
+        let approval =
+            known.ok_or_else(|| Error::not_found("this sign-in has ended: begin again"))?.approval.clone();
+        if approval.decision.is_some() {
+            self.0.remove(&code);
+        }
+        Ok(approval)
     }
 
     fn poll(&mut self, secret: &[u8; 32], new: Approval) -> Result<Approval> {

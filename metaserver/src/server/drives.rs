@@ -3,13 +3,17 @@
 use access::Privilege;
 use net::Caller;
 use proto::drive::{CheckMove, DiscardedPage, ListDiscarded, ListVolumes, Locate, Located, VolumePage};
+use proto::locks::{ListLocks, LockList};
 use proto::namespace::{Freshness, View};
+use proto::stamps::{FolderRights, FolderStamps, StampFolders};
 use raft::State;
 use tree::namespace;
+use types::limits::LIST_PAGE_COUNT_MAX;
 use types::{NamespaceId, Result};
 
 use super::core::Metaserver;
 use super::guests::link_of;
+use super::index::check_count;
 use super::view::may;
 
 /// Decides which further namespaces a read may reveal.
@@ -69,4 +73,29 @@ pub(super) async fn check_move(server: &Metaserver, caller: &Caller, request: Ch
     };
     let view = View { namespace: source, freshness: Freshness::Linearizable };
     server.ask_namespace(caller, Privilege::See, view, check).await
+}
+
+pub(super) async fn list_locks(server: &Metaserver, caller: &Caller, request: ListLocks) -> Result<LockList> {
+    // By the clock that dates commands.
+    let now = server.env.clock.wall();
+    read(server, caller, request.view, move |state, _| namespace::list_locks(state, &request, now)).await
+}
+
+pub(super) async fn stamp_folders(
+    server: &Metaserver,
+    caller: &Caller,
+    request: StampFolders,
+) -> Result<FolderStamps> {
+    check_count(request.names.len(), LIST_PAGE_COUNT_MAX)?;
+    let (viewer, now) = (caller.clone(), server.env.clock.agreed());
+    read(server, caller, request.view, move |state, may_see| {
+        let rights_in = |id| {
+            let may = |privilege| may(state, &viewer, id, privilege, now);
+            let rights =
+                FolderRights { can_edit: may(Privilege::Edit)?, can_manage: may(Privilege::Manage)? };
+            Ok(may_see(id)?.then_some(rights))
+        };
+        namespace::stamp_folders(state, &request, &rights_in)
+    })
+    .await
 }

@@ -72,10 +72,12 @@ pub(super) fn check_change(state: &State, id: NamespaceId, op: &Op) -> Result<()
         Op::Mkdir { path, .. }
         | Op::CommitVersion { path, .. }
         | Op::SetAttributes { path, .. }
+        | Op::PatchAttributes { path, .. }
         | Op::Remove { path, .. }
         | Op::Split { path, .. }
         | Op::PinVersion { path, .. } => vec![path.clone()],
-        Op::Share { .. } => Vec::new(),
+        Op::Share { .. } | Op::PresentTokens(_) => Vec::new(),
+        Op::Lock { .. } => return Err(Error::denied("a link does not allow locking: sign in")),
         Op::Object(op) => return check_object(op),
     };
     let reserved = |_| Error::denied(format!("the name {HIDDEN_DIR} is reserved: choose another"));

@@ -8,7 +8,7 @@ use raft::State;
 use tree::namespace;
 use types::{Error, Result};
 
-use super::audit::{AuditLog, name_of};
+use super::audit::{AuditLog, author, name_of};
 use super::core::Metaserver;
 use super::guests::{check_file, link_of};
 use super::view::{may, permit};
@@ -50,7 +50,8 @@ pub(super) async fn read_file<T: Send + 'static>(
         let access = FileAccess {
             namespace: id,
             entry,
-            can_edit: may(Privilege::Edit)?,
+            can_edit: may(Privilege::Edit)?
+                && !namespace::is_locked_against(state, file.inode, &author(&caller), now)?,
             can_comment: !is_guest && may(Privilege::Comment)?,
             can_manage: may(Privilege::Manage)?,
         };

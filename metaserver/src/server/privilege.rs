@@ -1,6 +1,7 @@
 //! The permissions that namespace operations require.
 
 use access::Privilege;
+use proto::locks::LockOp;
 use proto::namespace::{Expect, Op};
 use proto::objects::{Condition, ObjectOp};
 
@@ -13,7 +14,10 @@ pub(super) fn needed(ops: &[Op]) -> Privilege {
 
 fn ability_for(op: &Op) -> Privilege {
     match op {
-        Op::Mkdir { .. } | Op::CommitVersion { expect: Expect::Absent, .. } => Privilege::Add,
+        Op::Mkdir { .. } | Op::CommitVersion { expect: Expect::Absent, .. } | Op::PresentTokens(_) => {
+            Privilege::Add
+        }
+        Op::Lock { op: LockOp::Break, .. } => Privilege::Manage,
         Op::CommitVersion { .. }
         | Op::SetAttributes { .. }
         | Op::Rename { .. }
@@ -22,6 +26,8 @@ fn ability_for(op: &Op) -> Privilege {
         | Op::RestoreVersion { .. }
         | Op::Undelete { .. }
         | Op::RestoreRemoved { .. }
+        | Op::Lock { .. }
+        | Op::PatchAttributes { .. }
         | Op::MoveFrom { .. } => Privilege::Edit,
         Op::PinVersion { .. } | Op::Share { .. } => Privilege::Manage,
         Op::Split { .. } => Privilege::Own,

@@ -59,7 +59,9 @@ impl Saver {
             }
             _ => debug!(%file, "a live document is not saved yet: {error}"),
         }
-        let has_lost_race = !is_full && [ErrorKind::Conflict, ErrorKind::StaleEpoch].contains(&error.kind());
+        let is_blocked = is_full || error.code() == Some(ErrorCode::FileIsLocked);
+        let has_lost_race =
+            !is_blocked && [ErrorKind::Conflict, ErrorKind::StaleEpoch].contains(&error.kind());
         if has_lost_race || self.step(file, &head, SaveStep::Stall { is_full }).await.is_err() {
             env::time::sleep(RETRY_PAUSE).await;
         }

@@ -188,3 +188,12 @@ pub const REWIND_JOB_COUNT: usize = 20;
 pub const CHANGE_PERIOD_COUNT_MAX: u32 = 240;
 
 const _: () = assert!(proto::protection::PROTECTION_WINDOW_MAX.as_secs() <= JOURNAL_AGE.as_secs());
+
+/// Maximum number of locked entries in one drive: every file that a large team has open.
+pub const LOCKED_COUNT_MAX: usize = 10_000;
+/// Maximum number of shared locks on one entry.
+pub const SHARED_LOCK_COUNT_MAX: usize = 64;
+/// Number of a drive's locked entries that each new lock checks for expiry.
+pub const LOCK_SWEEP_COUNT: usize = 16;
+/// Maximum number of locks that are listed for a folder's entries. They fit one response.
+pub const LOCK_LIST_COUNT_MAX: usize = 1000;

@@ -18,6 +18,7 @@ mod golden;
 mod holder;
 pub(crate) mod key;
 mod listing;
+mod locks;
 mod machine;
 mod manifests;
 mod new;
@@ -34,6 +35,7 @@ mod rewind;
 mod row;
 mod served;
 mod sharing;
+mod stamps;
 mod stored;
 mod transfer;
 mod tree;
@@ -57,6 +59,7 @@ pub use fence::gc_fence;
 pub use holder::find_file;
 pub(crate) use key::of_id_floor as id_floor_key;
 pub use listing::{list_dir, list_removed};
+pub use locks::{is_locked_against, list_locks};
 pub use machine::NamespaceMachine;
 pub use manifests::{FoundManifest, VersionBelow, list_manifests, list_versions_below};
 pub use objects::{
@@ -95,5 +98,6 @@ pub use sharing::unfolded::Unfolded;
 pub use sharing::{
     direct_mounts, folder_name, inherited_principals, is_shared, list_mounts, list_shared, namespaces_above,
 };
+pub use stamps::stamp_folders;
 pub use stored::list_stored;
 pub use tree::can_move;

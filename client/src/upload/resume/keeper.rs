@@ -19,7 +19,7 @@ use crate::download::Download;
 use crate::limits::RESUMABLE_CHECK_COUNT;
 
 /// Key prefix of resumable uploads. S3 clients that list uploads see them too.
-pub(super) const PREFIX: &str = ".uploads/";
+const PREFIX: &str = ".uploads/";
 /// The field that holds the total length.
 pub(super) const LENGTH: &str = "upload-length";
 /// Error message for an upload that another sender has taken over.
@@ -97,6 +97,16 @@ impl Keeper {
     pub async fn find(&self, namespace: NamespaceId, name: &str) -> Result<Kept> {
         let rows = self.list(namespace, &format!("{PREFIX}{name}"), None).await?;
         Kept::of(namespace, &rows).ok_or_else(|| Error::not_found(NO_UPLOAD))
+    }
+
+    /// The key for an upload's rows, under which they expire.
+    pub fn key_of(name: &str) -> Result<ObjectKey> {
+        ObjectKey::parse(&format!("{PREFIX}{name}"))
+    }
+
+    /// The latest of a key's rows, for protocols that keep their own parts.
+    pub async fn newest(&self, namespace: NamespaceId, key: &ObjectKey) -> Result<Option<Upload>> {
+        Ok(self.list(namespace, key.as_str(), None).await?.pop())
     }
 
     /// Number of bytes persisted for an upload.

@@ -166,7 +166,8 @@ impl MountedDrive {
             };
             // A lost race is resolved by the journal, so it is logged only if it persists.
             let is_race =
-                matches!(error.kind(), ErrorKind::Conflict | ErrorKind::Exists | ErrorKind::NotFound);
+                matches!(error.kind(), ErrorKind::Conflict | ErrorKind::Exists | ErrorKind::NotFound)
+                    && error.code() != Some(types::ErrorCode::FileIsLocked);
             let (failures, tolerated) = (overlay.failed(ino), if is_race { 3 } else { 0 });
             if failures >= tolerated && !error.is_transient() {
                 overlay.set_refusal(ino, Some(error.message().to_owned()));

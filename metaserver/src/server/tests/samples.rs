@@ -203,6 +203,8 @@ fn sharing_requests() -> Vec<Request> {
         of(ListDiscarded { view, drive: ANN_HOME, before: None, until: None, limit: 1 }),
         of(Locate { view, inode: types::InodeId(1) }),
         of(CheckMove { source: ANN_HOME, target: ANN_HOME }),
+        of(proto::locks::ListLocks { view, path: p("/"), with_entries: true }),
+        of(proto::stamps::StampFolders { view, path: p("/"), names: Vec::new() }),
         of(proto::transfer::OpenFiles { view, files: Vec::new() }),
         of(super::streaming::announcement(0, Vec::new())),
         of(super::streaming::follow(0, Vec::new())),

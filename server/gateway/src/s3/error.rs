@@ -28,7 +28,7 @@ fn name_of(code: ErrorCode) -> Option<S3ErrorCode> {
         ErrorCode::NoPart => S3ErrorCode::InvalidPart,
         ErrorCode::PartIsSmall => S3ErrorCode::EntityTooSmall,
         ErrorCode::ConditionFailed => S3ErrorCode::PreconditionFailed,
-        ErrorCode::ObjectIsLocked => S3ErrorCode::AccessDenied,
+        ErrorCode::ObjectIsLocked | ErrorCode::FileIsLocked => S3ErrorCode::AccessDenied,
         ErrorCode::NotAtEnd => S3ErrorCode::InvalidRequest,
         ErrorCode::BucketIsYours => S3ErrorCode::BucketAlreadyOwnedByYou,
         // This makes clients resend the whole request, which is what is needed.

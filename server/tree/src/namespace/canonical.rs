@@ -2,7 +2,7 @@
 
 use types::FeatureLevel;
 
-use super::{custody, documents, objects, people, protection, rewind, row, sharing};
+use super::{custody, documents, locks, objects, people, protection, rewind, row, sharing};
 use crate::failure::Halt;
 
 /// The canonical encoding of a row at this feature level.
@@ -14,5 +14,6 @@ pub fn canonical(key: &[u8], value: &[u8], level: FeatureLevel) -> Result<Vec<u8
     let known = known.or_else(|| documents::row::canonical_of(key, value, level));
     let known = known.or_else(|| protection::canonical_of(key, value, level));
     let known = known.or_else(|| rewind::canonical_of(key, value, level));
+    let known = known.or_else(|| locks::canonical_of(key, value, level));
     known.unwrap_or_else(|| row::canonical_of(key, value, level))
 }

@@ -15,10 +15,10 @@ use proto::namespace::Entry;
 use types::limits::DOCUMENT_LOG_SIZE_MAX;
 use types::{Error, InodeId, Millis, Result, VersionId};
 
-use super::fence;
 use super::holder::find_in_place;
 use super::key::of_version;
 use super::row::{Pointer, VersionContent, VersionRow};
+use super::{fence, locks};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 use crate::limits::UPDATE_OVERHEAD_SIZE;
@@ -33,6 +33,11 @@ use row::{SnapshotRow, of_document, of_snapshot, of_unsaved, of_update};
 pub fn append(draft: &mut Draft<'_>, append: Append<Manifest>) -> Result<u64, Failure> {
     let entry = find_in_place(draft, FindFile { inode: append.inode, hint: append.namespace })?;
     let (file, now) = (append.inode, draft.at.time);
+    for author in append.update.iter().flat_map(|update| &update.authors) {
+        if locks::keeps_out(draft, file, author, now)? {
+            return refuse(Error::stale_epoch("the file has just been locked: open it again"));
+        }
+    }
     let (mut head, first_snapshot) = match load::<DocumentHead>(draft, &of_document(file))? {
         Some(head) if head.generation == append.generation && !head.is_closed => (head, None),
         Some(_) => return other_generation(),

@@ -50,7 +50,11 @@ fn dirent() -> DirentRow {
 fn entries(slot: Slot) -> Vec<GoldenRow> {
     let inode = InodeId::new(slot, 5);
     let totals = Totals { files: 300, dirs: 2, bytes: 3, digest: [0xbb; 16] };
-    let below = Below { contents: Contents { entries: 4, totals }, reach: Reach { depth: 5, size: 300 } };
+    let below = Below {
+        contents: Contents { entries: 4, totals },
+        reach: Reach { depth: 5, size: 300 },
+        change_count: 0,
+    };
     let dir = InodeRow { parent: inode, name: String::new(), kind: Kind::Dir, below: Some(below) };
     let file = InodeRow { parent: InodeId(300), name: "n".into(), kind: Kind::File, below: None };
     let version = |base, content| VersionRow {

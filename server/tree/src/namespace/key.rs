@@ -66,6 +66,9 @@ pub mod table {
     pub const ERASED: u8 = b';';
     pub const ORIGIN: u8 = b'<';
     pub const REWIND: u8 = b'=';
+    pub const LOCKS: u8 = b'?';
+    pub const LOCKED_BELOW: u8 = b'@';
+    pub const LOCKED_COUNT: u8 = b'[';
     /// Partition-wide; sorts after all slots.
     pub const REWINDING: u8 = b',';
     /// Partition-wide; sorts after all slots.

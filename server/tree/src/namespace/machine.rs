@@ -100,7 +100,7 @@ impl NamespaceMachine {
         apply: Apply,
     ) -> Result<Written, Failure> {
         let count = write.ops.len();
-        if count > BATCH_OP_COUNT_MAX {
+        if count > BATCH_OP_COUNT_MAX + usize::from(matches!(write.ops.first(), Some(Op::PresentTokens(_)))) {
             return refuse(Error::invalid(format!(
                 "a batch of {count} changes is over the limit of {BATCH_OP_COUNT_MAX}: send it in parts"
             )));

@@ -4,7 +4,7 @@
 mod next;
 
 use chunk::manifest::{Manifest, content_root};
-use proto::command::LEVEL_DRIVES;
+use proto::command::{LEVEL_DRIVES, LEVEL_LOCKS};
 use proto::namespace::{Attributes, Contents, Done, Entry, Kind, Record, Version, Written, mounted};
 use serde::{Deserialize, Serialize};
 use types::{
@@ -125,6 +125,32 @@ pub struct InodeRow {
     pub below: Option<Below>,
 }
 
+impl Row for InodeRow {
+    const NAME: &'static str = "inodes";
+    const VERSION: u8 = 2;
+
+    fn version_at(level: FeatureLevel) -> u8 {
+        if level < LEVEL_LOCKS { 1 } else { 2 }
+    }
+
+    fn to_plain(&self, version: u8) -> Vec<u8> {
+        let below = || self.below.map(|below| (below.contents, below.reach));
+        match version {
+            1 => proto::encode_plain(&(self.parent, &self.name, self.kind, below())),
+            _ => proto::encode_plain(self),
+        }
+    }
+
+    fn from_plain(version: u8, plain: &[u8]) -> Result<Self> {
+        if version > 1 {
+            return proto::decode_plain(plain);
+        }
+        let (parent, name, kind, below): (_, _, _, Option<_>) = proto::decode_plain(plain)?;
+        let below = below.map(|(contents, reach)| Below { contents, reach, change_count: 0 });
+        Ok(Self { parent, name, kind, below })
+    }
+}
+
 /// A directory's recursive aggregates.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Below {
@@ -132,6 +158,8 @@ pub struct Below {
     pub contents: Contents,
     /// Upper bound on path lengths below it. Removed entries may still count.
     pub reach: Reach,
+    /// Grows with every change below it, whereas the totals can return to an earlier value. Since version 2.
+    pub change_count: u64,
 }
 
 /// Maximum path length below a directory, relative to it.
@@ -317,7 +345,6 @@ pub struct Pointer;
 rows! {
     "namespaces by name" = NamespaceId;
     "directory entries" = DirentRow;
-    "inodes" = InodeRow;
     "journal" = Record;
     "trash by path" = Pointer;
     "answers by age" = AnswerRow;

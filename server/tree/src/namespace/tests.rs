@@ -26,6 +26,7 @@ mod documents;
 mod drive;
 mod journal;
 mod listing;
+mod locks;
 mod manifests;
 pub mod references;
 mod replication;

@@ -6,6 +6,7 @@ mod across;
 mod content;
 mod deposit;
 mod files;
+mod guard;
 mod nested;
 mod objects;
 mod place;
@@ -14,6 +15,7 @@ mod sums;
 mod trash;
 mod uploads;
 
+use proto::locks::LockToken;
 use proto::namespace::{Attributes, Change, Done, Expect, Kind, NewContent, Op, Place, Record};
 use types::{Error, InodeId, Millis, NamespaceId, Nanos, Path, Result, Seq, VersionId};
 
@@ -26,7 +28,7 @@ use super::read::{below, namespace_row, not_a_directory};
 use super::row::{Below, DirentRow, InodeRow, NamespaceRow, VersionContent};
 use super::sharing::nesting::MountBelow;
 use super::sharing::trashed;
-use super::{fence, key, origin, people};
+use super::{fence, key, locks, origin, people};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 pub use across::can_move;
@@ -58,6 +60,10 @@ pub struct Tree<'a, 'b> {
     jumps: Vec<(InodeId, VersionId, VersionId)>,
     /// All mounts below the root, kept from one removal to the next.
     mounts: Option<Vec<MountBelow>>,
+    /// False if nothing in the slot is locked.
+    has_locks: bool,
+    /// The tokens of the author's locks.
+    tokens: Vec<LockToken>,
     clean: &'a CleanNamespaces,
 }
 
@@ -99,7 +105,7 @@ impl<'a, 'b> Tree<'a, 'b> {
         };
         let bucket = bucket_of(state, namespace)?;
         let quota = people::quota(state, namespace)?;
-        let (recorded, last_dir) = (0, None);
+        let (recorded, last_dir, has_locks) = (0, None, locks::has_any(state, namespace.slot())?);
         Ok(Self {
             state,
             namespace,
@@ -115,6 +121,8 @@ impl<'a, 'b> Tree<'a, 'b> {
             bucket,
             jumps: Vec::new(),
             mounts: None,
+            has_locks,
+            tokens: Vec::new(),
             clean,
         })
     }
@@ -189,6 +197,14 @@ impl<'a, 'b> Tree<'a, 'b> {
             Op::Split { path, expect } => self.split(&path, expect),
             Op::Share { dir } => self.share(dir),
             Op::PinVersion { path, version, pin } => self.pin_version(&path, version, pin),
+            Op::Lock { path, op } => self.change_locks(&path, op),
+            Op::PresentTokens(tokens) => {
+                self.tokens = tokens;
+                Ok(Done { inode: self.row.root, version: None, seq: Seq(0), namespace: None })
+            }
+            Op::PatchAttributes { path, expect, modified, xattrs } => {
+                self.patch_attributes(&path, expect, modified, xattrs)
+            }
         }
     }
 
@@ -209,7 +225,9 @@ impl<'a, 'b> Tree<'a, 'b> {
                     return refuse(Error::not_found(format!("the directory above {path} does not exist")));
                 }
                 None => {
-                    exists = false;
+                    if std::mem::take(&mut exists) {
+                        self.check_unlocked(path, dir)?;
+                    }
                     let now = || Attributes::at(Nanos::from(self.time));
                     let attributes = if last { attributes.clone() } else { now() };
                     let here = Path::try_from(path.names()[..=depth].to_vec());
@@ -253,13 +271,18 @@ impl<'a, 'b> Tree<'a, 'b> {
         check_expect(target, replace, old.as_ref())?;
         if let Some(old) = &old {
             self.check_replaced(target, &row, old)?;
+            self.check_free_to_leave(target, to.dir, old)?;
         }
+        self.check_free_to_leave(source, from.dir, &row)?;
+        self.check_unlocked(target, to.dir)?;
+        let inherited = self.locks_to_inherit(old.as_ref())?;
         self.check_path_limits(&row, target)?;
         self.sums.flush(self.state)?;
         let namespace = old.as_ref().map(|old| self.discard(&to, target, old)).transpose()?.flatten();
         let below = self.unlink(&from, &row)?;
         let row = DirentRow { changed: self.time, ..row };
         self.link(&to, &row, below);
+        self.move_locks(&row, inherited)?;
         let (dir, replaced) = (to.dir, old.map(|old| old.inode));
         let entry = row.clone().entry(to.name.as_str());
         let change = Change::Moved { source: from, source_path: source.to_string(), dir, entry, replaced };

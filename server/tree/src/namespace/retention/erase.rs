@@ -8,7 +8,6 @@ use types::{InodeId, NamespaceId, Result, Slot};
 use super::key::{self, PendingErase};
 use crate::draft::Draft;
 use crate::failure::Halt;
-use crate::namespace::documents;
 use crate::namespace::key::{
     dirents, of_inode, of_namespace, rows_of, rows_of_inode, table, table_range, versions,
 };
@@ -18,6 +17,7 @@ use crate::namespace::released::release;
 use crate::namespace::row::{DirentRow, NamespaceRow, Pointer, RemovedRow, VersionRow, bad_key};
 use crate::namespace::sharing::key::of_root;
 use crate::namespace::sharing::trashed;
+use crate::namespace::{documents, locks};
 use crate::row::{decode, load, scan_page};
 
 /// Namespace tables whose rows need no further cleanup.
@@ -103,6 +103,7 @@ fn erase_inode(
         && clear(draft, rows_of_inode(inode, table::DOCUMENT), left, forget_document)?
         && clear(draft, rows_of_inode(inode, table::UPDATE), left, |_, _, _| Ok(()))?;
     if is_gone {
+        locks::store(draft, inode, Vec::new())?;
         draft.delete(of_inode(inode));
     }
     Ok(is_gone)

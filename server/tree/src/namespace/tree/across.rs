@@ -57,6 +57,7 @@ impl<'b> Tree<'_, 'b> {
         };
         let mut source = self.open_source(from)?;
         let (at, row) = source.expect_entry(&path, expect)?;
+        source.check_free_to_leave(&path, at.dir, &row)?;
         let mounts = source.take_mounts(&path, &row)?;
         let nested = mounts.iter().filter(|mount| mount.nested.is_some());
         self.check_nesting(&row, nested.clone().map(|mount| mount.depth).max().unwrap_or(0), &target)?;
@@ -64,6 +65,8 @@ impl<'b> Tree<'_, 'b> {
         let old = self.dirent(to.dir, &to.name)?;
         check_expect(&target, replace, old.as_ref())?;
         old.iter().try_for_each(|old| self.check_replaced(&target, &row, old))?;
+        self.check_unlocked(&target, to.dir)?;
+        let inherited = self.locks_to_inherit(old.as_ref())?;
         self.check_path_limits(&row, &target)?;
         let bytes = self.bytes_of(&row)?;
         self.check_own_quota(bytes, old.as_ref().map_or(Ok(0), |old| self.bytes_of(old))?)?;
@@ -80,6 +83,7 @@ impl<'b> Tree<'_, 'b> {
         self.link(&to, &row, below);
         self.count_elsewhere(bytes.wrapping_neg());
         self.adopt(from, &target, &row)?;
+        self.move_locks(&row, inherited)?;
         let entry = row.clone().entry(to.name.as_str());
         self.record(row.inode, &target, Change::Returned { dir: to.dir, entry, removed: MOVED_IN });
         (self.last_dir, self.mounts) = (None, None);
@@ -89,7 +93,8 @@ impl<'b> Tree<'_, 'b> {
 
     /// The namespace that an entry leaves. Both have one quota lease, which this tree keeps.
     fn open_source(&mut self, from: NamespaceId) -> Result<Tree<'_, 'b>, Failure> {
-        Ok(Tree { lease: None, ..Tree::open(self.state, from, self.author, self.clean)? })
+        let tokens = self.tokens.clone();
+        Ok(Tree { lease: None, tokens, ..Tree::open(self.state, from, self.author, self.clean)? })
     }
 
     /// Refuses an entry that holds this namespace, or whose shared folders would be nested too deeply here.

@@ -1,5 +1,8 @@
 //! Operations on an entry's versions and attributes.
 
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
 use proto::namespace::{Attributes, Change, Done, Expect, Kind, check_link};
 use types::limits::LABEL_SIZE_MAX;
 use types::{Error, Nanos, Path, Result, Seq, VersionId};
@@ -33,6 +36,7 @@ impl Tree<'_, '_> {
             check_kind(path, old.kind, content.kind())?;
         }
         check_expect(path, self.after_jumps(expect), old.as_ref())?;
+        self.check_unlocked(path, old.as_ref().map_or(at.dir, |old| old.inode))?;
         let bytes = |kind, size| if kind == Kind::File { size } else { 0 };
         let less = old.as_ref().map_or(0, |old| bytes(old.kind, old.size));
         self.check_quota(bytes(content.kind(), content.size()), less)?;
@@ -90,6 +94,7 @@ impl Tree<'_, '_> {
         if old.attributes == attributes {
             return Ok(self.done(&old, Seq(0)));
         }
+        self.check_unlocked(path, old.inode)?;
         let row = DirentRow { attributes, changed: self.time, ..old.clone() };
         self.update(&at, &old, &row);
         self.record(
@@ -98,6 +103,24 @@ impl Tree<'_, '_> {
             Change::Attributed { dir: at.dir, entry: row.clone().entry(at.name.as_str()) },
         );
         Ok(self.done(&row, self.row.seq))
+    }
+
+    pub(super) fn patch_attributes(
+        &mut self,
+        path: &Path,
+        expect: Expect,
+        modified: Option<Nanos>,
+        xattrs: BTreeMap<String, Option<Bytes>>,
+    ) -> Result<Done, Failure> {
+        let (_, DirentRow { inode, mut attributes, .. }) = self.expect_entry(path, expect)?;
+        // WebDAV refuses even a change that would alter nothing.
+        self.check_unlocked(path, inode)?;
+        attributes.modified = modified.unwrap_or(attributes.modified);
+        for (name, value) in xattrs {
+            attributes.xattrs.remove(&name);
+            attributes.xattrs.extend(value.map(|value| (name, value)));
+        }
+        self.set_attributes(path, expect, attributes)
     }
 
     pub(super) fn copy(

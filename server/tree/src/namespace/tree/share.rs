@@ -22,7 +22,9 @@ impl Tree<'_, '_> {
     /// leaves this namespace and gets a copy of its grants.
     pub(super) fn split(&mut self, path: &Path, expect: Expect) -> Result<Done, Failure> {
         let (at, row) = self.expect_entry(path, expect)?;
+        self.check_free_to_leave(path, at.dir, &row)?;
         let id = self.split_off(path, &at, &row)?;
+        self.drop_locks(&row)?;
         people::copy_access(self.state, &self.row.owner, self.namespace, id)?;
         self.put_root_row(row.inode, RootRow::of(id));
         Ok(Done { namespace: Some(id), ..self.done(&row, self.row.seq) })
@@ -50,6 +52,7 @@ impl Tree<'_, '_> {
                 "{path} is inside {MOUNT_DEPTH_MAX} nested shared folders: share one of those"
             )));
         }
+        self.check_unlocked(&path, at.dir)?;
         let id = self.split_off(&path, &at, &row)?;
         people::access::add_reach(self.state, &self.row.owner, id);
         let attributes = Attributes::at(row.attributes.modified);

@@ -99,6 +99,7 @@ impl Delta {
             },
         };
         below.reach = below.reach.max(self.reach);
+        below.change_count += 1;
     }
 }
 

@@ -19,6 +19,7 @@ impl Tree<'_, '_> {
         if row.kind == Kind::Dir && !recursive && !self.is_empty(row.inode)? {
             return refuse(Error::invalid(format!("{path} is not empty: remove it recursively (-r)")));
         }
+        self.check_free_to_leave(path, at.dir, &row)?;
         self.sums.flush(self.state)?;
         let namespace = self.discard(&at, path, &row)?;
         let entry = row.clone().entry(at.name.as_str());
@@ -34,6 +35,7 @@ impl Tree<'_, '_> {
         path: &Path,
         row: &DirentRow,
     ) -> Result<Option<NamespaceId>, Halt> {
+        self.drop_locks(row)?;
         let shared = self.suspend(path, row)?;
         let below = self.unlink(at, row)?;
         let (seq, path) = (self.row.seq.next(), path.to_string());
@@ -116,6 +118,8 @@ impl Tree<'_, '_> {
         at: &Place,
         path: &Path,
     ) -> Result<Done, Failure> {
+        // It passes if the directory has only just been made.
+        self.check_unlocked(path, at.dir)?;
         self.sums.flush(self.state)?;
         let below = self.inode(removed.dirent.inode)?.below;
         let row = DirentRow { changed: self.time, ..removed.dirent };
@@ -123,6 +127,7 @@ impl Tree<'_, '_> {
         self.state.delete(key::of_removed_path(from, &removed.path, seq));
         self.link(at, &row, below);
         self.resume(from, seq)?;
+        self.move_locks(&row, Vec::new())?;
         if from != self.namespace {
             self.adopt(from, path, &row)?;
         }
