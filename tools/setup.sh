@@ -20,11 +20,12 @@ if [ "${1:-}" = acceptance ]; then
     done
 fi
 if [ "${1:-}" = slow ] || [ "${1:-}" = acceptance ]; then
-    for pair in bindfs:bindfs git:git lowriter:libreoffice-writer mkfs.exfat:exfatprogs mkfs.ext4:e2fsprogs \
+    for pair in bindfs:bindfs cadaver:cadaver git:git lowriter:libreoffice-writer mkfs.exfat:exfatprogs mkfs.ext4:e2fsprogs \
         mkfs.xfs:xfsprogs mount.exfat-fuse:exfat-fuse nft:nftables ntfs-3g:ntfs-3g qemu-aarch64:qemu-user \
-        sqlite3:sqlite3 tinyproxy:tinyproxy-bin vim:vim; do
+        mount.davfs:davfs2 nextcloudcmd:nextcloud-desktop-cmd sqlite3:sqlite3 tinyproxy:tinyproxy-bin vim:vim; do
         PATH=$PATH:/usr/sbin:/sbin command -v "${pair%:*}" >/dev/null || missing+=("${pair#*:}")
     done
+    /usr/bin/python3 -c 'import uno' 2>/dev/null || missing+=(python3-uno)
     command -v wine >/dev/null || missing+=(wine wine64)
 fi
 case ${1:-} in
@@ -37,7 +38,7 @@ linux-arm64) command -v aarch64-linux-gnu-gcc >/dev/null || missing+=(gcc-aarch6
 linux-x86_64) command -v x86_64-linux-gnu-gcc >/dev/null || missing+=(gcc-x86-64-linux-gnu libc6-dev-amd64-cross) ;;
 esac
 if [[ ${1:-} =~ ^(clients|slow|acceptance)$ ]]; then
-    for client in openssl rclone restic s3cmd; do
+    for client in litmus openssl rclone restic s3cmd; do
         command -v "$client" >/dev/null || missing+=("$client")
     done
     command -v ip >/dev/null || missing+=(iproute2)

@@ -21,6 +21,7 @@ import s3
 import sync
 import thumbnails
 import together
+import webdav
 from harness import ROOT, binary
 from measuring import install, require_postgres
 
@@ -40,6 +41,7 @@ DRIVERS = {
     "together": together.run,
     "together-traces": together.run_traces,
     "s3": s3.run,
+    "webdav": webdav.run,
     "browser": browser.run,
     "builds": builds.run,
 }

@@ -6,7 +6,7 @@ It writes NAME.tar.xz, and NAME.json with what must be read back. The directory 
 pre-1970 files; directories, links and copies; trash entries; namespaces, one of them split off; rotated keys; a content
 policy; a moved slot; an account with a group, a retention policy, a pinned version and an S3 object; a shared folder
 and one in the trash, links, a file shared with one person, marks, a conflict, a search index, a synced folder, a mount,
-live documents with a comment, a rewind, a hidden file, a legal hold, an erased person and an archive.
+live documents with a comment, a rewind, a hidden file, a legal hold, an erased person, an archive and a lock.
 The cluster has been restored from a backup.
 
 CLOUDSYNC_BIN selects the program that writes it. It needs FUSE. See docs/internals/formats/README.md.
@@ -28,6 +28,7 @@ from pathlib import Path
 from typing import Any
 
 from harness import Cluster, Program, Sandbox, eventually
+from harness.dav import Dav
 from harness.editor import Editor
 from harness.frozen_node import FROZEN, FrozenNode, content, fixed_ports
 from harness.frozen_state import Inspector
@@ -205,6 +206,14 @@ class Freezer:
         self.admin("admin", "archive", "off", "--yes")
         return time
 
+    def add_lock(self) -> None:
+        """A locked file with a WebDAV property."""
+        web = self.node.browser("laptop")
+        dav = Dav.of(web)
+        expect(dav("PUT", "/locked", content("locked")), 201)
+        expect(dav.patch("/locked", "<d:set><d:prop><x:colour>red</x:colour></d:prop></d:set>"), 207)
+        expect(web.post("/locks", {"path": "/locked"}), 204)
+
     def add_mount(self, laptop: Program) -> None:
         laptop("mkdir", "/drive")
         for name in ("read", "changed", "renamed", "removed"):
@@ -243,6 +252,7 @@ class Freezer:
         self.add_marks_and_terms(laptop)
         self.add_documents(laptop)
         vault_time = self.add_protection(laptop)
+        self.add_lock()
         self.add_mount(laptop)
         eventually(self.is_indexed)
         manifest = inspector.describe()
@@ -255,6 +265,7 @@ class Freezer:
             "has_drives": True,
             "has_marks": True,
             "has_documents": True,
+            "has_locks": True,
             "vault_time": vault_time,
             "listen": self.cluster.listen,
             "made_by": self.admin("--version").text.strip(),

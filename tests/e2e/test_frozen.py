@@ -12,6 +12,7 @@ import pytest
 
 import freeze
 from harness import eventually
+from harness.dav import Dav
 from harness.editor import Editor
 from harness.frozen_node import FROZEN, FrozenNode, content, fixed_ports
 from harness.frozen_state import TREE_ASPECTS, Inspector, changes, count_shared_folders
@@ -80,6 +81,8 @@ def check_frozen(cluster, directory, name):
         check_documents(node)
     if "vault_time" in manifest:
         check_protection(node)
+    if manifest.get("has_locks"):
+        check_lock(node)
 
     chunked, inline = os.urandom(150_000), os.urandom(2500)
     (work / "chunked").write_bytes(chunked)
@@ -130,6 +133,18 @@ def check_protection(node):
     assert admin("admin", "archive", "verify", *archive), "the archive is intact"
     admin("--namespace", "~bob", "admin", "archive", "get", *archive, "/vault", "vault")
     assert (work / "vault/rewound").read_bytes() == content("rewound"), "and its files can be read"
+
+
+def check_lock(node):
+    """It lasts a week, so it may have expired since the directory was frozen. Its row is read all the same."""
+    bob = node.browser("laptop")
+    assert [lock["holder"]["login"] for lock in bob.query("/locks", path="/locked")["locks"]] in ([], ["bob"])
+    dav = Dav.of(bob)
+    assert dav.value("/locked", "x:colour") == "red", "a WebDAV property stays"
+    etag = dav.value("/", "d:getetag")
+    dav.lock("/locked")
+    assert bob.put("/locked", b"new").status == 423, "it can be locked again"
+    assert dav.value("/", "d:getetag") == etag, "which is no change"
 
 
 def check_sharing(node):

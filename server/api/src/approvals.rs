@@ -86,6 +86,8 @@ pub struct WaitingDevice {
     address: String,
     /// When it first asked, in milliseconds since 1970.
     started: u64,
+    /// False for another maker's app, whose code only the address of this page has.
+    shows_code: bool,
 }
 
 /// Describes the device that waits with a code.
@@ -103,6 +105,7 @@ pub async fn show(
         device: found.device,
         address: found.from.to_string(),
         started: found.started.0,
+        shows_code: found.until.is_none(),
     }))
 }
 

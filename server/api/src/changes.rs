@@ -168,7 +168,10 @@ impl Batch<'_> {
             let seq = done.as_ref().ok().map(|done| done.seq);
             self.seq = self.seq.max(seq.unwrap_or_default());
             let removed = seq.filter(|_| is_removal).map(|seq| drive.id_of(routed.volume.id(), seq));
-            self.results[index] = outcome(done.map(Some).map_err(Problem::from), removed);
+            let is_guest = self.person.link_target.is_some();
+            let word =
+                |problem: Problem| Problem::for_guest(problem.code()).filter(|_| is_guest).unwrap_or(problem);
+            self.results[index] = outcome(done.map(Some).map_err(|e| word(e.into())), removed);
         }
         Ok(())
     }

@@ -80,14 +80,39 @@ pub async fn read(
     if let Some(requested) = &params.name {
         name = Name::parse(requested)?.into();
     }
-    let tag = opened.version.content_root.to_string();
+    let etag = opened.version.content_root.to_string();
+    let served = Served { opened, etag, name, path: logged, is_download: params.download.is_some() };
+    serve(&app, &visitor, served, &method, &headers).await
+}
+
+/// A version that is about to be sent.
+pub struct Served {
+    pub opened: Opened,
+    /// Without quotation marks.
+    pub etag: String,
+    pub name: String,
+    /// For a link's log.
+    pub path: String,
+    /// As an attachment.
+    pub is_download: bool,
+}
+
+/// Responds with a version, or the requested range of it, if the request's conditions hold.
+pub async fn serve(
+    app: &App,
+    visitor: &Visitor,
+    served: Served,
+    method: &Method,
+    headers: &HeaderMap,
+) -> Result<Response> {
+    let Served { opened, etag: tag, name, path, is_download } = served;
     let mut response = Response::new(Body::empty());
     let response_headers = response.headers_mut();
-    serve_safely(response_headers, &name, &opened.version.attributes.media_type, params.download.is_some());
+    serve_safely(response_headers, &name, &opened.version.attributes.media_type, is_download);
     response_headers.insert(header::ACCEPT_RANGES, HeaderValue::from_static("bytes"));
     response_headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("private, no-cache"));
     insert(response_headers, header::ETAG, &format!("\"{tag}\""));
-    let (conditions, current) = (Conditions::of(&headers), Validators { etag: &tag, modified: None });
+    let (conditions, current) = (Conditions::of(headers), Validators { etag: &tag, modified: None });
     match conditions.check_read(current, app.config.env.clock.wall()) {
         Ok(()) => {}
         Err(Unmet::Changed) => return Err(changed(&path)),
@@ -114,9 +139,9 @@ pub async fn read(
     };
     response.headers_mut().insert(header::CONTENT_LENGTH, HeaderValue::from(range.end - range.start));
     if method != Method::HEAD {
-        visitor.begin_download(&logged, span.is_some()).await?;
+        visitor.begin_download(&path, span.is_some()).await?;
         let (blocks, edges) = (visitor.blocks().clone(), &app.config.edges);
-        *response.body_mut() = match edges.wants_plan(&headers) {
+        *response.body_mut() = match edges.wants_plan(headers) {
             Some(challenge) => {
                 let source = PlanSource::file(Download::open(blocks, opened, range.clone()).await?, range);
                 let plan = edges.open_plan(challenge, source, response.headers_mut()).await?;
@@ -320,7 +345,7 @@ pub fn check_conditions(headers: &HeaderMap, path: &Path, existing: Option<&File
     })
 }
 
-fn changed(path: &Path) -> Problem {
+fn changed(path: &impl std::fmt::Display) -> Problem {
     Problem::new(Reason::Changed, format!("{path} has changed: reload it"))
 }
 

@@ -1,5 +1,6 @@
 //! Extractors for query strings and JSON bodies, with descriptive errors.
 
+use axum::body::Body;
 use axum::extract::{FromRequest, FromRequestParts, Query, Request};
 use bytes::Bytes;
 use http::request::Parts;
@@ -32,7 +33,7 @@ impl<S: Sync, T: DeserializeOwned> FromRequest<S> for JsonBody<T> {
         if !is_json(request.headers()) {
             return Err(Problem::invalid("the request needs the header 'Content-Type: application/json'"));
         }
-        let bytes = read(request).await?;
+        let bytes = read_body(request.into_body(), WEB_JSON_SIZE_MAX).await?;
         let payload = serde_json::from_slice(&bytes);
         Ok(Self(payload.map_err(|e| Problem::invalid(format!("invalid JSON in the request: {e}")))?))
     }
@@ -44,12 +45,13 @@ fn is_json(headers: &HeaderMap) -> bool {
     kind.split(';').next().is_some_and(|kind| kind.trim().eq_ignore_ascii_case("application/json"))
 }
 
-async fn read(request: Request) -> Result<Bytes> {
-    let body = Limited::new(request.into_body(), WEB_JSON_SIZE_MAX).collect().await;
+/// A whole body of at most this size.
+pub async fn read_body(body: Body, size_max: usize) -> Result<Bytes> {
+    let body = Limited::new(body, size_max).collect().await;
     let body = body.map_err(|_| {
         Problem::new(
             Reason::TooLarge,
-            format!("the request body is incomplete or larger than {WEB_JSON_SIZE_MAX} bytes"),
+            format!("the request body is incomplete or larger than {size_max} bytes"),
         )
     })?;
     Ok(body.to_bytes())

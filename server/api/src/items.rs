@@ -57,6 +57,12 @@ impl<'a> ItemFinder<'a> {
         stream::iter(ids).map(place).buffered(WEB_LOOKUP_IN_FLIGHT_MAX).try_collect().await
     }
 
+    /// Like [`ItemFinder::places`], but `None` too for an item that is not in the caller's own files.
+    pub async fn paths_in_home(&self, ids: Vec<InodeId>) -> Result<Vec<Option<Path>>> {
+        let path = |place: ItemPlace| Path::parse(&place.path).ok().filter(|_| place.ns == HOME);
+        Ok(self.places(ids).await?.into_iter().map(|place| place.and_then(path)).collect())
+    }
+
     /// Like [`ItemFinder::places`], with their details.
     pub async fn items(&self, ids: Vec<InodeId>) -> Result<Vec<Option<Item>>> {
         stream::iter(ids).map(|id| self.item(id)).buffered(WEB_LOOKUP_IN_FLIGHT_MAX).try_collect().await

@@ -1,4 +1,4 @@
-//! The web front end: serves the web application and its public JSON API.
+//! The web front end: serves the web application, its public JSON API, WebDAV and Nextcloud's apps.
 //!
 //! Owns: translating HTTP and JSON to cluster requests, and browser sessions.
 //! Knows nothing of: storage layout, authorization. Each request runs with the signed-in user's permissions.
@@ -15,6 +15,7 @@ mod comments;
 mod conflicts;
 mod content;
 mod cookie;
+mod dav;
 mod desktop;
 mod devices;
 mod documents;
@@ -34,11 +35,13 @@ mod link_key;
 mod link_page;
 mod links;
 mod live;
+mod locks;
 mod mail;
 mod mail_limiter;
 mod maintenance;
 mod marks;
 mod mentions;
+mod nextcloud;
 mod origin;
 mod overview;
 mod pages;

@@ -76,14 +76,21 @@ pub async fn change(
     let (space, inner) = visitor.find(ns.as_deref(), Some(&path)).await?;
     let entry = space.namespace.stat(&inner).await?;
     let id = entry.ok_or_else(|| Problem::not_found(format!("{path} does not exist")))?.inode;
-    let change = match op {
-        MarkOperation::Favourite => make_room(&visitor).await.map(|()| MarkChange::Favour(id))?,
-        MarkOperation::Unfavourite => MarkChange::Disfavour(vec![id]),
-        MarkOperation::Open => MarkChange::Open(id),
-        MarkOperation::Forget => MarkChange::Forget(id),
-    };
-    visitor.cluster.change_marks(&visitor.login, change).await?;
+    match op {
+        MarkOperation::Favourite => set_favourite(&visitor, id, true).await?,
+        MarkOperation::Unfavourite => set_favourite(&visitor, id, false).await?,
+        MarkOperation::Open => visitor.cluster.change_marks(&visitor.login, MarkChange::Open(id)).await?,
+        MarkOperation::Forget => visitor.cluster.change_marks(&visitor.login, MarkChange::Forget(id)).await?,
+    }
     Ok(StatusCode::NO_CONTENT)
+}
+
+pub async fn set_favourite(visitor: &Visitor, id: InodeId, is_favourite: bool) -> Result<()> {
+    let change = match is_favourite {
+        true => make_room(visitor).await.map(|()| MarkChange::Favour(id))?,
+        false => MarkChange::Disfavour(vec![id]),
+    };
+    Ok(visitor.cluster.change_marks(&visitor.login, change).await?)
 }
 
 /// Once the list is full, forgets the favourites that it no longer shows.

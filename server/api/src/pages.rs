@@ -7,6 +7,7 @@ use front::Conditions;
 use http::{HeaderMap, HeaderValue, Method, StatusCode, Uri, header};
 use web_assets::Asset;
 
+use crate::dav;
 use crate::problem::Problem;
 use crate::sub_path::SubPath;
 
@@ -19,6 +20,9 @@ pub async fn show(State(sub_path): State<SubPath>, method: Method, uri: Uri, hea
     if path.starts_with("/api/") {
         return Problem::not_found(format!("there is nothing at {path}: see /api/v1/openapi.json"))
             .into_response();
+    }
+    if method == Method::OPTIONS && path == "/" {
+        return dav::describe();
     }
     if ![Method::GET, Method::HEAD].contains(&method) {
         return StatusCode::METHOD_NOT_ALLOWED.into_response();

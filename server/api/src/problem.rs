@@ -45,6 +45,8 @@ pub enum Reason {
     Unconfirmed,
     /// An internal server error.
     Internal,
+    /// A file lock stands in the way.
+    Locked,
 }
 
 impl Reason {
@@ -55,6 +57,7 @@ impl Reason {
             Self::NotFound => StatusCode::NOT_FOUND,
             Self::Exists | Self::Conflict | Self::Unconfirmed => StatusCode::CONFLICT,
             Self::Changed => StatusCode::PRECONDITION_FAILED,
+            Self::Locked => StatusCode::LOCKED,
             Self::Invalid => StatusCode::BAD_REQUEST,
             Self::TooLarge => StatusCode::PAYLOAD_TOO_LARGE,
             Self::NoRoom => StatusCode::INSUFFICIENT_STORAGE,
@@ -73,6 +76,7 @@ impl Reason {
             Self::Exists => "Already exists",
             Self::Conflict => "Conflicting change",
             Self::Changed => "Changed in the meantime",
+            Self::Locked => "Locked",
             Self::Invalid => "Invalid request",
             Self::TooLarge => "Too large",
             Self::NoRoom => "Not enough storage",
@@ -119,6 +123,16 @@ impl Problem {
         Self::new(Reason::SignInNeeded, "sign in to see this")
     }
 
+    /// What a link's guest is told instead, where the details would reveal figures or people.
+    pub fn for_guest(code: Reason) -> Option<Self> {
+        let detail = match code {
+            Reason::NoRoom => "this folder's owner has no room for it: tell the sender of this link",
+            Reason::Locked => "somebody has locked this: try again later, or tell the sender of this link",
+            _ => return None,
+        };
+        Some(Self::new(code, detail))
+    }
+
     /// Uses a more specific status than the code's own.
     pub fn with_status(self, status: StatusCode) -> Self {
         Self { status: status.as_u16(), ..self }
@@ -133,12 +147,21 @@ impl Problem {
     pub fn code(&self) -> Reason {
         self.code
     }
+
+    pub fn status(&self) -> StatusCode {
+        StatusCode::from_u16(self.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
+    }
+
+    pub fn detail(&self) -> &str {
+        &self.detail
+    }
 }
 
 impl From<Error> for Problem {
     fn from(error: Error) -> Self {
         let specific = match error.code() {
             Some(ErrorCode::NoRoom) => Some(Reason::NoRoom),
+            Some(ErrorCode::FileIsLocked) => Some(Reason::Locked),
             Some(ErrorCode::WrongPassword) => Some(Reason::WrongPassword),
             Some(ErrorCode::CodeNeeded) => Some(Reason::CodeNeeded),
             _ => None,
@@ -164,7 +187,7 @@ impl From<Error> for Problem {
 
 impl IntoResponse for Problem {
     fn into_response(self) -> Response {
-        let status = StatusCode::from_u16(self.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
+        let status = self.status();
         let retry = self.retry_after_ms.map(|ms| HeaderValue::from(ms.div_ceil(1000).max(1)));
         let code = self.code;
         let mut response = (status, Json(&self)).into_response();

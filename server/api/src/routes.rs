@@ -19,8 +19,8 @@ use crate::sub_path::SubPath;
 use crate::{
     account, accounts, addresses, approvals, archive, brand, changes, comments, conflicts, content, desktop,
     devices, documents, entries, groups, history, hooks, invitations, items, jobs, keys, link_page, links,
-    live, maintenance, marks, mentions, overview, past, people, provider, push, rewinds, search, session,
-    shared, sharing, thumbnails, trash, tunnel, uploads, usage, whole,
+    live, locks, maintenance, marks, mentions, overview, past, people, provider, push, rewinds, search,
+    session, shared, sharing, thumbnails, trash, tunnel, uploads, usage, whole,
 };
 
 /// The operations that need no token.
@@ -121,6 +121,7 @@ fn api() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(archive::export::download))
         .routes(routes!(items::show))
         .routes(routes!(items::sizes))
+        .routes(routes!(locks::list, locks::take, locks::release))
         .routes(routes!(marks::list, marks::change))
         .routes(routes!(people::find))
         .routes(routes!(shared::list))

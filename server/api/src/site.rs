@@ -16,7 +16,7 @@ use tower_service::Service;
 use crate::app::{App, Config};
 use crate::problem::{Problem, Reason};
 use crate::sub_path::SubPath;
-use crate::{cookie, link_key, origin, pages, routes, uploads};
+use crate::{cookie, dav, link_key, nextcloud, origin, pages, routes, uploads};
 
 /// The HTTP service for browsers and API clients.
 pub struct Site {
@@ -30,7 +30,8 @@ impl Site {
         let app = Arc::new(App::new(config));
         let sub_path = SubPath::of(app.config.address.as_deref());
         let pages = pages::show.with_state(sub_path.clone());
-        let router = routes::router(app.clone(), &sub_path).fallback_service(pages);
+        let apps = dav::router(&app).merge(nextcloud::router(&app)).with_state(app.clone());
+        let router = routes::router(app.clone(), &sub_path).merge(apps).fallback_service(pages);
         Self { app, router, sub_path }
     }
 
@@ -54,10 +55,9 @@ impl Site {
         if response.extensions().get() == Some(&Reason::Denied) && self.is_signed_out(&headers) {
             response = Problem::sign_in().into_response();
         }
-        // The figures would tell a guest what others have uploaded.
-        if is_guest && response.extensions().get() == Some(&Reason::NoRoom) {
-            let full = "this folder's owner has no room for it: tell the sender of this link";
-            response = Problem::new(Reason::NoRoom, full).into_response();
+        let reason = response.extensions().get::<Reason>().filter(|_| is_guest);
+        if let Some(problem) = reason.and_then(|reason| Problem::for_guest(*reason)) {
+            response = problem.into_response();
         }
         if response.extensions().get() == Some(&Reason::SignInNeeded) && headers.contains_key(header::COOKIE)
         {

@@ -3,7 +3,7 @@
 use axum::response::{IntoResponse, Response};
 use front::Conditions;
 use http::{HeaderMap, Method, StatusCode, header};
-use proto::search::THUMBNAIL_SIZES;
+use proto::search::{THUMBNAIL_SIZES, ThumbnailInfo};
 use serde::Deserialize;
 use types::ChunkId;
 use utoipa::IntoParams;
@@ -71,15 +71,18 @@ pub async fn read(
         let path = if is_file_link { format!("/{}", entry.name) } else { path.to_string() };
         visitor.begin_preview(&path).await?;
     }
-    // A decoder made these bytes from an untrusted file, so only passive types are ever declared.
-    let media_type = if info.media_type == "image/png" { "image/png" } else { "image/jpeg" };
     // The file may have changed since it was looked up, so derive the headers from the content actually
     // rendered.
-    Ok((caching(&info.content_root), [(header::CONTENT_TYPE, media_type)], image).into_response())
+    Ok((caching(&info.content_root), [(header::CONTENT_TYPE, passive_type(&info))], image).into_response())
+}
+
+/// A decoder made the image from an untrusted file, so only passive types are ever declared.
+pub fn passive_type(info: &ThumbnailInfo) -> &'static str {
+    if info.media_type == "image/png" { "image/png" } else { "image/jpeg" }
 }
 
 /// The smallest available size that is large enough, or else the largest.
-fn snap(size: u32) -> u32 {
+pub fn snap(size: u32) -> u32 {
     let [.., largest] = THUMBNAIL_SIZES;
     THUMBNAIL_SIZES.into_iter().find(|available| *available >= size).unwrap_or(largest)
 }

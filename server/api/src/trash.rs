@@ -1,8 +1,10 @@
 //! The trash of a drive, with that of its shared folders.
 
 use axum::Json;
+use client::Drive;
 use client::drive::TrashRow;
 use serde::Serialize;
+use types::Path;
 use types::limits::TRASH_PAGE_COUNT_MAX;
 use utoipa::ToSchema;
 
@@ -78,10 +80,17 @@ pub struct Emptied {
 #[utoipa::path(delete, path = "/trash", tag = "files", params(Place), responses((status = 200, body = Emptied), Problem))]
 pub async fn empty(visitor: Visitor, QueryParams(place): QueryParams<Place>) -> Result<Json<Emptied>> {
     let (drive, path) = (visitor.drive(place.ns.as_deref())?, read_path(place.path.as_deref())?);
-    let mut rows = drive.trash(&path, None, usize::MAX).await?.rows;
+    let results = purge_own(&drive, &path).await?;
+    let count = results.iter().flatten().count() as u64;
+    Ok(Json(Emptied {
+        count,
+        problems: results.into_iter().filter_map(|done| done.err().map(Problem::from)).collect(),
+    }))
+}
+
+/// Deletes the trash below a folder, except in received folders, and returns a result for each row.
+pub async fn purge_own(drive: &Drive, path: &Path) -> Result<Vec<types::Result<()>>> {
+    let mut rows = drive.trash(path, None, usize::MAX).await?.rows;
     rows.retain(|row| !row.is_received);
-    let problems = Vec::from_iter(
-        drive.purge(&rows).await?.into_iter().filter_map(|done| done.err().map(Problem::from)),
-    );
-    Ok(Json(Emptied { count: (rows.len() - problems.len()) as u64, problems }))
+    Ok(drive.purge(&rows).await?)
 }

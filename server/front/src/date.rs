@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use time::OffsetDateTime;
-use time::format_description::well_known::Rfc2822;
+use time::format_description::well_known::{Rfc2822, Rfc3339};
 use types::Millis;
 
 /// The end of the year 9999, the last that the format can express.
@@ -13,6 +13,16 @@ const SECONDS_MAX: u64 = 253_402_300_799;
 pub fn format(time: Millis) -> String {
     let time = OffsetDateTime::UNIX_EPOCH + Duration::from_secs(SECONDS_MAX.min(time.0 / 1000));
     httpdate::fmt_http_date(time.into())
+}
+
+/// Formats a time's day in UTC, such as `2030-12-31`.
+pub fn format_day(time: Millis) -> String {
+    (OffsetDateTime::UNIX_EPOCH + Duration::from_secs(SECONDS_MAX.min(time.0 / 1000))).date().to_string()
+}
+
+/// Parses a time such as `2030-12-31T12:00:00+01:00`, to the second.
+pub fn parse_rfc3339(text: &str) -> Option<Millis> {
+    Some(Millis(u64::try_from(OffsetDateTime::parse(text, &Rfc3339).ok()?.unix_timestamp()).ok()? * 1000))
 }
 
 /// Parses the three forms of the RFC, and the mail dates that some S3 clients send instead.

@@ -20,6 +20,11 @@ pub fn decode_path(path: &str) -> String {
     percent_decode_str(path).decode_utf8_lossy().into_owned()
 }
 
+/// Like [`decode_path`], but `None` unless the result is UTF-8.
+pub fn decode_exactly(path: &str) -> Option<String> {
+    Some(percent_decode_str(path).decode_utf8().ok()?.into_owned())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -1,0 +1,218 @@
+"""Real WebDAV and Nextcloud clients, on one node and on three.
+
+OPERATIONS sets the length of the random run.
+"""
+
+import itertools
+import os
+import random
+import shutil
+import signal
+import socket
+import threading
+
+import pytest
+
+from harness import ROOT, eventually
+from harness.dav import Dav, NextcloudClient, litmus, share
+from harness.devices import Device
+from harness.network import free_port
+from harness.proxies import start_nginx
+from harness.random_user import RandomUser, digests, snapshot
+from harness.trees import write
+from harness.web_api import Browser, expect, new_user, token_in
+from test_sync_storm import REMOTE, find_contents
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture
+def ann(cluster):
+    cluster.up("--no-search")
+    return new_user(cluster, "ann")
+
+
+def three_nodes(cluster, *logins):
+    """Returns the nodes' URLs, and each user's token."""
+    nodes, ports = cluster.up_nodes("--nodes", 3, "--zones", 3, "--profile", "1+1"), [free_port() for _ in range(3)]
+    nodes.serve_web(dict(enumerate(ports, 1)))
+    cluster.wait_for_voters()
+    for login in logins:
+        cluster.user(login)
+    return [f"http://127.0.0.1:{port}" for port in ports], [token_in(cluster.work / f"{name}.cred") for name in logins]
+
+
+def leader_of(cluster, login):
+    partition = cluster.admin.json("admin", "slot", "show", f"~{login}")["partition"]
+    return next(each["leader"] for each in cluster.wait_for_voters()["partitions"] if each["id"] == partition)
+
+
+@pytest.mark.root
+def test_litmus_passes_when_requests_alternate_between_nodes(private_network, cluster):
+    urls, (token,) = three_nodes(cluster, "ann")
+    servers = "".join(f"server {url.removeprefix('http://')};" for url in urls)
+    proxy = "proxy_pass http://nodes; proxy_set_header Host $http_host; proxy_http_version 1.1;"
+    start_nginx(cluster.sandbox, f"upstream nodes {{ {servers} }} server {{ listen 80; location / {{ {proxy} }} }}", 80)
+    assert litmus(cluster.sandbox, Dav("http://127.0.0.1", "ann", token)) == (104, 104)
+
+
+def test_a_lock_outlives_its_leaders(cluster):
+    urls, (token,) = three_nodes(cluster, "ann")
+    programs = [Dav(url, "ann", token) for url in urls]
+    condition, statuses, is_over = f"({programs[0].lock('/plan')})", set(), threading.Event()
+
+    def intrude():
+        for program in itertools.takewhile(lambda _: not is_over.is_set(), itertools.cycle(programs)):
+            try:
+                statuses.add(program("PUT", "/plan", b"intruder").status)
+            except OSError:
+                statuses.add(503)
+
+    intruder = threading.Thread(target=intrude)
+    intruder.start()
+    try:
+        for number in range(3):
+            cluster.nodes.kill(leader := leader_of(cluster, "ann"))
+            survivor, text = programs[leader % 3], str(number).encode()
+            eventually(lambda survivor=survivor, text=text: survivor("PUT", "/plan", text, if_=condition).status == 204)
+            cluster.nodes.start(leader)
+    finally:
+        is_over.set()
+        intruder.join()
+    assert statuses - {503} == {423}
+    assert len(cluster.acting_as("ann").json("history", "/plan")) == 4
+
+
+@pytest.mark.parametrize("vendor", ["other", "nextcloud"])
+def test_rclone_syncs_a_tree(ann, sandbox, work, vendor):
+    dav = Dav.of(ann) if vendor == "other" else Dav.of(ann).as_nextcloud()
+    secret = sandbox.run("rclone", "obscure", dav.password).text.strip()
+    options = ("--webdav-url", dav.address("/"), "--webdav-vendor", vendor, "--webdav-user", "ann")
+    rclone = sandbox.program("rclone", "--retries=1", "--low-level-retries=1", *options, "--webdav-pass", secret)
+    for name, size in [("empty", 0), ("a b/ü & #.txt", 100), ("a b/deep/large", 25 << 20)]:
+        write(work / "tree" / name, os.urandom(size))
+    rclone("sync", "tree", ":webdav:copy")
+    rclone("move", ":webdav:copy/a b", ":webdav:moved/a b")
+    rclone("copyto", ":webdav:copy/empty", ":webdav:moved/empty")
+    assert rclone("check", "--download", "tree", ":webdav:moved")
+    assert rclone("about", "--json", ":webdav:").json()["used"] == (25 << 20) + 100
+
+
+def test_cadaver_saves_under_a_lock(ann, sandbox, work):
+    dav = Dav.of(ann)
+    write(work / ".netrc", f"machine 127.0.0.1 login ann password {dav.password}\n", 0o600)
+    write(work / "one", "one")
+    write(work / "two", "two")
+    script = "mkcol d\ncd d\nput one a\nlock a\nput two a\npropset a colour red\nunlock a\nmove a b\nget b got\nls\n"
+    output = sandbox.program("cadaver").with_env(HOME=work)(dav.address("/"), stdin=script).output
+    assert (output.count("succeeded"), "failed" in output) == (9, False), output
+    assert (work / "got").read_text() == ann.get("/d/b").text == "two"
+
+
+@pytest.mark.root
+def test_davfs2_keeps_the_history_of_a_safe_save(ann, sandbox, work):
+    dav, mount = Dav.of(ann), work / "mount"
+    expect(ann.put("/notes.txt", b"one\n"), 200)
+    mount.mkdir()
+    work.chmod(0o755)
+    config = write(work / "davfs2.conf", f"delay_upload 0\ncache_dir {work}/cache\n")
+    (work / "cache").mkdir()
+    (work / "cache").chmod(0o777)
+    sandbox.run("mount.davfs", dav.address("/"), mount, "-o", f"conf={config},username=ann", stdin=dav.password + "\n")
+    sandbox.cleanup.callback(sandbox.program("umount").attempt, "-i", "-l", mount)
+    sandbox.run("sed", "-i", "s/one/two/", mount / "notes.txt")
+    assert eventually(lambda: ann.get("/notes.txt").text == "two\n")
+    sandbox.run("vim", "-es", "-u", "NONE", "-c", "set writebackup backupcopy=no|s/two/three/|wq", mount / "notes.txt")
+    assert eventually(lambda: ann.get("/notes.txt").text == "three\n")
+    assert eventually(lambda: ann.query("/locks", path="/")["locks"] == [])
+    assert ann.query("/versions", path="/notes.txt")["versions"][-1]["size"] == len("one\n"), "it has its first version"
+
+
+def test_libreoffice_locks_and_saves(ann, sandbox, work):
+    dav, port = Dav.of(ann), free_port()
+    expect(ann.put("/letter.txt", b"Dear"), 200)
+    accept = f"--accept=socket,host=127.0.0.1,port={port};urp;"
+    sandbox.program("soffice").spawn(f"-env:UserInstallation=file://{work}/profile", "--headless", accept)
+    eventually(lambda: socket.create_connection(("127.0.0.1", port))).close()
+    driver = sandbox.program("/usr/bin/python3", "-u", ROOT / "tests/e2e/harness/libreoffice_edit.py")
+    reading, writing = os.pipe()
+    editor = driver.spawn(port, dav.address("/letter.txt"), "ann", dav.password, " Bob", stdin=reading)
+    editor.wait_for("opened")
+    expect(ann.put("/letter.txt", b"other"), 423)
+    os.close(writing)
+    assert editor.wait() == 0, editor.output
+    assert ann.get("/letter.txt").text.strip("\ufeff\n") == "Dear Bob"
+    assert eventually(lambda: ann.query("/locks", path="/")["locks"] == [])
+
+
+class NextcloudUser(RandomUser):
+    """Nextcloud's client has no modes, and dates files by the second. The shared folders stay where they are."""
+
+    seconds = itertools.count(1_700_000_000)
+
+    def wrote(self, path, new, old=b""):
+        super().wrote(path, new, old)
+        time = next(self.seconds)
+        os.utime(path, (time, time))
+
+    def toggle_executable(self):
+        self.edit()
+
+    def move_dir(self):
+        self.rename(
+            self.rng.choice([path for path in self.dirs() if path.name in self.dir_names]),
+            self.free_path(self.dir_names),
+        )
+
+    def delete_dir(self):
+        folder = self.rng.choice([path for path in self.dirs() if path.name in self.dir_names])
+        for gone in digests(folder):
+            self.expected.pop(gone, None)
+        shutil.rmtree(folder)
+
+
+def tree_of(folder):
+    """Without the database of Nextcloud's client."""
+    return {path: value for path, value in snapshot(folder, has_modes=False).items() if not path.startswith(".sync_")}
+
+
+def test_two_nextcloud_clients_and_sync_converge(cluster):
+    urls, tokens = three_nodes(cluster, "ann", "bob")
+    ann, bob = (Browser(urls[0], authorization=f"Bearer {token}") for token in tokens)
+    for owner, other, path in [(ann, bob, f"{REMOTE}/shared"), (bob, ann, f"{REMOTE}/shared back")]:
+        owner.mkdir(path)
+        other.mkdir(REMOTE)
+        share(owner, path, other, "editor", path)
+    clients = [NextcloudClient(cluster.sandbox, Dav(url, "ann", tokens[0]), url[-5:], REMOTE) for url in urls[:2]]
+    ours, rng = Device.join(cluster, "ann", "ours"), random.Random(int(os.environ.get("SEED", 1)))
+    syncs = [*(client.sync for client in clients), lambda: ours.sync.attempt("--once", ours.folder, REMOTE)]
+    assert all(sync() for sync in syncs)
+    users = [NextcloudUser(device.folder, rng, makes_links=False) for device in (*clients, ours)]
+    for number in range(int(os.environ.get("OPERATIONS", 600)) // 60):
+        for user in users:
+            assert sum(user.act() for _ in range(20)), "something was done"
+        threads = [threading.Thread(target=sync) for sync in syncs]
+        for thread in threads:
+            thread.start()
+        victim = rng.randrange(1, 4) if number % 5 == 4 else None
+        if victim:
+            cluster.nodes.send(victim, signal.SIGKILL)
+        for thread in threads:
+            thread.join()
+        if victim:
+            cluster.nodes.start(victim)
+            cluster.wait_for_voters()
+
+    def converge():
+        # Nextcloud's client never uploads a conflicted copy, so its user gives that an ordinary name.
+        for copy in [copy for client in clients for copy in client.folder.rglob("*conflicted copy*")]:
+            copy.rename(copy.with_name(f"kept-{next(NextcloudUser.seconds)}"))
+        results = [sync() for sync in syncs]
+        assert all(results), results
+        assert tree_of(users[0].root) == tree_of(users[1].root) == tree_of(users[2].root)
+        return True
+
+    assert eventually(converge)
+    missing = {content: origin for user in users for content, origin in user.expected.items()}
+    print(len(missing), "contents must survive; found in:", find_contents([ours], missing))
+    assert not missing, "no content is lost"
