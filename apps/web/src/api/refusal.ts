@@ -10,6 +10,11 @@ export const USED_UP = 'This link has reached its download limit. Contact the se
  * bytes. The first match wins, and paths come first because they may contain any words.
  */
 const DETAILS: [RegExp, Words][] = [
+  [/ is locked by (?<who>\S+): ask them to unlock it$/, '{who} has locked this. Ask them to unlock it.'],
+  [
+    / is locked by (?<who>\S+): wait until they close it$/,
+    '{who} has this open in a program. Wait until they close it.',
+  ],
   [/^(?<name>\/.*?[^/]) (already )?exists/s, '{name} already exists. Choose another name.'],
   [
     /^(the (directory|folder) )?(?<name>\/.*[^/]) does not exist/s,
@@ -119,6 +124,7 @@ const CODES: Record<Reason, Words> = {
   exists: 'This name is already in use. Choose another.',
   conflict: 'This conflicts with the current state. Check for changes and try again.',
   changed: 'Someone else has changed this in the meantime. Review the latest version.',
+  locked: 'Somebody has locked this. Try again later.',
   invalid: 'The server could not process this request. Check what you entered.',
   too_large: 'This request is too large or has too many items.',
   no_room: 'Not enough storage. Free up space or ask an administrator for more.',

@@ -46,11 +46,17 @@ export class Live {
 
   start() {
     window.addEventListener('online', this.#connect);
+    document.addEventListener('visibilitychange', this.#connect);
     this.#connect();
   }
 
   stop() {
     window.removeEventListener('online', this.#connect);
+    document.removeEventListener('visibilitychange', this.#connect);
+    this.#rest();
+  }
+
+  #rest() {
     clearTimeout(this.#timer);
     this.#stopPolling();
     this.#disconnect();
@@ -76,6 +82,11 @@ export class Live {
   };
 
   readonly #connect = () => {
+    // A hidden page lets a phone's radio sleep. Each watch gets its position again when the page returns.
+    if (document.hidden) {
+      this.#rest();
+      return;
+    }
     this.#disconnect();
     const socket = new WebSocket(`${location.origin.replace(/^http/, 'ws')}${this.#apiBase}/live`);
     this.#socket = socket;

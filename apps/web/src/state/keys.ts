@@ -17,6 +17,7 @@ export const keys = {
   folder: ({ link, ns, path }: Place) => ['folder', link, ns, path],
   allDetails: ['details'],
   details: ({ link, ns, path }: Place) => ['details', link, ns, path],
+  locks: ({ link, ns, path }: Place) => ['locks', link, ns, path],
   allTrash: ['trash'],
   text: ({ link, ns, path }: Place, version: number) => ['text', link, ns, path, version],
   refusal: (address: string) => ['refusal', address],

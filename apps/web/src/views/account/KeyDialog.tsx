@@ -7,11 +7,11 @@ import { keys } from '../../state/keys';
 import { Choice, Field } from '../../ui/Field';
 import { t } from '../../words/words';
 import { ConfirmDialog } from './ConfirmDialog';
-import { NewKeyDetails, NewTokenDetails } from './NewKeyDetails';
+import { NewAppPassword, NewKeyDetails, NewTokenDetails } from './NewKeyDetails';
 
-export type KeyKind = 'key' | 'token';
+export type KeyKind = 'key' | 'token' | 'password';
 
-const TITLES = { key: t('New S3 key'), token: t('New API token') };
+const TITLES = { key: t('New S3 key'), token: t('New API token'), password: t('New app password') };
 
 const ROLE_CHOICES: [Role | '', string][] = [
   ['', t('Same as my account')],
@@ -26,7 +26,7 @@ const EXPIRY_CHOICES = [
   [String(365 * DAY), t('In a year')],
 ] as const;
 
-/** Creates an access key or token and shows it once. */
+/** Creates an access key, token or app password, and shows it once. */
 export function KeyDialog({ kind, onClose }: { kind: KeyKind; onClose: () => void }) {
   const client = useQueryClient();
   const [name, setName] = useState('');
@@ -43,6 +43,8 @@ export function KeyDialog({ kind, onClose }: { kind: KeyKind; onClose: () => voi
     create.mutate(params);
   };
   if (key.data) return <NewKeyDetails created={key.data} onClose={onClose} />;
+  if (token.data && kind === 'password')
+    return <NewAppPassword password={token.data.token} onClose={onClose} />;
   if (token.data) return <NewTokenDetails token={token.data.token} onClose={onClose} />;
   return (
     <ConfirmDialog

@@ -1,5 +1,5 @@
 import { useQuery } from '@tanstack/react-query';
-import { KeyRound, Terminal } from 'lucide-react';
+import { KeyRound, Smartphone, Terminal } from 'lucide-react';
 import { useState } from 'react';
 import { fetchDevices } from '../../api/account';
 import { keys } from '../../state/keys';
@@ -9,20 +9,24 @@ import { DeviceRows } from './DeviceRows';
 import { KeyDialog, type KeyKind } from './KeyDialog';
 import { Section } from './Section';
 
-/** API tokens and S3 access keys. */
+/** App passwords, API tokens and S3 access keys. */
 export function Keys() {
   const devices = useQuery({ queryKey: keys.devices, queryFn: fetchDevices });
   const [dialog, openDialog] = useState<KeyKind>();
   return (
     <Section
       title={t('Keys and tokens')}
-      note={t('Give backup tools, scripts and S3 clients their own credentials.')}
+      note={t('Give phone apps, WebDAV drives, scripts and S3 clients their own credentials.')}
     >
       <DeviceRows
         devices={devices.data?.filter(({ kind }) => kind !== 'device') ?? []}
         label={t('Keys and tokens')}
       />
       <div className="account-buttons">
+        <Button onClick={() => openDialog('password')}>
+          <Smartphone aria-hidden />
+          {t('New app password')}
+        </Button>
         <Button onClick={() => openDialog('key')}>
           <KeyRound aria-hidden />
           {t('New S3 key')}

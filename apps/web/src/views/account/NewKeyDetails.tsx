@@ -1,11 +1,13 @@
 import { useState } from 'react';
 import { BASE } from '../../places/base';
 import type { NewKey } from '../../api/schema';
+import { useSession } from '../../state/session';
 import { Button } from '../../ui/Button';
 import { Dialog } from '../../ui/Dialog';
 import { t } from '../../words/words';
 import { Copyable } from './Copyable';
 import { curlLines, PROGRAMS, type Program } from './lines';
+import { QrCode } from './QrCode';
 
 /** Shows a new S3 key with setup instructions. */
 export function NewKeyDetails({ created, onClose }: { created: NewKey; onClose: () => void }) {
@@ -52,6 +54,24 @@ export function NewTokenDetails({ token, onClose }: { token: string; onClose: ()
       <Copyable
         label={t('Try it in your terminal')}
         text={curlLines(token, location.origin + BASE).join('\n')}
+      />
+    </SecretDialog>
+  );
+}
+
+/** A new token for WebDAV and for Nextcloud's apps, which can scan it. */
+export function NewAppPassword({ password, onClose }: { password: string; onClose: () => void }) {
+  const { login } = useSession();
+  const site = location.origin + BASE;
+  return (
+    <SecretDialog title={t('Your new app password')} onClose={onClose}>
+      <Copyable label={t('WebDAV address')} text={`${site}/dav/`} />
+      <Copyable label={t('Username')} text={login} />
+      <Copyable label={t('App password')} text={password} />
+      <p className="soft">{t('In the Nextcloud app on your phone, scan this code to sign in.')}</p>
+      <QrCode
+        text={`nc://login/user:${login}&password:${password}&server:${site}`}
+        label={t('Sign-in code for the Nextcloud app')}
       />
     </SecretDialog>
   );

@@ -45,6 +45,7 @@ const ACTION_LABELS: Record<string, string> = {
   'keys.destroy': t('Destroyed keys'),
   'keys.rotate': t('Rotated keys'),
   'link.create': t('Created a link'),
+  'lock.break': t('Ended a lock of somebody else'),
   'namespace.create': t('Created a shared folder'),
   'namespace.delete': t('Deleted a shared folder'),
   'namespace.owner': t('Transferred ownership of a folder'),

@@ -66,8 +66,12 @@ function Approval({ code }: { code: string }) {
   // Neither button has the focus or submits a form, so a stray Enter approves nothing.
   return (
     <ClosedGate title={t('Connect this device?')}>
-      <p className="soft">{t('Check that your device shows the same code.')}</p>
-      <p className="approval-code">{code}</p>
+      {data.shows_code && (
+        <>
+          <p className="soft">{t('Check that your device shows the same code.')}</p>
+          <p className="approval-code">{code}</p>
+        </>
+      )}
       <dl className="approval-facts">
         <dt>{t('Device')}</dt>
         <dd>

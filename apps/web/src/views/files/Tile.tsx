@@ -2,6 +2,7 @@ import type { Entry } from '../../api/schema';
 import { childOf, type Place } from '../../places/place';
 import { formatTime } from '../../text/text';
 import { Name } from '../../ui/Name';
+import { LockBadge } from './LockBadge';
 import { Thumbnail } from './Thumbnail';
 
 /** An entry as a tile with its thumbnail and name. */
@@ -15,6 +16,7 @@ export function Tile({ folder, entry }: { folder: Place; entry: Entry }) {
       <span className="tile-text">
         <Name>{name}</Name>
         {kind !== 'dir' && <span className="soft">{formatTime(modified)}</span>}
+        <LockBadge folder={folder} name={name} />
       </span>
     </>
   );

@@ -8,6 +8,7 @@ import type { Column } from '../../ui/grid/Grid';
 import { MoreButton } from '../../ui/Menu';
 import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
+import { LockBadge } from './LockBadge';
 import { Thumbnail } from './Thumbnail';
 
 /** The columns of a folder. */
@@ -73,6 +74,7 @@ function NameCell({ folder, entry }: { folder: Place; entry: Entry }) {
           {formatTime(modified)}
         </span>
       </span>
+      <LockBadge folder={folder} name={name} />
     </span>
   );
 }

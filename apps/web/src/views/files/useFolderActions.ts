@@ -5,6 +5,8 @@ import {
   FolderInput,
   History,
   Info,
+  Lock,
+  LockOpen,
   Pencil,
   ScrollText,
   Share2,
@@ -18,6 +20,7 @@ import type { Rights } from '../../places/rights';
 import { goTo } from '../../places/router';
 import { downloadArchive, downloadFile } from '../../state/downloads';
 import { useChanges } from '../../state/changes';
+import { useLocks } from '../../state/locks';
 import { useFavourites } from '../../state/marks';
 import type { Action } from '../../ui/Menu';
 import type { FolderDialogRequest } from './FolderDialogs';
@@ -31,6 +34,7 @@ export function useFolderActions(
 ) {
   const changes = useChanges();
   const favourites = useFavourites();
+  const locks = useLocks(folder);
   return (entries: readonly Entry[]): Action[] => {
     const [entry] = entries;
     if (entry === undefined) return [];
@@ -38,6 +42,8 @@ export function useFolderActions(
     const isGuest = folder.link !== undefined;
     const place = childOf(folder, entry.name);
     const isFavourite = isOne && !isGuest && favourites.has(entry);
+    const isLocked = locks.isLocked(entry.name);
+    const canLock = isOne && !isGuest && (locks.isForeign(entry.name) ? rights.canShare : rights.canChange);
     const action = (isOffered: boolean, offered: Action) => (isOffered ? [offered] : []);
     return [
       ...action(rights.canSee, {
@@ -70,6 +76,11 @@ export function useFolderActions(
         label: isFavourite ? t('Unfavourite') : t('Favourite'),
         icon: isFavourite ? StarOff : Star,
         run: () => favourites.set(place, !isFavourite),
+      }),
+      ...action(canLock && (isLocked || entry.kind === 'file'), {
+        label: isLocked ? t('Unlock') : t('Lock'),
+        icon: isLocked ? LockOpen : Lock,
+        run: () => (isLocked ? locks.unlock(entry.name) : locks.lock(entry.name)),
       }),
       ...action(isOne && !isGuest && rights.canSee, {
         label: t('Details'),

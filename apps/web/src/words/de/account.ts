@@ -69,8 +69,8 @@ export default {
   'Sign out everywhere else': 'Überall sonst abmelden',
 
   'Keys and tokens': 'Schlüssel für Programme',
-  'Give backup tools, scripts and S3 clients their own credentials.':
-    'Backups, Skripte und alles, was S3 spricht, melden sich mit eigenen Schlüsseln an.',
+  'Give phone apps, WebDAV drives, scripts and S3 clients their own credentials.':
+    'Apps, WebDAV-Laufwerke, Skripte und alles, was S3 spricht, melden sich mit eigenen Schlüsseln an.',
   'S3 key': 'Schlüssel für S3',
   'API token': 'Token für Skripte',
   'Revoke {name}': '{name} beenden',
@@ -190,4 +190,11 @@ export default {
   'A ZIP archive with your account data, files, older versions, trash and comments.':
     'Ein ZIP-Archiv mit deinen Kontodaten, Dateien, älteren Versionen, dem Papierkorb und Kommentaren.',
   'Download all your data': 'Alle deine Daten herunterladen',
+  'New app password': 'Neues App-Passwort',
+  'Your new app password': 'Dein neues App-Passwort',
+  'WebDAV address': 'WebDAV-Adresse',
+  'App password': 'App-Passwort',
+  'In the Nextcloud app on your phone, scan this code to sign in.':
+    'Scanne diesen Code mit der Nextcloud-App auf deinem Telefon, um dich anzumelden.',
+  'Sign-in code for the Nextcloud app': 'Anmeldecode für die Nextcloud-App',
 };

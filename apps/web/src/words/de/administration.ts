@@ -221,4 +221,5 @@ export default {
   'Set up the archive': 'Hat das Archiv eingerichtet',
   'Changed protection settings': 'Hat Schutzeinstellungen geändert',
   'Started a rewind': 'Hat Dateien zurückgespult',
+  'Ended a lock of somebody else': 'Hat eine fremde Sperre aufgehoben',
 };

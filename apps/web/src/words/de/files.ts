@@ -124,4 +124,11 @@ export default {
   'Anyone with the link to {name}': 'Alle mit dem Link zu {name}',
   'What was deleted from the folders of others stays.':
     'Was aus den Ordnern anderer gelöscht wurde, bleibt erhalten.',
+  Lock: 'Sperren',
+  Unlock: 'Entsperren',
+  'Unlock {name}?': '{name} entsperren?',
+  '{who} has this open in a program': '{who} hat dies in einem Programm geöffnet',
+  'Locked by {who} until {time}': 'Von {who} gesperrt bis {time}',
+  'Changes that have not been saved yet may then be lost or end in a conflict.':
+    'Noch nicht gespeicherte Änderungen können dann verloren gehen oder zu einem Konflikt führen.',
 };

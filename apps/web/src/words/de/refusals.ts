@@ -114,4 +114,8 @@ export default {
     'Hier wird gerade schon zurückgespult. Warte, bis das fertig ist.',
   'This alarm is about this browser. Dismiss it on another device.':
     'Dieser Alarm betrifft diesen Browser. Schließe ihn auf einem anderen Gerät.',
+  '{who} has locked this. Ask them to unlock it.': '{who} hat dies gesperrt und kann es wieder entsperren.',
+  '{who} has this open in a program. Wait until they close it.':
+    '{who} hat dies in einem Programm geöffnet. Warte, bis es geschlossen ist.',
+  'Somebody has locked this. Try again later.': 'Jemand hat dies gesperrt. Versuch es später noch einmal.',
 };
