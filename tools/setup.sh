@@ -15,6 +15,7 @@ command -v cc >/dev/null || missing+=(gcc)
 command -v c++ >/dev/null || missing+=(g++)
 command -v make >/dev/null || missing+=(make)
 if [ "${1:-}" = acceptance ]; then
+    command -v nextcloud >/dev/null || missing+=(nextcloud-desktop xvfb)
     for program in debootstrap lintian s3fs; do
         command -v "$program" >/dev/null || missing+=("$program")
     done

@@ -33,7 +33,7 @@ pub(crate) use events::{Event, join_moves};
 pub use paths::{Drive, reword};
 pub use restore::TrashRestorer;
 pub use rewind::{DriveRewind, RewindJobs};
-pub use stamps::{Stamp, Stamper, Standing};
+pub use stamps::{DriveStamp, Stamper, Standing};
 pub use trash::{TrashPage, TrashRow};
 pub(crate) use volumes::{DriveVolume, Volumes};
 pub use walk::{DriveEntry, EntryKind, Walk};

@@ -65,10 +65,23 @@ impl Namespace {
         (source, path): (&Self, &Path),
         (target, replace): (&Path, Expect),
     ) -> Result<Done> {
+        if replace != Expect::Absent {
+            source.check_removable(path).await?;
+        }
         let cargo = Cargo::survey(source, path).await?;
         let done = self.carry(blocks, (source, path), &cargo, (target, replace)).await?;
         let left = format!("{path} was moved to {target}, but not all of its links and members followed");
         cargo.share_again(self, target).await.map(|()| done).map_err(|e| e.context(left))
+    }
+
+    /// Fails if rights or locks would keep the caller from removing an entry. It changes nothing, since its batch ends
+    /// with a change that is always refused.
+    pub async fn check_removable(&self, path: &Path) -> Result<()> {
+        let remove = Op::Remove { path: path.clone(), expect: Expect::Any, recursive: true };
+        match self.apply_together(vec![remove.clone(), remove]).await {
+            Err(e) if e.kind() != ErrorKind::NotFound => Err(e),
+            _ => Ok(()),
+        }
     }
 
     async fn carry(

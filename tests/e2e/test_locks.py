@@ -119,6 +119,15 @@ def test_a_lock_ends_without_its_holder(node, team):
     assert "lock.break" in str(node.admin.json("admin", "audit"))
 
 
+def test_a_holder_who_has_become_a_viewer_can_unlock(team):
+    ann, bob = team.ann.web, team.bob.web
+    expect(bob.post("/locks", {"path": FILE}), 204)
+    change = {"who": bob.query("/session")["login"], "role": "viewer"}
+    expect(ann.post("/access", {"ns": ann.query("/entry", path="/team")["ns"], "changes": [change]}), 200)
+    expect(bob.request("DELETE", f"/locks?path={FILE}"), 204)
+    expect(ann.put(FILE, b"two"), 200)
+
+
 def test_sync_keeps_a_blocked_edit_and_names_the_holder(team):
     laptop, holder = Device(team.bob.cli, f"laptop-{uuid.uuid4().hex[:8]}"), team.ann.web.query("/session")["login"]
     expect(team.ann.web.put("/team/gone", b"one"), 200)

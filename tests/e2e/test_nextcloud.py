@@ -76,6 +76,7 @@ def test_parts_may_come_out_of_order_and_twice(ann):
     assert upload.names("") == ["1", "3"]
     expect(upload("PUT", "/2", content[5 * MIB : 10 * MIB]), 201)
     etag = expect(app("PUT", "/film", b"theirs"), 201).headers["etag"]
+    expect(upload("MOVE", "/.file", overwrite="F", **whole), 412)
     condition = f"<{app.root}/film> ([{{}}])"
     expect(upload("MOVE", "/.file", if_=condition.format('"older"'), **whole), 412)
     expect(upload("MOVE", "/.file", if_=condition.format(etag), **whole), 204)
@@ -89,8 +90,9 @@ def test_parts_count_against_the_quota_of_their_destination(ann, bob):
     share(ann, "/team", bob, "editor", "/team")
     refused = app.at(f"/remote.php/dav/uploads/{app.login}/1")
     expect(refused("MKCOL", "", destination=app.address("/film"), oc_total_length=str(len(content))), 507)
-    upload = begin(app, "/team/film")
+    upload = begin(app, "/team/film", oc_total_length=str(len(content)))
     for start in (0, 2 * MIB):  # rclone names parts by their ranges.
+        expect(upload("MOVE", "/.file", destination=app.address("/team/film")), 400)
         expect(upload("PUT", f"/{start:015}-{start + 2 * MIB - 1:015}", content[start:][: 2 * MIB]), 201)
     expect(upload("MOVE", "/.file", destination=app.address("/team/film")), 201)
     assert (ann.get("/team/film").body, ann.query("/session")["used"]) == (content, len(content))

@@ -2,6 +2,7 @@
 
 import contextlib
 import gzip
+import itertools
 import os
 import socket
 import unicodedata
@@ -184,10 +185,11 @@ SAVES = {
 
 
 @pytest.mark.parametrize("steps", SAVES.values(), ids=SAVES)
-def test_a_safe_save_keeps_history_and_links(ann, dav, steps):
+def test_a_safe_save_keeps_history_links_and_the_lock(ann, dav, steps):
     expect(dav("PUT", "/a", b"0"), 201)
     file = ann.query("/entry", path="/a")["id"]
     link = link_prefix(ann.post("/links", {"path": "/a", "role": "viewer"}).json()["url"])
+    expect(ann.post("/locks", {"path": "/a"}), 204)
     for number in range(1, 4):
         for method, path, *target in steps:
             body = str(number).encode() if method == "PUT" else None
@@ -195,6 +197,15 @@ def test_a_safe_save_keeps_history_and_links(ann, dav, steps):
             assert response.status in (201, 204), response
     assert (ann.names("/"), ann.query("/entry", path="/a")["id"], versions(ann, "/a")) == (["a"], file, 4)
     assert Browser(ann.url).request("GET", f"{link}/content?path=/").body == b"3"
+    assert [lock["name"] for lock in ann.query("/locks", path="/")["locks"]] == ["a"]
+
+
+def test_a_file_that_was_deleted_elsewhere_stays_deleted(ann, dav):
+    expect(dav("PUT", "/a", b"public"), 201)
+    link = link_prefix(ann.post("/links", {"path": "/a", "role": "viewer"}).json()["url"])
+    ann.change({"op": "remove", "path": "/a"})
+    expect(dav("PUT", "/a", b"private"), 201)
+    expect(Browser(ann.url).request("GET", f"{link}/content?path=/"), 404)
 
 
 def test_a_rename_by_hand_takes_the_history_along(ann, dav):
@@ -229,3 +240,24 @@ def test_shared_folders_are_folders(ann, bob, dav):
     change_role(None)
     assert dav.login not in theirs.names("/")
     expect(theirs("PROPFIND", home), 404)
+
+
+def test_a_refused_transfer_leaves_its_destination_alone(ann, bob, dav):
+    theirs, place = Dav.of(bob), f"/{dav.login}"
+    ann.mkdir("/mine")
+    for path in ("/mine/kept", "/kept"):
+        expect(dav("PUT", path, path.encode()), 201)
+    for kind, role in [("viewed", "viewer"), ("locked", "editor"), ("large", "editor")]:
+        bob.mkdir(f"{place}-{kind}/folder")
+        content = os.urandom(41 * MIB) if kind == "large" else b"theirs"
+        for path in ("file", "folder/file"):
+            expect(theirs("PUT", f"{place}-{kind}/{path}", content), 201)
+            assert kind != "locked" or theirs.lock(f"{place}-{kind}/{path}")
+        share(bob, f"{place}-{kind}", ann, role, f"/{kind}")
+    refusals = [("MOVE", "viewed", 403), ("MOVE", "locked", 423), ("MOVE", "large", 507), ("COPY", "large", 507)]
+    for method, kind, status in refusals:
+        for source, target in itertools.product(("file", "folder"), ("/kept", "/mine")):
+            expect(dav.move(f"/{kind}/{source}", target, method), status)
+            assert [dav("GET", path).text for path in ("/kept", "/mine/kept")] == ["/kept", "/mine/kept"]
+    (moved,) = ann.change({"op": "move", "path": "/viewed/file", "to": "/kept", "replace": True})
+    assert (moved["ok"], dav("GET", "/kept").text) == (False, "/kept")

@@ -25,6 +25,8 @@ from test_sync_storm import REMOTE, find_contents
 
 pytestmark = pytest.mark.slow
 
+OPERATIONS = int(os.environ.get("OPERATIONS", "600"))
+
 
 @pytest.fixture
 def ann(cluster):
@@ -145,6 +147,26 @@ def test_libreoffice_locks_and_saves(ann, sandbox, work):
     assert eventually(lambda: ann.query("/locks", path="/")["locks"] == [])
 
 
+@pytest.mark.acceptance
+def test_the_nextcloud_desktop_app_signs_in_and_syncs(ann, sandbox, work):
+    expect(ann.put("/before", b"before"), 200)
+    opened, folder = work / "opened", work / "Nextcloud"
+    write(work / "bin/xdg-open", f'#!/bin/sh\necho "$1" > {opened}\n', 0o755)
+    display = sandbox.program("Xvfb").spawn("-displayfd", 1, "-nolisten", "tcp")
+    number = eventually(lambda: display.out.read_text().strip())
+    app = sandbox.program("nextcloud").with_env(
+        DISPLAY=f":{number}", HOME=work, PATH=f"{work}/bin:{os.environ['PATH']}", QT_QUICK_BACKEND="software"
+    )
+    # These take the place of typing in the assistant.
+    app.spawn("--overrideserverurl", ann.url, "--overridelocaldir", folder, "--logfile", "-")
+    code = eventually(lambda: opened.read_text().partition("/device?code=")[2][:14])
+    assert not ann.query(f"/approvals/{code}")["shows_code"]
+    expect(ann.post(f"/approvals/{code}", {"approve": True}), 204)
+    assert eventually(lambda: (folder / "before").read_text() == "before")
+    write(folder / "local", "local")
+    assert eventually(lambda: ann.get("/local").text == "local")
+
+
 class NextcloudUser(RandomUser):
     """Nextcloud's client has no modes, and dates files by the second. The shared folders stay where they are."""
 
@@ -188,9 +210,10 @@ def test_two_nextcloud_clients_and_sync_converge(cluster):
     syncs = [*(client.sync for client in clients), lambda: ours.sync.attempt("--once", ours.folder, REMOTE)]
     assert all(sync() for sync in syncs)
     users = [NextcloudUser(device.folder, rng, makes_links=False) for device in (*clients, ours)]
-    for number in range(int(os.environ.get("OPERATIONS", 600)) // 60):
+    step_count = max(20, OPERATIONS // 120)
+    for number in range(-(-OPERATIONS // (3 * step_count))):
         for user in users:
-            assert sum(user.act() for _ in range(20)), "something was done"
+            assert len(list(itertools.islice(filter(None, iter(user.act, None)), step_count))) == step_count
         threads = [threading.Thread(target=sync) for sync in syncs]
         for thread in threads:
             thread.start()
@@ -213,6 +236,9 @@ def test_two_nextcloud_clients_and_sync_converge(cluster):
         return True
 
     assert eventually(converge)
+    # What was deleted in Bob's folder can return only there.
+    for row in ours.cloudsync.json("trash", "list", f"{REMOTE}/shared back"):
+        ours.cloudsync("trash", "restore", row["id"], f"{REMOTE}/shared back/{row['id']}")
     missing = {content: origin for user in users for content, origin in user.expected.items()}
     print(len(missing), "contents must survive; found in:", find_contents([ours], missing))
     assert not missing, "no content is lost"

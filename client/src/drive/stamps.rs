@@ -13,7 +13,7 @@ use crate::namespace::Namespace;
 
 /// The state of a folder and of everything that the caller sees below it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Stamp {
+pub struct DriveStamp {
     /// The folder's id, which it keeps when it is shared.
     pub inode: InodeId,
     /// Differs after every change below it or to the caller's rights there, and after a restore of the cluster.
@@ -56,7 +56,7 @@ impl Stamper {
     }
 
     /// Stamps a directory of a volume. Later reads through that handle are at least as new.
-    pub async fn folder(&mut self, volume: &Namespace, dir: &Path) -> Result<Stamp> {
+    pub async fn folder(&mut self, volume: &Namespace, dir: &Path) -> Result<DriveStamp> {
         let own = ask(volume, dir, Vec::new()).await?.own;
         self.fetch(own.references.clone()).await?;
         Ok(self.finish(own))
@@ -68,7 +68,7 @@ impl Stamper {
         volume: &Namespace,
         dir: &Path,
         folders: &[&Entry],
-    ) -> Result<Vec<Option<Stamp>>> {
+    ) -> Result<Vec<Option<DriveStamp>>> {
         if folders.is_empty() {
             return Ok(Vec::new());
         }
@@ -105,7 +105,7 @@ impl Stamper {
         Ok(())
     }
 
-    fn finish(&self, stamp: FolderStamp) -> Stamp {
+    fn finish(&self, stamp: FolderStamp) -> DriveStamp {
         let FolderStamp { inode, mut digest, bytes, owner, rights, nested, references: mut waiting } = stamp;
         let (mut volumes, mut seen) = (BTreeSet::from_iter(nested), BTreeSet::new());
         while let Some(id) = waiting.pop() {
@@ -117,7 +117,7 @@ impl Stamper {
         }
         let history = self.drive.top.cluster().map().epoch.history();
         let etag = blake3::hash(&proto::encode_plain(&(digest, history))).to_hex()[..32].to_owned();
-        Stamp { inode, etag, bytes, standing: Standing { owner, rights }, volumes }
+        DriveStamp { inode, etag, bytes, standing: Standing { owner, rights }, volumes }
     }
 }
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use env::time::Instant;
 use proto::drive::KNOWS_ARRIVALS;
-use proto::namespace::{JournalPage, PullJournal, Record};
+use proto::namespace::{JournalPage, ListOwnChanges, PullJournal, Record};
 use proto::streaming::{FollowJournal, JournalNews};
 use types::limits::LEADER_ATTEMPT_TIMEOUT;
 use types::{ErrorKind, Result, Seq};
@@ -65,11 +65,9 @@ impl Namespace {
         self.see(page.records.last().map_or(after, |record| record.seq));
     }
 
-    /// The latest records, oldest first.
-    pub async fn last_records(&self, count: u64) -> Result<Vec<Record>> {
-        let stats = self.fetch_namespace().await?;
-        let after = Seq(stats.seq.0.saturating_sub(count)).max(stats.floor);
-        Ok(self.pull_journal(after, Duration::ZERO).await?.records)
+    /// What this device has changed among the latest `count` records, oldest first.
+    pub async fn list_own_changes(&self, count: u32) -> Result<Vec<Record>> {
+        self.cluster.ask(self.id.slot(), &ListOwnChanges { namespace: self.id, count }).await
     }
 
     /// One record of the journal; `None` if it has been trimmed.

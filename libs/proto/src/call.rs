@@ -344,6 +344,7 @@ calls! {
     ListAnnounced = 374, META => streaming::ListAnnounced => streaming::Announced;
     ListLocks = 380, META => locks::ListLocks => locks::LockList;
     StampFolders = 381, META => stamps::StampFolders => stamps::FolderStamps;
+    ListOwnChanges = 382, META => namespace::ListOwnChanges => Vec<namespace::Record>;
 }
 
 const META: Option<Role> = Some(Role::Meta);

@@ -18,6 +18,15 @@ pub struct PullJournal {
     pub wait_ms: u32,
 }
 
+/// Requests what the caller's own device has changed, among a journal's latest records and oldest first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ListOwnChanges {
+    /// The target namespace.
+    pub namespace: NamespaceId,
+    /// Number of records to look at; clamped like a page.
+    pub count: u32,
+}
+
 /// Response to [`PullJournal`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JournalPage {

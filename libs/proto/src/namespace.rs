@@ -12,7 +12,7 @@ use types::{
 
 use crate::drive::Leaving;
 pub use crate::entry::{Attributes, Contents, Entry, HIDDEN_DIR, Kind, Place, Totals, check_link};
-pub use crate::journal::{Change, JournalPage, ObjectAction, PullJournal, Record};
+pub use crate::journal::{Change, JournalPage, ListOwnChanges, ObjectAction, PullJournal, Record};
 use crate::level::{LEVEL_BUCKETS, LEVEL_DRIVES, LEVEL_GC, LEVEL_LOCKS, LEVEL_SHARING};
 use crate::locks::{LockOp, LockToken};
 pub use crate::mount::{mount_target, mounted};

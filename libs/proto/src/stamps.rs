@@ -51,6 +51,6 @@ pub struct FolderStamp {
 pub struct FolderRights {
     /// Change its entries.
     pub can_edit: bool,
-    /// Share it.
+    /// Decide who else has access.
     pub can_manage: bool,
 }

@@ -4,7 +4,7 @@ use access::Privilege;
 use net::Caller;
 use proto::drive::{CheckMove, DiscardedPage, ListDiscarded, ListVolumes, Locate, Located, VolumePage};
 use proto::locks::{ListLocks, LockList};
-use proto::namespace::{Freshness, View};
+use proto::namespace::{Freshness, ListOwnChanges, Record, View};
 use proto::stamps::{FolderRights, FolderStamps, StampFolders};
 use raft::State;
 use tree::namespace;
@@ -98,4 +98,17 @@ pub(super) async fn stamp_folders(
         namespace::stamp_folders(state, &request, &rights_in)
     })
     .await
+}
+
+pub(super) async fn list_own_changes(
+    server: &Metaserver,
+    caller: &Caller,
+    request: ListOwnChanges,
+) -> Result<Vec<Record>> {
+    let view = View { namespace: request.namespace, freshness: Freshness::Linearizable };
+    let device = caller.pass.as_ref().map(|pass| pass.device);
+    let list = move |state: &State, _: MaySee<'_>| {
+        device.map_or(Ok(Vec::new()), |device| namespace::list_own_changes(state, request, device))
+    };
+    read(server, caller, view, list).await
 }

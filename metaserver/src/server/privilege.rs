@@ -7,6 +7,10 @@ use proto::objects::{Condition, ObjectOp};
 
 /// The permission that a whole batch requires. Only adding files or objects needs no read access.
 pub(super) fn needed(ops: &[Op]) -> Privilege {
+    // Somebody who has become a viewer can still end their lock.
+    if let [Op::Lock { op: LockOp::Release(_), .. }] = ops {
+        return Privilege::See;
+    }
     let is_needed = |privilege| ops.iter().any(|op| ability_for(op) == privilege);
     let order = [Privilege::Own, Privilege::Manage, Privilege::Edit];
     order.into_iter().find(|privilege| is_needed(*privilege)).unwrap_or(Privilege::Add)

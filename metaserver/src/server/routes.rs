@@ -118,6 +118,7 @@ fn data_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| drives::check_move(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| drives::list_locks(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| drives::stamp_folders(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| drives::list_own_changes(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| s.data.indexing.renew_worker_lease(caller, request).boxed())
         .on(|s, caller, request| s.data.indexing.list_heads(caller, request).boxed())
         .on(|s, caller, request| s.data.indexing.open_checkpoints(caller, request).boxed())

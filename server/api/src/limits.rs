@@ -125,10 +125,10 @@ pub const DAV_SMALL_BODY_SIZE: u64 = MIB as u64;
 pub const DAV_QUOTA_CHECK_SIZE: u64 = 16 * MIB as u64;
 /// How often an upload's conditions are evaluated if other writers keep coming first.
 pub const DAV_ATTEMPT_COUNT: u32 = 4;
-/// A new file continues one that its author cleared away this recently. davfs2 delays uploads by ten seconds.
+/// A new file continues one that the same device cleared away this recently. davfs2 delays uploads by ten seconds.
 pub const SAFE_SAVE_MS_MAX: u64 = 30_000;
 /// Number of a journal's latest records that are searched for that.
-pub const SAFE_SAVE_RECORD_COUNT: u64 = 32;
+pub const SAFE_SAVE_RECORD_COUNT: u32 = 64;
 /// Maximum number of characters in the name that an app gives itself.
 pub const APP_NAME_LENGTH_MAX: usize = 60;
 /// Maximum number of trash rows that an app is shown, newest first. It cannot ask for pages.

@@ -66,6 +66,7 @@ pub use objects::{
     ExpiryAction, KeySweepState, fate, fetch_bucket, list_checksums, list_objects, list_parts, list_uploads,
     next_expiring, open_object,
 };
+pub use origin::list_own_changes;
 pub(crate) use people::{AUDIT_TABLES, carry};
 pub use people::{
     Account, Device, DueHook, HookId, LinkRow, LinkTermsRow, QuotaLeaseRow, SharedLinkRow, StandingRow,

@@ -205,6 +205,7 @@ fn sharing_requests() -> Vec<Request> {
         of(CheckMove { source: ANN_HOME, target: ANN_HOME }),
         of(proto::locks::ListLocks { view, path: p("/"), with_entries: true }),
         of(proto::stamps::StampFolders { view, path: p("/"), names: Vec::new() }),
+        of(proto::namespace::ListOwnChanges { namespace: ANN_HOME, count: 1 }),
         of(proto::transfer::OpenFiles { view, files: Vec::new() }),
         of(super::streaming::announcement(0, Vec::new())),
         of(super::streaming::follow(0, Vec::new())),

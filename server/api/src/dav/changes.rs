@@ -2,10 +2,11 @@
 
 use axum::body::Body;
 use axum::response::{IntoResponse, Response};
+use client::drive::reword;
 use futures::TryStreamExt;
 use http::StatusCode;
 use proto::namespace::{Attributes, Done, Entry, Expect, Op};
-use types::{Error, ErrorCode, ErrorKind, Path};
+use types::{ErrorCode, ErrorKind, Path};
 
 use super::content::now;
 use super::properties::file_id;
@@ -64,11 +65,7 @@ pub async fn transfer(request: &DavRequest, source: DavTarget) -> Result<Respons
         let text = format!("{} and {} are the same, or one holds the other", source.path, target.path);
         return Err(Problem::new(Reason::Denied, text));
     }
-    let may_replace =
-        request.header("overwrite").is_none_or(|flag| !flag.to_ascii_lowercase().starts_with('f'));
-    if target.found.is_some() && !may_replace {
-        return Err(Problem::new(Reason::Changed, format!("{} exists: choose another name", target.path)));
-    }
+    request.check_overwrite(&target)?;
     let transfer = DavTransfer {
         request,
         expect: request.check(&source).await?,
@@ -128,6 +125,9 @@ impl DavTransfer<'_> {
         };
         let ((from, inner_source), (volume, inner)) =
             (drive.resolve_entry(source).await?, drive.resolve_entry(target).await?);
+        if from.id() != volume.id() {
+            from.check_removable(&inner_source).await.map_err(|e| reword(e, &inner_source, source))?;
+        }
         // A program keeps its temporary file beside the real one.
         let may_be_save = !self.entry.is_folder() && from.id() == volume.id();
         if let Some(old) = self.replaced_file() {
@@ -154,29 +154,57 @@ impl DavTransfer<'_> {
                 return Ok(done);
             }
         }
-        self.apply([self.clearing(), vec![rename(Expect::Absent)]].concat()).await
+        match from.id() == volume.id() {
+            true => self.apply([self.clearing(), vec![rename(Expect::Absent)]].concat()).await,
+            false => self.after_clearing(self.apply(vec![rename(Expect::Absent)])).await,
+        }
     }
 
     async fn copy(&self) -> types::Result<Done> {
-        let (drive, path, attributes) =
-            (&self.request.drive, self.target.path.clone(), self.entry.attributes.clone());
-        if !self.entry.is_folder() {
-            let (mut ops, expect) = match self.replaced_file() {
-                Some(_) => (Vec::new(), self.replaced()),
-                None => (self.clearing(), Expect::Absent),
-            };
-            let (source, version) = (self.source.path.clone(), Some(self.entry.version));
-            ops.push(Op::Copy { source, version, target: path.clone(), expect });
-            // A version has the attributes that it was committed with, and no later ones.
-            ops.push(Op::SetAttributes { path, expect: Expect::Any, attributes });
-            return self.apply(ops).await;
+        match self.replaced_file() {
+            Some(_) => self.copy_file(self.replaced()).await,
+            None if self.entry.is_folder() => self.after_clearing(self.copy_folder()).await,
+            None => self.after_clearing(self.copy_file(Expect::Absent)).await,
         }
-        drive.apply_in_order(self.clearing()).await?;
+    }
+
+    async fn copy_file(&self, expect: Expect) -> types::Result<Done> {
+        let (source, target) = (self.source.path.clone(), self.target.path.clone());
+        let copy = Op::Copy { source, version: Some(self.entry.version), target: target.clone(), expect };
+        // A version has the attributes that it was committed with, and no later ones.
+        let attributes = self.entry.attributes.clone();
+        self.apply(vec![copy, Op::SetAttributes { path: target, expect: Expect::Any, attributes }]).await
+    }
+
+    /// Copies all of a folder or nothing.
+    async fn copy_folder(&self) -> types::Result<Done> {
+        let (drive, path) = (&self.request.drive, self.target.path.clone());
         if self.request.header("depth") == Some("0") {
-            return self.apply(vec![Op::Mkdir { path, parents: false, attributes }]).await;
+            return drive
+                .apply(Op::Mkdir { path, parents: false, attributes: self.entry.attributes.clone() })
+                .await;
         }
         let copied = drive.copy_folder(drive.entry(&self.source.path).await?, drive, &path).await?;
-        let incomplete = |e: Error| e.context(format!("{path} is only a partial copy"));
-        copied.failures.into_iter().next().map(incomplete).map_or(Ok(copied.top), Err)
+        let Some(failure) = copied.failures.into_iter().next() else { return Ok(copied.top) };
+        drive.apply(Op::Remove { path, expect: Expect::Inode(copied.top.inode), recursive: true }).await?;
+        Err(failure)
+    }
+
+    /// Removes what is at the target for a change that takes several commands, and puts it back if that fails.
+    async fn after_clearing(&self, change: impl Future<Output = types::Result<Done>>) -> types::Result<Done> {
+        let Some(old) = &self.target.found else { return change.await };
+        let removed = self.apply(self.clearing()).await?.seq;
+        let error = match change.await {
+            Ok(done) => return Ok(done),
+            Err(error) => error,
+        };
+        match old
+            .volume
+            .apply_together(vec![Op::RestoreRemoved { removed, target: Some(old.inner_path.clone()) }])
+            .await
+        {
+            Ok(_) => Err(error),
+            Err(_) => Err(error.context(format!("the earlier {} is in the trash", old.path))),
+        }
     }
 }

@@ -4,14 +4,14 @@ use axum::body::Body;
 use axum::response::{IntoResponse, Response};
 use client::drive::{Stamper, reword};
 use futures::stream::{self, StreamExt, TryStreamExt};
-use http::{HeaderName, HeaderValue, header};
+use http::{HeaderName, HeaderValue, StatusCode, header};
 use proto::locks::first_obstacle;
 use proto::namespace::{Attributes, Done, Entry, Expect, NewContent, Op};
 use proto::objects::Content;
 use types::{Error, ErrorKind, NamespaceId, Nanos};
 
 use super::properties::{file_id, last_modified};
-use super::request::{DavRequest, DavTarget, above, file_etag, has_lost_race, unsupported};
+use super::request::{DavRequest, DavTarget, above, file_etag, has_lost_race};
 use super::safe_save;
 use crate::content::{Served, length_of, serve, upload_bytes};
 use crate::limits::{DAV_ATTEMPT_COUNT, DAV_QUOTA_CHECK_SIZE, DAV_SMALL_BODY_SIZE};
@@ -203,10 +203,12 @@ async fn commit(
 /// The file that is about to be replaced.
 fn file_at<'a>(request: &DavRequest, target: &'a DavTarget) -> Result<Option<&'a Entry>> {
     if target.is_folder() {
-        Err(unsupported(&request.method))
-    } else {
-        Ok(target.found.as_ref().map(|file| file.stored()))
+        let problem =
+            Problem::new(Reason::Exists, format!("{} is a folder: choose another name", target.path));
+        return Err(problem.with_status(StatusCode::METHOD_NOT_ALLOWED));
     }
+    request.check_overwrite(target)?;
+    Ok(target.found.as_ref().map(|file| file.stored()))
 }
 
 pub fn now(request: &DavRequest) -> Nanos {

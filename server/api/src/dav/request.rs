@@ -174,6 +174,18 @@ impl DavRequest {
         }
     }
 
+    /// Refuses to replace something if the request forbids that.
+    pub fn check_overwrite(&self, target: &DavTarget) -> Result<()> {
+        match target.found.is_some()
+            && self.header("overwrite").is_some_and(|flag| flag.starts_with(['F', 'f']))
+        {
+            true => {
+                Err(Problem::new(Reason::Changed, format!("{} exists: choose another name", target.path)))
+            }
+            false => Ok(()),
+        }
+    }
+
     fn is_conditional(&self) -> bool {
         ["if", "if-match", "if-none-match", "if-unmodified-since"]
             .iter()

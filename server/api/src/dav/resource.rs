@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use client::Namespace;
-use client::drive::{Stamp, Stamper, Standing};
+use client::drive::{DriveStamp, Stamper, Standing};
 use front::percent;
 use proto::locks::{FileLock, LockList};
 use proto::namespace::{Entry, HIDDEN_DIR, Kind, PageToken};
@@ -20,7 +20,7 @@ pub struct DavResource {
     pub href: String,
     pub entry: Entry,
     /// For a folder of the drive.
-    pub stamp: Option<Stamp>,
+    pub stamp: Option<DriveStamp>,
     /// That of the folder that lists it.
     pub standing: Arc<Standing>,
     /// Each with the URL path that it is on.

@@ -30,7 +30,7 @@ pub fn pour((source, new): (&Path, &Entry), (target, old): (&Path, &Entry), expe
     ]
 }
 
-/// Brings back the file that the caller has just cleared from a path of a volume, and applies further changes to it
+/// Brings back the file that this program has just cleared from a path of a volume, and applies further changes to it
 /// atomically. `None` if there is no such file, or it cannot return.
 pub async fn revive(
     request: &DavRequest,
@@ -42,9 +42,9 @@ pub async fn revive(
         return Ok(None);
     }
     let revive = async {
-        let records = volume.last_records(SAFE_SAVE_RECORD_COUNT).await?;
+        let records = volume.list_own_changes(SAFE_SAVE_RECORD_COUNT).await?;
         let now = request.app.config.env.clock.wall();
-        let Some((mut ops, old)) = revival(&records, path, &request.author(), now) else { return Ok(None) };
+        let Some((mut ops, old)) = revival(&records, path, now) else { return Ok(None) };
         let (first, Some(more)) = (ops.len(), continued(old)) else { return Ok(None) };
         ops.extend(more);
         Ok(volume.apply_together(ops).await?.get(first).copied())
@@ -53,19 +53,13 @@ pub async fn revive(
 }
 
 /// The changes that undo the latest departure from a path, if it is part of a save.
-fn revival<'a>(
-    records: &'a [Record],
-    path: &Path,
-    author: &str,
-    now: Millis,
-) -> Option<(Vec<Op>, &'a Entry)> {
+fn revival<'a>(records: &'a [Record], path: &Path, now: Millis) -> Option<(Vec<Op>, &'a Entry)> {
     let text = path.to_string();
     let record = records.iter().rev().find(|record| match &record.change {
         Change::Moved { source_path, .. } => *source_path == text,
         change => matches!(change, Change::Removed { .. }) && record.path == text,
     });
-    let record =
-        record.filter(|record| record.author == author && now.since(record.time) <= SAFE_SAVE_MS_MAX)?;
+    let record = record.filter(|record| now.since(record.time) <= SAFE_SAVE_MS_MAX)?;
     let (ops, entry) = match &record.change {
         Change::Removed { entry, .. } => {
             (vec![Op::RestoreRemoved { removed: record.seq, target: Some(path.clone()) }], entry)

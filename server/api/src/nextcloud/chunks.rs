@@ -27,6 +27,8 @@ pub const UPLOADS: &str = "/remote.php/dav/uploads";
 
 /// The field that names the namespace of the parts.
 const NAMESPACE: &str = "namespace";
+/// The header with the size of the whole file. Any request may have it, so it is also a field.
+const TOTAL: &str = "oc-total-length";
 
 struct ChunkedUpload<'a> {
     request: &'a DavRequest,
@@ -35,6 +37,7 @@ struct ChunkedUpload<'a> {
     pointer: VersionId,
     /// The upload that holds the parts, which may be the same.
     holder: (NamespaceId, VersionId),
+    total: Option<u64>,
 }
 
 pub async fn serve(request: &DavRequest, body: Body) -> Result<Response> {
@@ -79,17 +82,16 @@ async fn begin(request: &DavRequest, name: &str) -> Result<Response> {
     }
     for namespace in [holder].into_iter().chain((holder != home).then_some(home)) {
         request.app.keeper.forget_old(namespace, name).await?;
-        let about = Details {
-            fields: Fields::from([(NAMESPACE.to_owned(), holder.to_string())]),
-            ..Details::default()
-        };
+        let mut fields = Fields::from([(NAMESPACE.to_owned(), holder.to_string())]);
+        fields.extend(total_size(request).map(|size| (TOTAL.to_owned(), size.to_string())));
+        let about = Details { fields, ..Details::default() };
         bucket(request, namespace).apply(ObjectOp::BeginUpload { key: Keeper::key_of(name)?, about }).await?;
     }
     Ok(StatusCode::CREATED.into_response())
 }
 
 fn total_size(request: &DavRequest) -> Option<u64> {
-    request.header("oc-total-length")?.parse().ok()
+    request.header(TOTAL)?.parse().ok()
 }
 
 impl<'a> ChunkedUpload<'a> {
@@ -103,7 +105,8 @@ impl<'a> ChunkedUpload<'a> {
         } else {
             keeper.newest(namespace, &key).await?.map(|it| it.id)
         };
-        Ok(holder.map(|id| Self { request, key, pointer: pointer.id, holder: (namespace, id) }))
+        let total = total_size(request).or_else(|| pointer.fields.get(TOTAL)?.parse().ok());
+        Ok(holder.map(|id| Self { total, request, key, pointer: pointer.id, holder: (namespace, id) }))
     }
 
     /// In order, each with its name as its ETag. One that was deleted is empty, and left out.
@@ -143,9 +146,8 @@ impl<'a> ChunkedUpload<'a> {
             Some(number) => number,
             None => next_number(name, &self.parts().await?)?,
         };
-        let size = length_of(&request.headers).or(total_size(request)).unwrap_or(0);
         // All parts are cut by the rule of the whole file, so that joining them reads only their ends again.
-        let whole = total_size(request).unwrap_or(size.saturating_mul(2));
+        let whole = self.total.unwrap_or_else(|| length_of(&request.headers).unwrap_or(0).saturating_mul(2));
         let content = content::receive(request, &request.visitor.space(namespace), (whole, 0), body).await?;
         let about = Details { etag: name.to_owned(), ..Details::default() };
         bucket(request, namespace)
@@ -158,7 +160,7 @@ impl<'a> ChunkedUpload<'a> {
         let (request, (namespace, upload)) = (self.request, self.holder);
         let target = request.target(request.destination()?).await?;
         request.check(&target).await?;
-        let extents = extents(&self.parts().await?, total_size(request))?;
+        let extents = extents(&self.parts().await?, self.total)?;
         let content = bucket(request, namespace).join(&self.key, upload, &extents).await?;
         // Together, the parts and the file never count against the quota twice.
         let abort = Op::Object(Box::new(ObjectOp::AbortUpload { key: self.key.clone(), upload }));

@@ -8,7 +8,7 @@ use axum::Extension;
 use axum::extract::State;
 use axum::extract::ws::{Message, WebSocket, WebSocketUpgrade};
 use axum::response::Response;
-use client::drive::{Stamp, Stamper};
+use client::drive::{DriveStamp, Stamper};
 use client::{Drive, Namespace, line};
 use env::time::{sleep, timeout};
 use futures::future::{FutureExt, select_all};
@@ -91,7 +91,7 @@ async fn closed(socket: &mut WebSocket) {
     while let Some(Ok(_)) = socket.recv().await {}
 }
 
-async fn stamp(person: &Person) -> types::Result<Stamp> {
+async fn stamp(person: &Person) -> types::Result<DriveStamp> {
     let home = Arc::new(Namespace::of(person.cluster.clone(), person.home));
     Stamper::new(Drive::new(home.clone(), person.blocks().clone())).folder(&home, &Path::root()).await
 }

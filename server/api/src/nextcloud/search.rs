@@ -23,7 +23,7 @@ use crate::origin::public_url_of;
 use crate::problem::{Problem, Reason, Result};
 use crate::visitor::Visitor;
 
-/// `SEARCH`.
+/// Answers a `SEARCH`, from the index unless it asks for favourites or an id.
 pub async fn find_files(request: &DavRequest, body: Body) -> Result<Response> {
     let (root, login) = (XmlElement::read(body, "d:searchrequest").await?, &request.visitor.login);
     let search = root.as_ref().and_then(|root| root.find("d:basicsearch"));
@@ -41,7 +41,7 @@ pub async fn find_files(request: &DavRequest, body: Body) -> Result<Response> {
     propfind::list(request, selection, find(request, scope, &query, limit.unwrap_or(u32::MAX)).await?).await
 }
 
-/// `REPORT`.
+/// Answers a `REPORT`, which is how iOS asks for them.
 pub async fn list_favourites(request: &DavRequest, body: Body) -> Result<Response> {
     let report = XmlElement::read(body, "oc:filter-files").await?;
     if report.as_ref().and_then(|report| report.find("oc:filter-rules/oc:favorite")).is_none() {

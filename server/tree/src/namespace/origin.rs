@@ -3,11 +3,14 @@
 use std::collections::BTreeMap;
 
 use kv::{Order, Read};
+use proto::namespace::{ListOwnChanges, Record};
 use serde::{Deserialize, Serialize};
+use types::limits::JOURNAL_PAGE_COUNT_MAX;
 use types::{DeviceId, NamespaceId, Seq};
 
 use super::key::{self, table};
 use super::people::key::last_number;
+use super::read::{client_read, namespace_row, pull_journal};
 use super::row::bad_key;
 use crate::draft::Draft;
 use crate::failure::Halt;
@@ -57,6 +60,24 @@ impl Origins {
     pub fn of(&self, seq: Seq) -> Option<DeviceId> {
         self.0.range(..=seq).next_back()?.1.0
     }
+}
+
+/// A device's records among a journal's latest.
+pub fn list_own_changes(
+    state: &dyn Read,
+    request: ListOwnChanges,
+    device: DeviceId,
+) -> types::Result<Vec<Record>> {
+    let ListOwnChanges { namespace, count } = request;
+    let row = client_read(|| namespace_row(state, namespace))?;
+    let count = count.min(JOURNAL_PAGE_COUNT_MAX as u32);
+    let after = Seq(row.seq.0.saturating_sub(count.into())).max(row.floor);
+    let (mut records, origins) = (
+        pull_journal(state, namespace, after, count)?.records,
+        client_read(|| Ok(Origins::after(state, namespace, after)?))?,
+    );
+    records.retain(|record| origins.of(record.seq) == Some(device));
+    Ok(records)
 }
 
 fn read(

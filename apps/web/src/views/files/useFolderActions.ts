@@ -43,7 +43,8 @@ export function useFolderActions(
     const place = childOf(folder, entry.name);
     const isFavourite = isOne && !isGuest && favourites.has(entry);
     const isLocked = locks.isLocked(entry.name);
-    const canLock = isOne && !isGuest && (locks.isForeign(entry.name) ? rights.canShare : rights.canChange);
+    const canLock =
+      isOne && !isGuest && (locks.isForeign(entry.name) ? rights.canShare : isLocked || rights.canChange);
     const action = (isOffered: boolean, offered: Action) => (isOffered ? [offered] : []);
     return [
       ...action(rights.canSee, {

@@ -80,10 +80,13 @@ fn a_programs_lock_needs_its_token_and_expires_unless_refreshed() {
     assert!(bench.keeps_out(("bob", PROGRAM_LOCK_MS_MAX + 1048), NS, write(&[])));
     bench.act(("bob", PROGRAM_LOCK_MS_MAX + 1049), NS, write(&[])).unwrap();
     assert!(bench.act(("ann", PROGRAM_LOCK_MS_MAX + 1049), NS, refresh()).is_err());
+    let other = vec![take("/a", LockKind::Program, 2), Op::Lock { path: p("/a"), op: LockOp::Break }];
+    bench.act(("bob", PROGRAM_LOCK_MS_MAX + 1049), NS, other).unwrap();
+    assert_eq!(crate::namespace::locks::has_any(&bench.kv, NS.slot()), Ok(false), "a new lock sweeps");
 }
 
 #[test]
-fn a_persons_lock_follows_its_file_and_ends_in_the_trash() {
+fn a_persons_lock_follows_its_file_and_ends_with_its_folder() {
     let mut bench = lockable();
     bench.ok(take("/g", LockKind::Manual, 1));
     bench.ok(mv("/g", "/a/b/g"));
@@ -92,10 +95,13 @@ fn a_persons_lock_follows_its_file_and_ends_in_the_trash() {
     assert_eq!(bench.lock_count("/a/b/g"), 1, "a file that replaces it takes the lock over");
     bench.ok(mv("/a/b", "/b"));
     bench.act(("bob", 1000), NS, vec![rm("/a", true)]).unwrap();
+    bench.ok(rm("/b/g", false));
+    bench.act(("bob", 1000), NS, vec![mv("/b", "/c"), mv("/c", "/b")]).unwrap();
+    bench.ok(Op::Undelete { path: p("/b/g") });
+    assert!(bench.keeps_out(("bob", 1000), NS, vec![rm("/b", true)]), "it returns with its file");
     bench.ok(rm("/b", true));
     bench.ok(Op::Undelete { path: p("/b") });
     assert_eq!(bench.lock_count("/b/g"), 0);
-    assert_eq!(crate::namespace::locks::has_any(&bench.kv, NS.slot()), Ok(false));
 }
 
 #[test]

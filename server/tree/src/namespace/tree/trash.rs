@@ -35,13 +35,19 @@ impl Tree<'_, '_> {
         path: &Path,
         row: &DirentRow,
     ) -> Result<Option<NamespaceId>, Halt> {
-        self.drop_locks(row)?;
+        if row.kind != Kind::File {
+            self.drop_locks(row)?;
+        }
         let shared = self.suspend(path, row)?;
         let below = self.unlink(at, row)?;
         let (seq, path) = (self.row.seq.next(), path.to_string());
         let name = at.name.as_str().to_owned();
         let inode = InodeRow { parent: trash_of(row.inode), name, kind: row.kind, below };
         self.state.put(key::of_inode(row.inode), &inode);
+        if row.kind == Kind::File {
+            // A program may delete a file in order to save it, so its user's lock returns with it.
+            self.move_locks(row, Vec::new())?;
+        }
         self.state.put(key::of_removed_path(self.namespace, &path, seq), &Pointer);
         let (author, above) = (self.author.to_owned(), self.paths_above()?);
         let removed = RemovedRow { dir: at.dir, path, dirent: row.clone(), time: self.time, author, above };
