@@ -10,7 +10,7 @@ const row = (name: RegExp) => page.getByRole('row', { name });
 
 async function choose(name: RegExp, action: string) {
   await row(name).click({ button: 'right' });
-  await page.getByRole('menuitem', { name: action, exact: true }).click();
+  await page.getByRole('menuitem', { name: new RegExp(`^${action}`) }).click();
 }
 
 test('a lock names its holder, refuses others, and can be ended by the owner', async () => {
