@@ -6,6 +6,8 @@
 pub mod address;
 mod changes;
 pub mod content;
+#[cfg(any(test, fuzzing))]
+pub mod fuzz;
 pub mod gate;
 mod if_header;
 mod locks;

@@ -75,6 +75,8 @@ use std::sync::Arc;
 
 pub use app::{Config, S3Endpoint};
 pub use brand::{Brand, Logo};
+#[cfg(fuzzing)]
+pub use dav::fuzz;
 use front::Front;
 pub use mail::{MailServer, Mailer};
 use net::{HttpCertificate, HttpServer};
