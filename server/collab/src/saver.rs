@@ -81,7 +81,18 @@ impl Saver {
             return self.step(file, head, SaveStep::Close).await;
         }
         let checkpoint = Box::pin(self.store(&opened, head, plan)).await?;
-        self.step(file, head, SaveStep::Checkpoint(Box::new(checkpoint))).await
+        let write = |checkpoint| self.step(file, head, SaveStep::Checkpoint(Box::new(checkpoint)));
+        let latest = opened.updates.iter().flat_map(|update| &update.authors).next_back();
+        let as_latest = latest
+            .filter(|author| **author != checkpoint.author)
+            .map(|author| Checkpoint { author: author.clone(), ..checkpoint.clone() });
+        match (write(checkpoint).await, as_latest) {
+            // Only its holder has typed since the lock was taken.
+            (Err(e), Some(checkpoint)) if e.code() == Some(ErrorCode::FileIsLocked) => {
+                write(checkpoint).await
+            }
+            (saved, _) => saved,
+        }
     }
 
     /// Stores a plan's content.

@@ -191,6 +191,12 @@ fn check_data_responses(table: &str) {
         BackUp ok
         ListBackups Denied
         FetchBackupStatus StaleEpoch
+    "#]]
+    .assert_eq(table);
+}
+
+fn check_drive_responses(table: &str) {
+    expect![[r#"
         StatFile StaleEpoch
         OpenFile StaleEpoch
         ListFileVersions StaleEpoch
@@ -199,6 +205,9 @@ fn check_data_responses(table: &str) {
         ListDiscarded StaleEpoch
         Locate StaleEpoch
         CheckMove StaleEpoch
+        ListLocks StaleEpoch
+        StampFolders StaleEpoch
+        ListOwnChanges StaleEpoch
         OpenFiles StaleEpoch
         AnnounceChunks ok
         FollowJournal ok
@@ -268,7 +277,9 @@ async fn a_follower_serves_known_positions_and_redirects_the_rest() {
     let (cluster, data) = table.split_at(table.find("CreateBucket").unwrap());
     check_cluster_responses(cluster);
     let (data, history) = data.split_at(data.find("ControlProtection").unwrap());
+    let (data, drive) = data.split_at(data.find("StatFile").unwrap());
     check_data_responses(data);
+    check_drive_responses(drive);
     check_history_responses(history);
     assert_eq!(stat(&world, 2, at_least(Seq(2)), "/a").await, Ok(Seq(2)), "the samples add one file");
 }
