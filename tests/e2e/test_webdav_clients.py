@@ -177,6 +177,13 @@ class NextcloudUser(RandomUser):
         time = next(self.seconds)
         os.utime(path, (time, time))
 
+    def file(self):
+        """Never the database of Nextcloud's client."""
+        path = super().file()
+        if path.name.startswith(".sync_"):
+            raise PermissionError(path)
+        return path
+
     def toggle_executable(self):
         self.edit()
 
