@@ -7,11 +7,12 @@ use bytes::Bytes;
 use env::time::Duration;
 use net::{Reply, Request};
 use proto::namespace::Entry;
+use proto::pictures::{FindCopies, ListPictures, PicturePage, PictureRange};
 use proto::search::{
     ClusterJobs, ControlJobs, FetchPlaceholders, FetchThumbnail, PLACEHOLDER_COUNT_MAX, Placeholder,
-    SEARCH_NAMESPACE_COUNT_MAX, Search, SearchQuery, SearchResults, ThumbnailInfo,
+    SEARCH_NAMESPACE_COUNT_MAX, Search, SearchHit, SearchQuery, SearchResults, ThumbnailInfo,
 };
-use types::{Error, InodeId, NamespaceId, Path, Result};
+use types::{ChunkId, Error, InodeId, NamespaceId, Path, Result};
 
 use crate::cluster::Cluster;
 use crate::limits::{SEARCH_NODE_COUNT_MAX, SEARCH_TIMEOUT, THUMBNAIL_TIMEOUT};
@@ -32,10 +33,7 @@ impl Namespace {
             true if everywhere => None,
             // An object bucket refuses this, where its search would find nothing.
             true => namespace.look_for(&rest).await.map(|_| None)?,
-            false => match namespace.stat(&rest).await? {
-                Some(entry) if entry.is_dir() => Some(entry.inode),
-                _ => return Err(Error::not_found(format!("there is no folder {folder}"))),
-            },
+            false => Some(namespace.directory_at(&rest, folder).await?),
         };
         let cluster = self.cluster();
         let shared = if everywhere { cluster.list_shared(self.id()).await? } else { Vec::new() };
@@ -43,16 +41,36 @@ impl Namespace {
         let search = Search { query, namespace: namespace.id(), folder: inode, others };
         let reply = cluster.call_any(Request::of(&search, Bytes::new()), SEARCH_TIMEOUT).await?;
         let mut results = reply.answer::<Search>()?;
-
-        let mount = &folder.names()[..folder.names().len() - rest.names().len()];
-        for hit in &mut results.hits {
-            hit.location = hit.location.take().and_then(|below| {
-                let mut names = mount.iter().chain(below.names());
-                names.try_fold(Path::root(), |path, name| path.join(name.clone())).ok()
-            });
-        }
+        results.hits.iter_mut().for_each(|hit| locate_from_top(hit, folder, &rest));
         Ok(results)
     }
+
+    /// A part of the timeline of the photos and videos in and below `folder`.
+    pub async fn list_pictures(self: &Arc<Self>, folder: &Path, range: PictureRange) -> Result<PicturePage> {
+        let (namespace, rest) = self.follow(folder).await?;
+        let inode = if rest.is_root() { None } else { Some(namespace.directory_at(&rest, folder).await?) };
+        let request =
+            Request::of(&ListPictures { namespace: namespace.id(), folder: inode, range }, Bytes::new());
+        let mut page = self.cluster().call_any(request, SEARCH_TIMEOUT).await?.answer::<ListPictures>()?;
+        let hits = page.pictures.iter_mut().filter_map(|(_, hit)| hit.as_mut());
+        hits.for_each(|hit| locate_from_top(hit, folder, &rest));
+        Ok(page)
+    }
+
+    /// `shown` is the path as the caller gave it.
+    async fn directory_at(&self, path: &Path, shown: &Path) -> Result<InodeId> {
+        let entry = self.stat(path).await?.filter(Entry::is_dir);
+        entry.map(|entry| entry.inode).ok_or_else(|| Error::not_found(format!("there is no folder {shown}")))
+    }
+}
+
+/// Puts the mounts that lead to the searched namespace before a hit's location. `rest` is `folder` without them.
+fn locate_from_top(hit: &mut SearchHit, folder: &Path, rest: &Path) {
+    let mount = &folder.names()[..folder.names().len() - rest.names().len()];
+    hit.location = hit.location.take().and_then(|below| {
+        let mut names = mount.iter().chain(below.names());
+        names.try_fold(Path::root(), |path, name| path.join(name.clone())).ok()
+    });
 }
 
 impl Cluster {
@@ -82,6 +100,16 @@ impl Cluster {
             found.extend(self.call_any(request, SEARCH_TIMEOUT).await?.answer::<FetchPlaceholders>()?);
         }
         Ok(found)
+    }
+
+    /// For each name and content, a file with that content and extension among those of the namespace's owner.
+    pub async fn find_copies(
+        &self,
+        namespace: NamespaceId,
+        files: Vec<(String, ChunkId)>,
+    ) -> Result<Vec<Option<SearchHit>>> {
+        let request = Request::of(&FindCopies { namespace, files }, Bytes::new());
+        self.call_any(request, SEARCH_TIMEOUT).await?.answer::<FindCopies>()
     }
 
     /// Each node's indexing and thumbnail work. With `retry`, failed jobs are queued again. Administrators only.

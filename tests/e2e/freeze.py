@@ -6,8 +6,8 @@ It writes NAME.tar.xz, and NAME.json with what must be read back. The directory 
 pre-1970 files; directories, links and copies; trash entries; namespaces, one of them split off; rotated keys; a content
 policy; a moved slot; an account with a group, a retention policy, a pinned version and an S3 object; a shared folder
 and one in the trash, links, a file shared with one person, marks, a conflict, a search index, a synced folder, a mount,
-live documents with a comment, a rewind, a hidden file, a legal hold, an erased person, an archive and a lock.
-The cluster has been restored from a backup.
+live documents with a comment, a rewind, a hidden file, a legal hold, an erased person, an archive, a lock and a
+dated photo. The cluster has been restored from a backup.
 
 CLOUDSYNC_BIN selects the program that writes it. It needs FUSE. See docs/internals/formats/README.md.
 """
@@ -32,6 +32,7 @@ from harness.dav import Dav
 from harness.editor import Editor
 from harness.frozen_node import FROZEN, FrozenNode, content, fixed_ports
 from harness.frozen_state import Inspector
+from harness.pictures import png
 from harness.web_api import expect
 
 MODIFIED = "2026-01-02T03:04:05.678901234Z"
@@ -253,6 +254,7 @@ class Freezer:
         self.add_documents(laptop)
         vault_time = self.add_protection(laptop)
         self.add_lock()
+        laptop("put", "-", "/dated.png", stdin=png(40, 30, "2001:02:03 04:05:06"))
         self.add_mount(laptop)
         eventually(self.is_indexed)
         manifest = inspector.describe()
@@ -266,6 +268,7 @@ class Freezer:
             "has_marks": True,
             "has_documents": True,
             "has_locks": True,
+            "has_dates": True,
             "vault_time": vault_time,
             "listen": self.cluster.listen,
             "made_by": self.admin("--version").text.strip(),

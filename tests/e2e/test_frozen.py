@@ -16,6 +16,7 @@ from harness.dav import Dav
 from harness.editor import Editor
 from harness.frozen_node import FROZEN, FrozenNode, content, fixed_ports
 from harness.frozen_state import TREE_ASPECTS, Inspector, changes, count_shared_folders
+from harness.pictures import png
 from harness.web_api import Browser, link_prefix
 
 NAMES = sorted(archive.name.removesuffix(".tar.xz") for archive in FROZEN.glob("*.tar.xz"))
@@ -83,6 +84,8 @@ def check_frozen(cluster, directory, name):
         check_protection(node)
     if manifest.get("has_locks"):
         check_lock(node)
+    if node.devices.exists():
+        check_timeline(node, manifest.get("has_dates", False))
 
     chunked, inline = os.urandom(150_000), os.urandom(2500)
     (work / "chunked").write_bytes(chunked)
@@ -145,6 +148,14 @@ def check_lock(node):
     dav.lock("/locked")
     assert bob.put("/locked", b"new").status == 423, "it can be locked again"
     assert dav.value("/", "d:getetag") == etag, "which is no change"
+
+
+def check_timeline(node, has_photo):
+    """An index from before `v12` has no column for dates, and gets one."""
+    bob = node.browser("laptop")
+    assert bob.put("/new.png", png(30, 20, "2010:11:12 13:14:15")).status == 200
+    months = ["2010-11", "2001-02"] if has_photo else ["2010-11"]
+    assert eventually(lambda: [each["month"] for each in bob.query("/photos")["months"]] == months)
 
 
 def check_sharing(node):

@@ -130,6 +130,19 @@ pub fn content_root(manifest: &Manifest) -> ChunkId {
     }
 }
 
+/// The [`content_root`] of a file with these chunks.
+pub fn root_of_chunks(chunks: &[ChunkRef]) -> ChunkId {
+    let content = if chunks.len() <= MANIFEST_INLINE_COUNT_MAX {
+        Content::Chunks(chunks.to_vec())
+    } else {
+        let mut builder = TreeBuilder::new();
+        chunks.iter().for_each(|chunk| builder.push(*chunk));
+        builder.finish()
+    };
+    let size = chunks.iter().map(|chunk| u64::from(chunk.size)).sum();
+    content_root(&Manifest { size, rule: SplitRule::for_size(size).id, content })
+}
+
 /// Hashes a chunk list with domain separation, so that no list can be crafted to look like a chunk.
 fn list_root(chunks: &[ChunkRef]) -> ChunkId {
     let mut hasher = blake3::Hasher::new_derive_key("cloudsync 1 content root of a list of chunks");

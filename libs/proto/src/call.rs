@@ -7,9 +7,9 @@ use crate::map::Role;
 use crate::{
     accounts, approvals, archive, audit, audit_chain, backup, block, buckets, catalog, certificates, cluster,
     comments, directory, disks, distance, documents, drive, edge, export, feed, files, gc, groups, hooks,
-    index, indexing, keys, layout, links, locks, marks, namespace, protection, provider, push, quotas,
-    regions, replication, restore, retention, revocations, rewind, search, shares, slot_moves, stamps,
-    streaming, transfer, usage, verify,
+    index, indexing, keys, layout, links, locks, marks, namespace, pictures, protection, provider, push,
+    quotas, regions, replication, restore, retention, revocations, rewind, search, shares, slot_moves,
+    stamps, streaming, transfer, usage, verify,
 };
 
 /// A request from one process to another.
@@ -345,6 +345,11 @@ calls! {
     ListLocks = 380, META => locks::ListLocks => locks::LockList;
     StampFolders = 381, META => stamps::StampFolders => stamps::FolderStamps;
     ListOwnChanges = 382, META => namespace::ListOwnChanges => Vec<namespace::Record>;
+
+    ListPictures = 390, None => pictures::ListPictures => pictures::PicturePage;
+    FindCopies = 391, None => pictures::FindCopies => Vec<Option<search::SearchHit>>;
+    QueryPictures = 392, None => pictures::QueryPictures => pictures::Timeline<pictures::IndexedFile>;
+    QueryCopies = 393, None => pictures::QueryCopies => Vec<(u32, pictures::IndexedFile)>;
 }
 
 const META: Option<Role> = Some(Role::Meta);

@@ -52,6 +52,7 @@ pub mod namespace;
 mod new_node;
 pub mod objects;
 pub mod people;
+pub mod pictures;
 pub mod protection;
 pub mod provider;
 pub mod push;

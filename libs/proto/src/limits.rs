@@ -81,6 +81,12 @@ pub const SEARCH_NAMESPACE_COUNT_MAX: usize = 5000;
 /// Maximum number of files per placeholder request: a page of a listing.
 pub const PLACEHOLDER_COUNT_MAX: usize = 1000;
 
+/// Pictures in one request for the timeline or for copies.
+pub const PICTURE_COUNT_MAX: usize = 1000;
+
+/// How far back a timeline reaches. A node may have to name that many pictures in one frame.
+pub const PICTURE_OFFSET_MAX: u32 = 500_000;
+
 /// Longest sides of thumbnails in pixels: tile, viewer, zoom. Fixed, so that clients cannot multiply the variants.
 pub const THUMBNAIL_SIZES: [u32; 3] = [256, 1024, 2048];
 

@@ -139,6 +139,13 @@ pub struct IndexProgress {
 }
 
 impl IndexProgress {
+    /// Includes the progress of other namespaces.
+    pub fn add(&mut self, other: Self) {
+        self.is_partial |= other.is_partial;
+        self.done += other.done;
+        self.waiting += other.waiting;
+    }
+
     /// The share of the work that is done, in percent; `None` when nothing is left.
     pub fn percent(self) -> Option<u8> {
         let percent = self.done.saturating_mul(100) / self.done.saturating_add(self.waiting).max(1);

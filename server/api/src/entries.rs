@@ -330,7 +330,11 @@ pub async fn show(
 impl Person {
     /// Converts listed entries and adds their placeholders. Placeholders are optional, so they are left out
     /// if search is off, failing or slow.
-    async fn with_pictures(&self, namespace: NamespaceId, rows: Vec<proto::namespace::Entry>) -> Vec<Entry> {
+    pub async fn with_pictures(
+        &self,
+        namespace: NamespaceId,
+        rows: Vec<proto::namespace::Entry>,
+    ) -> Vec<Entry> {
         let mut entries: Vec<Entry> = rows.iter().cloned().map(Entry::from).collect();
         let (pictures, files): (Vec<_>, Vec<_>) =
             entries.iter_mut().zip(&rows).filter(|(entry, _)| entry.may_have_thumbnail()).unzip();

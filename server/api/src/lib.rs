@@ -48,6 +48,7 @@ mod pages;
 mod past;
 mod people;
 mod person;
+mod photos;
 mod place;
 mod problem;
 mod provider;

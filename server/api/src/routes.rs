@@ -19,8 +19,8 @@ use crate::sub_path::SubPath;
 use crate::{
     account, accounts, addresses, approvals, archive, brand, changes, comments, conflicts, content, desktop,
     devices, documents, entries, groups, history, hooks, invitations, items, jobs, keys, link_page, links,
-    live, locks, maintenance, marks, mentions, overview, past, people, provider, push, rewinds, search,
-    session, shared, sharing, thumbnails, trash, tunnel, uploads, usage, whole,
+    live, locks, maintenance, marks, mentions, overview, past, people, photos, provider, push, rewinds,
+    search, session, shared, sharing, thumbnails, trash, tunnel, uploads, usage, whole,
 };
 
 /// The operations that need no token.
@@ -65,7 +65,10 @@ impl utoipa::IntoResponses for Problem {
 
 /// Routes with large, compressible responses, which are compressed if the client accepts it.
 fn lists() -> OpenApiRouter<Arc<App>> {
-    let lists = OpenApiRouter::new().routes(routes!(entries::list)).routes(routes!(whole::list));
+    let lists = OpenApiRouter::new()
+        .routes(routes!(entries::list))
+        .routes(routes!(whole::list))
+        .routes(routes!(photos::list));
     lists.layer(CompressionLayer::new().quality(CompressionLevel::Fastest))
 }
 
@@ -107,6 +110,7 @@ fn api() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(archive::download, archive::download_posted))
         .routes(routes!(search::find))
         .routes(routes!(thumbnails::read))
+        .routes(routes!(photos::check))
         .routes(routes!(usage::show))
         .routes(routes!(history::versions))
         .routes(routes!(trash::list, trash::empty))

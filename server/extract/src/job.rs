@@ -37,10 +37,21 @@ impl Input {
                 &bytes[..]
             })
         });
-        match adjacent.collect::<Vec<_>>()[..] {
-            [only] => Cow::Borrowed(only),
-            ref several => Cow::Owned(several.concat()),
-        }
+        joined(&adjacent.collect::<Vec<_>>())
+    }
+
+    /// The bytes after the last hole; empty if there is none.
+    pub(crate) fn tail(&self) -> Cow<'_, [u8]> {
+        let is_hole = |pair: &[(u64, Bytes)]| pair[0].0 + (pair[0].1.len() as u64) < pair[1].0;
+        let start = self.extents.windows(2).rposition(is_hole).map_or(self.extents.len(), |at| at + 1);
+        joined(&Vec::from_iter(self.extents[start..].iter().map(|(_, bytes)| &bytes[..])))
+    }
+}
+
+fn joined<'a>(parts: &[&'a [u8]]) -> Cow<'a, [u8]> {
+    match parts {
+        [only] => Cow::Borrowed(only),
+        several => Cow::Owned(several.concat()),
     }
 }
 
@@ -68,6 +79,17 @@ pub struct Thumbnail {
     /// A ThumbHash of about 25 bytes.
     #[serde(with = "serde_bytes")]
     pub placeholder: Vec<u8>,
+    /// When the original was taken, if it says so.
+    pub taken: Option<Taken>,
+}
+
+/// The time that a camera has recorded.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Taken {
+    /// Seconds since 1970.
+    pub seconds: i64,
+    /// If false, they are on the camera's local clock.
+    pub is_utc: bool,
 }
 
 /// Why a file has no text or thumbnail.

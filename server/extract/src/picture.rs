@@ -6,6 +6,7 @@ mod jpeg;
 mod raster;
 mod raw;
 mod svg;
+mod taken;
 
 use image::ImageFormat;
 use types::FileFormat;
@@ -20,11 +21,17 @@ pub(crate) fn thumbnail(input: &Input, side: u32) -> Result<Thumbnail, ExtractEr
     if !(1..=SIDE_MAX).contains(&side) {
         return Err(ExtractError::Refused(format!("a thumbnail has 1 to {SIDE_MAX} pixels a side")));
     }
-    decode(input, side)?.into_thumbnail(side)
+    let bytes = &input.head()[..];
+    let thumbnail = decode(input, bytes, side)?.into_thumbnail(side)?;
+    let taken = match FileFormat::of_file(&input.name) {
+        FileFormat::Video => taken::of_video(input, bytes),
+        FileFormat::Pdf => None,
+        _ => taken::of_photo(bytes),
+    };
+    Ok(Thumbnail { taken, ..thumbnail })
 }
 
-fn decode(input: &Input, side: u32) -> Result<Bitmap, ExtractError> {
-    let bytes = &input.head()[..];
+fn decode(input: &Input, bytes: &[u8], side: u32) -> Result<Bitmap, ExtractError> {
     let named = FileFormat::of_file(&input.name);
     let has_brand = |brand: &[u8; 4]| brands(bytes).contains(brand);
     match image::guess_format(bytes) {

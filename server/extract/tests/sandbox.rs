@@ -67,6 +67,7 @@ fn decode(task: Task, input: &Input) -> Result<Extracted, ExtractError> {
                 width: 1,
                 height: 1,
                 placeholder,
+                taken: None,
             }));
         }
         "hang" => {

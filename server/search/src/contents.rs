@@ -17,6 +17,7 @@ use crate::contents::stems::StemLanguage;
 use crate::limits::STORED_TEXT_SIZE;
 use crate::names::matching::sequence;
 use crate::names::spaced;
+use crate::pictures::DateColumn;
 use crate::shard::{failed, stored, with_term};
 use crate::source::SourceFile;
 use crate::words;
@@ -35,6 +36,8 @@ pub struct ContentFields {
     pub words: Field,
     pub stems: Field,
     pub stored: Field,
+    /// A [`DateColumn`].
+    pub taken: Field,
 }
 
 pub static CONTENTS: LazyLock<ContentFields> = LazyLock::new(|| {
@@ -48,6 +51,7 @@ pub static CONTENTS: LazyLock<ContentFields> = LazyLock::new(|| {
         words: fields.add_text_field("words", spaced(IndexRecordOption::WithFreqsAndPositions, true)),
         stems: fields.add_text_field("stems", spaced(IndexRecordOption::WithFreqs, true)),
         stored: fields.add_bytes_field("stored", STORED),
+        taken: fields.add_u64_field("taken", FAST),
         schema: fields.build(),
     }
 });
@@ -93,6 +97,7 @@ pub fn document(
     file: &SourceFile,
     text: &str,
     placeholder: Option<Placeholder>,
+    date: DateColumn,
     failure: Option<String>,
 ) -> TantivyDocument {
     let (mut doc, fields, content) = (TantivyDocument::new(), &*CONTENTS, file.content());
@@ -100,6 +105,7 @@ pub fn document(
     doc.add_u64(fields.content, key);
     doc.add_u64(fields.cached, content.short());
     doc.add_u64(fields.namespace, namespace.0);
+    doc.add_u64(fields.taken, date.0);
     if failure.is_some() {
         doc.add_u64(fields.is_failed, 1);
     }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use env::mutant::Mutant;
 use proto::indexing::{IndexMatch, SearchScope, VisibleFile, VisibleNamespace};
 use proto::namespace::{Entry, Kind};
+use proto::pictures::IndexedFile;
 use proto::search::{SEARCH_NAMESPACE_COUNT_MAX, Search, SearchFilter, SearchHit};
 use types::{Error, NamespaceId, Path, Result, Seq, TenantId};
 
@@ -78,27 +79,51 @@ impl Coverage {
         let files = Vec::from_iter(matches.iter().map(|found| (found.namespace, found.inode)));
         let hit = |(found, file): (IndexMatch, Option<VisibleFile>)| {
             let file = file.or_else(|| Mutant::HitsUnchecked.is_planted().then(|| as_indexed(&found)))?;
-            let VisibleFile { path, entry, may_read, .. } = file;
-            let covered = self.namespaces.get(&found.namespace)?;
             let is_same = match found.content_root {
-                Some(root) => may_read && entry.content_root == root,
-                None => entry.name == found.name,
+                Some(root) => file.may_read && file.entry.content_root == root,
+                None => file.entry.name == found.name,
             };
-            if !is_same || (found.namespace == self.start && !path.is_within(&self.folder)) {
-                return None;
-            }
-            let location = covered.mount.as_ref().and_then(|mount| joined(mount, &path));
-            let owner = covered.owner.clone();
-            Some(SearchHit {
-                namespace: found.namespace,
-                path,
-                location,
-                entry,
-                owner,
-                snippet: found.snippet,
-            })
+            Some(SearchHit { snippet: found.snippet, ..self.hit(found.namespace, file).filter(|_| is_same)? })
         };
         Ok(matches.into_iter().zip(rights.files(&files).await?).filter_map(hit).collect())
+    }
+
+    /// Each of these files, if the caller may read it now.
+    pub async fn readable(
+        &self,
+        rights: &Rights<'_>,
+        files: &[IndexedFile],
+    ) -> Result<Vec<Option<SearchHit>>> {
+        let hit = |((namespace, _), file): (&IndexedFile, Option<VisibleFile>)| {
+            self.hit(*namespace, file.filter(|file| file.may_read)?)
+        };
+        Ok(files.iter().zip(rights.files(files).await?).map(hit).collect())
+    }
+
+    /// The namespaces that have the same owner as the one where the search started.
+    pub fn of_one_owner(&self) -> impl Iterator<Item = SearchScope> {
+        let owner = self.namespaces.get(&self.start).map(|start| &start.owner);
+        self.namespaces
+            .values()
+            .filter(move |covered| Some(&covered.owner) == owner)
+            .map(|covered| covered.scope)
+    }
+
+    /// `None` if the file has left the folder.
+    fn hit(&self, namespace: NamespaceId, VisibleFile { path, entry, .. }: VisibleFile) -> Option<SearchHit> {
+        let covered = self.namespaces.get(&namespace)?;
+        if namespace == self.start && !path.is_within(&self.folder) {
+            return None;
+        }
+        let location = covered.mount.as_ref().and_then(|mount| joined(mount, &path));
+        Some(SearchHit {
+            namespace,
+            path,
+            location,
+            entry,
+            owner: covered.owner.clone(),
+            snippet: Vec::new(),
+        })
     }
 }
 

@@ -18,6 +18,7 @@ use crate::derive::{DeriveError, Deriver};
 use crate::limits::{
     BULK_FILE_COUNT, CRASH_COUNT_MAX, JOB_COUNT_MAX, PENDING_TEXT_KIB_MAX, RENDER_TIMEOUT, RESERVED_JOB_COUNT,
 };
+use crate::pictures::DateColumn;
 use crate::source::{ContentId, SourceFile};
 
 enum Purpose {
@@ -211,11 +212,12 @@ impl Jobs {
             (Task::Text, extract::has_text(&file.name)),
             (Task::Thumbnail(THUMBNAIL_SIZES[0]), extract::has_thumbnail(&file.name)),
         ];
-        let (mut text, mut placeholder, mut failure) = (String::new(), None, None);
+        let (mut text, mut placeholder, mut taken, mut failure) = (String::new(), None, None, None);
         for (task, _) in tasks.into_iter().filter(|(_, applies)| *applies) {
             match self.deriver.derive(file, task, is_last_attempt).await {
                 Ok(Derived::Text(found)) => text = found,
                 Ok(Derived::Picture(tile)) => {
+                    taken = tile.taken;
                     placeholder =
                         Some(Placeholder { hash: tile.placeholder, width: tile.width, height: tile.height });
                 }
@@ -238,9 +240,9 @@ impl Jobs {
         // The words and their stems each take about as much as the text.
         let kib = (text.len() / 512 + 1).min(PENDING_TEXT_KIB_MAX as usize) as u32;
         let _permit = self.pending_text.clone().acquire_many_owned(kib).await.ok();
-        let file = file.clone();
+        let (file, date) = (file.clone(), DateColumn::new(taken));
         let document =
-            Some(blocking(move || Ok(contents::document(&file, &text, placeholder, failure))).await?);
+            Some(blocking(move || Ok(contents::document(&file, &text, placeholder, date, failure))).await?);
         bucket.update(|state| {
             state.finished.extend((!state.is_closed).then_some(Finished {
                 namespace,

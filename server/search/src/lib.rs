@@ -16,6 +16,7 @@ mod indexer;
 mod jobs;
 mod limits;
 mod names;
+mod pictures;
 mod query;
 mod ranking;
 mod rights;

@@ -15,7 +15,7 @@ use tantivy::schema::{
     FAST, Field, INDEXED, IndexRecordOption, STORED, Schema, TextFieldIndexing, TextOptions,
 };
 use tantivy::{DocAddress, Searcher, TantivyDocument, Term};
-use types::{ChunkId, InodeId, NamespaceId, Result, Seq, TenantId, VersionId};
+use types::{ChunkId, InodeId, NamespaceId, Nanos, Result, Seq, TenantId, VersionId};
 
 use crate::shard::{column, stored, with_term};
 use crate::source::{ContentId, SourceFile, is_derivable};
@@ -116,7 +116,10 @@ impl NameRecord {
             is_dir: entry.is_dir(),
             category: if is_folder { FileCategory::Folder } else { FileCategory::of_file(&entry.name) },
             size: if is_folder { 0 } else { entry.size },
-            modified: entry.attributes.modified.millis().0,
+            modified: match entry.attributes.modified {
+                Nanos(0) => entry.changed.0,
+                modified => modified.millis().0,
+            },
             content: is_derivable(&entry).then_some((entry.version, entry.content_root)),
             name: entry.name,
         }

@@ -4,10 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use extract::Task;
 use proto::indexing::{IndexMatch, SearchScope};
+use proto::pictures::IndexedFile;
 use proto::search::{SearchFields, SearchFilter, SearchQuery};
 use tantivy::query::{EnableScoring, Weight};
+use tantivy::schema::Field;
 use tantivy::{DocAddress, DocId, Searcher, SegmentReader, Term};
-use types::{InodeId, NamespaceId, Result, TenantId};
+use types::{ChunkId, InodeId, NamespaceId, Result, TenantId};
 
 use crate::cache::{Derived, DerivedCache};
 use crate::contents::stems::StemLanguage;
@@ -16,8 +18,9 @@ use crate::limits::SNIPPET_COUNT_MAX;
 use crate::names::matching::name_query;
 use crate::names::{NAMES, NameRecord, directories_below, with_content};
 use crate::ranking::{Best, Tier};
-use crate::shard::{any_of, column, failed, for_each_match, unscored};
+use crate::shard::{any_of, column, columns, failed, for_each_match, unscored};
 use crate::snippet::snippet;
+use crate::source::ContentId;
 
 /// One bucket's part of a search.
 pub struct BucketView {
@@ -89,18 +92,54 @@ impl BucketView {
         }))
     }
 
-    /// Visits the visible names that match and pass the filter, with their value in a column.
-    fn for_each_name(
+    /// Visits the values in some columns of all visible names that pass the filter.
+    pub fn for_each_file<const N: usize>(
+        &self,
+        filter: &SearchFilter,
+        fields: [Field; N],
+        mut visit: impl FnMut([u64; N]),
+    ) -> Result<()> {
+        self.for_each_name((&*self.visible, filter), fields, |_, values| visit(values))
+    }
+
+    /// Visits the values in some columns of all readable contents.
+    pub fn for_each_content<const N: usize>(
+        &self,
+        fields: [Field; N],
+        mut visit: impl FnMut([u64; N]),
+    ) -> Result<()> {
+        let scope = any_of(CONTENTS.namespace, self.readable.iter().map(|id| id.0), &CONTENTS.schema)?;
+        for segment in self.contents.segment_readers() {
+            let values = columns(segment, fields)?;
+            for_each_match(segment, (&*scope, &*scope), |doc, _| visit(values(doc)))?;
+        }
+        Ok(())
+    }
+
+    /// A readable file with this content and the name's extension.
+    pub fn find_copy(&self, name: &str, content_root: &ChunkId) -> Result<Option<IndexedFile>> {
+        let content = ContentId::new(self.tenant, name, content_root);
+        for namespace in &self.readable {
+            if let Some(file) = self.files_of(content.within(*namespace), &SearchFilter::default(), 1)?.pop()
+            {
+                return Ok(Some((file.namespace, file.inode)));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Visits the visible names that match and pass the filter, with their values in some columns.
+    fn for_each_name<const N: usize>(
         &self,
         (query, filter): (&dyn Weight, &SearchFilter),
-        field: tantivy::schema::Field,
-        mut visit: impl FnMut(DocAddress, u64),
+        fields: [Field; N],
+        mut visit: impl FnMut(DocAddress, [u64; N]),
     ) -> Result<()> {
         for (number, segment) in self.names.segment_readers().iter().enumerate() {
             let mut docs = Vec::new();
             for_each_match(segment, (query, &*self.visible), |doc, _| docs.push(doc))?;
             if !docs.is_empty() {
-                let (passes, value) = (self.filter(segment, filter)?, column(segment, field)?);
+                let (passes, value) = (self.filter(segment, filter)?, columns(segment, fields)?);
                 let docs = docs.into_iter().filter(|doc| passes(*doc));
                 docs.for_each(|doc| visit(DocAddress::new(number as u32, doc), value(doc)));
             }
@@ -120,7 +159,7 @@ impl BucketView {
         }
         let mut passing = Vec::new();
         if self.is_filtered(filter) {
-            self.for_each_name((&*self.visible, filter), NAMES.content, |_, content| passing.push(content))?;
+            self.for_each_file(filter, [NAMES.content], |[content]| passing.push(content))?;
             passing.sort_unstable();
         }
         let scope = any_of(CONTENTS.namespace, self.readable.iter().map(|id| id.0), &CONTENTS.schema)?;
@@ -182,8 +221,8 @@ fn add_names(found: &mut Found, views: &[BucketView], query: &SearchQuery, tier:
     // A tier includes the better ones, whose matches may come up again.
     let mut best = Best::new(query.limit as usize);
     for (number, view) in views.iter().enumerate() {
-        let offer = |address, modified| best.offer(tier.score(modified), (number, address));
-        view.for_each_name((&*matching, &query.filter), NAMES.modified, offer)?;
+        let offer = |address, [modified]: [u64; 1]| best.offer(tier.score(modified), (number, address));
+        view.for_each_name((&*matching, &query.filter), [NAMES.modified], offer)?;
     }
     for (score, (number, address)) in best.into_sorted() {
         let NameRecord { namespace, inode, name, .. } = NameRecord::load(&views[number].names, address)?;

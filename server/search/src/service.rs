@@ -1,5 +1,7 @@
 //! Answers requests for search and thumbnails: checks the caller's access, and asks the buckets' owners.
 
+mod pictures;
+
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
@@ -17,6 +19,7 @@ use futures::future::join_all;
 use net::{Caller, Reply, Request, Routes, Service};
 use proto::indexing::{IndexMatches, QueryIndex, ReadPlaceholders, RenderThumbnail, ReportJobs, Requestor};
 use proto::namespace::Kind;
+use proto::pictures::{QueryCopies, QueryPictures};
 use proto::search::{
     ClusterJobs, ControlJobs, FetchPlaceholders, FetchThumbnail, FileCategory, NodeJobs,
     PLACEHOLDER_COUNT_MAX, Placeholder, Search, SearchQuery, SearchResults, THUMBNAIL_SIZES, ThumbnailInfo,
@@ -84,6 +87,14 @@ impl SearchService {
             .on(|s, caller, request: ReadPlaceholders| {
                 async { s.indexer(caller)?.read_placeholders(request).await }.boxed()
             })
+            .on(|s, caller, request| s.list_pictures(caller, request).boxed())
+            .on(|s, caller, request| s.find_copies(caller, request).boxed())
+            .on(|s, caller, request: QueryPictures| {
+                async { s.indexer(caller)?.query_pictures(request).await }.boxed()
+            })
+            .on(|s, caller, request: QueryCopies| {
+                async { s.indexer(caller)?.query_copies(request).await }.boxed()
+            })
             .on(|s, caller, request| s.report_jobs(caller, request).boxed());
         Self { node, cluster, workers, indexer, routes }
     }
@@ -93,6 +104,7 @@ impl SearchService {
         use Method::*;
         matches!(method, Search | FetchThumbnail | FetchPlaceholders | ControlJobs)
             || matches!(method, QueryIndex | RenderThumbnail | ReadPlaceholders | ReportJobs)
+            || matches!(method, ListPictures | FindCopies | QueryPictures | QueryCopies)
     }
 
     /// This node's progress, without the statistics that need disk access; `None` if it does not index.
@@ -135,9 +147,7 @@ impl SearchService {
             match answer {
                 Ok((IndexMatches { matches: found, progress }, _)) => {
                     matches.extend(found);
-                    results.progress.is_partial |= progress.is_partial;
-                    results.progress.done += progress.done;
-                    results.progress.waiting += progress.waiting;
+                    results.progress.add(progress);
                 }
                 Err(e) => {
                     debug!("part of the index is not responding: {e}");

@@ -9,7 +9,7 @@ use serde::de::DeserializeOwned;
 use tantivy::directory::{Directory, META_LOCK};
 use tantivy::indexer::{IndexWriterOptions, LogMergePolicy};
 use tantivy::query::{BooleanQuery, EnableScoring, Query, Scorer, TermQuery, Weight};
-use tantivy::schema::{Field, IndexRecordOption, Schema, Value};
+use tantivy::schema::{Field, FieldEntry, IndexRecordOption, Schema, Value};
 use tantivy::{
     DocAddress, DocId, DocSet, Index, IndexMeta, IndexReader, IndexSettings, IndexWriter, ReloadPolicy,
     Searcher, SegmentReader, TERMINATED, TantivyDocument, Term,
@@ -46,9 +46,10 @@ pub struct ShardSnapshot {
 }
 
 impl Shard {
-    /// Opens or creates an index; an error if any file is damaged or the schema differs.
+    /// Opens or creates an index; an error if any file is damaged or the schema differs by more than new columns.
     pub fn open(directory: SealedDirectory, schema: Schema) -> Result<Self> {
         directory.storage.disk.create_dir_all(&directory.path)?;
+        append_columns(&directory, &schema).map_err(failed)?;
         let settings = IndexSettings {
             docstore_blocksize: STORE_BLOCK_SIZE,
             docstore_compress_dedicated_thread: false,
@@ -137,6 +138,24 @@ impl Shard {
     }
 }
 
+/// Adds the columns at the end of `schema` to an index from before them. Its documents have no values there.
+fn append_columns(directory: &SealedDirectory, schema: &Schema) -> tantivy::Result<()> {
+    if !Index::exists(directory)? {
+        return Ok(());
+    }
+    let mut meta = Index::open(directory.clone())?.load_metas()?;
+    let count = meta.schema.num_fields();
+    let is_column = |(_, field): (_, &FieldEntry)| field.is_fast() && !field.is_indexed();
+    if count < schema.num_fields()
+        && meta.schema.fields().eq(schema.fields().take(count))
+        && schema.fields().skip(count).all(is_column)
+    {
+        meta.schema = schema.clone();
+        directory.atomic_write("meta.json".as_ref(), &serde_json::to_vec(&meta)?)?;
+    }
+    Ok(())
+}
+
 /// The files of a commit's segments. Tantivy also lists optional ones that it never wrote.
 fn files_of(meta: &IndexMeta, directory: &SealedDirectory) -> Vec<PathBuf> {
     let exists = |name: &PathBuf| directory.storage.disk.exists(&directory.path.join(name));
@@ -208,8 +227,17 @@ pub fn with_term(searcher: &Searcher, term: &Term, limit: usize) -> Result<Vec<D
 
 /// Reads one numeric column of a segment; 0 where a document has no value.
 pub fn column(segment: &SegmentReader, field: Field) -> Result<impl Fn(DocId) -> u64 + use<>> {
-    let column = segment.fast_fields().u64(segment.schema().get_field_name(field)).map_err(failed)?;
-    Ok(move |doc| column.first(doc).unwrap_or(0))
+    let column = segment.fast_fields().column_opt(segment.schema().get_field_name(field)).map_err(failed)?;
+    Ok(move |doc| column.as_ref().and_then(|column| column.first(doc)).unwrap_or(0))
+}
+
+/// Like [`column`], for several at once.
+pub fn columns<const N: usize>(
+    segment: &SegmentReader,
+    fields: [Field; N],
+) -> Result<impl Fn(DocId) -> [u64; N] + use<N>> {
+    let columns = fields.iter().map(|field| column(segment, *field)).collect::<Result<Vec<_>>>()?;
+    Ok(move |doc| std::array::from_fn(|at| columns[at](doc)))
 }
 
 /// Visits each live document with its value in a column.
@@ -231,3 +259,6 @@ pub fn stored<T: DeserializeOwned>(searcher: &Searcher, address: DocAddress, fie
     let bytes = doc.get_first(field).and_then(|value| value.as_bytes()).unwrap_or_default();
     proto::decode(bytes).map_err(failed)
 }
+
+#[cfg(test)]
+mod tests;

@@ -13,7 +13,7 @@ use env::Random;
 use proto::keys::Keys;
 use types::{KeyId, TenantId};
 
-/// The first bytes of every file. They change with the index or cache layout, so that old files are rebuilt.
+/// The first bytes of every file. They change if old files must be rebuilt.
 const MAGIC: [u8; 4] = *b"CSD1";
 
 /// Size of the header that precedes the ciphertext: the magic, the key id and a nonce.

@@ -6,17 +6,22 @@ import zlib
 PNG = b"\x89PNG\r\n\x1a\n"
 # The frame headers of a baseline and a progressive JPEG.
 JPEG_FRAMES = (0xC0, 0xC2)
+# A TIFF structure up to the 20 bytes of its only value, `DateTimeOriginal`.
+EXIF_START = bytes.fromhex(
+    "49492a0008000000 0100 69870400010000001a000000 00000000 0100 03900200140000002c000000 00000000"
+)
 
 
-def png(width: int, height: int) -> bytes:
-    """A vertical gradient."""
+def png(width: int, height: int, taken: str = "") -> bytes:
+    """A vertical gradient. `taken` is a date as cameras write it: `2024:05:31 18:30:00`."""
 
     def chunk(kind: bytes, data: bytes) -> bytes:
         return struct.pack("!I", len(data)) + kind + data + struct.pack("!I", zlib.crc32(kind + data))
 
     rows = b"".join(b"\0" + bytes([255 * y // height, 120, 200]) * width for y in range(height))
     head = struct.pack("!II5B", width, height, 8, 2, 0, 0, 0)
-    return PNG + chunk(b"IHDR", head) + chunk(b"IDAT", zlib.compress(rows)) + chunk(b"IEND", b"")
+    exif = chunk(b"eXIf", EXIF_START + taken.encode() + b"\0") if taken else b""
+    return PNG + chunk(b"IHDR", head) + exif + chunk(b"IDAT", zlib.compress(rows)) + chunk(b"IEND", b"")
 
 
 def size_of(image: bytes) -> tuple[int, int]:

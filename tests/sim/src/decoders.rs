@@ -39,6 +39,7 @@ impl Extractor for SimDecoders {
                 bytes,
                 width: size,
                 height: size,
+                taken: None,
             }),
         })
     }

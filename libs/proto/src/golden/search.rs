@@ -9,6 +9,9 @@ use crate::indexing::{
     ReadPlaceholders, RenderThumbnail, RenewWorkerLease, ReportJobs, Requestor, SearchScope, VisibleFile,
     VisibleNamespace,
 };
+use crate::pictures::{
+    FindCopies, ListPictures, PictureRange, QueryCopies, QueryPictures, Timeline, YearMonth,
+};
 use crate::search::{
     ClusterJobs, ControlJobs, FailedJob, FetchPlaceholders, FetchThumbnail, FileCategory, IndexProgress,
     NodeJobs, Placeholder, Search, SearchFields, SearchFilter, SearchHit, SearchQuery, SearchResults,
@@ -142,6 +145,29 @@ fn messages_between_nodes() {
         render_thumbnail 01000103016e0601ac02070220(chunk)000901a0030103612f620106757365722e780179008002
         read_placeholders 0100010301016e20(chunk)
         report_jobs 010001
+    "#]]
+    .assert_eq(&lines.concat());
+}
+
+#[test]
+fn pictures() {
+    let (namespace, folder, files) = (NAMESPACE, Some(INODE), vec![("n".to_owned(), CHUNK)]);
+    let range = PictureRange { utc_offset: -1, offset: 2, limit: 3 };
+    let scopes = vec![SearchScope { namespace, tenant: TENANT, head: Seq(5), may_read: true, folder }];
+    let months = vec![(YearMonth { year: 1, month: 2 }, 3)];
+    let lines = [
+        hex("list_pictures", &ListPictures { namespace, folder, range }),
+        hex("find_copies", &FindCopies { namespace, files: files.clone() }),
+        hex("query_pictures", &QueryPictures { scopes: scopes.clone(), range }),
+        hex("timeline", &Timeline { months, pictures: vec![(-1, (namespace, INODE))], progress: PROGRESS }),
+        hex("query_copies", &QueryCopies { scopes, files }),
+    ];
+    expect![[r#"
+        list_pictures 0100010102010203
+        find_copies 01000101016e20(chunk)
+        query_pictures 010001010305010102010203
+        timeline 01000102020301010102010405
+        query_copies 01000101030501010201016e20(chunk)
     "#]]
     .assert_eq(&lines.concat());
 }

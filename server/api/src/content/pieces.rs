@@ -27,11 +27,11 @@ pub struct PieceParameters {
 }
 
 /// A chunk of a file.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct Piece {
     /// BLAKE3 hash of the chunk.
-    hash: String,
-    size: u32,
+    pub hash: String,
+    pub size: u32,
 }
 
 /// A page of a version's chunks, in order.

@@ -75,7 +75,7 @@ impl Bitmap {
         // EXIF orientations 5 to 8 swap the sides.
         let (width, height) = self.original;
         let (width, height) = if self.orientation.to_exif() >= 5 { (height, width) } else { (width, height) };
-        Ok(Thumbnail { media_type: media_type.into(), bytes, width, height, placeholder })
+        Ok(Thumbnail { media_type: media_type.into(), bytes, width, height, placeholder, taken: None })
     }
 }
 

@@ -107,3 +107,13 @@ fn a_missing_program_is_named_with_its_package() {
     let reason = "no-such-program is needed for tests: install the package some-package";
     assert_eq!(tool.find(), Err(ExtractError::MissingTool(reason.into())));
 }
+
+#[test]
+fn a_video_has_the_time_at_which_it_was_recorded() {
+    let taken = |args: &str| thumbnail("a.mp4", video(&format!("-c:v mpeg4 {args}"))).0.taken;
+    for format in ["mp4", "mov"] {
+        let recorded = taken(&format!("-metadata creation_time=2024-05-31T18:30:00Z -f {format}"));
+        assert_eq!(recorded, Some(Taken { seconds: 1_717_180_200, is_utc: true }));
+    }
+    assert_eq!(taken("-f mp4"), None);
+}

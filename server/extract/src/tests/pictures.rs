@@ -147,3 +147,23 @@ fn an_endless_svg_ends() {
     check_refused(SMALL, "a.svg", svg(&(0..12).map(level).collect::<String>()), "SVG");
     check_refused(SMALL, "a.svg", svg(&" ".repeat(limits::SVG_SIZE_MAX)), "larger than 16 MiB");
 }
+
+/// A TIFF structure whose EXIF directory holds one date under this tag.
+fn dated_tiff(tag: u16) -> Vec<u8> {
+    let pointer = b"II*\0\x08\0\0\0\x01\0\x69\x87\x04\0\x01\0\0\0\x1a\0\0\0\0\0\0\0\x01\0";
+    [&pointer[..], &tag.to_le_bytes(), b"\x02\0\x14\0\0\0\x2c\0\0\0\0\0\0\0", b"2024:05:31 18:30:00\0"]
+        .concat()
+}
+
+#[test]
+fn a_photo_has_the_date_on_which_it_was_taken() {
+    let photo =
+        |tiff: &[u8]| jpeg(&flag(64, 32), ColorSpace::JCS_EXT_RGBX, &[(1, &[b"Exif\0\0", tiff].concat())]);
+    let taken = |name, file: Vec<u8>| thumbnail(name, file).0.taken;
+    let (original, digitized, edited) = (dated_tiff(0x9003), dated_tiff(0x9004), dated_tiff(0x0132));
+    let date = Some(Taken { seconds: 1_717_180_200, is_utc: false });
+    assert_eq!([&original, &digitized].map(|tiff| taken("a.jpg", photo(tiff))), [date, date]);
+    assert_eq!([&edited[..], &original[..40], b"junk"].map(|tiff| taken("a.jpg", photo(tiff))), [None; 3]);
+    assert_eq!(taken("a.raf", [&b"FUJIFILMCCD-RAW "[..], &photo(&original)].concat()), date);
+    assert_eq!(taken("a.orf", [&b"IIRO"[..], &original[4..], &photo(b"")].concat()), date);
+}

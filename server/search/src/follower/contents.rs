@@ -11,6 +11,7 @@ use crate::bucket::Shards;
 use crate::contents::{CONTENTS, ContentRecord, content_term, failed_term};
 use crate::limits::{JOB_COUNT_MAX, TEXT_COMMIT_PERIOD};
 use crate::names::{NAMES, NameRecord, Position, with_content};
+use crate::pictures;
 use crate::shard::{for_each_value, with_term};
 use crate::source::SourceFile;
 
@@ -102,15 +103,18 @@ impl BucketFollower {
         }
         let (shards, tenant) = (shards.clone(), self.bucket.id.tenant);
         let compare = move || {
-            let (names, mut unused) = (shards.names.searcher(), BTreeSet::new());
-            for_each_value(&shards.contents.searcher(), CONTENTS.content, |_, key| {
+            let (names, contents, mut unused) =
+                (shards.names.searcher(), shards.contents.searcher(), BTreeSet::new());
+            let undated = pictures::unexamined(&names, &contents)?;
+            for_each_value(&contents, CONTENTS.content, |_, key| {
                 unused.insert(key);
                 Ok(())
             })?;
             let (mut seen, mut missing) = (BTreeSet::from([0]), Vec::new());
             for_each_value(&names, NAMES.content, |address, key| {
+                let is_missing = seen.insert(key) && (!unused.remove(&key) || undated.contains(&key));
                 // One job beyond its capacity tells the queue that more remain.
-                if seen.insert(key) && !unused.remove(&key) && missing.len() <= JOB_COUNT_MAX {
+                if is_missing && missing.len() <= JOB_COUNT_MAX {
                     missing.extend(NameRecord::load(&names, address)?.source(tenant));
                 }
                 Ok(())

@@ -8,7 +8,8 @@ use types::Result;
 use crate::bucket::Shards;
 use crate::cache::{Derived, DerivedCache};
 use crate::contents::{CONTENTS, ContentRecord, document};
-use crate::shard::for_each_value;
+use crate::pictures::DateColumn;
+use crate::shard::{column, for_each_value};
 use crate::source::SourceFile;
 
 /// Indexes the files whose content is indexed in another namespace, without reading them again.
@@ -28,20 +29,21 @@ pub fn take_over_texts(shards: &Shards, cache: &DerivedCache, files: Vec<SourceF
         if let Some(address) = known[&file.content().short()]
             && ContentRecord::find(&contents, key)?.is_none()
         {
-            wanted.insert(key, (ContentRecord::load(&contents, address)?, file));
+            let date = column(contents.segment_reader(address.segment_ord), CONTENTS.taken)?(address.doc_id);
+            wanted.insert(key, (ContentRecord::load(&contents, address)?, DateColumn(date), file));
         }
     }
     if wanted.is_empty() {
         return Ok(());
     }
     shards.contents.commit(|writer| {
-        for (record, file) in wanted.into_values().filter(|(record, _)| record.failure.is_none()) {
+        for (record, date, file) in wanted.into_values().filter(|(record, ..)| record.failure.is_none()) {
             let cached = || match cache.get(file.tenant, file.content(), Task::Text) {
                 Some(Derived::Text(text)) => Some(text),
                 _ => None,
             };
             if let Some(text) = record.is_whole_text.then_some(record.text).or_else(cached) {
-                writer.add_document(document(&file, &text, record.placeholder, None))?;
+                writer.add_document(document(&file, &text, record.placeholder, date, None))?;
             }
         }
         Ok(())

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use env::task::blocking;
 use follow::Ownership;
 use proto::indexing::{IndexMatches, QueryIndex, ReadPlaceholders, RenderThumbnail, SearchScope};
+use proto::pictures::{IndexedFile, QueryCopies, QueryPictures, Timeline};
 use proto::search::{FailedJob, IndexProgress, NodeJobs, Placeholder};
 use types::{Error, Result, Seq};
 
@@ -14,12 +15,50 @@ use crate::cache::Derived;
 use crate::contents::{ContentRecord, failed_term};
 use crate::limits::{FAILED_LISTED_COUNT, LAG_REPORTED};
 use crate::names::Position;
+use crate::pictures;
 use crate::query::{BucketView, search};
 use crate::shard::with_term;
 use crate::source::{ContentId, SourceFile};
 
 impl Indexer {
     pub async fn query_index(&self, QueryIndex { query, scopes }: QueryIndex) -> Result<IndexMatches> {
+        let cache = self.context.jobs.deriver.cache.clone();
+        self.read(scopes, LAG_REPORTED, move |views, progress| {
+            Ok(IndexMatches { matches: search(views, &query, &cache)?, progress })
+        })
+        .await
+    }
+
+    pub async fn query_pictures(
+        &self,
+        QueryPictures { scopes, range }: QueryPictures,
+    ) -> Result<Timeline<IndexedFile>> {
+        self.read(scopes, 0, move |views, progress| pictures::timeline(views, range, progress)).await
+    }
+
+    pub async fn query_copies(
+        &self,
+        QueryCopies { scopes, files }: QueryCopies,
+    ) -> Result<Vec<(u32, IndexedFile)>> {
+        self.read(scopes, 0, move |views, _| {
+            let mut found = Vec::new();
+            for view in views {
+                for (at, (name, content_root)) in (0..).zip(&files) {
+                    found.extend(view.find_copy(name, content_root)?.map(|file| (at, file)));
+                }
+            }
+            Ok(found)
+        })
+        .await
+    }
+
+    /// Runs a query on the scopes' buckets. They count as partial if they are more than `lag_max` records behind.
+    async fn read<T: Send + 'static>(
+        &self,
+        scopes: Vec<SearchScope>,
+        lag_max: u64,
+        query: impl FnOnce(&[BucketView], IndexProgress) -> Result<T> + Send + 'static,
+    ) -> Result<T> {
         let mut by_bucket: BTreeMap<BucketId, Vec<SearchScope>> = BTreeMap::new();
         scopes.into_iter().for_each(|scope| {
             by_bucket.entry(BucketId::of(scope.tenant, scope.namespace)).or_default().push(scope)
@@ -35,7 +74,7 @@ impl Indexer {
             for scope in &scopes {
                 progress.is_partial |= match state.positions.get(&scope.namespace) {
                     Some(Position::At(_, cursor)) => {
-                        scope.head.0 > cursor.0 + if state.problem.is_empty() { LAG_REPORTED } else { 0 }
+                        scope.head.0 > cursor.0 + if state.problem.is_empty() { lag_max } else { 0 }
                     }
                     Some(Position::Objects) => false,
                     Some(Position::Listing(_)) | None => scope.head > Seq(0),
@@ -48,7 +87,6 @@ impl Indexer {
             drop(state);
             buckets.push(bucket);
         }
-        let cache = self.context.jobs.deriver.cache.clone();
         let turn = self.queries.clone().acquire_owned().await;
         let run = move || {
             let _turn = turn;
@@ -59,7 +97,7 @@ impl Indexer {
             if progress.percent().is_some() {
                 progress.done = views.iter().map(BucketView::read_count).sum::<Result<u64>>()?;
             }
-            Ok(IndexMatches { matches: search(&views, &query, &cache)?, progress })
+            query(&views, progress)
         };
         blocking(run)
             .await

@@ -261,3 +261,47 @@ fn what_is_looked_at_comes_first_and_a_poisoned_file_is_tried_three_times() {
         );
     });
 }
+
+#[test]
+fn a_timeline_merges_the_owners_folders_from_several_nodes() {
+    with_search(9, |world, admin, ann| async move {
+        let (bob, owner) = (Person::new(&world, 3, "bob").await, Some("user/ann".to_owned()));
+        for number in 0..6 {
+            let name = types::NamespaceName::parse(&format!("album{number}")).unwrap();
+            access::mount(
+                &ann,
+                &format!("/{number}"),
+                admin.create_namespace(&name, owner.clone()).await.unwrap(),
+            )
+            .await;
+        }
+        let path_of = |day: i64| format!("/{}/{day}.jpg", day % 6);
+        for day in 0..40 {
+            put_at(&ann, &path_of(day), &format!("day {day}"), day * 86_400 + 1).await;
+        }
+        put(&bob, "/party/his.jpg", "his").await;
+        let party = bob.cluster.share(bob.signed.home, &p("/party")).await.unwrap();
+        super::sharing::set_role(&bob.cluster, party, "ann", Some(proto::shares::AccessRole::Viewer)).await;
+        access::mount(&ann, "/party", party).await;
+        assert_eq!(settle(&admin).await.iter().filter(|(_, jobs)| jobs.names > 6).count(), 3);
+
+        let mut listed = Vec::new();
+        for offset in (0..49).step_by(7) {
+            let range = proto::pictures::PictureRange { utc_offset: 0, offset, limit: 7 };
+            let page = ann.home().list_pictures(&Path::root(), range).await.unwrap();
+            assert_eq!(
+                Vec::from_iter(page.months.iter().map(|(of, count)| (of.month, *count))),
+                [(2, 9), (1, 31)]
+            );
+            listed
+                .extend(page.pictures.into_iter().map(|(_, hit)| hit.unwrap().location.unwrap().to_string()));
+        }
+        assert_eq!(listed, Vec::from_iter((0..40).rev().map(path_of)));
+
+        let files =
+            ["day 5", "his", "day 38"].map(|text| ("a.JPG".to_owned(), chunk::chunk_id(text.as_bytes())));
+        let copies = ann.cluster.find_copies(ann.signed.home, files.into()).await.unwrap();
+        let names = Vec::from_iter(copies.iter().map(|hit| hit.as_ref().map(|hit| &hit.entry.name[..])));
+        assert_eq!(names, [Some("5.jpg"), None, Some("38.jpg")]);
+    });
+}

@@ -13,7 +13,7 @@ use types::{Login, NamespaceId, Seq, TenantId};
 use super::*;
 use crate::tests::sharing::set_role;
 
-async fn mount(who: &Person, path: &str, namespace: NamespaceId) {
+pub(super) async fn mount(who: &Person, path: &str, namespace: NamespaceId) {
     let content = NewContent::Symlink { target: mount_target(namespace) };
     let (expect, attributes) = (Expect::Absent, Default::default());
     change(&who.home(), Op::CommitVersion { path: p(path), expect, content, attributes }).await;
