@@ -1,12 +1,14 @@
 import react from '@vitejs/plugin-react';
 import { defineConfig } from 'vitest/config';
+import { START_CHUNKS } from './build/chunks.ts';
 import { embed } from './build/embed.ts';
+import { preload } from './build/preload.ts';
 
 // Where `npm run dev` finds the API: a cluster started by `cloudsync up`.
 const api = process.env['CLOUDSYNC_WEB_URL'] ?? 'http://127.0.0.1:7490';
 
 export default defineConfig({
-  plugins: [react(), embed()],
+  plugins: [react(), preload(), embed()],
   // The app may be served below any path.
   base: './',
   // The default build of pdf.js needs the very latest browsers.
@@ -19,12 +21,15 @@ export default defineConfig({
     assetsInlineLimit: 0,
     modulePreload: { polyfill: false },
     license: { fileName: 'licences.txt' },
+    rolldownOptions: { output: { codeSplitting: { groups: START_CHUNKS } } },
+    chunkSizeWarningLimit: 600,
+    reportCompressedSize: false,
+  },
+  worker: {
     rolldownOptions: {
-      input: { index: 'index.html', worker: 'src/offline/worker.ts' },
       // A service worker's scope is its own directory, so emit it at the root.
       output: { entryFileNames: ({ name }) => (name === 'worker' ? 'worker.js' : 'assets/[name]-[hash].js') },
     },
-    reportCompressedSize: false,
   },
   server: { proxy: { '/api': { target: api, ws: true } } },
   test: {

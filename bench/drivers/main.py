@@ -43,6 +43,7 @@ DRIVERS = {
     "s3": s3.run,
     "webdav": webdav.run,
     "browser": browser.run,
+    "phone": lambda: browser.run("phone"),
     "builds": builds.run,
 }
 DEFAULT_DRIVERS = ("files", "sync", "s3", "browser")

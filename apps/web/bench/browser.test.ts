@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, test } from 'vitest';
 import { dropPaths, openPage, signIn, startBrowser } from '../tests/support/browser';
+import { median, report } from './figures';
 
 /**
  * Measures user-visible latency in a real browser against a real cluster; `bench/drivers/browser.py` prints the
@@ -28,15 +29,6 @@ afterAll(async () => {
   await browser.close();
   rmSync(files, { recursive: true });
 });
-
-function report(what: string, value: number, unit: string) {
-  const shown = value < 10 ? value.toFixed(1) : value.toFixed(0);
-  console.log(`figure ${what}: ${shown} ${unit}`);
-}
-
-function median(values: number[]): number {
-  return values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? 0;
-}
 
 /** Milliseconds from a user action to the resulting paint. */
 async function timeUntilVisible(selector: string, act: () => Promise<unknown>): Promise<number> {

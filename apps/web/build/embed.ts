@@ -72,8 +72,9 @@ async function describe(directory: string, file: string): Promise<string> {
 }
 
 async function compress(name: string, file: string, bytes: Buffer): Promise<string[]> {
-  // For large files, the last few per cent of compression take seconds.
-  const quality = bytes.length > FAST_COMPRESSION_SIZE_MIN ? 9 : constants.BROTLI_MAX_QUALITY;
+  // For large files, the last few per cent of compression take seconds. Every first visit waits for `app`.
+  const isFast = bytes.length > FAST_COMPRESSION_SIZE_MIN && !name.startsWith('assets/app-');
+  const quality = isFast ? 9 : constants.BROTLI_MAX_QUALITY;
   const params = {
     [constants.BROTLI_PARAM_SIZE_HINT]: bytes.length,
     [constants.BROTLI_PARAM_QUALITY]: quality,

@@ -1,12 +1,14 @@
 import { useView } from './places/router';
-import { ApproveDevice } from './views/desktop/ApproveDevice';
-import { LinkPage } from './views/link/LinkPage';
 import { Shell } from './views/shell/Shell';
 import { SignedIn } from './views/shell/SignedIn';
-import { ConfirmEmail } from './views/sign-in/ConfirmEmail';
-import { Join } from './views/sign-in/Join';
-import { Reset } from './views/sign-in/Reset';
 import { t } from './words/words';
+import { laterView } from './views/later';
+
+const ApproveDevice = laterView('ApproveDevice');
+const ConfirmEmail = laterView('ConfirmEmail');
+const Join = laterView('Join');
+const LinkPage = laterView('LinkPage');
+const Reset = laterView('Reset');
 
 export function App() {
   const view = useView();

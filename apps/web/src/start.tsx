@@ -3,20 +3,25 @@ import { StrictMode } from 'react';
 import { createRoot } from 'react-dom/client';
 import { App } from './App';
 import { createClient } from './state/client';
+import type { LastSeen } from './state/last-seen';
 import { registerServiceWorker } from './state/offline';
 import { saveNotificationTexts } from './state/push';
 import { ErrorBoundary } from './ui/ErrorBoundary';
+import { loadLaterViews } from './views/later';
 
-export function start() {
+/** By then the first screen has its data. */
+const LATER_MS = 2000;
+
+export function start(root: HTMLElement, lastSeen: LastSeen | undefined) {
   registerServiceWorker();
   // The language may have changed. If storage is unavailable, the previous texts remain in use.
   saveNotificationTexts().catch(() => undefined);
-  const root = document.getElementById('root');
-  if (root === null) throw new Error('index.html has no root');
+  // A view that is opened reports a failure.
+  setTimeout(() => void loadLaterViews().catch(() => undefined), LATER_MS);
   createRoot(root).render(
     <StrictMode>
       <ErrorBoundary>
-        <QueryClientProvider client={createClient()}>
+        <QueryClientProvider client={createClient(lastSeen)}>
           <App />
         </QueryClientProvider>
       </ErrorBoundary>

@@ -1,3 +1,5 @@
+import { KEPT_PARAMETER } from '../kept/copy';
+import { isKept } from '../kept/items';
 import type { Place } from '../places/place';
 import { t } from '../words/words';
 import { Problem, toProblem } from './problem';
@@ -37,6 +39,10 @@ export async function fetchEntries(
     params: { query: { ns: place.ns, path: place.path, limit, after } },
     signal,
   });
+  return withoutSyncRecords(page);
+}
+
+export function withoutSyncRecords(page: Listing): Listing {
   return { ...page, entries: page.entries.filter((entry) => entry.name !== SYNC_DIR || !isFolder(entry)) };
 }
 
@@ -83,7 +89,12 @@ function randomKey(): string {
 /** The URL of a file's content. `isDownload` forces the browser to save it, as `name` if given. */
 export function contentAddress(place: Place, isDownload: boolean, version?: number, name?: string): string {
   const query = { ns: place.ns, path: place.path, version, name, download: isDownload ? '1' : undefined };
-  return withQuery(`${apiBaseOf(place)}/content`, query);
+  return withQuery(`${apiBaseOf(place)}/content`, { ...query, ...(!isDownload && keptMark(place)) });
+}
+
+/** The query parameter that lets a request fall back on an offline copy. */
+export function keptMark(place: Place): Record<string, string> {
+  return isKept(place) ? { [KEPT_PARAMETER]: '1' } : {};
 }
 
 /** The upload URL of a file. */

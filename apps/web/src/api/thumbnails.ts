@@ -1,8 +1,13 @@
+import { isKept } from '../kept/items';
 import type { Place } from '../places/place';
+import { isSavingData } from '../state/device';
 import { fileTypeOf } from './file-types';
-import { apiBaseOf, contentAddress } from './files';
+import { apiBaseOf, contentAddress, keptMark } from './files';
 import { send, withQuery } from './request';
 import type { Entry } from './schema';
+
+/** A rendering of a smaller picture saves nothing. */
+const SMALL_SIZE_MAX = 200_000;
 
 /** Whether it is worth asking for a thumbnail. */
 export function hasThumbnail({ kind, size, name }: Entry): boolean {
@@ -14,15 +19,23 @@ export function hasThumbnail({ kind, size, name }: Entry): boolean {
  * count as downloads.
  */
 export function thumbnailAddress(place: Place, { etag }: Entry, size: 256 | 1024 | 2048): string {
-  return withQuery(`${apiBaseOf(place)}/thumbnail`, { ns: place.ns, path: place.path, size, etag });
+  const query = { ns: place.ns, path: place.path, size, etag, ...(size > 256 && keptMark(place)) };
+  return withQuery(`${apiBaseOf(place)}/thumbnail`, query);
 }
 
 /** The URL of a picture for the viewer: the file itself, or else a rendering that fills the window. */
 export function pictureAddress(place: Place, entry: Entry): string {
-  const format = fileTypeOf(entry.name)?.format;
-  if (format !== 'rendered' && format !== 'raw') return contentAddress(place, false, entry.version);
+  if (isSavingData() && !isKept(place) && hasThumbnail(entry) && entry.size > SMALL_SIZE_MAX)
+    return thumbnailAddress(place, entry, 1024);
+  if (!needsRendering(entry)) return contentAddress(place, false, entry.version);
   const pixels = Math.max(innerWidth, innerHeight) * devicePixelRatio;
   return thumbnailAddress(place, entry, pixels > 1024 ? 2048 : 1024);
+}
+
+/** Whether this is a picture that browsers cannot show. */
+export function needsRendering({ name }: Entry): boolean {
+  const format = fileTypeOf(name)?.format;
+  return format === 'rendered' || format === 'raw';
 }
 
 export async function fetchImage(address: string, signal: AbortSignal): Promise<Blob> {

@@ -52,6 +52,7 @@ export class LiveDocument {
   #connection: Connection | undefined;
   #isEntered = false;
   #isStarting = false;
+  #isResting = false;
   #wasHeard = false;
   #reachedCount = 0;
   #failureCount = 0;
@@ -116,6 +117,7 @@ export class LiveDocument {
   }
 
   close() {
+    this.#isResting = false;
     this.#disconnect();
     for (const name of this.#timers.keys()) this.#cancel(name);
     this.#run?.closed.abort();
@@ -128,7 +130,11 @@ export class LiveDocument {
     const closed = new AbortController();
     const on = (name: string, listener: (event: Event) => void) =>
       window.addEventListener(name, listener, { signal: closed.signal });
-    on('visibilitychange', () => void this.keep());
+    on('visibilitychange', () => {
+      void this.keep();
+      if (this.#isResting) this.#connect();
+      else if (this.#connection) this.#restIfHidden();
+    });
     on('pagehide', () => void this.keep());
     on('beforeunload', (event) => {
       if (this.#state.keeping !== 'kept') event.preventDefault();
@@ -146,10 +152,17 @@ export class LiveDocument {
     if (!this.#isEntered && !this.#isStarting && !this.#run?.generation.replica.hasUnsent) this.close();
   }
 
+  /** A hidden page holds no connection once its edits are saved. Returns whether it rests. */
+  #restIfHidden(): boolean {
+    this.#isResting = document.hidden && this.#run?.generation.replica.hasUnsent === false;
+    if (this.#isResting) this.#disconnect();
+    return this.#isResting;
+  }
+
   #connect() {
     this.#cancel('retry');
     const generation = this.#run?.generation;
-    if (generation === undefined) return;
+    if (generation === undefined || this.#restIfHidden()) return;
     // On a slow line, a large document is one long silence.
     const silenceMax = SILENCE_MAX * 2 ** Math.min(this.#silenceCount, 4);
     const connection = new Connection(socketAddress(this.file, generation.id), silenceMax, {
@@ -215,6 +228,7 @@ export class LiveDocument {
     this.#cancel('keep');
     void this.#run?.keeper.replace();
     this.#set({ saving: 'saved', keeping: 'kept' });
+    this.#restIfHidden();
     this.#closeIfDone();
   }
 

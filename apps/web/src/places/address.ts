@@ -20,6 +20,9 @@ export type View =
   | { view: 'past'; place: Place; time: number }
   /** `folder` is the folder that the search can be limited to. */
   | { view: 'search'; folder: Place; terms: Terms }
+  /** The timeline below a folder. `shown` is the path of the open picture. */
+  | { view: 'photos'; folder: Place; shown?: string }
+  | { view: 'offline' }
   | { view: 'favourites' }
   | { view: 'recent' }
   | { view: 'shared' }
@@ -67,6 +70,11 @@ export function addressOf(view: View): string {
       return (
         join(['search', ...(isSame(view.folder, HOME) ? [] : addressOfPlace(view.folder))]) +
         writeTerms(view.terms)
+      );
+    case 'photos':
+      return (
+        join(['photos', ...(isSame(view.folder, HOME) ? [] : addressOfPlace(view.folder))]) +
+        (view.shown === undefined ? '' : `?show=${encodeURIComponent(view.shown)}`)
       );
     case 'administration':
       return join(['administration', view.page]);
@@ -131,6 +139,12 @@ function viewOfPath(pathname: string, query: string): View {
         ? { view: 'search', folder, terms: readTerms(query) }
         : { view: 'nothing' };
     }
+    case 'photos': {
+      const [folder, shown] = [placeOf(names.slice(1)) ?? HOME, new URLSearchParams(query).get('show')];
+      return folder.link === undefined
+        ? { view: 'photos', folder, ...(shown && { shown }) }
+        : { view: 'nothing' };
+    }
     case 'trash':
       return { view: 'trash', place: first === undefined ? { path: '/' } : { ns: first, path: '/' } };
     case 'administration': {
@@ -144,6 +158,7 @@ function viewOfPath(pathname: string, query: string): View {
     case 'favourites':
     case 'join':
     case 'links':
+    case 'offline':
     case 'recent':
     case 'reset':
       return { view: start };

@@ -1,11 +1,16 @@
 import { MutationCache, QueryCache, QueryClient } from '@tanstack/react-query';
+import { withoutSyncRecords } from '../api/files';
 import { Problem } from '../api/problem';
+import { HOME } from '../places/place';
+import type { Folder } from './folder';
 import { keys } from './keys';
+import type { LastSeen } from './last-seen';
+import { SITE_KEY } from './site';
 
 const TRIES_MAX = 3;
 
 /** Creates the query cache. A signed-out error prompts the user to sign in again. */
-export function createClient(): QueryClient {
+export function createClient(lastSeen?: LastSeen): QueryClient {
   const onError = (error: Error) => {
     if (error instanceof Problem && error.code === 'sign_in_needed')
       void client.invalidateQueries({ queryKey: keys.session });
@@ -23,5 +28,15 @@ export function createClient(): QueryClient {
       mutations: { networkMode: 'always' },
     },
   });
+  if (lastSeen) restore(client, lastSeen);
   return client;
+}
+
+function restore(client: QueryClient, { session, site, home, details }: LastSeen) {
+  const folder: Folder | undefined = home && { ...withoutSyncRecords(home), isComplete: home.next === null };
+  client.setQueryData(keys.session, { ...session, isRestored: true });
+  client.setQueryData([SITE_KEY], site);
+  client.setQueryData(keys.folder(HOME), folder);
+  client.setQueryData(keys.details(HOME), details);
+  void client.invalidateQueries();
 }

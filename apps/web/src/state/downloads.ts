@@ -1,18 +1,25 @@
 /** Downloads. A browser reports a refused download without a reason, or not at all, so the page asks first. */
 import { EXPORT_ADDRESS } from '../api/account';
 import { contentAddress, fetchEntry, zipRequest, type Source } from '../api/files';
-import { Problem } from '../api/problem';
+import { Problem, toProblem } from '../api/problem';
 import { USED_UP } from '../api/refusal';
 import { send } from '../api/request';
 import type { Entry } from '../api/schema';
 import { fetchLinkTarget } from '../api/sharing';
+import { isKept } from '../kept/items';
 import { childOf, HOME, type Place } from '../places/place';
 import { t } from '../words/words';
 import { notifyProblem } from './notices';
 
 /** `name` is the name to save the file under. */
 export function downloadFile(file: Place, name: string, version?: number): Promise<void> {
-  return deliver(file, { address: contentAddress(file, true, version, name) }).catch(notifyProblem);
+  const saveCopy = async (error: unknown) => {
+    if (!isKept(file) || !toProblem(error).isTransient) throw error;
+    saveBlob(name, await (await send(new Request(contentAddress(file, false, version)))).blob());
+  };
+  return deliver(file, { address: contentAddress(file, true, version, name) })
+    .catch(saveCopy)
+    .catch(notifyProblem);
 }
 
 /** Downloads entries of a folder as one archive, or else the whole folder. */

@@ -1,9 +1,10 @@
 import { queryOptions, useQuery, useQueryClient, type QueryClient } from '@tanstack/react-query';
-import { useEffect, useRef } from 'react';
+import { useEffect, useEffectEvent, useRef } from 'react';
 import { fetchEntries, fetchEntry } from '../api/files';
 import type { Entry } from '../api/schema';
 import { useWatch } from '../live/useWatch';
 import type { Place } from '../places/place';
+import { isPhone, isSavingData } from './device';
 import { keys } from './keys';
 import { refreshSizes } from './sizes';
 
@@ -14,13 +15,26 @@ export interface Folder {
   count: number;
   entries: readonly Entry[];
   isComplete: boolean;
+  /** Only the first page was loaded, to save data. */
+  isCut?: boolean;
 }
 
 /** Larger folders are refetched only on a live update, not on every visit. */
 const REFETCH_COUNT_MAX = 5000;
 
-/** A folder with all its entries, kept up to date. */
-export function useFolder(place: Place) {
+/** On a phone or with the data saver, larger folders are loaded only on request. */
+const UNASKED_COUNT_MAX = 1000;
+
+/** The large folders that are wanted whole. */
+const wanted = new Set<string>();
+
+export function loadWhole(client: QueryClient, place: Place) {
+  wanted.add(JSON.stringify(keys.folder(place)));
+  void client.invalidateQueries({ queryKey: keys.folder(place) });
+}
+
+/** A folder with all its entries, kept up to date. With `mayBeCut`, a large one may have only its first. */
+export function useFolder(place: Place, mayBeCut = false) {
   const client = useQueryClient();
   const queryKey = keys.folder(place);
   const query = useQuery({
@@ -35,6 +49,11 @@ export function useFolder(place: Place) {
     structuralSharing: false,
   });
   useRefetchOnUpdate(place, query, client);
+  const complete = useEffectEvent(() => loadWhole(client, place));
+  const isLacking = query.data?.isCut === true && !mayBeCut;
+  useEffect(() => {
+    if (isLacking) complete();
+  }, [isLacking]);
   return query;
 }
 
@@ -68,6 +87,9 @@ async function readFolder(place: Place, signal: AbortSignal, show: (part: Folder
     entries.push(...page.entries);
     seq ||= page.seq;
     next = page.next;
+    const isSparing = (isPhone.get() || isSavingData()) && !wanted.has(JSON.stringify(keys.folder(place)));
+    if (isSparing && next !== null && page.count > UNASKED_COUNT_MAX)
+      return { seq, count: page.count, entries, isComplete: false, isCut: true };
     if (next !== null && entries.length >= 2 * shown) {
       shown = entries.length;
       show({ seq, count: page.count, entries: [...entries], isComplete: false });
@@ -104,6 +126,6 @@ export function patchFolder(
 /** Refetches all displayed folder data. */
 export function refreshFolders(client: QueryClient): Promise<unknown> {
   refreshSizes(client);
-  const stale = [keys.allFolders, keys.allDetails, keys.session, keys.allTrash];
+  const stale = [keys.allFolders, keys.allDetails, keys.session, keys.allTrash, keys.allPhotos];
   return Promise.all(stale.map((queryKey) => client.invalidateQueries({ queryKey })));
 }

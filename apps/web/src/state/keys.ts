@@ -18,6 +18,8 @@ export const keys = {
   allDetails: ['details'],
   details: ({ link, ns, path }: Place) => ['details', link, ns, path],
   locks: ({ link, ns, path }: Place) => ['locks', link, ns, path],
+  allPhotos: ['photos'],
+  photos: ({ ns, path }: Place, offset: number, limit: number) => ['photos', ns, path, offset, limit],
   allTrash: ['trash'],
   text: ({ link, ns, path }: Place, version: number) => ['text', link, ns, path, version],
   refusal: (address: string) => ['refusal', address],

@@ -1,12 +1,21 @@
 /** Access to the caches of the service worker (`offline/worker.ts`), which needs localhost or HTTPS. */
-import { BASE } from '../places/base';
+import workerAddress from '../offline/worker.ts?worker&url';
+import { SYNC_TAG } from '../upload/store';
 
 const isSupported = 'serviceWorker' in navigator && 'caches' in window;
 
 export function registerServiceWorker() {
   if (!isSupported || import.meta.env.DEV) return;
   // If registration fails, the app still works online.
-  navigator.serviceWorker.register(`${BASE}/worker.js`).catch(() => undefined);
+  navigator.serviceWorker.register(workerAddress).catch(() => undefined);
+}
+
+/** Asks the browser to finish the saved uploads if this page closes. Only some browsers can. */
+export async function uploadInBackground(): Promise<void> {
+  const registration = isSupported ? await navigator.serviceWorker.getRegistration() : undefined;
+  await (registration as { sync?: { register(tag: string): Promise<void> } } | undefined)?.sync?.register(
+    SYNC_TAG,
+  );
 }
 
 /** Clears cached responses, so that the next user cannot see them. */

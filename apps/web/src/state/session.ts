@@ -3,9 +3,12 @@ import { createContext, use } from 'react';
 import { fetchSession, signOut } from '../api/account';
 import type { Session } from '../api/schema';
 import { countUnsent, discardUnsent } from '../collab/unsent';
+import { changeItems } from '../kept/items';
+import { dropCopies } from '../kept/keeper';
 import type { View } from '../places/address';
 import { replaceView } from '../places/router';
 import { counted, t } from '../words/words';
+import { forgetFirstScreen } from './first-screen';
 import { keys } from './keys';
 import { notifyProblem } from './notices';
 import { clearCachedResponses } from './offline';
@@ -13,8 +16,11 @@ import { forgetPush } from './push';
 import { confirm } from './questions';
 import { SITE_KEY } from './site';
 
-/** `isExpired` means that the page is waiting for the user to sign in again. */
-type CachedSession = Session & { isExpired?: boolean };
+/**
+ * `isExpired` means that the page is waiting for the user to sign in again, and `isRestored` that the server has not
+ * confirmed the session yet.
+ */
+type CachedSession = Session & { isExpired?: boolean; isRestored?: boolean };
 
 /** The session: `null` if signed out, `undefined` while loading. */
 export function useSessionQuery() {
@@ -24,6 +30,12 @@ export function useSessionQuery() {
     queryFn: async ({ signal }): Promise<CachedSession | null> => {
       const session = await fetchSession(signal);
       const cached = client.getQueryData<CachedSession | null>(keys.session);
+      if (session === null) forgetFiles().catch(() => undefined);
+      if (cached?.isRestored && cached.home !== session?.home) {
+        forgetFirstScreen();
+        client.removeQueries({ predicate: isUserQuery });
+        return session;
+      }
       return session ?? (cached ? { ...cached, isExpired: true } : null);
     },
     staleTime: 10_000,
@@ -64,10 +76,18 @@ export function useSignOut() {
     }
     void forgetPush();
     await discardUnsent(login);
-    await clearCachedResponses();
+    changeItems(() => []);
+    await forgetFiles();
     client.setQueryData(keys.session, null);
     client.removeQueries({ predicate: isUserQuery });
   };
+}
+
+/** Leaves nothing of the user's files on a device that is no longer signed in. */
+async function forgetFiles() {
+  forgetFirstScreen();
+  await clearCachedResponses();
+  await dropCopies();
 }
 
 /** Whether a query holds a user's data, which the next user must not see. */

@@ -2,6 +2,7 @@ import * as ContextMenu from '@radix-ui/react-context-menu';
 import * as DropdownMenu from '@radix-ui/react-dropdown-menu';
 import { EllipsisVertical, type LucideIcon } from 'lucide-react';
 import { useState, type MouseEvent, type ReactNode } from 'react';
+import { isPhone } from '../state/device';
 import { t } from '../words/words';
 import { IconButton } from './Button';
 import './menu.css';
@@ -21,9 +22,15 @@ export interface Action {
 /** A button that opens a menu; `children` is the button. */
 export function Menu({ actions, children }: { actions: readonly Action[]; children: ReactNode }) {
   const [trigger, setTrigger] = useState<HTMLElement | null>(null);
+  const [isOpen, setOpen] = useState(false);
   return (
-    <DropdownMenu.Root modal={false}>
-      <DropdownMenu.Trigger asChild ref={setTrigger}>
+    <DropdownMenu.Root modal={false} open={isOpen} onOpenChange={setOpen}>
+      <DropdownMenu.Trigger
+        asChild
+        ref={setTrigger}
+        onPointerDown={ignoreForSheet}
+        onClick={() => isPhone.get() && setOpen(true)}
+      >
         {children}
       </DropdownMenu.Trigger>
       {/* Everything outside an open dialog is inert. */}
@@ -37,6 +44,7 @@ export function Menu({ actions, children }: { actions: readonly Action[]; childr
                 role: 'menuitemradio',
                 'aria-checked': action.isChosen,
               })}
+              onPointerUp={ignoreForSheet}
               onSelect={() => void action.run()}
             >
               <ActionText {...action} />
@@ -59,6 +67,7 @@ export function ContextMenuArea({ actions, children }: { actions: readonly Actio
             <ContextMenu.Item
               key={action.label}
               className={classOf(action)}
+              onPointerUp={ignoreForSheet}
               onSelect={() => void action.run()}
             >
               <ActionText {...action} />
@@ -83,6 +92,11 @@ export function MoreButton() {
       <EllipsisVertical />
     </IconButton>
   );
+}
+
+/** A sheet may appear beneath the finger, so only a whole click opens it or chooses from it. */
+function ignoreForSheet(event: MouseEvent) {
+  if (isPhone.get()) event.preventDefault();
 }
 
 function classOf({ isDangerous }: Action): string {

@@ -129,9 +129,10 @@ export class UploadQueue {
     this.#pump();
   }
 
-  add(folder: Place, { files, folders }: Picked) {
+  /** Without `answer`, the user is asked about each name that is taken. */
+  add(folder: Place, { files, folders }: Picked, answer?: ConflictResolution) {
     const found = this.#find(folder, files);
-    const common = { batch: {}, folder, copy: 2 };
+    const common = { batch: { answer }, folder, copy: 2 };
     const added = [
       ...folders.map((names) => ({ ...common, names, isFolder: true, size: 0, modified: 0, begun: {} })),
       ...files
@@ -382,7 +383,7 @@ export class UploadQueue {
 }
 
 /** Whether the upload is unfinished. */
-function isUnfinished({ state }: Upload): boolean {
+export function isUnfinished({ state }: Upload): boolean {
   return state === 'waiting' || state === 'sending' || state === 'asking';
 }
 

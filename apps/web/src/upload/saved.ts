@@ -1,5 +1,5 @@
 import type { Upload } from './queue';
-import { change, list, type Key } from './store';
+import { change, list, lockOf, type Key } from './store';
 
 /** The persisted state of an upload. */
 export type SavedUpload = Pick<
@@ -140,7 +140,7 @@ export class UploadStore {
 /** Acquires a page's lock once it is free, and holds it. */
 function acquireLock(page: string): Promise<void> {
   return new Promise((held) => {
-    void navigator.locks.request(`cloudsync.uploads.${page}`, () => {
+    void navigator.locks.request(lockOf(page), () => {
       held();
       return new Promise(() => undefined);
     });

@@ -1,6 +1,14 @@
 /** Owner, originating page and upload id. */
 export type Key = [owner: string, page: string, id: number];
 
+/** The Background Sync event that continues saved uploads. */
+export const SYNC_TAG = 'uploads';
+
+/** The lock that whoever sends a page's uploads holds. */
+export function lockOf(page: string): string {
+  return `cloudsync.uploads.${page}`;
+}
+
 type StoreName = 'facts' | 'files';
 
 let opened: Promise<IDBDatabase> | undefined;

@@ -1,11 +1,10 @@
 import { apiBaseOf } from '../api/files';
+import { startHeaders, TUS_VERSION } from './metadata';
 import { PreviousVersion } from './previous';
 import { post } from './post';
 import type { Sending } from './queue';
 import { growAfterSuccess, requestSizeMax, shrinkAfter } from './request-size';
 import type { UploadTransport } from './resume';
-
-const VERSION = { 'Tus-Resumable': '1.0.0' };
 
 function offsetIn(response: XMLHttpRequest): number {
   return Number(response.getResponseHeader('Upload-Offset'));
@@ -13,12 +12,12 @@ function offsetIn(response: XMLHttpRequest): number {
 
 /** Returns the upload's current offset. */
 export async function fetchOffset(address: string, signal?: AbortSignal): Promise<number> {
-  return offsetIn(await post({ method: 'HEAD', address, headers: VERSION, ...(signal && { signal }) }));
+  return offsetIn(await post({ method: 'HEAD', address, headers: TUS_VERSION, ...(signal && { signal }) }));
 }
 
 /** Discards an upload on the server, which would otherwise expire after a week. */
 export function discardUpload(address: string) {
-  post({ method: 'DELETE', address, headers: VERSION }).catch(() => undefined);
+  post({ method: 'DELETE', address, headers: TUS_VERSION }).catch(() => undefined);
 }
 
 /** A tus 1.0.0 client for one file. */
@@ -32,19 +31,7 @@ export function transportOf(
   let previousPromise: Promise<PreviousVersion | undefined> | undefined;
   return {
     async begin() {
-      const metadata = {
-        path: to.path,
-        ns: to.ns,
-        modified: String(file.lastModified),
-        filetype: file.type,
-        replace: String(!isNew),
-      };
-      const headers = {
-        ...VERSION,
-        'Upload-Length': String(file.size),
-        'Upload-Metadata': encode(metadata),
-        ...(etag && { 'If-Match': `"${etag}"` }),
-      };
+      const headers = { ...startHeaders(file, to, isNew), ...(etag && { 'If-Match': `"${etag}"` }) };
       const response = await post({ method: 'POST', address: `${apiBaseOf(to)}/uploads`, headers, signal });
       return response.getResponseHeader('Location') ?? '';
     },
@@ -64,7 +51,7 @@ export function transportOf(
         return end;
       }
       const headers = {
-        ...VERSION,
+        ...TUS_VERSION,
         'Upload-Offset': String(offset),
         'Content-Type': 'application/offset+octet-stream',
       };
@@ -82,11 +69,4 @@ export function transportOf(
     },
     pause: (time) => new Promise((done) => void setTimeout(done, time)),
   };
-}
-
-/** Encodes tus metadata: names with Base64 values. */
-function encode(metadata: Record<string, string | undefined>): string {
-  const value = (text: string) => btoa(String.fromCharCode(...new TextEncoder().encode(text)));
-  const pairs = Object.entries(metadata).filter(([, text]) => text !== undefined && text !== '');
-  return pairs.map(([name, text]) => `${name} ${value(text ?? '')}`).join(',');
 }

@@ -2,6 +2,7 @@ import { useQueryClient, type QueryClient } from '@tanstack/react-query';
 import { createContext, use, useEffect, useState, useSyncExternalStore } from 'react';
 import { refreshFolders } from '../state/folder';
 import { keys } from '../state/keys';
+import { uploadInBackground } from '../state/offline';
 import { SessionContext } from '../state/session';
 import { UploadStore, type SavedUpload } from './saved';
 import { UploadQueue, type Upload } from './queue';
@@ -116,10 +117,16 @@ export function useNewUploads(): Uploads {
     const confirmLeave = (event: BeforeUnloadEvent) => {
       if (uploads.wouldLoseUploads) event.preventDefault();
     };
+    const handOver = () => {
+      if (document.hidden && uploads.queue.isBusy && !uploads.queue.isPaused)
+        uploadInBackground().catch(() => undefined);
+    };
     window.addEventListener('beforeunload', confirmLeave);
+    document.addEventListener('visibilitychange', handOver);
     uploads.start().catch(() => undefined);
     return () => {
       window.removeEventListener('beforeunload', confirmLeave);
+      document.removeEventListener('visibilitychange', handOver);
       uploads.end(client.getQueryData(keys.session) === null);
     };
   }, [uploads, client]);

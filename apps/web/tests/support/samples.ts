@@ -30,6 +30,16 @@ export function png(width: number, height: number, hue = 0): Buffer {
   ]);
 }
 
+/** A TIFF structure up to the 20 bytes of its only value, `DateTimeOriginal`. */
+const EXIF_START = '49492a0008000000010069870400010000001a00000000000000010003900200140000002c00000000000000';
+
+/** Gives a PNG the date on which it was taken, and optionally bytes that decoders skip. */
+export function dated(picture: Buffer, taken: Date, padding: Buffer = Buffer.alloc(0)): Buffer {
+  const text = taken.toISOString().slice(0, 19).replaceAll('-', ':').replace('T', ' ');
+  const exif = chunk('eXIf', Buffer.concat([Buffer.from(EXIF_START, 'hex'), Buffer.from(`${text}\0`)]));
+  return Buffer.concat([picture.subarray(0, 33), exif, chunk('paDd', padding), picture.subarray(33)]);
+}
+
 function chunk(name: string, data: Buffer): Buffer {
   const body = Buffer.concat([Buffer.from(name), data]);
   const [size, sum] = [Buffer.alloc(4), Buffer.alloc(4)];

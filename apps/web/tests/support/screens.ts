@@ -223,6 +223,15 @@ export const SCREENS: Screen[] = [
     },
   },
   {
+    name: 'photos',
+    caption: 'The photo timeline',
+    address: '/photos',
+    show: async (page) => {
+      await page.locator('.photo img').nth(5).waitFor();
+      await page.getByText('Reading dates…').waitFor({ state: 'detached' });
+    },
+  },
+  {
     name: 'past',
     caption: 'A folder as it was a week ago',
     address: '/past/0/files/Plans',

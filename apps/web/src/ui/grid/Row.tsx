@@ -3,6 +3,7 @@ import { memo } from 'react';
 import { only } from '../../state/selection';
 import type { GridProps } from './Grid';
 import { choose, isOwnEvent } from './pointing';
+import { isTouch, touchProps } from './touch';
 
 interface Props<Row> {
   /** The list's props; stable while only the scroll position changes. */
@@ -18,7 +19,7 @@ interface Props<Row> {
 /** A memoized row, which does not re-render on scrolling. */
 export const GridRow = memo(function GridRow<Row>(props: Props<Row>) {
   const { list, ids, row, index, top, elementId, isActive } = props;
-  const { columns, selection, onSelect, idOf } = list;
+  const { columns, selection, onSelect, onOpen, idOf } = list;
   const id = idOf(row);
   const isChosen = selection.chosen.has(id);
   return (
@@ -31,15 +32,16 @@ export const GridRow = memo(function GridRow<Row>(props: Props<Row>) {
       style={{ transform: `translateY(${top}px)` }}
       onClick={(event) => {
         const isButton = (event.target as Element).closest('button') !== null;
-        if (isOwnEvent(event) && !isButton) onSelect(choose(selection, ids, id, event));
+        if (isOwnEvent(event) && !isButton && !isTouch()) onSelect(choose(selection, ids, id, event));
       }}
       onDoubleClick={(event) => {
         const isLink = (event.target as Element).closest('a, button') !== null;
-        if (isOwnEvent(event) && !isLink) list.onOpen?.(row);
+        if (isOwnEvent(event) && !isLink) onOpen?.(row);
       }}
       onContextMenu={() => {
         if (!isChosen) onSelect(only(id));
       }}
+      {...touchProps(list, id, onOpen && (() => onOpen(row)))}
       {...list.rowProps?.(row)}
     >
       <div role="gridcell" className="grid-check" data-check>

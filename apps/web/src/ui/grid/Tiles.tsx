@@ -17,6 +17,7 @@ import { useTypeAhead } from './keys';
 import { arrange } from './lines';
 import { offsetOf, remember } from './offsets';
 import { choose, isOwnEvent } from './pointing';
+import { touchProps } from './touch';
 import './tiles.css';
 
 const WIDTH_MIN = 168;
@@ -149,6 +150,7 @@ export function Tiles<Row>(props: Props<Row>) {
                   onContextMenu={() => {
                     if (!selection.chosen.has(idOf(row))) onSelect(only(idOf(row)));
                   }}
+                  {...touchProps(props, idOf(row), () => props.onOpen(row))}
                   {...props.rowProps(row)}
                 >
                   <span className="tile-check" data-check title={t('Select')}>

@@ -4,6 +4,7 @@ import { useTitle } from '../../state/site';
 import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
 import { Codes } from './Codes';
+import { DataSaving } from './DataSaving';
 import { Devices } from './Devices';
 import { Export } from './Export';
 import { Keys } from './Keys';
@@ -29,6 +30,7 @@ export function AccountView() {
       <Section title={t('Language')} note={t('Applies to this browser only.')}>
         <LanguageChoice />
       </Section>
+      <DataSaving />
       <Notifications />
       <Password />
       <Codes />

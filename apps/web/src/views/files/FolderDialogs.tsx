@@ -3,15 +3,17 @@ import type { Place } from '../../places/place';
 import { goTo } from '../../places/router';
 import { useChanges } from '../../state/changes';
 import { quoted } from '../../text/text';
-import { DetailsPanel } from '../details/DetailsPanel';
-import { ActivityDialog } from '../history/ActivityDialog';
 import { markNew } from '../preview/text/drafts';
-import { RewindDialog } from '../rewind/RewindDialog';
-import { ShareDialog } from '../sharing/ShareDialog';
 import { FolderChooser } from './FolderChooser';
 import { NameDialog } from './NameDialog';
-import { VersionsDialog } from './VersionsDialog';
 import { counted, t } from '../../words/words';
+import { laterView } from '../later';
+
+const ActivityDialog = laterView('ActivityDialog', null);
+const DetailsPanel = laterView('DetailsPanel', null);
+const RewindDialog = laterView('RewindDialog', null);
+const ShareDialog = laterView('ShareDialog', null);
+const VersionsDialog = laterView('VersionsDialog', null);
 
 /** The dialog currently open. */
 export type FolderDialogRequest =

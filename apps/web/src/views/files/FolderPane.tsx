@@ -1,5 +1,6 @@
+import { useQueryClient } from '@tanstack/react-query';
 import { FolderOpen, LayoutGrid, List, SearchX } from 'lucide-react';
-import { useMemo, useState, type KeyboardEvent, type ReactNode } from 'react';
+import { useEffect, useMemo, useState, type KeyboardEvent, type ReactNode } from 'react';
 import { Problem } from '../../api/problem';
 import type { Entry, Role } from '../../api/schema';
 import { childOf, HOME, isSame, type Place } from '../../places/place';
@@ -7,7 +8,8 @@ import { rightsOf } from '../../places/rights';
 import { goTo, ViewLink } from '../../places/router';
 import { NO_TERMS } from '../../places/terms';
 import { useChanges } from '../../state/changes';
-import { useFolder } from '../../state/folder';
+import { saveFirstScreen } from '../../state/first-screen';
+import { loadWhole, useFolder } from '../../state/folder';
 import { notifyProblem } from '../../state/notices';
 import { usePaletteActions } from '../../state/offers';
 import { keep, NO_SELECTION, only } from '../../state/selection';
@@ -48,7 +50,8 @@ interface Props {
 /** A folder's listing, toolbar and actions. */
 export function FolderPane({ place, role, start, tools }: Props) {
   const rights = rightsOf(role);
-  const folder = useFolder(place);
+  const folder = useFolder(place, true);
+  const client = useQueryClient();
   const changes = useChanges();
   const addUploads = useAddUploads();
   const [order, orderBy, setOrder] = useOrder();
@@ -62,6 +65,9 @@ export function FolderPane({ place, role, start, tools }: Props) {
   const selection = useMemo(() => keep(picked, shown, idOf), [picked, shown]);
   const chosen = useMemo(() => shown.filter(({ id }) => selection.chosen.has(id)), [shown, selection]);
   const [layout, setLayout] = useLayout();
+  useFirstScreen(
+    isSame(place, HOME) && folder.isFetchedAfterMount && folder.isSuccess && !isOn ? entries : undefined,
+  );
   const actionsOf = useFolderActions(place, rights, openDialog);
   usePaletteActions(
     chosen.length === 1 ? (chosen[0]?.name ?? '') : counted(chosen.length, 'item'),
@@ -143,6 +149,12 @@ export function FolderPane({ place, role, start, tools }: Props) {
               {entries.length > 0 && <LayoutButtons layout={layout} onChoose={setLayout} />}
             </div>
           )}
+          {folder.data?.isCut && isAccessible && (
+            <p className="pane-cut">
+              {t('This large folder is shown in part, to save data.')}
+              <Button onClick={() => loadWhole(client, place)}>{t('Load all')}</Button>
+            </p>
+          )}
           <Content
             {...folder}
             canAdd={rights.canAdd}
@@ -185,6 +197,14 @@ export function FolderPane({ place, role, start, tools }: Props) {
       />
     </section>
   );
+}
+
+/** Records the screen for the next start, a moment after these rows have been drawn. */
+function useFirstScreen(rows: readonly Entry[] | undefined) {
+  useEffect(() => {
+    const timer = rows && setTimeout(saveFirstScreen, 500);
+    return () => clearTimeout(timer);
+  }, [rows]);
 }
 
 function LayoutButtons({ layout, onChoose }: { layout: Layout; onChoose: (layout: Layout) => void }) {

@@ -1,5 +1,5 @@
 import { useQuery } from '@tanstack/react-query';
-import { CalendarClock, EllipsisVertical, Info, Rewind, ScrollText, Share2 } from 'lucide-react';
+import { CalendarClock, EllipsisVertical, Images, Info, Rewind, ScrollText, Share2 } from 'lucide-react';
 import { useState } from 'react';
 import { fetchShared } from '../../api/sharing';
 import { withPath, nameOf, type Place } from '../../places/place';
@@ -12,6 +12,7 @@ import { usePaletteActions } from '../../state/offers';
 import { findTree } from '../../state/tree';
 import { Button, IconButton } from '../../ui/Button';
 import { Menu } from '../../ui/Menu';
+import { useKeepAction } from '../kept/useKeepAction';
 import type { Crumb } from './Crumbs';
 import { FolderDialogs, type FolderDialogRequest } from './FolderDialogs';
 import { FolderPane } from './FolderPane';
@@ -23,6 +24,7 @@ export function FolderView({ place }: { place: Place }) {
   const isTop = place.path === '/';
   const shared = useQuery({ queryKey: keys.shared, queryFn: fetchShared, enabled: !isOwn });
   const details = useDetails(place);
+  const keepAction = useKeepAction();
   const [dialog, openDialog] = useState<FolderDialogRequest>();
   const top = shared.data?.find(({ ns }) => ns === place.ns);
   // Until the role loads, assume ownership at home and read-only access elsewhere.
@@ -45,11 +47,15 @@ export function FolderView({ place }: { place: Place }) {
   };
   const more = [
     { label: t('Details'), icon: Info, run: () => open('details') },
+    { label: t('Photos in this folder'), icon: Images, run: () => goTo({ view: 'photos', folder: place }) },
+    ...(details.data && rightsOf(role).canSee && !(isOwn && isTop)
+      ? keepAction([[place, { ...details.data, name }]])
+      : []),
     { label: t('Activity'), icon: ScrollText, run: () => openDialog({ what: 'activity', place }) },
     {
       label: t('Folder history'),
       icon: CalendarClock,
-      run: () => goTo({ view: 'past', place, time: Date.now() }),
+      run: () => showHistory(place),
     },
     ...(rightsOf(role).canChange ? [rewind] : []),
   ];
@@ -86,6 +92,10 @@ export function FolderView({ place }: { place: Place }) {
       <FolderDialogs folder={place} dialog={dialog} onOpen={openDialog} />
     </>
   );
+}
+
+function showHistory(place: Place) {
+  goTo({ view: 'past', place, time: Date.now() });
 }
 
 function crumbsTo(place: Place, sharedName: string): Crumb[] {

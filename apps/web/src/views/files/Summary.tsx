@@ -17,7 +17,8 @@ export function Summary({ folder }: { folder: Folder | undefined }) {
   );
 }
 
-function describe({ entries, count, isComplete }: Folder): string {
+function describe({ entries, count, isComplete, isCut }: Folder): string {
+  if (isCut) return t('{part} of {all}', { part: entries.length, all: counted(count, 'item') });
   if (!isComplete) {
     if (count <= PROGRESS_THRESHOLD) return '';
     return t('Loading: {part} of {all}', { part: entries.length, all: counted(count, 'item') });

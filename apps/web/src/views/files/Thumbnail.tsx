@@ -5,6 +5,7 @@ import { Problem } from '../../api/problem';
 import { fetchImage, hasThumbnail, thumbnailAddress } from '../../api/thumbnails';
 import type { Entry } from '../../api/schema';
 import type { Place } from '../../places/place';
+import { isSavingData } from '../../state/device';
 import { TaskLimiter } from '../../state/limiter';
 import { EntryIcon } from '../../ui/Icons';
 import './thumbnail.css';
@@ -29,11 +30,12 @@ interface Props {
 
 /** An entry's thumbnail, or its icon if it has none. */
 export function Thumbnail({ place, entry, isLarge = false }: Props) {
-  if (!hasThumbnail(entry)) return <EntryIcon {...entry} />;
+  if (!hasThumbnail(entry) || (!isLarge && isSavingData())) return <EntryIcon {...entry} />;
   const address = thumbnailAddress(place, entry, 256);
   // Through a link, the original would count as a download.
   const isOriginalUsable =
     isLarge &&
+    !isSavingData() &&
     place.link === undefined &&
     ORIGINALS.test(entry.media_type) &&
     entry.size <= ORIGINAL_SIZE_MAX;
@@ -68,7 +70,7 @@ function Picture({ address, original, entry, isLarge }: PictureProps) {
 }
 
 /** Loads an image while `frame` is on the screen, and cancels the request when it leaves. */
-function useImageInView(address: string, original: string | undefined) {
+export function useImageInView(address: string, original: string | undefined) {
   const frame = useRef<HTMLSpanElement>(null);
   const [loaded, setLoaded] = useState<string>();
   const [isFailed, setFailed] = useState(false);

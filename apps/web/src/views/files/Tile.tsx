@@ -2,6 +2,7 @@ import type { Entry } from '../../api/schema';
 import { childOf, type Place } from '../../places/place';
 import { formatTime } from '../../text/text';
 import { Name } from '../../ui/Name';
+import { KeptBadge } from '../kept/KeptBadge';
 import { LockBadge } from './LockBadge';
 import { Thumbnail } from './Thumbnail';
 
@@ -17,6 +18,7 @@ export function Tile({ folder, entry }: { folder: Place; entry: Entry }) {
         <Name>{name}</Name>
         {kind !== 'dir' && <span className="soft">{formatTime(modified)}</span>}
         <LockBadge folder={folder} name={name} />
+        <KeptBadge id={entry.id} />
       </span>
     </>
   );

@@ -8,6 +8,7 @@ import type { Column } from '../../ui/grid/Grid';
 import { MoreButton } from '../../ui/Menu';
 import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
+import { KeptBadge } from '../kept/KeptBadge';
 import { LockBadge } from './LockBadge';
 import { Thumbnail } from './Thumbnail';
 
@@ -75,6 +76,7 @@ function NameCell({ folder, entry }: { folder: Place; entry: Entry }) {
         </span>
       </span>
       <LockBadge folder={folder} name={name} />
+      <KeptBadge id={entry.id} />
     </span>
   );
 }

@@ -23,6 +23,7 @@ import { useChanges } from '../../state/changes';
 import { useLocks } from '../../state/locks';
 import { useFavourites } from '../../state/marks';
 import type { Action } from '../../ui/Menu';
+import { useKeepAction } from '../kept/useKeepAction';
 import type { FolderDialogRequest } from './FolderDialogs';
 import { t } from '../../words/words';
 
@@ -35,6 +36,7 @@ export function useFolderActions(
   const changes = useChanges();
   const favourites = useFavourites();
   const locks = useLocks(folder);
+  const keepAction = useKeepAction();
   return (entries: readonly Entry[]): Action[] => {
     const [entry] = entries;
     if (entry === undefined) return [];
@@ -78,6 +80,7 @@ export function useFolderActions(
         icon: isFavourite ? StarOff : Star,
         run: () => favourites.set(place, !isFavourite),
       }),
+      ...(rights.canSee ? keepAction(entries.map((each) => [childOf(folder, each.name), each])) : []),
       ...action(canLock && (isLocked || entry.kind === 'file'), {
         label: isLocked ? t('Unlock') : t('Lock'),
         icon: isLocked ? LockOpen : Lock,

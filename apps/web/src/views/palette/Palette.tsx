@@ -1,9 +1,11 @@
 import { useQueryClient } from '@tanstack/react-query';
 import {
+  CircleArrowDown,
   CircleUserRound,
   Clock,
   Folder,
   GitMerge,
+  Images,
   Link2,
   LogOut,
   Search,
@@ -43,6 +45,8 @@ interface Item {
 
 const PAGES: [string, LucideIcon, View][] = [
   [t('My files'), Folder, { view: 'folder', place: HOME }],
+  [t('Photos'), Images, { view: 'photos', folder: HOME }],
+  [t('Offline files'), CircleArrowDown, { view: 'offline' }],
   [t('Shared with me'), Users, { view: 'shared' }],
   [t('My links'), Link2, { view: 'links' }],
   [t('Recent'), Clock, { view: 'recent' }],

@@ -1,40 +1,47 @@
-import { EllipsisVertical, History, Info, Pencil, Share2, Trash2 } from 'lucide-react';
+import { EllipsisVertical, FolderOpen, History, Info, Pencil, Share2, Trash2 } from 'lucide-react';
 import { useState } from 'react';
 import type { Entry } from '../../api/schema';
 import { childOf, parentOf, type Place } from '../../places/place';
 import type { Rights } from '../../places/rights';
-import { replaceView } from '../../places/router';
+import { goTo, replaceView } from '../../places/router';
 import { useChanges } from '../../state/changes';
 import { IconButton } from '../../ui/Button';
 import { Menu, type Action } from '../../ui/Menu';
 import { t } from '../../words/words';
 import { FolderDialogs, type FolderDialogRequest } from '../files/FolderDialogs';
+import { useKeepAction } from '../kept/useKeepAction';
+import type { Siblings } from './useSiblings';
 
 interface Props {
   place: Place;
   entry: Entry;
   rights: Rights;
-  /** The file to show once this one is deleted. */
-  neighbour: Entry | undefined;
+  siblings: Siblings;
 }
 
 /** What can be done with the open file. */
-export function PreviewActions({ place, entry, rights, neighbour }: Props) {
+export function PreviewActions({ place, entry, rights, siblings }: Props) {
   const changes = useChanges();
   const [dialog, openDialog] = useState<FolderDialogRequest>();
   const folder = parentOf(place);
   const isMember = place.link === undefined;
-  const show = (name: string) => replaceView({ view: 'preview', place: childOf(folder, name) });
+  const show = (name: string) => replaceView(siblings.viewOf(childOf(folder, name)));
+  const keepAction = useKeepAction();
   const remove = async () => {
     if (!(await changes.remove(folder, [entry]))) return;
-    if (neighbour) show(neighbour.name);
-    else replaceView({ view: 'folder', place: folder });
+    const neighbour = siblings.next ?? siblings.previous;
+    replaceView(neighbour ? siblings.viewOf(neighbour.place) : siblings.origin);
   };
   const offers: [boolean, Action][] = [
     [
       isMember && rights.canShare,
       { label: t('Share'), icon: Share2, run: () => openDialog({ what: 'share', place, entry }) },
     ],
+    [
+      siblings.origin.view === 'photos',
+      { label: t('Open its folder'), icon: FolderOpen, run: () => goTo({ view: 'folder', place: folder }) },
+    ],
+    ...keepAction([[place, entry]]).map((action): [boolean, Action] => [true, action]),
     [isMember, { label: t('Details'), icon: Info, run: () => openDialog({ what: 'details', place, entry }) }],
     [isMember, { label: t('Versions'), icon: History, run: () => openDialog({ what: 'versions', place }) }],
     [

@@ -6,14 +6,14 @@ import { formatSize } from '../../text/text';
 import { IconButton } from '../../ui/Button';
 import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
-import type { Siblings } from './useSiblings';
+import type { Sibling, Siblings } from './useSiblings';
 import './bar.css';
 
 interface Props {
   place: Place;
   entry: Entry | undefined;
   siblings: Siblings;
-  onShow: (file: Entry | undefined) => void;
+  onShow: (file: Sibling | undefined) => void;
   onLeave: () => void;
   onDownload: () => unknown;
   /** The slot for the viewer's own buttons. */
@@ -28,7 +28,10 @@ export function PreviewBar({ place, entry, siblings, onShow, onLeave, onDownload
   const size = entry && formatSize(entry.size);
   return (
     <header className="preview-bar">
-      <IconButton label={t('Back to folder')} onClick={onLeave}>
+      <IconButton
+        label={siblings.origin.view === 'photos' ? t('Back to photos') : t('Back to folder')}
+        onClick={onLeave}
+      >
         <X />
       </IconButton>
       <div className="preview-name">

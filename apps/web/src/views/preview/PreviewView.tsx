@@ -1,11 +1,11 @@
 import { FileX, MessageSquare } from 'lucide-react';
 import { useRef, useState, type ReactNode } from 'react';
 import { Problem } from '../../api/problem';
-import type { Entry, Role } from '../../api/schema';
+import type { Role } from '../../api/schema';
 import type { View } from '../../places/address';
-import { parentOf, childOf, nameOf, type Place } from '../../places/place';
+import { nameOf, type Place } from '../../places/place';
 import { rightsOf } from '../../places/rights';
-import { goTo } from '../../places/router';
+import { goTo, replaceView } from '../../places/router';
 import { useDetails } from '../../state/folder';
 import { useTitle } from '../../state/site';
 import { IconButton } from '../../ui/Button';
@@ -24,13 +24,28 @@ import { LostText } from './text/LostText';
 import { ToolsSlot } from './Tools';
 import { useFollowedFile } from './useFollowedFile';
 import { useKeys } from './useKeys';
-import { useSiblings } from './useSiblings';
+import { usePreloadPicture, useSiblings, type Sibling, type Siblings } from './useSiblings';
 import { useSwipe } from './useSwipe';
 
-/** A file preview, overlaid on its folder. */
-export default function PreviewView({ place, role }: { place: Place; role?: Role }) {
-  const folder = parentOf(place);
-  const siblings = useSiblings(place);
+interface Props {
+  place: Place;
+  role?: Role;
+  /** Defaults to the other files in the folder. */
+  siblings?: Siblings;
+}
+
+/** A file preview, overlaid on the list that it was opened from. */
+export default function PreviewView({ siblings, ...props }: Props) {
+  return siblings ? <Preview {...props} siblings={siblings} /> : <FolderPreview {...props} />;
+}
+
+function FolderPreview(props: Props) {
+  return <Preview {...props} siblings={useSiblings(props.place)} />;
+}
+
+function Preview({ place, role, siblings }: Props & { siblings: Siblings }) {
+  usePreloadPicture(siblings.next);
+  usePreloadPicture(siblings.previous);
   const details = useDetails(place);
   const [slot, setSlot] = useState<HTMLElement | null>(null);
   const [guard, setGuard] = useState<LeaveGuard>();
@@ -47,9 +62,12 @@ export default function PreviewView({ place, role }: { place: Place; role?: Role
     if (guard === undefined) goTo(view);
     else guard(() => goTo(view));
   };
-  const leave = () => go({ view: 'folder', place: folder });
-  const show = (file: Entry | undefined) => {
-    if (file !== undefined) go({ view: 'preview', place: childOf(folder, file.name) });
+  const leave = () => go(siblings.origin);
+  const show = (file: Sibling | undefined) => {
+    if (file === undefined) return;
+    // However many photos were swiped through, going back leads to the timeline.
+    if (siblings.origin.view === 'photos') replaceView(siblings.viewOf(file.place));
+    else go(siblings.viewOf(file.place));
   };
   useKeys({ ArrowLeft: () => show(siblings.previous), ArrowRight: () => show(siblings.next) });
   const swipeProps = useSwipe((step) => show(step < 0 ? siblings.previous : siblings.next));
@@ -77,12 +95,7 @@ export default function PreviewView({ place, role }: { place: Place; role?: Role
         )}
         {/* The editor would lose its file to a rename or a deletion. */}
         {entry && !guard && (
-          <PreviewActions
-            place={place}
-            entry={entry}
-            rights={rights}
-            neighbour={siblings.next ?? siblings.previous}
-          />
+          <PreviewActions place={place} entry={entry} rights={rights} siblings={siblings} />
         )}
       </PreviewBar>
       <div className="preview-body">

@@ -1,26 +1,37 @@
 import { useEffect, useMemo } from 'react';
 import { pictureAddress } from '../../api/thumbnails';
 import type { Entry } from '../../api/schema';
+import type { View } from '../../places/address';
 import { parentOf, childOf, nameOf, type Place } from '../../places/place';
+import { isSavingData } from '../../state/device';
 import { useFolder } from '../../state/folder';
 import { isSystemFile } from '../../state/names';
 import { sorted } from '../../state/sorting';
 import { useOrder } from '../files/useOrder';
 import { viewerOf } from './kind';
 
-export interface Siblings {
-  entry: Entry | undefined;
-  /** Position among the folder's files in the current sort order; -1 until known. */
-  index: number;
-  count: number;
-  previous: Entry | undefined;
-  next: Entry | undefined;
+export interface Sibling {
+  place: Place;
+  entry: Entry;
 }
 
-/** A file's neighbours in its folder. */
+/** The files that a preview steps through. */
+export interface Siblings {
+  entry: Entry | undefined;
+  /** The open file's position among them; -1 until known. */
+  index: number;
+  count: number;
+  previous: Sibling | undefined;
+  next: Sibling | undefined;
+  /** The view that lists them. */
+  origin: View;
+  viewOf: (file: Place) => View;
+}
+
+/** A file's neighbours in its folder, in the current sort order. */
 export function useSiblings(place: Place): Siblings {
   const folder = parentOf(place);
-  const { data } = useFolder(folder);
+  const { data } = useFolder(folder, true);
   const [order] = useOrder();
   const files = useMemo(
     () => sorted(data?.entries.filter((entry) => entry.kind === 'file' && !isSystemFile(entry)) ?? [], order),
@@ -28,16 +39,24 @@ export function useSiblings(place: Place): Siblings {
   );
   const name = nameOf(place);
   const index = useMemo(() => files.findIndex((file) => file.name === name), [files, name]);
-  const [previous, next] = index < 0 ? [] : [files[index - 1], files[index + 1]];
-  usePreloadPicture(folder, next);
-  usePreloadPicture(folder, previous);
-  return { entry: files[index], index, count: files.length, previous, next };
+  const near = index < 0 ? [] : [files[index - 1], files[index + 1]];
+  const [previous, next] = near.map((entry) => entry && { place: childOf(folder, entry.name), entry });
+  return {
+    entry: files[index],
+    index,
+    count: files.length,
+    previous,
+    next,
+    origin: { view: 'folder', place: folder },
+    viewOf: (file) => ({ view: 'preview', place: file }),
+  };
 }
 
 /** Preloads an image, except through a share link, where every download is counted. */
-function usePreloadPicture(folder: Place, file: Entry | undefined) {
-  const isWanted = folder.link === undefined && file !== undefined && viewerOf(file) === 'picture';
-  const address = isWanted ? pictureAddress(childOf(folder, file.name), file) : undefined;
+export function usePreloadPicture(file: Sibling | undefined) {
+  const isWanted =
+    file && file.place.link === undefined && viewerOf(file.entry) === 'picture' && !isSavingData();
+  const address = isWanted ? pictureAddress(file.place, file.entry) : undefined;
   useEffect(() => {
     if (address !== undefined) new Image().src = address;
   }, [address]);

@@ -12,21 +12,13 @@ import { Confirmation } from '../../ui/Confirmation';
 import { Notices } from '../../ui/Notices';
 import { Loading } from '../../ui/States';
 import { UploadsContext, useNewUploads } from '../../upload/useUploads';
-import { AccountView } from '../account/AccountView';
 import { useMentionNotices } from '../comments/useMentionNotices';
-import { ConflictsView } from '../conflicts/ConflictsView';
-import { DesktopView } from '../desktop/DesktopView';
 import { FolderView } from '../files/FolderView';
-import { VersionsView } from '../history/VersionsView';
+import { KeptUpdates } from '../kept/KeptUpdates';
 import { PreviewView } from '../preview/lazy';
-import { MarksView } from '../marks/MarksView';
 import { PaletteKey } from '../palette/Palette';
 import { Alarms } from '../rewind/Alarms';
-import { SearchView } from '../search/SearchView';
 import { useSearchKey } from '../search/useSearchKey';
-import { LinksView } from '../sharing/LinksView';
-import { SharedView } from '../sharing/SharedView';
-import { TrashView } from '../trash/TrashView';
 import { UploadPanel } from '../uploads/UploadPanel';
 import { Incoming } from './Incoming';
 import { ItemView } from './ItemView';
@@ -35,7 +27,20 @@ import { Nothing } from './Nothing';
 import { Sidebar } from './Sidebar';
 import { UnsentEdits } from './UnsentEdits';
 import { useVisits } from './useVisits';
+import { laterView } from '../later';
 import './shell.css';
+
+const AccountView = laterView('AccountView');
+const ConflictsView = laterView('ConflictsView');
+const DesktopView = laterView('DesktopView');
+const KeptView = laterView('KeptView');
+const LinksView = laterView('LinksView');
+const MarksView = laterView('MarksView');
+const PhotosView = laterView('PhotosView');
+const SearchView = laterView('SearchView');
+const SharedView = laterView('SharedView');
+const TrashView = laterView('TrashView');
+const VersionsView = laterView('VersionsView');
 
 // These views load on first use.
 const PastView = lazy(() => import('../history/PastView'));
@@ -68,6 +73,7 @@ export function Shell() {
           <UploadPanel />
           <PaletteKey />
           <Incoming />
+          <KeptUpdates />
           <UnsentEdits owner={login} />
           <Confirmation />
           <Notices />
@@ -93,6 +99,16 @@ function CurrentView({ view }: { view: View }) {
       return <AdministrationView page={view.page} />;
     case 'search':
       return <SearchView terms={view.terms} folder={view.folder} />;
+    case 'photos':
+      return (
+        <PhotosView
+          key={`${view.folder.ns ?? ''}:${view.folder.path}`}
+          folder={view.folder}
+          shown={view.shown}
+        />
+      );
+    case 'offline':
+      return <KeptView />;
     case 'favourites':
     case 'recent':
       return <MarksView key={view.view} kind={view.view} />;

@@ -1,9 +1,11 @@
 import { useQuery } from '@tanstack/react-query';
 import {
+  CircleArrowDown,
   CircleUserRound,
   Clock,
   Folder,
   GitMerge,
+  Images,
   Link2,
   LogOut,
   MonitorDown,
@@ -18,8 +20,10 @@ import { fetchConflicts } from '../../api/conflicts';
 import { searchFrom, type View } from '../../places/address';
 import { HOME } from '../../places/place';
 import { goTo, ViewLink } from '../../places/router';
+import { isPhone } from '../../state/device';
 import { keys } from '../../state/keys';
 import { useSession, useSignOut } from '../../state/session';
+import { useStore } from '../../state/store';
 import { Brand } from '../../ui/Brand';
 import { Menu } from '../../ui/Menu';
 import { formatSize, initialOf } from '../../text/text';
@@ -30,6 +34,8 @@ import './sidebar.css';
 interface Link {
   to: View;
   label: string;
+  /** For a phone's bar. */
+  shortLabel?: string;
   icon: LucideIcon;
   isCurrent: (view: View) => boolean;
   /** How many items await the user there. */
@@ -44,8 +50,15 @@ const LINKS: Link[] = [
   {
     to: { view: 'folder', place: HOME },
     label: t('My files'),
+    shortLabel: t('Files'),
     icon: Folder,
     isCurrent: (view) => isIn(view, true),
+  },
+  {
+    to: { view: 'photos', folder: HOME },
+    label: t('Photos'),
+    icon: Images,
+    isCurrent: (view) => view.view === 'photos',
   },
   {
     to: { view: 'shared' },
@@ -53,6 +66,10 @@ const LINKS: Link[] = [
     icon: Users,
     isCurrent: (view) => view.view === 'shared' || isIn(view, false),
   },
+];
+
+/** On a phone these are in the account menu, so that its bar has five items. */
+const WIDE_LINKS: Link[] = [
   {
     to: { view: 'recent' },
     label: t('Recent'),
@@ -64,6 +81,12 @@ const LINKS: Link[] = [
     label: t('Favourites'),
     icon: Star,
     isCurrent: (view) => view.view === 'favourites',
+  },
+  {
+    to: { view: 'offline' },
+    label: t('Offline files'),
+    icon: CircleArrowDown,
+    isCurrent: (view) => view.view === 'offline',
   },
   {
     to: { view: 'trash', place: HOME },
@@ -118,22 +141,23 @@ export function Sidebar({ view }: { view: View }) {
   ];
   const unseen = useShareNotices(view.view === 'shared');
   const main = LINKS.map((link) => (link.to.view === 'shared' ? { ...link, count: unseen } : link));
-  const links = [search, ...main, ...others];
+  const links = [search, ...main, ...WIDE_LINKS, ...others];
+  const hasBar = useStore(isPhone);
   return (
     <aside className="sidebar">
       <ViewLink className="sidebar-brand" to={{ view: 'folder', place: HOME }}>
         <Brand />
       </ViewLink>
       <nav aria-label="Main">
-        {links.map(({ to, label, icon: Icon, isCurrent, count = 0 }, index) => (
+        {links.map(({ to, label, shortLabel, icon: Icon, isCurrent, count = 0 }, index) => (
           <ViewLink
             key={label}
-            className={index < links.length - others.length ? 'sidebar-link' : 'sidebar-link sidebar-other'}
+            className={index <= main.length ? 'sidebar-link' : 'sidebar-link sidebar-other'}
             to={to}
             aria-current={isCurrent(view) ? 'page' : undefined}
           >
             <Icon aria-hidden />
-            {label} {count > 0 && <span className="sidebar-count">{count}</span>}
+            {(hasBar && shortLabel) || label} {count > 0 && <span className="sidebar-count">{count}</span>}
           </ViewLink>
         ))}
       </nav>
@@ -142,7 +166,7 @@ export function Sidebar({ view }: { view: View }) {
         {t('Get the desktop app')}
       </ViewLink>
       <Quota />
-      <UserMenu links={others} />
+      <UserMenu links={hasBar ? [...WIDE_LINKS, ...others] : others} />
     </aside>
   );
 }

@@ -2,6 +2,7 @@ import administration from './administration';
 import account from './account';
 import desktop from './desktop';
 import files from './files';
+import phone from './phone';
 import preview from './preview';
 import history from './history';
 import refusals from './refusals';
@@ -15,6 +16,7 @@ import together from './together';
 export default {
   ...shell,
   ...files,
+  ...phone,
   ...search,
   ...sharing,
   ...preview,

@@ -8,6 +8,7 @@ import {
   useRef,
   useState,
   useSyncExternalStore,
+  type ReactNode,
 } from 'react';
 import type { Entry } from '../../../api/schema';
 import type { Ending } from '../../../collab/closing';
@@ -42,6 +43,8 @@ interface Props {
   /** Set if there is another view to return to. */
   onDone: (() => void) | undefined;
   onEnd: (ending: Ending) => void;
+  /** What to show until the server can be reached. */
+  offlineCopy: ReactNode;
 }
 
 /** A file's live document. */
@@ -65,7 +68,8 @@ export default function LiveText(props: Props) {
   }, [client, error]);
   // There is nothing to save, and the browser would offer to save the page.
   useSaveKey(() => undefined);
-  if (shown === undefined) return error?.isTransient ? <Failed error={error} /> : <Loading />;
+  if (shown === undefined)
+    return error?.isTransient ? (props.offlineCopy ?? <Failed error={error} />) : <Loading />;
   return <Pane {...props} state={state} shown={shown} />;
 }
 

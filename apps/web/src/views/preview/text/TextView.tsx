@@ -3,6 +3,7 @@ import { FileX } from 'lucide-react';
 import { lazy, useEffect, useState } from 'react';
 import type { Entry } from '../../../api/schema';
 import type { Ending } from '../../../collab/closing';
+import { isKept } from '../../../kept/items';
 import type { Place } from '../../../places/place';
 import { refreshFolders } from '../../../state/folder';
 import { Button } from '../../../ui/Button';
@@ -77,6 +78,13 @@ export default function TextView(props: Props) {
         takesFocus={isAsked}
         onDone={onDone}
         onEnd={end}
+        offlineCopy={
+          isKept(place) ? (
+            <div className="stored-text">
+              <StoredText {...props} canChange={false} startsEditing={false} onEdit={undefined} />
+            </div>
+          ) : undefined
+        }
       />
     );
   }

@@ -1,0 +1,132 @@
+/** Brings the copy of one kept item up to date. */
+import { contentAddress, fetchEntries, fetchEntry, isFolder } from '../api/files';
+import { fetchItem, placeOf } from '../api/items';
+import { toProblem } from '../api/problem';
+import { callApi, send } from '../api/request';
+import type { Details, Entry } from '../api/schema';
+import { needsRendering, thumbnailAddress } from '../api/thumbnails';
+import { childOf, type Place } from '../places/place';
+import { TaskLimiter } from '../state/limiter';
+import { formatSize } from '../text/text';
+import { counted, t } from '../words/words';
+import { contentKey, indexKey, KEPT_PARAMETER, readIndex, type KeptIndex } from './copy';
+import type { KeptItem } from './items';
+
+/** An item's index is read whole for each request that it answers. */
+const FILE_COUNT_MAX = 20_000;
+
+export type Index = KeptIndex<Entry>;
+
+interface Job {
+  cache: Cache;
+  signal: AbortSignal;
+  onProgress: (done: number, total: number) => void;
+}
+
+/** Where the item is now; `undefined` if it is deleted or no longer shared. */
+export async function locate({ id, place }: KeptItem): Promise<[Place, Details] | undefined> {
+  const there = await fetchEntry(place).catch(ignoreMissing);
+  if (there?.id === id) return [place, there];
+  const moved = await fetchItem(id).catch(ignoreMissing);
+  if (moved) return [placeOf(moved), await fetchEntry(placeOf(moved))];
+  // Some programs save by replacing the file.
+  return there && [place, there];
+}
+
+function ignoreMissing(error: unknown): undefined {
+  if (!['not_found', 'denied'].includes(toProblem(error).code)) throw error;
+  return undefined;
+}
+
+/** Stores what has changed, and then the new index. Until then, the old copy stays usable. */
+export async function download(id: string, place: Place, details: Details, job: Job): Promise<Index> {
+  const old = await readIndex<Entry>(job.cache, indexKey(id));
+  if (old && (await isCurrent(old, place, details))) return old;
+  if ((details.files ?? 0) > FILE_COUNT_MAX)
+    throw new Error(
+      t('A folder that is kept offline can have {files}. Choose its subfolders instead.', {
+        files: counted(FILE_COUNT_MAX, 'file'),
+      }),
+    );
+  const { role, ...entry } = details;
+  const index: Index = { ns: place.ns, path: place.path, entry, role, folders: {}, positions: [] };
+  if (isFolder(entry)) await list(index, place, true, job.signal);
+  await storeContents(index, job);
+  await job.cache.put(indexKey(id), Response.json(index));
+  return index;
+}
+
+async function isCurrent(old: Index, { ns, path }: Place, details: Details): Promise<boolean> {
+  if (
+    old.ns !== ns ||
+    old.path !== path ||
+    old.entry.id !== details.id ||
+    old.entry.version !== details.version
+  )
+    return false;
+  for (const position of old.positions) {
+    const query = { ns, path: position.path, limit: 1 };
+    const now = await callApi('get', '/entries', { params: { query } }).catch(ignoreMissing);
+    if (now?.seq !== position.seq) return false;
+  }
+  return true;
+}
+
+async function list(index: Index, folder: Place, hasOwnJournal: boolean, signal: AbortSignal) {
+  const entries: Entry[] = [];
+  for (let after: string | null | undefined; after !== null;) {
+    const page = await fetchEntries(folder, after, signal);
+    if (after === undefined && hasOwnJournal) index.positions.push({ path: folder.path, seq: page.seq });
+    entries.push(...page.entries);
+    after = page.next;
+  }
+  index.folders[folder.path] = entries;
+  // A subfolder may be closed to this user.
+  for (const { name, shared } of entries.filter(isFolder))
+    await list(index, childOf(folder, name), shared, signal).catch(ignoreMissing);
+}
+
+export function filesOf({ ns, path, entry, folders }: Index): [Place, Entry][] {
+  if (!isFolder(entry)) return [[{ ns, path }, entry]];
+  return Object.entries(folders).flatMap(([path, entries]) =>
+    entries
+      .filter(({ kind }) => kind === 'file')
+      .map((file): [Place, Entry] => [childOf({ ns, path }, file.name), file]),
+  );
+}
+
+async function storeContents(index: Index, { cache, signal, onProgress }: Job) {
+  const stored = new Set((await cache.keys()).map(({ url }) => new URL(url).pathname));
+  const byKey = new Map(filesOf(index).map((file) => [contentKey(file[1], 'file'), file]));
+  const missing = [...byKey].filter(([key]) => !stored.has(key)).map(([, file]) => file);
+  const total = missing.reduce((sum, [, { size }]) => sum + size, 0);
+  const { quota = Infinity, usage = 0 } = await navigator.storage.estimate();
+  if (total > quota - usage)
+    throw new Error(
+      t('This needs {size}, but the browser has only {free} left. Free some space on this device.', {
+        size: formatSize(total),
+        free: formatSize(Math.max(0, quota - usage)),
+      }),
+    );
+
+  const failed = new AbortController();
+  const either = AbortSignal.any([signal, failed.signal]);
+  const fetchFresh = (address: string) => {
+    const url = new URL(address, location.href);
+    url.searchParams.delete(KEPT_PARAMETER);
+    return send(new Request(url, { signal: either, cache: 'no-store' }));
+  };
+  const limiter = new TaskLimiter(3);
+  let done = 0;
+  const store = async ([place, entry]: [Place, Entry]) => {
+    const rendering =
+      needsRendering(entry) && (await fetchFresh(thumbnailAddress(place, entry, 2048)).catch(ignoreMissing));
+    if (rendering) await cache.put(contentKey(entry, 'rendering'), rendering);
+    await cache.put(contentKey(entry, 'file'), await fetchFresh(contentAddress(place, false, entry.version)));
+    onProgress((done += entry.size), total);
+  };
+  if (missing.length > 0) onProgress(0, total);
+  await Promise.all(missing.map((file) => limiter.take(() => store(file), either))).finally(() =>
+    failed.abort(),
+  );
+}

@@ -1,0 +1,43 @@
+/** The files and folders that the user has chosen to keep on this device. */
+import type { Kind } from '../api/schema';
+import type { Place } from '../places/place';
+import { Store } from '../state/store';
+import { covers } from './copy';
+
+export interface KeptItem {
+  id: string;
+  /** The home of the user who chose it. */
+  owner: string;
+  place: Place;
+  name: string;
+  kind: Kind;
+  /** Set while a complete copy is stored. `checked` is when it last equalled the server's. */
+  copy?: { size: number; fileCount: number; checked: number } | undefined;
+  /** Why the last update failed. */
+  problem?: string | undefined;
+}
+
+const KEY = 'cloudsync.kept';
+
+const read = () => JSON.parse(localStorage.getItem(KEY) ?? '[]') as KeptItem[];
+
+export const keptItems = new Store<readonly KeptItem[]>(read());
+addEventListener('storage', ({ key }) => {
+  if (key === KEY) keptItems.set(read());
+});
+
+export function changeItems(change: (items: readonly KeptItem[]) => KeptItem[]) {
+  const items = change(read());
+  if (items.length > 0) localStorage.setItem(KEY, JSON.stringify(items));
+  else localStorage.removeItem(KEY);
+  keptItems.set(items);
+}
+
+export function changeItem(id: string, changes: Partial<KeptItem>) {
+  changeItems((items) => items.map((item) => (item.id === id ? { ...item, ...changes } : item)));
+}
+
+/** Whether this is a kept item with a copy, or lies in one. */
+export function isKept({ link, ns, path }: Place): boolean {
+  return link === undefined && keptItems.get().some(({ place, copy }) => copy && covers(place, ns, path));
+}

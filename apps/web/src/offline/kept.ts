@@ -1,0 +1,67 @@
+/** Answers from the copies that are kept offline, when the server cannot. */
+import {
+  contentKey,
+  covers,
+  KEPT_CACHE,
+  KEPT_PARAMETER,
+  LIST_KEY,
+  readIndex,
+  type KeptPlace,
+} from '../kept/copy';
+
+/** Serves a file's content or rendering. */
+export async function serveKept(request: Request, endpoint: string): Promise<Response> {
+  const response = await fetch(request).catch(() => undefined);
+  if (response && isServersAnswer(response)) return response;
+  return (await findKept(request, endpoint)) ?? response ?? Response.error();
+}
+
+export function isKeptAddress(url: URL): boolean {
+  return url.searchParams.has(KEPT_PARAMETER);
+}
+
+/** False for what a proxy answers in the place of a server that is down. */
+export function isServersAnswer({ status }: Response): boolean {
+  return status < 502;
+}
+
+export async function findKept(request: Request, endpoint: string): Promise<Response | undefined> {
+  if (!(await caches.has(KEPT_CACHE))) return undefined;
+  const cache = await caches.open(KEPT_CACHE);
+  const query = new URL(request.url).searchParams;
+  const [ns, path] = [query.get('ns') ?? undefined, query.get('path') ?? '/'];
+  const places = ((await (await cache.match(LIST_KEY))?.json()) ?? []) as KeptPlace[];
+  for (const { key } of places.filter((place) => covers(place, ns, path))) {
+    const index = await readIndex(cache, key);
+    const slash = path.lastIndexOf('/');
+    const siblings = index?.folders[path.slice(0, slash) || '/'];
+    const entry =
+      path === index?.path ? index.entry : siblings?.find(({ name }) => name === path.slice(slash + 1));
+    if (index === undefined || entry === undefined) continue;
+    if (endpoint === 'entry') return Response.json({ ...entry, role: index.role });
+    if (endpoint === 'entries') {
+      const entries = query.has('after') ? undefined : index.folders[path];
+      return entries && Response.json({ seq: 0, count: entries.length, entries, next: null });
+    }
+    if (Number(query.get('version') ?? entry.version) !== entry.version) continue;
+    const stored = await cache.match(contentKey(entry, endpoint === 'content' ? 'file' : 'rendering'), {
+      ignoreVary: true,
+    });
+    if (stored) return inRange(stored, request.headers.get('Range'));
+  }
+  return undefined;
+}
+
+/** Players and the PDF viewer ask for parts of a file. */
+async function inRange(stored: Response, range: string | null): Promise<Response> {
+  const [, first, last] = /^bytes=(\d+)-(\d*)$/.exec(range ?? '') ?? [];
+  if (first === undefined) return stored;
+  const whole = await stored.blob();
+  const [start, end] = [Number(first), Math.min(whole.size, last ? Number(last) + 1 : Infinity)];
+  if (start >= end)
+    return new Response(null, { status: 416, headers: { 'Content-Range': `bytes */${whole.size}` } });
+  const headers = new Headers(stored.headers);
+  headers.set('Content-Range', `bytes ${start}-${end - 1}/${whole.size}`);
+  headers.set('Content-Length', String(end - start));
+  return new Response(whole.slice(start, end), { status: 206, headers });
+}

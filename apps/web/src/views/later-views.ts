@@ -1,0 +1,22 @@
+/** What `later.tsx` loads. */
+export { AccountView } from './account/AccountView';
+export { ConflictsView } from './conflicts/ConflictsView';
+export { ApproveDevice } from './desktop/ApproveDevice';
+export { DesktopView } from './desktop/DesktopView';
+export { DetailsPanel } from './details/DetailsPanel';
+export { VersionsDialog } from './files/VersionsDialog';
+export { ActivityDialog } from './history/ActivityDialog';
+export { VersionsView } from './history/VersionsView';
+export { KeptView } from './kept/KeptView';
+export { LinkPage } from './link/LinkPage';
+export { MarksView } from './marks/MarksView';
+export { PhotosView } from './photos/PhotosView';
+export { RewindDialog } from './rewind/RewindDialog';
+export { SearchView } from './search/SearchView';
+export { LinksView } from './sharing/LinksView';
+export { ShareDialog } from './sharing/ShareDialog';
+export { SharedView } from './sharing/SharedView';
+export { ConfirmEmail } from './sign-in/ConfirmEmail';
+export { Join } from './sign-in/Join';
+export { Reset } from './sign-in/Reset';
+export { TrashView } from './trash/TrashView';

@@ -1,0 +1,83 @@
+import { CloudUpload, X } from 'lucide-react';
+import { useRef, type ChangeEvent } from 'react';
+import { backUp, backup } from '../../photos/backup';
+import { HOME, isSame, type Place } from '../../places/place';
+import { isSavingData } from '../../state/device';
+import { confirm } from '../../state/questions';
+import { useStore } from '../../state/store';
+import { formatSize } from '../../text/text';
+import { Button, IconButton } from '../../ui/Button';
+import { ProblemLine } from '../../ui/States';
+import { useUploads } from '../../upload/useUploads';
+import { counted, t } from '../../words/words';
+
+/** Where the photos of the whole drive's timeline go. It is not translated, so that all devices agree. */
+const BACKUP_FOLDER = 'Photos';
+/** Without the extensions, an iPhone converts its photos to JPEG, and a desktop hides them. */
+const ACCEPTED = 'image/*,video/*,image/heic,.heic,.heif,.dng';
+
+export function BackupButton({ folder }: { folder: Place }) {
+  const { queue } = useUploads();
+  const input = useRef<HTMLInputElement>(null);
+  const isChecking = useStore(backup)?.stop !== undefined;
+  const onChosen = async ({ target }: ChangeEvent<HTMLInputElement>) => {
+    const files = Array.from(target.files ?? []);
+    target.value = '';
+    const size = formatSize(files.reduce((sum, file) => sum + file.size, 0));
+    const question = {
+      title: t('Back up now?'),
+      text: t('The data saver is on. This may upload up to {size}.', { size }),
+      submit: t('Back up photos'),
+    };
+    if (files.length === 0 || (isSavingData() && !(await confirm(question)))) return;
+    await backUp(files, folder, isSame(folder, HOME) ? [BACKUP_FOLDER] : [], queue);
+  };
+  return (
+    <div className="pane-tools">
+      <Button variant="main" disabled={isChecking} onClick={() => input.current?.click()}>
+        <CloudUpload aria-hidden />
+        {t('Back up photos')}
+      </Button>
+      <input
+        ref={input}
+        type="file"
+        accept={ACCEPTED}
+        multiple
+        hidden
+        onChange={(event) => void onChosen(event)}
+        aria-label={t('Photos to back up')}
+      />
+    </div>
+  );
+}
+
+/** What the check has found. Whether the uploads succeed is for their own panel to say. */
+export function BackupStatus() {
+  const state = useStore(backup);
+  if (state === undefined) return null;
+  const { total, skipped, queued, stop, error } = state;
+  const left = total - skipped - queued;
+  const parts = [
+    queued > 0 && t('{files} new', { files: counted(queued, 'file') }),
+    skipped > 0 && t('{files} skipped as duplicates', { files: counted(skipped, 'file') }),
+    left > 0 &&
+      t(stop ? '{files} left to check' : '{files} not backed up: choose them again', {
+        files: counted(left, 'file'),
+      }),
+  ];
+  return (
+    <div className="photos-backup" role="status">
+      <div>
+        <p>{parts.filter(Boolean).join(' · ')}</p>
+        <ProblemLine error={error} />
+      </div>
+      {stop ? (
+        <Button onClick={stop}>{t('Stop checking')}</Button>
+      ) : (
+        <IconButton label={t('Dismiss')} onClick={() => backup.set(undefined)}>
+          <X />
+        </IconButton>
+      )}
+    </div>
+  );
+}
