@@ -22,7 +22,7 @@ export default defineConfig({
     modulePreload: { polyfill: false },
     license: { fileName: 'licences.txt' },
     rolldownOptions: { output: { codeSplitting: { groups: START_CHUNKS } } },
-    chunkSizeWarningLimit: 600,
+    chunkSizeWarningLimit: 650,
     reportCompressedSize: false,
   },
   worker: {

@@ -55,10 +55,10 @@ def test_pictures_are_ordered_by_the_date_taken_or_else_modified(node):
     put(ann, "/a/eve.PNG", png(40, 30, "2023:12:31 23:30:00"))
     put(ann, "/unset.png", png(40, 30, "0000:00:00 00:00:00"), modified=millis("2022-02-02T10:00:00"))
     put(ann, "/undated.png", png(40, 30), modified=millis("2023-12-31T23:40:00"))
-    put(ann, "/broken.jpg", b"no picture", modified=millis("2020-01-05T00:00:00"))
+    put(ann, "/IMG-20200105-WA0014.jpg", b"no picture")
     put(ann, "/empty.jpg", b"")
     put(ann, "/notes.txt", b"text")
-    order = ["/undated.png", "/a/eve.PNG", "/unset.png", "/broken.jpg", "/a/b/old.png"]
+    order = ["/undated.png", "/a/eve.PNG", "/unset.png", "/IMG-20200105-WA0014.jpg", "/a/b/old.png"]
     assert paths(ann) == order
     assert [path for offset in (0, 2, 4, 6) for path in paths(ann, offset=offset, limit=2)] == order
     assert paths(ann, path="/a") == ["/a/eve.PNG", "/a/b/old.png"]
@@ -70,7 +70,7 @@ def test_pictures_are_ordered_by_the_date_taken_or_else_modified(node):
     assert page["photos"][1]["entry"]["picture"]["width"] == 40
 
     ann.change({"op": "remove", "path": "/a/b"}, {"op": "move", "path": "/a/eve.PNG", "to": "/eve.png"})
-    assert paths(ann) == ["/undated.png", "/eve.png", "/unset.png", "/broken.jpg"]
+    assert paths(ann) == ["/undated.png", "/eve.png", "/unset.png", "/IMG-20200105-WA0014.jpg"]
     assert "at most 1000" in expect(ann.request("GET", "/photos?limit=1001"), 400).text
     assert "subfolder" in expect(ann.request("GET", "/photos?offset=4294967295"), 400).text
     expect(ann.request("GET", "/photos?path=/notes.txt"), 404)
@@ -112,7 +112,11 @@ def test_a_photo_counts_as_stored_only_while_its_content_is(node):
     eve.change({"op": "remove", "path": "/other.png"})
     timeline(eve)
     assert stored(eve, other, photo, path="/sorted") == [False, True], "the name does not matter"
-    eve.change({"op": "remove", "path": "/sorted"})
+    assert stored(eve, photo, path="/", only_here=True) == [False]
+    for name, content in {"/IMG_1.PNG": png(42, 30), "/IMG_1 (2).PNG": png(40, 30)}.items():
+        put(eve, name, content)
+    assert stored(eve, photo, path="/", only_here=True) == [True], "an earlier backup gave it a number"
+    eve.change({"op": "remove", "path": "/sorted"}, {"op": "remove", "path": "/IMG_1 (2).PNG"})
     assert stored(eve, photo) == [False], "not even while the index lags"
 
     for piece in ({"hash": "no hash", "size": 1}, {"hash": "0" * 64, "size": 0}):

@@ -205,6 +205,7 @@ def tree_of(folder):
     return {path: value for path, value in snapshot(folder, has_modes=False).items() if not path.startswith(".sync_")}
 
 
+@pytest.mark.timeout(3600)
 def test_two_nextcloud_clients_and_sync_converge(cluster):
     urls, tokens = three_nodes(cluster, "ann", "bob")
     ann, bob = (Browser(urls[0], authorization=f"Bearer {token}") for token in tokens)

@@ -148,7 +148,7 @@ test('a backup', LONG, async () => {
   const [before, uploads] = [link.bytes, [] as string[]];
   page.on('request', (request) => /\/(content|uploads)\b/.test(request.url()) && uploads.push(request.url()));
   await page.getByLabel('Photos to back up').setInputFiles(paths);
-  await page.getByText('20 files skipped as duplicates').waitFor();
+  await page.getByText('Duplicates skipped: 20').waitFor();
   await sleep(SETTLE_MS);
   report(
     'a second backup of 6 MB uploads',

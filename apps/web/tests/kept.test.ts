@@ -1,6 +1,7 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { expectAccessible, pageErrors, screenshot } from './support/browser';
+import { expectAccessible, pageErrors, screenshot, signIn } from './support/browser';
 import { pdf } from './support/pdf';
 import { openInstalled, PHONE } from './support/phone';
 import { heic, png, wav } from './support/samples';
@@ -83,6 +84,10 @@ test('a copy follows edits and renames, and goes when access does', async () => 
   await page.reload();
   await page.getByText('It was deleted, or is no longer shared with you.').waitFor();
   await expect.poll(copyCount).toBe(0);
+  const seen = await page.evaluate(async () =>
+    (await (await caches.open('seen')).keys()).map(({ url }) => url),
+  );
+  expect(seen.filter((url) => /Rules|Laws/.test(url))).toEqual([]);
 });
 
 test('copies are deleted on request, and when the device is signed out from elsewhere', async () => {
@@ -112,4 +117,87 @@ test('a file that does not fit is refused, and is not shown as available', async
   await page.getByText('Free some space on this device.').waitFor();
   await page.goto('/offline');
   await page.getByText('Not downloaded').waitFor();
+});
+
+test('copies open while the connection hangs, and after a proxy has answered in the place of the app', async () => {
+  const { api, home } = await cluster.addPerson('ann');
+  await home.mkdir('/Trip');
+  await home.write('/Trip/plan.txt', 'leave at dawn');
+  await openInstalled(page, api);
+  await keepOffline('Trip');
+  await page.getByText('Available offline: “Trip”').waitFor();
+  const openPlan = async () => {
+    await page.goto('/offline');
+    await link(/Trip/).tap();
+    await link('plan.txt').tap();
+    await page.getByText('leave at dawn').waitFor();
+  };
+  const context = page.context();
+  await context.routeWebSocket(/./, () => undefined);
+  await context.route('**', () => undefined);
+  await openPlan();
+
+  await context.route('**', (route) =>
+    route.fulfill({ status: 404, contentType: 'text/plain', body: 'ask the proxy' }),
+  );
+  await page.goto('/offline');
+  await expect
+    .poll(() => page.evaluate(async () => (await caches.match('/intercepted')) !== undefined))
+    .toBe(true);
+  await page.reload();
+  await page.getByText('ask the proxy').waitFor();
+  await context.route('**', (route) => route.abort());
+  await openPlan();
+  expect(pageErrors.splice(0).filter((each) => !each.includes('Failed to fetch'))).toEqual([]);
+});
+
+test('what a restore of the server has lost is uploaded again, even if it signed the device out', async () => {
+  const server = await startOwnCluster();
+  const { api, home } = await cluster.addPerson('ann');
+  await home.mkdir('/Docs');
+  await home.write('/Docs/old.txt', 'old');
+  await cluster.program.run(['admin', 'backup', 'create', 'backup']);
+  await home.mkdir('/Docs/New');
+  await home.write('/Docs/New/late.txt', 'the only copy');
+  await page.goto('/files');
+  await signIn(page, 'ann');
+  await page.waitForFunction(() => navigator.serviceWorker.controller !== null);
+  await keepOffline('Docs');
+  await page.getByText('Available offline: “Docs”').waitFor();
+  await page.goto('about:blank');
+  await server.stop();
+  rmSync(join(server.access.directory, 'cloudsync-data/meta'), { recursive: true });
+  await cluster.program.run(['admin', 'backup', 'restore', 'backup', '--data', 'cloudsync-data']);
+  await server.start();
+
+  await page.goto('/files');
+  await signIn(page, 'ann');
+  await page.getByText('What it had lost (1 file) is now in “Recovered offline files”.').waitFor();
+  expect(
+    await api
+      .send('GET', '/content?path=/Recovered offline files/Docs/New/late.txt')
+      .then((got) => got.text()),
+  ).toBe('the only copy');
+  await expect.poll(copyCount).toBe(1);
+});
+
+test('signing out removes the copies even without a connection, and covers other tabs', async () => {
+  const { api, home } = await cluster.addPerson('ann', { name: 'Ann Lee' });
+  await home.write('/a.txt', 'a');
+  await openInstalled(page, api);
+  await keepOffline('a.txt');
+  await page.getByText('Available offline: “a.txt”').waitFor();
+  const other = await page.context().newPage();
+  await other.goto('/files');
+  await other.getByRole('row', { name: 'a.txt' }).waitFor();
+  const signOut = async () => {
+    await page.getByRole('button', { name: /Ann Lee/ }).tap();
+    await page.getByRole('menuitem', { name: 'Sign out' }).tap();
+  };
+  await page.route('**/session', (route) => route.abort(), { times: 1 });
+  await signOut();
+  await page.getByText('Your offline files were removed, but you are still signed in.').waitFor();
+  expect(await copyCount()).toBe(0);
+  await signOut();
+  await other.getByRole('button', { name: 'Sign in' }).waitFor();
 });

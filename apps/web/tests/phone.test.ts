@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import type { WebSocket } from 'playwright-core';
 import { expect, test } from 'vitest';
-import { expectAccessible, screenshot } from './support/browser';
+import { expectAccessible, pageErrors, screenshot } from './support/browser';
 import { openInstalled, PHONE, setHidden, touch } from './support/phone';
 import { dated, png } from './support/samples';
 import { cluster, page, reopen, setUpStage } from './support/stage';
@@ -136,4 +136,16 @@ test('the data saver loads a small rendering of the open picture and nothing els
   await picture.waitFor();
   expect(await picture.evaluate((image: HTMLImageElement) => image.naturalWidth)).toBe(1024);
   expect(asked).toEqual(['/thumbnail?path=%2Fa']);
+});
+
+test('a page from before an upgrade reloads once when a part of it is gone', async () => {
+  await reopen({ ...PHONE, serviceWorkers: 'block' });
+  const { api, home } = await cluster.addPerson('ann');
+  await home.write('/a.png', png(60, 40));
+  await api.lendTo(page);
+  await page.route('**/assets/PreviewView-*.js', (route) => route.fulfill({ status: 404 }), { times: 1 });
+  await page.goto('/files');
+  await page.getByRole('link', { name: 'a.png' }).tap();
+  await page.getByRole('img', { name: 'a.png' }).waitFor();
+  expect(pageErrors.splice(0).filter((each) => !each.includes('dynamically imported'))).toEqual([]);
 });

@@ -58,6 +58,10 @@ test('the timeline is ordered by date taken, and is moved through by month, pinc
   await expect.poll(side).toBe(65);
 
   await page.getByLabel('Go to month').selectOption('January 2009');
+  await tile('oldest.png').waitFor();
+  await tile('Files').tap();
+  await page.getByRole('row', { name: 'Many' }).waitFor();
+  await page.goBack();
   await tile('oldest.png').tap();
   await page.getByRole('button', { name: 'More file options' }).tap();
   await page.getByRole('menuitem', { name: 'Delete' }).tap();
@@ -86,7 +90,7 @@ test('a backup skips what is stored under any name, and keeps a new photo with a
     'IMG_6.png': edited,
   };
   await choose(roll);
-  await page.getByText('2 files new · 4 files skipped as duplicates').waitFor();
+  await page.getByText('New: 2 · Duplicates skipped: 4').waitFor();
   await page.getByText('2 files uploaded').waitFor();
   await screenshot(page, 'backup');
   expect(await home.names('/Photos')).toEqual(['IMG_4 (2).png', 'IMG_4.png', 'IMG_6.png']);
@@ -96,7 +100,7 @@ test('a backup skips what is stored under any name, and keeps a new photo with a
   const uploads: string[] = [];
   page.on('request', (request) => /\/(content|uploads)\b/.test(request.url()) && uploads.push(request.url()));
   await choose(roll);
-  await page.getByText('6 files skipped as duplicates').waitFor();
+  await page.getByText('Duplicates skipped: 6').waitFor();
   expect(uploads).toEqual([]);
 });
 
@@ -113,4 +117,26 @@ test('a viewer sees the timeline of a shared folder, without a backup into it', 
   expect(await page.getByRole('button', { name: 'Back up photos' }).count()).toBe(0);
   await tile('beach.png').tap();
   await page.getByRole('img', { name: 'beach.png' }).waitFor();
+});
+
+test('a backup into an album adds a photo that is stored elsewhere', async () => {
+  const { api, home } = await cluster.addPerson('ann');
+  await home.mkdir('/Album');
+  await home.write('/a.png', photo('2024-01-01'));
+  await waitForDates(api);
+  await openInstalled(page, api, '/photos/files/Album');
+  await choose({ 'a.png': photo('2024-01-01') });
+  await page.getByText('1 file uploaded').waitFor();
+  expect(await home.names('/Album')).toEqual(['a.png']);
+});
+
+test('a backup that the closing of the app interrupts is reported at the next start', async () => {
+  await openInstalled(page, (await cluster.addPerson('ann')).api, '/photos');
+  await page.route('**/photos/stored', (route) => route.abort());
+  await choose({ 'a.png': photo('2024-01-01'), 'b.png': photo('2024-01-02') });
+  await page.getByText('2 files left to check').waitFor();
+  const next = await page.context().newPage();
+  await page.close();
+  await next.goto('/files');
+  await next.getByText('2 files not backed up: choose them again').waitFor();
 });

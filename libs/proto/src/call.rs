@@ -348,7 +348,7 @@ calls! {
 
     ListPictures = 390, None => pictures::ListPictures => pictures::PicturePage;
     FindCopies = 391, None => pictures::FindCopies => Vec<Option<search::SearchHit>>;
-    QueryPictures = 392, None => pictures::QueryPictures => pictures::Timeline<pictures::IndexedFile>;
+    QueryPictures = 392, None => pictures::QueryPictures => pictures::PictureTimeline<pictures::IndexedFile>;
     QueryCopies = 393, None => pictures::QueryCopies => Vec<(u32, pictures::IndexedFile)>;
 }
 

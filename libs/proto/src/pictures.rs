@@ -35,7 +35,7 @@ pub struct ListPictures {
 /// A calendar month.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct YearMonth {
-    /// The year.
+    /// In the Gregorian calendar.
     pub year: i32,
     /// 1 to 12.
     pub month: u8,
@@ -43,7 +43,7 @@ pub struct YearMonth {
 
 /// A range of pictures and the shape of the whole timeline.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Timeline<Picture> {
+pub struct PictureTimeline<Picture> {
     /// The number of pictures in each month, newest first.
     pub months: Vec<(YearMonth, u32)>,
     /// The requested range, each with its local time in seconds since 1970.
@@ -53,7 +53,7 @@ pub struct Timeline<Picture> {
 }
 
 /// Response to [`ListPictures`]. `None` stands for a picture that has gone since it was indexed.
-pub type PicturePage = Timeline<Option<SearchHit>>;
+pub type PicturePage = PictureTimeline<Option<SearchHit>>;
 
 /// Looks for a readable file with each content. The response is in request order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

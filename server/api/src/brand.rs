@@ -53,13 +53,20 @@ pub struct SiteDetails {
     has_logo: bool,
     /// Whether passwords can be reset and addresses confirmed by email.
     can_send_mail: bool,
+    /// Changes when the cluster is restored from a backup.
+    history: String,
 }
 
 /// Describes this service.
 #[utoipa::path(get, path = "/site", tag = "session", responses((status = 200, body = SiteDetails), Problem))]
 pub async fn show(State(app): State<Arc<App>>) -> Json<SiteDetails> {
     let Brand { name, logo } = &app.config.brand;
-    Json(SiteDetails { name: name.clone(), has_logo: logo.is_some(), can_send_mail: app.mail().is_some() })
+    Json(SiteDetails {
+        name: name.clone(),
+        has_logo: logo.is_some(),
+        can_send_mail: app.mail().is_some(),
+        history: app.config.cluster.map().epoch.history().to_string(),
+    })
 }
 
 /// Returns the organisation's logo.

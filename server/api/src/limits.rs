@@ -36,6 +36,8 @@ pub const WEB_HIT_COUNT_DEFAULT: u32 = 20;
 pub const WEB_PLACEHOLDER_TIMEOUT: Duration = Duration::from_millis(30);
 /// Maximum number of entries in an unpaginated folder listing. At 40 bytes each, any browser can handle it.
 pub const WEB_WHOLE_FOLDER_COUNT_MAX: u64 = 200_000;
+/// How many numbered copies of a name a photo backup looks at. The web app makes no more.
+pub const WEB_NAMESAKE_COUNT_MAX: u64 = 100;
 /// Maximum number of chunks listed per response: 1 MiB of JSON.
 pub const WEB_PIECE_COUNT_MAX: usize = 10_000;
 /// How long an unused browser stays signed in.

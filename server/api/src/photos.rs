@@ -8,13 +8,13 @@ use proto::pictures::{PICTURE_COUNT_MAX, PictureRange, YearMonth};
 use proto::search::SearchHit;
 use serde::{Deserialize, Serialize};
 use types::limits::CHUNK_SIZE_MAX;
-use types::{ChunkId, ErrorKind, Name, NamespaceId, Path};
+use types::{ChunkId, ErrorKind, Name, NamespaceId, Path, numbered};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::content::pieces::Piece;
 use crate::entries::Entry;
 use crate::input::{JsonBody, QueryParams};
-use crate::limits::{WEB_ENTRY_COUNT_DEFAULT, WEB_LOOKUP_IN_FLIGHT_MAX};
+use crate::limits::{WEB_ENTRY_COUNT_DEFAULT, WEB_LOOKUP_IN_FLIGHT_MAX, WEB_NAMESAKE_COUNT_MAX};
 use crate::place::read_path;
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
@@ -111,6 +111,9 @@ pub struct PhotoCheck {
     path: String,
     /// Up to 1000.
     files: Vec<LocalPhoto>,
+    /// Copies in other folders do not count.
+    #[serde(default)]
+    only_here: bool,
 }
 
 /// A file that is described by its chunks.
@@ -128,7 +131,7 @@ pub struct StoredPhotos {
     stored: Vec<bool>,
 }
 
-/// Says which files are stored already: in the folder under their name, or anywhere in your own files under any name
+/// Says which files are stored already: in the folder under their name or a numbered one, or anywhere in your own files under any name
 /// with the same extension. The second needs the search index.
 #[utoipa::path(
     post, path = "/photos/stored", tag = "files", request_body = PhotoCheck,
@@ -140,22 +143,34 @@ pub async fn check(visitor: Visitor, JsonBody(check): JsonBody<PhotoCheck>) -> R
     }
     let files = check.files.iter().map(|file| Ok((file.name.clone(), content_of(&file.pieces)?)));
     let files = files.collect::<Result<Vec<_>>>()?;
-    // Without the index a photo may be stored twice, which is better than no backup.
-    let copies = visitor.cluster.find_copies(visitor.home, files.clone()).await.unwrap_or_default();
+    let copies = match check.only_here {
+        true => Vec::new(),
+        // Without the index a photo may be stored twice, which is better than no backup.
+        false => visitor.cluster.find_copies(visitor.home, files.clone()).await.unwrap_or_default(),
+    };
     let (visitor, check, copies) = (&visitor, &check, &copies);
     let is_stored = |(at, (name, content)): (usize, (String, ChunkId))| async move {
         if copies.get(at).is_some_and(Option::is_some) {
             return Ok(true);
         }
-        let Ok(name) = Name::parse(&name) else { return Ok(false) };
-        is_at(visitor, check.ns.as_deref(), &Path::parse(&check.path)?.join(name)?, content).await
+        for name in [name.clone()]
+            .into_iter()
+            .chain((2..=WEB_NAMESAKE_COUNT_MAX).map(|number| numbered(&name, number)))
+        {
+            let Ok(name) = Name::parse(&name) else { break };
+            match content_at(visitor, check.ns.as_deref(), &Path::parse(&check.path)?.join(name)?).await? {
+                Some(found) if found != content => {}
+                found => return Ok(found.is_some()),
+            }
+        }
+        Ok::<_, Problem>(false)
     };
     let stored =
         stream::iter(files.into_iter().enumerate()).map(is_stored).buffered(WEB_LOOKUP_IN_FLIGHT_MAX);
     Ok(Json(StoredPhotos { stored: stored.try_collect().await? }))
 }
 
-async fn is_at(visitor: &Visitor, ns: Option<&str>, path: &Path, content: ChunkId) -> Result<bool> {
+async fn content_at(visitor: &Visitor, ns: Option<&str>, path: &Path) -> Result<Option<ChunkId>> {
     let space = visitor.space(visitor.namespace(ns)?);
     let stat = async {
         let (namespace, path) = space.namespace.follow(path).await?;
@@ -163,8 +178,8 @@ async fn is_at(visitor: &Visitor, ns: Option<&str>, path: &Path, content: ChunkI
     };
     match stat.await {
         // Somebody who may only add files learns nothing.
-        Err(e) if [ErrorKind::NotFound, ErrorKind::Denied].contains(&e.kind()) => Ok(false),
-        entry => Ok(entry?.is_some_and(|entry| !entry.is_dir() && entry.content_root == content)),
+        Err(e) if [ErrorKind::NotFound, ErrorKind::Denied].contains(&e.kind()) => Ok(None),
+        entry => Ok(entry?.map(|entry| entry.content_root)),
     }
 }
 

@@ -20,6 +20,7 @@ pub use confinement::{can_confine_files, landlock_abi};
 pub use decode::extract_in_process;
 pub use formats::{has_text, has_thumbnail, is_slow, ranges};
 pub use job::{ExtractError, Extracted, Extractor, Input, Taken, Task, Thumbnail};
+pub use picture::date_in_name;
 pub use sandbox::Sandbox;
 pub use tools::{EXTERNAL_TOOLS, ExternalTool};
 pub use worker::{WORKER_COMMAND, run_worker};

@@ -2,6 +2,7 @@
 
 mod bitmap;
 mod converted;
+mod date_in_name;
 mod jpeg;
 mod raster;
 mod raw;
@@ -16,6 +17,7 @@ use crate::job::{ExtractError, Input, Thumbnail};
 use crate::limits::SIDE_MAX;
 use bitmap::Bitmap;
 pub(crate) use converted::prepare_output_links;
+pub use date_in_name::date_in_name;
 
 pub(crate) fn thumbnail(input: &Input, side: u32) -> Result<Thumbnail, ExtractError> {
     if !(1..=SIDE_MAX).contains(&side) {

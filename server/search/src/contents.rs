@@ -36,7 +36,7 @@ pub struct ContentFields {
     pub words: Field,
     pub stems: Field,
     pub stored: Field,
-    /// A [`DateColumn`].
+    /// When a picture was taken, encoded as a [`DateColumn`].
     pub taken: Field,
 }
 

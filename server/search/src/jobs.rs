@@ -240,7 +240,8 @@ impl Jobs {
         // The words and their stems each take about as much as the text.
         let kib = (text.len() / 512 + 1).min(PENDING_TEXT_KIB_MAX as usize) as u32;
         let _permit = self.pending_text.clone().acquire_many_owned(kib).await.ok();
-        let (file, date) = (file.clone(), DateColumn::new(taken));
+        let (file, date) =
+            (file.clone(), DateColumn::new(taken.or_else(|| extract::date_in_name(&file.name))));
         let document =
             Some(blocking(move || Ok(contents::document(&file, &text, placeholder, date, failure))).await?);
         bucket.update(|state| {

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use extract::Taken;
-use proto::pictures::{IndexedFile, PictureRange, Timeline, YearMonth};
+use proto::pictures::{IndexedFile, PictureRange, PictureTimeline, YearMonth};
 use proto::search::{FileCategory, IndexProgress, SearchFilter};
 use tantivy::Searcher;
 use time::OffsetDateTime;
@@ -47,7 +47,7 @@ pub fn timeline(
     views: &[BucketView],
     range: PictureRange,
     progress: IndexProgress,
-) -> Result<Timeline<IndexedFile>> {
+) -> Result<PictureTimeline<IndexedFile>> {
     let mut pictures = Vec::new();
     for view in views {
         add_pictures(&mut pictures, view, i64::from(range.utc_offset) * 60)?;
@@ -55,7 +55,7 @@ pub fn timeline(
     let mut days = BTreeMap::<i64, u32>::new();
     pictures.iter().for_each(|(time, _)| *days.entry(time.div_euclid(DAY)).or_default() += 1);
     let months = sum_months(days.into_iter().map(|(day, count)| (month_of(day), count)));
-    Ok(Timeline { months, pictures: cut(pictures, range), progress })
+    Ok(PictureTimeline { months, pictures: cut(pictures, range), progress })
 }
 
 /// Adds up the counts of each month, newest first.

@@ -1,6 +1,6 @@
 import type { Place } from '../places/place';
 import { callApi } from './request';
-import type { LocalPhoto, PhotoPage } from './schema';
+import type { PhotoCheck, PhotoPage } from './schema';
 
 export function fetchPhotos(
   folder: Place,
@@ -18,11 +18,7 @@ export function fetchPhotos(
   return callApi('get', '/photos', { params: { query }, signal });
 }
 
-/** For each file, whether it is in the folder or elsewhere among the user's files. */
-export async function checkStored(
-  { ns, path }: Place,
-  files: LocalPhoto[],
-  signal: AbortSignal,
-): Promise<boolean[]> {
-  return (await callApi('post', '/photos/stored', { body: { ns, path, files }, signal })).stored;
+/** For each file, whether it needs no upload. */
+export async function checkStored(body: PhotoCheck, signal: AbortSignal): Promise<boolean[]> {
+  return (await callApi('post', '/photos/stored', { body, signal })).stored;
 }

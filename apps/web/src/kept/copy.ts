@@ -4,6 +4,9 @@ export const KEPT_CACHE = 'kept';
 /** Marks the URL of a file that may have a copy. The service worker leaves all other content alone. */
 export const KEPT_PARAMETER = 'kept';
 
+/** How long the server may be silent before a copy is used. */
+export const PATIENCE_MS = 3000;
+
 const INDEX_PREFIX = '/kept/index/';
 
 /** What the service worker needs to know of a listed entry. */

@@ -33,7 +33,7 @@ export async function locate({ id, place }: KeptItem): Promise<[Place, Details] 
   return there && [place, there];
 }
 
-function ignoreMissing(error: unknown): undefined {
+export function ignoreMissing(error: unknown): undefined {
   if (!['not_found', 'denied'].includes(toProblem(error).code)) throw error;
   return undefined;
 }

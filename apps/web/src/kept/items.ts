@@ -11,8 +11,8 @@ export interface KeptItem {
   place: Place;
   name: string;
   kind: Kind;
-  /** Set while a complete copy is stored. `checked` is when it last equalled the server's. */
-  copy?: { size: number; fileCount: number; checked: number } | undefined;
+  /** Set while a complete copy is stored. `checked` is when it last equalled the server's, and `history` was the site's then. */
+  copy?: { size: number; fileCount: number; checked: number; history: string } | undefined;
   /** Why the last update failed. */
   problem?: string | undefined;
 }

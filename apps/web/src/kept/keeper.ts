@@ -1,6 +1,7 @@
 /** Adds, updates and removes the items that are kept offline. One tab at a time changes the copies. */
 import { offline, toProblem } from '../api/problem';
 import type { Entry } from '../api/schema';
+import { fetchSite } from '../api/site';
 import { BASE } from '../places/base';
 import { nameOf, type Place } from '../places/place';
 import { Store } from '../state/store';
@@ -8,6 +9,7 @@ import { t } from '../words/words';
 import { contentKey, indexKey, KEPT_CACHE, LIST_KEY, readIndex, type KeptPlace } from './copy';
 import { download, filesOf, locate } from './download';
 import { changeItem, changeItems, keptItems, type KeptItem } from './items';
+import { rescue } from './rescue';
 
 /** Service workers need HTTPS, and private windows may lack them. */
 export const canKeep = 'serviceWorker' in navigator && 'caches' in window && 'locks' in navigator;
@@ -33,9 +35,12 @@ export async function stopKeeping(ids: readonly string[]) {
   await exclusively(sweep);
 }
 
-/** Deletes all copies. The items stay, and are downloaded again. */
+/** Deletes all copies, unless a restored server may need them. The items stay, and are downloaded again. */
 export async function dropCopies() {
   if (!canKeep) return;
+  const histories = keptItems.get().flatMap(({ copy }) => copy?.history ?? []);
+  const now = histories.length > 0 && (await fetchSite()).history;
+  if (histories.some((history) => history !== now)) return;
   for (const control of running.values()) control.abort();
   await navigator.locks.request(KEPT_CACHE, async () => {
     await caches.delete(KEPT_CACHE);
@@ -65,6 +70,8 @@ async function updateItem(cache: Cache, item: KeptItem): Promise<boolean> {
   const onProgress = (done: number, total: number) => progress.set({ id, done, total });
   running.set(id, control);
   try {
+    const { history } = await fetchSite();
+    if (item.copy && item.copy.history !== history) await rescue(cache, item, control.signal);
     const found = await locate(item);
     if (found === undefined) {
       await cache.delete(indexKey(id));
@@ -79,6 +86,7 @@ async function updateItem(cache: Cache, item: KeptItem): Promise<boolean> {
       size: files.reduce((sum, [, { size }]) => sum + size, 0),
       fileCount: files.length,
       checked,
+      history,
     };
     changeItem(id, { place, name: nameOf(place) || item.name, kind: details.kind, copy, problem: undefined });
     await writeList(cache);

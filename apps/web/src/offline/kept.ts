@@ -5,15 +5,33 @@ import {
   KEPT_CACHE,
   KEPT_PARAMETER,
   LIST_KEY,
+  PATIENCE_MS,
   readIndex,
   type KeptPlace,
 } from '../kept/copy';
 
-/** Serves a file's content or rendering. */
-export async function serveKept(request: Request, endpoint: string): Promise<Response> {
-  const response = await fetch(request).catch(() => undefined);
-  if (response && isServersAnswer(response)) return response;
-  return (await findKept(request, endpoint)) ?? response ?? Response.error();
+/** Whether the server's last answer took too long. Then copies are served at once, until one is in time. */
+let isSilent = false;
+
+/** The server's answer, or the copy if that fails or takes too long. */
+export async function orKept(
+  fresh: Promise<Response>,
+  request: Request,
+  endpoint: string,
+): Promise<Response> {
+  const answered = fresh.then(isServersAnswer, () => false);
+  const late = new Promise<'late'>((done) => setTimeout(done, PATIENCE_MS, 'late'));
+  const outcome = Promise.race([answered, late]).then((first) => {
+    isSilent = first === 'late';
+    return first === true;
+  });
+  if (!isSilent && (await outcome)) return fresh;
+  return (await findKept(request, endpoint).catch(() => undefined)) ?? fresh;
+}
+
+export function placeOf({ url }: Request): { ns: string | undefined; path: string } {
+  const query = new URL(url).searchParams;
+  return { ns: query.get('ns') ?? undefined, path: query.get('path') ?? '/' };
 }
 
 export function isKeptAddress(url: URL): boolean {
@@ -25,11 +43,11 @@ export function isServersAnswer({ status }: Response): boolean {
   return status < 502;
 }
 
-export async function findKept(request: Request, endpoint: string): Promise<Response | undefined> {
+async function findKept(request: Request, endpoint: string): Promise<Response | undefined> {
   if (!(await caches.has(KEPT_CACHE))) return undefined;
   const cache = await caches.open(KEPT_CACHE);
   const query = new URL(request.url).searchParams;
-  const [ns, path] = [query.get('ns') ?? undefined, query.get('path') ?? '/'];
+  const { ns, path } = placeOf(request);
   const places = ((await (await cache.match(LIST_KEY))?.json()) ?? []) as KeptPlace[];
   for (const { key } of places.filter((place) => covers(place, ns, path))) {
     const index = await readIndex(cache, key);

@@ -2,8 +2,9 @@
  * The service worker. Caches the app and its responses, so that it starts at once and opens offline with the
  * last seen data. Also receives files shared by other apps.
  */
+import { covers } from '../kept/copy';
 import { BASE } from './base';
-import { findKept, isKeptAddress, isServersAnswer, serveKept } from './kept';
+import { isKeptAddress, isServersAnswer, orKept, placeOf } from './kept';
 import './notifications';
 import './uploads';
 
@@ -24,10 +25,12 @@ const CACHED_ENDPOINTS = /^\/api\/v1\/(site|session|entries|entry|marks|shared|t
 /** The pages that an installed app starts with. They do not wait for the network. */
 const START_PAGES = /^\/(files|photos|offline)?\/?$/;
 const SHELL = `${BASE}/`;
+/** Cached while something else answers in the app's place, such as a proxy with a sign-in of its own. */
+const INTERCEPTED = '/intercepted';
 
 worker.addEventListener('install', (event) => {
   // The page that has installed this worker did not pass through it.
-  event.waitUntil(Promise.allSettled([worker.skipWaiting(), fetch(SHELL).then(storeAppShell)]));
+  event.waitUntil(Promise.all([worker.skipWaiting(), updateAppShell()]));
 });
 worker.addEventListener('activate', (event) => {
   event.waitUntil(worker.clients.claim());
@@ -44,7 +47,7 @@ worker.addEventListener('fetch', (event) => {
   if (path.startsWith('/assets/')) event.respondWith(serveAsset(request));
   else if (CACHED_ENDPOINTS.test(path)) event.respondWith(serveApi(request, endpoint));
   else if (path.startsWith('/api/') && isKeptAddress(url) && request.mode !== 'navigate')
-    event.respondWith(serveKept(request, endpoint));
+    event.respondWith(orKept(fetch(request), request, endpoint));
   // A download is a navigation too. Firefox breaks it off when it stops an idle worker that it passes through.
   else if (request.mode === 'navigate' && !path.startsWith('/api/'))
     event.respondWith(serveAppShell(event, START_PAGES.test(path)));
@@ -61,57 +64,59 @@ async function serveAsset(request: Request): Promise<Response> {
 
 /** Serves the app shell, which all views share. After a start from the cache, a new release shows at the next one. */
 async function serveAppShell(event: FetchEvent, isStart: boolean): Promise<Response> {
-  const fresh = fetch(event.request);
-  event.waitUntil(fresh.then((response) => storeAppShell(response, isStart)).catch(() => undefined));
   const cached = await withCache(APP_CACHE, (cache) => cache.match(SHELL, { ignoreVary: true }));
-  if (cached === undefined) return fresh;
-  return isStart
-    ? cached
-    : fresh.then(
-        (response) => (isServersAnswer(response) ? response : cached),
-        () => cached,
-      );
+  const isIntercepted = (await withCache(APP_CACHE, (cache) => cache.match(INTERCEPTED))) !== undefined;
+  event.waitUntil(updateAppShell());
+  if (cached === undefined) return fetch(event.request);
+  if (isStart && !isIntercepted) return cached;
+  const response = await fetch(event.request).catch(() => undefined);
+  return response && isServersAnswer(response) ? response : cached;
 }
 
 /** Stores the files that the shell needs before the shell itself, so that it always starts. */
-async function storeAppShell(response: Response, isStart = false) {
-  if (!response.ok || !response.headers.get('Content-Type')?.startsWith('text/html')) {
-    // A proxy wants a sign-in of its own, which the next start must show.
-    if (isStart && isServersAnswer(response))
-      await withCache(APP_CACHE, (cache) => cache.delete(SHELL, { ignoreVary: true }));
-    return;
-  }
-  const [shell, text] = [response.clone(), await response.clone().text()];
-  const assets = Array.from(text.matchAll(/"([^"]*\/assets\/[^"]+)"/g), ([, path = '']) => new Request(path));
-  const stored = await Promise.all(assets.map(serveAsset));
-  if (stored.length > 0 && stored.every(({ ok }) => ok))
-    await withCache(APP_CACHE, (cache) => cache.put(SHELL, shell));
+async function updateAppShell() {
+  const response = await fetch(SHELL, { redirect: 'manual' }).catch(() => undefined);
+  if (response === undefined || !isServersAnswer(response)) return;
+  await withCache(APP_CACHE, async (cache) => {
+    const text = response.ok ? await response.clone().text() : '';
+    const assets = Array.from(
+      text.matchAll(/"(\/[^"]*assets\/[^"]+)"/g),
+      ([, path = '']) => new Request(path),
+    );
+    if (assets.length === 0) return cache.put(INTERCEPTED, new Response());
+    await cache.delete(INTERCEPTED);
+    if ((await Promise.all(assets.map(serveAsset))).every(({ ok }) => ok)) await cache.put(SHELL, response);
+  });
 }
 
 async function serveApi(request: Request, endpoint: string): Promise<Response> {
-  const findCopy = async () => {
-    const kept = endpoint.startsWith('entr')
-      ? await findKept(request, endpoint).catch(() => undefined)
-      : undefined;
-    return kept ?? withCache(API_CACHE, (cache) => cache.match(request));
-  };
-  let response: Response;
-  try {
-    response = await fetch(request);
-  } catch (error) {
-    const copy = await findCopy();
-    if (copy === undefined) throw error;
-    return copy;
-  }
-  const size = Number(response.headers.get('Content-Length') ?? 0);
-  if (response.ok && size <= RESPONSE_SIZE_MAX) {
-    await store(API_CACHE, request, response, RESPONSE_COUNT_MAX);
-  } else if (response.status === 401 || response.status === 403) {
-    await withCache(API_CACHE, (cache) => cache.delete(request));
-  } else if (response.status === 502 || response.status === 504) {
-    return (await findCopy()) ?? response;
-  }
-  return response;
+  const fresh = fetch(request).then(async (response) => {
+    const size = Number(response.headers.get('Content-Length') ?? 0);
+    if (response.ok && size <= RESPONSE_SIZE_MAX)
+      await store(API_CACHE, request, response, RESPONSE_COUNT_MAX);
+    else if (isRefusal(response)) await forget(request, endpoint);
+    return response;
+  });
+  const answer = endpoint.startsWith('entr') ? orKept(fresh, request, endpoint) : fresh;
+  const response = await answer.catch(() => undefined);
+  if (response && response.status !== 502 && response.status !== 504) return response;
+  return (await withCache(API_CACHE, (cache) => cache.match(request))) ?? answer;
+}
+
+function isRefusal({ status, headers }: Response): boolean {
+  return [401, 403, 404].includes(status) && headers.get('Content-Type') === 'application/problem+json';
+}
+
+/** Removes a response, and for a file or folder all that was seen in it. */
+function forget(request: Request, endpoint: string) {
+  return withCache(API_CACHE, async (cache) => {
+    const isInside = (other: Request) => {
+      const { ns, path } = placeOf(other);
+      return other.url.includes('path=') && covers(placeOf(request), ns, path);
+    };
+    const gone = endpoint.startsWith('entr') ? (await cache.keys()).filter(isInside) : [request];
+    await Promise.all(gone.map((each) => cache.delete(each)));
+  });
 }
 
 /** Caches a response, evicting the oldest entries. */

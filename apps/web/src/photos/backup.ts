@@ -2,23 +2,10 @@
 import { checkStored } from '../api/photos';
 import { toProblem } from '../api/problem';
 import type { Piece } from '../api/schema';
-import { childOf, type Place } from '../places/place';
-import { Store } from '../state/store';
+import { childOf, HOME, isSame, type Place } from '../places/place';
 import { isUnfinished, type UploadQueue } from '../upload/queue';
 import { t } from '../words/words';
-
-export interface Backup {
-  total: number;
-  /** Stored already, on their way, or chosen twice. */
-  skipped: number;
-  queued: number;
-  /** Set while photos are being checked. */
-  stop?: (() => void) | undefined;
-  error?: unknown;
-}
-
-/** The latest backup, until the user dismisses it. */
-export const backup = new Store<Backup | undefined>(undefined);
+import { showBackup, type Backup } from './progress';
 
 /** Photos are checked in groups of this many files or bytes, so that uploading starts early. */
 const GROUP_COUNT_MAX = 100;
@@ -31,14 +18,19 @@ interface Hashed {
   pieces: Piece[] | null;
 }
 
-/** `names` lead from `top` to the target folder, which is created if it is missing. */
-export async function backUp(files: readonly File[], top: Place, names: string[], queue: UploadQueue) {
+/** Where the photos of the whole drive's timeline go. It is not translated, so that all devices agree. */
+const BACKUP_FOLDER = 'Photos';
+
+/** `top` is the folder whose timeline is open. Only for the whole drive do copies in other folders count. */
+export async function backUp(files: readonly File[], top: Place, queue: UploadQueue) {
+  const isWholeDrive = isSame(top, HOME);
+  const names = isWholeDrive ? [BACKUP_FOLDER] : [];
   const control = new AbortController();
   const worker = new Worker(new URL('./cut.worker.ts', import.meta.url), { type: 'module' });
   const progress: Backup = { total: files.length, skipped: 0, queued: 0, stop: () => control.abort() };
   const pending = new Set(queue.uploads.filter(isUnfinished).map(({ file }) => file && identityOf(file)));
   const contents = new Set<string>();
-  backup.set({ ...progress });
+  showBackup(progress);
   try {
     for (const group of groupsOf(files)) {
       const hashed: Hashed[] = [];
@@ -49,19 +41,19 @@ export async function backUp(files: readonly File[], top: Place, names: string[]
         if (!contents.has(content)) hashed.push({ file, pieces });
         contents.add(content);
       }
-      const missing = await leaveOutStored(childOf(top, ...names), hashed, control.signal);
+      const missing = await leaveOutStored(childOf(top, ...names), !isWholeDrive, hashed, control.signal);
       const picked = missing.map((file) => ({ names: [...names, file.name], file }));
       // Cameras reuse their names, so another photo may have this one's.
       if (picked.length > 0) queue.add(top, { files: picked, folders: [] }, 'keep-both');
       progress.queued += missing.length;
       progress.skipped += group.length - missing.length;
-      backup.set({ ...progress });
+      showBackup(progress);
     }
   } catch (error) {
     if (!control.signal.aborted) progress.error = error;
   }
   worker.terminate();
-  backup.set({ ...progress, stop: undefined });
+  showBackup({ ...progress, stop: undefined });
 }
 
 function identityOf({ name, size, lastModified }: File): string {
@@ -89,11 +81,19 @@ function hash(worker: Worker, file: File): Promise<Piece[] | null> {
 }
 
 /** Waits for a lost connection to return. */
-async function leaveOutStored(folder: Place, hashed: Hashed[], signal: AbortSignal): Promise<File[]> {
+async function leaveOutStored(
+  folder: Place,
+  isOnlyHere: boolean,
+  hashed: Hashed[],
+  signal: AbortSignal,
+): Promise<File[]> {
   const files = hashed.map(({ file, pieces }) => ({ name: file.name, pieces: pieces ?? [] }));
   for (;;) {
     try {
-      const stored = await checkStored(folder, files, signal);
+      const stored = await checkStored(
+        { ns: folder.ns, path: folder.path, files, only_here: isOnlyHere },
+        signal,
+      );
       return hashed.filter(({ pieces }, index) => pieces === null || !stored[index]).map(({ file }) => file);
     } catch (error) {
       if (signal.aborted || !toProblem(error).isTransient) throw error;

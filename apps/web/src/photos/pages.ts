@@ -2,21 +2,25 @@
 import { useQueries, useQuery, useQueryClient, type UseQueryResult } from '@tanstack/react-query';
 import { useEffect } from 'react';
 import { fetchPhotos } from '../api/photos';
+import { toProblem } from '../api/problem';
 import type { Photo, PhotoPage } from '../api/schema';
 import { useWatch } from '../live/useWatch';
 import type { Place } from '../places/place';
 import { keys } from '../state/keys';
 
 const PAGE_SIZE = 100;
-/** The index says nothing when it has caught up. A hidden page does not ask. */
+/** The index says nothing when it has caught up or is back. A hidden page does not ask. */
 const INDEXING_PERIOD_MS = 2000;
 
 function partQuery(folder: Place, offset: number, limit: number) {
   return {
     queryKey: keys.photos(folder, offset, limit),
     queryFn: ({ signal }: { signal: AbortSignal }) => fetchPhotos(folder, offset, limit, signal),
-    refetchInterval: ({ state }: { state: { data: PhotoPage | undefined } }) =>
-      typeof state.data?.indexing === 'number' && INDEXING_PERIOD_MS,
+    refetchInterval: ({
+      state: { data, error },
+    }: {
+      state: { data: PhotoPage | undefined; error: Error | null };
+    }) => (error ? toProblem(error).isTransient : typeof data?.indexing === 'number') && INDEXING_PERIOD_MS,
     staleTime: 10_000,
     gcTime: 30_000,
   };

@@ -1,7 +1,7 @@
 /** Downloads. A browser reports a refused download without a reason, or not at all, so the page asks first. */
 import { EXPORT_ADDRESS } from '../api/account';
 import { contentAddress, fetchEntry, zipRequest, type Source } from '../api/files';
-import { Problem, toProblem } from '../api/problem';
+import { Problem } from '../api/problem';
 import { USED_UP } from '../api/refusal';
 import { send } from '../api/request';
 import type { Entry } from '../api/schema';
@@ -13,13 +13,11 @@ import { notifyProblem } from './notices';
 
 /** `name` is the name to save the file under. */
 export function downloadFile(file: Place, name: string, version?: number): Promise<void> {
-  const saveCopy = async (error: unknown) => {
-    if (!isKept(file) || !toProblem(error).isTransient) throw error;
+  // The service worker chooses between the server and the copy.
+  const saveKept = async () =>
     saveBlob(name, await (await send(new Request(contentAddress(file, false, version)))).blob());
-  };
-  return deliver(file, { address: contentAddress(file, true, version, name) })
-    .catch(saveCopy)
-    .catch(notifyProblem);
+  const source = { address: contentAddress(file, true, version, name) };
+  return (isKept(file) ? saveKept() : deliver(file, source)).catch(notifyProblem);
 }
 
 /** Downloads entries of a folder as one archive, or else the whole folder. */

@@ -39,7 +39,7 @@ export async function showFirstScreen(root: HTMLElement): Promise<void> {
 export function saveFirstScreen() {
   if (!('serviceWorker' in navigator) || navigator.serviceWorker.controller === null) return;
   const list = document.querySelector('.grid.files');
-  if (list !== null && list.scrollTop > 0) return;
+  if ((list?.scrollTop ?? 0) > 0 || document.querySelector('dialog[open]') !== null) return;
   const { bottom = 0 } = list?.getBoundingClientRect() ?? {};
   const labels = Array.from(
     document.querySelectorAll('.pane-head h1, .files .entry-text > a'),

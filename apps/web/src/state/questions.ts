@@ -5,6 +5,8 @@ export interface Question {
   title: string;
   text: string;
   submit: string;
+  /** Confirming loses nothing. */
+  isHarmless?: boolean;
 }
 
 let open: (Question & { answer: (isConfirmed: boolean) => void }) | undefined;

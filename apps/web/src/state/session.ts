@@ -3,14 +3,15 @@ import { createContext, use } from 'react';
 import { fetchSession, signOut } from '../api/account';
 import type { Session } from '../api/schema';
 import { countUnsent, discardUnsent } from '../collab/unsent';
-import { changeItems } from '../kept/items';
+import { changeItems, keptItems } from '../kept/items';
 import { dropCopies } from '../kept/keeper';
+import { forgetBackup } from '../photos/progress';
 import type { View } from '../places/address';
 import { replaceView } from '../places/router';
 import { counted, t } from '../words/words';
 import { forgetFirstScreen } from './first-screen';
 import { keys } from './keys';
-import { notifyProblem } from './notices';
+import { notify, notifyProblem } from './notices';
 import { clearCachedResponses } from './offline';
 import { forgetPush } from './push';
 import { confirm } from './questions';
@@ -68,15 +69,19 @@ export function useSignOut() {
       submit: t('Sign out'),
     };
     if (unsentCount > 0 && !(await confirm(question))) return;
+    const hadCopies = keptItems.get().length > 0;
+    changeItems(() => []);
     try {
       await signOut();
     } catch (error) {
+      await forgetFiles();
+      if (hadCopies) notify(t('Your offline files were removed, but you are still signed in.'));
       notifyProblem(error);
       return;
     }
+    forgetBackup();
     void forgetPush();
     await discardUnsent(login);
-    changeItems(() => []);
     await forgetFiles();
     client.setQueryData(keys.session, null);
     client.removeQueries({ predicate: isUserQuery });

@@ -7,7 +7,7 @@ import { Dialog } from './Dialog';
 export function Confirmation() {
   const question = useQuestion();
   if (question === undefined) return null;
-  const { title, text, submit, answer } = question;
+  const { title, text, submit, isHarmless, answer } = question;
   return (
     <Dialog title={title} onClose={() => answer(false)}>
       <p>{text}</p>
@@ -15,7 +15,7 @@ export function Confirmation() {
         <Button onClick={() => answer(false)} data-first>
           {t('Cancel')}
         </Button>
-        <Button variant="danger" onClick={() => answer(true)}>
+        <Button variant={isHarmless ? 'main' : 'danger'} onClick={() => answer(true)}>
           {submit}
         </Button>
       </div>

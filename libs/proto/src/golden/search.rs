@@ -10,7 +10,7 @@ use crate::indexing::{
     VisibleNamespace,
 };
 use crate::pictures::{
-    FindCopies, ListPictures, PictureRange, QueryCopies, QueryPictures, Timeline, YearMonth,
+    FindCopies, ListPictures, PictureRange, PictureTimeline, QueryCopies, QueryPictures, YearMonth,
 };
 use crate::search::{
     ClusterJobs, ControlJobs, FailedJob, FetchPlaceholders, FetchThumbnail, FileCategory, IndexProgress,
@@ -159,7 +159,10 @@ fn pictures() {
         hex("list_pictures", &ListPictures { namespace, folder, range }),
         hex("find_copies", &FindCopies { namespace, files: files.clone() }),
         hex("query_pictures", &QueryPictures { scopes: scopes.clone(), range }),
-        hex("timeline", &Timeline { months, pictures: vec![(-1, (namespace, INODE))], progress: PROGRESS }),
+        hex(
+            "timeline",
+            &PictureTimeline { months, pictures: vec![(-1, (namespace, INODE))], progress: PROGRESS },
+        ),
         hex("query_copies", &QueryCopies { scopes, files }),
     ];
     expect![[r#"

@@ -13,9 +13,14 @@ use crate::job::{Input, Taken};
 const QUICKTIME_EPOCH: i64 = 2_082_844_800;
 /// Where a container that the EXIF reader does not know keeps its EXIF data.
 const SEARCHED_SIZE_MAX: usize = 1 << 20;
-/// `DateTimeOriginal`, then `DateTimeDigitized`. Canon's CR3 has them at the top level.
-const DATE_TAGS: [Tag; 4] =
-    [Tag::DateTimeOriginal, Tag(Context::Tiff, 0x9003), Tag::DateTimeDigitized, Tag(Context::Tiff, 0x9004)];
+/// In order of preference. Canon's CR3 has the first two at the top level, and old cameras have only the last.
+const DATE_TAGS: [Tag; 5] = [
+    Tag::DateTimeOriginal,
+    Tag(Context::Tiff, 0x9003),
+    Tag::DateTimeDigitized,
+    Tag(Context::Tiff, 0x9004),
+    Tag::DateTime,
+];
 
 pub(super) fn of_photo(bytes: &[u8]) -> Option<Taken> {
     let mut reader = Reader::new();
@@ -43,7 +48,7 @@ fn tiff_within(bytes: &[u8]) -> Option<Vec<u8>> {
 }
 
 /// Reads `2024:05:31 18:30:00` with any separators. A camera whose clock was never set writes zeros or blanks.
-fn parse_date(text: &[u8]) -> Option<i64> {
+pub(super) fn parse_date(text: &[u8]) -> Option<i64> {
     let fields = str::from_utf8(text).ok()?.split(|c: char| !c.is_ascii_digit());
     let mut fields = fields.filter(|field| !field.is_empty());
     let year = fields.next()?.parse().ok().filter(|year| (1800..=2200).contains(year))?;
@@ -54,17 +59,32 @@ fn parse_date(text: &[u8]) -> Option<i64> {
     Some(date.with_time(time).assume_utc().unix_timestamp())
 }
 
-/// The creation time in the `mvhd` box of an MP4 or QuickTime file, which may be at either end.
+/// The date of an MP4 or QuickTime file, whose metadata may be at either end.
 pub(super) fn of_video(input: &Input, head: &[u8]) -> Option<Taken> {
-    let created = [&input.tail()[..], head].into_iter().find_map(|bytes| {
-        let at = memmem::find_iter(bytes, b"mvhd").filter_map(|at| at.checked_sub(4)).find(|at| {
-            matches!(bytes[*at..], [0, 0, 0, 108, _, _, _, _, 0, ..] | [0, 0, 0, 120, _, _, _, _, 1, ..])
-        })?;
-        let size = if bytes[at + 8] == 0 { 4 } else { 8 };
-        Some(bytes.get(at + 12..at + 12 + size)?.iter().fold(0, |time, byte| time << 8 | i64::from(*byte)))
-    })?;
+    [&input.tail()[..], head].into_iter().find_map(|bytes| {
+        let header = memmem::find_iter(bytes, b"mvhd")
+            .filter_map(|at| bytes.get(at.checked_sub(4)?..))
+            .find(|header| {
+                matches!(header, [0, 0, 0, 108, _, _, _, _, 0, ..] | [0, 0, 0, 120, _, _, _, _, 1, ..])
+            })?;
+        recorded_by_apple(header).or_else(|| created(header))
+    })
+}
+
+/// Unlike the file's own creation time, this survives trimming and exporting.
+fn recorded_by_apple(movie: &[u8]) -> Option<Taken> {
+    let values = &movie[memmem::find(movie, b"com.apple.quicktime.creationdate")?..];
+    // A value follows its type, which is UTF-8, and its locale.
+    let texts = memmem::find_iter(values, b"data\0\0\0\x01").filter_map(|at| values.get(at + 12..at + 31));
+    Some(Taken { seconds: texts.filter(|text| text[10] == b'T').find_map(parse_date)?, is_utc: false })
+}
+
+/// The creation time in an `mvhd` box.
+fn created(header: &[u8]) -> Option<Taken> {
+    let size = if header[8] == 0 { 4 } else { 8 };
+    let time = header.get(12..12 + size)?.iter().fold(0, |time, byte| time << 8 | i64::from(*byte));
     // Encoders without a clock write 1904 or 1970.
-    let seconds = created.checked_sub(QUICKTIME_EPOCH).filter(|seconds| (1..1 << 33).contains(seconds))?;
+    let seconds = time.checked_sub(QUICKTIME_EPOCH).filter(|seconds| (1..1 << 33).contains(seconds))?;
     Some(Taken { seconds, is_utc: true })
 }
 

@@ -116,4 +116,9 @@ fn a_video_has_the_time_at_which_it_was_recorded() {
         assert_eq!(recorded, Some(Taken { seconds: 1_717_180_200, is_utc: true }));
     }
     assert_eq!(taken("-f mp4"), None);
+    let exported = taken(
+        "-metadata creation_time=2025-01-01T00:00:00Z -metadata com.apple.quicktime.make=Apple \
+         -metadata com.apple.quicktime.creationdate=2024-05-31T18:30:00-0700 -movflags use_metadata_tags -f mov",
+    );
+    assert_eq!(exported, Some(Taken { seconds: 1_717_180_200, is_utc: false }));
 }

@@ -160,10 +160,12 @@ fn a_photo_has_the_date_on_which_it_was_taken() {
     let photo =
         |tiff: &[u8]| jpeg(&flag(64, 32), ColorSpace::JCS_EXT_RGBX, &[(1, &[b"Exif\0\0", tiff].concat())]);
     let taken = |name, file: Vec<u8>| thumbnail(name, file).0.taken;
-    let (original, digitized, edited) = (dated_tiff(0x9003), dated_tiff(0x9004), dated_tiff(0x0132));
+    let (original, digitized, other) = (dated_tiff(0x9003), dated_tiff(0x9004), dated_tiff(0x9286));
+    let old =
+        b"II*\0\x08\0\0\0\x01\0\x32\x01\x02\0\x14\0\0\0\x1a\0\0\0\0\0\0\x002024:05:31 18:30:00\0".to_vec();
     let date = Some(Taken { seconds: 1_717_180_200, is_utc: false });
-    assert_eq!([&original, &digitized].map(|tiff| taken("a.jpg", photo(tiff))), [date, date]);
-    assert_eq!([&edited[..], &original[..40], b"junk"].map(|tiff| taken("a.jpg", photo(tiff))), [None; 3]);
+    assert_eq!([&original, &digitized, &old].map(|tiff| taken("a.jpg", photo(tiff))), [date; 3]);
+    assert_eq!([&other[..], &original[..40], b"junk"].map(|tiff| taken("a.jpg", photo(tiff))), [None; 3]);
     assert_eq!(taken("a.raf", [&b"FUJIFILMCCD-RAW "[..], &photo(&original)].concat()), date);
     assert_eq!(taken("a.orf", [&b"IIRO"[..], &original[4..], &photo(b"")].concat()), date);
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use env::task::blocking;
 use follow::Ownership;
 use proto::indexing::{IndexMatches, QueryIndex, ReadPlaceholders, RenderThumbnail, SearchScope};
-use proto::pictures::{IndexedFile, QueryCopies, QueryPictures, Timeline};
+use proto::pictures::{IndexedFile, PictureTimeline, QueryCopies, QueryPictures};
 use proto::search::{FailedJob, IndexProgress, NodeJobs, Placeholder};
 use types::{Error, Result, Seq};
 
@@ -32,7 +32,7 @@ impl Indexer {
     pub async fn query_pictures(
         &self,
         QueryPictures { scopes, range }: QueryPictures,
-    ) -> Result<Timeline<IndexedFile>> {
+    ) -> Result<PictureTimeline<IndexedFile>> {
         self.read(scopes, 0, move |views, progress| pictures::timeline(views, range, progress)).await
     }
 

@@ -6,8 +6,8 @@ use futures::future::try_join_all;
 use net::Caller;
 use proto::indexing::SearchScope;
 use proto::pictures::{
-    FindCopies, ListPictures, PICTURE_COUNT_MAX, PICTURE_OFFSET_MAX, PicturePage, PictureRange, QueryCopies,
-    QueryPictures, Timeline,
+    FindCopies, ListPictures, PICTURE_COUNT_MAX, PICTURE_OFFSET_MAX, PicturePage, PictureRange,
+    PictureTimeline, QueryCopies, QueryPictures,
 };
 use proto::search::{IndexProgress, Search, SearchHit, SearchQuery};
 use types::{Error, InodeId, NamespaceId, NodeId, Result};
@@ -46,7 +46,7 @@ impl SearchService {
         let (times, files): (Vec<_>, Vec<_>) =
             cut(pictures, PictureRange { offset: range.offset - skipped, ..range }).into_iter().unzip();
         let pictures = times.into_iter().zip(coverage.readable(&rights, &files).await?).collect();
-        Ok(Timeline { months: sum_months(months.into_iter()), pictures, progress })
+        Ok(PictureTimeline { months: sum_months(months.into_iter()), pictures, progress })
     }
 
     pub(super) async fn find_copies(

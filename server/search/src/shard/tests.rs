@@ -18,7 +18,7 @@ fn an_index_without_dates_keeps_its_text_and_names_the_pictures_to_read_again() 
     let (tenant, vault) = (TenantId::FIRST, Vault::new(&env::Random::seeded(1)));
     let keys = vec![SealKey { tenant, id: KeyId(1), secret: [1; 32] }];
     vault.set_keys(Keys { version: 1, keys, destroyed: Vec::new() });
-    let storage = Arc::new(Storage::new(Arc::new(env::SimDisk::new(1)), vault, "/".into()));
+    let storage = Arc::new(Storage::new(Arc::new(env::disk::SimDisk::new(1)), vault, "/".into()));
     let open = |name: &str, schema: &Schema| {
         Shard::open(SealedDirectory::new(storage.clone(), tenant, name.into()), schema.clone())
     };

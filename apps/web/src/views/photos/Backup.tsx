@@ -1,7 +1,8 @@
 import { CloudUpload, X } from 'lucide-react';
 import { useRef, type ChangeEvent } from 'react';
-import { backUp, backup } from '../../photos/backup';
-import { HOME, isSame, type Place } from '../../places/place';
+import { backUp } from '../../photos/backup';
+import { backup, forgetBackup, whileChecking } from '../../photos/progress';
+import type { Place } from '../../places/place';
 import { isSavingData } from '../../state/device';
 import { confirm } from '../../state/questions';
 import { useStore } from '../../state/store';
@@ -11,8 +12,6 @@ import { ProblemLine } from '../../ui/States';
 import { useUploads } from '../../upload/useUploads';
 import { counted, t } from '../../words/words';
 
-/** Where the photos of the whole drive's timeline go. It is not translated, so that all devices agree. */
-const BACKUP_FOLDER = 'Photos';
 /** Without the extensions, an iPhone converts its photos to JPEG, and a desktop hides them. */
 const ACCEPTED = 'image/*,video/*,image/heic,.heic,.heif,.dng';
 
@@ -28,9 +27,10 @@ export function BackupButton({ folder }: { folder: Place }) {
       title: t('Back up now?'),
       text: t('The data saver is on. This may upload up to {size}.', { size }),
       submit: t('Back up photos'),
+      isHarmless: true,
     };
     if (files.length === 0 || (isSavingData() && !(await confirm(question)))) return;
-    await backUp(files, folder, isSame(folder, HOME) ? [BACKUP_FOLDER] : [], queue);
+    await whileChecking(() => backUp(files, folder, queue));
   };
   return (
     <div className="pane-tools">
@@ -58,8 +58,8 @@ export function BackupStatus() {
   const { total, skipped, queued, stop, error } = state;
   const left = total - skipped - queued;
   const parts = [
-    queued > 0 && t('{files} new', { files: counted(queued, 'file') }),
-    skipped > 0 && t('{files} skipped as duplicates', { files: counted(skipped, 'file') }),
+    queued > 0 && t('New: {count}', { count: queued }),
+    skipped > 0 && t('Duplicates skipped: {count}', { count: skipped }),
     left > 0 &&
       t(stop ? '{files} left to check' : '{files} not backed up: choose them again', {
         files: counted(left, 'file'),
@@ -74,7 +74,7 @@ export function BackupStatus() {
       {stop ? (
         <Button onClick={stop}>{t('Stop checking')}</Button>
       ) : (
-        <IconButton label={t('Dismiss')} onClick={() => backup.set(undefined)}>
+        <IconButton label={t('Dismiss')} onClick={forgetBackup}>
           <X />
         </IconButton>
       )}

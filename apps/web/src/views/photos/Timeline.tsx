@@ -6,6 +6,7 @@ import { usePhotos } from '../../photos/pages';
 import type { Place } from '../../places/place';
 import { IconButton } from '../../ui/Button';
 import { Choice } from '../../ui/Field';
+import { offsetOf, remember } from '../../ui/grid/offsets';
 import { ProblemLine } from '../../ui/States';
 import { language, t } from '../../words/words';
 import { PhotoTile } from './PhotoTile';
@@ -48,7 +49,12 @@ export function Timeline({ folder, months, position, onOpen }: Props) {
     setZoom(level);
   };
   usePinch(box, zoomBy);
-  const { top, isRushing, onScroll } = useScroll(box, layout, position);
+  const { top, isRushing, onScroll } = useScroll(
+    box,
+    layout,
+    position,
+    `photos:${folder.ns ?? ''}:${folder.path}`,
+  );
 
   const margin = isRushing ? 0 : layout.side;
   const shown = width > 0 ? layout.between(top - margin, top + height + margin) : [];
@@ -114,7 +120,7 @@ export function Timeline({ folder, months, position, onOpen }: Props) {
 }
 
 /** Follows the scroll position, and keeps the same pictures in view when the layout changes. */
-function useScroll(box: React.RefObject<HTMLElement | null>, layout: Layout, position: number) {
+function useScroll(box: React.RefObject<HTMLElement | null>, layout: Layout, position: number, key: string) {
   const [state, setState] = useState({ top: 0, isRushing: false });
   const last = useRef({ layout, top: 0 });
   const timer = useRef<ReturnType<typeof setTimeout>>(undefined);
@@ -123,11 +129,13 @@ function useScroll(box: React.RefObject<HTMLElement | null>, layout: Layout, pos
     const [first] = old.between(top, top + HEADING_HEIGHT + 1);
     const section = layout.sections.find(({ month }) => month === first?.section.month);
     last.current.layout = layout;
+    // The first layout with a width returns to where the user left.
+    if (old.side === 0) box.current?.scrollTo(0, offsetOf(key));
     if (top === 0 || first === undefined || section === undefined) return;
     const share = (top - first.section.top) / (first.section.bottom - first.section.top);
     const moved = section.top + share * (section.bottom - section.top);
     if (Math.abs(moved - top) >= 1) box.current?.scrollTo(0, moved);
-  }, [box, layout]);
+  }, [box, layout, key]);
   useEffect(() => {
     const element = box.current;
     const { side } = last.current.layout;
@@ -138,6 +146,7 @@ function useScroll(box: React.RefObject<HTMLElement | null>, layout: Layout, pos
   const onScroll = ({ currentTarget: { scrollTop: top, clientHeight } }: React.UIEvent<HTMLElement>) => {
     const isRushing = Math.abs(top - last.current.top) > clientHeight;
     last.current.top = top;
+    remember(key, top);
     clearTimeout(timer.current);
     if (isRushing)
       timer.current = setTimeout(() => startTransition(() => setState({ top, isRushing: false })), SETTLE_MS);

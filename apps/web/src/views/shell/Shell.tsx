@@ -15,6 +15,7 @@ import { UploadsContext, useNewUploads } from '../../upload/useUploads';
 import { useMentionNotices } from '../comments/useMentionNotices';
 import { FolderView } from '../files/FolderView';
 import { KeptUpdates } from '../kept/KeptUpdates';
+import { useInterruptedBackup } from '../photos/useInterruptedBackup';
 import { PreviewView } from '../preview/lazy';
 import { PaletteKey } from '../palette/Palette';
 import { Alarms } from '../rewind/Alarms';
@@ -56,6 +57,7 @@ export function Shell() {
   useVisits(view);
   useStoredMarks();
   useMentionNotices();
+  useInterruptedBackup();
   useSearchKey(view);
   return (
     <LiveContext value={live}>

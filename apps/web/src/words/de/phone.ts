@@ -16,8 +16,8 @@ export default {
   'Back up now?': 'Jetzt sichern?',
   'The data saver is on. This may upload up to {size}.':
     'Der Datensparmodus ist an. Es werden bis zu {size} hochgeladen.',
-  '{files} new': '{files} neu',
-  '{files} skipped as duplicates': '{files} als Duplikat übersprungen',
+  'New: {count}': 'Neu: {count}',
+  'Duplicates skipped: {count}': 'Übersprungene Duplikate: {count}',
   '{files} left to check': 'noch {files} zu prüfen',
   '{files} not backed up: choose them again': '{files} nicht gesichert: Wähle sie noch einmal aus',
   'Stop checking': 'Prüfung beenden',
@@ -50,6 +50,11 @@ export default {
     'Das braucht {size}, aber der Browser hat nur noch {free}. Schaffe Platz auf diesem Gerät.',
   'The browser has no space left. Free some space on this device.':
     'Der Browser hat keinen Platz mehr. Schaffe Platz auf diesem Gerät.',
+  'Recovered offline files': 'Gerettete Offline-Dateien',
+  'The server was restored from a backup. What it had lost ({files}) is now in {folder}.':
+    'Der Server wurde aus einer Sicherung wiederhergestellt. Was ihm fehlte ({files}), liegt jetzt in {folder}.',
+  'Your offline files were removed, but you are still signed in.':
+    'Deine Offline-Dateien wurden entfernt, aber du bist noch angemeldet.',
 
   'Data saver': 'Datensparmodus',
   'Shows smaller pictures, loads nothing in advance, and updates offline files only when you ask. Applies to this browser only.':

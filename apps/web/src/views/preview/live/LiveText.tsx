@@ -15,6 +15,7 @@ import type { Ending } from '../../../collab/closing';
 import type { Generation } from '../../../collab/Generation';
 import { LiveDocument, type LiveState } from '../../../collab/LiveDocument';
 import { ownerOf } from '../../../collab/unsent';
+import { PATIENCE_MS } from '../../../kept/copy';
 import type { Place } from '../../../places/place';
 import { keys } from '../../../state/keys';
 import { SessionContext } from '../../../state/session';
@@ -68,8 +69,13 @@ export default function LiveText(props: Props) {
   }, [client, error]);
   // There is nothing to save, and the browser would offer to save the page.
   useSaveKey(() => undefined);
-  if (shown === undefined)
-    return error?.isTransient ? (props.offlineCopy ?? <Failed error={error} />) : <Loading />;
+  const [isLate, setLate] = useState(false);
+  useEffect(() => {
+    const timer = setTimeout(setLate, PATIENCE_MS, true);
+    return () => clearTimeout(timer);
+  }, []);
+  if (shown === undefined && (error?.isTransient || isLate) && props.offlineCopy) return props.offlineCopy;
+  if (shown === undefined) return error?.isTransient ? <Failed error={error} /> : <Loading />;
   return <Pane {...props} state={state} shown={shown} />;
 }
 
