@@ -136,6 +136,15 @@ test('copies open while the connection hangs, and after a proxy has answered in 
   await context.routeWebSocket(/./, () => undefined);
   await context.route('**', () => undefined);
   await openPlan();
+  // The copy must not vouch for itself.
+  const kept = () => page.evaluate(() => localStorage.getItem('cloudsync.kept'));
+  const before = await kept();
+  await context.route(/\/(site|assets\.txt)$/, (route) => route.continue());
+  await context.route(/\/entr(y|ies)\?/, (route) => route.abort());
+  await page.goto('/offline');
+  await page.getByRole('button', { name: 'Update now' }).tap();
+  await link(/The server cannot be reached/).waitFor();
+  expect(await kept()).toContain(/"checked":\d+/.exec(before ?? '')?.[0]);
 
   await context.route('**', (route) =>
     route.fulfill({ status: 404, contentType: 'text/plain', body: 'ask the proxy' }),

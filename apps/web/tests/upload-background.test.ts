@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { openInstalled, PHONE, setHidden } from './support/phone';
+import { openInstalled, PHONE } from './support/phone';
 import { cluster, files, page, setUpStage } from './support/stage';
 import { storedFileCount } from './support/uploads';
 
@@ -26,7 +26,6 @@ test('the browser finishes the uploads of a closed app, and leaves a taken name 
   await page.evaluate(() => (XMLHttpRequest.prototype.send = () => undefined));
   await page.getByLabel('Folder to upload').setInputFiles(join(files, 'Roll'));
   await expect.poll(() => storedFileCount(page)).toBe(4);
-  await setHidden(page, true);
   const isRegistered = `navigator.serviceWorker.ready.then(({ sync }) => sync.getTags()).then((tags) => tags.length)`;
   await expect.poll(() => page.evaluate(isRegistered)).toBe(1);
   await page.goto('about:blank');

@@ -9,11 +9,14 @@ import { childOf, type Place } from '../places/place';
 import { TaskLimiter } from '../state/limiter';
 import { formatSize } from '../text/text';
 import { counted, t } from '../words/words';
-import { contentKey, indexKey, KEPT_PARAMETER, readIndex, type KeptIndex } from './copy';
+import { contentKey, indexKey, readIndex, type KeptIndex } from './copy';
 import type { KeptItem } from './items';
 
 /** An item's index is read whole for each request that it answers. */
 const FILE_COUNT_MAX = 20_000;
+
+/** Keeps the service worker from answering with the very copy that is to be checked. */
+const FRESH = 'no-store';
 
 export type Index = KeptIndex<Entry>;
 
@@ -25,15 +28,19 @@ interface Job {
 
 /** Where the item is now; `undefined` if it is deleted or no longer shared. */
 export async function locate({ id, place }: KeptItem): Promise<[Place, Details] | undefined> {
-  const there = await fetchEntry(place).catch(ignoreMissing);
+  const there = await findEntry(place);
   if (there?.id === id) return [place, there];
   const moved = await fetchItem(id).catch(ignoreMissing);
-  if (moved) return [placeOf(moved), await fetchEntry(placeOf(moved))];
+  if (moved) return [placeOf(moved), await fetchEntry(placeOf(moved), undefined, FRESH)];
   // Some programs save by replacing the file.
   return there && [place, there];
 }
 
-export function ignoreMissing(error: unknown): undefined {
+export function findEntry(place: Place): Promise<Details | undefined> {
+  return fetchEntry(place, undefined, FRESH).catch(ignoreMissing);
+}
+
+function ignoreMissing(error: unknown): undefined {
   if (!['not_found', 'denied'].includes(toProblem(error).code)) throw error;
   return undefined;
 }
@@ -66,7 +73,7 @@ async function isCurrent(old: Index, { ns, path }: Place, details: Details): Pro
     return false;
   for (const position of old.positions) {
     const query = { ns, path: position.path, limit: 1 };
-    const now = await callApi('get', '/entries', { params: { query } }).catch(ignoreMissing);
+    const now = await callApi('get', '/entries', { params: { query }, cache: FRESH }).catch(ignoreMissing);
     if (now?.seq !== position.seq) return false;
   }
   return true;
@@ -75,7 +82,7 @@ async function isCurrent(old: Index, { ns, path }: Place, details: Details): Pro
 async function list(index: Index, folder: Place, hasOwnJournal: boolean, signal: AbortSignal) {
   const entries: Entry[] = [];
   for (let after: string | null | undefined; after !== null;) {
-    const page = await fetchEntries(folder, after, signal);
+    const page = await fetchEntries(folder, after, signal, FRESH);
     if (after === undefined && hasOwnJournal) index.positions.push({ path: folder.path, seq: page.seq });
     entries.push(...page.entries);
     after = page.next;
@@ -111,11 +118,7 @@ async function storeContents(index: Index, { cache, signal, onProgress }: Job) {
 
   const failed = new AbortController();
   const either = AbortSignal.any([signal, failed.signal]);
-  const fetchFresh = (address: string) => {
-    const url = new URL(address, location.href);
-    url.searchParams.delete(KEPT_PARAMETER);
-    return send(new Request(url, { signal: either, cache: 'no-store' }));
-  };
+  const fetchFresh = (address: string) => send(new Request(address, { signal: either, cache: FRESH }));
   const limiter = new TaskLimiter(3);
   let done = 0;
   const store = async ([place, entry]: [Place, Entry]) => {

@@ -1,7 +1,7 @@
 /** Adds, updates and removes the items that are kept offline. One tab at a time changes the copies. */
 import { offline, toProblem } from '../api/problem';
 import type { Entry } from '../api/schema';
-import { fetchSite } from '../api/site';
+import { fetchHistory } from '../api/site';
 import { BASE } from '../places/base';
 import { nameOf, type Place } from '../places/place';
 import { Store } from '../state/store';
@@ -39,7 +39,7 @@ export async function stopKeeping(ids: readonly string[]) {
 export async function dropCopies() {
   if (!canKeep) return;
   const histories = keptItems.get().flatMap(({ copy }) => copy?.history ?? []);
-  const now = histories.length > 0 && (await fetchSite()).history;
+  const now = histories.length > 0 && (await fetchHistory());
   if (histories.some((history) => history !== now)) return;
   for (const control of running.values()) control.abort();
   await navigator.locks.request(KEPT_CACHE, async () => {
@@ -70,7 +70,7 @@ async function updateItem(cache: Cache, item: KeptItem): Promise<boolean> {
   const onProgress = (done: number, total: number) => progress.set({ id, done, total });
   running.set(id, control);
   try {
-    const { history } = await fetchSite();
+    const history = await fetchHistory();
     if (item.copy && item.copy.history !== history) await rescue(cache, item, control.signal);
     const found = await locate(item);
     if (found === undefined) {

@@ -1,5 +1,4 @@
 /** After the server was restored from a backup, a kept copy may be the only one. */
-import { fetchEntry } from '../api/files';
 import type { Entry } from '../api/schema';
 import { childOf, HOME, namesOf, type Place } from '../places/place';
 import { notify } from '../state/notices';
@@ -7,7 +6,7 @@ import { quoted } from '../text/text';
 import { createFolders, sendFiles } from '../upload/send';
 import { counted, t } from '../words/words';
 import { contentKey, indexKey, readIndex } from './copy';
-import { filesOf, ignoreMissing } from './download';
+import { filesOf, findEntry } from './download';
 import type { KeptItem } from './items';
 
 /** Uploads the files of a copy that the server has lost, to a folder of their own. Throws unless all are safe. */
@@ -17,8 +16,7 @@ export async function rescue(cache: Cache, item: KeptItem, signal: AbortSignal) 
   const folder = t('Recovered offline files');
   let count = 0;
   for (const [place, entry] of filesOf(index)) {
-    const isAt = async (at: Place) =>
-      (await fetchEntry(at, signal).catch(ignoreMissing))?.etag === entry.etag;
+    const isAt = async (at: Place) => (await findEntry(at))?.etag === entry.etag;
     const names = [folder, item.name, ...namesOf(place).slice(namesOf({ path: index.path }).length)];
     const to = childOf(HOME, ...names);
     const stored = await cache.match(contentKey(entry, 'file'), { ignoreVary: true });

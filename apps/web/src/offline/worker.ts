@@ -42,7 +42,7 @@ worker.addEventListener('fetch', (event) => {
   if (url.origin !== worker.location.origin) return;
   const path = url.pathname.slice(BASE.length);
   if (request.method === 'POST' && path === '/incoming') event.respondWith(receiveSharedFiles(request));
-  if (request.method !== 'GET') return;
+  if (request.method !== 'GET' || (request.cache === 'no-store' && path.startsWith('/api/'))) return;
   const endpoint = path.slice(path.lastIndexOf('/') + 1);
   if (path.startsWith('/assets/')) event.respondWith(serveAsset(request));
   else if (CACHED_ENDPOINTS.test(path)) event.respondWith(serveApi(request, endpoint));

@@ -1,3 +1,4 @@
+import { uploadInBackground } from '../state/offline';
 import type { Upload } from './queue';
 import { change, list, lockOf, type Key } from './store';
 
@@ -127,6 +128,8 @@ export class UploadStore {
     const known = saved.flatMap((upload) => this.#known.get(upload) ?? []);
     await change(({ files }) => known.forEach(({ key }, index) => files.put(saved[index]?.file, key)));
     for (const each of known) each.hasFile = true;
+    // A page that is closed outright has no time to ask.
+    await uploadInBackground();
   }
 
   /** Deletes all of this owner's uploads. */
