@@ -32,14 +32,12 @@ export async function fetchEntries(
   place: Place,
   after: string | undefined,
   signal: AbortSignal,
-  cache?: RequestCache,
 ): Promise<Listing> {
   const limit = after === undefined ? FIRST_ENTRY_COUNT : ENTRY_COUNT_MAX;
   const page = await callApi('get', '/entries', {
     baseUrl: apiBaseOf(place),
     params: { query: { ns: place.ns, path: place.path, limit, after } },
     signal,
-    cache,
   });
   return withoutSyncRecords(page);
 }
@@ -48,14 +46,9 @@ export function withoutSyncRecords(page: Listing): Listing {
   return { ...page, entries: page.entries.filter((entry) => entry.name !== SYNC_DIR || !isFolder(entry)) };
 }
 
-export function fetchEntry(place: Place, signal?: AbortSignal, cache?: RequestCache): Promise<Details> {
+export function fetchEntry(place: Place, signal?: AbortSignal): Promise<Details> {
   const { ns, path } = place;
-  return callApi('get', '/entry', {
-    baseUrl: apiBaseOf(place),
-    params: { query: { ns, path } },
-    signal,
-    cache,
-  });
+  return callApi('get', '/entry', { baseUrl: apiBaseOf(place), params: { query: { ns, path } }, signal });
 }
 
 /** The bytes at any depth in some subfolders of a folder; `null` for one that cannot be read. */

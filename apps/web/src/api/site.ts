@@ -6,8 +6,3 @@ export const LOGO_ADDRESS = `${API}/site/logo`;
 export function fetchSite() {
   return callApi('get', '/site');
 }
-
-/** It changes when the server is restored from a backup. Never answered from a cache. */
-export async function fetchHistory(): Promise<string> {
-  return (await callApi('get', '/site', { cache: 'no-store' })).history;
-}

@@ -4,6 +4,8 @@ export const KEPT_CACHE = 'kept';
 /** Marks the URL of a file that may have a copy. The service worker leaves all other content alone. */
 export const KEPT_PARAMETER = 'kept';
 
+/** Marks a request that the service worker must leave alone. */
+export const UNCACHED_HEADER = 'X-Uncached';
 /** How long the server may be silent before a copy is used. */
 export const PATIENCE_MS = 3000;
 

@@ -1,8 +1,6 @@
 /** Brings the copy of one kept item up to date. */
-import { contentAddress, fetchEntries, fetchEntry, isFolder } from '../api/files';
-import { fetchItem, placeOf } from '../api/items';
-import { toProblem } from '../api/problem';
-import { callApi, send } from '../api/request';
+import { contentAddress, isFolder } from '../api/files';
+import { placeOf } from '../api/items';
 import type { Details, Entry } from '../api/schema';
 import { needsRendering, thumbnailAddress } from '../api/thumbnails';
 import { childOf, type Place } from '../places/place';
@@ -11,12 +9,10 @@ import { formatSize } from '../text/text';
 import { counted, t } from '../words/words';
 import { contentKey, indexKey, readIndex, type KeptIndex } from './copy';
 import type { KeptItem } from './items';
+import { fetchContent, fetchPage, findEntry, findItem, ignoreMissing } from './requests';
 
 /** An item's index is read whole for each request that it answers. */
 const FILE_COUNT_MAX = 20_000;
-
-/** Keeps the service worker from answering with the very copy that is to be checked. */
-const FRESH = 'no-store';
 
 export type Index = KeptIndex<Entry>;
 
@@ -27,28 +23,22 @@ interface Job {
 }
 
 /** Where the item is now; `undefined` if it is deleted or no longer shared. */
-export async function locate({ id, place }: KeptItem): Promise<[Place, Details] | undefined> {
-  const there = await findEntry(place);
+export async function locate(
+  { id, place }: KeptItem,
+  signal: AbortSignal,
+): Promise<[Place, Details] | undefined> {
+  const there = await findEntry(place, signal);
   if (there?.id === id) return [place, there];
-  const moved = await fetchItem(id).catch(ignoreMissing);
-  if (moved) return [placeOf(moved), await fetchEntry(placeOf(moved), undefined, FRESH)];
+  const item = await findItem(id, signal);
+  const moved = item && (await findEntry(placeOf(item), signal));
   // Some programs save by replacing the file.
-  return there && [place, there];
-}
-
-export function findEntry(place: Place): Promise<Details | undefined> {
-  return fetchEntry(place, undefined, FRESH).catch(ignoreMissing);
-}
-
-function ignoreMissing(error: unknown): undefined {
-  if (!['not_found', 'denied'].includes(toProblem(error).code)) throw error;
-  return undefined;
+  return moved ? [placeOf(item), moved] : there && [place, there];
 }
 
 /** Stores what has changed, and then the new index. Until then, the old copy stays usable. */
 export async function download(id: string, place: Place, details: Details, job: Job): Promise<Index> {
   const old = await readIndex<Entry>(job.cache, indexKey(id));
-  if (old && (await isCurrent(old, place, details))) return old;
+  if (old && (await isCurrent(old, place, details, job.signal))) return old;
   if ((details.files ?? 0) > FILE_COUNT_MAX)
     throw new Error(
       t('A folder that is kept offline can have {files}. Choose its subfolders instead.', {
@@ -63,7 +53,12 @@ export async function download(id: string, place: Place, details: Details, job: 
   return index;
 }
 
-async function isCurrent(old: Index, { ns, path }: Place, details: Details): Promise<boolean> {
+async function isCurrent(
+  old: Index,
+  { ns, path }: Place,
+  details: Details,
+  signal: AbortSignal,
+): Promise<boolean> {
   if (
     old.ns !== ns ||
     old.path !== path ||
@@ -72,8 +67,7 @@ async function isCurrent(old: Index, { ns, path }: Place, details: Details): Pro
   )
     return false;
   for (const position of old.positions) {
-    const query = { ns, path: position.path, limit: 1 };
-    const now = await callApi('get', '/entries', { params: { query }, cache: FRESH }).catch(ignoreMissing);
+    const now = await fetchPage({ ns, path: position.path }, { limit: 1 }, signal).catch(ignoreMissing);
     if (now?.seq !== position.seq) return false;
   }
   return true;
@@ -82,7 +76,7 @@ async function isCurrent(old: Index, { ns, path }: Place, details: Details): Pro
 async function list(index: Index, folder: Place, hasOwnJournal: boolean, signal: AbortSignal) {
   const entries: Entry[] = [];
   for (let after: string | null | undefined; after !== null;) {
-    const page = await fetchEntries(folder, after, signal, FRESH);
+    const page = await fetchPage(folder, { limit: 1000, after }, signal);
     if (after === undefined && hasOwnJournal) index.positions.push({ path: folder.path, seq: page.seq });
     entries.push(...page.entries);
     after = page.next;
@@ -118,7 +112,7 @@ async function storeContents(index: Index, { cache, signal, onProgress }: Job) {
 
   const failed = new AbortController();
   const either = AbortSignal.any([signal, failed.signal]);
-  const fetchFresh = (address: string) => send(new Request(address, { signal: either, cache: FRESH }));
+  const fetchFresh = (address: string) => fetchContent(address, either);
   const limiter = new TaskLimiter(3);
   let done = 0;
   const store = async ([place, entry]: [Place, Entry]) => {

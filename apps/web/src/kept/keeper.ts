@@ -1,7 +1,6 @@
 /** Adds, updates and removes the items that are kept offline. One tab at a time changes the copies. */
 import { offline, toProblem } from '../api/problem';
 import type { Entry } from '../api/schema';
-import { fetchHistory } from '../api/site';
 import { BASE } from '../places/base';
 import { nameOf, type Place } from '../places/place';
 import { Store } from '../state/store';
@@ -9,6 +8,7 @@ import { t } from '../words/words';
 import { contentKey, indexKey, KEPT_CACHE, LIST_KEY, readIndex, type KeptPlace } from './copy';
 import { download, filesOf, locate } from './download';
 import { changeItem, changeItems, keptItems, type KeptItem } from './items';
+import { fetchHistory } from './requests';
 import { rescue } from './rescue';
 
 /** Service workers need HTTPS, and private windows may lack them. */
@@ -39,7 +39,7 @@ export async function stopKeeping(ids: readonly string[]) {
 export async function dropCopies() {
   if (!canKeep) return;
   const histories = keptItems.get().flatMap(({ copy }) => copy?.history ?? []);
-  const now = histories.length > 0 && (await fetchHistory());
+  const now = histories.length > 0 && (await fetchHistory(new AbortController().signal));
   if (histories.some((history) => history !== now)) return;
   for (const control of running.values()) control.abort();
   await navigator.locks.request(KEPT_CACHE, async () => {
@@ -70,9 +70,9 @@ async function updateItem(cache: Cache, item: KeptItem): Promise<boolean> {
   const onProgress = (done: number, total: number) => progress.set({ id, done, total });
   running.set(id, control);
   try {
-    const history = await fetchHistory();
+    const history = await fetchHistory(control.signal);
     if (item.copy && item.copy.history !== history) await rescue(cache, item, control.signal);
-    const found = await locate(item);
+    const found = await locate(item, control.signal);
     if (found === undefined) {
       await cache.delete(indexKey(id));
       changeItem(id, { copy: undefined, problem: t('It was deleted, or is no longer shared with you.') });
@@ -80,7 +80,7 @@ async function updateItem(cache: Cache, item: KeptItem): Promise<boolean> {
     }
     const [place, details] = found;
     const checked = Date.now();
-    await storeViewers();
+    await storeViewers(control.signal);
     const files = filesOf(await download(id, place, details, { cache, signal: control.signal, onProgress }));
     const copy = {
       size: files.reduce((sum, [, { size }]) => sum + size, 0),
@@ -103,15 +103,16 @@ async function updateItem(cache: Cache, item: KeptItem): Promise<boolean> {
 function explain(error: unknown): string {
   if (error instanceof DOMException && error.name === 'QuotaExceededError')
     return t('The browser has no space left. Free some space on this device.');
-  // This is how a download ends that breaks off while it is being stored.
+  // This is how a request ends that hangs, or breaks off while it is being stored.
   const isBroken =
-    error instanceof TypeError || (error instanceof DOMException && error.name === 'NetworkError');
+    error instanceof TypeError ||
+    (error instanceof DOMException && ['NetworkError', 'TimeoutError'].includes(error.name));
   return (isBroken ? offline() : toProblem(error)).message;
 }
 
 /** Has the service worker cache the parts of the app that load on first use, since a copy is useless without them. */
-async function storeViewers() {
-  const names = (await (await fetch(`${BASE}/assets.txt`)).text())
+async function storeViewers(signal: AbortSignal) {
+  const names = (await (await fetch(`${BASE}/assets.txt`, { signal })).text())
     .split('\n')
     .filter((name) => name.startsWith('assets/'));
   const cache = await caches.open('page');

@@ -6,8 +6,9 @@ import { quoted } from '../text/text';
 import { createFolders, sendFiles } from '../upload/send';
 import { counted, t } from '../words/words';
 import { contentKey, indexKey, readIndex } from './copy';
-import { filesOf, findEntry } from './download';
+import { filesOf } from './download';
 import type { KeptItem } from './items';
+import { findEntry } from './requests';
 
 /** Uploads the files of a copy that the server has lost, to a folder of their own. Throws unless all are safe. */
 export async function rescue(cache: Cache, item: KeptItem, signal: AbortSignal) {
@@ -16,7 +17,7 @@ export async function rescue(cache: Cache, item: KeptItem, signal: AbortSignal) 
   const folder = t('Recovered offline files');
   let count = 0;
   for (const [place, entry] of filesOf(index)) {
-    const isAt = async (at: Place) => (await findEntry(at))?.etag === entry.etag;
+    const isAt = async (at: Place) => (await findEntry(at, signal))?.etag === entry.etag;
     const names = [folder, item.name, ...namesOf(place).slice(namesOf({ path: index.path }).length)];
     const to = childOf(HOME, ...names);
     const stored = await cache.match(contentKey(entry, 'file'), { ignoreVary: true });

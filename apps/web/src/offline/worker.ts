@@ -2,7 +2,7 @@
  * The service worker. Caches the app and its responses, so that it starts at once and opens offline with the
  * last seen data. Also receives files shared by other apps.
  */
-import { covers } from '../kept/copy';
+import { covers, UNCACHED_HEADER } from '../kept/copy';
 import { BASE } from './base';
 import { isKeptAddress, isServersAnswer, orKept, placeOf } from './kept';
 import './notifications';
@@ -42,7 +42,7 @@ worker.addEventListener('fetch', (event) => {
   if (url.origin !== worker.location.origin) return;
   const path = url.pathname.slice(BASE.length);
   if (request.method === 'POST' && path === '/incoming') event.respondWith(receiveSharedFiles(request));
-  if (request.method !== 'GET' || (request.cache === 'no-store' && path.startsWith('/api/'))) return;
+  if (request.method !== 'GET' || request.headers.has(UNCACHED_HEADER)) return;
   const endpoint = path.slice(path.lastIndexOf('/') + 1);
   if (path.startsWith('/assets/')) event.respondWith(serveAsset(request));
   else if (CACHED_ENDPOINTS.test(path)) event.respondWith(serveApi(request, endpoint));
