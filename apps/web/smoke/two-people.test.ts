@@ -64,7 +64,7 @@ test('she drops a tree of 200 files, which keeps its structure', async () => {
   await ann.getByText('11 folders · 200 files').waitFor();
   await ann.keyboard.press('Escape');
   await ann.getByRole('link', { name: 'day 2' }).click();
-  await ann.getByRole('link', { name: 'photos' }).click();
+  await ann.getByRole('link', { name: 'photos', exact: true }).click();
   await row(ann, /^102.txt/).waitFor();
   expect(await ann.getByRole('grid').getAttribute('aria-rowcount')).toBe('21');
   await ann.goto('/files/trip');

@@ -23,7 +23,7 @@ function waitingDevice(device: string) {
 test('without packages, the page still gives the address', async () => {
   await (await cluster.addPerson('ann')).api.lendTo(page);
   await page.goto('/files');
-  await page.getByRole('link', { name: 'Get the desktop app' }).click();
+  await page.getByRole('link', { name: 'Get the desktop app' }).first().click();
   await page.getByText('This server offers no downloads yet').waitFor();
   await page.getByText(`cloudsync login ${cluster.address}`).waitFor();
 });

@@ -21,10 +21,15 @@ const KEY = 'cloudsync.kept';
 
 const read = () => JSON.parse(localStorage.getItem(KEY) ?? '[]') as KeptItem[];
 
-export const keptItems = new Store<readonly KeptItem[]>(read());
-addEventListener('storage', ({ key }) => {
-  if (key === KEY) keptItems.set(read());
-});
+export const keptItems = new Store<readonly KeptItem[]>([]);
+
+/** Reads the items, and follows the changes that other tabs make. */
+export function loadKeptItems() {
+  keptItems.set(read());
+  addEventListener('storage', ({ key }) => {
+    if (key === KEY) keptItems.set(read());
+  });
+}
 
 export function changeItems(change: (items: readonly KeptItem[]) => KeptItem[]) {
   const items = change(read());

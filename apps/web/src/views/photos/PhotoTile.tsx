@@ -1,5 +1,5 @@
 import { Play } from 'lucide-react';
-import { memo } from 'react';
+import { memo, useDeferredValue } from 'react';
 import { thumbHashToAverageRGBA } from 'thumbhash';
 import { fileTypeOf } from '../../api/file-types';
 import type { Photo } from '../../api/schema';
@@ -18,7 +18,10 @@ interface Props extends Cell {
 }
 
 /** A cell of the timeline. It is blank until its picture is known. */
-export const PhotoTile = memo(function PhotoTile({ index, left, top, side, folder, photo, onOpen }: Props) {
+export const PhotoTile = memo(function PhotoTile(props: Props) {
+  const { index, left, top, side, folder, onOpen } = props;
+  // A page arrives for the whole screen at once, which would be one long task.
+  const photo = useDeferredValue(props.photo, null);
   const style = { transform: `translate(${left}px, ${top}px)`, width: side, height: side };
   if (!photo) return <span className="photo" style={style} />;
   const address = thumbnailAddress({ ...folder, path: photo.path }, photo.entry, 256);

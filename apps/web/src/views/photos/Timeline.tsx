@@ -1,5 +1,13 @@
 import { ZoomIn, ZoomOut } from 'lucide-react';
-import { startTransition, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'react';
+import {
+  startTransition,
+  useDeferredValue,
+  useEffect,
+  useLayoutEffect,
+  useMemo,
+  useRef,
+  useState,
+} from 'react';
 import type { PhotoMonth } from '../../api/schema';
 import { HEADING_HEIGHT, Layout } from '../../photos/layout';
 import { usePhotos } from '../../photos/pages';
@@ -62,7 +70,7 @@ export function Timeline({ folder, months, position, onOpen }: Props) {
   const { photoAt, failed } = usePhotos(folder, cells[0]?.index ?? 0, cells.at(-1)?.index ?? 0, !isRushing);
   const current = layout.sections.find(({ bottom }) => bottom > top + HEADING_HEIGHT);
   const choices = useMemo(() => months.map(({ month }) => [month, nameOfMonth(month)] as const), [months]);
-  const month = current?.month ?? '';
+  const month = useDeferredValue(current?.month ?? '');
   const chooser = useMemo(() => {
     const jump = (wanted: string) =>
       box.current?.scrollTo(0, layout.sections.find((each) => each.month === wanted)?.top ?? 0);
