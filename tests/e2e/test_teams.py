@@ -91,7 +91,7 @@ def test_the_first_run_is_quiet_and_has_the_command_line_in_my_files(site):
 
 
 def test_the_site_has_the_organisations_name_and_logo(guest):
-    assert guest.query("/site") == {"name": "Acme Files", "has_logo": True, "can_send_mail": True}
+    assert guest.query("/site") == {"name": "Acme Files", "has_logo": True, "can_send_mail": True, "history": "0"}
     logo = expect(guest.request("GET", "/site/logo"), 200)
     assert (logo.headers["content-type"], logo.headers["content-security-policy"][:7]) == ("image/svg+xml", "sandbox")
 
