@@ -73,10 +73,12 @@ pub(super) fn of_video(input: &Input, head: &[u8]) -> Option<Taken> {
 
 /// Unlike the file's own creation time, this survives trimming and exporting.
 fn recorded_by_apple(movie: &[u8]) -> Option<Taken> {
-    let values = &movie[memmem::find(movie, b"com.apple.quicktime.creationdate")?..];
-    // A value follows its type, which is UTF-8, and its locale.
-    let texts = memmem::find_iter(values, b"data\0\0\0\x01").filter_map(|at| values.get(at + 12..at + 31));
-    Some(Taken { seconds: texts.filter(|text| text[10] == b'T').find_map(parse_date)?, is_utc: false })
+    let (before, after) = movie.split_at(memmem::find(movie, b"com.apple.quicktime.creationdate")?);
+    let number = memmem::find_iter(&before[memmem::rfind(before, b"keys")?..], b"mdta").count() as u32;
+    // An item has its key's number, a size, `data`, a type and a locale, and then its value.
+    let mut items = memmem::find_iter(after, b"data").filter_map(|at| after.get(at.checked_sub(8)?..at + 31));
+    let item = items.find(|item| item[..4] == number.to_be_bytes())?;
+    Some(Taken { seconds: parse_date(&item[20..])?, is_utc: false })
 }
 
 /// The creation time in an `mvhd` box.
