@@ -53,10 +53,12 @@ impl Kernel {
 /// Bytes of every slice processed at a time: inputs stay in the cache while all rows pass over them.
 const STRIP_SIZE: usize = 32 * KIB;
 /// Rows computed in one pass; their sums stay in registers.
+#[cfg(target_arch = "x86_64")]
 const ROW_GROUP: usize = 4;
 
 /// A matrix prepared for a kernel: `rows[r][c]` is the factor of input `c` in output `r`.
 #[derive(Debug)]
+#[cfg_attr(not(target_arch = "x86_64"), expect(dead_code, reason = "only the x86 kernels read the tables"))]
 pub(super) struct Matrix {
     kernel: Kernel,
     columns: usize,
