@@ -125,9 +125,14 @@ def versions(cloudsync, top, sizes):
         return {content for contents in found for content in contents}
 
 
-def find_contents(devices, missing):
+def find_contents(devices, missing, shared_folders=()):
     """Counts the missing contents that each place has, and removes them from `missing`."""
     cloudsync = devices[0].cloudsync
+
+    def conflict_lists():
+        return set().union(
+            *(versions(cloudsync, f"{top}/.cloudsync/conflicts", sizes()) for top in ("", *shared_folders))
+        )
 
     def sizes():
         return {size for size, _ in missing.values()}
@@ -141,7 +146,7 @@ def find_contents(devices, missing):
 
     places = {
         "tree": lambda: digests(devices[0].folder),
-        "conflict list": lambda: versions(cloudsync, "/.cloudsync/conflicts", sizes()),
+        "conflict list": conflict_lists,
         "history": lambda: versions(cloudsync, REMOTE, sizes()),
         "cluster trash": cluster_trash,
     }

@@ -205,20 +205,34 @@ def tree_of(folder):
     return {path: value for path, value in snapshot(folder, has_modes=False).items() if not path.startswith(".sync_")}
 
 
+def check_etags(dav, folder, known):
+    """A folder's ETag must never stand for two listings. Returns the folder and those below it."""
+    found = dav.find(folder, "d:getetag", "d:resourcetype", depth=1)
+    etags = {path: properties["d:getetag"].text for path, properties in found.items()}
+    own = etags.pop(folder)
+    assert known.setdefault((folder, own), etags) == etags, f"{folder} changed, but its ETag did not"
+    inner = [path for path in etags if len(found[path]["d:resourcetype"])]
+    return [folder, *(below for path in inner for below in check_etags(dav, path, known))]
+
+
 @pytest.mark.timeout(3600)
 def test_two_nextcloud_clients_and_sync_converge(cluster):
     urls, tokens = three_nodes(cluster, "ann", "bob")
     ann, bob = (Browser(urls[0], authorization=f"Bearer {token}") for token in tokens)
-    for owner, other, path in [(ann, bob, f"{REMOTE}/shared"), (bob, ann, f"{REMOTE}/shared back")]:
+    shared_folders = [f"{REMOTE}/shared", f"{REMOTE}/shared back"]
+    for owner, other, path in zip((ann, bob), (bob, ann), shared_folders, strict=True):
         owner.mkdir(path)
         other.mkdir(REMOTE)
         share(owner, path, other, "editor", path)
+    # Retention must not thin out the history that is checked.
+    for login in ("ann", "bob"):
+        cluster.acting_as(login)("policy", "set", "--hold")
     clients = [NextcloudClient(cluster.sandbox, Dav(url, "ann", tokens[0]), url[-5:], REMOTE) for url in urls[:2]]
     ours, rng = Device.join(cluster, "ann", "ours"), random.Random(int(os.environ.get("SEED", 1)))
     syncs = [*(client.sync for client in clients), lambda: ours.sync.attempt("--once", ours.folder, REMOTE)]
     assert all(sync() for sync in syncs)
     users = [NextcloudUser(device.folder, rng, makes_links=False) for device in (*clients, ours)]
-    step_count = max(20, OPERATIONS // 120)
+    step_count, dav, listings = max(20, OPERATIONS // 120), clients[0].dav.as_nextcloud(), {}
     for number in range(-(-OPERATIONS // (3 * step_count))):
         for user in users:
             assert len(list(itertools.islice(filter(None, iter(user.act, None)), step_count))) == step_count
@@ -233,20 +247,23 @@ def test_two_nextcloud_clients_and_sync_converge(cluster):
         if victim:
             cluster.nodes.start(victim)
             cluster.wait_for_voters()
+        eventually(lambda: dav("PROPFIND", REMOTE, depth="0").status == 207)
+        check_etags(dav, REMOTE, listings)
 
     def converge():
-        # Nextcloud's client never uploads a conflicted copy, so its user gives that an ordinary name.
-        for copy in [copy for client in clients for copy in client.folder.rglob("*conflicted copy*")]:
-            copy.rename(copy.with_name(f"kept-{next(NextcloudUser.seconds)}"))
-        results = [sync() for sync in syncs]
+        # After an error, Nextcloud's client may record a folder's ETag without having applied its listing. It then
+        # looks again only when something there changes.
+        for folder in check_etags(dav, REMOTE, listings):
+            dav("PUT", f"{folder}/nudge", str(next(NextcloudUser.seconds)).encode())
+        results = [sync() for sync in syncs * 2][len(syncs) :]
         assert all(results), results
         assert tree_of(users[0].root) == tree_of(users[1].root) == tree_of(users[2].root)
         return True
 
-    assert eventually(converge)
+    assert eventually(converge, 600)
     # What was deleted in Bob's folder can return only there.
     for row in ours.cloudsync.json("trash", "list", f"{REMOTE}/shared back"):
         ours.cloudsync("trash", "restore", row["id"], f"{REMOTE}/shared back/{row['id']}")
     missing = {content: origin for user in users for content, origin in user.expected.items()}
-    print(len(missing), "contents must survive; found in:", find_contents([ours], missing))
+    print(len(missing), "contents must survive; found in:", find_contents([ours], missing, shared_folders))
     assert not missing, "no content is lost"

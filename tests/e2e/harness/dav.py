@@ -145,7 +145,9 @@ class NextcloudClient:
         self.dav, self.folder = dav, sandbox.directory / name
         # Unless one file stays as it is, the client asks before any deletion, and then waits for ever.
         write(self.folder / PROGRAMS_DIR / name, "untouched")
-        self._program = sandbox.program("nextcloudcmd", "--non-interactive", "--path", remote)
+        # After an error it skips a file for up to a day, and for at least 25 seconds.
+        program = sandbox.program("nextcloudcmd", "--non-interactive", "--path", remote)
+        self._program = program.with_env(OWNCLOUD_BLACKLIST_TIME_MAX=25)
 
     def sync(self) -> Result:
         return self._program.attempt("-u", self.dav.login, "-p", self.dav.password, self.folder, self.dav.url)

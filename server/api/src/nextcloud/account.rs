@@ -49,6 +49,8 @@ pub async fn capabilities(
             "files_sharing": {
                 "api_enabled": true, "resharing": true, "group_sharing": false, "default_permissions": 15, "public": links,
             },
+            // Otherwise a conflicted copy stays on its device, and is lost when its folder is deleted elsewhere.
+            "uploadConflictFiles": true,
             "notify_push": { "type": ["files"], "endpoints": { "websocket": socket } },
         },
     })
