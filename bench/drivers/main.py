@@ -17,6 +17,7 @@ import files
 import find
 import office
 import recovery
+import relevance
 import s3
 import sync
 import thumbnails
@@ -37,6 +38,7 @@ DRIVERS = {
     "recovery": recovery.run,
     "rewind": recovery.run_rewind,
     "find": find.run,
+    "relevance": relevance.run,
     "thumbnails": thumbnails.run,
     "together": together.run,
     "together-traces": together.run_traces,
