@@ -63,7 +63,8 @@ Architecture: $architecture
 Maintainer: The CloudSync authors <cloudsync@localhost>
 Installed-Size: $(du -sk --apparent-size "$tree" | cut -f1)
 Depends: adduser, $libraries
-Recommends: ffmpeg, fonts-dejavu-core, libheif-examples, poppler-utils
+Recommends: ffmpeg, fonts-dejavu-core, libheif-examples, libtiff-tools, poppler-utils, tesseract-ocr
+Suggests: libreoffice-nogui
 Section: net
 Priority: optional
 Description: distributed file store on your own disks

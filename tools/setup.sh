@@ -23,7 +23,8 @@ fi
 if [ "${1:-}" = slow ] || [ "${1:-}" = acceptance ]; then
     for pair in bindfs:bindfs cadaver:cadaver git:git lowriter:libreoffice-writer mkfs.exfat:exfatprogs mkfs.ext4:e2fsprogs \
         mkfs.xfs:xfsprogs mount.exfat-fuse:exfat-fuse nft:nftables ntfs-3g:ntfs-3g qemu-aarch64:qemu-user \
-        mount.davfs:davfs2 nextcloudcmd:nextcloud-desktop-cmd sqlite3:sqlite3 tinyproxy:tinyproxy-bin vim:vim; do
+        localc:libreoffice-calc loimpress:libreoffice-impress mount.davfs:davfs2 nextcloudcmd:nextcloud-desktop-cmd \
+        sqlite3:sqlite3 tinyproxy:tinyproxy-bin vim:vim; do
         PATH=$PATH:/usr/sbin:/sbin command -v "${pair%:*}" >/dev/null || missing+=("${pair#*:}")
     done
     /usr/bin/python3 -c 'import uno' 2>/dev/null || missing+=(python3-uno)
@@ -49,6 +50,8 @@ if [[ ${1:-} =~ ^(clients|slow|acceptance)$ ]]; then
     command -v valgrind >/dev/null || missing+=(valgrind)
     command -v pdftotext >/dev/null || missing+=(poppler-utils)
     command -v heif-convert >/dev/null || missing+=(libheif-examples)
+    command -v tiff2rgba >/dev/null || missing+=(libtiff-tools)
+    command -v tesseract >/dev/null || missing+=(tesseract-ocr)
     command -v ffmpeg >/dev/null || missing+=(ffmpeg)
     command -v chromium >/dev/null || [ -n "${CLOUDSYNC_BROWSER:-}" ] || missing+=(chromium)
 fi

@@ -15,6 +15,7 @@ mod restore;
 mod rewind;
 mod stamps;
 mod trash;
+mod trash_search;
 mod volumes;
 mod walk;
 
@@ -35,6 +36,7 @@ pub use restore::TrashRestorer;
 pub use rewind::{DriveRewind, RewindJobs};
 pub use stamps::{DriveStamp, Stamper, Standing};
 pub use trash::{TrashPage, TrashRow};
+pub use trash_search::{TrashMatch, TrashMatches};
 pub(crate) use volumes::{DriveVolume, Volumes};
 pub use walk::{DriveEntry, EntryKind, Walk};
 

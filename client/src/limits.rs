@@ -244,3 +244,9 @@ pub const REWIND_LISTS_IN_FLIGHT: usize = 16;
 pub const ANNOUNCED_FILE_SIZE_MIN: u64 = 16 * MIB as u64;
 /// Pause between an upload's announcements, and between a reader's requests for them.
 pub const ANNOUNCEMENT_PAUSE: Duration = Duration::from_millis(250);
+
+/// A search of the trash looks at this many of its newest rows,
+pub const TRASH_SEARCH_ENTRY_COUNT_MAX: usize = 50_000;
+
+/// and at this many pages of the directories in deleted folders.
+pub const TRASH_SEARCH_LISTING_COUNT_MAX: usize = 5000;

@@ -9,10 +9,11 @@ use net::{Reply, Request};
 use proto::namespace::Entry;
 use proto::pictures::{FindCopies, ListPictures, PicturePage, PictureRange};
 use proto::search::{
-    ClusterJobs, ControlJobs, FetchPlaceholders, FetchThumbnail, PLACEHOLDER_COUNT_MAX, Placeholder,
-    SEARCH_NAMESPACE_COUNT_MAX, Search, SearchHit, SearchQuery, SearchResults, ThumbnailInfo,
+    ClusterJobs, ControlJobs, FetchPlaceholders, FetchPreview, FetchTextGap, FetchThumbnail,
+    PLACEHOLDER_COUNT_MAX, Placeholder, SEARCH_NAMESPACE_COUNT_MAX, Search, SearchHit, SearchNotes,
+    SearchQuery, SearchResults, ThumbnailInfo,
 };
-use types::{ChunkId, Error, InodeId, NamespaceId, Path, Result};
+use types::{ChunkId, Error, InodeId, NamespaceId, Path, Result, TextGap};
 
 use crate::cluster::Cluster;
 use crate::limits::{SEARCH_NODE_COUNT_MAX, SEARCH_TIMEOUT, THUMBNAIL_TIMEOUT};
@@ -27,6 +28,16 @@ impl Namespace {
         query: SearchQuery,
         everywhere: bool,
     ) -> Result<SearchResults> {
+        Ok(self.search_with_notes(folder, query, everywhere).await?.0)
+    }
+
+    /// Like [`Namespace::search`], with the partial matches and the files whose text is incomplete.
+    pub async fn search_with_notes(
+        self: &Arc<Self>,
+        folder: &Path,
+        query: SearchQuery,
+        everywhere: bool,
+    ) -> Result<(SearchResults, SearchNotes)> {
         query.check()?;
         let (namespace, rest) = self.follow(folder).await?;
         let inode = match rest.is_root() {
@@ -37,12 +48,15 @@ impl Namespace {
         };
         let cluster = self.cluster();
         let shared = if everywhere { cluster.list_shared(self.id()).await? } else { Vec::new() };
-        let others = shared.iter().map(|shared| shared.folder.id).take(SEARCH_NAMESPACE_COUNT_MAX).collect();
+        let names = shared.into_iter().map(|shared| (shared.folder.id, shared.folder.name));
+        let names = Vec::from_iter(names.take(SEARCH_NAMESPACE_COUNT_MAX));
+        let others = names.iter().map(|(id, _)| *id).collect();
         let search = Search { query, namespace: namespace.id(), folder: inode, others };
-        let reply = cluster.call_any(Request::of(&search, Bytes::new()), SEARCH_TIMEOUT).await?;
-        let mut results = reply.answer::<Search>()?;
-        results.hits.iter_mut().for_each(|hit| locate_from_top(hit, folder, &rest));
-        Ok(results)
+        let reply = cluster.call_any(Request::of(&search, proto::encode(&names)), SEARCH_TIMEOUT).await?;
+        let (mut results, mut notes) =
+            (reply.answer::<Search>()?, proto::decode_body::<SearchNotes>(&reply.body)?);
+        results.hits.iter_mut().chain(&mut notes.partial).for_each(|hit| locate_from_top(hit, folder, &rest));
+        Ok((results, notes))
     }
 
     /// A part of the timeline of the photos and videos in and below `folder`.
@@ -85,6 +99,19 @@ impl Cluster {
         let request = Request::of(&FetchThumbnail { namespace, inode, size }, Bytes::new());
         let reply = self.call_any(request, THUMBNAIL_TIMEOUT).await?;
         Ok((reply.answer::<FetchThumbnail>()?, reply.body))
+    }
+
+    /// An Office document's newest version as a PDF, and the content that it shows. `NotFound` says why it has none.
+    pub async fn fetch_preview(&self, namespace: NamespaceId, inode: InodeId) -> Result<(ChunkId, Bytes)> {
+        let request = Request::of(&FetchPreview { namespace, inode }, Bytes::new());
+        let reply = self.call_any(request, THUMBNAIL_TIMEOUT).await?;
+        Ok((reply.answer::<FetchPreview>()?, reply.body))
+    }
+
+    /// What search misses in a file; `None` also if the file has not been read yet.
+    pub async fn fetch_text_gap(&self, namespace: NamespaceId, inode: InodeId) -> Result<Option<TextGap>> {
+        let request = Request::of(&FetchTextGap { namespace, inode }, Bytes::new());
+        self.call_any(request, SEARCH_TIMEOUT).await?.answer::<FetchTextGap>()
     }
 
     /// The placeholders of listed files, in their order. `None` where there is none yet.

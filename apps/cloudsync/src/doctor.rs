@@ -17,7 +17,8 @@ use commands::doctor::{Finding, connection, report};
 use commands::output::{Outcome, length, size, time};
 use commands::session::Session;
 use env::Env;
-use extract::{EXTERNAL_TOOLS, ExternalTool};
+use extract::{ExternalTool, ExtractError, OCR_LANGUAGES_DEFAULT, Sandbox, TOOL_SAMPLES};
+use futures::future::join_all;
 use node::config::NodeConfig;
 use proto::archive::{ArchiveStatus, ControlArchive};
 use proto::backup::BackupStatus;
@@ -76,9 +77,15 @@ pub async fn run_checks(env: &Env, global: &Global, config: Option<&Path>) -> Ve
         let private = webhooks::check(&session.cluster).await;
         findings.extend(private.into_iter().map(|found| Finding::good("webhooks", found)));
     }
-    findings.extend(previews(|tool| tool.find().is_ok(), extract::landlock_abi()));
-    if let Some(path) = config {
-        match serve::load(env, path) {
+    let config = config.map(|path| serve::load(env, path));
+    let languages =
+        config.iter().flatten().map(|config| &*config.search.ocr_languages).find(|it| !it.is_empty());
+    findings.extend(previews(
+        try_tools(languages.unwrap_or(OCR_LANGUAGES_DEFAULT)).await,
+        extract::landlock_abi(),
+    ));
+    if let Some(config) = config {
+        match config {
             Ok(config) => findings.extend(node(env, &config)),
             Err(e) => findings.push(Finding::error("configuration", &e, "correct the file, or the variable")),
         }
@@ -100,18 +107,29 @@ fn descriptors(limits: Option<(u64, u64)>) -> Finding {
     }
 }
 
+/// Converts a sample with each external program, in the sandbox.
+async fn try_tools(languages: &str) -> Vec<(ExternalTool, Result<(), ExtractError>)> {
+    let sandbox = &Sandbox::default();
+    join_all(
+        TOOL_SAMPLES.map(|sample| async move { (sample.tool, sample.convert(sandbox, languages).await) }),
+    )
+    .await
+}
+
 /// Reports the extraction and sandboxing features that this machine lacks. A node works without them, so this
 /// check never fails.
-fn previews(is_installed: impl Fn(&ExternalTool) -> bool, landlock_abi: Option<i32>) -> Vec<Finding> {
-    let missing = EXTERNAL_TOOLS.iter().filter(|tool| !is_installed(tool));
-    let mut found: Vec<String> = missing
-        .map(|ExternalTool { program, package, purpose }| {
-            format!("{program} is missing: a node needs it for {purpose} (package {package})")
-        })
-        .collect();
-    if found.is_empty() {
-        found.push(format!("{} are installed", EXTERNAL_TOOLS.map(|tool| tool.program).join(", ")));
+fn previews(tried: Vec<(ExternalTool, Result<(), ExtractError>)>, landlock_abi: Option<i32>) -> Vec<Finding> {
+    let (mut working, mut found) = (Vec::new(), Vec::new());
+    for (tool @ ExternalTool { program, package, purpose }, outcome) in tried {
+        match outcome {
+            Ok(()) => working.push(program),
+            Err(error) if error == tool.missing() => {
+                found.push(format!("{program} is missing: a node needs it for {purpose} (package {package})"))
+            }
+            Err(error) => found.push(format!("{program} does not work for {purpose}: {error}")),
+        }
     }
+    found.extend((!working.is_empty()).then(|| format!("converted a sample with {}", working.join(", "))));
     let sandbox = match landlock_abi {
         Some(abi) => {
             format!("decoders have no access to the network or to a node's files (Landlock ABI {abi})")

@@ -6,9 +6,9 @@ import { blockLiveEditing, waitUntilSaved } from './support/editing';
 import { LiveLine } from './support/live';
 import { pdf } from './support/pdf';
 import { logRequests, refuseNext } from './support/routes';
-import { png, wav } from './support/samples';
+import { office, png, wav } from './support/samples';
 import { signOutDuringNext } from './support/sign-out';
-import { cluster, page, reopen, setUpStage } from './support/stage';
+import { cluster, files, page, reopen, setUpStage } from './support/stage';
 import type { Tree } from './support/tree';
 
 let ann: Person;
@@ -497,4 +497,23 @@ test('it looks good in the dark theme and on a phone', async () => {
   await view().getByText('Sandwiches').waitFor();
   await screenshot(page, 'markdown-phone-dark');
   await expectAccessible(page);
+});
+
+test.each(['docx', 'xlsx', 'pptx'] as const)('a %s file shows in the PDF viewer', async (extension) => {
+  await home.write(`/plan.${extension}`, office(extension, 'The lighthouse', files));
+  await open(`plan.${extension}`);
+  await view().locator('.pdf-text-layer').getByText('The lighthouse').waitFor({ timeout: 60_000 });
+  await screenshot(page, `office-${extension}`);
+  const print = await view().getByRole('link', { name: 'Open in a new tab to print' }).getAttribute('href');
+  expect((await page.request.get(print ?? '')).headers()['content-type']).toBe('application/pdf');
+});
+
+test('an Office file that cannot be converted says why, and can be downloaded', async () => {
+  await home.write(
+    '/locked.docx',
+    Buffer.concat([Buffer.from('d0cf11e0a1b11ae1', 'hex'), Buffer.from('EncryptedPackage\0', 'utf16le')]),
+  );
+  await open('locked.docx');
+  await view().getByText('There is no preview of this file: the file is encrypted').waitFor();
+  await view().locator('.plain-file').getByRole('button', { name: 'Download' }).waitFor();
 });

@@ -190,3 +190,25 @@ test('search fits a phone in German', async () => {
   expect(await page.getByRole('navigation', { name: 'Main' }).evaluate(isCutOff)).toBe(false);
   expect(await page.locator('.finder').evaluate(isCutOff)).toBe(false);
 });
+
+test('partial matches, unread files and the trash are explained', async () => {
+  await ann.home.write('/Letters/dues.txt', 'harbour dues');
+  await ann.home.write('/Letters/harbour.pdf', 'not a PDF');
+  await ann.home.write('/Phone/zebra.txt', 'stripes');
+  await waitForHits(ann.api, 'harbour', 2);
+  await ann.home.remove('/Phone');
+  await visit('/search?q=harbour+zebra');
+  await page.getByRole('status').getByText('Nothing has all the words').waitFor();
+  await expect.poll(hits).toEqual(['harbour.pdf', 'dues.txt']);
+  await page.getByText('so only its name is searchable').waitFor();
+  await page.getByRole('status').getByText('Not fully searchable: 1 file').waitFor();
+  await expectAccessible(page);
+  await screenshot(page, 'search-partial');
+
+  await box().fill('zebra');
+  await page.getByText('No results').waitFor();
+  await page.getByRole('button', { name: 'Search the trash' }).click();
+  await page.getByRole('button', { name: 'Restore' }).click();
+  await expect.poll(() => ann.home.names('/')).toContain('Phone');
+  expect(await ann.home.text('/Phone/zebra.txt')).toBe('stripes');
+});

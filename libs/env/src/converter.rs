@@ -1,4 +1,4 @@
-//! Runs an installed program that converts one file into another. Both files exist only in memory.
+//! Runs an installed program that converts one file into another. All files exist only in memory.
 
 use std::fs::File;
 use std::io;
@@ -22,6 +22,11 @@ pub fn find(name: &str) -> Option<PathBuf> {
     PROGRAM_DIRECTORIES.iter().map(|directory| Path::new(directory).join(name)).find(|path| path.is_file())
 }
 
+/// The file behind a program's symbolic links.
+pub fn resolve(program: &Path) -> io::Result<PathBuf> {
+    std::fs::canonicalize(program)
+}
+
 /// A sparse file in memory.
 #[derive(Debug)]
 pub struct MemoryFile(File);
@@ -33,6 +38,12 @@ impl MemoryFile {
         file.set_len(size)?;
         extents.iter().try_for_each(|(offset, bytes)| file.write_all_at(bytes, *offset))?;
         Ok(Self(file))
+    }
+
+    /// A file with this content.
+    pub fn of(bytes: &[u8]) -> io::Result<Self> {
+        let file = Self::new(0, &[])?;
+        file.0.write_all_at(bytes, 0).map(|()| file)
     }
 
     fn tail(&self, size_max: u64) -> io::Result<Vec<u8>> {
@@ -54,11 +65,19 @@ pub struct Converted {
     pub complaints: String,
 }
 
-/// Runs `program` with an empty environment, and blocks until it exits. It dies with the calling thread.
-pub fn run(program: &Path, args: &[&str], input: &MemoryFile, output_size_max: u64) -> io::Result<Converted> {
+/// A program's arguments, and all of its environment variables.
+pub type Invocation<'a> = (&'a [&'a str], &'a [(&'a str, &'a str)]);
+
+/// Runs `program`, and blocks until it exits. It dies with the calling thread.
+pub fn run(
+    program: &Path,
+    (args, variables): Invocation<'_>,
+    input: &MemoryFile,
+    output_size_max: u64,
+) -> io::Result<Converted> {
     let (output, complaints) = (MemoryFile::new(0, &[])?, MemoryFile::new(0, &[])?);
     let mut command = Command::new(program);
-    command.args(args).env_clear();
+    command.args(args).env_clear().envs(variables.iter().copied());
     command.stdin(input.0.try_clone()?).stdout(output.0.try_clone()?).stderr(complaints.0.try_clone()?);
     crate::process::confine_child(&mut command, output_size_max);
     let status = command.status()?;
@@ -66,7 +85,7 @@ pub fn run(program: &Path, args: &[&str], input: &MemoryFile, output_size_max: u
     Ok(Converted { status, output: output.tail(output_size_max)?, complaints })
 }
 
-/// A temporary, read-only directory of links to standard output, for programs that choose their output format by a
+/// A temporary, read-only directory of links to descriptor 3, for programs that choose their output format by a
 /// file's name.
 #[derive(Debug)]
 pub struct OutputLinks(tempfile::TempDir);
@@ -76,7 +95,7 @@ impl OutputLinks {
     pub fn new(names: &[&str]) -> io::Result<Self> {
         let links = Self(tempfile::Builder::new().prefix("cloudsync-links-").tempdir()?);
         for name in names {
-            std::os::unix::fs::symlink("/proc/self/fd/1", links.path().join(name))?;
+            std::os::unix::fs::symlink("/proc/self/fd/3", links.path().join(name))?;
         }
         std::fs::set_permissions(links.path(), PermissionsExt::from_mode(0o500))?;
         Ok(links)
@@ -95,6 +114,56 @@ impl Drop for OutputLinks {
     }
 }
 
+/// A private directory in memory, for a program that needs files of its own. Dropping it removes it.
+#[derive(Debug)]
+pub struct ScratchDirectory(tempfile::TempDir);
+
+impl ScratchDirectory {
+    const PARENT: &str = "/dev/shm";
+    const PREFIX: &str = "cloudsync-scratch-";
+
+    /// Makes one that is named after this process.
+    pub fn new() -> io::Result<Self> {
+        Self::within(Path::new(Self::PARENT))
+    }
+
+    /// Makes one inside another.
+    pub fn within(parent: &Path) -> io::Result<Self> {
+        let prefix = format!("{}{}-", Self::PREFIX, std::process::id());
+        let private = PermissionsExt::from_mode(0o700);
+        tempfile::Builder::new().prefix(&prefix).permissions(private).tempdir_in(parent).map(Self)
+    }
+
+    /// Absolute, and valid until this is dropped.
+    pub fn path(&self) -> &Path {
+        self.0.path()
+    }
+
+    /// Writes a file and the directories above it, and returns its path.
+    pub fn write(&self, name: &str, bytes: &[u8]) -> io::Result<PathBuf> {
+        let path = self.path().join(name);
+        std::fs::create_dir_all(path.parent().unwrap_or(&path))?;
+        std::fs::write(&path, bytes).map(|()| path)
+    }
+
+    /// Leaves it to [`ScratchDirectory::remove_abandoned`].
+    pub fn keep(self) -> PathBuf {
+        self.0.keep()
+    }
+
+    /// Removes those whose process has ended.
+    pub fn remove_abandoned() {
+        let pid_of = |name: &str| name.strip_prefix(Self::PREFIX)?.split('-').next()?.parse().ok();
+        for entry in std::fs::read_dir(Self::PARENT).into_iter().flatten().flatten() {
+            if entry.file_name().to_str().and_then(pid_of).is_some_and(|pid| !crate::process::is_running(pid))
+            {
+                // It may be another user's, or another worker may be quicker.
+                let _ = std::fs::remove_dir_all(entry.path());
+            }
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -103,9 +172,9 @@ mod tests {
     fn a_program_reads_holes_as_zeros_and_cannot_write_past_the_limit() {
         let input = MemoryFile::new(6, &[(1, Bytes::from("ab")), (5, Bytes::from("c"))]).unwrap();
         let cat = find("cat").unwrap();
-        let whole = run(&cat, &[INPUT_PATH], &input, 100).unwrap();
+        let whole = run(&cat, (&[INPUT_PATH], &[]), &input, 100).unwrap();
         assert_eq!((whole.status.success(), &whole.output[..]), (true, &b"\0ab\0\0c"[..]));
-        let cut = run(&cat, &[INPUT_PATH], &input, 2).unwrap();
+        let cut = run(&cat, (&[INPUT_PATH], &[]), &input, 2).unwrap();
         assert_eq!((cut.status.success(), &cut.output[..]), (false, &b"\0a"[..]));
     }
 }

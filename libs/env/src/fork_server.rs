@@ -1,6 +1,7 @@
 //! A copy of this program that forks one process per job, which is much cheaper than starting the program.
 //!
-//! Owns: the lifecycle of these processes. A job's process group dies when the job ends or its caller goes away.
+//! Owns: the lifecycle of these processes. A job's process group and scratch directory go when the job ends or its
+//! caller goes away.
 //! Knows nothing of: job contents, job confinement.
 //!
 //! The caller sends one end of a new socket pair for each job, and gets the job's wait status back. Requests and replies
@@ -24,6 +25,7 @@ use rustix::net::{
 use rustix::process::{self as system, Pid, Signal, WaitOptions};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
+use crate::converter::ScratchDirectory;
 use crate::process;
 
 /// By default the allocator maps memory a gigabyte at a time, which would count against a job's limit unused.
@@ -108,6 +110,7 @@ pub fn serve(idle_max: Duration, job: impl Fn(&mut UnixStream) -> io::Result<()>
         let _ = system::kill_process(child, Signal::KILL);
         let _ = system::kill_process_group(child, Signal::KILL);
         let status = system::waitpid(Some(child), WaitOptions::empty())?.ok_or(io::ErrorKind::NotFound)?.1;
+        ScratchDirectory::remove_abandoned();
         waited?;
         control.write_all(&status.as_raw().to_le_bytes())?;
     }

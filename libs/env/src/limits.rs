@@ -20,7 +20,7 @@ pub const DISK_JOB_COUNT_MAX: usize = 1024;
 /// Maximum number of bytes kept from a converter's standard error: enough for the last few lines, which give its
 /// reason.
 #[cfg(target_os = "linux")]
-pub const STDERR_SIZE_MAX: u64 = 2048;
+pub const STDERR_SIZE_MAX: u64 = 8192;
 
 /// The pauses between attempts to replace or remove a file that another program holds: about two seconds in all.
 #[cfg(windows)]

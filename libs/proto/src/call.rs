@@ -350,6 +350,10 @@ calls! {
     FindCopies = 391, None => pictures::FindCopies => Vec<Option<search::SearchHit>>;
     QueryPictures = 392, None => pictures::QueryPictures => pictures::PictureTimeline<pictures::IndexedFile>;
     QueryCopies = 393, None => pictures::QueryCopies => Vec<(u32, pictures::IndexedFile)>;
+    FetchPreview = 394, None => search::FetchPreview => types::ChunkId;
+    FetchTextGap = 395, None => search::FetchTextGap => Option<types::TextGap>;
+    RenderPreview = 396, None => indexing::RenderPreview => ();
+    ReadTextGap = 397, None => indexing::ReadTextGap => Option<types::TextGap>;
 }
 
 const META: Option<Role> = Some(Role::Meta);

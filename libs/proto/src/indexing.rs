@@ -1,7 +1,7 @@
 //! Messages between nodes about the search index: leases, access checks, and requests to a bucket's owner.
 
 use serde::{Deserialize, Serialize};
-use types::{ChunkId, Identity, InodeId, NamespaceId, NodeId, PartitionId, Path, Seq, TenantId};
+use types::{ChunkId, Identity, InodeId, NamespaceId, NodeId, PartitionId, Path, Seq, TenantId, TextGap};
 
 use crate::entry::Entry;
 use crate::search::{IndexProgress, SearchQuery, SnippetPart};
@@ -136,7 +136,8 @@ pub struct SearchScope {
     pub folder: Option<InodeId>,
 }
 
-/// Searches the buckets of one node.
+/// Searches the buckets of one node. The request's body has the ids and paths of the shared folders among the scopes,
+/// and the response's has [`IndexNotes`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QueryIndex {
     /// The query; its limit applies to candidates, before access checks.
@@ -152,6 +153,17 @@ pub struct IndexMatches {
     pub matches: Vec<IndexMatch>,
     /// Indexing progress for the searched scopes.
     pub progress: IndexProgress,
+}
+
+/// One node's part of [`crate::search::SearchNotes`].
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct IndexNotes {
+    /// Best first.
+    pub partial: Vec<IndexMatch>,
+    /// The matches whose text is incomplete.
+    pub gaps: Vec<(NamespaceId, InodeId, TextGap)>,
+    /// 0 if there are matches.
+    pub incomplete_count: u64,
 }
 
 /// A match as the index knows it, which may be out of date.
@@ -182,6 +194,28 @@ pub struct RenderThumbnail {
     pub entry: Entry,
     /// The longest side in pixels.
     pub size: u32,
+}
+
+/// Asks a bucket's owner for a preview, which is the response's body.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RenderPreview {
+    /// The file's namespace.
+    pub namespace: NamespaceId,
+    /// The tenant whose key encrypts the cached PDF.
+    pub tenant: TenantId,
+    /// The version to show.
+    pub entry: Entry,
+}
+
+/// Asks a bucket's owner for its answer to [`crate::search::FetchTextGap`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReadTextGap {
+    /// The file's namespace.
+    pub namespace: NamespaceId,
+    /// The namespace's tenant; each has its own index buckets.
+    pub tenant: TenantId,
+    /// The version that is asked about.
+    pub entry: Entry,
 }
 
 /// Asks a bucket's owner for placeholders. The response is in request order.

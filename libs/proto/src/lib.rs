@@ -79,4 +79,6 @@ pub mod usage;
 pub mod verify;
 
 pub use call::{Call, Method};
-pub use envelope::{decode, decode_plain, encode, encode_plain, encode_uncompressed, open, wrap_plain};
+pub use envelope::{
+    decode, decode_body, decode_plain, encode, encode_plain, encode_uncompressed, open, wrap_plain,
+};

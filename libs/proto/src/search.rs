@@ -4,7 +4,7 @@
 //! ([`crate::indexing`]).
 
 use serde::{Deserialize, Serialize};
-use types::{ChunkId, Error, InodeId, Millis, NamespaceId, NodeId, Path, Result};
+use types::{ChunkId, Error, InodeId, Millis, NamespaceId, NodeId, Path, Result, TextGap};
 
 use crate::entry::Entry;
 pub use crate::limits::{
@@ -16,7 +16,7 @@ pub use types::FileCategory;
 /// Where the words of a query must occur.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SearchFields {
-    /// In the name or in the text. Matching names come first.
+    /// Each in the name, the folders or the text.
     #[default]
     Both,
     /// In the name.
@@ -47,7 +47,7 @@ pub struct SearchFilter {
 /// What to search for.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SearchQuery {
-    /// Words, all of which must match. Words in double quotes must be adjacent in the text. Without words, the
+    /// Words, all of which must match, with quotes, `OR`, `-`, `name:` and `in:` as in the guide. Without words, the
     /// most recently modified files that pass the filter are found.
     pub text: String,
     /// Names, text or both.
@@ -76,7 +76,8 @@ impl SearchQuery {
     }
 }
 
-/// Searches a namespace and the shared folders mounted in it.
+/// Searches a namespace and the shared folders mounted in it. The request's body may have the ids and names of
+/// `others`, and the response's has [`SearchNotes`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Search {
     /// The words and filters.
@@ -98,6 +99,24 @@ pub struct SearchResults {
     pub has_more: bool,
     /// How completely the searched namespaces are indexed.
     pub progress: IndexProgress,
+}
+
+/// What a search has to say besides its hits.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SearchNotes {
+    /// The best files that have only some of the words, if there are no hits, or only a few that are less relevant.
+    pub partial: Vec<SearchHit>,
+    /// The hits and partial matches whose text is incomplete.
+    pub gaps: Vec<(NamespaceId, InodeId, TextGap)>,
+    /// If there are no hits, the number of searched contents whose text is incomplete.
+    pub incomplete_count: u64,
+}
+
+impl SearchNotes {
+    /// What is missing from the text of a hit or a partial match.
+    pub fn gap_of(&self, hit: &SearchHit) -> Option<TextGap> {
+        self.gaps.iter().find(|gap| (gap.0, gap.1) == (hit.namespace, hit.entry.inode)).map(|gap| gap.2)
+    }
 }
 
 /// A file or folder that matches, as it is now.
@@ -172,6 +191,25 @@ pub struct ThumbnailInfo {
     pub media_type: String,
     /// The content that the image shows.
     pub content_root: ChunkId,
+}
+
+/// Requests an Office document's newest version as a PDF, and waits if it has to be converted first. The response is
+/// the content that was converted, and its body the PDF. `NotFound` says why the file has none.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FetchPreview {
+    /// The namespace that holds the file.
+    pub namespace: NamespaceId,
+    /// The caller needs read access.
+    pub inode: InodeId,
+}
+
+/// Asks what is missing from a file's indexed text. The response is `None` also if it has not been read yet.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FetchTextGap {
+    /// The namespace that holds the file.
+    pub namespace: NamespaceId,
+    /// The caller needs read access.
+    pub inode: InodeId,
 }
 
 /// Requests the placeholders of listed files. It never waits for one to be made.

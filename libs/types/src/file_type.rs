@@ -34,6 +34,7 @@ pub enum FileFormat {
     Audio,
     /// Nothing here can read it.
     Opaque,
+    Book,
 }
 
 const EXTENSIONS: &[(FileCategory, FileFormat, &str)] = {
@@ -47,18 +48,19 @@ const EXTENSIONS: &[(FileCategory, FileFormat, &str)] = {
         (C::Video, F::Video, "mp4 m4v mov 3gp mkv webm avi mpg mpeg mts m2ts wmv flv ogv"),
         (C::Audio, F::Audio, "mp3 m4a aac flac ogg opus wav aiff wma"),
         (C::Pdf, F::Pdf, "pdf"),
-        (C::Document, F::Office, "docx docm dotx odt ott odg epub"),
-        (C::Document, F::Opaque, "doc pages"),
+        (C::Document, F::Office, "docx docm dotx doc dot odt ott odg"),
+        (C::Document, F::Book, "epub"),
+        (C::Document, F::Opaque, "pages msg"),
         (C::Document, F::Html, "html htm xhtml"),
         (C::Document, F::Rtf, "rtf"),
-        (C::Document, F::Mail, "eml"),
+        (C::Document, F::Mail, "eml mht mhtml"),
         (C::Document, F::Markdown, "md markdown mdx"),
         (C::Document, F::Plain, "txt text rst adoc org tex bib"),
         (C::Spreadsheet, F::Office, "xlsx xlsm xlsb xltx xls ods"),
         (C::Spreadsheet, F::Table, "csv tsv"),
         (C::Spreadsheet, F::Opaque, "numbers"),
-        (C::Presentation, F::Office, "pptx pptm ppsx odp"),
-        (C::Presentation, F::Opaque, "ppt key"),
+        (C::Presentation, F::Office, "pptx pptm ppsx potx ppt pps odp"),
+        (C::Presentation, F::Opaque, "key"),
         (C::Archive, F::Opaque, "zip tar gz tgz bz2 xz zst 7z rar iso dmg"),
         (C::Code, F::Plain, "json jsonl ndjson xml yaml yml toml ini cfg conf properties diff patch"),
         (C::Code, F::Plain, "c h cc cpp cxx hh hpp cs go rs java kt kts scala swift m mm dart zig asm s"),
@@ -66,6 +68,7 @@ const EXTENSIONS: &[(FileCategory, FileFormat, &str)] = {
         (C::Code, F::Plain, "js mjs cjs jsx ts cts tsx vue svelte css scss less sql graphql proto tf nix"),
         (C::Code, F::Plain, "sh bash zsh fish ps1 bat cmd mk cmake gradle"),
         (C::Other, F::Plain, "log srt vtt ics vcf"),
+        (C::Other, F::Opaque, "bin exe dll so dylib o class jar pyc img vmdk qcow2 pack sqlite"),
     ]
 };
 
@@ -94,12 +97,22 @@ impl FileFormat {
 
     /// Whether text can be extracted from it.
     pub fn has_text(self) -> bool {
-        self == Self::Pdf || !(self.has_thumbnail() || matches!(self, Self::Audio | Self::Opaque))
+        !(self.is_picture() || matches!(self, Self::Video | Self::Audio | Self::Opaque))
+    }
+
+    /// Whether it is a still picture.
+    pub fn is_picture(self) -> bool {
+        matches!(self, Self::Picture | Self::Rendered | Self::Raw)
+    }
+
+    /// Whether it can be converted to a PDF for the viewer.
+    pub fn has_preview(self) -> bool {
+        matches!(self, Self::Office | Self::Rtf)
     }
 
     /// Whether a thumbnail can be made of it.
     pub fn has_thumbnail(self) -> bool {
-        matches!(self, Self::Picture | Self::Rendered | Self::Raw | Self::Video | Self::Pdf)
+        self.is_picture() || self.has_preview() || matches!(self, Self::Video | Self::Pdf)
     }
 }
 

@@ -18,6 +18,7 @@ mod saved;
 mod slot;
 mod stamp;
 mod text;
+mod text_gap;
 mod time;
 
 pub use error::{Advice, Error, Result};
@@ -38,4 +39,5 @@ pub use saved::decode_text_file;
 pub use slot::Slot;
 pub use stamp::{Stamp, Start};
 pub use text::{counted, escape_control_chars, hex, printable};
+pub use text_gap::TextGap;
 pub use time::{Millis, Nanos};

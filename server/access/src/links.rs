@@ -8,7 +8,7 @@ use crate::subject::AuthSubject;
 
 /// Methods for folder links. Excludes the journal, trash and old versions, which reveal authors and deleted
 /// data.
-const FOLDER_LINK_METHODS: [Method; 21] = [
+const FOLDER_LINK_METHODS: [Method; 22] = [
     Method::WriteNamespace,
     Method::WriteTogether,
     Method::Stat,
@@ -28,16 +28,18 @@ const FOLDER_LINK_METHODS: [Method; 21] = [
     Method::FetchIndexStats,
     Method::FetchQuota,
     Method::FetchThumbnail,
+    Method::FetchPreview,
     Method::FetchPlaceholders,
     Method::SignIn,
 ];
 
 /// Methods for file links.
-const FILE_LINK_METHODS: [Method; 6] = [
+const FILE_LINK_METHODS: [Method; 7] = [
     Method::StatFile,
     Method::FindFile,
     Method::OpenFile,
     Method::FetchThumbnail,
+    Method::FetchPreview,
     Method::RenewTickets,
     Method::SignIn,
 ];

@@ -50,6 +50,7 @@ mod people;
 mod person;
 mod photos;
 mod place;
+mod previews;
 mod problem;
 mod provider;
 mod push;

@@ -19,8 +19,8 @@ use crate::sub_path::SubPath;
 use crate::{
     account, accounts, addresses, approvals, archive, brand, changes, comments, conflicts, content, desktop,
     devices, documents, entries, groups, history, hooks, invitations, items, jobs, keys, link_page, links,
-    live, locks, maintenance, marks, mentions, overview, past, people, photos, provider, push, rewinds,
-    search, session, shared, sharing, thumbnails, trash, tunnel, uploads, usage, whole,
+    live, locks, maintenance, marks, mentions, overview, past, people, photos, previews, provider, push,
+    rewinds, search, session, shared, sharing, thumbnails, trash, tunnel, uploads, usage, whole,
 };
 
 /// The operations that need no token.
@@ -109,7 +109,10 @@ fn api() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(uploads::copy))
         .routes(routes!(archive::download, archive::download_posted))
         .routes(routes!(search::find))
+        .routes(routes!(search::coverage))
+        .routes(routes!(trash::bring_back))
         .routes(routes!(thumbnails::read))
+        .routes(routes!(previews::read))
         .routes(routes!(photos::check))
         .routes(routes!(usage::show))
         .routes(routes!(history::versions))

@@ -3,6 +3,7 @@
 use axum::Json;
 use client::Drive;
 use client::drive::TrashRow;
+use http::StatusCode;
 use serde::Serialize;
 use types::Path;
 use types::limits::TRASH_PAGE_COUNT_MAX;
@@ -93,4 +94,11 @@ pub async fn purge_own(drive: &Drive, path: &Path) -> Result<Vec<types::Result<(
     let mut rows = drive.trash(path, None, usize::MAX).await?.rows;
     rows.retain(|row| !row.is_received);
     Ok(drive.purge(&rows).await?)
+}
+
+/// Restores what was last deleted from a path, also out of a deleted folder.
+#[utoipa::path(post, path = "/trash/restore", tag = "files", params(Place), responses((status = 204), Problem))]
+pub async fn bring_back(visitor: Visitor, QueryParams(place): QueryParams<Place>) -> Result<StatusCode> {
+    visitor.drive(place.ns.as_deref())?.bring_back(&read_path(place.path.as_deref())?).await?;
+    Ok(StatusCode::NO_CONTENT)
 }

@@ -4,11 +4,12 @@
 
 use std::collections::BTreeMap;
 use std::error::Error;
+use std::path::Path;
 
 use env::converter::PROGRAM_DIRECTORIES;
 use landlock::{
     ABI, Access, AccessFs, CompatLevel, Compatible, LandlockStatus, Ruleset, RulesetAttr, RulesetCreated,
-    RulesetCreatedAttr, Scope, path_beneath_rules,
+    RulesetCreatedAttr, Scope, make_bitflags, path_beneath_rules,
 };
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use seccompiler::{
@@ -54,6 +55,26 @@ const LEGACY_CALLS: &[libc::c_long] = {
 #[cfg(not(target_arch = "x86_64"))]
 const LEGACY_CALLS: &[libc::c_long] = &[];
 
+/// What LibreOffice reads besides.
+const OFFICE_READABLE: [&str; 3] = ["/etc/libreoffice", "/var/lib/libreoffice", "/var/spool/libreoffice"];
+
+/// What it calls besides. Landlock keeps these within its scratch directory.
+#[rustfmt::skip]
+const OFFICE_CALLS: &[libc::c_long] = {
+    use libc::*;
+    &[
+        SYS_mkdirat, SYS_unlinkat, SYS_renameat, SYS_renameat2, SYS_statfs, SYS_fsync, SYS_eventfd2,
+        #[cfg(target_arch = "x86_64")] SYS_mkdir,
+        #[cfg(target_arch = "x86_64")] SYS_rmdir,
+        #[cfg(target_arch = "x86_64")] SYS_unlink,
+        #[cfg(target_arch = "x86_64")] SYS_rename,
+    ]
+};
+
+/// LibreOffice does not start unless it can listen for other instances of itself. These calls succeed without effect,
+/// so its socket stays without an address and without a peer.
+const FEIGNED_CALLS: [libc::c_long; 2] = [libc::SYS_bind, libc::SYS_listen];
+
 /// The calls that open a file, each with the position of its flags. `openat2` keeps them where seccomp cannot see.
 const OPEN_CALLS: &[(libc::c_long, u8)] = &[
     (libc::SYS_openat, 2),
@@ -80,22 +101,37 @@ pub fn can_confine_files() -> bool {
 /// The rules, compiled once per worker.
 pub(crate) struct Confinement {
     files: RulesetCreated,
-    calls: BpfProgram,
+    filters: Vec<BpfProgram>,
 }
 
 impl Confinement {
     pub(crate) fn new() -> Result<Self> {
-        // Older kernels enforce only the rules that they support.
-        let files = Ruleset::default()
-            .handle_access(AccessFs::from_all(ABI::V6))?
-            .scope(Scope::from_all(ABI::V6))?
-            .create()?
-            .add_rules(path_beneath_rules(
-                READABLE.split(' ').chain(PROGRAM_DIRECTORIES),
-                AccessFs::from_read(ABI::V6),
-            ))?
-            .add_rules(path_beneath_rules(["/dev/null"], AccessFs::ReadFile | AccessFs::WriteFile))?;
-        Ok(Self { files, calls: compile_calls()? })
+        Ok(Self { files: readable_files()?, filters: vec![compile(allowed_calls()?)?] })
+    }
+
+    /// The rules for a job that runs LibreOffice. They are safe only with Landlock.
+    pub(crate) fn for_office(installation: &Path, scratch: &Path) -> Result<Self> {
+        let readable = OFFICE_READABLE.map(Path::new).into_iter().chain([installation]);
+        let changes = make_bitflags!(AccessFs::{WriteFile | Truncate | MakeReg | MakeDir | RemoveFile | RemoveDir | Refer});
+        let files = readable_files()?
+            .add_rules(path_beneath_rules(readable, AccessFs::from_read(ABI::V6)))?
+            .add_rules(path_beneath_rules([scratch], AccessFs::ReadFile | AccessFs::ReadDir | changes))?;
+
+        let mut rules = allowed_calls()?;
+        rules.extend(OFFICE_CALLS.iter().chain(&FEIGNED_CALLS).map(|call| (*call, Vec::new())));
+        let is = |argument, value: i32| {
+            SeccompCondition::new(argument, SeccompCmpArgLen::Dword, SeccompCmpOp::Eq, value as u64)
+        };
+        for call in [libc::SYS_socket, libc::SYS_socketpair] {
+            let is_local_stream = vec![is(0, libc::AF_UNIX)?, is(1, libc::SOCK_STREAM)?];
+            rules.entry(call).or_default().push(SeccompRule::new(is_local_stream)?);
+        }
+        let feigned = FEIGNED_CALLS.map(|call| (call, Vec::new())).into();
+        let architecture = std::env::consts::ARCH.try_into()?;
+        let feigned =
+            SeccompFilter::new(feigned, SeccompAction::Allow, SeccompAction::Errno(0), architecture)?;
+        // The allowlist comes last, because it forbids further filters.
+        Ok(Self { files, filters: vec![feigned.try_into()?, compile(rules)?] })
     }
 
     /// Confines this process, whose input has `input_size` bytes.
@@ -114,7 +150,7 @@ impl Confinement {
             limit(resource, most, most)?;
         }
         self.files.try_clone()?.restrict_self()?;
-        Ok(seccompiler::apply_filter(&self.calls)?)
+        Ok(self.filters.iter().try_for_each(|filter| seccompiler::apply_filter(filter))?)
     }
 }
 
@@ -127,7 +163,18 @@ fn limit(resource: Resource, soft: u64, hard: u64) -> Result<()> {
     )?)
 }
 
-fn compile_calls() -> Result<BpfProgram> {
+/// Older kernels enforce only the rules that they support.
+fn readable_files() -> Result<RulesetCreated> {
+    let readable = READABLE.split(' ').chain(PROGRAM_DIRECTORIES);
+    Ok(Ruleset::default()
+        .handle_access(AccessFs::from_all(ABI::V6))?
+        .scope(Scope::from_all(ABI::V6))?
+        .create()?
+        .add_rules(path_beneath_rules(readable, AccessFs::from_read(ABI::V6)))?
+        .add_rules(path_beneath_rules(["/dev/null"], AccessFs::ReadFile | AccessFs::WriteFile))?)
+}
+
+fn allowed_calls() -> Result<BTreeMap<i64, Vec<SeccompRule>>> {
     use SeccompCmpOp::{Eq, MaskedEq};
     let namespaces = libc::CLONE_NEWUSER | libc::CLONE_NEWNS | libc::CLONE_NEWNET | libc::CLONE_NEWPID;
     let conditional = [
@@ -163,6 +210,10 @@ fn compile_calls() -> Result<BpfProgram> {
             rules.entry(call).or_default().push(SeccompRule::new(vec![is])?);
         }
     }
+    Ok(rules)
+}
+
+fn compile(rules: BTreeMap<i64, Vec<SeccompRule>>) -> Result<BpfProgram> {
     // With ENOSYS, libraries fall back to the older calls that are on the list.
     let otherwise = SeccompAction::Errno(libc::ENOSYS as u32);
     let architecture = std::env::consts::ARCH.try_into()?;

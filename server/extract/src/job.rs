@@ -6,14 +6,19 @@ use std::fmt;
 use async_trait::async_trait;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
+use types::TextGap;
 
 /// What to derive from a file.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Task {
     /// The words that search indexes.
     Text,
     /// A picture whose longest side has this many pixels: 256, 1024 or 2048. Raster images are never enlarged.
     Thumbnail(u32),
+    /// The text, with what OCR reads in pictures and on scanned pages.
+    Recognize,
+    /// An Office document as a PDF.
+    Preview,
 }
 
 /// A file, or the parts of it that [`ranges`](crate::ranges) names.
@@ -25,11 +30,23 @@ pub struct Input {
     pub size: u64,
     /// Bytes and their offsets, in ascending order. Adjacent extents count as one.
     pub extents: Vec<(u64, Bytes)>,
+    /// The languages that [`Task::Recognize`] expects, such as `eng+deu`.
+    pub languages: String,
 }
 
 impl Input {
+    /// All of a file.
+    pub fn whole(name: &str, bytes: Bytes) -> Self {
+        Self {
+            name: name.into(),
+            size: bytes.len() as u64,
+            extents: vec![(0, bytes)],
+            languages: String::new(),
+        }
+    }
+
     /// The bytes before the first hole.
-    pub(crate) fn head(&self) -> Cow<'_, [u8]> {
+    pub fn head(&self) -> Cow<'_, [u8]> {
         let mut end = 0;
         let adjacent = self.extents.iter().map_while(|(offset, bytes)| {
             (*offset == end).then(|| {
@@ -58,10 +75,21 @@ fn joined<'a>(parts: &[&'a [u8]]) -> Cow<'a, [u8]> {
 /// The result of a [`Task`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Extracted {
-    /// At most 4 MiB, without control characters other than line feeds and tabs. Empty for a scanned document.
-    Text(String),
+    /// The result of [`Task::Text`] and [`Task::Recognize`].
+    Text(FileText),
     /// No larger than the task asked for.
     Thumbnail(Thumbnail),
+    /// The bytes of a PDF with the first 500 pages.
+    Preview(#[serde(with = "serde_bytes")] Vec<u8>),
+}
+
+/// The words of a file.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FileText {
+    /// At most 4 MiB, without control characters other than line feeds and tabs.
+    pub text: String,
+    /// What a person would see besides.
+    pub gap: Option<TextGap>,
 }
 
 /// An upright sRGB picture without metadata.
@@ -97,7 +125,7 @@ pub struct Taken {
 pub enum ExtractError {
     /// The file is damaged, encrypted or too large. Another attempt gives the same answer.
     Refused(String),
-    /// An external program is not installed.
+    /// An external program is not installed, or its version does not suit.
     MissingTool(String),
     /// The worker was killed, or ran out of memory or time. Another attempt may succeed.
     Crashed(String),
@@ -106,6 +134,10 @@ pub enum ExtractError {
 impl ExtractError {
     pub(crate) fn refused(reason: impl Into<String>) -> Self {
         Self::Refused(reason.into())
+    }
+
+    pub(crate) fn encrypted() -> Self {
+        Self::refused("the file is encrypted")
     }
 
     /// A decoder's error for a file in `format`.
@@ -128,4 +160,7 @@ impl std::error::Error for ExtractError {}
 pub trait Extractor: Send + Sync {
     /// Dropping the future cancels the task.
     async fn extract(&self, task: Task, input: Input) -> Result<Extracted, ExtractError>;
+
+    /// Whether [`Task::Recognize`] is worth trying.
+    fn can_recognize(&self) -> bool;
 }

@@ -1,4 +1,4 @@
-//! Turns a file's bytes into text or a thumbnail, in sandboxed processes.
+//! Turns a file's bytes into text, a thumbnail or a preview, in sandboxed processes.
 //!
 //! Owns: the supported formats, their decoders and their limits.
 //! Knows nothing of: the cluster, permissions, result storage.
@@ -6,9 +6,13 @@
 mod confinement;
 mod decode;
 mod formats;
+pub mod fuzz;
 mod job;
 mod limits;
+mod ocr;
+mod office;
 mod picture;
+mod samples;
 mod sandbox;
 #[cfg(test)]
 mod tests;
@@ -18,9 +22,12 @@ mod worker;
 
 pub use confinement::{can_confine_files, landlock_abi};
 pub use decode::extract_in_process;
-pub use formats::{has_text, has_thumbnail, is_slow, ranges};
-pub use job::{ExtractError, Extracted, Extractor, Input, Taken, Task, Thumbnail};
+pub use formats::{has_preview, has_text, has_thumbnail, is_slow, may_be_scan, needs_probe, ranges};
+pub use job::{ExtractError, Extracted, Extractor, FileText, Input, Taken, Task, Thumbnail};
+pub use limits::{OCR_LANGUAGES_DEFAULT, PREAMBLE_SIZE_MAX};
 pub use picture::date_in_name;
+pub use samples::{TOOL_SAMPLES, ToolSample};
 pub use sandbox::Sandbox;
-pub use tools::{EXTERNAL_TOOLS, ExternalTool};
+pub use text::is_text;
+pub use tools::ExternalTool;
 pub use worker::{WORKER_COMMAND, run_worker};

@@ -25,6 +25,8 @@ const _: () = assert!(VIDEO_HEAD_SIZE + VIDEO_TAIL_SIZE_MAX <= FILE_SIZE_MAX);
 pub const INFLATED_SIZE_MAX: u64 = 256 * MIB;
 /// How deeply forwarded messages are followed.
 pub const MAIL_DEPTH_MAX: usize = 8;
+/// How deeply files inside files are opened: a document in a mail in a mail.
+pub const NESTING_DEPTH_MAX: usize = 3;
 /// How deeply RTF groups may nest. Word's own files stay below 30.
 pub const RTF_DEPTH_MAX: usize = 1024;
 /// Maximum number of PDF pages read. At 2 KiB a page, they fill [`TEXT_SIZE_MAX`].
@@ -34,6 +36,34 @@ pub const ENCODING_SAMPLE_SIZE: usize = 64 << 10;
 /// How far into a file a signature may be, where a format allows a preamble.
 pub const PREAMBLE_SIZE_MAX: usize = 4096;
 
+/// A scanned page may have this many letters in its text layer, such as a stamp or a page number.
+pub const SCAN_LETTER_COUNT_MAX: usize = 80;
+/// A scanned page has a picture with at least this many pixels a side.
+pub const SCAN_SIDE_MIN: u32 = 500;
+/// The languages that OCR expects unless it is told others.
+pub const OCR_LANGUAGES_DEFAULT: &str = "eng";
+/// Maximum number of pages of one file that OCR reads, in about ten minutes.
+pub const OCR_PAGE_COUNT_MAX: usize = 200;
+/// The longest side of a page for OCR: A4 at 300 dpi.
+pub const OCR_SIDE: u32 = 3508;
+/// Smaller pictures are icons, which OCR skips.
+pub const OCR_SIDE_MIN: u32 = 300;
+/// Tesseract's confidence, out of 100, at which a word counts as read.
+pub const OCR_CONFIDENCE_MIN: f32 = 60.0;
+/// OCR skips a photo in which less than this looks like paper.
+pub const PAPER_PERCENT_MIN: usize = 15;
+/// Wall-clock time limit for OCR, which runs a program for each page.
+pub const OCR_WALL_TIME_MAX: Duration = Duration::from_secs(3600);
+
+/// Maximum number of pages in a preview. A large sheet would print as thousands.
+pub const PREVIEW_PAGE_COUNT_MAX: u32 = 500;
+/// Maximum size of a preview, which travels in one frame.
+pub const PREVIEW_SIZE_MAX: usize = 15 << 20;
+
+/// A tile shows only a part of a picture that is more than this many times as long as it is wide.
+pub const TILE_RATIO_MAX: u32 = 3;
+/// The longest side of a tile.
+pub const TILE_SIDE: u32 = 256;
 /// Maximum length of a thumbnail's side, in pixels.
 pub const SIDE_MAX: u32 = 2048;
 /// Maximum pixel count for a picture decoded at full size, which takes up to 8 bytes a pixel.
@@ -57,7 +87,7 @@ pub const CPU_TIME_MAX: Duration = Duration::from_secs(30);
 /// hangs.
 pub const WALL_TIME_MAX: Duration = Duration::from_secs(300);
 /// Maximum number of files that a job may have open.
-pub const DESCRIPTOR_COUNT_MAX: u64 = 64;
+pub const DESCRIPTOR_COUNT_MAX: u64 = 256;
 /// Maximum size of a job's reply: an incompressible PNG at the largest thumbnail size.
 pub const REPLY_SIZE_MAX: u64 = 20 * MIB;
 /// Maximum length of a reason or placeholder in a reply.
@@ -69,3 +99,4 @@ pub const INLINE_TEXT_SIZE_MAX: u64 = 128 << 10;
 
 const _: () = assert!(2 * DECODED_SIZE_MAX + FILE_SIZE_MAX < MEMORY_SIZE_MAX);
 const _: () = assert!(4 * (SIDE_MAX as u64).pow(2) + MIB < REPLY_SIZE_MAX);
+const _: () = assert!((PREVIEW_SIZE_MAX as u64) < REPLY_SIZE_MAX);

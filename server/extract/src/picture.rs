@@ -4,12 +4,14 @@ mod bitmap;
 mod converted;
 mod date_in_name;
 mod jpeg;
+mod poster;
 mod raster;
 mod raw;
 mod svg;
 mod taken;
+pub(crate) mod tiff;
 
-use image::ImageFormat;
+use image::{ImageFormat, RgbaImage};
 use types::FileFormat;
 
 use crate::formats::{self, preamble};
@@ -33,6 +35,21 @@ pub(crate) fn thumbnail(input: &Input, side: u32) -> Result<Thumbnail, ExtractEr
     Ok(Thumbnail { taken, ..thumbnail })
 }
 
+/// The upright pages of a picture, no longer than `side`. Only a TIFF has more than one.
+pub(crate) fn pages<'a>(
+    input: &Input,
+    bytes: &'a [u8],
+    side: u32,
+) -> impl Iterator<Item = Result<RgbaImage, ExtractError>> + use<'a> {
+    let more = is_tiff(bytes).then(|| tiff::pages(bytes).skip(1)).into_iter().flatten();
+    let pages = std::iter::once(decode(input, bytes, side)).chain(more.map(|page| tiff::decode(&page)));
+    pages.map(move |page| page?.upright(side))
+}
+
+fn is_tiff(bytes: &[u8]) -> bool {
+    matches!(bytes, [b'I', b'I', b'*' | b'+', 0, ..] | [b'M', b'M', 0, b'*' | b'+', ..])
+}
+
 fn decode(input: &Input, bytes: &[u8], side: u32) -> Result<Bitmap, ExtractError> {
     let named = FileFormat::of_file(&input.name);
     let has_brand = |brand: &[u8; 4]| brands(bytes).contains(brand);
@@ -41,21 +58,19 @@ fn decode(input: &Input, bytes: &[u8], side: u32) -> Result<Bitmap, ExtractError
         // Most RAW formats are TIFF files, of which some have an uncompressed preview as their first picture.
         Ok(ImageFormat::Tiff) if named == FileFormat::Raw => raw::decode(bytes, side)
             .or_else(|error| raster::decode(bytes, ImageFormat::Tiff).map_err(|_| error)),
+        _ if is_tiff(bytes) => tiff::decode(bytes),
         Ok(format) if format.reading_enabled() => raster::decode(bytes, format),
         _ if formats::is_pdf(&input.name, bytes) => converted::first_page(input, side),
         _ if has_brand(b"avif") || has_brand(b"avis") => {
-            converted::heif(input, bytes, side).or_else(|error| converted::poster(input).map_err(|_| error))
+            converted::heif(input, bytes, side).or_else(|error| poster::decode(input).map_err(|_| error))
         }
         _ if [b"heic", b"heix", b"mif1", b"msf1"].into_iter().any(has_brand) => {
             converted::heif(input, bytes, side)
         }
         _ if named == FileFormat::Raw => raw::decode(bytes, side),
         // ffmpeg recognizes video signatures itself.
-        _ if named == FileFormat::Video || !brands(bytes).is_empty() => converted::poster(input),
+        _ if named == FileFormat::Video || !brands(bytes).is_empty() => poster::decode(input),
         _ if svg::is_svg(bytes) => svg::render(bytes, side),
-        _ if bytes.starts_with(b"II+\0") || bytes.starts_with(b"MM\0+") => {
-            raster::decode(bytes, ImageFormat::Tiff)
-        }
         _ => Err(ExtractError::refused("the file is not a picture in a supported format")),
     }
 }

@@ -6,7 +6,9 @@ use async_trait::async_trait;
 use env::fork_server::ForkServer;
 
 use crate::job::{ExtractError, Extracted, Extractor, Input, Task, Thumbnail};
-use crate::limits::{REASON_SIZE_MAX, REPLY_SIZE_MAX, TEXT_SIZE_MAX, WALL_TIME_MAX};
+use crate::limits::{
+    OCR_WALL_TIME_MAX, PREVIEW_SIZE_MAX, REASON_SIZE_MAX, REPLY_SIZE_MAX, TEXT_SIZE_MAX, WALL_TIME_MAX,
+};
 use crate::worker::{WORKER_COMMAND, encode_request};
 use crate::{formats, text, tools};
 
@@ -42,9 +44,10 @@ impl Extractor for Sandbox {
         let mut worker =
             self.take_worker().map_err(|e| crashed(format!("no worker could be started: {e}")))?;
         let request = encode_request(task, input);
-        let (status, reply) = env::time::timeout(WALL_TIME_MAX, worker.run(&request, REPLY_SIZE_MAX))
+        let time_max = if task == Task::Recognize { OCR_WALL_TIME_MAX } else { WALL_TIME_MAX };
+        let (status, reply) = env::time::timeout(time_max, worker.run(&request, REPLY_SIZE_MAX))
             .await
-            .map_err(|_| crashed(format!("the decoder took more than {} s", WALL_TIME_MAX.as_secs())))?
+            .map_err(|_| crashed(format!("the decoder took more than {} s", time_max.as_secs())))?
             .map_err(|e| crashed(format!("the worker was lost: {e}")))?;
         self.idle().push(worker);
         if !status.success() {
@@ -58,12 +61,19 @@ impl Extractor for Sandbox {
             _ => Err(crashed("the decoder sent an invalid reply".into())),
         }
     }
+
+    fn can_recognize(&self) -> bool {
+        tools::TESSERACT.find().is_ok()
+    }
 }
 
 /// A subverted decoder must not choose the media type that browsers are sent.
 fn is_valid(task: Task, extracted: &Extracted) -> bool {
     match (task, extracted) {
-        (Task::Text, Extracted::Text(text)) => text.len() <= TEXT_SIZE_MAX,
+        (Task::Text | Task::Recognize, Extracted::Text(found)) => found.text.len() <= TEXT_SIZE_MAX,
+        (Task::Preview, Extracted::Preview(pdf)) => {
+            pdf.starts_with(b"%PDF-") && pdf.len() <= PREVIEW_SIZE_MAX
+        }
         (Task::Thumbnail(_), Extracted::Thumbnail(Thumbnail { media_type, placeholder, .. })) => {
             matches!(media_type.as_str(), "image/jpeg" | "image/png") && placeholder.len() <= REASON_SIZE_MAX
         }

@@ -16,12 +16,17 @@ fn run(task: Task, name: &str, file: &[u8]) -> Result<Extracted, ExtractError> {
         (range.start, file[range.start as usize..range.end as usize].to_vec().into())
     };
     let extents = ranges(task, name, size)?.into_iter().map(extent).collect();
-    extract_in_process(task, &Input { name: name.into(), size, extents })
+    extract_in_process(task, &Input { name: name.into(), size, extents, languages: "eng".into() })
 }
 
 #[track_caller]
 fn text(name: &str, file: impl AsRef<[u8]>) -> String {
-    match run(Task::Text, name, file.as_ref()) {
+    read(Task::Text, name, file).text
+}
+
+#[track_caller]
+fn read(task: Task, name: &str, file: impl AsRef<[u8]>) -> FileText {
+    match run(task, name, file.as_ref()) {
         Ok(Extracted::Text(text)) => text,
         other => panic!("{name}: {other:?}"),
     }
@@ -82,10 +87,18 @@ fn check_refused(task: Task, name: &str, file: impl AsRef<[u8]>, reason: &str) {
 #[test]
 fn names_select_the_tasks() {
     let tasks = |name| (has_text(name), has_thumbnail(name), is_slow(name));
-    assert_eq!(["a.DocX", "README", "src/Makefile", "a.tar.rs"].map(tasks), [(true, false, false); 4]);
+    assert_eq!(
+        ["a.epub", "README", "src/Makefile", "a.tar.rs", "jpg", "a."].map(tasks),
+        [(true, false, false); 6]
+    );
+    assert_eq!(["a.DocX", "a.ppt"].map(tasks), [(true, true, false); 2]);
     assert_eq!(["IMG.HEIC", ".jpg", "a.nef"].map(tasks), [(false, true, false); 3]);
     assert_eq!(["a.pdf", "a.MOV"].map(tasks), [(true, true, true), (false, true, true)]);
-    assert_eq!(["", "a.", "jpg", "a.zip", "a.txt/b"].map(tasks), [(false, false, false); 5]);
+    assert_eq!(["a.zip", "a.EXE"].map(tasks), [(false, false, false); 2]);
+    assert_eq!(
+        ["", "a.", "jpg", "a.txt/b", "README", "a.txt"].map(needs_probe),
+        [true, true, true, true, false, false]
+    );
 }
 
 #[test]

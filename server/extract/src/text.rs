@@ -1,56 +1,39 @@
 //! Chooses a text extractor for a file.
 
 mod charset;
+pub(crate) mod escapes;
 mod html;
+mod legacy;
 mod mail;
 mod markdown;
 mod package;
+pub(crate) mod pdf;
 mod rtf;
 mod sheet;
-mod sink;
+pub(crate) mod sink;
 mod xml;
 
-use env::converter::INPUT_PATH;
-use types::FileFormat;
+use types::{FileFormat, FileType, TextGap};
 
-use crate::formats;
-use crate::job::{ExtractError, Input};
-use crate::limits::{INLINE_TEXT_SIZE_MAX, PDF_PAGE_COUNT_MAX, TEXT_SIZE_MAX};
-use crate::tools::{self, PDFTOTEXT};
+use crate::formats::{self, COMPOUND_FILE};
+use crate::job::{ExtractError, FileText, Input};
+use crate::limits::{INLINE_TEXT_SIZE_MAX, NESTING_DEPTH_MAX};
+pub use charset::is_text;
 use sink::Sink;
 
-/// The container format for legacy Office files and encrypted modern ones.
-const COMPOUND_FILE: &[u8] = b"\xD0\xCF\x11\xE0\xA1\xB1\x1A\xE1";
 const RTF: &[u8] = b"{\\rtf";
 
-pub(crate) fn extract(input: &Input) -> Result<String, ExtractError> {
-    let bytes = input.head();
-    let mut sink = Sink::default();
-    match FileFormat::of_file(&input.name) {
-        _ if formats::is_pdf(&input.name, &bytes) => pdf(input, &mut sink)?,
-        _ if bytes.starts_with(b"PK\x03\x04") => package::read(&bytes, &mut sink)?,
-        _ if bytes.starts_with(COMPOUND_FILE) => sheet::read_xls(&bytes, &mut sink)?,
-        _ if bytes.starts_with(RTF) => rtf::read(&bytes, &mut sink)?,
-        FileFormat::Pdf => return Err(ExtractError::refused("the file is not a PDF")),
-        FileFormat::Markdown => markdown::read(&charset::decode(&bytes, None)?, &mut sink),
-        FileFormat::Mail => mail::read(&bytes, &mut sink)?,
-        FileFormat::Html => html::read(&bytes, &mut sink)?,
-        // Many programs export HTML tables or tab-separated text under the name of a spreadsheet.
-        FileFormat::Office => match charset::decode(&bytes, None) {
-            Ok(text) if text.trim_start().starts_with('<') => html::read(&bytes, &mut sink)?,
-            Ok(text) => sink.push(&text),
-            Err(_) => return Err(ExtractError::unreadable("document", "its signature is missing")),
-        },
-        _ => sink.push(&charset::decode(&bytes, None)?),
-    }
+pub(crate) fn extract(input: &Input) -> Result<FileText, ExtractError> {
+    let (bytes, mut sink) = (input.head(), Sink::default());
+    read(&input.name, &bytes, &mut sink)?;
+    sink.note(((bytes.len() as u64) < input.size).then_some(TextGap::TooLong));
     Ok(sink.finish())
 }
 
 /// What [`extract`] returns for a small UTF-8 text, for which no parser runs.
-pub(crate) fn without_decoder(input: &Input) -> Option<String> {
-    if !matches!(FileFormat::of_file(&input.name), FileFormat::Plain | FileFormat::Table)
-        || input.size > INLINE_TEXT_SIZE_MAX
-    {
+pub(crate) fn without_decoder(input: &Input) -> Option<FileText> {
+    let format = FileType::of(&input.name).map_or(FileFormat::Plain, |known| known.format);
+    if !matches!(format, FileFormat::Plain | FileFormat::Table) || input.size > INLINE_TEXT_SIZE_MAX {
         return None;
     }
     let bytes = input.head();
@@ -59,17 +42,38 @@ pub(crate) fn without_decoder(input: &Input) -> Option<String> {
         return None;
     }
     let mut sink = Sink::default();
-    sink.push(str::from_utf8(&bytes).ok()?);
+    sink.push(&escapes::unescape(&input.name, str::from_utf8(&bytes).ok()?));
     Some(sink.finish())
 }
 
-fn pdf(input: &Input, sink: &mut Sink) -> Result<(), ExtractError> {
-    let last_page = PDF_PAGE_COUNT_MAX.to_string();
-    let args = ["-l", &last_page, "-enc", "UTF-8", INPUT_PATH, "-"];
-    let converted = PDFTOTEXT.run(&args, input, TEXT_SIZE_MAX as u64)?;
-    if !converted.status.success() && converted.output.is_empty() {
-        return Err(tools::refusal("PDF", &converted));
+fn read(name: &str, bytes: &[u8], sink: &mut Sink) -> Result<(), ExtractError> {
+    match FileFormat::of_file(name) {
+        _ if formats::is_pdf(name, bytes) => pdf::read(bytes, sink)?,
+        _ if bytes.starts_with(b"PK\x03\x04") => package::read(bytes, sink, read_inner)?,
+        _ if bytes.starts_with(COMPOUND_FILE) => legacy::read(name, bytes, sink, read_inner)?,
+        _ if bytes.starts_with(RTF) => rtf::read(bytes, sink)?,
+        FileFormat::Pdf => return Err(ExtractError::refused("the file is not a PDF")),
+        FileFormat::Markdown => markdown::read(&charset::decode(bytes, None)?, sink),
+        FileFormat::Mail => mail::read(bytes, sink, read_inner)?,
+        FileFormat::Html => html::read(bytes, sink)?,
+        // Many programs export HTML tables or tab-separated text under the name of a spreadsheet.
+        FileFormat::Office => match charset::decode(bytes, None) {
+            Ok(text) if text.trim_start().starts_with('<') => html::read(bytes, sink)?,
+            Ok(text) => sink.push(&text),
+            Err(_) => return Err(ExtractError::unreadable("document", "its signature is missing")),
+        },
+        _ => sink.push(&escapes::unescape(name, &charset::decode(bytes, None)?)),
     }
-    sink.push(&String::from_utf8_lossy(&converted.output));
     Ok(())
+}
+
+/// Reads a file inside another. If anything is missing from it, the outer file says so.
+fn read_inner(name: &str, bytes: &[u8], sink: &mut Sink) {
+    let outer_gap = sink.gap.take();
+    sink.depth += 1;
+    sink.end_line();
+    let is_read = sink.depth <= NESTING_DEPTH_MAX && read(name, bytes, sink).is_ok();
+    sink.end_line();
+    sink.depth -= 1;
+    sink.gap = outer_gap.max((!is_read || sink.gap.is_some()).then_some(TextGap::Embedded));
 }

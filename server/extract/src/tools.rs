@@ -1,10 +1,10 @@
 //! The optional external programs, and what their exit statuses mean.
 
 use std::os::unix::process::ExitStatusExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitStatus;
 
-use env::converter::{self, Converted, MemoryFile};
+use env::converter::{self, Converted, Invocation, MemoryFile};
 
 use crate::job::{ExtractError, Input};
 use crate::limits::{CPU_TIME_MAX, MEMORY_SIZE_MAX};
@@ -31,32 +31,67 @@ pub(crate) const HEIF_CONVERT: ExternalTool = ExternalTool {
 };
 pub(crate) const FFMPEG: ExternalTool =
     ExternalTool { program: "ffmpeg", package: "ffmpeg", purpose: "video thumbnails" };
+pub(crate) const PDFIMAGES: ExternalTool = ExternalTool { program: "pdfimages", ..PDFTOTEXT };
+pub(crate) const TIFF2RGBA: ExternalTool = ExternalTool {
+    program: "tiff2rgba",
+    package: "libtiff-tools",
+    purpose: "scanners' and faxes' TIFF files",
+};
+pub(crate) const TESSERACT: ExternalTool = ExternalTool {
+    program: "tesseract",
+    package: "tesseract-ocr",
+    purpose: "searching inside scans and photos",
+};
+pub(crate) const LIBREOFFICE: ExternalTool = ExternalTool {
+    program: "soffice",
+    package: "libreoffice-nogui",
+    purpose: "Office previews, and searching inside doc and ppt files",
+};
 
-/// All external tools.
-pub const EXTERNAL_TOOLS: [ExternalTool; 4] = [PDFTOTEXT, PDFTOPPM, HEIF_CONVERT, FFMPEG];
+/// How programs refuse an option that their version lacks.
+const USAGE_ERRORS: [&str; 3] = ["Unrecognized option", "unrecognized option", "invalid option --"];
 
 impl ExternalTool {
     /// Where it is installed, or [`ExtractError::MissingTool`].
     pub fn find(&self) -> Result<PathBuf, ExtractError> {
-        let Self { program, package, purpose } = self;
-        converter::find(program).ok_or_else(|| {
-            ExtractError::MissingTool(format!(
-                "{program} is needed for {purpose}: install the package {package}"
-            ))
-        })
+        converter::find(self.program).ok_or_else(|| self.missing())
     }
 
-    /// Runs it on `input`. Its exit code is for the caller to judge; output past `output_size_max` is cut off.
+    /// The error if it is not installed.
+    pub fn missing(&self) -> ExtractError {
+        let Self { program, package, purpose } = self;
+        ExtractError::MissingTool(format!("{program} is needed for {purpose}: install the package {package}"))
+    }
+
+    /// Runs it on `file`. Its exit code is for the caller to judge; output past `output_size_max` is cut off.
     pub(crate) fn run(
         &self,
         args: &[&str],
-        input: &Input,
+        file: &MemoryFile,
+        output_size_max: u64,
+    ) -> Result<Converted, ExtractError> {
+        self.run_at(&self.find()?, (args, &[]), file, output_size_max)
+    }
+
+    /// Like [`ExternalTool::run`], through another executable or with environment variables.
+    pub(crate) fn run_at(
+        &self,
+        path: &Path,
+        invocation: Invocation<'_>,
+        file: &MemoryFile,
         output_size_max: u64,
     ) -> Result<Converted, ExtractError> {
         let failed = |error| ExtractError::Crashed(format!("{} could not be run: {error}", self.program));
-        let path = self.find()?;
-        let file = MemoryFile::new(input.size, &input.extents).map_err(failed)?;
-        let converted = converter::run(&path, args, &file, output_size_max).map_err(failed)?;
+        let converted = converter::run(path, invocation, file, output_size_max).map_err(failed)?;
+        let is_usage_error = |line: &&str| USAGE_ERRORS.iter().any(|words| line.contains(words));
+        if let Some(line) =
+            converted.complaints.lines().find(is_usage_error).filter(|_| !converted.status.success())
+        {
+            return Err(ExtractError::MissingTool(format!(
+                "this version of {} is not supported: {line}",
+                self.program
+            )));
+        }
         // 127 is the dynamic linker's code: the installation is at fault, not the file.
         match (converted.status.signal(), converted.status.code()) {
             (_, Some(127)) => Err(failed(std::io::Error::other(converted.complaints.trim()))),
@@ -66,12 +101,26 @@ impl ExternalTool {
     }
 }
 
+/// A copy of some bytes that a program can read.
+pub(crate) fn in_memory(bytes: &[u8]) -> Result<MemoryFile, ExtractError> {
+    MemoryFile::of(bytes).map_err(out_of_memory)
+}
+
+/// The same for a file that has holes.
+pub(crate) fn sparse(input: &Input) -> Result<MemoryFile, ExtractError> {
+    MemoryFile::new(input.size, &input.extents).map_err(out_of_memory)
+}
+
+fn out_of_memory(error: std::io::Error) -> ExtractError {
+    ExtractError::Crashed(format!("the file could not be copied into memory: {error}"))
+}
+
 /// The error for a file in `format` when the program produced no output.
 pub(crate) fn refusal(format: &str, converted: &Converted) -> ExtractError {
     let last =
         converted.complaints.lines().rfind(|line| !line.trim().is_empty()).unwrap_or("it has no content");
     if last.contains("Incorrect password") {
-        return ExtractError::refused("the file is encrypted");
+        return ExtractError::encrypted();
     }
     ExtractError::unreadable(
         format,

@@ -10,10 +10,10 @@ use bytes::Bytes;
 use env::fork_server;
 use serde::{Deserialize, Serialize};
 
-use crate::confinement::Confinement;
+use crate::confinement::{Confinement, can_confine_files};
 use crate::job::{ExtractError, Extracted, Input, Task};
 use crate::limits::WORKER_IDLE_MAX;
-use crate::picture;
+use crate::{office, picture};
 
 /// The argument with which a [`Sandbox`](crate::Sandbox) starts its own program, which must then call [`run_worker`].
 pub const WORKER_COMMAND: &str = "extract-worker";
@@ -25,6 +25,7 @@ struct Header {
     size: u64,
     /// Offsets and sizes.
     extents: Vec<(u64, usize)>,
+    languages: String,
 }
 
 pub(crate) fn encode_request(task: Task, input: Input) -> Vec<Bytes> {
@@ -36,7 +37,7 @@ pub(crate) fn encode_request(task: Task, input: Input) -> Vec<Bytes> {
             _ => extents.push((*offset, bytes.len())),
         }
     }
-    let header = Header { task, name: input.name, size: input.size, extents };
+    let header = Header { task, name: input.name, size: input.size, extents, languages: input.languages };
     let header = postcard::to_stdvec(&header).expect("plain values can be encoded");
     let framed = [&(header.len() as u32).to_le_bytes()[..], &header].concat();
     std::iter::once(framed.into()).chain(input.extents.into_iter().map(|(_, bytes)| bytes)).collect()
@@ -51,6 +52,9 @@ pub fn run_worker(decode: fn(Task, &Input) -> Result<Extracted, ExtractError>) -
     let served = fork_server::serve(WORKER_IDLE_MAX, |socket| {
         let (task, input) = read_request(socket)?;
         let confined = match &confinement {
+            _ if office::is_needed(task, &input) && can_confine_files() => {
+                confine_for_office(input.size).map_err(|error| error.to_string())
+            }
             Ok(confinement) => confinement.enter(input.size).map_err(|error| error.to_string()),
             Err(error) => Err(error.to_string()),
         };
@@ -61,6 +65,10 @@ pub fn run_worker(decode: fn(Task, &Input) -> Result<Extracted, ExtractError>) -
         socket.write_all(&postcard::to_stdvec(&result).map_err(io::Error::other)?)
     });
     if served.is_ok() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
+fn confine_for_office(input_size: u64) -> Result<(), Box<dyn std::error::Error>> {
+    Confinement::for_office(&office::installation()?, office::prepare_scratch()?)?.enter(input_size)
 }
 
 fn read_request(socket: &mut impl Read) -> io::Result<(Task, Input)> {
@@ -75,7 +83,8 @@ fn read_request(socket: &mut impl Read) -> io::Result<(Task, Input)> {
         }
     };
     let header = read(u32::from_le_bytes(length) as usize)?;
-    let Header { task, name, size, extents } = postcard::from_bytes(&header).map_err(io::Error::other)?;
+    let Header { task, name, size, extents, languages } =
+        postcard::from_bytes(&header).map_err(io::Error::other)?;
     let extents = extents.into_iter().map(|(offset, size)| Ok((offset, read(size)?)));
-    Ok((task, Input { name, size, extents: extents.collect::<io::Result<_>>()? }))
+    Ok((task, Input { name, size, extents: extents.collect::<io::Result<_>>()?, languages }))
 }

@@ -8,7 +8,7 @@ use std::process::ExitCode;
 use env::converter::{self, MemoryFile};
 use env::process::{self, Signal};
 use env::{Env, OpenMode};
-use extract::{ExtractError, Extracted, Extractor, Input, Sandbox, Task, Thumbnail};
+use extract::{ExtractError, Extracted, Extractor, FileText, Input, Sandbox, Task, Thumbnail};
 use futures::FutureExt;
 use futures::future::{LocalBoxFuture, join_all};
 use rustix::fs::{CWD, Mode, OFlags, ResolveFlags, open, openat, openat2};
@@ -57,8 +57,8 @@ fn decode(task: Task, input: &Input) -> Result<Extracted, ExtractError> {
     let argument = &*String::from_utf8_lossy(&input.extents[0].1);
     let disk = Env::real().disk;
     let succeeded = match input.name.trim_end_matches(".html") {
-        "pids" => return Ok(Extracted::Text(format!("{} {}", parent(), std::process::id()))),
-        "variables" => return Ok(Extracted::Text(std::env::vars().map(|(name, _)| name).collect())),
+        "pids" => return Ok(answer(format!("{} {}", parent(), std::process::id()))),
+        "variables" => return Ok(answer(std::env::vars().map(|(name, _)| name).collect())),
         "forge.png" => {
             let (media_type, bytes, placeholder) = ("text/html".into(), Vec::new(), Vec::new());
             return Ok(Extracted::Thumbnail(Thumbnail {
@@ -72,7 +72,8 @@ fn decode(task: Task, input: &Input) -> Result<Extracted, ExtractError> {
         }
         "hang" => {
             let empty = MemoryFile::new(0, &[]).expect("an empty memory file can be created");
-            converter::run(&converter::find("sleep").expect("it is installed"), &["600"], &empty, 0).is_ok()
+            converter::run(&converter::find("sleep").expect("it is installed"), (&["600"], &[]), &empty, 0)
+                .is_ok()
         }
         "allocate" => std::hint::black_box(vec![0_u8; argument.parse().expect("a size")]).len() > 1,
         "tcp" => TcpStream::connect(argument).is_ok(),
@@ -82,14 +83,18 @@ fn decode(task: Task, input: &Input) -> Result<Extracted, ExtractError> {
         "read" => disk.read(Path::new(argument)).is_ok(),
         "write" => disk.open(Path::new(argument), OpenMode::Create).is_ok(),
         "remove" => disk.remove_file(Path::new(argument)).is_ok(),
-        "truncate" => return Ok(Extracted::Text(format!("{:?}", truncate(argument)))),
+        "truncate" => return Ok(answer(format!("{:?}", truncate(argument)))),
         "holds" => (0..64).any(|fd| {
             disk.read_link(Path::new(&format!("/proc/self/fd/{fd}")))
                 .is_ok_and(|to| to == Path::new(argument))
         }),
         _ => return extract::extract_in_process(task, input),
     };
-    Ok(Extracted::Text(succeeded.to_string()))
+    Ok(answer(succeeded.to_string()))
+}
+
+fn answer(text: String) -> Extracted {
+    Extracted::Text(FileText { text, gap: None })
 }
 
 /// The errors of each way to truncate a file without opening it for writing.
@@ -110,12 +115,12 @@ fn parent() -> u32 {
 }
 
 fn input(name: &str, content: &str) -> Input {
-    Input { name: name.into(), size: content.len() as u64, extents: vec![(0, content.to_owned().into())] }
+    Input::whole(name, content.to_owned().into())
 }
 
 async fn ask(sandbox: &Sandbox, name: &str, content: &str) -> Result<String, ExtractError> {
     match sandbox.extract(Task::Text, input(&format!("{name}.html"), content)).await? {
-        Extracted::Text(text) => Ok(text),
+        Extracted::Text(found) => Ok(found.text),
         other => panic!("{other:?}"),
     }
 }

@@ -18,6 +18,8 @@ pub enum JobLane {
     New,
     /// The file was there before.
     Backfill,
+    /// The job takes long and may wait for days, so it does not count as a backlog.
+    Idle,
 }
 
 /// A job that has been handed out. It must go to [`JobQueue::finish`] or [`JobQueue::retry`].
@@ -50,15 +52,15 @@ pub struct JobQueue<J> {
     /// When each unfinished job arrived.
     arrivals: BTreeMap<u64, Instant>,
     /// The round that each lane is serving.
-    rounds: [u64; 3],
-    waiting: [u64; 3],
+    rounds: [u64; 4],
+    waiting: [u64; 4],
     count: u64,
 }
 
 impl<J> Default for JobQueue<J> {
     fn default() -> Self {
         let (ready, paused, held, arrivals) = Default::default();
-        Self { ready, paused, held, arrivals, rounds: [0; 3], waiting: [0; 3], count: 0 }
+        Self { ready, paused, held, arrivals, rounds: [0; 4], waiting: [0; 4], count: 0 }
     }
 }
 
@@ -88,7 +90,7 @@ impl<J> JobQueue<J> {
         let admit = |job| {
             self.count += 1;
             self.waiting[lane as usize] += 1;
-            self.arrivals.insert(self.count, now);
+            self.arrivals.extend((lane != JobLane::Idle).then_some((self.count, now)));
             Running { job, attempts: 0, lane, number: self.count }
         };
         jobs.into_iter().map(admit).collect()
@@ -139,9 +141,10 @@ impl<J> JobQueue<J> {
         self.held.values().map(|hold| hold.due).chain(paused).min()
     }
 
-    /// Number of waiting jobs per lane.
+    /// Number of waiting jobs per lane. Idle ones count as backfill.
     pub fn waiting(&self) -> [u64; 3] {
-        self.waiting
+        let [viewed, new, backfill, idle] = self.waiting;
+        [viewed, new, backfill + idle]
     }
 
     /// Number of jobs that are waiting or running.

@@ -11,6 +11,7 @@ use types::{InodeId, NamespaceId, Seq, TenantId, VersionId};
 
 use crate::names::Position;
 use crate::shard::Shard;
+use crate::vocabulary::Compounds;
 
 /// One tenant's namespaces in one of [`follow::bucket_of`]'s buckets. Each tenant has its own key, and so its own
 /// index.
@@ -41,6 +42,8 @@ pub const SHARD_NAMES: [&str; 2] = ["names", "contents"];
 pub struct Shards {
     pub names: Arc<Shard>,
     pub contents: Arc<Shard>,
+    /// The long words in `contents`, as far as queries have needed them.
+    pub compounds: Arc<Compounds>,
 }
 
 /// A job's result that waits for the next commit.
@@ -74,6 +77,10 @@ pub struct BucketState {
     /// Content that is queued, being read, or waiting for a commit.
     pub unread: BTreeMap<NamespaceId, BTreeSet<u64>>,
     pub finished: Vec<Finished>,
+    /// Content that OCR has yet to read and commit.
+    pub recognizing: BTreeSet<u64>,
+    /// The content index has changed since it was last searched for scans.
+    pub may_have_scans: bool,
     /// The two indexes may differ by more than `unread`, and must be compared.
     pub needs_comparing: bool,
     /// Failed content is to be tried again.
@@ -111,8 +118,9 @@ impl IndexBucket {
 }
 
 impl BucketState {
-    /// Removes a content id from `unread`.
+    /// Removes a content id from `unread` and `recognizing`.
     pub fn mark_read(&mut self, namespace: NamespaceId, key: u64) {
+        self.recognizing.remove(&key);
         if let Some(keys) = self.unread.get_mut(&namespace) {
             keys.remove(&key);
             if keys.is_empty() {

@@ -1,31 +1,35 @@
-//! Thumbnails and extracted text on the node's disk: encrypted, named by content, and bounded. Every call blocks.
+//! Thumbnails, previews and extracted text on the node's disk: encrypted, named by content, and bounded. Every call blocks.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
+use bytes::Bytes;
 use env::{Clock, Metadata};
-use extract::{Task, Thumbnail};
+use extract::{FileText, Task, Thumbnail};
 use serde::{Deserialize, Serialize};
 use types::{Nanos, Result, TenantId};
 
 use crate::directory::Storage;
 use crate::limits::{CACHE_FILE_SIZE_MIN, CACHE_GRACE, FAILURE_LIFETIME};
-use crate::source::ContentId;
+use crate::source::{ContentId, REVISION};
 
 /// The outcome of a task.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Derived {
-    Text(String),
+    Text(FileText),
     Picture(Thumbnail),
     /// The reason. Kept so that a poisoned file is not tried again and again.
     Failed(String),
+    Preview(Bytes),
 }
 
 /// The cache of one node.
 #[derive(Debug)]
 pub struct DerivedCache {
+    /// What [`Task::Recognize`] expects; empty if OCR is off.
+    pub ocr_languages: String,
     storage: Arc<Storage>,
     clock: Clock,
     path: PathBuf,
@@ -36,8 +40,22 @@ pub struct DerivedCache {
 
 impl DerivedCache {
     /// Its size is unknown until the first sweep.
-    pub fn new(storage: Arc<Storage>, clock: Clock, path: PathBuf, size_max: u64) -> Self {
-        Self { storage, clock, path, size_max, size: AtomicU64::new(0), sweeping: Mutex::default() }
+    pub fn new(
+        storage: Arc<Storage>,
+        clock: Clock,
+        path: PathBuf,
+        size_max: u64,
+        ocr_languages: String,
+    ) -> Self {
+        Self {
+            ocr_languages,
+            storage,
+            clock,
+            path,
+            size_max,
+            size: AtomicU64::new(0),
+            sweeping: Mutex::default(),
+        }
     }
 
     pub fn size(&self) -> u64 {
@@ -63,6 +81,14 @@ impl DerivedCache {
         Some(derived)
     }
 
+    /// The fullest text that is cached.
+    pub fn text(&self, tenant: TenantId, content: ContentId) -> Option<String> {
+        [Task::Recognize, Task::Text].into_iter().find_map(|task| match self.get(tenant, content, task)? {
+            Derived::Text(found) => Some(found.text),
+            _ => None,
+        })
+    }
+
     pub fn put(&self, tenant: TenantId, content: ContentId, task: Task, derived: &Derived) -> Result<()> {
         let path = self.path_of(content, task);
         let body = zstd::bulk::compress(&proto::encode(derived), 1)?;
@@ -82,7 +108,11 @@ impl DerivedCache {
 
     /// Forgets the cached failures for this content, so that it is tried again.
     pub fn forget_failures(&self, tenant: TenantId, content: ContentId) {
-        for task in proto::search::THUMBNAIL_SIZES.map(Task::Thumbnail).into_iter().chain([Task::Text]) {
+        for task in proto::search::THUMBNAIL_SIZES.map(Task::Thumbnail).into_iter().chain([
+            Task::Text,
+            Task::Recognize,
+            Task::Preview,
+        ]) {
             if matches!(self.get(tenant, content, task), Some(Derived::Failed(_))) {
                 // If it stays, the job fails again at once and is listed again.
                 let _ = self.storage.disk.remove_file(&self.path_of(content, task));
@@ -99,9 +129,10 @@ impl DerivedCache {
             |dir: &Path| Vec::from_iter(disk.read_dir(dir).into_iter().flatten().map(|name| dir.join(name)));
         let mut files: Vec<(Nanos, u64, PathBuf)> = Vec::new();
         for path in list(&self.path).iter().flat_map(|dir| list(dir)) {
-            let short =
-                path.file_name().and_then(|name| u64::from_str_radix(name.to_str()?.get(..16)?, 16).ok());
-            let is_needed = needed.is_none_or(|needed| short.is_some_and(|short| needed.contains(&short)));
+            let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
+            let short = name.get(..16).and_then(|digits| u64::from_str_radix(digits, 16).ok());
+            let is_needed = name.ends_with(&format!(".r{REVISION}"))
+                && needed.is_none_or(|needed| short.is_some_and(|short| needed.contains(&short)));
             let Ok(Metadata { modified, size, .. }) = disk.metadata(&path) else { continue };
             // Its job may not have been committed yet.
             let is_recent = u128::from(now.0.abs_diff(modified.millis().0)) < CACHE_GRACE.as_millis();
@@ -127,10 +158,13 @@ impl DerivedCache {
 
     fn path_of(&self, content: ContentId, task: Task) -> PathBuf {
         let name = types::hex(content.0);
-        self.path.join(&name[..2]).join(match task {
-            Task::Text => format!("{name}.text"),
-            Task::Thumbnail(size) => format!("{name}.{size}"),
-        })
+        let kind = match task {
+            Task::Text => "text".to_owned(),
+            Task::Thumbnail(size) => size.to_string(),
+            Task::Recognize => format!("ocr-{:x}", crc32fast::hash(self.ocr_languages.as_bytes())),
+            Task::Preview => "pdf".to_owned(),
+        };
+        self.path.join(&name[..2]).join(format!("{name}.{kind}.r{REVISION}"))
     }
 }
 

@@ -2,25 +2,28 @@
 //!
 //! A document also records that its content has been read, so the missing ones are the work that is left.
 
+pub mod matching;
 pub mod stems;
 
+use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
+use extract::{FileText, Taken};
 use proto::search::Placeholder;
+use query::words;
 use serde::{Deserialize, Serialize};
-use tantivy::query::{BooleanQuery, BoostQuery, Query};
 use tantivy::schema::{FAST, Field, INDEXED, IndexRecordOption, STORED, Schema};
 use tantivy::{DocAddress, Searcher, TantivyDocument, Term};
-use types::{NamespaceId, Result};
+use types::{NamespaceId, Result, TextGap};
 
 use crate::contents::stems::StemLanguage;
 use crate::limits::STORED_TEXT_SIZE;
-use crate::names::matching::sequence;
 use crate::names::spaced;
-use crate::pictures::DateColumn;
-use crate::shard::{failed, stored, with_term};
-use crate::source::SourceFile;
-use crate::words;
+use crate::shard::{column, stored, with_term};
+use crate::source::{REVISION, SourceFile};
+
+/// Marks [`words::joined`] among the stems.
+const JOINED_TAG: char = '+';
 
 /// The schema and its fields.
 pub struct ContentFields {
@@ -38,6 +41,12 @@ pub struct ContentFields {
     pub stored: Field,
     /// When a picture was taken, encoded as a [`DateColumn`].
     pub taken: Field,
+    /// The [`REVISION`] that read it.
+    pub revision: Field,
+    /// A [`TextGap`], or 0.
+    pub gap: Field,
+    /// Whether OCR is due, encoded as an [`OcrColumn`].
+    pub ocr: Field,
 }
 
 pub static CONTENTS: LazyLock<ContentFields> = LazyLock::new(|| {
@@ -52,6 +61,9 @@ pub static CONTENTS: LazyLock<ContentFields> = LazyLock::new(|| {
         stems: fields.add_text_field("stems", spaced(IndexRecordOption::WithFreqs, true)),
         stored: fields.add_bytes_field("stored", STORED),
         taken: fields.add_u64_field("taken", FAST),
+        revision: fields.add_u64_field("revision", FAST),
+        gap: fields.add_u64_field("gap", FAST),
+        ocr: fields.add_u64_field("ocr", FAST),
         schema: fields.build(),
     }
 });
@@ -92,37 +104,96 @@ pub fn failed_term() -> Term {
     Term::from_field_u64(CONTENTS.is_failed, 1)
 }
 
-/// Analyses what was derived from a file.
-pub fn document(
-    file: &SourceFile,
-    text: &str,
-    placeholder: Option<Placeholder>,
-    date: DateColumn,
-    failure: Option<String>,
-) -> TantivyDocument {
+/// The value of a content's `taken` column.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct DateColumn(pub u64);
+
+impl DateColumn {
+    /// An index from before this column has 0.
+    const NONE: Self = Self(1);
+    /// Keeps the years before 1970 positive.
+    const BIAS: i64 = 1 << 36;
+
+    pub fn new(taken: Option<Taken>) -> Self {
+        let taken = taken.filter(|taken| taken.seconds.unsigned_abs() < Self::BIAS as u64);
+        taken.map_or(Self::NONE, |Taken { seconds, is_utc }| {
+            Self(((seconds + Self::BIAS) as u64) << 1 | u64::from(is_utc))
+        })
+    }
+
+    pub fn taken(self) -> Option<Taken> {
+        (self > Self::NONE)
+            .then(|| Taken { seconds: (self.0 >> 1) as i64 - Self::BIAS, is_utc: self.0 & 1 == 1 })
+    }
+}
+
+/// The value of a content's `ocr` column.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct OcrColumn(pub u64);
+
+impl OcrColumn {
+    pub const NEEDLESS: Self = Self(0);
+    pub const PENDING: Self = Self(1);
+
+    /// Other languages give another value, so that changing them reads the scans again.
+    pub fn done(languages: &str) -> Self {
+        Self(u64::from(crc32fast::hash(languages.as_bytes())) + 2)
+    }
+}
+
+/// What is missing from the text of the content with this key; `None` also if it has not been read.
+pub fn gap_of(searcher: &Searcher, key: u64) -> Result<Option<TextGap>> {
+    let Some(address) = with_term(searcher, &content_term(key), 1)?.pop() else { return Ok(None) };
+    Ok(TextGap::from_number(column(searcher.segment_reader(address.segment_ord), CONTENTS.gap)?(
+        address.doc_id,
+    )))
+}
+
+/// What was derived from a file.
+pub struct Findings {
+    pub text: FileText,
+    pub placeholder: Option<Placeholder>,
+    pub date: DateColumn,
+    pub ocr: OcrColumn,
+    pub failure: Option<String>,
+}
+
+impl Default for Findings {
+    fn default() -> Self {
+        let (text, placeholder, failure) = Default::default();
+        Self { text, placeholder, date: DateColumn::NONE, ocr: OcrColumn::NEEDLESS, failure }
+    }
+}
+
+/// Analyses a file's findings.
+pub fn document(file: &SourceFile, findings: Findings) -> TantivyDocument {
+    let Findings { text: FileText { text, gap }, placeholder, date, ocr, failure } = findings;
     let (mut doc, fields, content) = (TantivyDocument::new(), &*CONTENTS, file.content());
     let (namespace, key) = (file.namespace, content.within(file.namespace));
     doc.add_u64(fields.content, key);
     doc.add_u64(fields.cached, content.short());
     doc.add_u64(fields.namespace, namespace.0);
     doc.add_u64(fields.taken, date.0);
+    doc.add_u64(fields.revision, REVISION);
+    doc.add_u64(fields.gap, gap.map_or(0, |gap| gap as u64));
+    doc.add_u64(fields.ocr, ocr.0);
     if failure.is_some() {
         doc.add_u64(fields.is_failed, 1);
     }
-    let language = StemLanguage::detect(text);
+    let language = StemLanguage::detect(&text);
     if !text.is_empty() {
         doc.add_u64(fields.language, language.0.into());
-        doc.add_text(fields.words, words::of_text(text).join(" "));
+        doc.add_text(fields.words, words::of_text(&text).join(" "));
         let mut stems = String::new();
-        language.for_each_stem(text, |stem| {
-            stems.extend([language.tag()].into_iter().chain(stem.chars()).chain([' ']))
-        });
+        let mut add = |tag, word: &str| stems.extend([tag].into_iter().chain(word.chars()).chain([' ']));
+        language.for_each_stem(&text, |stem| add(language.tag(), &stem));
+        words::joined(&text).iter().for_each(|word| add(JOINED_TAG, word));
         doc.add_text(fields.stems, stems);
     }
     let record = ContentRecord {
         namespace,
         key,
-        text: words::prefix(text, STORED_TEXT_SIZE).to_owned(),
+        text: words::prefix(&text, STORED_TEXT_SIZE).to_owned(),
         is_whole_text: text.len() <= STORED_TEXT_SIZE,
         language: language.0,
         placeholder,
@@ -132,50 +203,12 @@ pub fn document(
     doc
 }
 
-/// A part of a query that a text must contain.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct TextTerm {
-    /// Folded words that must be adjacent.
-    pub words: Vec<String>,
-    /// For a single word outside quotes, its stem in each language.
-    pub stems: Vec<(StemLanguage, String)>,
-}
-
-impl TextTerm {
-    /// Splits a query at spaces outside double quotes. An unclosed quote runs to the end.
-    pub fn parse(query: &str) -> Vec<Self> {
-        let mut terms = Vec::new();
-        for (number, part) in query.split(['"', '“', '”', '„']).enumerate() {
-            let is_quoted = number % 2 == 1;
-            for piece in if is_quoted { vec![part] } else { part.split_whitespace().collect() } {
-                let words = words::of_text(piece);
-                let languages = StemLanguage::all().filter(|_| !is_quoted && words.len() == 1);
-                let stems =
-                    languages.filter_map(|language| Some((language, language.stem(piece)?))).collect();
-                terms.extend((!words.is_empty()).then_some(Self { words, stems }));
-            }
-        }
-        terms
+/// The keys of all contents, each with whether an earlier revision has read it.
+pub fn keys(searcher: &Searcher) -> Result<BTreeMap<u64, bool>> {
+    let mut keys = BTreeMap::new();
+    for segment in searcher.segment_readers() {
+        let (content, revision) = (column(segment, CONTENTS.content)?, column(segment, CONTENTS.revision)?);
+        keys.extend(segment.doc_ids_alive().map(|doc| (content(doc), revision(doc) < REVISION)));
     }
-}
-
-/// Builds the query for texts that contain all terms. An exact match scores higher than other forms of the word.
-pub fn text_query(searcher: &Searcher, terms: &[TextTerm]) -> Result<Box<dyn Query>> {
-    let mut languages = Vec::new();
-    for language in StemLanguage::all() {
-        if searcher.doc_freq(&Term::from_field_u64(CONTENTS.language, language.0.into())).map_err(failed)? > 0
-        {
-            languages.push(language);
-        }
-    }
-    let of_term = |term: &TextTerm| {
-        let stem = |(language, stem): &(StemLanguage, String)| {
-            let query = sequence(CONTENTS.stems, [format!("{}{stem}", language.tag()).as_str()]);
-            Box::new(BoostQuery::new(query, 0.5)) as Box<dyn Query>
-        };
-        let stems = term.stems.iter().filter(|(language, _)| languages.contains(language)).map(stem);
-        let exact = sequence(CONTENTS.words, term.words.iter().map(String::as_str));
-        Box::new(BooleanQuery::union(stems.chain([exact]).collect())) as Box<dyn Query>
-    };
-    Ok(Box::new(BooleanQuery::intersection(terms.iter().map(of_term).collect())))
+    Ok(keys)
 }

@@ -100,6 +100,17 @@ impl Coverage {
         Ok(files.iter().zip(rights.files(files).await?).map(hit).collect())
     }
 
+    /// The path or name of each shared folder. `unmounted` has the caller's names for those without a path.
+    pub fn folder_names(&self, mut unmounted: Vec<(NamespaceId, String)>) -> Vec<(NamespaceId, String)> {
+        unmounted.retain(|(id, _)| self.namespaces.get(id).is_some_and(|covered| covered.mount.is_none()));
+        unmounted.truncate(SEARCH_NAMESPACE_COUNT_MAX);
+        let mounted = self.namespaces.iter().filter(|(id, _)| **id != self.start);
+        mounted
+            .filter_map(|(id, covered)| Some((*id, covered.mount.as_ref()?.to_string())))
+            .chain(unmounted)
+            .collect()
+    }
+
     /// The namespaces that have the same owner as the one where the search started.
     pub fn of_one_owner(&self) -> impl Iterator<Item = SearchScope> {
         let owner = self.namespaces.get(&self.start).map(|start| &start.owner);

@@ -1,10 +1,11 @@
-//! Gets a file's text or thumbnail: from the cache, or by reading the file and running a decoder.
+//! Gets a file's text, thumbnail or preview: from the cache, or by reading the file and running a decoder.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use client::{Blocks, Cluster, Download, Namespace};
 use env::task::blocking;
-use extract::{ExtractError, Extracted, Extractor, Input, Task};
+use extract::{ExtractError, Extracted, Extractor, FileText, Input, PREAMBLE_SIZE_MAX, Task};
 use futures::TryStreamExt;
 use proto::files::FileRef;
 use tracing::debug;
@@ -12,7 +13,7 @@ use types::limits::INLINE_SIZE_MAX;
 use types::{Error, ErrorKind, Result};
 
 use crate::cache::{Derived, DerivedCache};
-use crate::limits::STORED_TEXT_SIZE;
+use crate::limits::{CONVERSION_LOCK_COUNT, STORED_TEXT_SIZE};
 use crate::source::SourceFile;
 
 /// Why a task has no outcome yet.
@@ -38,9 +39,15 @@ pub struct Deriver {
     pub blocks: Arc<Blocks>,
     pub cache: Arc<DerivedCache>,
     pub extractor: Arc<dyn Extractor>,
+    /// Keeps a document's tile and its preview from both converting it.
+    pub conversions: [tokio::sync::Mutex<()>; CONVERSION_LOCK_COUNT],
 }
 
 impl Deriver {
+    pub fn can_recognize(&self) -> bool {
+        !self.cache.ocr_languages.is_empty() && self.extractor.can_recognize()
+    }
+
     pub async fn cached(&self, file: &SourceFile, task: Task) -> Result<Option<Derived>> {
         let (cache, tenant, content) = (self.cache.clone(), file.tenant, file.content());
         blocking(move || Ok(cache.get(tenant, content, task))).await
@@ -53,12 +60,21 @@ impl Deriver {
         task: Task,
         is_last_attempt: bool,
     ) -> Result<Derived, DeriveError> {
+        let lock = &self.conversions[file.content().short() as usize % CONVERSION_LOCK_COUNT];
+        let _turn = if task == Task::Preview { Some(lock.lock().await) } else { None };
         if let Some(derived) = self.cached(file, task).await? {
             return Ok(derived);
         }
         let extracted = match extract::ranges(task, &file.name, file.size) {
-            Ok(ranges) => match self.read(file, ranges).await {
-                Ok(input) => self.extractor.extract(task, input).await,
+            Ok(_) if matches!(task, Task::Thumbnail(_)) && extract::has_preview(&file.name) => {
+                match Box::pin(self.derive(file, Task::Preview, is_last_attempt)).await? {
+                    Derived::Preview(pdf) => self.extractor.extract(task, Input::whole(".pdf", pdf)).await,
+                    failed => return Ok(failed),
+                }
+            }
+            Ok(ranges) => match self.read_if_needed(file, ranges).await {
+                Ok(None) => return Ok(Derived::Text(FileText::default())),
+                Ok(Some(input)) => self.extractor.extract(task, input).await,
                 // Lost data may be repaired, so this is not cached.
                 Err(e) if e.kind() == ErrorKind::Corrupt => {
                     return Ok(Derived::Failed(e.message().to_owned()));
@@ -70,13 +86,15 @@ impl Deriver {
         let derived = match extracted {
             Ok(Extracted::Text(text)) => Derived::Text(text),
             Ok(Extracted::Thumbnail(picture)) => Derived::Picture(picture),
+            Ok(Extracted::Preview(pdf)) => Derived::Preview(pdf.into()),
             // Not cached: the program may be installed at any time.
             Err(missing @ ExtractError::MissingTool(_)) => return Ok(Derived::Failed(missing.to_string())),
             Err(ExtractError::Crashed(_)) if !is_last_attempt => return Err(DeriveError::Crashed),
             Err(e) => Derived::Failed(e.to_string()),
         };
         // The index holds all of a short text, and a short file is read from the metadata.
-        if matches!(&derived, Derived::Text(text) if text.len() <= STORED_TEXT_SIZE && file.size <= INLINE_SIZE_MAX as u64)
+        if matches!(&derived, Derived::Text(found) if found.text.len() <= STORED_TEXT_SIZE && file.size <= INLINE_SIZE_MAX as u64)
+            && task == Task::Text
         {
             return Ok(derived);
         }
@@ -90,7 +108,22 @@ impl Deriver {
         Ok(blocking(keep).await?)
     }
 
-    async fn read(&self, file: &SourceFile, ranges: Vec<std::ops::Range<u64>>) -> Result<Input> {
+    /// `None` if the start of a file of unknown type shows that it is not text.
+    async fn read_if_needed(&self, file: &SourceFile, ranges: Vec<Range<u64>>) -> Result<Option<Input>> {
+        if extract::needs_probe(&file.name) {
+            let start = self
+                .read(file, std::iter::once(0..file.size.min(PREAMBLE_SIZE_MAX as u64)).collect())
+                .await?;
+            match extract::is_text(&start.head()) {
+                false => return Ok(None),
+                true if file.size <= PREAMBLE_SIZE_MAX as u64 => return Ok(Some(start)),
+                true => {}
+            }
+        }
+        self.read(file, ranges).await.map(Some)
+    }
+
+    async fn read(&self, file: &SourceFile, ranges: Vec<Range<u64>>) -> Result<Input> {
         let namespace = Namespace::of(self.cluster.clone(), file.namespace);
         let opened = namespace.open_file(&FileRef::Inode(file.inode), Some(file.version)).await?;
         if opened.version.content_root != file.content_root {
@@ -105,6 +138,11 @@ impl Deriver {
                 extents.push((std::mem::replace(&mut offset, end), part));
             }
         }
-        Ok(Input { name: file.name.clone(), size: file.size, extents })
+        Ok(Input {
+            name: file.name.clone(),
+            size: file.size,
+            extents,
+            languages: self.cache.ocr_languages.clone(),
+        })
     }
 }

@@ -2,6 +2,7 @@
 
 mod contents;
 mod inherit;
+mod scans;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -117,6 +118,7 @@ impl BucketFollower {
             self.commit_contents(&shards).await?;
         }
         self.compare(&shards).await?;
+        self.queue_scans(&shards).await?;
         let Some(pause) = pause else { return Ok(()) };
         env::time::sleep(pause).await;
         let has_work = {
@@ -168,8 +170,9 @@ impl BucketFollower {
         state
             .behind
             .retain(|id, (head, _)| state.positions.get(id).and_then(|at| at.cursor()) != Some(*head));
-        let shards = Shards { names, contents };
+        let shards = Shards { names, contents, compounds: Arc::default() };
         (state.shards, state.is_suspect, state.needs_comparing) = (Some(shards.clone()), false, true);
+        state.may_have_scans = true;
         self.tails.clear();
         Ok(shards)
     }

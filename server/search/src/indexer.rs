@@ -37,8 +37,10 @@ pub struct IndexerConfig {
     pub path: PathBuf,
     /// Runs the decoders.
     pub extractor: Arc<dyn Extractor>,
-    /// Number of files read concurrently. One extra job serves thumbnails that a user is waiting for.
+    /// Number of files read concurrently. One extra job serves thumbnails that a user is waiting for, and one OCR.
     pub job_count: usize,
+    /// The languages that OCR expects, such as `eng+deu`; empty for no OCR.
+    pub ocr_languages: String,
     /// Capacity in bytes of the cache for thumbnails and extracted text.
     pub cache_size: u64,
     /// Buckets smaller than this get no checkpoint.
@@ -77,6 +79,7 @@ impl Indexer {
             env.clock.clone(),
             config.path.join("cache"),
             config.cache_size,
+            config.ocr_languages.clone(),
         );
         let (blocks, extractor) = (Arc::new(Blocks::new(cluster.clone())), config.extractor.clone());
         let checkpoints = Checkpoints { cluster: cluster.clone(), blocks: blocks.clone() };
@@ -85,6 +88,7 @@ impl Indexer {
             blocks,
             cache: Arc::new(cache),
             extractor,
+            conversions: Default::default(),
         }));
         let commits = Arc::new(Semaphore::new(COMMIT_COUNT_MAX));
         let context =
@@ -100,7 +104,9 @@ impl Indexer {
             env::time::sleep(FAILURE_PAUSE / 4).await;
         }
         let mut tasks = JoinSet::new();
-        for lowest in std::iter::repeat_n(JobLane::Backfill, self.config.job_count).chain([JobLane::Viewed]) {
+        let general = std::iter::repeat_n(JobLane::Backfill, self.config.job_count);
+        let ocr = (!self.config.ocr_languages.is_empty()).then_some(JobLane::Idle);
+        for lowest in general.chain([JobLane::Viewed]).chain(ocr) {
             tasks.spawn(self.context.jobs.clone().work(lowest));
         }
         tokio::join!(

@@ -1,4 +1,5 @@
-//! Runs the jobs that read files: first the thumbnails that users are waiting for, then new files, then old ones.
+//! Runs the jobs that read files: first the thumbnails that users are waiting for, then new files, then old ones,
+//! and last OCR.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -9,23 +10,24 @@ use follow::{JobLane, JobQueue, Running};
 use proto::search::{NodeJobs, Placeholder, THUMBNAIL_SIZES};
 use tokio::sync::{Notify, Semaphore, oneshot};
 use tracing::debug;
-use types::{Error, NamespaceId, Result};
+use types::{Error, NamespaceId, Result, TextGap};
 
 use crate::bucket::{Finished, IndexBucket};
 use crate::cache::Derived;
-use crate::contents;
+use crate::contents::{self, DateColumn, Findings, OcrColumn};
 use crate::derive::{DeriveError, Deriver};
 use crate::limits::{
     BULK_FILE_COUNT, CRASH_COUNT_MAX, JOB_COUNT_MAX, PENDING_TEXT_KIB_MAX, RENDER_TIMEOUT, RESERVED_JOB_COUNT,
 };
-use crate::pictures::DateColumn;
 use crate::source::{ContentId, SourceFile};
 
 enum Purpose {
     /// The file's text and tile, for this bucket.
     Index(Arc<IndexBucket>),
-    /// A thumbnail of this size, for its viewers.
-    Render(u32),
+    /// The same with OCR.
+    Recognize(Arc<IndexBucket>),
+    /// A thumbnail or a preview, for its viewers.
+    Render(Task),
 }
 
 struct Job {
@@ -38,7 +40,7 @@ struct Job {
 struct State {
     queue: JobQueue<Job>,
     /// The requests that wait for each thumbnail. Each entry has exactly one job.
-    viewers: BTreeMap<(ContentId, u32), Vec<oneshot::Sender<Result<Derived>>>>,
+    viewers: BTreeMap<(ContentId, Task), Vec<oneshot::Sender<Result<Derived>>>>,
     running: u32,
     done: u64,
 }
@@ -96,30 +98,40 @@ impl Jobs {
         self.wake.notify_waiters();
     }
 
+    /// Queues a bucket's next scans for OCR.
+    pub fn recognize(&self, bucket: &Arc<IndexBucket>, files: Vec<SourceFile>) {
+        let mut state = bucket.state();
+        state.may_have_scans = false;
+        state.recognizing.extend(files.iter().map(|file| file.content().within(file.namespace)));
+        let job = |file| Job { file, purpose: Purpose::Recognize(bucket.clone()), crashes: 0 };
+        self.state().queue.push(files.into_iter().map(job), JobLane::Idle, env::time::now());
+        self.wake.notify_waiters();
+    }
+
     /// Keeps back the jobs of a bulk upload whose next names are not indexed before this time.
     pub fn extend_hold(&self, namespace: NamespaceId, until: env::time::Instant) {
         self.state().queue.extend_hold(namespace, until);
     }
 
-    /// A thumbnail, made ahead of all other jobs if it is not cached.
-    pub async fn render(&self, file: SourceFile, size: u32) -> Result<Derived> {
-        if let Some(derived) = self.deriver.cached(&file, Task::Thumbnail(size)).await? {
+    /// A thumbnail or a preview, made ahead of all other jobs if it is not cached.
+    pub async fn render(&self, file: SourceFile, task: Task) -> Result<Derived> {
+        if let Some(derived) = self.deriver.cached(&file, task).await? {
             return Ok(derived);
         }
         let (viewer, result) = oneshot::channel();
         {
             let mut state = self.state();
-            let viewers = state.viewers.entry((file.content(), size)).or_default();
+            let viewers = state.viewers.entry((file.content(), task)).or_default();
             viewers.push(viewer);
             if viewers.len() == 1 {
-                let job = Job { file, purpose: Purpose::Render(size), crashes: 0 };
+                let job = Job { file, purpose: Purpose::Render(task), crashes: 0 };
                 state.queue.push([job], JobLane::Viewed, env::time::now());
             }
         }
         self.wake.notify_waiters();
         match env::time::timeout(RENDER_TIMEOUT, result).await {
             Ok(Ok(derived)) => derived,
-            _ => Err(Error::unavailable("the thumbnail is not ready yet: try again")),
+            _ => Err(Error::unavailable("the preview is not ready yet: try again")),
         }
     }
 
@@ -152,9 +164,10 @@ impl Jobs {
         let Job { file, purpose, crashes } = &mut running.job;
         let is_last_attempt = *crashes + 1 >= CRASH_COUNT_MAX;
         let outcome = match purpose {
-            Purpose::Render(size) => self.render_for_viewers(file, *size, is_last_attempt).await,
-            Purpose::Index(bucket) if bucket.state().is_closed => Ok(()),
-            Purpose::Index(bucket) => self.read(bucket, file, is_last_attempt).await,
+            Purpose::Render(task) => self.render_for_viewers(file, *task, is_last_attempt).await,
+            Purpose::Index(bucket) | Purpose::Recognize(bucket) if bucket.state().is_closed => Ok(()),
+            Purpose::Index(bucket) => self.read(bucket, file, false, is_last_attempt).await,
+            Purpose::Recognize(bucket) => self.read(bucket, file, true, is_last_attempt).await,
         };
         match &outcome {
             Err(DeriveError::Crashed) => *crashes += 1,
@@ -178,10 +191,10 @@ impl Jobs {
     async fn render_for_viewers(
         &self,
         file: &SourceFile,
-        size: u32,
+        task: Task,
         is_last_attempt: bool,
     ) -> Result<(), DeriveError> {
-        let key = (file.content(), size);
+        let key = (file.content(), task);
         {
             let mut state = self.state();
             if state.viewers.get(&key).into_iter().flatten().all(oneshot::Sender::is_closed) {
@@ -189,7 +202,7 @@ impl Jobs {
                 return Ok(());
             }
         }
-        let answer = match self.deriver.derive(file, Task::Thumbnail(size), is_last_attempt).await {
+        let answer = match self.deriver.derive(file, task, is_last_attempt).await {
             Err(DeriveError::Gone) => Err(Error::not_found("the file no longer exists")),
             derived => Ok(derived?),
         };
@@ -199,51 +212,75 @@ impl Jobs {
         Ok(())
     }
 
-    /// Derives a file's text and tile, and hands the result to its bucket.
+    /// Derives a file's text and tile.
+    async fn examine(
+        &self,
+        file: &SourceFile,
+        with_ocr: bool,
+        is_last_attempt: bool,
+    ) -> Result<Findings, DeriveError> {
+        let name = &file.name;
+        // A document's tile takes seconds, so it waits until somebody looks at it.
+        let has_tile = extract::has_thumbnail(name) && !extract::has_preview(name);
+        let tasks = [
+            (Task::Recognize, with_ocr),
+            (Task::Text, extract::has_text(name)),
+            (Task::Thumbnail(THUMBNAIL_SIZES[0]), has_tile),
+        ];
+        let (mut findings, mut taken) = (Findings::default(), None);
+        for (task, _) in tasks.into_iter().filter(|(_, applies)| *applies) {
+            // OCR's result includes the text layer.
+            if task == Task::Text && with_ocr && findings.failure.is_none() {
+                continue;
+            }
+            match self.deriver.derive(file, task, is_last_attempt).await? {
+                Derived::Text(text) => findings.text = text,
+                Derived::Picture(tile) => {
+                    taken = tile.taken;
+                    findings.placeholder =
+                        Some(Placeholder { hash: tile.placeholder, width: tile.width, height: tile.height });
+                }
+                Derived::Failed(reason) => {
+                    findings.text.gap =
+                        findings.text.gap.max((task == Task::Text).then_some(TextGap::Unreadable));
+                    findings.failure.get_or_insert(reason);
+                }
+                Derived::Preview(_) => {}
+            }
+        }
+        findings.date = DateColumn::new(taken.or_else(|| extract::date_in_name(name)));
+        let has_scans = match findings.text.gap {
+            Some(gap) => matches!(gap, TextGap::NoTextLayer | TextGap::ScannedPages),
+            None => !extract::has_text(name) && findings.failure.is_none(),
+        };
+        if with_ocr {
+            findings.ocr = OcrColumn::done(&self.deriver.cache.ocr_languages);
+        } else if has_scans && extract::may_be_scan(name) {
+            findings.ocr = OcrColumn::PENDING;
+        }
+        Ok(findings)
+    }
+
+    /// Examines a file, and hands the result to its bucket.
     async fn read(
         &self,
         bucket: &IndexBucket,
         file: &SourceFile,
+        with_ocr: bool,
         is_last_attempt: bool,
     ) -> Result<(), DeriveError> {
         let (namespace, key) = (file.namespace, file.content().within(file.namespace));
         let source = (file.inode, file.version);
-        let tasks = [
-            (Task::Text, extract::has_text(&file.name)),
-            (Task::Thumbnail(THUMBNAIL_SIZES[0]), extract::has_thumbnail(&file.name)),
-        ];
-        let (mut text, mut placeholder, mut taken, mut failure) = (String::new(), None, None, None);
-        for (task, _) in tasks.into_iter().filter(|(_, applies)| *applies) {
-            match self.deriver.derive(file, task, is_last_attempt).await {
-                Ok(Derived::Text(found)) => text = found,
-                Ok(Derived::Picture(tile)) => {
-                    taken = tile.taken;
-                    placeholder =
-                        Some(Placeholder { hash: tile.placeholder, width: tile.width, height: tile.height });
-                }
-                Ok(Derived::Failed(reason)) => failure = failure.or(Some(reason)),
-                Err(DeriveError::Gone) => {
-                    bucket.update(|state| {
-                        state.finished.push(Finished {
-                            namespace,
-                            key,
-                            source,
-                            document: None,
-                            _permit: None,
-                        })
-                    });
-                    return Ok(());
-                }
-                Err(error) => return Err(error),
+        let (document, _permit) = match self.examine(file, with_ocr, is_last_attempt).await {
+            Err(DeriveError::Gone) => (None, None),
+            findings => {
+                let (file, findings) = (file.clone(), findings?);
+                // The words and their stems each take about as much as the text.
+                let kib = (findings.text.text.len() / 512 + 1).min(PENDING_TEXT_KIB_MAX as usize) as u32;
+                let permit = self.pending_text.clone().acquire_many_owned(kib).await.ok();
+                (Some(blocking(move || Ok(contents::document(&file, findings))).await?), permit)
             }
-        }
-        // The words and their stems each take about as much as the text.
-        let kib = (text.len() / 512 + 1).min(PENDING_TEXT_KIB_MAX as usize) as u32;
-        let _permit = self.pending_text.clone().acquire_many_owned(kib).await.ok();
-        let (file, date) =
-            (file.clone(), DateColumn::new(taken.or_else(|| extract::date_in_name(&file.name))));
-        let document =
-            Some(blocking(move || Ok(contents::document(&file, &text, placeholder, date, failure))).await?);
+        };
         bucket.update(|state| {
             state.finished.extend((!state.is_closed).then_some(Finished {
                 namespace,

@@ -6,26 +6,30 @@
 
 mod bucket;
 mod cache;
+mod candidates;
 mod checkpoint;
 mod contents;
 mod coordinator;
 mod derive;
 mod directory;
+mod evidence;
+mod find;
 mod follower;
 mod indexer;
 mod jobs;
 mod limits;
 mod names;
 mod pictures;
-mod query;
 mod ranking;
 mod rights;
 mod service;
 mod shard;
 mod snippet;
 mod source;
+mod term;
 mod vault;
-mod words;
+mod view;
+mod vocabulary;
 
 pub use indexer::IndexerConfig;
 pub use limits::{CACHE_SIZE_DEFAULT, CHECKPOINT_SIZE_MIN};

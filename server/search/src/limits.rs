@@ -130,11 +130,44 @@ pub const STORED_TEXT_SIZE: usize = 4 * KIB;
 /// Number of bytes sampled to detect a text's language.
 pub const LANGUAGE_SAMPLE_SIZE: usize = 512;
 
-/// Longer words, such as encoded data, are cut to this many bytes.
-pub const WORD_SIZE_MAX: usize = 64;
+/// A word that this many documents have is not also looked for inside longer words, unless nothing is found.
+pub const MATCH_COUNT_PLENTY: usize = 200;
 
-/// Maximum number of words per query. Each Chinese or Japanese character counts as one.
-pub const QUERY_WORD_COUNT_MAX: usize = 64;
+/// If nothing is found, a word that fewer documents have may be a typo that they share.
+pub const MATCH_COUNT_RARE: usize = 3;
+
+/// With fewer matches, files that lack a word are shown too if they are more relevant.
+pub const MATCH_COUNT_FEW: usize = 5;
+
+/// Number of best matches whose words are located for a closer ranking.
+pub const RERANKED_COUNT: usize = 60;
+
+/// Maximum number of words that one is taken for in each way: as their start, as a part, or as a typo.
+pub const VARIANT_COUNT_MAX: usize = 200;
+
+/// Maximum number of words per segment from which those are chosen.
+pub const SCANNED_WORD_COUNT_MAX: usize = 2000;
+
+/// Number of a word's variants that are located in the best matches.
+pub const LOCATED_VARIANT_COUNT_MAX: usize = 8;
+
+/// Shorter words are not taken for the start of a word in a text or a folder's name.
+pub const START_LETTER_COUNT_MIN: usize = 3;
+
+/// Shorter words are not taken for a part of a compound.
+pub const PART_LETTER_COUNT_MIN: usize = 4;
+
+/// Shorter words are not taken for compounds.
+pub const COMPOUND_LETTER_COUNT_MIN: usize = 7;
+
+/// Maximum size of a segment's list of compounds in memory: more than a million words.
+pub const COMPOUND_LIST_SIZE_MAX: usize = 16 * MIB;
+
+/// Number of a bucket's scans that wait for OCR in memory. A new scan waits for at most these.
+pub const SCAN_BATCH_COUNT: usize = 8;
+
+/// Number of documents that may be converted to a preview at once, if their ids differ in the right bits.
+pub const CONVERSION_LOCK_COUNT: usize = 16;
 
 /// Number of concurrent queries per job slot on a node. More would only slow each other down.
 pub const QUERY_COUNT_PER_JOB: usize = 2;

@@ -10,6 +10,7 @@ use std::sync::LazyLock;
 
 use proto::namespace::Entry;
 use proto::search::FileCategory;
+use query::words;
 use serde::{Deserialize, Serialize};
 use tantivy::schema::{
     FAST, Field, INDEXED, IndexRecordOption, STORED, Schema, TextFieldIndexing, TextOptions,
@@ -18,8 +19,7 @@ use tantivy::{DocAddress, Searcher, TantivyDocument, Term};
 use types::{ChunkId, InodeId, NamespaceId, Nanos, Result, Seq, TenantId, VersionId};
 
 use crate::shard::{column, stored, with_term};
-use crate::source::{ContentId, SourceFile, is_derivable};
-use crate::words;
+use crate::source::{ContentId, REVISION, SourceFile, is_derivable};
 
 /// The schema and its fields.
 pub struct NameFields {
@@ -46,6 +46,8 @@ pub struct NameFields {
     /// 1 for a namespace's document.
     pub is_position: Field,
     pub stored: Field,
+    /// In a namespace's document, the [`REVISION`] that listed it.
+    pub revision: Field,
 }
 
 /// Words that are separated by spaces and need no further analysis.
@@ -75,6 +77,7 @@ pub static NAMES: LazyLock<NameFields> = LazyLock::new(|| {
         trigrams: fields.add_text_field("trigrams", ordered),
         is_position: fields.add_u64_field("is_position", INDEXED),
         stored: fields.add_bytes_field("stored", STORED),
+        revision: fields.add_u64_field("revision", FAST),
         schema: fields.build(),
     }
 });
@@ -208,13 +211,23 @@ impl Position {
         let mut doc = TantivyDocument::new();
         doc.add_bytes(NAMES.key, &key_bytes(Self::key(namespace)));
         doc.add_u64(NAMES.is_position, 1);
+        doc.add_u64(NAMES.revision, REVISION);
         doc.add_bytes(NAMES.stored, &proto::encode(&(namespace, self)));
         doc
     }
 
+    /// What an earlier revision has indexed is to be listed again.
     pub fn load_all(searcher: &Searcher) -> Result<BTreeMap<NamespaceId, Self>> {
         let found = with_term(searcher, &Term::from_field_u64(NAMES.is_position, 1), usize::MAX)?;
-        found.into_iter().map(|address| stored(searcher, address, NAMES.stored)).collect()
+        let load = |address: DocAddress| {
+            let revision =
+                column(searcher.segment_reader(address.segment_ord), NAMES.revision)?(address.doc_id);
+            Ok(match stored(searcher, address, NAMES.stored)? {
+                (namespace, Self::At(root, _)) if revision < REVISION => (namespace, Self::Listing(root)),
+                current => current,
+            })
+        };
+        found.into_iter().map(load).collect()
     }
 }
 

@@ -1,46 +1,20 @@
 //! Orders a node's photos and videos by date, from the columns of its indexes. Blocks.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use extract::Taken;
 use proto::pictures::{IndexedFile, PictureRange, PictureTimeline, YearMonth};
 use proto::search::{FileCategory, IndexProgress, SearchFilter};
-use tantivy::Searcher;
 use time::OffsetDateTime;
 use types::{InodeId, NamespaceId, Result};
 
-use crate::contents::CONTENTS;
+use crate::contents::{CONTENTS, DateColumn};
 use crate::names::NAMES;
-use crate::query::BucketView;
-use crate::shard::column;
+use crate::view::BucketView;
 
 const CATEGORIES: [FileCategory; 2] = [FileCategory::Image, FileCategory::Video];
 const DAY: i64 = 24 * 3600;
-
-/// The value of a content's `taken` column.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct DateColumn(pub u64);
-
-impl DateColumn {
-    /// The content was read by a release that did not look for dates.
-    const UNEXAMINED: Self = Self(0);
-    const NONE: Self = Self(1);
-    /// Keeps the years before 1970 positive.
-    const BIAS: i64 = 1 << 36;
-
-    pub fn new(taken: Option<Taken>) -> Self {
-        let taken = taken.filter(|taken| taken.seconds.unsigned_abs() < Self::BIAS as u64);
-        taken.map_or(Self::NONE, |Taken { seconds, is_utc }| {
-            Self(((seconds + Self::BIAS) as u64) << 1 | u64::from(is_utc))
-        })
-    }
-
-    fn taken(self) -> Option<Taken> {
-        (self > Self::NONE)
-            .then(|| Taken { seconds: (self.0 >> 1) as i64 - Self::BIAS, is_utc: self.0 & 1 == 1 })
-    }
-}
 
 /// A range of the pictures in these views.
 pub fn timeline(
@@ -103,23 +77,6 @@ fn add_pictures(pictures: &mut Vec<(i64, IndexedFile)>, view: &BucketView, utc_o
     })
 }
 
-/// The contents of pictures that must be read again for their dates.
-pub fn unexamined(names: &Searcher, contents: &Searcher) -> Result<BTreeSet<u64>> {
-    let (mut old, mut pictures) = (BTreeSet::new(), BTreeSet::new());
-    for segment in contents.segment_readers() {
-        let (content, date) = (column(segment, CONTENTS.content)?, column(segment, CONTENTS.taken)?);
-        let docs = segment.doc_ids_alive().filter(|doc| DateColumn(date(*doc)) == DateColumn::UNEXAMINED);
-        old.extend(docs.map(content));
-    }
-    for segment in names.segment_readers().iter().filter(|_| !old.is_empty()) {
-        let (content, category) = (column(segment, NAMES.content)?, column(segment, NAMES.category)?);
-        let is_picture = |doc: &_| CATEGORIES.iter().any(|each| *each as u64 == category(*doc));
-        pictures
-            .extend(segment.doc_ids_alive().filter(is_picture).map(content).filter(|key| old.contains(key)));
-    }
-    Ok(pictures)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -130,8 +87,8 @@ mod tests {
             let taken = Some(Taken { seconds, is_utc });
             assert_eq!(DateColumn::new(taken).taken(), taken);
         }
-        assert_eq!(DateColumn::new(Some(Taken { seconds: i64::MIN, is_utc: true })), DateColumn::NONE);
-        assert_eq!([DateColumn::UNEXAMINED, DateColumn::NONE].map(DateColumn::taken), [None, None]);
+        assert_eq!(DateColumn::new(Some(Taken { seconds: i64::MIN, is_utc: true })), DateColumn::new(None));
+        assert_eq!([DateColumn(0), DateColumn::new(None)].map(DateColumn::taken), [None, None]);
     }
 
     #[test]

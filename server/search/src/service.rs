@@ -2,7 +2,7 @@
 
 mod pictures;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 
@@ -17,22 +17,26 @@ use follow::{Ownership, Workers, bucket_of};
 use futures::FutureExt;
 use futures::future::join_all;
 use net::{Caller, Reply, Request, Routes, Service};
-use proto::indexing::{IndexMatches, QueryIndex, ReadPlaceholders, RenderThumbnail, ReportJobs, Requestor};
+use proto::indexing::{
+    IndexMatch, IndexMatches, IndexNotes, QueryIndex, ReadPlaceholders, ReadTextGap, RenderPreview,
+    RenderThumbnail, ReportJobs, Requestor, VisibleFile,
+};
 use proto::namespace::Kind;
 use proto::pictures::{QueryCopies, QueryPictures};
 use proto::search::{
-    ClusterJobs, ControlJobs, FetchPlaceholders, FetchThumbnail, FileCategory, NodeJobs,
-    PLACEHOLDER_COUNT_MAX, Placeholder, Search, SearchQuery, SearchResults, THUMBNAIL_SIZES, ThumbnailInfo,
+    ClusterJobs, ControlJobs, FetchPlaceholders, FetchPreview, FetchTextGap, FetchThumbnail, FileCategory,
+    NodeJobs, PLACEHOLDER_COUNT_MAX, Placeholder, Search, SearchNotes, SearchQuery, SearchResults,
+    THUMBNAIL_SIZES, ThumbnailInfo,
 };
 use proto::{Call, Method};
+use query::Clause;
 use tracing::debug;
-use types::{Error, Identity, NamespaceId, NodeId, Result};
+use types::{ChunkId, Error, Identity, InodeId, NamespaceId, NodeId, Result, TextGap};
 
 use crate::coordinator::Coverage;
 use crate::indexer::{Indexer, IndexerConfig};
-use crate::limits::{PEER_TIMEOUT, QUERY_WORD_COUNT_MAX, RENDER_TIMEOUT, SPARE_MATCH_COUNT};
+use crate::limits::{MATCH_COUNT_FEW, PEER_TIMEOUT, RENDER_TIMEOUT, SPARE_MATCH_COUNT};
 use crate::rights::Rights;
-use crate::words;
 
 /// A node's search service. Every node answers users; only those with an [`IndexerConfig`] own buckets.
 pub struct SearchService {
@@ -74,12 +78,20 @@ impl SearchService {
             (indexer.clone(), env::task::spawn(indexer.run(workers.clone())))
         });
         let routes = Routes::<Self>::new()
-            .on(|s, caller, request| s.search(caller, request).boxed())
+            .on_with_body(|s, caller, request, body| s.search(caller, request, body).boxed())
+            .on_with_body(|s, caller, request, _| s.fetch_preview(caller, request).boxed())
+            .on(|s, caller, request| s.fetch_text_gap(caller, request).boxed())
             .on_with_body(|s, caller, request, _| s.fetch_thumbnail(caller, request).boxed())
             .on(|s, caller, request| s.fetch_placeholders(caller, request).boxed())
             .on(|s, caller, request| s.control_jobs(caller, request).boxed())
-            .on(|s, caller, request: QueryIndex| {
-                async { s.indexer(caller)?.query_index(request).await }.boxed()
+            .on_with_body(|s, caller, request: QueryIndex, body| {
+                async { s.indexer(caller)?.query_index(request, body).await }.boxed()
+            })
+            .on_with_body(|s, caller, request: RenderPreview, _| {
+                async { s.indexer(caller)?.render_preview(request).await }.boxed()
+            })
+            .on(|s, caller, request: ReadTextGap| {
+                async { s.indexer(caller)?.read_text_gap(request).await }.boxed()
             })
             .on_with_body(|s, caller, request: RenderThumbnail, _| {
                 async { s.indexer(caller)?.render_thumbnail(request).await }.boxed()
@@ -105,6 +117,7 @@ impl SearchService {
         matches!(method, Search | FetchThumbnail | FetchPlaceholders | ControlJobs)
             || matches!(method, QueryIndex | RenderThumbnail | ReadPlaceholders | ReportJobs)
             || matches!(method, ListPictures | FindCopies | QueryPictures | QueryCopies)
+            || matches!(method, FetchPreview | FetchTextGap | RenderPreview | ReadTextGap)
     }
 
     /// This node's progress, without the statistics that need disk access; `None` if it does not index.
@@ -121,11 +134,14 @@ impl SearchService {
         }
     }
 
-    async fn search(&self, caller: &Caller, mut search: Search) -> Result<SearchResults> {
+    async fn search(
+        &self,
+        caller: &Caller,
+        mut search: Search,
+        body: Bytes,
+    ) -> Result<(SearchResults, Bytes)> {
         search.query.check()?;
-        if words::of_name(&search.query.text).len() > QUERY_WORD_COUNT_MAX {
-            return Err(Error::invalid(format!("a query must have at most {QUERY_WORD_COUNT_MAX} words")));
-        }
+        Clause::parse(&search.query.text)?;
         let categories = &mut search.query.filter.categories;
         *categories =
             FileCategory::ALL.into_iter().filter(|category| categories.contains(category)).collect();
@@ -138,16 +154,22 @@ impl SearchService {
 
         let limit = search.query.limit as usize;
         let query = SearchQuery { limit: search.query.limit + SPARE_MATCH_COUNT, ..search.query };
+        let names = proto::encode(&coverage.folder_names(proto::decode_body(&body)?));
         let ask = |(node, scopes)| {
-            self.ask(caller, node, QueryIndex { query: query.clone(), scopes }, PEER_TIMEOUT)
+            let question = QueryIndex { query: query.clone(), scopes };
+            self.ask_with_body(caller, node, (question, names.clone()), PEER_TIMEOUT)
         };
-        let (mut results, mut matches) = (SearchResults::default(), Vec::new());
+        let (mut results, mut notes) = (SearchResults::default(), SearchNotes::default());
+        let (mut matches, mut partial) = (Vec::new(), Vec::new());
         results.progress.is_partial = coverage.is_truncated;
         for answer in join_all(scopes.into_iter().map(ask)).await {
-            match answer {
-                Ok((IndexMatches { matches: found, progress }, _)) => {
+            match answer.and_then(|(found, body)| Ok((found, proto::decode_body::<IndexNotes>(&body)?))) {
+                Ok((IndexMatches { matches: found, progress }, more)) => {
                     matches.extend(found);
                     results.progress.add(progress);
+                    partial.extend(more.partial);
+                    notes.gaps.extend(more.gaps);
+                    notes.incomplete_count += more.incomplete_count;
                 }
                 Err(e) => {
                     debug!("part of the index is not responding: {e}");
@@ -155,12 +177,60 @@ impl SearchService {
                 }
             }
         }
-        matches.sort_by(|a, b| b.score.total_cmp(&a.score).then_with(|| a.name.cmp(&b.name)));
-        matches.truncate(query.limit as usize);
-        results.hits = coverage.verify(&rights, matches).await?;
+        let top = matches.iter().map(|found: &IndexMatch| found.score).fold(0.0, f64::max);
+        let best = |mut matches: Vec<IndexMatch>| {
+            matches.sort_by(|a, b| b.score.total_cmp(&a.score).then_with(|| a.name.cmp(&b.name)));
+            matches.truncate(query.limit as usize);
+            coverage.verify(&rights, matches)
+        };
+        results.hits = best(matches).await?;
         results.has_more = results.hits.len() > limit;
         results.hits.truncate(limit);
-        Ok(results)
+        if !results.hits.is_empty() {
+            notes.incomplete_count = 0;
+            partial.retain(|found: &IndexMatch| results.hits.len() < MATCH_COUNT_FEW && found.score > top);
+        }
+        notes.partial = best(partial).await?;
+        notes.partial.truncate(limit - results.hits.len());
+        let shown = results.hits.iter().chain(&notes.partial);
+        let shown = BTreeSet::from_iter(shown.map(|hit| (hit.namespace, hit.entry.inode)));
+        notes.gaps.retain(|(namespace, inode, _)| shown.contains(&(*namespace, *inode)));
+        Ok((results, proto::encode(&notes)))
+    }
+
+    /// A file that the caller may read, and the node that has what is derived from it.
+    async fn readable(
+        &self,
+        caller: &Caller,
+        namespace: NamespaceId,
+        inode: InodeId,
+    ) -> Result<(VisibleFile, NodeId)> {
+        let file = self.rights(caller)?.files(&[(namespace, inode)]).await?.pop().flatten();
+        let file = file.filter(|file| file.may_read || Mutant::ThumbnailUnchecked.is_planted());
+        let file = file.ok_or_else(|| Error::not_found("the file does not exist, or you may not read it"))?;
+        Ok((file, owner(&self.ownership().await?, namespace)?))
+    }
+
+    async fn fetch_preview(
+        &self,
+        caller: &Caller,
+        FetchPreview { namespace, inode }: FetchPreview,
+    ) -> Result<(ChunkId, Bytes)> {
+        let (VisibleFile { tenant, entry, .. }, node) = self.readable(caller, namespace, inode).await?;
+        if entry.kind != Kind::File || !extract::has_preview(&entry.name) {
+            return Err(Error::not_found("files of this kind have no previews"));
+        }
+        let (content_root, render) = (entry.content_root, RenderPreview { namespace, tenant, entry });
+        Ok((content_root, self.ask(caller, node, render, RENDER_TIMEOUT + PEER_TIMEOUT).await?.1))
+    }
+
+    async fn fetch_text_gap(
+        &self,
+        caller: &Caller,
+        FetchTextGap { namespace, inode }: FetchTextGap,
+    ) -> Result<Option<TextGap>> {
+        let (VisibleFile { tenant, entry, .. }, node) = self.readable(caller, namespace, inode).await?;
+        Ok(self.ask(caller, node, ReadTextGap { namespace, tenant, entry }, PEER_TIMEOUT).await?.0)
     }
 
     async fn fetch_thumbnail(
@@ -174,13 +244,11 @@ impl SearchService {
                 "the size of a thumbnail must be one of {THUMBNAIL_SIZES:?}"
             )));
         }
-        let file = self.rights(caller)?.files(&[(namespace, inode)]).await?.pop().flatten();
-        let file = file.filter(|file| file.may_read || Mutant::ThumbnailUnchecked.is_planted());
-        let file = file.ok_or_else(|| Error::not_found("the file does not exist, or you may not read it"))?;
+        let (file, node) = self.readable(caller, namespace, inode).await?;
         if file.entry.kind != Kind::File || !extract::has_thumbnail(&file.entry.name) {
             return Err(Error::not_found("files of this kind have no thumbnails"));
         }
-        let (node, content_root) = (owner(&self.ownership().await?, namespace)?, file.entry.content_root);
+        let content_root = file.entry.content_root;
         let render = RenderThumbnail { namespace, tenant: file.tenant, entry: file.entry, size };
         let (media_type, image) = self.ask(caller, node, render, RENDER_TIMEOUT + PEER_TIMEOUT).await?;
         Ok((ThumbnailInfo { media_type, content_root }, image))
@@ -242,7 +310,17 @@ impl SearchService {
         question: Q,
         timeout: Duration,
     ) -> Result<(Q::Answer, Bytes)> {
-        let request = Request::of(&question, Bytes::new());
+        self.ask_with_body(user, node, (question, Bytes::new()), timeout).await
+    }
+
+    async fn ask_with_body<Q: Call>(
+        &self,
+        user: &Caller,
+        node: NodeId,
+        (question, body): (Q, Bytes),
+        timeout: Duration,
+    ) -> Result<(Q::Answer, Bytes)> {
+        let request = Request::of(&question, body);
         let reply = match node == self.node {
             true => {
                 let caller = Caller { identity: Identity::Node(node), pass: None, ..user.clone() };

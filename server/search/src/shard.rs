@@ -8,7 +8,9 @@ use env::{File, OpenMode};
 use serde::de::DeserializeOwned;
 use tantivy::directory::{Directory, META_LOCK};
 use tantivy::indexer::{IndexWriterOptions, LogMergePolicy};
-use tantivy::query::{BooleanQuery, EnableScoring, Query, Scorer, TermQuery, Weight};
+use tantivy::query::{
+    BooleanQuery, EmptyQuery, EnableScoring, PhraseQuery, Query, Scorer, TermQuery, Weight,
+};
 use tantivy::schema::{Field, FieldEntry, IndexRecordOption, Schema, Value};
 use tantivy::{
     DocAddress, DocId, DocSet, Index, IndexMeta, IndexReader, IndexSettings, IndexWriter, ReloadPolicy,
@@ -169,6 +171,16 @@ pub fn term_query(term: Term) -> Box<dyn Query> {
     Box::new(TermQuery::new(term, IndexRecordOption::WithFreqs))
 }
 
+/// Matches one word, or several next to each other.
+pub fn sequence(field: Field, words: impl IntoIterator<Item = impl AsRef<str>>) -> Box<dyn Query> {
+    let mut terms = Vec::from_iter(words.into_iter().map(|word| Term::from_field_text(field, word.as_ref())));
+    match terms.len() {
+        0 => Box::new(EmptyQuery),
+        1 => term_query(terms.remove(0)),
+        _ => Box::new(PhraseQuery::new(terms)),
+    }
+}
+
 /// Prepares a query whose matches need no score. The result works for every index with this schema.
 pub fn unscored(query: &dyn Query, schema: &Schema) -> Result<Box<dyn Weight>> {
     query.weight(EnableScoring::disabled_from_schema(schema)).map_err(failed)
@@ -238,6 +250,20 @@ pub fn columns<const N: usize>(
 ) -> Result<impl Fn(DocId) -> [u64; N] + use<N>> {
     let columns = fields.iter().map(|field| column(segment, *field)).collect::<Result<Vec<_>>>()?;
     Ok(move |doc| std::array::from_fn(|at| columns[at](doc)))
+}
+
+/// Visits these documents, which are in ascending order, with their values in some columns.
+pub fn for_each_row<T, const N: usize>(
+    searcher: &Searcher,
+    docs: &[(DocAddress, T)],
+    fields: [Field; N],
+    mut visit: impl FnMut(DocAddress, &T, [u64; N]),
+) -> Result<()> {
+    for docs in docs.chunk_by(|a, b| a.0.segment_ord == b.0.segment_ord) {
+        let values = columns(searcher.segment_reader(docs[0].0.segment_ord), fields)?;
+        docs.iter().for_each(|(doc, item)| visit(*doc, item, values(doc.doc_id)));
+    }
+    Ok(())
 }
 
 /// Visits each live document with its value in a column.

@@ -4,14 +4,18 @@ use std::collections::{BTreeSet, VecDeque};
 use std::ops::Range;
 
 use proto::search::SnippetPart;
+use query::words;
 
-use crate::contents::TextTerm;
+use crate::contents::matching::Variants;
 use crate::contents::stems::StemLanguage;
 use crate::limits::SNIPPET_SIZE;
-use crate::words;
+use crate::term::SearchTerm;
+
+/// The most words that are run together to see whether they make a term.
+const JOINED_COUNT: usize = 10;
 
 /// The first passage with the most terms; empty if the text has none.
-pub fn snippet(text: &str, language: StemLanguage, terms: &[TextTerm]) -> Vec<SnippetPart> {
+pub fn snippet(text: &str, language: StemLanguage, terms: &[&(SearchTerm, Variants)]) -> Vec<SnippetPart> {
     let (mut window, mut best, mut best_count) = (VecDeque::<(usize, Range<usize>)>::new(), Vec::new(), 0);
     for (term, span) in matches(text, language, terms) {
         let is_near = |first: &Range<usize>| span.end - first.start <= SNIPPET_SIZE * 3 / 4;
@@ -33,9 +37,9 @@ pub fn snippet(text: &str, language: StemLanguage, terms: &[TextTerm]) -> Vec<Sn
 fn matches<'a>(
     text: &'a str,
     language: StemLanguage,
-    terms: &'a [TextTerm],
+    terms: &'a [&(SearchTerm, Variants)],
 ) -> impl Iterator<Item = (usize, Range<usize>)> + 'a {
-    let longest = terms.iter().map(|term| term.words.len()).max().unwrap_or(0);
+    let longest = terms.iter().map(|(term, _)| term.words.len()).fold(JOINED_COUNT, usize::max);
     let mut recent = VecDeque::<(usize, String)>::new();
     words::spans(text).filter_map(move |span| {
         let word = words::fold(&text[span.clone()]);
@@ -45,13 +49,21 @@ fn matches<'a>(
                 && word.starts_with(words::prefix(stem, stem.len().div_ceil(2)))
                 && language.stem(&text[span.clone()]).as_ref() == Some(stem)
         };
-        let by_stem = terms.iter().position(|term| term.stems.iter().any(has_stem));
+        let by_stem = terms
+            .iter()
+            .position(|(term, variants)| variants.contains_key(&word) || term.stems.iter().any(has_stem));
         recent.push_back((span.start, word));
         recent.drain(..recent.len().saturating_sub(longest));
-        let ends_here = |(number, term): (usize, &TextTerm)| {
-            let first = recent.len().checked_sub(term.words.len())?;
-            let is_equal = recent.range(first..).map(|(_, word)| word).eq(&term.words);
-            is_equal.then(|| (number, recent[first].0..span.end))
+        let ends_here = |(number, (term, _)): (usize, &&(SearchTerm, Variants))| {
+            // Separators aside, so that `email` marks `e-mail`.
+            let mut rest = &*term.joined;
+            for (start, word) in recent.iter().rev() {
+                rest = rest.strip_suffix(word.as_str())?;
+                if rest.is_empty() {
+                    return Some((number, *start..span.end));
+                }
+            }
+            None
         };
         terms.iter().enumerate().find_map(ends_here).or(by_stem.map(|number| (number, span.clone())))
     })
@@ -101,7 +113,9 @@ mod tests {
     use super::*;
 
     fn shown(text: &str, query: &str) -> String {
-        let parts = snippet(text, StemLanguage(0), &TextTerm::parse(query));
+        let typed = query::Clause::parse(query).unwrap().into_iter().flat_map(|clause| clause.terms);
+        let terms = Vec::from_iter(typed.map(|term| (SearchTerm::new(term, false), Variants::new())));
+        let parts = snippet(text, StemLanguage(0), &Vec::from_iter(&terms));
         parts
             .iter()
             .map(|part| if part.is_match { format!("[{}]", part.text) } else { part.text.clone() })
@@ -114,6 +128,7 @@ mod tests {
         assert_eq!(shown("big dog, red big cat", "\"big cat\""), "big dog, red [big cat]");
         assert_eq!(shown("京都と東京の天気", "東京"), "京都と[東京]の天気");
         assert_eq!(shown("a a a", "\"a a\""), "[a a][ a]");
+        assert_eq!(shown("by e-mail: 1,234.56", "email 1234.56"), "by [e-mail]: [1,234.56]");
         assert_eq!(shown("nothing", "invoice"), "");
     }
 

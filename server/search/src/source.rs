@@ -3,6 +3,9 @@
 use proto::namespace::{Entry, Kind};
 use types::{ChunkId, InodeId, NamespaceId, TenantId, VersionId};
 
+/// Raise it when decoders or the splitting of words improve. Files that an earlier one has indexed are then read again.
+pub const REVISION: u64 = 1;
+
 /// One version of a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SourceFile {

@@ -4,12 +4,14 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use async_trait::async_trait;
 use env::time::sleep;
-use extract::{ExtractError, Extracted, Extractor, Input, Task, Thumbnail};
+use extract::{ExtractError, Extracted, Extractor, FileText, Input, Task, Thumbnail};
+
+use types::TextGap;
 
 use crate::limits::SIM_DECODE_TIME;
 
 /// Uses a file's bytes as both its text and its thumbnail. A file that starts with `poison` crashes the
-/// decoder.
+/// decoder, and one that starts with `scan` has text only for OCR.
 #[derive(Debug, Default)]
 pub struct SimDecoders {
     runs: AtomicU64,
@@ -32,7 +34,13 @@ impl Extractor for SimDecoders {
             return Err(ExtractError::Crashed("the decoder ran out of memory".to_owned()));
         }
         Ok(match task {
-            Task::Text => Extracted::Text(String::from_utf8_lossy(&bytes).into_owned()),
+            Task::Text if bytes.starts_with(b"scan") => {
+                Extracted::Text(FileText { text: String::new(), gap: Some(TextGap::NoTextLayer) })
+            }
+            Task::Text | Task::Recognize => {
+                Extracted::Text(FileText { text: String::from_utf8_lossy(&bytes).into_owned(), gap: None })
+            }
+            Task::Preview => Extracted::Preview(bytes),
             Task::Thumbnail(size) => Extracted::Thumbnail(Thumbnail {
                 media_type: "image/jpeg".to_owned(),
                 placeholder: bytes.iter().copied().take(8).collect(),
@@ -42,5 +50,9 @@ impl Extractor for SimDecoders {
                 taken: None,
             }),
         })
+    }
+
+    fn can_recognize(&self) -> bool {
+        true
     }
 }

@@ -42,13 +42,22 @@ fn ports() {
 
 #[test]
 fn a_missing_program_is_reported_without_failing() {
-    let outcome = report(&previews(|tool| tool.program != "ffmpeg", None));
+    let outcome_of = |tool: ExternalTool| match tool.program {
+        "ffmpeg" => Err(tool.missing()),
+        "tesseract" => Err(ExtractError::Crashed("it hangs".into())),
+        _ => Ok(()),
+    };
+    let outcome = report(&previews(TOOL_SAMPLES.map(|it| (it.tool, outcome_of(it.tool))).into(), None));
+    assert!(outcome.text.contains("tesseract does not work for searching inside scans and photos: it hangs"));
     assert_eq!(outcome.exit, Exit::Ok);
     assert!(
         outcome.text.contains("ffmpeg is missing: a node needs it for video thumbnails"),
         "{}",
         outcome.text
     );
-    assert!(outcome.text.contains("Landlock is not available") && !outcome.text.contains("pdftotext"));
-    assert!(report(&previews(|_| true, Some(2))).text.contains("Landlock ABI 2"));
+    assert!(
+        outcome.text.contains("Landlock is not available")
+            && outcome.text.contains("a sample with pdftotext")
+    );
+    assert!(report(&previews(Vec::new(), Some(2))).text.contains("Landlock ABI 2"));
 }

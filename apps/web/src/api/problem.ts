@@ -11,6 +11,8 @@ export interface ProblemDocument extends Omit<schema.Problem, 'type' | 'code'> {
 export class Problem extends Error {
   readonly code: ProblemDocument['code'];
   readonly status: number;
+  /** The server's own explanation, in English. */
+  readonly detail: string;
   /** The server's retry delay. */
   readonly retryAfter: number | undefined;
 
@@ -20,6 +22,7 @@ export class Problem extends Error {
     this.name = 'Problem';
     this.code = document.code;
     this.status = document.status;
+    this.detail = document.detail;
     this.retryAfter = document.retry_after_ms;
   }
 

@@ -25,7 +25,18 @@ export function fetchMatches(
   signal: AbortSignal,
 ): Promise<Matches> {
   const query = queryOf(terms, folder, Date.now());
-  return callApi('get', '/search', { params: { query: { ...query, limit } }, signal });
+  const utc_offset = -new Date().getTimezoneOffset();
+  return callApi('get', '/search', { params: { query: { ...query, limit, utc_offset } }, signal });
+}
+
+/** What search misses in a file; `null` if nothing. */
+export async function fetchTextGap({ ns, path }: Place): Promise<string | null> {
+  return (await callApi('get', '/search/coverage', { params: { query: { ns, path } } })).text_gap;
+}
+
+/** Restores what was last deleted from a place. */
+export async function bringBack({ ns, path }: Place): Promise<void> {
+  await callApi('post', '/trash/restore', { params: { query: { ns, path } } });
 }
 
 export function queryOf(

@@ -23,6 +23,11 @@ export function thumbnailAddress(place: Place, { etag }: Entry, size: 256 | 1024
   return withQuery(`${apiBaseOf(place)}/thumbnail`, query);
 }
 
+/** The URL of an Office document as a PDF. Through a link, it counts as a download. */
+export function previewAddress(place: Place, { etag }: Entry): string {
+  return withQuery(`${apiBaseOf(place)}/preview`, { ns: place.ns, path: place.path, etag });
+}
+
 /** The URL of a picture for the viewer: the file itself, or else a rendering that fills the window. */
 export function pictureAddress(place: Place, entry: Entry): string {
   if (isSavingData() && !isKept(place) && hasThumbnail(entry) && entry.size > SMALL_SIZE_MAX)

@@ -23,6 +23,8 @@ export const keys = {
   allTrash: ['trash'],
   text: ({ link, ns, path }: Place, version: number) => ['text', link, ns, path, version],
   refusal: (address: string) => ['refusal', address],
+  conversion: (address: string) => ['conversion', address],
+  textGap: ({ ns, path }: Place, etag: string) => ['text-gap', ns, path, etag],
   search: (search: string, limit: number) => ['search', search, limit],
   comments: (file: string | undefined) => ['comments', file],
   mentionable: (file: string, text: string | undefined) => ['mentionable', file, text],

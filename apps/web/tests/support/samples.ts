@@ -48,6 +48,41 @@ function chunk(name: string, data: Buffer): Buffer {
   return Buffer.concat([size, body, sum]);
 }
 
+const OFFICE_BODIES = {
+  docx: ['text', '<text:p>WORDS</text:p>'],
+  xlsx: [
+    'spreadsheet',
+    '<table:table><table:table-row><table:table-cell><text:p>WORDS</text:p></table:table-cell></table:table-row></table:table>',
+  ],
+  pptx: [
+    'presentation',
+    '<draw:page><draw:frame svg:width="20cm" svg:height="3cm"><draw:text-box><text:p>WORDS</text:p></draw:text-box></draw:frame></draw:page>',
+  ],
+} as const;
+
+/** An Office file with these words, made in `directory` by LibreOffice. */
+export function office(extension: keyof typeof OFFICE_BODIES, words: string, directory: string): Buffer {
+  const [kind, body] = OFFICE_BODIES[extension];
+  const names = { office: 'office', text: 'text', table: 'table', draw: 'drawing', svg: 'svg-compatible' };
+  const namespaces = Object.entries(names).map(
+    ([prefix, name]) => `xmlns:${prefix}="urn:oasis:names:tc:opendocument:xmlns:${name}:1.0"`,
+  );
+  const source = `sample.fod${kind[0]}`;
+  writeFileSync(
+    join(directory, source),
+    `<?xml version="1.0"?><office:document ${namespaces.join(' ')} office:mimetype="application/vnd.oasis.opendocument.${kind}">
+    <office:body><office:${kind}>${body.replace('WORDS', words)}</office:${kind}></office:body></office:document>`,
+  );
+  const options = [
+    `-env:UserInstallation=file://${directory}/profile`,
+    '--headless',
+    '--convert-to',
+    extension,
+  ];
+  execFileSync('soffice', [...options, source], { cwd: directory, stdio: 'pipe' });
+  return readFileSync(join(directory, `sample.${extension}`));
+}
+
 /** The same picture as HEIC, made in `directory` by `heif-enc`. */
 export function heic(width: number, height: number, directory: string): Buffer {
   writeFileSync(join(directory, 'sample.png'), png(width, height));

@@ -15,7 +15,7 @@ use super::values::{Remote, duration, remote};
 /// What `find` searches for.
 #[derive(Clone, Debug, Args)]
 pub struct FindArgs {
-    /// Words that must all match; without any, list the most recently modified files
+    /// Words to find in names, folders and text; without any, list the most recently modified files
     words: Vec<String>,
     /// Search only below this folder
     #[arg(long = "in", value_name = "FOLDER", value_parser = remote())]
@@ -50,6 +50,9 @@ pub struct FindArgs {
     /// Only files that are not shared
     #[arg(long)]
     private: bool,
+    /// Search the trash instead, by name
+    #[arg(long, conflicts_with_all = ["text", "owner", "shared", "private"])]
+    pub trash: bool,
     /// Maximum number of results
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..=i64::from(SEARCH_HIT_COUNT_MAX)))]
     limit: u32,

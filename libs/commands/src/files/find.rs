@@ -2,42 +2,90 @@
 
 use std::fmt::Write;
 
-use proto::search::{SearchHit, SearchResults, SnippetPart};
+use client::drive::TrashMatches;
+use proto::search::{SearchHit, SearchNotes, SearchResults, SnippetPart};
+use query::{Calendar, TypedSearch};
 use serde_json::{Value, json};
-use types::{Path, printable};
+use types::{Path, TextGap, counted, printable};
 
 use super::entry_json;
 use crate::args::FindArgs;
 use crate::exit::{self, Failure};
-use crate::output::Outcome;
+use crate::output::{Outcome, time};
 use crate::session::Session;
 
 /// Searches a folder, or else everything that the user can read.
 pub async fn find(session: &Session, args: FindArgs) -> exit::Result<Outcome> {
-    let query = args.query(session.env.clock.wall(), env::process::zone_offset).map_err(Failure::usage)?;
-    let everywhere = args.folder.is_none() && session.is_own_home();
-    let folder = args.folder.map_or_else(Path::root, |folder| folder.path);
-    Ok(report(&session.namespace().await?.search(&folder, query, everywhere).await?))
+    let now = session.env.clock.wall();
+    let calendar = Calendar { now, utc_offset: env::process::zone_offset((now.0 / 1000) as i64) };
+    let search =
+        args.query(now, env::process::zone_offset).and_then(|query| TypedSearch::parse(query, calendar));
+    let TypedSearch { query, folder, is_in_trash } = search.map_err(Failure::usage)?;
+    let folder = folder.or(args.folder.map(|folder| folder.path));
+    let everywhere = folder.is_none() && session.is_own_home();
+    let folder = folder.unwrap_or_else(Path::root);
+    if is_in_trash || args.trash {
+        return Ok(report_trash(&session.drive().await?.search_trash(&folder, &query).await?));
+    }
+    let (results, notes) = session.namespace().await?.search_with_notes(&folder, query, everywhere).await?;
+    Ok(report(&results, &notes))
 }
 
-fn report(results: &SearchResults) -> Outcome {
+/// Partial matches are kept apart, so that a script never takes one for a hit.
+fn report(results: &SearchResults, notes: &SearchNotes) -> Outcome {
     let percent = results.progress.percent();
+    let as_json =
+        |hits: &[SearchHit]| Vec::from_iter(hits.iter().map(|hit| hit_json(hit, notes.gap_of(hit))));
     let json = json!({
-        "hits": results.hits.iter().map(hit_json).collect::<Vec<_>>(),
+        "hits": as_json(&results.hits),
+        "partial": as_json(&notes.partial),
         "more": results.has_more,
         "indexing_percent": percent,
+        "incomplete_files": notes.incomplete_count,
     });
-    let notes = [
-        results.hits.is_empty().then(|| "nothing found".to_owned()),
-        results.has_more.then(|| "there may be more: add words or filters, or raise --limit".to_owned()),
+    let warnings = [
+        match (results.hits.is_empty(), notes.partial.is_empty()) {
+            (true, true) => Some("nothing found"),
+            (true, false) => Some("nothing found with all the words; ~ marks files that have some of them"),
+            (false, false) => Some("~ marks files that have only some of the words"),
+            (false, true) => None,
+        }
+        .map(str::to_owned),
+        results.has_more.then(|| MORE.to_owned()),
         percent.map(|percent| format!("still indexing ({percent}%): some files may be missing")),
+        (notes.incomplete_count > 0).then(|| {
+            format!("{} could be read only in part or not at all", counted(notes.incomplete_count, "file"))
+        }),
     ];
-    let text: String = results.hits.iter().map(hit_text).collect();
-    Outcome { warnings: notes.into_iter().flatten().collect(), ..Outcome::ok(text, json) }
+    let hits = results.hits.iter().map(|hit| ("", hit)).chain(notes.partial.iter().map(|hit| ("~ ", hit)));
+    let text: String =
+        hits.map(|(mark, hit)| format!("{mark}{}", hit_text(hit, notes.gap_of(hit)))).collect();
+    Outcome { warnings: warnings.into_iter().flatten().collect(), ..Outcome::ok(text, json) }
+}
+
+const MORE: &str = "there may be more: add words or filters, or raise --limit";
+
+fn report_trash(found: &TrashMatches) -> Outcome {
+    let (mut text, mut rows) = (String::new(), Vec::new());
+    for deleted in &found.matches {
+        let slash = if deleted.entry.is_folder() { "/" } else { "" };
+        text +=
+            &format!("{}{slash}  (deleted {})\n", printable(deleted.path.to_string()), time(deleted.time));
+        let mut row = entry_json(&deleted.path, &deleted.entry);
+        row["deleted"] = deleted.time.0.into();
+        rows.push(row);
+    }
+    let advice = if rows.is_empty() {
+        "nothing found in the trash"
+    } else {
+        "`cloudsync restore PATH` brings one back"
+    };
+    let warnings = [advice].into_iter().chain(found.has_more.then_some(MORE)).map(str::to_owned).collect();
+    Outcome { warnings, ..Outcome::ok(text, json!({ "trash": rows, "more": found.has_more })) }
 }
 
 /// The path, and below it the matching passage.
-fn hit_text(hit: &SearchHit) -> String {
+fn hit_text(hit: &SearchHit, gap: Option<TextGap>) -> String {
     let mut text = printable(hit.location.as_ref().unwrap_or(&hit.path).to_string());
     if hit.entry.is_folder() && !text.ends_with('/') {
         text.push('/');
@@ -51,6 +99,9 @@ fn hit_text(hit: &SearchHit) -> String {
     if !passage.is_empty() {
         let _ = write!(text, "\n    {}", passage.split_whitespace().collect::<Vec<_>>().join(" "));
     }
+    if let Some(gap) = gap {
+        let _ = write!(text, "\n    ({gap})");
+    }
     text + "\n"
 }
 
@@ -60,10 +111,11 @@ fn plain(part: &SnippetPart) -> String {
     part.text.replace(|c: char| c.is_control() || is_bidi_control(c), " ")
 }
 
-fn hit_json(hit: &SearchHit) -> Value {
+fn hit_json(hit: &SearchHit, gap: Option<TextGap>) -> Value {
     let mut json = entry_json(hit.location.as_ref().unwrap_or(&hit.path), &hit.entry);
     json["in_namespace"] = hit.location.is_none().then_some(hit.namespace.0).into();
     json["owner"] = hit.owner.as_str().into();
+    json["text_gap"] = gap.map(TextGap::name).into();
     json["snippet"] =
         hit.snippet.iter().map(|part| json!({ "text": plain(part), "match": part.is_match })).collect();
     json
@@ -103,7 +155,7 @@ mod tests {
             ),
             SearchHit { location: None, ..hit("/tax.pdf", Kind::File, &[]) },
         ];
-        let outcome = report(&SearchResults { hits, ..SearchResults::default() });
+        let outcome = report(&SearchResults { hits, ..SearchResults::default() }, &SearchNotes::default());
         expect![[r#"
             /tax/
             /a.txt
@@ -120,8 +172,12 @@ mod tests {
     #[test]
     fn an_incomplete_index_is_reported() {
         let progress = IndexProgress { is_partial: false, done: 93, waiting: 7 };
-        let outcome = report(&SearchResults { progress, ..SearchResults::default() });
+        let outcome =
+            report(&SearchResults { progress, ..SearchResults::default() }, &SearchNotes::default());
         assert_eq!(outcome.warnings, ["nothing found", "still indexing (93%): some files may be missing"]);
-        assert_eq!(outcome.json, json!({ "hits": [], "more": false, "indexing_percent": 93 }));
+        assert_eq!(
+            outcome.json,
+            json!({ "hits": [], "partial": [], "more": false, "indexing_percent": 93, "incomplete_files": 0 })
+        );
     }
 }

@@ -5,17 +5,17 @@ use types::{Identity, InodeId, Millis, NamespaceId, NodeId, PartitionId, Path, S
 
 use super::{CHUNK, entry, hex};
 use crate::indexing::{
-    CheckFiles, CheckNamespaces, HeadPage, IndexMatch, IndexMatches, ListHeads, OpenCheckpoints, QueryIndex,
-    ReadPlaceholders, RenderThumbnail, RenewWorkerLease, ReportJobs, Requestor, SearchScope, VisibleFile,
-    VisibleNamespace,
+    CheckFiles, CheckNamespaces, HeadPage, IndexMatch, IndexMatches, IndexNotes, ListHeads, OpenCheckpoints,
+    QueryIndex, ReadPlaceholders, ReadTextGap, RenderPreview, RenderThumbnail, RenewWorkerLease, ReportJobs,
+    Requestor, SearchScope, VisibleFile, VisibleNamespace,
 };
 use crate::pictures::{
     FindCopies, ListPictures, PictureRange, PictureTimeline, QueryCopies, QueryPictures, YearMonth,
 };
 use crate::search::{
-    ClusterJobs, ControlJobs, FailedJob, FetchPlaceholders, FetchThumbnail, FileCategory, IndexProgress,
-    NodeJobs, Placeholder, Search, SearchFields, SearchFilter, SearchHit, SearchQuery, SearchResults,
-    SnippetPart, ThumbnailInfo,
+    ClusterJobs, ControlJobs, FailedJob, FetchPlaceholders, FetchPreview, FetchTextGap, FetchThumbnail,
+    FileCategory, IndexProgress, NodeJobs, Placeholder, Search, SearchFields, SearchFilter, SearchHit,
+    SearchNotes, SearchQuery, SearchResults, SnippetPart, ThumbnailInfo,
 };
 
 const NAMESPACE: NamespaceId = NamespaceId(1);
@@ -171,6 +171,29 @@ fn pictures() {
         query_pictures 010001010305010102010203
         timeline 01000102020301010102010405
         query_copies 01000101030501010201016e20(chunk)
+    "#]]
+    .assert_eq(&lines.concat());
+}
+
+#[test]
+fn notes_and_previews() {
+    let (namespace, inode, tenant) = (NAMESPACE, INODE, TENANT);
+    let (gaps, entry) = (vec![(namespace, inode, types::TextGap::Unreadable)], entry());
+    let lines = [
+        hex("search_notes", &SearchNotes { partial: Vec::new(), gaps: gaps.clone(), incomplete_count: 3 }),
+        hex("index_notes", &IndexNotes { partial: Vec::new(), gaps, incomplete_count: 3 }),
+        hex("fetch_preview", &FetchPreview { namespace, inode }),
+        hex("fetch_text_gap", &FetchTextGap { namespace, inode }),
+        hex("render_preview", &RenderPreview { namespace, tenant, entry: entry.clone() }),
+        hex("read_text_gap", &ReadTextGap { namespace, tenant, entry }),
+    ];
+    expect![[r#"
+        search_notes 0100000101020503
+        index_notes 0100000101020503
+        fetch_preview 01000102
+        fetch_text_gap 01000102
+        render_preview 01000103016e0601ac02070220(chunk)000901a0030103612f620106757365722e78017900
+        read_text_gap 01000103016e0601ac02070220(chunk)000901a0030103612f620106757365722e78017900
     "#]]
     .assert_eq(&lines.concat());
 }

@@ -87,7 +87,7 @@ impl DavQuery {
         let millis = |seconds: u64| Some(Millis(seconds.checked_mul(1000)?)).filter(|time| time.0 > 0);
         for query in self.required() {
             match query {
-                Self::Name(pattern) => text += &pattern.replace(['%', '"'], " "),
+                Self::Name(pattern) => text += &pattern.replace(['%', '"', '-', ':'], " ").to_lowercase(),
                 Self::Modified(start, end) => {
                     filter.modified_after = filter.modified_after.max(millis(*start));
                     filter.modified_before = filter.modified_before.into_iter().chain(millis(*end)).min();

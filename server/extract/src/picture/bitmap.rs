@@ -10,6 +10,7 @@ use image::{DynamicImage, ExtendedColorType, ImageEncoder, RgbaImage};
 use moxcms::{ColorProfile, DataColorSpace, Layout};
 
 use crate::job::{ExtractError, Thumbnail};
+use crate::limits::{TILE_RATIO_MAX, TILE_SIDE};
 
 const JPEG_QUALITY: f32 = 80.0;
 /// A ThumbHash keeps at most seven frequencies a side, so more pixels add nothing.
@@ -38,6 +39,12 @@ pub(super) fn check_size((width, height): (u32, u32), pixel_count_max: u64) -> R
     }
 }
 
+/// How much of a panorama's length its tile shows, since all of it would be a blurred strip.
+pub(super) fn tile_length((width, height): (u32, u32), side: u32) -> Option<u32> {
+    let (long, short) = (width.max(height), width.min(height));
+    (side == TILE_SIDE && 2 * short >= side && long / short > TILE_RATIO_MAX).then_some(2 * short)
+}
+
 /// Converts four-channel pixels to sRGB. `None` if the profile is damaged or describes another colour space.
 pub(super) fn to_srgb(pixels: &[u8], profile: &[u8], space: DataColorSpace) -> Option<Vec<u8>> {
     let profile =
@@ -57,14 +64,26 @@ impl Bitmap {
         Ok(Self { pixels, has_alpha: false, original: (width, height), orientation, profile: None })
     }
 
-    pub(super) fn into_thumbnail(self, side: u32) -> Result<Thumbnail, ExtractError> {
+    /// Upright sRGB pixels, no longer than `side`.
+    pub(super) fn upright(&self, side: u32) -> Result<RgbaImage, ExtractError> {
         let mut pixels = shrink(&self.pixels, side, self.has_alpha)?;
-        if let Some(srgb) = self.profile.and_then(|profile| to_srgb(&pixels, &profile, DataColorSpace::Rgb)) {
+        if let Some(srgb) =
+            self.profile.as_ref().and_then(|profile| to_srgb(&pixels, profile, DataColorSpace::Rgb))
+        {
             pixels.copy_from_slice(&srgb);
         }
         let mut turned = DynamicImage::from(pixels);
         turned.apply_orientation(self.orientation);
-        let pixels = turned.into_rgba8();
+        Ok(turned.into_rgba8())
+    }
+
+    pub(super) fn into_thumbnail(mut self, side: u32) -> Result<Thumbnail, ExtractError> {
+        if let Some(length) = tile_length(self.pixels.dimensions(), side) {
+            // A long screenshot starts at its top.
+            let left = self.pixels.width().saturating_sub(length) / 2;
+            self.pixels = image::imageops::crop_imm(&self.pixels, left, 0, length, length).to_image();
+        }
+        let pixels = self.upright(side)?;
         let is_transparent = self.has_alpha && pixels.pixels().any(|pixel| pixel[3] < u8::MAX);
         let (media_type, bytes) = match is_transparent {
             true => ("image/png", encode_png(&pixels).map_err(failed)?),

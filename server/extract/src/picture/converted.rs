@@ -1,6 +1,6 @@
-//! Pictures that external programs decode: PDF pages, HEIC, AVIF and video frames.
+//! Pictures that external programs decode: PDF pages, HEIC and AVIF.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 use env::converter::{INPUT_PATH, OutputLinks};
@@ -12,13 +12,9 @@ use super::bitmap::{Bitmap, check_size};
 use super::{jpeg, raster};
 use crate::formats::{contains, position};
 use crate::job::{ExtractError, Input};
-use crate::limits::{DECODED_SIZE_MAX, FRAME_PIXEL_COUNT_MAX, PIXEL_COUNT_MAX};
-use crate::tools::{FFMPEG, HEIF_CONVERT, PDFTOPPM, refusal};
+use crate::limits::{DECODED_SIZE_MAX, PIXEL_COUNT_MAX};
+use crate::tools::{self, HEIF_CONVERT, PDFTOPPM, refusal};
 
-/// Containers that hold all their data. Playlists and scripts, which name other files, are left out.
-const CONTAINERS: &str = "mov,matroska,avi,mpeg,mpegts,mpegvideo,asf,flv,ogg";
-/// Later positions to try, in seconds, if a video starts with a blank frame.
-const LATER_POSITIONS: [&str; 2] = ["3", "12"];
 /// Small type is illegible if a page is drawn smaller than this.
 const PAGE_SIDE_MIN: u32 = 512;
 /// `heif-convert` numbers its outputs if a file holds several pictures.
@@ -36,7 +32,7 @@ pub(crate) fn prepare_output_links() -> Option<OutputLinks> {
 pub(super) fn first_page(input: &Input, side: u32) -> Result<Bitmap, ExtractError> {
     let side = side.max(PAGE_SIDE_MIN).to_string();
     let args = ["-f", "1", "-l", "1", "-cropbox", "-scale-to", &side, INPUT_PATH];
-    let converted = PDFTOPPM.run(&args, input, DECODED_SIZE_MAX)?;
+    let converted = PDFTOPPM.run(&args, &tools::sparse(input)?, DECODED_SIZE_MAX)?;
     parse_ppm(&converted.output).ok_or_else(|| refusal("PDF", &converted))
 }
 
@@ -60,8 +56,11 @@ pub(super) fn heif(input: &Input, bytes: &[u8], side: u32) -> Result<Bitmap, Ext
     // PNG is many times slower to write, so it is used only for transparency.
     let has_alpha = contains(boxes, b"auxiliary:alpha") || contains(boxes, b"hevc:2015:auxid:1");
     let output = links.join(if has_alpha { "picture.png" } else { "picture.jpg" });
-    let args = ["--quiet", "-q", "95", INPUT_PATH, &output.to_string_lossy()];
-    let converted = HEIF_CONVERT.run(&args, input, DECODED_SIZE_MAX)?;
+    // Its messages would mix with the picture, and only versions from 1.13 on can be told to keep quiet.
+    let (script, program) = (r#"exec "$0" "$@" 3>&1 >/dev/null"#, HEIF_CONVERT.find()?);
+    let args = ["-c", script, &program.to_string_lossy(), "-q", "95", INPUT_PATH, &output.to_string_lossy()];
+    let converted =
+        HEIF_CONVERT.run_at(Path::new("/bin/sh"), (&args, &[]), &tools::sparse(input)?, DECODED_SIZE_MAX)?;
     let bitmap = match image::guess_format(&converted.output) {
         Ok(ImageFormat::Jpeg) => jpeg::decode(&converted.output, side)?,
         Ok(format) => raster::decode(&converted.output, format)?,
@@ -110,43 +109,7 @@ fn without_media_data(file: &[u8]) -> &[u8] {
     rest
 }
 
-/// The first keyframe, or a later one if the video fades in.
-pub(super) fn poster(input: &Input) -> Result<Bitmap, ExtractError> {
-    let first = keyframe(input, &[])?;
-    if !is_blank(&first) {
-        return Ok(first);
-    }
-    // A later frame may lie in a part that was not fetched, so the first error ends the attempt.
-    let later = |seconds| keyframe(input, &["-xerror", "-noaccurate_seek", "-ss", seconds]).ok();
-    Ok(LATER_POSITIONS.into_iter().map_while(later).find(|frame| !is_blank(frame)).unwrap_or(first))
-}
-
-fn keyframe(input: &Input, seek: &[&str]) -> Result<Bitmap, ExtractError> {
-    let before = format!(
-        "-nostdin -v error -threads 1 -filter_threads 1 -protocol_whitelist file -format_whitelist {CONTAINERS} \
-         -max_pixels {FRAME_PIXEL_COUNT_MAX} -skip_frame nokey -flags low_delay"
-    );
-    // ffmpeg applies the rotation. The filter makes pixels square.
-    let after = format!(
-        "-i {INPUT_PATH} -map 0:v:0 -frames:v 1 -vsync passthrough -vf scale=iw*sar:ih -threads 1 \
-         -pix_fmt rgb24 -c:v ppm -f image2pipe pipe:1"
-    );
-    let args: Vec<&str> = before.split(' ').chain(seek.iter().copied()).chain(after.split(' ')).collect();
-    let converted = FFMPEG.run(&args, input, DECODED_SIZE_MAX)?;
-    if converted.complaints.contains("matches no streams") {
-        return Err(ExtractError::refused("the file has no video track"));
-    }
-    parse_ppm(&converted.output).ok_or_else(|| refusal("video", &converted))
-}
-
-/// Whether a sample of the pixels has nearly one colour.
-fn is_blank(frame: &Bitmap) -> bool {
-    let first = frame.pixels.get_pixel(0, 0).0;
-    let is_alike = |pixel: &[u8; 4]| pixel.iter().zip(first).all(|(ours, theirs)| ours.abs_diff(theirs) < 24);
-    frame.pixels.as_chunks().0.iter().step_by(97).all(is_alike)
-}
-
-fn parse_ppm(bytes: &[u8]) -> Option<Bitmap> {
+pub(super) fn parse_ppm(bytes: &[u8]) -> Option<Bitmap> {
     let mut fields = bytes.strip_prefix(b"P6\n")?.splitn(4, u8::is_ascii_whitespace);
     let mut number = || str::from_utf8(fields.next()?).ok()?.parse::<u32>().ok().filter(|number| *number > 0);
     let (width, height, _depth) = (number()?, number()?, number()?);

@@ -4,7 +4,7 @@ use image::metadata::Orientation;
 use moxcms::DataColorSpace;
 use mozjpeg::{ColorSpace, DctMethod, Decompress, Marker};
 
-use super::bitmap::{Bitmap, check_size, to_srgb};
+use super::bitmap::{Bitmap, check_size, tile_length, to_srgb};
 use crate::job::ExtractError;
 use crate::limits::JPEG_PIXEL_COUNT_MAX;
 
@@ -30,7 +30,8 @@ pub(super) fn decode(bytes: &[u8], side: u32) -> Result<Bitmap, ExtractError> {
         (!pieces.is_empty()).then(|| pieces.iter().flat_map(|piece| piece.1).copied().collect::<Vec<_>>());
 
     let is_cmyk = matches!(decoder.color_space(), ColorSpace::JCS_CMYK | ColorSpace::JCS_YCCK);
-    decoder.scale((side * 8).div_ceil(original.0.max(original.1)).clamp(1, 8) as u8);
+    let shown = tile_length(original, side).unwrap_or(original.0.max(original.1));
+    decoder.scale((side * 8).div_ceil(shown).clamp(1, 8) as u8);
     decoder.dct_method(DctMethod::IntegerFast);
     decoder.do_block_smoothing(false);
     let space = if is_cmyk { ColorSpace::JCS_CMYK } else { ColorSpace::JCS_EXT_RGBA };

@@ -121,7 +121,7 @@ mod tests {
         ) {
             let bytes = [start, &rest].concat();
             prop_assert!(of_photo(&bytes).is_none_or(|taken| !taken.is_utc));
-            let input = Input { name: "a.mp4".into(), size: bytes.len() as u64, extents: vec![(0, bytes.into())] };
+            let input = Input { name: "a.mp4".into(), size: bytes.len() as u64, extents: vec![(0, bytes.into())], languages: String::new() };
             prop_assert!(of_video(&input, &input.head()).is_none_or(|taken| taken.seconds > 0));
         }
     }

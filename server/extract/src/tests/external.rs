@@ -1,13 +1,18 @@
-//! PDF, video and HEIF, with the real external programs.
+//! PDF, video, HEIF, TIFF and OCR, with the real external programs.
 
 use env::converter::{self, INPUT_PATH, MemoryFile};
+
+use types::TextGap;
 
 use super::*;
 use crate::limits::{PDF_PAGE_COUNT_MAX, VIDEO_HEAD_SIZE, VIDEO_TAIL_SIZE_MIN};
 
 /// Pages that each say "Hello" and have a red top left quarter. Poppler rebuilds the missing cross-references.
 fn pdf(page_count: u32) -> String {
-    let content = "BT /F 8 Tf 5 5 Td (Hello) Tj ET 1 0 0 rg 0 50 100 50 re f";
+    pdf_of(page_count, "BT /F 8 Tf 5 5 Td (Hello) Tj ET 1 0 0 rg 0 50 100 50 re f")
+}
+
+fn pdf_of(page_count: u32, content: &str) -> String {
     let pages = 4..4 + page_count;
     let kids: String = pages.clone().map(|page| format!("{page} 0 R ")).collect();
     let pages: String =
@@ -26,7 +31,8 @@ fn convert(program: &str, args: &str) -> Vec<u8> {
     let file = encoded(&flag(640, 320), image::ImageFormat::Png);
     let input = MemoryFile::new(file.len() as u64, &[(0, file.into())]).unwrap();
     let program = converter::find(program).expect("tools/setup.sh clients installs it");
-    let converted = converter::run(&program, &args.split(' ').collect::<Vec<_>>(), &input, 1 << 20).unwrap();
+    let converted =
+        converter::run(&program, (&args.split(' ').collect::<Vec<_>>(), &[]), &input, 1 << 20).unwrap();
     assert!(converted.status.success(), "{}", converted.complaints);
     converted.output
 }
@@ -49,7 +55,8 @@ fn a_pdf_has_text_and_a_first_page() {
 
 #[test]
 fn only_the_first_of_100_000_pages_are_read() {
-    assert_eq!(text("a.pdf", pdf(100_000)).lines().count(), PDF_PAGE_COUNT_MAX as usize);
+    let FileText { text, gap } = read(Task::Text, "a.pdf", pdf(100_000));
+    assert_eq!((text.lines().count(), gap), (PDF_PAGE_COUNT_MAX as usize, Some(TextGap::TooLong)));
 }
 
 #[test]
@@ -121,4 +128,108 @@ fn a_video_has_the_time_at_which_it_was_recorded() {
          -metadata com.apple.quicktime.creationdate=2024-05-31T18:30:00-0700 -movflags use_metadata_tags -f mov",
     );
     assert_eq!(exported, Some(Taken { seconds: 1_717_180_200, is_utc: false }));
+}
+
+#[test]
+fn only_a_hyphen_between_syllables_is_dropped_at_a_lines_end() {
+    let lines = "BT /F 8 Tf 10 TL 5 80 Td (see RE-2024-) Tj (00173 for pay-) ' (ment in Nord-) ' (Ost) ' ET";
+    assert_eq!(text("a.pdf", pdf_of(1, lines)), "see RE-2024-00173 for payment in Nord-Ost");
+}
+
+#[test]
+fn a_fade_in_with_one_keyframe_has_a_later_poster() {
+    let file = video(
+        "-vf tpad=stop=3:stop_mode=clone,fps=10,fade=in:0:5 -g 999 -sc_threshold 0 -c:v libx264 -f matroska",
+    );
+    assert_eq!(quarters(&thumbnail("a.mkv", file).1), "rgbw");
+}
+
+#[test]
+fn hdr_is_tone_mapped() {
+    for transfer in ["smpte2084", "arib-std-b67"] {
+        let filter = format!(
+            "zscale=tin=iec61966-2-1:pin=bt709:t={transfer}:p=bt2020:m=bt2020nc:npl=203,format=yuv420p10le"
+        );
+        let tags = format!("-color_trc {transfer} -color_primaries bt2020 -colorspace bt2020nc");
+        let file =
+            video(&format!("-vf format=gbrp,{filter} -pix_fmt yuv420p10le {tags} -c:v ffv1 -f matroska"));
+        assert_eq!(quarters(&thumbnail("a.mkv", file).1), "rgbw", "{transfer}");
+    }
+}
+
+/// Runs a command of libtiff's on files in a directory, and returns the last one.
+fn libtiff(files: &[(&str, Vec<u8>)], commands: &[&str]) -> Vec<u8> {
+    let (directory, disk) = (env::testing::temp_dir(), env::Env::real().disk);
+    files.iter().for_each(|(name, bytes)| disk.write_atomic(&directory.join(name), bytes).unwrap());
+    for command in commands {
+        let (program, args) = command.split_once(' ').unwrap();
+        convert(program, &args.replace('@', &directory.join("").to_string_lossy()));
+    }
+    disk.read(&directory.join("out")).unwrap()
+}
+
+fn ppm(pixels: &RgbaImage) -> Vec<u8> {
+    let head = format!("P6\n{} {}\n255\n", pixels.width(), pixels.height());
+    head.bytes().chain(pixels.pixels().flat_map(|pixel| pixel.0[..3].to_vec())).collect()
+}
+
+#[test]
+fn scanners_and_faxes_tiffs_have_thumbnails() {
+    // `tiffdither` drops the first line.
+    let fax = ["tiff2bw -R 0 -G 0 -B 100 @rgb @grey", "tiffdither -c g3 @grey @out"];
+    for (commands, want, height) in [
+        (&["tiffmedian @rgb @out"][..], "rgbw", 320),
+        (&["tiffcp -c jpeg -r 16 @rgb @out"], "rgbw", 320),
+        (&fax, "kkww", 319),
+        (&[fax[0], fax[1], "tiffset -s 282 200 @out", "tiffset -s 283 100 @out"], "kkww", 638),
+    ] {
+        let file = libtiff(&[("in", ppm(&flag(640, 320)))], &[&["ppm2tiff @in @rgb"], commands].concat());
+        let (thumbnail, pixels) = thumbnail("a.tif", file);
+        assert_eq!((quarters(&pixels).as_str(), thumbnail.height), (want, height), "{commands:?}");
+    }
+}
+
+#[test]
+fn ocr_reads_pictures_all_pages_of_a_tiff_and_scanned_pdfs() {
+    let page = |number: &str| {
+        let line = |text: &str| format!("({text}) ' ");
+        let lines = [
+            &format!("Invoice RE-2024-{number}"),
+            "Please pay within thirty days",
+            "of the date shown above, and",
+            "quote the number of this invoice",
+            "in all letters to our office",
+        ];
+        let pdf = pdf_of(1, &format!("BT /F 9 Tf 13 TL 9 90 Td {}ET", lines.map(line).concat()));
+        let Ok(Extracted::Thumbnail(page)) = run(Task::Thumbnail(1024), "a.pdf", pdf.as_bytes()) else {
+            panic!()
+        };
+        let mut jpeg = mozjpeg::Decompress::new_mem(&page.bytes).unwrap().rgba().unwrap();
+        RgbaImage::from_raw(jpeg.width() as u32, jpeg.height() as u32, jpeg.read_scanlines().unwrap())
+            .unwrap()
+    };
+    let (first, second) = (page("00173"), page("00584"));
+    let pages = [("1", ppm(&first)), ("2", ppm(&second))];
+    let tiff = ["ppm2tiff @1 @a", "ppm2tiff @2 @b", "tiffcp @a @b @out"];
+    let scan = libtiff(&pages, &[tiff[0], tiff[1], "tiffcp @a @b @c", "tiff2pdf -z -o @out @c"]);
+    assert_eq!(
+        read(Task::Text, "a.pdf", &scan),
+        FileText { text: String::new(), gap: Some(TextGap::NoTextLayer) }
+    );
+    for (name, file) in [("a.pdf", scan), ("a.tif", libtiff(&pages, &tiff))] {
+        let FileText { text, gap } = read(Task::Recognize, name, file);
+        assert!(
+            text.contains("RE-2024-00173") && text.contains("RE-2024-00584") && gap.is_none(),
+            "{name}: {text}"
+        );
+    }
+    let upside_down = encoded(&image::imageops::rotate180(&first), image::ImageFormat::Png);
+    assert!(read(Task::Recognize, "a.png", &upside_down).text.contains("RE-2024-00173"));
+    assert_eq!(read(Task::Recognize, "a.png", encoded(&flag(640, 320), image::ImageFormat::Png)).text, "");
+    let input = Input { languages: "eng+xyz".into(), ..Input::whole("a.png", upside_down.into()) };
+    let error = extract_in_process(Task::Recognize, &input).unwrap_err();
+    assert!(
+        matches!(&error, ExtractError::MissingTool(reason) if reason.ends_with("tesseract-ocr-xyz")),
+        "{error}"
+    );
 }

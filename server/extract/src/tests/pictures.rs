@@ -169,3 +169,22 @@ fn a_photo_has_the_date_on_which_it_was_taken() {
     assert_eq!(taken("a.raf", [&b"FUJIFILMCCD-RAW "[..], &photo(&original)].concat()), date);
     assert_eq!(taken("a.orf", [&b"IIRO"[..], &original[4..], &photo(b"")].concat()), date);
 }
+
+#[test]
+fn a_panoramas_tile_is_its_middle() {
+    let (thumbnail, pixels) = thumbnail("a.png", encoded(&flag(2000, 200), image::ImageFormat::Png));
+    assert_eq!(
+        (thumbnail.width, pixels.dimensions(), quarters(&pixels).as_str()),
+        (2000, (256, 128), "rgbw")
+    );
+}
+
+#[test]
+fn an_svg_shows_its_embedded_picture() {
+    let png = encoded(&flag(64, 64), image::ImageFormat::Png);
+    let data: String = png.iter().map(|byte| format!("%{byte:02X}")).collect();
+    let svg = format!(
+        r#"<svg xmlns="http://www.w3.org/2000/svg" width="64" height="64"><image href="data:image/png,{data}"/></svg>"#
+    );
+    assert_eq!(quarters(&thumbnail("a.svg", svg).1), "rgbw");
+}

@@ -2,6 +2,8 @@
 
 use std::io::{Cursor, Write};
 
+use types::TextGap;
+
 use super::*;
 use crate::limits::{INFLATED_SIZE_MAX, TEXT_SIZE_MAX};
 
@@ -67,7 +69,13 @@ fn binary_data_is_refused_and_long_text_is_cut() {
 fn only_plain_utf8_bypasses_the_sandbox() {
     let inline = |name: &str, file: &'static [u8]| {
         let extents = vec![(0, file[..2].into()), (2, file[2..].into())];
-        crate::text::without_decoder(&Input { name: name.into(), size: file.len() as u64, extents })
+        crate::text::without_decoder(&Input {
+            name: name.into(),
+            size: file.len() as u64,
+            extents,
+            languages: String::new(),
+        })
+        .map(|found| found.text)
     };
     assert_eq!(inline("a.txt", b"# caf\xC3\xA9\r\n\r\nx"), Some(text("a.txt", "# café\r\n\r\nx")));
     assert_eq!(inline("a.md", b"# x"), None);
@@ -178,4 +186,103 @@ fn mail() {
                 --b\r\nContent-Type: application/pdf; name=bill.pdf\r\nContent-Transfer-Encoding: base64\r\n\r\nAAAA\r\n\
                 --b\r\nContent-Type: message/rfc822\r\n\r\nSubject: inner\r\n\r\nforwarded\r\n--b--\r\n";
     assert_eq!(text("a.eml", mail), "Grüße\nAnn ann@example.org\nbody\nbill.pdf\ninner\nforwarded");
+}
+
+#[test]
+fn escapes_are_undone_and_unknown_types_are_judged_by_content() {
+    assert_eq!(
+        text("a.json", r#"["Z\u00fcrich\nBern \ud83c\udf1e", "\\u0041 \ud83c"]"#),
+        "[\"Zürich\nBern 🌞\", \"\\u0041 \\ud83c\"]"
+    );
+    assert_eq!(text("a.xml", "<a>Gen&#232;ve &amp; K&#xF6;ln &no; &</a>"), "<a>Genève & Köln &no; &</a>");
+    assert_eq!(text("a.ics", "SUMMARY:Steuer\r\n berater\\, Köln"), "SUMMARY:Steuerberater, Köln");
+    assert_eq!(text("a.rs", r"\n &amp;"), r"\n &amp;");
+    assert_eq!(text("README.Debian", "plain words"), "plain words");
+    assert_eq!([&b"words"[..], b"\xFF\xFEa\0", b"\x7FELF\0\0"].map(is_text), [true, true, false]);
+    check_refused(Task::Text, "a.pages", "x", "not supported");
+}
+
+#[test]
+fn comments_charts_and_inserted_parts_are_read() {
+    let slides = zipped(&[
+        ("ppt/slides/slide1.xml", b"<p><t>slide</t></p>"),
+        ("ppt/comments/comment1.xml", b"<p:cm><p:text>remark</p:text></p:cm>"),
+        ("ppt/charts/chart1.xml", b"<c><a:t>Sales</a:t><c:f>no</c:f><c:v>North</c:v><c:v>12</c:v></c>"),
+        (
+            "ppt/slideMasters/slideMaster1.xml",
+            b"<m><sp><ph/><t>Click to edit</t></sp><sp><t>Acme</t></sp></m>",
+        ),
+    ]);
+    assert_eq!(text("a.pptx", slides), "slide\nremark\nSales North 12\nAcme");
+    let word = zipped(&[
+        (
+            "word/document.xml",
+            br#"<d><t>RE</t><noBreakHyphen/><t>7</t><v:textpath string="art &amp; craft"/></d>"#,
+        ),
+        ("word/_rels/document.xml.rels", br#"<R><Relationship Type="x/aFChunk" Target="/word/a.dat"/></R>"#),
+        ("word/a.dat", b"<html><p>inserted</p>"),
+    ]);
+    assert_eq!(text("a.docx", word), "RE-7\nart & craft\ninserted");
+}
+
+#[test]
+fn cells_are_read_as_they_are_shown() {
+    let relationship = |id, kind, target| {
+        let kind = format!("http://schemas.openxmlformats.org/officeDocument/2006/relationships/{kind}");
+        format!(r#"<Relationships><Relationship Id="{id}" Type="{kind}" Target="{target}"/></Relationships>"#)
+    };
+    let book = zipped(&[
+        ("_rels/.rels", relationship("r", "officeDocument", "xl/workbook.xml").as_bytes()),
+        ("xl/workbook.xml", br#"<workbook xmlns:r="http://schemas.openxmlformats.org/officeDocument/2006/relationships"><sheets><sheet name="S" r:id="r1"/></sheets></workbook>"#),
+        ("xl/_rels/workbook.xml.rels", relationship("r1", "worksheet", "worksheets/sheet1.xml").as_bytes()),
+        ("xl/styles.xml", br#"<styleSheet><numFmts><numFmt numFmtId="164" formatCode="dd.mm.yyyy"/></numFmts><cellXfs><xf numFmtId="4"/><xf numFmtId="9"/><xf numFmtId="164"/></cellXfs></styleSheet>"#),
+        ("xl/worksheets/sheet1.xml", br#"<worksheet><sheetData><row><c s="0"><v>1234.5</v></c><c s="1"><v>0.19</v></c><c s="2"><v>45358.604166667</v></c></row></sheetData><headerFooter><oddHeader>&amp;C&amp;"Arial,Bold"&amp;12Secret</oddHeader></headerFooter></worksheet>"#),
+        ("xl/comments1.xml", b"<comments><text><t>check this</t></text></comments>"),
+    ]);
+    assert_eq!(
+        text("a.xlsx", book),
+        "S\n1,234.50\t19% (0.19)\t07.03.2024 (2024-03-07 14:30)\ncheck this\nSecret"
+    );
+}
+
+#[test]
+fn a_mails_html_and_documents_are_read() {
+    let mail = |html: &str| {
+        let head = format!(
+            "Content-Type: multipart/mixed; boundary=m\r\n\r\n--m\r\nContent-Type: multipart/alternative; boundary=a\r\n\r\n\
+             --a\r\n\r\nview this\r\n--a\r\nContent-Type: text/html\r\n\r\n{html}\r\n--a--\r\n\
+             --m\r\nContent-Type: application/octet-stream; name=a.docx\r\n\r\n"
+        );
+        [head.as_bytes(), &zipped(&[("word/document.xml", b"<t>attached</t>")]), b"\r\n--m--\r\n"].concat()
+    };
+    assert_eq!(text("a.eml", mail("<p>the offer")), "view this\nthe offer\na.docx\nattached");
+    assert_eq!(text("a.eml", mail("<b>view</b> this")), "view this\na.docx\nattached");
+}
+
+#[test]
+fn whatever_is_left_out_is_named() {
+    let body = ("word/document.xml", &b"<t>word</t>"[..]);
+    let unreadable = "Content-Type: application/pdf; name=a.pdf\r\nSubject: x\r\n\r\nbroken";
+    for (name, file, want) in [
+        ("a.docx", zipped(&[body]), None),
+        ("a.log", "line\n".repeat(1_000_000).into(), Some(TextGap::TooLong)),
+        ("a.html", format!("x{}y", "<b>".repeat(6_000_000)).into(), Some(TextGap::TooLong)),
+        ("a.docx", zipped(&[body, ("word/footer1.xml", b"<a></b>")]), Some(TextGap::Damaged)),
+        ("a.docx", zipped(&[body, ("word/embeddings/oleObject1.bin", b"")]), Some(TextGap::Embedded)),
+        (
+            "a.docx",
+            zipped(&[("word/document.xml", b""), ("word/media/1.png", b"")]),
+            Some(TextGap::NoTextLayer),
+        ),
+        ("a.eml", unreadable.into(), Some(TextGap::Embedded)),
+    ] {
+        assert_eq!(read(Task::Text, name, file).gap, want, "{name}");
+    }
+}
+
+proptest::proptest! {
+    #[test]
+    fn any_bytes_keep_the_parsers_promises(text in r"(II\*\x00)?(\\|u|d83c|&|#|x|;|\n |[0-9]{1,8}|\x00|\x08|\PC){0,40}") {
+        fuzz::file(text.as_bytes());
+    }
 }

@@ -34,6 +34,11 @@ pub(super) fn decode<'a>(
     Ok(encoding.decode(bytes).0)
 }
 
+/// Whether the first [`PREAMBLE_SIZE_MAX`](crate::PREAMBLE_SIZE_MAX) bytes of a file of unknown type are text.
+pub fn is_text(head: &[u8]) -> bool {
+    Encoding::for_bom(head).is_some() || !(head.contains(&0) || is_binary(head))
+}
+
 fn utf32(bytes: &[u8], unit: fn([u8; 4]) -> u32) -> Cow<'static, str> {
     bytes.as_chunks().0.iter().filter_map(|bytes| char::from_u32(unit(*bytes))).collect()
 }

@@ -1,23 +1,27 @@
-//! An e-mail's subject, correspondents, bodies and attachment names, and those of the messages that it forwards.
+//! An e-mail's subject, correspondents, bodies and attachments, and those of the messages that it forwards.
 
-use mail_parser::{Message, MessageParser, MimeHeaders, PartType};
+use std::collections::BTreeSet;
 
-use super::sink::Sink;
+use mail_parser::{Message, MessageParser, MessagePart, MimeHeaders, PartType};
+use types::TextGap;
+
+use super::sink::{ReadInner, Sink};
 use super::{charset, html};
 use crate::job::ExtractError;
 use crate::limits::MAIL_DEPTH_MAX;
 
-pub(super) fn read(bytes: &[u8], sink: &mut Sink) -> Result<(), ExtractError> {
+pub(super) fn read(bytes: &[u8], sink: &mut Sink, inner: ReadInner) -> Result<(), ExtractError> {
+    let size = sink.size();
     if let Some(message) = MessageParser::default().parse(bytes) {
-        read_message(&message, 0, sink);
+        read_message(&message, 0, sink, inner);
     }
-    if sink.is_empty() {
+    if sink.size() == size {
         sink.push(&charset::decode(bytes, None)?);
     }
     Ok(())
 }
 
-fn read_message(message: &Message<'_>, depth: usize, sink: &mut Sink) {
+fn read_message(message: &Message<'_>, depth: usize, sink: &mut Sink, inner: ReadInner) {
     sink.push(message.subject().unwrap_or_default());
     sink.end_line();
     for people in [message.from(), message.to(), message.cc()].into_iter().flatten() {
@@ -27,15 +31,38 @@ fn read_message(message: &Message<'_>, depth: usize, sink: &mut Sink) {
         }
         sink.end_line();
     }
-    for part in message.text_bodies().chain(message.attachments()) {
-        sink.push(part.attachment_name().unwrap_or_default());
+    let alternatives = message.html_body.iter().filter(|id| !message.text_body.contains(id));
+    let alternatives =
+        alternatives.filter_map(|id| message.part(*id)).filter(|part| adds_words(message, part));
+    for part in message.text_bodies().chain(alternatives).chain(message.attachments()) {
+        let name = part.attachment_name().unwrap_or_default();
+        sink.push(name);
         sink.end_line();
+        let is_media = part.content_type().is_some_and(|kind| {
+            matches!(kind.ctype(), "image" | "audio" | "video")
+                || kind.subtype().is_some_and(|subtype| subtype.ends_with("signature"))
+        });
         match &part.body {
+            PartType::Text(text) if text.starts_with("{\\rtf") => inner(name, text.as_bytes(), sink),
             PartType::Text(text) => sink.push(text),
             PartType::Html(text) => html::read_decoded(text, sink),
-            PartType::Message(inner) if depth < MAIL_DEPTH_MAX => read_message(inner, depth + 1, sink),
+            PartType::Message(forwarded) if depth < MAIL_DEPTH_MAX => {
+                read_message(forwarded, depth + 1, sink, inner)
+            }
+            PartType::Message(_) => sink.note(Some(TextGap::Embedded)),
+            PartType::Binary(bytes) | PartType::InlineBinary(bytes) if !is_media => inner(name, bytes, sink),
             _ => {}
         }
         sink.end_line();
     }
+}
+
+/// Whether an HTML alternative says more than the plain text.
+fn adds_words(message: &Message<'_>, alternative: &MessagePart<'_>) -> bool {
+    let is_separator = |c: char| !c.is_alphanumeric();
+    let plain = message.text_bodies().filter_map(MessagePart::text_contents);
+    let known = BTreeSet::from_iter(plain.flat_map(|text| text.split(is_separator)).chain([""]));
+    let mut shown = Sink::default();
+    html::read_decoded(alternative.text_contents().unwrap_or_default(), &mut shown);
+    shown.finish().text.split(is_separator).any(|word| !known.contains(word))
 }

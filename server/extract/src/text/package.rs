@@ -1,13 +1,15 @@
 //! Documents that are zip archives: Word, Excel, PowerPoint, OpenDocument and EPUB.
 //!
-//! Only the parts that hold text are inflated. An archive inside an archive is never opened.
+//! Only the parts that hold text are inflated. Embedded files are not opened, except those that stand for a Word
+//! document's own text.
 
 use std::io::{BufReader, Cursor, Read};
 
+use types::TextGap;
 use zip::ZipArchive;
 
-use super::sink::Sink;
-use super::xml::{self, Dialect, OFFICE_OPEN, OPEN_DOCUMENT};
+use super::sink::{ReadInner, Sink};
+use super::xml::{self, Dialect, OFFICE_OPEN, OPEN_DOCUMENT, SHEET_MARGINS, SLIDE_TEMPLATE};
 use super::{html, sheet};
 use crate::formats::contains;
 use crate::job::ExtractError;
@@ -15,76 +17,150 @@ use crate::limits::{INFLATED_SIZE_MAX, MARKUP_SIZE_MAX};
 
 /// Name prefixes of the parts that hold text, in reading order.
 const OFFICE_PARTS: &str = "word/document ppt/slides/ ppt/notesSlides/ word/footnotes word/endnotes word/header \
-                            word/footer word/comments word/diagrams/data ppt/diagrams/data";
+                            word/footer word/comments ppt/comments/ xl/threadedComments/ xl/comments \
+                            xl/drawings/drawing word/diagrams/data ppt/diagrams/data xl/diagrams/data \
+                            word/charts/chart ppt/charts/chart xl/charts/chart word/drawings/ ppt/drawings/";
+const TEMPLATE_PARTS: &str = "ppt/slideLayouts/ ppt/slideMasters/";
 
 struct Package<'a> {
     archive: ZipArchive<Cursor<&'a [u8]>>,
+    names: Vec<String>,
     /// How many more bytes may be inflated.
     budget: u64,
 }
 
-pub(super) fn read(bytes: &[u8], sink: &mut Sink) -> Result<(), ExtractError> {
+pub(super) fn read(bytes: &[u8], sink: &mut Sink, inner: ReadInner) -> Result<(), ExtractError> {
     let archive = ZipArchive::new(Cursor::new(bytes)).map_err(damaged)?;
-    let names: Vec<String> = archive.file_names().flatten().map(String::from).collect();
-    let has = |name: &str| names.iter().any(|known| known == name);
-    let mut package = Package { archive, budget: INFLATED_SIZE_MAX };
-    let read = if has("xl/workbook.xml") || has("xl/workbook.bin") {
-        package.check_tables(&names)?;
-        if has("xl/workbook.xml") { sheet::read_xlsx(bytes, sink) } else { sheet::read_xlsb(bytes, sink) }
-    } else if has("META-INF/container.xml") {
-        let mut read = Ok(());
-        // One unreadable page must not hide the later ones.
-        for name in names.iter().filter(|name| is_page(name)) {
-            read = read.and(package.read_page(name, sink));
-        }
-        read.map_err(|error| if has("META-INF/encryption.xml") { encrypted() } else { error })
-    } else if has("content.xml") || has("encrypted-package") {
+    let names = archive.file_names().flatten().map(String::from).collect();
+    let (mut package, size) = (Package { archive, names, budget: INFLATED_SIZE_MAX }, sink.size());
+    let read = if package.has("xl/workbook.xml") || package.has("xl/workbook.bin") {
+        package.check_tables()?;
+        let read = if package.has("xl/workbook.xml") { sheet::read_xlsx } else { sheet::read_xlsb };
+        read(bytes, sink).and(package.read_office_parts(sink)).and(package.read_margins(sink))
+    } else if package.has("META-INF/container.xml") {
+        package.read_book(sink)
+    } else if package.has("content.xml") || package.has("encrypted-package") {
         if contains(&package.inflate("META-INF/manifest.xml").unwrap_or_default(), b"encryption-data") {
-            return Err(encrypted());
+            return Err(ExtractError::encrypted());
         }
-        // Headers and footers are in the styles.
-        let mut parts = ["content.xml", "styles.xml"].into_iter().filter(|name| has(name));
-        parts.try_for_each(|name| package.read_xml(name, &OPEN_DOCUMENT, sink))
+        package.read_open_document(sink)
+    } else if package.parts(OFFICE_PARTS).is_empty() && !package.has("ppt/presentation.xml") {
+        return Err(ExtractError::refused("the file is a zip archive, not a document"));
     } else {
-        let parts = office_parts(&names);
-        if parts.is_empty() && !has("ppt/presentation.xml") {
-            return Err(ExtractError::refused("the file is a zip archive, not a document"));
-        }
-        parts.into_iter().try_for_each(|name| package.read_xml(name, &OFFICE_OPEN, sink))
+        package.read_office_parts(sink).and(package.read_inserted(sink, inner))
     };
     // Text extracted before the damage is still worth indexing.
-    match read {
-        _ if !sink.is_empty() => Ok(()),
-        _ if package.budget == 0 => Err(too_large()),
-        read => read,
+    match (read, sink.size() > size) {
+        (_, true) if package.budget == 0 => sink.note(Some(TextGap::TooLong)),
+        (read, true) => sink.note(read.is_err().then_some(TextGap::Damaged)),
+        (_, false) if package.budget == 0 => return Err(too_large()),
+        (Ok(()), false) => sink.note(package.has_pictures().then_some(TextGap::NoTextLayer)),
+        (Err(error), false) => return Err(error),
     }
-}
-
-fn is_page(name: &str) -> bool {
-    let name = name.to_ascii_lowercase();
-    !["meta-inf/", "__macosx/"].iter().any(|directory| name.starts_with(directory))
-        && ["html", ".htm", ".xml"].iter().any(|extension| name.ends_with(extension))
-}
-
-fn office_parts(names: &[String]) -> Vec<&String> {
-    let rank = |name: &str| OFFICE_PARTS.split(' ').position(|start| name.starts_with(start));
-    let mut parts: Vec<&String> =
-        names.iter().filter(|name| name.ends_with(".xml") && rank(name).is_some()).collect();
-    // By length first, so that slide 10 follows slide 9.
-    parts.sort_by_key(|name| (rank(name), name.len(), *name));
-    parts
+    sink.note(package.has_embedded_files().then_some(TextGap::Embedded));
+    Ok(())
 }
 
 impl Package<'_> {
-    fn read_xml(&mut self, name: &str, dialect: &Dialect, sink: &mut Sink) -> Result<(), ExtractError> {
-        let mut part = self.archive.by_name(name).map_err(damaged)?.take(self.budget);
-        let read = xml::read(BufReader::new(&mut part), dialect, sink);
-        self.budget = part.limit();
-        read.map_err(damaged)
+    fn has(&self, name: &str) -> bool {
+        self.names.iter().any(|known| known == name)
     }
 
-    fn read_page(&mut self, name: &str, sink: &mut Sink) -> Result<(), ExtractError> {
-        if sink.is_full() { Ok(()) } else { html::read(&self.inflate(name)?, sink) }
+    fn named(&self, is_wanted: impl Fn(&str) -> bool) -> Vec<String> {
+        self.names.iter().filter(|name| is_wanted(name)).cloned().collect()
+    }
+
+    /// The XML parts that start with one of the prefixes, in their order.
+    fn parts(&self, prefixes: &str) -> Vec<String> {
+        let rank = |name: &str| prefixes.split(' ').position(|start| name.starts_with(start));
+        let mut parts = self.named(|name| name.ends_with(".xml") && rank(name).is_some());
+        // By length first, so that slide 10 follows slide 9.
+        parts.sort_by_cached_key(|name| (rank(name), name.len(), name.clone()));
+        parts
+    }
+
+    fn has_pictures(&self) -> bool {
+        self.names.iter().any(|name| name.contains("/media/") || name.starts_with("Pictures/"))
+    }
+
+    /// A chart's embedded workbook only repeats its values.
+    fn has_embedded_files(&self) -> bool {
+        let embedded = self.named(|name| name.contains("/embeddings/") && !name.ends_with('/'));
+        let charts = self.named(|name| name.contains("/charts/_rels/"));
+        embedded.len() > charts.len()
+            || self.names.iter().any(|name| name.starts_with("Object ") && !name.contains('/'))
+    }
+
+    fn read_office_parts(&mut self, sink: &mut Sink) -> Result<(), ExtractError> {
+        let read = self.read_xml(self.parts(OFFICE_PARTS), &OFFICE_OPEN, sink);
+        read.and(self.read_xml(self.parts(TEMPLATE_PARTS), &SLIDE_TEMPLATE, sink))
+    }
+
+    /// The headers and footers of sheets.
+    fn read_margins(&mut self, sink: &mut Sink) -> Result<(), ExtractError> {
+        for name in self.parts("xl/worksheets/") {
+            let mut part = self.archive.by_name(&name).map_err(damaged)?;
+            if part.size() <= MARKUP_SIZE_MAX && self.budget > MARKUP_SIZE_MAX {
+                let (mut part, mut margins) = ((&mut part).take(MARKUP_SIZE_MAX), Sink::default());
+                xml::read(BufReader::new(&mut part), &SHEET_MARGINS, &mut margins).map_err(damaged)?;
+                self.budget -= MARKUP_SIZE_MAX - part.limit();
+                sheet::push_margins(&margins.finish().text, sink);
+            }
+        }
+        Ok(())
+    }
+
+    /// The HTML, RTF or Word files that Word shows as part of the text.
+    fn read_inserted(&mut self, sink: &mut Sink, inner: ReadInner) -> Result<(), ExtractError> {
+        for name in self.named(|name| name.starts_with("word/_rels/document")) {
+            for target in xml::targets(&self.inflate(&name)?, "/aFChunk") {
+                let name = target.strip_prefix('/').map_or_else(|| format!("word/{target}"), str::to_owned);
+                let bytes = self.inflate(&name)?;
+                // Their extensions are arbitrary.
+                inner(
+                    if bytes.trim_ascii_start().starts_with(b"<") { "a.html" } else { &name },
+                    &bytes,
+                    sink,
+                );
+            }
+        }
+        Ok(())
+    }
+
+    /// Headers and footers are in the styles, and each chart has a content of its own.
+    fn read_open_document(&mut self, sink: &mut Sink) -> Result<(), ExtractError> {
+        let mut parts = self.named(|name| name.ends_with("content.xml") || name == "styles.xml");
+        parts.sort_by_key(|name| (name.contains('/'), name.clone()));
+        self.read_xml(parts, &OPEN_DOCUMENT, sink)
+    }
+
+    fn read_book(&mut self, sink: &mut Sink) -> Result<(), ExtractError> {
+        let mut read = Ok(());
+        for name in self.named(is_page) {
+            if !sink.is_full() {
+                read = read.and(self.inflate(&name).and_then(|page| html::read(&page, sink)));
+            }
+        }
+        read.map_err(
+            |error| if self.has("META-INF/encryption.xml") { ExtractError::encrypted() } else { error },
+        )
+    }
+
+    /// One unreadable part does not hide the later ones.
+    fn read_xml(
+        &mut self,
+        names: Vec<String>,
+        dialect: &Dialect,
+        sink: &mut Sink,
+    ) -> Result<(), ExtractError> {
+        let mut read_part = |name: &String| {
+            let mut part = self.archive.by_name(name).map_err(damaged)?.take(self.budget);
+            sink.end_line();
+            let read = xml::read(BufReader::new(&mut part), dialect, sink);
+            self.budget = part.limit();
+            read.map_err(damaged)
+        };
+        Vec::from_iter(names.iter().map(&mut read_part)).into_iter().collect()
     }
 
     fn inflate(&mut self, name: &str) -> Result<Vec<u8>, ExtractError> {
@@ -96,22 +172,23 @@ impl Package<'_> {
     }
 
     /// A workbook's reader loads its strings and styles whole, and streams only the sheets.
-    fn check_tables(&mut self, names: &[String]) -> Result<(), ExtractError> {
-        let is_table = |name: &&String| name.strip_prefix("xl/").is_some_and(|rest| !rest.contains('/'));
-        for name in names.iter().filter(is_table) {
-            let mut part = self.archive.by_name(name).map_err(damaged)?.take(self.budget);
+    fn check_tables(&mut self) -> Result<(), ExtractError> {
+        for name in self.named(|name| name.strip_prefix("xl/").is_some_and(|rest| !rest.contains('/'))) {
+            let mut part = self.archive.by_name(&name).map_err(damaged)?.take(self.budget);
             self.budget -= std::io::copy(&mut part, &mut std::io::sink()).map_err(damaged)?;
         }
         if self.budget == 0 { Err(too_large()) } else { Ok(()) }
     }
 }
 
-fn damaged(cause: impl std::fmt::Display) -> ExtractError {
-    ExtractError::unreadable("document", cause)
+fn is_page(name: &str) -> bool {
+    let name = name.to_ascii_lowercase();
+    !["meta-inf/", "__macosx/"].iter().any(|directory| name.starts_with(directory))
+        && ["html", ".htm", ".xml"].iter().any(|extension| name.ends_with(extension))
 }
 
-fn encrypted() -> ExtractError {
-    ExtractError::refused("the file is encrypted")
+fn damaged(cause: impl std::fmt::Display) -> ExtractError {
+    ExtractError::unreadable("document", cause)
 }
 
 fn too_large() -> ExtractError {

@@ -1,14 +1,23 @@
 //! Collects text up to the limit, without control characters or empty lines.
 
+use types::TextGap;
+
+use crate::job::FileText;
 use crate::limits::TEXT_SIZE_MAX;
 
+/// Adds the text of a file with this name and content, which is inside the one being read.
+pub(super) type ReadInner = fn(&str, &[u8], &mut Sink);
+
 #[derive(Default)]
-pub(super) struct Sink {
+pub(crate) struct Sink {
     text: String,
+    pub(super) gap: Option<TextGap>,
+    /// How many files the one being read is inside of.
+    pub(super) depth: usize,
 }
 
 impl Sink {
-    pub(super) fn push(&mut self, text: &str) {
+    pub(crate) fn push(&mut self, text: &str) {
         let mut chars = text.chars();
         while let Some(c) = chars.next()
             && !self.is_full()
@@ -35,7 +44,7 @@ impl Sink {
         }
     }
 
-    pub(super) fn end_line(&mut self) {
+    pub(crate) fn end_line(&mut self) {
         self.text.truncate(self.text.trim_end_matches([' ', '\t']).len());
         if !self.is_full() && !self.text.is_empty() && !self.text.ends_with('\n') {
             self.text.push('\n');
@@ -47,12 +56,19 @@ impl Sink {
         self.text.len() + 4 > TEXT_SIZE_MAX
     }
 
-    pub(super) fn is_empty(&self) -> bool {
-        self.text.trim_start().is_empty()
+    /// The number of bytes so far.
+    pub(crate) fn size(&self) -> usize {
+        self.text.trim_end().len()
     }
 
-    pub(super) fn finish(mut self) -> String {
-        self.text.truncate(self.text.trim_end().len());
-        self.text
+    /// Records that something is missing. The most serious gap is kept.
+    pub(crate) fn note(&mut self, gap: Option<TextGap>) {
+        self.gap = self.gap.max(gap);
+    }
+
+    pub(crate) fn finish(mut self) -> FileText {
+        self.note(self.is_full().then_some(TextGap::TooLong));
+        self.text.truncate(self.size());
+        FileText { text: self.text, gap: self.gap }
     }
 }

@@ -4,8 +4,9 @@ use std::io::BufRead;
 
 use quick_xml::Reader;
 use quick_xml::escape::resolve_xml_entity;
-use quick_xml::events::Event;
+use quick_xml::events::{BytesStart, Event};
 
+use super::escapes::unescape;
 use super::sink::Sink;
 
 /// The elements that matter in a format, by local name.
@@ -14,32 +15,56 @@ pub(super) struct Dialect {
     text: &'static [&'static [u8]],
     /// Deleted text, duplicates for older programs, and embedded files.
     hidden: &'static [&'static [u8]],
+    /// A template's placeholders hold prompts, which no slide shows.
+    hides_placeholders: bool,
 }
 
-pub(super) const OFFICE_OPEN: Dialect = Dialect { text: &[b"t"], hidden: &[b"Fallback", b"moveFrom", b"rt"] };
-pub(super) const OPEN_DOCUMENT: Dialect =
-    Dialect { text: &[b"p", b"h"], hidden: &[b"tracked-changes", b"binary-data", b"note-citation"] };
+/// `v` is a value in a chart, and `text` a comment.
+pub(super) const OFFICE_OPEN: Dialect = Dialect {
+    text: &[b"t", b"v", b"text"],
+    hidden: &[b"Fallback", b"moveFrom", b"rt"],
+    hides_placeholders: false,
+};
+pub(super) const SLIDE_TEMPLATE: Dialect = Dialect { hides_placeholders: true, ..OFFICE_OPEN };
+pub(super) const SHEET_MARGINS: Dialect = Dialect {
+    text: &[b"oddHeader", b"oddFooter", b"evenHeader", b"evenFooter", b"firstHeader", b"firstFooter"],
+    ..OFFICE_OPEN
+};
+pub(super) const OPEN_DOCUMENT: Dialect = Dialect {
+    text: &[b"p", b"h"],
+    hidden: &[b"tracked-changes", b"binary-data", b"note-citation"],
+    hides_placeholders: false,
+};
 
 pub(super) fn read(part: impl BufRead, dialect: &Dialect, sink: &mut Sink) -> quick_xml::Result<()> {
     let mut reader = Reader::from_reader(part);
     reader.config_mut().expand_empty_elements = true;
-    let (mut text_depth, mut hidden_depth) = (0_isize, 0_isize);
+    let (mut text_depth, mut hidden_depth, mut is_placeholder) = (0_isize, 0_isize, false);
     let mut buffer = Vec::new();
     while !sink.is_full() {
         buffer.clear();
-        let is_visible = text_depth > 0 && hidden_depth == 0;
+        let is_shown = hidden_depth == 0 && !is_placeholder;
+        let is_visible = text_depth > 0 && is_shown;
         let mut element = |name: &[u8], step: isize, sink: &mut Sink| {
             text_depth += step * isize::from(dialect.text.contains(&name));
             hidden_depth += step * isize::from(dialect.hidden.contains(&name));
             match name {
-                b"p" | b"h" | b"br" | b"cr" | b"line-break" | b"annotation" | b"frame" => sink.end_line(),
-                b"s" | b"tab" | b"noBreakHyphen" | b"creator" | b"creator-initials" | b"date-string" => {
-                    sink.end_word()
+                b"p" | b"h" | b"br" | b"cr" | b"line-break" | b"annotation" | b"frame" | b"text" => {
+                    sink.end_line()
                 }
+                b"s" | b"tab" | b"v" | b"creator" | b"creator-initials" | b"date-string" => sink.end_word(),
+                b"noBreakHyphen" if step > 0 && is_shown => sink.push("-"),
+                b"ph" | b"sp" => is_placeholder = dialect.hides_placeholders && name == b"ph",
                 _ => {}
             }
         };
         match reader.read_event_into(&mut buffer)? {
+            // WordArt.
+            Event::Start(tag) if tag.local_name().as_ref() == b"textpath" && is_shown => {
+                sink.end_line();
+                sink.push(&attribute(&tag, "string").unwrap_or_default());
+                sink.end_line();
+            }
             Event::Start(tag) => element(tag.local_name().as_ref(), 1, sink),
             Event::End(tag) => element(tag.local_name().as_ref(), -1, sink),
             Event::Text(text) if is_visible => sink.push(&String::from_utf8_lossy(&text)),
@@ -53,4 +78,24 @@ pub(super) fn read(part: impl BufRead, dialect: &Dialect, sink: &mut Sink) -> qu
         }
     }
     Ok(())
+}
+
+/// The targets of the relationships whose type has this ending.
+pub(super) fn targets(relationships: &[u8], kind: &str) -> Vec<String> {
+    let (mut reader, mut targets) = (Reader::from_reader(relationships), Vec::new());
+    loop {
+        match reader.read_event() {
+            Ok(Event::Start(tag) | Event::Empty(tag)) => {
+                let is_wanted = attribute(&tag, "Type").is_some_and(|found| found.ends_with(kind));
+                targets.extend(attribute(&tag, "Target").filter(|_| is_wanted));
+            }
+            Ok(Event::Eof) | Err(_) => return targets,
+            Ok(_) => {}
+        }
+    }
+}
+
+fn attribute(tag: &BytesStart<'_>, name: &str) -> Option<String> {
+    let value = tag.try_get_attribute(name).ok()??.value;
+    Some(unescape(".xml", &String::from_utf8_lossy(&value)).into_owned())
 }

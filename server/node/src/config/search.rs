@@ -29,7 +29,19 @@ pub(super) const SEARCH_KEYS: &[Key] = &[
         set: |config, raw| store(&mut config.search.cache_mib, raw.number().filter(|mib| *mib >= 16)),
         show: |config| number(config.search.cache_mib),
     },
+    Key {
+        name: "search.ocr_languages",
+        allowed: "Tesseract's names of languages, such as \"eng+deu\", or \"\" for no OCR",
+        set: |config, raw| store(&mut config.search.ocr_languages, raw.word(are_languages)),
+        show: |config| toml::Value::String(config.search.ocr_languages.clone()),
+    },
 ];
+
+fn are_languages(text: &str) -> bool {
+    let is_name =
+        |name: &str| name.len() >= 3 && name.bytes().all(|byte| byte.is_ascii_alphabetic() || byte == b'_');
+    text.is_empty() || text.split('+').all(is_name)
+}
 
 impl NodeConfig {
     /// The settings of the node's indexer, if it runs one. Only nodes that store data get the keys that it needs.
@@ -42,6 +54,7 @@ impl NodeConfig {
                 0 => env::process::core_count() + 1,
                 count => count.into(),
             },
+            ocr_languages: self.search.ocr_languages.clone(),
             cache_size: u64::from(self.search.cache_mib) << 20,
             checkpoint_size_min: self.search.checkpoint_size_min,
             gc_period: self.gc_period,

@@ -183,6 +183,8 @@ pub struct SearchConfig {
     pub jobs: u8,
     /// MiB of thumbnails and extracted text to keep.
     pub cache_mib: u32,
+    /// The languages that OCR expects, such as `eng+deu`; empty for no OCR.
+    pub ocr_languages: String,
     /// Index buckets smaller than this get no checkpoint. Set only by the simulator.
     pub checkpoint_size_min: u64,
 }
@@ -190,7 +192,13 @@ pub struct SearchConfig {
 impl Default for SearchConfig {
     fn default() -> Self {
         let cache_mib = (search::CACHE_SIZE_DEFAULT >> 20) as u32;
-        Self { enabled: true, jobs: 0, cache_mib, checkpoint_size_min: search::CHECKPOINT_SIZE_MIN }
+        Self {
+            enabled: true,
+            jobs: 0,
+            cache_mib,
+            ocr_languages: extract::OCR_LANGUAGES_DEFAULT.into(),
+            checkpoint_size_min: search::CHECKPOINT_SIZE_MIN,
+        }
     }
 }
 

@@ -1,11 +1,11 @@
 //! Reduces words to their stems, so that "invoices" finds "invoice". Pure.
 
+use query::words;
 use tantivy::tokenizer::{Language, Stemmer, TextAnalyzer, TokenStream, WhitespaceTokenizer};
 use unicode_normalization::UnicodeNormalization;
 use whatlang::Lang;
 
 use crate::limits::LANGUAGE_SAMPLE_SIZE;
-use crate::words;
 
 const LANGUAGES: [(Lang, Language); 18] = [
     (Lang::Eng, Language::English),
@@ -48,7 +48,7 @@ impl StemLanguage {
     }
 
     /// Visits the folded stem of each word of a text. Stemmers need the accents, so folding comes last.
-    pub fn for_each_stem(self, text: &str, mut visit: impl FnMut(String)) {
+    pub fn for_each_stem(self, text: &str, visit: impl FnMut(String)) {
         let mut lowered = String::with_capacity(text.len());
         for word in words::spans(text).map(|span| &text[span]).filter(|word| !words::is_syllable(word)) {
             match word.is_ascii() {
@@ -57,11 +57,22 @@ impl StemLanguage {
             }
             lowered.push(' ');
         }
+        self.stem_lowered(&lowered, visit);
+    }
+
+    /// The stems of words that are folded already.
+    pub fn stems(self, words: &[String]) -> Vec<String> {
+        let mut stems = Vec::new();
+        self.stem_lowered(&words.join(" "), |stem| stems.push(stem));
+        stems
+    }
+
+    fn stem_lowered(self, lowered: &str, mut visit: impl FnMut(String)) {
         let language =
             LANGUAGES.get(usize::from(self.0)).map_or(Language::English, |(_, language)| *language);
         let mut analyzer =
             TextAnalyzer::builder(WhitespaceTokenizer::default()).filter(Stemmer::new(language)).build();
-        analyzer.token_stream(&lowered).process(&mut |token| visit(words::fold(&token.text)));
+        analyzer.token_stream(lowered).process(&mut |token| visit(words::fold(&token.text)));
     }
 
     /// The folded stem of one word.

@@ -8,10 +8,9 @@ use types::{Result, Seq};
 
 use super::BucketFollower;
 use crate::bucket::Shards;
-use crate::contents::{CONTENTS, ContentRecord, content_term, failed_term};
+use crate::contents::{self, ContentRecord, content_term, failed_term};
 use crate::limits::{JOB_COUNT_MAX, TEXT_COMMIT_PERIOD};
 use crate::names::{NAMES, NameRecord, Position, with_content};
-use crate::pictures;
 use crate::shard::{for_each_value, with_term};
 use crate::source::SourceFile;
 
@@ -84,12 +83,13 @@ impl BucketFollower {
         let mut state = self.bucket.state();
         keys.into_iter().for_each(|(namespace, key)| state.mark_read(namespace, key));
         state.needs_comparing |= again.is_err();
+        state.may_have_scans = true;
         drop(state);
         self.context.jobs.index(&self.bucket, again?, JobLane::Backfill);
         Ok(())
     }
 
-    /// Queues content that is only in the name index, and releases content that is only in the content index.
+    /// Queues content that is outdated or only in the name index, and releases content that is only in the content index.
     pub(super) async fn compare(&mut self, shards: &Shards) -> Result<()> {
         let capacity = self.context.jobs.capacity();
         {
@@ -103,16 +103,11 @@ impl BucketFollower {
         }
         let (shards, tenant) = (shards.clone(), self.bucket.id.tenant);
         let compare = move || {
-            let (names, contents, mut unused) =
-                (shards.names.searcher(), shards.contents.searcher(), BTreeSet::new());
-            let undated = pictures::unexamined(&names, &contents)?;
-            for_each_value(&contents, CONTENTS.content, |_, key| {
-                unused.insert(key);
-                Ok(())
-            })?;
+            let (names, mut unused) = (shards.names.searcher(), contents::keys(&shards.contents.searcher())?);
             let (mut seen, mut missing) = (BTreeSet::from([0]), Vec::new());
             for_each_value(&names, NAMES.content, |address, key| {
-                let is_missing = seen.insert(key) && (!unused.remove(&key) || undated.contains(&key));
+                let is_missing =
+                    seen.insert(key) && unused.remove(&key).is_none_or(|is_outdated| is_outdated);
                 // One job beyond its capacity tells the queue that more remain.
                 if is_missing && missing.len() <= JOB_COUNT_MAX {
                     missing.extend(NameRecord::load(&names, address)?.source(tenant));
@@ -122,7 +117,7 @@ impl BucketFollower {
             Ok((missing, unused))
         };
         let (missing, unused) = blocking(compare).await?;
-        self.released.extend(unused);
+        self.released.extend(unused.into_keys());
         self.context.jobs.index(&self.bucket, missing, JobLane::Backfill);
         Ok(())
     }

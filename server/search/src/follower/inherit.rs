@@ -2,15 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use extract::Task;
-use types::Result;
+use extract::FileText;
+use types::{Result, TextGap};
 
 use crate::bucket::Shards;
-use crate::cache::{Derived, DerivedCache};
-use crate::contents::{CONTENTS, ContentRecord, document};
-use crate::pictures::DateColumn;
-use crate::shard::{column, for_each_value};
-use crate::source::SourceFile;
+use crate::cache::DerivedCache;
+use crate::contents::{CONTENTS, ContentRecord, DateColumn, Findings, OcrColumn, document};
+use crate::shard::{columns, for_each_value};
+use crate::source::{REVISION, SourceFile};
 
 /// Indexes the files whose content is indexed in another namespace, without reading them again.
 pub fn take_over_texts(shards: &Shards, cache: &DerivedCache, files: Vec<SourceFile>) -> Result<()> {
@@ -29,21 +28,27 @@ pub fn take_over_texts(shards: &Shards, cache: &DerivedCache, files: Vec<SourceF
         if let Some(address) = known[&file.content().short()]
             && ContentRecord::find(&contents, key)?.is_none()
         {
-            let date = column(contents.segment_reader(address.segment_ord), CONTENTS.taken)?(address.doc_id);
-            wanted.insert(key, (ContentRecord::load(&contents, address)?, DateColumn(date), file));
+            let fields = [CONTENTS.taken, CONTENTS.gap, CONTENTS.ocr, CONTENTS.revision];
+            let values = columns(contents.segment_reader(address.segment_ord), fields)?(address.doc_id);
+            wanted.insert(key, (ContentRecord::load(&contents, address)?, values, file));
         }
     }
     if wanted.is_empty() {
         return Ok(());
     }
     shards.contents.commit(|writer| {
-        for (record, date, file) in wanted.into_values().filter(|(record, ..)| record.failure.is_none()) {
-            let cached = || match cache.get(file.tenant, file.content(), Task::Text) {
-                Some(Derived::Text(text)) => Some(text),
-                _ => None,
-            };
-            if let Some(text) = record.is_whole_text.then_some(record.text).or_else(cached) {
-                writer.add_document(document(&file, &text, record.placeholder, date, None))?;
+        for (record, [date, gap, ocr, revision], file) in wanted.into_values() {
+            let text = record
+                .is_whole_text
+                .then_some(record.text)
+                .or_else(|| cache.text(file.tenant, file.content()));
+            if let Some(text) = text.filter(|_| record.failure.is_none() && revision >= REVISION) {
+                let text = FileText { text, gap: TextGap::from_number(gap) };
+                let (placeholder, date, ocr) = (record.placeholder, DateColumn(date), OcrColumn(ocr));
+                writer.add_document(document(
+                    &file,
+                    Findings { text, placeholder, date, ocr, failure: None },
+                ))?;
             }
         }
         Ok(())

@@ -2,29 +2,40 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use bytes::Bytes;
 use env::task::blocking;
+use extract::Task;
 use follow::Ownership;
-use proto::indexing::{IndexMatches, QueryIndex, ReadPlaceholders, RenderThumbnail, SearchScope};
+use proto::indexing::{
+    IndexMatches, QueryIndex, ReadPlaceholders, ReadTextGap, RenderPreview, RenderThumbnail, SearchScope,
+};
 use proto::pictures::{IndexedFile, PictureTimeline, QueryCopies, QueryPictures};
 use proto::search::{FailedJob, IndexProgress, NodeJobs, Placeholder};
-use types::{Error, Result, Seq};
+use types::{Error, NamespaceId, Result, Seq, TextGap};
 
 use super::Indexer;
 use crate::bucket::{BucketId, Shards};
 use crate::cache::Derived;
-use crate::contents::{ContentRecord, failed_term};
+use crate::contents::{self, ContentRecord, failed_term};
+use crate::find::find;
 use crate::limits::{FAILED_LISTED_COUNT, LAG_REPORTED};
 use crate::names::Position;
 use crate::pictures;
-use crate::query::{BucketView, search};
 use crate::shard::with_term;
 use crate::source::{ContentId, SourceFile};
+use crate::view::BucketView;
 
 impl Indexer {
-    pub async fn query_index(&self, QueryIndex { query, scopes }: QueryIndex) -> Result<IndexMatches> {
+    /// The request's body has the names of shared folders, and the response's the notes.
+    pub async fn query_index(
+        &self,
+        QueryIndex { query, scopes }: QueryIndex,
+        body: Bytes,
+    ) -> Result<(IndexMatches, Bytes)> {
         let cache = self.context.jobs.deriver.cache.clone();
-        self.read(scopes, LAG_REPORTED, move |views, progress| {
-            Ok(IndexMatches { matches: search(views, &query, &cache)?, progress })
+        self.read(scopes, proto::decode_body(&body)?, LAG_REPORTED, move |views, progress| {
+            let (matches, notes) = find(views, &query, &cache)?;
+            Ok((IndexMatches { matches, progress }, proto::encode(&notes)))
         })
         .await
     }
@@ -33,14 +44,15 @@ impl Indexer {
         &self,
         QueryPictures { scopes, range }: QueryPictures,
     ) -> Result<PictureTimeline<IndexedFile>> {
-        self.read(scopes, 0, move |views, progress| pictures::timeline(views, range, progress)).await
+        self.read(scopes, Vec::new(), 0, move |views, progress| pictures::timeline(views, range, progress))
+            .await
     }
 
     pub async fn query_copies(
         &self,
         QueryCopies { scopes, files }: QueryCopies,
     ) -> Result<Vec<(u32, IndexedFile)>> {
-        self.read(scopes, 0, move |views, _| {
+        self.read(scopes, Vec::new(), 0, move |views, _| {
             let mut found = Vec::new();
             for view in views {
                 for (at, (name, content_root)) in (0..).zip(&files) {
@@ -56,6 +68,7 @@ impl Indexer {
     async fn read<T: Send + 'static>(
         &self,
         scopes: Vec<SearchScope>,
+        folder_names: Vec<(NamespaceId, String)>,
         lag_max: u64,
         query: impl FnOnce(&[BucketView], IndexProgress) -> Result<T> + Send + 'static,
     ) -> Result<T> {
@@ -91,7 +104,7 @@ impl Indexer {
         let run = move || {
             let _turn = turn;
             let view = |(tenant, shards, scopes): &(_, Shards, Vec<_>)| {
-                BucketView::new(*tenant, (shards.names.searcher(), shards.contents.searcher()), scopes)
+                BucketView::new(*tenant, shards, scopes, &folder_names)
             };
             let views = parts.iter().map(view).collect::<Result<Vec<_>>>()?;
             if progress.percent().is_some() {
@@ -104,13 +117,37 @@ impl Indexer {
             .inspect_err(|_| buckets.iter().for_each(|bucket| bucket.update(|state| state.is_suspect = true)))
     }
 
-    pub async fn render_thumbnail(&self, request: RenderThumbnail) -> Result<(String, bytes::Bytes)> {
+    pub async fn render_thumbnail(&self, request: RenderThumbnail) -> Result<(String, Bytes)> {
         let RenderThumbnail { namespace, tenant, entry, size } = request;
-        match self.context.jobs.render(SourceFile::new(tenant, namespace, entry), size).await? {
+        match self
+            .context
+            .jobs
+            .render(SourceFile::new(tenant, namespace, entry), Task::Thumbnail(size))
+            .await?
+        {
             Derived::Picture(picture) => Ok((picture.media_type, picture.bytes.into())),
             Derived::Failed(reason) => Err(Error::not_found(format!("the file has no thumbnail: {reason}"))),
-            Derived::Text(_) => Err(Error::internal("the cache has text in place of a thumbnail")),
+            _ => Err(Error::internal("the cache has something else in place of a thumbnail")),
         }
+    }
+
+    pub async fn render_preview(&self, request: RenderPreview) -> Result<((), Bytes)> {
+        let RenderPreview { namespace, tenant, entry } = request;
+        match self.context.jobs.render(SourceFile::new(tenant, namespace, entry), Task::Preview).await? {
+            Derived::Preview(pdf) => Ok(((), pdf)),
+            Derived::Failed(reason) => Err(Error::not_found(format!("the file has no preview: {reason}"))),
+            _ => Err(Error::internal("the cache has something else in place of a preview")),
+        }
+    }
+
+    pub async fn read_text_gap(
+        &self,
+        ReadTextGap { namespace, tenant, entry }: ReadTextGap,
+    ) -> Result<Option<TextGap>> {
+        let bucket = self.owned().buckets.get(&BucketId::of(tenant, namespace)).cloned();
+        let Some(shards) = bucket.and_then(|bucket| bucket.state().shards.clone()) else { return Ok(None) };
+        let key = SourceFile::new(tenant, namespace, entry).content().within(namespace);
+        blocking(move || contents::gap_of(&shards.contents.searcher(), key)).await
     }
 
     pub async fn read_placeholders(&self, request: ReadPlaceholders) -> Result<Vec<Option<Placeholder>>> {
@@ -148,6 +185,7 @@ impl Indexer {
             report.oldest_ms = state.behind.values().map(age).fold(report.oldest_ms, u64::max);
             uncommitted +=
                 state.unread.values().map(BTreeSet::len).sum::<usize>() as u64 + u64::from(state.needs_retry);
+            uncommitted += state.recognizing.len().max(state.may_have_scans.into()) as u64;
             report.problem = std::mem::take(&mut report.problem).max(state.problem.clone());
         }
         self.context.jobs.report(&mut report);
@@ -162,7 +200,7 @@ impl Indexer {
         open.iter().filter(|_| retry).for_each(|(bucket, _)| bucket.update(|state| state.needs_retry = true));
         let mut report = self.figures(ownership);
         blocking(move || {
-            for (_, Shards { names, contents }) in open {
+            for (_, Shards { names, contents, .. }) in open {
                 report.index_bytes += names.directory.size() + contents.directory.size();
                 let searcher = contents.searcher();
                 let failed = with_term(&searcher, &failed_term(), usize::MAX)?;

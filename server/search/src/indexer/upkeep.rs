@@ -38,7 +38,7 @@ impl Indexer {
         let mut saved = BTreeMap::new();
         loop {
             env::time::sleep(CHECKPOINT_PERIOD).await;
-            for (bucket, Shards { names, contents }) in self.open_buckets() {
+            for (bucket, Shards { names, contents, .. }) in self.open_buckets() {
                 let directories = [names.directory.clone(), contents.directory.clone()];
                 let size =
                     blocking(move || Ok(directories.iter().map(|directory| directory.size()).sum::<u64>()))
@@ -102,6 +102,7 @@ impl Indexer {
             }
             let mut needed = BTreeSet::new();
             for (_, shards) in &open {
+                shards.compounds.clear();
                 for_each_value(&shards.contents.searcher(), CONTENTS.cached, |_, id| {
                     needed.insert(id);
                     Ok(())

@@ -1,71 +1,86 @@
-//! Turns a query's words into name index queries, one per tier.
+//! Turns a term into queries for the name index, whose scores say how closely a name has it.
 
-use tantivy::Term;
-use tantivy::query::{AllQuery, BooleanQuery, FuzzyTermQuery, PhraseQuery, Query};
-use tantivy::schema::Field;
+use query::words;
+use tantivy::Searcher;
+use tantivy::query::{BooleanQuery, ConstScoreQuery, Query};
+use types::Result;
 
 use crate::names::NAMES;
-use crate::ranking::Tier;
-use crate::shard::term_query;
-use crate::words;
+use crate::ranking::closeness;
+use crate::shard::sequence;
+use crate::term::{Leniency, SearchTerm};
+use crate::vocabulary::Vocabulary;
 
-/// The query for names that match at least as well as `tier`; `None` if no name can.
-pub fn name_query(text: &str, tier: Tier) -> Option<Box<dyn Query>> {
-    if text.trim().is_empty() {
-        return (tier == Tier::Whole).then(|| Box::new(AllQuery) as _);
-    }
-    let parts = words::of_name(text);
-    if parts.is_empty() {
-        return None;
-    }
-    if tier == Tier::Whole {
-        return Some(sequence(NAMES.whole, [parts.concat().as_str()]));
-    }
-    let of_piece = |piece: &str| {
-        let parts = words::of_name(piece);
-        let runs = parts.chunk_by(|a, b| words::is_syllable(a) && words::is_syllable(b));
-        let query = |run: &[String]| match run {
-            [word] if !words::is_syllable(word) => word_query(word, tier),
-            _ => sequence(NAMES.words, run.iter().map(String::as_str)),
-        };
-        Box::new(BooleanQuery::intersection(runs.map(query).collect())) as Box<dyn Query>
-    };
+type Queries = Vec<Box<dyn Query>>;
+
+/// The ways in which a name may have the term that this leniency adds.
+pub fn name_queries(searcher: &Searcher, term: &SearchTerm, leniency: Leniency) -> Result<Queries> {
+    let (vocabulary, mut queries) = (Vocabulary { searcher, field: NAMES.words }, Queries::new());
+    let mut add = |score, query| queries.push(Box::new(ConstScoreQuery::new(query, score)));
     // Capitals split `camelCase` into words, but must not keep `LaTeX` from finding `latex`.
-    let in_any_case = |piece: &str| {
-        let lower = piece.to_lowercase();
-        match words::of_name(&lower) == words::of_name(piece) {
-            true => of_piece(piece),
-            false => Box::new(BooleanQuery::union(vec![of_piece(piece), of_piece(&lower)])),
+    let mut splits = vec![words::of_name(&term.typed.text), words::of_name(&term.typed.text.to_lowercase())];
+    splits.dedup();
+    match leniency {
+        Leniency::Word => {
+            for parts in &splits {
+                add(closeness::EXACT, sequence(NAMES.words, parts));
+                if parts.len() > 1 && term.allows(Leniency::NamePart) {
+                    add(closeness::FORM, sequence(NAMES.words, [&term.joined]));
+                    add(closeness::UNORDERED, each(parts, |word| sequence(NAMES.words, [word])));
+                }
+            }
+            add(closeness::EXACT, whole_name(&term.typed.text));
+            let stems = if term.is_excluded { &term.stems[..term.stems.len().min(1)] } else { &term.stems };
+            for form in vocabulary.forms(stems)? {
+                add(closeness::FORM, sequence(NAMES.words, [form]));
+            }
+            if let Some(number) = &term.typed.number {
+                add(closeness::FORM, inside(number));
+            }
         }
-    };
-    let pieces = text.split_whitespace().filter(|piece| !words::of_name(piece).is_empty());
-    Some(Box::new(BooleanQuery::intersection(pieces.map(in_any_case).collect())))
+        Leniency::NamePart => {
+            for parts in &splits {
+                add(closeness::START, each(parts, start));
+                add(closeness::INSIDE, each(parts, inside));
+            }
+        }
+        Leniency::TextPart => {}
+        Leniency::OneTypo | Leniency::TwoTypos => {
+            for words in vocabulary.corrections(&term.words, leniency)? {
+                add(closeness::TYPO, sequence(NAMES.words, words));
+            }
+        }
+    }
+    Ok(queries)
 }
 
-fn word_query(word: &str, tier: Tier) -> Box<dyn Query> {
-    let length = word.chars().count();
-    let head = || sequence(NAMES.heads, words::heads(word).last());
-    let inside = || if length < 3 { head() } else { sequence(NAMES.trigrams, words::trigrams(word)) };
-    match tier {
-        Tier::Whole | Tier::Words => sequence(NAMES.words, [word]),
-        Tier::Prefix if length <= 3 => head(),
-        Tier::Prefix => Box::new(BooleanQuery::intersection(vec![head(), inside()])),
-        // Numbers are never matched fuzzily: one changed digit makes a different number.
-        Tier::Similar if length >= 4 && !word.starts_with(char::is_numeric) => {
-            let errors = if length >= 8 { 2 } else { 1 };
-            let similar = FuzzyTermQuery::new(Term::from_field_text(NAMES.words, word), errors, true);
-            Box::new(BooleanQuery::union(vec![inside(), Box::new(similar)]))
-        }
-        Tier::Inside | Tier::Similar | Tier::Text => inside(),
+/// The query for names that consist of this text, with or without their extension.
+pub fn whole_name(text: &str) -> Box<dyn Query> {
+    sequence(NAMES.whole, [words::of_name(text).concat()])
+}
+
+/// All parts in any order, except that a run of Chinese or Japanese characters is a phrase.
+fn each(parts: &[String], of_word: fn(&str) -> Box<dyn Query>) -> Box<dyn Query> {
+    let query = |run: &[String]| match run {
+        [word] if !words::is_syllable(word) => of_word(word),
+        _ => sequence(NAMES.words, run),
+    };
+    let runs = parts.chunk_by(|a, b| words::is_syllable(a) && words::is_syllable(b));
+    Box::new(BooleanQuery::intersection(runs.map(query).collect()))
+}
+
+fn start(word: &str) -> Box<dyn Query> {
+    let head = sequence(NAMES.heads, words::heads(word).last());
+    if word.chars().count() <= 3 {
+        head
+    } else {
+        Box::new(BooleanQuery::intersection(vec![head, inside(word)]))
     }
 }
 
-/// Matches one word, or several next to each other.
-pub fn sequence<'a>(field: Field, words: impl IntoIterator<Item = &'a str>) -> Box<dyn Query> {
-    let mut terms: Vec<Term> = words.into_iter().map(|word| Term::from_field_text(field, word)).collect();
-    match terms.len() {
-        0 => Box::new(tantivy::query::EmptyQuery),
-        1 => term_query(terms.remove(0)),
-        _ => Box::new(PhraseQuery::new(terms)),
+fn inside(word: &str) -> Box<dyn Query> {
+    match word.chars().count() {
+        ..3 => sequence(NAMES.heads, [word]),
+        _ => sequence(NAMES.trigrams, words::trigrams(word)),
     }
 }

@@ -1,6 +1,7 @@
 //! Search and thumbnails in a full cluster: what is found, who may find it (I-ACL), and recovery.
 
 mod access;
+mod forgiving;
 mod recovery;
 
 use std::collections::BTreeSet;
@@ -17,10 +18,19 @@ const SMALL: Shape = Shape { nodes: 3, meta: 3, profile: Profile { k: 2, m: 1 },
 
 /// Runs a scenario on three nodes that all index, with an administrator and the user Ann.
 fn with_search<F: Future<Output = ()>>(seed: u64, scenario: impl FnOnce(World, Arc<Cluster>, Person) -> F) {
+    with_ocr(seed, "", scenario);
+}
+
+fn with_ocr<F: Future<Output = ()>>(
+    seed: u64,
+    ocr_languages: &'static str,
+    scenario: impl FnOnce(World, Arc<Cluster>, Person) -> F,
+) {
     env::task::run_simulated(seed, async move {
         let mut world = World::new(seed, SMALL, &Trace::new(false));
         world.configure(|config| (config.search.enabled, config.search.jobs) = (true, 2));
         world.configure(|config| config.search.checkpoint_size_min = 0);
+        world.configure(|config| config.search.ocr_languages = ocr_languages.to_owned());
         world.bootstrap().await.unwrap();
         time::sleep(Duration::from_secs(20)).await;
         let (admin, ann) = (world.client(1).await.unwrap(), Person::new(&world, 2, "ann").await);

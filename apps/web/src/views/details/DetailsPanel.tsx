@@ -3,6 +3,7 @@ import type { ReactNode } from 'react';
 import { fetchVersions } from '../../api/files';
 import { fetchActivity } from '../../api/history';
 import type { Details, Entry, Link, Role } from '../../api/schema';
+import { fetchTextGap } from '../../api/search';
 import { fetchLinks } from '../../api/sharing';
 import { HOME, isSame, nameOf, namesOf, parentOf, withPath, type Place } from '../../places/place';
 import { rightsOf, ROLES } from '../../places/rights';
@@ -20,6 +21,7 @@ import type { FolderDialogRequest } from '../files/FolderDialogs';
 import { SENTENCES } from '../history/ActivityLine';
 import { formatDayAndClock, formatMoment } from '../history/moment';
 import { Sentence } from '../history/Sentence';
+import { describeGap } from '../search/gap';
 import { GROUP } from '../sharing/Avatar';
 import { CopyItemAddress } from '../sharing/CopyButton';
 import { nameOfPerson, useNames } from '../sharing/useNames';
@@ -49,6 +51,7 @@ export function DetailsPanel({ place, entry, onOpen }: Props) {
       {data && (
         <>
           <Facts details={data} isFolder={isFolder} />
+          {entry.kind === 'file' && <TextGapLine place={place} etag={data.etag} />}
           <Section title={t('Who has access')}>
             <AccessLines place={place} folder={isFolder ? place : parentOf(place)} role={data.role} />
             {canShare && more(t('Manage access'), { what: 'share', place, entry })}
@@ -110,6 +113,17 @@ function Facts({ details, isFolder }: { details: Details; isFolder: boolean }) {
       ))}
     </dl>
   );
+}
+
+/** Empty also while search is off or unreachable. */
+function TextGapLine({ place, etag }: { place: Place; etag: string }) {
+  const { data } = useQuery({
+    queryKey: keys.textGap(place, etag),
+    queryFn: () => fetchTextGap(place),
+    retry: false,
+    gcTime: 0,
+  });
+  return data ? <p className="soft">{describeGap(data)}</p> : null;
 }
 
 /** Only those who may share can see the other members. */

@@ -1,4 +1,5 @@
 import { lazy, Suspense, useState } from 'react';
+import { contentAddress } from '../../api/files';
 import type { Entry } from '../../api/schema';
 import type { Place } from '../../places/place';
 import { Loading } from '../../ui/States';
@@ -11,6 +12,7 @@ import { Unreadable } from './Unreadable';
 
 // The document and text viewers load on first use.
 const PdfView = lazy(() => import('./pdf/PdfView'));
+const OfficeView = lazy(() => import('./pdf/OfficeView'));
 const TextView = lazy(() => import('./text/TextView'));
 
 interface Props {
@@ -50,7 +52,17 @@ export function Viewer({ place, entry, canChange }: Props) {
     case 'pdf':
       return (
         <Suspense fallback={<Loading />}>
-          <PdfView place={place} entry={entry} onUnreadable={onUnreadable} />
+          <PdfView
+            name={entry.name}
+            address={contentAddress(place, false, entry.version)}
+            onUnreadable={onUnreadable}
+          />
+        </Suspense>
+      );
+    case 'office':
+      return (
+        <Suspense fallback={<Loading />}>
+          <OfficeView place={place} entry={entry} onUnreadable={onUnreadable} />
         </Suspense>
       );
     case 'other':

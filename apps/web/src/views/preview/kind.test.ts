@@ -10,9 +10,9 @@ test('a file is shown according to its type', () => {
   expect(viewer('README.MD', '')).toBe('markdown');
   expect(viewer('a.json', 'application/json')).toBe('text');
   expect(viewer('a.docx', 'application/vnd.openxmlformats-officedocument.wordprocessingml.document')).toBe(
-    'other',
+    'office',
   );
-  expect(viewer('a.xlsx', 'application/vnd.ms-excel')).toBe('other');
+  expect(viewer('a.xlsx', 'application/vnd.ms-excel')).toBe('office');
   expect(viewer('LICENSE', '')).toBe('text');
   expect(viewer('disk', '', 1e9)).toBe('other');
 });

@@ -2,16 +2,18 @@ import { fileTypeOf, type FileFormat } from '../../api/file-types';
 import type { Entry } from '../../api/schema';
 
 /** The viewer to use for a file; `other` shows only its name. */
-export type ViewerKind = 'picture' | 'video' | 'audio' | 'pdf' | 'markdown' | 'table' | 'text' | 'other';
+export type ViewerKind =
+  'picture' | 'video' | 'audio' | 'pdf' | 'office' | 'markdown' | 'table' | 'text' | 'other';
 
 const VIEWERS: Record<Exclude<FileFormat, 'opaque'>, ViewerKind> = {
   plain: 'text',
   markdown: 'markdown',
   table: 'table',
   html: 'text',
-  rtf: 'text',
+  rtf: 'office',
   mail: 'text',
-  office: 'other',
+  office: 'office',
+  book: 'other',
   pdf: 'pdf',
   picture: 'picture',
   rendered: 'picture',

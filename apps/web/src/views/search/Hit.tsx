@@ -6,9 +6,10 @@ import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
 import { Thumbnail } from '../files/Thumbnail';
 import { useName } from '../history/useName';
+import { describeGap } from './gap';
 
 /** A search result: its name, its folder and the passage that matches. */
-export function Hit({ hit: { ns, path, entry, owner, snippet } }: { hit: FileMatch }) {
+export function Hit({ hit: { ns, path, entry, owner, snippet, text_gap } }: { hit: FileMatch }) {
   const place: Place = ns === undefined ? { path } : { ns, path };
   const folder = { view: 'folder', place: parentOf(place) } as const;
   const who = useName(owner);
@@ -37,6 +38,7 @@ export function Hit({ hit: { ns, path, entry, owner, snippet } }: { hit: FileMat
             })}
           </p>
         )}
+        {text_gap !== null && <p className="hit-gap soft">{describeGap(text_gap)}</p>}
       </div>
     </li>
   );

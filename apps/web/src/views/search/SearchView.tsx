@@ -11,6 +11,7 @@ import { useTitle } from '../../state/site';
 import { Button } from '../../ui/Button';
 import { Empty, Failed, Loading } from '../../ui/States';
 import { counted, t } from '../../words/words';
+import { DeletedHit } from './DeletedHit';
 import { Filters } from './Filters';
 import { Hit } from './Hit';
 import './search.css';
@@ -22,6 +23,7 @@ const INDEXING_PERIOD = 2000;
 const FIRST_HIT_COUNT = 20;
 /** Keeps a query in any writing system within the server's limit of 1,024 bytes. */
 const TEXT_LENGTH_MAX = 340;
+const IN_TRASH = /(^|\s)in:trash(\s|$)/i;
 
 /** Search by name and text. `folder` is where the user came from. */
 export function SearchView({ terms, folder }: { terms: Terms; folder: Place }) {
@@ -39,6 +41,8 @@ export function SearchView({ terms, folder }: { terms: Terms; folder: Place }) {
   useTitle(t('Search'));
   const { matches, showMore } = useMatches(terms, folder);
   const found = matches.error ? undefined : matches.data;
+  const isInTrash = IN_TRASH.test(terms.q);
+  const isEmpty = found && found.hits.length + found.partial.length + found.trash.length === 0;
   return (
     <div className="page finder" onKeyDown={moveFocus}>
       <h1>{t('Search')}</h1>
@@ -65,10 +69,15 @@ export function SearchView({ terms, folder }: { terms: Terms; folder: Place }) {
         {found && found.indexing !== null && (
           <span>{t('Still indexing: {percent}%', { percent: found.indexing })}</span>
         )}
+        {found && found.incomplete_files > 0 && (
+          <span>
+            {t('Not fully searchable: {files}', { files: counted(found.incomplete_files, 'file') })}
+          </span>
+        )}
       </p>
       {matches.isPending && <Loading />}
       {matches.error && <Failed error={matches.error} onRetry={matches.refetch} />}
-      {found?.hits.length === 0 && (
+      {isEmpty && (
         <Empty icon={<SearchX />} title={t('No results')}>
           {hasFilter(terms) ? t('Try other words or fewer filters.') : t('Try other words.')}
         </Empty>
@@ -77,8 +86,28 @@ export function SearchView({ terms, folder }: { terms: Terms; folder: Place }) {
         {found?.hits.map((hit) => (
           <Hit key={`${hit.ns ?? ''}:${hit.path}`} hit={hit} />
         ))}
+        {found?.trash.map((match) => (
+          <DeletedHit
+            key={`${match.entry.id}:${match.time}`}
+            match={match}
+            ns={terms.scope ? folder.ns : undefined}
+          />
+        ))}
       </ul>
+      {found && found.partial.length > 0 && (
+        <>
+          <h2 className="finder-partial">{t('With only some of the words')}</h2>
+          <ul className="hits" aria-label={t('With only some of the words')}>
+            {found.partial.map((hit) => (
+              <Hit key={`${hit.ns ?? ''}:${hit.path}`} hit={hit} />
+            ))}
+          </ul>
+        </>
+      )}
       {found?.more && showMore && <Button onClick={showMore}>{t('Show more')}</Button>}
+      {found?.more === false && !isInTrash && terms.q.trim() !== '' && (
+        <Button onClick={() => search({ q: `${text.trim()} in:trash` })}>{t('Search the trash')}</Button>
+      )}
     </div>
   );
 }
@@ -100,9 +129,10 @@ function useMatches(terms: Terms, folder: Place) {
   return { matches, showMore: limit < HIT_COUNT_MAX ? showMore : undefined };
 }
 
-function summaryOf({ hits, more }: Matches, terms: Terms): string {
+function summaryOf({ hits, partial, trash, more }: Matches, terms: Terms): string {
   if (terms.q.trim() === '' && !hasFilter(terms)) return t('Recently changed');
-  const results = counted(hits.length, 'result');
+  if (hits.length === 0 && partial.length > 0) return t('Nothing has all the words');
+  const results = counted(hits.length + trash.length, 'result');
   return more ? t('The first {results}', { results }) : results;
 }
 

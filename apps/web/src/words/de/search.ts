@@ -9,6 +9,22 @@ export default {
   'Still indexing: {percent}%': 'Indexierung läuft: {percent} %',
   'Try other words.': 'Versuche es mit anderen Suchbegriffen.',
   'Try other words or fewer filters.': 'Versuche es mit anderen Suchbegriffen oder weniger Filtern.',
+  'Nothing has all the words': 'Keine Datei enthält alle Suchbegriffe',
+  'With only some of the words': 'Mit einem Teil der Suchbegriffe',
+  'Search the trash': 'Im Papierkorb suchen',
+  'Not fully searchable: {files}': 'Nicht vollständig durchsuchbar: {files}',
+  'Some attached or embedded files are not searchable.':
+    'Einige Anhänge oder eingebettete Dateien sind nicht durchsuchbar.',
+  'Only the start of this long file is searchable.': 'Nur der Anfang dieser langen Datei ist durchsuchbar.',
+  'This file is damaged, so only a part is searchable.':
+    'Diese Datei ist beschädigt und nur zum Teil durchsuchbar.',
+  'Some pages have no text layer and are not searchable.':
+    'Einige Seiten haben keine Textebene und sind nicht durchsuchbar.',
+  'This file has no text layer, so only its name is searchable.':
+    'Diese Datei hat keine Textebene. Nur ihr Name ist durchsuchbar.',
+  'This file is encrypted, damaged or unsupported, so only its name is searchable.':
+    'Diese Datei ist verschlüsselt, beschädigt oder wird nicht unterstützt. Nur ihr Name ist durchsuchbar.',
+  'There is no preview of this file: {reason}': 'Für diese Datei gibt es keine Vorschau: {reason}',
   'Show more': 'Mehr anzeigen',
   'Shared by {who}': 'Geteilt von {who}',
 

@@ -2,9 +2,6 @@ import { useVirtualizer } from '@tanstack/react-virtual';
 import { Printer, TextSearch, ZoomIn, ZoomOut } from 'lucide-react';
 import type { PDFDocumentProxy } from 'pdfjs-dist';
 import { useEffect, useEffectEvent, useLayoutEffect, useRef, useState } from 'react';
-import { contentAddress } from '../../../api/files';
-import type { Entry } from '../../../api/schema';
-import type { Place } from '../../../places/place';
 import { IconButton } from '../../../ui/Button';
 import { Loading } from '../../../ui/States';
 import { t } from '../../../words/words';
@@ -18,17 +15,16 @@ import { useDocument } from './useDocument';
 import './pdf.css';
 
 interface Props {
-  place: Place;
-  entry: Entry;
+  name: string;
+  address: string;
   /** Called when the document cannot be parsed. */
   onUnreadable: () => void;
 }
 
-export default function PdfView({ place, entry, onUnreadable }: Props) {
-  const address = contentAddress(place, false, entry.version);
+export default function PdfView({ name, address, onUnreadable }: Props) {
   const state = useDocument(address, onUnreadable);
   if (state?.submitPassword) return <Password isWrong={state.isWrong} onPassword={state.submitPassword} />;
-  return state?.document ? <Pages name={entry.name} address={address} {...state} /> : <Loading />;
+  return state?.document ? <Pages name={name} address={address} {...state} /> : <Loading />;
 }
 
 const [STEP, ZOOM_MIN, ZOOM_MAX] = [1.25, 0.25, 6];

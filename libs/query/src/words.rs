@@ -1,5 +1,6 @@
 //! Splits names, texts and queries into words that compare equal regardless of case and accents. Pure.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use unicode_normalization::UnicodeNormalization;
@@ -70,6 +71,46 @@ pub fn is_syllable(word: &str) -> bool {
     word.chars().next().is_some_and(|c| class(c) == Class::Syllable)
 }
 
+/// Whether a word has a digit, and so is a number or a code.
+pub fn has_digit(word: &str) -> bool {
+    word.contains(char::is_numeric)
+}
+
+/// The folded words that others write without separators: `e-mail`, `1,234.56` and `DE89 3704 0044`.
+pub fn joined(text: &str) -> BTreeSet<String> {
+    let (spans, mut found) = (Vec::from_iter(spans(text)), BTreeSet::new());
+    let is_tight = |a: &Range<usize>, b: &Range<usize>| {
+        let mut gap = text[a.end..b.start].chars();
+        gap.next().is_some_and(|c| "-‐‑./,'’_&\u{200c}".contains(c)) && gap.next().is_none()
+    };
+    let is_grouped = |a: &Range<usize>, b: &Range<usize>| {
+        let gap = &text[a.end..b.start];
+        gap.len() <= 3
+            && gap.chars().all(|c| " \u{202f}()-./".contains(c))
+            && has_digit(&text[a.clone()])
+            && has_digit(&text[b.clone()])
+    };
+    for run in spans.chunk_by(is_tight).chain(spans.chunk_by(is_grouped)).filter(|run| run.len() > 1) {
+        found.insert(fold(
+            &run.iter().take(WORD_SIZE_MAX).map(|span| &text[span.clone()]).collect::<String>(),
+        ));
+    }
+    found
+}
+
+/// The size of the symbols after a word that belong to it, as in `C++` and `F#`.
+fn symbols(word: &str, rest: &str) -> usize {
+    match (word.as_bytes(), rest.as_bytes()) {
+        ([b'a'..=b'z' | b'A'..=b'Z'], [b'+', b'+', ..]) => 2,
+        ([b'a'..=b'z' | b'A'..=b'Z'], [b'#', after @ ..])
+            if !after.first().is_some_and(u8::is_ascii_alphanumeric) =>
+        {
+            1
+        }
+        _ => 0,
+    }
+}
+
 fn split(text: &str, is_boundary: fn(Class, Class, Class) -> bool) -> impl Iterator<Item = Range<usize>> {
     let mut chars = text.char_indices().map(|(at, c)| (at, class(c))).peekable();
     std::iter::from_fn(move || {
@@ -80,7 +121,7 @@ fn split(text: &str, is_boundary: fn(Class, Class, Class) -> bool) -> impl Itera
                 let after = || text[at..].chars().nth(1).map_or(Class::Separator, class);
                 let is_apart = matches!(now, Class::Separator | Class::Syllable) || before == Class::Syllable;
                 if is_apart || is_boundary(before, now, if now == Class::Upper { after() } else { now }) {
-                    return Some(start..at);
+                    return Some(start..at + symbols(&text[start..at], &text[at..]));
                 }
                 before = now;
             }
@@ -95,9 +136,8 @@ pub fn fold(word: &str) -> String {
     let mut folded = match word.is_ascii() {
         true => word.to_ascii_lowercase(),
         false => {
-            // Accents, Hebrew and Arabic vowel points. Other marks, as in kana, change the letter.
-            let is_accent =
-                |c: &char| matches!(c, '\u{300}'..='\u{36f}' | '\u{591}'..='\u{5c7}' | '\u{64b}'..='\u{652}');
+            // Accents, Hebrew and Arabic vowel points, and Arabic's hamza and stretching. Other marks, as in kana, change the letter.
+            let is_accent = |c: &char| matches!(c, '\u{300}'..='\u{36f}' | '\u{591}'..='\u{5c7}' | '\u{640}' | '\u{64b}'..='\u{655}' | '\u{670}');
             let letters =
                 word.nfkd().flat_map(char::to_lowercase).filter(|c| !is_accent(c) && !c.is_whitespace());
             let mut folded = String::new();
@@ -111,10 +151,17 @@ pub fn fold(word: &str) -> String {
                     'đ' => folded.push('d'),
                     'ı' => folded.push('i'),
                     'ς' => folded.push('σ'),
+                    // Arabic and Persian keyboards differ in these letters and digits.
+                    'ك' | 'ڪ' => folded.push('ک'),
+                    'ي' | 'ى' | 'ې' => folded.push('ی'),
+                    'ة' | 'ە' | 'ہ' | 'ھ' => folded.push('ه'),
+                    'ٱ' => folded.push('ا'),
+                    '٠'..='٩' | '۰'..='۹' => folded.push(char::from(b'0' + (c as u32 & 0xF) as u8)),
                     _ => folded.push(c),
                 }
             }
-            folded
+            // PDFs often give the two letters of this ligature in the wrong order.
+            folded.replace("لا", "ال")
         }
     };
     folded.truncate(prefix(&folded, WORD_SIZE_MAX).len());
@@ -161,6 +208,22 @@ mod tests {
         assert_ne!(of_text("ガ"), of_text("カ"));
         assert_eq!(of_text("camelCase2 हिन्दी"), ["camelcase2", "हिन्दी"]);
         assert_eq!(fold(&"é".repeat(100)).len(), WORD_SIZE_MAX);
+    }
+
+    #[test]
+    fn arabic_and_persian_variants_compare_equal() {
+        assert_eq!(
+            of_text("كتاب مصطفي السالم أحمد ٢٠٢٤ مدرسة"),
+            of_text("کتـــاب مصطفى السلام احمد ۲۰۲۴ مدرسه")
+        );
+        assert_eq!(fold("٢٠٢٩"), "2029");
+    }
+
+    #[test]
+    fn symbols_and_separators() {
+        assert_eq!(of_text("C++11, C# and a#b count++"), ["c++", "11", "c#", "and", "a", "b", "count"]);
+        let text = "e-mail: DE89 3704 00, 1,234.56 or\n7\n8 +49 (30) 12";
+        assert_eq!(Vec::from_iter(joined(text)), ["123456", "23456", "493012", "de89370400", "email"]);
     }
 
     #[test]
