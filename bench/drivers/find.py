@@ -54,6 +54,8 @@ class Query:
     words: tuple[str, ...]
     is_text: bool
     has_typo: bool = False
+    # As typed into the search box: each word may be in a name, a folder or a text.
+    is_anywhere: bool = False
 
 
 class Corpus:
@@ -99,6 +101,20 @@ class Corpus:
             queries += [Query(tuple(rng.sample(words, count)), True) for count in (1, 2) * 5]
         return queries
 
+    def mixed_queries(self) -> list[Query]:
+        """Equal shares of name queries, text queries, half-typed words and three words that no text has together."""
+        rng, queries = random.Random(4), list[Query]()
+        for name, text in zip(self.name_queries(), self.text_queries(), strict=False):
+            extra = rng.choice([word for word in rng.choices(self.table, k=50) if word not in self.stop_words])
+            variants = [
+                name.words,
+                text.words,
+                (*text.words[:-1], text.words[-1][:4]),
+                (*text.words, *name.words[:1], extra),
+            ]
+            queries += [Query(words, True, is_anywhere=True) for words in variants]
+        return queries
+
 
 class Client(Protocol):
     """A connection to a system under test."""
@@ -117,7 +133,7 @@ class CloudSync:
         self.api = Api(url, token)
 
     def search(self, query: Query) -> list[str]:
-        fields = "text" if query.is_text else "names"
+        fields = "both" if query.is_anywhere else "text" if query.is_text else "names"
         found = json.loads(self.api.request("GET", "search", q=" ".join(query.words), fields=fields, limit=20))
         return [hit["entry"]["name"] for hit in found["hits"]]
 
@@ -193,7 +209,7 @@ def write(connect: Callable[[], Client], prefix: str, texts: list[str]) -> float
 def probe(connect: Callable[[], Client], is_text: bool) -> list[float]:
     """Stores documents with a new word, and returns the times from each acknowledgement until it is found."""
     client, delays, end = connect(), list[float](), time.monotonic() + SECONDS
-    rng = random.Random(is_text)
+    rng = random.Random()
 
     def is_hit(name: str, query: Query) -> bool:
         return name in client.search(query)
@@ -208,15 +224,16 @@ def probe(connect: Callable[[], Client], is_text: bool) -> list[float]:
     return delays
 
 
-def measure_queries(connect: Callable[[], Client], corpus: Corpus) -> Figures:
-    """Runs a phase of name queries and one of text queries, each with writes going on."""
+def measure_queries(connect: Callable[[], Client], corpus: Corpus, with_mixed: bool = False) -> Figures:
+    """Runs a phase for each kind of query, with writes going on."""
     figures: Figures = {}
-    for kind, queries in (("name", corpus.name_queries()), ("text", corpus.text_queries())):
+    phases = [("name", corpus.name_queries()), ("text", corpus.text_queries())]
+    for kind, queries in phases + ([("mixed", corpus.mixed_queries())] if with_mixed else []):
         texts = [corpus.document(DOCUMENTS + len(figures) * QUERIES + n) for n in range(int(WRITES * SECONDS))]
         share = len(queries) // ASKERS
         with ProcessPoolExecutor(ASKERS + 2, multiprocessing.get_context("fork")) as pool:
             askers = [pool.submit(search_loop, connect, queries[n * share : (n + 1) * share]) for n in range(ASKERS)]
-            writer, prober = pool.submit(write, connect, kind, texts), pool.submit(probe, connect, kind == "text")
+            writer, prober = pool.submit(write, connect, kind, texts), pool.submit(probe, connect, kind != "name")
             samples = [sample for asker in askers for sample in asker.result()]
         times, delays = sorted(seconds * 1000 for seconds, _ in samples), prober.result()
         figures |= {
@@ -276,7 +293,7 @@ def measure_cloudsync(source: Path, corpus: Corpus) -> Figures:
             shutil.rmtree(source / part)
         figures = load_figures((seconds[0], seconds[1]), (sizes[0], sizes[1] - sizes[0]))
         figures["cached text bytes per document"] = f"{jobs['cache_bytes'] / DOCUMENTS:,.0f}"
-        figures |= measure_queries(partial(CloudSync, node.cluster.web, node.token), corpus)
+        figures |= measure_queries(partial(CloudSync, node.cluster.web, node.token), corpus, with_mixed=True)
         return figures | {
             "peak memory of the whole node": f"{memory_bytes(node.cluster.server, 'VmHWM') / 1e6:,.0f} MB"
         }

@@ -9,15 +9,17 @@ use net::{Reply, Request};
 use proto::namespace::Entry;
 use proto::pictures::{FindCopies, ListPictures, PicturePage, PictureRange};
 use proto::search::{
-    ClusterJobs, ControlJobs, FetchPlaceholders, FetchPreview, FetchTextGap, FetchThumbnail,
-    PLACEHOLDER_COUNT_MAX, Placeholder, SEARCH_NAMESPACE_COUNT_MAX, Search, SearchHit, SearchNotes,
-    SearchQuery, SearchResults, ThumbnailInfo,
+    ClusterJobs, ControlJobs, FetchPlaceholders, FetchPreview, FetchTextGap, FetchThumbnail, FileCategory,
+    PLACEHOLDER_COUNT_MAX, Placeholder, SEARCH_NAMESPACE_COUNT_MAX, Search, SearchFields, SearchFilter,
+    SearchHit, SearchNotes, SearchQuery, SearchResults, ThumbnailInfo,
 };
+use query::Clause;
 use types::{ChunkId, Error, InodeId, NamespaceId, Path, Result, TextGap};
 
 use crate::cluster::Cluster;
 use crate::limits::{SEARCH_NODE_COUNT_MAX, SEARCH_TIMEOUT, THUMBNAIL_TIMEOUT};
 use crate::namespace::Namespace;
+use crate::sharing::SharedWithMe;
 
 impl Namespace {
     /// Searches below `folder`, including the shared folders mounted there. With `everywhere`, also searches the
@@ -48,6 +50,8 @@ impl Namespace {
         };
         let cluster = self.cluster();
         let shared = if everywhere { cluster.list_shared(self.id()).await? } else { Vec::new() };
+        let received = self.find_unmounted(&shared, &query).await?;
+        let limit = query.limit as usize;
         let names = shared.into_iter().map(|shared| (shared.folder.id, shared.folder.name));
         let names = Vec::from_iter(names.take(SEARCH_NAMESPACE_COUNT_MAX));
         let others = names.iter().map(|(id, _)| *id).collect();
@@ -56,7 +60,38 @@ impl Namespace {
         let (mut results, mut notes) =
             (reply.answer::<Search>()?, proto::decode_body::<SearchNotes>(&reply.body)?);
         results.hits.iter_mut().chain(&mut notes.partial).for_each(|hit| locate_from_top(hit, folder, &rest));
+        results.hits.splice(..0, received);
+        results.has_more |= results.hits.len() > limit;
+        results.hits.truncate(limit);
         Ok((results, notes))
+    }
+
+    /// The shared folders whose names match. No index has those names until the folders are mounted.
+    async fn find_unmounted(&self, shared: &[SharedWithMe], query: &SearchQuery) -> Result<Vec<SearchHit>> {
+        let (clauses, mut hits) = (Clause::parse(&query.text)?, Vec::new());
+        let takes_folders = [Vec::new(), vec![FileCategory::Folder]]
+            .into_iter()
+            .any(|categories| query.filter == SearchFilter { categories, ..SearchFilter::default() });
+        if !takes_folders || query.fields == SearchFields::Text || clauses.iter().all(Clause::is_filter) {
+            return Ok(hits);
+        }
+        for SharedWithMe { folder, .. } in shared.iter().filter(|shared| shared.places.is_empty()) {
+            if hits.len() < query.limit as usize
+                && clauses.iter().all(|clause| clause.is_met_by(&folder.name, ""))
+                && let Ok(Some(root)) = Self::of(self.cluster().clone(), folder.id).stat(&Path::root()).await
+            {
+                let (entry, owner) = (Entry { name: folder.name.clone(), ..root }, folder.owner.clone());
+                hits.push(SearchHit {
+                    namespace: folder.id,
+                    path: Path::root(),
+                    location: None,
+                    entry,
+                    owner,
+                    snippet: Vec::new(),
+                });
+            }
+        }
+        Ok(hits)
     }
 
     /// A part of the timeline of the photos and videos in and below `folder`.

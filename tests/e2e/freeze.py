@@ -6,8 +6,8 @@ It writes NAME.tar.xz, and NAME.json with what must be read back. The directory 
 pre-1970 files; directories, links and copies; trash entries; namespaces, one of them split off; rotated keys; a content
 policy; a moved slot; an account with a group, a retention policy, a pinned version and an S3 object; a shared folder
 and one in the trash, links, a file shared with one person, marks, a conflict, a search index, a synced folder, a mount,
-live documents with a comment, a rewind, a hidden file, a legal hold, an erased person, an archive, a lock and a
-dated photo. The cluster has been restored from a backup.
+live documents with a comment, a rewind, a hidden file, a legal hold, an erased person, an archive, a lock, a
+dated photo and a scan. The cluster has been restored from a backup.
 
 CLOUDSYNC_BIN selects the program that writes it. It needs FUSE. See docs/internals/formats/README.md.
 """
@@ -27,7 +27,7 @@ import tempfile
 from pathlib import Path
 from typing import Any
 
-from harness import Cluster, Program, Sandbox, eventually
+from harness import ROOT, Cluster, Program, Sandbox, eventually
 from harness.dav import Dav
 from harness.editor import Editor
 from harness.frozen_node import FROZEN, FrozenNode, content, fixed_ports
@@ -255,6 +255,8 @@ class Freezer:
         vault_time = self.add_protection(laptop)
         self.add_lock()
         laptop("put", "-", "/dated.png", stdin=png(40, 30, "2001:02:03 04:05:06"))
+        laptop("put", ROOT / "server/extract/samples/scan.png", "/scan 2000-01-02.png")
+        eventually(lambda: "/scan" in laptop("find", "sample"))
         self.add_mount(laptop)
         eventually(self.is_indexed)
         manifest = inspector.describe()
@@ -269,6 +271,7 @@ class Freezer:
             "has_documents": True,
             "has_locks": True,
             "has_dates": True,
+            "has_scan": True,
             "vault_time": vault_time,
             "listen": self.cluster.listen,
             "made_by": self.admin("--version").text.strip(),

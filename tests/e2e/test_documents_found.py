@@ -1,6 +1,7 @@
 """What search reads in real documents and scans, and previews of Office files, through the real sandbox."""
 
 import socket
+import sys
 import zipfile
 
 import pytest
@@ -82,6 +83,7 @@ def test_the_command_explains_partial_matches_and_searches_the_trash(cluster, wo
     ann("rm", "-r", "/Old")
     assert paths(ann.json("find", "--trash", "old budget")["trash"]) == ["/Old/deep/budget.csv"]
     assert paths(ann.json("find", "in:trash old")["trash"]) == ["/Old"]
+    assert "by owner" in ann.refusal("find", "in:trash from:bob")
     assert cluster.user("bob").json("find", "in:trash budget")["trash"] == []
 
 
@@ -90,6 +92,13 @@ def test_doctor_converts_a_sample_with_each_program(cluster):
     cluster.up()
     programs = "pdftotext, pdftoppm, heif-convert, ffmpeg, tiff2rgba, tesseract, soffice"
     assert f"converted a sample with {programs}" in cluster.admin.attempt("doctor")
+
+
+@pytest.mark.slow
+def test_libreoffice_runs_without_writable_code_as_under_the_systemd_unit(cluster):
+    deny = "import ctypes, os, sys; ctypes.CDLL(None).prctl(65, 1, 0, 0, 0); os.execv(sys.argv[1], sys.argv[1:])"
+    confined = cluster.cloudsync.under(sys.executable, "-c", deny)
+    assert "application/pdf" in confined("extract", "--preview", SAMPLES / "letter.rtf")
 
 
 @pytest.mark.slow
@@ -109,13 +118,20 @@ def test_office_files_are_searched_and_shown(cluster, sandbox, kind, extensions)
         assert "The lighthouse" in text_of_pdf(sandbox, preview.body)
         expect(ann.request("GET", f"/thumbnail?path={name}"), 200)
 
-    def as_guest(path, role, inner):
-        link = link_prefix(ann.post("/links", {"path": path, "role": role}).json()["url"])
+    def as_guest(path, role, inner, **terms):
+        link = link_prefix(ann.post("/links", {"path": path, "role": role, **terms}).json()["url"])
         return Browser(cluster.web).request("GET", f"{link}/preview?path={inner}").status
 
     inner = names[1].removeprefix("/team")
     assert as_guest("/team", "viewer", inner) == as_guest(names[1], "viewer", inner) == 200
     assert as_guest("/team", "uploader", inner) in (403, 404)
+    assert as_guest("/team", "viewer", inner, password="another horse") in (401, 403)
+    once = link_prefix(ann.post("/links", {"path": "/team", "role": "viewer", "download_limit": 1}).json()["url"])
+    statuses = [
+        Browser(cluster.web).request("GET", f"{once}/preview?path={name.removeprefix('/team')}").status
+        for name in names
+    ]
+    assert [status == 200 for status in statuses] == [True, False], "a preview counts as a download"
 
 
 @pytest.mark.slow
@@ -125,7 +141,8 @@ def test_a_document_reaches_no_macro_file_or_server(cluster, sandbox, work):
     server.setblocking(False)
     picture = f'<draw:image xlink:href="http://127.0.0.1:{server.getsockname()[1]}/a.png" xlink:type="simple"/>'
     body = f'<text:p>shown<draw:frame svg:width="2cm" svg:height="2cm">{picture}</draw:frame></text:p>'
-    body += f'<text:section text:name="s"><text:section-source xlink:href="file://{secret}"/></text:section>'
+    for number, file in enumerate([secret, "/etc/passwd"]):
+        body += f'<text:section text:name="s{number}"><text:section-source xlink:href="file://{file}"/></text:section>'
     macro = f"""<office:scripts><office:script script:language="ooo:Basic"><ooo:libraries>
         <ooo:library-embedded ooo:name="Standard"><ooo:module ooo:name="M"><ooo:source-code>Sub Main
         ThisComponent.Text.End.String = "macro"

@@ -85,7 +85,7 @@ def check_frozen(cluster, directory, name):
     if manifest.get("has_locks"):
         check_lock(node)
     if node.devices.exists():
-        check_timeline(node, manifest.get("has_dates", False))
+        check_timeline(node, manifest.get("has_dates", False), manifest.get("has_scan", False))
 
     chunked, inline = os.urandom(150_000), os.urandom(2500)
     (work / "chunked").write_bytes(chunked)
@@ -150,11 +150,14 @@ def check_lock(node):
     assert dav.value("/", "d:getetag") == etag, "which is no change"
 
 
-def check_timeline(node, has_photo):
+def check_timeline(node, has_photo, has_scan):
     """An index from before `v12` has no column for dates, and gets one."""
     bob = node.browser("laptop")
     assert bob.put("/new.png", png(30, 20, "2010:11:12 13:14:15")).status == 200
     months = ["2010-11", "2001-02"] if has_photo else ["2010-11"]
+    if has_scan:
+        assert eventually(lambda: bob.query("/search", q="scan sample")["hits"]), "what OCR has read is still found"
+        months.append("2000-01")
     assert eventually(lambda: [each["month"] for each in bob.query("/photos")["months"]] == months)
 
 
@@ -170,6 +173,7 @@ def check_sharing(node):
     assert eventually(lambda: "/photos/AnnualReport.md" in laptop("find", "annual")), "search finds a name"
     found = eventually(lambda: "/from-bob/AnnualReport.md" in carl("find", "lighthouse"))
     assert found, "and content in a shared folder"
+    assert eventually(lambda: "/photos/AnnualReport.md" in laptop("find", "photos annual lighth")), "and both at once"
     assert eventually(lambda: "/photos/three" in laptop("find", "three")), "and a new file"
 
 

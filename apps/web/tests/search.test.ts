@@ -205,6 +205,8 @@ test('partial matches, unread files and the trash are explained', async () => {
   await expectAccessible(page);
   await screenshot(page, 'search-partial');
 
+  await box().fill('after:soon');
+  await page.getByText('needs a date such as').waitFor();
   await box().fill('zebra');
   await page.getByText('No results').waitFor();
   await page.getByRole('button', { name: 'Search the trash' }).click();

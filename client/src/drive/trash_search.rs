@@ -3,7 +3,7 @@
 use proto::namespace::Entry;
 use proto::search::{FileCategory, SearchFilter, SearchQuery};
 use query::Clause;
-use types::{Millis, Nanos, Path, Result};
+use types::{Error, Millis, Nanos, Path, Result};
 
 use super::{Drive, TrashRow};
 use crate::limits::{TRASH_SEARCH_ENTRY_COUNT_MAX, TRASH_SEARCH_LISTING_COUNT_MAX};
@@ -31,6 +31,11 @@ pub struct TrashMatches {
 impl Drive {
     /// Finds what was deleted at or below a path, by its name and folders and by the filter's kinds, times and sizes.
     pub async fn search_trash(&self, under: &Path, query: &SearchQuery) -> Result<TrashMatches> {
+        if query.filter.owner.is_some() || query.filter.is_shared.is_some() {
+            return Err(Error::invalid(
+                "the trash cannot be searched by owner or by sharing: remove that filter",
+            ));
+        }
         let clauses = Clause::parse(&query.text)?;
         let page = self.trash(under, None, TRASH_SEARCH_ENTRY_COUNT_MAX).await?;
         let (mut found, mut listing_count) = (TrashMatches { matches: Vec::new(), has_more: page.more }, 0);

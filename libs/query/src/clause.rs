@@ -45,11 +45,10 @@ impl Clause {
         let has_words = |text: &str| !words::of_name(text).is_empty();
         let mut tokens = tokens(text).filter(|token| has_words(token.value)).peekable();
         let (mut clauses, mut count) = (Vec::<Self>::new(), 0);
-        let (mut is_alternative, mut is_negated) = (false, false);
+        let mut is_alternative = false;
         while let Some(token) = tokens.next() {
             // Without a word on both sides, they are words themselves.
             match token.source {
-                "NOT" if tokens.peek().is_some() => is_negated = true,
                 "OR" | "AND" if !clauses.is_empty() && tokens.peek().is_some() => {
                     is_alternative = token.source == "OR"
                 }
@@ -63,7 +62,7 @@ impl Clause {
                     count += words::of_name(text).len();
                     let term =
                         QueryTerm { text: text.into(), is_exact: token.is_quoted, place, number: None };
-                    let is_excluded = std::mem::take(&mut is_negated) || token.is_negated;
+                    let is_excluded = token.is_negated;
                     let joins = std::mem::take(&mut is_alternative);
                     match clauses.last_mut().filter(|last| joins && last.is_excluded == is_excluded) {
                         Some(last) => last.terms.push(term),

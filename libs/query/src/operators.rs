@@ -94,8 +94,8 @@ impl TypedSearch {
             }
             (Some(Operator::From | Operator::After | Operator::Before | Operator::Modified), _, true) => {
                 return Err(Error::invalid(format!(
-                    "{} cannot be excluded: remove the minus sign",
-                    &token.source[1..]
+                    "{} cannot be negated: remove the minus sign",
+                    token.source
                 )));
             }
             (Some(Operator::From), ..) => filter.owner = Some(token.value.into()),

@@ -37,6 +37,8 @@ fn words_combine_as_in_other_search_boxes() {
         ("e-mail - --force a or b", "e-mail & --force & a & or & b"),
         ("Name:plan -in:archive in:\"My files\"", "name:plan & !in:archive & in:<My files>"),
         ("From: Ann https://example.org is:open", "From: & Ann & https://example.org & is:open"),
+        ("a -(b OR \"c d\") (e OR f) NOT (g h) copy(2)", "a & !b|<c d> & e|f & !g & !h & copy(2)"),
+        ("NOT type:docx a NOT", "a & NOT & !name:<docx>"),
         ("OR - \"\" *", "OR"),
         ("a type:docx OR type:.PDF b", "a & b & name:<docx>|name:<PDF>"),
         ("type:photos -type:png", "!name:<png>"),

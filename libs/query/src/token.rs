@@ -40,14 +40,18 @@ pub(crate) struct QueryToken<'a> {
     pub is_quoted: bool,
 }
 
-/// An unclosed quote runs to the end.
+/// An unclosed quote runs to the end. `NOT` counts as a minus sign, and either applies to all that is in parentheses.
 pub(crate) fn tokens(mut text: &str) -> impl Iterator<Item = QueryToken<'_>> {
+    let mut is_in_negated_group = false;
     std::iter::from_fn(move || {
         let start = Some(text.trim_start()).filter(|start| !start.is_empty())?;
-        let negated = start
-            .strip_prefix('-')
-            .filter(|rest| rest.starts_with(|c: char| c.is_alphanumeric() || QUOTES.contains(&c)));
-        let rest = negated.unwrap_or(start);
+        let starts_term =
+            |rest: &&str| rest.starts_with(|c: char| c.is_alphanumeric() || c == '(' || QUOTES.contains(&c));
+        let negated =
+            start.strip_prefix('-').or(start.strip_prefix("NOT ").map(str::trim_start)).filter(starts_term);
+        is_in_negated_group |= negated.is_some_and(|rest| rest.starts_with('('));
+        let is_negated = negated.is_some() || is_in_negated_group;
+        let rest = negated.unwrap_or(start).trim_start_matches('(');
         let (operator, rest) = split_operator(rest).map_or((None, rest), |(it, rest)| (Some(it), rest));
         let quoted = rest.strip_prefix(QUOTES);
         let (value, after) = match quoted {
@@ -58,13 +62,11 @@ pub(crate) fn tokens(mut text: &str) -> impl Iterator<Item = QueryToken<'_>> {
         };
         text = after;
         let source = &start[..start.len() - after.len()];
-        Some(QueryToken {
-            source,
-            is_negated: negated.is_some(),
-            operator,
-            value,
-            is_quoted: quoted.is_some(),
-        })
+        let is_closing = quoted.is_none() && value.ends_with(')');
+        is_in_negated_group &= !is_closing;
+        // A name such as `copy(2)` keeps its own.
+        let value = if is_closing && !value.contains('(') { value.trim_end_matches(')') } else { value };
+        Some(QueryToken { source, is_negated, operator, value, is_quoted: quoted.is_some() })
     })
 }
 

@@ -24,13 +24,14 @@ pub const BASE: &str = "/api/v1";
 /// The path prefix of link requests.
 pub const LINK_PREFIX: &str = "/api/v1/link/";
 /// The endpoints available through a link.
-const LINK_ENDPOINTS: [&str; 11] = [
+const LINK_ENDPOINTS: [&str; 12] = [
     "entry",
     "entries",
     "content",
     "content/pieces",
     "content/batch",
     "thumbnail",
+    "preview",
     "sizes",
     "zip",
     "changes",

@@ -41,7 +41,7 @@ pub struct Opened {
 }
 
 /// Describes a link's target. Fails with `wrong_password` until any password has been supplied. The endpoints
-/// `entry`, `entries`, `content`, `thumbnail`, `sizes`, `zip`, `changes` and `live` are available below the link's URL,
+/// `entry`, `entries`, `content`, `thumbnail`, `preview`, `sizes`, `zip`, `changes` and `live` are available below the link's URL,
 /// with `/` as its target.
 #[utoipa::path(
     get, path = "/link/{token}", tag = "links", params(("token" = String, Path, description = "Last part of the link's address")),

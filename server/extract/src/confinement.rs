@@ -55,15 +55,18 @@ const LEGACY_CALLS: &[libc::c_long] = {
 #[cfg(not(target_arch = "x86_64"))]
 const LEGACY_CALLS: &[libc::c_long] = &[];
 
-/// What LibreOffice reads besides.
-const OFFICE_READABLE: [&str; 3] = ["/etc/libreoffice", "/var/lib/libreoffice", "/var/spool/libreoffice"];
+/// What LibreOffice reads besides. Where memory may not be both writable and executable, as under the systemd unit, it
+/// maps a file in its home directory, which it accepts only after looking up its user.
+const OFFICE_READABLE: [&str; 4] =
+    ["/etc/libreoffice", "/var/lib/libreoffice", "/var/spool/libreoffice", "/etc/passwd"];
 
 /// What it calls besides. Landlock keeps these within its scratch directory.
 #[rustfmt::skip]
 const OFFICE_CALLS: &[libc::c_long] = {
     use libc::*;
     &[
-        SYS_mkdirat, SYS_unlinkat, SYS_renameat, SYS_renameat2, SYS_statfs, SYS_fsync, SYS_eventfd2,
+        SYS_mkdirat, SYS_unlinkat, SYS_renameat, SYS_renameat2, SYS_statfs, SYS_fsync, SYS_fallocate,
+        SYS_eventfd2,
         #[cfg(target_arch = "x86_64")] SYS_mkdir,
         #[cfg(target_arch = "x86_64")] SYS_rmdir,
         #[cfg(target_arch = "x86_64")] SYS_unlink,

@@ -36,8 +36,12 @@ pub const ENCODING_SAMPLE_SIZE: usize = 64 << 10;
 /// How far into a file a signature may be, where a format allows a preamble.
 pub const PREAMBLE_SIZE_MAX: usize = 4096;
 
-/// A scanned page may have this many letters in its text layer, such as a stamp or a page number.
+/// A page with a picture counts as scanned if its text layer has at most this many letters, such as a page number,
 pub const SCAN_LETTER_COUNT_MAX: usize = 80;
+/// or this many, such as a signature's stamp,
+pub const STAMP_LETTER_COUNT_MAX: usize = 600;
+/// if the picture has this many square inches: most of a sheet of A4.
+pub const SCAN_AREA_MIN: f64 = 70.0;
 /// A scanned page has a picture with at least this many pixels a side.
 pub const SCAN_SIDE_MIN: u32 = 500;
 /// The languages that OCR expects unless it is told others.

@@ -1,6 +1,6 @@
 //! Reads scans and photographed documents with Tesseract.
 
-use env::converter::{INPUT_PATH, MemoryFile};
+use env::converter::INPUT_PATH;
 use image::{DynamicImage, GrayImage, RgbaImage};
 use types::TextGap;
 
@@ -19,7 +19,7 @@ pub(crate) fn recognize(input: &Input) -> Result<FileText, ExtractError> {
     TESSERACT.find()?;
     let (bytes, mut sink) = (input.head(), Sink::default());
     if formats::is_pdf(&input.name, &bytes) {
-        read_pdf(&tools::in_memory(&bytes)?, &input.languages, &mut sink)?;
+        read_pdf(&bytes, &input.languages, &mut sink)?;
         return Ok(sink.finish());
     }
     for (number, page) in picture::pages(input, &bytes, OCR_SIDE).enumerate() {
@@ -39,9 +39,11 @@ pub(crate) fn recognize(input: &Input) -> Result<FileText, ExtractError> {
     Ok(sink.finish())
 }
 
-fn read_pdf(file: &MemoryFile, languages: &str, sink: &mut Sink) -> Result<(), ExtractError> {
-    let PdfText { mut pages, scanned, gap } = PdfText::read(file)?;
-    sink.note(gap.max((scanned.len() > OCR_PAGE_COUNT_MAX).then_some(TextGap::TooLong)));
+fn read_pdf(bytes: &[u8], languages: &str, sink: &mut Sink) -> Result<(), ExtractError> {
+    let file = &tools::in_memory(bytes)?;
+    let PdfText { mut pages, scanned, gap } = PdfText::read(bytes, file)?;
+    let is_cut = scanned.len() > OCR_PAGE_COUNT_MAX;
+    sink.note(gap.max(is_cut.then_some(TextGap::TooLong)));
     for index in scanned.into_iter().take(OCR_PAGE_COUNT_MAX) {
         let (page, side) = ((index + 1).to_string(), OCR_SIDE.to_string());
         let args = ["-f", &page, "-l", &page, "-gray", "-cropbox", "-scale-to", &side, INPUT_PATH];
@@ -57,7 +59,7 @@ fn read_pdf(file: &MemoryFile, languages: &str, sink: &mut Sink) -> Result<(), E
         sink.push(&page);
         sink.end_line();
     }
-    sink.note((sink.size() == 0).then_some(TextGap::NoTextLayer));
+    sink.note((sink.size() == 0 && !is_cut).then_some(TextGap::NoTextLayer));
     Ok(())
 }
 

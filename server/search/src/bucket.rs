@@ -79,6 +79,8 @@ pub struct BucketState {
     pub finished: Vec<Finished>,
     /// Content that OCR has yet to read and commit.
     pub recognizing: BTreeSet<u64>,
+    /// Number of further contents that need OCR.
+    pub scans_left: u64,
     /// The content index has changed since it was last searched for scans.
     pub may_have_scans: bool,
     /// The two indexes may differ by more than `unread`, and must be compared.

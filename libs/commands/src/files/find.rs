@@ -91,6 +91,9 @@ fn hit_text(hit: &SearchHit, gap: Option<TextGap>) -> String {
         text.push('/');
     }
     // Writing to a string cannot fail.
+    if hit.location.is_none() && hit.path.is_root() {
+        let _ = write!(text, "  {}", printable(&hit.entry.name));
+    }
     if hit.location.is_none() {
         let _ = write!(text, "  (--namespace id:{}, shared by {})", hit.namespace, printable(&hit.owner));
     }

@@ -233,3 +233,28 @@ fn ocr_reads_pictures_all_pages_of_a_tiff_and_scanned_pdfs() {
         "{error}"
     );
 }
+
+#[test]
+fn a_pdfs_comments_and_tilted_words_are_read_and_its_attachments_admitted() {
+    let notes = "/Annots[<</Subtype/Text/Contents<FEFF00E40062>>><</Subtype/Link/Contents(no)>><</Subtype/FileAttachment>>]";
+    let file = pdf(1).replace("/Contents 3 0 R", &format!("/Contents 3 0 R{notes}"));
+    assert_eq!(
+        read(Task::Text, "a.pdf", file),
+        FileText { text: "Hello\näb".into(), gap: Some(TextGap::Embedded) }
+    );
+    let tilted = pdf_of(1, "BT /F 9 Tf 0.87 0.5 -0.5 0.87 20 5 Tm (multidisciplinary geologists) Tj ET");
+    assert!(text("a.pdf", tilted).contains("geologists"));
+}
+
+#[test]
+fn a_scan_with_a_stamp_still_has_a_scanned_page() {
+    let stamp = "(Digitally signed by Ann Lee on 7 March 2024) ' ".repeat(4);
+    let page = |size: u32| {
+        let picture = format!("BI /W 512 /H 8 /BPC 1 /CS /G /F /AHx ID {}> EI", "F0".repeat(512));
+        pdf_of(1, &format!("BT /F 6 Tf 9 TL 5 60 Td {stamp}ET q {size} 0 0 {size} 0 0 cm {picture} Q"))
+    };
+    assert_eq!(
+        [576, 100].map(|size| read(Task::Text, "a.pdf", page(size + 72)).gap),
+        [Some(TextGap::ScannedPages), None]
+    );
+}

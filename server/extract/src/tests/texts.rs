@@ -91,6 +91,7 @@ fn html_shows_what_a_browser_shows() {
                 <p>un<b>break</b>able &amp;\n  caf&eacute;<br>next<table><tr><td>a<td>b</table><script/>end";
     assert_eq!(text("a.html", page), "T\nunbreakable & café\nnext\na b\nend");
     assert_eq!(text("a.htm", b"<meta charset=\"iso-8859-7\"><p>\xE1"), "α");
+    assert_eq!(text("a.html", "<iframe srcdoc='<p>framed'></iframe>"), "framed");
     assert_eq!(text("export.xls", "<table><tr><td>a<td>b</table>"), "a b");
 }
 
@@ -176,6 +177,8 @@ fn rtf() {
     let file = r"{\rtf1\ansicpg1252{\fonttbl{\f0 Arial;}{\f1\fcharset204 Cyr;}}{\*\generator no}
 caf\'e9 {\b\*\cs7 bo}ld\par {\f1 \'e4\'e0} \u8364? \u-10180?\u-8418?{\pict\bin2 }}}\{}";
     assert_eq!(text("a.rtf", file), "café bold\nда € 🌞{");
+    let extras = r"{\rtf1 a{\*\annotation{\*\atnref 1}remark}{\shp{\*\shpinst{\sp{\sn no}}{\shptxt box}}{\shprslt box}}}";
+    assert_eq!(text("a.rtf", extras), "a\nremark\nbox");
     check_refused(Task::Text, "a.rtf", format!("{{\\rtf1{}", "{".repeat(5000)), "nested");
 }
 
@@ -235,13 +238,13 @@ fn cells_are_read_as_they_are_shown() {
         ("_rels/.rels", relationship("r", "officeDocument", "xl/workbook.xml").as_bytes()),
         ("xl/workbook.xml", br#"<workbook xmlns:r="http://schemas.openxmlformats.org/officeDocument/2006/relationships"><sheets><sheet name="S" r:id="r1"/></sheets></workbook>"#),
         ("xl/_rels/workbook.xml.rels", relationship("r1", "worksheet", "worksheets/sheet1.xml").as_bytes()),
-        ("xl/styles.xml", br#"<styleSheet><numFmts><numFmt numFmtId="164" formatCode="dd.mm.yyyy"/></numFmts><cellXfs><xf numFmtId="4"/><xf numFmtId="9"/><xf numFmtId="164"/></cellXfs></styleSheet>"#),
-        ("xl/worksheets/sheet1.xml", br#"<worksheet><sheetData><row><c s="0"><v>1234.5</v></c><c s="1"><v>0.19</v></c><c s="2"><v>45358.604166667</v></c></row></sheetData><headerFooter><oddHeader>&amp;C&amp;"Arial,Bold"&amp;12Secret</oddHeader></headerFooter></worksheet>"#),
+        ("xl/styles.xml", br#"<styleSheet><numFmts><numFmt numFmtId="164" formatCode="dd.mm.yyyy"/><numFmt numFmtId="165" formatCode="h:mm d mmmm"/></numFmts><cellXfs><xf numFmtId="4"/><xf numFmtId="9"/><xf numFmtId="164"/><xf numFmtId="165"/></cellXfs></styleSheet>"#),
+        ("xl/worksheets/sheet1.xml", br#"<worksheet><sheetData><row><c s="0"><v>1234.5</v></c><c s="1"><v>0.19</v></c><c s="2"><v>45358.604166667</v></c></row><row><c s="3"><v>45358</v></c></row></sheetData><headerFooter><oddHeader>&amp;C&amp;"Arial,Bold"&amp;12Secret</oddHeader></headerFooter></worksheet>"#),
         ("xl/comments1.xml", b"<comments><text><t>check this</t></text></comments>"),
     ]);
     assert_eq!(
         text("a.xlsx", book),
-        "S\n1,234.50\t19% (0.19)\t07.03.2024 (2024-03-07 14:30)\ncheck this\nSecret"
+        "S\n1,234.50\t19% (0.19)\t07.03.2024 (2024-03-07 14:30)\n0:00 7 March (2024-03-07)\ncheck this\nSecret"
     );
 }
 
@@ -274,6 +277,7 @@ fn whatever_is_left_out_is_named() {
             zipped(&[("word/document.xml", b""), ("word/media/1.png", b"")]),
             Some(TextGap::NoTextLayer),
         ),
+        ("a.rtf", br"{\rtf1 a{\object{\*\objdata 01}}}".into(), Some(TextGap::Embedded)),
         ("a.eml", unreadable.into(), Some(TextGap::Embedded)),
     ] {
         assert_eq!(read(Task::Text, name, file).gap, want, "{name}");

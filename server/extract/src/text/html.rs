@@ -7,6 +7,7 @@ use super::charset;
 use super::sink::Sink;
 use crate::formats::{position, preamble};
 use crate::job::ExtractError;
+use crate::limits::NESTING_DEPTH_MAX;
 
 /// Elements that may be in the middle of a word.
 const INLINE: &str = "a abbr b bdi big cite code del em font i ins kbd mark rb rp rt ruby s small span strong sub sup \
@@ -30,6 +31,13 @@ pub(super) fn read_decoded(html: &str, sink: &mut Sink) {
                 is_hidden = is_code || matches!(&tag.name[..], b"rt" | b"rp");
                 if is_code {
                     tokens.set_state(State::ScriptData);
+                }
+                if let Some(frame) =
+                    tag.attributes.get(&b"srcdoc"[..]).filter(|_| sink.depth < NESTING_DEPTH_MAX)
+                {
+                    sink.depth += 1;
+                    read_decoded(&String::from_utf8_lossy(frame), sink);
+                    sink.depth -= 1;
                 }
                 tag.name
             }

@@ -1,8 +1,10 @@
 //! Office formats from before 2007, which LibreOffice converts to their successors.
 
+use types::TextGap;
+
 use super::sink::{ReadInner, Sink};
 use super::{package, sheet};
-use crate::formats::{has_stream, is_encrypted_package};
+use crate::formats::{contains, has_stream, is_encrypted_package};
 use crate::job::ExtractError;
 use crate::office;
 
@@ -20,6 +22,9 @@ pub(super) fn read(name: &str, bytes: &[u8], sink: &mut Sink, inner: ReadInner) 
         _ if is_word => "docx",
         _ => return sheet::read_xls(bytes, sink),
     };
+    // The conversion drops these: a workbook's embedded files, and the XML of SmartArt.
+    let has_objects = target == "xlsx" && contains(bytes, b"M\0B\0D\0");
+    sink.note((has_objects || contains(bytes, b"drs/diagrams/")).then_some(TextGap::Embedded));
     match office::convert(name, bytes, target) {
         Ok(converted) => package::read(&converted, sink, inner),
         Err(_) if target == "xlsx" => sheet::read_xls(bytes, sink),

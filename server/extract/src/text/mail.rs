@@ -24,7 +24,7 @@ pub(super) fn read(bytes: &[u8], sink: &mut Sink, inner: ReadInner) -> Result<()
 fn read_message(message: &Message<'_>, depth: usize, sink: &mut Sink, inner: ReadInner) {
     sink.push(message.subject().unwrap_or_default());
     sink.end_line();
-    for people in [message.from(), message.to(), message.cc()].into_iter().flatten() {
+    for people in [message.from(), message.to(), message.cc(), message.bcc()].into_iter().flatten() {
         for word in people.iter().flat_map(|person| [person.name(), person.address()]).flatten() {
             sink.push(word);
             sink.end_word();

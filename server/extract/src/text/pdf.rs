@@ -1,5 +1,7 @@
 //! The text layer of a PDF, page by page, and which pages lack one.
 
+mod notes;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use env::converter::{INPUT_PATH, MemoryFile};
@@ -7,8 +9,12 @@ use types::TextGap;
 
 use super::sink::Sink;
 use crate::job::ExtractError;
-use crate::limits::{PDF_PAGE_COUNT_MAX, SCAN_LETTER_COUNT_MAX, SCAN_SIDE_MIN, TEXT_SIZE_MAX};
+use crate::limits::{
+    PDF_PAGE_COUNT_MAX, SCAN_AREA_MIN, SCAN_LETTER_COUNT_MAX, SCAN_SIDE_MIN, STAMP_LETTER_COUNT_MAX,
+    TEXT_SIZE_MAX,
+};
 use crate::tools::{self, PDFIMAGES, PDFTOTEXT};
+use notes::PdfNotes;
 
 pub(crate) struct PdfText {
     pub pages: Vec<String>,
@@ -19,19 +25,20 @@ pub(crate) struct PdfText {
 }
 
 pub(super) fn read(bytes: &[u8], sink: &mut Sink) -> Result<(), ExtractError> {
-    let text = PdfText::read(&tools::in_memory(bytes)?)?;
+    let text = PdfText::read(bytes, &tools::in_memory(bytes)?)?;
     for page in &text.pages {
         sink.push(page);
         sink.end_line();
     }
-    let is_scan = text.scanned.len() == text.pages.len();
+    let is_scan = text.pages.iter().all(|page| page.trim().is_empty());
     let scanned = if is_scan { TextGap::NoTextLayer } else { TextGap::ScannedPages };
     sink.note(text.gap.max((!text.scanned.is_empty()).then_some(scanned)));
     Ok(())
 }
 
 impl PdfText {
-    pub(crate) fn read(file: &MemoryFile) -> Result<Self, ExtractError> {
+    /// `file` has the same `bytes`.
+    pub(crate) fn read(bytes: &[u8], file: &MemoryFile) -> Result<Self, ExtractError> {
         // One page more shows whether the limit was reached.
         let last = (PDF_PAGE_COUNT_MAX + 1).to_string();
         let run = |mode: &[&str]| {
@@ -46,35 +53,45 @@ impl PdfText {
         let raw = run(&["-raw"]).map(|raw| raw.output).unwrap_or_default();
         let raw = String::from_utf8_lossy(&raw);
         let raw_pages = raw.split('\x0C').chain(std::iter::repeat(""));
-        let pages = text.split_terminator('\x0C').zip(raw_pages).map(|(page, raw)| with_hyphens(page, raw));
+        let pages = text
+            .split_terminator('\x0C')
+            .zip(raw_pages)
+            .map(|(page, raw)| with_tilted_words(with_hyphens(page, raw), raw));
         let mut pages = Vec::from_iter(pages);
 
         let is_cut = pages.len() > PDF_PAGE_COUNT_MAX as usize || text.len() >= TEXT_SIZE_MAX;
         pages.truncate(PDF_PAGE_COUNT_MAX as usize);
         let gap = is_cut.then_some(TextGap::TooLong);
         let gap = gap.or((!converted.status.success()).then_some(TextGap::Damaged));
-        Ok(Self { scanned: scanned_pages(file, &pages, &last)?, pages, gap })
+        let (scanned, notes) = (scanned_pages(file, &pages, &last)?, PdfNotes::read(bytes));
+        for (number, comment) in &notes.comments {
+            pages.get_mut(*number).into_iter().for_each(|page| page.extend(["\n", comment, "\n"]));
+        }
+        Ok(Self { pages, scanned, gap: gap.or(notes.has_attachments.then_some(TextGap::Embedded)) })
     }
 }
 
-/// Pages with a large picture and hardly any text; all pages if none has text, since letters may be drawings.
+/// Pages with a large picture and little text; all pages if none has text, since letters may be drawings.
 fn scanned_pages(file: &MemoryFile, pages: &[String], last: &str) -> Result<BTreeSet<usize>, ExtractError> {
     let letters = |page: &String| page.chars().filter(|c| c.is_alphanumeric()).count();
     if pages.iter().all(|page| letters(page) == 0) {
         return Ok((0..pages.len()).collect());
     }
-    let is_bare = |page: &String| letters(page) <= SCAN_LETTER_COUNT_MAX;
-    if !pages.iter().any(is_bare) {
+    if pages.iter().all(|page| letters(page) > STAMP_LETTER_COUNT_MAX) {
         return Ok(BTreeSet::new());
     }
     let list = PDFIMAGES.run(&["-list", "-l", last, INPUT_PATH], file, TEXT_SIZE_MAX as u64)?.output;
     let page_of = |line: &str| {
-        let [page, _, _, width, height, ..] = Vec::from_iter(line.split_whitespace())[..] else {
-            return None;
+        let numbers = Vec::from_iter(line.split_whitespace().map(|field| field.parse::<u32>().ok()));
+        let [page, _, _, width, height, .., across, down, _, _] = numbers[..] else { return None };
+        let (index, width, height) = ((page? as usize).checked_sub(1)?, width?, height?);
+        let inches = |pixels: u32, resolution: Option<u32>| {
+            f64::from(pixels) / f64::from(resolution.unwrap_or(u32::MAX))
         };
-        let is_large = width.parse::<u32>().ok()?.max(height.parse().ok()?) >= SCAN_SIDE_MIN;
-        let index = page.parse::<usize>().ok()?.checked_sub(1)?;
-        (is_large && is_bare(pages.get(index)?)).then_some(index)
+        let fills_page = inches(width, across) * inches(height, down) >= SCAN_AREA_MIN;
+        let letter_count_max = if fills_page { STAMP_LETTER_COUNT_MAX } else { SCAN_LETTER_COUNT_MAX };
+        (width.max(height) >= SCAN_SIDE_MIN && letters(pages.get(index)?) <= letter_count_max)
+            .then_some(index)
     };
     Ok(String::from_utf8_lossy(&list).lines().filter_map(page_of).collect())
 }
@@ -96,4 +113,18 @@ fn with_hyphens(page: &str, raw: &str) -> String {
         repaired.extend([repairs.get(word).map_or(word, String::as_str), &piece[word.len()..]]);
     }
     repaired
+}
+
+/// Adds the words that are whole only in the raw text, because they are written at an angle.
+fn with_tilted_words(mut page: String, raw: &str) -> String {
+    let is_separator = |c: char| !c.is_alphanumeric();
+    let mut known = BTreeSet::from_iter(page.split(is_separator));
+    // The raw text also runs words together, and keeps the halves of hyphenated ones.
+    let letters = std::cell::LazyCell::new(|| page.replace(is_separator, ""));
+    let missing = raw
+        .split(is_separator)
+        .filter(|word| word.len() > 3 && known.insert(word) && !letters.contains(word));
+    let missing = Vec::from_iter(missing).join(" ");
+    page.extend([&missing, "\n"]);
+    page
 }

@@ -3,19 +3,23 @@
 use std::collections::BTreeMap;
 
 use encoding_rs::{Encoding, WINDOWS_1252};
+use types::TextGap;
 
 use super::sink::Sink;
 use crate::job::ExtractError;
 use crate::limits::RTF_DEPTH_MAX;
 
 /// Groups without visible text. The others start with `\*`.
-const HIDDEN: &str = "fonttbl colortbl stylesheet info pict objdata fldinst listtable revtbl deleted";
+const HIDDEN: &str =
+    "fonttbl colortbl stylesheet info pict objdata fldinst listtable revtbl deleted sp shprslt";
+/// Optional groups that do have visible text: footnotes, comments and text boxes.
+const SHOWN: [&[u8]; 3] = [b"\\footnote", b"\\annotation", b"\\shpinst"];
 
 /// The state that nested groups inherit.
 #[derive(Clone, Copy)]
 struct Group {
     is_hidden: bool,
-    /// The group is a footnote, which ends with it.
+    /// The group is a footnote, a comment or a text box, which ends with it.
     is_note: bool,
     font: i32,
     /// How many substitute characters follow each `\u`.
@@ -47,9 +51,9 @@ pub(super) fn read(mut rest: &[u8], sink: &mut Sink) -> Result<(), ExtractError>
                 outer.push(parser.group);
                 parser.group.is_note = false;
                 parser.flush_bytes();
-                // LibreOffice marks footnotes as optional groups.
-                let next = rest.trim_ascii_start();
-                parser.group.is_hidden |= next.starts_with(b"\\*") && !next.starts_with(b"\\*\\footnote");
+                let optional = rest.trim_ascii_start().strip_prefix(b"\\*").map(<[u8]>::trim_ascii_start);
+                let is_shown = |next: &[u8]| SHOWN.iter().any(|word| next.starts_with(word));
+                parser.group.is_hidden |= optional.is_some_and(|next| !is_shown(next));
             }
             b'}' => {
                 parser.flush_bytes();
@@ -106,7 +110,8 @@ impl Parser<'_> {
                 self.fonts.extend(font_encoding(number).map(|encoding| (self.group.font, encoding)))
             }
             "par" | "line" | "row" | "sect" | "page" => self.push("\n"),
-            "footnote" => {
+            "object" => self.sink.note(Some(TextGap::Embedded)),
+            "footnote" | "annotation" | "shptxt" => {
                 self.group.is_note = true;
                 self.push("\n");
             }

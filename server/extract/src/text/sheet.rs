@@ -23,7 +23,9 @@ pub(super) fn read_xlsx(bytes: &[u8], sink: &mut Sink) -> Result<(), ExtractErro
         {
             let value = cell.get_value().clone().into();
             let shown = number_of(&value).zip(formats.get(style).and_then(Option::as_ref));
-            let shown = shown.and_then(|(number, format)| format.try_format(number, &options).ok());
+            let shown = shown.and_then(|(number, (code, format))| {
+                with_month_named(code, &value).as_ref().unwrap_or(format).try_format(number, &options).ok()
+            });
             rows.push(cell.get_position().0 as usize, &value, shown);
         }
     }
@@ -73,9 +75,20 @@ pub(super) fn push_margins(margins: &str, sink: &mut Sink) {
     }
 }
 
-fn number_format(style: &Style) -> Option<NumberFormat> {
+fn number_format(style: &Style) -> Option<(String, NumberFormat)> {
     let code = &style.number_format.as_ref()?.format_code;
-    NumberFormat::parse(code).ok().filter(|_| !code.eq_ignore_ascii_case("general"))
+    let format = NumberFormat::parse(code).ok().filter(|_| !code.eq_ignore_ascii_case("general"))?;
+    Some((code.clone(), format))
+}
+
+/// After an hour, the formatter takes even `mmmm` for minutes.
+fn with_month_named(code: &str, value: &Data) -> Option<NumberFormat> {
+    let (Data::DateTime(time), true) = (value, code.split_once("mmm")?.0.contains('h')) else { return None };
+    let name = time::Month::try_from(time.to_ymd_hms_milli().1).ok()?.to_string();
+    NumberFormat::parse(
+        &code.replace("mmmm", &format!("\"{name}\"")).replace("mmm", &format!("\"{}\"", &name[..3])),
+    )
+    .ok()
 }
 
 fn number_of(value: &Data) -> Option<f64> {

@@ -31,7 +31,7 @@ pub(super) const SHEET_MARGINS: Dialect = Dialect {
     ..OFFICE_OPEN
 };
 pub(super) const OPEN_DOCUMENT: Dialect = Dialect {
-    text: &[b"p", b"h"],
+    text: &[b"p", b"h", b"mi", b"mtext"],
     hidden: &[b"tracked-changes", b"binary-data", b"note-citation"],
     hides_placeholders: false,
 };
@@ -52,7 +52,9 @@ pub(super) fn read(part: impl BufRead, dialect: &Dialect, sink: &mut Sink) -> qu
                 b"p" | b"h" | b"br" | b"cr" | b"line-break" | b"annotation" | b"frame" | b"text" => {
                     sink.end_line()
                 }
-                b"s" | b"tab" | b"v" | b"creator" | b"creator-initials" | b"date-string" => sink.end_word(),
+                b"s" | b"tab" | b"v" | b"mtext" | b"creator" | b"creator-initials" | b"date-string" => {
+                    sink.end_word()
+                }
                 b"noBreakHyphen" if step > 0 && is_shown => sink.push("-"),
                 b"ph" | b"sp" => is_placeholder = dialect.hides_placeholders && name == b"ph",
                 _ => {}

@@ -9,6 +9,7 @@ use crate::contents::{CONTENTS, OcrColumn};
 use crate::limits::SCAN_BATCH_COUNT;
 use crate::names::{NameRecord, with_content};
 use crate::shard::columns;
+use crate::source::SourceFile;
 
 impl BucketFollower {
     /// Queues the next batch once the last one is committed.
@@ -25,25 +26,28 @@ impl BucketFollower {
         let next = move || {
             let (names, contents, mut files) =
                 (shards.names.searcher(), shards.contents.searcher(), Vec::new());
+            let mut left = 0;
             // Small segments are the recent ones, and come last.
             for segment in contents.segment_readers().iter().rev().filter(|_| done.is_some()) {
                 let values = columns(segment, [CONTENTS.ocr, CONTENTS.content])?;
                 for doc in (0..segment.max_doc()).rev().filter(|doc| !segment.is_deleted(*doc)) {
                     let [state, key] = values(doc);
-                    if OcrColumn(state) != OcrColumn::NEEDLESS
-                        && Some(OcrColumn(state)) != done
-                        && let Some(address) = with_content(&names, key, 1)?.pop()
-                    {
+                    if OcrColumn(state) == OcrColumn::NEEDLESS || Some(OcrColumn(state)) == done {
+                        continue;
+                    } else if files.len() == SCAN_BATCH_COUNT {
+                        left += 1;
+                    } else if let Some(address) = with_content(&names, key, 1)?.pop() {
                         files.extend(NameRecord::load(&names, address)?.source(tenant));
-                    }
-                    if files.len() == SCAN_BATCH_COUNT {
-                        return Ok(files);
                     }
                 }
             }
-            Ok(files)
+            // A receipt need not wait for a book.
+            files.sort_by_key(|file: &SourceFile| file.size);
+            Ok((files, left))
         };
-        self.context.jobs.recognize(&self.bucket, blocking(next).await?);
+        let (files, left) = blocking(next).await?;
+        self.bucket.state().scans_left = left;
+        self.context.jobs.recognize(&self.bucket, files);
         Ok(())
     }
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 use env::task::blocking;
 use extract::Task;
-use follow::Ownership;
+use follow::{JobLane, Ownership};
 use proto::indexing::{
     IndexMatches, QueryIndex, ReadPlaceholders, ReadTextGap, RenderPreview, RenderThumbnail, SearchScope,
 };
@@ -174,7 +174,7 @@ impl Indexer {
     pub fn figures(&self, ownership: &Ownership) -> NodeJobs {
         let mut report = NodeJobs { buckets: ownership.count(self.node) as u32, ..NodeJobs::default() };
         report.namespaces_behind = self.owned().unplaced.len() as u64;
-        let mut uncommitted = 0;
+        let (mut uncommitted, mut scans_left) = (0, 0);
         for bucket in self.buckets() {
             let state = bucket.state();
             let docs = state.shards.as_ref().map_or(0, |shards| shards.names.searcher().num_docs());
@@ -186,11 +186,13 @@ impl Indexer {
             uncommitted +=
                 state.unread.values().map(BTreeSet::len).sum::<usize>() as u64 + u64::from(state.needs_retry);
             uncommitted += state.recognizing.len().max(state.may_have_scans.into()) as u64;
+            scans_left += state.scans_left;
             report.problem = std::mem::take(&mut report.problem).max(state.problem.clone());
         }
         self.context.jobs.report(&mut report);
         // A job counts as in progress until its result is searchable.
         report.running = report.running.max(uncommitted.saturating_sub(report.waiting.iter().sum()) as u32);
+        report.waiting[JobLane::Backfill as usize] += scans_left;
         report.cache_bytes = self.context.jobs.deriver.cache.size();
         report
     }

@@ -1,6 +1,7 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { Search, SearchX } from 'lucide-react';
 import { useEffect, useEffectEvent, useState, type KeyboardEvent } from 'react';
+import { Problem } from '../../api/problem';
 import { fetchMatches, HIT_COUNT_MAX } from '../../api/search';
 import type { Matches } from '../../api/schema';
 import type { Place } from '../../places/place';
@@ -76,7 +77,13 @@ export function SearchView({ terms, folder }: { terms: Terms; folder: Place }) {
         )}
       </p>
       {matches.isPending && <Loading />}
-      {matches.error && <Failed error={matches.error} onRetry={matches.refetch} />}
+      {matches.error instanceof Problem && matches.error.code === 'invalid' ? (
+        <Empty icon={<SearchX />} title={t('This search is not possible')}>
+          {matches.error.detail}
+        </Empty>
+      ) : (
+        matches.error && <Failed error={matches.error} onRetry={matches.refetch} />
+      )}
       {isEmpty && (
         <Empty icon={<SearchX />} title={t('No results')}>
           {hasFilter(terms) ? t('Try other words or fewer filters.') : t('Try other words.')}

@@ -11,6 +11,7 @@ export default {
   'Try other words or fewer filters.': 'Versuche es mit anderen Suchbegriffen oder weniger Filtern.',
   'Nothing has all the words': 'Keine Datei enthält alle Suchbegriffe',
   'With only some of the words': 'Mit einem Teil der Suchbegriffe',
+  'This search is not possible': 'Diese Suche ist nicht möglich',
   'Search the trash': 'Im Papierkorb suchen',
   'Not fully searchable: {files}': 'Nicht vollständig durchsuchbar: {files}',
   'Some attached or embedded files are not searchable.':

@@ -81,6 +81,7 @@ fn partial_matches_and_folder_names_reach_into_shared_folders_and_obey_access() 
         settle(&admin).await;
         assert_eq!(find(&ann, "clients acme lighthouse").await, ["/Clients/Acme/offer.txt"]);
         assert_eq!(find(&bob, "acme lighthouse").await, ["/offer.txt"]);
+        assert_eq!(find(&bob, "acme").await, ["/"], "the folder, which he has not added to his home");
         assert_eq!(find(&bob, "clients lighthouse").await, [""; 0], "he does not know where she keeps it");
 
         let partial = async |who: &Person, text: &str| {
