@@ -29,9 +29,10 @@ BODIES = {
 
 
 def flat_document(kind, body, scripts=""):
-    head = f'<office:document {NAMESPACES} xmlns:xlink="http://www.w3.org/1999/xlink" xmlns:ooo="http://openoffice.org/2004/office"'
-    head += f' office:version="1.2" office:mimetype="application/vnd.oasis.opendocument.{kind}">'
-    return f'<?xml version="1.0"?>{head}{scripts}<office:body><office:{kind}>{body}</office:{kind}></office:body></office:document>'
+    return f"""<?xml version="1.0"?><office:document {NAMESPACES}
+        xmlns:xlink="http://www.w3.org/1999/xlink" xmlns:ooo="http://openoffice.org/2004/office"
+        office:version="1.2" office:mimetype="application/vnd.oasis.opendocument.{kind}">
+        {scripts}<office:body><office:{kind}>{body}</office:{kind}></office:body></office:document>"""
 
 
 def saved_as(sandbox, kind, extension):

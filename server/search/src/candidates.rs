@@ -2,17 +2,18 @@
 
 use std::collections::BinaryHeap;
 
-use proto::search::{SearchFields, SearchQuery};
+use proto::search::{SearchFields, SearchFilter, SearchQuery};
 use query::TermPlace;
 use tantivy::DocAddress;
 use types::{InodeId, NamespaceId, Result};
 
-use crate::contents::CONTENTS;
+use crate::contents::{CONTENTS, content_term};
 use crate::evidence::{Evidence, Tallies, Tally, add_up};
+use crate::limits::LOOKUP_COST;
 use crate::names::NAMES;
 use crate::names::matching::whole_name;
 use crate::ranking::{Best, PARTIAL_SHARE_MIN, score, worth};
-use crate::shard::for_each_row;
+use crate::shard::with_term;
 use crate::view::BucketView;
 
 /// A file that matches.
@@ -70,84 +71,124 @@ impl Demands {
             return None;
         } else if clauses & self.words == self.words {
             return (!is_partial).then_some(relevance);
+        } else if !is_partial {
+            return None;
         }
         let present = self.weights.iter().enumerate().filter(|(at, _)| clauses >> at & 1 == 1);
         let has_half = 2 * (clauses & self.words).count_ones() >= self.words.count_ones();
         let has_weight = || present.map(|(_, weight)| weight).sum::<f32>() >= PARTIAL_SHARE_MIN;
-        (is_partial && (has_half || has_weight())).then_some(relevance)
+        (has_half || has_weight()).then_some(relevance)
     }
 }
 
-/// The `count` most relevant files that have all words, or with `is_partial` enough but not all of them. Best first.
-pub fn select(
-    views: &[BucketView],
-    query: &SearchQuery,
-    clauses: &[Evidence],
-    (count, is_partial): (usize, bool),
-) -> Result<Vec<Candidate>> {
-    let (demands, mut best) = (Demands::new(clauses), Best::new(count));
-    for (number, view) in views.iter().enumerate() {
-        let Tallies { names, texts, directories, namespaces } =
-            tally((number, view), query, clauses, &demands)?;
-        let mut by_key = Vec::with_capacity(texts.len());
-        for_each_row(&view.contents, &texts, [CONTENTS.content], |address, tally, [key]| {
-            by_key.push((key, address, *tally))
-        })?;
-        if !names.is_empty() {
-            by_key.sort_unstable_by_key(|(key, ..)| *key);
-        }
-        let mut offer = |name, text, relevance: f32, modified| {
-            best.offer(
-                score(relevance, modified),
-                Candidate { view: number, name, text, relevance: relevance.to_bits() },
-            )
-        };
-        let columns = [NAMES.content, NAMES.namespace, NAMES.parent, NAMES.modified];
-        view.for_each_passing(
-            &names,
-            &query.filter,
-            columns,
-            |name, own, [key, namespace, parent, modified]| {
-                let text = by_key.binary_search_by_key(&key, |(key, ..)| *key).ok().map(|at| by_key[at]);
-                let folders = [
-                    directories.get(&(NamespaceId(namespace), InodeId(parent))),
-                    namespaces.get(&NamespaceId(namespace)),
-                ];
-                let folders = folders.into_iter().flatten().fold(Tally::default(), |sum, it| sum + *it);
-                let own = *own + text.map(|(.., tally)| tally).unwrap_or_default();
-                if let Some(relevance) = demands.judge(own, folders, is_partial) {
-                    offer(name, text.map(|(_, address, _)| address), relevance, modified);
-                }
-            },
-        )?;
+/// A file that its name or its folders say something about.
+struct Named {
+    name: DocAddress,
+    modified: u64,
+    content: u64,
+    text: Option<DocAddress>,
+    own: Tally,
+    folders: Tally,
+}
 
-        // The other files have only their text to show, so only the best texts are looked up.
-        let judged = |(key, address, tally): (u64, DocAddress, Tally)| {
-            Some((demands.judge(tally, Tally::default(), is_partial)?.to_bits(), address, key))
+/// The evidence in one view.
+struct Joined {
+    /// Those that pass the filter, in ascending order.
+    named: Vec<Named>,
+    /// The contents that some file passes the filter with, in ascending order.
+    texts: Vec<(DocAddress, Tally)>,
+}
+
+/// All files that have any of the words.
+pub struct Candidates<'a> {
+    views: Vec<(&'a BucketView, Joined)>,
+    filter: &'a SearchFilter,
+    pub demands: Demands,
+}
+
+impl<'a> Candidates<'a> {
+    pub fn new(views: &'a [BucketView], query: &'a SearchQuery, clauses: &[Evidence]) -> Result<Self> {
+        let demands = Demands::new(clauses);
+        let join = |(number, view)| {
+            Ok((view, join(view, &query.filter, tally((number, view), query, clauses, &demands)?)?))
         };
-        let mut texts = Vec::from_iter(by_key.into_iter().filter_map(judged));
-        if !texts.is_empty()
-            && let Some(passing) = view.passing_contents(&query.filter)?
-        {
-            texts.retain(|(.., key)| passing.binary_search(key).is_ok());
-        }
-        let (mut texts, mut added) = (BinaryHeap::from(texts), 0);
-        while let Some((relevance, text, key)) = texts.pop()
-            && added < count
-            && best.takes(score(f32::from_bits(relevance), u64::MAX))
-        {
-            let mut files = view.files_of(key)?;
-            files.retain(|(file, ())| names.binary_search_by_key(file, |(name, _)| *name).is_err());
-            view.for_each_passing(&files, &query.filter, [NAMES.modified], |name, (), [modified]| {
-                added += 1;
-                best.offer(
-                    score(f32::from_bits(relevance), modified),
-                    Candidate { view: number, name, text: Some(text), relevance },
-                );
-            })?;
-        }
+        Ok(Self {
+            views: views.iter().enumerate().map(join).collect::<Result<_>>()?,
+            filter: &query.filter,
+            demands,
+        })
     }
-    Ok(best.into_sorted().into_iter().map(|(_, candidate)| candidate).collect())
+
+    /// The `count` most relevant that have all words, or with `is_partial` enough but not all of them. Best first.
+    pub fn best(&self, count: usize, is_partial: bool) -> Result<Vec<Candidate>> {
+        let mut best = Best::new(count);
+        for (number, (view, Joined { named, texts })) in self.views.iter().enumerate() {
+            let scored = |name, text, relevance: f32, modified| {
+                (
+                    score(relevance, modified),
+                    Candidate { view: number, name, text, relevance: relevance.to_bits() },
+                )
+            };
+            for file in named {
+                if let Some(relevance) = self.demands.judge(file.own, file.folders, is_partial) {
+                    best.offer(scored(file.name, file.text, relevance, file.modified));
+                }
+            }
+            // The other files have only their text to show, so only the best texts are looked up.
+            let judge = |(text, tally): &(DocAddress, Tally)| {
+                Some((self.demands.judge(*tally, Tally::default(), is_partial)?.to_bits(), *text))
+            };
+            let (mut texts, mut added) = (BinaryHeap::from_iter(texts.iter().filter_map(judge)), 0);
+            while let Some((relevance, text)) = texts.pop().map(|(bits, text)| (f32::from_bits(bits), text))
+                && added < count
+                && best.takes(score(relevance, u64::MAX))
+            {
+                let mut files =
+                    view.files_of(view.columns.row(&view.contents, text, [CONTENTS.content])?[0])?;
+                files.retain(|(name, ())| named.binary_search_by_key(name, |file| file.name).is_err());
+                view.for_each_passing(&files, self.filter, [NAMES.modified], |name, (), [modified]| {
+                    added += 1;
+                    best.offer(scored(name, Some(text), relevance, modified));
+                })?;
+            }
+        }
+        Ok(best.into_sorted().into_iter().map(|(_, candidate)| candidate).collect())
+    }
+}
+
+fn join(view: &BucketView, filter: &SearchFilter, tallies: Tallies) -> Result<Joined> {
+    let (Tallies { names, mut texts, directories, namespaces }, mut named) = (tallies, Vec::new());
+    let columns = [NAMES.content, NAMES.namespace, NAMES.parent, NAMES.modified];
+    view.for_each_passing(&names, filter, columns, |name, own, [content, namespace, parent, modified]| {
+        let namespace = NamespaceId(namespace);
+        let folders = [directories.get(&(namespace, InodeId(parent))), namespaces.get(&namespace)];
+        let folders = folders.into_iter().flatten().fold(Tally::default(), |sum, it| sum + *it);
+        named.push(Named { name, modified, content, text: None, own: *own, folders });
+    })?;
+    let passing = if texts.is_empty() { None } else { view.passing_contents(filter)? };
+    let mut wanted = Vec::from_iter(named.iter_mut().filter(|file| file.content != 0));
+    if passing.is_none() && wanted.len() * LOOKUP_COST < texts.len() {
+        for file in wanted {
+            let text = with_term(&view.contents, &content_term(file.content), 1)?.pop();
+            if let Some(at) = text.and_then(|text| texts.binary_search_by_key(&text, |(text, _)| *text).ok())
+            {
+                (file.text, file.own) = (Some(texts[at].0), file.own + texts[at].1);
+            }
+        }
+        return Ok(Joined { named, texts });
+    }
+    wanted.sort_unstable_by_key(|file| file.content);
+    let all = std::mem::take(&mut texts);
+    view.columns.for_each_row(&view.contents, &all, [CONTENTS.content], |text, tally, [key]| {
+        let first = wanted.partition_point(|file| file.content < key);
+        for file in wanted[first..].iter_mut().take_while(|file| file.content == key) {
+            (file.text, file.own) = (Some(text), file.own + *tally);
+        }
+        texts.extend(
+            passing.as_ref().is_none_or(|keys| keys.binary_search(&key).is_ok()).then_some((text, *tally)),
+        );
+    })?;
+    Ok(Joined { named, texts })
 }
 
 /// Its names include every file that its name or its folders say something about.
@@ -160,7 +201,8 @@ fn tally(
     let mut tallies = Tallies::default();
     for (at, (evidence, weight)) in clauses.iter().zip(&demands.weights).enumerate() {
         let is_for_folders = evidence.clause.terms.iter().any(|term| term.place == TermPlace::Folder);
-        let with_folders = is_for_folders || (clauses.len() > 1 && query.fields == SearchFields::Both);
+        let with_folders = is_for_folders
+            || ((clauses.len() > 1 || evidence.clause.is_excluded) && query.fields == SearchFields::Both);
         evidence.tally(
             (number, view),
             Tally { clauses: 1 << at, relevance: *weight },

@@ -19,7 +19,7 @@ use types::{NamespaceId, Result, TextGap};
 use crate::contents::stems::StemLanguage;
 use crate::limits::STORED_TEXT_SIZE;
 use crate::names::spaced;
-use crate::shard::{column, stored, with_term};
+use crate::shard::{OpenColumns, column, stored, with_term};
 use crate::source::{REVISION, SourceFile};
 
 /// Marks [`words::joined`] among the stems.
@@ -142,11 +142,9 @@ impl OcrColumn {
 }
 
 /// What is missing from the text of the content with this key; `None` also if it has not been read.
-pub fn gap_of(searcher: &Searcher, key: u64) -> Result<Option<TextGap>> {
+pub fn gap_of(searcher: &Searcher, columns: &OpenColumns, key: u64) -> Result<Option<TextGap>> {
     let Some(address) = with_term(searcher, &content_term(key), 1)?.pop() else { return Ok(None) };
-    Ok(TextGap::from_number(column(searcher.segment_reader(address.segment_ord), CONTENTS.gap)?(
-        address.doc_id,
-    )))
+    Ok(TextGap::from_number(columns.row(searcher, address, [CONTENTS.gap])?[0]))
 }
 
 /// What was derived from a file.

@@ -12,7 +12,6 @@ use crate::limits::START_LETTER_COUNT_MIN;
 use crate::names::matching::name_queries;
 use crate::names::{EntryKey, NAMES, directories_below};
 use crate::ranking::{closeness, rarity, worth};
-use crate::shard::for_each_row;
 use crate::term::{Leniency, SearchTerm};
 use crate::view::BucketView;
 
@@ -166,12 +165,17 @@ impl Evidence {
         }
         let (mut tops, mut below) = (Vec::new(), BTreeMap::new());
         let columns = [NAMES.category, NAMES.namespace, NAMES.inode];
-        for_each_row(&view.names, &found.folders, columns, |_, score, [category, namespace, inode]| {
-            tops.extend(
-                (category == FileCategory::Folder as u64)
-                    .then_some((*score, (NamespaceId(namespace), InodeId(inode)))),
-            );
-        })?;
+        view.columns.for_each_row(
+            &view.names,
+            &found.folders,
+            columns,
+            |_, score, [category, namespace, inode]| {
+                tops.extend(
+                    (category == FileCategory::Folder as u64)
+                        .then_some((*score, (NamespaceId(namespace), InodeId(inode)))),
+                );
+            },
+        )?;
         tops.sort_by(|a, b| b.0.total_cmp(&a.0));
         for (score, top) in tops {
             if !below.contains_key(&top) {

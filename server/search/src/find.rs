@@ -9,7 +9,7 @@ use tantivy::DocAddress;
 use types::Result;
 
 use crate::cache::DerivedCache;
-use crate::candidates::{Candidate, Demands, select};
+use crate::candidates::{Candidate, Candidates, Demands};
 use crate::contents::ContentRecord;
 use crate::contents::matching::locate;
 use crate::contents::stems::StemLanguage;
@@ -34,24 +34,24 @@ pub fn find(
         return Ok(Default::default());
     }
     let count = RERANKED_COUNT.max(query.limit as usize);
-    let mut found = Vec::new();
-    // Spelling is relaxed further only if nothing has all the words.
-    for (pass, thresholds) in
-        [(MATCH_COUNT_PLENTY.max(count), 1), (usize::MAX, MATCH_COUNT_RARE)].into_iter().enumerate()
-    {
-        let mut is_wider = pass == 0;
-        for evidence in clauses.iter_mut().filter(|_| found.is_empty()) {
-            is_wider |= evidence.widen(views, query.fields, thresholds)?;
-        }
-        if is_wider {
-            found = select(views, query, &clauses, (count, false))?;
-        }
+    for evidence in &mut clauses {
+        evidence.widen(views, query.fields, (MATCH_COUNT_PLENTY.max(count), 1))?;
     }
-    let (mut notes, word_count) = (IndexNotes::default(), Demands::new(&clauses).word_count());
+    let mut candidates = Candidates::new(views, query, &clauses)?;
+    let (mut found, mut is_wider) = (candidates.best(count, false)?, false);
+    // Spelling is relaxed further only if nothing has all the words.
+    for evidence in clauses.iter_mut().filter(|_| found.is_empty()) {
+        is_wider |= evidence.widen(views, query.fields, (usize::MAX, MATCH_COUNT_RARE))?;
+    }
+    if is_wider {
+        candidates = Candidates::new(views, query, &clauses)?;
+        found = candidates.best(count, false)?;
+    }
+    let (mut notes, word_count) = (IndexNotes::default(), candidates.demands.word_count());
     let (found, mut partial) = (rerank(views, &clauses, found)?, Vec::new());
     // A few long texts have almost any words somewhere, and must not hide a file that is about most of them.
     if (found.is_empty() && word_count > 1) || (found.len() < MATCH_COUNT_FEW && word_count > 2) {
-        partial = rerank(views, &clauses, select(views, query, &clauses, (count, true))?)?;
+        partial = rerank(views, &clauses, candidates.best(count, true)?)?;
         partial.retain(|(score, ..)| found.first().is_none_or(|(best, ..)| score > best));
     }
     for view in views.iter().filter(|_| found.is_empty() && query.fields != SearchFields::Names) {

@@ -139,6 +139,9 @@ pub const MATCH_COUNT_RARE: usize = 3;
 /// With fewer matches, files that lack a word are shown too if they are more relevant.
 pub const MATCH_COUNT_FEW: usize = 5;
 
+/// Looking up one content by its key costs about as much as reading the keys of this many.
+pub const LOOKUP_COST: usize = 300;
+
 /// Number of best matches whose words are located for a closer ranking.
 pub const RERANKED_COUNT: usize = 60;
 

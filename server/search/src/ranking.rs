@@ -89,7 +89,7 @@ impl<T: Ord> Best<T> {
         self.heap.len() < self.limit || self.heap.peek().is_some_and(|worst| worst.0.0 < score)
     }
 
-    pub fn offer(&mut self, score: u64, item: T) {
+    pub fn offer(&mut self, (score, item): (u64, T)) {
         if self.takes(score) {
             self.heap.push(Reverse((score, item)));
         }

@@ -1,12 +1,17 @@
 //! One tantivy index: opening it, writing to it and walking its matches. Every call blocks.
 
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use env::{File, OpenMode};
 use serde::de::DeserializeOwned;
+use tantivy::columnar::Column;
 use tantivy::directory::{Directory, META_LOCK};
+use tantivy::index::SegmentId;
 use tantivy::indexer::{IndexWriterOptions, LogMergePolicy};
 use tantivy::query::{
     BooleanQuery, EmptyQuery, EnableScoring, PhraseQuery, Query, Scorer, TermQuery, Weight,
@@ -239,31 +244,63 @@ pub fn with_term(searcher: &Searcher, term: &Term, limit: usize) -> Result<Vec<D
 
 /// Reads one numeric column of a segment; 0 where a document has no value.
 pub fn column(segment: &SegmentReader, field: Field) -> Result<impl Fn(DocId) -> u64 + use<>> {
-    let column = segment.fast_fields().column_opt(segment.schema().get_field_name(field)).map_err(failed)?;
-    Ok(move |doc| column.as_ref().and_then(|column| column.first(doc)).unwrap_or(0))
+    let column = open_column(segment, field)?;
+    Ok(move |doc| value(column.as_ref(), doc))
 }
 
-/// Like [`column`], for several at once.
-pub fn columns<const N: usize>(
-    segment: &SegmentReader,
-    fields: [Field; N],
-) -> Result<impl Fn(DocId) -> [u64; N] + use<N>> {
-    let columns = fields.iter().map(|field| column(segment, *field)).collect::<Result<Vec<_>>>()?;
-    Ok(move |doc| std::array::from_fn(|at| columns[at](doc)))
+fn open_column(segment: &SegmentReader, field: Field) -> Result<Option<Column>> {
+    segment.fast_fields().column_opt(segment.schema().get_field_name(field)).map_err(failed)
 }
 
-/// Visits these documents, which are in ascending order, with their values in some columns.
-pub fn for_each_row<T, const N: usize>(
-    searcher: &Searcher,
-    docs: &[(DocAddress, T)],
-    fields: [Field; N],
-    mut visit: impl FnMut(DocAddress, &T, [u64; N]),
-) -> Result<()> {
-    for docs in docs.chunk_by(|a, b| a.0.segment_ord == b.0.segment_ord) {
-        let values = columns(searcher.segment_reader(docs[0].0.segment_ord), fields)?;
-        docs.iter().for_each(|(doc, item)| visit(*doc, item, values(doc.doc_id)));
+fn value(column: Option<&Column>, doc: DocId) -> u64 {
+    column.and_then(|column| column.first(doc)).unwrap_or(0)
+}
+
+/// The columns that one query has opened. Opening one takes time in proportion to its segment.
+#[derive(Default)]
+pub struct OpenColumns(RefCell<BTreeMap<(SegmentId, Field), Option<Column>>>);
+
+impl OpenColumns {
+    /// Like [`column`], for several at once.
+    pub fn of<const N: usize>(
+        &self,
+        segment: &SegmentReader,
+        fields: [Field; N],
+    ) -> Result<impl Fn(DocId) -> [u64; N] + use<N>> {
+        let mut columns = Vec::with_capacity(N);
+        for field in fields {
+            columns.push(match self.0.borrow_mut().entry((segment.segment_id(), field)) {
+                Entry::Occupied(open) => open.get().clone(),
+                Entry::Vacant(new) => new.insert(open_column(segment, field)?).clone(),
+            });
+        }
+        Ok(move |doc| std::array::from_fn(|at| value(columns[at].as_ref(), doc)))
     }
-    Ok(())
+
+    /// The values of one document.
+    pub fn row<const N: usize>(
+        &self,
+        searcher: &Searcher,
+        doc: DocAddress,
+        fields: [Field; N],
+    ) -> Result<[u64; N]> {
+        Ok(self.of(searcher.segment_reader(doc.segment_ord), fields)?(doc.doc_id))
+    }
+
+    /// Visits these documents, which are in ascending order, with their values.
+    pub fn for_each_row<T, const N: usize>(
+        &self,
+        searcher: &Searcher,
+        docs: &[(DocAddress, T)],
+        fields: [Field; N],
+        mut visit: impl FnMut(DocAddress, &T, [u64; N]),
+    ) -> Result<()> {
+        for docs in docs.chunk_by(|a, b| a.0.segment_ord == b.0.segment_ord) {
+            let values = self.of(searcher.segment_reader(docs[0].0.segment_ord), fields)?;
+            docs.iter().for_each(|(doc, item)| visit(*doc, item, values(doc.doc_id)));
+        }
+        Ok(())
+    }
 }
 
 /// Visits each live document with its value in a column.

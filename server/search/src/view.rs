@@ -15,7 +15,7 @@ use crate::bucket::Shards;
 use crate::contents::{self, CONTENTS};
 use crate::names::{EntryKey, NAMES, NameRecord, directories_below, key_term, with_content};
 use crate::ranking::TEXT_LENGTH;
-use crate::shard::{any_of, column, columns, failed, for_each_match, with_term};
+use crate::shard::{OpenColumns, any_of, failed, for_each_match, with_term};
 use crate::source::ContentId;
 use crate::vocabulary::Compounds;
 
@@ -25,6 +25,7 @@ pub struct BucketView {
     pub names: Searcher,
     pub contents: Searcher,
     pub compounds: Arc<Compounds>,
+    pub columns: OpenColumns,
     /// The paths or names of those namespaces that are shared folders.
     pub folder_names: Vec<(NamespaceId, String)>,
     namespaces: Vec<NamespaceId>,
@@ -63,6 +64,7 @@ impl BucketView {
             names,
             contents,
             compounds,
+            columns: OpenColumns::default(),
             folder_names,
             namespaces,
             visible,
@@ -108,20 +110,18 @@ impl BucketView {
         if !self.is_filtered(filter) {
             return Ok(Box::new(|_| true));
         }
-        let (category, size) = (column(segment, NAMES.category)?, column(segment, NAMES.size)?);
-        let (modified, parent) = (column(segment, NAMES.modified)?, column(segment, NAMES.parent)?);
-        let namespace = column(segment, NAMES.namespace)?;
+        let values = self
+            .columns
+            .of(segment, [NAMES.category, NAMES.size, NAMES.modified, NAMES.parent, NAMES.namespace])?;
         Ok(Box::new(move |doc| {
+            let [category, size, modified, parent, namespace] = values(doc);
             (filter.categories.is_empty()
-                || filter.categories.iter().any(|wanted| *wanted as u64 == category(doc)))
-                && filter.size_min.is_none_or(|min| size(doc) >= min)
-                && filter.size_max.is_none_or(|max| size(doc) <= max)
-                && filter.modified_after.is_none_or(|after| modified(doc) >= after.0)
-                && filter.modified_before.is_none_or(|before| modified(doc) < before.0)
-                && self
-                    .folder
-                    .as_ref()
-                    .is_none_or(|(id, dirs)| namespace(doc) != *id || dirs.contains(&parent(doc)))
+                || filter.categories.iter().any(|wanted| *wanted as u64 == category))
+                && filter.size_min.is_none_or(|min| size >= min)
+                && filter.size_max.is_none_or(|max| size <= max)
+                && filter.modified_after.is_none_or(|after| modified >= after.0)
+                && filter.modified_before.is_none_or(|before| modified < before.0)
+                && self.folder.as_ref().is_none_or(|(id, dirs)| namespace != *id || dirs.contains(&parent))
         }))
     }
 
@@ -143,7 +143,7 @@ impl BucketView {
         mut visit: impl FnMut([u64; N]),
     ) -> Result<()> {
         for segment in self.contents.segment_readers() {
-            let values = columns(segment, fields)?;
+            let values = self.columns.of(segment, fields)?;
             for_each_match(segment, (&*self.legible, &*self.legible), |doc, _| visit(values(doc)))?;
         }
         Ok(())
@@ -218,7 +218,7 @@ impl BucketView {
     ) -> Result<()> {
         for names in names.chunk_by(|a, b| a.0.segment_ord == b.0.segment_ord) {
             let segment = self.names.segment_reader(names[0].0.segment_ord);
-            let (passes, values) = (self.filter(segment, filter)?, columns(segment, fields)?);
+            let (passes, values) = (self.filter(segment, filter)?, self.columns.of(segment, fields)?);
             for (name, item) in names.iter().filter(|(name, _)| passes(name.doc_id)) {
                 visit(*name, item, values(name.doc_id));
             }
@@ -256,7 +256,7 @@ impl BucketView {
     /// What is missing from a file's text, if that may be read.
     pub fn gap_of(&self, file: &NameRecord) -> Result<Option<TextGap>> {
         let key = file.content_key(self.tenant).filter(|_| self.readable.contains(&file.namespace));
-        Ok(key.map(|key| contents::gap_of(&self.contents, key)).transpose()?.flatten())
+        Ok(key.map(|key| contents::gap_of(&self.contents, &self.columns, key)).transpose()?.flatten())
     }
 }
 

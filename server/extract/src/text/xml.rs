@@ -52,9 +52,8 @@ pub(super) fn read(part: impl BufRead, dialect: &Dialect, sink: &mut Sink) -> qu
                 b"p" | b"h" | b"br" | b"cr" | b"line-break" | b"annotation" | b"frame" | b"text" => {
                     sink.end_line()
                 }
-                b"s" | b"tab" | b"v" | b"mtext" | b"creator" | b"creator-initials" | b"date-string" => {
-                    sink.end_word()
-                }
+                b"s" | b"tab" | b"v" | b"mi" | b"mtext" | b"creator" | b"creator-initials"
+                | b"date-string" => sink.end_word(),
                 b"noBreakHyphen" if step > 0 && is_shown => sink.push("-"),
                 b"ph" | b"sp" => is_placeholder = dialect.hides_placeholders && name == b"ph",
                 _ => {}

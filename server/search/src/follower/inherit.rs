@@ -8,7 +8,7 @@ use types::{Result, TextGap};
 use crate::bucket::Shards;
 use crate::cache::DerivedCache;
 use crate::contents::{CONTENTS, ContentRecord, DateColumn, Findings, OcrColumn, document};
-use crate::shard::{columns, for_each_value};
+use crate::shard::{OpenColumns, for_each_value};
 use crate::source::{REVISION, SourceFile};
 
 /// Indexes the files whose content is indexed in another namespace, without reading them again.
@@ -22,14 +22,14 @@ pub fn take_over_texts(shards: &Shards, cache: &DerivedCache, files: Vec<SourceF
         known.entry(content).and_modify(|found| *found = Some(address));
         Ok(())
     })?;
-    let mut wanted = BTreeMap::new();
+    let (mut wanted, columns) = (BTreeMap::new(), OpenColumns::default());
     for file in files {
         let key = file.content().within(file.namespace);
         if let Some(address) = known[&file.content().short()]
             && ContentRecord::find(&contents, key)?.is_none()
         {
             let fields = [CONTENTS.taken, CONTENTS.gap, CONTENTS.ocr, CONTENTS.revision];
-            let values = columns(contents.segment_reader(address.segment_ord), fields)?(address.doc_id);
+            let values = columns.row(&contents, address, fields)?;
             wanted.insert(key, (ContentRecord::load(&contents, address)?, values, file));
         }
     }

@@ -8,7 +8,7 @@ use crate::bucket::Shards;
 use crate::contents::{CONTENTS, OcrColumn};
 use crate::limits::SCAN_BATCH_COUNT;
 use crate::names::{NameRecord, with_content};
-use crate::shard::columns;
+use crate::shard::OpenColumns;
 use crate::source::SourceFile;
 
 impl BucketFollower {
@@ -29,7 +29,7 @@ impl BucketFollower {
             let mut left = 0;
             // Small segments are the recent ones, and come last.
             for segment in contents.segment_readers().iter().rev().filter(|_| done.is_some()) {
-                let values = columns(segment, [CONTENTS.ocr, CONTENTS.content])?;
+                let values = OpenColumns::default().of(segment, [CONTENTS.ocr, CONTENTS.content])?;
                 for doc in (0..segment.max_doc()).rev().filter(|doc| !segment.is_deleted(*doc)) {
                     let [state, key] = values(doc);
                     if OcrColumn(state) == OcrColumn::NEEDLESS || Some(OcrColumn(state)) == done {

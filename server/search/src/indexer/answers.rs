@@ -147,7 +147,7 @@ impl Indexer {
         let bucket = self.owned().buckets.get(&BucketId::of(tenant, namespace)).cloned();
         let Some(shards) = bucket.and_then(|bucket| bucket.state().shards.clone()) else { return Ok(None) };
         let key = SourceFile::new(tenant, namespace, entry).content().within(namespace);
-        blocking(move || contents::gap_of(&shards.contents.searcher(), key)).await
+        blocking(move || contents::gap_of(&shards.contents.searcher(), &Default::default(), key)).await
     }
 
     pub async fn read_placeholders(&self, request: ReadPlaceholders) -> Result<Vec<Option<Placeholder>>> {

@@ -66,6 +66,22 @@ fn each_word_may_be_in_the_name_the_folders_or_the_text_however_it_is_written() 
             assert_eq!(find(&ann, query).await, expected, "{query}");
         }
         assert_eq!(find(&ann, "-budget -taxes").await.len(), FILES.len() - 4 + 1, "all the rest, and /old");
+        assert!(!find(&ann, "-taxes").await.iter().any(|path| path.starts_with("/Taxes")));
+
+        // Enough texts that a name's own is looked up among them.
+        let note = |number| {
+            let manifest = chunk::manifest::Manifest::inline(Bytes::from(format!("notice {number}")));
+            let content = proto::namespace::NewContent::File { manifest, receipts: Vec::new() };
+            Op::CommitVersion {
+                path: p(&format!("/{number}.txt")),
+                expect: Expect::Absent,
+                content,
+                attributes: Default::default(),
+            }
+        };
+        ann.home().apply_all(Mode::Atomic, (0..320).map(note).collect()).await.unwrap();
+        settle(&admin).await;
+        assert_eq!(find(&ann, "acme notice").await, ["/Acme contract.txt"]);
     });
 }
 
