@@ -178,7 +178,7 @@ impl Shares {
                 RightsChange::SetRole(folder, holder, roles.get(below(roles.len() + 2)).copied())
             }
             5 | 6 => RightsChange::Join(below(MEMBER_COUNT), below(2) == 0),
-            7 => RightsChange::SetMounted(rights.is_unmounted()),
+            7 => RightsChange::SetInheriting(rights.is_closed()),
             _ if rights.has_link() => RightsChange::Link(None),
             _ => {
                 let roles = [AccessRole::Viewer, AccessRole::Uploader, AccessRole::Editor];
@@ -238,22 +238,10 @@ impl Shares {
                     done => done.map(drop),
                 }
             }
-            RightsChange::SetMounted(is_in) => self.set_mounted(is_in).await,
+            RightsChange::SetInheriting(inherits) => {
+                cluster.close_folder(self.context.folders[&Folder::Plans], !inherits).await.map(drop)
+            }
         }
-    }
-
-    /// Takes `Plans` out of `Work`, or puts it back.
-    async fn set_mounted(&self, is_in: bool) -> Result<()> {
-        let work = self.owner.namespace(self.context.folders[&Folder::Work]);
-        let path = Path::parse("/plans")?;
-        if work.stat(&path).await?.is_some() == is_in {
-            return Ok(());
-        }
-        let op = match is_in {
-            true => Op::Undelete { path },
-            false => Op::Remove { path, expect: Expect::Any, recursive: false },
-        };
-        apply(&work, op).await
     }
 }
 

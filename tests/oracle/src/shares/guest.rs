@@ -106,16 +106,20 @@ impl Prober {
         let route = self.route(action);
         let is_allowed = settled.rights.allow(self.who, folder, action);
         if matches!(route, AccessRoute::Node { is_stale: true, .. }) {
-            // A stale state may lack recent grants or have the folder in its old location.
-            let before = settled.rights.clone().after(RightsChange::SetMounted(true));
+            // A stale state may lack recent grants or not know that the folder was closed.
+            let before = settled.rights.clone().after(RightsChange::SetInheriting(true));
             if before.allow(self.who, folder, action) {
                 return;
             }
         }
         // A path through an inaccessible folder cannot be resolved.
         let sees =
-            !settled.rights.is_unmounted() && settled.rights.allow(self.who, Folder::Work, ShareAction::Look);
-        if route == AccessRoute::Mount && folder == Folder::Plans && is_allowed && !sees {
+            !settled.rights.is_closed() && settled.rights.allow(self.who, Folder::Work, ShareAction::Look);
+        // An uploader's file goes into a new folder of `Work` whose name has a number.
+        let [may_look, may_add] =
+            [ShareAction::Look, ShareAction::Add].map(|it| settled.rights.allow(self.who, Folder::Work, it));
+        let is_diverted = action == ShareAction::Add && may_add && !may_look;
+        if route == AccessRoute::Mount && folder == Folder::Plans && ((is_allowed && !sees) || is_diverted) {
             return;
         }
         let began = now();

@@ -73,8 +73,8 @@ pub enum RightsChange {
     Join(usize, bool),
     /// Creates a link to a folder, or removes the link.
     Link(Option<(Folder, AccessRole)>),
-    /// Whether `Plans` is mounted in `Work`.
-    SetMounted(bool),
+    /// Whether `Plans` inherits access from `Work`.
+    SetInheriting(bool),
 }
 
 /// The permissions in effect.
@@ -83,7 +83,7 @@ pub struct Rights {
     grants: BTreeMap<(Folder, GrantHolder), AccessRole>,
     group: BTreeSet<usize>,
     link: Option<(Folder, AccessRole)>,
-    is_unmounted: bool,
+    is_closed: bool,
 }
 
 impl Rights {
@@ -92,9 +92,9 @@ impl Rights {
         self.link.is_some()
     }
 
-    /// Whether `Plans` is unmounted.
-    pub fn is_unmounted(&self) -> bool {
-        self.is_unmounted
+    /// Whether `Plans` inherits no access.
+    pub fn is_closed(&self) -> bool {
+        self.is_closed
     }
 
     /// Applies a change.
@@ -107,14 +107,14 @@ impl Rights {
             RightsChange::Join(member, true) => drop(self.group.insert(member)),
             RightsChange::Join(member, false) => drop(self.group.remove(&member)),
             RightsChange::Link(link) => self.link = link,
-            RightsChange::SetMounted(is_in) => self.is_unmounted = !is_in,
+            RightsChange::SetInheriting(inherits) => self.is_closed = !inherits,
         }
         self
     }
 
     /// Whether the user may perform the action. Nested folders inherit grants.
     pub fn allow(&self, who: Participant, folder: Folder, action: ShareAction) -> bool {
-        let above = (folder == Folder::Plans && !self.is_unmounted).then_some(Folder::Work);
+        let above = (folder == Folder::Plans && !self.is_closed).then_some(Folder::Work);
         let folders = || [Some(folder), above].into_iter().flatten();
         match who {
             Participant::Visitor => self
@@ -133,7 +133,7 @@ impl Rights {
 #[cfg(test)]
 mod tests {
     use super::Folder::{Photos, Plans, Work};
-    use super::RightsChange::{Join, Link, SetMounted, SetRole};
+    use super::RightsChange::{Join, Link, SetInheriting, SetRole};
     use super::*;
 
     /// Checks a user's permissions (look, read, add, change) in each folder after these changes.
@@ -160,8 +160,8 @@ mod tests {
         check(&both, member, ["lr..", "lr..", "...."]);
         check(&[both[0], both[1], Join(0, true)], member, ["lr..", "lra.", "...."]);
         check(&[both[0], both[1], Join(0, true), Join(0, false)], member, ["lr..", "lr..", "...."]);
-        check(&[both[0], SetMounted(false)], member, ["lr..", "....", "...."]);
-        check(&[both[0], SetMounted(false), SetMounted(true)], member, ["lr..", "lr..", "...."]);
+        check(&[both[0], SetInheriting(false)], member, ["lr..", "....", "...."]);
+        check(&[both[0], SetInheriting(false), SetInheriting(true)], member, ["lr..", "lr..", "...."]);
         check(&[both[0], SetRole(Work, bob, None)], member, ["....", "....", "...."]);
     }
 
@@ -170,7 +170,7 @@ mod tests {
         let link = |folder, role| Link(Some((folder, role)));
         check(&[link(Work, AccessRole::Uploader)], Participant::Visitor, ["..a.", "..a.", "...."]);
         check(
-            &[link(Work, AccessRole::Viewer), SetMounted(false)],
+            &[link(Work, AccessRole::Viewer), SetInheriting(false)],
             Participant::Visitor,
             ["lr..", "....", "...."],
         );
