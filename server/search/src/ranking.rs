@@ -1,6 +1,6 @@
 //! One scale for all matches, so that those of different buckets and nodes can be merged. Pure.
 //!
-//! The figures were tuned on the first two thirds of the relevance benchmark's queries (decision 0065).
+//! The figures were chosen with `bench/relevance/tuning.tsv` (decision 0065).
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;

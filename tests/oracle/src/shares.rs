@@ -23,7 +23,7 @@ use proto::groups::GroupChange;
 use proto::namespace::{Attributes, Expect, NewContent, Op, mount_target};
 use proto::shares::{AccessRole, ChangeAccess};
 use tokio::sync::watch;
-use types::{Error, ErrorKind, GroupName, Login, Path, Principal, Result, TenantId};
+use types::{Error, ErrorKind, GroupName, Login, NamespaceName, Path, Principal, Result, TenantId};
 
 use crate::revokes::DialerFactory;
 use crate::survey::with_retries;
@@ -109,7 +109,10 @@ impl Shares {
         }
         let context = Arc::new(ShareContext { front_end, dialers, folders, stop, state: Default::default() });
         let (cluster, home) = (owner.cluster.clone(), owner.home.clone());
-        let mover = Mover::prepare(context.clone(), cluster, home, Random::seeded(random.u64())).await?;
+        let annex =
+            admin.create_namespace(&NamespaceName::parse("annex")?, Some(format!("user/{login}"))).await?;
+        let mover =
+            Mover::prepare(context.clone(), cluster, (home, annex), Random::seeded(random.u64())).await?;
         Ok(Self { admin, context, random, login, owner, members, mover: Arc::new(mover) })
     }
 

@@ -63,11 +63,12 @@ pub struct Mover {
 }
 
 impl Mover {
-    /// Creates a folder in the owner's home, with a file that has a chunk.
+    /// Creates a folder in the owner's home, with a file that has a chunk. `annex` is the owner's too, but in
+    /// another slot, so that a move to it is a copy and a deletion.
     pub async fn prepare(
         context: Arc<ShareContext>,
         cluster: Arc<Cluster>,
-        home: Arc<Namespace>,
+        (home, annex): (Arc<Namespace>, NamespaceId),
         random: Random,
     ) -> Result<Self> {
         let top = Path::parse("/letters")?;
@@ -81,7 +82,7 @@ impl Mover {
         let session = Session::of(cluster.clone(), home.clone());
         session.put(&Path::parse("/letters/old/c")?, None, bytes).await?;
         let expected = home.describe(&top).await?.and_then(|found| found.contents).unwrap_or_default();
-        let places = [home.id()].into_iter().chain(context.folders.values().copied()).collect();
+        let places = [home.id(), annex].into_iter().chain(context.folders.values().copied()).collect();
         let (home, leg, observations) = ((home.id(), top), Mutex::default(), Mutex::default());
         Ok(Self { context, cluster, random, places, home, expected, hash, leg, observations })
     }
