@@ -250,7 +250,7 @@ fn a_pdfs_comments_and_tilted_words_are_read_and_its_attachments_admitted() {
 fn a_scan_with_a_stamp_still_has_a_scanned_page() {
     let stamp = "(Digitally signed by Ann Lee on 7 March 2024) ' ".repeat(4);
     let page = |size: u32| {
-        let picture = format!("BI /W 512 /H 8 /BPC 1 /CS /G /F /AHx ID {}> EI", "F0".repeat(512));
+        let picture = format!("BI /W 512 /H 64 /BPC 1 /CS /G /F /AHx ID {}> EI", "F0".repeat(4096));
         pdf_of(1, &format!("BT /F 6 Tf 9 TL 5 60 Td {stamp}ET q {size} 0 0 {size} 0 0 cm {picture} Q"))
     };
     assert_eq!(

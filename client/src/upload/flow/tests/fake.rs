@@ -264,6 +264,8 @@ impl Service for FakeServer {
                 let OpenVersion { path, .. } = proto::decode(&request.header)?;
                 proto::encode(&state.open_version(&reader, &path)?)
             }
+            // Sent only if the upload takes long enough.
+            Method::AnnounceChunks => proto::encode(&()),
             other => panic!("{other:?} is not part of a transfer"),
         };
         Ok(Reply { header, body: bytes::Bytes::new() })

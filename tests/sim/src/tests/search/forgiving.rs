@@ -147,7 +147,7 @@ fn ocr_and_conversion_run_once_per_content() {
         put(&ann, "/copy.pdf", "scan 4711").await;
         ann.cluster.share(home, &p("/a")).await.unwrap();
         settle(&admin).await;
-        assert_eq!(find(&ann, "4711").await, ["/a/11.pdf", "/copy.pdf"]);
+        assert_eq!(find(&ann, "4711").await, ["/copy.pdf", "/a/11.pdf"]);
         assert_eq!(ann.cluster.fetch_text_gap(home, letter).await, Ok(None));
 
         let (tile, pdf) = tokio::join!(
