@@ -63,7 +63,9 @@ impl PdfText {
         pages.truncate(PDF_PAGE_COUNT_MAX as usize);
         let gap = is_cut.then_some(TextGap::TooLong);
         let gap = gap.or((!converted.status.success()).then_some(TextGap::Damaged));
-        let (scanned, notes) = (scanned_pages(file, &pages, &last)?, PdfNotes::read(bytes));
+        let scanned = scanned_pages(file, &pages, &last)?;
+        // Their parser loads all pages, however many follow the limit.
+        let notes = if is_cut { PdfNotes::default() } else { PdfNotes::read(bytes) };
         for (number, comment) in &notes.comments {
             pages.get_mut(*number).into_iter().for_each(|page| page.extend(["\n", comment, "\n"]));
         }
