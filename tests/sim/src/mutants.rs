@@ -34,7 +34,8 @@ const SHARING: [Mutant; 5] = [
 
 /// Bugs that random runs are too short or too gentle to expose, each with its scenario test: crate, target
 /// and name.
-const SCENARIOS: [(Mutant, [&str; 4]); 56] = [
+const SCENARIOS: [(Mutant, [&str; 4]); 57] = [
+    (Mutant::DrawnGeneration, ["blockserver", "--lib", "--", "stored_data_is_encrypted_deterministically"]),
     (Mutant::WindowIgnored, ["sim", "--lib", "--", "what_is_purged_comes_back_within_the_window"]),
     (
         Mutant::CutBeforeImport,
