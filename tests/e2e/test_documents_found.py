@@ -63,6 +63,20 @@ def test_a_scan_is_found_and_what_is_unread_is_named(cluster):
     assert ann.query("/search/coverage", path="/scan.png") == {"text_gap": None}
 
 
+def test_a_picture_in_a_document_is_found(cluster, work):
+    cluster.up()
+    ann = new_user(cluster, "ann")
+    with zipfile.ZipFile(work / "a.docx", "w") as document:
+        document.writestr("word/document.xml", "<t>lighthouse</t>")
+        document.write(SAMPLES / "scan.png", "word/media/1.png")
+    expect(ann.put("/a.docx", (work / "a.docx").read_bytes()), 200)
+    # Mail is read in LibreOffice's sandbox, where that is installed.
+    mail = b"Subject: lighthouse\r\nContent-Type: image/png\r\n\r\n" + (SAMPLES / "scan.png").read_bytes()
+    expect(ann.put("/a.eml", mail), 200)
+    assert eventually(lambda: paths(ann.query("/search", q="lighthouse sample")["hits"]) == ["/a.docx", "/a.eml"])
+    assert ann.query("/search/coverage", path="/a.docx") == {"text_gap": None}
+
+
 def test_the_command_explains_partial_matches_and_searches_the_trash(cluster, work):
     cluster.up()
     ann = cluster.user("ann")

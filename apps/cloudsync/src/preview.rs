@@ -44,7 +44,7 @@ async fn extract_file(
     let task = match args.thumbnail {
         Some(side) => Task::Thumbnail(side),
         None if args.preview => Task::Preview,
-        None if args.ocr.is_some() && extract::may_be_scan(&name) => Task::Recognize,
+        None if args.ocr.is_some() && extract::can_have_print(&name) => Task::Recognize,
         None => Task::Text,
     };
     let languages = args.ocr.clone().unwrap_or_default();

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 /// What is missing from a file's text, least serious first. Indexes store the numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum TextGap {
-    /// Attachments or embedded files.
+    /// Pictures, attachments or embedded files.
     Embedded = 1,
     /// Whatever follows a limit.
     TooLong = 2,
@@ -46,7 +46,7 @@ impl TextGap {
 impl fmt::Display for TextGap {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::Embedded => "read in part: some attached or embedded files were left out",
+            Self::Embedded => "read in part: some pictures, attachments or embedded files were left out",
             Self::TooLong => "read in part: the file is too long",
             Self::Damaged => "read in part: the file is damaged",
             Self::ScannedPages => "read in part: some pages have no text layer",

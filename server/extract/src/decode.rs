@@ -4,19 +4,20 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use crate::job::{ExtractError, Extracted, Input, Task};
 use crate::limits::PREVIEW_SIZE_MAX;
-use crate::{formats, ocr, office, picture, text};
+use crate::ocr::Ocr;
+use crate::{formats, office, picture, text};
 
 /// Runs `task` without a sandbox, and blocks. This is what a worker does; call it directly only for trusted files.
 pub fn extract_in_process(task: Task, input: &Input) -> Result<Extracted, ExtractError> {
     formats::ranges(task, &input.name, input.size)?;
     let decode = || match task {
-        Task::Text => text::extract(input).map(Extracted::Text),
+        Task::Text => text::extract(input, None).map(Extracted::Text),
         Task::Thumbnail(side) if formats::has_preview(&input.name) => {
             let pdf = Input::whole("a.pdf", preview(input)?.into());
             picture::thumbnail(&pdf, side).map(Extracted::Thumbnail)
         }
         Task::Thumbnail(side) => picture::thumbnail(input, side).map(Extracted::Thumbnail),
-        Task::Recognize => ocr::recognize(input).map(Extracted::Text),
+        Task::Recognize => text::extract(input, Some(Ocr::new(&input.languages)?)).map(Extracted::Text),
         Task::Preview => preview(input).map(Extracted::Preview),
     };
     // libjpeg reports errors by unwinding, and other decoders panic on some damaged files.

@@ -55,8 +55,12 @@ pub fn needs_probe(name: &str) -> bool {
 }
 
 /// Whether OCR may find text in a file with this name. Nobody photographs a receipt in RAW.
-pub fn may_be_scan(name: &str) -> bool {
-    matches!(FileFormat::of_file(name), FileFormat::Picture | FileFormat::Rendered | FileFormat::Pdf)
+pub fn can_have_print(name: &str) -> bool {
+    is_picture(name) || has_text(name)
+}
+
+pub(crate) fn is_picture(name: &str) -> bool {
+    matches!(FileFormat::of_file(name), FileFormat::Picture | FileFormat::Rendered)
 }
 
 /// Whether a file with this name can be converted to a PDF.
@@ -81,7 +85,9 @@ pub fn ranges(task: Task, name: &str, size: u64) -> Result<Vec<Range<u64>>, Extr
     let tail_size = (size / VIDEO_SIZE_PER_INDEX_BYTE).clamp(VIDEO_TAIL_SIZE_MIN, VIDEO_TAIL_SIZE_MAX);
     match (task, FileFormat::of_file(name)) {
         (Task::Text, _) if !has_text(name) => refuse("text in files of this type is not supported".into()),
-        (Task::Recognize, _) if !may_be_scan(name) => refuse("OCR reads only PDFs and pictures".into()),
+        (Task::Recognize, _) if !can_have_print(name) => {
+            refuse("OCR reads only documents and pictures".into())
+        }
         (Task::Preview, _) if !has_preview(name) => refuse("files of this type have no preview".into()),
         (Task::Thumbnail(_), _) if !has_thumbnail(name) => {
             refuse("files of this type have no thumbnail".into())
@@ -89,7 +95,7 @@ pub fn ranges(task: Task, name: &str, size: u64) -> Result<Vec<Range<u64>>, Extr
         _ if size == 0 => refuse("the file is empty".into()),
         (_, FileFormat::Plain | FileFormat::Table | FileFormat::Markdown) => head(TEXT_SIZE_MAX as u64),
         _ if needs_probe(name) => head(TEXT_SIZE_MAX as u64),
-        (Task::Text, FileFormat::Html | FileFormat::Rtf) => head(MARKUP_SIZE_MAX),
+        (Task::Text | Task::Recognize, FileFormat::Html | FileFormat::Rtf) => head(MARKUP_SIZE_MAX),
         (_, FileFormat::Video) if size > VIDEO_HEAD_SIZE + tail_size => {
             Ok(vec![0..VIDEO_HEAD_SIZE, size - tail_size..size])
         }

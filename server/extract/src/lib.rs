@@ -22,7 +22,7 @@ mod worker;
 
 pub use confinement::{can_confine_files, landlock_abi};
 pub use decode::extract_in_process;
-pub use formats::{has_preview, has_text, has_thumbnail, is_slow, may_be_scan, needs_probe, ranges};
+pub use formats::{can_have_print, has_preview, has_text, has_thumbnail, is_slow, needs_probe, ranges};
 pub use job::{ExtractError, Extracted, Extractor, FileText, Input, Taken, Task, Thumbnail};
 pub use limits::{OCR_LANGUAGES_DEFAULT, PREAMBLE_SIZE_MAX};
 pub use picture::date_in_name;

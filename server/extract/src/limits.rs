@@ -33,6 +33,8 @@ pub const RTF_DEPTH_MAX: usize = 1024;
 pub const PDF_PAGE_COUNT_MAX: u32 = 2000;
 /// Number of bytes sampled to detect a text's encoding, starting at the first non-ASCII byte.
 pub const ENCODING_SAMPLE_SIZE: usize = 64 << 10;
+/// How far into a picture its size is looked for. In a JPEG it follows up to 64 KiB of EXIF data.
+pub const PICTURE_HEADER_SIZE_MAX: u64 = 80 << 10;
 /// How far into a file a signature may be, where a format allows a preamble.
 pub const PREAMBLE_SIZE_MAX: usize = 4096;
 
@@ -46,12 +48,14 @@ pub const SCAN_AREA_MIN: f64 = 70.0;
 pub const SCAN_SIDE_MIN: u32 = 500;
 /// The languages that OCR expects unless it is told others.
 pub const OCR_LANGUAGES_DEFAULT: &str = "eng";
-/// Maximum number of pages of one file that OCR reads, in about ten minutes.
+/// Maximum number of pages and pictures of one file that OCR reads, in about ten minutes.
 pub const OCR_PAGE_COUNT_MAX: usize = 200;
 /// The longest side of a page for OCR: A4 at 300 dpi.
 pub const OCR_SIDE: u32 = 3508;
 /// Smaller pictures are icons, which OCR skips.
-pub const OCR_SIDE_MIN: u32 = 300;
+pub const OCR_SIDE_MIN: u32 = 129;
+/// Thinner pictures are rules and borders.
+pub const OCR_THICKNESS_MIN: u32 = 12;
 /// Tesseract's confidence, out of 100, at which a word counts as read.
 pub const OCR_CONFIDENCE_MIN: f32 = 60.0;
 /// OCR skips a photo in which less than this looks like paper.

@@ -1,66 +1,57 @@
 //! Reads scans and photographed documents with Tesseract.
 
-use env::converter::INPUT_PATH;
+use env::converter::{INPUT_PATH, MemoryFile};
 use image::{DynamicImage, GrayImage, RgbaImage};
-use types::TextGap;
 
-use crate::job::{ExtractError, FileText, Input};
+use crate::job::ExtractError;
 use crate::limits::{
-    DECODED_SIZE_MAX, OCR_CONFIDENCE_MIN, OCR_PAGE_COUNT_MAX, OCR_SIDE, OCR_SIDE_MIN, PAPER_PERCENT_MIN,
-    TEXT_SIZE_MAX,
+    DECODED_SIZE_MAX, OCR_CONFIDENCE_MIN, OCR_PAGE_COUNT_MAX, OCR_SIDE, OCR_SIDE_MIN, OCR_THICKNESS_MIN,
+    PAPER_PERCENT_MIN, TEXT_SIZE_MAX,
 };
-use crate::text::pdf::PdfText;
-use crate::text::sink::Sink;
 use crate::tools::{self, PDFTOPPM, TESSERACT};
-use crate::{formats, picture};
 
-/// All text of a PDF or picture: its text layer, and what is recognized on the pages that have none.
-pub(crate) fn recognize(input: &Input) -> Result<FileText, ExtractError> {
-    TESSERACT.find()?;
-    let (bytes, mut sink) = (input.head(), Sink::default());
-    if formats::is_pdf(&input.name, &bytes) {
-        read_pdf(&bytes, &input.languages, &mut sink)?;
-        return Ok(sink.finish());
-    }
-    for (number, page) in picture::pages(input, &bytes, OCR_SIDE).enumerate() {
-        match page {
-            _ if number == OCR_PAGE_COUNT_MAX => {
-                sink.note(Some(TextGap::TooLong));
-                break;
-            }
-            Ok(page) if may_have_print(&page) => {
-                sink.push(&read_page(&as_pgm(&on_white(page)), &input.languages)?)
-            }
-            Ok(_) => {}
-            Err(error) if number == 0 => return Err(error),
-            Err(_) => sink.note(Some(TextGap::Damaged)),
-        }
-    }
-    Ok(sink.finish())
+/// Reads the pages and pictures of one file, including those of the files inside it.
+pub(crate) struct Ocr {
+    languages: String,
+    page_count: usize,
+    /// It fails the whole file, which is then read again once the language is installed.
+    pub missing_language: Option<ExtractError>,
 }
 
-fn read_pdf(bytes: &[u8], languages: &str, sink: &mut Sink) -> Result<(), ExtractError> {
-    let file = &tools::in_memory(bytes)?;
-    let PdfText { mut pages, scanned, gap } = PdfText::read(bytes, file)?;
-    let is_cut = scanned.len() > OCR_PAGE_COUNT_MAX;
-    sink.note(gap.max(is_cut.then_some(TextGap::TooLong)));
-    for index in scanned.into_iter().take(OCR_PAGE_COUNT_MAX) {
+impl Ocr {
+    pub fn new(languages: &str) -> Result<Self, ExtractError> {
+        TESSERACT.find()?;
+        Ok(Self { languages: languages.to_owned(), page_count: 0, missing_language: None })
+    }
+
+    pub fn can_read_more(&self) -> bool {
+        self.page_count < OCR_PAGE_COUNT_MAX && self.missing_language.is_none()
+    }
+
+    pub fn read_picture(&mut self, picture: RgbaImage) -> Result<String, ExtractError> {
+        self.page_count += 1;
+        if may_have_print(&picture) { self.read(&as_pgm(&on_white(picture))) } else { Ok(String::new()) }
+    }
+
+    pub fn read_pdf_page(&mut self, file: &MemoryFile, index: usize) -> Result<String, ExtractError> {
+        self.page_count += 1;
         let (page, side) = ((index + 1).to_string(), OCR_SIDE.to_string());
         let args = ["-f", &page, "-l", &page, "-gray", "-cropbox", "-scale-to", &side, INPUT_PATH];
-        let text =
-            PDFTOPPM.run(&args, file, DECODED_SIZE_MAX).and_then(|page| read_page(&page.output, languages));
-        match text {
-            Ok(text) => pages[index].push_str(&text),
-            Err(missing @ ExtractError::MissingTool(_)) => return Err(missing),
-            Err(_) => sink.note(Some(TextGap::ScannedPages)),
+        self.read(&PDFTOPPM.run(&args, file, DECODED_SIZE_MAX)?.output)
+    }
+
+    fn read(&mut self, picture: &[u8]) -> Result<String, ExtractError> {
+        let text = read_page(picture, &self.languages);
+        if let Err(missing @ ExtractError::MissingTool(_)) = &text {
+            self.missing_language = Some(missing.clone());
         }
+        text
     }
-    for page in pages {
-        sink.push(&page);
-        sink.end_line();
-    }
-    sink.note((sink.size() == 0 && !is_cut).then_some(TextGap::NoTextLayer));
-    Ok(())
+}
+
+/// Whether a picture of this size is more than an icon or a rule.
+pub(crate) fn has_room_for_words(width: u32, height: u32) -> bool {
+    width.max(height) >= OCR_SIDE_MIN && width.min(height) >= OCR_THICKNESS_MIN
 }
 
 /// Finding a page's orientation takes as long as reading it, so that is tried only if the words make no sense.
@@ -132,7 +123,7 @@ fn may_have_print(picture: &RgbaImage) -> bool {
         let (lightest, darkest) = (r.max(g).max(b), r.min(g).min(b));
         pair[0] == pair[1] || (lightest >= 110 && lightest - darkest <= lightest / 4)
     };
-    picture.width().max(picture.height()) >= OCR_SIDE_MIN
+    has_room_for_words(picture.width(), picture.height())
         && sample.iter().filter(is_paper).count() * 100 >= sample.len() * PAPER_PERCENT_MIN
 }
 

@@ -33,9 +33,8 @@ static SCRATCH: OnceLock<PathBuf> = OnceLock::new();
 pub(crate) fn is_needed(task: Task, input: &Input) -> bool {
     let is_needed = match (task, FileFormat::of_file(&input.name)) {
         (Task::Preview | Task::Thumbnail(_), _) => formats::has_preview(&input.name),
-        (Task::Text, FileFormat::Mail) => true,
-        (Task::Text, _) => input.head().starts_with(COMPOUND_FILE),
-        (Task::Recognize, _) => false,
+        (Task::Text | Task::Recognize, FileFormat::Mail) => true,
+        (Task::Text | Task::Recognize, _) => input.head().starts_with(COMPOUND_FILE),
     };
     is_needed && LIBREOFFICE.find().is_ok()
 }

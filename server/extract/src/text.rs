@@ -7,10 +7,11 @@ mod legacy;
 mod mail;
 mod markdown;
 mod package;
-pub(crate) mod pdf;
+mod pdf;
+mod pictures;
 mod rtf;
 mod sheet;
-pub(crate) mod sink;
+mod sink;
 mod xml;
 
 use types::{FileFormat, FileType, TextGap};
@@ -18,14 +19,23 @@ use types::{FileFormat, FileType, TextGap};
 use crate::formats::{self, COMPOUND_FILE};
 use crate::job::{ExtractError, FileText, Input};
 use crate::limits::{INLINE_TEXT_SIZE_MAX, NESTING_DEPTH_MAX};
+use crate::ocr::Ocr;
 pub use charset::is_text;
 use sink::Sink;
 
 const RTF: &[u8] = b"{\\rtf";
 
-pub(crate) fn extract(input: &Input) -> Result<FileText, ExtractError> {
+pub(crate) fn extract(input: &Input, ocr: Option<Ocr>) -> Result<FileText, ExtractError> {
     let (bytes, mut sink) = (input.head(), Sink::default());
-    read(&input.name, &bytes, &mut sink)?;
+    sink.ocr = ocr;
+    if formats::is_picture(&input.name) && sink.ocr.is_some() && !formats::is_pdf(&input.name, &bytes) {
+        pictures::read(input, &mut sink)?;
+    } else {
+        read(&input.name, &bytes, &mut sink)?;
+    }
+    if let Some(missing) = sink.ocr.take().and_then(|ocr| ocr.missing_language) {
+        return Err(missing);
+    }
     sink.note(((bytes.len() as u64) < input.size).then_some(TextGap::TooLong));
     Ok(sink.finish())
 }

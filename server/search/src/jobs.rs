@@ -249,13 +249,13 @@ impl Jobs {
             }
         }
         findings.date = DateColumn::new(taken.or_else(|| extract::date_in_name(name)));
-        let has_scans = match findings.text.gap {
-            Some(gap) => matches!(gap, TextGap::NoTextLayer | TextGap::ScannedPages),
+        let may_have_print = match findings.text.gap {
+            Some(gap) => matches!(gap, TextGap::NoTextLayer | TextGap::ScannedPages | TextGap::Embedded),
             None => !extract::has_text(name) && findings.failure.is_none(),
         };
         if with_ocr {
             findings.ocr = OcrColumn::done(&self.deriver.cache.ocr_languages);
-        } else if has_scans && extract::may_be_scan(name) {
+        } else if may_have_print && extract::can_have_print(name) {
             findings.ocr = OcrColumn::PENDING;
         }
         Ok(findings)

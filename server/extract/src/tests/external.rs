@@ -4,6 +4,7 @@ use env::converter::{self, INPUT_PATH, MemoryFile};
 
 use types::TextGap;
 
+use super::texts::zipped;
 use super::*;
 use crate::limits::{PDF_PAGE_COUNT_MAX, VIDEO_HEAD_SIZE, VIDEO_TAIL_SIZE_MIN};
 
@@ -255,6 +256,70 @@ fn a_scan_with_a_stamp_still_has_a_scanned_page() {
     };
     assert_eq!(
         [576, 100].map(|size| read(Task::Text, "a.pdf", page(size + 72)).gap),
-        [Some(TextGap::ScannedPages), None]
+        [Some(TextGap::ScannedPages), Some(TextGap::Embedded)]
     );
+}
+
+const SCAN: &[u8] = include_bytes!("../../samples/scan.png");
+
+fn hex(bytes: &[u8]) -> String {
+    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+/// Documents that say "Hello" and contain this picture.
+fn illustrated(png: &[u8]) -> Vec<(&'static str, Vec<u8>)> {
+    let word = zipped(&[("word/document.xml", b"<t>Hello</t>"), ("word/media/1.png", png)]);
+    let mail = |kind: &str, body: &[u8]| [format!("Content-Type: {kind}\r\n\r\n").as_bytes(), body].concat();
+    let input = MemoryFile::new(png.len() as u64, &[(0, png.to_vec().into())]).unwrap();
+    let base64 =
+        converter::run(&converter::find("base64").unwrap(), (&[INPUT_PATH], &[]), &input, 1 << 20).unwrap();
+    let rtf = format!(
+        r"{{\rtf1 Hel{{\*\shppict{{\pict{{\*\blipuid 0a}}\pngblip {}}}}}{{\nonshppict{{\pict 00}}}}lo}}",
+        hex(png)
+    );
+    vec![
+        ("a.eml", mail("application/zip; name=a.docx", &word)),
+        ("b.eml", mail("image/png\r\nSubject: Hello", png)),
+        ("a.docx", word),
+        (
+            "a.odt",
+            zipped(&[
+                ("content.xml", b"<p>Hello</p>"),
+                ("Pictures/1.png", png),
+                ("Thumbnails/thumbnail.png", SCAN),
+            ]),
+        ),
+        ("a.epub", zipped(&[("META-INF/container.xml", b""), ("a.html", b"Hello"), ("images/1.PNG", png)])),
+        ("a.html", [b"Hello<img src='data:image/png;base64,", &base64.output[..], b"'>"].concat()),
+        ("a.rtf", rtf.into()),
+    ]
+}
+
+#[test]
+fn pictures_in_documents_are_admitted_until_ocr_has_read_them() {
+    let grey = image::load_from_memory(SCAN).unwrap().into_luma8();
+    let (width, height) = grey.dimensions();
+    let picture = format!("BI /W {width} /H {height} /BPC 8 /CS /G /F /AHx ID {}> EI", hex(&grey));
+    let words = "(and this line is a part of the text layer) ' ".repeat(3);
+    let page = format!(
+        "BT /F 4 Tf 6 TL 5 90 Td (Hello) Tj {words}ET q 60 0 0 {} 5 20 cm {picture} Q",
+        60 * height / width
+    );
+    for (name, file) in illustrated(SCAN).into_iter().chain([("a.pdf", pdf_of(1, &page).into())]) {
+        assert_eq!(read(Task::Text, name, &file).gap, Some(TextGap::Embedded), "{name}");
+        let FileText { text, gap } = read(Task::Recognize, name, &file);
+        let counts = ["hello", "sample"].map(|word| text.to_lowercase().matches(word).count());
+        assert_eq!((counts, gap), ([1, 1], None), "{name}: {text}");
+    }
+}
+
+#[test]
+fn an_icon_is_no_gap_and_a_broken_picture_costs_no_text() {
+    for (name, file) in illustrated(&encoded(&flag(64, 64), image::ImageFormat::Png)) {
+        assert_eq!(read(Task::Text, name, file).gap, None, "{name}");
+    }
+    for (name, file) in illustrated(b"\xFF\xD8\xFF\xE0 broken") {
+        let FileText { text, gap } = read(Task::Recognize, name, file);
+        assert!(text.contains("Hello") && gap == Some(TextGap::Embedded), "{name}: {text}");
+    }
 }

@@ -7,7 +7,7 @@ use types::TextGap;
 use super::*;
 use crate::limits::{INFLATED_SIZE_MAX, TEXT_SIZE_MAX};
 
-fn zipped(parts: &[(&str, &[u8])]) -> Vec<u8> {
+pub(super) fn zipped(parts: &[(&str, &[u8])]) -> Vec<u8> {
     let mut zip = zip::ZipWriter::new(Cursor::new(Vec::new()));
     for (name, content) in parts {
         zip.start_file(*name, zip::write::SimpleFileOptions::default().compression_level(Some(1))).unwrap();
@@ -104,7 +104,14 @@ fn markdown_loses_its_markup_but_no_word() {
 
 #[test]
 fn annotations_do_not_run_into_the_words_beside_them() {
-    assert_eq!(text("a.html", "<ruby>漢<rp>(</rp><rt>かん</rt><rp>)</rp>字<rt>じ</ruby>です"), "漢字です");
+    assert_eq!(
+        text("a.html", "<ruby>漢<rp>(</rp><rt>かん</rt><rp>)</rp>字<rt>じ</ruby>です"),
+        "漢字です\nかんじ"
+    );
+    let ruby = "<p><ruby><rt><t>かん</t></rt><rubyBase><t>漢</t></rubyBase></ruby><t>字</t></p>";
+    assert_eq!(text("a.docx", zipped(&[("word/document.xml", ruby.as_bytes())])), "漢字\nかん");
+    let ruby = "<p><ruby><ruby-base>漢</ruby-base><ruby-text>かん</ruby-text></ruby>字</p>";
+    assert_eq!(text("a.odt", zipped(&[("content.xml", ruby.as_bytes())])), "漢字\nかん");
     let comment = b"<p>budget<annotation><creator>Ann</creator><date>2024</date><p>why</p></annotation></p>";
     assert_eq!(text("a.odt", zipped(&[("content.xml", comment)])), "budget\nAnn 2024\nwhy");
     assert_eq!(text("a.rtf", r"{\rtf1 body{\*\footnote note}more}"), "body\nnote\nmore");

@@ -3,8 +3,8 @@
 use encoding_rs::{Encoding, UTF_8};
 use html5gum::{DefaultEmitter, State, Token, Tokenizer};
 
-use super::charset;
 use super::sink::Sink;
+use super::{charset, pictures};
 use crate::formats::{position, preamble};
 use crate::job::ExtractError;
 use crate::limits::NESTING_DEPTH_MAX;
@@ -20,15 +20,17 @@ pub(super) fn read(bytes: &[u8], sink: &mut Sink) -> Result<(), ExtractError> {
 
 pub(super) fn read_decoded(html: &str, sink: &mut Sink) {
     let mut tokens = Tokenizer::new_with_emitter(html, DefaultEmitter::default());
-    let mut is_hidden = false;
+    let (mut is_hidden, mut is_furigana) = (false, false);
     while let Some(Ok(token)) = tokens.next()
         && !sink.is_full()
     {
         let name = match token {
             Token::StartTag(tag) => {
                 let is_code = !tag.self_closing && matches!(&tag.name[..], b"script" | b"style");
-                // Furigana would split the word that they annotate.
-                is_hidden = is_code || matches!(&tag.name[..], b"rt" | b"rp");
+                (is_hidden, is_furigana) = (is_code || &tag.name[..] == b"rp", &tag.name[..] == b"rt");
+                if let Some(url) = tag.attributes.get(&b"src"[..]) {
+                    pictures::read_data_url(url, sink);
+                }
                 if is_code {
                     tokens.set_state(State::ScriptData);
                 }
@@ -42,8 +44,12 @@ pub(super) fn read_decoded(html: &str, sink: &mut Sink) {
                 tag.name
             }
             Token::EndTag(tag) => {
-                is_hidden = false;
+                (is_hidden, is_furigana) = (false, false);
                 tag.name
+            }
+            Token::String(text) if is_furigana => {
+                sink.push_aside(&String::from_utf8_lossy(&text));
+                continue;
             }
             Token::String(text) if !is_hidden => {
                 for (index, word) in String::from_utf8_lossy(&text).split(char::is_whitespace).enumerate() {

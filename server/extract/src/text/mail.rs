@@ -6,7 +6,8 @@ use mail_parser::{Message, MessageParser, MessagePart, MimeHeaders, PartType};
 use types::TextGap;
 
 use super::sink::{ReadInner, Sink};
-use super::{charset, html};
+use super::{charset, html, pictures};
+use crate::formats;
 use crate::job::ExtractError;
 use crate::limits::MAIL_DEPTH_MAX;
 
@@ -34,12 +35,16 @@ fn read_message(message: &Message<'_>, depth: usize, sink: &mut Sink, inner: Rea
     let alternatives = message.html_body.iter().filter(|id| !message.text_body.contains(id));
     let alternatives =
         alternatives.filter_map(|id| message.part(*id)).filter(|part| adds_words(message, part));
-    for part in message.text_bodies().chain(alternatives).chain(message.attachments()) {
+    // An inline picture is listed both as a body and as an attachment.
+    let bodies = message.text_bodies().chain(alternatives).filter(|part| part.is_text());
+    for part in bodies.chain(message.attachments()) {
         let name = part.attachment_name().unwrap_or_default();
         sink.push(name);
         sink.end_line();
+        let is_picture =
+            formats::is_picture(name) || part.content_type().is_some_and(|kind| kind.ctype() == "image");
         let is_media = part.content_type().is_some_and(|kind| {
-            matches!(kind.ctype(), "image" | "audio" | "video")
+            matches!(kind.ctype(), "audio" | "video")
                 || kind.subtype().is_some_and(|subtype| subtype.ends_with("signature"))
         });
         match &part.body {
@@ -50,6 +55,9 @@ fn read_message(message: &Message<'_>, depth: usize, sink: &mut Sink, inner: Rea
                 read_message(forwarded, depth + 1, sink, inner)
             }
             PartType::Message(_) => sink.note(Some(TextGap::Embedded)),
+            PartType::Binary(bytes) | PartType::InlineBinary(bytes) if is_picture => {
+                pictures::read_inner(bytes, sink)
+            }
             PartType::Binary(bytes) | PartType::InlineBinary(bytes) if !is_media => inner(name, bytes, sink),
             _ => {}
         }
@@ -64,5 +72,5 @@ fn adds_words(message: &Message<'_>, alternative: &MessagePart<'_>) -> bool {
     let known = BTreeSet::from_iter(plain.flat_map(|text| text.split(is_separator)).chain([""]));
     let mut shown = Sink::default();
     html::read_decoded(alternative.text_contents().unwrap_or_default(), &mut shown);
-    shown.finish().text.split(is_separator).any(|word| !known.contains(word))
+    shown.gap.is_some() || shown.finish().text.split(is_separator).any(|word| !known.contains(word))
 }

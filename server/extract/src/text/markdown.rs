@@ -2,8 +2,8 @@
 
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 
-use super::html;
 use super::sink::Sink;
+use super::{html, pictures};
 
 pub(super) fn read(markdown: &str, sink: &mut Sink) {
     let options = Options::ENABLE_TABLES | Options::ENABLE_STRIKETHROUGH | Options::ENABLE_TASKLISTS;
@@ -19,6 +19,10 @@ pub(super) fn read(markdown: &str, sink: &mut Sink) {
             Event::InlineHtml(tag) => sink.push(&tag),
             Event::Start(Tag::Emphasis | Tag::Strong | Tag::Strikethrough | Tag::Link { .. })
             | Event::End(TagEnd::Emphasis | TagEnd::Strong | TagEnd::Strikethrough | TagEnd::Link) => {}
+            Event::Start(Tag::Image { dest_url, .. }) => {
+                pictures::read_data_url(dest_url.as_bytes(), sink);
+                sink.end_line();
+            }
             Event::SoftBreak | Event::Start(Tag::TableCell) | Event::End(TagEnd::TableCell) => {
                 sink.end_word()
             }

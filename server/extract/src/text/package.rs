@@ -1,6 +1,6 @@
 //! Documents that are zip archives: Word, Excel, PowerPoint, OpenDocument and EPUB.
 //!
-//! Only the parts that hold text are inflated. Embedded files are not opened, except those that stand for a Word
+//! Only text and pictures are inflated. Embedded files are not opened, except those that stand for a Word
 //! document's own text.
 
 use std::io::{BufReader, Cursor, Read};
@@ -10,10 +10,10 @@ use zip::ZipArchive;
 
 use super::sink::{ReadInner, Sink};
 use super::xml::{self, Dialect, OFFICE_OPEN, OPEN_DOCUMENT, SHEET_MARGINS, SLIDE_TEMPLATE};
-use super::{html, sheet};
-use crate::formats::contains;
+use super::{html, pictures, sheet};
+use crate::formats::{contains, is_picture};
 use crate::job::ExtractError;
-use crate::limits::{INFLATED_SIZE_MAX, MARKUP_SIZE_MAX};
+use crate::limits::{INFLATED_SIZE_MAX, MARKUP_SIZE_MAX, PICTURE_HEADER_SIZE_MAX};
 
 /// Name prefixes of the parts that hold text, in reading order.
 const OFFICE_PARTS: &str = "word/document ppt/slides/ ppt/notesSlides/ word/footnotes word/endnotes word/header \
@@ -49,12 +49,14 @@ pub(super) fn read(bytes: &[u8], sink: &mut Sink, inner: ReadInner) -> Result<()
     } else {
         package.read_office_parts(sink).and(package.read_inserted(sink, inner))
     };
+    let (pictures, is_cut) = (package.pictures(), package.budget == 0);
+    package.read_pictures(&pictures, sink);
     // Text extracted before the damage is still worth indexing.
     match (read, sink.size() > size) {
-        (_, true) if package.budget == 0 => sink.note(Some(TextGap::TooLong)),
+        (_, true) if is_cut => sink.note(Some(TextGap::TooLong)),
         (read, true) => sink.note(read.is_err().then_some(TextGap::Damaged)),
-        (_, false) if package.budget == 0 => return Err(too_large()),
-        (Ok(()), false) => sink.note(package.has_pictures().then_some(TextGap::NoTextLayer)),
+        (_, false) if is_cut => return Err(too_large()),
+        (Ok(()), false) => sink.note((!pictures.is_empty()).then_some(TextGap::NoTextLayer)),
         (Err(error), false) => return Err(error),
     }
     sink.note(package.has_embedded_files().then_some(TextGap::Embedded));
@@ -79,8 +81,24 @@ impl Package<'_> {
         parts
     }
 
-    fn has_pictures(&self) -> bool {
-        self.names.iter().any(|name| name.contains("/media/") || name.starts_with("Pictures/"))
+    /// The document's own thumbnail is not among them.
+    fn pictures(&self) -> Vec<String> {
+        let mut pictures = self.named(|name| {
+            let name = name.to_ascii_lowercase();
+            let is_drawing = [".emf", ".wmf", ".emz", ".wmz", ".svm"].iter().any(|end| name.ends_with(end));
+            (is_picture(&name) || is_drawing)
+                && !["docprops/", "thumbnails/", "__macosx/"].iter().any(|start| name.starts_with(start))
+        });
+        pictures.sort_by_cached_key(|name| (name.len(), name.clone()));
+        pictures
+    }
+
+    fn read_pictures(&mut self, names: &[String], sink: &mut Sink) {
+        let size_max = if sink.ocr.is_some() { INFLATED_SIZE_MAX } else { PICTURE_HEADER_SIZE_MAX };
+        for name in names {
+            pictures::read_inner(&self.inflate_start(name, size_max).unwrap_or_default(), sink);
+            sink.end_line();
+        }
     }
 
     /// A chart's embedded workbook only repeats its values.
@@ -164,9 +182,13 @@ impl Package<'_> {
     }
 
     fn inflate(&mut self, name: &str) -> Result<Vec<u8>, ExtractError> {
+        self.inflate_start(name, MARKUP_SIZE_MAX)
+    }
+
+    fn inflate_start(&mut self, name: &str, size_max: u64) -> Result<Vec<u8>, ExtractError> {
         let mut bytes = Vec::new();
         let part = self.archive.by_name(name).map_err(damaged)?;
-        let read = part.take(self.budget.min(MARKUP_SIZE_MAX)).read_to_end(&mut bytes);
+        let read = part.take(self.budget.min(size_max)).read_to_end(&mut bytes);
         self.budget -= bytes.len() as u64;
         read.map(|_| bytes).map_err(damaged)
     }

@@ -13,32 +13,53 @@ use crate::limits::{
     PDF_PAGE_COUNT_MAX, SCAN_AREA_MIN, SCAN_LETTER_COUNT_MAX, SCAN_SIDE_MIN, STAMP_LETTER_COUNT_MAX,
     TEXT_SIZE_MAX,
 };
+use crate::ocr::has_room_for_words;
 use crate::tools::{self, PDFIMAGES, PDFTOTEXT};
 use notes::PdfNotes;
 
-pub(crate) struct PdfText {
-    pub pages: Vec<String>,
-    /// The pages that are pictures, counted from 0.
-    pub scanned: BTreeSet<usize>,
+struct PdfText {
+    pages: Vec<String>,
+    /// The pages that need OCR, counted from 0, and what is missing without it.
+    pictured: BTreeMap<usize, TextGap>,
     /// What else is missing.
-    pub gap: Option<TextGap>,
+    gap: Option<TextGap>,
 }
 
 pub(super) fn read(bytes: &[u8], sink: &mut Sink) -> Result<(), ExtractError> {
-    let text = PdfText::read(bytes, &tools::in_memory(bytes)?)?;
-    for page in &text.pages {
+    let file = tools::in_memory(bytes)?;
+    let PdfText { mut pages, pictured, gap } = PdfText::read(bytes, &file)?;
+    sink.note(gap);
+    let mut pictured = Vec::from_iter(pictured);
+    // If the limit is reached, illustrations are missed rather than scans.
+    pictured.sort_by_key(|(_, gap)| std::cmp::Reverse(*gap));
+    for (index, gap) in pictured {
+        match sink.ocr_or_note(gap).map(|ocr| ocr.read_pdf_page(&file, index)) {
+            Some(Ok(recognized)) => add_new_lines(&mut pages[index], &recognized),
+            Some(Err(_)) => sink.note(Some(gap)),
+            None => break,
+        }
+    }
+    let is_blank = !pages.is_empty() && pages.iter().all(|page| page.trim().is_empty());
+    sink.note((is_blank && sink.gap != Some(TextGap::TooLong)).then_some(TextGap::NoTextLayer));
+    for page in &pages {
         sink.push(page);
         sink.end_line();
     }
-    let is_scan = text.pages.iter().all(|page| page.trim().is_empty());
-    let scanned = if is_scan { TextGap::NoTextLayer } else { TextGap::ScannedPages };
-    sink.note(text.gap.max((!text.scanned.is_empty()).then_some(scanned)));
     Ok(())
+}
+
+/// OCR also sees the text layer, which must not count twice.
+fn add_new_lines(page: &mut String, recognized: &str) {
+    let is_separator = |c: char| !c.is_alphanumeric();
+    let known = BTreeSet::from_iter(page.split(is_separator).chain([""]));
+    let is_new = |line: &&str| line.split(is_separator).any(|word| !known.contains(word));
+    let new = String::from_iter(recognized.split_inclusive('\n').filter(is_new));
+    page.push_str(&new);
 }
 
 impl PdfText {
     /// `file` has the same `bytes`.
-    pub(crate) fn read(bytes: &[u8], file: &MemoryFile) -> Result<Self, ExtractError> {
+    fn read(bytes: &[u8], file: &MemoryFile) -> Result<Self, ExtractError> {
         // One page more shows whether the limit was reached.
         let last = (PDF_PAGE_COUNT_MAX + 1).to_string();
         let run = |mode: &[&str]| {
@@ -63,39 +84,47 @@ impl PdfText {
         pages.truncate(PDF_PAGE_COUNT_MAX as usize);
         let gap = is_cut.then_some(TextGap::TooLong);
         let gap = gap.or((!converted.status.success()).then_some(TextGap::Damaged));
-        let scanned = scanned_pages(file, &pages, &last)?;
+        let pictured = pictured_pages(file, &pages, &last)?;
         // Their parser loads all pages, however many follow the limit.
         let notes = if is_cut { PdfNotes::default() } else { PdfNotes::read(bytes) };
         for (number, comment) in &notes.comments {
             pages.get_mut(*number).into_iter().for_each(|page| page.extend(["\n", comment, "\n"]));
         }
-        Ok(Self { pages, scanned, gap: gap.or(notes.has_attachments.then_some(TextGap::Embedded)) })
+        Ok(Self { pages, pictured, gap: gap.or(notes.has_attachments.then_some(TextGap::Embedded)) })
     }
 }
 
-/// Pages with a large picture and little text; all pages if none has text, since letters may be drawings.
-fn scanned_pages(file: &MemoryFile, pages: &[String], last: &str) -> Result<BTreeSet<usize>, ExtractError> {
+/// A page with a large picture and little text is a scan. So are all if none has text, since letters may be drawings.
+fn pictured_pages(
+    file: &MemoryFile,
+    pages: &[String],
+    last: &str,
+) -> Result<BTreeMap<usize, TextGap>, ExtractError> {
     let letters = |page: &String| page.chars().filter(|c| c.is_alphanumeric()).count();
     if pages.iter().all(|page| letters(page) == 0) {
-        return Ok((0..pages.len()).collect());
-    }
-    if pages.iter().all(|page| letters(page) > STAMP_LETTER_COUNT_MAX) {
-        return Ok(BTreeSet::new());
+        return Ok((0..pages.len()).map(|index| (index, TextGap::ScannedPages)).collect());
     }
     let list = PDFIMAGES.run(&["-list", "-l", last, INPUT_PATH], file, TEXT_SIZE_MAX as u64)?.output;
+    let (letter_counts, mut seen) = (Vec::from_iter(pages.iter().map(letters)), BTreeSet::new());
     let page_of = |line: &str| {
         let numbers = Vec::from_iter(line.split_whitespace().map(|field| field.parse::<u32>().ok()));
-        let [page, _, _, width, height, .., across, down, _, _] = numbers[..] else { return None };
+        let [page, _, _, width, height, .., object, _, across, down, _, _] = numbers[..] else { return None };
         let (index, width, height) = ((page? as usize).checked_sub(1)?, width?, height?);
         let inches = |pixels: u32, resolution: Option<u32>| {
             f64::from(pixels) / f64::from(resolution.unwrap_or(u32::MAX))
         };
         let fills_page = inches(width, across) * inches(height, down) >= SCAN_AREA_MIN;
         let letter_count_max = if fills_page { STAMP_LETTER_COUNT_MAX } else { SCAN_LETTER_COUNT_MAX };
-        (width.max(height) >= SCAN_SIDE_MIN && letters(pages.get(index)?) <= letter_count_max)
-            .then_some(index)
+        if *letter_counts.get(index)? <= letter_count_max && width.max(height) >= SCAN_SIDE_MIN {
+            return Some((index, TextGap::ScannedPages));
+        }
+        // A logo is read on its first page only. A full page under much text is a scan that was read when it was made.
+        let is_new = object.is_none_or(|object| seen.insert(object));
+        (is_new && !fills_page && has_room_for_words(width, height)).then_some((index, TextGap::Embedded))
     };
-    Ok(String::from_utf8_lossy(&list).lines().filter_map(page_of).collect())
+    // In ascending order, so that each page keeps its most serious gap.
+    let sorted = BTreeSet::from_iter(String::from_utf8_lossy(&list).lines().filter_map(page_of));
+    Ok(sorted.into_iter().collect())
 }
 
 /// Restores the hyphens at line ends that do not stand between syllables. Only the raw text still has them.

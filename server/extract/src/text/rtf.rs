@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use encoding_rs::{Encoding, WINDOWS_1252};
 use types::TextGap;
 
+use super::pictures;
 use super::sink::Sink;
 use crate::job::ExtractError;
 use crate::limits::RTF_DEPTH_MAX;
 
 /// Groups without visible text. The others start with `\*`.
-const HIDDEN: &str =
-    "fonttbl colortbl stylesheet info pict objdata fldinst listtable revtbl deleted sp shprslt";
+const HIDDEN: &str = "fonttbl colortbl stylesheet info objdata fldinst listtable revtbl deleted sp";
 /// Optional groups that do have visible text: footnotes, comments and text boxes.
 const SHOWN: [&[u8]; 3] = [b"\\footnote", b"\\annotation", b"\\shpinst"];
 
@@ -21,6 +21,10 @@ struct Group {
     is_hidden: bool,
     /// The group is a footnote, a comment or a text box, which ends with it.
     is_note: bool,
+    /// The group's own text is a picture in hexadecimal.
+    is_picture: bool,
+    /// It repeats a picture for older programs.
+    is_fallback: bool,
     font: i32,
     /// How many substitute characters follow each `\u`.
     substitute_count: i32,
@@ -35,12 +39,22 @@ struct Parser<'a> {
     bytes: Vec<u8>,
     units: Vec<u16>,
     substitutes_left: i32,
+    /// The current picture, half a byte each.
+    nibbles: Vec<u8>,
 }
 
 pub(super) fn read(mut rest: &[u8], sink: &mut Sink) -> Result<(), ExtractError> {
-    let group = Group { is_hidden: false, is_note: false, font: 0, substitute_count: 1 };
-    let (fonts, bytes, units) = Default::default();
-    let mut parser = Parser { sink, group, encoding: WINDOWS_1252, fonts, bytes, units, substitutes_left: 0 };
+    let group = Group {
+        is_hidden: false,
+        is_note: false,
+        is_picture: false,
+        is_fallback: false,
+        font: 0,
+        substitute_count: 1,
+    };
+    let (fonts, bytes, units, nibbles) = Default::default();
+    let mut parser =
+        Parser { sink, group, encoding: WINDOWS_1252, fonts, bytes, units, substitutes_left: 0, nibbles };
     let mut outer = Vec::new();
     while let Some(&byte) = rest.split_off_first() {
         match byte {
@@ -49,7 +63,7 @@ pub(super) fn read(mut rest: &[u8], sink: &mut Sink) -> Result<(), ExtractError>
             }
             b'{' => {
                 outer.push(parser.group);
-                parser.group.is_note = false;
+                (parser.group.is_note, parser.group.is_picture) = (false, false);
                 parser.flush_bytes();
                 let optional = rest.trim_ascii_start().strip_prefix(b"\\*").map(<[u8]>::trim_ascii_start);
                 let is_shown = |next: &[u8]| SHOWN.iter().any(|word| next.starts_with(word));
@@ -60,11 +74,17 @@ pub(super) fn read(mut rest: &[u8], sink: &mut Sink) -> Result<(), ExtractError>
                 if parser.group.is_note {
                     parser.push("\n");
                 }
+                if parser.group.is_picture {
+                    parser.end_picture();
+                }
                 parser.substitutes_left = 0;
                 parser.group = outer.pop().unwrap_or(group);
             }
             b'\\' => parser.escape(&mut rest),
             b'\r' | b'\n' => {}
+            _ if parser.group.is_picture => {
+                parser.nibbles.extend(char::from(byte).to_digit(16).map(|it| it as u8))
+            }
             _ => parser.push_byte(byte),
         }
     }
@@ -110,6 +130,8 @@ impl Parser<'_> {
                 self.fonts.extend(font_encoding(number).map(|encoding| (self.group.font, encoding)))
             }
             "par" | "line" | "row" | "sect" | "page" => self.push("\n"),
+            "pict" => (self.group.is_picture, self.group.is_hidden) = (!self.group.is_fallback, true),
+            "nonshppict" | "shprslt" => (self.group.is_fallback, self.group.is_hidden) = (true, true),
             "object" => self.sink.note(Some(TextGap::Embedded)),
             "footnote" | "annotation" | "shptxt" => {
                 self.group.is_note = true;
@@ -123,6 +145,12 @@ impl Parser<'_> {
             _ if word.starts_with("header") || word.starts_with("footer") => self.push("\n"),
             _ => self.group.is_hidden |= number != 0 && HIDDEN.split(' ').any(|hidden| hidden == word),
         }
+    }
+
+    fn end_picture(&mut self) {
+        let bytes = Vec::from_iter(self.nibbles.as_chunks().0.iter().map(|[high, low]| high << 4 | low));
+        pictures::read_inner(&bytes, self.sink);
+        self.nibbles.clear();
     }
 
     fn push_byte(&mut self, byte: u8) {

@@ -4,6 +4,7 @@ use types::TextGap;
 
 use crate::job::FileText;
 use crate::limits::TEXT_SIZE_MAX;
+use crate::ocr::Ocr;
 
 /// Adds the text of a file with this name and content, which is inside the one being read.
 pub(super) type ReadInner = fn(&str, &[u8], &mut Sink);
@@ -11,6 +12,9 @@ pub(super) type ReadInner = fn(&str, &[u8], &mut Sink);
 #[derive(Default)]
 pub(crate) struct Sink {
     text: String,
+    /// Follows the current line.
+    aside: String,
+    pub(super) ocr: Option<Ocr>,
     pub(super) gap: Option<TextGap>,
     /// How many files the one being read is inside of.
     pub(super) depth: usize,
@@ -38,6 +42,23 @@ impl Sink {
         }
     }
 
+    /// Adds text that would otherwise split a word or a sentence: furigana, or the words in a picture.
+    pub(super) fn push_aside(&mut self, text: &str) {
+        if self.aside.len() < TEXT_SIZE_MAX {
+            self.aside.push_str(text);
+        }
+    }
+
+    /// Returns OCR if it can read another page, and otherwise records why not: `gap` if it is off.
+    pub(super) fn ocr_or_note(&mut self, gap: TextGap) -> Option<&mut Ocr> {
+        match self.ocr.as_ref().map(Ocr::can_read_more) {
+            Some(true) => return self.ocr.as_mut(),
+            Some(false) => self.note(Some(TextGap::TooLong)),
+            None => self.note(Some(gap)),
+        }
+        None
+    }
+
     pub(super) fn end_word(&mut self) {
         if !self.is_full() && !self.text.is_empty() && !self.text.ends_with([' ', '\t', '\n']) {
             self.text.push(' ');
@@ -48,6 +69,10 @@ impl Sink {
         self.text.truncate(self.text.trim_end_matches([' ', '\t']).len());
         if !self.is_full() && !self.text.is_empty() && !self.text.ends_with('\n') {
             self.text.push('\n');
+        }
+        if !self.aside.is_empty() {
+            let aside = std::mem::take(&mut self.aside);
+            self.push(&(aside + "\n"));
         }
     }
 
@@ -67,6 +92,9 @@ impl Sink {
     }
 
     pub(crate) fn finish(mut self) -> FileText {
+        if !self.aside.is_empty() {
+            self.end_line();
+        }
         self.note(self.is_full().then_some(TextGap::TooLong));
         self.text.truncate(self.size());
         FileText { text: self.text, gap: self.gap }

@@ -5,6 +5,7 @@ use std::io::BufRead;
 use quick_xml::Reader;
 use quick_xml::escape::resolve_xml_entity;
 use quick_xml::events::{BytesStart, Event};
+use types::TextGap;
 
 use super::escapes::unescape;
 use super::sink::Sink;
@@ -20,11 +21,8 @@ pub(super) struct Dialect {
 }
 
 /// `v` is a value in a chart, and `text` a comment.
-pub(super) const OFFICE_OPEN: Dialect = Dialect {
-    text: &[b"t", b"v", b"text"],
-    hidden: &[b"Fallback", b"moveFrom", b"rt"],
-    hides_placeholders: false,
-};
+pub(super) const OFFICE_OPEN: Dialect =
+    Dialect { text: &[b"t", b"v", b"text"], hidden: &[b"Fallback", b"moveFrom"], hides_placeholders: false };
 pub(super) const SLIDE_TEMPLATE: Dialect = Dialect { hides_placeholders: true, ..OFFICE_OPEN };
 pub(super) const SHEET_MARGINS: Dialect = Dialect {
     text: &[b"oddHeader", b"oddFooter", b"evenHeader", b"evenFooter", b"firstHeader", b"firstFooter"],
@@ -40,11 +38,12 @@ pub(super) fn read(part: impl BufRead, dialect: &Dialect, sink: &mut Sink) -> qu
     let mut reader = Reader::from_reader(part);
     reader.config_mut().expand_empty_elements = true;
     let (mut text_depth, mut hidden_depth, mut is_placeholder) = (0_isize, 0_isize, false);
-    let mut buffer = Vec::new();
+    let (mut buffer, mut is_furigana) = (Vec::new(), false);
     while !sink.is_full() {
         buffer.clear();
         let is_shown = hidden_depth == 0 && !is_placeholder;
         let is_visible = text_depth > 0 && is_shown;
+        let push = if is_furigana { Sink::push_aside } else { Sink::push };
         let mut element = |name: &[u8], step: isize, sink: &mut Sink| {
             text_depth += step * isize::from(dialect.text.contains(&name));
             hidden_depth += step * isize::from(dialect.hidden.contains(&name));
@@ -55,6 +54,8 @@ pub(super) fn read(part: impl BufRead, dialect: &Dialect, sink: &mut Sink) -> qu
                 b"s" | b"tab" | b"v" | b"mi" | b"mtext" | b"creator" | b"creator-initials"
                 | b"date-string" => sink.end_word(),
                 b"noBreakHyphen" if step > 0 && is_shown => sink.push("-"),
+                b"rt" | b"ruby-text" => is_furigana = step > 0,
+                b"binary-data" => sink.note(Some(TextGap::Embedded)),
                 b"ph" | b"sp" => is_placeholder = dialect.hides_placeholders && name == b"ph",
                 _ => {}
             }
@@ -68,11 +69,11 @@ pub(super) fn read(part: impl BufRead, dialect: &Dialect, sink: &mut Sink) -> qu
             }
             Event::Start(tag) => element(tag.local_name().as_ref(), 1, sink),
             Event::End(tag) => element(tag.local_name().as_ref(), -1, sink),
-            Event::Text(text) if is_visible => sink.push(&String::from_utf8_lossy(&text)),
-            Event::CData(text) if is_visible => sink.push(&String::from_utf8_lossy(&text)),
+            Event::Text(text) if is_visible => push(sink, &String::from_utf8_lossy(&text)),
+            Event::CData(text) if is_visible => push(sink, &String::from_utf8_lossy(&text)),
             Event::GeneralRef(entity) if is_visible => match entity.resolve_char_ref() {
-                Ok(Some(c)) => sink.push(c.encode_utf8(&mut [0; 4])),
-                _ => sink.push(resolve_xml_entity(&String::from_utf8_lossy(&entity)).unwrap_or(" ")),
+                Ok(Some(c)) => push(sink, c.encode_utf8(&mut [0; 4])),
+                _ => push(sink, resolve_xml_entity(&String::from_utf8_lossy(&entity)).unwrap_or(" ")),
             },
             Event::Eof => break,
             _ => {}

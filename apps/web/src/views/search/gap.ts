@@ -4,7 +4,7 @@ import { t } from '../../words/words';
 export function describeGap(gap: string): string {
   switch (gap) {
     case 'embedded':
-      return t('Some attached or embedded files are not searchable.');
+      return t('Some pictures, attachments or embedded files are not searchable.');
     case 'too_long':
       return t('Only the start of this long file is searchable.');
     case 'damaged':

@@ -14,8 +14,8 @@ export default {
   'This search is not possible': 'Diese Suche ist nicht möglich',
   'Search the trash': 'Im Papierkorb suchen',
   'Not fully searchable: {files}': 'Nicht vollständig durchsuchbar: {files}',
-  'Some attached or embedded files are not searchable.':
-    'Einige Anhänge oder eingebettete Dateien sind nicht durchsuchbar.',
+  'Some pictures, attachments or embedded files are not searchable.':
+    'Einige Bilder, Anhänge oder eingebettete Dateien sind nicht durchsuchbar.',
   'Only the start of this long file is searchable.': 'Nur der Anfang dieser langen Datei ist durchsuchbar.',
   'This file is damaged, so only a part is searchable.':
     'Diese Datei ist beschädigt und nur zum Teil durchsuchbar.',
