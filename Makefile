@@ -73,8 +73,9 @@ bench: setup ## Run the benchmarks (bench/README.md)
 	PYTHONPATH=tests/e2e CLOUDSYNC_BIN="$(PROGRAMS)/cloudsync" tools/python.sh python bench/drivers/main.py $(ARGS)
 
 .PHONY: chaos
-chaos: setup ## Inject faults into real processes and check the invariants
-	$(call run,chaos,--bin cloudsync) $(ARGS)
+chaos: setup ## Inject faults into real processes and check the invariants (ARGS=--help)
+	@tools/setup.sh chaos || echo "The faults that need those programs will be skipped."
+	$(call run,chaos,--bin cloudsync $(if $(findstring --mutant,$(ARGS)),--features sim/mutants)) $(ARGS)
 
 .PHONY: sim
 sim: setup ## Run the deterministic simulator with 200 seeds (ARGS='--seeds 20')
@@ -134,6 +135,7 @@ setup: # Install the tools that cargo cannot fetch, and build the web app
 .PHONY: test-clients
 test-clients: # Install the programs that the tests use
 	@tools/setup.sh clients
+	@tools/setup.sh chaos
 	@tools/python.sh true
 
 .PHONY: clean-cache

@@ -3,6 +3,7 @@
 #
 #   tools/setup.sh               the build tools
 #   tools/setup.sh clients       also the test clients
+#   tools/setup.sh chaos         also what injects faults
 #   tools/setup.sh slow          also the programs and file systems of the slow tests
 #   tools/setup.sh acceptance    also the programs of the acceptance tests
 #   tools/setup.sh windows       also what builds that desktop package; or macos, linux-arm64, linux-x86_64
@@ -31,6 +32,11 @@ if [ "${1:-}" = slow ] || [ "${1:-}" = acceptance ]; then
     command -v wine >/dev/null || missing+=(wine wine64)
 fi
 case ${1:-} in
+chaos)
+    PATH=$PATH:/usr/sbin:/sbin command -v mkfs.ext4 >/dev/null || missing+=(e2fsprogs)
+    command -v ip >/dev/null || missing+=(iproute2)
+    compgen -G '/usr/lib/*/faketime' >/dev/null || missing+=(libfaketime)
+    ;;
 windows)
     command -v x86_64-w64-mingw32-gcc >/dev/null || missing+=(gcc-mingw-w64-x86-64-win32)
     command -v wixl >/dev/null || missing+=(wixl)

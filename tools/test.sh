@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs the gate without modifying the tree.
 #
-#   tools/test.sh         formats, lints, types, project rules, Rust tests and the core end-to-end tests
+#   tools/test.sh         formats, lints, types, project rules, Rust tests, the core end-to-end tests and a minute of chaos
 #   tools/test.sh rest    what `make test-full` adds, on the release build
 #
 # Every step runs even after a failure, and prints its output in one piece when it ends. The last lines give the time of
@@ -54,6 +54,7 @@ core() {
     # Beside the clusters, tests that wait in real time would starve.
     wait
     step tests "${tests[@]}" --locked --workspace --tests
+    step chaos "$target/debug/chaos" quick
 }
 
 rest() {

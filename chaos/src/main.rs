@@ -1,136 +1,92 @@
 //! `make chaos`: injects faults into a cluster of real processes and checks the invariants.
 //!
-//! Owns: faults on real `cloudsync` processes, the run and its report. The workload and checkers are in
-//! `oracle`.
+//! Owns: the workloads that use the native client, and starting the scenarios, which are the Python package beside this
+//! crate. The checkers are in `oracle`.
 //! Knows nothing of: library use, server internals.
 
-mod cluster;
-mod fault;
-mod inject;
-mod progress;
-mod report;
+mod judge;
+mod record;
 mod revoke;
-mod run;
 mod write;
 
+use std::ffi::OsString;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::time::Duration;
 
 use clap::{Parser, Subcommand};
 use env::Env;
-use tokio::signal::unix::{SignalKind, signal};
+use node::dev::DevCluster;
 use types::{Error, Result};
 
-use progress::progress;
-use report::Report;
-use run::{Plan, Until};
+/// The variable that names the source tree, if that is neither the working directory nor where this was built.
+const SOURCE_VARIABLE: &str = "CHAOS_SOURCE";
 
-/// The seed of the smoke test.
-const SMOKE_SEED: u64 = 7;
-
-/// Injects faults into a cluster and checks the invariants.
+/// Workloads for a running cluster.
 #[derive(Debug, Parser)]
 #[command(name = "chaos", max_term_width = 100)]
-struct Args {
-    #[command(subcommand)]
-    command: Option<Command>,
-}
-
-#[derive(Clone, Debug, Subcommand)]
 enum Command {
-    /// Random faults; the default
-    Run {
-        /// Decides the workload and the faults; random unless given
-        #[arg(long)]
-        seed: Option<u64>,
-        /// How many minutes to inject faults for
-        #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..))]
-        minutes: u16,
-        /// Number of nodes in the cluster
-        #[arg(long, default_value_t = 8, value_parser = clap::value_parser!(u16).range(8..=64))]
-        nodes: u16,
-        /// Where the cluster's files go; the system's temporary directory unless given
-        #[arg(long, value_name = "DIR")]
-        dir: Option<PathBuf>,
-    },
     /// Grants and revokes access on a running cluster, and checks that revocations hold
     Revoke(revoke::Revokes),
     /// Uploads files to a running cluster and prints when each was acknowledged
     Write(write::Writes),
-    /// A short, fixed fault schedule that must exercise every invariant
-    Smoke {
-        /// Where the cluster's files go; the system's temporary directory unless given
-        #[arg(long, value_name = "DIR")]
-        dir: Option<PathBuf>,
-    },
+    /// Runs random clients on a running cluster and stores their history
+    Record(record::RecordOptions),
+    /// Checks a history that `record` has stored, and prints the result as JSON
+    Judge { history: PathBuf },
 }
 
 fn main() -> ExitCode {
-    let args = Args::parse();
-    match env::task::run(Box::pin(run_command(args))) {
+    let first = std::env::args_os().nth(1).unwrap_or_default();
+    let outcome = match Command::has_subcommand(&first.to_string_lossy()) {
+        true => env::task::run(Box::pin(run_command(Command::parse()))),
+        false => run_scenario(&Env::real()),
+    };
+    match outcome {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
         Err(e) => {
-            progress(e);
+            eprintln!("chaos: {e}");
             ExitCode::FAILURE
         }
     }
 }
 
-/// True if no invariant broke. The smoke test also requires that all were exercised.
-async fn run_command(args: Args) -> Result<bool> {
+/// False if a revocation did not hold.
+async fn run_command(command: Command) -> Result<bool> {
     let env = Env::real();
-    let default = Command::Run { seed: None, minutes: 3, nodes: 8, dir: None };
-    match args.command.unwrap_or(default) {
-        Command::Run { seed, minutes, nodes, dir } => {
-            // Short enough to be retyped.
-            let seed = seed.unwrap_or_else(|| env.random.below(1_000_000));
-            let until = Until::Time(Duration::from_secs(60 * u64::from(minutes)));
-            let report = run_in(&env, Plan { seed, node_count: nodes, until }, dir).await?;
-            print(&report.to_string())?;
-            Ok(report.is_good())
-        }
+    match command {
         Command::Revoke(revokes) => {
             let (is_good, text) = revoke::run(&env, &revokes).await?;
             print(&text)?;
             Ok(is_good)
         }
         Command::Write(writes) => write::run(&env, &writes, print).await.map(|()| true),
-        Command::Smoke { dir } => {
-            let until = Until::Faults(fault::SMOKE.to_vec());
-            let report = run_in(&env, Plan { seed: SMOKE_SEED, node_count: 8, until }, dir).await?;
-            let (passed, failed) = report.counts();
-            print(&format!("{report}{passed} passed, {failed} failed\n"))?;
-            Ok(failed == 0)
+        Command::Record(options) => record::run(&env, &options, print).await.map(|()| true),
+        Command::Judge { history } => {
+            let recording = proto::decode_plain(&env.disk.read(&history)?)?;
+            print(&judge::judge(&recording).to_string()).map(|()| true)
         }
     }
 }
 
-/// Runs a plan. Its directory is removed on success, unless the user named it.
-async fn run_in(env: &Env, plan: Plan, dir: Option<PathBuf>) -> Result<Report> {
-    let named = dir.is_some();
-    let dir = dir
-        .unwrap_or_else(|| std::env::temp_dir().join(format!("cloudsync-chaos-{:016x}", env.random.u64())));
-    let report = unless_interrupted(env, &plan, &dir).await?;
-    if report.is_good() && !named {
-        env.disk.remove_dir_all(&dir)?;
-    } else {
-        progress(format_args!("the logs are in {}/cluster/node*/log", dir.display()));
-    }
-    Ok(report)
-}
-
-/// Nodes run in their own sessions, so Ctrl-C does not reach them. Dropping the run stops them.
-async fn unless_interrupted(env: &Env, plan: &Plan, dir: &Path) -> Result<Report> {
-    let mut interrupt = signal(SignalKind::interrupt())?;
-    let mut terminate = signal(SignalKind::terminate())?;
-    tokio::select! {
-        report = Box::pin(run::run(env, plan, dir)) => report,
-        _ = interrupt.recv() => Err(Error::unavailable("interrupted")),
-        _ = terminate.recv() => Err(Error::unavailable("terminated")),
-    }
+/// Replaces this process. Returns only on failure.
+fn run_scenario(env: &Env) -> Result<bool> {
+    let places = [std::env::current_dir()?, Path::new(env!("CARGO_MANIFEST_DIR")).join("..")];
+    let mut places = std::env::var_os(SOURCE_VARIABLE).map(PathBuf::from).into_iter().chain(places);
+    let root = places.find(|root| env.disk.exists(&root.join("chaos/__main__.py"))).ok_or_else(|| {
+        Error::not_found(format!(
+            "the scenarios are in the source tree: run this there, or set {SOURCE_VARIABLE}"
+        ))
+    })?;
+    let python =
+        [root.join("tools/python.sh").into(), "python".into(), "-Pm".into(), OsString::from("chaos")];
+    let variables = [
+        ("PYTHONPATH", format!("{0}:{0}/tests/e2e", std::path::absolute(&root)?.display())),
+        ("CLOUDSYNC_BIN", DevCluster::sibling_program(env)?.display().to_string()),
+    ];
+    let command = Vec::from_iter(python.into_iter().chain(std::env::args_os().skip(1)));
+    Err(env::process::replace(&command, &variables).into())
 }
 
 fn print(text: &str) -> Result<()> {

@@ -43,12 +43,12 @@ class Typist:
             self.editor.browser = random.choice(self.browsers)
             try:
                 return self.editor.connect().save()
-            except (Closed, IndexError):
+            except (Closed, ConnectionResetError):
                 return None
 
         try:
             action()
-        except (Closed, OSError):
+        except OSError:
             eventually(again, longest_pause=0.1)
 
 

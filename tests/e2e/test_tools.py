@@ -1,4 +1,4 @@
-"""Short runs of the programs that test and measure: chaos, bench and sim."""
+"""Short runs of the programs that test and measure: bench and sim."""
 
 import os
 import platform
@@ -19,13 +19,6 @@ TOOLCHAIN = "1.95.0 x86_64"
 def test_a_dozen_seeds_break_no_invariant_and_replay(sandbox):
     result = sandbox.run(binary("sim"), "batch", "--seeds", 12, "--seconds", 20, "--twice", 3)
     assert "17 passed, 0 failed" in result, "twelve seeds, three repeats, one with regions and one with an operator"
-
-
-@pytest.mark.alone
-def test_a_short_chaos_run_holds_every_invariant(sandbox, work):
-    """It kills two nodes, then a leader, pauses a node, and kills all. An invariant that was not exercised fails."""
-    result = sandbox.run(binary("chaos"), "smoke", "--dir", work / "run")
-    assert re.search(r"[1-9]\d* passed, 0 failed", result.output)
 
 
 @pytest.mark.alone

@@ -40,7 +40,7 @@ use web::WEB_KEYS;
 /// Variables that override a key begin with this.
 const VARIABLE_PREFIX: &str = "CLOUDSYNC_";
 /// Variables with that prefix that are not keys: they belong to commands, logging, and the build.
-const OTHER_VARIABLES: [&str; 12] = [
+const OTHER_VARIABLES: [&str; 13] = [
     "CLOUDSYNC_EDGE",
     "CLOUDSYNC_MACHINE_ID",
     "CLOUDSYNC_CREDENTIALS",
@@ -52,6 +52,7 @@ const OTHER_VARIABLES: [&str; 12] = [
     "CLOUDSYNC_BROWSER",
     "CLOUDSYNC_WEB_URL",
     env::disk::FAULTS_VARIABLE,
+    env::mutant::MUTANT_VARIABLE,
     net::DELAYS_VARIABLE,
 ];
 /// The default disk directory, below `data`.

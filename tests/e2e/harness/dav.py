@@ -63,6 +63,8 @@ def resources_in(response: Response) -> dict[str, Properties]:
 class Dav:
     """Sends an app password with each request. Underscores in header names become dashes."""
 
+    timeout = DEADLINE_SECONDS
+
     def __init__(self, url: str, login: str, password: str, root: str = "/dav") -> None:
         self.url, self.login, self.password, self.root = url.rstrip("/"), login, password, root
 
@@ -82,7 +84,7 @@ class Dav:
         return self.url + urllib.parse.quote(self.root + path)
 
     def connect(self) -> http.client.HTTPConnection:
-        return http.client.HTTPConnection(urllib.parse.urlsplit(self.url).netloc, timeout=DEADLINE_SECONDS)
+        return http.client.HTTPConnection(urllib.parse.urlsplit(self.url).netloc, timeout=self.timeout)
 
     def headers(self, **more: str) -> dict[str, str]:
         secret = base64.b64encode(f"{self.login}:{self.password}".encode()).decode()

@@ -14,7 +14,7 @@ STEP_1, STEP_2, UPDATE, AWARENESS, DENIED = b"\0\0", b"\0\1", b"\0\2", b"\1", b"
 ACKNOWLEDGEMENT, STATUS = bytes([102]), bytes([103])
 
 
-class Closed(Exception):
+class Closed(ConnectionError):
     """The connection has ended, with this code."""
 
 

@@ -35,6 +35,12 @@ def _return_to(namespace: int) -> None:
         raise OSError(ctypes.get_errno(), "cannot return to an earlier network")
 
 
+def enter_namespace(path: Path) -> None:
+    """Moves this thread and all that it starts to an existing network."""
+    with path.open() as namespace:
+        _return_to(namespace.fileno())
+
+
 @contextlib.contextmanager
 def new_namespace() -> Iterator[bool]:
     """Like `enter_new_namespace`, but returns to the previous network afterwards."""

@@ -76,6 +76,7 @@ class Browser:
 
     # The fixture `http_version` sets it.
     uses_http2 = False
+    timeout = DEADLINE_SECONDS
 
     def __init__(self, url: str, authority: Path | None = None, **headers: str) -> None:
         """`authority` signed the server's certificate. `headers` go with every request."""
@@ -88,9 +89,9 @@ class Browser:
 
     def connect(self) -> http.client.HTTPConnection:
         connection = (
-            http.client.HTTPSConnection(self.host, timeout=DEADLINE_SECONDS, context=self._tls)
+            http.client.HTTPSConnection(self.host, timeout=self.timeout, context=self._tls)
             if self._tls
-            else http.client.HTTPConnection(self.host, timeout=DEADLINE_SECONDS)
+            else http.client.HTTPConnection(self.host, timeout=self.timeout)
         )
         connection.connect()
         return connection

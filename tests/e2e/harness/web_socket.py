@@ -15,7 +15,9 @@ class WebSocket:
         connection.request("GET", path, headers={**headers, **upgrade, "sec-websocket-key": key})
         self._connection = connection
         self._source = connection.sock.makefile("rb")
-        self.status = int(self._source.readline().split()[1])
+        if not (line := self._source.readline()):
+            raise ConnectionResetError("the server closed the connection")
+        self.status = int(line.split()[1])
         # The code of the server's close frame.
         self.close_code: int | None = None
         while self._source.readline().strip():

@@ -8,6 +8,7 @@ use bytes::Bytes;
 use chunk::manifest::{self, ChunkRef, Manifest, TreeBuilder};
 use chunk::split::SplitRule;
 use env::Random;
+use serde::{Deserialize, Serialize};
 use types::ChunkId;
 use types::limits::{
     INLINE_SIZE_MAX, KIB, MANIFEST_INLINE_COUNT_MAX, MIB, STRIPE_SIZE_MIN, UPLOAD_WINDOW_SIZE,
@@ -32,7 +33,7 @@ const _: () = assert!(TREE_SIZES.end + 4 * MIB <= UPLOAD_WINDOW_SIZE);
 const SIZE_MIN: u64 = 16;
 
 /// BLAKE3 hash of the requested bytes.
-#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Hash(pub [u8; 32]);
 
 impl Hash {
@@ -49,7 +50,7 @@ impl fmt::Debug for Hash {
 }
 
 /// Describes the content of a version written by the workload.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KnownContent {
     /// Regenerates the bytes.
     pub recipe: Recipe,
@@ -74,7 +75,7 @@ impl KnownContent {
 }
 
 /// The parameters from which a file's bytes are generated.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Recipe {
     /// The same for all contents in a run.
     pub seed: u64,

@@ -6,13 +6,14 @@ use std::fmt;
 use std::ops::Range;
 
 use proto::namespace::{Entry, Record, Version};
+use serde::{Deserialize, Serialize};
 use types::{Error, InodeId, Name, NodeId, Path, Result, Seq, VersionId};
 
 use crate::content::{Hash, KnownContent};
 use crate::entry_change::FileVersion;
 
 /// The history of a run.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct History {
     /// The journal head before the first operation. Earlier records are not from this run.
     pub began: Seq,
@@ -25,7 +26,7 @@ pub struct History {
 }
 
 /// One client operation. Times are milliseconds since the start of the run.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Operation {
     /// The client number, from 0. Each client has one session.
     pub client: usize,
@@ -44,7 +45,7 @@ pub struct Operation {
 }
 
 /// The request's route and consistency level.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Via {
     /// Routed by the client library; a read sees at least what this session has seen.
     Session,
@@ -60,7 +61,7 @@ pub enum Via {
 }
 
 /// The request and its arguments.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum ClientRequest {
     /// An atomic batch of changes.
     Write(Vec<Step>),
@@ -79,7 +80,7 @@ pub enum ClientRequest {
 }
 
 /// One change to the tree, which leaves one record in the journal.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Step {
     /// Creates a directory.
     Mkdir(Path),
@@ -105,7 +106,7 @@ pub enum Step {
 }
 
 /// The outcome that a client observed, with the state's position if the response gave one.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Outcome {
     /// The operation succeeded.
     Done(ReplyBody, Option<Seq>),
@@ -116,7 +117,7 @@ pub enum Outcome {
 }
 
 /// A response's payload.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum ReplyBody {
     /// The entries that were changed, one for each step.
     Changed(Vec<InodeId>),
@@ -135,7 +136,7 @@ pub enum ReplyBody {
 }
 
 /// The records that a journal follower received.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Followed {
     /// The client's index.
     pub client: usize,
@@ -146,7 +147,7 @@ pub struct Followed {
 }
 
 /// State of a mirror that started mid-run.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Mirrored {
     /// The client's index.
     pub client: usize,
@@ -156,16 +157,6 @@ pub struct Mirrored {
     pub seq: Seq,
     /// Its tree at that position.
     pub tree: Vec<(Path, Entry)>,
-}
-
-impl History {
-    /// When writes were acknowledged, in order.
-    pub fn write_times_ms(&self) -> Vec<u64> {
-        let done = self.operations.iter().filter(|operation| operation.is_write() && operation.is_done());
-        let mut times: Vec<u64> = done.map(|operation| operation.end_ms).collect();
-        times.sort_unstable();
-        times
-    }
 }
 
 impl Operation {

@@ -47,5 +47,5 @@ pub use shares::{
     AccessRoute, Folder, GrantHolder, MoveObservation, Participant, Rights, RightsChange, ShareAction,
     ShareAttempt, Shares, SharesSeen,
 };
-pub use survey::{FoundVersion, ReplicaDigest, Served, Survey, survey};
+pub use survey::{FoundVersion, ReplicaDigest, Served, Survey, survey, with_retries};
 pub use verdict::{CheckResult, Color, Invariant};

@@ -15,7 +15,7 @@ use crate::replay::Tree;
 use crate::session::Session;
 use chunks::Source;
 pub use found::{FoundVersion, ReplicaDigest, Served, Survey};
-pub(crate) use retry::with_retries;
+pub use retry::with_retries;
 use retry::{CATCH_UP_PERIOD, CATCH_UP_TIMEOUT, READS_IN_FLIGHT};
 
 /// Reads the journal, the tree, all file versions and all voters' states. Restores and inspects the trash,

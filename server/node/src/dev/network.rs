@@ -38,10 +38,7 @@ impl DevCluster {
         if wan.namespaces.is_none() || self.router(wan).is_some() {
             return Ok(());
         }
-        for region in 0..wan.regions.len() {
-            let created = wan.namespace(region).map(|namespace| namespace.create(wan.address(region)));
-            created.transpose().map_err(|e| Error::from(e).context("creating a network namespace"))?;
-        }
+        create_namespaces(wan)?;
         let args = ["dev", "cluster", "route", "--dir", &self.dir.to_string_lossy()].map(str::to_owned);
         let variables = [(process::THREADS_VARIABLE, "1".to_owned())];
         let pid =
@@ -110,6 +107,7 @@ impl DevCluster {
     /// Carries packets between the namespaces for as long as the cluster's directory exists.
     pub async fn route(&self) -> Result<()> {
         let wan = self.layout()?.wan;
+        create_namespaces(&wan)?;
         let namespaces = (0..wan.regions.len()).filter_map(|region| wan.namespace(region));
         let devices =
             namespaces.map(|namespace| Ok(Arc::new(namespace.attach()?))).collect::<Result<Vec<_>>>()?;
@@ -122,6 +120,14 @@ impl DevCluster {
             wan.send_replace(self.layout()?.wan);
         }
     }
+}
+
+fn create_namespaces(wan: &Wan) -> Result<()> {
+    for region in 0..wan.regions.len() {
+        let created = wan.namespace(region).map(|namespace| namespace.create(wan.address(region)));
+        created.transpose().map_err(|e| Error::from(e).context("creating a network namespace"))?;
+    }
+    Ok(())
 }
 
 /// Forwards the packets that leave one region.
@@ -141,7 +147,13 @@ async fn forward(env: env::Env, from: usize, devices: Vec<Arc<Tun>>, wan: watch:
         let wan = wan.borrow();
         let Some(to) = wan.destination(&packet[..size]) else { continue };
         let WanLink { delay_ms, loss_percent } = wan.links[from][to];
-        if env.random.below(100) >= loss_percent.into() {
+        if env.random.below(100) < loss_percent.into() {
+            continue;
+        }
+        if delay_ms == 0 {
+            // A timer would round it up to a millisecond.
+            devices[to].send(&packet[..size]);
+        } else {
             let _ = queues[to].try_send((
                 env::time::now() + Duration::from_millis(delay_ms.into()),
                 packet[..size].to_vec(),

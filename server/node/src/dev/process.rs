@@ -121,11 +121,6 @@ impl DevCluster {
         let nodes = self.layout().map(|layout| layout.nodes).unwrap_or_default();
         nodes.into_iter().filter_map(|node| node.pid).collect()
     }
-
-    /// Kills all processes and blocks until they are gone. For cleanup at program exit.
-    pub fn kill_all(&self) {
-        process::kill_all(&self.pids());
-    }
 }
 
 /// Number of runtime threads per node. All nodes share the machine's cores, so with one thread per core in each node,

@@ -3,10 +3,11 @@
 use std::fmt;
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
 use types::{ErrorKind, NodeId, Result};
 
 /// A revocable prerequisite for access.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Right {
     /// The reader may use the namespace.
     Grant,
@@ -19,7 +20,7 @@ pub enum Right {
 }
 
 /// The kind of access attempted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum AccessKind {
     /// A metadata read.
     Metadata,
@@ -30,7 +31,7 @@ pub enum AccessKind {
 }
 
 /// An attempt made after a revocation was acknowledged.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Attempt {
     /// The kind of access attempted.
     pub access_kind: AccessKind,

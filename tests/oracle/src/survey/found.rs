@@ -1,12 +1,13 @@
 //! The results of a survey.
 
 use proto::namespace::{Entry, NamespaceStats, Record};
+use serde::{Deserialize, Serialize};
 use types::{ChunkId, InodeId, NodeId, Path, Result, VersionId};
 
 use crate::content::Hash;
 
 /// The results of a survey.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Survey {
     /// The root directory.
     pub root: InodeId,
@@ -29,7 +30,7 @@ pub struct Survey {
 }
 
 /// A version as it was found.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct FoundVersion {
     /// The file's inode.
     pub inode: InodeId,
@@ -42,7 +43,7 @@ pub struct FoundVersion {
 }
 
 /// One node's response to a chunk request.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Served {
     /// The chunk concerned.
     pub chunk: ChunkId,
@@ -53,7 +54,7 @@ pub struct Served {
 }
 
 /// The state of a namespace on one voter.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ReplicaDigest {
     /// The voter's id.
     pub node: NodeId,

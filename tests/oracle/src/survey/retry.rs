@@ -12,7 +12,7 @@ pub(super) const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(30);
 pub(super) const CATCH_UP_PERIOD: Duration = Duration::from_millis(100);
 
 /// Retries transient errors for as long as recovery can take.
-pub(crate) async fn with_retries<T>(ask: impl AsyncFn() -> Result<T>) -> Result<T> {
+pub async fn with_retries<T>(ask: impl AsyncFn() -> Result<T>) -> Result<T> {
     let deadline = env::time::now() + CATCH_UP_TIMEOUT;
     loop {
         match ask().await {

@@ -1,0 +1,75 @@
+"""Runs each seed in isolation, then checks what it has stored and writes the report."""
+
+import os
+import signal
+import sys
+import tempfile
+from dataclasses import replace
+from pathlib import Path
+
+from chaos import history
+from chaos.checks import check
+from chaos.options import Options, parse
+from chaos.report.page import page
+from chaos.report.summary import Summary
+from chaos.report.timeline import timeline
+from chaos.steps import KINDS
+from chaos.world import isolation
+
+
+def report(directory: Path) -> bool:
+    """Returns whether the run passed."""
+    try:
+        stored = history.History.load(directory)
+        summary = Summary(stored, check(stored, directory))
+    except (OSError, ValueError, TypeError) as error:
+        sys.exit(f"chaos: {directory} has no usable history: {error}")
+    picture = timeline(summary)
+    for name, text in (
+        ("report.json", summary.json()),
+        ("timeline.svg", picture),
+        ("report.html", page(summary, picture)),
+    ):
+        (directory / name).write_text(text, encoding="utf-8")
+    print(f"chaos: the report is {directory / 'report.html'}", file=sys.stderr)
+    print(summary.text(), flush=True)
+    return summary.has_passed
+
+
+def run(options: Options, directory: Path) -> bool:
+    if (directory / history.FILE).exists() or (directory / "logs").exists():
+        sys.exit(f"chaos: {directory} holds an earlier run: choose another directory")
+    directory.mkdir(parents=True, exist_ok=True)
+    isolation.run("chaos.run", str(directory), *options.arguments("minutes", "steps"))
+    return report(directory)
+
+
+def main(arguments: list[str]) -> bool:
+    match arguments:
+        case ["list"]:
+            print("\n".join(f"{name:19}{kind.perform.__doc__}" for name, kind in KINDS.items()))
+            return True
+        case ["check", directory] if not directory.startswith("-"):
+            return report(Path(directory))
+        case ["check", *_]:
+            sys.exit("chaos: name the directory of one run: chaos check DIR")
+        case ["etcd"]:
+            return isolation.run("chaos.etcd")
+    options = parse(arguments)
+    top = options.dir or Path(tempfile.mkdtemp(prefix="cloudsync-chaos-"))
+    if options.seeds == 1:
+        return run(options, top)
+    seeds = [(options.seed + number) % 2**64 for number in range(options.seeds)]
+    failed = [seed for seed in seeds if not run(replace(options, seed=seed), top / str(seed))]
+    print(f"{len(seeds) - len(failed)} of {len(seeds)} seeds passed" + "".join(f"\nseed {it} failed" for it in failed))
+    return not failed
+
+
+signal.signal(signal.SIGTERM, signal.default_int_handler)
+os.environ["PATH"] += ":/usr/sbin:/sbin"
+try:
+    sys.exit(0 if main(sys.argv[1:]) else 1)
+except KeyboardInterrupt:
+    sys.exit("\nchaos: interrupted")
+except OSError as error:
+    sys.exit(f"chaos: {error}")

@@ -1,0 +1,1 @@
+"""Presents a checked history as text, JSON, a page and a picture."""

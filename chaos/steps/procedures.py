@@ -1,0 +1,192 @@
+"""An operator who follows docs/operations, and believes what the commands say."""
+
+import shutil
+import signal
+
+from chaos.steps.base import Context, NotNow, step
+from chaos.world.fleet import PATIENCE_SECONDS, Fleet
+from chaos.world.node import Node
+from harness import binary, eventually
+
+ZONES = ("zone1", "zone2", "zone3")
+# A cluster can have 15 in its lifetime.
+REGION_COUNT_MAX = 14
+
+
+def change_layout(fleet: Fleet, change: str, node: Node) -> None:
+    layout = fleet.cluster.admin.with_options("admin", "layout")
+
+    def is_applied() -> bool:
+        shown = fleet.cluster.report("layout", "show")
+        states = [disk["state"] for disk in shown["disks"] if disk["node"] == node.id]
+        if all(state.startswith("drain") == (change == "drain") for state in states):
+            return True
+        layout.attempt("stage", change, f"node:{node.id}")
+        return bool(layout("apply", fleet.cluster.report("layout", "show")["version"]))
+
+    eventually(is_applied, PATIENCE_SECONDS, longest_pause=1)
+
+
+def drain_one(context: Context) -> Node:
+    """The last node of a zone gets a successor first."""
+    fleet, node = context.fleet, context.pick(context.expendable())
+    if not any(it is not node and it.zone == node.zone and it.is_meta >= node.is_meta for it in fleet.at_home):
+        context.hit(fleet.join(node.zone))
+    change_layout(fleet, "drain", node)
+    fleet.cluster.wait_for(
+        "layout show",
+        lambda shown: all(disk["state"] == "drained" for disk in shown["disks"] if disk["node"] == node.id),
+        PATIENCE_SECONDS,
+    )
+    return node
+
+
+def remove(fleet: Fleet, node: Node) -> None:
+    fleet.insist(fleet.cluster.admin, "admin", "node", "remove", node.id, "--yes", unless="no node")
+
+
+def is_crowded(fleet: Fleet) -> bool:
+    return len(fleet.at_home) > max(fleet.shape.nodes, 4)
+
+
+@step(is_procedure=True)
+def grow(context: Context) -> None:
+    """A node joins; three do if there was only one"""
+    fleet = context.fleet
+    if is_crowded(fleet):
+        raise NotNow
+    for zone in (*ZONES[1:], ZONES[1]) if len(fleet.at_home) == 1 else [context.random.choice(ZONES)]:
+        context.hit(fleet.join(zone))
+
+
+@step(is_procedure=True)
+def drain(context: Context) -> None:
+    """A node is drained, and then used again"""
+    change_layout(context.fleet, "use", drain_one(context))
+
+
+@step(is_procedure=True)
+def retire(context: Context) -> None:
+    """A node is drained, stopped and removed"""
+    node = drain_one(context)
+    context.fleet.retire(node, signal.SIGTERM)
+    remove(context.fleet, node)
+
+
+@step(is_procedure=True)
+def replace_node(context: Context) -> None:
+    """A node dies for good, another joins, and the dead one is removed"""
+    node = context.pick(context.expendable())
+    context.fleet.retire(node, signal.SIGKILL)
+    context.hit(context.fleet.join(node.zone, is_meta=node.is_meta))
+    remove(context.fleet, node)
+
+
+@step(is_procedure=True)
+def add_region(context: Context) -> None:
+    """A region of one node is added"""
+    fleet = context.fleet
+    has_disks = fleet.shape.disks >= sum(map(int, fleet.shape.profile.split("+")))
+    if len(fleet.abroad) >= 2 or fleet.region_count >= REGION_COUNT_MAX or not has_disks or not context.expendable():
+        raise NotNow
+    context.hit(fleet.add_region())
+
+
+def evacuate(context: Context, node: Node) -> None:
+    fleet = context.fleet
+    fleet.admin("region", "evacuate", node.region, "--yes")
+    fleet.cluster.wait_for(
+        "region list",
+        lambda regions: any(it["name"] == node.region and it["state"] == "evacuated" for it in regions),
+        PATIENCE_SECONDS,
+    )
+    if node in fleet.nodes:
+        fleet.retire(node, signal.SIGTERM)
+    fleet.insist(fleet.cluster.admin, "admin", "region", "remove", node.region, "--yes", unless="no region")
+
+
+@step(is_procedure=True)
+def evacuate_region(context: Context) -> None:
+    """A region is evacuated and removed"""
+    evacuate(context, context.pick(context.fleet.abroad))
+
+
+@step(is_procedure=True)
+def lose_region(context: Context) -> None:
+    """One of three regions is lost for good, and removed"""
+    fleet = context.fleet
+    node = context.pick(fleet.abroad if len(fleet.abroad) >= 2 else [])
+    fleet.admin("region", "lag")
+    fleet.retire(node, signal.SIGKILL)
+    evacuate(context, node)
+
+
+@step(is_procedure=True)
+def move_slot(context: Context) -> None:
+    """A busy slot moves to the other partition"""
+    fleet = context.fleet
+    context.step.note = name = context.random.choice([fleet.namespace, "~ann"])
+    source = fleet.admin("slot", "show", name)["partition"]
+    partitions = fleet.cluster.wait_for_status(bool)["partitions"]
+    target = next(it["id"] for it in partitions if it["kind"] == "tree" and it["id"] != source)
+    fleet.insist(fleet.cluster.admin, "admin", "slot", "move", name, target, unless="already")
+
+
+@step(is_procedure=True)
+def rotate_keys(context: Context) -> None:
+    """The encryption keys are rotated"""
+    context.fleet.admin("key", "rotate")
+
+
+@step(is_procedure=True, is_alone=True)
+def renew_certificate(context: Context) -> None:
+    """A node's certificate is revoked, and it gets a new one"""
+    fleet = context.fleet
+    node = context.pick(context.expendable() if len(fleet.abroad) != 1 else [])
+    with node.stopped():
+        fleet.admin("cert", "revoke", f"node/{node.id}")
+        token = fleet.admin("token", "create", "--renew", node.id)["token"]
+        fleet.insist(node.cloudsync, "renew", "--config", node.config, "--token", token)
+
+
+@step(is_procedure=True)
+def rolling_restart(context: Context) -> None:
+    """One node after the other is restarted"""
+    fleet = context.fleet
+    for node in context.hit(*sorted(fleet.nodes, key=lambda node: node.is_meta)):
+        with fleet.outage, node.stopped():
+            node.install(fleet.cluster.cloudsync)
+        fleet.wait_until_healthy()
+
+
+@step("release", is_procedure=True)
+def upgrade(context: Context) -> None:
+    """One node after the other is restarted with this build"""
+    cluster = context.fleet.cluster
+    if cluster.cloudsync.command == (str(binary()),):
+        raise NotNow
+    cluster.cloudsync = cluster.sandbox.program(binary())
+    rolling_restart(context)
+
+
+@step(is_procedure=True, is_alone=True)
+def restore(context: Context) -> None:
+    """All metadata is lost after a backup, and restored. Clients stop for it, since later changes would be lost"""
+    fleet = context.fleet
+    node, backup = context.pick([node for node in fleet.at_home if node.is_meta]), fleet.work / "backups"
+    clients = [workload for workload in context.workloads if workload.client_count]
+    for workload in clients:
+        workload.stop()
+    for workload in clients:
+        workload.survey()
+    fleet.admin("backup", "create", backup)
+    for each in fleet.nodes:
+        each.stop(signal.SIGKILL)
+        shutil.rmtree(each.data / "meta", ignore_errors=True)
+    node.cloudsync("admin", "backup", "restore", backup, "--config", node.config)
+    for each in sorted(fleet.nodes, key=lambda each: each is not node):
+        each.start()
+    fleet.wait_until_healthy()
+    for workload in clients:
+        workload.after_restore()
+        workload.start()

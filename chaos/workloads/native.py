@@ -1,0 +1,48 @@
+"""The oracle's clients, which `chaos record` runs. After a restore they go on in a new namespace."""
+
+from chaos.workloads.base import Workload
+from harness import binary, eventually
+
+SURVEY_SECONDS = 900
+
+
+class Native(Workload):
+    name = "native"
+    options: tuple[str | int, ...] = ("--mib", 128, "--pause-ms", 240)
+    first_options: tuple[str, ...] = ("--revocations",)
+
+    def prepare(self) -> None:
+        self._listings: dict[str, str] = {}
+
+    def start(self) -> None:
+        fleet, name = self.fleet, f"native{len(self._listings) + 1}"
+        fleet.namespace, self._directory = name, fleet.work / name
+        self._directory.mkdir()
+        fleet.insist(fleet.cluster.admin, "admin", "namespace", "create", name, unless="exists")
+        record = fleet.site.sandbox.program(binary("chaos"), "record", "--credentials", fleet.cluster.credentials)
+        places = ("--namespace", name, "--dir", self._directory, "--out", fleet.site.results / f"{name}.bin")
+        options = self.options + (() if self._listings else self.first_options)
+        self._process = fleet.site.spawn(name, record.with_options("--seed", self.seed, *places, *options))
+        self._process.wait_for("started")
+
+    def stop(self) -> None:
+        (self._directory / "stop").touch()
+        self._process.wait_for("stopped")
+
+    def survey(self) -> None:
+        (self._directory / "survey").touch()
+        eventually(lambda: not self._process.is_running, SURVEY_SECONDS)
+        assert self._process.wait() == 0, self._process.output
+        for name, listing in self._listings.items():
+            problems = [] if self._list(name) == listing else [f"the tree of {name} has changed"]
+            self.fleet.recorder.observe("I-ACK", "a restore keeps the tree that was backed up", problems)
+        self._listings[self.fleet.namespace] = self._list(self.fleet.namespace)
+
+    def _list(self, namespace: str) -> str:
+        return self.fleet.insist(self.fleet.cluster.admin, "--namespace", namespace, "ls", "-lR", "/").text
+
+
+class BusyNative(Native):
+    """For scenarios in which it has the machine to itself."""
+
+    options = first_options = ()

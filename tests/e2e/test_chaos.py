@@ -1,0 +1,152 @@
+"""Chaos itself: its checks find planted violations, and a run leaves nothing behind."""
+
+import itertools
+import json
+import os
+import signal
+from pathlib import Path
+from random import Random
+
+import pytest
+
+from chaos.checks import ABSENT, FINISHED, Register, check_editors, check_protocol, check_sharing
+from chaos.history import Header, Operation, Recorder, Step
+from chaos.report.summary import longest_gap
+from chaos.scenarios import SCENARIOS
+from chaos.steps import KINDS
+from harness import ROOT, binary, eventually
+from harness.programs import CACHE
+
+ACTIONS = {"w": "write", "r": "read", "s": "survey"}
+
+
+def history(text, key="file"):
+    """One operation after the other: `wa` writes a, `r-` finds nothing, `sa` reads a at the end; `?` is no answer."""
+    return [
+        Operation("web", ACTIONS[word[0]], key, value, "node1", at, at + 0.5, "unknown" if "?" in word else "ok")
+        for at, word in enumerate(text.split())
+        for value in [word[1:].strip("?").replace("-", ABSENT).replace(",", " ")]
+    ]
+
+
+def violated(verdicts):
+    return {it.invariant: [each.start for each in it.violations[0].witness] for it in verdicts if it.violations}
+
+
+@pytest.fixture
+def chaos(sandbox):
+    return sandbox.program(binary("chaos")).with_env(CHAOS_SOURCE=ROOT, CLOUDSYNC_CACHE=CACHE)
+
+
+@pytest.mark.parametrize(
+    ("text", "violations"),
+    [
+        ("r- wa ra w- r- wb sb", {}),
+        ("wa wb? ra rb sb", {}),
+        ("wa? wb ra", {}),
+        ("wa w-? wb r-", {}),
+        ("wa ra wb rb ra", {"I-LIN": [0, 2, 4]}),
+        ("wa wb? rb ra", {"I-LIN": [0, 1, 2, 3]}),
+        ("wa? ra wb ra", {"I-LIN": [0, 1, 2, 3]}),
+        ("wa s-", {"I-ACK": [0, 1]}),
+        ("wa w- sa", {"I-ACK": [0, 1, 2]}),
+        ("wa s?", {"I-ACK": [1]}),
+        ("wa rb wb", {"I-READ": [1]}),
+    ],
+)
+def test_a_wrong_read_is_shown_by_the_fewest_operations(text, violations):
+    assert violated(check_protocol("web", history(text))) == violations
+
+
+def test_no_history_of_a_real_register_is_refuted():
+    for random in map(Random, range(300)):
+        value, operations = ABSENT, []
+        for moment in range(30):
+            action, start, end = (
+                random.choice(["write", "read"]),
+                moment - 4 * random.random(),
+                moment + 4 * random.random(),
+            )
+            operation = Operation("web", action, "file", value, "", start, end, "ok")
+            if action == "write":
+                operation.value = random.choice([ABSENT, "again", str(moment)])
+                if random.random() < 0.3:
+                    operation.outcome, operation.end = "unknown", start
+                value = operation.value if operation.outcome == "ok" or random.random() < 0.5 else value
+            operations.append(operation)
+        register = Register(operations)
+        assert not any(map(register.refute, register.reads)), operations
+
+
+def test_lost_and_doubled_edits_and_outlived_rights_are_found():
+    assert not violated(check_editors(history("wa wb? wc? sa,c")))
+    for text in ("wa wb sa", "wa wb? sa,b,b", "wa sa,x", "wa s?"):
+        assert violated(check_editors(history(text))), text
+    assert not violated(check_sharing(history("wa ra w-? ra w- r- wa ra")))
+    assert violated(check_sharing(history("wa ra w- r- ra"))) == {"I-ACL": [0, 2, 4]}
+
+
+def test_a_seed_deals_every_step_and_always_in_the_same_order():
+    def deal(seed):
+        return list(itertools.islice(SCENARIOS["everything"].deal(seed), len(KINDS) + 1))
+
+    assert deal(1) == deal(1) != deal(2)
+    assert set(deal(1)) == {name for scenario in SCENARIOS.values() for name in scenario.steps} == set(KINDS)
+
+
+def test_gaps_include_the_edges():
+    times = [[], [110, 190], [50, 150, 160, 900], [195]]
+    assert [longest_gap(each, 100, 200) for each in times] == [100, 80, 50, 95]
+
+
+def stored(directory, scenario, operations):
+    recorder = Recorder(directory)
+    recorder.add(Header(scenario, 5, [scenario, "--seed", "5"], "", "", 0, {"web": "", "split": "needs a network"}))
+    for event in [Step(1, "pause", False, 0, 1, 1.2, ["node1"]), Step(2, "pause", False, 9, 10), *operations]:
+        recorder.add(event)
+    return recorder
+
+
+def test_a_stored_violation_is_reported_with_its_replay(chaos, work):
+    stored(work, "power", history("wa wb ra", key="<script>")).observe(*FINISHED, [])
+    result = chaos.attempt("check", work)
+    assert result.code == 1
+    assert "grey   needs a network: split" in result
+    (red,) = (it for it in json.loads((work / "report.json").read_text())["verdicts"] if it["color"] == "red")
+    assert red["violations"][0]["replay"] == "make chaos ARGS='power --seed 5 --steps 1'"
+    page = (work / "report.html").read_text()
+    assert ("&lt;script&gt;" in page, "<script>" in page) == (True, False)
+
+
+def test_an_unfinished_run_fails_and_so_does_a_smoke_test_with_a_grey_verdict(chaos, work):
+    recorder = stored(work, "power", history("wa ra"))
+    assert "it was interrupted" in chaos.refusal("check", work)
+    recorder.observe(*FINISHED, [])
+    assert "3 passed, 0 failed" in chaos("check", work)
+    stored(work, "smoke", history("wa ra")).observe(*FINISHED, [])
+    assert "3 passed, 1 failed" in chaos.refusal("check", work)
+    assert "holds an earlier run" in chaos.refusal("run", "--seed", 1, "--minutes", 1, "--nodes", 8, "--dir", work)
+
+
+def traces_of(directory):
+    """The processes that log there, and the loop devices with an image there."""
+    targets = [os.path.realpath(link) for link in Path("/proc").glob("[0-9]*/fd/2")]
+    images = [file.read_text() for file in Path("/sys/block").glob("loop*/loop/backing_file")]
+    return [name for name in targets + images if name.startswith(str(directory))]
+
+
+@pytest.mark.slow
+@pytest.mark.root
+def test_a_killed_run_leaves_only_its_results(chaos, work):
+    process = chaos.spawn("power", "--workloads", "web", "--dir", work / "run")
+    process.wait_for("step 1")
+    assert eventually(lambda: len(traces_of(work / "run")) >= 9), "four nodes and five images"
+    process.stop(signal.SIGKILL)
+    assert eventually(lambda: not traces_of(work / "run"))
+    assert sorted(path.name for path in (work / "run").iterdir()) == ["history.jsonl", "logs"]
+
+
+@pytest.mark.alone
+def test_the_smoke_test_exercises_every_invariant(chaos, work):
+    """It kills two nodes, then a leader, pauses a node, and kills all."""
+    assert " passed, 0 failed" in chaos("smoke", "--dir", work / "run")
