@@ -11,7 +11,7 @@ mod write;
 
 use std::ffi::OsString;
 use std::io::Write;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
@@ -19,7 +19,7 @@ use env::Env;
 use node::dev::DevCluster;
 use types::{Error, Result};
 
-/// The variable that names the source tree, if that is neither the working directory nor where this was built.
+/// The variable that names the source tree, if that is not the working directory.
 const SOURCE_VARIABLE: &str = "CHAOS_SOURCE";
 
 /// Workloads for a running cluster.
@@ -72,13 +72,11 @@ async fn run_command(command: Command) -> Result<bool> {
 
 /// Replaces this process. Returns only on failure.
 fn run_scenario(env: &Env) -> Result<bool> {
-    let places = [std::env::current_dir()?, Path::new(env!("CARGO_MANIFEST_DIR")).join("..")];
-    let mut places = std::env::var_os(SOURCE_VARIABLE).map(PathBuf::from).into_iter().chain(places);
-    let root = places.find(|root| env.disk.exists(&root.join("chaos/__main__.py"))).ok_or_else(|| {
-        Error::not_found(format!(
-            "the scenarios are in the source tree: run this there, or set {SOURCE_VARIABLE}"
-        ))
-    })?;
+    let root = PathBuf::from(std::env::var_os(SOURCE_VARIABLE).unwrap_or(".".into()));
+    if !env.disk.exists(&root.join("chaos/__main__.py")) {
+        let error = format!("the scenarios are in the source tree: run this there, or set {SOURCE_VARIABLE}");
+        return Err(Error::not_found(error));
+    }
     let python =
         [root.join("tools/python.sh").into(), "python".into(), "-Pm".into(), OsString::from("chaos")];
     let variables = [
