@@ -7,16 +7,15 @@ from random import Random
 
 from chaos.checks import ABSENT
 from chaos.workloads.base import FOLDER, Workload, digest, new_content
-from harness import Process, eventually
+from harness import Process
 from harness.devices import Device
+
+# The exit code of a sync that waits for its user.
+GUARDED = 4
 
 
 def value_of(file: Path) -> str:
     return digest(file.read_bytes()) if file.exists() else ABSENT
-
-
-def has_noticed_restore(device: Device) -> bool:
-    return "restored" in device.sync.attempt("status")
 
 
 class Sync(Workload):
@@ -63,8 +62,8 @@ class Sync(Workload):
 
     def after_restore(self) -> None:
         for device in self._devices:
-            eventually(partial(has_noticed_restore, device))
-            device.sync("resume", "--restore", device.folder)
+            if device.sync.under("timeout", 60).attempt("status", "--wait").code == GUARDED:
+                device.sync("resume", "--restore", device.folder)
             self._settle(device)
 
     def _settle(self, device: Device) -> None:
