@@ -167,7 +167,7 @@ class Fleet:
         while True:
             asked = self.recorder.now()
             result = self.cluster.admin.attempt("--timeout", 3, "-o", "json", "admin", "cluster", "status")
-            if result.code in (0, 3):
+            if result.stdout:
                 self._problems = self._note(result.json(), asked)
             else:
                 self._problems = [result.output]
