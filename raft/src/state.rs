@@ -184,6 +184,13 @@ impl StateStore {
         };
         let meta = read_meta(&*snapshot, self.group)?;
         let prefix = state_prefix(self.group, meta.generation);
+        // A read can outlast the replica.
+        if prefix != generation.prefix && snapshot.get(&meta_key(self.group))?.is_none() {
+            return Err(Error::unavailable(format!(
+                "partition {} has left this node: try again",
+                self.group
+            )));
+        }
         assert_eq!(prefix, generation.prefix, "a reader holds the generation that it reads");
         Ok((State { space: Keyspace::new(snapshot, prefix), _generation: generation }, meta))
     }
