@@ -1,5 +1,9 @@
 """The oracle's clients, which `chaos record` runs. After a restore they go on in a new namespace."""
 
+import json
+import re
+from pathlib import Path
+
 from chaos.workloads.base import Workload
 from harness import binary, eventually
 
@@ -19,7 +23,7 @@ class Native(Workload):
         fleet.namespace, self._directory = name, fleet.work / name
         self._directory.mkdir()
         fleet.insist(fleet.cluster.admin, "admin", "namespace", "create", name, unless="exists")
-        record = fleet.site.sandbox.program(binary("chaos"), "record", "--credentials", fleet.cluster.credentials)
+        record = fleet.site.sandbox.program(binary("chaos"), "record", "--credentials", self._credentials())
         places = ("--namespace", name, "--dir", self._directory, "--out", fleet.site.results / f"{name}.bin")
         options = self.options + (() if self._listings else self.first_options)
         self._process = fleet.site.spawn(name, record.with_options("--seed", self.seed, *places, *options))
@@ -30,6 +34,7 @@ class Native(Workload):
         self._process.wait_for("stopped")
 
     def survey(self) -> None:
+        self._credentials()
         (self._directory / "survey").touch()
         eventually(lambda: not self._process.is_running, SURVEY_SECONDS)
         assert self._process.wait() == 0, self._process.output
@@ -37,6 +42,14 @@ class Native(Workload):
             problems = [] if self._list(name) == listing else [f"the tree of {name} has changed"]
             self.fleet.recorder.observe("I-ACK", "a restore keeps the tree that was backed up", problems)
         self._listings[self.fleet.namespace] = self._list(self.fleet.namespace)
+
+    def _credentials(self) -> Path:
+        """Writes them with the present nodes. Unlike the command line, `chaos record` remembers none."""
+        file, endpoints = self._directory / "admin.cred", json.dumps([node.native for node in self.fleet.nodes])
+        file.write_text(
+            re.sub("(?m)^endpoints = .*", f"endpoints = {endpoints}", self.fleet.cluster.credentials.read_text())
+        )
+        return file
 
     def _list(self, namespace: str) -> str:
         return self.fleet.insist(self.fleet.cluster.admin, "--namespace", namespace, "ls", "-lR", "/").text
