@@ -302,7 +302,9 @@ impl Group {
     /// Runs `read` on the live local state. Corruption is reported as `Unavailable`, since another replica
     /// can serve the read.
     pub fn read<T>(&self, read: impl FnOnce(&State) -> Result<T>) -> Result<T> {
-        self.check_damage(read(&self.store.read()))
+        let result = read(&self.store.read());
+        self.store.check_present()?;
+        self.check_damage(result)
     }
 
     /// A snapshot for incremental reading. It keeps deleted rows on disk while open.

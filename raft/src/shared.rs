@@ -151,6 +151,11 @@ impl Shared {
         self.start_again(id).await
     }
 
+    /// Whether a group is being started or stopped on purpose.
+    pub(crate) fn is_changing(&self) -> bool {
+        self.starting.try_lock().is_err()
+    }
+
     /// Restarts all groups with WAN timing, since openraft cannot change it while they run. One that fails to
     /// start stays stopped, and is retried like any other.
     pub(crate) async fn switch_to_wan(&self) {
@@ -189,6 +194,7 @@ impl Shared {
             return Err(e);
         }
         self.lock().remove(&id);
+        group.store.mark_deleted();
         delete.await
     }
 

@@ -46,6 +46,7 @@ pub struct StateStore {
     kv: Arc<dyn Kv>,
     group: PartitionId,
     current: Mutex<Current>,
+    is_deleted: AtomicBool,
 }
 
 #[derive(Debug)]
@@ -166,7 +167,8 @@ impl StateStore {
         }
         let generation = Arc::new(Generation { kv: kv.clone(), prefix, retired: AtomicBool::new(false) });
         let generation_next = meta.generation + 1;
-        Ok(Self { kv, group, current: Mutex::new(Current { meta, generation, generation_next }) })
+        let current = Mutex::new(Current { meta, generation, generation_next });
+        Ok(Self { kv, group, current, is_deleted: AtomicBool::new(false) })
     }
 
     /// The live state. Consecutive reads may see different versions.
@@ -182,17 +184,25 @@ impl StateStore {
             let current = self.lock();
             (self.kv.snapshot(), current.generation.clone())
         };
+        self.check_present()?;
         let meta = read_meta(&*snapshot, self.group)?;
         let prefix = state_prefix(self.group, meta.generation);
-        // A read can outlast the replica.
-        if prefix != generation.prefix && snapshot.get(&meta_key(self.group))?.is_none() {
-            return Err(Error::unavailable(format!(
-                "partition {} has left this node: try again",
-                self.group
-            )));
-        }
         assert_eq!(prefix, generation.prefix, "a reader holds the generation that it reads");
         Ok((State { space: Keyspace::new(snapshot, prefix), _generation: generation }, meta))
+    }
+
+    /// Announces that the rows are about to be deleted.
+    pub fn mark_deleted(&self) {
+        self.is_deleted.store(true, Ordering::SeqCst);
+    }
+
+    /// Call it after a read, which can outlast the replica and would take deleted rows for absent ones.
+    pub fn check_present(&self) -> Result<()> {
+        if self.is_deleted.load(Ordering::SeqCst) {
+            let group = self.group;
+            return Err(Error::unavailable(format!("partition {group} has left this node: try again")));
+        }
+        Ok(())
     }
 
     /// The underlying store.

@@ -51,6 +51,7 @@ fn stopped(host: &Shared) -> Vec<PartitionId> {
         match slot.retry_at {
             Some(at) if now >= at => due.push(*id),
             Some(_) => {}
+            None if host.is_changing() => {}
             None => {
                 slot.problem = slot.group.halted();
                 let why =

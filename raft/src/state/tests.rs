@@ -61,16 +61,6 @@ fn a_state_is_replaced_as_a_whole() {
     assert_eq!(list(&store.read()), "a=other");
 }
 
-#[test]
-fn a_read_of_a_deleted_replica_is_refused() {
-    let (store, mut batch) = (open(), Batch::new());
-    put(&store, "a", "old");
-    store.adopt(store.stage(), store.meta()).unwrap();
-    forget(&mut batch, GROUP);
-    store.kv().write(batch, Durability::Buffered).unwrap();
-    assert_eq!(store.snapshot().err().map(|e| e.kind()), Some(types::ErrorKind::Unavailable));
-}
-
 fn open() -> StateStore {
     StateStore::open(Arc::new(MemKv::new(1)), GROUP).unwrap()
 }

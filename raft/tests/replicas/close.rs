@@ -83,6 +83,22 @@ async fn closing_a_replica_deletes_it_and_keeps_the_others() {
     assert_eq!(cluster.caught_up(replica(4), A).await.len(), 11);
 }
 
+/// Node 3 was filled from the log, and node 4 from a snapshot.
+#[tokio::test(start_paused = true)]
+async fn a_read_that_outlasts_its_replica_is_refused() {
+    let mut cluster = Cluster::with_short_logs(3).await;
+    cluster.add(replica(4)).await;
+    for (node, voters) in [(3, replicas([1, 2, 4])), (4, replicas([1, 2, 3]))] {
+        let group = cluster.group(replica(node), A);
+        replace(&cluster, voters.clone()).await;
+        host(&cluster, node).close_group(A, &voters).await.unwrap();
+        assert_eq!(kind(group.read(|_| Ok(()))), ErrorKind::Unavailable);
+        assert_eq!(kind(group.read_snapshot(|_, _| Ok(()))), ErrorKind::Unavailable);
+        host(&cluster, node).open_group(A, Arc::new(Recorder::default())).await.unwrap();
+        assert_eq!(kind(group.snapshot().map(drop)), ErrorKind::Unavailable);
+    }
+}
+
 #[tokio::test(start_paused = true)]
 async fn a_copy_that_is_opened_again_is_a_new_one() {
     let cluster = four().await;
