@@ -31,6 +31,8 @@ pub const NESTING_DEPTH_MAX: usize = 3;
 pub const RTF_DEPTH_MAX: usize = 1024;
 /// Maximum number of PDF pages read. At 2 KiB a page, they fill [`TEXT_SIZE_MAX`].
 pub const PDF_PAGE_COUNT_MAX: u32 = 2000;
+/// Maximum number of PDF bookmarks read: ten a page.
+pub const PDF_BOOKMARK_COUNT_MAX: u32 = 10 * PDF_PAGE_COUNT_MAX;
 /// Number of bytes sampled to detect a text's encoding, starting at the first non-ASCII byte.
 pub const ENCODING_SAMPLE_SIZE: usize = 64 << 10;
 /// How far into a picture its size is looked for. In a JPEG it follows up to 64 KiB of EXIF data.

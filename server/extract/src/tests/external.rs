@@ -323,3 +323,11 @@ fn an_icon_is_no_gap_and_a_broken_picture_costs_no_text() {
         assert!(text.contains("Hello") && gap == Some(TextGap::Embedded), "{name}: {text}");
     }
 }
+
+#[test]
+fn a_pdfs_bookmarks_are_read_once_even_in_a_cycle() {
+    let items =
+        "8 0 obj<</Title(Hello)/First 9 0 R>>endobj\n9 0 obj<</Title(Denmark)/Next 8 0 R>>endobj\ntrailer";
+    let file = pdf(1).replace("/Catalog", "/Catalog/Outlines<</First 8 0 R>>").replace("trailer", items);
+    assert_eq!(text("a.pdf", file), "Hello\nDenmark");
+}

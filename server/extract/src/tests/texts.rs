@@ -297,3 +297,31 @@ proptest::proptest! {
         fuzz::file(text.as_bytes());
     }
 }
+
+#[test]
+fn a_comment_does_not_split_its_word() {
+    assert_eq!(text("a.rtf", r"{\rtf1 bud{\*\annotation why}get}"), "budget\nwhy");
+    let comment = b"<p>bud<annotation><p>why</p></annotation>get</p>";
+    assert_eq!(text("a.odt", zipped(&[("content.xml", comment)])), "budget\nwhy");
+}
+
+#[test]
+fn sheet_names_list_labels_and_formulas_are_read() {
+    for (part, content, want) in [
+        ("content.xml", "<spreadsheet><table table:name='Q&amp;A'><p>1</p></table></spreadsheet>", "Q&A\n1"),
+        ("content.xml", "<text><table table:name='Table1'><p>1</p></table></text>", "1"),
+        ("content.xml", "<outline-level-style style:num-prefix='Annex ' style:num-suffix='.'/>", "Annex"),
+        ("content.xml", "<math><mi>a</mi><mo>=</mo><mn>42</mn></math>", "a = 42"),
+        ("word/numbering.xml", "<n><w:lvlText w:val='Article %1.'/><w:lvlText w:val='o'/></n>", "Article"),
+        ("word/document.xml", "<f><num><t>cost</t></num><den><t>units</t></den></f>", "cost units"),
+    ] {
+        assert_eq!(text("a.odt", zipped(&[(part, content.as_bytes())])), want);
+    }
+}
+
+#[test]
+fn the_last_part_of_a_mail_that_was_cut_off_is_decoded() {
+    let mail = "Content-Type: multipart/mixed; boundary=b\r\n\r\n--b\r\n\r\nbody\r\n\
+                --b\r\nContent-Type: text/html\r\nContent-Transfer-Encoding: base64\r\n\r\nPHA+ZW5k";
+    assert_eq!(text("a.eml", mail), "body\nend");
+}

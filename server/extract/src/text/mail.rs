@@ -14,12 +14,23 @@ use crate::limits::MAIL_DEPTH_MAX;
 pub(super) fn read(bytes: &[u8], sink: &mut Sink, inner: ReadInner) -> Result<(), ExtractError> {
     let size = sink.size();
     if let Some(message) = MessageParser::default().parse(bytes) {
-        read_message(&message, 0, sink, inner);
+        let closed = with_last_boundary(&message, bytes);
+        sink.note(closed.is_some().then_some(TextGap::Damaged));
+        let repaired = closed.as_deref().and_then(|bytes| MessageParser::default().parse(bytes));
+        read_message(repaired.as_ref().unwrap_or(&message), 0, sink, inner);
     }
     if sink.size() == size {
         sink.push(&charset::decode(bytes, None)?);
     }
     Ok(())
+}
+
+/// Closes a message that was cut off, whose last part the parser would leave undecoded.
+fn with_last_boundary(message: &Message<'_>, bytes: &[u8]) -> Option<Vec<u8>> {
+    let last = message.parts.last().filter(|part| part.is_encoding_problem)?;
+    let before = bytes.get(..last.offset_header as usize)?.trim_ascii_end();
+    let boundary = before.rsplit(|byte| *byte == b'\n').next().filter(|line| line.starts_with(b"--"))?;
+    Some([bytes, b"\r\n", boundary, b"--\r\n"].concat())
 }
 
 fn read_message(message: &Message<'_>, depth: usize, sink: &mut Sink, inner: ReadInner) {
@@ -39,6 +50,7 @@ fn read_message(message: &Message<'_>, depth: usize, sink: &mut Sink, inner: Rea
     let bodies = message.text_bodies().chain(alternatives).filter(|part| part.is_text());
     for part in bodies.chain(message.attachments()) {
         let name = part.attachment_name().unwrap_or_default();
+        sink.note(part.is_encoding_problem.then_some(TextGap::Damaged));
         sink.push(name);
         sink.end_line();
         let is_picture =

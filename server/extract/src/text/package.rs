@@ -19,7 +19,8 @@ use crate::limits::{INFLATED_SIZE_MAX, MARKUP_SIZE_MAX, PICTURE_HEADER_SIZE_MAX}
 const OFFICE_PARTS: &str = "word/document ppt/slides/ ppt/notesSlides/ word/footnotes word/endnotes word/header \
                             word/footer word/comments ppt/comments/ xl/threadedComments/ xl/comments \
                             xl/drawings/drawing word/diagrams/data ppt/diagrams/data xl/diagrams/data \
-                            word/charts/chart ppt/charts/chart xl/charts/chart word/drawings/ ppt/drawings/";
+                            word/charts/chart ppt/charts/chart xl/charts/chart word/drawings/ ppt/drawings/ \
+                            word/numbering";
 const TEMPLATE_PARTS: &str = "ppt/slideLayouts/ ppt/slideMasters/";
 
 struct Package<'a> {

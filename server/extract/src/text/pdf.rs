@@ -19,6 +19,8 @@ use notes::PdfNotes;
 
 struct PdfText {
     pages: Vec<String>,
+    /// Those that do not just repeat headings, a line each.
+    bookmarks: String,
     /// The pages that need OCR, counted from 0, and what is missing without it.
     pictured: BTreeMap<usize, TextGap>,
     /// What else is missing.
@@ -27,34 +29,37 @@ struct PdfText {
 
 pub(super) fn read(bytes: &[u8], sink: &mut Sink) -> Result<(), ExtractError> {
     let file = tools::in_memory(bytes)?;
-    let PdfText { mut pages, pictured, gap } = PdfText::read(bytes, &file)?;
+    let PdfText { mut pages, bookmarks, pictured, gap } = PdfText::read(bytes, &file)?;
     sink.note(gap);
     let mut pictured = Vec::from_iter(pictured);
     // If the limit is reached, illustrations are missed rather than scans.
     pictured.sort_by_key(|(_, gap)| std::cmp::Reverse(*gap));
     for (index, gap) in pictured {
         match sink.ocr_or_note(gap).map(|ocr| ocr.read_pdf_page(&file, index)) {
-            Some(Ok(recognized)) => add_new_lines(&mut pages[index], &recognized),
+            Some(Ok(recognized)) => {
+                // OCR also sees the text layer.
+                let new = new_lines(&pages[index], &recognized);
+                pages[index].push_str(&new);
+            }
             Some(Err(_)) => sink.note(Some(gap)),
             None => break,
         }
     }
     let is_blank = !pages.is_empty() && pages.iter().all(|page| page.trim().is_empty());
     sink.note((is_blank && sink.gap != Some(TextGap::TooLong)).then_some(TextGap::NoTextLayer));
-    for page in &pages {
+    for page in pages.iter().chain([&bookmarks]) {
         sink.push(page);
         sink.end_line();
     }
     Ok(())
 }
 
-/// OCR also sees the text layer, which must not count twice.
-fn add_new_lines(page: &mut String, recognized: &str) {
+/// The lines of `more` with a word that `text` lacks. The others would count twice.
+fn new_lines(text: &str, more: &str) -> String {
     let is_separator = |c: char| !c.is_alphanumeric();
-    let known = BTreeSet::from_iter(page.split(is_separator).chain([""]));
+    let known = BTreeSet::from_iter(text.split(is_separator).chain([""]));
     let is_new = |line: &&str| line.split(is_separator).any(|word| !known.contains(word));
-    let new = String::from_iter(recognized.split_inclusive('\n').filter(is_new));
-    page.push_str(&new);
+    more.split_inclusive('\n').filter(is_new).collect()
 }
 
 impl PdfText {
@@ -90,7 +95,14 @@ impl PdfText {
         for (number, comment) in &notes.comments {
             pages.get_mut(*number).into_iter().for_each(|page| page.extend(["\n", comment, "\n"]));
         }
-        Ok(Self { pages, pictured, gap: gap.or(notes.has_attachments.then_some(TextGap::Embedded)) })
+        let titles = String::from_iter(notes.bookmarks.iter().flat_map(|title| [title.as_str(), "\n"]));
+        let bookmarks = if titles.is_empty() { titles } else { new_lines(&pages.join("\n"), &titles) };
+        Ok(Self {
+            pages,
+            bookmarks,
+            pictured,
+            gap: gap.or(notes.has_attachments.then_some(TextGap::Embedded)),
+        })
     }
 }
 

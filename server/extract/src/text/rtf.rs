@@ -25,6 +25,8 @@ struct Group {
     is_picture: bool,
     /// It repeats a picture for older programs.
     is_fallback: bool,
+    /// A comment goes aside, since it may stand inside a word.
+    push: fn(&mut Sink, &str),
     font: i32,
     /// How many substitute characters follow each `\u`.
     substitute_count: i32,
@@ -49,6 +51,7 @@ pub(super) fn read(mut rest: &[u8], sink: &mut Sink) -> Result<(), ExtractError>
         is_note: false,
         is_picture: false,
         is_fallback: false,
+        push: Sink::push,
         font: 0,
         substitute_count: 1,
     };
@@ -133,7 +136,11 @@ impl Parser<'_> {
             "pict" => (self.group.is_picture, self.group.is_hidden) = (!self.group.is_fallback, true),
             "nonshppict" | "shprslt" => (self.group.is_fallback, self.group.is_hidden) = (true, true),
             "object" => self.sink.note(Some(TextGap::Embedded)),
-            "footnote" | "annotation" | "shptxt" => {
+            "annotation" => {
+                self.flush_units();
+                (self.group.is_note, self.group.push) = (true, Sink::push_aside);
+            }
+            "footnote" | "shptxt" => {
                 self.group.is_note = true;
                 self.push("\n");
             }
@@ -166,21 +173,21 @@ impl Parser<'_> {
         self.flush_bytes();
         self.flush_units();
         if !self.group.is_hidden {
-            self.sink.push(text);
+            (self.group.push)(self.sink, text);
         }
     }
 
     fn flush_bytes(&mut self) {
         if !self.bytes.is_empty() {
             let encoding = self.fonts.get(&self.group.font).unwrap_or(&self.encoding);
-            self.sink.push(&encoding.decode_without_bom_handling(&self.bytes).0);
+            (self.group.push)(self.sink, &encoding.decode_without_bom_handling(&self.bytes).0);
             self.bytes.clear();
         }
     }
 
     fn flush_units(&mut self) {
         if !self.units.is_empty() {
-            self.sink.push(&String::from_utf16_lossy(&self.units));
+            (self.group.push)(self.sink, &String::from_utf16_lossy(&self.units));
             self.units.clear();
         }
     }

@@ -9,6 +9,9 @@ use crate::ocr::Ocr;
 /// Adds the text of a file with this name and content, which is inside the one being read.
 pub(super) type ReadInner = fn(&str, &[u8], &mut Sink);
 
+/// Becomes a space, unless the text ends with one.
+pub(super) const WORD_END: &str = "\u{A0}";
+
 #[derive(Default)]
 pub(crate) struct Sink {
     text: String,
@@ -42,7 +45,7 @@ impl Sink {
         }
     }
 
-    /// Adds text that would otherwise split a word or a sentence: furigana, or the words in a picture.
+    /// Adds text that would otherwise split a word or a sentence: furigana, a comment, or the words in a picture.
     pub(super) fn push_aside(&mut self, text: &str) {
         if self.aside.len() < TEXT_SIZE_MAX {
             self.aside.push_str(text);

@@ -8,7 +8,7 @@ use quick_xml::events::{BytesStart, Event};
 use types::TextGap;
 
 use super::escapes::unescape;
-use super::sink::Sink;
+use super::sink::{Sink, WORD_END};
 
 /// The elements that matter in a format, by local name.
 pub(super) struct Dialect {
@@ -29,7 +29,7 @@ pub(super) const SHEET_MARGINS: Dialect = Dialect {
     ..OFFICE_OPEN
 };
 pub(super) const OPEN_DOCUMENT: Dialect = Dialect {
-    text: &[b"p", b"h", b"mi", b"mtext"],
+    text: &[b"p", b"h", b"mi", b"mn", b"mo", b"mtext"],
     hidden: &[b"tracked-changes", b"binary-data", b"note-citation"],
     hides_placeholders: false,
 };
@@ -38,36 +38,40 @@ pub(super) fn read(part: impl BufRead, dialect: &Dialect, sink: &mut Sink) -> qu
     let mut reader = Reader::from_reader(part);
     reader.config_mut().expand_empty_elements = true;
     let (mut text_depth, mut hidden_depth, mut is_placeholder) = (0_isize, 0_isize, false);
-    let (mut buffer, mut is_furigana) = (Vec::new(), false);
+    let (mut buffer, mut aside_depth, mut is_workbook) = (Vec::new(), 0_isize, false);
     while !sink.is_full() {
         buffer.clear();
         let is_shown = hidden_depth == 0 && !is_placeholder;
         let is_visible = text_depth > 0 && is_shown;
-        let push = if is_furigana { Sink::push_aside } else { Sink::push };
+        let push = if aside_depth > 0 { Sink::push_aside } else { Sink::push };
         let mut element = |name: &[u8], step: isize, sink: &mut Sink| {
             text_depth += step * isize::from(dialect.text.contains(&name));
             hidden_depth += step * isize::from(dialect.hidden.contains(&name));
             match name {
-                b"p" | b"h" | b"br" | b"cr" | b"line-break" | b"annotation" | b"frame" | b"text" => {
-                    sink.end_line()
+                b"p" | b"h" | b"br" | b"cr" | b"line-break" | b"frame" | b"text" | b"desc" => {
+                    push(sink, "\n")
                 }
-                b"s" | b"tab" | b"v" | b"mi" | b"mtext" | b"creator" | b"creator-initials"
-                | b"date-string" => sink.end_word(),
+                b"s" | b"tab" | b"v" | b"mi" | b"mn" | b"mo" | b"mtext" | b"num" | b"den" | b"creator"
+                | b"creator-initials" | b"date-string" => push(sink, WORD_END),
                 b"noBreakHyphen" if step > 0 && is_shown => sink.push("-"),
-                b"rt" | b"ruby-text" => is_furigana = step > 0,
+                b"rt" | b"ruby-text" => aside_depth += step,
+                b"annotation" => {
+                    aside_depth += step;
+                    sink.push_aside("\n");
+                }
                 b"binary-data" => sink.note(Some(TextGap::Embedded)),
                 b"ph" | b"sp" => is_placeholder = dialect.hides_placeholders && name == b"ph",
                 _ => {}
             }
         };
         match reader.read_event_into(&mut buffer)? {
-            // WordArt.
-            Event::Start(tag) if tag.local_name().as_ref() == b"textpath" && is_shown => {
-                sink.end_line();
-                sink.push(&attribute(&tag, "string").unwrap_or_default());
-                sink.end_line();
+            Event::Start(tag) => {
+                is_workbook |= tag.local_name().as_ref() == b"spreadsheet";
+                match label(&tag, is_workbook).filter(|_| is_shown) {
+                    Some(label) => sink.push(&format!("\n{label}\n")),
+                    None => element(tag.local_name().as_ref(), 1, sink),
+                }
             }
-            Event::Start(tag) => element(tag.local_name().as_ref(), 1, sink),
             Event::End(tag) => element(tag.local_name().as_ref(), -1, sink),
             Event::Text(text) if is_visible => push(sink, &String::from_utf8_lossy(&text)),
             Event::CData(text) if is_visible => push(sink, &String::from_utf8_lossy(&text)),
@@ -80,6 +84,25 @@ pub(super) fn read(part: impl BufRead, dialect: &Dialect, sink: &mut Sink) -> qu
         }
     }
     Ok(())
+}
+
+/// Text that an attribute holds: WordArt, a sheet's name, or the words around a list's numbers, as in `Article %1`.
+fn label(tag: &BytesStart<'_>, is_workbook: bool) -> Option<String> {
+    let words = |pattern: String| {
+        let words = pattern.split(|c: char| !c.is_alphabetic());
+        // A single letter is a bullet.
+        Vec::from_iter(words.filter(|word| word.len() > 1)).join(" ")
+    };
+    match tag.local_name().as_ref() {
+        b"textpath" => attribute(tag, "string"),
+        b"table" if is_workbook => attribute(tag, "table:name"),
+        b"lvlText" => attribute(tag, "w:val").map(words),
+        b"list-level-style-number" | b"outline-level-style" => {
+            let around = ["style:num-prefix", "style:num-suffix"].map(|name| attribute(tag, name));
+            Some(words(around.map(Option::unwrap_or_default).join(" ")))
+        }
+        _ => None,
+    }
 }
 
 /// The targets of the relationships whose type has this ending.

@@ -1,11 +1,12 @@
-//! A PDF's comments and attachments, which poppler's programs leave out.
+//! A PDF's comments, bookmarks and attachments, which poppler's programs leave out.
 
+use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use hayro_syntax::Pdf;
 use hayro_syntax::object::{self, Array, Dict, Name};
 
-use crate::limits::PDF_PAGE_COUNT_MAX;
+use crate::limits::{PDF_BOOKMARK_COUNT_MAX, PDF_PAGE_COUNT_MAX};
 
 /// Annotations whose `Contents` describe them or are drawn on the page (ISO 32000-1, 12.5.6.2).
 const NO_COMMENTS: [&str; 4] = ["Link", "Widget", "Popup", "FreeText"];
@@ -14,6 +15,7 @@ const NO_COMMENTS: [&str; 4] = ["Link", "Widget", "Popup", "FreeText"];
 pub(super) struct PdfNotes {
     /// Each with its page, counted from 0.
     pub comments: Vec<(usize, String)>,
+    pub bookmarks: BTreeSet<String>,
     pub has_attachments: bool,
 }
 
@@ -27,14 +29,14 @@ impl PdfNotes {
     }
 
     fn of(pdf: &Pdf) -> Self {
-        let names = pdf
-            .xref()
-            .get::<Dict<'_>>(pdf.xref().root_id())
-            .and_then(|root| root.get::<Dict<'_>>(&b"Names"[..]));
+        let root = pdf.xref().get::<Dict<'_>>(pdf.xref().root_id());
+        let entry = |key: &[u8]| root.as_ref()?.get::<Dict<'_>>(key);
+        let names = entry(b"Names");
         let files = names.and_then(|names| names.get::<Dict<'_>>(&b"EmbeddedFiles"[..]));
         let has_entries = |key: &[u8]| files.as_ref()?.get::<Array<'_>>(key)?.raw_iter().next();
         let mut notes = Self {
             comments: Vec::new(),
+            bookmarks: entry(b"Outlines").map(bookmarks).unwrap_or_default(),
             has_attachments: has_entries(b"Names").or(has_entries(b"Kids")).is_some(),
         };
         for (number, page) in pdf.pages().iter().take(PDF_PAGE_COUNT_MAX as usize).enumerate() {
@@ -49,6 +51,17 @@ impl PdfNotes {
         }
         notes
     }
+}
+
+/// The titles in an outline (ISO 32000-1, 12.3.3). The limit also ends a cycle.
+fn bookmarks(outline: Dict<'_>) -> BTreeSet<String> {
+    let (mut items, mut titles) = (vec![outline], BTreeSet::new());
+    for _ in 0..=PDF_BOOKMARK_COUNT_MAX {
+        let Some(item) = items.pop() else { break };
+        titles.extend(item.get::<object::String<'_>>(&b"Title"[..]).map(|title| decode(title.as_bytes())));
+        items.extend([&b"Next"[..], b"First"].into_iter().filter_map(|key| item.get::<Dict<'_>>(key)));
+    }
+    titles
 }
 
 /// Without a byte order mark, its letters are those of Latin-1.
