@@ -242,6 +242,16 @@ pub fn with_term(searcher: &Searcher, term: &Term, limit: usize) -> Result<Vec<D
     Ok(found)
 }
 
+/// A segment's live documents whose value in a column is not 0, in ascending order.
+pub fn with_value(segment: &SegmentReader, field: Field) -> Result<Vec<DocId>> {
+    let mut docs = Vec::new();
+    if let Some(column) = open_column(segment, field)?.filter(|column| column.max_value() > 0) {
+        column.get_docids_for_value_range(1..=column.max_value(), 0..segment.max_doc(), &mut docs);
+    }
+    docs.retain(|doc| !segment.is_deleted(*doc));
+    Ok(docs)
+}
+
 /// Reads one numeric column of a segment; 0 where a document has no value.
 pub fn column(segment: &SegmentReader, field: Field) -> Result<impl Fn(DocId) -> u64 + use<>> {
     let column = open_column(segment, field)?;

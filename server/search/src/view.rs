@@ -8,14 +8,14 @@ use proto::pictures::IndexedFile;
 use proto::search::SearchFilter;
 use tantivy::query::{Bm25StatisticsProvider, DisjunctionMaxQuery, EnableScoring, Query, Weight};
 use tantivy::schema::Field;
-use tantivy::{DocAddress, DocId, Searcher, SegmentReader, Term};
+use tantivy::{DocAddress, DocId, DocSet, Searcher, SegmentReader, Term};
 use types::{ChunkId, NamespaceId, Result, TenantId, TextGap};
 
 use crate::bucket::Shards;
 use crate::contents::{self, CONTENTS};
 use crate::names::{EntryKey, NAMES, NameRecord, directories_below, key_term, with_content};
 use crate::ranking::TEXT_LENGTH;
-use crate::shard::{OpenColumns, any_of, failed, for_each_match, with_term};
+use crate::shard::{OpenColumns, any_of, failed, for_each_match, with_term, with_value};
 use crate::source::ContentId;
 use crate::vocabulary::Compounds;
 
@@ -242,9 +242,15 @@ impl BucketView {
     /// Number of readable contents that pass the filter and whose text is incomplete.
     pub fn incomplete_count(&self, filter: &SearchFilter) -> Result<u64> {
         let mut keys = Vec::new();
-        self.for_each_content([CONTENTS.gap, CONTENTS.content], |[gap, key]| {
-            keys.extend((gap != 0).then_some(key))
-        })?;
+        for segment in self.contents.segment_readers() {
+            let docs = with_value(segment, CONTENTS.gap)?;
+            if docs.is_empty() {
+                continue;
+            }
+            let mut legible = self.legible.scorer(segment, 1.0).map_err(failed)?;
+            let docs = docs.into_iter().filter(|doc| legible.doc() <= *doc && legible.seek(*doc) == *doc);
+            keys.extend(docs.flat_map(self.columns.of(segment, [CONTENTS.content])?));
+        }
         if !keys.is_empty()
             && let Some(passing) = self.passing_contents(filter)?
         {
