@@ -75,6 +75,15 @@ def some_of(known: list[str]) -> Callable[[str], list[str]]:
     return names
 
 
+def mutant(name: str) -> str:
+    known = os.environ.get("CHAOS_MUTANTS", "").split()
+    if not known:
+        raise argparse.ArgumentTypeError("this build has no planted bugs: start it with `make chaos`")
+    if name not in known:
+        raise argparse.ArgumentTypeError(f"{name!r} is unknown: choose from {', '.join(known)}")
+    return name
+
+
 def program(text: str) -> Path:
     if not Path(text).is_file() or not os.access(text, os.X_OK):
         raise argparse.ArgumentTypeError(f"{text} is not a program: give the path of a `cloudsync` binary")
@@ -87,7 +96,7 @@ def parse(arguments: list[str]) -> Options:
         "chaos",
         description="Injects faults into a cluster of its own and checks the invariants (docs/operations/chaos.md).",
         epilog="\n".join(
-            f"{title}:\n" + "".join(f"  {name:15}{text}\n" for name, text in rows.items())
+            f"{title}:\n" + "".join(f"  {name:17}{text}\n" for name, text in rows.items())
             for title, rows in lists.items()
         ),
         formatter_class=argparse.RawDescriptionHelpFormatter,
@@ -104,7 +113,7 @@ def parse(arguments: list[str]) -> Options:
     add("--workloads", type=some_of(WORKLOADS), metavar="NAME,…", help=f"some of {', '.join(WORKLOADS)}")
     add("--outage", type=within(float, 0, 60), metavar="SECONDS", help="how long each fault lasts")
     add("--release", type=program, metavar="FILE", help="an earlier binary, which the nodes run until an upgrade")
-    add("--mutant", metavar="NAME", help="plant this bug in the nodes, which must be built with planted bugs")
+    add("--mutant", type=mutant, metavar="NAME", help="plant this bug, to see whether the checks find it")
     add("--dir", type=lambda text: Path(text).resolve(), help="for the report and the logs; temporary unless given")
     options = Options(**vars(parser.parse_args(["--help"] if arguments[:1] == ["help"] else arguments)))
     scenario = SCENARIOS[options.scenario]

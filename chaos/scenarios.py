@@ -97,6 +97,13 @@ SCENARIOS = {
         workloads=(BusyNative,),
         outage_seconds=4,
     ),
+    "region-recovery": Scenario(
+        "Recovery times, from twenty losses of the leader's region",
+        "power-region " * 20,
+        shapes=(REGIONS,),
+        workloads=(BusyNative,),
+        outage_seconds=10,
+    ),
     "everything": Scenario(
         "All faults, procedures and workloads",
         "grow",

@@ -16,6 +16,7 @@ use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
 use env::Env;
+use env::mutant::{ARE_PLANTED, Mutant};
 use node::dev::DevCluster;
 use types::{Error, Result};
 
@@ -82,6 +83,7 @@ fn run_scenario(env: &Env) -> Result<bool> {
     let variables = [
         ("PYTHONPATH", format!("{0}:{0}/tests/e2e", std::path::absolute(&root)?.display())),
         ("CLOUDSYNC_BIN", DevCluster::sibling_program(env)?.display().to_string()),
+        ("CHAOS_MUTANTS", if ARE_PLANTED { Mutant::ALL.map(Mutant::name).join(" ") } else { String::new() }),
     ];
     let command = Vec::from_iter(python.into_iter().chain(std::env::args_os().skip(1)));
     Err(env::process::replace(&command, &variables).into())

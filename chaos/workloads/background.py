@@ -5,7 +5,6 @@ from collections.abc import Callable
 from chaos.history import FAILURES, describe
 from chaos.workloads.base import Unsupported, Workload
 from chaos.world.segments import shards_on
-from harness import eventually
 from harness.baseline import random_files, reads_back
 
 
@@ -13,8 +12,10 @@ class Background(Workload):
     client_count = 0
 
     def require(self, invariant: str, claim: str, probe: Callable[[], object]) -> None:
+        """There is one attempt, since the cluster is healthy and a second could hide a mismatch."""
         try:
-            eventually(probe, 60, longest_pause=2)
+            result = probe()
+            assert result, repr(result)
             self.fleet.recorder.observe(invariant, claim, [])
         except FAILURES as error:
             self.fleet.recorder.observe(invariant, claim, [describe(error)])

@@ -128,6 +128,11 @@ def test_an_unfinished_run_fails_and_so_does_a_smoke_test_with_a_grey_verdict(ch
     assert "holds an earlier run" in chaos.refusal("run", "--seed", 1, "--minutes", 1, "--nodes", 8, "--dir", work)
 
 
+def test_a_bug_that_the_build_lacks_is_refused(chaos):
+    result = chaos.attempt("power", "--mutant", "no-such-bug")
+    assert (result.code, "--mutant" in result) == (2, True)
+
+
 def traces_of(directory):
     """The processes that log there, and the loop devices with an image there."""
     targets = [os.path.realpath(link) for link in Path("/proc").glob("[0-9]*/fd/2")]
