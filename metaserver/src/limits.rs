@@ -265,8 +265,8 @@ pub const BURST_VICTIM_COUNT: u64 = 50;
 pub const BURST_REMOVAL_COUNT: i64 = 1_000;
 /// The latest writes of a burst that are looked at.
 pub const BURST_SAMPLE_COUNT: usize = 32;
-/// The most writes between two looks.
-pub const BURST_SAMPLE_SPACING_MAX: usize = 512;
+/// The most writes between two looks. A smaller attack that follows busy work may fall between them.
+pub const BURST_SAMPLE_SPACING_MAX: usize = 128;
 /// Bytes of a file that are looked at.
 pub const SAMPLE_SIZE: usize = 512;
 /// A person's previews and checks of one file are audited once in this time. Every read of its content is.

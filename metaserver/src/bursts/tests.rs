@@ -53,6 +53,15 @@ fn attacks_are_noticed_within_fifty_files() {
 }
 
 #[test]
+fn an_attack_that_follows_busy_work_is_noticed_within_160_files() {
+    for start in (1000..1600).step_by(25) {
+        let head = |n| if n < start { text(n) } else { noise(n, 200) };
+        let (noticed, _) = run(1, |n| vec![write(format!("{n}.txt"), head(n), true)]).unwrap();
+        assert!((start..start + 160).contains(&noticed), "from {start}, at {noticed}");
+    }
+}
+
+#[test]
 fn ordinary_work_is_not() {
     let signed = |signature: &[u8], n| [signature, &noise(n, 500)].concat();
     let import = |n| vec![write(format!("IMG_{n}.JPG"), signed(b"\xff\xd8\xff", n), false)];
