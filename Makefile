@@ -75,7 +75,7 @@ bench: setup ## Run the benchmarks (bench/README.md)
 .PHONY: chaos
 chaos: setup ## Inject faults into real processes and check the invariants (ARGS=--help)
 	@tools/setup.sh chaos || echo "The faults that need those programs will be skipped."
-	$(call run,chaos,--bin cloudsync $(if $(findstring --mutant,$(ARGS)),--features sim/mutants)) $(ARGS)
+	$(call run,chaos,--bin cloudsync $(if $(findstring mutant,$(ARGS)),--features sim/mutants)) $(ARGS)
 
 .PHONY: sim
 sim: setup ## Run the deterministic simulator with 200 seeds (ARGS='--seeds 20')

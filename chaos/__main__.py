@@ -6,9 +6,11 @@ import sys
 import tempfile
 from dataclasses import replace
 from pathlib import Path
+from typing import NoReturn
 
 from chaos import history
 from chaos.checks import check
+from chaos.mutants import TRIALS
 from chaos.options import Options, parse
 from chaos.report.page import page
 from chaos.report.summary import Summary
@@ -17,8 +19,7 @@ from chaos.steps import KINDS
 from chaos.world import isolation
 
 
-def report(directory: Path) -> bool:
-    """Returns whether the run passed."""
+def report(directory: Path) -> Summary:
     try:
         stored = history.History.load(directory)
         summary = Summary(stored, check(stored, directory))
@@ -33,15 +34,38 @@ def report(directory: Path) -> bool:
         (directory / name).write_text(text, encoding="utf-8")
     print(f"chaos: the report is {directory / 'report.html'}", file=sys.stderr)
     print(summary.text(), flush=True)
-    return summary.has_passed
+    return summary
 
 
-def run(options: Options, directory: Path) -> bool:
+def run(options: Options, directory: Path) -> Summary:
     if (directory / history.FILE).exists() or (directory / "logs").exists():
         sys.exit(f"chaos: {directory} holds an earlier run: choose another directory")
     directory.mkdir(parents=True, exist_ok=True)
     isolation.run("chaos.run", str(directory), *options.arguments("minutes", "steps"))
     return report(directory)
+
+
+def new_directory() -> Path:
+    return Path(tempfile.mkdtemp(prefix="cloudsync-chaos-"))
+
+
+def find_mutants(names: list[str]) -> bool:
+    trials = {trial.mutant: trial for trial in TRIALS}
+    if set(names) - set(trials):
+        refuse(f"choose from {', '.join(trials)}; `--mutant` plants any other bug in a scenario")
+    runs, top, found = {name: parse(trials[name].arguments()) for name in names or trials}, new_directory(), {}
+    for name, options in runs.items():
+        verdicts = run(options, top / name).verdicts
+        found[name] = any(it.violations and it.invariant == trials[name].invariant for it in verdicts)
+    for name, is_found in found.items():
+        print(f"{name:18}{'found' if is_found else 'MISSED'} by {trials[name].invariant}")
+    print(f"{sum(found.values())} of {len(found)} planted bugs found")
+    return all(found.values())
+
+
+def refuse(advice: str) -> NoReturn:
+    print(f"chaos: {advice}", file=sys.stderr)
+    sys.exit(2)
 
 
 def main(arguments: list[str]) -> bool:
@@ -50,17 +74,19 @@ def main(arguments: list[str]) -> bool:
             print("\n".join(f"{name:19}{kind.perform.__doc__}" for name, kind in KINDS.items()))
             return True
         case ["check", directory] if not directory.startswith("-"):
-            return report(Path(directory))
+            return report(Path(directory)).has_passed
         case ["check", *_]:
-            sys.exit("chaos: name the directory of one run: chaos check DIR")
+            refuse("name the directory of one run: chaos check DIR")
+        case ["mutants", *names]:
+            return find_mutants(names)
         case ["etcd"]:
             return isolation.run("chaos.etcd")
     options = parse(arguments)
-    top = options.dir or Path(tempfile.mkdtemp(prefix="cloudsync-chaos-"))
+    top = options.dir or new_directory()
     if options.seeds == 1:
-        return run(options, top)
+        return run(options, top).has_passed
     seeds = [(options.seed + number) % 2**64 for number in range(options.seeds)]
-    failed = [seed for seed in seeds if not run(replace(options, seed=seed), top / str(seed))]
+    failed = [seed for seed in seeds if not run(replace(options, seed=seed), top / str(seed)).has_passed]
     print(f"{len(seeds) - len(failed)} of {len(seeds)} seeds passed" + "".join(f"\nseed {it} failed" for it in failed))
     return not failed
 

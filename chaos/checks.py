@@ -2,6 +2,7 @@
 
 import json
 import math
+import re
 import subprocess
 from collections import Counter, defaultdict
 from collections.abc import Iterator
@@ -14,6 +15,7 @@ from harness import binary
 # The value of a key that was never written, or was deleted or revoked.
 ABSENT = "absent"
 FINISHED = ("run", "the run reached its end")
+SURVEYED = ("I-ACK", "the native clients' files can be read back at the end")
 
 
 @dataclass
@@ -132,6 +134,16 @@ def check_editors(operations: list[Operation]) -> list[Verdict]:
     return [verdict]
 
 
+def named_by(text: str, operations: list[Operation]) -> list[Operation]:
+    """The native operations that a violation names, and the first to report each journal position that it names."""
+    named = [each for each in operations if each.key in text]
+    for position in re.findall(r"(?:position|but) (\d+)", text):
+        reports = (each for each in operations if each.note == f"at position {position}")
+        if (first := min(reports, key=lambda each: each.end, default=None)) and first not in named:
+            named.append(first)
+    return sorted(named, key=lambda each: each.start)
+
+
 def check_native(history: History, file: Path) -> Iterator[Verdict]:
     """Runs the oracle's checkers, and adds the operations to the history."""
     done = subprocess.run([binary("chaos"), "judge", file], capture_output=True, text=True, check=False)
@@ -144,11 +156,15 @@ def check_native(history: History, file: Path) -> Iterator[Verdict]:
         for each in judged["operations"]
     ]
     history.operations += operations
+    # Without the survey, most claims are undecided rather than violated.
+    failures = {text for it in judged["verdicts"] for text in it["violations"] if text.startswith("the survey failed")}
+    yield Verdict(*SURVEYED, 1, [Violation(text, [], None) for text in failures])
     for verdict in judged["verdicts"]:
+        if failures & set(verdict["violations"]):
+            verdict |= {"exercised": 0, "violations": []}
         violations: list[Violation] = []
         for text in verdict.pop("violations"):
-            named = [each for each in operations if each.key in text] if len(violations) < 100 else []
-            violations.append(Violation(text, named, None))
+            violations.append(Violation(text, named_by(text, operations) if len(violations) < 100 else [], None))
         yield Verdict(**verdict, violations=violations)
 
 

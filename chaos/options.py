@@ -15,6 +15,7 @@ WORKLOADS = [workload.name for workload in ALL_WORKLOADS]
 OTHER_COMMANDS = {
     "list": "Describe the faults and procedures",
     "check DIR": "Check a stored run again, and rewrite its report",
+    "mutants [NAME…]": "Plant bugs of different kinds, and see whether the checks find each",
     "etcd": "Measure how long etcd takes to replace its leader, as `recovery` does for CloudSync",
     "revoke, write": "Workloads for a running cluster; see their --help",
 }
@@ -31,6 +32,7 @@ class Options:
     only: list[str] | None
     workloads: list[str] | None
     outage: float | None
+    load: int | None
     release: Path | None
     mutant: str | None
     dir: Path | None
@@ -51,7 +53,7 @@ class Options:
     def arguments(self, *more: str) -> list[str]:
         """What repeats this run, with these further options."""
         words = [self.scenario]
-        for name in ("seed", "nodes", "only", "workloads", "outage", "release", "mutant", *more):
+        for name in ("seed", "nodes", "only", "workloads", "outage", "load", "release", "mutant", *more):
             if (value := getattr(self, name)) is not None:
                 words += [f"--{name}", ",".join(value) if isinstance(value, list) else str(value)]
         return words
@@ -112,6 +114,7 @@ def parse(arguments: list[str]) -> Options:
     add("--only", type=some_of(list(KINDS)), metavar="STEP,…", help="use these steps instead of the scenario's")
     add("--workloads", type=some_of(WORKLOADS), metavar="NAME,…", help=f"some of {', '.join(WORKLOADS)}")
     add("--outage", type=within(float, 0, 60), metavar="SECONDS", help="how long each fault lasts")
+    add("--load", type=within(int, 10, 1000), metavar="PERCENT", help="how busy the clients are; 100 by default")
     add("--release", type=program, metavar="FILE", help="an earlier binary, which the nodes run until an upgrade")
     add("--mutant", type=mutant, metavar="NAME", help="plant this bug, to see whether the checks find it")
     add("--dir", type=lambda text: Path(text).resolve(), help="for the report and the logs; temporary unless given")

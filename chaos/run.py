@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path
 from random import Random
+from typing import NoReturn
 
 from chaos.checks import FINISHED
 from chaos.history import FAILURES, Header, Recorder, Step, describe
@@ -25,6 +26,12 @@ HEALS = ("I-HEAL", "the cluster is healthy after every fault")
 COMPLETES = ("procedures", "every procedure of the manual ends with a healthy cluster")
 # For machines that join later.
 SPARE_HOSTS = 10
+# For one step, or for reading back one workload.
+ACTIVITY_MINUTES_MAX = 20
+
+
+def give_up(*_: object) -> NoReturn:
+    raise TimeoutError(f"not finished after {ACTIVITY_MINUTES_MAX} minutes")
 
 
 class Run:
@@ -62,14 +69,19 @@ class Run:
             for workload in self.workloads:
                 with self._noting(f"reading back {workload.name}"):
                     workload.survey()
+        self._begin("")
         self._check_processes()
         self.recorder.observe(*FINISHED, [])
-        self.progress.activity = ""
         self.progress.say("checking the history")
+
+    def _begin(self, activity: str) -> None:
+        self.progress.activity = activity
+        # It repeats, since a loop that retries may swallow the error.
+        signal.setitimer(signal.ITIMER_REAL, 60 * ACTIVITY_MINUTES_MAX, 10)
 
     @contextlib.contextmanager
     def _noting(self, activity: str) -> Iterator[None]:
-        self.progress.activity = activity
+        self._begin(activity)
         try:
             yield
         except FAILURES as error:
@@ -81,7 +93,7 @@ class Run:
         team = Team(self.fleet)
         for kind in self.scenario.workloads:
             try:
-                self.workloads.append(kind(self.fleet, team, self.options.seed))
+                self.workloads.append(kind(self.fleet, team, self.options.seed, self.options.load or 100))
             except Unsupported:
                 assert self.options.release, f"this build does not serve the workload {kind.name}"
                 self.header.planned[kind.name] = "the release lacks this feature"
@@ -113,7 +125,7 @@ class Run:
         random, problems = Random(f"{self.options.seed} {number}"), []
         context = self._context(number, kind, random)
         step = context.step
-        self.progress.activity = f"step {number}, {kind.name}"
+        self._begin(f"step {number}, {kind.name}")
         try:
             if kind.is_procedure and not kind.is_alone:
                 self._disturb(kind, context, random)
@@ -165,6 +177,7 @@ class Run:
 
 def main(directory: str, *arguments: str) -> None:
     signal.signal(signal.SIGTERM, signal.default_int_handler)
+    signal.signal(signal.SIGALRM, give_up)
     options = parse(list(arguments))
     site = Site(Path(directory), options.shape().nodes + SPARE_HOSTS)
     try:

@@ -72,12 +72,14 @@ SCENARIOS = {
         outage_seconds=2.5,
         seed=7,
     ),
-    "power": Scenario("Power cuts", deck="power-node power-twice power-zone power-all", outage_seconds=0.3),
+    "power": Scenario(
+        "Power cuts", deck="power-node power-twice power-zone power-all power-in-sync", outage_seconds=0.3
+    ),
     "network": Scenario("Partitions, loss and delay", deck=steps_of(network).replace("isolate-region", "")),
     "disks": Scenario("Bad disks and damaged directories", deck=steps_of(disks), minutes=6),
     "grow": Scenario(
         "From one node to several, which are then drained and replaced",
-        "grow drain",
+        "grow drain drain drain",
         "grow drain retire replace-node move-slot rolling-restart",
         (LAPTOP,),
     ),

@@ -1,5 +1,6 @@
 """Kills, pauses, power cuts and wrong clocks."""
 
+import contextlib
 import signal
 import time
 
@@ -114,6 +115,16 @@ def power_region(context: Context) -> None:
 def power_all(context: Context) -> None:
     """Everything loses power"""
     kill(context, context.hit(*context.fleet.nodes), cuts_power=True)
+
+
+@step("volumes")
+def power_in_sync(context: Context) -> None:
+    """Everything loses power while syncs are slow, which exposes whatever is acknowledged too early"""
+    with contextlib.ExitStack() as slowed:
+        for node in context.fleet.nodes:
+            slowed.enter_context(rewritten(node.rules, f"{node.root} sync delay 400\n"))
+        time.sleep(context.random.uniform(1, 2))
+        power_all(context)
 
 
 @step("clocks", is_passing=True)

@@ -70,6 +70,12 @@ def one_way(context: Context) -> None:
     impair(context, {link for link in around(context, node) if link[end] == node.host})
 
 
+@step("network", is_passing=True)
+def lose_answers(context: Context) -> None:
+    """Requests arrive, but no answer reaches the clients"""
+    impair(context, {(node.host, CLIENTS) for node in context.hit(*context.fleet.nodes)})
+
+
 @step("network")
 def flap(context: Context) -> None:
     """A node's link comes and goes"""

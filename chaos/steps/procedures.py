@@ -55,7 +55,8 @@ def grow(context: Context) -> None:
     fleet = context.fleet
     if is_crowded(fleet):
         raise NotNow
-    for zone in (*ZONES[1:], ZONES[1]) if len(fleet.at_home) == 1 else [context.random.choice(ZONES)]:
+    # Alone in its zone, the founder would never leave a partition, nor come back to one that it once led alone.
+    for zone in (*ZONES[1:], ZONES[0]) if len(fleet.at_home) == 1 else [context.random.choice(ZONES)]:
         context.hit(fleet.join(zone))
 
 

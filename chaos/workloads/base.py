@@ -42,7 +42,14 @@ class Team:
         for account in accounts:
             fleet.cluster.accounts[account.login] = replace(account, password=PASSWORD)
         self._browsers["ann"].mkdir(FOLDER)
-        share(self._browsers["ann"], FOLDER, self._browsers["eve"], "editor", FOLDER)
+        self.editor = "eve"
+        try:
+            share(self._browsers["ann"], FOLDER, self._browsers["eve"], "editor", FOLDER)
+        except AssertionError as error:
+            if "unknown variant `mount`" not in str(error):
+                raise
+            # In this earlier release, a shared folder is no part of a member's own tree.
+            self.editor, self._browsers["eve"] = "ann", self._browsers["ann"]
 
     def browser(self, login: str | None, node: Node) -> Browser:
         """Without a login, a guest's."""
@@ -58,8 +65,9 @@ class Workload:
     client_count = 2
     pause_seconds = 0.5
 
-    def __init__(self, fleet: Fleet, team: Team, seed: int) -> None:
+    def __init__(self, fleet: Fleet, team: Team, seed: int, load_percent: int) -> None:
         self.fleet, self.team, self.seed = fleet, team, seed
+        self.longest_pause = 2 * self.pause_seconds * 100 / load_percent
         self._randoms = [Random(f"{seed} {self.name} {client}") for client in range(self.client_count)]
         self._threads: list[threading.Thread] = []
         self._is_over = threading.Event()
@@ -98,7 +106,7 @@ class Workload:
     def _repeat(self, client: int) -> None:
         random = self._randoms[client]
         try:
-            while not self._is_over.wait(random.uniform(0, 2 * self.pause_seconds)):
+            while not self._is_over.wait(random.uniform(0, self.longest_pause)):
                 self.act(client, random)
         except Exception:
             self.fleet.recorder.observe(*FINISHED, [f"the workload {self.name} broke: {traceback.format_exc()}"])

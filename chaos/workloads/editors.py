@@ -32,7 +32,10 @@ class Editors(Workload):
     def act(self, client: int, random: Random) -> None:
         word = f"{LOGINS[client]}{next(self._numbers)}"
         node = self._nodes.get(client) or random.choice(list(self.fleet.nodes))
-        self.record("write", PATH, node.name, partial(self._type, client, node, word), word)
+        typed = self.record("write", PATH, node.name, partial(self._type, client, node, word), word)
+        # Some users close the tab. An editor that reconnects sends again what the cluster has lost.
+        if typed.outcome != "ok" and random.random() < 0.5 and (editor := self._editors.pop(client, None)):
+            editor.disconnect()
 
     def stop(self) -> None:
         super().stop()

@@ -12,7 +12,8 @@ SURVEY_SECONDS = 900
 
 class Native(Workload):
     name = "native"
-    options: tuple[str | int, ...] = ("--mib", 128, "--pause-ms", 240)
+    pause_seconds = 0.12
+    options: tuple[str | int, ...] = ("--mib", 128)
     first_options: tuple[str, ...] = ("--revocations",)
 
     def prepare(self) -> None:
@@ -25,7 +26,8 @@ class Native(Workload):
         fleet.insist(fleet.cluster.admin, "admin", "namespace", "create", name, unless="exists")
         record = fleet.site.sandbox.program(binary("chaos"), "record", "--credentials", self._credentials())
         places = ("--namespace", name, "--dir", self._directory, "--out", fleet.site.results / f"{name}.bin")
-        options = self.options + (() if self._listings else self.first_options)
+        options = ("--pause-ms", round(self.longest_pause * 1000), *self.options)
+        options += () if self._listings else self.first_options
         self._process = fleet.site.spawn(name, record.with_options("--seed", self.seed, *places, *options))
         self._process.wait_for("started")
 
@@ -58,4 +60,5 @@ class Native(Workload):
 class BusyNative(Native):
     """For scenarios in which it has the machine to itself."""
 
+    pause_seconds = 0.06
     options = first_options = ()

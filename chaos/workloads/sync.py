@@ -22,7 +22,8 @@ class Sync(Workload):
     name = "sync"
 
     def prepare(self) -> None:
-        self._devices = [Device.join(self.fleet.cluster, login, f"{login}-laptop") for login in ("ann", "eve")]
+        logins = {"ann-laptop": "ann", "eve-laptop": self.team.editor}
+        self._devices = [Device.join(self.fleet.cluster, login, name) for name, login in logins.items()]
         self._keys: set[str] = set()
         self._daemons: list[Process] = []
         self.team.browser("ann", self.fleet.nodes[0]).mkdir(f"{FOLDER}/synced")

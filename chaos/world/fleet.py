@@ -1,5 +1,6 @@
 """The cluster under test, built and watched through the commands of the manual."""
 
+import re
 import shutil
 import threading
 import time
@@ -61,6 +62,7 @@ class Fleet:
         self.namespace = "home"
         # Held by whoever takes nodes down, so that a fault and the operator never do so at once.
         self.outage = threading.RLock()
+        self._settings = dict(SETTINGS)
         self._problems: list[str] = []
         self._healthy: list[float] = []
 
@@ -72,7 +74,7 @@ class Fleet:
         """`unless` is the refusal which shows that an unanswered attempt has succeeded."""
 
         def attempt() -> list[Result]:
-            result = program.attempt(*command)
+            result = program.under("timeout", "--verbose", PATIENCE_SECONDS).attempt(*command)
             assert result or (unless and unless in result) or self.has_deaths(), repr(result)
             return [result]
 
@@ -103,7 +105,7 @@ class Fleet:
 
     def build(self) -> None:
         first = self._new_node("zone1", "", is_meta=True)
-        first.cloudsync("init", "--config", first.config)
+        self._init(first)
         first.start().wait_for("node is up")
         first.id = 1
         # The first machine may be retired or lose its data.
@@ -115,6 +117,14 @@ class Fleet:
         for _ in range(self.shape.regions):
             self.add_region()
         self.wait_until_healthy()
+
+    def _init(self, node: Node) -> None:
+        """Does without the settings that an earlier release does not know."""
+        while not (result := node.cloudsync.attempt("init", "--config", node.config)):
+            key = next((key for key in self._settings if f"unknown key `{key}`" in result), None)
+            assert key, repr(result)
+            del self._settings[key]
+            node.config.write_text(re.sub(f"(?m)^{re.escape(key)} = .*", "", node.config.read_text()))
 
     def join(self, zone: str, region: str = HOME, is_meta: bool = True) -> Node:
         node = self._new_node(zone, region if self.region_count else "", is_meta)
@@ -155,7 +165,7 @@ class Fleet:
 
     def _new_node(self, zone: str, region: str, is_meta: bool) -> Node:
         own = {"zone": zone, "region": region, "roles": ["meta", "block"] if is_meta else ["block"]}
-        settings = {**SETTINGS, "cluster.profile": self.shape.profile, **own}
+        settings = {**self._settings, "cluster.profile": self.shape.profile, **own}
         node = Node(self.site, self.cluster, f"node{len(self.all_nodes) + 1}", self.shape.disks, settings)
         node.has_own_clock = self._has_clocks
         if self.site.network:

@@ -3,17 +3,22 @@
 import itertools
 import json
 import os
+import re
 import signal
 from pathlib import Path
 from random import Random
+from types import SimpleNamespace
 
 import pytest
 
-from chaos.checks import ABSENT, FINISHED, Register, check_editors, check_protocol, check_sharing
+from chaos.checks import ABSENT, FINISHED, Register, check_editors, check_protocol, check_sharing, named_by
 from chaos.history import Header, Operation, Recorder, Step
+from chaos.mutants import TRIALS
+from chaos.options import parse
 from chaos.report.summary import longest_gap
 from chaos.scenarios import SCENARIOS
 from chaos.steps import KINDS
+from chaos.world.fleet import Fleet, Shape
 from harness import ROOT, binary, eventually
 from harness.programs import CACHE
 
@@ -86,6 +91,15 @@ def test_lost_and_doubled_edits_and_outlived_rights_are_found():
     assert violated(check_sharing(history("wa ra w- r- ra"))) == {"I-ACL": [0, 2, 4]}
 
 
+def test_a_stale_native_read_is_shown_with_the_write_that_it_missed():
+    operations = [
+        Operation("native", "write", key, "", "", at, at + 0.5, "ok", f"at position {position}")
+        for at, (key, position) in enumerate([("put a", 1), ("put b", 10), ("put c", 11), ("list", 11), ("head", 10)])
+    ]
+    witness = named_by("head was answered from position 10, but 11 had been reported before it began", operations)
+    assert [each.key for each in witness] == ["put b", "put c", "head"]
+
+
 def test_a_seed_deals_every_step_and_always_in_the_same_order():
     def deal(seed):
         return list(itertools.islice(SCENARIOS["everything"].deal(seed), len(KINDS) + 1))
@@ -131,6 +145,19 @@ def test_an_unfinished_run_fails_and_so_does_a_smoke_test_with_a_grey_verdict(ch
 def test_a_bug_that_the_build_lacks_is_refused(chaos):
     result = chaos.attempt("power", "--mutant", "no-such-bug")
     assert (result.code, "--mutant" in result) == (2, True)
+
+
+def test_every_trial_names_a_real_bug_fault_and_workload(monkeypatch):
+    source = (ROOT / "libs/env/src/mutant.rs").read_text()
+    monkeypatch.setenv("CHAOS_MUTANTS", " ".join(re.findall(r'=> "(.+)"', source)))
+    assert [parse(trial.arguments()).mutant for trial in TRIALS] == [trial.mutant for trial in TRIALS]
+
+
+def test_a_command_that_hangs_fails_its_step(sandbox, monkeypatch):
+    monkeypatch.setattr("chaos.world.fleet.PATIENCE_SECONDS", 1)
+    fleet = Fleet(SimpleNamespace(sandbox=sandbox), None, Shape(), None, has_clocks=False)
+    with pytest.raises(AssertionError, match="sending signal TERM"):
+        fleet.insist(sandbox.program("tail"), "-f", "/dev/null")
 
 
 def traces_of(directory):
