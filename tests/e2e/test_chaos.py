@@ -12,7 +12,7 @@ from types import SimpleNamespace
 import pytest
 
 from chaos.checks import ABSENT, FINISHED, Register, check_editors, check_protocol, check_sharing, named_by
-from chaos.history import Header, Operation, Recorder, Step
+from chaos.history import Header, Operation, Recorder, Step, describe
 from chaos.mutants import TRIALS
 from chaos.options import parse
 from chaos.report.summary import longest_gap
@@ -156,8 +156,9 @@ def test_every_trial_names_a_real_bug_fault_and_workload(monkeypatch):
 def test_a_command_that_hangs_fails_its_step(sandbox, monkeypatch):
     monkeypatch.setattr("chaos.world.fleet.PATIENCE_SECONDS", 1)
     fleet = Fleet(SimpleNamespace(sandbox=sandbox), None, Shape(), None, has_clocks=False)
-    with pytest.raises(AssertionError, match="sending signal TERM"):
+    with pytest.raises(AssertionError) as failure:
         fleet.insist(sandbox.program("tail"), "-f", "/dev/null")
+    assert "sending signal TERM" in describe(failure.value)
 
 
 def traces_of(directory):
