@@ -105,6 +105,8 @@ pub const READ_QUEUE_COUNT_MAX: usize = NODE_REQUEST_COUNT_MAX;
 pub const POLL_COUNT_MAX: usize = 100_000;
 /// Maximum number of attempts at a map change that loses a race. Each race requires two leaders.
 pub const MAP_CHANGE_TRY_COUNT_MAX: usize = 5;
+/// Reports of filled slots are merged into map changes of up to this many, well within the size of a command.
+pub const MERGED_SLOT_COUNT_MAX: usize = 16_384;
 /// A read on a replica that lags waits this long for it to catch up, then sends the reader to another.
 pub const READ_CATCH_UP_MS_MAX: u64 = 50;
 /// Maximum length of a webhook URL.

@@ -132,6 +132,23 @@ async fn slots_serve_once_their_holder_reports_them_filled() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn retries_and_reports_do_not_pile_up_behind_a_map_change() {
+    let (world, who) = (World::one().await, node(1));
+    register(&world, 1, &[(1, 100), (2, 100), (3, 100)]).await.unwrap();
+    let before = world.committed_map().epoch;
+    let retries = futures::future::join_all((0..50).map(|_| register(&world, 1, &[(4, 100)]))).await;
+    assert_eq!(retries, vec![Ok(vec![4]); 50]);
+    assert_eq!(world.committed_map().epoch.0, before.0 + 1);
+
+    let reports = syncing(&world.committed_map()).into_iter().map(|slot| FinishSync { slots: vec![slot] });
+    let reports = Vec::from_iter(reports);
+    assert!(reports.len() > 2);
+    futures::future::try_join_all(reports.iter().map(|report| world.ask(1, &who, report))).await.unwrap();
+    assert_eq!(syncing(&world.committed_map()), []);
+    assert_eq!(world.committed_map().epoch.0, before.0 + 3, "the first report, and then all others");
+}
+
+#[tokio::test(start_paused = true)]
 async fn the_status_shows_when_each_node_was_last_heard() {
     let world = World::one().await;
     for id in [2, 3] {
