@@ -164,7 +164,7 @@ def rolling_restart(context: Context) -> None:
 def upgrade(context: Context) -> None:
     """One node after the other is restarted with this build"""
     cluster = context.fleet.cluster
-    if cluster.cloudsync.command == (str(binary()),):
+    if context.fleet.runs_this_build:
         raise NotNow
     cluster.cloudsync = cluster.sandbox.program(binary())
     rolling_restart(context)

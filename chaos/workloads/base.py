@@ -46,7 +46,7 @@ class Team:
         try:
             share(self._browsers["ann"], FOLDER, self._browsers["eve"], "editor", FOLDER)
         except AssertionError as error:
-            if "unknown variant `mount`" not in str(error):
+            if fleet.runs_this_build or "unknown variant `mount`" not in str(error):
                 raise
             # In this earlier release, a shared folder is no part of a member's own tree.
             self.editor, self._browsers["eve"] = "ann", self._browsers["ann"]

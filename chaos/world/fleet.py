@@ -12,7 +12,7 @@ from chaos.history import Recorder, Sample
 from chaos.world.network import HOME
 from chaos.world.node import Node
 from chaos.world.site import Site
-from harness import Cluster, Program, Result, eventually
+from harness import Cluster, Program, Result, binary, eventually
 from harness.programs import Argument
 
 # A rebuild takes seconds, or minutes on a busy machine.
@@ -86,6 +86,10 @@ class Fleet:
         return bool([node for node in self.all_nodes if node.has_died()])
 
     @property
+    def runs_this_build(self) -> bool:
+        return self.cluster.cloudsync.command == (str(binary()),)
+
+    @property
     def at_home(self) -> list[Node]:
         return [node for node in self.nodes if node.region in ("", HOME)]
 
@@ -123,6 +127,7 @@ class Fleet:
         while not (result := node.cloudsync.attempt("init", "--config", node.config)):
             key = next((key for key in self._settings if f"unknown key `{key}`" in result), None)
             assert key, repr(result)
+            assert not self.runs_this_build, repr(result)
             del self._settings[key]
             node.config.write_text(re.sub(f"(?m)^{re.escape(key)} = .*", "", node.config.read_text()))
 
