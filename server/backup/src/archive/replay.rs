@@ -14,7 +14,7 @@ use tree::root::RootMachine;
 use tree::{Halt, Replica};
 use types::{ChunkKey, Error, Millis, PartitionId, Result};
 
-use super::scratch::{ScratchDir, ScratchSpace};
+use super::scratch::{ScratchLease, ScratchSpace};
 use super::segment::{ArchiveBase, LogItem, LogPoint, LogSegment, SegmentHash, segment_name};
 use super::timeline::Timeline;
 use crate::locations::load_record;
@@ -91,7 +91,7 @@ impl Steps {
 /// The root and tree partitions of a base, on their way through the log.
 pub struct Replay {
     kv: Arc<dyn Kv>,
-    dir: Arc<ScratchDir>,
+    lease: Arc<ScratchLease>,
     /// The owners of the slots at the time of the base.
     earlier: SlotMap,
     /// The number of commands that each partition has applied.
@@ -111,7 +111,7 @@ pub struct PastState {
     pub owners: SlotMap,
     /// It has everything that was acknowledged before this time.
     pub time: Millis,
-    _dir: Arc<ScratchDir>,
+    _lease: Arc<ScratchLease>,
 }
 
 fn prefix(partition: PartitionId) -> Vec<u8> {
@@ -122,11 +122,11 @@ impl Replay {
     pub async fn load(timeline: &Timeline, base: &ArchiveBase, scratch: &ScratchSpace) -> Result<Self> {
         let bases = timeline.archive.bases();
         let record = load_record(&bases, &base.name).await?;
-        let ((kv, dir), mut applied) = (scratch.create().await?, BTreeMap::new());
+        let ((kv, lease), mut applied) = (scratch.create().await?, BTreeMap::new());
         for partition in record.partitions.iter().filter(|partition| partition.kind != PartitionKind::Index) {
             let mut reader = partition.reader(&bases, &base.name);
             while let Some(pages) = reader.next().await? {
-                let (kv, dir, prefix) = (kv.clone(), dir.clone(), prefix(partition.id));
+                let (kv, lease, prefix) = (kv.clone(), lease.clone(), prefix(partition.id));
                 let write = move || {
                     let mut batch = Batch::new();
                     pages
@@ -134,7 +134,7 @@ impl Replay {
                         .flatten()
                         .for_each(|(key, value)| batch.put(&[&prefix[..], key].concat(), value));
                     let written = if batch.is_empty() { Ok(()) } else { kv.ingest(batch) };
-                    drop((kv, dir));
+                    drop((kv, lease));
                     written
                 };
                 blocking(write).await?;
@@ -144,7 +144,7 @@ impl Replay {
         let map = tree::root::map(&Keyspace::new(&*kv, prefix(ROOT)))?;
         let earlier =
             map.ok_or_else(|| Error::corrupt(format!("base {} has no cluster map", base.name)))?.tree;
-        Ok(Self { kv, dir, earlier, applied, time: base.made })
+        Ok(Self { kv, lease, earlier, applied, time: base.made })
     }
 
     /// Applies the commands that the partitions lack, but none beyond their `limits`.
@@ -169,7 +169,7 @@ impl Replay {
         if work.is_empty() {
             return Ok(());
         }
-        let store = (self.kv.clone(), self.dir.clone());
+        let store = (self.kv.clone(), self.lease.clone());
         blocking(move || {
             work.iter().try_for_each(|(partition, commands)| apply(&*{ &store }.0, *partition, commands))
         })
@@ -183,8 +183,12 @@ impl Replay {
             (*id, (Keyspace::new(snapshot.clone(), prefix(*id)), *applied))
         };
         let partitions = BTreeMap::from_iter(self.applied.iter().map(rows));
-        let mut state =
-            PastState { partitions, owners: self.earlier.clone(), time: self.time, _dir: self.dir.clone() };
+        let mut state = PastState {
+            partitions,
+            owners: self.earlier.clone(),
+            time: self.time,
+            _lease: self.lease.clone(),
+        };
         state.owners = tree::cut::slot_owners(&self.earlier, &state.trees())?;
         Ok(state)
     }

@@ -4,7 +4,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use env::Env;
+use env::task::{blocking, spawn};
 use kv::Kv;
+use tokio::sync::oneshot;
 use types::Result;
 
 /// Opens a store in a directory.
@@ -18,8 +20,13 @@ pub struct ScratchSpace {
     open: OpenKv,
 }
 
+/// Keeps a store in existence. Drop it after all other references to the store.
+pub(super) struct ScratchLease {
+    _release: oneshot::Sender<()>,
+}
+
 /// Removes a store's directory when it is dropped, which has to be after the store.
-pub(super) struct ScratchDir(Env, PathBuf);
+struct ScratchDir(Env, PathBuf);
 
 impl ScratchSpace {
     /// Uses a directory that is the caller's alone, and removes what a killed process has left there.
@@ -28,14 +35,25 @@ impl ScratchSpace {
         Self { env: env.clone(), dir, open }
     }
 
-    pub(super) async fn create(&self) -> Result<(Arc<dyn Kv>, Arc<ScratchDir>)> {
+    pub(super) async fn create(&self) -> Result<(Arc<dyn Kv>, Arc<ScratchLease>)> {
         let dir = ScratchDir(self.env.clone(), self.dir.join(format!("{:016x}", self.env.random.u64())));
         let open = self.open.clone();
-        env::task::blocking(move || {
+        let store = blocking(move || {
             dir.0.disk.create_dir_all(&dir.1)?;
-            Ok((open(&dir.1)?, Arc::new(dir)))
-        })
-        .await
+            Ok((open(&dir.1)?, dir))
+        });
+        let (store, (_release, released)) = (store.await?, oneshot::channel());
+        let kv = store.0.clone();
+        // Closing and deleting can take seconds. On the runtime's thread, they would hold up Raft's heartbeats.
+        spawn(async move {
+            let _ = released.await;
+            blocking(move || {
+                drop(store);
+                Ok(())
+            })
+            .await
+        });
+        Ok((kv, Arc::new(ScratchLease { _release })))
     }
 }
 
@@ -48,5 +66,27 @@ impl std::fmt::Debug for ScratchSpace {
 impl Drop for ScratchDir {
     fn drop(&mut self) {
         let _ = self.0.disk.remove_dir_all(&self.1);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+
+    #[test]
+    fn a_store_is_closed_and_deleted_as_blocking_work() {
+        env::task::run_simulated(1, async {
+            let (env, dir) = (Env::simulated(1), PathBuf::from("/scratch"));
+            let space = ScratchSpace::new(&env, dir.clone(), Arc::new(|_| Ok(Arc::new(kv::MemKv::new(1)))));
+            let (kv, lease) = space.create().await.unwrap();
+            let store = Arc::downgrade(&kv);
+            let left = || (store.strong_count(), env.disk.read_dir(&dir).unwrap().len());
+            drop((kv, lease));
+            assert_eq!(left(), (1, 1));
+            env::time::sleep(Duration::from_secs(1)).await;
+            assert_eq!(left(), (0, 0));
+        });
     }
 }
