@@ -156,12 +156,8 @@ def check_native(history: History, file: Path) -> Iterator[Verdict]:
         for each in judged["operations"]
     ]
     history.operations += operations
-    # Without the survey, most claims are undecided rather than violated.
-    failures = {text for it in judged["verdicts"] for text in it["violations"] if text.startswith("the survey failed")}
-    yield Verdict(*SURVEYED, 1, [Violation(text, [], None) for text in failures])
+    yield Verdict(*SURVEYED, 1, [Violation(text, [], None) for text in judged["survey_failures"]])
     for verdict in judged["verdicts"]:
-        if failures & set(verdict["violations"]):
-            verdict |= {"exercised": 0, "violations": []}
         violations: list[Violation] = []
         for text in verdict.pop("violations"):
             violations.append(Violation(text, named_by(text, operations) if len(violations) < 100 else [], None))

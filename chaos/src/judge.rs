@@ -1,6 +1,6 @@
 //! Checks a stored history, and describes it for the report. Pure.
 
-use oracle::{CheckResult, ClientRequest, Operation, Outcome, Step};
+use oracle::{CheckResult, ClientRequest, Invariant, Operation, Outcome, Step};
 use serde_json::{Value, json};
 
 use crate::record::Recording;
@@ -9,9 +9,14 @@ use crate::record::Recording;
 pub fn judge(recording: &Recording) -> Value {
     let Recording { started, history, survey, attempts } = recording;
     let mut verdicts = oracle::check(history, survey);
+    // Without the survey, all but the deadlines are undecided rather than violated.
+    for verdict in verdicts.iter_mut().filter(|it| survey.is_err() && it.invariant != Invariant::Bound) {
+        *verdict = CheckResult::new(verdict.invariant, verdict.claim);
+    }
     verdicts.extend(attempts.as_deref().into_iter().flat_map(oracle::revoked));
     json!({
         "started_ms": started.0,
+        "survey_failures": Vec::from_iter(survey.as_ref().err().map(ToString::to_string)),
         "verdicts": Vec::from_iter(verdicts.into_iter().map(verdict_json)),
         "operations": Vec::from_iter(history.operations.iter().map(operation_json)),
     })
@@ -42,4 +47,25 @@ fn operation_json(operation: &Operation) -> Value {
         "outcome": outcome,
         "note": note,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use types::{Error, Millis};
+
+    use super::*;
+
+    #[test]
+    fn a_failed_survey_is_one_failure_and_violates_no_claim() {
+        let survey = Err(Error::unavailable("no leader"));
+        let judged =
+            judge(&Recording { started: Millis(0), history: Default::default(), survey, attempts: None });
+        assert!(judged["survey_failures"][0].as_str().unwrap().contains("no leader"));
+        let verdicts = judged["verdicts"].as_array().unwrap();
+        assert!(verdicts.len() > 10);
+        assert!(
+            verdicts.iter().all(|it| it["exercised"] == 0 && it["violations"] == json!([])),
+            "{verdicts:?}"
+        );
+    }
 }
