@@ -209,7 +209,7 @@ def test_a_long_selection_is_posted(ann, top):
     assert len(set(names)) == 400
 
 
-def test_pages_of_the_trash_and_the_activity_have_everything_once(ann, top):
+def test_pages_of_the_trash_and_the_activity_have_everything_once(ann, bob, top):
     share(ann, f"{top}/team", "bob")
     paths = [f"{top}{'/team' * (number // 150 % 2)}/{number}" for number in range(1200)]
     for op in ("mkdir", "remove"):

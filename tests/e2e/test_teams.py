@@ -176,7 +176,7 @@ def test_an_invitation_is_confirmed_by_its_email_or_by_an_administrator(site, ma
         assert grant(bob, "home", address, None) is None
 
 
-def test_a_password_is_reset_by_mail_once(site, mailbox, guest):
+def test_a_password_is_reset_by_mail_once(site, mailbox, ann, guest):
     gus = Person.join(site, "gus", "--email", "gus@example.org")
     expect(gus.web.put("/a", b"a"), 200)
     prefix = link(gus, "/a")
