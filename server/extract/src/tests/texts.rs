@@ -96,6 +96,23 @@ fn html_shows_what_a_browser_shows() {
 }
 
 #[test]
+fn html_forms_show_their_values_and_labels_but_no_secret() {
+    let form = "to<input type=Submit value='Sign in'><input value=typed placeholder=no><input value='' placeholder=hint>\
+                <input type=HIDDEN value=no><input type=password value=no><input type=radio value=no>\
+                <select><optgroup label=Fruit><option value=no>pear</select><textarea placeholder=Why></textarea>";
+    assert_eq!(text("a.html", form), "to\nSign in\ntyped\nhint\nFruit\npear\nWhy");
+}
+
+#[test]
+fn adjacent_links_are_separate_words_unless_they_lead_to_one_place() {
+    assert_eq!(text("a.html", "<a href=1>API</a><b><a href=2>FAQ</a></b>"), "API FAQ");
+    assert_eq!(
+        text("a.html", "<a href=1>un</a><a href=1>break</a><a name=x>ab</a>l<a href=2>e</a>"),
+        "unbreakable"
+    );
+}
+
+#[test]
 fn markdown_loses_its_markup_but_no_word() {
     let page = "# Plan\r\n\r\nun**believ**able [link](https://example.org) `a_b`\nVec<String>\n\n\
                 | x | y |\n|---|---|\n| 1 | 2 |\n\n<div\n class=no>box</div>\n\n```\nlet *z\n```";

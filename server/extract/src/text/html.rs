@@ -1,7 +1,7 @@
 //! The visible text of HTML and XHTML.
 
 use encoding_rs::{Encoding, UTF_8};
-use html5gum::{DefaultEmitter, State, Token, Tokenizer};
+use html5gum::{DefaultEmitter, StartTag, State, Token, Tokenizer};
 
 use super::sink::Sink;
 use super::{charset, pictures};
@@ -12,6 +12,8 @@ use crate::limits::NESTING_DEPTH_MAX;
 /// Elements that may be in the middle of a word.
 const INLINE: &str = "a abbr b bdi big cite code del em font i ins kbd mark rb rp rt ruby s small span strong sub sup \
                       tt u var wbr";
+/// The types of `input` that do not show their value.
+const VALUELESS: [&str; 8] = ["checkbox", "color", "file", "hidden", "image", "password", "radio", "range"];
 
 pub(super) fn read(bytes: &[u8], sink: &mut Sink) -> Result<(), ExtractError> {
     read_decoded(&charset::decode(bytes, declared_encoding(bytes))?, sink);
@@ -21,6 +23,8 @@ pub(super) fn read(bytes: &[u8], sink: &mut Sink) -> Result<(), ExtractError> {
 pub(super) fn read_decoded(html: &str, sink: &mut Sink) {
     let mut tokens = Tokenizer::new_with_emitter(html, DefaultEmitter::default());
     let (mut is_hidden, mut is_furigana) = (false, false);
+    // The target of the open link, and of the one that has ended since the last text.
+    let (mut link, mut ended_link) = (None, None);
     while let Some(Ok(token)) = tokens.next()
         && !sink.is_full()
     {
@@ -41,10 +45,24 @@ pub(super) fn read_decoded(html: &str, sink: &mut Sink) {
                     read_decoded(&String::from_utf8_lossy(frame), sink);
                     sink.depth -= 1;
                 }
+                if let Some(label) = form_label(&tag) {
+                    sink.end_line();
+                    sink.push(&String::from_utf8_lossy(label));
+                }
+                if &tag.name[..] == b"a" {
+                    link = tag.attributes.get(&b"href"[..]).map(|target| target.to_vec());
+                    // In a menu, only the style sheet sets them apart.
+                    if link.is_some() && ended_link.is_some() && link != ended_link {
+                        sink.end_word();
+                    }
+                }
                 tag.name
             }
             Token::EndTag(tag) => {
                 (is_hidden, is_furigana) = (false, false);
+                if &tag.name[..] == b"a" {
+                    ended_link = link.take();
+                }
                 tag.name
             }
             Token::String(text) if is_furigana => {
@@ -52,6 +70,7 @@ pub(super) fn read_decoded(html: &str, sink: &mut Sink) {
                 continue;
             }
             Token::String(text) if !is_hidden => {
+                ended_link = None;
                 for (index, word) in String::from_utf8_lossy(&text).split(char::is_whitespace).enumerate() {
                     if index > 0 {
                         sink.end_word();
@@ -67,6 +86,19 @@ pub(super) fn read_decoded(html: &str, sink: &mut Sink) {
             name if INLINE.split(' ').any(|inline| inline.as_bytes() == name) => {}
             _ => sink.end_line(),
         }
+    }
+}
+
+/// The text that a form's control shows from its attributes.
+fn form_label(tag: &StartTag<()>) -> Option<&[u8]> {
+    let get = |name: &str| tag.attributes.get(name.as_bytes()).map(|it| &it[..]).filter(|it| !it.is_empty());
+    let is_valueless = |kind: &[u8]| VALUELESS.iter().any(|it| kind.eq_ignore_ascii_case(it.as_bytes()));
+    match &tag.name[..] {
+        b"input" if get("type").is_some_and(is_valueless) => get("placeholder"),
+        b"input" => get("value").or_else(|| get("placeholder")),
+        b"textarea" => get("placeholder"),
+        b"optgroup" | b"option" => get("label"),
+        _ => None,
     }
 }
 
