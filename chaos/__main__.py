@@ -1,6 +1,8 @@
 """Runs each seed in isolation, then checks what it has stored and writes the report."""
 
+import contextlib
 import os
+import shlex
 import signal
 import sys
 import tempfile
@@ -26,23 +28,37 @@ def report(directory: Path) -> Summary:
     except (OSError, ValueError, TypeError) as error:
         sys.exit(f"chaos: {directory} has no usable history: {error}")
     picture = timeline(summary)
-    for name, text in (
-        ("report.json", summary.json()),
-        ("timeline.svg", picture),
-        ("report.html", page(summary, picture)),
-    ):
-        (directory / name).write_text(text, encoding="utf-8")
-    print(f"chaos: the report is {directory / 'report.html'}", file=sys.stderr)
+    files = {"report.json": summary.json(), "timeline.svg": picture, "report.html": page(summary, picture)}
+    try:
+        for name, text in files.items():
+            (directory / name).write_text(text, encoding="utf-8")
+        print(f"chaos: the report is {directory / 'report.html'}", file=sys.stderr)
+    except OSError as error:
+        print(f"chaos: the report cannot be written in {directory}: {error.strerror}", file=sys.stderr)
     print(summary.text(), flush=True)
     return summary
 
 
 def run(options: Options, directory: Path) -> Summary:
-    if (directory / history.FILE).exists() or (directory / "logs").exists():
-        sys.exit(f"chaos: {directory} holds an earlier run: choose another directory")
-    directory.mkdir(parents=True, exist_ok=True)
-    isolation.run("chaos.run", str(directory), *options.arguments("minutes", "steps"))
+    claim(directory)
+    try:
+        isolation.run("chaos.run", str(directory), *options.arguments("minutes", "steps"))
+    except KeyboardInterrupt:
+        sys.exit(f"\nchaos: interrupted; for a report on the steps so far: chaos check {shlex.quote(str(directory))}")
     return report(directory)
+
+
+def claim(directory: Path) -> None:
+    """Of two runs that start together, only one can create `logs`."""
+    try:
+        directory.mkdir(parents=True, exist_ok=True)
+    except OSError as error:
+        refuse(f"{directory} cannot hold the results: {error.strerror}; choose another --dir")
+    with contextlib.suppress(FileExistsError):
+        if not (directory / history.FILE).exists():
+            (directory / "logs").mkdir()
+            return
+    sys.exit(f"chaos: {directory} holds an earlier run: choose another directory")
 
 
 def new_directory() -> Path:
@@ -73,7 +89,7 @@ def main(arguments: list[str]) -> bool:
         case ["list"]:
             print("\n".join(f"{name:19}{kind.perform.__doc__}" for name, kind in KINDS.items()))
             return True
-        case ["check", directory] if not directory.startswith("-"):
+        case ["check", directory] if Path(directory).is_dir():
             return report(Path(directory)).has_passed
         case ["check", *_]:
             refuse("name the directory of one run: chaos check DIR")

@@ -87,7 +87,7 @@ def check_files(operations: list[Operation], kept: Verdict, *, fresh: Verdict, w
             witness, found = register.refute(read), f"{read.key} was {read.value} at {read.via}"
             whole.judge(f"{found}, which nobody wrote", witness if len(witness) == 1 else [])
             verdict = kept if read.action == "survey" else fresh
-            verdict.judge(f"{found} after it had been replaced", witness if len(witness) > 1 else [])
+            verdict.judge(f"{found}, although a later write had finished", witness if len(witness) > 1 else [])
         for survey in (each for each in group if each.action == "survey" and each.outcome != "ok"):
             kept.judge(f"{survey.key} cannot be read at {survey.via}: {survey.note}", [survey])
 

@@ -2,13 +2,16 @@
 
 import contextlib
 import json
+import os
+import signal
+import sys
 import threading
 import time
 from collections.abc import Iterator
 from dataclasses import asdict, dataclass, field
 from http.client import HTTPException
 from pathlib import Path
-from typing import TypeVar
+from typing import Any, TypeVar
 
 T = TypeVar("T")
 FILE = "history.jsonl"
@@ -62,6 +65,14 @@ class Step:
 
 
 @dataclass
+class Turn:
+    """A step is about to begin. It becomes a `Step` only if it is possible, and once it has ended."""
+
+    number: int
+    start: float
+
+
+@dataclass
 class Sample:
     """The cluster's own status."""
 
@@ -82,7 +93,7 @@ class Observation:
     time: float
 
 
-Event = Header | Operation | Step | Sample | Observation
+Event = Header | Operation | Step | Turn | Sample | Observation
 
 
 @dataclass
@@ -92,11 +103,17 @@ class History:
     steps: list[Step]
     samples: list[Sample]
     observations: list[Observation]
+    turns: list[Turn]
 
     @classmethod
     def load(cls, directory: Path) -> "History":
+        lines: list[Any] = []
         # A killed run leaves its last line unfinished.
-        lines = [json.loads(line) for line in (directory / FILE).read_text().split("\n")[:-1]]
+        for line in (directory / FILE).read_bytes().split(b"\n")[:-1]:
+            try:
+                lines.append(json.loads(line))
+            except ValueError:
+                raise ValueError(f"line {len(lines) + 1} of {FILE} is damaged") from None
 
         def all_of(kind: type[T]) -> list[T]:
             return [kind(**fields) for name, fields in lines if name == kind.__name__]
@@ -104,7 +121,7 @@ class History:
         if not (headers := all_of(Header)):
             raise ValueError("its first line is missing")
         steps = sorted(all_of(Step), key=lambda step: step.start)
-        return cls(headers[-1], all_of(Operation), steps, all_of(Sample), all_of(Observation))
+        return cls(headers[-1], all_of(Operation), steps, all_of(Sample), all_of(Observation), all_of(Turn))
 
     @property
     def seconds(self) -> float:
@@ -116,13 +133,21 @@ class Recorder:
         self.started, self._origin = time.time(), time.monotonic()
         self._file = (directory / FILE).open("w", buffering=1)
         self._lock = threading.Lock()
+        self._is_broken = False
 
     def now(self) -> float:
         return round(time.monotonic() - self._origin, 6)
 
     def add(self, event: Event) -> None:
+        """Ends the run if the event cannot be stored, since a history with a gap would prove nothing."""
         with self._lock:
-            self._file.write(json.dumps([type(event).__name__, asdict(event)]) + "\n")
+            try:
+                if not self._is_broken:
+                    self._file.write(json.dumps([type(event).__name__, asdict(event)]) + "\n")
+            except OSError as error:
+                self._is_broken = True
+                print(f"chaos: the history cannot be stored: {error.strerror}; choose another --dir", file=sys.stderr)
+                os.kill(os.getpid(), signal.SIGTERM)
 
     def observe(self, invariant: str, claim: str, problems: list[str], count: int = 1) -> None:
         self.add(Observation(invariant, claim, count, problems, self.now()))

@@ -1,6 +1,7 @@
 """The command line."""
 
 import argparse
+import contextlib
 import os
 import random
 from collections.abc import Callable
@@ -61,9 +62,10 @@ class Options:
 
 def within(kind: Callable[[str], float], least: float, most: float) -> Callable[[str], float]:
     def number(text: str) -> float:
-        if not least <= kind(text) <= most:
-            raise argparse.ArgumentTypeError(f"give a number from {least} to {most}")
-        return kind(text)
+        with contextlib.suppress(ValueError):
+            if least <= kind(text) <= most:
+                return kind(text)
+        raise argparse.ArgumentTypeError(f"give a {'whole ' * (kind is int)}number from {least} to {most}")
 
     return number
 

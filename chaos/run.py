@@ -13,7 +13,7 @@ from random import Random
 from typing import NoReturn
 
 from chaos.checks import FINISHED
-from chaos.history import FAILURES, Header, Recorder, Step, describe
+from chaos.history import FAILURES, Header, Recorder, Step, Turn, describe
 from chaos.options import Options, parse
 from chaos.progress import Progress
 from chaos.steps import KINDS, Context, NotNow, StepKind
@@ -106,18 +106,22 @@ class Run:
         options, scenario = self.options, self.scenario
         deadline = self.recorder.now() + 60 * (options.minutes or scenario.minutes)
         certain_count, skipped_count = 0 if options.minutes else len(scenario.opening.split()), 0
+        has_performed = False
         time.sleep(2)
         for number, name in enumerate(scenario.deal(options.seed), 1):
             is_late = self.recorder.now() > deadline and number > certain_count
             is_stuck = skipped_count > 2 * len(scenario.deck.split()) + len(scenario.opening.split())
             if is_stuck or (is_late if options.steps is None else number > options.steps):
                 break
+            self.recorder.add(Turn(number, self.recorder.now()))
             try:
                 if not self._perform_step(number, KINDS[name]):
-                    break
-                skipped_count = 0
+                    return
+                has_performed, skipped_count = True, 0
             except NotNow:
                 skipped_count += 1
+        if not has_performed and options.steps != 0:
+            self.recorder.observe(*FINISHED, ["no step was possible on this machine and cluster, so it shows nothing"])
 
     def _perform_step(self, number: int, kind: StepKind) -> bool:
         if kind.need in self.site.lacks:

@@ -9,7 +9,7 @@ from collections import Counter
 from dataclasses import asdict, dataclass
 
 from chaos.checks import Verdict, Violation
-from chaos.history import History, Step
+from chaos.history import History, Step, Turn
 from chaos.steps import KINDS
 
 # Per claim; the first are the most informative.
@@ -73,7 +73,8 @@ class Summary:
     def replay(self, violation: Violation | None = None) -> str:
         """The command that repeats the steps up to a violation, or all."""
         until = violation and violation.time
-        last = max((step.number for step in self.history.steps if not until or step.start <= until), default=0)
+        begun: list[Step | Turn] = [*self.history.steps, *self.history.turns]
+        last = max((it.number for it in begun if not until or it.start <= until), default=0)
         return f"make chaos ARGS={shlex.quote(shlex.join([*self.header.arguments, '--steps', str(last)]))}"
 
     def text(self) -> str:
@@ -85,12 +86,14 @@ class Summary:
             lines += [f"       ! and {len(violations) - SHOWN_COUNT} more"] * (len(violations) > SHOWN_COUNT)
         counts = (f"{name} {it.total()} ({it['unknown']} unanswered)" for name, it in sorted(self.outcomes.items()))
         lines += [
-            f"operations: {len(self.history.operations)}, of these {', '.join(counts)}",
+            f"operations: {len(self.history.operations)}" + f", of these {', '.join(counts)}" * bool(self.outcomes),
             "faults: (median / worst)",
         ]
         for it in self.recoveries:
-            times = f"; no write for {spread(it.write_gaps)}; healthy after {spread(it.healing_times)}"
-            lines.append(f"  {it.name}: {it.count}{times if it.healing_times else ''}")
+            timed = f" ({len(it.healing_times)} timed)" * (len(it.healing_times) < it.count)
+            times = {"no write for": it.write_gaps, "healthy after": it.healing_times}
+            spreads = "".join(f"; {name} {spread(seconds)}" for name, seconds in times.items() if seconds)
+            lines.append(f"  {it.name}: {it.count}{timed}{spreads}")
         for reason in sorted(set(self.unexercised.values())):
             lines.append(f"grey   {reason}: {', '.join(name for name, it in self.unexercised.items() if it == reason)}")
         lines += [] if self.has_passed else [f"replay: {self.replay()}"]

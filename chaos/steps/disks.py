@@ -55,7 +55,7 @@ def replace_disk(fleet: Fleet, node: Node, disk: Path, number: int) -> None:
 def replaceable(context: Context) -> list[Node]:
     """The nodes without one of whose disks the profile still fits."""
     nodes, shape = context.expendable(), context.fleet.shape
-    return nodes if len(nodes) * shape.disks > sum(map(int, shape.profile.split("+"))) else []
+    return nodes if len(nodes) * shape.disks > shape.shard_count else []
 
 
 @step(is_passing=True)

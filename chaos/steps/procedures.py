@@ -15,6 +15,8 @@ REGION_COUNT_MAX = 14
 
 def change_layout(fleet: Fleet, change: str, node: Node) -> None:
     layout = fleet.cluster.admin.with_options("admin", "layout")
+    # With one node fewer than shards, some node holds two of them. The operator accepts that.
+    force = ["--force"] if len(fleet.at_home) == fleet.shape.shard_count else []
 
     def is_applied() -> bool:
         shown = fleet.cluster.report("layout", "show")
@@ -22,7 +24,7 @@ def change_layout(fleet: Fleet, change: str, node: Node) -> None:
         if all(state.startswith("drain") == (change == "drain") for state in states):
             return True
         layout.attempt("stage", change, f"node:{node.id}")
-        return bool(layout("apply", fleet.cluster.report("layout", "show")["version"]))
+        return bool(layout("apply", fleet.cluster.report("layout", "show")["version"], *force))
 
     eventually(is_applied, PATIENCE_SECONDS, longest_pause=1)
 
@@ -87,7 +89,7 @@ def replace_node(context: Context) -> None:
 def add_region(context: Context) -> None:
     """A region of one node is added"""
     fleet = context.fleet
-    has_disks = fleet.shape.disks >= sum(map(int, fleet.shape.profile.split("+")))
+    has_disks = fleet.shape.disks >= fleet.shape.shard_count
     if len(fleet.abroad) >= 2 or fleet.region_count >= REGION_COUNT_MAX or not has_disks or not context.expendable():
         raise NotNow
     context.hit(fleet.add_region())

@@ -44,6 +44,10 @@ class Shape:
     # Besides the home region, with one node each.
     regions: int = 0
 
+    @property
+    def shard_count(self) -> int:
+        return sum(map(int, self.profile.split("+")))
+
     def __str__(self) -> str:
         regions = f", {self.regions + 1} regions" if self.regions else ""
         return f"nodes: {self.nodes + self.regions}, disks per node: {self.disks}, profile {self.profile}{regions}"

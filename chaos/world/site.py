@@ -20,7 +20,7 @@ class Site:
         """Call it in a module that `isolation.run` has started."""
         is_isolated = os.getpid() == 1
         self.results, self.logs = results, results / "logs"
-        self.logs.mkdir()
+        self.logs.mkdir(exist_ok=True)
         self.free_hosts = list(range(1, host_count))
         # Why a capability is missing, by name.
         self.lacks: dict[str, str] = {}
@@ -32,7 +32,7 @@ class Site:
         scratch = tempfile.TemporaryDirectory(prefix="chaos-", dir="/run" if is_isolated else None)
         self.sandbox = Sandbox(Path(scratch.name))
         self._scratch, self._is_isolated = scratch, is_isolated
-        with self._probing("volumes", "ext4 on loop devices, as root"):
+        with self._probing("volumes", "root, loop devices and room for ext4 images"):
             assert is_isolated, "no namespaces"
             volume = Volume(Sandbox(results), self.sandbox.directory, results)
             assert volume.loses_unsynced_data(), "a power cut lost nothing"

@@ -12,7 +12,7 @@ from types import SimpleNamespace
 import pytest
 
 from chaos.checks import ABSENT, FINISHED, Register, check_editors, check_protocol, check_sharing, named_by
-from chaos.history import Header, Operation, Recorder, Step, describe
+from chaos.history import Header, Operation, Recorder, Step, Turn, describe
 from chaos.mutants import TRIALS
 from chaos.options import parse
 from chaos.report.summary import longest_gap
@@ -140,6 +140,46 @@ def test_an_unfinished_run_fails_and_so_does_a_smoke_test_with_a_grey_verdict(ch
     stored(work, "smoke", history("wa ra")).observe(*FINISHED, [])
     assert "3 passed, 1 failed" in chaos.refusal("check", work)
     assert "holds an earlier run" in chaos.refusal("run", "--seed", 1, "--minutes", 1, "--nodes", 8, "--dir", work)
+
+
+def test_the_replay_of_an_interrupted_run_includes_its_last_step(chaos, work):
+    stored(work, "power", [Turn(3, 11)])
+    assert "--steps 3" in chaos.refusal("check", work)
+
+
+def test_a_damaged_history_is_refused_with_its_line(chaos, work):
+    stored(work, "power", history("wa ra"))
+    file = work / "history.jsonl"
+    file.write_bytes(file.read_bytes().replace(b'"read"', b"\xff"))
+    assert "line 5 of history.jsonl is damaged" in chaos.refusal("check", work)
+
+
+def test_the_verdicts_are_printed_even_if_the_report_cannot_be_written(chaos, work):
+    stored(work, "power", history("wa ra")).observe(*FINISHED, [])
+    (work / "report.json").mkdir()
+    result = chaos("check", work)
+    assert ("cannot be written" in result, "3 passed, 0 failed" in result) == (True, True)
+
+
+def test_bad_arguments_exit_with_code_2(chaos, work):
+    (work / "file").touch()
+    for arguments in (("check", work / "missing"), ("--dir", work / "file"), ("--steps", "many")):
+        assert chaos.attempt(*arguments).code == 2, arguments
+
+
+def test_a_history_that_cannot_be_stored_ends_the_run(work, monkeypatch, capsys):
+    (work / "history.jsonl").symlink_to("/dev/full")
+    signals = []
+    monkeypatch.setattr("chaos.history.os.kill", lambda *sent: signals.append(sent))
+    stored(work, "power", [])
+    assert signals == [(os.getpid(), signal.SIGTERM)]
+    assert "No space left" in capsys.readouterr().err
+
+
+@pytest.mark.slow
+def test_a_run_without_any_step_fails(chaos, work):
+    options = ("--only", "lose-region", "--workloads", "web", "--load", 10, "--dir", work / "run")
+    assert "no step was possible" in chaos.refusal("quick", *options)
 
 
 def test_a_bug_that_the_build_lacks_is_refused(chaos):
