@@ -6,11 +6,30 @@ use std::sync::{Arc, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use proto::cluster::{DiskErrors, DiskReport};
 use proto::map::DiskState;
 use segments::DiskStore;
+use tokio::sync::Notify;
 use types::DiskId;
+
+/// The problem of a disk that has just opened.
+pub const BEING_COMPARED: &str = "is being compared with the chunk index";
 
 /// A node's disks.
 #[derive(Debug, Default)]
-pub struct Disks(RwLock<BTreeMap<DiskId, DiskEntry>>);
+pub struct Disks {
+    entries: RwLock<BTreeMap<DiskId, DiskEntry>>,
+    /// Signalled when a disk has to be compared with the index.
+    pub(crate) comparison_wanted: Arc<Notify>,
+}
+
+/// How far an open disk has been compared with the index.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Comparison {
+    Due,
+    /// Still running, but long enough without a finding that it is no longer reported.
+    Uneventful,
+    /// Shards have vanished.
+    Incomplete,
+    Done,
+}
 
 /// The state of one disk.
 #[derive(Debug)]
@@ -19,6 +38,23 @@ struct DiskEntry {
     open: Option<Arc<DiskStore>>,
     /// Cached from the last probe, so that a hung disk cannot block status queries.
     report: DiskReport,
+    comparison: Comparison,
+}
+
+impl DiskEntry {
+    fn report(&self) -> DiskReport {
+        let mut report = self.report.clone();
+        if report.problem.is_empty() {
+            report.problem.push_str(match self.comparison {
+                Comparison::Due => BEING_COMPARED,
+                Comparison::Incomplete => {
+                    "has lost shards, as a restored image would; they are being rebuilt"
+                }
+                Comparison::Uneventful | Comparison::Done => "",
+            });
+        }
+        report
+    }
 }
 
 impl Disks {
@@ -35,7 +71,23 @@ impl Disks {
 
     /// Registers an open disk, replacing any previous entry. `report` comes from [`report_of`].
     pub fn insert(&self, id: DiskId, disk: Arc<DiskStore>, report: DiskReport) {
-        self.entries_mut().insert(id, DiskEntry { open: Some(disk), report });
+        self.entries_mut().insert(id, DiskEntry { open: Some(disk), report, comparison: Comparison::Due });
+        self.comparison_wanted.notify_one();
+    }
+
+    pub(crate) fn comparison(&self, id: DiskId) -> Comparison {
+        self.entries().get(&id).map_or(Comparison::Done, |entry| entry.comparison)
+    }
+
+    /// Has no effect if the disk has been closed since `disk` was obtained.
+    pub(crate) fn set_comparison(&self, id: DiskId, disk: &Arc<DiskStore>, comparison: Comparison) {
+        if let Some(entry) = self.entries_mut().get_mut(&id)
+            && entry.open.as_ref().is_some_and(|open| Arc::ptr_eq(open, disk))
+            && std::mem::replace(&mut entry.comparison, comparison) == Comparison::Done
+            && comparison != Comparison::Done
+        {
+            self.comparison_wanted.notify_one();
+        }
     }
 
     /// Updates an open disk's report.
@@ -55,7 +107,7 @@ impl Disks {
         path: String,
     ) -> Option<Arc<DiskStore>> {
         let report = DiskReport { state, problem: why, path, ..DiskReport::default() };
-        self.entries_mut().insert(id, DiskEntry { open: None, report })?.open
+        self.entries_mut().insert(id, DiskEntry { open: None, report, comparison: Comparison::Done })?.open
     }
 
     /// Removes a disk. Returns its store if it was open.
@@ -65,15 +117,15 @@ impl Disks {
 
     /// The report on each disk.
     pub fn reports(&self) -> BTreeMap<DiskId, DiskReport> {
-        self.entries().iter().map(|(id, entry)| (*id, entry.report.clone())).collect()
+        self.entries().iter().map(|(id, entry)| (*id, entry.report())).collect()
     }
 
     fn entries(&self) -> RwLockReadGuard<'_, BTreeMap<DiskId, DiskEntry>> {
-        self.0.read().expect("lock poisoned")
+        self.entries.read().expect("lock poisoned")
     }
 
     fn entries_mut(&self) -> RwLockWriteGuard<'_, BTreeMap<DiskId, DiskEntry>> {
-        self.0.write().expect("lock poisoned")
+        self.entries.write().expect("lock poisoned")
     }
 }
 

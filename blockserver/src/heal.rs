@@ -1,8 +1,8 @@
 //! Schedules repair (I-HEAL).
 //!
-//! Four tasks run independently: backfilling newly assigned slots, most degraded groups first; restoring
-//! shards that the index lists as displaced or missing; rebuilding shards found corrupt; and a background
-//! audit of every slot.
+//! Five tasks run independently: backfilling newly assigned slots, most degraded groups first; restoring
+//! shards that the index lists as displaced or missing; rebuilding shards found corrupt; comparing doubtful disks
+//! with the index (`compare`); and a background audit of every slot.
 //!
 //! All work is idempotent and can be interrupted; existing shards are left alone.
 
@@ -29,8 +29,6 @@ use crate::task::Task;
 const SLOTS_IN_FLIGHT: usize = 16;
 /// See [`SLOTS_IN_FLIGHT`].
 const SLOTS_PER_DISK: usize = 2;
-/// An index with more pages leaves few groups empty.
-const SMALL_INDEX_PAGE_COUNT: usize = 16;
 /// Number of damaged shards listed per batch.
 const PART_COUNT: usize = 256;
 /// Maximum number of concurrent index lookups for those shards.
@@ -39,6 +37,7 @@ const LOOKUPS_IN_FLIGHT: usize = 16;
 /// Repairs a server's disks until the server is dropped.
 pub fn run_repair(server: &Arc<Blockserver>) {
     let this = Arc::downgrade(server);
+    env::task::spawn(crate::compare::run(this.clone(), server.disks.comparison_wanted.clone()));
     let (backfiller, restorer, rebuilder, auditor) = (this.clone(), this.clone(), this.clone(), this);
     let mut map = server.map.clone();
     env::task::spawn(async move {
@@ -93,7 +92,6 @@ pub fn run_repair(server: &Arc<Blockserver>) {
             env::time::sleep(AUDIT_PAUSE).await;
             let Some(server) = auditor.upgrade() else { return };
             if !Mutant::Unreconciled.is_planted() {
-                server.reconcile_doubtful().await;
                 server.audit().await;
             }
         }
@@ -248,42 +246,6 @@ impl Blockserver {
         }
     }
 
-    /// Immediately audits disks whose index was rebuilt, since they cannot know what their unreadable regions
-    /// held.
-    async fn reconcile_doubtful(&self) {
-        for (id, disk) in self.disks.open() {
-            // Skip a disk whose index is still being rebuilt.
-            let Ok(Some(doubt)) = disk.doubt().await else { continue };
-            let mut is_reconciled = true;
-            let map = self.current_map();
-            let used = self.groups_in_use(&map).await;
-            for task in self.slots(&map, SlotState::Serving) {
-                if task.disk == id && used.as_ref().is_none_or(|used| used.contains(&task.pg)) {
-                    is_reconciled &= self.reconcile_slot(task).await;
-                }
-            }
-            if is_reconciled && let Err(e) = disk.trust(doubt).await {
-                debug!(disk = %id, "the disk will be audited again: {e}");
-            }
-        }
-    }
-
-    /// The groups that have chunks; `None` unless the index is small and responds. That a disk holds nothing of a
-    /// group proves nothing: it may have lost everything.
-    pub(crate) async fn groups_in_use(&self, map: &ClusterMap) -> Option<BTreeSet<PgId>> {
-        let fence = map.placement_groups().flatten().map(|slot| slot.since).max()?;
-        let (mut used, mut after) = (BTreeSet::new(), None);
-        for _ in 0..SMALL_INDEX_PAGE_COUNT {
-            let page = self.links.list_chunks(EVERYTHING, after, false, fence).await.ok()?;
-            used.extend(page.chunks.iter().map(|known| map.pg(&known.stored.chunk.id)));
-            if !page.more {
-                return Some(used);
-            }
-            after = page.chunks.last().map(|known| known.stored.chunk);
-        }
-        None
-    }
-
     /// Audits the next slot.
     async fn audit(&self) {
         let tasks = self.slots(&self.current_map(), SlotState::Serving);
@@ -303,21 +265,14 @@ impl Blockserver {
         }
     }
 
-    /// Reconciles a slot. Returns true if it is now complete.
-    async fn reconcile_slot(&self, task: Task) -> bool {
+    async fn reconcile_slot(&self, task: Task) {
         let Task { pg, slot, .. } = task;
         match self.reconcile(task).await {
-            Ok(sum) => {
-                let Reconciled { restored, failed, lost } = sum;
-                if sum != Reconciled::default() {
-                    warn!(pg = pg.0, slot, restored, failed, lost, "a disk was missing shards");
-                }
-                failed == 0
+            Ok(sum) if sum == Reconciled::default() => {}
+            Ok(Reconciled { restored, failed, lost }) => {
+                warn!(pg = pg.0, slot, restored, failed, lost, "a disk was missing shards");
             }
-            Err(e) => {
-                debug!(pg = pg.0, slot, "a slot could not be audited: {e}");
-                false
-            }
+            Err(e) => debug!(pg = pg.0, slot, "a slot could not be audited: {e}"),
         }
     }
 }

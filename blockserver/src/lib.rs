@@ -6,6 +6,7 @@
 //! storage ([`ClusterLinks`]).
 
 mod cached;
+mod compare;
 mod corrupt_shards;
 mod detours;
 mod disks;
@@ -39,7 +40,7 @@ mod throttle;
 mod transfer;
 mod verify;
 
-pub use disks::{Disks, report_of};
+pub use disks::{BEING_COMPARED, Disks, report_of};
 pub use heal::run_repair;
 pub use links::ClusterLinks;
 pub use orphans::run_compaction;

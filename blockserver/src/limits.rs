@@ -29,6 +29,9 @@ pub const HEAL_PERIOD: Duration = Duration::from_secs(2);
 pub const BACKFILL_REPORT_PERIOD: Duration = Duration::from_millis(500);
 /// Pause between slots in the background audit for missing shards.
 pub const AUDIT_PAUSE: Duration = Duration::from_secs(10);
+/// How long a disk is reported as unchecked while its comparison with the index finds nothing. A large disk takes hours,
+/// which would hold up a rolling restart. Vanished shards are spread evenly, so all but the smallest losses show by then.
+pub const COMPARISON_REPORT_TIME: Duration = Duration::from_secs(30);
 /// A shard write is hedged to a second disk once it takes longer than this and much longer than the others.
 pub const SHARD_WRITE_HEDGE_MIN: Duration = Duration::from_millis(50);
 /// Maximum percentage of shard writes that are hedged.

@@ -19,6 +19,8 @@ use tracing::{debug, error, info};
 use types::limits::SHARD_READ_TIMEOUT;
 use types::{DiskId, Error, ErrorKind, Result};
 
+use crate::compare::has_vanished;
+use crate::disks::Comparison;
 use crate::progress::Step;
 use crate::put::Incoming;
 use crate::server::Blockserver;
@@ -67,15 +69,18 @@ impl Blockserver {
         let spend = |step, started: Instant| self.progress.spend(disk, step, started.elapsed());
         loop {
             let map = self.current_map();
-            let slots = map.slots(pg)?;
-            if slots.get(usize::from(slot)).is_none_or(|slot| slot.disk != disk) {
+            let Some(own) = map.slots(pg)?.get(usize::from(slot)).filter(|slot| slot.disk == disk) else {
                 return Err(Error::stale_epoch("the slot has moved to another disk"));
-            }
+            };
             let started = env::time::now();
             let page = self.links.list_chunks(range, after, false, since).await?;
             spend(Step::Index, started);
             after = page.chunks.last().map(|known| known.stored.chunk);
-            let here = held_by(&store, &page.chunks, slot).await?;
+            let here = held_by(&store, &page.chunks).await?;
+            if page.chunks.iter().any(|known| has_vanished(&map, known, (slot, own), &here)) {
+                // The disk's other slots will lack shards too.
+                self.disks.set_comparison(disk, &store, Comparison::Incomplete);
+            }
             let belongs_here = |known: &KnownChunk| slot < known.part_count(map.profile);
             let wanted = page.chunks.into_iter().filter(belongs_here);
             // Skip shards that are present and that the index places here.
@@ -270,14 +275,14 @@ impl Blockserver {
     }
 }
 
-fn key_of(known: &KnownChunk, slot: u8) -> ShardKey {
+pub(crate) fn key_of(known: &KnownChunk, slot: u8) -> ShardKey {
     ShardKey { chunk: known.stored.chunk, generation: known.stored.generation, slot }
 }
 
-/// The shards of a slot that a disk holds for one page of chunks.
-async fn held_by(store: &DiskStore, page: &[KnownChunk], slot: u8) -> Result<BTreeSet<ShardKey>> {
+/// The shards that a disk holds for one page of chunks.
+pub(crate) async fn held_by(store: &DiskStore, page: &[KnownChunk]) -> Result<BTreeSet<ShardKey>> {
     let id = |known: Option<&KnownChunk>| known.map(|known| known.stored.chunk.id);
     let (Some(first), Some(last)) = (id(page.first()), id(page.last())) else { return Ok(BTreeSet::new()) };
     let listed = store.list_shards(first, last, None, usize::MAX).await?;
-    Ok(listed.into_iter().map(|(key, _)| key).filter(|key| key.slot == slot).collect())
+    Ok(listed.into_iter().map(|(key, _)| key).collect())
 }

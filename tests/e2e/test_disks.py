@@ -129,6 +129,27 @@ def test_a_lost_disk_is_removed_and_new_ones_are_adopted(cluster, eight, work):
 
 
 @slow
+def test_a_restored_image_is_complete_before_the_cluster_is_healthy(cluster, work):
+    disks = Disks(cluster)
+    cluster.up("--disks", 6)
+    assert disks.wait_until_healthy()
+    cluster.admin("put", "-", "/old", stdin="old" * 10_000)
+    cluster.stop()
+    shutil.copytree(disks[1], work / "image")
+    cluster.up()
+    baseline = Baseline(cluster, [200_000] * 20)
+    cluster.stop()
+    shutil.rmtree(disks[1])
+    (work / "image").rename(disks[1])
+    cluster.up()
+    assert disks.wait_until_healthy()
+    cluster.stop()
+    for disk in (2, 3):
+        shutil.rmtree(disks[disk])
+    cluster.up()
+    assert baseline.is_intact(), "a healthy 4+2 survives the loss of two more disks"
+
+
 def test_an_idle_disk_that_hangs_blocks_no_thread_that_serves(cluster):
     """With one such thread, any background task that touches the disk from it stops the whole node."""
     cluster.cloudsync = cluster.cloudsync.with_env(TOKIO_WORKER_THREADS=1)

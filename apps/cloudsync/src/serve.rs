@@ -74,6 +74,10 @@ pub async fn up(env: Env, args: UpArgs) -> exit::Result<Outcome> {
     }
     let first =
         if created && node.web_address().is_some() { first_account(&env, &node, &data).await } else { None };
+    // Whoever asks for the status right after the banner should not find a small cluster degraded.
+    if node.cluster().map().nodes.len() == 1 {
+        node.wait_for_comparison().await;
+    }
     let banner = match refusal(&node).await {
         Some(e) => format!("This node runs, but its cluster refuses it: {e}. Its log says what to do.\n"),
         None => startup_banner(&node, &config, &data, created, first),

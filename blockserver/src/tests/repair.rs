@@ -227,19 +227,52 @@ fn shards_that_no_chunk_needs_are_deleted() {
     });
 }
 
+/// Stores samples, and then lets node 2's disk lose them without a trace.
+async fn roll_back(bench: &Bench) -> (Arc<DiskStore>, usize) {
+    bench.until(async || problem(bench).is_empty()).await;
+    for bytes in &samples() {
+        bench.put(1, bytes).await.unwrap();
+    }
+    let disk = bench.server(2).disks.get(&DiskId(2)).unwrap();
+    let shards = disk.list_shards(ChunkId([0; 32]), ChunkId([0xff; 32]), None, 99).await.unwrap();
+    assert!(shards.len() > 2, "several pages of the index");
+    for (key, _) in &shards {
+        disk.delete(*key).await.unwrap();
+    }
+    (disk, shards.len())
+}
+
+fn problem(bench: &Bench) -> String {
+    bench.server(2).disk_reports()[&DiskId(2)].problem.clone()
+}
+
 #[test]
-fn the_index_says_which_groups_to_audit() {
+fn a_disk_that_opens_is_not_healthy_before_it_is_complete() {
     run_simulated(1, async {
         let bench = Bench::new();
-        // This node's disk stays empty.
-        let (server, map) = (bench.server(7), first_map());
-        assert_eq!(server.groups_in_use(&map).await, Some(BTreeSet::new()));
-        for seed in 0..40 {
-            bench.put(1, &noise(seed, 100)).await.unwrap();
-            if seed == 4 {
-                assert_eq!(server.groups_in_use(&map).await, Some([PgId(0)].into()));
-            }
-        }
-        assert_eq!(server.groups_in_use(&map).await, None, "a large index is audited in full");
+        let (disk, count) = roll_back(&bench).await;
+        bench.offline(&[1, 3, 4, 5, 6]);
+        bench.server(2).disks.insert(DiskId(2), disk.clone(), Default::default());
+        assert_eq!(problem(&bench), crate::BEING_COMPARED);
+        env::time::sleep(2 * crate::limits::COMPARISON_REPORT_TIME).await;
+        assert!(problem(&bench).starts_with("has lost shards"), "{}", problem(&bench));
+        bench.offline(&[]);
+        bench.until(async || problem(&bench).is_empty()).await;
+        assert_eq!(disk.stats().unwrap().records, count as u64);
+    });
+}
+
+/// A machine that is rolled back with its memory never opens its disks again.
+#[test]
+fn a_shard_that_the_audit_misses_has_the_whole_disk_compared() {
+    run_simulated(1, async {
+        let bench = Bench::new();
+        let (disk, count) = roll_back(&bench).await;
+        bench.offline(&[1, 3, 4, 5, 6]);
+        assert_eq!(problem(&bench), "");
+        bench.until(async || problem(&bench).starts_with("has lost shards")).await;
+        bench.offline(&[]);
+        bench.until(async || problem(&bench).is_empty()).await;
+        assert_eq!(disk.stats().unwrap().records, count as u64);
     });
 }

@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use blockserver::Blockserver;
+use blockserver::{BEING_COMPARED, Blockserver};
+use client::health::disk_report;
 use client::{Cluster, Endpoints};
 use collab::Saver;
 use env::Env;
@@ -13,7 +14,7 @@ use proto::map::{ClusterMap, Role};
 use search::SearchService;
 use tokio::sync::watch;
 use tracing::{info, warn};
-use types::limits::NODE_REQUEST_DEADLINE;
+use types::limits::{NODE_HEARTBEAT_PERIOD, NODE_REQUEST_DEADLINE};
 use types::{NodeId, Result};
 
 use crate::certificate::Certificates;
@@ -22,6 +23,7 @@ use crate::disks::{DiskKeeper, KeeperContext};
 use crate::health::Health;
 use crate::heartbeat::{LastHeartbeat, Reporter};
 use crate::home::{Home, Membership};
+use crate::limits::DISK_OPEN_WAIT;
 use crate::links::{BlockLinks, OnBehalf};
 use crate::listeners::{Listeners, View};
 use crate::meta::MetaKeeper;
@@ -156,6 +158,23 @@ impl Node {
     /// A cluster view with the node's own permissions.
     pub fn cluster(&self) -> &Arc<Cluster> {
         &self.cluster
+    }
+
+    /// Waits briefly until the cluster has heard that this node's disks were compared with the index.
+    pub async fn wait_for_comparison(&self) {
+        let is_compared = async || {
+            let Ok(status) = self.cluster.fetch_status().await else { return false };
+            let mut own = status.map.disks.iter().filter(|(_, disk)| disk.node == self.id);
+            own.all(|(id, _)| {
+                disk_report(&status, *id).is_some_and(|report| report.problem != BEING_COMPARED)
+            })
+        };
+        let compared = async {
+            while !is_compared().await {
+                env::time::sleep(NODE_HEARTBEAT_PERIOD / 6).await;
+            }
+        };
+        let _ = env::time::timeout(DISK_OPEN_WAIT, compared).await;
     }
 
     /// The monitoring address, if enabled.
