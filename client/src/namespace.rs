@@ -39,6 +39,8 @@ pub struct Namespace {
     writes: Batcher<Op, Done>,
     /// Set when a response may be stale; `None` if stale reads are not allowed.
     stale: Option<Arc<AtomicBool>>,
+    /// Every read is linearizable.
+    is_always_newest: bool,
     /// Fetched on the first chunk upload.
     scope: OnceCell<Scope>,
     /// Presented with every write.
@@ -76,7 +78,16 @@ impl Namespace {
                 write_namespace(&cluster, id, (request, Mode::PerItem), ops, &tokens, &seen).await
             }
         });
-        Self { cluster, id, seen, writes, stale: None, scope: OnceCell::new(), tokens }
+        Self {
+            cluster,
+            id,
+            seen,
+            writes,
+            stale: None,
+            is_always_newest: false,
+            scope: OnceCell::new(),
+            tokens,
+        }
     }
 
     /// Lets reads fall back to a possibly lagging replica when no leader responds, and sets `was_stale` when
@@ -85,9 +96,15 @@ impl Namespace {
         Self { stale: Some(was_stale), ..self }
     }
 
+    /// Makes every read linearizable, for a front end whose user may have written through another node.
+    pub fn always_newest(self) -> Self {
+        Self { is_always_newest: true, ..self }
+    }
+
     /// A handle to another namespace with the same read freshness.
     pub(crate) fn for_namespace(&self, id: NamespaceId) -> Self {
-        Self { stale: self.stale.clone(), ..Self::with_tokens(self.cluster.clone(), id, self.tokens.clone()) }
+        let handle = Self::with_tokens(self.cluster.clone(), id, self.tokens.clone());
+        Self { stale: self.stale.clone(), is_always_newest: self.is_always_newest, ..handle }
     }
 
     pub(crate) fn cluster(&self) -> &Arc<Cluster> {
@@ -361,7 +378,7 @@ impl Namespace {
     pub(crate) async fn read<Q: Call>(&self, question: impl Fn(View) -> Q) -> Result<Q::Answer> {
         let view = |freshness| View { namespace: self.id, freshness };
         let seen = match self.seen.load(Ordering::Relaxed) {
-            0 => Freshness::Linearizable,
+            seq if seq == 0 || self.is_always_newest => Freshness::Linearizable,
             seq => Freshness::AtLeast(Seq(seq)),
         };
         let leader_deadline = env::time::now() + LEADER_WAIT_TIMEOUT;

@@ -140,7 +140,7 @@ impl Person {
     /// A namespace handle for this user. The cluster checks access on each request.
     pub fn space(&self, id: NamespaceId) -> Arc<Space> {
         let space = || {
-            let namespace = Arc::new(Namespace::of(self.cluster.clone(), id));
+            let namespace = Arc::new(Namespace::of(self.cluster.clone(), id).always_newest());
             let (blocks, progress) = (self.blocks().clone(), Arc::new(Progress::default()));
             let uploader = Uploader::new(self.cluster.clone(), namespace.clone(), blocks, progress);
             Arc::new(Space { namespace, uploader })

@@ -126,6 +126,23 @@ fn commits_take_one_round_trip_and_reads_stay_local() {
     });
 }
 
+/// The user of a front end may have written through another.
+#[test]
+fn a_front_end_sees_a_write_that_its_local_replica_lacks() {
+    in_three_regions(async |_world, sessions| {
+        let [home, _, far] = &from_home(sessions);
+        let front = client::Namespace::of(far.cluster.clone(), far.namespace.id()).always_newest();
+        let count = async |handle: &client::Namespace| {
+            handle.list_dir(&Path::root(), None).await.unwrap().entries.len()
+        };
+        mkdir(home).await.unwrap();
+        assert_eq!((count(&front).await, count(&far.namespace).await), (1, 1));
+        mkdir(home).await.unwrap();
+        assert_eq!(count(&far.namespace).await, 1, "the local replica is behind");
+        assert_eq!(count(&front).await, 2);
+    });
+}
+
 #[test]
 fn writes_resume_within_seconds_of_losing_a_region() {
     in_three_regions(async |mut world, sessions| {
