@@ -234,6 +234,8 @@ pub const TRASH_TREE_MS_MAX: u64 = 3_600_000;
 /// The longest pause within such a deletion. What the same person deleted before it was a decision of its own.
 pub const TRASH_TREE_PAUSE_MS_MAX: u64 = 120_000;
 
+/// How often a drill is started while leaders keep changing. A drill that itself deposes them still fails.
+pub const DRILL_ATTEMPT_COUNT: usize = 3;
 /// How often a caller asks whether a job on the server has ended.
 pub const JOB_POLL_PERIOD: Duration = Duration::from_millis(200);
 /// Timeout of a request that plans a large rewind, erases a page of a person's data, or reaches a remote bucket.

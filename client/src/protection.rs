@@ -13,7 +13,7 @@ use proto::protection::{
 use types::{DeviceId, Error, ErrorKind, Login, NamespaceId, PartitionId, Result, TenantId};
 
 use crate::cluster::Cluster;
-use crate::limits::{JOB_POLL_PERIOD, SLOW_REQUEST_TIMEOUT};
+use crate::limits::{DRILL_ATTEMPT_COUNT, JOB_POLL_PERIOD, SLOW_REQUEST_TIMEOUT};
 
 impl Cluster {
     /// Shows or changes the protection settings.
@@ -129,22 +129,21 @@ impl Cluster {
         }
     }
 
-    /// Runs a task on the root leader, and waits for its result.
+    /// Runs a task on the root leader, and waits for its result. A drill starts over at a new leader.
     pub async fn run_archive_task(&self, task: ArchiveTask) -> Result<ArchiveTaskDone> {
-        let id = self.env.random.u64();
-        let mut status = self.control_archive(ControlArchive::Start(id, task)).await?;
-        loop {
-            match status.progress.task {
-                Some((known, Some(done))) if known == id => return done,
-                Some((known, None)) if known == id => env::time::sleep(JOB_POLL_PERIOD).await,
-                _ => {
-                    return Err(Error::unavailable(
-                        "it was cut short by a change of leader or settings: run it again",
-                    ));
+        let attempt_count = if matches!(task, ArchiveTask::Drill { .. }) { DRILL_ATTEMPT_COUNT } else { 1 };
+        for _ in 0..attempt_count {
+            let id = self.env.random.u64();
+            let mut status = self.control_archive(ControlArchive::Start(id, task.clone())).await?;
+            while let Some((_, done)) = status.progress.task.filter(|(known, _)| *known == id) {
+                if let Some(done) = done {
+                    return done;
                 }
+                env::time::sleep(JOB_POLL_PERIOD).await;
+                status = self.control_archive(ControlArchive::Show).await?;
             }
-            status = self.control_archive(ControlArchive::Show).await?;
         }
+        Err(Error::unavailable("it was cut short by a change of leader or settings: run it again"))
     }
 
     /// For a request that may take the server many seconds.

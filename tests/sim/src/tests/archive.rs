@@ -295,6 +295,23 @@ fn a_copy_does_not_take_the_archive_from_a_running_cluster() {
 }
 
 #[test]
+fn a_drill_outlasts_its_leader() {
+    scenario(|mut site| async move {
+        let admin = site.admin.clone();
+        let leader = client::health::leader(&admin.fetch_status().await.unwrap(), proto::map::ROOT).unwrap();
+        let crash = async {
+            until_status(&admin, "it runs", |status| matches!(status.progress.task, Some((_, None)))).await;
+            site.world.crash(leader);
+        };
+        let (done, ()) = tokio::join!(admin.run_archive_task(ArchiveTask::Drill { is_full: true }), crash);
+        assert!(
+            matches!(&done, Ok(ArchiveTaskDone::Drilled(report)) if report.problem.is_none()),
+            "{done:?}"
+        );
+    });
+}
+
+#[test]
 fn a_drill_names_any_damaged_object() {
     scenario(|site| async move {
         let home = site.home().await;
