@@ -128,5 +128,7 @@ impl LocalSource {
 impl Drop for LocalSource {
     fn drop(&mut self) {
         let _ = self.disk.remove_file(&self.path); // It may never have been created.
+        // Until then, the disk keeps the bytes in memory, since a crash could bring the file back.
+        let _ = self.disk.sync_dir(LocalPath::new("/"));
     }
 }
