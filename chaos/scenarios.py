@@ -90,7 +90,10 @@ SCENARIOS = {
         (REGIONS,),
     ),
     "upgrade": Scenario(
-        "A rolling upgrade from the binary that --release names", "power-node upgrade power-all move-slot retire"
+        "A rolling upgrade from the binary that --release names",
+        "power-node upgrade power-all move-slot retire",
+        # Earlier releases are healthy only with a node per shard.
+        shapes=(Shape(profile="2+1"),),
     ),
     "recovery": Scenario(
         "Recovery times, from twenty repetitions of each loss",
