@@ -3,13 +3,12 @@
 //! A disk is compared whenever it opens, since an earlier image of it looks just as sound. So is one that has rebuilt its
 //! own index, or on which the audit misses a shard.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 
 use env::mutant::Mutant;
-use placement::{PgSlot, SlotState};
-use proto::block::ShardKey;
-use proto::index::{ChunkState, Holder, KnownChunk};
+use placement::PgSlot;
+use proto::index::KnownChunk;
 use proto::map::ClusterMap;
 use segments::DiskStore;
 use tokio::sync::Notify;
@@ -18,7 +17,7 @@ use types::{ChunkId, DiskId, PgId, Result};
 
 use crate::disks::Comparison;
 use crate::limits::{AUDIT_PAUSE, COMPARISON_REPORT_TIME, HEAL_PERIOD};
-use crate::reconcile::{Reconciled, held_by, key_of};
+use crate::reconcile::{Reconciled, has_vanished, held_by};
 use crate::server::Blockserver;
 
 /// Ends when the server is dropped.
@@ -125,20 +124,6 @@ impl Blockserver {
         }
         Ok(self.ensure_shards(&map, parts).await)
     }
-}
-
-/// Whether a slot's disk lacks a shard that no other repair knows about.
-pub(crate) fn has_vanished(
-    map: &ClusterMap,
-    known: &KnownChunk,
-    (number, slot): (u8, &PgSlot),
-    held: &BTreeSet<ShardKey>,
-) -> bool {
-    slot.state != SlotState::Syncing
-        && number < known.part_count(map.profile)
-        && known.holder(number) == Holder::Home
-        && known.state != ChunkState::Lost
-        && !held.contains(&key_of(known, number))
 }
 
 /// The chunk ids of the groups that have a wanted slot. Adjacent groups share a range.

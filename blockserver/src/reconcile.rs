@@ -11,6 +11,7 @@ use env::mutant::Mutant;
 use env::time::Instant;
 use futures::stream::{self, StreamExt};
 use net::Request;
+use placement::{PgSlot, SlotState};
 use proto::block::{DeleteShard, GetShard, ShardKey, ShardMeta};
 use proto::index::{Amendment, ChunkEvent, ChunkState, Holder, KnownChunk};
 use proto::map::ClusterMap;
@@ -19,7 +20,6 @@ use tracing::{debug, error, info};
 use types::limits::SHARD_READ_TIMEOUT;
 use types::{DiskId, Error, ErrorKind, Result};
 
-use crate::compare::has_vanished;
 use crate::disks::Comparison;
 use crate::progress::Step;
 use crate::put::Incoming;
@@ -275,7 +275,21 @@ impl Blockserver {
     }
 }
 
-pub(crate) fn key_of(known: &KnownChunk, slot: u8) -> ShardKey {
+/// Whether a slot's disk lacks a shard that no other repair knows about.
+pub(crate) fn has_vanished(
+    map: &ClusterMap,
+    known: &KnownChunk,
+    (number, slot): (u8, &PgSlot),
+    held: &BTreeSet<ShardKey>,
+) -> bool {
+    slot.state != SlotState::Syncing
+        && number < known.part_count(map.profile)
+        && known.holder(number) == Holder::Home
+        && known.state != ChunkState::Lost
+        && !held.contains(&key_of(known, number))
+}
+
+fn key_of(known: &KnownChunk, slot: u8) -> ShardKey {
     ShardKey { chunk: known.stored.chunk, generation: known.stored.generation, slot }
 }
 
