@@ -93,8 +93,13 @@ fn a_region_without_a_partition_gets_one_from_the_region_with_most() {
 #[test]
 fn modelled_throughput_per_node() {
     let (random, mut table) = (Random::seeded(1), String::new());
-    for (partitions, slots) in [(4, 9), (16, 9), (32, 9), (64, 9), (16, 45), (32, 45)] {
+    let founded = [(4, 9), (16, 9), (32, 9), (64, 9), (16, 45), (32, 45)].map(|case| (case, 4));
+    for ((partitions, slots), indexes) in founded.into_iter().chain([((16, 9), 16), ((16, 45), 16)]) {
         let (mut grown, none) = (map_of(&vec![[1, 2, 3]; partitions]), BTreeSet::new());
+        for _ in 4..indexes {
+            let last = grown.partitions.last().unwrap().clone();
+            grown.partitions.push(Partition { id: PartitionId(last.id.0 + 1), ..last });
+        }
         while let changes @ [_, ..] = &tree::root::desired_voters(&grown, &none, &BTreeSet::new(), 2)[..] {
             changes.iter().for_each(|(id, voters)| grown.partitions[id.0 as usize].voters.clone_from(voters));
         }
@@ -110,15 +115,21 @@ fn modelled_throughput_per_node() {
         };
         let (before, after): (Vec<i64>, Vec<i64>) = (0..40).map(trial).unzip();
         let show = |all: &[i64]| format!("{} {}", all.iter().min().unwrap(), all.iter().sum::<i64>() / 40);
-        table += &format!("{partitions} partitions, {slots} slots: {} -> {}\n", show(&before), show(&after));
+        table += &format!(
+            "{partitions}+{indexes} partitions, {slots} slots: {} -> {}\n",
+            show(&before),
+            show(&after)
+        );
     }
     expect![[r#"
-        4 partitions, 9 slots: 42 54 -> 60 60
-        16 partitions, 9 slots: 42 62 -> 75 96
-        32 partitions, 9 slots: 42 71 -> 100 100
-        64 partitions, 9 slots: 42 68 -> 75 99
-        16 partitions, 45 slots: 62 78 -> 88 92
-        32 partitions, 45 slots: 60 81 -> 97 99
+        4+4 partitions, 9 slots: 42 54 -> 60 60
+        16+4 partitions, 9 slots: 37 62 -> 100 100
+        32+4 partitions, 9 slots: 50 72 -> 100 100
+        64+4 partitions, 9 slots: 42 69 -> 100 100
+        16+4 partitions, 45 slots: 53 68 -> 97 99
+        32+4 partitions, 45 slots: 57 78 -> 97 99
+        16+16 partitions, 9 slots: 42 63 -> 75 97
+        16+16 partitions, 45 slots: 52 75 -> 88 91
     "#]]
     .assert_eq(&table);
 }

@@ -195,7 +195,7 @@ pub const SHARED_LOCK_COUNT_MAX: usize = 64;
 pub const LOCK_SWEEP_COUNT: usize = 16;
 /// Maximum number of locks that are listed for a folder's entries. They fit one response.
 pub const LOCK_LIST_COUNT_MAX: usize = 1000;
-/// From this many tree partitions on, their voters are spread regardless of those of the index. The default has fewer.
+/// With this many tree and index partitions each, the voters of the two kinds are spread separately. The default has fewer.
 pub const SEPARATE_SPREAD_COUNT_MIN: usize = 8;
 
 /// The number above which a cluster restored at `epoch` assigns ids.

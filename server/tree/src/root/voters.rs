@@ -42,14 +42,15 @@ pub fn desired_regional_voters(
     })
 }
 
-/// Spreads all partitions together while they are few. Otherwise each kind is spread by itself, or some nodes would get
+/// Spreads all partitions together while one kind has few. Otherwise each kind is spread by itself, or some nodes would get
 /// all the trees and others all of the index.
 fn spread(
     map: &ClusterMap,
     change_count_max: usize,
     change: impl Fn(&[&Partition], usize) -> Vec<(usize, Vec<NodeId>)>,
 ) -> Vec<(PartitionId, Vec<NodeId>)> {
-    let has_many = map.of_kind(PartitionKind::Tree).count() >= SEPARATE_SPREAD_COUNT_MIN;
+    let is_many = |kind| map.of_kind(kind).count() >= SEPARATE_SPREAD_COUNT_MIN;
+    let has_many = is_many(PartitionKind::Tree) && is_many(PartitionKind::Index);
     let (index, others): (Vec<_>, Vec<_>) =
         map.partitions.iter().partition(|partition| has_many && partition.kind == PartitionKind::Index);
     let mut changes = Vec::new();
