@@ -11,7 +11,7 @@ use std::sync::Arc;
 use env::Env;
 
 use crate::cluster::Cluster;
-use crate::limits::{KNOWN_NODE_COUNT_MAX, MAP_POLL_PERIOD};
+use crate::limits::{KNOWN_NODE_COUNT_MAX, MAP_POLL_PERIOD, MAP_POLL_PERIOD_MAX};
 use crate::seeds::{entry_points, merge};
 
 /// The nodes last seen with one credential file. They are hints: a list that is missing or damaged is ignored.
@@ -51,12 +51,16 @@ impl KnownNodes {
     /// Saves the nodes now, and after every change for as long as the cluster is in use.
     pub fn follow(self, cluster: &Arc<Cluster>) {
         let (mut maps, cluster) = (cluster.watch_map(), Arc::downgrade(cluster));
-        self.save(&entry_points(&maps.borrow_and_update()));
+        let (mut latest, mut period) = (entry_points(&maps.borrow_and_update()), MAP_POLL_PERIOD);
+        self.save(&latest);
         env::task::spawn(async move {
             loop {
-                match env::time::timeout(MAP_POLL_PERIOD, maps.changed()).await {
+                match env::time::timeout(period, maps.changed()).await {
                     Ok(Ok(())) => {
                         let (known, nodes) = (self.clone(), entry_points(&maps.borrow_and_update()));
+                        if nodes != latest {
+                            (latest, period) = (nodes.clone(), MAP_POLL_PERIOD);
+                        }
                         let save = move || {
                             known.save(&nodes);
                             Ok(())
@@ -66,7 +70,10 @@ impl KnownNodes {
                     Ok(Err(_)) => return,
                     // A client whose requests all succeed has no other reason to fetch the map.
                     Err(_) => match cluster.upgrade() {
-                        Some(cluster) => cluster.poll_map().await,
+                        Some(cluster) => {
+                            period = MAP_POLL_PERIOD_MAX.min(period * 2);
+                            Box::pin(cluster.poll_map()).await;
+                        }
                         None => return,
                     },
                 }

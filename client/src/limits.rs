@@ -61,8 +61,10 @@ pub const SEED_HEAD_START: Duration = Duration::from_millis(250);
 pub const NETWORK_PATH_COUNT: usize = 3;
 /// Nodes that a client remembers, or takes from one host name. More than any partition has voters.
 pub const KNOWN_NODE_COUNT_MAX: usize = 16;
-/// How often a long-running client asks for a newer map. Far less than it takes to replace a machine.
+/// How soon a long-running client asks for a newer map, after it has started or found other nodes.
 pub const MAP_POLL_PERIOD: Duration = Duration::from_secs(30);
+/// The period doubles up to this while the nodes stay the same. A client whose partition moves learns of it at once.
+pub const MAP_POLL_PERIOD_MAX: Duration = Duration::from_secs(480);
 /// The longest DNS name (RFC 1035).
 pub const HOST_NAME_SIZE_MAX: usize = 254;
 /// How long to wait for a host name if other addresses are known.

@@ -12,12 +12,13 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use types::limits::NODE_REQUEST_COUNT_MAX;
 use types::{Error, Identity, Result};
 
+use crate::Transport;
 use crate::counters::{BusyReason, Counters};
 use crate::lane::Lane;
 use crate::limits::{
     CONNECTION_CLIENT_COUNT_MAX, CONNECTION_REQUEST_COUNT_MAX, CONSENSUS_REQUEST_BYTES_MAX,
     CONSENSUS_REQUEST_COUNT_MAX, CONTROL_REQUEST_BYTES_MAX, CONTROL_REQUEST_COUNT_MAX,
-    NODE_REQUEST_BYTES_MAX, REQUEST_RETRY_MS, TIGHT_READ_COUNT_MAX,
+    NODE_REQUEST_BYTES_MAX, QUIC_CLIENT_COUNT_DEFAULT, REQUEST_RETRY_MS, TIGHT_READ_COUNT_MAX,
 };
 
 /// A number of in-flight requests and their total size.
@@ -34,8 +35,10 @@ pub struct Allowance {
 pub struct Load {
     /// Maximum number of in-flight requests per connection. Consensus is not counted: a node has many groups.
     pub connection_requests: usize,
-    /// Maximum number of client connections. Listeners reserve further slots for nodes.
+    /// Maximum number of client connections over TCP. Listeners reserve further slots for nodes.
     pub client_connections: usize,
+    /// The same over QUIC.
+    pub quic_connections: usize,
     /// Capacity of each lane, in the order of [`Lane::ALL`].
     pub lanes: [Allowance; Lane::ALL.len()],
 }
@@ -43,8 +46,7 @@ pub struct Load {
 impl Load {
     /// Gives every lane the same capacity.
     pub fn even(connection_requests: usize, allowance: Allowance) -> Self {
-        let lanes = [allowance; Lane::ALL.len()];
-        Self { connection_requests, client_connections: CONNECTION_CLIENT_COUNT_MAX, lanes }
+        Self { connection_requests, lanes: [allowance; Lane::ALL.len()], ..Self::default() }
     }
 }
 
@@ -54,6 +56,7 @@ impl Default for Load {
         Self {
             connection_requests: CONNECTION_REQUEST_COUNT_MAX as usize,
             client_connections: CONNECTION_CLIENT_COUNT_MAX,
+            quic_connections: QUIC_CLIENT_COUNT_DEFAULT,
             lanes: [
                 allowance(CONSENSUS_REQUEST_COUNT_MAX, CONSENSUS_REQUEST_BYTES_MAX),
                 allowance(CONTROL_REQUEST_COUNT_MAX, CONTROL_REQUEST_BYTES_MAX),
@@ -78,6 +81,13 @@ struct InFlight {
     /// Usage per caller; idle callers are omitted.
     callers: BTreeMap<Identity, [Allowance; Lane::ALL.len()]>,
     client_connections: usize,
+    quic_connections: usize,
+}
+
+impl InFlight {
+    fn connections(&mut self, transport: Transport) -> &mut usize {
+        if transport == Transport::Quic { &mut self.quic_connections } else { &mut self.client_connections }
+    }
 }
 
 /// One connection's share of the server's capacity.
@@ -88,6 +98,7 @@ pub(crate) struct ConnectionQuota(Arc<ConnectionState>);
 struct ConnectionState {
     admission: Arc<Admission>,
     identity: Identity,
+    transport: Transport,
     requests: AtomicUsize,
     /// See [`Permit::read_turn`].
     reads: Arc<Semaphore>,
@@ -112,20 +123,25 @@ impl Admission {
 
     /// Admits a connection. `Busy` if there are too many client connections; the remaining slots are for
     /// nodes.
-    pub(crate) fn connect(self: &Arc<Self>, identity: &Identity) -> Result<ConnectionQuota> {
+    pub(crate) fn connect(
+        self: &Arc<Self>,
+        identity: &Identity,
+        transport: Transport,
+    ) -> Result<ConnectionQuota> {
         if !identity.is_node() {
+            let Load { client_connections, quic_connections, .. } = self.load;
             let mut held = self.lock();
-            if held.client_connections >= self.load.client_connections {
+            let count = held.connections(transport);
+            if *count >= if transport == Transport::Quic { quic_connections } else { client_connections } {
                 self.counters.count_refusal(Lane::Clients, BusyReason::Connections);
-                let count = held.client_connections;
                 let full = format!("the node has {count} client connections; try again shortly");
                 return Err(Error::busy(full, REQUEST_RETRY_MS));
             }
-            held.client_connections += 1;
+            *count += 1;
         }
         let (admission, identity) = (self.clone(), identity.clone());
         let (requests, reads) = (AtomicUsize::new(0), Arc::new(Semaphore::new(TIGHT_READ_COUNT_MAX)));
-        Ok(ConnectionQuota(Arc::new(ConnectionState { admission, identity, requests, reads })))
+        Ok(ConnectionQuota(Arc::new(ConnectionState { admission, identity, transport, requests, reads })))
     }
 
     fn lock(&self) -> MutexGuard<'_, InFlight> {
@@ -136,7 +152,7 @@ impl Admission {
 impl Drop for ConnectionState {
     fn drop(&mut self) {
         if !self.identity.is_node() {
-            self.admission.lock().client_connections -= 1;
+            *self.admission.lock().connections(self.transport) -= 1;
         }
     }
 }
@@ -278,7 +294,8 @@ mod tests {
     #[test]
     fn each_limit_refuses_and_recovers() {
         let admission = admission(2, 4, 100);
-        let [a, b, c] = ["ann", "bob", "cyd"].map(|name| admission.connect(&user(name)).unwrap());
+        let [a, b, c] =
+            ["ann", "bob", "cyd"].map(|name| admission.connect(&user(name), Transport::Quic).unwrap());
         let read = Method::Stat as u16;
         let held = [a.admit(read, 20).unwrap(), a.admit(read, 20).unwrap()];
         refused(a.admit(read, 1), "this connection has 2");
@@ -313,30 +330,43 @@ mod tests {
     #[test]
     fn lanes_have_separate_capacity() {
         let admission = admission(1, 2, 100);
-        let node = admission.connect(&Identity::Node(NodeId(1))).unwrap();
-        let quotas = ["ann", "bob"].map(|name| admission.connect(&user(name)).unwrap());
+        let node = admission.connect(&Identity::Node(NodeId(1)), Transport::Quic).unwrap();
+        let quotas = ["ann", "bob"].map(|name| admission.connect(&user(name), Transport::Quic).unwrap());
         let _held = quotas.each_ref().map(|quota| quota.admit(Method::Stat as u16, 50).unwrap());
         refused(quotas[0].admit(Method::Stat as u16, 0), "in progress");
         let _raft = [(); 1].map(|()| node.admit(Method::Raft as u16, 100).unwrap());
         assert!(quotas[0].admit(Method::FetchStatus as u16, 0).is_err(), "the connection is full");
-        assert!(admission.connect(&user("eve")).unwrap().admit(Method::FetchStatus as u16, 0).is_ok());
+        assert!(
+            admission
+                .connect(&user("eve"), Transport::Quic)
+                .unwrap()
+                .admit(Method::FetchStatus as u16, 0)
+                .is_ok()
+        );
     }
 
     #[test]
     fn clients_leave_connections_to_nodes() {
-        let load = Load { client_connections: 2, ..Load::default() };
+        let load = Load { client_connections: 2, quic_connections: 3, ..Load::default() };
         let admission = Admission::new(load, Arc::default());
-        let held = [Identity::Anonymous, user("ann")].map(|who| admission.connect(&who).unwrap());
-        refused(admission.connect(&user("bob")), "2 client connections");
-        assert!(admission.connect(&Identity::Node(NodeId(1))).is_ok());
+        let connect = |transport| admission.connect(&user("bob"), transport);
+        let limits = [(Transport::Tcp, 2), (Transport::Quic, 3)];
+        let held = limits.map(|(transport, count)| {
+            let mut held = vec![admission.connect(&Identity::Anonymous, transport).unwrap()];
+            held.extend((1..count).map(|_| connect(transport).unwrap()));
+            refused(connect(transport), &format!("{count} client connections"));
+            assert!(admission.connect(&Identity::Node(NodeId(1)), transport).is_ok());
+            held
+        });
+        refused(connect(Transport::Grpc), "2 client connections");
         drop(held);
-        assert!(admission.connect(&user("bob")).is_ok());
+        assert!(connect(Transport::Tcp).is_ok() && connect(Transport::Quic).is_ok());
     }
 
     #[test]
     fn a_permit_can_be_released_and_reacquired() {
         let admission = admission(9, 1, 100);
-        let [a, b] = ["ann", "bob"].map(|name| admission.connect(&user(name)).unwrap());
+        let [a, b] = ["ann", "bob"].map(|name| admission.connect(&user(name), Transport::Quic).unwrap());
         let permit = a.admit(Method::PullJournal as u16, 10).unwrap();
         let claim = permit.claim();
         drop(permit);

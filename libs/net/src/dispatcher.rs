@@ -83,7 +83,7 @@ impl Dispatcher {
 
     /// Admits a connection; `Busy` if there are too many.
     pub(crate) fn connect(&self, caller: &Caller) -> Result<ConnectionQuota> {
-        self.admission.connect(&caller.identity)
+        self.admission.connect(&caller.identity, caller.transport)
     }
 
     /// Handles a connection's hello and authenticates any session token.

@@ -21,6 +21,7 @@ mod frame;
 #[cfg(any(test, fuzzing))]
 pub mod fuzz;
 mod grpc;
+mod guests;
 mod hello;
 mod http;
 mod http_certificate;
@@ -76,7 +77,7 @@ pub use explain::is_certificate_rejection;
 pub use http::{HttpBody, HttpCounters, HttpLimits, HttpPeer, HttpServer, HttpService};
 pub use http_certificate::HttpCertificate;
 pub use lane::Lane;
-pub use limits::CONNECTION_CLIENT_COUNT_MAX;
+pub use limits::QUIC_CLIENT_COUNT_MAX;
 pub use line::HttpConnection;
 pub use local::LocalPort;
 pub use pages::{Page, PageServer};

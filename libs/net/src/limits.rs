@@ -47,10 +47,16 @@ pub const CONTROL_REQUEST_BYTES_MAX: usize = 64 * MIB;
 pub const REQUEST_DEADLINE_MS_DEFAULT: u32 = 10_000;
 /// The longest deadline that a request may set.
 pub const REQUEST_DEADLINE_MS_MAX: u32 = 120_000;
-/// Maximum number of connections per listener. Each peer or client needs only a few.
+/// Maximum number of connections per TCP listener. Each takes a file descriptor.
 pub const CONNECTION_COUNT_MAX: usize = 8192;
-/// Maximum number of client connections across all listeners. The rest is reserved for nodes, two per peer.
-pub const CONNECTION_CLIENT_COUNT_MAX: usize = CONNECTION_COUNT_MAX - 1024;
+/// Number of a listener's connections that clients cannot take. Nodes need two per peer.
+pub const CONNECTION_RESERVE_COUNT: usize = 1024;
+/// Maximum number of client connections across all TCP listeners.
+pub const CONNECTION_CLIENT_COUNT_MAX: usize = CONNECTION_COUNT_MAX - CONNECTION_RESERVE_COUNT;
+/// Maximum number of client connections over QUIC with the default memory budget. Idle, they take about half of it.
+pub const QUIC_CLIENT_COUNT_DEFAULT: usize = 32 * 1024;
+/// The same with any budget. All their packets pass through one task.
+pub const QUIC_CLIENT_COUNT_MAX: usize = 64 * 1024;
 /// Maximum number of connections to the monitoring endpoint: a scraper or two, and an operator.
 pub const PAGE_CONNECTION_COUNT_MAX: usize = 16;
 /// Maximum size of a monitoring request.

@@ -3,7 +3,7 @@
 //! Owns: which session tokens are stale, the connections using them, and the lease for serving users (I-ACL).
 //! Knows nothing of: how revocations arrive (`node`), authorization (`access`).
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use env::Clock;
@@ -15,6 +15,7 @@ use tokio::sync::watch;
 use types::limits::{REVOCATION_IDLE, REVOCATION_LEASE};
 use types::{Error, ErrorCode, PartitionId, Result, RevocationId};
 
+use crate::guests::{Guests, Seat};
 use crate::limits::REVOCATION_WAIT_MAX;
 
 /// The revocation cache of a process. Clones share state.
@@ -36,9 +37,7 @@ struct State {
     lease: Duration,
     /// When a user was last served, on the same clock.
     used: Option<Duration>,
-    /// The session token of each open connection.
-    connections: HashMap<u64, Arc<SessionToken>>,
-    connection_count: u64,
+    guests: Guests,
     /// Connections closed by revocations and not yet reported.
     closed: u32,
 }
@@ -106,13 +105,19 @@ impl RevocationCache {
     /// Applies the response to a poll that was sent at `started`.
     pub fn learn(&self, page: &RevocationPage, started: Duration) {
         let mut state = self.lock();
-        state.revocations.learn(page);
+        let State { revocations, lease, guests, closed, .. } = &mut *state;
+        let suspects = match page.floor > revocations.floor {
+            true => guests.all(),
+            false => guests.about(page.revocations.iter().map(|(_, revocation)| &revocation.about)),
+        };
+        revocations.learn(page);
         if !page.more {
-            state.lease = state.lease.max(started + REVOCATION_LEASE);
+            *lease = (*lease).max(started + REVOCATION_LEASE);
         }
-        let State { revocations, connections, closed, .. } = &mut *state;
-        let gone = connections.values().filter(|pass| revocations.is_stale(pass)).count();
-        *closed += gone as u32;
+        for seat in suspects.iter().filter(|seat| revocations.is_stale(&seat.pass)) {
+            *closed += u32::from(guests.dismiss(seat));
+        }
+        guests.dismiss_expired(self.0.clock.agreed());
         drop(state);
         self.0.changed.send_replace(());
     }
@@ -203,10 +208,11 @@ impl RevocationCache {
     /// Registers a user's connection until the guard is dropped.
     pub fn welcome(&self, pass: Arc<SessionToken>) -> Guest {
         let mut state = self.lock();
-        state.connection_count += 1;
-        let number = state.connection_count;
-        state.connections.insert(number, pass.clone());
-        Guest { revocation_cache: self.clone(), number, pass }
+        let seat = state.guests.seat(pass);
+        if state.revocations.is_stale(&seat.pass) || self.0.clock.agreed() > seat.pass.expires {
+            state.guests.dismiss(&seat);
+        }
+        Guest { revocation_cache: self.clone(), seat }
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
@@ -218,38 +224,37 @@ impl RevocationCache {
 #[derive(Debug)]
 pub struct Guest {
     revocation_cache: RevocationCache,
-    number: u64,
-    pass: Arc<SessionToken>,
+    seat: Arc<Seat>,
 }
 
 impl Guest {
     /// The user's session token.
     pub fn pass(&self) -> &Arc<SessionToken> {
-        &self.pass
+        &self.seat.pass
     }
 
     /// False once the session token has been invalidated.
     pub fn is_session_valid(&self) -> bool {
-        self.revocation_cache.check(&self.pass).is_ok()
+        self.revocation_cache.check(self.pass()).is_ok()
     }
 
     /// Waits until the session token is invalidated.
     pub async fn dismissed(&self) {
-        let mut changed = self.revocation_cache.0.changed.subscribe();
-        while self.is_session_valid() {
-            let _ = changed.changed().await; // The cache outlives this guard.
-        }
+        self.seat.dismissed().await;
     }
 }
 
 impl Drop for Guest {
     fn drop(&mut self) {
-        self.revocation_cache.lock().connections.remove(&self.number);
+        self.revocation_cache.lock().guests.dismiss(&self.seat);
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+    use std::task::{Context, Wake};
+
     use env::Env;
     use futures::FutureExt;
     use proto::session_token::DeviceBounds;
@@ -307,6 +312,43 @@ mod tests {
         revocation_cache.learn(&page(&[], 9, 6), revocation_cache.begin());
         assert!(revocation_cache.check(&bob).is_err() && revocation_cache.check(&pass("bob", 6)).is_ok());
         assert_eq!(revocation_cache.known(), RevocationId(9));
+    }
+
+    /// Counts how often its task is woken.
+    #[derive(Default)]
+    struct Alarm(AtomicUsize);
+
+    impl Wake for Alarm {
+        fn wake(self: Arc<Self>) {
+            self.0.fetch_add(1, Relaxed);
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_connection_is_woken_only_when_its_session_ends() {
+        let clock = Env::simulated(0).clock;
+        let revocation_cache = RevocationCache::new(clock.clone());
+        let brief =
+            SessionToken { expires: clock.agreed().plus(1000), ..SessionToken::clone(&pass("cyd", 9)) };
+        let guests = [pass("ann", 3), pass("bob", 3), brief.into(), pass("dee", 9)];
+        let guests = guests.map(|pass| revocation_cache.welcome(pass));
+        let mut waits = guests.each_ref().map(|guest| (Box::pin(guest.dismissed()), Arc::<Alarm>::default()));
+        for (wait, alarm) in &mut waits {
+            assert!(wait.poll_unpin(&mut Context::from_waker(&alarm.clone().into())).is_pending());
+        }
+        let woken_by = |page: RevocationPage| {
+            revocation_cache.learn(&page, revocation_cache.begin());
+            waits.each_ref().map(|(_, alarm)| alarm.0.swap(0, Relaxed))
+        };
+        let account = |name| About::Account(Login::parse(name).unwrap());
+        assert_eq!(woken_by(page(&[], 3, 0)), [0, 0, 0, 0]);
+        assert_eq!(woken_by(page(&[(4, account("ann")), (5, account("dee"))], 5, 0)), [1, 0, 0, 0]);
+        assert_eq!(woken_by(page(&[], 9, 6)), [0, 1, 0, 0]);
+        time::sleep(Duration::from_secs(2)).await;
+        assert_eq!(woken_by(page(&[], 9, 6)), [0, 0, 1, 0]);
+        assert_eq!(revocation_cache.take_closed(), 2);
+        let late = revocation_cache.welcome(pass("ann", 3));
+        assert!(late.dismissed().now_or_never().is_some(), "it was stale before it came");
     }
 
     #[test]

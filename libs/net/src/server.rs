@@ -21,7 +21,7 @@ use types::Result;
 
 use crate::admission::Load;
 use crate::dispatcher::Dispatcher;
-use crate::limits::SHUTDOWN_MS_MAX;
+use crate::limits::{CONNECTION_RESERVE_COUNT, SHUTDOWN_MS_MAX};
 use crate::local::LocalServer;
 use crate::{ClientIdentity, Counters, LocalPort, Service, Transport, tls};
 use acceptor::Acceptor;
@@ -73,7 +73,8 @@ impl Server {
         let acceptor =
             |listener, tls, transport| Acceptor::new(listener, tls, transport, own.clone(), stopping.clone());
         acceptors.spawn(tcp::serve(acceptor(listener, native_tls, Transport::Tcp), dispatcher.clone()));
-        acceptors.spawn(quic::serve(endpoint, dispatcher.clone(), own.clone(), stopping.clone()));
+        let quic_count = config.load.quic_connections + CONNECTION_RESERVE_COUNT;
+        acceptors.spawn(quic::serve(endpoint, dispatcher.clone(), own.clone(), quic_count, stopping.clone()));
 
         let mut control = None;
         if let Some(address) = config.control {

@@ -107,7 +107,8 @@ impl Feeds {
         let mut poll = None;
         loop {
             let pull = move |state: &State, _| namespace::pull_journal(state, namespace, after, limit);
-            let mut journal = self.server.ask_namespace(caller, Privilege::See, view, pull).await?;
+            // Boxed, so that a waiting poll does not hold its memory.
+            let mut journal = Box::pin(self.server.ask_namespace(caller, Privilege::See, view, pull)).await?;
             if Mutant::JournalGap.is_planted() && journal.records.len() > 2 {
                 journal.records.remove(1);
             }

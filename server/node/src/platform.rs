@@ -129,9 +129,11 @@ pub trait Listener: Send + Sync {
     async fn shutdown(&self);
 }
 
-/// The requests that the memory budget allows.
+/// The connections and requests that the memory budget allows.
 fn scaled_load() -> Load {
     let mut load = Load::default();
+    load.quic_connections =
+        scaled(load.quic_connections).clamp(load.client_connections, net::QUIC_CLIENT_COUNT_MAX);
     for lane in [net::Lane::Nodes, net::Lane::Clients] {
         let allowance = &mut load.lanes[lane as usize];
         allowance.bytes = scaled(allowance.bytes);

@@ -17,8 +17,8 @@ use crate::admission::ConnectionQuota;
 use crate::dispatcher::{ConnectionPeer, Dispatcher, ResponseSink};
 use crate::frame::{Frame, Kind};
 use crate::limits::{
-    CONNECTION_COUNT_MAX, CONNECTION_REQUEST_COUNT_MAX, FINAL_FLUSH_TIMEOUT, LATCH_COUNT,
-    ROAMING_SILENCE_MAX, SLOW_HANDSHAKE_MS_MAX, TRANSFER_TIME_MAX,
+    CONNECTION_REQUEST_COUNT_MAX, FINAL_FLUSH_TIMEOUT, LATCH_COUNT, ROAMING_SILENCE_MAX,
+    SLOW_HANDSHAKE_MS_MAX, TRANSFER_TIME_MAX,
 };
 use crate::quic::{
     ABANDONED, End, REJECTED, STOPPING, read_frame, read_payload, read_prefix, transport_config, write_frame,
@@ -47,6 +47,7 @@ pub(super) async fn serve(
     endpoint: Endpoint,
     dispatcher: Arc<Dispatcher>,
     own: ClientIdentity,
+    connection_count_max: usize,
     mut stop: Stop,
 ) {
     let mut connections = JoinSet::new();
@@ -57,7 +58,7 @@ pub(super) async fn serve(
             incoming = endpoint.accept() => incoming,
         };
         let Some(incoming) = incoming else { break };
-        if connections.len() >= CONNECTION_COUNT_MAX {
+        if connections.len() >= connection_count_max {
             incoming.refuse();
             continue;
         }
@@ -95,7 +96,10 @@ async fn serve_until_revoked(
 
 async fn connection(connection: Connection, caller: Caller, dispatcher: Arc<Dispatcher>, mut stop: Stop) {
     let address = caller.address;
-    let peer = match explain::within(SLOW_HANDSHAKE_MS_MAX, greet(caller, &connection, &dispatcher)).await {
+    // The steps that an idle device has behind it are boxed, so that it does not hold their memory.
+    let peer = match Box::pin(explain::within(SLOW_HANDSHAKE_MS_MAX, greet(caller, &connection, &dispatcher)))
+        .await
+    {
         Ok(peer) => peer,
         Err(error) => {
             tracing::debug!(%address, %error, "refused a caller");

@@ -3,7 +3,7 @@
 //! Owns: the formulas. Knows nothing of: any cluster, the output.
 
 use commands::args::PlanArgs;
-use net::CONNECTION_CLIENT_COUNT_MAX;
+use net::QUIC_CLIENT_COUNT_MAX;
 use proto::growth::PLACED_SLOT_COUNT_MAX;
 use proto::regions::REGION_COUNT_MAX;
 use types::limits::{
@@ -110,7 +110,9 @@ pub fn estimate(args: &PlanArgs) -> Result<Estimate> {
     needs.sort_by(|a, b| b.1.total_cmp(&a.1));
     needs.iter_mut().for_each(|(_, machines)| *machines = in_each_region(*machines));
     let machines = needs[0].1;
-    let disks = in_each_region(for_space.max(for_operations).max(shards * regions));
+    // Uploads go on while the machine with the most disks is down.
+    let for_uploads = upload_disks(args) + (upload_disks(args) / (machines / regions - 1.0)).ceil();
+    let disks = in_each_region(for_space.max(for_operations).max(shards.max(for_uploads) * regions));
 
     let partitions = |size: f64, rate: f64, at_least: f64| {
         let count = (size / PARTITION_SIZE).max(rate / PARTITION_RATE).max(at_least);
@@ -208,7 +210,7 @@ fn needs(
 ) -> Vec<(&'static str, f64)> {
     let (failover, bays, shards) = (failover(args), f64::from(args.disks), args.profile.n() as f64);
     // No machine may hold more shards of a chunk than can be lost.
-    let for_shards = shards / f64::from(args.profile.m).min(bays);
+    let for_shards = (shards / f64::from(args.profile.m).min(bays)).max(upload_disks(args) / bays + 1.0);
     let filters = space.chunk_count * (FILTER_SIZE * VOTER_COUNT + MARK_SIZE);
     vec![
         ("redundancy", for_shards.ceil().max(VOTER_COUNT) * f64::from(args.regions)),
@@ -232,7 +234,7 @@ fn exceeded(args: &PlanArgs, estimate: &Estimate) -> Vec<Excess> {
         ("regions", regions, f64::from(REGION_COUNT_MAX)),
         ("nodes", estimate.machines, NODE_COUNT_MAX as f64),
         ("disks per node", estimate.disks / estimate.machines, NODE_DISK_COUNT_MAX as f64),
-        ("connections per node", connections, CONNECTION_CLIENT_COUNT_MAX as f64),
+        ("connections per node", connections, QUIC_CLIENT_COUNT_MAX as f64),
         ("tree partitions", estimate.tree_partitions, partitions),
         ("index partitions", estimate.index_partitions, partitions),
         ("placement groups", estimate.placement_groups, f64::from(PG_COUNT_MAX)),
@@ -260,6 +262,11 @@ fn shard_count(args: &PlanArgs, mix: &Mix) -> f64 {
     mix.small_count * args.profile.replicas() as f64 + mix.striped_count * args.profile.n() as f64
 }
 
+/// The disks that an upload needs.
+fn upload_disks(args: &PlanArgs) -> f64 {
+    f64::from(args.profile.k) + 1.0
+}
+
 fn tree_voters(args: &PlanArgs) -> f64 {
     match args.regions {
         1 => VOTER_COUNT,
@@ -278,7 +285,7 @@ fn failover(args: &PlanArgs) -> f64 {
 }
 
 fn connections(args: &PlanArgs) -> f64 {
-    args.connections.map_or(CONNECTION_CLIENT_COUNT_MAX as f64, |count| count as f64)
+    args.connections.map_or(QUIC_CLIENT_COUNT_MAX as f64, |count| count as f64)
 }
 
 fn spare_memory(args: &PlanArgs) -> f64 {

@@ -30,12 +30,12 @@ fn plan(base: &str, more: &str) -> Estimate {
 fn the_scenario_is_described() {
     let args = parse(SCENARIO, "");
     expect![[r#"
-        machines          9,417, decided by connections
+        machines          1,032, decided by connections
         disks             2,121 of 16 TB
         content           18 PB on disks, with 4+2
         small chunks      14.4% of that, beyond what erasure coding would take
         metadata          232 TB, and 8.7 TB for search
-        partitions        1,536 tree, 96 index
+        partitions        384 tree, 96 index
         placement groups  16,384 per region
         peak              45,000,000 devices, 6,944 commits a second, 137.4 Gbit/s
         monthly traffic   7.6 PB to clients, 600 TB between regions
@@ -43,25 +43,24 @@ fn the_scenario_is_described() {
         each disk         16 h to rebuild, 3.2 MB/s to scrub
 
         resource         machines
-        connections         9,417
-        memory                516
+        connections         1,032
         disk operations       177
-        processor             147
         disk space            117
+        memory                 84
+        processor              66
         metadata               63
         network                12
         redundancy              9
 
-        cost         a month
-        machines  $2,825,100
-        disks        $50,904
-        ssds        $753,360
-        traffic      $82,356
-        total     $3,711,720
+        cost       a month
+        machines  $309,600
+        disks      $50,904
+        ssds       $82,560
+        traffic    $82,356
+        total     $525,420
 
         limit exceeded                  needed    limit
-        nodes                            9,417    4,096
-        tree partitions                  1,536      256
+        tree partitions                    384      256
         placement slots                294,912  262,144
         hours for the daily backup         278       24
         GB of memory for the archiver    1,267      128
@@ -90,10 +89,11 @@ fn machines_and_disks_can_be_counted_by_hand() {
     // Files of 2 GB have no small chunks, and a disk holds 12.8 TB.
     let large = "--bytes 1PB --files 500k --size-spread 0 --operations 1";
     for (base, more, machines, disks) in [
-        ("", "", 3, 6),
-        ("", "--profile 10+4", 4, 14),
+        ("", "", 3, 8),
+        ("", "--disks 2", 4, 7),
+        ("", "--profile 10+4", 4, 15),
         ("", "--disks 1", 6, 6),
-        ("", "--regions 3", 9, 18),
+        ("", "--regions 3", 9, 24),
         ("", "--users 71,680 --devices-per-user 1 --online-percent 100 --connections 7168", 10, 6),
         ("", "--users 60k --devices-per-user 1 --online-percent 100 --connections 1k --regions 3", 90, 18),
         (large, "", 10, 118),
@@ -127,7 +127,7 @@ fn rows_can_be_counted_by_hand() {
 fn costs_follow_the_prices() {
     let prices = "--machine-price 100 --disk-price 2 --ssd-price 5 --traffic-price 0.5";
     let found = plan(OFFICE, &format!("{prices} --downloads 1TB --online-percent 0"));
-    assert_eq!(found.costs.map(|(_, cost)| whole(cost)), [3 * 100, 6 * 16 * 2, 3 * 8 * 5, 500]);
+    assert_eq!(found.costs.map(|(_, cost)| whole(cost)), [3 * 100, 8 * 16 * 2, 3 * 8 * 5, 500]);
 }
 
 #[test]

@@ -25,10 +25,10 @@ pub const PUT_BYTE_SECONDS: f64 = 7.6e-9;
 /// Core-seconds per downloaded byte (`s3`).
 pub const GET_BYTE_SECONDS: f64 = 1.1e-9;
 
-/// Bytes of a node's memory per idle device (`units`).
-pub const DEVICE_MEMORY_SIZE: f64 = 637e3;
-/// Cores per idle device (`units`).
-pub const DEVICE_CORES: f64 = 47e-6;
+/// Bytes of a node's memory per idle device (`devices`).
+pub const DEVICE_MEMORY_SIZE: f64 = 92e3;
+/// Cores per idle device (`devices`).
+pub const DEVICE_CORES: f64 = 20e-6;
 /// Bytes a second that an idle device sends and receives together (`idle`).
 pub const DEVICE_BYTE_RATE: f64 = 2300.0 / 60.0;
 
