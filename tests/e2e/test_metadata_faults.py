@@ -320,3 +320,15 @@ def test_a_single_node_that_lost_its_metadata_founds_no_new_cluster(cluster, wor
     (work / "away").rename(cluster.data / "meta")
     assert cluster.up(), "the node starts once its metadata is back"
     assert "kept" in cluster.admin("ls", "/"), "the directory still exists"
+
+
+def test_a_command_connects_to_a_node_that_cannot_check_permissions(cluster):
+    nodes = cluster.up_nodes("--nodes", 3, "--zones", 3, "--profile", "2+1")
+    cluster.wait_for_voters()
+    ann = cluster.user("ann")
+    # A session with a temporary password is not kept, so each command would have to sign in.
+    ann("passwd", "--password-stdin", stdin=f"{cluster.accounts['ann'].password}\nanother horse\n")
+    ann("mkdir", "/before")
+    nodes.kill(2, 3)
+    eventually(lambda: not ann.attempt("--timeout", 2, "mkdir", "-p", "/before"))
+    assert "no leader" in ann.refusal("--timeout", 4, "mkdir", "/never"), "it has connected, and names the real cause"

@@ -53,14 +53,17 @@ pub struct NodeService {
 impl Service for NodeService {
     async fn call(&self, caller: &Caller, request: Request, deadline: env::time::Instant) -> Result<Reply> {
         if request.method == Method::AskFor as u16 {
-            return self.answer_for(caller, request, deadline).await;
+            return Box::pin(self.answer_for(caller, request, deadline)).await;
         }
         let method = Method::from_number(request.method);
         let role = method.and_then(Method::role);
         if let Some(pass) = &caller.pass {
             // Tickets expire on their own, so a partitioned node may honour them a little longer.
             let grace = if role == Some(Role::Block) { REVOCATION_CHUNK_GRACE } else { Duration::ZERO };
-            self.revocation_cache.freshen(grace).await?;
+            // A client starts by fetching the map, which leads it to other nodes. It holds nobody's data.
+            if method != Some(Method::FetchMap) {
+                self.revocation_cache.freshen(grace).await?;
+            }
             if role == Some(Role::Block) || !Mutant::NoticeUnchecked.is_planted() {
                 self.revocation_cache.check(pass)?;
             }
