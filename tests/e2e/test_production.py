@@ -45,7 +45,7 @@ def new_machine(sandbox, number):
         run("mount", "-t", "overlay", "overlay", "-o", f"lowerdir=/{top},upperdir={upper},workdir={scratch}", f"/{top}")
     for top in ("/run", "/srv", "/mnt"):
         run("mount", "-t", "tmpfs", "tmpfs", top)
-    run("mkdir", "/srv/disk1", "/srv/disk2", "/mnt/backups")
+    run("mkdir", "/srv/disk1", "/srv/disk2", "/srv/disk3", "/mnt/backups")
     run("mount", "--bind", "backups", "/mnt/backups")
     run("tee", "/usr/local/bin/systemctl", stdin=f'#!/bin/sh\nexec "{sys.executable}" -I "{systemctl.__file__}" "$@"\n')
     run("chmod", "+x", "/usr/local/bin/systemctl")
@@ -96,6 +96,8 @@ def test_the_guide_leads_from_the_package_to_a_restore(private_network, sandbox,
     assert "all can be read" in follow(machines, 5, 5), "the restored cluster has every file"
     assert machines[1]("systemctl stop cloudsync"), "the first machine stops"
     assert eventually(lambda: browse(2, "/api/v1/content?path=/film")).stdout == content, "the others serve the file"
+    (work / "sequel").write_bytes(os.urandom(3_000_000))
+    assert eventually(lambda: browse(3, "/api/v1/content?path=/sequel", "--upload-file", "sequel")), "and take uploads"
 
     machines[1]("chown -R root: /var/lib/cloudsync/store")
     refused = machines[1].refusal("runuser -u cloudsync -- cloudsync node --config /etc/cloudsync/node.toml")

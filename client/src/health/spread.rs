@@ -38,6 +38,13 @@ pub(super) fn judge(map: &ClusterMap, problems: &mut Vec<String>, notes: &mut Ve
             m / most
         ));
     }
+    // Fewer than three nodes have no majority without one anyway.
+    let (left, needed) = (map.disks_without_a_node(), usize::from(map.profile.k) + 1);
+    if nodes.len() >= 3 && left < needed {
+        notes.push(format!(
+            "uploads can stop while a node is down: they need {needed} disks, and {left} would be left; add disks"
+        ));
+    }
     if zones.len() == 1 {
         notes.push("one zone holds all data: it is unreachable while that zone is down".to_owned());
     }

@@ -256,10 +256,11 @@ fn placement_is_a_problem_only_if_one_of_several_nodes_or_zones_must_not_fail() 
     let one_node = "one node holds all data: any 2 of its disks may fail, but not the node";
     let one_zone = "one zone holds all data: it is unreachable while that zone is down";
     let shared = "a node holds up to 2 shards of a chunk: any 1 of the nodes may fail";
+    let uploads = "uploads can stop while a node is down: they need 5 disks, and 4 would be left; add disks";
     assert_eq!(spread(&[("a", 6)]), notes(&[one_node]));
-    assert_eq!(spread(&[("a", 2); 3]), notes(&[shared, one_zone]));
-    assert_eq!(spread(&[("a", 2), ("a", 2), ("a", 1), ("a", 1)]), notes(&[shared, one_zone]));
-    assert_eq!(spread(&[("a", 2), ("b", 2), ("c", 2)]), notes(&[shared]));
+    assert_eq!(spread(&[("a", 2); 3]), notes(&[shared, uploads, one_zone]));
+    assert_eq!(spread(&[("a", 2), ("a", 2), ("a", 1), ("a", 1)]), notes(&[shared, uploads, one_zone]));
+    assert_eq!(spread(&[("a", 2), ("b", 2), ("c", 2)]), notes(&[shared, uploads]));
     assert_eq!(spread(&[("a", 1); 6]), notes(&[one_zone]));
     let want = "2 of 2 placement groups have too many shards on one node or in one zone: add nodes or zones";
     for nodes in [&[("a", 3); 2][..], &[("a", 4), ("a", 1), ("a", 1)], &[("a", 2), ("a", 2), ("b", 2)]] {

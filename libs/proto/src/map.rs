@@ -402,6 +402,15 @@ impl ClusterMap {
         self.state(disk).is_some_and(DiskState::is_writable)
     }
 
+    /// The number of disks that remain if the node with the most is down.
+    pub fn disks_without_a_node(&self) -> usize {
+        let mut counts = BTreeMap::<NodeId, usize>::new();
+        for disk in self.disks.values().filter(|disk| !disk.is_out) {
+            *counts.entry(disk.node).or_default() += 1;
+        }
+        counts.values().sum::<usize>() - counts.values().max().unwrap_or(&0)
+    }
+
     /// Whether the disk is readable and its node is up.
     pub fn is_readable(&self, disk: DiskId) -> bool {
         self.state(disk).is_some_and(DiskState::is_readable)

@@ -34,7 +34,7 @@ pub fn check_profile(state: &dyn Read, profile: Profile, force: bool) -> Result<
             ))
         })?;
         // A write needs one shard more than a read.
-        let (left, needed) = (disks_without_a_node(&map.within(store.region)), usize::from(profile.k) + 1);
+        let (left, needed) = (map.within(store.region).disks_without_a_node(), usize::from(profile.k) + 1);
         if !force && left < needed && left > former.k.into() {
             return Err(Error::conflict(format!(
                 "{profile} needs {needed} disks for writing, and {place} has {left} while its largest node is down: add \
@@ -56,16 +56,6 @@ pub fn check_profile(state: &dyn Read, profile: Profile, force: bool) -> Result<
         }
     }
     Ok(())
-}
-
-/// The disks that remain if the node with the most is down.
-fn disks_without_a_node(map: &ClusterMap) -> usize {
-    let mut counts = BTreeMap::<NodeId, usize>::new();
-    map.disks
-        .values()
-        .filter(|disk| !disk.is_out)
-        .for_each(|disk| *counts.entry(disk.node).or_default() += 1);
-    counts.values().sum::<usize>() - counts.values().max().unwrap_or(&0)
 }
 
 /// How many failure domains may fail without losing a stripe.
