@@ -144,9 +144,7 @@ impl Blockserver {
                 restored = 1;
             }
             Obtained::Gone => {
-                if known.state != ChunkState::Lost && amend(ChunkEvent::Lost).await? {
-                    error!(%chunk, "too few shards are left to read a chunk: put its files again, or bring back its disks");
-                }
+                let is_news = known.state != ChunkState::Lost && amend(ChunkEvent::Lost).await?;
                 if map.epoch.is_restored() && self.store_again(known).await.is_ok() {
                     info!(%chunk, "recovered a chunk from shards that were written after the backup");
                     return Ok(Reconciled { restored: 1, ..Reconciled::default() });
@@ -155,6 +153,9 @@ impl Blockserver {
                 {
                     info!(%chunk, "restored a lost chunk from another region");
                     return Ok(Reconciled { restored: 1, ..Reconciled::default() });
+                }
+                if is_news {
+                    error!(%chunk, "too few shards are left to read a chunk: put its files again, or bring back its disks");
                 }
                 return Ok(Reconciled { lost: 1, ..Reconciled::default() });
             }
