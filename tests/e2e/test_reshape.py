@@ -36,9 +36,11 @@ def test_one_machine_grows_and_says_what_it_cannot_do(cluster, work):
 
     grow("--profile", "4+2", "--tree-partitions", 5, "--index-partitions", 5)
     grown(cluster)
+    assert "2.0 times the space of 4+2" in grow.refusal("--profile", "2+4")
     assert "can only widen" in grow.refusal("--profile", "5+1")
     cluster.wait_until_healthy()
-    grow("--pg-count", 16)
+    partly = grow.refusal("--pg-count", 16, "--tree-partitions", 11)
+    assert "has begun to grow to 16 placement groups; cannot grow to 11" in partly
     assert grown(cluster) == {
         "profile": "4+2",
         "pg_count": 16,
@@ -46,6 +48,7 @@ def test_one_machine_grows_and_says_what_it_cannot_do(cluster, work):
         "index_partitions": 5,
         "recoding": None,
         "splitting": None,
+        "waiting": [],
     }
     assert overhead(cluster) < 1.6, "the stripes were recoded"
     assert reads_back(admin, "/tree", work / "tree")

@@ -28,3 +28,6 @@ pub const DOCTOR_LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 pub const ARCHIVE_FILES_IN_FLIGHT: usize = 8;
 /// How long `admin archive set` waits for the first copy, which a small cluster has made by then.
 pub const ARCHIVE_START_WAIT: std::time::Duration = std::time::Duration::from_secs(20);
+
+/// How full the disks may be after a change of profile. They fill unevenly, and recoding stops at one that is 90% full.
+pub const RECODED_FILL_MAX: f64 = 0.85;

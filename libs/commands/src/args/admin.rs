@@ -127,7 +127,7 @@ pub struct AdminGrow {
     /// New number of index partitions in each region, at most twice the present one
     #[arg(long, value_name = "N")]
     pub index_partitions: Option<u32>,
-    /// Accept a profile with which fewer nodes or zones may fail
+    /// Accept a profile that may not fit, or with which fewer nodes or zones may fail
     #[arg(long, requires = "profile")]
     pub force: bool,
 }
