@@ -107,7 +107,7 @@ pub async fn control(admin: &Cluster, change: Option<GrowthChange>) -> types::Re
 
 async fn await_growth(admin: &Cluster, nodes: u64) {
     let is_idle = |Growth { former, splits, .. }| former.is_none() && splits.is_empty();
-    for _ in 0..600 {
+    for _ in 0..100 * nodes.max(6) {
         if control(admin, None).await.is_ok_and(|status| is_idle(status.growth)) {
             return settle(admin, nodes as usize).await;
         }
@@ -252,8 +252,18 @@ fn a_backup_from_before_growing_is_restored() {
     }
 }
 
-/// Joins nodes up to each size while files are written, and returns the partitions and commits per node at each.
-fn grow_through(sizes: &[u64]) -> Vec<(usize, u64)> {
+/// A cluster's figures at one size.
+#[derive(Debug)]
+struct Stage {
+    nodes: u64,
+    partitions: usize,
+    commits_per_node: u64,
+    /// Requests and responses that an idle node sends in a second.
+    messages_per_node: u64,
+}
+
+/// Joins nodes up to each size while files are written.
+fn grow_through(sizes: &[u64]) -> Vec<Stage> {
     let nodes = *sizes.last().unwrap();
     env::task::run_simulated(1, async move {
         let shape = Shape { nodes, meta: nodes, profile: Profile { k: 2, m: 1 }, pg_count: 64 };
@@ -283,21 +293,32 @@ fn grow_through(sizes: &[u64]) -> Vec<(usize, u64)> {
                 let id = admin.create_namespace(&team(100 + number), None).await.unwrap();
                 namespaces.push(Arc::new(Namespace::of(admin.clone(), id)));
             }
-            found.push((admin.map().partitions.len(), rate_per_node(&admin, &namespaces, 1000).await));
+            let commits_per_node = rate_per_node(&admin, &namespaces, 1000).await;
+            let sent = world.network.counts().sent;
+            pause(4000).await;
+            let messages_per_node = (world.network.counts().sent - sent) / 4 / size;
+            let partitions = admin.map().partitions.len();
+            found.push(Stage { nodes: size, partitions, commits_per_node, messages_per_node });
+            println!("{:?}", found.last().unwrap());
             joined = size;
         }
         assert_files(&admin, files.unwrap().count()).await;
         assert_eq!(world.applied.judge().violations, [""; 0]);
-        println!("nodes {sizes:?}: partitions and commits/s per node {found:?}");
         found
     })
 }
 
-/// `GROWTH_NODES=27` goes on to that many nodes.
+/// `GROWTH_NODES='27 100'` goes on to those sizes.
 #[test]
 fn partitions_follow_the_number_of_nodes() {
-    let more = std::env::var("GROWTH_NODES").ok().map(|count| count.parse::<u64>().unwrap());
+    let more = std::env::var("GROWTH_NODES").unwrap_or_default();
+    let more = more.split_whitespace().map(|count| count.parse().unwrap());
     let found = grow_through(&Vec::from_iter([3, 9].into_iter().chain(more)));
-    assert_eq!([found[0].0, found[1].0], [9, 33]);
-    assert!(found[1].1 * 100 >= found[0].1 * 70, "each node does about as much as in a cluster of three");
+    let (three, nine) = (&found[0], &found[1]);
+    assert_eq!([three.partitions, nine.partitions], [9, 33]);
+    assert!(nine.commits_per_node * 100 >= three.commits_per_node * 70, "{found:?}");
+    for stage in &found[2..] {
+        assert!(stage.commits_per_node * 100 >= nine.commits_per_node * 80, "{found:?}");
+        assert!(stage.messages_per_node * nine.nodes <= nine.messages_per_node * stage.nodes, "{found:?}");
+    }
 }

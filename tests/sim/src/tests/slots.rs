@@ -27,7 +27,7 @@ async fn pause(ms: u64) {
 /// Waits until the cluster is healthy, and its voters have been unchanged for two seconds.
 pub async fn settle(admin: &Cluster, nodes: usize) {
     let mut before = Vec::new();
-    for _ in 0..200 {
+    for _ in 0..20 * nodes.max(10) {
         pause(2_000).await;
         let Ok(status) = admin.fetch_status().await else { continue };
         if missing(&status, Complement { nodes, disks: nodes, voters: 3 }).is_empty()
