@@ -11,6 +11,7 @@ from pathlib import Path
 
 import browser
 import builds
+import devices
 import distance
 import drive
 import files
@@ -49,6 +50,7 @@ DRIVERS = {
     "phone": lambda: browser.run("phone"),
     "builds": builds.run,
     "units": units.run,
+    "devices": devices.run,
 }
 DEFAULT_DRIVERS = ("files", "sync", "s3", "browser")
 

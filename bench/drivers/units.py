@@ -1,17 +1,16 @@
-"""Measures the unit costs of `cloudsync admin plan` that no other part has: stored rows, and idle devices.
+"""Measures the unit costs of `cloudsync admin plan` that no other part has: those of stored rows.
 
-Variables, with their defaults: UNITS_PARTS="rows devices", UNITS_FILES=50000, UNITS_DEVICES=150, UNITS_SECONDS=90.
+UNITS_FILES sets the number of files (50,000).
 """
 
 import os
 import random
-import time
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from harness import Cluster, Process, Program
-from measuring import memory_bytes, print_load, running_seconds, scratch, setting, until
+from harness import Cluster
+from measuring import print_load, running_seconds, scratch, setting
 
 FOLDER_FILE_COUNT = 20
 INLINE_SIZE = 16
@@ -21,10 +20,6 @@ SEALED_INLINE_SIZE = INLINE_SIZE + 80
 CHUNK_SIZE = 4200
 # Copies of a small chunk with the profile 4+2.
 COPY_COUNT = 3
-# The connections of a starting client have closed by then.
-SETTLING_SECONDS = 40
-# Clients that start together. Hundreds would starve the node on a small machine.
-START_COUNT = 10
 
 
 @dataclass(frozen=True)
@@ -77,8 +72,9 @@ def puts(*sizes: int) -> Iterator[Cost]:
             yield Cost((metadata - earlier[0]) / count, (disks - earlier[1]) / count, seconds / count)
 
 
-def rows() -> None:
+def run() -> None:
     """What a file, a further version and a chunk add to one replica of the metadata, and to the disks."""
+    print_load()
     file, version = puts(INLINE_SIZE, INLINE_SIZE)
     (chunked,) = puts(CHUNK_SIZE)
     print(f"a file: {file.metadata - SEALED_INLINE_SIZE:.0f} bytes of metadata")
@@ -86,52 +82,3 @@ def rows() -> None:
     print(f"a chunk: {chunked.metadata - (file.metadata - SEALED_INLINE_SIZE):.0f} bytes of metadata,", end=" ")
     print(f"{chunked.disks / COPY_COUNT - CHUNK_SIZE:.0f} bytes on disk beyond each copy's content,", end=" ")
     print(f"{(chunked.seconds - file.seconds) * 1000:.2f} core-ms to store", flush=True)
-
-
-def watch(user: Program, count: int) -> list[Process]:
-    """Starts clients that wait for changes, and returns once each has seen one."""
-    watchers = [user.spawn("watch", "/") for _ in range(count)]
-
-    def has_news() -> bool:
-        user("put", "-", "/news", stdin=os.urandom(8))
-        return all("news" in watcher.output or not watcher.is_running for watcher in watchers)
-
-    until(has_news, 0.5)
-    assert all(watcher.is_running for watcher in watchers), [watcher.output for watcher in watchers]
-    return watchers
-
-
-def idle_cost(server: Process) -> tuple[int, float]:
-    """A node's memory, and its share of a core."""
-    seconds = setting("UNITS_SECONDS", 90)
-    time.sleep(SETTLING_SECONDS)
-    used = running_seconds(server)
-    time.sleep(seconds)
-    return memory_bytes(server, "RssAnon"), (running_seconds(server) - used) / seconds
-
-
-def devices() -> None:
-    """Adds idle devices in two rounds. The first also pays for the buffers and threads that any load needs."""
-    count = setting("UNITS_DEVICES", 150)
-    with scratch() as sandbox:
-        cluster = Cluster(sandbox)
-        cluster.up("--no-search")
-        ann = cluster.user("ann")
-        watchers: list[Process] = []
-        costs = []
-        for _ in range(2):
-            for started in range(0, count, START_COUNT):
-                watchers += watch(ann, min(START_COUNT, count - started))
-            size, share = idle_cost(cluster.server)
-            assert all(watcher.is_running for watcher in watchers)
-            print(f"a node with {len(watchers)} idle devices: {size / 1e6:.0f} MB, {share:.2%} of a core", flush=True)
-            costs.append((size, share))
-        size_each, share_each = ((second - first) / count for first, second in zip(*costs, strict=True))
-        print(f"an idle device: {size_each / 1000:.0f} kB, {share_each * 1e6:.0f} core-µs a second", flush=True)
-
-
-def run() -> None:
-    print_load()
-    parts = {"rows": rows, "devices": devices}
-    for name in os.environ.get("UNITS_PARTS", "").split() or parts:
-        parts[name]()

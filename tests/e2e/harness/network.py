@@ -97,10 +97,10 @@ class Host:
         self.runs(self._ip)("link", "set", "lo", "up")
         self.runs(self._ip)("route", "add", "default", "via", gateway)
 
-    def share_loopback(self, number: int) -> None:
-        """Lets the host reach our loopback addresses, with loopback's MTU. Each host needs its own number."""
+    def share_loopback(self, number: int, mtu: int = 65535) -> None:
+        """Lets the host reach our loopback addresses, with loopback's MTU by default. Each needs its own number."""
         network = f"10.77.{number}"
-        self._connect(f"{network}.2", mtu=65535)
+        self._connect(f"{network}.2", mtu)
         self._route_loopback(network)
 
     def share_loopback_over(self, far_end: str, number: int) -> None:

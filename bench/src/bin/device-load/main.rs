@@ -1,0 +1,124 @@
+//! Thousands of devices in one process. Each has its own socket, connection and long poll, like a sync daemon with one
+//! folder.
+//!
+//! Owns: what a device asks, and counting those that have a change.
+//! Knows nothing of: the server's startup or resource usage (`bench/drivers/devices.py`).
+
+use std::collections::BTreeMap;
+use std::io::Write as _;
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use clap::Parser;
+use client::{Namespace, StoredCredentials};
+use env::Env;
+use env::task::JoinSet;
+use futures::{StreamExt, TryStreamExt, stream};
+use net::ClientConfig;
+use types::{Error, NamespaceId, Result, Seq};
+
+const TIMEOUT: Duration = Duration::from_secs(120);
+/// As long as a sync daemon waits.
+const WAIT: Duration = Duration::from_secs(50);
+/// Number of devices that connect at once.
+const START_COUNT: usize = 8;
+
+/// Prints `ready` once all devices are connected, and then the path of each change that has reached them all.
+#[derive(Debug, Parser)]
+#[command(name = "device-load", max_term_width = 100)]
+struct Options {
+    /// Devices for each credential file
+    #[arg(long, default_value_t = 1)]
+    each: usize,
+    /// The namespace to follow, and whom as
+    #[arg(required = true, value_name = "NAMESPACE=CREDENTIALS", value_parser = parse_member)]
+    members: Vec<(NamespaceId, PathBuf)>,
+}
+
+fn parse_member(text: &str) -> Result<(NamespaceId, PathBuf)> {
+    let parsed =
+        text.split_once('=').and_then(|(id, path)| Some((NamespaceId(id.parse().ok()?), path.into())));
+    parsed.ok_or_else(|| Error::invalid("expected a namespace's number, `=` and a file"))
+}
+
+/// How many devices have each path.
+struct Arrivals {
+    device_count: usize,
+    counts: Mutex<BTreeMap<String, usize>>,
+}
+
+impl Arrivals {
+    fn add(&self, path: &str) -> Result<()> {
+        let mut counts = self.counts.lock().expect("lock poisoned");
+        let count = counts.entry(path.to_owned()).or_default();
+        *count += 1;
+        if *count == self.device_count { say(path) } else { Ok(()) }
+    }
+}
+
+struct Device {
+    namespace: Namespace,
+    cursor: Seq,
+}
+
+impl Device {
+    async fn connect(env: &Env, (namespace, path): &(NamespaceId, PathBuf)) -> Result<Self> {
+        let stored = StoredCredentials::load(&*env.disk, path)?;
+        let cluster =
+            stored.file.connect_from(env, ClientConfig::default(), TIMEOUT, Some(path)).await?.cluster;
+        stored.known_nodes(env, path, None).follow(&cluster);
+        let namespace = Namespace::of(cluster, *namespace);
+        Ok(Self { cursor: namespace.fetch_namespace().await?.seq, namespace })
+    }
+
+    async fn follow(mut self, arrivals: Arc<Arrivals>) -> Result<()> {
+        loop {
+            let records = match self.namespace.follow_journal(self.cursor, WAIT, Vec::new()).await {
+                Ok(news) => news.page.records,
+                Err(e) if e.is_transient() => {
+                    eprintln!("a device is offline: {e}");
+                    continue;
+                }
+                Err(e) => return Err(e),
+            };
+            for record in records {
+                arrivals.add(&record.path)?;
+                self.cursor = record.seq;
+            }
+        }
+    }
+}
+
+fn say(line: &str) -> Result<()> {
+    Ok(writeln!(std::io::stdout(), "{line}")?)
+}
+
+async fn run(Options { each, members }: Options) -> Result<()> {
+    let env = Env::real();
+    env::process::raise_descriptor_limit()?;
+    let arrivals = Arc::new(Arrivals { device_count: each * members.len(), counts: Mutex::default() });
+    let all = members.iter().cycle().take(arrivals.device_count);
+    let mut connected =
+        stream::iter(all).map(|member| Device::connect(&env, member)).buffer_unordered(START_COUNT);
+    let mut devices = JoinSet::new();
+    while let Some(device) = connected.try_next().await? {
+        devices.spawn(device.follow(arrivals.clone()));
+    }
+    say("ready")?;
+    match devices.join_next().await {
+        Some(ended) => ended.map_err(|e| Error::internal(format!("a device has failed: {e}")))?,
+        None => Ok(()),
+    }
+}
+
+fn main() -> ExitCode {
+    match env::task::run(Box::pin(run(Options::parse()))) {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(e) => {
+            eprintln!("device-load: {e}");
+            ExitCode::FAILURE
+        }
+    }
+}
