@@ -11,6 +11,8 @@ use proto::session_token::SessionToken;
 use tokio::sync::Semaphore;
 use types::Millis;
 
+use crate::limits::LATCH_PERMIT_COUNT;
+
 /// A seat's place in the table: when its session token expires, and a serial number.
 type Key = (Millis, u64);
 
@@ -26,7 +28,6 @@ pub(crate) struct Guests {
 pub(crate) struct Seat {
     pub pass: Arc<SessionToken>,
     key: Key,
-    /// It has no permits, and signals by closing.
     latch: Semaphore,
 }
 
@@ -41,7 +42,10 @@ impl Guests {
         self.seat_count += 1;
         let key = (pass.expires, self.seat_count);
         self.subjects.extend(pass.subjects().map(|about| (about, key)));
-        self.seats.entry(key).or_insert(Arc::new(Seat { pass, key, latch: Semaphore::new(0) })).clone()
+        self.seats
+            .entry(key)
+            .or_insert(Arc::new(Seat { pass, key, latch: Semaphore::new(LATCH_PERMIT_COUNT) }))
+            .clone()
     }
 
     pub(crate) fn all(&self) -> Vec<Arc<Seat>> {

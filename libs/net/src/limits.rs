@@ -125,6 +125,8 @@ pub const PEER_STALL_MAX: Duration = Duration::from_secs(10);
 pub const SILENT_CONNECTION_GRACE: Duration = Duration::from_millis(750);
 /// Capacity of a channel that signals only by closing.
 pub const LATCH_COUNT: usize = 1;
+/// Permits of a semaphore that signals only by closing.
+pub const LATCH_PERMIT_COUNT: usize = 0;
 
 const _: () = assert!(HEARTBEAT_MS * 4 <= PEER_SILENCE_MS_MAX);
 const _: () = assert!(CONNECTION_CLIENT_COUNT_MAX < CONNECTION_COUNT_MAX);
