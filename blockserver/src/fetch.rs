@@ -177,7 +177,11 @@ impl Blockserver {
         sources: Sources,
     ) -> Result<Sealed> {
         let (mut tried, mut error) = (BTreeSet::new(), None);
-        let mut part = self.find_any(map, &sources, chunk, None).await?;
+        // A disk offers its newest shard, so an unfinished write can hide every registered one.
+        let mut part = match self.find_any(map, &sources, chunk, sources.registered).await {
+            Err(_) if sources.registered.is_some() => self.find_any(map, &sources, chunk, None).await?,
+            found => found?,
+        };
         loop {
             let (key, meta, bytes) = part;
             let Layout::Shard { k, m } = meta.layout else {

@@ -23,6 +23,8 @@ pub const GC_PART_COST: u64 = (GC_PART_COUNT * 4 * KIB) as u64;
 
 /// Maximum interval between queries for displaced shards while none are found.
 pub const HEAL_PERIOD_MAX: Duration = Duration::from_secs(16);
+/// Minimum time between two log lines about repairs that fail on one disk.
+pub const HEAL_LOG_PERIOD: Duration = Duration::from_secs(60);
 /// How often a node checks for repair work when nothing wakes it.
 pub const HEAL_PERIOD: Duration = Duration::from_secs(2);
 /// How often a node reports slots that it has backfilled: each report creates a new map.

@@ -7,7 +7,7 @@ use env::time::{Duration, Instant};
 use proto::disks::{DiskHealing, HealLimit};
 use types::{ChunkId, DiskId, PgId};
 
-use crate::limits::HEAL_RATE_TIME;
+use crate::limits::{HEAL_LOG_PERIOD, HEAL_RATE_TIME};
 use crate::task::Task;
 
 /// A phase of repairing a shard.
@@ -41,6 +41,8 @@ struct Repair {
     rate: Rate,
     /// Recent time spent in each step.
     spent: [Duration; 4],
+    /// When a failure was last logged.
+    logged: Option<Instant>,
 }
 
 /// Bytes per second over the last complete [`HEAL_RATE_TIME`] window.
@@ -118,6 +120,15 @@ impl Progress {
         repair.made += 1;
         repair.bytes += bytes;
         repair.rate.add(now, bytes);
+    }
+
+    /// Whether to log a failure on this disk. During an outage every chunk fails for the same reason.
+    pub(crate) fn should_log(&self, now: Instant, disk: DiskId) -> bool {
+        let mut repair = self.of(disk);
+        repair.logged.take_if(|last| now.saturating_duration_since(*last) >= HEAL_LOG_PERIOD);
+        let is_due = repair.logged.is_none();
+        repair.logged.get_or_insert(now);
+        is_due
     }
 
     /// Records time spent in a phase.
@@ -279,6 +290,15 @@ mod tests {
             (progress.report(now)[&DISK].aside, progress.report(now)[&DISK].limit),
             (0, HealLimit::Nothing)
         );
+    }
+
+    #[test]
+    fn one_failure_is_logged_per_disk_and_period() {
+        let (progress, started) = (Progress::default(), env::time::now());
+        let logged =
+            [0, 0, 1, 2, 3].map(|halves| progress.should_log(started + HEAL_LOG_PERIOD / 2 * halves, DISK));
+        assert_eq!(logged, [true, false, false, true, false]);
+        assert!(progress.should_log(started, DiskId(4)));
     }
 
     #[test]

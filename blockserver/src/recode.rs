@@ -10,7 +10,6 @@ use futures::stream::{self, StreamExt};
 use proto::block::ShardKey;
 use proto::index::{ChunkState, KnownChunk, Registration};
 use proto::map::ClusterMap;
-use tracing::debug;
 use types::{DiskId, Error, ErrorKind, Result};
 
 use crate::put::{Incoming, Plan};
@@ -33,7 +32,12 @@ impl Blockserver {
     pub(crate) async fn recode_all(&self, chunks: Vec<KnownChunk>, disk: DiskId) -> u64 {
         let outcomes = stream::iter(chunks).map(|known| async move {
             let outcome = self.recode(&known, disk).await;
-            outcome.inspect_err(|e| debug!(chunk = %known.stored.chunk, "a chunk cannot be recoded yet: {e}"))
+            outcome.inspect_err(|e| {
+                self.log_failure(
+                    disk,
+                    format_args!("chunk {} cannot be recoded yet: {e}", known.stored.chunk),
+                )
+            })
         });
         let outcomes = outcomes.buffer_unordered(CHUNKS_IN_FLIGHT);
         outcomes.fold(0, |failed, outcome| async move { failed + u64::from(outcome.is_err()) }).await

@@ -5,6 +5,7 @@
 //! repairs it.
 
 use std::collections::BTreeSet;
+use std::fmt;
 
 use bytes::Bytes;
 use env::mutant::Mutant;
@@ -107,20 +108,31 @@ impl Blockserver {
         parts: Vec<(KnownChunk, u8, DiskId)>,
     ) -> Reconciled {
         let outcomes = stream::iter(parts).map(|(known, slot, disk)| async move {
-            (self.ensure_shard(map, &known, slot, disk).await, known.stored.chunk, slot)
+            (self.ensure_shard(map, &known, slot, disk).await, known.stored.chunk, slot, disk)
         });
         let mut outcomes = outcomes.buffer_unordered(PARTS_IN_FLIGHT);
         let mut sum = Reconciled::default();
-        while let Some((outcome, chunk, slot)) = outcomes.next().await {
+        while let Some((outcome, chunk, slot, disk)) = outcomes.next().await {
             match outcome {
                 Ok(one) => sum.add(one),
                 Err(e) => {
-                    debug!(%chunk, slot, "a shard is missing and cannot be restored yet: {e}");
+                    self.log_failure(
+                        disk,
+                        format_args!("shard {slot} of chunk {chunk} cannot be restored yet: {e}"),
+                    );
                     sum.failed += 1;
                 }
             }
         }
         sum
+    }
+
+    /// Logs why a repair has to be tried again: now and then, or always at the debug level.
+    pub(crate) fn log_failure(&self, disk: DiskId, reason: fmt::Arguments<'_>) {
+        match self.progress.should_log(env::time::now(), disk) {
+            true => info!(%disk, "{reason}"),
+            false => debug!(%disk, "{reason}"),
+        }
     }
 
     async fn ensure_shard(

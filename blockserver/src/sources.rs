@@ -3,12 +3,16 @@
 use placement::PgSlot;
 use proto::index::{Holder, KnownChunk};
 use proto::map::ClusterMap;
-use types::DiskId;
 use types::limits::SHARD_COUNT_MAX;
+use types::{DiskId, Generation};
 
 /// The disks that may hold each shard, most likely first.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Sources(Vec<Vec<DiskId>>);
+pub(crate) struct Sources {
+    by_slot: Vec<Vec<DiskId>>,
+    /// The generation that the index names, if it was asked.
+    pub(crate) registered: Option<Generation>,
+}
 
 impl Sources {
     /// Derives candidates from the placement table and the index entry, if given. Skips removed disks.
@@ -26,14 +30,15 @@ impl Sources {
             }
             disks
         };
-        Self(slots.iter().enumerate().map(of_slot).collect())
+        let by_slot = slots.iter().enumerate().map(of_slot).collect();
+        Self { by_slot, registered: known.map(|known| known.stored.generation) }
     }
 
     /// Adds the remaining disks as a last resort for every slot, also for those of a wider profile that a restore has undone.
     pub(crate) fn and_anywhere(mut self, disks: impl IntoIterator<Item = DiskId>) -> Self {
-        self.0.resize(SHARD_COUNT_MAX, Vec::new());
+        self.by_slot.resize(SHARD_COUNT_MAX, Vec::new());
         for disk in disks {
-            self.0.iter_mut().filter(|known| !known.contains(&disk)).for_each(|known| known.push(disk));
+            self.by_slot.iter_mut().filter(|known| !known.contains(&disk)).for_each(|known| known.push(disk));
         }
         self
     }
@@ -45,13 +50,13 @@ impl Sources {
 
     /// Candidates for one slot.
     pub(crate) fn of_slot(&self, slot: u8) -> &[DiskId] {
-        self.0.get(usize::from(slot)).map_or(&[], Vec::as_slice)
+        self.by_slot.get(usize::from(slot)).map_or(&[], Vec::as_slice)
     }
 
     /// All distinct candidates, in slot order.
     pub(crate) fn all(&self) -> Vec<DiskId> {
         let mut disks = Vec::new();
-        for disk in self.0.iter().flatten() {
+        for disk in self.by_slot.iter().flatten() {
             if !disks.contains(disk) {
                 disks.push(*disk);
             }
@@ -65,7 +70,7 @@ mod tests {
     use placement::SlotState;
     use proto::block::{ChunkKind, Layout};
     use proto::index::{ChunkState, Exception, Locator, Sizes, StoredChunk};
-    use types::{ChunkId, Epoch, Generation, Possession, Scope};
+    use types::{ChunkId, Epoch, Possession, Scope};
 
     use super::*;
 
