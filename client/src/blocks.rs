@@ -1,6 +1,8 @@
 //! Chunk operations: existence checks, writes and reads.
 
 mod stats;
+#[cfg(test)]
+mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -245,18 +247,19 @@ impl Blocks {
         request: impl Fn(NodeId) -> Request,
         accept: impl Fn(NodeId, net::Reply) -> Result<T>,
     ) -> Result<T> {
-        let deadline = self.cluster.deadline();
+        let mut deadline = self.cluster.deadline();
         for attempt in 0.. {
             let mut holder_count = 0;
             let outcome = match self.holders(id) {
                 Ok(holders) => {
                     holder_count = holders.len();
                     let node = holders[attempt % holders.len()];
-                    let left = deadline.saturating_duration_since(env::time::now());
-                    self.cluster
-                        .call_node(node, request(node), CHUNK_ATTEMPT_TIMEOUT.min(left))
-                        .await
-                        .and_then(|reply| accept(node, reply))
+                    let started = env::time::now();
+                    let timeout = CHUNK_ATTEMPT_TIMEOUT.min(deadline.saturating_duration_since(started));
+                    let reply = self.cluster.call_node(node, request(node), timeout).await;
+                    // The timeout leaves out the time that a slow link takes, and so must the deadline.
+                    deadline += started.elapsed().saturating_sub(timeout);
+                    reply.and_then(|reply| accept(node, reply))
                 }
                 Err(e) => Err(e),
             };
