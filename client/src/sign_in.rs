@@ -22,10 +22,10 @@ use types::{Error, ErrorCode, ErrorKind, Millis, NodeId, Result};
 
 use crate::cluster::{Cluster, Endpoints};
 use crate::limits::{SESSION_TOKEN_ATTEMPT_COUNT, SILENCE_MIN, SLOT_POLL_PERIOD};
-use crate::seeds::{call_on_any_path, entry_points, merge, prefer_live};
+use crate::seeds::{call_on_any_path, entry_points, first_live, merge, prefer_live};
 use crate::session_token_file::SessionTokenFile;
 
-/// Tries to sign in at each of `endpoints` in turn. Returns the last error if all fail.
+/// Tries to sign in at each of `endpoints` in turn.
 pub async fn sign_in(
     dial: &dyn Dial,
     endpoints: &[SocketAddr],
@@ -45,7 +45,7 @@ pub(crate) fn sign_in_timeout(proof: &Proof) -> Duration {
     }
 }
 
-/// Tries the nodes in turn until one responds. Returns the last error if all fail.
+/// Tries the nodes in turn until one responds. If all fail, returns the error of one that is up, or else the last.
 pub(crate) async fn ask_in_turn<Q: Call>(
     dial: &dyn Dial,
     endpoints: &[SocketAddr],
@@ -54,10 +54,9 @@ pub(crate) async fn ask_in_turn<Q: Call>(
     timeout: Duration,
 ) -> Result<Q::Answer> {
     let request = Request::of(question, Bytes::new());
-    let mut last_error = Error::invalid("no node address is known");
     let deadline = now() + LEADER_ATTEMPT_TIMEOUT * 2;
     loop {
-        let mut is_in_transit = false;
+        let mut errors = Vec::new();
         let (mut left, started, mut is_sorted) = (endpoints.to_vec(), now(), false);
         while !left.is_empty() {
             // A silent node's neighbours may be silent too.
@@ -68,15 +67,22 @@ pub(crate) async fn ask_in_turn<Q: Call>(
             let target = Target { transport, address: left.remove(0), node: None };
             match call_on_any_path(dial, &target, &request, timeout).await {
                 Ok(reply) => return reply.answer::<Q>(),
-                Err(e) if e.kind() == ErrorKind::StaleEpoch => (last_error, is_in_transit) = (e, true),
                 // We present no certificate, so a certificate rejection concerns that node, not us.
-                Err(e) if e.is_transient() || net::is_certificate_rejection(&e) => last_error = e,
+                Err(e) if e.is_transient() || net::is_certificate_rejection(&e) => {
+                    errors.push((target.address, e))
+                }
                 Err(e) => return Err(e),
             }
         }
         // An account is briefly unavailable while its slot or its leader moves.
+        let is_in_transit = errors.iter().any(|(_, e)| e.kind() == ErrorKind::StaleEpoch);
         if !is_in_transit || now() >= deadline {
-            return Err(last_error);
+            if errors.len() > 1
+                && let Ok(live) = first_live(dial, transport, endpoints).await
+            {
+                errors.retain(|(address, _)| *address == live);
+            }
+            return Err(errors.pop().map_or_else(|| Error::invalid("no node address is known"), |(_, e)| e));
         }
         env::time::sleep(SLOT_POLL_PERIOD).await;
     }

@@ -325,10 +325,11 @@ def test_a_single_node_that_lost_its_metadata_founds_no_new_cluster(cluster, wor
 def test_a_command_connects_to_a_node_that_cannot_check_permissions(cluster):
     nodes = cluster.up_nodes("--nodes", 3, "--zones", 3, "--profile", "2+1")
     cluster.wait_for_voters()
-    ann = cluster.user("ann")
-    # A session with a temporary password is not kept, so each command would have to sign in.
+    ann, bob = cluster.user("ann"), cluster.user("bob")
+    # A session with a temporary password is not kept, so each of Bob's commands signs in.
     ann("passwd", "--password-stdin", stdin=f"{cluster.accounts['ann'].password}\nanother horse\n")
     ann("mkdir", "/before")
     nodes.kill(2, 3)
     eventually(lambda: not ann.attempt("--timeout", 2, "mkdir", "-p", "/before"))
     assert "no leader" in ann.refusal("--timeout", 4, "mkdir", "/never"), "it has connected, and names the real cause"
+    assert "no leader" in bob.refusal("ls", "/"), "the nodes that are down do not hide the answer of the other"
