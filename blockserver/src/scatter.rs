@@ -241,7 +241,7 @@ fn candidates(map: &ClusterMap) -> Vec<Candidate> {
 /// Minimum number of durable shards for an acknowledgement: enough to survive one loss.
 fn durable_min(profile: Profile, layout: Layout) -> usize {
     match layout {
-        Layout::Shard { .. } => usize::from(profile.k) + 1,
+        Layout::Shard { .. } => profile.write_quorum(),
         Layout::Replica => 2,
     }
 }

@@ -39,7 +39,7 @@ pub(super) fn judge(map: &ClusterMap, problems: &mut Vec<String>, notes: &mut Ve
         ));
     }
     // Fewer than three nodes have no majority without one anyway.
-    let (left, needed) = (map.disks_without_a_node(), usize::from(map.profile.k) + 1);
+    let (left, needed) = (map.disks_without_a_node(), map.profile.write_quorum());
     if nodes.len() >= 3 && left < needed {
         notes.push(format!(
             "uploads can stop while a node is down: they need {needed} disks, and {left} would be left; add disks"

@@ -41,6 +41,11 @@ impl Profile {
         usize::from(self.k) + usize::from(self.m)
     }
 
+    /// Shards that must be durable before a stripe is acknowledged: `k + 1`, so that it survives one loss.
+    pub fn write_quorum(self) -> usize {
+        usize::from(self.k) + 1
+    }
+
     /// Copies of a small chunk: `m + 1`, so that it survives as many losses as a stripe.
     pub fn replicas(self) -> usize {
         usize::from(self.m) + 1

@@ -34,7 +34,7 @@ pub fn check_profile(state: &dyn Read, profile: Profile, force: bool) -> Result<
             ))
         })?;
         // A write needs one shard more than a read.
-        let (left, needed) = (map.within(store.region).disks_without_a_node(), usize::from(profile.k) + 1);
+        let (left, needed) = (map.within(store.region).disks_without_a_node(), profile.write_quorum());
         if !force && left < needed && left > former.k.into() {
             return Err(Error::conflict(format!(
                 "{profile} needs {needed} disks for writing, and {place} has {left} while its largest node is down: add \

@@ -264,7 +264,7 @@ fn shard_count(args: &PlanArgs, mix: &Mix) -> f64 {
 
 /// The disks that an upload needs.
 fn upload_disks(args: &PlanArgs) -> f64 {
-    f64::from(args.profile.k) + 1.0
+    args.profile.write_quorum() as f64
 }
 
 fn tree_voters(args: &PlanArgs) -> f64 {
