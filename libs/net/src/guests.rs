@@ -1,4 +1,4 @@
-//! The connected users of a process, indexed by what can end their sessions. Pure.
+//! The connected users of a process, indexed by what can end their sessions.
 //!
 //! Owns: finding those that a revocation or the time concerns, so that all others cost nothing.
 //! Knows nothing of: whether a session token is stale.

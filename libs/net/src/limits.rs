@@ -53,7 +53,7 @@ pub const CONNECTION_COUNT_MAX: usize = 8192;
 pub const CONNECTION_RESERVE_COUNT: usize = 1024;
 /// Maximum number of client connections across all TCP listeners.
 pub const CONNECTION_CLIENT_COUNT_MAX: usize = CONNECTION_COUNT_MAX - CONNECTION_RESERVE_COUNT;
-/// Maximum number of client connections over QUIC with the default memory budget. Idle, they take about half of it.
+/// Maximum number of client connections over QUIC with the default memory budget. Even idle, they take most of it.
 pub const QUIC_CLIENT_COUNT_DEFAULT: usize = 32 * 1024;
 /// The same with any budget. All their packets pass through one task.
 pub const QUIC_CLIENT_COUNT_MAX: usize = 64 * 1024;
