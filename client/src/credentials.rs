@@ -131,9 +131,15 @@ impl CredentialFile {
         let client = Client::new(env, &client_identity, config)?.roaming(roaming);
         let (counters, token) = (client.counters(), line::token_of(token)?);
         let kept = path.map(|path| SessionTokenFile::for_credentials(env, path, token.id));
-        let (dial, signed) =
-            SignedDial::open_keeping(env, client, client_identity, endpoints.clone(), token.into(), kept)
-                .await?;
+        let (dial, signed) = SignedDial::open_within(
+            env,
+            (client, client_identity),
+            endpoints.clone(),
+            token.into(),
+            kept,
+            timeout,
+        )
+        .await?;
         let cluster = Cluster::connect(env.clone(), dial.clone(), endpoints, timeout).await?;
         dial.follow(&cluster);
         Ok(Connection { cluster, counters, signed: Some(signed) })

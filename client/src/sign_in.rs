@@ -21,7 +21,7 @@ use types::limits::{EXCHANGE_TIMEOUT, LEADER_ATTEMPT_TIMEOUT};
 use types::{Error, ErrorCode, ErrorKind, Millis, NodeId, Result};
 
 use crate::cluster::{Cluster, Endpoints};
-use crate::limits::{SESSION_TOKEN_ATTEMPT_COUNT, SILENCE_MIN, SLOT_POLL_PERIOD};
+use crate::limits::{SESSION_TOKEN_ATTEMPT_COUNT, SIGN_IN_RETRY_PAUSE, SILENCE_MIN, SLOT_POLL_PERIOD};
 use crate::seeds::{call_on_any_path, entry_points, first_live, merge, prefer_live};
 use crate::session_token_file::SessionTokenFile;
 
@@ -34,6 +34,26 @@ pub async fn sign_in(
 ) -> Result<SignedIn> {
     let question = SignIn { proof: proof.clone(), from: None };
     ask_in_turn(dial, endpoints, transport, &question, sign_in_timeout(proof)).await
+}
+
+/// Signs in, and waits up to `patience` for a cluster that is up but cannot serve yet, as during an election.
+async fn sign_in_within(
+    dial: &dyn Dial,
+    Endpoints { addresses, transport }: &Endpoints,
+    proof: &Proof,
+    patience: Duration,
+) -> Result<SignedIn> {
+    let deadline = now() + patience;
+    loop {
+        let error = match sign_in(dial, addresses, *transport, proof).await {
+            Err(e) if e.is_transient() && now() + SIGN_IN_RETRY_PAUSE < deadline => e,
+            outcome => return outcome,
+        };
+        if first_live(dial, *transport, addresses).await.is_err() {
+            return Err(error);
+        }
+        env::time::sleep(SIGN_IN_RETRY_PAUSE).await;
+    }
 }
 
 /// Sign-in timeout per node.
@@ -128,12 +148,24 @@ impl SignedDial {
         proof: Proof,
         cache: Option<SessionTokenFile>,
     ) -> Result<(Arc<Self>, SignedIn)> {
+        Self::open_within(env, (client, client_identity), endpoints, proof, cache, Duration::ZERO).await
+    }
+
+    /// The same, with the `patience` of [`sign_in_within`].
+    pub(crate) async fn open_within(
+        env: &Env,
+        (client, client_identity): (Client, ClientIdentity),
+        endpoints: Endpoints,
+        proof: Proof,
+        cache: Option<SessionTokenFile>,
+        patience: Duration,
+    ) -> Result<(Arc<Self>, SignedIn)> {
         let config = ClientConfig { tcp_connections: 1, quic_connections: 1 };
         let anonymous = client.to_anonymous(env, config)?;
         let signed = match cache.as_ref().and_then(SessionTokenFile::load) {
             Some(signed) => signed,
             None => {
-                let signed = sign_in(&anonymous, &endpoints.addresses, endpoints.transport, &proof).await?;
+                let signed = sign_in_within(&anonymous, &endpoints, &proof, patience).await?;
                 cache.iter().for_each(|cache| cache.save(&signed));
                 signed
             }

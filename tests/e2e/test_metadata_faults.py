@@ -331,5 +331,9 @@ def test_a_command_connects_to_a_node_that_cannot_check_permissions(cluster):
     ann("mkdir", "/before")
     nodes.kill(2, 3)
     eventually(lambda: not ann.attempt("--timeout", 2, "mkdir", "-p", "/before"))
+    patient = bob.spawn("--timeout", 120, "mkdir", "/later")
     assert "no leader" in ann.refusal("--timeout", 4, "mkdir", "/never"), "it has connected, and names the real cause"
-    assert "no leader" in bob.refusal("ls", "/"), "the nodes that are down do not hide the answer of the other"
+    refusal = bob.refusal("--timeout", 2, "ls", "/")
+    assert re.search("no leader|cannot check permissions", refusal), "the nodes that are down do not hide the cause"
+    nodes.start(2)
+    assert patient.wait() == 0, f"signing in waits for the quorum: {patient.output}"
