@@ -68,6 +68,7 @@ impl Blockserver {
         }
         // The node's own map may come from the same image.
         self.links.refresh_map().await;
+        self.note_absences(disks.keys().copied()).await?;
         let started = env::time::now();
         let mut sums: BTreeMap<DiskId, Reconciled> = BTreeMap::new();
         for range in ranges(&self.current_map(), |slot| disks.contains_key(&slot.disk)) {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
+use env::time::Instant;
 use proto::cluster::{DiskErrors, DiskReport};
 use proto::map::DiskState;
 use segments::DiskStore;
@@ -39,6 +40,8 @@ struct DiskEntry {
     /// Cached from the last probe, so that a hung disk cannot block status queries.
     report: DiskReport,
     comparison: Comparison,
+    /// While other disks may hold shards in its place: when it was last known to be away.
+    away: Option<Instant>,
 }
 
 impl DiskEntry {
@@ -49,6 +52,9 @@ impl DiskEntry {
                 Comparison::Due => BEING_COMPARED,
                 Comparison::Incomplete => {
                     "has lost shards, as a restored image would; they are being rebuilt"
+                }
+                _ if self.away.is_some() => {
+                    "is catching up on the shards that were written while it was away"
                 }
                 Comparison::Uneventful | Comparison::Done => "",
             });
@@ -71,7 +77,8 @@ impl Disks {
 
     /// Registers an open disk, replacing any previous entry. `report` comes from [`report_of`].
     pub fn insert(&self, id: DiskId, disk: Arc<DiskStore>, report: DiskReport) {
-        self.entries_mut().insert(id, DiskEntry { open: Some(disk), report, comparison: Comparison::Due });
+        let entry = DiskEntry { open: Some(disk), report, comparison: Comparison::Due, away: None };
+        self.entries_mut().insert(id, entry);
         self.comparison_wanted.notify_one();
     }
 
@@ -87,6 +94,25 @@ impl Disks {
             && comparison != Comparison::Done
         {
             self.comparison_wanted.notify_one();
+        }
+    }
+
+    /// Reports an open disk as catching up, from now until [`Self::caught_up`].
+    pub(crate) fn set_away(&self, id: DiskId, now: Instant) {
+        if let Some(entry) = self.entries_mut().get_mut(&id).filter(|entry| entry.open.is_some()) {
+            entry.away = Some(now);
+        }
+    }
+
+    /// The disks that are catching up.
+    pub(crate) fn catching_up(&self) -> Vec<DiskId> {
+        self.entries().iter().filter(|(_, entry)| entry.away.is_some()).map(|(id, _)| *id).collect()
+    }
+
+    /// Ends the catching up of each disk whose time of absence `is_covered` by a repair.
+    pub(crate) fn caught_up(&self, is_covered: impl Fn(Instant) -> bool) {
+        for entry in self.entries_mut().values_mut() {
+            entry.away.take_if(|away| is_covered(*away));
         }
     }
 
@@ -107,7 +133,8 @@ impl Disks {
         path: String,
     ) -> Option<Arc<DiskStore>> {
         let report = DiskReport { state, problem: why, path, ..DiskReport::default() };
-        self.entries_mut().insert(id, DiskEntry { open: None, report, comparison: Comparison::Done })?.open
+        let entry = DiskEntry { open: None, report, comparison: Comparison::Done, away: None };
+        self.entries_mut().insert(id, entry)?.open
     }
 
     /// Removes a disk. Returns its store if it was open.

@@ -65,10 +65,13 @@ pub fn run_repair(server: &Arc<Blockserver>) {
                 Err(_) => pause = (pause * 2).min(HEAL_PERIOD_MAX),
             }
             let Some(server) = restorer.upgrade() else { return };
-            match server.restore_displaced().await {
+            match server.catch_up().await {
                 Ok(sum) if sum.restored + sum.failed > 0 => pause = HEAL_PERIOD,
                 Ok(_) => {}
                 Err(e) => debug!("could not list displaced shards, trying again: {e}"),
+            }
+            if !server.disks.catching_up().is_empty() {
+                pause = HEAL_PERIOD;
             }
         }
     });

@@ -6,6 +6,7 @@
 //! storage ([`ClusterLinks`]).
 
 mod cached;
+mod catch_up;
 mod compare;
 mod corrupt_shards;
 mod detours;

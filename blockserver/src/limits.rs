@@ -60,6 +60,8 @@ pub const SCRUB_STEP_MIN: u64 = MIB as u64;
 pub const SCRUB_STEP_SIZE: u64 = 16 * MIB as u64;
 /// How long writes avoid a disk after a failed shard write.
 pub const DISK_SUSPECT_TIME: Duration = Duration::from_secs(2);
+/// How long after a disk's return other nodes may still register shards that avoided it.
+pub const DETOUR_TIME_MAX: Duration = DISK_SUSPECT_TIME.saturating_add(SHARD_STRAGGLER_TIMEOUT);
 
 /// How often a node refreshes its data keys. For up to this long, a destroyed key still decrypts and a
 /// rotated key still encrypts.

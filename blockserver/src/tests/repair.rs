@@ -262,6 +262,29 @@ fn a_disk_that_opens_is_not_healthy_before_it_is_complete() {
     });
 }
 
+#[test]
+fn a_disk_that_returns_is_not_healthy_while_spares_stand_in_for_it() {
+    run_simulated(1, async {
+        let (bench, chunks) = (Bench::new(), samples());
+        let set_up = |up| bench.change_map(|map| map.nodes.get_mut(&NodeId(2)).unwrap().up = up);
+        set_up(false);
+        for bytes in &chunks {
+            bench.put(1, bytes).await.unwrap();
+        }
+        let disk = bench.server(2).disks.get(&DiskId(2)).unwrap();
+        bench.offline(&[1, 3, 4, 5, 6, 7, 8]);
+        bench.server(2).disks.insert(DiskId(2), disk, Default::default());
+        env::time::sleep(Duration::from_secs(60)).await;
+        assert!(problem(&bench).starts_with("is catching up"), "the cluster has not heard of its return");
+        set_up(true);
+        env::time::sleep(Duration::from_secs(60)).await;
+        assert!(problem(&bench).starts_with("is catching up"), "the shards cannot be fetched");
+        bench.offline(&[]);
+        bench.until(async || problem(&bench).is_empty()).await;
+        assert_eq!(bench.exceptions(), []);
+    });
+}
+
 /// A machine that is rolled back with its memory never opens its disks again.
 #[test]
 fn a_shard_that_the_audit_misses_has_the_whole_disk_compared() {
