@@ -1,14 +1,13 @@
 """Measures the web app's latency with Chromium and a single-node cluster, printing one line per figure."""
 
-import os
 from pathlib import Path
 
 from harness import ROOT, Cluster
 from harness.programs import CACHE
-from measuring import scratch
+from measuring import scratch, setting
 
 
-def run(name: str = "browser") -> None:
+def figures(name: str, hidden_seconds: int) -> list[str]:
     """`name` is that of a file in apps/web/bench."""
     with scratch() as sandbox:
         cluster = Cluster(sandbox)
@@ -18,10 +17,14 @@ def run(name: str = "browser") -> None:
             HOME=Path.home(),
             CLOUDSYNC_CACHE=CACHE,
             CLOUDSYNC_WEB_BENCH="yes",
-            HIDDEN_SECONDS=os.environ.get("HIDDEN_SECONDS", "600"),
+            HIDDEN_SECONDS=hidden_seconds,
             CLOUDSYNC_WEB_URL=cluster.web,
             ANN_PASSWORD=cluster.create_account("ann").password,
         )
-        for line in web("test", f"bench/{name}").output.splitlines():
-            if "figure " in line:
-                print(" ", line.rpartition("figure ")[2])
+        lines = web("test", f"bench/{name}").output.splitlines()
+        return [line.rpartition("figure ")[2] for line in lines if "figure " in line]
+
+
+def run(name: str = "browser") -> None:
+    for figure in figures(name, setting("HIDDEN_SECONDS", 600)):
+        print(" ", figure)

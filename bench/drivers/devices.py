@@ -29,10 +29,10 @@ def sign_up(cluster: Cluster, count: int) -> dict[str, Program]:
 class Fleet:
     """Connected devices, in networks of their own. `namespaces` says which one each user follows."""
 
-    def __init__(self, cluster: Cluster, namespaces: dict[str, int], each: int) -> None:
+    def __init__(self, cluster: Cluster, namespaces: dict[str, int], each: int, *options: str) -> None:
         members = [f"{namespace}={cluster.work / login}.cred" for login, namespace in namespaces.items()]
         share = max(1, GENERATOR_DEVICE_COUNT // each)
-        load = cluster.sandbox.program(binary("device-load"), "--each", each)
+        load = cluster.sandbox.program(binary("device-load"), "--each", each, *options)
         # Each socket has a buffer of 13 MB that it hardly touches. Memory that is used again would be zeroed whole.
         load = load.with_env(MIMALLOC_DISALLOW_ARENA_ALLOC=1)
         self.generators: list[Process] = []
@@ -60,6 +60,10 @@ class Fleet:
     def traffic(self) -> int:
         """The bytes so far, in both directions."""
         return sum(sum(traffic(host.link)) for host in self.hosts)
+
+    def stop(self) -> None:
+        for generator in self.generators:
+            generator.stop()
 
 
 def run() -> None:

@@ -28,7 +28,7 @@ class Site:
     def __init__(self, sandbox: Sandbox) -> None:
         self.sandbox, self.laptop = sandbox, Host(sandbox, "laptop")
         self.source, self.copy = sandbox.directory / "source", sandbox.directory / "copy"
-        cluster = Cluster(sandbox)
+        self.cluster = cluster = Cluster(sandbox)
         cluster.up("--s3", "off")
         self.cloudsync, self.browser = self.laptop.runs(cluster.user("ann")), new_user(cluster, "bob")
         self.curl = self.laptop.runs(sandbox.program("curl", "--silent", "--fail", "--cookie", self.browser.cookie))

@@ -20,6 +20,7 @@ import office
 import recovery
 import relevance
 import s3
+import scenario
 import sync
 import thumbnails
 import together
@@ -51,6 +52,7 @@ DRIVERS = {
     "builds": builds.run,
     "units": units.run,
     "devices": devices.run,
+    "scenario": scenario.run,
 }
 DEFAULT_DRIVERS = ("files", "sync", "s3", "browser")
 

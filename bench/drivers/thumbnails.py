@@ -84,9 +84,13 @@ def run_vips(vipsthumbnail: Program, photos: list[Path], target: Path) -> None:
     assert len(list(target.iterdir())) == len(photos), "vipsthumbnail skipped files"
 
 
-def run() -> None:
+def require_vips() -> None:
     if not shutil.which("vipsthumbnail"):
         install("libvips-tools")
+
+
+def run() -> None:
+    require_vips()
     print_load()
     with private_network(), scratch() as sandbox, scratch("/dev/shm") as source:
         compare(sandbox, source.directory)

@@ -12,12 +12,12 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use clap::Parser;
-use client::{Namespace, StoredCredentials};
+use client::{Blocks, Cluster, Download, Namespace, StoredCredentials};
 use env::Env;
 use env::task::JoinSet;
 use futures::{StreamExt, TryStreamExt, stream};
 use net::ClientConfig;
-use types::{Error, NamespaceId, Result, Seq};
+use types::{Error, NamespaceId, Path, Result, Seq};
 
 const TIMEOUT: Duration = Duration::from_secs(120);
 /// As long as a sync daemon waits.
@@ -32,6 +32,9 @@ struct Options {
     /// Devices for each credential file
     #[arg(long, default_value_t = 1)]
     each: usize,
+    /// Download every file that changes
+    #[arg(long)]
+    download: bool,
     /// The namespace to follow, and whom as
     #[arg(required = true, value_name = "NAMESPACE=CREDENTIALS", value_parser = parse_member)]
     members: Vec<(NamespaceId, PathBuf)>,
@@ -59,6 +62,7 @@ impl Arrivals {
 }
 
 struct Device {
+    cluster: Arc<Cluster>,
     namespace: Namespace,
     cursor: Seq,
 }
@@ -69,11 +73,11 @@ impl Device {
         let cluster =
             stored.file.connect_from(env, ClientConfig::default(), TIMEOUT, Some(path)).await?.cluster;
         stored.known_nodes(env, path, None).follow(&cluster);
-        let namespace = Namespace::of(cluster, *namespace);
-        Ok(Self { cursor: namespace.fetch_namespace().await?.seq, namespace })
+        let namespace = Namespace::of(cluster.clone(), *namespace);
+        Ok(Self { cursor: namespace.fetch_namespace().await?.seq, cluster, namespace })
     }
 
-    async fn follow(mut self, arrivals: Arc<Arrivals>) -> Result<()> {
+    async fn follow(mut self, downloads: bool, arrivals: Arc<Arrivals>) -> Result<()> {
         loop {
             let records = match self.namespace.follow_journal(self.cursor, WAIT, Vec::new()).await {
                 Ok(news) => news.page.records,
@@ -84,10 +88,21 @@ impl Device {
                 Err(e) => return Err(e),
             };
             for record in records {
+                if downloads {
+                    Box::pin(self.download(&Path::parse(&record.path)?)).await?;
+                }
                 arrivals.add(&record.path)?;
                 self.cursor = record.seq;
             }
         }
+    }
+
+    /// Reads and verifies a file.
+    async fn download(&self, path: &Path) -> Result<()> {
+        let opened = self.namespace.open_version(path, None).await?;
+        let download =
+            Download::open(Arc::new(Blocks::new(self.cluster.clone())), opened, 0..u64::MAX).await?;
+        download.read(0..u64::MAX).try_for_each(async |_| Ok(())).await
     }
 }
 
@@ -95,7 +110,7 @@ fn say(line: &str) -> Result<()> {
     Ok(writeln!(std::io::stdout(), "{line}")?)
 }
 
-async fn run(Options { each, members }: Options) -> Result<()> {
+async fn run(Options { each, download, members }: Options) -> Result<()> {
     let env = Env::real();
     env::process::raise_descriptor_limit()?;
     let arrivals = Arc::new(Arrivals { device_count: each * members.len(), counts: Mutex::default() });
@@ -104,7 +119,7 @@ async fn run(Options { each, members }: Options) -> Result<()> {
         stream::iter(all).map(|member| Device::connect(&env, member)).buffer_unordered(START_COUNT);
     let mut devices = JoinSet::new();
     while let Some(device) = connected.try_next().await? {
-        devices.spawn(device.follow(arrivals.clone()));
+        devices.spawn(device.follow(download, arrivals.clone()));
     }
     say("ready")?;
     match devices.join_next().await {
