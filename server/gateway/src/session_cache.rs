@@ -91,7 +91,7 @@ impl SessionCache {
                 "the key has expired or its owner is disabled: create a new one with 'cloudsync key create'",
             ));
         }
-        let session = self.sessions.find(*key, self.sign_in(key)).await;
+        let session = self.sessions.find(*key, async { Box::pin(self.sign_in(key)).await }).await;
         if session.as_ref().is_err_and(|e| e.kind() == ErrorKind::Denied) {
             self.sessions.remove(key);
             self.rejections.insert(*key, now());
