@@ -6,21 +6,17 @@
 use env::time::now;
 use types::{DiskId, Result};
 
-use crate::disks::Comparison;
 use crate::limits::DETOUR_TIME_MAX;
 use crate::orphans::EVERYTHING;
 use crate::reconcile::Reconciled;
 use crate::server::Blockserver;
 
 impl Blockserver {
-    /// Lets those of the disks that have just opened catch up, unless no shard is displaced.
-    pub(crate) async fn note_absences(&self, disks: impl Iterator<Item = DiskId>) -> Result<()> {
-        let opened = Vec::from_iter(disks.filter(|id| self.disks.comparison(*id) == Comparison::Due));
-        if !opened.is_empty() {
-            let page = self.links.list_chunks(EVERYTHING, None, true, Default::default()).await?;
-            if page.more || page.chunks.iter().any(|known| !known.exceptions.is_empty()) {
-                opened.into_iter().for_each(|id| self.disks.set_away(id, now()));
-            }
+    /// Lets a disk catch up if any shard is displaced. A large disk's comparison would find its own too late.
+    pub(crate) async fn note_absence(&self, disk: DiskId) -> Result<()> {
+        let page = self.links.list_chunks(EVERYTHING, None, true, Default::default()).await?;
+        if page.more || page.chunks.iter().any(|known| !known.exceptions.is_empty()) {
+            self.disks.set_away(disk, now());
         }
         Ok(())
     }

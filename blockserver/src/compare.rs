@@ -8,7 +8,7 @@ use std::sync::{Arc, Weak};
 
 use env::mutant::Mutant;
 use placement::PgSlot;
-use proto::index::KnownChunk;
+use proto::index::{Holder, KnownChunk};
 use proto::map::ClusterMap;
 use segments::DiskStore;
 use tokio::sync::Notify;
@@ -68,7 +68,6 @@ impl Blockserver {
         }
         // The node's own map may come from the same image.
         self.links.refresh_map().await;
-        self.note_absences(disks.keys().copied()).await?;
         let started = env::time::now();
         let mut sums: BTreeMap<DiskId, Reconciled> = BTreeMap::new();
         for range in ranges(&self.current_map(), |slot| disks.contains_key(&slot.disk)) {
@@ -88,6 +87,7 @@ impl Blockserver {
                     if started.elapsed() > COMPARISON_REPORT_TIME
                         && self.disks.comparison(id) == Comparison::Due
                     {
+                        self.note_absence(id).await?;
                         self.disks.set_comparison(id, &disk, Comparison::Uneventful);
                     }
                 }
@@ -112,9 +112,13 @@ impl Blockserver {
     ) -> Result<Reconciled> {
         let map = self.current_map();
         let held = held_by(disk, page).await?;
+        let is_reported = matches!(self.disks.comparison(id), Comparison::Due | Comparison::Incomplete);
         let mut parts = Vec::new();
         for known in page {
             for (number, slot) in (0..).zip(map.slots(map.pg(&known.stored.chunk.id))?) {
+                if is_reported && slot.disk == id && known.holder(number) != Holder::Home {
+                    self.disks.set_away(id, env::time::now());
+                }
                 if slot.disk == id && has_vanished(&map, known, (number, slot), &held) {
                     parts.push((known.clone(), number, id));
                 }
