@@ -51,11 +51,18 @@ pub fn run_repair(server: &Arc<Blockserver>) {
             }
         }
     });
-    let mut map = server.map.clone();
+    let (mut map, wanted) = (server.map.clone(), server.restoring_wanted.clone());
     env::task::spawn(async move {
         let mut pause = HEAL_PERIOD;
         loop {
-            match env::time::timeout(pause, map.changed()).await {
+            let news = async {
+                tokio::select! {
+                    biased;
+                    changed = map.changed() => changed,
+                    () = wanted.notified() => Ok(()),
+                }
+            };
+            match env::time::timeout(pause, news).await {
                 Ok(Err(_)) => return,
                 // A disk or node may have returned.
                 Ok(Ok(())) => {

@@ -18,7 +18,7 @@ use proto::map::ClusterMap;
 use proto::replication::{Copies, PutLocal};
 use proto::seal::ClusterSecret;
 use segments::{DiskStore, Purpose};
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 use types::{DiskId, Error, NodeId, Result};
 
 use crate::disks::Disks;
@@ -74,6 +74,8 @@ pub struct Blockserver {
     pub(crate) throttle: Arc<RepairThrottle>,
     scrubber: Arc<Scrubber>,
     pub(crate) progress: crate::progress::Progress,
+    /// Wakes the task that restores displaced shards.
+    pub(crate) restoring_wanted: Arc<Notify>,
     /// Shard read latencies.
     pub(crate) reads: Mutex<HedgeTimer>,
     /// The slot audited last.
@@ -130,6 +132,7 @@ impl Blockserver {
             throttle,
             scrubber,
             progress: Default::default(),
+            restoring_wanted: Arc::default(),
             reads: Mutex::default(),
             audited: Mutex::default(),
         });

@@ -285,6 +285,26 @@ fn a_disk_that_returns_is_not_healthy_while_spares_stand_in_for_it() {
     });
 }
 
+#[test]
+fn a_node_that_was_silent_is_not_healthy_while_spares_stand_in_for_it() {
+    run_simulated(1, async {
+        let bench = Bench::new();
+        bench.until(async || problem(&bench).is_empty()).await;
+        bench.offline(&[2]);
+        for bytes in &samples() {
+            bench.put(1, bytes).await.unwrap();
+        }
+        assert_ne!(bench.exceptions(), []);
+        bench.offline(&[1, 3, 4, 5, 6, 7, 8]);
+        bench.server(2).note_silence();
+        env::time::sleep(Duration::from_secs(60)).await;
+        assert!(problem(&bench).starts_with("is catching up"), "the shards cannot be fetched");
+        bench.offline(&[]);
+        bench.until(async || problem(&bench).is_empty()).await;
+        assert_eq!(bench.exceptions(), []);
+    });
+}
+
 /// A machine that is rolled back with its memory never opens its disks again.
 #[test]
 fn a_shard_that_the_audit_misses_has_the_whole_disk_compared() {

@@ -7,9 +7,9 @@ use env::time::{Duration, Instant};
 use net::{Counters, Lane};
 use proto::cluster::{Heartbeat, HeartbeatSeen};
 use proto::command::LEVEL_NEWEST;
-use proto::map::ROOT;
+use proto::map::{ROOT, Role};
 use tracing::warn;
-use types::limits::NODE_HEARTBEAT_PERIOD;
+use types::limits::{NODE_HEARTBEAT_PERIOD, NODE_SILENCE_MS_MAX};
 use types::{Error, ErrorKind, NodeId, Result};
 
 use crate::config::NodeConfig;
@@ -49,11 +49,15 @@ pub struct Reporter {
 impl Reporter {
     pub async fn run(self) {
         let (mut silent, mut last_refusal) = (false, None);
+        // When the last acknowledged heartbeat was sent.
+        let mut heard: Option<Instant> = None;
         loop {
+            let began = env::time::now();
+            heard.into_iter().for_each(|heard| self.note_gap(began.saturating_duration_since(heard)));
             match self.send(&self.heartbeat()).await {
                 Ok(HeartbeatSeen { map, level, keys, revoked, wall, refused }) => {
                     self.cluster.env.clock.hear(wall);
-                    (silent, last_refusal) = (false, None);
+                    (silent, last_refusal, heard) = (false, None, Some(began));
                     if let Some(list) = revoked {
                         self.revoked_certificates.hear(list).await;
                     }
@@ -81,6 +85,15 @@ impl Reporter {
                 }
             }
             env::time::sleep(NODE_HEARTBEAT_PERIOD).await;
+        }
+    }
+
+    /// After a pause or a partition, the heartbeat that ends the silence says that the disks may have missed writes.
+    fn note_gap(&self, gap: Duration) {
+        let map = self.cluster.map();
+        let is_long = gap > Duration::from_millis(NODE_SILENCE_MS_MAX) + map.round_trip_max() * 2;
+        if let Some(block) = self.service.block.get().filter(|_| is_long && map.nodes.len() > 1) {
+            block.note_silence();
         }
     }
 
@@ -122,6 +135,11 @@ impl Reporter {
         let (block, disks) = (self.service.block.get(), self.service.disks.get());
         let meta = self.service.meta();
         let traffic = self.counters.lane(Lane::Clients);
+        let mut disk_problems = disks.map(|disks| disks.problems()).unwrap_or_default();
+        // Until then no disk has a report, and so none has a problem.
+        if block.is_none() && self.config.roles.contains(&Role::Block) {
+            disk_problems.push("it is starting, and its disks are not in use yet".to_owned());
+        }
         Heartbeat {
             node: self.node,
             native: self.config.announced(self.config.native),
@@ -129,7 +147,7 @@ impl Reporter {
             level: LEVEL_NEWEST,
             epoch: self.cluster.map().epoch,
             disks: block.map(|block| block.disk_reports()).unwrap_or_default(),
-            disk_problems: disks.map(|disks| disks.problems()).unwrap_or_default(),
+            disk_problems,
             stamp: meta.as_ref().map(|meta| meta.stamp()),
             store_problem: self.service.store_problem(),
             partitions: meta.map(|meta| meta.partition_reports()).unwrap_or_default(),
