@@ -77,6 +77,12 @@ SCENARIOS = {
     ),
     "network": Scenario("Partitions, loss and delay", deck=steps_of(network).replace("isolate-region", "")),
     "disks": Scenario("Bad disks and damaged directories", deck=steps_of(disks), minutes=6),
+    "next-machine": Scenario(
+        "Three machines that go away in turn, each as soon as the status is healthy",
+        "next-machine " * 4,
+        shapes=(Shape(3, 3),),
+        workloads=(Native,),
+    ),
     "grow": Scenario(
         "From one node to several, which are then drained and replaced",
         "grow drain drain drain",

@@ -3,6 +3,7 @@
 import contextlib
 import signal
 import time
+from collections.abc import Iterator
 
 from chaos.steps.base import Context, NotNow, step
 from chaos.world.node import Node, rewritten
@@ -30,10 +31,23 @@ def kill(context: Context, nodes: list[Node], cuts_power: bool = False) -> None:
         node.start()
 
 
-def freeze(context: Context, node: Node) -> None:
+@contextlib.contextmanager
+def killed(node: Node) -> Iterator[None]:
+    node.stop(signal.SIGKILL)
+    yield
+    node.start()
+
+
+@contextlib.contextmanager
+def frozen(node: Node) -> Iterator[None]:
     node.send(signal.SIGSTOP)
-    context.hold()
+    yield
     node.send(signal.SIGCONT)
+
+
+def freeze(context: Context, node: Node) -> None:
+    with frozen(node):
+        context.hold()
 
 
 @step(is_passing=True)

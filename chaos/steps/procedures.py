@@ -5,9 +5,11 @@ import signal
 from dataclasses import replace
 
 from chaos.steps.base import Context, NotNow, step
+from chaos.steps.machines import frozen, killed
 from chaos.world.fleet import PATIENCE_SECONDS, Fleet
 from chaos.world.node import Node
 from harness import binary, eventually
+from harness.baseline import random_files, reads_back
 
 ZONES = ("zone1", "zone2", "zone3")
 # A cluster can have 15 in its lifetime.
@@ -204,6 +206,24 @@ def rolling_restart(context: Context) -> None:
         with fleet.outage, node.stopped():
             node.install(fleet.cluster.cloudsync)
         fleet.wait_until_healthy()
+
+
+@step(is_procedure=True, is_alone=True)
+def next_machine(context: Context) -> None:
+    """Files are stored while a node is dead or frozen. Once it is back and all is healthy, the next is killed"""
+    fleet, admin = context.fleet, context.fleet.cluster.admin
+    if not context.expendable() or sum(node.is_meta for node in fleet.at_home) < 3 or not fleet.runs_this_build:
+        raise NotNow
+    first, second = context.hit(*context.random.sample(fleet.at_home, 2))
+    name = f"next-machine-{context.random.getrandbits(32)}"
+    files, is_frozen = random_files(fleet.work / name, [200_000] * 30), context.random.random() < 0.5
+    context.step.note = "frozen" if is_frozen else "killed"
+    with frozen(first) if is_frozen else killed(first):
+        fleet.cluster.wait_for_status(lambda status: status["nodes_up"] < status["nodes"], PATIENCE_SECONDS)
+        fleet.insist(admin, "put", files, f"/{name}", unless="exists")
+    eventually(lambda: admin("--timeout", 3, "admin", "cluster", "status"), PATIENCE_SECONDS, longest_pause=0.02)
+    with killed(second):
+        eventually(lambda: reads_back(admin, f"/{name}", files), PATIENCE_SECONDS)
 
 
 @step("release", is_procedure=True)

@@ -223,3 +223,12 @@ def test_a_killed_run_leaves_only_its_results(chaos, work):
 def test_the_smoke_test_exercises_every_invariant(chaos, work):
     """It kills two nodes, then a leader, pauses a node, and kills all."""
     assert " passed, 0 failed" in chaos("smoke", "--dir", work / "run")
+
+
+@pytest.mark.slow
+@pytest.mark.long
+def test_a_machine_may_be_stopped_as_soon_as_the_status_is_healthy(chaos, work):
+    output = chaos("next-machine", "--seed", 1, "--dir", work / "run")
+    assert " passed, 0 failed" in output
+    assert "(killed)" in output
+    assert "(frozen)" in output
