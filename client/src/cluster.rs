@@ -8,6 +8,7 @@ mod regional;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -22,7 +23,7 @@ use proto::cluster::{ClusterStatus, FetchMap, FetchStatus};
 use proto::map::{ClusterMap, ROOT};
 use proto::regions::FIRST_REGION;
 use tokio::sync::watch;
-use types::limits::{LEADER_ATTEMPT_TIMEOUT, LOG_FULL_RETRY_MS};
+use types::limits::{LEADER_ATTEMPT_TIMEOUT, LEADER_WAIT_TIMEOUT, LOG_FULL_RETRY_MS};
 use types::{Advice, Epoch, Error, ErrorKind, NodeId, PartitionId, RegionId, Result, Slot};
 
 use crate::limits::{CLIENT_BACKOFF_MS, LOG_FULL_TIMEOUT};
@@ -52,6 +53,8 @@ pub struct Cluster {
     silent: Arc<Mutex<BTreeMap<NodeId, Instant>>>,
     pub(crate) mounts: Mutex<KnownMounts>,
     deadline: Duration,
+    /// Reads wait for a leader as long as writes do.
+    is_patient: AtomicBool,
     region: RegionId,
     /// Operator-supplied address overrides: each node's old and new address.
     moved: BTreeMap<NodeId, (SocketAddr, SocketAddr)>,
@@ -98,8 +101,9 @@ impl Cluster {
         map: watch::Sender<Arc<ClusterMap>>,
         deadline: Duration,
     ) -> Self {
-        let (leaders, silent, mounts, moved) = Default::default();
-        Self { env, dial, endpoints, map, leaders, silent, mounts, deadline, region: FIRST_REGION, moved }
+        let (leaders, silent, mounts, is_patient, moved) = Default::default();
+        let region = FIRST_REGION;
+        Self { env, dial, endpoints, map, leaders, silent, mounts, deadline, is_patient, region, moved }
     }
 
     /// Overrides node addresses until the map has new ones for them.
@@ -158,6 +162,19 @@ impl Cluster {
     /// The deadline for a request that starts now.
     pub fn deadline(&self) -> Instant {
         env::time::now() + self.deadline
+    }
+
+    /// Lets reads wait for a leader as long as writes do. For a transfer or a change, which one failed read would end.
+    pub fn be_patient(&self) {
+        self.is_patient.store(true, Ordering::Relaxed);
+    }
+
+    /// The deadline for a read that starts now and needs a leader.
+    pub(crate) fn read_deadline(&self, has_fallback: bool) -> Instant {
+        match self.is_patient.load(Ordering::Relaxed) && !has_fallback {
+            true => self.deadline(),
+            false => env::time::now() + self.deadline.min(LEADER_WAIT_TIMEOUT),
+        }
     }
 
     /// Calls a partition's leader, following leadership changes. The request must be idempotent.
@@ -220,8 +237,7 @@ impl Cluster {
     ) -> Result<Reply> {
         let started = env::time::now();
         let is_local = self.map().has_regions() && reads::suits_any_replica(&request);
-        // Keep the cause across rounds: the last round may report only a timeout.
-        let mut reason = None;
+        let mut reason: Option<Error> = None;
         for round in 0.. {
             let partition = route.partition(&self.map());
             let mut error = None;
@@ -237,7 +253,10 @@ impl Cluster {
                     Err(e) if is_elsewhere(&e) && route == Route::Partition(partition) => return Err(e),
                     // A voter with free disk space would have taken over by now.
                     Err(e) if is_full(&e) && started.elapsed() >= LOG_FULL_TIMEOUT => return Err(e),
-                    Err(e) => error = Some(more_informative(error, e)),
+                    Err(e) => {
+                        tracing::debug!(%partition, %node, method = request.method, "an attempt failed: {e}");
+                        error = Some(more_informative(error, e));
+                    }
                 }
                 if env::time::now() >= deadline {
                     break;
@@ -245,8 +264,16 @@ impl Cluster {
             }
             self.leaders().missed(partition, unasked.collect(), env::time::now());
             let no_voters = || Error::unavailable(format!("partition {partition} has no voters in the map"));
-            let error = more_informative(reason.take(), error.unwrap_or_else(no_voters));
-            reason = Some(error.clone()).filter(|error| error.kind() == ErrorKind::Busy);
+            let error = error.unwrap_or_else(no_voters);
+            let error = match reason.take() {
+                Some(before) if before.kind() == ErrorKind::Busy => more_informative(Some(before), error),
+                // A round that the deadline has cut short reports only a timeout.
+                Some(before) if before.kind() != ErrorKind::StaleEpoch && env::time::now() >= deadline => {
+                    before
+                }
+                _ => error,
+            };
+            reason = Some(error.clone());
             let pause = Duration::from_millis(backoff_ms(round));
             if round + 1 == round_count || env::time::now() + pause >= deadline {
                 return Err(error.context(format!("no leader of partition {partition} answered in time")));

@@ -18,8 +18,8 @@ use proto::retention::{ListPins, VersionPin};
 use proto::usage::{ListManifests, ManifestPage, ManifestPlace, Top};
 use tokio::sync::OnceCell;
 use types::limits::{
-    BATCH_OP_COUNT_MAX, HISTORY_PAGE_COUNT_MAX, LEADER_ATTEMPT_TIMEOUT, LEADER_WAIT_TIMEOUT,
-    LIST_PAGE_COUNT_MAX, MIB, TRASH_PAGE_COUNT_MAX,
+    BATCH_OP_COUNT_MAX, HISTORY_PAGE_COUNT_MAX, LEADER_ATTEMPT_TIMEOUT, LIST_PAGE_COUNT_MAX, MIB,
+    TRASH_PAGE_COUNT_MAX,
 };
 use types::{Error, ErrorKind, NamespaceId, NamespaceName, Path, RequestId, Result, Scope, Seq, VersionId};
 
@@ -374,20 +374,20 @@ impl Namespace {
     }
 
     /// Reads with session consistency: linearizable at first, then at least as fresh as anything the session
-    /// has seen. If that is impossible, fails with the cause, sooner than a write would.
+    /// has seen. If that is impossible, fails with the cause, by default sooner than a write would.
     pub(crate) async fn read<Q: Call>(&self, question: impl Fn(View) -> Q) -> Result<Q::Answer> {
         let view = |freshness| View { namespace: self.id, freshness };
         let seen = match self.seen.load(Ordering::Relaxed) {
             seq if seq == 0 || self.is_always_newest => Freshness::Linearizable,
             seq => Freshness::AtLeast(Seq(seq)),
         };
-        let leader_deadline = env::time::now() + LEADER_WAIT_TIMEOUT;
+        let leader_deadline = self.cluster.read_deadline(self.stale.is_some());
         let (slot, deadline) = (self.id.slot(), self.cluster.deadline());
         let ask = |freshness, deadline| {
             let question = question(view(freshness));
             async move { self.cluster.ask_until(slot, &question, LEADER_ATTEMPT_TIMEOUT, deadline).await }
         };
-        match (ask(seen, leader_deadline.min(deadline)).await, &self.stale) {
+        match (ask(seen, leader_deadline).await, &self.stale) {
             (Err(e), Some(was_stale)) if e.is_transient() => {
                 let answer = ask(Freshness::Stale, deadline).await.map_err(|_| e)?;
                 was_stale.store(true, Ordering::Relaxed);

@@ -118,7 +118,7 @@ def test_a_tree_survives_kills_during_and_after_its_upload(cluster, work, given,
 
 
 @slow
-def test_without_a_quorum_stale_data_is_returned_only_on_request(cluster):
+def test_without_a_quorum_stale_data_is_returned_only_on_request(cluster, work):
     nodes, admin = cluster.up_nodes("--nodes", 3, "--zones", 3, "--profile", "1+1"), cluster.admin
     for name in ("/tree", "/again", "/probe"):
         admin("mkdir", name)
@@ -127,6 +127,9 @@ def test_without_a_quorum_stale_data_is_returned_only_on_request(cluster):
     assert nodes.dev("kill", *voters), "two of three voters are killed"
     # No election can finish within the leader's 250 ms lease, so its state stays current until then.
     assert eventually(lambda: admin.refusal("--timeout", 5, "ls", "/"), 3), "a surviving leader stops answering"
+    (work / "file").write_text("text")
+    commands = (("put", "file", "/tree/file"), ("get", "/again", "copy"), ("rm", "-r", "/probe"))
+    waiting = [admin.spawn("--timeout", 120, *command) for command in commands]
     read = admin.under("timeout", 15).attempt("ls", "/")
     assert read.code == 1, "a read fails promptly"
     assert "no leader of partition" in read, "the error names the partition without a leader"
@@ -136,6 +139,8 @@ def test_without_a_quorum_stale_data_is_returned_only_on_request(cluster):
     assert warning in stale.stderr, "a warning says that it may be stale"
     assert nodes.dev("restart", *voters), "the voters start again"
     assert eventually(lambda: "tree" in admin("ls", "/")), "a read is answered again"
+    for command in waiting:
+        assert command.wait() == 0, f"a transfer or a change has waited for the quorum: {command.output}"
 
 
 @slow

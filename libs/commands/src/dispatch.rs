@@ -10,6 +10,7 @@ use crate::exit::{self, Failure};
 use crate::interrupt::until_stopped;
 use crate::invocation::Invocation;
 use crate::output::Outcome;
+use crate::session::Session;
 use crate::{doctor, files, manual, people, sync};
 
 /// Runs a command that the desktop client has too.
@@ -20,7 +21,7 @@ pub fn run(invocation: &Invocation, command: Command) -> LocalBoxFuture<'_, exit
 
 async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Outcome> {
     let Invocation { program, env, global, .. } = invocation;
-    let session = async || invocation.session().await;
+    let session = async || invocation.session().await.map(patient);
     let reader = async |read| invocation.reader(read).await;
     if let Command::Stat { path, .. }
     | Command::History { path, .. }
@@ -48,13 +49,13 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
             let options = TransferOptions { system_xattrs, ..options };
             refuse_stale_delete(&options, read)?;
             let fetch = files::Fetch { path: path.path, version, allow_empty, options };
-            until_stopped(async { files::get(&reader(read).await?, fetch, &dest).await }).await?
+            until_stopped(async { files::get(&patient(reader(read).await?), fetch, &dest).await }).await?
         }
         Command::Ls { long, recursive, null, sort, reverse, ago, path, read } => {
             let list_options = files::ListOptions { long, recursive, null, sort, reverse, ago };
             files::ls(&reader(read).await?, &path.path, list_options).await?
         }
-        Command::Find(args) => files::find(&session().await?, *args).await?,
+        Command::Find(args) => files::find(&invocation.session().await?, *args).await?,
         Command::Stat { path, read } => sync::at_path(&reader(read).await?, &path, files::stat).await?,
         Command::Cat { version, range, path, read } => {
             files::cat(&reader(read).await?, &path.path, version, range).await?
@@ -102,6 +103,12 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
         }
         command => people::run(&session().await?, command).await?,
     })
+}
+
+/// A listing soon says that there is no leader, but a transfer or a change waits for one until `--timeout`.
+fn patient(session: Session) -> Session {
+    session.cluster.be_patient();
+    session
 }
 
 fn refuse_stale_delete(options: &TransferOptions, read: ReadArgs) -> exit::Result<()> {
