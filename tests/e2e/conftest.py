@@ -22,6 +22,11 @@ checked_lines: set[int] = set()
 totals: Counter[str] = Counter()
 
 
+@pytest.hookimpl(trylast=True)
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    items.sort(key=lambda item: item.get_closest_marker("long") is None)
+
+
 @pytest.fixture(scope="session", autouse=True)
 def worker_network(request: pytest.FixtureRequest) -> None:
     # Installing needs the real network.

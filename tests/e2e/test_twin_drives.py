@@ -19,7 +19,11 @@ def runs(seed_count, steps, *marks):
 
 @pytest.mark.parametrize(
     ("seed", "steps"),
-    [*runs(1, 60), *runs(4, 500, pytest.mark.slow), *runs(20, 10_000, pytest.mark.acceptance, pytest.mark.timeout(0))],
+    [
+        *runs(1, 60),
+        *runs(4, 500, pytest.mark.slow, pytest.mark.long),
+        *runs(20, 10_000, pytest.mark.acceptance, pytest.mark.timeout(0)),
+    ],
 )
 def test_a_drive_with_shared_folders_behaves_like_one_without(cluster, seed, steps):
     cluster.up()
