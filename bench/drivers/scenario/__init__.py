@@ -41,8 +41,10 @@ def run() -> None:
             continue
         print(f"bench: after {time.monotonic() - started:.0f} s, problem", *numbers, file=sys.stderr, flush=True)
         try:
-            rows += measure()
-        except (AssertionError, OSError, RuntimeError):
+            measured = measure()
+            print(*measured, sep="\n", file=sys.stderr, flush=True)
+            rows += measured
+        except Exception:
             traceback.print_exc()
             failed += numbers
     print("| | Problem | Before | CloudSync | Better by |\n|--:|---|---|---|--:|")

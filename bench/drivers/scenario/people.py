@@ -31,7 +31,7 @@ def storm(cluster: Cluster, owner: Program, users: dict[str, Program]) -> Row:
         fleet.wait_for("/news")
 
     seconds = timed(spread)
-    result = f"All have it after {duration(seconds)}; {fleet.offline_count()} lost their connection"
+    result = f"All have it after {duration(seconds)}; {fleet.offline_count():,} requests had to be repeated"
     fleet.stop()
     return Row(2, "A new file of 1 MB for 1,000 members with 3,000 devices", "Overload; some never hear of it", result)
 

@@ -44,11 +44,11 @@ def upload() -> list[Row]:
 
 
 def regions() -> list[Row]:
-    with scratch() as sandbox:
+    with private_network(), scratch() as sandbox:
         world = Regions(Cluster(sandbox))
-        world.cluster.wait_until_healthy()
-        world.lead_from("us-east")
         writer, reader, times = world.at("us-east"), world.at("europe"), []
+        world.lead_from("us-east")
+        until(lambda: writer("admin", "cluster", "status"), 0.5)
         for number in range(20):
             content = os.urandom(1_000_000)
             writer("put", "-", f"/{number}", stdin=content)

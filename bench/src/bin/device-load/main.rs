@@ -79,22 +79,22 @@ impl Device {
 
     async fn follow(mut self, downloads: bool, arrivals: Arc<Arrivals>) -> Result<()> {
         loop {
-            let records = match self.namespace.follow_journal(self.cursor, WAIT, Vec::new()).await {
-                Ok(news) => news.page.records,
-                Err(e) if e.is_transient() => {
-                    eprintln!("a device is offline: {e}");
-                    continue;
-                }
-                Err(e) => return Err(e),
-            };
-            for record in records {
-                if downloads {
-                    Box::pin(self.download(&Path::parse(&record.path)?)).await?;
-                }
-                arrivals.add(&record.path)?;
-                self.cursor = record.seq;
+            match self.take_changes(downloads, &arrivals).await {
+                Err(e) if e.is_transient() => eprintln!("a device is offline: {e}"),
+                done => done?,
             }
         }
+    }
+
+    async fn take_changes(&mut self, downloads: bool, arrivals: &Arrivals) -> Result<()> {
+        for record in self.namespace.follow_journal(self.cursor, WAIT, Vec::new()).await?.page.records {
+            if downloads {
+                Box::pin(self.download(&Path::parse(&record.path)?)).await?;
+            }
+            arrivals.add(&record.path)?;
+            self.cursor = record.seq;
+        }
+        Ok(())
     }
 
     /// Reads and verifies a file.
