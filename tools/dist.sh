@@ -65,7 +65,10 @@ windows_tests() {
 # linux NAME ARCHITECTURE
 linux() {
     prepare "$1" "$2-unknown-linux-gnu"
-    env "CARGO_TARGET_${2^^}_UNKNOWN_LINUX_GNU_LINKER=$2-linux-gnu-gcc" cargo build "${options[@]}" --bin cloudsync-desktop
+    # A linker for this machine's own target would rebuild the macros, and with them every other package.
+    local linker=()
+    [ "$2" = "$(uname -m)" ] || linker=("CARGO_TARGET_${2^^}_UNKNOWN_LINUX_GNU_LINKER=$2-linux-gnu-gcc")
+    env "${linker[@]}" cargo build "${options[@]}" --bin cloudsync-desktop
     contents "$1"
     "$2-linux-gnu-strip" -o "$tree/cloudsync" "$programs/cloudsync-desktop"
     archive
