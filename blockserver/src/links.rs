@@ -10,7 +10,7 @@ use proto::index::{Amendment, ChunkList, KnownChunk, Registration};
 use proto::keys::Keys;
 use proto::replication::Copies;
 use proto::seal::Receipt;
-use types::{ChunkId, ChunkKey, Epoch, Generation, NodeId, Possession, Result, Scope};
+use types::{ChunkId, ChunkKey, Epoch, GcEpoch, Generation, NodeId, Possession, Result, Scope};
 
 /// The rest of the cluster.
 #[async_trait]
@@ -37,6 +37,8 @@ pub trait ClusterLinks: Send + Sync + 'static {
     async fn look_up(&self, chunk: ChunkKey) -> Result<Option<KnownChunk>> {
         Ok(self.look_up_all(vec![chunk]).await?.into_iter().next().flatten())
     }
+    /// The GC epoch that all of this region's index has reached, up to `newest`.
+    async fn index_epoch(&self, newest: GcEpoch) -> Result<GcEpoch>;
     /// A sorted page of the chunks in an inclusive id range, after `after`, optionally only degraded ones.
     /// Later registrations must use a map at least as new as `fence`.
     async fn list_chunks(

@@ -49,7 +49,7 @@ fn garbage_threshold(free: u64, total: u64) -> u8 {
     }
 }
 
-/// Whether the index would reject this generation. The index's epoch is never behind the map's.
+/// Whether an index in this epoch would reject the generation.
 fn has_expired(key: &ShardKey, epoch: GcEpoch) -> bool {
     key.generation.epoch().next() < epoch
 }
@@ -90,6 +90,8 @@ impl Blockserver {
     /// Scans all shards of a disk and returns the number deleted.
     pub(crate) async fn delete_orphans(&self, disk: &DiskStore, epoch: GcEpoch) -> Result<u64> {
         let (mut deleted, mut after) = (0, None);
+        // An index that was down has missed cycles, and may still register the writes from before.
+        let epoch = self.links.index_epoch(epoch).await?;
         loop {
             let page = disk.list_shards(EVERYTHING.0, EVERYTHING.1, after, GC_PART_COUNT).await?;
             let Some((last, _)) = page.last() else { return Ok(deleted) };

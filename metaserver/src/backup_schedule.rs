@@ -9,7 +9,7 @@ use std::time::Duration;
 use placement::SlotState;
 use proto::backup::BackupStatus;
 use proto::map::{ClusterMap, NodeInfo};
-use types::{DiskId, Epoch, Millis, NodeId, RegionId};
+use types::{DiskId, Epoch, Millis, NodeId, PartitionId, RegionId};
 
 use crate::clock_trust::{Clocks, age_ms};
 use crate::limits::{BACKUP_DELAY_MAX, BACKUP_RETRY_RANGE, BACKUP_SETTLE_TIME};
@@ -24,6 +24,8 @@ struct Layout {
     voters: Vec<BTreeSet<NodeId>>,
     /// Whether each is evacuating.
     regions: BTreeMap<RegionId, bool>,
+    /// A backup takes the others from its predecessor.
+    live_indexes: Vec<PartitionId>,
     slots: Vec<DiskId>,
     /// Shards or regional copies have yet to reach their places.
     is_moving: bool,
@@ -41,6 +43,7 @@ impl Layout {
                 .map(|partition| partition.voters.iter().copied().collect())
                 .collect(),
             regions: map.regions.all.iter().map(|(id, region)| (*id, region.is_evacuating)).collect(),
+            live_indexes: map.live_index_partitions(),
             slots: slots().map(|slot| slot.disk).collect(),
             is_moving: !map.is_audited() || slots().any(|slot| slot.state == SlotState::Syncing),
         }

@@ -5,6 +5,7 @@ They print what they measure, which `-s` shows.
 
 import itertools
 import json
+import shutil
 import signal
 import subprocess
 import time
@@ -78,6 +79,38 @@ def test_the_leading_region_is_lost_while_all_regions_write(regions, only, files
     assert regions.lost_in("europe") == [], "no acknowledged file is lost"
     assert east("admin", "region", "stranded", "--all"), "no file is stranded"
     assert eventually(lambda: europe("admin", "meta", "compare")), "the replicas are equal"
+
+
+@pytest.mark.slow
+@pytest.mark.alone
+def test_backups_and_garbage_collection_go_on_while_a_region_is_down(regions, only, work):
+    east, europe, nodes = regions.at("us-east"), regions.at("europe"), regions.nodes
+    large, small = write_random(work / "large", 40_000_000), write_random(work / "small", 300_000)
+    assert europe("--namespace", "local", "put", large, "/large"), "a file with a manifest is only in europe"
+    assert eventually(lambda: east("admin", "backup", "create", "backups")), "a backup has all regions"
+    assert europe("put", small, "/between")
+    nodes.kill(*NODES["europe"])
+    assert eventually(lambda: shown(regions, "state", "list") == ["up", "up", "down"])
+
+    east("admin", "gc", "start", "--now")
+    assert eventually(lambda: "region europe is down, and no other has chunk" in east.attempt("admin", "gc", "status"))
+    assert east("--namespace", "local", "put", large, "/large"), "the stranded file is uploaded again"
+    east.attempt("admin", "gc", "start", "--now")
+    assert eventually(lambda: east.json("admin", "gc", "status")["cycles"]), "so a cycle can finish"
+    assert east("put", small, "/during")
+    assert "chunk index is from an earlier backup" in east("admin", "backup", "create", "backups")
+
+    nodes.stop(*range(1, 7))
+    for node in range(1, 10):
+        shutil.rmtree(nodes.data(node) / "meta")
+    assert east("admin", "backup", "restore", "backups", "--config", nodes.config(1))
+    nodes.dev("up")
+    assert heals(regions, "us-east"), "the restored cluster heals, with europe"
+    assert eventually(lambda: "still being copied" not in east("admin", "region", "lag")), "the copies are counted"
+    assert east("admin", "region", "stranded", "--all"), "and none is missing"
+    assert east("--namespace", "local", "cat", "/only").stdout == only, "europe's own content is readable"
+    assert east("admin", "verify"), "and so is every other file"
+    assert {entry["name"] for entry in east.json("ls", "/")} == {"between", "during"}
 
 
 @acceptance

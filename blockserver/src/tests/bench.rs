@@ -10,6 +10,8 @@ pub struct FakeClusterState {
     pub servers: Mutex<BTreeMap<NodeId, Arc<Blockserver>>>,
     pub offline: Mutex<BTreeSet<NodeId>>,
     pub index: Mutex<BTreeMap<ChunkKey, KnownChunk>>,
+    /// The GC epoch at which the index has stopped, if it has.
+    pub index_epoch: Mutex<Option<GcEpoch>>,
     /// The map that the index uses to determine home disks.
     pub map: Mutex<Option<watch::Receiver<Arc<ClusterMap>>>>,
     pub complete: Mutex<Vec<FilledSlot>>,
@@ -72,6 +74,10 @@ impl ClusterLinks for FakeLinks {
     async fn look_up_all(&self, chunks: Vec<ChunkKey>) -> Result<Vec<Option<KnownChunk>>> {
         let index = self.0.index.lock().unwrap();
         Ok(chunks.iter().map(|chunk| index.get(chunk).cloned()).collect())
+    }
+
+    async fn index_epoch(&self, newest: GcEpoch) -> Result<GcEpoch> {
+        Ok(self.0.index_epoch.lock().unwrap().unwrap_or(newest))
     }
 
     async fn list_chunks(

@@ -220,6 +220,9 @@ fn shards_that_no_chunk_needs_are_deleted() {
         };
         // Written in epoch 2, so they can still be registered in the next.
         assert_eq!((delete_orphans(3).await, parts()), (0, all));
+        *bench.fake.index_epoch.lock().unwrap() = Some(GcEpoch(3));
+        assert_eq!((delete_orphans(9).await, parts()), (0, all), "the index has missed those cycles");
+        *bench.fake.index_epoch.lock().unwrap() = None;
         assert_eq!((delete_orphans(4).await, parts()), (6, all - 6), "two small chunks, three copies each");
         for bytes in kept {
             assert_eq!(bench.get(1, chunk::chunk_id(bytes)).await.unwrap(), *bytes);

@@ -172,6 +172,7 @@ impl RegionCopies {
         check_count(request.chunks.len(), PIN_COUNT_MAX)?;
         let (partition, ids) = (request.partition, request.chunks.clone());
         let (group, rows) = (self.server.group(partition)?, self.indexes.index(partition)?);
+        self.indexes.catch_up(partition).await?;
         let find_stale = move |state: &State| {
             let mut keys: Vec<ChunkKey> = Vec::new();
             for id in ids {

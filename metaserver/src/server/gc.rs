@@ -15,7 +15,7 @@ use bytes::Bytes;
 use env::mutant::Mutant;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use net::{Caller, Request};
-use proto::command::{LEVEL_GC, RootCommand};
+use proto::command::{LEVEL_GC, LEVEL_GROWTH, RootCommand};
 use proto::gc::{
     ChunkExplained, Collect, ControlGc, ExplainChunk, GcChange, GcCommand, GcCycle, GcLedger, GcStatus,
     GcStep, GcStepDone, GcTally, Judgement, MarksId,
@@ -158,7 +158,9 @@ impl Collector {
         }
         let sweep = |marks| GcStep::Sweep(Judgement { marks, condemned_by: plan.condemned_by });
         let swept = self.run_on_indexes("condemning and sweeping", cycle, &mark_result.marks, sweep).await?;
-        let tally = GcTally { marked: mark_result.tally.marked, ..swept };
+        // A region that returns condemns the same content, so the released bytes must cover it then.
+        let abandoned = if mark_result.is_partial { 0 } else { swept.abandoned };
+        let tally = GcTally { marked: mark_result.tally.marked, abandoned, ..swept };
         let done = GcCycle { cycle, ended: self.server.env.clock.agreed(), tally };
         let end = GcChange::End { cycle: done, released: mark_result.released };
         let () = self.server.propose(ROOT, RootCommand::Collect(end)).await?;
@@ -171,7 +173,10 @@ impl Collector {
     /// Runs the steps that change only epochs: marks referenced chunks and counts the rest.
     async fn weigh(&self, cycle: GcEpoch, condemned_by: GcEpoch) -> Result<MarkResult> {
         let map = self.server.map();
-        let indexes: Vec<PartitionId> = map.of_kind(PartitionKind::Index).collect();
+        // Nodes of earlier levels assume that no index misses a cycle.
+        let may_skip = map.has_regions() && self.level.has_reached(LEVEL_GROWTH);
+        let is_down = |id: &PartitionId| may_skip && map.store_of(*id).is_ok_and(|store| !store.has_quorum());
+        let (skipped, indexes): (Vec<_>, Vec<_>) = map.of_kind(PartitionKind::Index).partition(is_down);
         let trees: Vec<PartitionId> = map.of_kind(PartitionKind::Tree).collect();
         // Safety depends on this order; `server/tree/tests/collection.rs` explores the alternatives.
         let taken = self.run_step("beginning", cycle, &indexes, |_| GcStep::TakeMarks).await?;
@@ -191,7 +196,8 @@ impl Collector {
         let weigh = |marks| GcStep::Weigh(Judgement { marks, condemned_by });
         let mut tally = self.run_on_indexes("weighing what is not", cycle, &marks, weigh).await?;
         tally.marked = marked.values().map(|done| done.tally.marked).sum();
-        Ok(MarkResult { marks, released: marked.values().map(|done| done.released).sum(), tally })
+        let released = marked.values().map(|done| done.released).sum();
+        Ok(MarkResult { marks, released, tally, is_partial: !skipped.is_empty() })
     }
 
     async fn run_on_indexes(
@@ -321,4 +327,6 @@ struct MarkResult {
     /// Total bytes ever released by the tree partitions.
     released: u64,
     tally: GcTally,
+    /// A region is down, and takes no part in the cycle.
+    is_partial: bool,
 }

@@ -55,6 +55,15 @@ impl Indexes {
         index.ok_or_else(|| Error::invalid(format!("partition {partition} is not an index partition")))
     }
 
+    /// Brings the index of a region that is new, or was down for some cycles, into the cluster's GC epoch.
+    pub(super) async fn catch_up(&self, partition: PartitionId) -> Result<()> {
+        let (map, group) = (self.server.map(), self.server.group(partition)?);
+        if map.has_regions() && group.read(|state| index::touch_epoch(state))? < map.gc_epoch {
+            let _: GcEpoch = self.server.propose(partition, IndexCommand::Advance(map.gc_epoch)).await?;
+        }
+        Ok(())
+    }
+
     /// Answers most pins from the leader's state; only chunks not yet touched in this GC epoch go through the log.
     pub(super) async fn pin_local(&self, caller: &Caller, request: Pin) -> Result<Pinned> {
         let Pin { partition, scope, chunks } = request;
@@ -67,6 +76,7 @@ impl Indexes {
         if let Some((id, _)) = chunks.iter().find(|(id, _)| store.partition(id) != partition) {
             return Err(IndexRows::not_served(id.slot()));
         }
+        self.catch_up(partition).await?;
         let chunks: Arc<[(ChunkKey, Possession)]> =
             chunks.into_iter().map(|(id, proof)| (ChunkKey { id, scope }, proof)).collect();
         let wanted = chunks.clone();
@@ -103,11 +113,7 @@ impl Indexes {
         self.index(request.partition)?;
         let map = self.server.map();
         let region = map.store_of(request.partition)?.region;
-        // The index of a new region starts in the cluster's GC epoch.
-        if map.has_regions() && group.read(|state| index::touch_epoch(state))? < map.gc_epoch {
-            let _: GcEpoch =
-                self.server.propose(request.partition, IndexCommand::Advance(map.gc_epoch)).await?;
-        }
+        self.catch_up(request.partition).await?;
         // A stripe of a former profile might arrive after its group was recoded.
         let suitable = || request.chunks.iter().filter(|new| new.stored.suits(map.profile));
         let placed = suitable().map(|new| Ok((new.stored, exceptions(&map, region, new)?)));

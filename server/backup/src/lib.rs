@@ -5,6 +5,7 @@
 //! Knows nothing of: nodes, starting a restored cluster.
 
 pub mod archive;
+mod carry;
 mod dir;
 mod file;
 mod limits;
@@ -16,8 +17,9 @@ mod s3;
 mod store;
 mod verify;
 
+pub use carry::down_regions;
 pub use location::BackupLocation;
 pub use locations::{Contents, Pruning, make_room, open_location, remove_old};
 pub use make::make;
 pub use record::{BackupRecord, CopiedPartition};
-pub use verify::{Rows, find, read_map, verify};
+pub use verify::{Rows, find, read_map, read_root, verify};

@@ -19,6 +19,7 @@ use tree::Digest;
 use types::limits::{BACKUP_STEP_TIMEOUT, LEADER_ATTEMPT_TIMEOUT};
 use types::{Error, ErrorKind, Millis, NodeId, PartitionId, Result};
 
+use crate::carry::{self, Carried};
 use crate::limits::{
     BACKUP_FILE_SIZE_TARGET, BACKUP_KEEPALIVE_PERIOD, BACKUP_PARTITIONS_IN_FLIGHT, BACKUP_PAUSE,
     BACKUP_TRY_COUNT_MAX,
@@ -27,14 +28,37 @@ use crate::location::BackupLocation;
 use crate::record::{self, BackupRecord, CopiedPartition};
 use crate::{file, locations, verify};
 
-/// Creates and verifies a backup, restarting if a partition's leader changes.
-#[boxed]
+/// Creates and verifies a backup, restarting if a partition's leader changes. The chunk index of a region that is down
+/// comes from the previous backup.
 pub async fn make(cluster: &Cluster, location: &dyn BackupLocation) -> Result<BackupInfo> {
+    back_up(cluster, location, Indexes::Newest).await
+}
+
+/// Which state of the regions' chunk indexes a backup needs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Indexes {
+    /// That of the snapshot, so that they list every chunk that a file needs.
+    Current,
+    /// The newest that is available.
+    Newest,
+}
+
+#[boxed]
+pub(crate) async fn back_up(
+    cluster: &Cluster,
+    location: &dyn BackupLocation,
+    indexes: Indexes,
+) -> Result<BackupInfo> {
     let mut attempt = 1;
     loop {
         cluster.refresh_map(cluster.map().epoch).await;
-        check_quorums(&cluster.map())?;
-        let job = BackupJob { cluster, location, backup: cluster.env.random.u64() };
+        let map = cluster.map();
+        if indexes == Indexes::Current && !carry::down_regions(&map).is_empty() {
+            return Err(carry::refusal(&map, "its chunk index is needed"));
+        }
+        let carried = Carried::find(location, &map).await?;
+        let job = BackupJob { cluster, location, map, carried, backup: cluster.env.random.u64() };
+        job.check_quorums()?;
         let made = job.run().await;
         // The partitions cannot know that the backup is over.
         job.release_all().await;
@@ -62,33 +86,34 @@ pub async fn make(cluster: &Cluster, location: &dyn BackupLocation) -> Result<Ba
     }
 }
 
-/// Fails while a partition is down, since the live ones would hold all writes until it times out.
-fn check_quorums(map: &ClusterMap) -> Result<()> {
-    if let Some(store) = map.stores().find(|store| map.has_regions() && !store.has_quorum()) {
-        let region = map.regions.name(store.region);
-        return Err(Error::unavailable(format!(
-            "region {region} is down: bring it back, or evacuate and remove it"
-        )));
-    }
-    match map.partitions.iter().find(|partition| !map.has_quorum(partition.id)) {
-        Some(Partition { id, .. }) => {
-            Err(Error::unavailable(format!("partition {id} has no quorum: bring its voters back")))
-        }
-        None => Ok(()),
-    }
-}
-
 struct BackupJob<'a> {
     cluster: &'a Cluster,
     location: &'a dyn BackupLocation,
+    map: Arc<ClusterMap>,
+    carried: Option<Carried>,
     /// The backup id sent to partitions.
     backup: u64,
 }
 
 impl BackupJob<'_> {
+    /// The partitions that take a snapshot.
+    fn partitions(&self) -> impl Iterator<Item = &Partition> {
+        let is_carried = |id| self.carried.as_ref().is_some_and(|carried| carried.has(id));
+        self.map.partitions.iter().filter(move |partition| !is_carried(partition.id))
+    }
+
+    /// Fails while a partition is down, since the live ones would hold all writes until it times out.
+    fn check_quorums(&self) -> Result<()> {
+        match self.partitions().find(|partition| !self.map.has_quorum(partition.id)) {
+            Some(Partition { id, .. }) => {
+                Err(Error::unavailable(format!("partition {id} has no quorum: bring its voters back")))
+            }
+            None => Ok(()),
+        }
+    }
+
     async fn run(&self) -> Result<(String, BackupRecord)> {
-        let map = self.cluster.map();
-        let ids: Vec<PartitionId> = map.partitions.iter().map(|partition| partition.id).collect();
+        let ids: Vec<PartitionId> = self.partitions().map(|partition| partition.id).collect();
         let hold = |id: &PartitionId| self.send_step(*id, BackupStep::Hold);
         try_join_all(ids.iter().map(hold)).await?;
         let made = self.cluster.env.clock.agreed();
@@ -97,12 +122,18 @@ impl BackupJob<'_> {
         let captured: Vec<Captured> = captured.into_iter().map(|done| done.captured).collect();
         // The captured root may know a partition that this map lacks.
         let newest = self.cluster.fetch_status().await?.map;
-        if newest.partitions.iter().any(|partition| !ids.contains(&partition.id)) {
+        if newest.partitions.iter().any(|partition| self.map.partition(partition.id).is_err()) {
             self.cluster.offer_map(newest);
             return Err(Error::conflict("partitions were added meanwhile"));
         }
         let name = record::name_at(made);
-        let copy = self.copy_all(&name, &map, &captured);
+        let copy = async {
+            let mut record = self.record(made, &captured, self.copy_all(&name, &captured).await?);
+            if let Some(carried) = &self.carried {
+                carried.add_to(self.location, &name, &mut record).await?;
+            }
+            Ok::<_, Error>(record)
+        };
         let copied = tokio::select! {
             copied = copy => copied,
             never = self.keep_snapshots_alive(&ids) => match never {},
@@ -111,30 +142,19 @@ impl BackupJob<'_> {
             // Repeated attempts must not fill the destination. What remains is pruned later.
             let _ = self.location.remove(&name).await;
         }
-        let record = self.record(made, &map, &captured, copied?);
+        let record = copied?;
         self.location.put(&name, record::FILE, file::wrap(&proto::encode(&record))).await?;
         Ok((name, record))
     }
 
-    fn record(
-        &self,
-        made: Millis,
-        map: &Arc<ClusterMap>,
-        captured: &[Captured],
-        partitions: Vec<CopiedPartition>,
-    ) -> BackupRecord {
+    fn record(&self, made: Millis, captured: &[Captured], partitions: Vec<CopiedPartition>) -> BackupRecord {
         let derivation = captured.iter().find_map(|captured| captured.derivation);
-        let ClusterMap { cluster, epoch, gc_epoch, .. } = **map;
+        let ClusterMap { cluster, epoch, gc_epoch, .. } = *self.map;
         BackupRecord { cluster, made, epoch, gc_epoch, derivation, partitions }
     }
 
-    async fn copy_all(
-        &self,
-        name: &str,
-        map: &ClusterMap,
-        captured: &[Captured],
-    ) -> Result<Vec<CopiedPartition>> {
-        let copies = map.partitions.iter().zip(captured);
+    async fn copy_all(&self, name: &str, captured: &[Captured]) -> Result<Vec<CopiedPartition>> {
+        let copies = self.partitions().zip(captured);
         let copies = copies.map(|(partition, captured)| self.copy(name, partition, captured));
         let copies: Vec<_> = copies.collect();
         stream::iter(copies).buffered(BACKUP_PARTITIONS_IN_FLIGHT).try_collect().await

@@ -3,6 +3,7 @@
 use std::ops::ControlFlow;
 
 use bytes::Bytes;
+use kv::{Batch, Durability, Kv, MemKv};
 use proto::map::{ClusterMap, ROOT};
 use tree::Digest;
 use types::{Error, Result};
@@ -57,6 +58,21 @@ pub async fn read_map(
         root.read(location, name, look).await?;
     }
     map.ok_or_else(|| Error::corrupt(format!("backup {name} has no cluster map")))
+}
+
+/// Loads the root partition's rows, which are few.
+pub async fn read_root(location: &dyn BackupLocation, name: &str, record: &BackupRecord) -> Result<MemKv> {
+    let root = record.partitions.iter().find(|partition| partition.id == ROOT);
+    let root = root.ok_or_else(|| Error::corrupt(format!("backup {name} has no root partition")))?;
+    let kv = MemKv::new(0);
+    root.read(location, name, |rows| {
+        let mut batch = Batch::new();
+        rows.iter().for_each(|(key, value)| batch.put(key, value));
+        kv.write(batch, Durability::Buffered)?;
+        Ok(ControlFlow::Continue(()))
+    })
+    .await?;
+    Ok(kv)
 }
 
 impl CopiedPartition {

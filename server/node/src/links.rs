@@ -13,7 +13,8 @@ use proto::Method;
 use proto::archive::FetchArchived;
 use proto::cluster::{FilledSlot, FinishSync};
 use proto::index::{
-    Amend, Amendment, ChunkList, KnownChunk, ListChunks, LookUp, Pin, Recode, Register, Registration,
+    Amend, Amendment, ChunkList, FetchIndexStats, KnownChunk, ListChunks, LookUp, Pin, Recode, Register,
+    Registration,
 };
 use proto::keys::{FetchKeys, Keys};
 use proto::map::ROOT;
@@ -25,8 +26,8 @@ use types::limits::{
     LOG_REMINDER_PERIOD,
 };
 use types::{
-    ChunkId, ChunkKey, Epoch, Error, ErrorKind, Generation, NodeId, PartitionId, Possession, Result, Scope,
-    Slot,
+    ChunkId, ChunkKey, Epoch, Error, ErrorKind, GcEpoch, Generation, NodeId, PartitionId, Possession, Result,
+    Scope, Slot,
 };
 
 /// Sends Raft messages to other nodes over dedicated connections, so that heartbeats do not wait behind
@@ -342,6 +343,16 @@ impl blockserver::ClusterLinks for BlockLinks {
 
     async fn look_up_all(&self, chunks: Vec<ChunkKey>) -> Result<Vec<Option<KnownChunk>>> {
         self.cluster.ask_index(|| self.look_up_once(&chunks)).await
+    }
+
+    async fn index_epoch(&self, newest: GcEpoch) -> Result<GcEpoch> {
+        let (map, mut epoch) = (self.cluster.map(), newest);
+        if map.has_regions() {
+            for partition in map.store(self.cluster.region())?.partitions() {
+                epoch = epoch.min(self.cluster.ask(partition, &FetchIndexStats { partition }).await?.epoch);
+            }
+        }
+        Ok(epoch)
     }
 
     async fn list_chunks(

@@ -14,7 +14,7 @@ use client::{ADMIN_FILE, CredentialFile};
 use env::Env;
 use env::task::boxed;
 use futures::future::join_all;
-use kv::{Batch, Durability, Kv, MemKv};
+use kv::{Kv, MemKv};
 use metaserver::Unlocking;
 use net::{Request, Target, Terms, Transport};
 use proto::cluster::FetchMap;
@@ -71,7 +71,7 @@ pub async fn restore(
     from: &Restoring<'_>,
 ) -> Result<Restored> {
     let (name, record) = backup::find(from.place, from.name).await?;
-    let rows = read_root(from.place, &name, &record).await?;
+    let rows = backup::read_root(from.place, &name, &record).await?;
     let map = root::map(&rows)?.ok_or_else(|| Error::corrupt("the backup has no cluster map"))?;
     let home = Home::lock(env, &config.data)?;
     let new = match home.is_prepared() {
@@ -121,21 +121,6 @@ pub async fn restore(
     }
     let later_cycles = known.0.saturating_sub(record.gc_epoch.0);
     Ok(Restored { node, name, record, others, later_cycles })
-}
-
-/// Loads the root partition's rows, which are few and drive all other decisions.
-async fn read_root(place: &dyn BackupLocation, name: &str, record: &BackupRecord) -> Result<MemKv> {
-    let root = record.partitions.iter().find(|partition| partition.id == ROOT);
-    let root = root.ok_or_else(|| Error::corrupt(format!("backup {name} has no root partition")))?;
-    let kv = MemKv::new(0);
-    root.read(place, name, |rows| {
-        let mut batch = Batch::new();
-        rows.iter().for_each(|(key, value)| batch.put(key, value));
-        kv.write(batch, Durability::Buffered)?;
-        Ok(ControlFlow::Continue(()))
-    })
-    .await?;
-    Ok(kv)
 }
 
 /// Recreates a lost data directory, deriving the node's identity from the backup and the unlock key.

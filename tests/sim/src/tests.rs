@@ -7,6 +7,7 @@ mod documents;
 mod folders;
 mod growth;
 mod life;
+mod outage;
 mod regions;
 mod search;
 mod sharing;

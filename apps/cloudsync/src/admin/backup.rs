@@ -13,6 +13,7 @@ use node::RealPlatform;
 use node::config::{NodeConfig, variables};
 use node::restore::{Restored, Restoring, restore};
 use proto::backup::BackupInfo;
+use proto::map::ClusterMap;
 use serde_json::{Value, json};
 use types::{Error, ErrorKind, NodeId, Result, counted};
 
@@ -26,10 +27,14 @@ pub async fn run(
 ) -> exit::Result<Outcome> {
     match command {
         AdminBackup::Create { place } => {
-            let made = backup::make(&session().await?.cluster, &*open(env, &place)?).await?;
+            let cluster = session().await?.cluster;
+            let made = backup::make(&cluster, &*open(env, &place)?).await?;
             let text =
                 format!("{place}/{}: {}, {}", made.name, counted(made.row_count, "row"), size(made.size));
-            Ok(Outcome::ok(text, as_json(&place, &made)))
+            Ok(Outcome {
+                warnings: carried_indexes(&cluster.map()),
+                ..Outcome::ok(text, as_json(&place, &made))
+            })
         }
         AdminBackup::List { place: Some(place) } => {
             let found = backup::Contents::checked(&*open(env, &place)?).await?;
@@ -54,6 +59,17 @@ pub async fn run(
 
 fn open(env: &Env, place: &str) -> Result<Arc<dyn BackupLocation>> {
     backup::open_location(env, place, &variables())
+}
+
+/// A warning for each region whose index is not of the backup's time.
+fn carried_indexes(map: &ClusterMap) -> Vec<String> {
+    let warning = |region| {
+        format!(
+            "region {} is down, so its chunk index is from an earlier backup: back up again when it has returned",
+            map.regions.name(region)
+        )
+    };
+    backup::down_regions(map).into_iter().map(warning).collect()
 }
 
 /// The damaged backups among which the newest is looked for; none if one is named.

@@ -11,6 +11,7 @@ use futures::stream::{self, StreamExt, TryStreamExt};
 use net::Request;
 use proto::command::NamespaceCommand;
 use proto::gc::{GcStepDone, GcTally, Mark, MarksId};
+use proto::store::ChunkStore;
 use tree::namespace::{self, References};
 use types::limits::{GC_PAUSE, GC_ROW_COUNT};
 use types::{ChunkId, ChunkKey, Error, GcEpoch, PartitionId, Result, Scope};
@@ -108,14 +109,19 @@ impl GcSteps {
         parse_node(&bytes.map_err(|e| e.context(format!("a file needs chunk {node} to be read")))?)
     }
 
-    /// Marks chunks in the index of every region. Returns the manifest nodes not yet expanded.
+    /// Marks chunks in the index of every region that takes part. Returns the manifest nodes not yet expanded.
     async fn mark(&self, scan: &mut Scan, found: References) -> Result<Vec<ChunkKey>> {
         let map = self.server.map();
         let chunks = BTreeSet::from_iter(found.chunks);
         let nodes = BTreeSet::from_iter(found.nodes.into_iter().filter(|id| !scan.seen.contains(id)));
         scan.marked += (chunks.len() + nodes.len()) as u64;
         let mut by_partition: BTreeMap<PartitionId, (Vec<ChunkId>, Vec<ChunkId>)> = BTreeMap::new();
-        for store in map.stores().take(if Mutant::MarksInOneRegion.is_planted() { 1 } else { usize::MAX }) {
+        let takes_part =
+            |store: &ChunkStore<'_>| store.partitions().iter().any(|id| scan.marks.contains_key(id));
+        let (stores, skipped): (Vec<_>, Vec<_>) = map.stores().partition(takes_part);
+        for store in
+            stores.into_iter().take(if Mutant::MarksInOneRegion.is_planted() { 1 } else { usize::MAX })
+        {
             chunks.iter().for_each(|id| by_partition.entry(store.partition(id)).or_default().0.push(*id));
             nodes.iter().for_each(|id| by_partition.entry(store.partition(id)).or_default().1.push(*id));
         }
@@ -137,10 +143,16 @@ impl GcSteps {
         let scopes = BTreeMap::from_iter(try_join_all(sent).await?.concat());
         let mut children = Vec::new();
         for id in nodes {
-            let lost = || {
-                Error::unavailable(format!(
+            // Its children may be in any region, so none can be swept.
+            let lost = || match skipped.first().map(|store| map.regions.name(store.region)) {
+                // After a transient error the caller would go on to that region's voters, and report their silence.
+                Some(region) => Error::conflict(format!(
+                    "region {region} is down, and no other has chunk {id} of a large file: bring it back, or see \
+                     `cloudsync admin region stranded`"
+                )),
+                None => Error::unavailable(format!(
                     "a file needs chunk {id}, which is lost: remove it, or bring back its disks"
-                ))
+                )),
             };
             children.push(id.within(*scopes.get(&id).ok_or_else(lost)?));
         }

@@ -17,6 +17,7 @@ use super::session::{Session, SessionState};
 use crate::limits::{ARCHIVE_BASE_PAUSE, ARCHIVE_POINT_PERIOD, OBJECTS_IN_FLIGHT, SEGMENT_FOLDER_COUNT};
 use crate::location::BackupLocation;
 use crate::locations::load_record;
+use crate::make::{Indexes, back_up};
 
 impl Session {
     pub async fn keep_up(&self) -> Infallible {
@@ -53,7 +54,8 @@ impl Session {
             (state.stretch.unwrap_or_default(), state.next.0, state.has_base() && !state.is_suspect)
         };
         let bases = self.archive.bases();
-        let info = crate::make(&self.site.cluster, &bases).await?;
+        // Pruning keeps only the chunks that a base's indexes list.
+        let info = back_up(&self.site.cluster, &bases, Indexes::Current).await?;
         let made_by = self.now();
         let base = ArchiveBase {
             name: info.name,

@@ -10,6 +10,7 @@ use placement::SlotState;
 use proto::command::{LEVEL_GROWTH, LEVEL_RESTORE};
 use proto::keys::KeyRing;
 use proto::map::{ClusterMap, StoreInfo};
+use proto::regions::CopyAudit;
 use types::limits::CLOCK_MIN;
 use types::{Epoch, Error, Millis, NodeId, Result, RevocationId, StoreUuid};
 
@@ -61,6 +62,10 @@ pub fn restored_root(
 ) -> Result<(ClusterMap, Rewrites)> {
     check_epoch(restorer.epoch)?;
     let mut registry = super::registry(backup).map_err(Failure::into_error)?;
+    // The index of a region that was down is from an earlier backup, and lacks the copies made since.
+    if registry.map.has_regions() && registry.map.stores().any(|store| !store.has_quorum()) {
+        registry.map.regions.audit = CopyAudit::default();
+    }
     skip_ids(&mut registry, saved.filter(|saved| saved.nodes.contains_key(&restorer.node)));
     hand_over(&mut registry.map, restorer)?;
     distrust_slots(&mut registry.map);

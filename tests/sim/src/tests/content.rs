@@ -13,18 +13,18 @@ use super::*;
 use crate::copies::Holders;
 use crate::plan::RegionFault;
 
-const EUROPE: RegionId = RegionId(2);
+pub(super) const EUROPE: RegionId = RegionId(2);
 
 /// One chunk, determined by the file's path.
-fn content(path: &str) -> Bytes {
+pub(super) fn content(path: &str) -> Bytes {
     path.repeat(3_000).into()
 }
 
-async fn put(session: &Session, path: &str) {
+pub(super) async fn put(session: &Session, path: &str) {
     session.put(&Path::parse(path).unwrap(), None, content(path)).await.unwrap();
 }
 
-async fn read(session: &Session, path: &str) -> Result<()> {
+pub(super) async fn read(session: &Session, path: &str) -> Result<()> {
     session.namespace.fetch_namespace().await?;
     let opened = session.namespace.open_version(&Path::parse(path)?, None).await?;
     assert_eq!(session.read(opened, None).await?.0, *blake3::hash(&content(path)).as_bytes());
@@ -32,7 +32,7 @@ async fn read(session: &Session, path: &str) -> Result<()> {
 }
 
 /// The live regions whose disks hold a file's content.
-async fn regions_of(world: &World, path: &str) -> Vec<u8> {
+pub(super) async fn regions_of(world: &World, path: &str) -> Vec<u8> {
     let mut map = world.client(0).await.unwrap().fetch_status().await.unwrap().map;
     map.disks.retain(|_, disk| map.nodes[&disk.node].up);
     let mut holders = Holders::find(world, &map).await.unwrap().0;
@@ -40,7 +40,7 @@ async fn regions_of(world: &World, path: &str) -> Vec<u8> {
 }
 
 /// A session in a new namespace, in the region of another session.
-async fn with_policy(near: &Session, policy: ContentPolicy) -> Session {
+pub(super) async fn with_policy(near: &Session, policy: ContentPolicy) -> Session {
     let name = NamespaceName::parse(policy.name()).unwrap();
     let id = near.cluster.create_namespace(&name, None).await.unwrap();
     near.cluster.set_content_policy(id, policy).await.unwrap();
@@ -48,11 +48,11 @@ async fn with_policy(near: &Session, policy: ContentPolicy) -> Session {
     Session::new(near.cluster.clone(), &name).await.unwrap()
 }
 
-fn seen_from(reader: &Session, owner: &Session) -> Session {
+pub(super) fn seen_from(reader: &Session, owner: &Session) -> Session {
     Session::of(reader.cluster.clone(), Arc::new(Namespace::of(reader.cluster.clone(), owner.namespace.id())))
 }
 
-async fn until(what: &str, holds: impl AsyncFn() -> bool) {
+pub(super) async fn until(what: &str, holds: impl AsyncFn() -> bool) {
     let deadline = time::now() + Duration::from_secs(90);
     while !holds().await {
         assert!(time::now() < deadline, "never: {what}");
@@ -61,7 +61,7 @@ async fn until(what: &str, holds: impl AsyncFn() -> bool) {
 }
 
 /// Waits for the audit, which would otherwise add copies that a test expects from elsewhere.
-async fn until_audited(session: &Session) {
+pub(super) async fn until_audited(session: &Session) {
     until("audited", async || {
         session.cluster.fetch_status().await.is_ok_and(|status| status.map.is_audited())
     })
