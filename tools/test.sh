@@ -65,8 +65,9 @@ rest() {
     step lints cargo clippy --locked --quiet --workspace -- -D warnings
     step release-build cargo build --release --locked --quiet --workspace --bins
     export DIST_DIR=$target/dist
-    # The page tests run one at a time, so the compilers get what they leave.
-    step packages env PROFILE=release nice -n 19 tools/dist.sh windows macos linux-arm64 linux-x86_64 windows-tests &
+    # The page tests run one at a time, so the compilers get what they leave. With empty caches that can take an hour.
+    HANG_SECONDS=$((2 * HANG_SECONDS)) step packages \
+        env PROFILE=release nice -n 19 tools/dist.sh windows macos linux-arm64 linux-x86_64 windows-tests &
     step pages tools/web.sh test
     wait
     end_to_end end-to-end 'not (alone or acceptance)' "$WORKERS"
