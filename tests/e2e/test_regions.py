@@ -104,9 +104,11 @@ def test_backups_and_garbage_collection_go_on_while_a_region_is_down(regions, on
     for node in range(1, 10):
         shutil.rmtree(nodes.data(node) / "meta")
     assert east("admin", "backup", "restore", "backups", "--config", nodes.config(1))
+    nodes.forget_logs()
     nodes.dev("up")
     assert heals(regions, "us-east"), "the restored cluster heals, with europe"
-    assert eventually(lambda: "still being copied" not in east("admin", "region", "lag")), "the copies are counted"
+    recounted = "the audit of regional copies has finished missing=0"
+    assert eventually(lambda: any(recounted in nodes.log(node) for node in range(1, 10))), "the copies are counted"
     assert east("admin", "region", "stranded", "--all"), "and none is missing"
     assert east("--namespace", "local", "cat", "/only").stdout == only, "europe's own content is readable"
     assert east("admin", "verify"), "and so is every other file"
