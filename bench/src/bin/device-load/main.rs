@@ -12,9 +12,9 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use clap::Parser;
-use client::{Blocks, Cluster, Download, Namespace, StoredCredentials};
-use env::Env;
+use client::{Blocks, Cluster, FileTransfers, Namespace, StoredCredentials};
 use env::task::JoinSet;
+use env::{Env, OpenMode};
 use futures::{StreamExt, TryStreamExt, stream};
 use net::ClientConfig;
 use types::{Error, NamespaceId, Path, Result, Seq};
@@ -32,7 +32,7 @@ struct Options {
     /// Devices for each credential file
     #[arg(long, default_value_t = 1)]
     each: usize,
-    /// Download every file that changes
+    /// Download every file that changes, into the working directory
     #[arg(long)]
     download: bool,
     /// The namespace to follow, and whom as
@@ -63,7 +63,7 @@ impl Arrivals {
 
 struct Device {
     cluster: Arc<Cluster>,
-    namespace: Namespace,
+    namespace: Arc<Namespace>,
     cursor: Seq,
 }
 
@@ -73,7 +73,7 @@ impl Device {
         let cluster =
             stored.file.connect_from(env, ClientConfig::default(), TIMEOUT, Some(path)).await?.cluster;
         stored.known_nodes(env, path, None).follow(&cluster);
-        let namespace = Namespace::of(cluster.clone(), *namespace);
+        let namespace = Arc::new(Namespace::of(cluster.clone(), *namespace));
         Ok(Self { cursor: namespace.fetch_namespace().await?.seq, cluster, namespace })
     }
 
@@ -97,12 +97,16 @@ impl Device {
         Ok(())
     }
 
-    /// Reads and verifies a file.
+    /// Fetches and verifies a file as a sync daemon does, at the time that the node grants. The copy is not kept.
     async fn download(&self, path: &Path) -> Result<()> {
-        let opened = self.namespace.open_version(path, None).await?;
-        let download =
-            Download::open(Arc::new(Blocks::new(self.cluster.clone())), opened, 0..u64::MAX).await?;
-        download.read(0..u64::MAX).try_for_each(async |_| Ok(())).await
+        let entry =
+            self.namespace.stat(path).await?.ok_or_else(|| Error::invalid(format!("{path} is gone")))?;
+        let Env { disk, random, .. } = &self.cluster.env;
+        let name = PathBuf::from(format!("download-{}", random.u64()));
+        let copy = disk.open(&name, OpenMode::Create)?;
+        disk.remove_file(&name)?;
+        let transfers = FileTransfers::new(self.cluster.clone(), Arc::new(Blocks::new(self.cluster.clone())));
+        transfers.fetch(&self.namespace, entry.inode, entry.version, None, copy).await.map(drop)
     }
 }
 
