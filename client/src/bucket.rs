@@ -28,12 +28,12 @@ use types::{
 };
 
 use crate::blocks::Blocks;
-use crate::cipher::{Cipher, NONCE};
 use crate::cluster::Cluster;
 use crate::download::Download;
 use crate::limits::OBJECT_QUEUE_COUNT;
 use crate::namespace::Namespace;
 use crate::upload::{Progress, Uploader, quota_exceeded};
+use chunk::cipher::{Cipher, NONCE};
 
 /// The bytes of an object, in order.
 pub type ObjectStream = BoxStream<'static, Result<Bytes>>;

@@ -4,6 +4,7 @@
 //! manifests. Pure and deterministic on every platform.
 //! Knows nothing of: disks, the network, permissions.
 
+pub mod cipher;
 pub mod compress;
 pub mod delta;
 pub mod erasure;

@@ -38,12 +38,16 @@ impl Cipher {
         let key = blake3::keyed_hash(&self.0, nonce.as_bytes());
         let mut cipher = Ctr128BE::<Aes256>::new(key.as_bytes().into(), &[0; 16].into());
         cipher.seek(position);
-        move |bytes| {
-            let mut bytes = BytesMut::from(bytes);
-            cipher.apply_keystream(&mut bytes);
-            bytes.freeze()
-        }
+        move |bytes| apply(&mut cipher, bytes)
     }
+}
+
+/// Inlined, AES would be compiled in the caller's crate, which the everyday build does not optimise.
+#[inline(never)]
+fn apply(cipher: &mut Ctr128BE<Aes256>, bytes: Bytes) -> Bytes {
+    let mut bytes = BytesMut::from(bytes);
+    cipher.apply_keystream(&mut bytes);
+    bytes.freeze()
 }
 
 #[cfg(test)]
