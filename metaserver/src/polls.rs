@@ -82,6 +82,11 @@ impl Polls {
         self.lock().count
     }
 
+    /// Number of waiters on one namespace.
+    pub fn count_on(&self, namespace: NamespaceId) -> usize {
+        self.lock().namespaces.get(&namespace).map_or(0, watch::Sender::receiver_count)
+    }
+
     /// Total number of wake-ups.
     pub fn woken(&self) -> u64 {
         self.lock().woken

@@ -163,3 +163,20 @@ pub const RANDOM_LOSS_SAMPLE_SIZE: u64 = 1 << 20;
 pub const GATEWAY_READ_SIZE_MAX: usize = 256 << 10;
 /// Number of chunks that a client's connection may be reading at once while the node is short of memory.
 pub const TIGHT_READ_COUNT_MAX: usize = 2;
+
+/// Fewer devices than this are served at once: any node gets through their work before it times out.
+pub const CROWD_COUNT_MIN: usize = 64;
+/// Turns that a pacer gives at once after a pause.
+pub const PACER_BURST_COUNT: f64 = 32.0;
+/// Turns a second with which it begins. Two slow cores manage that.
+pub const PACER_RATE_START: f64 = 50.0;
+/// Turns a second on a node that is overloaded by something else.
+pub const PACER_RATE_MIN: f64 = 10.0;
+/// How often a pacer with a line measures the node's lag.
+pub const PACER_TICK: Duration = Duration::from_millis(20);
+/// A node on which a due task waits longer than this is overloaded.
+pub const PACER_LAG_MAX: Duration = Duration::from_millis(10);
+/// The rate doubles in this time without overload. The work of a turn arrives a few round trips later.
+pub const PACER_DOUBLING_TIME: Duration = Duration::from_secs(1);
+/// The rate halves in this time under overload.
+pub const PACER_HALVING_TIME: Duration = Duration::from_millis(250);

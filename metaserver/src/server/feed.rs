@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use access::{Action, Privilege, authorize};
 use env::mutant::Mutant;
-use net::Caller;
+use net::{CROWD_COUNT_MIN, Caller, Pacer};
 use proto::drive::{KNOWS_ARRIVALS, MOVED_IN, RESTORED_IN};
 use proto::feed::{ChangedNamespaces, FollowPartition};
 use proto::namespace::{Change, Freshness, JournalPage, PullJournal, Record, View};
@@ -20,7 +20,7 @@ use super::core::Metaserver;
 use crate::board::Board;
 use crate::feed::{Changes, Feed};
 use crate::machine::NotifyingMachine;
-use crate::polls::Polls;
+use crate::polls::{Poll, Polls};
 
 /// Tells waiting callers about changes in the local tree replicas.
 #[derive(Debug)]
@@ -29,6 +29,8 @@ pub(super) struct Feeds {
     feeds: Mutex<BTreeMap<PartitionId, Feed>>,
     /// Pending journal long polls.
     polls: Polls,
+    /// Spreads the news for a crowd over time.
+    pacer: Pacer,
     /// The documents that nodes follow.
     pub board: Arc<Board>,
 }
@@ -37,7 +39,7 @@ impl Feeds {
     pub(super) fn new(server: Arc<Metaserver>) -> Self {
         // Not from the random source, whose draws the simulator's seeds depend on.
         let board = Arc::new(Board::new(server.env.clock.wall().0 << 20 ^ server.node.0 << 56));
-        Self { server, feeds: Mutex::default(), polls: Polls::default(), board }
+        Self { server, feeds: Mutex::default(), polls: Polls::default(), pacer: Pacer::default(), board }
     }
 
     /// Begins the feed of a replica. The returned machine reports to it and to the polls.
@@ -104,7 +106,8 @@ impl Feeds {
         let deadline = env::time::now() + wait;
         let view = View { namespace, freshness: Freshness::AtLeast(after) };
         let applied = self.server.group(self.server.partition_of(namespace))?.watch_applied();
-        let mut poll = None;
+        let (mut poll, mut had_turn) = (None, false);
+        let is_stopped = || self.server.is_retired() || applied.has_changed().is_err();
         loop {
             let pull = move |state: &State, _| namespace::pull_journal(state, namespace, after, limit);
             // Boxed, so that a waiting poll does not hold its memory.
@@ -115,19 +118,49 @@ impl Feeds {
             if limit != KNOWS_ARRIVALS {
                 stop_at_arrival(&mut journal);
             }
-            let waited = env::time::now() >= deadline;
-            if !journal.records.is_empty() || journal.floor > after || waited || has_news() {
+            let is_news = !journal.records.is_empty() || journal.floor > after || has_news();
+            // A device that is pages behind would queue for each of them.
+            let is_behind = journal.records.last().is_some_and(|last| last.seq < journal.head);
+            if env::time::now() >= deadline
+                || (is_news && (had_turn || is_behind || !self.is_crowded(namespace)))
+            {
                 return Ok(journal);
             }
-            if self.server.is_retired() || applied.has_changed().is_err() {
+            drop(journal);
+            if is_stopped() {
                 return Err(self.server.stopped());
             }
             match &mut poll {
                 // The next iteration picks up commits made since the page was read.
                 None => poll = Some(self.polls.begin(&caller.identity, namespace)?),
                 Some(poll) => {
-                    let _ = net::without_permit(env::time::timeout_at(deadline, poll.changed())).await?;
+                    let wait = async {
+                        if !is_news {
+                            poll.changed().await;
+                        }
+                        self.wait_for_turn(namespace, poll, is_stopped).await;
+                    };
+                    had_turn = net::without_permit(env::time::timeout_at(deadline, wait)).await?.is_ok();
                 }
+            }
+        }
+    }
+
+    fn is_crowded(&self, namespace: NamespaceId) -> bool {
+        self.polls.count_on(namespace) >= CROWD_COUNT_MIN
+    }
+
+    /// Holds one of a crowd back until the node has time for what the news will make it ask.
+    async fn wait_for_turn(&self, namespace: NamespaceId, poll: &mut Poll, is_stopped: impl Fn() -> bool) {
+        if !self.is_crowded(namespace) {
+            return;
+        }
+        let mut turn = Box::pin(self.pacer.turn(1));
+        while !is_stopped() {
+            tokio::select! {
+                biased;
+                () = &mut turn => return,
+                () = poll.changed() => {}
             }
         }
     }
