@@ -2,14 +2,24 @@
 
 use proto::growth::{Growth, GrowthChange, PLACED_SLOT_COUNT_MAX};
 use proto::map::{ClusterMap, PartitionKind, Role};
+use proto::slot_moves::SlotLoad;
 use proto::store::ChunkStore;
 use tree::root::split_room;
 use types::limits::PG_COUNT_MAX;
 
-use crate::limits::{GROWTH_DISK_COUNT_MIN, GROWTH_NODE_COUNT_MIN, SLOTS_PER_DISK_MIN};
+use crate::limits::{
+    GROWTH_DISK_COUNT_MIN, GROWTH_NODE_COUNT_MIN, GROWTH_PARTITIONS_PER_NODE_MAX, SLOTS_PER_DISK_MIN,
+};
 
-/// The changes that the largest region calls for. Each at most doubles a count.
-pub fn due_changes(map: &ClusterMap, growth: &Growth) -> Vec<GrowthChange> {
+/// Whether the tree partitions average more than `threshold` commits a second. A slot cannot split, so it counts as one busy
+/// partition at most.
+pub fn is_busy(map: &ClusterMap, load: &SlotLoad, threshold: u32) -> bool {
+    let divisible: u64 = load.values().map(|rate| u64::from(threshold.min(*rate))).sum();
+    divisible > u64::from(threshold) * map.of_kind(PartitionKind::Tree).count() as u64
+}
+
+/// The changes that the largest region calls for, or a load that stays high. Each at most doubles a count.
+pub fn due_changes(map: &ClusterMap, growth: &Growth, stays_busy: bool) -> Vec<GrowthChange> {
     let most = |count: &dyn Fn(ChunkStore<'_>) -> usize| map.stores().map(count).max().unwrap_or_default();
     let is_in = |store: ChunkStore<'_>, node| map.region_of(node) == store.region;
     let metas = map.nodes.iter().filter(|(_, node)| node.up && node.roles.contains(&Role::Meta));
@@ -24,7 +34,10 @@ pub fn due_changes(map: &ClusterMap, growth: &Growth) -> Vec<GrowthChange> {
     ];
     for (kind, count, copies) in kinds {
         let added = count.min(usize::try_from(split_room(map, kind)).unwrap_or(0) / copies);
-        if nodes >= GROWTH_NODE_COUNT_MIN && count < nodes && added > 0 && growth.splits.is_empty() {
+        let for_nodes = nodes >= GROWTH_NODE_COUNT_MIN && count < nodes;
+        // The commits of files bring the work of the index with them.
+        let for_load = stays_busy && count + added <= nodes * GROWTH_PARTITIONS_PER_NODE_MAX;
+        if (for_nodes || for_load) && added > 0 && growth.splits.is_empty() {
             due.push(GrowthChange::Partitions(kind, (count + added) as u32));
         }
     }
@@ -39,23 +52,35 @@ pub fn due_changes(map: &ClusterMap, growth: &Growth) -> Vec<GrowthChange> {
 #[cfg(test)]
 mod tests {
     use proto::map::DiskInfo;
-    use types::{DiskId, NodeId};
+    use types::{DiskId, NodeId, Slot};
 
     use super::*;
 
     /// For four partitions of each kind, and two placement groups.
-    fn due(nodes: u64, disks: u32) -> String {
+    fn due(nodes: u64, disks: u32, rates: &[u32]) -> String {
         let mut map = crate::balancer::tests::map_of(&[[1, 2, 3]; 4]);
         map.nodes.retain(|id, _| id.0 <= nodes);
         map.disks =
             (1..=disks).map(|id| (DiskId(id), DiskInfo { node: NodeId(1), ..DiskInfo::default() })).collect();
-        Vec::from_iter(due_changes(&map, &Growth::default()).iter().map(ToString::to_string)).join(", ")
+        let load = (0..).map(|number| Slot::new(number).unwrap()).zip(rates.iter().copied()).collect();
+        Vec::from_iter(
+            due_changes(&map, &Growth::default(), is_busy(&map, &load, 1000)).iter().map(ToString::to_string),
+        )
+        .join(", ")
     }
 
     #[test]
     fn a_small_cluster_keeps_its_shape() {
-        assert_eq!(due(7, 63), "");
-        assert_eq!(due(8, 63), "8 tree partitions, 8 index partitions");
-        assert_eq!(due(3, 64), "4 placement groups");
+        assert_eq!(due(7, 63, &[]), "");
+        assert_eq!(due(8, 63, &[]), "8 tree partitions, 8 index partitions");
+        assert_eq!(due(3, 64, &[]), "4 placement groups");
+    }
+
+    #[test]
+    fn load_splits_partitions_only_where_that_helps() {
+        assert_eq!(due(3, 6, &[100; 40]), "");
+        assert_eq!(due(3, 6, &[100; 41]), "8 tree partitions, 8 index partitions");
+        assert_eq!(due(3, 6, &[50_000, 9_000, 500]), "", "a slot stays whole");
+        assert_eq!(due(1, 6, &[100; 400]), "", "the node has enough of them");
     }
 }

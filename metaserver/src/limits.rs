@@ -80,6 +80,12 @@ pub const SPLIT_PAUSE: Duration = Duration::from_secs(1);
 /// Partitions double by themselves from this many meta nodes in a region, until each node can lead one of each kind.
 /// The default partitions keep fewer nodes busy.
 pub const GROWTH_NODE_COUNT_MIN: usize = 8;
+/// How often growth samples the load.
+pub const GROWTH_SAMPLE_PERIOD: Duration = Duration::from_secs(60);
+/// Samples in a row that must find the partitions busy. They never merge, so a short import must not split them.
+pub const GROWTH_SAMPLE_COUNT: usize = 5;
+/// Load adds partitions of each kind up to this many per meta node. With three voters each, a node then applies 24 logs.
+pub const GROWTH_PARTITIONS_PER_NODE_MAX: usize = 4;
 /// Placement groups double by themselves from this many disks in a region. Smaller clusters keep what they were given.
 pub const GROWTH_DISK_COUNT_MIN: usize = 64;
 /// They double while a disk has fewer slots than this on average. One slot is then under 2% of a disk's share.

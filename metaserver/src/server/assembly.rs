@@ -422,6 +422,7 @@ impl Space {
                 audit_log.clone(),
                 map_changes.clone(),
                 detector.clone(),
+                load.clone(),
                 mover.clone(),
                 collector.clone(),
             )),

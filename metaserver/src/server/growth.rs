@@ -1,6 +1,6 @@
 //! Grows the cluster's shape, for the operator and by itself, and drives the splits of partitions (decision 0067).
 //!
-//! It keeps no state, so a new root leader continues from the record of growth.
+//! It stores nothing, so a new root leader continues from the record of growth.
 
 use std::sync::Arc;
 
@@ -23,9 +23,12 @@ use super::change::MapChanges;
 use super::core::{Metaserver, not_initialised};
 use super::detector::FailureDetector;
 use super::gc::Collector;
+use super::load::LoadMeter;
 use super::mover::SlotMover;
-use crate::growth::due_changes;
-use crate::limits::{NODE_WATCH_PERIOD, SLOT_LOAD_WINDOW, SPLIT_PAUSE};
+use crate::growth::{due_changes, is_busy};
+use crate::limits::{
+    GROWTH_SAMPLE_COUNT, GROWTH_SAMPLE_PERIOD, NODE_WATCH_PERIOD, SLOT_LOAD_WINDOW, SPLIT_PAUSE,
+};
 
 /// Begins and continues growth while this node leads the root partition.
 #[derive(Debug)]
@@ -34,6 +37,7 @@ pub(super) struct Grower {
     audit_log: Arc<AuditLog>,
     map_changes: Arc<MapChanges>,
     detector: Arc<FailureDetector>,
+    load: Arc<LoadMeter>,
     mover: Arc<SlotMover>,
     collector: Arc<Collector>,
 }
@@ -44,10 +48,11 @@ impl Grower {
         audit_log: Arc<AuditLog>,
         map_changes: Arc<MapChanges>,
         detector: Arc<FailureDetector>,
+        load: Arc<LoadMeter>,
         mover: Arc<SlotMover>,
         collector: Arc<Collector>,
     ) -> Self {
-        Self { server, audit_log, map_changes, detector, mover, collector }
+        Self { server, audit_log, map_changes, detector, load, mover, collector }
     }
 
     pub(super) async fn control_growth(
@@ -80,9 +85,13 @@ impl Grower {
 
     pub(super) async fn run(self: Arc<Self>) {
         let (mut last_check, mut switched) = (env::time::now(), (Epoch(0), env::time::now()));
+        let (mut last_sample, mut busy_count) = (env::time::now(), 0);
         while !self.server.is_retired() {
             env::time::sleep(NODE_WATCH_PERIOD).await;
-            let Some(ledger) = self.mover.ledger_if_leader() else { continue };
+            let Some(ledger) = self.mover.ledger_if_leader() else {
+                busy_count = 0;
+                continue;
+            };
             if ledger.switched != switched.0 {
                 switched = (ledger.switched, env::time::now());
             }
@@ -90,22 +99,35 @@ impl Grower {
             if let Err(e) = self.continue_splits(may_move).await {
                 debug!("a split will be continued later: {e}");
             }
+            if last_sample.elapsed() >= GROWTH_SAMPLE_PERIOD {
+                last_sample = env::time::now();
+                busy_count = if self.is_busy(ledger.balance_above).await { busy_count + 1 } else { 0 };
+            }
             if ledger.balance_above.is_some() && last_check.elapsed() >= SLOT_LOAD_WINDOW {
                 last_check = env::time::now();
-                if let Err(e) = self.grow_if_due().await {
+                let stays_busy = busy_count >= GROWTH_SAMPLE_COUNT;
+                if stays_busy {
+                    busy_count = 0;
+                }
+                if let Err(e) = self.grow_if_due(stays_busy).await {
                     debug!("the cluster will grow later: {e}");
                 }
             }
         }
     }
 
-    async fn grow_if_due(&self) -> Result<()> {
+    async fn is_busy(&self, threshold: Option<u32>) -> bool {
+        let (map, Some(threshold)) = (self.server.map(), threshold) else { return false };
+        self.load.sample_load(&map).await.is_ok_and(|load| is_busy(&map, &load, threshold))
+    }
+
+    async fn grow_if_due(&self, stays_busy: bool) -> Result<()> {
         let (map, growth) = (self.server.map(), self.server.root()?.read(|state| root::growth(state))?);
         if !self.server.has_level(ROOT, LEVEL_GROWTH)? {
             return Ok(());
         }
         let mut outcome = Ok(());
-        for change in due_changes(&map, &growth) {
+        for change in due_changes(&map, &growth, stays_busy) {
             outcome = outcome.and(self.grow(change).await);
         }
         outcome

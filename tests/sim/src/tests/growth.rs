@@ -11,9 +11,10 @@ use proto::gc::{ControlGc, GcCommand};
 use proto::growth::{ControlGrowth, Growth, GrowthChange, GrowthStatus};
 use proto::map::PartitionKind::{Index, Tree};
 use proto::namespace::{Attributes, Expect, NewContent};
+use proto::slot_moves::ControlSlots;
 use types::ErrorCode;
 
-use super::slots::{Repeated, rate_per_node, settle};
+use super::slots::{Repeated, rate_per_node, settle, write_all};
 use super::*;
 use crate::life::operator::Operator;
 use crate::plan::life::Procedure;
@@ -250,6 +251,21 @@ fn a_backup_from_before_growing_is_restored() {
             assert_files(&operator.admin, files.count()).await;
         });
     }
+}
+
+#[test]
+fn partitions_follow_a_load_that_lasts() {
+    in_a_small_cluster(1, |_world, admin| async move {
+        let files = Files::new(admin.clone(), 0).await;
+        let namespaces = Vec::from_iter(files.sessions[..3].iter().map(|session| session.namespace.clone()));
+        let counts = || [Tree, Index].map(|kind| admin.map().of_kind(kind).count());
+        admin.ask_root(&ControlSlots::Balance(Some(1))).await.unwrap();
+        for (load_ms, want) in [(200_000, [2, 2]), (140_000, [4, 4])] {
+            write_all(&namespaces, 500, load_ms).await;
+            await_growth(&admin, 6).await;
+            assert_eq!(counts(), want);
+        }
+    });
 }
 
 /// A cluster's figures at one size.

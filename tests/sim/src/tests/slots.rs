@@ -276,7 +276,7 @@ pub async fn rate_per_node(admin: &Cluster, namespaces: &[Arc<Namespace>], perio
     rate
 }
 
-async fn write_all(namespaces: &[Arc<Namespace>], period_ms: u64, for_ms: u64) -> u64 {
+pub async fn write_all(namespaces: &[Arc<Namespace>], period_ms: u64, for_ms: u64) -> u64 {
     let writers =
         join_all(namespaces.iter().map(|namespace| Repeated::write(period_ms, namespace.clone()))).await;
     pause(for_ms).await;
