@@ -11,7 +11,7 @@ use futures::FutureExt;
 use net::Caller;
 use placement::SlotState;
 use proto::block::{ChunkKind, ChunkRead, GetChunk, Layout, ShardKey, ShardMeta};
-use proto::index::ChunkState;
+use proto::index::{ChunkState, KnownChunk};
 use proto::map::ClusterMap;
 use proto::seal::inspector;
 use tracing::{debug, warn};
@@ -118,19 +118,40 @@ impl Blockserver {
             return Ok(bytes);
         }
         let found = self.read_payload(&map, chunk).await?;
-        let meta = found.meta;
+        let generation = found.key.generation;
+        let error = match self.open_payload(&map, found, range).await {
+            Ok((_, bytes)) => return Ok(bytes),
+            Err(e) => e,
+        };
+        // Disks offer their newest shards, which may be left from before a restore, under a key that was lost with it.
+        match self.links.look_up(chunk).await {
+            Ok(Some(known)) if known.stored.generation != generation => {
+                Ok(self.open_payload(&map, self.read_registered(&map, &known).await?, range).await?.1)
+            }
+            _ => Err(error),
+        }
+    }
+
+    /// Decrypts a payload or a range of it, bypassing corrupt shards. Also returns its key.
+    pub(crate) async fn open_payload(
+        &self,
+        map: &ClusterMap,
+        found: Sealed,
+        range: Option<(u32, u32)>,
+    ) -> Result<(SealKey, Bytes)> {
+        let (chunk, meta) = (found.key.chunk, found.meta);
         let error = match self.keys.of(&found.parts[0]).await {
-            Ok(key) => match unseal(chunk, meta, key, found.parts.clone(), range).await {
+            Ok(key) => match unseal(chunk, meta, &key, found.parts.clone(), range).await {
                 Err(e) if e.kind() == ErrorKind::Corrupt => e,
-                done => return done,
+                done => return Ok((key, done?)),
             },
             // Even the key id is unreadable.
             Err(e) if matches!(e.kind(), ErrorKind::Corrupt | ErrorKind::Invalid) => e,
             Err(e) => return Err(e),
         };
         warn!(%chunk, "its shards are inconsistent: {error}");
-        let (key, bytes) = self.find_corrupt(&map, found).await.map_err(|e| e.context(error.message()))?;
-        unseal(chunk, meta, key, vec![bytes], range).await
+        let (key, bytes) = self.find_corrupt(map, found).await.map_err(|e| e.context(error.message()))?;
+        unseal(chunk, meta, &key, vec![bytes], range).await.map(|plain| (key, plain))
     }
 
     /// Reassembles a chunk's encrypted payload. Consults the index if the shards are not where the table
@@ -150,7 +171,14 @@ impl Blockserver {
                 return Err(error);
             }
         };
-        let mut sources = Sources::of(map, slots, Some(&known));
+        self.read_registered(map, &known).await
+    }
+
+    /// Reassembles the payload of the generation that the index names, or of another if that one is gone.
+    pub(crate) async fn read_registered(&self, map: &ClusterMap, known: &KnownChunk) -> Result<Sealed> {
+        let chunk = known.stored.chunk;
+        let slots = map.slots(map.pg(&chunk.id))?;
+        let mut sources = Sources::of(map, slots, Some(known));
         // After a restore, the shards of a chunk that repair has not dealt with can be on any disk.
         let is_in_place = known.state != ChunkState::Lost
             && known.exceptions.is_empty()
@@ -208,15 +236,15 @@ impl Blockserver {
 async fn unseal(
     chunk: ChunkKey,
     meta: ShardMeta,
-    key: SealKey,
+    key: &SealKey,
     parts: Vec<Bytes>,
     range: Option<(u32, u32)>,
 ) -> Result<Bytes> {
     let (offset, count) = range.unwrap_or((0, u32::MAX));
     if !meta.compressed {
-        return open_parts(&key, &chunk.id, &parts, offset as usize..offset as usize + count as usize);
+        return open_parts(key, &chunk.id, &parts, offset as usize..offset as usize + count as usize);
     }
-    let plain = expand(meta, open_parts(&key, &chunk.id, &parts, 0..usize::MAX)?).await?;
+    let plain = expand(meta, open_parts(key, &chunk.id, &parts, 0..usize::MAX)?).await?;
     Ok(slice_range(&plain, (offset, count)))
 }
 

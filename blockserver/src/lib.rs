@@ -7,10 +7,12 @@
 
 mod cached;
 mod catch_up;
+mod cold;
 mod compare;
 mod corrupt_shards;
 mod detours;
 mod disks;
+mod download_crowd;
 mod download_schedule;
 mod excerpt;
 mod fetch;
@@ -42,6 +44,7 @@ mod throttle;
 mod transfer;
 mod verify;
 
+pub use cold::run_striping;
 pub use disks::{BEING_COMPARED, Disks, report_of};
 pub use heal::run_repair;
 pub use links::ClusterLinks;

@@ -21,6 +21,13 @@ pub const GC_PART_COUNT: usize = 512;
 /// Cost of one such batch (a lookup and a tombstone per shard), in equivalent bytes of repair traffic.
 pub const GC_PART_COST: u64 = (GC_PART_COUNT * 4 * KIB) as u64;
 
+/// Number of cold chunks that one disk recodes at once, so that they share their syncs.
+pub const COLD_CHUNKS_IN_FLIGHT: usize = 16;
+/// Failures in a row after which a disk leaves its cold chunks to the next cycle. Each may leave orphans.
+pub const COLD_FAILURE_COUNT_MAX: usize = 64;
+/// The share of the free space that new stripes may take in one cycle, while their replicas still exist.
+pub const COLD_FREE_PERCENT_MAX: u64 = 20;
+
 /// Maximum interval between queries for displaced shards while none are found.
 pub const HEAL_PERIOD_MAX: Duration = Duration::from_secs(16);
 /// Minimum time between two log lines about repairs that fail on one disk.
@@ -93,7 +100,20 @@ pub const CHUNK_RELAY_TIMEOUT: Duration = Duration::from_secs(2);
 pub const DOWNLOAD_BURST_TIME: Duration = Duration::from_millis(100);
 /// The longest wait in a grant. It bounds the budget wasted on devices that disappear.
 pub const DOWNLOAD_QUEUE_TIME_MAX: Duration = Duration::from_secs(20);
+/// Devices that ask for downloads within this time count towards one crowd.
+pub const DOWNLOAD_CROWD_TIME: Duration = Duration::from_secs(10);
+/// Bytes of a download that cost about as much as waking a device.
+pub const DOWNLOAD_TURN_SIZE: u32 = MIB as u32;
+/// Number of idle devices that wait on the node for a turn; twice as many if they are in use. A waiting device sends pings.
+pub const DOWNLOAD_LINE_COUNT_MAX: usize = 64;
+/// How long each of them waits there.
+pub const DOWNLOAD_LINE_TIME_MAX: Duration = Duration::from_secs(4);
+/// The others ask again this far apart, so that asking is no load of its own.
+pub const DOWNLOAD_DEFERRAL_GAP: Duration = Duration::from_millis(10);
+/// The least and the most that they wait.
+pub const DOWNLOAD_DEFERRAL_TIMES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(300));
 
+const _: () = assert!(ms(DOWNLOAD_LINE_TIME_MAX) < ms(CHUNK_ATTEMPT_TIMEOUT));
 const _: () = assert!(ms(DOWNLOAD_QUEUE_TIME_MAX) < ms(CHUNK_CACHE_TIME));
 const _: () = assert!(ms(CHUNK_RELAY_TIMEOUT) + ms(REGION_CALL_TIMEOUT) < ms(CHUNK_ATTEMPT_TIMEOUT));
 

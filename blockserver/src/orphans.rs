@@ -1,17 +1,21 @@
-//! Deletes orphaned shards (I-GC), left by swept chunks and unfinished writes, and reclaims their disk space.
+//! Deletes orphaned shards (I-GC), left by swept or recoded chunks and unfinished writes, and reclaims their disk space.
 //!
 //! Owns: the safety condition. A shard is deleted only if its generation is too old to be registered and the
-//! latest index state has no chunk of that generation, so it can never be needed again.
+//! latest index state has no chunk of that generation, so it can never be needed again. Other generations of an existing
+//! chunk stay while a restore may need them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use futures::stream::{self, StreamExt, TryStreamExt};
+use placement::SlotState;
 use proto::block::ShardKey;
+use proto::index::{ChunkState, KnownChunk};
+use proto::map::ClusterMap;
 use segments::DiskStore;
 use tracing::{debug, info};
 use types::limits::GC_PAUSE;
-use types::{ChunkId, ChunkKey, DiskId, GcEpoch, Result};
+use types::{ChunkId, ChunkKey, DiskId, GcEpoch, Generation, Result};
 
 use crate::limits::{COMPACT_STEP_SIZE, GC_PART_COST, GC_PART_COUNT, HEAL_PERIOD};
 use crate::server::Blockserver;
@@ -50,8 +54,17 @@ fn garbage_threshold(free: u64, total: u64) -> u8 {
 }
 
 /// Whether an index in this epoch would reject the generation.
-fn has_expired(key: &ShardKey, epoch: GcEpoch) -> bool {
-    key.generation.epoch().next() < epoch
+fn has_expired(generation: Generation, epoch: GcEpoch) -> bool {
+    generation.epoch().next() < epoch
+}
+
+/// Whether a chunk can do without its other generations. The newest backup may name the one before a recent recoding, and
+/// a restored index may name one that is gone, until repair has recovered the chunk from another.
+fn is_settled(map: &ClusterMap, known: &KnownChunk, epoch: GcEpoch) -> bool {
+    let slots = map.slots(map.pg(&known.stored.chunk.id));
+    has_expired(known.stored.generation, epoch)
+        && known.state != ChunkState::Lost
+        && slots.is_ok_and(|slots| slots.iter().all(|slot| slot.state != SlotState::Syncing))
 }
 
 impl Blockserver {
@@ -96,9 +109,12 @@ impl Blockserver {
             let page = disk.list_shards(EVERYTHING.0, EVERYTHING.1, after, GC_PART_COUNT).await?;
             let Some((last, _)) = page.last() else { return Ok(deleted) };
             after = Some(*last);
-            let old: Vec<ShardKey> =
-                page.into_iter().map(|(key, _)| key).filter(|key| has_expired(key, epoch)).collect();
-            let orphans = self.orphans_among(old).await?;
+            let old: Vec<ShardKey> = page
+                .into_iter()
+                .map(|(key, _)| key)
+                .filter(|key| has_expired(key.generation, epoch))
+                .collect();
+            let orphans = self.orphans_among(old, epoch).await?;
             deleted += orphans.len() as u64;
             let deletions = stream::iter(orphans).map(|key| disk.delete(key));
             deletions.buffer_unordered(DELETIONS_IN_FLIGHT).try_collect::<()>().await?;
@@ -107,16 +123,21 @@ impl Blockserver {
         }
     }
 
-    async fn orphans_among(&self, mut keys: Vec<ShardKey>) -> Result<Vec<ShardKey>> {
+    async fn orphans_among(&self, mut keys: Vec<ShardKey>, epoch: GcEpoch) -> Result<Vec<ShardKey>> {
         let chunks: Vec<ChunkKey> =
             keys.iter().map(|key| key.chunk).collect::<BTreeSet<_>>().into_iter().collect();
         if chunks.is_empty() {
             return Ok(keys);
         }
-        let found = self.links.look_up_all(chunks).await?;
-        let needed: BTreeSet<_> =
-            found.into_iter().flatten().map(|known| (known.stored.chunk, known.stored.generation)).collect();
-        keys.retain(|key| !needed.contains(&(key.chunk, key.generation)));
+        // The map comes first: a slot that it calls filled has already reported its losses.
+        let (map, found) = (self.current_map(), self.links.look_up_all(chunks).await?);
+        let found = BTreeMap::from_iter(found.into_iter().flatten().map(|known| (known.stored.chunk, known)));
+        keys.retain(|key| {
+            let is_replaced = |known: &KnownChunk| {
+                known.stored.generation != key.generation && is_settled(&map, known, epoch)
+            };
+            found.get(&key.chunk).is_none_or(is_replaced)
+        });
         Ok(keys)
     }
 }

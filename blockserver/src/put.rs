@@ -10,7 +10,7 @@ use bytes::Bytes;
 use chunk::compress::{Stored, compress, is_promising};
 use chunk::erasure::{CodeId, Stripe, shard_size};
 use chunk::manifest::{node_id, parse_node};
-use chunk::sealed::{fingerprint, seal};
+use chunk::sealed::{SealKey, fingerprint, seal};
 use env::mutant::Mutant;
 use futures::future::try_join;
 use net::Caller;
@@ -172,7 +172,8 @@ impl Blockserver {
     async fn store(&self, incoming: Incoming) -> Result<Receipt> {
         let map = self.current_map();
         let chunk = incoming.chunk;
-        let Plan { meta, stored, parts } = self.plan(&map, incoming).await?;
+        let key = self.keys.current(chunk.scope.tenant()).await?;
+        let Plan { meta, stored, parts } = self.plan(&map, incoming, &key, STRIPE_SIZE_MIN).await?;
         let homes: Vec<(u8, DiskId)> = parts.iter().map(|part| (part.key.slot, part.home)).collect();
         let mut durable = self.scatter(&map, meta, parts).await?;
         if Mutant::LostException.is_planted() {
@@ -185,13 +186,18 @@ impl Blockserver {
         })
     }
 
-    /// Compresses and encrypts the chunk, chooses its layout and encodes it.
-    pub(crate) async fn plan(&self, map: &ClusterMap, incoming: Incoming) -> Result<Plan> {
+    /// Compresses and encrypts the chunk, and encodes it as a stripe if it then has `stripe_size_min` bytes.
+    pub(crate) async fn plan(
+        &self,
+        map: &ClusterMap,
+        incoming: Incoming,
+        key: &SealKey,
+        stripe_size_min: usize,
+    ) -> Result<Plan> {
         let Incoming { chunk, kind, content_size: content, body, possession } = incoming;
         let profile = map.profile;
         let slots: Vec<DiskId> = map.slots(map.pg(&chunk.id))?.iter().map(|slot| slot.disk).collect();
         let stripe = self.stripes.get(profile)?;
-        let key = self.keys.current(chunk.scope.tenant()).await?;
         let plain_size = body.len() as u32;
         let possession = possession.unwrap_or_else(|| chunk::possession(&body));
         // Only compression is slow enough to be worth another thread, which would find the chunk outside its cache.
@@ -201,8 +207,8 @@ impl Blockserver {
             _ => Stored::as_is(body),
         };
         assert!(stored.bytes.len() <= plain_size as usize, "incompressible data is stored uncompressed");
-        let bytes = seal(&key, &chunk.id, &stored);
-        let is_striped = bytes.len() >= STRIPE_SIZE_MIN;
+        let bytes = seal(key, &chunk.id, &stored);
+        let is_striped = bytes.len() >= stripe_size_min;
         let layout = if is_striped { Layout::Shard { k: profile.k, m: profile.m } } else { Layout::Replica };
         let (stored_size, compressed) = (bytes.len() as u32, stored.compressed);
         let meta = ShardMeta { layout, plain_size, stored_size, compressed, key: key.id };

@@ -19,6 +19,7 @@ use segments::{DiskStore, Purpose};
 use tracing::{debug, error, info};
 use types::{DiskId, Error, ErrorKind, Result};
 
+use crate::cold::is_worth_a_stripe;
 use crate::disks::Comparison;
 use crate::progress::Step;
 use crate::put::Incoming;
@@ -156,6 +157,13 @@ impl Blockserver {
                 restored = 1;
             }
             Obtained::Gone => {
+                // It may have been recoded after the backup, which is no loss to report.
+                if map.epoch.is_restored()
+                    && is_worth_a_stripe(known)
+                    && let Ok(Some(_)) = Box::pin(self.replace_with_stripe(map, known)).await
+                {
+                    return Ok(Reconciled { restored: 1, ..Reconciled::default() });
+                }
                 let is_news = known.state != ChunkState::Lost && amend(ChunkEvent::Lost).await?;
                 if map.epoch.is_restored() && self.store_again(known).await.is_ok() {
                     info!(%chunk, "recovered a chunk from shards that were written after the backup");

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use chunk::erasure;
 use env::Env;
 use futures::{FutureExt, TryFutureExt};
-use net::{Caller, Reply, Request, Routes, Service};
+use net::{Caller, Pacer, Reply, Request, Routes, Service};
 use proto::block::{DeleteShard, DistrustShard, GetShard, ListShards, PutShard, ShardList, ShardRead};
 use proto::cluster::DiskReport;
 use proto::disks::{ControlScrub, FetchHealing, Healing, ScrubStatus, Scrubbed};
@@ -22,6 +22,7 @@ use tokio::sync::{Notify, watch};
 use types::{DiskId, Error, NodeId, Result};
 
 use crate::disks::Disks;
+use crate::download_crowd::DownloadCrowd;
 use crate::download_schedule::DownloadSchedule;
 use crate::hedge_timer::HedgeTimer;
 use crate::keys::KeyCache;
@@ -69,6 +70,8 @@ pub struct Blockserver {
     pub(crate) recent: RecentChunks,
     pub(crate) locations: crate::locations::Locations,
     pub(crate) downloads: Mutex<DownloadSchedule>,
+    pub(crate) download_crowd: Mutex<DownloadCrowd>,
+    pub(crate) download_pacer: Pacer,
     pub(crate) suspect_regions: crate::detours::SuspectRegions,
     pub(crate) detours: Mutex<crate::detours::Detours>,
     pub(crate) throttle: Arc<RepairThrottle>,
@@ -127,6 +130,8 @@ impl Blockserver {
             recent: RecentChunks::default(),
             locations: Default::default(),
             downloads: Mutex::new(DownloadSchedule::new(config.download_rate, env::time::now())),
+            download_crowd: Mutex::default(),
+            download_pacer: Pacer::default(),
             suspect_regions: Default::default(),
             detours: Mutex::default(),
             throttle,

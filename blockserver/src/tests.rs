@@ -45,6 +45,7 @@ use crate::server::{Blockserver, Config};
 use crate::task::Task;
 
 mod bench;
+mod cold;
 mod recoding;
 mod repair;
 mod restore;

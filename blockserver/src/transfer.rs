@@ -21,7 +21,9 @@ use proto::transfer::{
 };
 use types::{ChunkId, ChunkKey, Error, Result, Scope};
 
-use crate::limits::CHUNK_RELAY_TIMEOUT;
+use crate::limits::{
+    CHUNK_RELAY_TIMEOUT, DOWNLOAD_LINE_COUNT_MAX, DOWNLOAD_LINE_TIME_MAX, DOWNLOAD_TURN_SIZE,
+};
 use crate::server::Blockserver;
 
 impl Blockserver {
@@ -63,7 +65,21 @@ impl Blockserver {
                 "a grant covers at most {DOWNLOAD_GRANT_SIZE_MAX} bytes, not {size}: ask in parts"
             )));
         }
+        let crowd = || self.download_crowd.lock().expect("lock poisoned");
+        let is_crowded = crowd().joins(env::time::now(), caller.address);
+        if is_crowded && !self.gets_turn(size, is_in_use).await? {
+            return Ok(crowd().defer(env::time::now(), is_in_use));
+        }
         Ok(self.downloads.lock().expect("lock poisoned").grant(env::time::now(), size, is_in_use))
+    }
+
+    /// Waits briefly until the node has time for a download, unless too many wait already.
+    async fn gets_turn(&self, size: u32, is_in_use: bool) -> Result<bool> {
+        if self.download_pacer.line_length() >= DOWNLOAD_LINE_COUNT_MAX * if is_in_use { 2 } else { 1 } {
+            return Ok(false);
+        }
+        let turn = self.download_pacer.turn(size.div_ceil(DOWNLOAD_TURN_SIZE));
+        Ok(net::without_permit(env::time::timeout(DOWNLOAD_LINE_TIME_MAX, turn)).await?.is_ok())
     }
 
     pub(crate) async fn patch_chunk(

@@ -27,6 +27,7 @@ SETTINGS = {
     "meta.down_out": DOWN_OUT_SECONDS,
     "gc.period": 30,
     "gc.grace": 30,
+    "gc.stripe_after": 1,
     "memory_mib": 512,
     "search.jobs": 1,
 }

@@ -19,7 +19,7 @@ async fn interrupted(former: Profile, bytes: &Bytes, written: u8) -> Bench {
     let (server, chunk) = (bench.server(6), chunk::chunk_id(bytes).within(SCOPE));
     let (map, incoming) =
         (server.current_map(), Incoming::of(chunk, ChunkKind::Data, bytes.clone()).unwrap());
-    let Plan { meta, parts, .. } = server.plan(&map, incoming).await.unwrap();
+    let Plan { meta, parts, .. } = server.plan(&map, incoming, &key(2), 0).await.unwrap();
     for part in parts.into_iter().filter(|part| written >> part.key.slot & 1 == 1) {
         server.put_shard_on(&map, part.home, part.key, meta, part.bytes).await.unwrap();
     }

@@ -98,3 +98,19 @@ fn only_an_administrator_verifies_and_data_never_passes_for_a_node() {
         assert_eq!(verify(admin(), ChunkKind::Data).await, Err(ErrorKind::Unavailable));
     });
 }
+
+#[test]
+fn shards_under_a_key_that_the_restore_lost_do_not_hide_a_new_upload() {
+    run_simulated(1, async {
+        let (bench, chunks) = (Bench::new(), [noise(44, 5000), noise(45, 300_000)]);
+        for (version, keys, epoch) in [(2, vec![key(2), key(4)], 5), (3, vec![key(2)], 2)] {
+            bench.set_keys(version, keys, vec![]);
+            bench.change_map(|map| map.gc_epoch = GcEpoch(epoch));
+            env::time::sleep(2 * crate::limits::KEYS_REFRESH_PERIOD).await;
+            for bytes in &chunks {
+                bench.put(1, bytes).await.unwrap();
+                assert!(bench.get(7, chunk::chunk_id(bytes)).await.unwrap() == *bytes);
+            }
+        }
+    });
+}

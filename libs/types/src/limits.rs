@@ -54,8 +54,11 @@ pub const PATH_DEPTH_MAX: usize = 256;
 pub const LARGE_FILE_SIZE_MIN: u64 = GIB;
 /// The largest chunk of any splitting rule.
 pub const CHUNK_SIZE_MAX: usize = 4 * MIB;
-/// A chunk whose stored payload is smaller is kept as `m + 1` replicas, not as a stripe.
+/// A chunk whose stored payload is smaller is written as `m + 1` replicas, not as a stripe.
 pub const STRIPE_SIZE_MIN: usize = 128 * KIB;
+/// Replicas of this size or more become a stripe once they are cold. Smaller ones would save little beyond the headers of
+/// the further shards.
+pub const COLD_STRIPE_SIZE_MIN: usize = 8 * KIB;
 /// A file of this size or less lives inside its version row.
 pub const INLINE_SIZE_MAX: usize = 4 * KIB;
 /// Plaintext bytes per encrypted frame: the least a range read must decrypt. Part of the format.

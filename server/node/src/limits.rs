@@ -130,3 +130,6 @@ pub const DEV_REGION_COUNT_MAX: usize = 5;
 /// Maximum number of packets in flight on one link between development regions: 24 MB, more than a gigabit at 150 ms.
 /// Further ones are dropped.
 pub const DEV_LINK_PACKET_COUNT_MAX: usize = 16_384;
+
+/// GC cycles for which a small chunk stays copies: a week, in which most of its owner's devices have fetched it.
+pub const STRIPE_AFTER_DEFAULT: u32 = 7;

@@ -1,5 +1,6 @@
 //! Starts a node, and stops it in an orderly way.
 
+use std::num::NonZeroU32;
 use std::sync::Arc;
 
 use blockserver::{BEING_COMPARED, Blockserver};
@@ -283,6 +284,9 @@ impl Node {
             blockserver::run_repair(&block);
             blockserver::run_scrub(&block);
             blockserver::run_compaction(&block);
+            if let Some(age) = NonZeroU32::new(config.gc_stripe_after) {
+                blockserver::run_striping(&block, age);
+            }
             let _ = self.service.block.set(block);
         }
         let indexer = platform.extractor().and_then(|extractor| config.indexer(extractor));

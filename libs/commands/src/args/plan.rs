@@ -56,6 +56,9 @@ pub struct PlanArgs {
     /// Standard deviation of the natural logarithm of file sizes; 0 makes all files equal
     #[arg(long, value_name = "SIGMA", default_value_t = 2.4, value_parser = between(0.0, 4.0))]
     pub size_spread: f64,
+    /// Never erasure code small chunks, as with `gc.stripe_after = 0`
+    #[arg(long)]
+    pub keep_copies: bool,
     /// Content downloaded each month; defaults to an average file per download
     #[arg(long, value_name = "SIZE", value_parser = size, allow_hyphen_values = true)]
     pub downloads: Option<u64>,

@@ -171,6 +171,12 @@ pub(super) const KEYS: &[Key] = &[
         show: |config| number(config.gc_grace.as_secs() as i64),
     },
     Key {
+        name: "gc.stripe_after",
+        allowed: "a number of cycles, or 0 for never",
+        set: |config, raw| store(&mut config.gc_stripe_after, raw.number()),
+        show: |config| number(config.gc_stripe_after),
+    },
+    Key {
         name: "gc.backups",
         allowed: "a directory, \"s3://BUCKET/PREFIX\", or \"\" for a directory below `data`",
         set: |config, raw| store(&mut config.gc_backups, raw.word(|_| true)),

@@ -12,7 +12,7 @@ use types::{Error, Profile, Result, TenantId};
 
 use crate::limits::{
     ACCESS_LOG_PERIOD_DEFAULT, BACKUP_KEPT_COUNT_DEFAULT, DOWNLOAD_MBPS_DEFAULT, GC_GRACE_DEFAULT,
-    PG_COUNT_DEFAULT,
+    PG_COUNT_DEFAULT, STRIPE_AFTER_DEFAULT,
 };
 
 /// Directory below `data` for automatic backups.
@@ -65,6 +65,8 @@ pub struct NodeConfig {
     pub gc_period: Duration,
     /// Grace period before unreferenced chunks are deleted, so that running reads can finish.
     pub gc_grace: Duration,
+    /// Cycles after which the copies of a small chunk are recoded as a stripe; 0 for never.
+    pub gc_stripe_after: u32,
     /// Location of the backups made before permanent deletion; empty for a directory below `data`.
     pub gc_backups: String,
     /// Number of backups to keep.
@@ -273,6 +275,7 @@ impl Default for NodeConfig {
             meta_expiry_day: EXPIRY_DAY_DEFAULT,
             gc_period: GC_PERIOD_DEFAULT,
             gc_grace: GC_GRACE_DEFAULT,
+            gc_stripe_after: STRIPE_AFTER_DEFAULT,
             gc_backups: String::new(),
             gc_backups_kept: BACKUP_KEPT_COUNT_DEFAULT,
             memory_mib: types::limits::MEMORY_MIB_DEFAULT,

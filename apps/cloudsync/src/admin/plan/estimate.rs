@@ -97,7 +97,8 @@ pub fn estimate(args: &PlanArgs) -> Result<Estimate> {
         return Err(Error::invalid("a plan needs machines with at least 7 GB of memory: raise --memory"));
     }
     let mix = Mix::log_normal(file_size / args.versions_per_file, args.size_spread);
-    let (space, load) = (space(args, &mix), load(args, &mix));
+    let cold = if args.keep_copies { mix } else { mix.cold() };
+    let (space, load) = (space(args, &cold), load(args, &mix, &cold));
     if load.byte_rate * MONTH_SECONDS >= u64::MAX as f64 {
         return Err(Error::invalid("that is over 18 EB of traffic a month: check --operations and --files"));
     }
@@ -167,7 +168,7 @@ fn space(args: &PlanArgs, mix: &Mix) -> Space {
     }
 }
 
-fn load(args: &PlanArgs, mix: &Mix) -> Load {
+fn load(args: &PlanArgs, mix: &Mix, cold: &Mix) -> Load {
     let devices = args.users as f64 * args.devices_per_user * args.online_percent / 100.0;
     let (copies, version_size) = (region_copies(args), args.bytes as f64 / versions(args));
     // Averages per second.
@@ -178,7 +179,8 @@ fn load(args: &PlanArgs, mix: &Mix) -> Load {
     let keep_alive = devices * DEVICE_BYTE_RATE / 2.0;
 
     let chunks = writes * mix.chunk_count() * copies;
-    let shard_reads = mix.small_count + mix.striped_count * f64::from(args.profile.k);
+    let reads_of = |mix: &Mix| mix.small_count + mix.striped_count * f64::from(args.profile.k);
+    let shard_reads = reads_of(mix) * (1.0 - COLD_READ_SHARE) + reads_of(cold) * COLD_READ_SHARE;
     let disk_operations = writes * shard_count(args, mix) * copies + downloaded / version_size * shard_reads;
     let cores = writes * COMMIT_SECONDS * tree_voters(args) / VOTER_COUNT
         + chunks * CHUNK_SECONDS

@@ -2,7 +2,7 @@
 //!
 //! Content counts as incompressible.
 
-use types::limits::{INLINE_SIZE_MAX, LARGE_FILE_SIZE_MIN, STRIPE_SIZE_MIN};
+use types::limits::{COLD_STRIPE_SIZE_MIN, INLINE_SIZE_MAX, LARGE_FILE_SIZE_MIN, STRIPE_SIZE_MIN};
 
 /// The mean chunk of a file below 1 GiB. This and the next three follow from the splitting rule, which cuts with a
 /// chance of 2^-20 per byte after 64 KiB, and of 2^-16 after 256 KiB.
@@ -28,6 +28,9 @@ pub struct Mix {
     /// Bytes in chunks that are stored as copies.
     pub small_size: f64,
     pub small_count: f64,
+    /// Those of them that are erasure coded once they are cold.
+    pub recoded_size: f64,
+    pub recoded_count: f64,
     /// Bytes in chunks that are erasure coded.
     pub striped_size: f64,
     pub striped_count: f64,
@@ -45,6 +48,8 @@ impl Mix {
             sum.inline_count += weight * file.inline_count;
             sum.small_size += weight * file.small_size;
             sum.small_count += weight * file.small_count;
+            sum.recoded_size += weight * file.recoded_size;
+            sum.recoded_count += weight * file.recoded_count;
             sum.striped_size += weight * file.striped_size;
             sum.striped_count += weight * file.striped_count;
         }
@@ -58,7 +63,14 @@ impl Mix {
             return Self { inline_size: size, inline_count: 1.0, ..none };
         }
         if size < stripe_size {
-            return Self { small_size: size, small_count: 1.0, ..none };
+            let recoded_count = f64::from(size >= COLD_STRIPE_SIZE_MIN as f64);
+            return Self {
+                small_size: size,
+                small_count: 1.0,
+                recoded_size: recoded_count * size,
+                recoded_count,
+                ..none
+            };
         }
         if size >= LARGE_FILE_SIZE_MIN as f64 {
             return Self {
@@ -72,12 +84,28 @@ impl Mix {
         let early_cuts = EARLY_CUT_SHARE * size / CHUNK_SIZE;
         let small_size = (0.5 * tails + 0.75 * early_cuts) * stripe_size;
         let striped_count = (size / CHUNK_SIZE - early_cuts).max(1.0);
+        let tiny_tails = tails * COLD_STRIPE_SIZE_MIN as f64 / stripe_size;
         Self {
             small_size,
             small_count: tails + early_cuts,
+            recoded_size: small_size - 0.5 * tiny_tails * COLD_STRIPE_SIZE_MIN as f64,
+            recoded_count: tails + early_cuts - tiny_tails,
             striped_size: size - small_size,
             striped_count,
             ..none
+        }
+    }
+
+    /// The same file once it is cold.
+    pub fn cold(self) -> Self {
+        Self {
+            small_size: self.small_size - self.recoded_size,
+            small_count: self.small_count - self.recoded_count,
+            recoded_size: 0.0,
+            recoded_count: 0.0,
+            striped_size: self.striped_size + self.recoded_size,
+            striped_count: self.striped_count + self.recoded_count,
+            ..self
         }
     }
 

@@ -31,21 +31,21 @@ fn the_scenario_is_described() {
     let args = parse(SCENARIO, "");
     expect![[r#"
         machines          1,032, decided by connections
-        disks             2,121 of 16 TB
-        content           18 PB on disks, with 4+2
-        small chunks      14.4% of that, beyond what erasure coding would take
+        disks             2,379 of 16 TB
+        content           15 PB on disks, with 4+2
+        small chunks      0.7% of that, beyond what erasure coding would take
         metadata          232 TB, and 8.7 TB for search
         partitions        384 tree, 96 index
         placement groups  16,384 per region
         peak              45,000,000 devices, 6,944 commits a second, 137.4 Gbit/s
         monthly traffic   7.6 PB to clients, 600 TB between regions
         daily upkeep      11 h to mark what is in use, 278 h for a backup
-        each disk         16 h to rebuild, 3.2 MB/s to scrub
+        each disk         13 h to rebuild, 2.5 MB/s to scrub
 
         resource         machines
         connections         1,032
-        disk operations       177
-        disk space            117
+        disk operations       201
+        disk space             99
         memory                 84
         processor              66
         metadata               63
@@ -54,10 +54,10 @@ fn the_scenario_is_described() {
 
         cost       a month
         machines  $309,600
-        disks      $50,904
+        disks      $57,096
         ssds       $82,560
         traffic    $82,356
-        total     $525,420
+        total     $531,612
 
         limit exceeded                  needed    limit
         tree partitions                    384      256
@@ -180,6 +180,17 @@ fn equal_files_are_inline_copied_or_striped() {
         let mix = Mix::log_normal(size as f64, 0.0);
         assert_eq!([mix.inline_size, mix.small_size, mix.striped_size].map(whole), want, "{size}");
     }
+}
+
+#[test]
+fn cold_small_chunks_trade_space_for_reads() {
+    let small = "--bytes 40GB --files 1M --size-spread 0 --write-percent 0";
+    let [coded, copied] = ["", "--keep-copies"].map(|more| plan(OFFICE, &format!("{small} {more}")));
+    assert_eq!(
+        [&coded, &copied].map(|plan| whole(plan.space.on_disks / 1e6)),
+        [60_000 + 6 * 232, 120_000 + 3 * 232]
+    );
+    assert_eq!(whole(100.0 * coded.load.disk_operation_rate / copied.load.disk_operation_rate), 175);
 }
 
 #[test]

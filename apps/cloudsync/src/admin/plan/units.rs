@@ -68,6 +68,8 @@ pub const DISK_FILL: f64 = 0.8;
 pub const SSD_FILL: f64 = 0.5;
 /// How busy processors, memory, links and disks may be in the busiest hour.
 pub const PEAK_FILL: f64 = 0.7;
+/// The share of downloads whose files are old enough for their small chunks to be erasure coded.
+pub const COLD_READ_SHARE: f64 = 0.25;
 /// Bytes of a partition that can still be copied to a new voter within an hour or so.
 pub const PARTITION_SIZE: f64 = 200e9;
 /// Commands a second per partition: a fifth of what two cores commit.

@@ -78,6 +78,8 @@ fn one_commit_reaches_all_devices_with_one_read_per_chunk() {
         let mut world = World::new(1, SHAPE, &trace);
         let mbps = (count * FILE_SIZE * 8).div_ceil(STORM_TIME.as_micros() as usize);
         world.configure(|config| config.sync_download_mbps = mbps as u32);
+        // Both counts of reads must find the last chunk in the same form.
+        world.configure(|config| config.gc_stripe_after = 0);
         world.bootstrap().await.unwrap();
         wait_until_healthy(&world).await;
         let writer = Device::new(&world, World::client_address(1)).await;
@@ -124,5 +126,40 @@ fn one_commit_reaches_all_devices_with_one_read_per_chunk() {
         assert!(single_reads > 0 && storm_reads == single_reads);
         assert!(at_head[2] < Duration::from_secs(20) && idle[2] < 3 * STORM_TIME);
         assert!(idle[0] > STORM_TIME / 4 && in_use[0] < idle[0] * 2 / 3, "staggered, devices in use first");
+    });
+}
+
+/// Simulated nodes have no lag, so this shows the pacer's start, and who is exempt.
+#[test]
+fn a_crowd_hears_of_a_change_in_turn_and_others_at_once() {
+    in_a_healthy_cluster(async |world, _, _| {
+        let writer = Device::new(&world, World::client_address(2)).await;
+        let hear = async |after| {
+            assert_eq!(
+                writer.home.pull_journal(after, Duration::from_secs(30)).await.unwrap().records.len(),
+                1
+            );
+            time::now()
+        };
+        for (count, in_a_second) in [(60, 60..=60), (400, 32..=150)] {
+            let head = writer.home.fetch_namespace().await.unwrap().seq;
+            let change = async {
+                time::sleep(Duration::from_secs(2)).await;
+                writer.save(&format!("/{count}"), file_of(b"news"), None).await;
+                let committed = time::now();
+                assert_eq!(writer.home.pull_journal(head, Duration::ZERO).await.unwrap().records.len(), 1);
+                assert!(committed.elapsed() < Duration::from_millis(500), "a plain read does not queue");
+                (committed, hear(head).await)
+            };
+            let (heard, (committed, late)) = futures::join!(join_all((0..count).map(|_| hear(head))), change);
+            let within =
+                |seconds| heard.iter().filter(|at| **at < committed + Duration::from_secs(seconds)).count();
+            assert!(in_a_second.contains(&within(1)), "{} of {count}", within(1));
+            assert_eq!(within(4), count);
+            assert!(
+                heard.iter().all(|at| *at < late + Duration::from_millis(500)),
+                "a late poll does not jump the line"
+            );
+        }
     });
 }
