@@ -16,11 +16,13 @@ import distance
 import drive
 import files
 import find
+import many_files
 import office
 import recovery
 import relevance
 import s3
 import scenario
+import small_chunks
 import sync
 import thumbnails
 import together
@@ -52,6 +54,8 @@ DRIVERS = {
     "builds": builds.run,
     "units": units.run,
     "devices": devices.run,
+    "many-files": many_files.run,
+    "small-chunks": small_chunks.run,
     "scenario": scenario.run,
 }
 DEFAULT_DRIVERS = ("files", "sync", "s3", "browser")

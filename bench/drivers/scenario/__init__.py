@@ -1,6 +1,6 @@
 """The scoreboard: one measurement for each of the fourteen problems of a service that CloudSync is to replace.
 
-PROBLEMS selects some by number, as in PROBLEMS="3 8". STORM_MBPS is the node's `sync.download_mbps` in problem 2 (200).
+PROBLEMS selects some by number, as in PROBLEMS="3 8".
 """
 
 import os

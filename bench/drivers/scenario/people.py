@@ -8,18 +8,15 @@ import together
 from devices import Fleet, sign_up
 from harness import Cluster, Program
 from harness.devices import exchange, new_pair
-from measuring import private_network, scratch, setting, timed
+from harness.repeating import Repeating
+from measuring import private_network, scratch, timed
 from scenario.row import MINUTE, Row, duration
 from together_servers import CloudSync, require_scripts
-
-# The default is meant for a server, not for two cores that also run 3,000 devices.
-STORM_MBPS = setting("STORM_MBPS", 200)
 
 
 def thousand_users() -> list[Row]:
     with private_network(), scratch() as sandbox:
         cluster = Cluster(sandbox)
-        cluster.cloudsync = cluster.cloudsync.with_env(CLOUDSYNC_SYNC__DOWNLOAD_MBPS=STORM_MBPS)
         cluster.up("--no-search")
         owner, users = cluster.user("owner"), sign_up(cluster, 1000)
         return [duplicates(cluster, users), storm(cluster, owner, users), sharing(cluster, owner, users)]
@@ -34,9 +31,13 @@ def storm(cluster: Cluster, owner: Program, users: dict[str, Program]) -> Row:
         owner("put", "-", "/team/news", stdin=os.urandom(1_000_000))
         fleet.wait_for("/news")
 
+    listings: list[float] = []
+    bystander = Repeating(cluster.sandbox, lambda _: listings.append(timed(owner, "ls", "/")), pause=2)
     seconds = timed(spread)
+    bystander.stop()
     repeated = f"{fleet.offline_count():,} requests had to be repeated"
-    result = f"All have it after {duration(seconds)}, paced at {STORM_MBPS:,} Mbit/s; {repeated}"
+    others = f"`ls` meanwhile takes {duration(max(listings))} at worst"
+    result = f"All have it after {duration(seconds)}; {repeated}; {others}"
     fleet.stop()
     return Row(2, "A new file of 1 MB for 1,000 members with 3,000 devices", "Overload; some never hear of it", result)
 

@@ -32,7 +32,7 @@ struct Options {
     /// Devices for each credential file
     #[arg(long, default_value_t = 1)]
     each: usize,
-    /// Download every file that changes, into the working directory
+    /// Download and verify every file that changes, without keeping it
     #[arg(long)]
     download: bool,
     /// The namespace to follow, and whom as
