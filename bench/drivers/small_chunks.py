@@ -5,6 +5,8 @@ Variables, with their defaults: SMALL_FILES=100000, each with 20 kB of large fil
 
 import os
 import random
+import time
+from pathlib import Path
 
 from harness import Cluster
 from harness.baseline import random_files, reads_back
@@ -14,6 +16,8 @@ from measuring import print_load, scratch, setting, timed, until
 from units import size_of
 
 LARGE_FILE_SIZE = 20_000_000
+# Compaction has ended when no segment comes or goes for this long.
+QUIET_SECONDS = 30
 
 
 def run() -> None:
@@ -40,15 +44,17 @@ def run() -> None:
                 admin("admin", "gc", "start", "--now", "--wait")
             until(lambda: node.log.count(result) >= len(node.disks), 1)
 
-        used = [0]
+        def segments() -> set[Path]:
+            return set(node.directory.glob("disk*/seg/*"))
 
         def is_compacted() -> bool:
-            used.append(int(sandbox.run("du", "--total", "--summarize", *node.disks).text.split()[-2]))
-            return used[-1] == used[-2]
+            before = segments()
+            time.sleep(QUIET_SECONDS)
+            return segments() == before
 
         report("copies")
         print(f"recoding takes {timed(collect, 1, 'recoded small chunks'):.0f} s", flush=True)
         collect(2, "deleted orphaned shards")
-        until(is_compacted, 10)
+        until(is_compacted, 1)
         report("stripes")
         assert reads_back(admin, "/tree", tree)
