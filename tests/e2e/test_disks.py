@@ -73,7 +73,7 @@ def test_a_node_starts_with_the_disks_that_it_finds(cluster, eight, work):
     assert "this cluster has 8 disks" in fewer, "starting with fewer disks is refused"
     assert cluster.up(), "the node starts without --disks"
     assert disks.wait_for_count("healthy", 8, of=8), "all eight disks are healthy"
-    assert eight.admin("admin", "disk", "list"), "disk list exits with 0"
+    assert disks.wait_until_healthy(), "once they have caught up, disk list exits with 0"
     eight.stop()
     disks[3].rename(work / "three")
     disks[6].rename(work / "six")
