@@ -6,6 +6,7 @@ import io
 import json
 import os
 import zipfile
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -110,6 +111,18 @@ def test_a_condition_holds_until_the_upload_ends(ann):
     other = Browser(ann.url)
     expect(other.open_session("ann", PASSWORD), 200)
     assert status_after(other, lambda: expect(other.request("DELETE", "/session"), 204)) == 401, "nothing has changed"
+
+
+def test_a_save_answers_with_its_own_version(ann):
+    """An editor that got a later writer's ETag would overwrite that version unasked."""
+    contents = [b"x" * size for size in range(1, 400)]
+    with ThreadPoolExecutor(8) as pool:
+        answers = list(pool.map(lambda content: ann.put("/contested", content), contents))
+    assert {answer.status for answer in answers} - {409} == {200}
+    for content, answer in zip(contents, answers, strict=True):
+        if answer.status == 200:
+            stored = ann.request("GET", f"/content?path=/contested&version={answer.json()['version']}")
+            assert (stored.body, stored.headers["etag"]) == (content, f'"{answer.json()["etag"]}"')
 
 
 def test_storage_usage_is_totalled(ann):

@@ -187,6 +187,30 @@ def test_large_thumbnails_count_against_a_link(ann, guest):
     expect(guest.request("GET", f"{drop}/thumbnail?path=/sky.png"), 403, "denied")
 
 
+def save_whole(browser, ns, tag):
+    return browser.request("PUT", f"/content?ns={ns}&path=/notes", b"new", if_match=tag)
+
+
+def save_in_pieces(browser, ns, tag):
+    conditional = Browser(browser.url, cookie=browser.cookie, if_match=tag)
+    return Upload.begin(conditional, "/notes", 3, ns=ns)
+
+
+@pytest.mark.parametrize("save", [save_whole, save_in_pieces])
+def test_losing_access_is_not_reported_as_a_changed_file(ann, bob, shared, save):
+    path, ns = shared
+    tag = f'"{ann.put(f"{path}/notes", b"old").json()["etag"]}"'
+    laptop = Browser(ann.url)
+    expect(laptop.open_session("bob", PASSWORD), 200)
+    expect(save(laptop, ns, '"other"'), 412, "changed")
+    expect(bob.request("DELETE", "/devices"), 204)
+    expect(save(laptop, ns, tag), 401, "sign_in_needed")
+    for role in ["uploader", None]:
+        expect(ann.post("/access", {"ns": ns, "changes": [{"who": "bob", "role": role}]}), 200)
+        expect(save(bob, ns, tag), 403, "denied")
+    assert ann.get(f"{path}/notes").body == b"old"
+
+
 def test_signing_out_ends_the_session(module_cluster, ann):
     dora, other = new_user(module_cluster, "dora"), Browser(ann.url)
     expect(other.open_session("dora", PASSWORD), 200)

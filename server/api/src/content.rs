@@ -19,7 +19,7 @@ use front::{Conditions, Unmet, Validators};
 use futures::stream::{self, BoxStream, Stream, StreamExt, TryStreamExt};
 use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use proto::files::FileRef;
-use proto::namespace::{Attributes, Entry as FileEntry, Kind, Opened};
+use proto::namespace::{Attributes, Entry as FileEntry, Kind, Opened, Version};
 use serde::Deserialize;
 use tokio::sync::mpsc;
 use types::limits::DOWNLOAD_CHUNK_COUNT_MAX;
@@ -243,8 +243,7 @@ pub async fn write(
         return Err(Problem::invalid("this takes the whole file: to send it in parts, use /uploads"));
     }
     let (space, path) = visitor.find(target.ns.as_deref(), Some(&target.path)).await?;
-    let existing = space.namespace.look_for(&path).await?;
-    check_conditions(&headers, &path, existing.as_ref())?;
+    let existing = check_target(&space, &path, &headers).await?;
     let declared = UploadMetadata {
         modified: target.modified,
         media_type: declared_type(&headers),
@@ -259,15 +258,38 @@ pub async fn write(
         // Another writer has come first.
         check_conditions(&headers, &path, Some(now))?;
     }
-    let (uploaded, visible_entry) = (uploaded?, visible_entry?);
+    Ok(Json(entry_of((&space, &path), uploaded?, visible_entry?).await?.into()))
+}
+
+/// Describes the version that an upload stored. The `current` entry may be a later writer's, whose ETag would let the
+/// caller overwrite that version unseen.
+async fn entry_of(
+    (space, path): (&Space, &Path),
+    Uploaded { version, size, .. }: Uploaded,
+    current: Option<FileEntry>,
+) -> Result<FileEntry> {
+    match current {
+        Some(current) if current.version == version => return Ok(current),
+        Some(current) if current.kind == Kind::File => {
+            match space.namespace.open_version(path, Some(version)).await {
+                Ok(Opened { version: Version { committed, content_root, attributes, .. }, .. }) => {
+                    return Ok(FileEntry {
+                        version,
+                        size,
+                        changed: committed,
+                        content_root,
+                        attributes,
+                        ..current
+                    });
+                }
+                Err(e) if e.kind() == ErrorKind::NotFound => {}
+                Err(e) => return Err(e.into()),
+            }
+        }
+        _ => {}
+    }
     let name = path.split_last().map(|(_, name)| name.to_string()).unwrap_or_default();
-    Ok(Json(visible_entry.map_or_else(
-        || {
-            let (version, size) = (uploaded.version, uploaded.size);
-            FileEntry { version, size, ..FileEntry::new(&name, InodeId(0), Kind::File) }.into()
-        },
-        Entry::from,
-    )))
+    Ok(FileEntry { version, size, ..FileEntry::new(&name, InodeId(0), Kind::File) })
 }
 
 /// An upload's bytes. `Unavailable` if it is cut off or stalls.
@@ -337,12 +359,22 @@ fn declared_type(headers: &HeaderMap) -> &str {
 }
 
 /// Evaluates `If-Match` and `If-None-Match`.
-pub fn check_conditions(headers: &HeaderMap, path: &Path, existing: Option<&FileEntry>) -> Result<()> {
+fn check_conditions(headers: &HeaderMap, path: &Path, existing: Option<&FileEntry>) -> Result<()> {
     let tag = existing.map(|entry| etag(&entry.content_root));
     Conditions::of(headers).check_write(tag.as_deref()).map_err(|unmet| match unmet {
         Unmet::Unchanged => Problem::new(Reason::Exists, format!("{path} exists")),
         Unmet::Changed => changed(path),
     })
+}
+
+/// The entry that an upload would replace, if the request's conditions hold for it.
+pub async fn check_target(space: &Space, path: &Path, headers: &HeaderMap) -> Result<Option<FileEntry>> {
+    match space.namespace.stat(path).await {
+        Ok(existing) => check_conditions(headers, path, existing.as_ref()).map(|()| existing),
+        // The caller may be allowed to add a file without seeing any, but not to replace one.
+        Err(e) if e.kind() == ErrorKind::Denied && check_conditions(headers, path, None).is_ok() => Ok(None),
+        Err(e) => Err(e.into()),
+    }
 }
 
 fn changed(path: &impl std::fmt::Display) -> Problem {

@@ -27,7 +27,7 @@ use types::{Error, ErrorKind, Millis, NamespaceId, Path, VersionId};
 use utoipa::ToSchema;
 
 use crate::app::App;
-use crate::content::{attributes, bytes_of, check_conditions, check_quota, length_of, open, upload_bytes};
+use crate::content::{attributes, bytes_of, check_quota, check_target, length_of, open, upload_bytes};
 use crate::input::JsonBody;
 use crate::limits::RESUMABLE_SIZE_MAX;
 use crate::link_key::{BASE, LinkKey};
@@ -170,8 +170,7 @@ async fn create(app: &App, visitor: &Visitor, headers: &HeaderMap) -> Result<Upl
     let fields = destination::save_headers(headers)?;
     let (headers, target) = (destination::restore_headers(&fields), destination::target(headers)?);
     let (space, path) = visitor.find(target.ns.as_deref(), Some(&target.path)).await?;
-    let existing = space.namespace.look_for(&path).await?;
-    check_conditions(&headers, &path, existing.as_ref())?;
+    let existing = check_target(&space, &path, &headers).await?;
     if existing.is_none() {
         check_folder(&space, &path).await?;
     }
@@ -403,8 +402,7 @@ async fn commit(
         let text = format!("{path} is now in a different shared folder: start a new upload");
         return Err(Problem::new(Reason::Conflict, text));
     }
-    let existing = space.namespace.look_for(&path).await?;
-    check_conditions(&headers, &path, existing.as_ref())?;
+    let existing = check_target(&space, &path, &headers).await?;
     let attributes = attributes(visitor, existing.as_ref(), target.modified, &target.media_type);
     let state = FileState::of(&path, existing)?;
     upload.commit(content, &path, &state, attributes).await?;
