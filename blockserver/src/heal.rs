@@ -53,12 +53,12 @@ pub fn run_repair(server: &Arc<Blockserver>) {
     });
     let (mut map, wanted) = (server.map.clone(), server.restoring_wanted.clone());
     env::task::spawn(async move {
-        let mut pause = HEAL_PERIOD;
+        let (mut pause, mut seen) = (HEAL_PERIOD, map.borrow().clone());
         loop {
             let news = async {
                 tokio::select! {
                     biased;
-                    changed = map.changed() => changed,
+                    changed = map.wait_for(|map| !has_same_holders(map, &seen)) => changed.map(drop),
                     () = wanted.notified() => Ok(()),
                 }
             };
@@ -72,6 +72,7 @@ pub fn run_repair(server: &Arc<Blockserver>) {
                 Err(_) => pause = (pause * 2).min(HEAL_PERIOD_MAX),
             }
             let Some(server) = restorer.upgrade() else { return };
+            seen = map.borrow().clone();
             match server.catch_up().await {
                 Ok(sum) if sum.restored + sum.failed > 0 => pause = HEAL_PERIOD,
                 Ok(_) => {}
@@ -108,6 +109,14 @@ pub fn run_repair(server: &Arc<Blockserver>) {
     });
 }
 
+/// Whether shards belong on the same disks, and can reach the same ones. Every node asks every index partition for
+/// displaced shards, which is too much for each of the hundreds of maps that a split of partitions makes.
+fn has_same_holders(map: &ClusterMap, other: &ClusterMap) -> bool {
+    let tables = map.stores().map(|store| store.table);
+    (&map.nodes, &map.disks) == (&other.nodes, &other.disks)
+        && tables.eq(other.stores().map(|store| store.table))
+}
+
 impl Blockserver {
     /// This node's slots in a given state, most degraded groups first.
     fn slots(&self, map: &ClusterMap, state: SlotState) -> Vec<Task> {
@@ -117,10 +126,10 @@ impl Blockserver {
         for (pg, slots) in table.pgs.iter().enumerate() {
             let is_healthy =
                 |slot: &placement::PgSlot| slot.state == SlotState::Serving && map.is_readable(slot.disk);
-            let healthy = slots.iter().filter(|slot| is_healthy(slot)).count();
             for (index, slot) in slots.iter().enumerate() {
                 if slot.state == state && open.contains_key(&slot.disk) {
                     let (pg, slot, disk, since) = (PgId(pg as u16), index as u8, slot.disk, slot.since);
+                    let healthy = slots.iter().filter(|slot| is_healthy(slot)).count();
                     tasks.push((healthy, Task { pg, slot, disk, since }));
                 }
             }

@@ -15,6 +15,8 @@ pub struct FakeClusterState {
     /// The map that the index uses to determine home disks.
     pub map: Mutex<Option<watch::Receiver<Arc<ClusterMap>>>>,
     pub complete: Mutex<Vec<FilledSlot>>,
+    /// Number of requests for the displaced shards.
+    pub flagged_listings: AtomicUsize,
     /// A hook that tampers with responses.
     pub tamper: Mutex<Option<Tamper>>,
 }
@@ -88,6 +90,7 @@ impl ClusterLinks for FakeLinks {
         _fence: Epoch,
     ) -> Result<ChunkList> {
         let index = self.0.index.lock().unwrap();
+        self.0.flagged_listings.fetch_add(flagged.into(), Ordering::Relaxed);
         let is_flagged = |known: &KnownChunk| known.state == ChunkState::Lost || !known.exceptions.is_empty();
         let wanted = index.iter().filter(|(chunk, known)| {
             Some(**chunk) > after && (first..=last).contains(&chunk.id) && (!flagged || is_flagged(known))

@@ -308,6 +308,24 @@ fn a_node_that_was_silent_is_not_healthy_while_spares_stand_in_for_it() {
     });
 }
 
+#[test]
+fn only_a_map_with_other_holders_starts_a_search_for_displaced_shards() {
+    run_simulated(1, async {
+        let bench = Bench::new();
+        let searches_per_node = async |change: fn(&mut ClusterMap)| {
+            env::time::sleep(Duration::from_secs(60)).await;
+            bench.fake.flagged_listings.store(0, Ordering::Relaxed);
+            for _ in 0..16 {
+                bench.change_map(change);
+                env::time::sleep(Duration::from_secs(1)).await;
+            }
+            bench.fake.flagged_listings.load(Ordering::Relaxed) / 8
+        };
+        assert_eq!(searches_per_node(|_| {}).await, 1);
+        assert_eq!(searches_per_node(|map| map.nodes.get_mut(&NodeId(8)).unwrap().up ^= true).await, 16);
+    });
+}
+
 /// A machine that is rolled back with its memory never opens its disks again.
 #[test]
 fn a_shard_that_the_audit_misses_has_the_whole_disk_compared() {
