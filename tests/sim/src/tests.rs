@@ -9,6 +9,7 @@ mod growth;
 mod life;
 mod outage;
 mod regions;
+mod scale;
 mod search;
 mod sharing;
 mod slots;

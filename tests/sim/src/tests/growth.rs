@@ -14,7 +14,7 @@ use proto::namespace::{Attributes, Expect, NewContent};
 use proto::slot_moves::ControlSlots;
 use types::ErrorCode;
 
-use super::slots::{Repeated, rate_per_node, settle, write_all};
+use super::slots::{Repeated, settle, write_all};
 use super::*;
 use crate::life::operator::Operator;
 use crate::plan::life::Procedure;
@@ -22,17 +22,17 @@ use crate::plan::life::Procedure;
 const MIRRORED: Shape = Shape { nodes: 6, meta: 3, profile: Profile { k: 1, m: 1 }, pg_count: 4 };
 const WIDE: GrowthChange = GrowthChange::Profile(Profile { k: 4, m: 2 });
 
-async fn pause(ms: u64) {
+pub async fn pause(ms: u64) {
     time::sleep(Duration::from_millis(ms)).await;
 }
 
 /// Files in several namespaces, as stripes and as copies.
-struct Files {
+pub struct Files {
     sessions: Vec<Session>,
     count: Mutex<u64>,
 }
 
-fn team(number: u64) -> NamespaceName {
+pub fn team(number: u64) -> NamespaceName {
     NamespaceName::parse(&format!("team{number}")).unwrap()
 }
 
@@ -45,7 +45,7 @@ fn file(number: u64) -> (Path, Bytes) {
 impl Files {
     const NAMESPACE_COUNT: u64 = 8;
 
-    async fn new(client: Arc<Cluster>, count: u64) -> Arc<Self> {
+    pub async fn new(client: Arc<Cluster>, count: u64) -> Arc<Self> {
         let mut sessions = Vec::new();
         for name in (0..Self::NAMESPACE_COUNT).map(team) {
             client.create_namespace(&name, None).await.unwrap();
@@ -58,7 +58,7 @@ impl Files {
         files
     }
 
-    fn count(&self) -> u64 {
+    pub fn count(&self) -> u64 {
         *self.count.lock().unwrap()
     }
 
@@ -73,7 +73,7 @@ impl Files {
     }
 
     /// Adds a file and reads an old one, again and again.
-    fn keep_busy(self: &Arc<Self>, period_ms: u64) -> Repeated {
+    pub fn keep_busy(self: &Arc<Self>, period_ms: u64) -> Repeated {
         let files = self.clone();
         Repeated::start(period_ms, move |round| {
             let files = files.clone();
@@ -95,7 +95,7 @@ async fn assert_file(session: &Session, number: u64) {
     );
 }
 
-async fn assert_files(client: &Arc<Cluster>, count: u64) {
+pub async fn assert_files(client: &Arc<Cluster>, count: u64) {
     for number in 0..count {
         let session = Session::new(client.clone(), &team(number % Files::NAMESPACE_COUNT)).await.unwrap();
         assert_file(&session, number).await;
@@ -106,11 +106,11 @@ pub async fn control(admin: &Cluster, change: Option<GrowthChange>) -> types::Re
     admin.ask_root(&ControlGrowth { change, force: false }).await
 }
 
-async fn await_growth(admin: &Cluster, nodes: u64) {
+async fn await_growth(admin: &Cluster) {
     let is_idle = |Growth { former, splits, .. }| former.is_none() && splits.is_empty();
-    for _ in 0..100 * nodes.max(6) {
+    for _ in 0..600 {
         if control(admin, None).await.is_ok_and(|status| is_idle(status.growth)) {
-            return settle(admin, nodes as usize).await;
+            return settle(admin, MIRRORED.nodes as usize).await;
         }
         pause(500).await;
     }
@@ -147,7 +147,7 @@ fn growing_fails_no_request() {
         let busy = files.keep_busy(150);
         for change in ALL {
             control(&admin, Some(change)).await.unwrap();
-            await_growth(&admin, 6).await;
+            await_growth(&admin).await;
         }
         let (rounds, longest) = busy.stop().await;
         assert!(
@@ -187,7 +187,7 @@ fn growing_goes_on_while_nodes_lose_power() {
                     pause(world.random.below(2500)).await;
                     world.start(victim).await.unwrap();
                 }
-                await_growth(&admin, 6).await;
+                await_growth(&admin).await;
             }
             busy.stop().await;
             await_cycles(&admin, 3).await;
@@ -211,7 +211,7 @@ fn a_new_partition_refuses_receipts_that_its_parent_would() {
         admin.ask_root(&ControlGc { order: Some(GcCommand::Pause) }).await.unwrap();
         pause(2000).await;
         control(&admin, Some(GrowthChange::Partitions(Tree, 4))).await.unwrap();
-        await_growth(&admin, 6).await;
+        await_growth(&admin).await;
         let is_new = |session: &&Session| admin.map().namespace_partition(session.namespace.id()).0 > 4;
         let manifest = Manifest {
             size: chunk.size.into(),
@@ -239,7 +239,7 @@ fn a_backup_from_before_growing_is_restored() {
             let layout = env::Disk::read(world.disk(NodeId(1)), saved).unwrap();
             for change in ALL {
                 control(&admin, Some(change)).await.unwrap();
-                await_growth(&admin, 6).await;
+                await_growth(&admin).await;
             }
             if !remembers_layout {
                 env::Disk::write_atomic(world.disk(NodeId(1)), saved, &layout).unwrap();
@@ -262,79 +262,8 @@ fn partitions_follow_a_load_that_lasts() {
         admin.ask_root(&ControlSlots::Balance(Some(1))).await.unwrap();
         for (load_ms, want) in [(200_000, [2, 2]), (140_000, [4, 4])] {
             write_all(&namespaces, 500, load_ms).await;
-            await_growth(&admin, 6).await;
+            await_growth(&admin).await;
             assert_eq!(counts(), want);
         }
     });
-}
-
-/// A cluster's figures at one size.
-#[derive(Debug)]
-struct Stage {
-    nodes: u64,
-    partitions: usize,
-    commits_per_node: u64,
-    /// Requests and responses that an idle node sends in a second.
-    messages_per_node: u64,
-}
-
-/// Joins nodes up to each size while files are written.
-fn grow_through(sizes: &[u64]) -> Vec<Stage> {
-    let nodes = *sizes.last().unwrap();
-    env::task::run_simulated(1, async move {
-        let shape = Shape { nodes, meta: nodes, profile: Profile { k: 2, m: 1 }, pg_count: 64 };
-        let mut world = World::new(1, shape, &Trace::new(false));
-        let token = world.begin().await.unwrap();
-        let admin = world.client(1).await.unwrap();
-        let (mut joined, mut files, mut namespaces, mut found) =
-            (1, None::<Arc<Files>>, Vec::new(), Vec::new());
-        for size in sizes.iter().copied() {
-            let busy = files.as_ref().map(|files| files.keep_busy(2000));
-            for node in (joined + 1..=size).map(NodeId) {
-                world.join(node, &token).await.unwrap();
-                world.start(node).await.unwrap();
-            }
-            let is_enough = |kind| size < 8 || admin.map().of_kind(kind).count() as u64 >= size;
-            await_growth(&admin, size).await;
-            while !is_enough(Tree) || !is_enough(Index) {
-                await_growth(&admin, size).await;
-            }
-            await_growth(&admin, size).await;
-            match busy {
-                Some(busy) => drop(busy.stop().await),
-                None => files = Some(Files::new(world.client(2).await.unwrap(), 8).await),
-            }
-            // Sixteen equally busy namespaces for each node.
-            for number in namespaces.len() as u64..16 * size {
-                let id = admin.create_namespace(&team(100 + number), None).await.unwrap();
-                namespaces.push(Arc::new(Namespace::of(admin.clone(), id)));
-            }
-            let commits_per_node = rate_per_node(&admin, &namespaces, 1000).await;
-            let sent = world.network.counts().sent;
-            pause(4000).await;
-            let messages_per_node = (world.network.counts().sent - sent) / 4 / size;
-            let partitions = admin.map().partitions.len();
-            found.push(Stage { nodes: size, partitions, commits_per_node, messages_per_node });
-            println!("{:?}", found.last().unwrap());
-            joined = size;
-        }
-        assert_files(&admin, files.unwrap().count()).await;
-        assert_eq!(world.applied.judge().violations, [""; 0]);
-        found
-    })
-}
-
-/// `GROWTH_NODES='27 100'` goes on to those sizes.
-#[test]
-fn partitions_follow_the_number_of_nodes() {
-    let more = std::env::var("GROWTH_NODES").unwrap_or_default();
-    let more = more.split_whitespace().map(|count| count.parse().unwrap());
-    let found = grow_through(&Vec::from_iter([3, 9].into_iter().chain(more)));
-    let (three, nine) = (&found[0], &found[1]);
-    assert_eq!([three.partitions, nine.partitions], [9, 33]);
-    assert!(nine.commits_per_node * 100 >= three.commits_per_node * 70, "{found:?}");
-    for stage in &found[2..] {
-        assert!(stage.commits_per_node * 100 >= nine.commits_per_node * 80, "{found:?}");
-        assert!(stage.messages_per_node * nine.nodes <= nine.messages_per_node * stage.nodes, "{found:?}");
-    }
 }
