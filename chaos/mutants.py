@@ -12,10 +12,12 @@ class Trial:
     fault: str
     step_count: int
     outage_seconds: float
+    # It decides the cluster's shape.
+    scenario: str = "quick"
 
     def arguments(self) -> list[str]:
         steps = f"--only {self.fault} --steps {self.step_count} --outage {self.outage_seconds}"
-        return f"quick --workloads {self.workloads} {steps} --mutant {self.mutant}".split()
+        return f"{self.scenario} --workloads {self.workloads} {steps} --mutant {self.mutant}".split()
 
 
 TRIALS = (
@@ -29,4 +31,5 @@ TRIALS = (
     Trial("cached-group", "I-ACL", "native", "delay", 4, 5),
     Trial("edit-acked-early", "I-DOC", "editors", "power-in-sync", 4, 3),
     Trial("size-only-stamp", "I-SYNC", "sync", "delay", 3, 5),
+    Trial("recoding-skipped", "I-HEAL", "cold-files", "widen-profile", 1, 0.3, "reshape"),
 )

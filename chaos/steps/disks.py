@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from chaos.steps.base import Context, NotNow, step
-from chaos.workloads.background import ColdFiles
+from chaos.workloads.background import cold_chunks
 from chaos.world.fleet import PATIENCE_SECONDS, Fleet
 from chaos.world.node import Node, rewritten
 from chaos.world.segments import HEADER_SIZE, Record, ShardKey, shards_on
@@ -108,7 +108,7 @@ def flip_bits(context: Context) -> None:
     """A bit flips in each of up to 100 shards on a disk, and a scrub must bring them all back"""
     fleet, random = context.fleet, context.random
     node, disk = pick_disk(context, fleet.at_home)
-    chunks = {chunk for workload in context.workloads if isinstance(workload, ColdFiles) for chunk in workload.chunks}
+    chunks = cold_chunks(context.workloads)
 
     def intact() -> set[tuple[ShardKey, Record]]:
         return {pair for each in fleet.at_home for path in each.disks for pair in shards_on(path).items()}

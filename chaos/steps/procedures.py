@@ -6,8 +6,10 @@ from dataclasses import replace
 
 from chaos.steps.base import Context, NotNow, step
 from chaos.steps.machines import frozen, killed
+from chaos.workloads.background import cold_chunks
 from chaos.world.fleet import PATIENCE_SECONDS, Fleet
 from chaos.world.node import Node
+from chaos.world.segments import protected_chunks
 from harness import binary, eventually
 from harness.baseline import random_files, reads_back
 
@@ -179,6 +181,18 @@ def widen_profile(context: Context) -> None:
         raise NotNow
     reshape(context, "--profile", "4+2")
     fleet.shape = replace(fleet.shape, profile="4+2")
+    chunks = cold_chunks(context.workloads)
+
+    def left_behind() -> set[bytes]:
+        return chunks - protected_chunks((disk for node in fleet.nodes for disk in node.disks), 4, 2)
+
+    # A fault beside this step may hide a disk for a while.
+    problems = []
+    try:
+        eventually(lambda: not left_behind(), PATIENCE_SECONDS, longest_pause=2)
+    except AssertionError:
+        problems = [f"chunk {chunk.hex()} cannot lose two disks" for chunk in sorted(left_behind())]
+    fleet.recorder.observe("I-HEAL", "a new profile protects the old chunks too", problems, len(chunks))
 
 
 @step(is_procedure=True)

@@ -1,6 +1,6 @@
 """What the cluster does by itself: keeping old files, collecting garbage and archiving."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 
 from chaos.history import FAILURES, describe
 from chaos.workloads.base import Unsupported, Workload
@@ -37,6 +37,10 @@ class ColdFiles(Background):
             "I-ACK", "files from before the faults are intact", lambda: reads_back(admin, "/cold", self._files)
         )
         self.require("I-DET", "the replicas of every partition are equal", lambda: admin("admin", "meta", "compare"))
+
+
+def cold_chunks(workloads: Iterable[Workload]) -> set[bytes]:
+    return {chunk for workload in workloads if isinstance(workload, ColdFiles) for chunk in workload.chunks}
 
 
 class Collector(Background):

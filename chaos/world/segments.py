@@ -4,7 +4,8 @@ import contextlib
 import re
 import struct
 import zlib
-from collections.abc import Iterator
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import NamedTuple
 
@@ -24,6 +25,7 @@ class Record(NamedTuple):
     offset: int
     # With its header.
     size: int
+    is_replica: bool
 
 
 def shards_on(disk: Path) -> dict[ShardKey, Record]:
@@ -36,6 +38,15 @@ def shards_on(disk: Path) -> dict[ShardKey, Record]:
     return {key: record for key, record in last.items() if record}
 
 
+def protected_chunks(disks: Iterable[Path], k: int, m: int) -> set[bytes]:
+    """The chunks that have all the shards of a `k+m` stripe, or `m + 1` replicas."""
+    slots: dict[tuple[bytes, int, int], set[int]] = defaultdict(set)
+    for disk in disks:
+        for key, record in shards_on(disk).items():
+            slots[key.chunk, key.generation, m + (1 if record.is_replica else k)].add(key.slot)
+    return {chunk for (chunk, _, wanted), found in slots.items() if len(found) >= wanted}
+
+
 def records_in(file: Path) -> Iterator[tuple[ShardKey, Record | None]]:
     data = file.read_bytes()
     for offset in (match.start() for match in re.finditer(b"CSRC", data)):
@@ -46,5 +57,5 @@ def records_in(file: Path) -> Iterator[tuple[ShardKey, Record | None]]:
             is_intact = kind in (SHARD, REPLICA) and zlib.crc32(payload) == payload_crc
             yield (
                 ShardKey(chunk, generation, scope, slot),
-                Record(file, offset, HEADER_SIZE + size) if is_intact else None,
+                Record(file, offset, HEADER_SIZE + size, kind == REPLICA) if is_intact else None,
             )
