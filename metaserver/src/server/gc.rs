@@ -262,13 +262,17 @@ impl Collector {
             Some(GcCommand::Resume) => Some(("gc.resume", GcChange::Pause(false))),
             Some(GcCommand::Try) => {
                 let mut progress = self.gc.progress();
-                (progress.is_dry_run_wanted, progress.trial) = (true, None);
+                (progress.is_dry_run_wanted, progress.trial, progress.problem) = (true, None, None);
                 None
             }
         };
         if let Some((action, change)) = change {
             let () = self.server.propose(ROOT, RootCommand::Collect(change)).await?;
             self.gc.progress().retry_at = None;
+            // Whoever waits for this attempt must not be given the failure of the last.
+            if matches!(request.order, Some(GcCommand::Start(_))) {
+                self.gc.progress().problem = None;
+            }
             self.audit_log.note(caller, action, "");
         }
         let ledger = self.server.read_newest(&self.server.root()?, |state| root::gc_ledger(state)).await?;

@@ -13,6 +13,7 @@ use proto::index::{
     ListChunks, Locator, LookUp, LookedUp, Pin, Pinned, Recode, Register, Registered, Registration,
 };
 use proto::map::ClusterMap;
+use proto::map::PartitionKind;
 use proto::replication::Coverage;
 use proto::seal::Receipt;
 use raft::State;
@@ -49,10 +50,13 @@ impl Indexes {
         self.lock_replicas().remove(&partition);
     }
 
-    /// A local index replica; `Invalid` for any other partition.
+    /// A local index replica; `StaleEpoch` if it is not here, and `Invalid` for any other partition.
     pub(super) fn index(&self, partition: PartitionId) -> Result<IndexReplica> {
         let index = self.lock_replicas().get(&partition).cloned();
-        index.ok_or_else(|| Error::invalid(format!("partition {partition} is not an index partition")))
+        index.ok_or_else(|| match self.server.kind_of(partition) {
+            Ok(PartitionKind::Index) => self.server.stopped(),
+            _ => Error::invalid(format!("partition {partition} is not an index partition")),
+        })
     }
 
     /// Brings the index of a region that is new, or was down for some cycles, into the cluster's GC epoch.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use client::health::unchecked_groups;
+use client::health::{missing_chunks, unchecked_groups};
 use client::lost::{LostVersion, lost_chunks, lost_versions};
 use commands::exit::{self, Exit};
 use commands::output::{Outcome, Table, size};
@@ -20,7 +20,15 @@ pub async fn list(session: &Session, status: &ClusterStatus) -> exit::Result<Out
         true => Vec::new(),
         false => lost_versions(&session.cluster, &lost).await?,
     };
-    Ok(outcome(&lost.iter().map(|chunk| chunk.id).collect(), &versions, unchecked))
+    let listed = outcome(&lost.iter().map(|chunk| chunk.id).collect(), &versions, unchecked);
+    Ok(with_missing(listed, missing_chunks(&status.map)))
+}
+
+/// No index calls a chunk lost that none of them knows.
+fn with_missing(listed: Outcome, missing: Option<String>) -> Outcome {
+    let Some(missing) = missing else { return listed };
+    let text = if listed.exit == Exit::Ok { "no disk has lost anything".to_owned() } else { listed.text };
+    Outcome { text, json: listed.json, warnings: vec![missing], exit: Exit::Degraded }
 }
 
 fn outcome(lost: &BTreeSet<ChunkId>, versions: &[LostVersion], unchecked: u64) -> Outcome {
@@ -106,6 +114,13 @@ mod tests {
         assert_eq!((outcome.exit, &outcome.json["unchecked_groups"]), (Exit::Degraded, &json!(7)));
         let partial = super::outcome(&[ChunkId([1; 32])].into(), &[], 7);
         assert!(partial.text.contains("\nmore may be lost: 7 placement groups"), "{}", partial.text);
+    }
+
+    #[test]
+    fn content_that_no_region_has_is_not_called_safe() {
+        let outcome = with_missing(outcome(&BTreeSet::new(), &[], 0), Some("2 are missing".into()));
+        assert_eq!((outcome.exit, outcome.warnings), (Exit::Degraded, vec!["2 are missing".to_owned()]));
+        assert!(!outcome.text.contains("nothing is lost"));
     }
 
     #[test]

@@ -143,15 +143,16 @@ impl GcSteps {
         let scopes = BTreeMap::from_iter(try_join_all(sent).await?.concat());
         let mut children = Vec::new();
         for id in nodes {
-            // Its children may be in any region, so none can be swept.
+            // Its children may be in any region, so none can be swept. After a transient error the caller would go on to
+            // other voters, and report their silence.
             let lost = || match skipped.first().map(|store| map.regions.name(store.region)) {
-                // After a transient error the caller would go on to that region's voters, and report their silence.
                 Some(region) => Error::conflict(format!(
                     "region {region} is down, and no other has chunk {id} of a large file: bring it back, or see \
                      `cloudsync admin region stranded`"
                 )),
-                None => Error::unavailable(format!(
-                    "a file needs chunk {id}, which is lost: remove it, or bring back its disks"
+                None => Error::conflict(format!(
+                    "a file needs chunk {id}, which is lost: bring back its disks, or remove the file that \
+                     `cloudsync admin verify` names"
                 )),
             };
             children.push(id.within(*scopes.get(&id).ok_or_else(lost)?));
