@@ -2,7 +2,7 @@
 //!
 //! Owns: the safety condition. A shard is deleted only if its generation is too old to be registered and the
 //! latest index state has no chunk of that generation, so it can never be needed again. Other generations of an existing
-//! chunk stay while a restore may need them.
+//! chunk stay while a restore may need them, and all stay while a restored cluster lacks content.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use proto::map::ClusterMap;
 use segments::DiskStore;
 use tracing::{debug, info};
 use types::limits::GC_PAUSE;
-use types::{ChunkId, ChunkKey, DiskId, GcEpoch, Generation, Result};
+use types::{ChunkId, ChunkKey, DiskId, Error, GcEpoch, Generation, Result};
 
 use crate::limits::{COMPACT_STEP_SIZE, GC_PART_COST, GC_PART_COUNT, HEAL_PERIOD};
 use crate::server::Blockserver;
@@ -130,7 +130,14 @@ impl Blockserver {
             return Ok(keys);
         }
         // The map comes first: a slot that it calls filled has already reported its losses.
-        let (map, found) = (self.current_map(), self.links.look_up_all(chunks).await?);
+        let map = self.current_map();
+        if self.may_have_unregistered_chunks() {
+            return Err(Error::unavailable("the restored cluster has not found all its content"));
+        }
+        let found = self.links.look_up_all(chunks).await?;
+        if self.cluster_map().epoch.history() != map.epoch.history() {
+            return Err(Error::stale_epoch("the cluster has been restored"));
+        }
         let found = BTreeMap::from_iter(found.into_iter().flatten().map(|known| (known.stored.chunk, known)));
         keys.retain(|key| {
             let is_replaced = |known: &KnownChunk| {

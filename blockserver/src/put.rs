@@ -169,6 +169,13 @@ impl Blockserver {
         self.writes.join(incoming.chunk, || ((), async move { server.store(incoming).await })).1.await
     }
 
+    /// Stores a chunk again from shards that were written after a restored index was saved. They would otherwise be deleted
+    /// as orphans.
+    pub(crate) async fn store_again(&self, chunk: ChunkKey, kind: ChunkKind) -> Result<()> {
+        let body = self.read_chunk(chunk, None).await?;
+        self.store_once(Incoming::of(chunk, kind, body)?).await.map(drop)
+    }
+
     async fn store(&self, incoming: Incoming) -> Result<Receipt> {
         let map = self.current_map();
         let chunk = incoming.chunk;

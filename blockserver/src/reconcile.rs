@@ -22,7 +22,6 @@ use types::{DiskId, Error, ErrorKind, Result};
 use crate::cold::is_worth_a_stripe;
 use crate::disks::Comparison;
 use crate::progress::Step;
-use crate::put::Incoming;
 use crate::recode;
 use crate::server::Blockserver;
 use crate::sources::Sources;
@@ -165,7 +164,7 @@ impl Blockserver {
                     return Ok(Reconciled { restored: 1, ..Reconciled::default() });
                 }
                 let is_news = known.state != ChunkState::Lost && amend(ChunkEvent::Lost).await?;
-                if map.epoch.is_restored() && self.store_again(known).await.is_ok() {
+                if map.epoch.is_restored() && self.store_again(chunk, known.stored.kind).await.is_ok() {
                     info!(%chunk, "recovered a chunk from shards that were written after the backup");
                     return Ok(Reconciled { restored: 1, ..Reconciled::default() });
                 }
@@ -211,14 +210,6 @@ impl Blockserver {
         self.get_shard_from(map, GetShard { disk, chunk, slot, generation, range: Some((0, 0)) })
             .await
             .is_ok()
-    }
-
-    /// Stores a lost chunk again from shards of another generation, which would otherwise be deleted as orphans. They
-    /// exist if the chunk was collected and uploaded again after the backup.
-    async fn store_again(&self, known: &KnownChunk) -> Result<()> {
-        let (chunk, kind) = (known.stored.chunk, known.stored.kind);
-        let body = self.read_chunk(chunk, None).await?;
-        self.store_once(Incoming::of(chunk, kind, body)?).await.map(drop)
     }
 
     /// Obtains a shard for a local disk: it is already there, is copied, or is rebuilt.

@@ -14,7 +14,7 @@ use futures::stream::{self, StreamExt, TryStreamExt};
 use net::Request;
 use proto::block::ChunkKind;
 use proto::map::ClusterMap;
-use proto::replication::{ChunksLocated, Copies, ImportChunk, LocateChunks, PinCopies};
+use proto::replication::{ChunksLocated, Copies, GetLocal, ImportChunk, LocateChunks, PinCopies};
 use proto::seal::ClusterSecret;
 use proto::store::ChunkStore;
 use tokio::sync::watch;
@@ -22,9 +22,10 @@ use tree::namespace::References;
 use types::limits::{CHUNK_ATTEMPT_TIMEOUT, LEADER_ATTEMPT_TIMEOUT, PIN_COUNT_MAX};
 use types::{
     ChunkId, ChunkKey, Error, ErrorKind, GcEpoch, Identity, NamespaceId, NodeId, PartitionId, RegionId,
-    Result,
+    Result, Scope,
 };
 
+use crate::keychain::Keychain;
 use crate::limits::{COPIES_IN_FLIGHT, COPY_JOB_COUNT_MAX, COPY_RESULT_KEEP, GC_NODES_IN_FLIGHT};
 use crate::links::Links;
 
@@ -53,6 +54,8 @@ pub struct Copier {
     pub map: watch::Receiver<Arc<ClusterMap>>,
     /// Access to other nodes.
     pub links: Arc<dyn Links>,
+    /// Names the tenants.
+    pub keychain: Arc<Keychain>,
     /// Running and just finished jobs; empty at first.
     pub jobs: CopyJobs,
 }
@@ -73,7 +76,11 @@ impl Copier {
             };
             let ids = BTreeSet::from_iter(list.split_off(list.len().saturating_sub(count)));
             let map = self.map.borrow().clone();
-            let found = self.locate(&map, &ids, copies.is_some()).await?;
+            let mut found = self.locate(&map, &ids, copies.is_some()).await?;
+            if copies.is_some() && map.epoch.is_restored() && map.may_lack_copies() {
+                let unknown = &ids - &found.keys().map(|chunk| chunk.id).collect();
+                found.extend(self.rescue(&map, unknown, kind).await);
+            }
             let readable = BTreeMap::from_iter(found.keys().map(|chunk| (chunk.id, *chunk)));
             missing += (ids.len() - readable.len()) as u64;
             if let Some(copies) = copies {
@@ -161,6 +168,40 @@ impl Copier {
             }
         }
         ask(Request::of(request, Bytes::new())).await?.answer::<LocateChunks>()
+    }
+
+    /// Has regions register the chunks that are on their disks, but not in their index. A backup from a region's outage
+    /// has an earlier index of it. A chunk that cannot be read now counts as missing, so it is looked for again.
+    async fn rescue(&self, map: &ClusterMap, ids: BTreeSet<ChunkId>, kind: ChunkKind) -> Locations {
+        let keys = self.keychain.received().into_iter().flat_map(|ring| ring.tenant_keys);
+        let mut found = Locations::new();
+        for scope in BTreeSet::from_iter(keys.map(|key| Scope::of(key.tenant))) {
+            let all = Vec::from_iter(ids.iter().map(|id| self.rescue_chunk(map, id.within(scope), kind)));
+            let rescued: Vec<_> = stream::iter(all).buffer_unordered(COPIES_IN_FLIGHT).collect().await;
+            found.extend(rescued.into_iter().flatten().map(|(chunk, region)| (chunk, [region].into())));
+        }
+        found
+    }
+
+    async fn rescue_chunk(
+        &self,
+        map: &ClusterMap,
+        chunk: ChunkKey,
+        kind: ChunkKind,
+    ) -> Option<(ChunkKey, RegionId)> {
+        for store in Vec::from_iter(map.stores().filter(ChunkStore::is_up)) {
+            let Some(node) = store.coordinators(&chunk.id).unwrap_or_default().first().copied() else {
+                continue;
+            };
+            let ask = |request| self.links.call_node(node, request, CHUNK_ATTEMPT_TIMEOUT);
+            // An import alone would take it to the first region, whatever its policy.
+            if ask(Request::of(&GetLocal(chunk), Bytes::new())).await.is_ok()
+                && ask(Request::of(&ImportChunk(chunk, kind), Bytes::new())).await.is_ok()
+            {
+                return Some((chunk, store.region));
+            }
+        }
+        None
     }
 
     /// Adds copies of a chunk in the regions nearest to one that holds it.

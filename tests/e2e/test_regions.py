@@ -81,6 +81,39 @@ def test_the_leading_region_is_lost_while_all_regions_write(regions, only, files
     assert eventually(lambda: europe("admin", "meta", "compare")), "the replicas are equal"
 
 
+def restore_with_europe(regions):
+    east, nodes = regions.at("us-east"), regions.nodes
+    nodes.stop(*range(1, 7))
+    for node in range(1, 10):
+        shutil.rmtree(nodes.data(node) / "meta")
+    assert east("admin", "backup", "restore", "backups", "--config", nodes.config(1))
+    nodes.forget_logs()
+    nodes.dev("up")
+    assert heals(regions, "us-east"), "the restored cluster heals, with europe"
+    recounted = "the audit of regional copies has finished missing=0"
+    assert eventually(lambda: any(recounted in nodes.log(node) for node in range(1, 10))), "the copies are counted"
+    assert east("admin", "region", "stranded", "--all"), "and none is missing"
+
+
+@pytest.mark.slow
+@pytest.mark.alone
+def test_a_backup_from_an_outage_keeps_what_only_that_region_has(regions, only, work):
+    east, europe = regions.at("us-east"), regions.at("europe").with_options("--namespace", "local")
+    files = [write_random(work / str(size), size) for size in (20_000, 300_000, 40_000_000)]
+    assert eventually(lambda: east("admin", "backup", "create", "backups"))
+    for file in files:
+        assert europe("put", file, f"/{file.name}")
+    regions.nodes.kill(*NODES["europe"])
+    assert eventually(lambda: shown(regions, "state", "list") == ["up", "up", "down"])
+    assert east("admin", "backup", "create", "backups")
+
+    restore_with_europe(regions)
+    for _ in range(3):
+        assert east("admin", "gc", "start", "--now", "--wait")
+    for file in files:
+        assert europe("cat", f"/{file.name}").stdout == file.read_bytes()
+
+
 @pytest.mark.slow
 @pytest.mark.alone
 def test_backups_and_garbage_collection_go_on_while_a_region_is_down(regions, only, work):
@@ -95,21 +128,11 @@ def test_backups_and_garbage_collection_go_on_while_a_region_is_down(regions, on
     east("admin", "gc", "start", "--now")
     assert eventually(lambda: "region europe is down, and no other has chunk" in east.attempt("admin", "gc", "status"))
     assert east("--namespace", "local", "put", large, "/large"), "the stranded file is uploaded again"
-    east.attempt("admin", "gc", "start", "--now")
-    assert eventually(lambda: east.json("admin", "gc", "status")["cycles"]), "so a cycle can finish"
+    assert east.json("admin", "gc", "start", "--now", "--wait")["cycles"], "so the next cycle finishes"
     assert east("put", small, "/during")
     assert "chunk index is from an earlier backup" in east("admin", "backup", "create", "backups")
 
-    nodes.stop(*range(1, 7))
-    for node in range(1, 10):
-        shutil.rmtree(nodes.data(node) / "meta")
-    assert east("admin", "backup", "restore", "backups", "--config", nodes.config(1))
-    nodes.forget_logs()
-    nodes.dev("up")
-    assert heals(regions, "us-east"), "the restored cluster heals, with europe"
-    recounted = "the audit of regional copies has finished missing=0"
-    assert eventually(lambda: any(recounted in nodes.log(node) for node in range(1, 10))), "the copies are counted"
-    assert east("admin", "region", "stranded", "--all"), "and none is missing"
+    restore_with_europe(regions)
     assert east("--namespace", "local", "cat", "/only").stdout == only, "europe's own content is readable"
     assert east("admin", "verify"), "and so is every other file"
     assert {entry["name"] for entry in east.json("ls", "/")} == {"between", "during"}

@@ -114,3 +114,18 @@ fn shards_under_a_key_that_the_restore_lost_do_not_hide_a_new_upload() {
         }
     });
 }
+
+#[test]
+fn unknown_shards_stay_while_a_restored_cluster_lacks_content() {
+    run_simulated(1, async {
+        let (bench, bytes) = (Bench::new(), samples().remove(0));
+        bench.put(1, &bytes).await.unwrap();
+        bench.fake.index.lock().unwrap().clear();
+        let (server, late) = (bench.server(1), GcEpoch(9));
+        let disk = server.disks.get(&DiskId(1)).unwrap();
+        bench.change_map(|map| (map.epoch, map.regions.audit.missing) = (Epoch(Epoch::HISTORY_SPAN), 1));
+        assert_eq!(server.delete_orphans(&disk, late).await.unwrap_err().kind(), ErrorKind::Unavailable);
+        bench.change_map(|map| map.regions.audit.missing = 0);
+        assert_eq!(server.delete_orphans(&disk, late).await.unwrap(), 1);
+    });
+}

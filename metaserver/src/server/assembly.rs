@@ -71,7 +71,7 @@ use super::{Config, Signer};
 use crate::captures::Captures;
 use crate::copier::Copier;
 use crate::gc::Gc;
-use crate::keychain::Unlocking;
+use crate::keychain::{Keychain, Unlocking};
 use crate::links::{Archives, Backups};
 use crate::passwords::Passwords;
 use crate::provider::Provider;
@@ -168,12 +168,14 @@ pub(super) struct Base {
 
 impl Base {
     fn new(server: Arc<Metaserver>, unlocking: Unlocking) -> Self {
+        let keychain = Arc::new(Keychain::new(unlocking));
         let copier = Copier {
             node: server.node,
             secret: server.secret.clone(),
             clock: server.env.clock.clone(),
             map: server.watch_map(),
             links: server.links.clone(),
+            keychain: keychain.clone(),
             jobs: Default::default(),
         };
         let level = Arc::new(ClusterLevel::new());
@@ -181,7 +183,7 @@ impl Base {
         let feeds = Arc::new(Feeds::new(server.clone()));
         let indexes = Arc::new(Indexes::new(server.clone()));
         Self {
-            keys: Arc::new(ClusterKeys::new(server.clone(), audit_log.clone(), unlocking)),
+            keys: Arc::new(ClusterKeys::new(server.clone(), audit_log.clone(), keychain)),
             map_changes: Arc::new(MapChanges::new(server.clone())),
             replicas: Arc::new(Replicas::new(server.clone(), feeds.clone(), indexes.clone())),
             quotas: Arc::new(Quotas::new(server.clone())),

@@ -22,7 +22,7 @@ use types::{Error, Result, TenantId};
 
 use super::audit::AuditLog;
 use super::core::Metaserver;
-use crate::keychain::{Keychain, Unlocking};
+use crate::keychain::Keychain;
 
 const SALT_SIZE: usize = 16;
 
@@ -31,12 +31,12 @@ const SALT_SIZE: usize = 16;
 pub(super) struct ClusterKeys {
     server: Arc<Metaserver>,
     audit_log: Arc<AuditLog>,
-    keychain: Keychain,
+    keychain: Arc<Keychain>,
 }
 
 impl ClusterKeys {
-    pub(super) fn new(server: Arc<Metaserver>, audit_log: Arc<AuditLog>, unlocking: Unlocking) -> Self {
-        Self { server, audit_log, keychain: Keychain::new(unlocking) }
+    pub(super) fn new(server: Arc<Metaserver>, audit_log: Arc<AuditLog>, keychain: Arc<Keychain>) -> Self {
+        Self { server, audit_log, keychain }
     }
 
     /// Fails if the local copy of the ring shows that the unlock key is wrong.

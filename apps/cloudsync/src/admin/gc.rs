@@ -16,6 +16,16 @@ use types::{ChunkId, GcEpoch, counted};
 
 /// Runs a command.
 pub async fn run(session: &Session, command: AdminGc) -> exit::Result<Outcome> {
+    let (mut outcome, map) = (carry_out(session, command).await?, session.cluster.map());
+    if map.epoch.is_restored() && map.may_lack_copies() {
+        let warning = "the disks free no space until the restored cluster has found all its content: see `cloudsync \
+                       admin region list`";
+        outcome.warnings.push(warning.to_owned());
+    }
+    Ok(outcome)
+}
+
+async fn carry_out(session: &Session, command: AdminGc) -> exit::Result<Outcome> {
     match command {
         AdminGc::Status => Ok(describe(&ask(session, None).await?)),
         AdminGc::Start { dry_run: true, .. } => run_dry_cycle(session).await,

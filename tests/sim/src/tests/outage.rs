@@ -82,7 +82,10 @@ fn a_backup_from_an_outage_restores_all_regions_and_their_copies() {
         let place = first_backup(&east).await;
         put(&europe, "/between").await;
         put(&single, "/forgotten").await;
+        litter(&europe, "/garbage").await;
         lose_europe(&mut world, RegionFault::Crash, &east).await;
+        let first = cycle(&east).await;
+        until("Europe's newest shards look old", async || cycle(&east).await.0 > first.0 + 2).await;
         for path in ["/during", "/later"] {
             put(&east, path).await;
             backup::make(&east.cluster, &*place).await.unwrap();
@@ -97,12 +100,16 @@ fn a_backup_from_an_outage_restores_all_regions_and_their_copies() {
         let east = session(&world.client(0).await.unwrap()).await;
         until_audited(&east).await;
         let missing = east.cluster.fetch_status().await.unwrap().map.regions.audit.missing;
-        assert_eq!(missing, 1, "what only Europe stored after its index was saved is reported");
+        assert_eq!(missing, 0, "what only Europe stored after its index was saved is found on its disks");
+        until("orphans are deleted again", async || regions_of(&world, "/garbage").await.is_empty()).await;
+        assert_eq!(regions_of(&world, "/forgotten").await, [2]);
         for path in ["/between", "/during", "/later"] {
             assert_eq!(regions_of(&world, path).await.len(), 2, "{path}");
             read(&east, path).await.unwrap();
         }
-        read(&seen_from(&east, &single), "/single").await.unwrap();
+        for path in ["/single", "/forgotten"] {
+            read(&seen_from(&east, &single), path).await.unwrap();
+        }
     });
 }
 
