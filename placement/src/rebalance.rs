@@ -68,7 +68,9 @@ enum Cost {
 /// Moves slots straight from disks above their target to disks below it.
 fn level(solver: &mut Solver<'_>, sweep: Sweep) {
     let cost = if sweep == Sweep::Moved { Cost::Free } else { Cost::Moves };
+    let mut underfull = Vec::from_iter(solver.map.live());
     for source in overfull_disks(solver) {
+        underfull.retain(|&disk| solver.held(disk) < solver.target[disk]);
         for position in movable_slots(solver, source, cost) {
             if solver.held(source) <= solver.target[source] {
                 break;
@@ -80,7 +82,7 @@ fn level(solver: &mut Solver<'_>, sweep: Sweep) {
                 Sweep::Others => position.1 > 0,
                 Sweep::Moved | Sweep::All => true,
             };
-            if wanted && let Some(target) = emptiest(solver, position, sweep) {
+            if wanted && let Some(target) = emptiest(solver, &underfull, position, sweep) {
                 solver.move_slot(position, target);
             }
         }
@@ -102,15 +104,25 @@ fn movable_slots(solver: &Solver<'_>, disk: CandidateIndex, cost: Cost) -> Vec<P
     slots
 }
 
-/// The most underfilled disk that may take the slot.
-fn emptiest(solver: &Solver<'_>, position: Position, sweep: Sweep) -> Option<CandidateIndex> {
+/// The most underfilled of these disks that may take the slot.
+fn emptiest(
+    solver: &Solver<'_>,
+    disks: &[CandidateIndex],
+    position: Position,
+    sweep: Sweep,
+) -> Option<CandidateIndex> {
     let lacks = |disk: CandidateIndex| solver.target[disk].saturating_sub(solver.held(disk));
     let lacks_first = |disk: CandidateIndex| solver.target_first[disk] > solver.held_first[disk];
-    let underfull = solver.map.live().filter(|&disk| lacks(disk) > 0);
-    underfull
-        .filter(|&disk| sweep != Sweep::Coordinators || lacks_first(disk))
-        .filter(|&disk| solver.fits(position, disk))
-        .max_by_key(|&disk| (lacks(disk) * 1_000_000 / solver.target[disk], spread(position, disk)))
+    let mut best = None;
+    for &disk in
+        disks.iter().filter(|&&disk| lacks(disk) > 0 && (sweep != Sweep::Coordinators || lacks_first(disk)))
+    {
+        let rank = Some((lacks(disk) * 1_000_000 / solver.target[disk], spread(position, disk), disk));
+        if rank > best && solver.fits(position, disk) {
+            best = rank;
+        }
+    }
+    best.map(|(.., disk)| disk)
 }
 
 /// If no slot of an overfull disk fits an underfull one, routes through a third disk. Extra moves are made
@@ -121,14 +133,19 @@ fn level_by_detour(solver: &mut Solver<'_>, cost: Cost) {
         solver.held(disk) + tolerated < solver.target[disk]
     };
     let underfull: Vec<CandidateIndex> = solver.map.live().filter(|&disk| lacks(solver, disk)).collect();
+    let mut donors = surplus_slots(solver, cost);
     for target in underfull {
-        while lacks(solver, target) && detour_to(solver, target, cost) {}
+        while !donors.is_empty() && lacks(solver, target) && detour_to(solver, target, &donors, cost) {
+            donors = surplus_slots(solver, cost);
+        }
     }
 }
 
-fn detour_to(solver: &mut Solver<'_>, target: CandidateIndex, cost: Cost) -> bool {
-    let donors: Vec<Position> =
-        overfull_disks(solver).into_iter().flat_map(|disk| movable_slots(solver, disk, cost)).collect();
+fn surplus_slots(solver: &Solver<'_>, cost: Cost) -> Vec<Position> {
+    overfull_disks(solver).into_iter().flat_map(|disk| movable_slots(solver, disk, cost)).collect()
+}
+
+fn detour_to(solver: &mut Solver<'_>, target: CandidateIndex, donors: &[Position], cost: Cost) -> bool {
     let thirds: Vec<CandidateIndex> = solver.map.live().filter(|&disk| disk != target).collect();
     for third in thirds {
         let second =

@@ -34,6 +34,8 @@ pub(crate) struct Solver<'a> {
     pub(crate) target: Vec<usize>,
     pub(crate) held_first: Vec<usize>,
     pub(crate) target_first: Vec<usize>,
+    /// [`Solver::fill`] for each disk, since every choice looks at them all.
+    fills: Vec<[usize; 2]>,
 }
 
 impl<'a> Solver<'a> {
@@ -57,7 +59,7 @@ impl<'a> Solver<'a> {
         let target = map.targets(table.pgs.len(), &held);
         let n = profile.n();
         let target_first = target.iter().map(|target| target.div_ceil(n)).collect();
-        Self {
+        let mut solver = Self {
             map,
             former,
             epoch,
@@ -68,7 +70,10 @@ impl<'a> Solver<'a> {
             target,
             held_first,
             target_first,
-        }
+            fills: Vec::new(),
+        };
+        solver.fills = (0..held.len()).map(|disk| solver.fill(disk)).collect();
+        solver
     }
 
     pub(crate) fn positions(&self) -> Vec<Position> {
@@ -133,9 +138,9 @@ impl<'a> Solver<'a> {
     /// The best live disk for a slot other than its holder: the one that breaks the fewest rules, then the
     /// emptiest for its weight.
     pub(crate) fn best_disk(&self, position: Position) -> Option<(RuleViolations, CandidateIndex)> {
-        let mut best = None;
-        for disk in self.map.live().filter(|&disk| self.holder(position) != Some(disk)) {
-            let rank = (self.fill(position, disk), spread(position, disk));
+        let (mut best, holder) = (None, self.holder(position));
+        for disk in self.map.live().filter(|&disk| holder != Some(disk)) {
+            let rank = (self.fills[disk][position.1.min(1)], spread(position, disk));
             // The rules cost more than the rank, and few of a large cluster's disks can still win.
             if best.is_some_and(|(violations, best, _)| violations == NO_VIOLATIONS && best <= rank) {
                 continue;
@@ -146,12 +151,12 @@ impl<'a> Solver<'a> {
         best.map(|(violations, _, disk)| (violations, disk))
     }
 
-    /// How full a disk would be, in millionths of its target; for slot 0, the groups that it coordinates
-    /// count too.
-    fn fill(&self, position: Position, disk: CandidateIndex) -> usize {
+    /// How full a disk would be, in millionths of its target: with a slot 0, for which the groups that it
+    /// coordinates count too, and with any other.
+    fn fill(&self, disk: CandidateIndex) -> [usize; 2] {
         let part = |held: usize, target: usize| (held + 1) * 1_000_000 / target.max(1);
         let all = part(self.held(disk), self.target[disk]);
-        if position.1 > 0 { all } else { all + part(self.held_first[disk], self.target_first[disk]) }
+        [all + part(self.held_first[disk], self.target_first[disk]), all]
     }
 
     /// Moves a slot to another disk, which must then be backfilled. Moving it again within one change is
@@ -185,10 +190,12 @@ impl<'a> Solver<'a> {
             let held = self.slots_of[source].remove(&position);
             assert!(held, "holders and slots_of agree");
             self.held_first[source] -= usize::from(position.1 == 0);
+            self.fills[source] = self.fill(source);
         }
         let new = self.slots_of[target].insert(position);
         assert!(new, "a slot has one holder");
         self.held_first[target] += usize::from(position.1 == 0);
+        self.fills[target] = self.fill(target);
     }
 
     /// Whether this change gave the slot a new holder.

@@ -30,6 +30,7 @@ pub(crate) struct Topology<'a> {
     /// The per-group limits achievable with the live disks.
     pub(crate) limits: Limits,
     index: BTreeMap<DiskId, CandidateIndex>,
+    is_live: Vec<bool>,
 }
 
 impl<'a> Topology<'a> {
@@ -45,7 +46,8 @@ impl<'a> Topology<'a> {
         let zone_of = number(disks.iter().map(|disk| &disk.zone));
         let index = disks.iter().enumerate().map(|(index, disk)| (disk.id, index)).collect();
         let limits = Limits { node: profile.n(), rack: profile.n(), zone: profile.n() };
-        let mut map = Self { profile, disks, node_of, rack_of, zone_of, limits, index };
+        let is_live = disks.iter().map(|disk| disk.usable && !disk.down).collect();
+        let mut map = Self { profile, disks, node_of, rack_of, zone_of, limits, index, is_live };
         map.limits = map.tightest_limits();
         map
     }
@@ -56,7 +58,7 @@ impl<'a> Topology<'a> {
 
     /// May be given slots now.
     pub(crate) fn is_live(&self, index: CandidateIndex) -> bool {
-        self.disks[index].usable && !self.disks[index].down
+        self.is_live[index]
     }
 
     pub(crate) fn live(&self) -> impl Iterator<Item = CandidateIndex> + '_ {

@@ -149,10 +149,17 @@ impl<'a> VoterAssignment<'a> {
     fn balance_votes(&mut self) {
         while self.change_count > 0 {
             let mut best: Option<(i64, usize, Vec<NodeId>)> = None;
+            let up = self.votes.iter().filter(|(id, _)| self.presence(**id) == Availability::Up);
+            let fewest = up.map(|(_, votes)| *votes as i64).min().unwrap_or_default();
             for at in
                 (0..self.partitions.len()).filter(|at| self.is_movable(*at) && !self.partitions[*at].is_heavy)
             {
                 let voters = &self.partitions[at].voters;
+                // Spares a large cluster from trying every node for every partition.
+                let to_beat = best.as_ref().map_or(1, |(gain, ..)| *gain);
+                if voters.iter().all(|id| self.votes[id] as i64 - fewest <= to_beat) {
+                    continue;
+                }
                 for (gain, old, new) in self.moves(voters) {
                     if gain <= best.as_ref().map_or(1, |(gain, ..)| *gain) {
                         continue;

@@ -162,7 +162,7 @@ fn choose<'a>(
 ) -> Vec<&'a Member<'a>> {
     for at in 0..count {
         let (chosen, rest) = pool.split_at_mut(at);
-        rest.sort_by_key(|member| {
+        rest.select_nth_unstable_by_key(0, |member| {
             let rank = rank(before, member.node.id);
             let stays = rank == 0 || rank < before.len() && !is_balanced;
             let shares_zone = chosen.iter().any(|other| other.node.zone == member.node.zone);
