@@ -13,6 +13,7 @@ mod bursts;
 mod captures;
 mod clock_trust;
 mod copier;
+mod encoded_map;
 mod feed;
 mod gc;
 mod growth;
@@ -33,6 +34,7 @@ mod round_trips;
 mod server;
 mod sessions;
 
+pub use encoded_map::EncodedMap;
 pub use keychain::Unlocking;
 pub use links::{Archives, Backups, Links};
 pub use liveness::Liveness;

@@ -128,7 +128,8 @@ pub struct Heartbeat {
 /// Response to [`Heartbeat`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HeartbeatSeen {
-    /// The map, when it is newer than the sender's.
+    /// The map, when it is newer than the sender's. If the request's body is `true`, the answer's body may have it
+    /// instead, as a [`MapFetched`].
     pub map: Option<ClusterMap>,
     /// The feature level of the root partition, which the others may be raised to.
     pub level: FeatureLevel,

@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use access::{Action, authorize};
+use bytes::Bytes;
 use net::Caller;
 use proto::cluster::{ClusterStatus, FetchStatus, Heartbeat, HeartbeatSeen, NodeStatus};
 use proto::command::NodeChange;
@@ -17,6 +18,7 @@ use types::{DiskId, Error, FeatureLevel, Millis, NodeId, PartitionId, ReplicaId,
 
 use super::core::{Metaserver, not_initialised};
 use super::{restore, status};
+use crate::encoded_map::EncodedMap;
 use crate::liveness::Liveness;
 
 /// The result of one look at the heartbeats.
@@ -45,14 +47,37 @@ pub(super) struct FailureDetector {
     /// Present while leading the root partition.
     liveness: Mutex<Option<Liveness>>,
     down_out_ms: u64,
+    encoded_map: EncodedMap,
 }
 
 impl FailureDetector {
     pub(super) fn new(server: Arc<Metaserver>, down_out: Duration) -> Self {
-        Self { server, liveness: Mutex::new(None), down_out_ms: down_out.as_millis() as u64 }
+        Self {
+            server,
+            liveness: Mutex::new(None),
+            down_out_ms: down_out.as_millis() as u64,
+            encoded_map: EncodedMap::default(),
+        }
     }
 
-    pub(super) async fn heartbeat(&self, caller: &Caller, mut heartbeat: Heartbeat) -> Result<HeartbeatSeen> {
+    /// A `true` in the body asks for a newer map in the answer's body, where all nodes can share one encoding.
+    pub(super) async fn heartbeat(
+        &self,
+        caller: &Caller,
+        heartbeat: Heartbeat,
+        body: Bytes,
+    ) -> Result<(HeartbeatSeen, Bytes)> {
+        let (have, takes_body) = (heartbeat.epoch, proto::decode_body(&body)?);
+        let (seen, map) = (self.hear(caller, heartbeat)?, self.server.map());
+        Ok(match (map.epoch > have, takes_body) {
+            (false, _) => (seen, Bytes::new()),
+            (true, true) => (seen, self.encoded_map.since(have, &map)),
+            (true, false) => (HeartbeatSeen { map: Some(ClusterMap::clone(&map)), ..seen }, Bytes::new()),
+        })
+    }
+
+    /// Records a heartbeat, and returns its answer without the map.
+    fn hear(&self, caller: &Caller, mut heartbeat: Heartbeat) -> Result<HeartbeatSeen> {
         authorize(&caller.identity, Action::ActFor(heartbeat.node))?;
         self.server.require_root_leader()?;
         let roles = self.roles_of(heartbeat.node)?;
@@ -67,7 +92,6 @@ impl FailureDetector {
             )));
         }
         let keys = holds_metadata.then(|| root.read(|state| root::key_ring(state))).transpose()?;
-        let have = heartbeat.epoch;
         let revoked = root.read(|state| root::revoked(state, heartbeat.revoked_version))?;
         let refused = match &heartbeat.stamp {
             Some(stamp) if stamp.replica.node() == heartbeat.node => {
@@ -95,8 +119,7 @@ impl FailureDetector {
                 "another process{other} is running as node {node}: stop it, or this one. Copying a data directory does not create a new node"
             )));
         }
-        let map = (map.epoch > have).then(|| ClusterMap::clone(&map));
-        Ok(HeartbeatSeen { map, level, keys, revoked, wall: self.server.env.clock.wall(), refused })
+        Ok(HeartbeatSeen { map: None, level, keys, revoked, wall: self.server.env.clock.wall(), refused })
     }
 
     fn roles_of(&self, node: NodeId) -> Result<Vec<Role>> {

@@ -56,7 +56,7 @@ fn base_routes(routes: Routes<Services>) -> Routes<Services> {
 
 fn cluster_routes(routes: Routes<Services>) -> Routes<Services> {
     routes
-        .on(|s, caller, request| s.cluster.detector.heartbeat(caller, request).boxed())
+        .on_with_body(|s, caller, request, body| s.cluster.detector.heartbeat(caller, request, body).boxed())
         .on(|s, caller, request| s.cluster.detector.fetch_status(caller, request).boxed())
         .on(|s, caller, request| s.cluster.digests.fetch_digest(caller, request).boxed())
         .on(|s, _, request| s.cluster.enrollment.join(request).boxed())

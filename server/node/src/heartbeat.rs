@@ -4,8 +4,8 @@ use std::sync::{Arc, Mutex};
 
 use client::Cluster;
 use env::time::{Duration, Instant};
-use net::{Counters, Lane};
-use proto::cluster::{Heartbeat, HeartbeatSeen};
+use net::{Counters, Lane, Request};
+use proto::cluster::{Heartbeat, HeartbeatSeen, MapFetched};
 use proto::command::LEVEL_NEWEST;
 use proto::map::{ROOT, Role};
 use tracing::warn;
@@ -101,17 +101,31 @@ impl Reporter {
         let (map, began) = (self.cluster.map(), env::time::now());
         if !map.has_regions() {
             let deadline = began + NODE_HEARTBEAT_PERIOD * 4;
-            return self.cluster.ask_until(ROOT, heartbeat, NODE_HEARTBEAT_PERIOD * 2, deadline).await;
+            return self.ask(heartbeat, NODE_HEARTBEAT_PERIOD * 2, deadline).await;
         }
         // Waiting out two lost ones would make the node look down, so copies follow while there is no answer.
         let pause = (NODE_HEARTBEAT_PERIOD + map.round_trip_max()) * 2;
         let copy = async |number: u32| {
             env::time::sleep(pause * number).await;
-            self.cluster
-                .ask_until(ROOT, heartbeat, DISTANT_ATTEMPT_TIMEOUT, began + DISTANT_LEADER_TIMEOUT)
-                .await
+            self.ask(heartbeat, DISTANT_ATTEMPT_TIMEOUT, began + DISTANT_LEADER_TIMEOUT).await
         };
         futures::future::select_all([0, 1, 2].map(|number| Box::pin(copy(number)))).await.0
+    }
+
+    /// Asks for a newer map in the answer's body. A leader of an earlier release puts it into the answer itself.
+    async fn ask(
+        &self,
+        heartbeat: &Heartbeat,
+        attempt: Duration,
+        deadline: Instant,
+    ) -> Result<HeartbeatSeen> {
+        let request = Request::of(heartbeat, proto::encode(&true));
+        let reply = self.cluster.send_until(ROOT, request, attempt, deadline).await?;
+        let mut seen = reply.answer::<Heartbeat>()?;
+        if !reply.body.is_empty() {
+            seen.map = proto::decode::<MapFetched>(&reply.body)?.map;
+        }
+        Ok(seen)
     }
 
     /// Why the cluster refuses this node; `None` if it has now taken it in, or may yet.

@@ -8,10 +8,10 @@ use async_trait::async_trait;
 use blockserver::Blockserver;
 use env::mutant::Mutant;
 use futures::FutureExt;
-use metaserver::MetaService;
+use metaserver::{EncodedMap, MetaService};
 use net::{Caller, Guest, Reply, Request, RevocationCache, Routes, Service};
 use proto::Method;
-use proto::cluster::{FetchMap, MapFetched};
+use proto::cluster::FetchMap;
 use proto::disks::{AdoptDisk, DiskAdopted};
 use proto::map::{ClusterMap, Role};
 use proto::seal::ClusterSecret;
@@ -32,6 +32,7 @@ const SHORT_OF_SPACE: &str =
 pub struct NodeService {
     routes: Routes<NodeService>,
     map: watch::Sender<Arc<ClusterMap>>,
+    encoded_map: EncodedMap,
     /// The secret that authenticates session tokens.
     secret: ClusterSecret,
     /// The node's revocation cache.
@@ -106,11 +107,25 @@ impl NodeService {
             .on(|s: &Self, caller, question| s.edges.exchange_tickets(caller, question).boxed())
             .on(|s: &Self, caller, question| s.edges.continue_plan(caller, question).boxed())
             .on(|s: &Self, caller, question| s.edges.close_plan(caller, question).boxed())
-            .on(|s: &Self, caller, question| std::future::ready(s.fetch_map(caller, question)).boxed())
+            .on_request(Method::FetchMap, |s: &Self, caller, request| {
+                std::future::ready(s.fetch_map(caller, &request)).boxed()
+            })
             .on(|s: &Self, caller, question| s.adopt_disk(caller, question).boxed());
-        let (meta, store_problem) = Default::default();
+        let (encoded_map, meta, store_problem) = Default::default();
         let (disks, block, search) = Default::default();
-        Self { routes, map, secret, revocation_cache, edges, meta, store_problem, disks, block, search }
+        Self {
+            routes,
+            map,
+            encoded_map,
+            secret,
+            revocation_cache,
+            edges,
+            meta,
+            store_problem,
+            disks,
+            block,
+            search,
+        }
     }
 
     /// The metaserver, while its store is open.
@@ -185,9 +200,9 @@ impl NodeService {
         }
     }
 
-    fn fetch_map(&self, caller: &Caller, question: FetchMap) -> Result<MapFetched> {
+    fn fetch_map(&self, caller: &Caller, request: &Request) -> Result<Reply> {
         authorize(caller.who(), Action::ViewCluster)?;
-        let map = self.map.borrow();
-        Ok(MapFetched { map: (map.epoch > question.have).then(|| ClusterMap::clone(&map)) })
+        let (FetchMap { have }, map) = (proto::decode(&request.header)?, self.map.borrow().clone());
+        Ok(Reply { header: self.encoded_map.since(have, &map), ..Reply::default() })
     }
 }
