@@ -20,6 +20,7 @@ use net::ClientConfig;
 use types::{Error, NamespaceId, Path, Result, Seq};
 
 const TIMEOUT: Duration = Duration::from_secs(120);
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// As long as a sync daemon waits.
 const WAIT: Duration = Duration::from_secs(50);
 /// Number of devices that connect at once.
@@ -68,6 +69,20 @@ struct Device {
 }
 
 impl Device {
+    /// Keeps trying for a while, since thousands that start together can outrun the node.
+    async fn start(env: &Env, member: &(NamespaceId, PathBuf)) -> Result<Self> {
+        let began = env::time::now();
+        loop {
+            match Self::connect(env, member).await {
+                Err(e) if e.is_transient() && began.elapsed() < TIMEOUT => {
+                    eprintln!("a device is offline: {e}")
+                }
+                done => return done,
+            }
+            env::time::sleep(RETRY_PAUSE).await;
+        }
+    }
+
     async fn connect(env: &Env, (namespace, path): &(NamespaceId, PathBuf)) -> Result<Self> {
         let stored = StoredCredentials::load(&*env.disk, path)?;
         let cluster =
@@ -120,7 +135,7 @@ async fn run(Options { each, download, members }: Options) -> Result<()> {
     let arrivals = Arc::new(Arrivals { device_count: each * members.len(), counts: Mutex::default() });
     let all = members.iter().cycle().take(arrivals.device_count);
     let mut connected =
-        stream::iter(all).map(|member| Device::connect(&env, member)).buffer_unordered(START_COUNT);
+        stream::iter(all).map(|member| Device::start(&env, member)).buffer_unordered(START_COUNT);
     let mut devices = JoinSet::new();
     while let Some(device) = connected.try_next().await? {
         devices.spawn(device.follow(download, arrivals.clone()));
