@@ -13,6 +13,7 @@ mod deployment;
 mod figure;
 mod limits;
 mod machine;
+mod map;
 mod measure;
 mod meta;
 mod people;
@@ -147,6 +148,12 @@ async fn measure_all(bench: Bench, mut report: Report) -> Result<Report> {
     }
     if bench.plan.has(Part::Space) {
         report.add("Garbage collection and history", Box::pin(space::measure(&bench)).await?);
+    }
+    if bench.plan.has(Part::Map) {
+        let count = bench.plan.map_node_count;
+        let results = env::task::blocking(move || map::measure(count)).await?;
+        report.add_table(format!("### Changing the map of {count} nodes\n\n{}", results.events));
+        report.add("The settled map", results.figures);
     }
     if bench.plan.has(Part::Block) {
         block::measure(&bench).await?.iter().for_each(|section| report.add_table(section.render()));

@@ -27,6 +27,8 @@ pub enum Part {
     Web,
     /// Marking, garbage collection, compaction, long histories
     Space,
+    /// The map of 1,000 nodes with 12,000 disks, without running them
+    Map,
     /// Disks and chunks: coding, one disk through its engine, faults and repair on eight nodes
     Block,
 }
@@ -74,6 +76,8 @@ pub struct Plan {
     pub compact_size: usize,
     /// Number of versions in the long history.
     pub version_count: usize,
+    /// Number of nodes in the large map.
+    pub map_node_count: u64,
     /// Whether etcd and PostgreSQL are measured, too.
     pub peers: bool,
     /// Whether commits are traced instead of compared.
@@ -85,7 +89,7 @@ pub struct Plan {
     parts: Vec<Part>,
 }
 
-const ALL: [Part; 9] = [
+const ALL: [Part; 10] = [
     Part::Limits,
     Part::Passes,
     Part::Cluster,
@@ -94,6 +98,7 @@ const ALL: [Part; 9] = [
     Part::People,
     Part::Web,
     Part::Space,
+    Part::Map,
     Part::Block,
 ];
 /// Disk space per file's metadata, across all replicas and logs of the three systems.
@@ -123,6 +128,7 @@ impl Plan {
             collect_count: 40_000,
             compact_size: 512 * MIB,
             version_count: 10_000,
+            map_node_count: 1_000,
             peers: true,
             trace: false,
             block: BlockPlan::full(),
@@ -154,6 +160,7 @@ impl Plan {
             collect_count: 200,
             compact_size: 32 * MIB,
             version_count: 600,
+            map_node_count: 20,
             peers: false,
             trace: false,
             block: BlockPlan::smoke(),
