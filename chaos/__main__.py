@@ -66,15 +66,16 @@ def new_directory() -> Path:
 
 
 def find_mutants(names: list[str]) -> bool:
-    trials = {trial.mutant: trial for trial in TRIALS}
-    if set(names) - set(trials):
-        refuse(f"choose from {', '.join(trials)}; `--mutant` plants any other bug in a scenario")
-    runs, top, found = {name: parse(trials[name].arguments()) for name in names or trials}, new_directory(), {}
-    for name, options in runs.items():
-        verdicts = run(options, top / name).verdicts
-        found[name] = any(it.violations and it.invariant == trials[name].invariant for it in verdicts)
-    for name, is_found in found.items():
-        print(f"{name:18}{'found' if is_found else 'MISSED'} by {trials[name].invariant}")
+    known = list(dict.fromkeys(trial.mutant for trial in TRIALS))
+    if set(names) - set(known):
+        refuse(f"choose from {', '.join(known)}; `--mutant` plants any other bug in a scenario")
+    runs = {trial: parse(trial.arguments()) for trial in TRIALS if trial.mutant in (names or known)}
+    top, found = new_directory(), {}
+    for trial, options in runs.items():
+        verdicts = run(options, top / f"{trial.mutant}-{trial.fault}").verdicts
+        found[trial] = any(it.violations and it.invariant == trial.invariant for it in verdicts)
+    for trial, is_found in found.items():
+        print(f"{trial.mutant:18}{'found' if is_found else 'MISSED'} by {trial.invariant}, in {trial.fault}")
     print(f"{sum(found.values())} of {len(found)} planted bugs found")
     return all(found.values())
 

@@ -32,4 +32,5 @@ TRIALS = (
     Trial("edit-acked-early", "I-DOC", "editors", "power-in-sync", 4, 3),
     Trial("size-only-stamp", "I-SYNC", "sync", "delay", 3, 5),
     Trial("recoding-skipped", "I-HEAL", "cold-files", "widen-profile", 1, 0.3, "reshape"),
+    Trial("source-unfrozen", "procedures", "web", "split-partitions", 1, 0.3, "reshape"),
 )
