@@ -27,7 +27,11 @@ pub async fn list(session: &Session, status: &ClusterStatus) -> exit::Result<Out
 /// No index calls a chunk lost that none of them knows.
 fn with_missing(listed: Outcome, missing: Option<String>) -> Outcome {
     let Some(missing) = missing else { return listed };
-    let text = if listed.exit == Exit::Ok { "no disk has lost anything".to_owned() } else { listed.text };
+    let text = if listed.exit == Exit::Ok {
+        "some content is missing, but the chunk index cannot say which".to_owned()
+    } else {
+        listed.text
+    };
     Outcome { text, json: listed.json, warnings: vec![missing], exit: Exit::Degraded }
 }
 
