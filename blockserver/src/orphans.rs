@@ -131,7 +131,7 @@ impl Blockserver {
         }
         // The map comes first: a slot that it calls filled has already reported its losses.
         let map = self.current_map();
-        if self.may_have_unregistered_chunks() {
+        if self.cluster_map().may_have_unregistered_chunks() {
             return Err(Error::unavailable("the restored cluster has not found all its content"));
         }
         let found = self.links.look_up_all(chunks).await?;

@@ -66,17 +66,10 @@ impl Blockserver {
     ) -> Result<()> {
         authorize(&caller.identity, Action::ActAsNode)?;
         // The disks may have what a restored index lacks.
-        if self.may_have_unregistered_chunks() && self.store_again(chunk, kind).await.is_ok() {
+        if self.cluster_map().may_have_unregistered_chunks() && self.store_again(chunk, kind).await.is_ok() {
             return Ok(());
         }
         self.import(chunk, kind)?.1.await.map(drop)
-    }
-
-    /// Whether files may need shards that the index does not know. A backup from this region's outage has an earlier index
-    /// of it, which the audit of the regions completes.
-    pub(crate) fn may_have_unregistered_chunks(&self) -> bool {
-        let map = self.cluster_map();
-        map.epoch.is_restored() && map.may_lack_copies()
     }
 
     pub(crate) async fn get_local(&self, caller: &Caller, GetLocal(chunk): GetLocal) -> Result<((), Bytes)> {

@@ -25,16 +25,15 @@ use types::{
     Result, Scope,
 };
 
-use crate::keychain::Keychain;
 use crate::limits::{COPIES_IN_FLIGHT, COPY_JOB_COUNT_MAX, COPY_RESULT_KEEP, GC_NODES_IN_FLIGHT};
 use crate::links::Links;
 
 /// The regions that hold each chunk.
 type Locations = BTreeMap<ChunkKey, BTreeSet<RegionId>>;
 
-/// The chunks and nodes to copy, their number of copies, the revision of the regions, and the GC epoch, since
+/// The chunks and nodes to copy, their scopes and number of copies, the revision of the regions, and the GC epoch, since
 /// a job's pins are too old for the receipts of a later one.
-type CopyKey = (Vec<ChunkId>, Vec<ChunkId>, Copies, u64, GcEpoch);
+type CopyKey = (Vec<ChunkId>, Vec<ChunkId>, BTreeSet<Scope>, Copies, u64, GcEpoch);
 type CopyJob = Shared<BoxFuture<'static, Result<u64>>>;
 
 /// Copies that requests wait for. They outlive a caller's attempt, and its retry joins them.
@@ -54,8 +53,6 @@ pub struct Copier {
     pub map: watch::Receiver<Arc<ClusterMap>>,
     /// Access to other nodes.
     pub links: Arc<dyn Links>,
-    /// Names the tenants.
-    pub keychain: Arc<Keychain>,
     /// Running and just finished jobs; empty at first.
     pub jobs: CopyJobs,
 }
@@ -63,9 +60,13 @@ pub struct Copier {
 impl Copier {
     /// Copies the chunks, including those that manifest nodes refer to, into at most as many regions as the
     /// cluster has, and pins the copies that exist. Without `copies`, only locates them.
-    /// Returns the number of chunks that no reachable
-    /// region has.
-    pub async fn ensure(&self, content: References, copies: Option<Copies>) -> Result<u64> {
+    /// Returns the number of chunks that no reachable region has in any of the scopes. Another tenant's copy is of no use.
+    pub async fn ensure(
+        &self,
+        content: References,
+        scopes: BTreeSet<Scope>,
+        copies: Option<Copies>,
+    ) -> Result<u64> {
         let References { mut chunks, mut nodes, .. } = content;
         let mut missing = 0;
         while !chunks.is_empty() || !nodes.is_empty() {
@@ -77,12 +78,17 @@ impl Copier {
             let ids = BTreeSet::from_iter(list.split_off(list.len().saturating_sub(count)));
             let map = self.map.borrow().clone();
             let mut found = self.locate(&map, &ids, copies.is_some()).await?;
-            if copies.is_some() && map.epoch.is_restored() && map.may_lack_copies() {
-                let unknown = &ids - &found.keys().map(|chunk| chunk.id).collect();
-                found.extend(self.rescue(&map, unknown, kind).await);
+            found.retain(|chunk, _| scopes.contains(&chunk.scope));
+            let mut doubtful = BTreeSet::new();
+            if copies.is_some() && map.may_have_unregistered_chunks() {
+                for scope in &scopes {
+                    let chunks = Vec::from_iter(ids.iter().map(|id| id.within(*scope)));
+                    doubtful.extend(self.rescue(&map, chunks, kind, &mut found).await);
+                }
             }
             let readable = BTreeMap::from_iter(found.keys().map(|chunk| (chunk.id, *chunk)));
-            missing += (ids.len() - readable.len()) as u64;
+            missing +=
+                ids.iter().filter(|id| !readable.contains_key(id) || doubtful.contains(*id)).count() as u64;
             if let Some(copies) = copies {
                 let all = Vec::from_iter(
                     found
@@ -103,9 +109,16 @@ impl Copier {
     }
 
     /// Starts or joins the copying of content. The job returns the number of chunks that no reachable region has.
-    pub fn job(&self, content: References, copies: Copies) -> Result<CopyJob> {
+    pub fn job(&self, content: References, scopes: BTreeSet<Scope>, copies: Copies) -> Result<CopyJob> {
         let map = self.map.borrow().clone();
-        let key = (content.chunks.clone(), content.nodes.clone(), copies, map.regions.revision, map.gc_epoch);
+        let key = (
+            content.chunks.clone(),
+            content.nodes.clone(),
+            scopes.clone(),
+            copies,
+            map.regions.revision,
+            map.gc_epoch,
+        );
         let mut jobs = self.jobs.0.lock().expect("lock poisoned");
         if let Some(job) = jobs.get(&key) {
             return Ok(job.clone());
@@ -117,7 +130,7 @@ impl Copier {
             ));
         }
         let (copier, all) = (self.clone(), self.jobs.clone());
-        let job = async move { copier.ensure(content, Some(copies)).await }.boxed().shared();
+        let job = async move { copier.ensure(content, scopes, Some(copies)).await }.boxed().shared();
         jobs.insert(key.clone(), job.clone());
         let running = job.clone();
         env::task::spawn(async move {
@@ -171,37 +184,53 @@ impl Copier {
     }
 
     /// Has regions register the chunks that are on their disks, but not in their index. A backup from a region's outage
-    /// has an earlier index of it. A chunk that cannot be read now counts as missing, so it is looked for again.
-    async fn rescue(&self, map: &ClusterMap, ids: BTreeSet<ChunkId>, kind: ChunkKind) -> Locations {
-        let keys = self.keychain.received().into_iter().flat_map(|ring| ring.tenant_keys);
-        let mut found = Locations::new();
-        for scope in BTreeSet::from_iter(keys.map(|key| Scope::of(key.tenant))) {
-            let all = Vec::from_iter(ids.iter().map(|id| self.rescue_chunk(map, id.within(scope), kind)));
-            let rescued: Vec<_> = stream::iter(all).buffer_unordered(COPIES_IN_FLIGHT).collect().await;
-            found.extend(rescued.into_iter().flatten().map(|(chunk, region)| (chunk, [region].into())));
+    /// has an earlier index of it. Returns the chunks that may exist but cannot be read now, to be looked for again.
+    async fn rescue(
+        &self,
+        map: &ClusterMap,
+        mut chunks: Vec<ChunkKey>,
+        kind: ChunkKind,
+        found: &mut Locations,
+    ) -> Vec<ChunkId> {
+        chunks.retain(|chunk| !found.contains_key(chunk));
+        let all = Vec::from_iter(chunks.iter().map(|chunk| self.rescue_chunk(map, *chunk, kind)));
+        let outcomes: Vec<_> = stream::iter(all).buffered(COPIES_IN_FLIGHT).collect().await;
+        let mut doubtful = Vec::new();
+        for (chunk, outcome) in chunks.into_iter().zip(outcomes) {
+            match outcome {
+                Ok(region) => found.extend(region.map(|region| (chunk, [region].into()))),
+                Err(_) => doubtful.push(chunk.id),
+            }
         }
-        found
+        doubtful
     }
 
+    /// The region that now has the chunk; `None` if each one that is up says that its disks lack it.
     async fn rescue_chunk(
         &self,
         map: &ClusterMap,
         chunk: ChunkKey,
         kind: ChunkKind,
-    ) -> Option<(ChunkKey, RegionId)> {
+    ) -> Result<Option<RegionId>> {
+        let mut outcome = Ok(None);
         for store in Vec::from_iter(map.stores().filter(ChunkStore::is_up)) {
             let Some(node) = store.coordinators(&chunk.id).unwrap_or_default().first().copied() else {
+                outcome = Err(Error::unavailable("no node of its placement group is up"));
                 continue;
             };
             let ask = |request| self.links.call_node(node, request, CHUNK_ATTEMPT_TIMEOUT);
             // An import alone would take it to the first region, whatever its policy.
-            if ask(Request::of(&GetLocal(chunk), Bytes::new())).await.is_ok()
-                && ask(Request::of(&ImportChunk(chunk, kind), Bytes::new())).await.is_ok()
-            {
-                return Some((chunk, store.region));
+            match ask(Request::of(&GetLocal(chunk), Bytes::new())).await {
+                Ok(_) => {
+                    return ask(Request::of(&ImportChunk(chunk, kind), Bytes::new()))
+                        .await
+                        .map(|_| Some(store.region));
+                }
+                Err(e) if e.kind() == ErrorKind::NotFound => {}
+                Err(e) => outcome = Err(e),
             }
         }
-        None
+        outcome
     }
 
     /// Adds copies of a chunk in the regions nearest to one that holds it.

@@ -204,6 +204,12 @@ impl ClusterMap {
         !self.is_audited() || self.regions.audit.missing > 0
     }
 
+    /// Whether files may need shards that no index knows. A backup from a region's outage has an earlier index of it, which
+    /// the audit completes.
+    pub fn may_have_unregistered_chunks(&self) -> bool {
+        self.epoch.is_restored() && self.may_lack_copies()
+    }
+
     /// Whether every region has enough disks for a placement table.
     pub fn has_tables(&self) -> bool {
         self.stores().filter(|store| store.table.is_some()).count() == self.regions.all.len().max(1)

@@ -175,7 +175,6 @@ impl Base {
             clock: server.env.clock.clone(),
             map: server.watch_map(),
             links: server.links.clone(),
-            keychain: keychain.clone(),
             jobs: Default::default(),
         };
         let level = Arc::new(ClusterLevel::new());

@@ -25,7 +25,7 @@ use raft::{Group, State};
 use tree::index::{self, Pinning, Touched};
 use tree::namespace::{self, References};
 use types::limits::PIN_COUNT_MAX;
-use types::{ChunkKey, Error, NamespaceId, PartitionId, Possession, RegionId, Result};
+use types::{ChunkKey, Error, NamespaceId, PartitionId, Possession, RegionId, Result, Scope};
 
 use super::core::Metaserver;
 use super::index::{Indexes, check_count};
@@ -142,8 +142,11 @@ impl RegionCopies {
                 under_replicated.add(manifest);
             }
         }
-        if under_replicated == References::default() || self.copier.job(under_replicated, copies)?.await? == 0
-        {
+        if under_replicated == References::default() {
+            return Ok(());
+        }
+        let scope = Scope::of(group.read(|state| namespace::head(state, id))?.tenant);
+        if self.copier.job(under_replicated, [scope].into(), copies)?.await? == 0 {
             return Ok(());
         }
         Err(Error::unavailable("the content is in a region that does not answer: upload it again"))

@@ -195,8 +195,8 @@ impl Regions {
         let list = move |state: &raft::State| namespace::audit_page(state, from, end.min(last));
         let (needs, next) = self.server.read_newest(&self.server.group(partition)?, list).await?;
         let mut missing = 0;
-        for (copies, content) in needs.into_iter().filter(|_| !Mutant::AuditSkipped.is_planted()) {
-            missing += self.copier.job(content, copies.min(map.copies_max()))?.await?;
+        for ((copies, scopes), content) in needs.into_iter().filter(|_| !Mutant::AuditSkipped.is_planted()) {
+            missing += self.copier.job(content, scopes, copies.min(map.copies_max()))?.await?;
         }
         let beyond = Slot::new(end.number() + 1).filter(|slot| *slot <= last).map(|slot| (slot, Vec::new()));
         Ok(CopiesAudited { missing, next: next.or(beyond) })

@@ -193,14 +193,14 @@ impl Replicator {
             return self.change(id, ReplicationChange::Settle(head)).await.map(|()| true);
         }
         let mut cursor = ahead.or(replication.cursor.map(ContentCursor::Journal));
-        while let Some(ContentPage { rows, next }) = self.page(id, cursor).await? {
+        while let Some(ContentPage { rows, scope, next }) = self.page(id, cursor).await? {
             let mut content = References::default();
             rows.into_iter().for_each(|(_, found)| content.merge(found));
             let copies = Some(Copies::Two).filter(|_| !Mutant::CursorAhead.is_planted());
             // If every region answers, missing content is lost and waiting would not help.
             let were_all_up = self.are_all_up();
-            is_blocked |=
-                self.copier.ensure(content, copies).await? > 0 && !(were_all_up && self.are_all_up());
+            is_blocked |= self.copier.ensure(content, [scope].into(), copies).await? > 0
+                && !(were_all_up && self.are_all_up());
             match next {
                 ContentCursor::Rows(..) => cursor = Some(next),
                 ContentCursor::Journal(_) if is_blocked => {
@@ -254,11 +254,14 @@ impl Replicator {
         ListStranded(id, from): ListStranded,
     ) -> Result<StrandedPage> {
         authorize(&caller.identity, Action::AdministerCluster)?;
-        let Some(ContentPage { rows, next }) = self.page(id, from).await? else {
+        let Some(ContentPage { rows, scope, next }) = self.page(id, from).await? else {
             return Ok(StrandedPage { paths: Vec::new(), next: None });
         };
         let check = |(key, content)| async move {
-            self.copier.ensure(content, None).await.map(|missing| (missing > 0).then_some(key))
+            self.copier
+                .ensure(content, [scope].into(), None)
+                .await
+                .map(|missing| (missing > 0).then_some(key))
         };
         let keys: Vec<Option<Vec<u8>>> =
             stream::iter(rows).map(check).buffered(COPIES_IN_FLIGHT).try_collect().await?;

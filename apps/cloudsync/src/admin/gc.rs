@@ -17,7 +17,7 @@ use types::{ChunkId, GcEpoch, counted};
 /// Runs a command.
 pub async fn run(session: &Session, command: AdminGc) -> exit::Result<Outcome> {
     let (mut outcome, map) = (carry_out(session, command).await?, session.cluster.map());
-    if map.epoch.is_restored() && map.may_lack_copies() {
+    if map.may_have_unregistered_chunks() {
         let warning = "the disks free no space until the restored cluster has found all its content: see `cloudsync \
                        admin region list`";
         outcome.warnings.push(warning.to_owned());

@@ -6,7 +6,7 @@ use kv::{Order, Read};
 use proto::namespace::{Change, ObjectAction, Record};
 use proto::replication::{ContentCursor, ContentPolicy, Copies, Replication};
 use types::limits::PATH_DEPTH_MAX;
-use types::{InodeId, Millis, NamespaceId, Result, Slot, VersionId};
+use types::{InodeId, Millis, NamespaceId, Result, Scope, Slot, VersionId};
 
 use super::documents::row::of_snapshot;
 use super::key::{self, table};
@@ -24,6 +24,8 @@ use crate::row::{decode, load, scan_page};
 pub struct ContentPage {
     /// The key of each row, and its references.
     pub rows: Vec<(Vec<u8>, References)>,
+    /// The scope of the namespace's chunks.
+    pub scope: Scope,
     /// Where to continue.
     pub next: ContentCursor,
 }
@@ -43,8 +45,8 @@ pub fn content_page(
     from: Option<ContentCursor>,
 ) -> Result<Option<ContentPage>> {
     client_read(|| {
-        let NamespaceRow { root, seq: head, floor, .. } = namespace_row(state, id)?;
-        let mut rows = Vec::new();
+        let NamespaceRow { root, tenant, seq: head, floor, .. } = namespace_row(state, id)?;
+        let (scope, mut rows) = (Scope::of(tenant), Vec::new());
         let (start, began) = match from {
             Some(ContentCursor::Journal(seq)) if seq >= head => return Ok(None),
             Some(ContentCursor::Journal(mut seq)) if seq >= floor => {
@@ -75,6 +77,7 @@ pub fn content_page(
                 }
                 return Ok(Some(ContentPage {
                     rows,
+                    scope,
                     next: ContentCursor::Journal(if more { seq } else { head }),
                 }));
             }
@@ -92,12 +95,13 @@ pub fn content_page(
             }
         }
         let next = next.map_or(ContentCursor::Journal(began), |next| ContentCursor::Rows(next, began));
-        Ok(Some(ContentPage { rows, next }))
+        Ok(Some(ContentPage { rows, scope, next }))
     })
 }
 
-/// References grouped by the number of copies that they need, and the slot and row to continue at.
-type AuditPage = (BTreeMap<Copies, References>, Option<(Slot, Vec<u8>)>);
+/// References grouped by the number of copies that they need and the scopes that they may be in, and the slot and row to
+/// continue at.
+type AuditPage = (BTreeMap<(Copies, BTreeSet<Scope>), References>, Option<(Slot, Vec<u8>)>);
 
 /// A page of the content of all namespaces, from a slot and row up to the slot `last`.
 pub fn audit_page(state: &dyn Read, (slot, row): (Slot, Vec<u8>), last: Slot) -> Result<AuditPage> {
@@ -110,16 +114,16 @@ pub fn audit_page(state: &dyn Read, (slot, row): (Slot, Vec<u8>), last: Slot) ->
             rows.push((key::split(key).map_or(slot, |(slot, ..)| slot), key.to_vec(), found));
             Ok(())
         })?;
-        let (mut needs, mut slot, mut single) =
-            (BTreeMap::<Copies, References>::new(), slot, one_region(state, slot)?);
+        let (mut needs, mut slot, mut owners) =
+            (BTreeMap::<_, References>::new(), slot, Owners::of(state, slot)?);
         for (at, key, found) in rows {
             if std::mem::replace(&mut slot, at) != at {
-                single = one_region(state, slot)?;
+                owners = Owners::of(state, slot)?;
             }
-            let is_single =
-                !single.is_empty() && owner(state, &key)?.is_some_and(|owner| single.contains(&owner));
-            needs.entry(if is_single { Copies::One } else { Copies::Two }).or_default().merge(found);
+            needs.entry(owners.need_of(state, &key)?).or_default().merge(found);
         }
+        // The rows of a slot without namespaces are waiting to be erased.
+        needs.retain(|(_, scopes), _| !scopes.is_empty());
         Ok((needs, next.map(|next| (slot, next))))
     })
 }
@@ -198,6 +202,40 @@ fn owner(state: &dyn Read, key: &[u8]) -> Result<Option<Owner>, Halt> {
         None if key::table_of(key) == Some(table::HIDDEN) => None,
         None => key::owner_of(key).map(Owner::Id),
     })
+}
+
+/// The namespaces of a slot, as far as the audit tells them apart.
+struct Owners {
+    one_region: BTreeSet<Owner>,
+    scope_of: BTreeMap<Owner, Scope>,
+    scopes: BTreeSet<Scope>,
+}
+
+impl Owners {
+    fn of(state: &dyn Read, slot: Slot) -> Result<Self, Halt> {
+        let ((start, end), mut scope_of) = (key::table_range(slot, table::NAMESPACE), BTreeMap::new());
+        scan_page(state, (&start, &end, Order::Forward), usize::MAX, |key, value| {
+            let NamespaceRow { root, tenant, .. } = decode(value)?;
+            let owners = key::namespace_of(key).map(Owner::Id).into_iter().chain([Owner::Root(root)]);
+            scope_of.extend(owners.map(|owner| (owner, Scope::of(tenant))));
+            Ok(())
+        })?;
+        Ok(Self {
+            one_region: one_region(state, slot)?,
+            scopes: scope_of.values().copied().collect(),
+            scope_of,
+        })
+    }
+
+    /// The copies that a row's content needs, and its scope. Without an owner, it may be in any scope of the slot.
+    fn need_of(&self, state: &dyn Read, key: &[u8]) -> Result<(Copies, BTreeSet<Scope>), Halt> {
+        let are_alike = self.one_region.is_empty() && self.scopes.len() == 1;
+        let owner = if are_alike { None } else { owner(state, key)? };
+        let is_single = owner.is_some_and(|owner| self.one_region.contains(&owner));
+        let scope = owner.and_then(|owner| self.scope_of.get(&owner));
+        let scopes = scope.map_or_else(|| self.scopes.clone(), |scope| [*scope].into());
+        Ok((if is_single { Copies::One } else { Copies::Two }, scopes))
+    }
 }
 
 /// The one-region namespaces of a slot.

@@ -48,6 +48,13 @@ pub(super) async fn with_policy(near: &Session, policy: ContentPolicy) -> Sessio
     Session::new(near.cluster.clone(), &name).await.unwrap()
 }
 
+/// A session in the first region whose chunks, however equal, no other session can read.
+pub(super) async fn other_tenant(world: &World, admin: &Session) -> Session {
+    let tenant = admin.cluster.ask_root(&proto::keys::CreateTenant {}).await.unwrap().tenant;
+    let person = super::sharing::Person::of_tenant(world, 3, "twin", tenant).await;
+    Session::of(person.cluster.clone(), person.home())
+}
+
 pub(super) fn seen_from(reader: &Session, owner: &Session) -> Session {
     Session::of(reader.cluster.clone(), Arc::new(Namespace::of(reader.cluster.clone(), owner.namespace.id())))
 }
@@ -144,6 +151,26 @@ fn home_first_lists_content_lost_with_a_region_and_catches_up() {
         world.restore_region(EUROPE, RegionFault::Crash).await.unwrap();
         until("caught up", is_complete).await;
         assert_eq!(regions_of(&world, "/last").await.len(), 2);
+    });
+}
+
+#[test]
+fn another_tenants_copy_does_not_count_as_a_second_one() {
+    in_three_regions(async |mut world, [east, _, europe]| {
+        until_audited(&east).await;
+        put(&other_tenant(&world, &east).await, "/twin").await;
+        let writer = with_policy(&europe, ContentPolicy::HomeFirst).await;
+        put(&writer, "/twin").await;
+        world.fail_region(EUROPE, RegionFault::Crash);
+        time::sleep(Duration::from_secs(8)).await;
+        assert_eq!(stranded(&east).await, ["/twin"]);
+
+        world.restore_region(EUROPE, RegionFault::Crash).await.unwrap();
+        let is_complete = |lag: &Lag| lag.replication.cursor == Some(lag.head);
+        until("caught up", async || east.cluster.list_lag().await.unwrap().iter().all(is_complete)).await;
+        world.settle().await.unwrap();
+        world.fail_region(EUROPE, RegionFault::Crash);
+        read(&seen_from(&east, &writer), "/twin").await.unwrap();
     });
 }
 

@@ -7,7 +7,9 @@ use proto::growth::{ControlGrowth, GrowthChange};
 use proto::replication::ContentPolicy;
 use types::GcEpoch;
 
-use super::content::{EUROPE, content, put, read, regions_of, seen_from, until, until_audited, with_policy};
+use super::content::{
+    EUROPE, content, other_tenant, put, read, regions_of, seen_from, until, until_audited, with_policy,
+};
 use super::regions::in_three_regions;
 use super::*;
 use crate::plan::RegionFault;
@@ -79,8 +81,10 @@ fn a_backup_from_an_outage_restores_all_regions_and_their_copies() {
         until_audited(&east).await;
         let single = with_policy(&europe, ContentPolicy::OneRegion).await;
         put(&single, "/single").await;
+        put(&other_tenant(&world, &east).await, "/twin").await;
         let place = first_backup(&east).await;
         put(&europe, "/between").await;
+        put(&single, "/twin").await;
         put(&single, "/forgotten").await;
         litter(&europe, "/garbage").await;
         lose_europe(&mut world, RegionFault::Crash, &east).await;
@@ -103,11 +107,12 @@ fn a_backup_from_an_outage_restores_all_regions_and_their_copies() {
         assert_eq!(missing, 0, "what only Europe stored after its index was saved is found on its disks");
         until("orphans are deleted again", async || regions_of(&world, "/garbage").await.is_empty()).await;
         assert_eq!(regions_of(&world, "/forgotten").await, [2]);
+        assert_eq!(regions_of(&world, "/twin").await, [0, 1, 2], "each tenant keeps its own");
         for path in ["/between", "/during", "/later"] {
             assert_eq!(regions_of(&world, path).await.len(), 2, "{path}");
             read(&east, path).await.unwrap();
         }
-        for path in ["/single", "/forgotten"] {
+        for path in ["/single", "/forgotten", "/twin"] {
             read(&seen_from(&east, &single), path).await.unwrap();
         }
     });

@@ -22,9 +22,13 @@ pub struct Person {
 
 impl Person {
     pub async fn new(world: &World, number: u64, name: &str) -> Self {
+        Self::of_tenant(world, number, name, TenantId::FIRST).await
+    }
+
+    pub async fn of_tenant(world: &World, number: u64, name: &str, tenant: TenantId) -> Self {
         let new = CreateAccount {
             login: Login::parse(name).unwrap(),
-            tenant: TenantId::FIRST,
+            tenant,
             name: String::new(),
             email: String::new(),
             password: Some(PASSWORD.to_owned()),

@@ -1,7 +1,9 @@
 //! The content that is left to copy to a second region.
 
+use proto::catalog::name_slot;
 use proto::command::{LEVEL_REGIONS, Logged};
 use proto::replication::{ContentCursor, ContentPolicy, Copies, ReplicationChange};
+use types::Scope;
 
 use super::references::chunked;
 use super::*;
@@ -71,6 +73,22 @@ fn a_split_inherits_the_policy_and_is_audited_by_its_own() {
     assert_eq!(pending(&bench, child), ["/new"]);
     change(&mut bench, child, ReplicationChange::SetPolicy(ContentPolicy::HomeFirst));
     let (needs, next) = audit_page(&bench.kv, Default::default(), id.slot()).unwrap();
-    let chunks = |copies| Vec::from_iter(needs[&copies].chunks.iter().map(|id| id.0[0]));
+    let chunks =
+        |copies| Vec::from_iter(needs[&(copies, [Scope::FIRST].into())].chunks.iter().map(|id| id.0[0]));
     assert_eq!((chunks(Copies::One), chunks(Copies::Two), next), (vec![1, 2], vec![3, 4], None));
+}
+
+#[test]
+fn tenants_that_share_a_slot_are_told_apart_except_in_the_trash() {
+    let (mut bench, id) = with_policy(ContentPolicy::RegionSafe);
+    let mut names = (0..).map(|number| NamespaceName::parse(&format!("other{number}")).unwrap());
+    let name = names.find(|name| name_slot(name) == id.slot()).unwrap();
+    bench
+        .ask::<NamespaceId>(NamespaceCommand::Create { name, owner: "user/bob".into(), tenant: TenantId(7) })
+        .unwrap();
+    bench.ok(rm("/old", false));
+    let (needs, _) = audit_page(&bench.kv, Default::default(), id.slot()).unwrap();
+    let chunks = |scopes| Vec::from_iter(needs[&(Copies::Two, scopes)].chunks.iter().map(|id| id.0[0]));
+    assert_eq!(chunks([Scope::FIRST].into()), [3, 4]);
+    assert_eq!(chunks([Scope::FIRST, Scope(7)].into()), [1, 2]);
 }
