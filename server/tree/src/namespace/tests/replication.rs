@@ -84,7 +84,7 @@ fn tenants_that_share_a_slot_are_told_apart_except_in_the_trash() {
     let mut names = (0..).map(|number| NamespaceName::parse(&format!("other{number}")).unwrap());
     let name = names.find(|name| name_slot(name) == id.slot()).unwrap();
     bench
-        .ask::<NamespaceId>(NamespaceCommand::Create { name, owner: "user/bob".into(), tenant: TenantId(7) })
+        .ask::<NamespaceId>(NamespaceCommand::Create { name, owner: "admin/bob".into(), tenant: TenantId(7) })
         .unwrap();
     bench.ok(rm("/old", false));
     let (needs, _) = audit_page(&bench.kv, Default::default(), id.slot()).unwrap();
