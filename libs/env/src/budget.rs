@@ -43,7 +43,7 @@ pub fn is_tight() -> bool {
 }
 
 /// The process's resident memory in bytes; 0 where the system does not say.
-fn resident_size() -> usize {
+pub fn resident_size() -> usize {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:")?.strip_suffix("kB"));
     line.and_then(|kib| kib.trim().parse().ok()).map_or(0, |kib: usize| kib * KIB)
