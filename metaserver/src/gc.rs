@@ -35,12 +35,27 @@ pub struct Gc {
 #[derive(Debug, Default)]
 pub struct Progress {
     pub step: &'static str,
+    /// Why the last attempt at a cycle failed.
     pub problem: Option<String>,
-    /// A dry run has been requested.
-    pub is_dry_run_wanted: bool,
-    pub trial: Option<GcTally>,
+    pub dry_run: Option<DryRun>,
     /// Earliest time for the next attempt.
     pub retry_at: Option<Instant>,
+}
+
+/// The state of the last dry run. It is attempted once.
+#[derive(Debug, PartialEq, Eq)]
+pub enum DryRun {
+    Wanted,
+    Done(GcTally),
+    Failed(String),
+}
+
+impl Progress {
+    /// Whoever waits for the next attempt must not be given the failure of the last.
+    pub fn forget_failures(&mut self) {
+        (self.problem, self.retry_at) = (None, None);
+        self.dry_run.take_if(|dry_run| matches!(dry_run, DryRun::Failed(_)));
+    }
 }
 
 impl Gc {

@@ -38,7 +38,7 @@ use crate::captures::Captures;
 use crate::clock_trust::age_ms;
 use crate::copier::Copier;
 use crate::gc::schedule::{self, Plan, Times, excess, may_sweep, plan};
-use crate::gc::{Gc, Progress};
+use crate::gc::{DryRun, Gc, Progress};
 use crate::limits::{GC_RETRY_PERIOD, GC_STEP_TIMEOUT, NODE_WATCH_PERIOD};
 
 /// Drives garbage collection cycles while this node leads the root partition.
@@ -80,6 +80,7 @@ impl Collector {
                 if progress.problem.as_deref() != Some(e.message()) {
                     warn!(step = progress.step, "the garbage collection cycle will be retried: {e}");
                 }
+                progress.forget_failures();
                 progress.problem = Some(e.message().to_owned());
                 progress.retry_at = Some(env::time::now() + GC_RETRY_PERIOD);
             }
@@ -118,15 +119,20 @@ impl Collector {
         let ledger = self.server.root()?.read(|state| root::gc_ledger(state))?;
         let (is_backing_off, is_dry_run) = {
             let progress = self.gc.progress();
-            (progress.retry_at.is_some_and(|until| env::time::now() < until), progress.is_dry_run_wanted)
+            (
+                progress.retry_at.is_some_and(|until| env::time::now() < until),
+                progress.dry_run == Some(DryRun::Wanted),
+            )
         };
         let cycle = self.server.map().gc_epoch;
         let plan = plan(&ledger, cycle, self.server.env.clock.agreed(), &self.gc_times());
         match plan {
             _ if is_dry_run => {
-                let tally = self.weigh(cycle, GcEpoch(0)).await?.tally;
-                let mut progress = self.gc.progress();
-                (progress.is_dry_run_wanted, progress.trial) = (false, Some(tally));
+                let ended = match self.weigh(cycle, GcEpoch(0)).await {
+                    Ok(weighed) => DryRun::Done(weighed.tally),
+                    Err(e) => DryRun::Failed(e.message().to_owned()),
+                };
+                self.gc.progress().dry_run = Some(ended);
                 Ok(())
             }
             Some(plan) if !is_backing_off => self.run_cycle(cycle, &ledger, plan).await,
@@ -166,7 +172,7 @@ impl Collector {
         let () = self.server.propose(ROOT, RootCommand::Collect(end)).await?;
         let (condemned, swept) = (tally.condemned.chunks, tally.swept.chunks);
         info!(%cycle, marked = tally.marked, condemned, swept, "a garbage collection cycle has finished");
-        *self.gc.progress() = Progress::default();
+        self.gc.progress().forget_failures();
         Ok(())
     }
 
@@ -261,17 +267,15 @@ impl Collector {
             Some(GcCommand::Pause) => Some(("gc.pause", GcChange::Pause(true))),
             Some(GcCommand::Resume) => Some(("gc.resume", GcChange::Pause(false))),
             Some(GcCommand::Try) => {
-                let mut progress = self.gc.progress();
-                (progress.is_dry_run_wanted, progress.trial, progress.problem) = (true, None, None);
+                self.gc.progress().dry_run = Some(DryRun::Wanted);
                 None
             }
         };
         if let Some((action, change)) = change {
             let () = self.server.propose(ROOT, RootCommand::Collect(change)).await?;
             self.gc.progress().retry_at = None;
-            // Whoever waits for this attempt must not be given the failure of the last.
             if matches!(request.order, Some(GcCommand::Start(_))) {
-                self.gc.progress().problem = None;
+                self.gc.progress().forget_failures();
             }
             self.audit_log.note(caller, action, "");
         }
@@ -279,8 +283,14 @@ impl Collector {
         let cycle = self.server.map().gc_epoch;
         let next_s = schedule::next_s(&ledger, self.server.env.clock.agreed(), &self.gc_times());
         let progress = self.gc.progress();
-        let (step, problem) = (progress.step.to_owned(), progress.problem.clone());
-        Ok(GcStatus { cycle, ledger, step, problem, trial: progress.trial, next_s })
+        let (trial, problem) = match &progress.dry_run {
+            None => (None, progress.problem.clone()),
+            // Whoever waits for it would take any problem for its own.
+            Some(DryRun::Wanted) => (None, None),
+            Some(DryRun::Done(tally)) => (Some(*tally), progress.problem.clone()),
+            Some(DryRun::Failed(problem)) => (None, Some(problem.clone())),
+        };
+        Ok(GcStatus { cycle, ledger, step: progress.step.to_owned(), problem, trial, next_s })
     }
 }
 

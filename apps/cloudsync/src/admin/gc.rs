@@ -57,6 +57,10 @@ async fn start(session: &Session, haste: GcHaste, wait: bool) -> exit::Result<Ou
 async fn run_dry_cycle(session: &Session) -> exit::Result<Outcome> {
     let mut status = ask(session, Some(GcCommand::Try)).await?;
     while status.trial.is_none() && status.problem.is_none() {
+        if status.step.is_empty() {
+            // A new leader does not know of the request.
+            ask(session, Some(GcCommand::Try)).await?;
+        }
         env::time::sleep(GC_POLL_PERIOD).await;
         status = ask(session, None).await?;
     }

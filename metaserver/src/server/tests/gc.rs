@@ -102,6 +102,9 @@ async fn nothing_is_swept_without_a_backup() {
     control(&world, Some(GcCommand::Start(now))).await;
     let problem = eventually("a problem", async || control(&world, None).await.problem).await;
     assert!(problem.contains("nothing is deleted without a backup"), "{problem}");
+    assert_eq!(control(&world, Some(GcCommand::Try)).await.problem, None);
+    eventually("a dry run", async || control(&world, None).await.trial).await;
+    assert_eq!(control(&world, None).await.problem, Some(problem), "a dry run mends nothing");
     assert!(state(&world, id(1)).await.is_some());
     world.backups.capacity.store(2, Ordering::Relaxed);
     assert_eq!(cycle(&world, now).await.swept.chunks, 1);
@@ -157,8 +160,15 @@ async fn long_files_are_marked_through_their_manifests() {
     assert!(problem.contains("a file needs chunk") && problem.contains("no disk has it"), "{problem}");
     env::time::sleep(GC_RETRY_PERIOD * 2).await;
     assert_eq!(control(&world, None).await.cycle, first, "incomplete marks condemn nothing");
+    control(&world, Some(GcCommand::Try)).await;
+    assert_eq!(eventually("a failed dry run", async || control(&world, None).await.problem).await, problem);
     nodes.into_iter().for_each(|(id, bytes)| world.net.put_node(id, bytes));
-    eventually("the end", async || (control(&world, None).await.cycle > first).then_some(())).await;
+    eventually("the end", async || {
+        let status = control(&world, None).await;
+        assert_eq!(status.trial, None, "a failed dry run is not repeated");
+        (status.cycle > first).then_some(())
+    })
+    .await;
     let tally = cycle(&world, NO_HASTE).await;
     assert_eq!((tally.condemned.chunks, tally.marked > 100), (0, true));
 }
