@@ -93,6 +93,7 @@ def restore_with_europe(regions):
     recounted = "the audit of regional copies has finished missing=0"
     assert eventually(lambda: any(recounted in nodes.log(node) for node in range(1, 10))), "the copies are counted"
     assert east("admin", "region", "stranded", "--all"), "and none is missing"
+    assert east.attempt("-o", "json", "admin", "lost", "list").json()["missing_chunks"] == 0
 
 
 @pytest.mark.slow

@@ -20,7 +20,8 @@ pub async fn list(session: &Session, status: &ClusterStatus) -> exit::Result<Out
         true => Vec::new(),
         false => lost_versions(&session.cluster, &lost).await?,
     };
-    let listed = outcome(&lost.iter().map(|chunk| chunk.id).collect(), &versions, unchecked);
+    let mut listed = outcome(&lost.iter().map(|chunk| chunk.id).collect(), &versions, unchecked);
+    listed.json["missing_chunks"] = status.map.regions.audit.missing.into();
     Ok(with_missing(listed, missing_chunks(&status.map)))
 }
 
