@@ -76,7 +76,7 @@ def find_mutants(names: list[str]) -> bool:
         found[trial] = any(it.violations and it.invariant == trial.invariant for it in verdicts)
     for trial, is_found in found.items():
         print(f"{trial.mutant:18}{'found' if is_found else 'MISSED'} by {trial.invariant}, in {trial.fault}")
-    print(f"{sum(found.values())} of {len(found)} planted bugs found")
+    print(f"{sum(found.values())} of {len(found)} trials found their planted bug")
     return all(found.values())
 
 

@@ -1,6 +1,6 @@
 //! Benchmarks the map of a very large cluster: planning, applying and encoding its changes.
 //!
-//! Owns: the events, and the check that each ends in a balanced table that keeps the rules.
+//! Owns: the events, and a check of the rules after each that shares no code with the planner.
 //! Knows nothing of: Raft, the network, shards.
 
 mod root;
