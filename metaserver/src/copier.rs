@@ -31,9 +31,18 @@ use crate::links::Links;
 /// The regions that hold each chunk.
 type Locations = BTreeMap<ChunkKey, BTreeSet<RegionId>>;
 
-/// The chunks and nodes to copy, their scopes and number of copies, the revision of the regions, and the GC epoch, since
-/// a job's pins are too old for the receipts of a later one.
-type CopyKey = (Vec<ChunkId>, Vec<ChunkId>, BTreeSet<Scope>, Copies, u64, GcEpoch);
+/// What requests must agree on to share a job.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct CopyKey {
+    chunks: Vec<ChunkId>,
+    nodes: Vec<ChunkId>,
+    scopes: BTreeSet<Scope>,
+    copies: Copies,
+    regions_revision: u64,
+    /// A job's pins are too old for the receipts of a later epoch.
+    gc_epoch: GcEpoch,
+}
+
 type CopyJob = Shared<BoxFuture<'static, Result<u64>>>;
 
 /// Copies that requests wait for. They outlive a caller's attempt, and its retry joins them.
@@ -111,14 +120,14 @@ impl Copier {
     /// Starts or joins the copying of content. The job returns the number of chunks that no reachable region has.
     pub fn job(&self, content: References, scopes: BTreeSet<Scope>, copies: Copies) -> Result<CopyJob> {
         let map = self.map.borrow().clone();
-        let key = (
-            content.chunks.clone(),
-            content.nodes.clone(),
-            scopes.clone(),
+        let key = CopyKey {
+            chunks: content.chunks.clone(),
+            nodes: content.nodes.clone(),
+            scopes: scopes.clone(),
             copies,
-            map.regions.revision,
-            map.gc_epoch,
-        );
+            regions_revision: map.regions.revision,
+            gc_epoch: map.gc_epoch,
+        };
         let mut jobs = self.jobs.0.lock().expect("lock poisoned");
         if let Some(job) = jobs.get(&key) {
             return Ok(job.clone());

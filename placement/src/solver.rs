@@ -18,6 +18,14 @@ pub(crate) type RuleViolations = (bool, bool, bool);
 /// Nothing is broken.
 pub(crate) const NO_VIOLATIONS: RuleViolations = (false, false, false);
 
+/// How full a disk would be with one more slot, in millionths of its target.
+#[derive(Clone, Copy)]
+struct Fill {
+    /// With a slot 0, for which the groups that it coordinates count too.
+    first: usize,
+    other: usize,
+}
+
 pub(crate) struct Solver<'a> {
     pub(crate) map: Topology<'a>,
     /// The width and limits of the former profile.
@@ -34,8 +42,8 @@ pub(crate) struct Solver<'a> {
     pub(crate) target: Vec<usize>,
     pub(crate) held_first: Vec<usize>,
     pub(crate) target_first: Vec<usize>,
-    /// [`Solver::fill`] for each disk, since every choice looks at them all.
-    fills: Vec<[usize; 2]>,
+    /// Cached, since every choice looks at all disks.
+    fills: Vec<Fill>,
 }
 
 impl<'a> Solver<'a> {
@@ -140,7 +148,8 @@ impl<'a> Solver<'a> {
     pub(crate) fn best_disk(&self, position: Position) -> Option<(RuleViolations, CandidateIndex)> {
         let (mut best, holder) = (None, self.holder(position));
         for disk in self.map.live().filter(|&disk| holder != Some(disk)) {
-            let rank = (self.fills[disk][position.1.min(1)], spread(position, disk));
+            let Fill { first, other } = self.fills[disk];
+            let rank = (if position.1 == 0 { first } else { other }, spread(position, disk));
             // The rules cost more than the rank, and few of a large cluster's disks can still win.
             if best.is_some_and(|(violations, best, _)| violations == NO_VIOLATIONS && best <= rank) {
                 continue;
@@ -151,12 +160,10 @@ impl<'a> Solver<'a> {
         best.map(|(violations, _, disk)| (violations, disk))
     }
 
-    /// How full a disk would be, in millionths of its target: with a slot 0, for which the groups that it
-    /// coordinates count too, and with any other.
-    fn fill(&self, disk: CandidateIndex) -> [usize; 2] {
+    fn fill(&self, disk: CandidateIndex) -> Fill {
         let part = |held: usize, target: usize| (held + 1) * 1_000_000 / target.max(1);
         let all = part(self.held(disk), self.target[disk]);
-        [all + part(self.held_first[disk], self.target_first[disk]), all]
+        Fill { first: all + part(self.held_first[disk], self.target_first[disk]), other: all }
     }
 
     /// Moves a slot to another disk, which must then be backfilled. Moving it again within one change is

@@ -125,11 +125,17 @@ pub struct Heartbeat {
     pub bytes_sent: u64,
 }
 
+/// The optional body of a [`Heartbeat`].
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HeartbeatOptions {
+    /// A newer map may come as a [`MapFetched`] in the answer's body, where all nodes can share one encoding.
+    pub takes_map_in_body: bool,
+}
+
 /// Response to [`Heartbeat`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HeartbeatSeen {
-    /// The map, when it is newer than the sender's. If the request's body is `true`, the answer's body may have it
-    /// instead, as a [`MapFetched`].
+    /// The map, when it is newer than the sender's and not in the body ([`HeartbeatOptions`]).
     pub map: Option<ClusterMap>,
     /// The feature level of the root partition, which the others may be raised to.
     pub level: FeatureLevel,

@@ -10,7 +10,7 @@ use std::time::Duration;
 use access::{Action, authorize};
 use bytes::Bytes;
 use net::Caller;
-use proto::cluster::{ClusterStatus, FetchStatus, Heartbeat, HeartbeatSeen, NodeStatus};
+use proto::cluster::{ClusterStatus, FetchStatus, Heartbeat, HeartbeatOptions, HeartbeatSeen, NodeStatus};
 use proto::command::NodeChange;
 use proto::map::{ClusterMap, Role};
 use tree::root;
@@ -60,16 +60,15 @@ impl FailureDetector {
         }
     }
 
-    /// A `true` in the body asks for a newer map in the answer's body, where all nodes can share one encoding.
     pub(super) async fn heartbeat(
         &self,
         caller: &Caller,
         heartbeat: Heartbeat,
         body: Bytes,
     ) -> Result<(HeartbeatSeen, Bytes)> {
-        let (have, takes_body) = (heartbeat.epoch, proto::decode_body(&body)?);
+        let (have, HeartbeatOptions { takes_map_in_body }) = (heartbeat.epoch, proto::decode_body(&body)?);
         let (seen, map) = (self.hear(caller, heartbeat)?, self.server.map());
-        Ok(match (map.epoch > have, takes_body) {
+        Ok(match (map.epoch > have, takes_map_in_body) {
             (false, _) => (seen, Bytes::new()),
             (true, true) => (seen, self.encoded_map.since(have, &map)),
             (true, false) => (HeartbeatSeen { map: Some(ClusterMap::clone(&map)), ..seen }, Bytes::new()),

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use client::Cluster;
 use env::time::{Duration, Instant};
 use net::{Counters, Lane, Request};
-use proto::cluster::{Heartbeat, HeartbeatSeen, MapFetched};
+use proto::cluster::{Heartbeat, HeartbeatOptions, HeartbeatSeen, MapFetched};
 use proto::command::LEVEL_NEWEST;
 use proto::map::{ROOT, Role};
 use tracing::warn;
@@ -119,7 +119,7 @@ impl Reporter {
         attempt: Duration,
         deadline: Instant,
     ) -> Result<HeartbeatSeen> {
-        let request = Request::of(heartbeat, proto::encode(&true));
+        let request = Request::of(heartbeat, proto::encode(&HeartbeatOptions { takes_map_in_body: true }));
         let reply = self.cluster.send_until(ROOT, request, attempt, deadline).await?;
         let mut seen = reply.answer::<Heartbeat>()?;
         if !reply.body.is_empty() {
