@@ -16,6 +16,8 @@ pub const BACKUP_TRY_COUNT_MAX: usize = 10;
 pub const BACKUP_PAUSE: Duration = Duration::from_secs(1);
 /// Keep-alive interval for partitions waiting to be read; well below `GC_IDLE_MAX`.
 pub const BACKUP_KEEPALIVE_PERIOD: Duration = Duration::from_secs(60);
+/// An unfinished backup may still be running if it began less than this before a finished one. Backups are daily.
+pub const UNFINISHED_BACKUP_GRACE_MS: u64 = 24 * 3_600_000;
 /// Timeout for one object store upload or download.
 pub const BACKUP_REQUEST_TIMEOUT: Duration = Duration::from_secs(120);
 /// Lifetime of that request's signature; allows for queueing and clock skew.

@@ -9,6 +9,7 @@ use tracing::warn;
 use types::{ClusterId, Error, ErrorKind, Millis, Result};
 
 use crate::file;
+use crate::limits::UNFINISHED_BACKUP_GRACE_MS;
 use crate::location::BackupLocation;
 use crate::record::{self, BackupRecord};
 use crate::store::{StoredBackups, open_store};
@@ -87,7 +88,7 @@ impl Contents {
     }
 
     /// The backups to prune: the cluster's surplus ones, and unusable ones older than all those kept. Never
-    /// `newest`, which was just made.
+    /// `newest`, which was just made, nor one that somebody else may still be writing.
     fn prunable(&self, pruning: Pruning, newest: Option<&str>) -> Vec<&str> {
         let (mut own, others): (Vec<_>, Vec<_>) =
             self.complete.iter().partition(|(_, record)| record.cluster == pruning.cluster);
@@ -101,7 +102,10 @@ impl Contents {
         }
         let Some(first) = own.into_iter().chain(others).map(|(name, _)| name).min() else { return pruned };
         let damaged = self.damaged.iter().filter(|(_, e)| !e.is_transient()).map(|(name, _)| name);
-        pruned.extend(damaged.chain(&self.incomplete).filter(|name| *name < first).map(|name| &name[..]));
+        let abandoned = self.incomplete.iter().filter(|name| {
+            record::creation_time(first).since(record::creation_time(name)) >= UNFINISHED_BACKUP_GRACE_MS
+        });
+        pruned.extend(damaged.chain(abandoned).filter(|name| *name < first).map(|name| &name[..]));
         pruned
     }
 }
@@ -266,6 +270,21 @@ mod tests {
         let newest = name_at(Millis(4 * DAY_MS));
         location.put(&newest, record::FILE, Bytes::from_static(b"?")).await.unwrap();
         assert_eq!(find(&location, None).await.unwrap().0, name_at(Millis(3 * DAY_MS)));
+    }
+
+    #[tokio::test]
+    async fn a_running_backup_survives_one_that_overtakes_it() {
+        let location = location();
+        let [abandoned, running] = [DAY_MS, 2 * DAY_MS - 4].map(|began| name_at(Millis(began)));
+        for name in [&abandoned, &running] {
+            location
+                .put(name, &record::rows_file(PartitionId(0), 0), Bytes::from_static(b"rows"))
+                .await
+                .unwrap();
+        }
+        let finished = put(&location, 1, 2, 1, 1).await;
+        remove_old(&location, keep(1), Some(&finished)).await.unwrap();
+        assert_eq!(location.names().await.unwrap(), [running, finished]);
     }
 
     #[tokio::test]
