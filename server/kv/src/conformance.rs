@@ -351,3 +351,30 @@ fn a_view_of_memory_never_mistakes_what_is_on_disk_for_absent() {
     assert_eq!(kv.get(b"a").unwrap().unwrap(), "new");
     assert_eq!(view.get(b"a").unwrap().unwrap(), "new");
 }
+
+#[test]
+#[cfg(unix)]
+fn a_store_whose_disk_hangs_does_not_stall_another() {
+    let dir = temp_dir();
+    let [hung, other] =
+        ["hung", "other"].map(|name| RocksKv::open(&dir.join(name), Options::default()).unwrap());
+    // Whatever its number, the next table is a pipe, and too large to fit into it.
+    let pipe = dir.join("pipe");
+    assert!(env::process::run_attached(&["mkfifo".into(), pipe.clone().into()]).unwrap());
+    for number in 0..100 {
+        RealDisk.symlink(&pipe, &dir.join(format!("hung/{number:06}.sst"))).unwrap();
+    }
+    let mut rows = Batch::new();
+    (0..300_000_u32).for_each(|row| rows.put(&row.to_be_bytes(), &row.reverse_bits().to_be_bytes()));
+    hung.write(rows, Durability::Buffered).unwrap();
+    let flush = env::task::thread("flush", move || hung.flush());
+    let opened_by_the_flush = RealDisk.open(&pipe, env::disk::OpenMode::Read).unwrap();
+
+    other.write(batch(&[("a", Some("1"))]), Durability::Buffered).unwrap();
+    other.flush().unwrap();
+    assert!(!flush.is_finished());
+
+    RealDisk.remove_file(&pipe).unwrap();
+    drop(opened_by_the_flush);
+    flush.join().unwrap().unwrap_err();
+}

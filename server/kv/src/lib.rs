@@ -1,6 +1,6 @@
 //! Ordered keys, atomic batches, snapshots.
 //!
-//! Owns: RocksDB (named in `rocks.rs` only), an in-memory equivalent that loses unsynced writes, and views
+//! Owns: RocksDB (named in `rocks` only), an in-memory equivalent that loses unsynced writes, and views
 //! over both: a key prefix ([`Keyspace`]) and pending changes ([`Overlay`]).
 //! Knows nothing of: Raft, files, key semantics. There is one flat key space per store; prefixes are the
 //! caller's, so that every batch and every flush is atomic over all of them.

@@ -1,5 +1,7 @@
 //! RocksDB, tuned to be small: many stores share one machine.
 
+mod threads;
+
 use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -38,6 +40,8 @@ impl Default for Options {
 #[derive(Clone)]
 pub struct RocksKv {
     db: Arc<DB>,
+    /// Dropped after `db`, which flushes when it closes.
+    _threads: Arc<threads::Reservation>,
     options: Options,
     /// Number of the next file that is ingested.
     ingested: Arc<AtomicU64>,
@@ -55,12 +59,19 @@ impl RocksKv {
     /// Opens the store in `path`, creating it when missing. `Conflict` when another process has it open, `Corrupt` when
     /// its files are damaged, otherwise `Unavailable`.
     pub fn open(path: &Path, options: Options) -> Result<Self> {
+        let threads = threads::Reservation::new().map_err(|e| open_error(path, &e))?;
         let open = || DB::open(&db_options(options), path);
         let opened = open().or_else(|e| if is_full(&e) && reserve::release(path) { open() } else { Err(e) });
         let db = opened.map_err(|e| open_error(path, &e))?;
         remove_ingest_leftovers(path)?;
         reserve::ensure(path);
-        Ok(Self { db: Arc::new(db), options, ingested: Arc::default(), reads_disk: true })
+        Ok(Self {
+            db: Arc::new(db),
+            _threads: Arc::new(threads),
+            options,
+            ingested: Arc::default(),
+            reads_disk: true,
+        })
     }
 
     /// Where the store lives.
@@ -110,6 +121,7 @@ fn db_options(options: Options) -> rocksdb::Options {
     db.set_max_bytes_for_level_base(32 * MIB as u64);
     db.set_target_file_size_base(4 * MIB as u64);
     db.set_target_file_size_multiplier(2);
+    // One flush and one compaction.
     db.set_max_background_jobs(2);
     db.set_max_open_files(512);
     db.set_bytes_per_sync(MIB as u64);
