@@ -27,6 +27,8 @@ const PERIOD: Duration = Duration::from_secs(600);
 pub struct CountedBackups {
     pub capacity: AtomicUsize,
     pub made: AtomicUsize,
+    /// Backups wait while it is held.
+    pub pause: tokio::sync::Mutex<()>,
 }
 
 #[async_trait]
@@ -40,6 +42,7 @@ impl crate::Backups for CountedBackups {
     }
 
     async fn make(&self) -> Result<()> {
+        drop(self.pause.lock().await);
         if self.made.load(Ordering::Relaxed) >= self.capacity.load(Ordering::Relaxed) {
             return Err(Error::unavailable("no room for a backup"));
         }

@@ -90,6 +90,23 @@ async fn only_unreferenced_chunks_are_deleted() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_dry_run_requested_during_a_cycle_follows_it() {
+    let world = world().await;
+    world.write(vec![small("/kept", id(1), store(&world, id(1)).await)]).await;
+    store(&world, id(2)).await;
+    cycle(&world, NO_HASTE).await;
+    cycle(&world, NO_HASTE).await;
+    let pause = world.backups.pause.lock().await;
+    control(&world, Some(GcCommand::Start(GcHaste { without_grace: true, force: false }))).await;
+    eventually("the backup", async || control(&world, None).await.step.contains("backing up").then_some(()))
+        .await;
+    control(&world, Some(GcCommand::Try)).await;
+    drop(pause);
+    let tally = eventually("the dry run", async || control(&world, None).await.trial).await;
+    assert_eq!(tally.chunks, 1, "the cycle has swept the other");
+}
+
+#[tokio::test(start_paused = true)]
 async fn nothing_is_swept_without_a_backup() {
     let world = world().await;
     world.until("the scheduled backup", || world.backups.made.load(Ordering::Relaxed) == 1).await;

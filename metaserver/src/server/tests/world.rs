@@ -108,7 +108,7 @@ impl World {
         };
         let map = root::bootstrap_map(&bootstrap);
         let machines = BTreeMap::new();
-        let backups = Arc::new(CountedBackups { capacity: 1000.into(), made: 0.into() });
+        let backups = Arc::new(CountedBackups { capacity: 1000.into(), ..Default::default() });
         let (provider, webhook_receiver, push_service) = Default::default();
         let mut world = Self {
             env,
