@@ -149,6 +149,17 @@ impl Blockserver {
         self.disks.reports()
     }
 
+    /// Flushes the indexes of all disks at once. Dropping the server would flush one after another.
+    pub async fn flush_indexes(&self) {
+        let flushes = self.disks.open().into_iter().map(|(id, disk)| async move {
+            if let Err(error) = disk.flush_index().await {
+                // Closing the disk tries again, and its segments hold whatever the index lacks.
+                tracing::debug!(disk = %id, %error, "the index is not flushed yet");
+            }
+        });
+        futures::future::join_all(flushes).await;
+    }
+
     /// Number of slots that this node holds and has not backfilled yet.
     pub fn syncing_slots(&self) -> u32 {
         self.progress.slot_count()

@@ -24,7 +24,8 @@ use proto::shares::{AccessRole, ChangeAccess};
 use serde_json::json;
 use tracing::{info, warn};
 use types::limits::{
-    LEADER_ATTEMPT_TIMEOUT, NODE_REQUEST_DEADLINE, PERSON_CERTIFICATE_VALIDITY, STOP_TIMEOUT,
+    GATEWAY_STOP_TIMEOUT, LEADER_ATTEMPT_TIMEOUT, NODE_REQUEST_DEADLINE, PERSON_CERTIFICATE_VALIDITY,
+    STOP_TIMEOUT,
 };
 use types::{Error, ErrorKind, GroupName, Login, NamespaceId, NamespaceName, Principal, Result, TenantId};
 
@@ -210,6 +211,10 @@ async fn serve(node: Node, mut stop: Stop) -> Result<()> {
     stop.requested().await;
     notify(SupervisorEvent::Stopping);
     alive.abort();
+    // Slow clients must not use up the time for handing over leadership and closing the stores.
+    stop.reset_grace(GATEWAY_STOP_TIMEOUT + STOP_TIMEOUT);
+    node.drain_http().await;
+    stop.reset_grace(STOP_TIMEOUT);
     node.stop().await
 }
 

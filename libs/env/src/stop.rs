@@ -19,13 +19,17 @@ static REQUEST: Notify = Notify::const_new();
 
 /// Tracks whether this process has been told to stop. Clones share state.
 #[derive(Clone, Debug)]
-pub struct Stop(watch::Receiver<bool>);
+pub struct Stop {
+    requested: watch::Receiver<bool>,
+    grace: watch::Sender<Duration>,
+}
 
 impl Stop {
     /// Listens on a dedicated thread. If the process is still running `grace` after the first signal, it
     /// exits with code 3 and `why`. A second signal exits immediately.
     pub fn listen(grace: Duration, why: &'static str) -> io::Result<Self> {
-        let (requested, stop) = watch::channel(false);
+        let (request, requested) = watch::channel(false);
+        let (grace, mut current_grace) = watch::channel(grace);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let mut signals = {
             let _inside = runtime.enter();
@@ -33,18 +37,27 @@ impl Stop {
         };
         let listen = async move {
             signals.next().await;
-            requested.send_replace(true);
-            match tokio::time::timeout(grace, signals.next()).await {
-                // The shell's convention for death by signal.
-                Ok(signal) => exit_now(128 + signal.number()),
-                Err(_) => {
-                    eprintln!("not done after {} s: {why}", grace.as_secs());
-                    exit_now(CODE_UNFINISHED)
+            request.send_replace(true);
+            loop {
+                let grace = *current_grace.borrow_and_update();
+                tokio::select! {
+                    // The shell's convention for death by signal.
+                    signal = signals.next() => exit_now(128 + signal.number()),
+                    Ok(()) = current_grace.changed() => {}
+                    () = tokio::time::sleep(grace) => {
+                        eprintln!("not done after {} s: {why}", grace.as_secs());
+                        exit_now(CODE_UNFINISHED)
+                    }
                 }
             }
         };
         crate::task::thread("signals", move || runtime.block_on(listen));
-        Ok(Self(stop))
+        Ok(Self { requested, grace })
+    }
+
+    /// Gives a stopping process `grace` from now on, in place of the time that it had left.
+    pub fn reset_grace(&self, grace: Duration) {
+        self.grace.send_replace(grace);
     }
 
     /// Tells this process to stop, as SIGTERM does.
@@ -55,7 +68,7 @@ impl Stop {
     /// Waits for a stop signal.
     pub async fn requested(&mut self) {
         // The sender lives as long as the process.
-        let _ = self.0.wait_for(|requested| *requested).await;
+        let _ = self.requested.wait_for(|requested| *requested).await;
     }
 }
 

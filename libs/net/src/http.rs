@@ -166,12 +166,16 @@ impl HttpServer {
         self.address
     }
 
-    /// Stops accepting requests and briefly drains those in flight.
+    /// Stops accepting requests and briefly drains those in flight. Only the first call waits.
     pub async fn stop(&self) {
         self.serving.abort();
-        self.port.is_stopping.send_replace(true);
+        if self.port.is_stopping.send_replace(true) {
+            return;
+        }
         let all = self.port.slots.acquire_many(self.port.limits.connection_count_max as u32);
-        let _ = time::timeout(GATEWAY_STOP_TIMEOUT, all).await;
+        if time::timeout(GATEWAY_STOP_TIMEOUT, all).await.is_err() {
+            tracing::warn!(address = %self.address, "HTTP requests did not finish in time and will be cut off");
+        }
     }
 }
 

@@ -53,7 +53,12 @@ impl Gateway {
 
     /// Stops accepting requests and briefly drains those in flight.
     pub async fn stop(&self) {
-        self.server.stop().await;
+        self.drain().await;
         self.front.protocol.close().await;
+    }
+
+    /// The part of [`Gateway::stop`] that waits for clients.
+    pub async fn drain(&self) {
+        self.server.stop().await;
     }
 }

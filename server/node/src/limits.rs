@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use types::limits::{KIB, NODE_CERTIFICATE_VALIDITY, PG_COUNT_MAX, STOP_TIMEOUT};
+use types::limits::{GATEWAY_STOP_TIMEOUT, KIB, NODE_CERTIFICATE_VALIDITY, PG_COUNT_MAX, STOP_TIMEOUT};
 
 /// Default number of placement groups in a new cluster.
 pub const PG_COUNT_DEFAULT: u16 = 4096;
@@ -42,7 +42,7 @@ pub const DEV_START_PERIOD: Duration = Duration::from_millis(200);
 /// How long a command that kills nodes waits until the cluster has noticed.
 pub const DEV_NOTICE_TIMEOUT: Duration = Duration::from_secs(6);
 /// How long a development cluster node may take to stop on its own.
-pub const DEV_STOP_TIMEOUT: Duration = Duration::from_secs(10);
+pub const DEV_STOP_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long a development cluster's join token is valid: all nodes join within seconds.
 pub const DEV_TOKEN_VALIDITY: Duration = Duration::from_secs(600);
 
@@ -113,7 +113,7 @@ pub const CERTIFICATE_RETRY_PAUSE_MAX: Duration = Duration::from_secs(600);
 pub const CERTIFICATE_RETRY_PAUSE_MIN: Duration = Duration::from_secs(1);
 
 const _: () = assert!(PG_COUNT_DEFAULT.is_power_of_two() && PG_COUNT_MAX.is_power_of_two());
-const _: () = assert!(ms(DEV_STOP_TIMEOUT) > ms(STOP_TIMEOUT));
+const _: () = assert!(ms(DEV_STOP_TIMEOUT) > ms(GATEWAY_STOP_TIMEOUT) + ms(STOP_TIMEOUT));
 /// The renewal window leaves time for thousands of attempts.
 const _: () = assert!(CERTIFICATE_RENEW_THIRDS < 3 && CERTIFICATE_JITTER_PART > 3);
 const _: () = assert!(ms(NODE_CERTIFICATE_VALIDITY) > 100 * ms(CERTIFICATE_CHECK_PERIOD));

@@ -7,6 +7,7 @@ use api::{S3Endpoint, WebListener};
 use client::Cluster;
 use env::Env;
 use env::task::JoinHandle;
+use futures::future::OptionFuture;
 use gateway::Gateway;
 use net::{Credentials, HttpCounters, LocalPort, RevocationCache};
 use proto::map::ClusterMap;
@@ -160,12 +161,17 @@ impl Listeners {
 
     /// Stops accepting requests and drains those in flight.
     pub async fn close(&self) {
-        if let Some(web) = &self.web {
-            web.stop().await;
-        }
+        self.drain().await;
         if let Some(s3) = &self.s3 {
             s3.stop().await;
         }
+    }
+
+    /// Stops accepting requests on all ports at once, and briefly waits for those in flight.
+    pub async fn drain(&self) {
+        let web = OptionFuture::from(self.web.as_ref().map(WebListener::stop));
+        let s3 = OptionFuture::from(self.s3.as_ref().map(Gateway::drain));
+        futures::join!(web, s3);
     }
 }
 

@@ -10,6 +10,7 @@ use collab::Saver;
 use env::Env;
 use env::task::{JoinHandle, boxed};
 use env::time::Duration;
+use futures::future::OptionFuture;
 use net::{Dial, HttpCounters, PageServer, RevocationCache, Transport};
 use proto::map::{ClusterMap, Role};
 use search::SearchService;
@@ -323,6 +324,15 @@ impl Node {
         })
     }
 
+    /// The part of [`Node::stop`] that waits for HTTP clients, for callers that time it separately.
+    #[boxed]
+    pub async fn drain_http(&self) {
+        if let Some(listeners) = &self.listeners {
+            info!(node = %self.id, "finishing HTTP requests");
+            listeners.drain().await;
+        }
+    }
+
     /// Stops gracefully: transfers leadership, stops accepting requests, then closes partitions and stores.
     #[boxed]
     pub async fn stop(self) -> Result<()> {
@@ -338,10 +348,11 @@ impl Node {
         }
         drop(self.tasks);
         self.listener.shutdown().await;
-        match self.keeper {
-            Some(keeper) => keeper.stop().await,
-            None => Ok(()),
-        }
+        // The disks start first, because closing the metadata store blocks this task.
+        let disks = OptionFuture::from(self.service.block.get().map(|block| block.flush_indexes()));
+        let metadata = OptionFuture::from(self.keeper.as_ref().map(|keeper| keeper.stop()));
+        let (_, stopped) = futures::join!(disks, metadata);
+        stopped.unwrap_or(Ok(()))
     }
 }
 

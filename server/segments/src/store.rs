@@ -275,6 +275,12 @@ impl DiskStore {
         compact::step(&self.committer, &self.shared, budget, garbage_percent_min).await
     }
 
+    /// Makes the index durable, so that closing the disk has nothing left to write. `Unavailable` during an
+    /// index rebuild.
+    pub async fn flush_index(&self) -> Result<()> {
+        self.blocking(|shared| shared.query_index(Tables::flush)).await
+    }
+
     /// Waits for one attempt at the pending background work: index rebuild and sealing.
     pub async fn settled(&self) {
         self.committer.idle().await;
