@@ -9,10 +9,11 @@ import time
 
 import pytest
 
-from harness import Cluster
+from harness import Cluster, eventually
 from harness.baseline import Baseline, round_trip
 from harness.damage import flip, swap
 from harness.disks import Disks
+from harness.file_systems import FileSystem
 
 SIZES = [number * number * 12_000 for number in range(20)]
 
@@ -157,6 +158,32 @@ def test_an_idle_disk_that_hangs_blocks_no_thread_that_serves(cluster):
     node.disks.inject("1 any hang")
     assert node.disks.wait_for_state(1, "failed", "does not answer"), "the node reports the disk"
     node.serves()
+
+
+def test_saving_the_progress_of_metadata_blocks_no_thread_that_serves(cluster, work):
+    rules, unsynced = work / "rules", cluster.data / "store.new"
+    cluster.cloudsync = cluster.cloudsync.with_env(TOKIO_WORKER_THREADS=1, CLOUDSYNC_DISK_FAULTS=rules)
+    cluster.up("--no-search")
+    rules.write_text(f"{unsynced} sync hang\n")
+    assert eventually(lambda: round_trip(cluster.admin, "/file") and unsynced.exists()), "it serves while a save hangs"
+    assert round_trip(cluster.admin, "/another"), "and goes on serving"
+    rules.unlink()
+
+
+@slow
+@pytest.mark.root
+def test_a_node_outlasts_a_frozen_file_system(cluster, eight, sandbox):
+    """Unlike an injected hang, this one also holds up the disk's index."""
+    eight.stop()
+    disk, image = eight.disks[1], FileSystem(sandbox, "ext4")
+    disk.symlink_to(shutil.move(disk, image.path))
+    cluster.up()
+    eight.heals()
+    with image.frozen():
+        eight.serves()
+        assert eight.disks.wait_for_state(1, "failed", "has not answered"), "the disk is reported as failed"
+        eight.serves()
+    eight.heals()
 
 
 @slow

@@ -59,7 +59,7 @@ pub struct MetaKeeper {
     pub map: watch::Sender<Arc<ClusterMap>>,
     /// How far apart each partition's voters are.
     pub spans: raft::Spans,
-    /// Held while a store is open; shutdown waits for it.
+    /// Held while a store opens, closes or saves its progress; shutdown waits for it.
     pub open: tokio::sync::Mutex<()>,
     /// The persisted store record.
     pub record: Mutex<StoreRecord>,
@@ -161,7 +161,7 @@ impl MetaKeeper {
     }
 
     /// Waits for a store failure, periodically recording the log position.
-    async fn watch(&self, server: &MetaService) -> StoreFailure {
+    async fn watch(self: &Arc<Self>, server: &MetaService) -> StoreFailure {
         let mut failure = server.failure();
         loop {
             let found = env::time::timeout(STORE_MARK_PERIOD, failure.wait_for(Option::is_some)).await;
@@ -169,8 +169,7 @@ impl MetaKeeper {
                 Ok(Ok(found)) => return found.expect("wait_for returns only once it is set"),
                 Ok(Err(_)) => return StoreFailure::Log(Error::unavailable("its Raft host has stopped")),
                 Err(_) => {
-                    self.save_mark(server.stamp().mark);
-                    self.time.note(&self.home, self.env.clock.wall());
+                    self.save_progress(server.stamp().mark).await;
                     if is_alone(server)
                         && let Some(rival) = self.rival().await
                     {
@@ -179,6 +178,19 @@ impl MetaKeeper {
                 }
             }
         }
+    }
+
+    /// Saves the log position and the time off the runtime's threads, which a slow sync would hold up.
+    async fn save_progress(self: &Arc<Self>, mark: u64) {
+        // Keeps this save from overwriting the last one, which `stop` makes.
+        let _open = self.open.lock().await;
+        let keeper = self.clone();
+        let save = move || {
+            keeper.save_mark(mark);
+            keeper.time.note(&keeper.home, keeper.env.clock.wall());
+            Ok(())
+        };
+        let _ = env::task::blocking(save).await; // Both log their own failures.
     }
 
     fn save_mark(&self, mark: u64) {

@@ -1,6 +1,8 @@
 """Real file systems on images, and a FUSE view of a directory. They need root, and are unmounted when the test ends."""
 
+import contextlib
 import os
+from collections.abc import Iterator
 
 from harness.programs import Sandbox
 
@@ -40,6 +42,17 @@ class FileSystem:
         self._sandbox.run("umount", self.path)
         self._is_mounted = False
         self._mount()
+
+    @contextlib.contextmanager
+    def frozen(self) -> Iterator[None]:
+        """Every write blocks in the kernel, as on a disk that hangs."""
+        # Otherwise the path would name the file system around it.
+        assert self.path.is_mount()
+        self._sandbox.run("fsfreeze", "--freeze", self.path)
+        try:
+            yield
+        finally:
+            self._sandbox.run("fsfreeze", "--unfreeze", self.path)
 
     def _mount(self) -> None:
         command = ("mount", "-o", "loop", "-t", IMAGES[self._kind][1]) if self._kind in IMAGES else ("bindfs",)

@@ -50,6 +50,12 @@ fn garbage_is_collected_without_a_region_and_in_it_when_it_returns() {
             litter(&europe, garbage).await;
             assert_eq!(regions_of(&world, garbage).await, [0, 2]);
             lose_europe(&mut world, fault, &east).await;
+            // `regions_of` asks every node that counts as up, and the last one may be noticed later.
+            until("all its nodes are down", async || {
+                let map = east.cluster.fetch_status().await.unwrap().map;
+                map.nodes.iter().all(|(id, node)| !node.up || map.region_of(*id) != EUROPE)
+            })
+            .await;
             let first = cycle(&east).await;
             until("it is deleted in America", async || regions_of(&world, garbage).await.is_empty()).await;
             until("Europe has missed three cycles", async || cycle(&east).await.0 > first.0 + 3).await;
