@@ -30,7 +30,8 @@ def test_an_incomplete_list_of_lost_files_says_so_and_an_upload_repairs_them(clu
         other.start()
     cluster.wait_for("disk list", lambda disks: len(disks) == 14 and all(disk["slots"] for disk in disks))
     cluster.wait_until_healed()
-    admin, tree = cluster.admin, random_files(work / "tree", [300_000] * 24)
+    # Only about one file in six is lost with the first four disks without also having a shard on the fifth.
+    admin, tree = cluster.admin, random_files(work / "tree", [300_000] * 96)
     admin("put", tree, "/tree")
 
     paths = [*others[0].disks[:3], *others[1].disks[:2]]
