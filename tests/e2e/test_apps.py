@@ -168,7 +168,8 @@ def test_real_programs_save_cleanly(cluster, sandbox, work, mode):
 
     assert mode == "mount" or settle(a, b, a), "both devices settle"
     # Working files, such as a backup that an editor keeps, would show up as a difference.
-    diff = sandbox.program("diff", "-r", "--no-dereference", "-x", ".cloudsync", desk.here, desk.there)
+    local = ["-x", ".cloudsync", *(["-x", "COMMIT_EDITMSG"] if mode == "sync" else [])]
+    diff = sandbox.program("diff", "-r", "--no-dereference", *local, desk.here, desk.there)
     assert eventually(diff), "both devices have the same files"
     code = desk.there / "code"
     assert sandbox.run("git", "-C", code, "fsck", "--strict"), "the repository is intact on the second device"

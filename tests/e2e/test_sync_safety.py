@@ -142,6 +142,34 @@ def test_a_database_is_never_paired_with_another_log(cluster, sandbox, work):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("was_draft_synced", [False, True])
+def test_a_commit_keeps_its_message_while_another_device_writes_one(cluster, sandbox, work, was_draft_synced):
+    a, b = new_pair(cluster)
+    on_a, on_b = (git(sandbox, device.folder) for device in (a, b))
+    exchange(a)
+    on_a("init", "-q", "-b", "main")
+    on_a("commit", "-qm", "start", "--allow-empty")
+    if was_draft_synced:
+        # As by an older client. The manual says to delete it once.
+        rules = write(a.folder / ".cloudsyncignore", "!COMMIT_EDITMSG\n")
+        exchange(a, b)
+        rules.unlink()
+        (b.folder / ".git/COMMIT_EDITMSG").unlink()
+        exchange(b)
+    exchange(a, b)
+    on_b("tag", "--annotate", "-m", "first", "v1")
+    assert not on_b.with_env(GIT_EDITOR="false").attempt("commit", "--edit", "-m", "on b", "--allow-empty")
+    # Git reads its message back when the editor ends, and this one ends with the pipe.
+    os.mkfifo(work / "editor")
+    committing = on_a.with_env(GIT_EDITOR=f"cat {work}/editor").spawn("commit", "--edit", "-m", "on a", "--allow-empty")
+    with (work / "editor").open("w"):
+        exchange(b, a)
+    assert committing.wait() == 0
+    assert on_a("tag").text == "v1\n", "the other device's changes have arrived"
+    assert on_a("log", "-1", "--format=%s").text == "on a\n", "but not its message"
+
+
+@pytest.mark.slow
 def test_two_offline_commits_both_stay_on_a_branch(cluster, sandbox):
     devices = a, b = new_pair(cluster)
     gits = [git(sandbox, device.folder / "code") for device in devices]

@@ -31,6 +31,7 @@ desktop.ini
 .cloudsync-check-*/
 /lost+found/
 **/.git/**/*.lock
+**/.git/**/*_EDITMSG
 **/.git/objects/**/tmp_*
 ";
 
