@@ -1,6 +1,6 @@
 //! Handlers for join tokens, joining nodes, and issuing, renewing and revoking certificates.
 //!
-//! The state machine authorizes each certificate and assigns its serial (`server/tree/src/root.rs`). This module
+//! The state machine authorizes each certificate and assigns its serial (`engines/tree/src/root.rs`). This module
 //! signs it with a key that is decrypted on demand and never cached.
 
 use std::sync::Arc;

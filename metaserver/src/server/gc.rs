@@ -184,7 +184,7 @@ impl Collector {
         let is_down = |id: &PartitionId| may_skip && map.store_of(*id).is_ok_and(|store| !store.has_quorum());
         let (skipped, indexes): (Vec<_>, Vec<_>) = map.of_kind(PartitionKind::Index).partition(is_down);
         let trees: Vec<PartitionId> = map.of_kind(PartitionKind::Tree).collect();
-        // Safety depends on this order; `server/tree/tests/collection.rs` explores the alternatives.
+        // Safety depends on this order; `engines/tree/tests/collection.rs` explores the alternatives.
         let taken = self.run_step("beginning", cycle, &indexes, |_| GcStep::TakeMarks).await?;
         let marks: BTreeMap<PartitionId, MarksId> =
             taken.into_iter().map(|(partition, done)| (partition, done.marks)).collect();

@@ -6,12 +6,12 @@ use std::path::Path;
 use crate::rust::{self, TestCode};
 
 /// The top-level directories that hold several crates.
-const GROUPS: [&str; 5] = ["apps/", "libs/", "server/", "tests/", "tools/"];
+const GROUPS: [&str; 7] = ["apps/", "desktop/", "engines/", "libs/", "server/", "tests/", "tools/"];
 
 /// One file. Paths use `/` and are relative to the workspace root.
 #[derive(Clone, Debug)]
 pub struct SourceFile {
-    /// For example `server/kv/src/lib.rs`.
+    /// For example `engines/kv/src/lib.rs`.
     pub path: String,
     /// The content; empty for a file that is not text.
     pub text: String,
@@ -127,7 +127,7 @@ fn mark_declared_tests(files: &mut [SourceFile]) {
 }
 
 /// Replaces a third-party library, so the rules do not apply.
-const STAND_IN: &str = "server/kv/librocksdb-sys";
+const STAND_IN: &str = "engines/kv/librocksdb-sys";
 
 /// Reads all files below `root` except `.git`, files matched by `.gitignore`, and that library, sorted by
 /// path.

@@ -1,5 +1,5 @@
 //! Garbage collection, from the administrator's request to the resulting index (I-GC).
-//! `server/tree/tests/collection.rs` explores the protocol itself.
+//! `engines/tree/tests/collection.rs` explores the protocol itself.
 
 use std::sync::atomic::Ordering;
 

@@ -23,6 +23,7 @@ pub fn check(crates: &[Crate]) -> Vec<Finding> {
 
 fn is_client_side(krate: &Crate) -> bool {
     krate.directory.starts_with("libs/")
+        || krate.directory.starts_with("desktop/")
         || matches!(&*krate.directory, "apps/desktop" | "client" | "placement")
 }
 
@@ -43,15 +44,15 @@ mod tests {
     #[test]
     fn only_tests_lead_from_the_client_to_the_server() {
         check_arrow(
-            "libs/sync",
-            "server/kv",
+            "desktop/sync",
+            "engines/kv",
             false,
-            &["libs/sync/Cargo.toml:1 the desktop client would contain kv"],
+            &["desktop/sync/Cargo.toml:1 the desktop client would contain kv"],
         );
         check_arrow("apps/desktop", "raft", false, &["would contain raft"]);
         check_arrow("client", "blockserver", false, &["would contain blockserver"]);
-        check_arrow("libs/sync", "server/kv", true, &[]);
-        check_arrow("libs/sync", "client", false, &[]);
-        check_arrow("server/node", "server/kv", false, &[]);
+        check_arrow("desktop/sync", "engines/kv", true, &[]);
+        check_arrow("desktop/sync", "client", false, &[]);
+        check_arrow("server/node", "engines/kv", false, &[]);
     }
 }

@@ -23,7 +23,7 @@ const FILES: &[&str] = &[
     "libs/env/src/windows/stores.rs",
     "libs/env/src/windows/tray.rs",
     "libs/env/src/windows/volume.rs",
-    "server/kv/src/rocks.rs",
+    "engines/kv/src/rocks.rs",
 ];
 
 const THIS_FILE: &str = "tools/xtask/src/rules/unsafety.rs";
