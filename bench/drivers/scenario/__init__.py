@@ -47,7 +47,7 @@ def run() -> None:
         except Exception:
             traceback.print_exc()
             failed += numbers
-    print("| | Problem | Before | CloudSync | Better by |\n|--:|---|---|---|--:|")
+    print("| | Problem | The service reports | CloudSync, nearly empty |\n|--:|---|---|---|")
     for row in sorted(rows, key=lambda row: row.number):
         print(row)
     print(f"\nThe run took {(time.monotonic() - started) / 60:.0f} minutes.")

@@ -9,7 +9,7 @@ import thumbnails
 from harness import Cluster
 from harness.repeating import Repeating
 from measuring import private_network, scratch, timed
-from scenario.row import HOUR, MINUTE, Row, duration
+from scenario.row import Row, duration
 from search_node import SearchNode
 
 
@@ -32,7 +32,7 @@ def listing() -> list[Row]:
             stale_count += f"report {number}.dat".encode() in names
         writing.stop()
     result = f"{duration(max(times))} at worst; {stale_count} of 100 show a file that was just deleted"
-    return [Row(3, "List a folder of 10,000 files, during writes", "10 to 15 s, and stale", result, 10 / max(times))]
+    return [Row(3, "List a folder of 10,000 files, during writes", "10 to 15 s, and stale", result)]
 
 
 def versions() -> list[Row]:
@@ -53,9 +53,9 @@ def versions() -> list[Row]:
         kept = len(node.user.json("history", "/document"))
         assert node.user("cat", "/document").stdout == document
     whole = count * (len(document) - count * 100)
-    before = f"{whole / 1e9:.1f} GB; the history times out"
+    reported = f"{whole / 1e9:.1f} GB; the history times out"
     result = f"{stored / 1e6:.0f} MB before any expire; {kept:,} versions are listed in {duration(seconds)}"
-    return [Row(5, "Save a document of 5 MB 1,000 times", before, result, whole / stored)]
+    return [Row(5, "Save a document of 5 MB 1,000 times", reported, result)]
 
 
 def search() -> list[Row]:
@@ -72,8 +72,8 @@ def search() -> list[Row]:
         delay = max(find.probe(connect, is_text=True))
     problem = f"Search {count:,} documents for each of the 100 commonest words"
     return [
-        Row(6, problem, "10 to 20 s", f"{duration(slowest)} at worst", 10 / slowest),
-        Row(6, "Find the text of a new file", "After 2 to 3 h", f"After {duration(delay)} at worst", 2 * HOUR / delay),
+        Row(6, problem, "10 to 20 s", f"{duration(slowest)} at worst"),
+        Row(6, "Find the text of a new file", "After 2 to 3 h", f"After {duration(delay)} at worst"),
     ]
 
 
@@ -88,4 +88,4 @@ def photos() -> list[Row]:
         thumbnails.wait_for_placeholders(node)
         seconds = time.monotonic() - started
     result = f"{duration(seconds)}, with their upload of {duration(uploaded)}"
-    return [Row(7, "Thumbnails of 1,000 photos of 12 megapixels", "30 to 60 min", result, 30 * MINUTE / seconds)]
+    return [Row(7, "Thumbnails of 1,000 photos of 12 megapixels", "30 to 60 min", result)]

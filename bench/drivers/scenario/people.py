@@ -10,7 +10,7 @@ from harness import Cluster, Program
 from harness.devices import exchange, new_pair
 from harness.repeating import Repeating
 from measuring import private_network, scratch, timed
-from scenario.row import MINUTE, Row, duration
+from scenario.row import Row, duration
 from together_servers import CloudSync, require_scripts
 
 
@@ -47,8 +47,8 @@ def duplicates(cluster: Cluster, users: dict[str, Program]) -> Row:
     file.write_bytes(os.urandom(size))
     seconds = statistics.median(timed(user, "put", file, "/duplicate") for user in users.values())
     copies = cluster.admin.json("du", "/")["cluster"]["unique_bytes"] / size
-    before, result = "5 to 8 s a check; all stored", f"{duration(seconds)} an upload; stored {copies:.1f} times"
-    return Row(4, "1,000 users upload the same file of 1 MB", before, result, 5 / seconds)
+    reported, result = "5 to 8 s a check; all stored", f"{duration(seconds)} an upload; stored {copies:.1f} times"
+    return Row(4, "1,000 users upload the same file of 1 MB", reported, result)
 
 
 def sharing(cluster: Cluster, owner: Program, users: dict[str, Program]) -> Row:
@@ -64,7 +64,7 @@ def sharing(cluster: Cluster, owner: Program, users: dict[str, Program]) -> Row:
     revoked = timed(owner, "unshare", "/project", *users)
     member.refusal("cat", "/7")
     problem, result = "Share 10,000 files with 1,000 users", f"{duration(granted)}; {duration(revoked)} to revoke"
-    return Row(8, problem, "2 to 3 min; longer to revoke", result, 2 * MINUTE / max(granted, revoked))
+    return Row(8, problem, "2 to 3 min; longer to revoke", result)
 
 
 def conflicts() -> list[Row]:

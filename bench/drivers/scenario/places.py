@@ -17,7 +17,7 @@ from harness.network import traffic
 from harness.regions import Regions
 from harness.web_api import new_user
 from measuring import private_network, require, scratch, timed, until
-from scenario.row import HOUR, MINUTE, Row, duration
+from scenario.row import Row, duration
 
 
 def upload() -> list[Row]:
@@ -40,7 +40,7 @@ def upload() -> list[Row]:
         assert filecmp.cmp(site.source, site.copy, shallow=False)
     problem = f"Upload 1 GiB over {distance.MEGABITS} Mbit/s with loss, killed near the end"
     result = f"{duration(seconds)}, with {excess:.0%} more bytes than the file"
-    return [Row(1, problem, "20 to 30 min, and all again", result, 20 * MINUTE / seconds)]
+    return [Row(1, problem, "20 to 30 min, and all again", result)]
 
 
 def regions() -> list[Row]:
@@ -56,9 +56,7 @@ def regions() -> list[Row]:
             assert reader("cat", f"/{number}").stdout == content
             times.append(time.monotonic() - started)
     result = f"At the first attempt, which takes {duration(max(times))} at worst"
-    return [
-        Row(10, "Read in Europe what was just saved in the US", "After 2 to 5 min", result, 2 * MINUTE / max(times))
-    ]
+    return [Row(10, "Read in Europe what was just saved in the US", "After 2 to 5 min", result)]
 
 
 def edge() -> list[Row]:
@@ -79,7 +77,7 @@ def edge() -> list[Row]:
     assert grown["served_bytes_total"] >= whole, "some downloads went past the edge"
     problem = f"{download_count:,} downloads of {len(files)} files, through an edge"
     before, result = (f"{count / 1e6:,.0f} MB leave the centre" for count in (whole, fetched))
-    return [Row(11, problem, before, result, whole / fetched)]
+    return [Row(11, problem, before, result)]
 
 
 def phone() -> list[Row]:
@@ -92,7 +90,7 @@ def phone() -> list[Row]:
 
     seconds, moved = figure("a warm start has a working list after") / 1000, figure("a warm start moves")
     result = f"{duration(seconds)} and {moved:.0f} kB; {figure('hidden seconds move'):.0f} bytes in a hidden minute"
-    return [Row(13, "Open the app on a slow phone, with 100,000 files", "30 to 60 s", result, 30 / seconds)]
+    return [Row(13, "Open the app on a slow phone, with 100,000 files", "30 to 60 s", result)]
 
 
 def disaster() -> list[Row]:
@@ -118,6 +116,6 @@ def disaster() -> list[Row]:
         assert all(web.get(f"/{at}").body == recovery.body(at) for at in range(kept))
     lost = writer.loss(kept, killed)
     return [
-        Row(14, "Work lost with the whole site", "Up to 24 h", duration(lost), 24 * HOUR / lost if lost else None),
+        Row(14, "Work lost with the whole site", "Up to 24 h", duration(lost)),
         Row(14, "Serve a million small files again", "8 to 12 h, for 5 PB", duration(seconds)),
     ]
