@@ -14,7 +14,7 @@ import statistics
 import sys
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from pathlib import Path
 
 from harness import Cluster, Sandbox
@@ -46,9 +46,9 @@ def start_bucket(sandbox: Sandbox) -> None:
     s3.put_object_lock_configuration(Bucket="locked", ObjectLockConfiguration=lock)
 
 
-def new_cluster(sandbox: Sandbox) -> Cluster:
+def new_cluster(sandbox: Sandbox, variables: Mapping[str, str] = VARIABLES) -> Cluster:
     cluster = Cluster(sandbox)
-    cluster.cloudsync = cluster.cloudsync.with_env(**VARIABLES)
+    cluster.cloudsync = cluster.cloudsync.with_env(**variables)
     cluster.up("--no-search")
     shutil.copy(cluster.data / "keys/cluster.key", cluster.work)
     return cluster

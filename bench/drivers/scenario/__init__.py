@@ -1,6 +1,6 @@
 """The scoreboard: one measurement for each of the fourteen problems of a service that CloudSync is to replace.
 
-PROBLEMS selects some by number, as in PROBLEMS="3 8".
+PROBLEMS selects some by number, as in PROBLEMS="3 8". FILES (1,000,000) and LARGE_FILES (1,000) size problem 14.
 """
 
 import os
@@ -10,7 +10,7 @@ import traceback
 from collections.abc import Callable
 
 from measuring import print_load
-from scenario import content, people, places
+from scenario import content, disaster, people, places
 from scenario.row import Row
 
 # Each measurement starts its own cluster, except that some problems share the same thousand users.
@@ -26,7 +26,7 @@ MEASUREMENTS: dict[tuple[int, ...], Callable[[], list[Row]]] = {
     (11,): places.edge,
     (12,): people.editors,
     (13,): places.phone,
-    (14,): places.disaster,
+    (14,): disaster.lose_site,
 }
 
 

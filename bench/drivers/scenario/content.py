@@ -21,18 +21,21 @@ def listing() -> list[Row]:
             (folder / f"report {number}.dat").write_text(str(number))
         node.user("put", folder, "/folder")
         reader, writer = node.connect(), node.connect()
-        writing = Repeating(sandbox, lambda number: writer.request("PUT", "content", b"x", path=f"/other {number}"))
+        writing = Repeating(sandbox, lambda at: writer.request("PUT", "content", b"x", path=f"/folder/new {at}.dat"))
         times, stale_count = [], 0
         for number in range(100):
+            writing.wait_for_more(1)
             node.user("rm", f"/folder/report {number}.dat")
+            deleted, added = f"report {number}.dat".encode(), f"new {writing.count}.dat".encode()
             started = time.monotonic()
             names = reader.request("GET", "entries/all", path="/folder")
             times.append(time.monotonic() - started)
             assert b"report 10099.dat" in names
-            stale_count += f"report {number}.dat".encode() in names
-        writing.stop()
-    result = f"{duration(max(times))} at worst; {stale_count} of 100 show a file that was just deleted"
-    return [Row(3, "List a folder of 10,000 files, during writes", "10 to 15 s, and stale", result)]
+            stale_count += deleted in names or added not in names
+        added_count = writing.stop()
+    stale = f"{stale_count} of 100 listings miss the latest addition or deletion"
+    result = f"{duration(max(times))} at worst, while {added_count:,} files are added; {stale}"
+    return [Row(3, "List a folder of 10,000 files while a client writes into it", "10 to 15 s, and stale", result)]
 
 
 def versions() -> list[Row]:

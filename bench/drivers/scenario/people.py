@@ -2,7 +2,6 @@
 
 import os
 import statistics
-from collections.abc import Callable
 
 import together
 from devices import Fleet, sign_up
@@ -67,28 +66,46 @@ def sharing(cluster: Cluster, owner: Program, users: dict[str, Program]) -> Row:
     return Row(8, problem, "2 to 3 min; longer to revoke", result)
 
 
+def edited_text(number: int, *authors: str) -> str:
+    """A file with the edits of these devices. In even files, a and b change the same line."""
+    lines = [f"line {at} of file {number}\n" for at in range(20)]
+    for author in authors:
+        lines[17 if author == "b" and number % 2 else 2] = f"edit of {author}\n"
+    return "".join(lines)
+
+
 def conflicts() -> list[Row]:
-    """Half of the files are changed in different lines, and half in the same one."""
-    count, lines = 100, [f"line {number}\n" for number in range(20)]
+    """An edit is kept if both devices get its exact text: at once, or after the losing side is chosen."""
+    count = 100
     with private_network(), scratch() as sandbox:
-        laptop, desktop = new_pair(Cluster(sandbox))
+        laptop, desktop = devices = new_pair(Cluster(sandbox))
+
+        def files_with(*authors: str) -> set[int]:
+            return {
+                number
+                for number in range(count)
+                if all((each.folder / f"{number}.txt").read_text() == edited_text(number, *authors) for each in devices)
+            }
+
         laptop.folder.mkdir()
         for number in range(count):
-            (laptop.folder / f"{number}.txt").write_text("".join(lines))
+            (laptop.folder / f"{number}.txt").write_text(edited_text(number))
         exchange(laptop, desktop)
-        places: dict[str, Callable[[int], int]] = {laptop.name: lambda _: 2, desktop.name: lambda at: 2 + at % 2 * 15}
-        for device in (laptop, desktop):
+        for device in devices:
             for number in range(count):
-                edited = [*lines]
-                edited[places[device.name](number)] = f"edit of {device.name}\n"
-                (device.folder / f"{number}.txt").write_text("".join(edited))
-        for device in (laptop, desktop, laptop):
-            device.sync.attempt("--once", device.folder, "/box")
-        listed = {conflict["path"].rpartition("/")[2] for conflict in laptop.conflicts()}
-        files = list(laptop.folder.glob("*.txt"))
-        merged = {file.name for file in files if file.read_text().count("edit of") == 2}
-    lost = count - len(merged | listed)
-    result = f"{len(merged)} merged, {len(listed)} listed for a decision, {lost} lost; {len(files) - count} copies"
+                (device.folder / f"{number}.txt").write_text(edited_text(number, device.name))
+        exchange(laptop, desktop, laptop)
+        copy_count = len({file.name for device in devices for file in device.folder.glob("*.txt")}) - count
+        # Where both changed one line, the second edit alone would pass for a merge.
+        merged = files_with(laptop.name, desktop.name) - files_with(desktop.name)
+        winners, listed = files_with(laptop.name), laptop.conflicts()
+        for conflict in listed:
+            # The winner never had the losing text, so it must come from the cluster.
+            laptop.sync("resolve", "--mine", conflict["path"])
+        exchange(laptop, desktop)
+        losers = files_with(desktop.name)
+    lost = f"{2 * count - len(merged | winners) - len(merged | losers)} of {2 * count} edits lost"
+    result = f"{len(merged)} merged, {len(listed)} listed for a decision; {lost}; {copy_count} copies"
     problem = f"Two devices edit {count} files at once, half of them in the same line"
     return [Row(9, problem, "Overwritten, or conflicted copies", result)]
 

@@ -1,22 +1,18 @@
-"""The problems of distance and loss: long links, regions, edges, phones and disasters."""
+"""The problems of distance: long links, regions, edges and phones."""
 
 import filecmp
 import os
-import random
 import re
-import shutil
 import signal
 import time
 
 import browser
 import distance
-import recovery
 from harness import Cluster
-from harness.edge import Edge
+from harness.edge import NAMES, distant_edge, popular_names
 from harness.network import traffic
 from harness.regions import Regions
-from harness.web_api import new_user
-from measuring import private_network, require, scratch, timed, until
+from measuring import private_network, require, scratch, until
 from scenario.row import Row, duration
 
 
@@ -56,28 +52,21 @@ def regions() -> list[Row]:
             assert reader("cat", f"/{number}").stdout == content
             times.append(time.monotonic() - started)
     result = f"At the first attempt, which takes {duration(max(times))} at worst"
-    return [Row(10, "Read in Europe what was just saved in the US", "After 2 to 5 min", result)]
+    problem = "Read a new file of 1 MB in another region, simulated by delays on one machine"
+    return [Row(10, problem, "After 2 to 5 min", result)]
 
 
 def edge() -> list[Row]:
-    """A few files are popular, by Zipf's law."""
-    size, files, download_count = 1_000_000, range(50), 1000
-    with private_network(), scratch() as sandbox:
-        cluster = Cluster(sandbox)
-        cluster.up("--no-search")
-        ann = cluster.user("ann")
-        for number in files:
-            ann("put", "-", f"/{number}", stdin=random.Random(number).randbytes(size))
-        cluster.admin("admin", "cert", "issue", "edge/asia", "--out", "asia.cred")
-        cache = Edge(cluster.acting_as("asia"), "--cache", "cache", "--cache-size", "1GB", "--listen", "127.0.0.1:0")
-        with cache.growth() as grown:
-            for number in random.Random(11).choices(files, [1 / (1 + rank) for rank in files], k=download_count):
-                assert len(ann("--edge", cache.addresses["native"], "cat", f"/{number}").stdout) == size
-    whole, fetched = size * download_count, grown["origin_bytes_total"]
+    with private_network(), scratch() as sandbox, distant_edge(Cluster(sandbox)) as site:
+        assert site, "cannot create the edge's network"
+        names = popular_names(exponent=1.0)
+        grown = site.load(names)
+        whole = sum((site.media / name).stat().st_size for name in names)
     assert grown["served_bytes_total"] >= whole, "some downloads went past the edge"
-    problem = f"{download_count:,} downloads of {len(files)} files, through an edge"
-    before, result = (f"{count / 1e6:,.0f} MB leave the centre" for count in (whole, fetched))
-    return [Row(11, problem, before, result)]
+    fetched = grown["origin_bytes_total"]
+    problem = f"{len(names):,} downloads of {len(NAMES):,} files, through an edge that holds a tenth of them"
+    result = f"{fetched / 1e6:,.0f} of {whole / 1e6:,.0f} MB leave the centre: {1 - fetched / whole:.0%} hit the cache"
+    return [Row(11, problem, "Every byte leaves the centre", result)]
 
 
 def phone() -> list[Row]:
@@ -90,32 +79,5 @@ def phone() -> list[Row]:
 
     seconds, moved = figure("a warm start has a working list after") / 1000, figure("a warm start moves")
     result = f"{duration(seconds)} and {moved:.0f} kB; {figure('hidden seconds move'):.0f} bytes in a hidden minute"
-    return [Row(13, "Open the app on a slow phone, with 100,000 files", "30 to 60 s", result)]
-
-
-def disaster() -> list[Row]:
-    batch, count = 100_000, 1_000_000
-    with private_network(), scratch() as sandbox:
-        cluster, archive = recovery.new_cluster(sandbox), str(sandbox.directory / "archive")
-        cluster.admin("admin", "archive", "set", archive)
-        recovery.write_small_files(sandbox.directory / "files", batch)
-        for number in range(count // batch):
-            cluster.admin("put", "files", f"/{number}")
-        shutil.rmtree(sandbox.directory / "files")
-        recovery.wait_for_archive(cluster)
-        web = new_user(cluster, "ann")
-        writer = recovery.Writer(lambda at: web.put(f"/{at}", recovery.body(at)).json()["version"], 0.1)
-        time.sleep(10)
-        killed = time.monotonic()
-        recovery.burn(cluster)
-        writer.join()
-        seconds = timed(recovery.restore, cluster, archive, "--read-only")
-        assert cluster.admin.json("du", "--quick", "/")["files"] == count
-        kept = len(cluster.admin.json("--namespace", "~ann", "ls", "/"))
-        assert kept, "nothing of the last ten seconds is left"
-        assert all(web.get(f"/{at}").body == recovery.body(at) for at in range(kept))
-    lost = writer.loss(kept, killed)
-    return [
-        Row(14, "Work lost with the whole site", "Up to 24 h", duration(lost)),
-        Row(14, "Serve a million small files again", "8 to 12 h, for 5 PB", duration(seconds)),
-    ]
+    problem = "Open the web app again in a browser slowed like a phone, with 100,000 files"
+    return [Row(13, problem, "30 to 60 s", result)]
