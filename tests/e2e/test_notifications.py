@@ -1,10 +1,8 @@
 """What a node sends to others: invitation emails, webhooks and Web Push."""
 
 import email
-import os
 import re
 import ssl
-from pathlib import Path
 
 import pytest
 from aiosmtpd.controller import Controller
@@ -16,6 +14,7 @@ from harness.certificates import issue_certificate
 from harness.http_server import HttpServer, Reply
 from harness.network import free_port
 from harness.push_service import PushService
+from harness.released import released_binary
 from harness.web_api import Browser, expect
 
 pytestmark = pytest.mark.slow
@@ -136,18 +135,31 @@ def test_webhooks_stay_out_of_private_networks(cluster, certificate, receiver, a
     assert deliveries == []
 
 
-@pytest.mark.skipif("OLD_BIN" not in os.environ, reason="OLD_BIN is not set")
 def test_a_private_webhook_of_a_release_keeps_working(cluster, sandbox, certificate, receiver):
     url, deliveries = receiver
-    new_build, cluster.cloudsync = cluster.cloudsync, sandbox.program(Path(os.environ["OLD_BIN"]).resolve())
+    new_build, cluster.cloudsync = cluster.cloudsync, sandbox.program(released_binary())
     cluster.up()
     ann = cluster.user("ann")
-    ann("webhook", "create", url)
+    trust = f'hook_ca_file = "{certificate.authority}"'
+    # A release from before `web.hook_networks` allows any address, and its webhooks keep that reach.
+    created = ann.attempt("webhook", "create", url)
+    permission = () if created else (LOOPBACK_HOOKS,)
+    if permission:
+        assert "web.hook_networks" in created
+        restart(cluster, trust, *permission)
+        ann("webhook", "create", url)
     cluster.cloudsync = new_build
-    restart(cluster, f'hook_ca_file = "{certificate.authority}"')
+    restart(cluster, trust, *permission)
+    deliveries.clear()
     ann("mkdir", "/new")
     assert eventually(lambda: deliveries)
     assert url.removesuffix("/changes") in listed_by_doctor(cluster)[0]
+    if permission:
+        restart(cluster, trust)
+        deliveries.clear()
+        ann("mkdir", "/forbidden")
+        problem = eventually(lambda: ann.json("webhook", "list")[0]["problem"])
+        assert ("private network" in problem, deliveries) == (True, []), "it gains no reach by the upgrade"
 
 
 def test_a_webhook_receives_signed_events(cluster, certificate, receiver, ann):

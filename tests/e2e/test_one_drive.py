@@ -2,7 +2,6 @@
 
 import dataclasses
 import io
-import os
 import shutil
 import time
 import urllib.parse
@@ -13,11 +12,10 @@ import pytest
 
 from harness import binary, eventually
 from harness.devices import agree, synced_pair
+from harness.released import released_binary
 from harness.trees import write
 from harness.twins import Person, done, link, share
 from harness.web_api import Browser, expect, link_prefix
-
-OLD_BIN = os.environ.get("OLD_BIN")
 
 
 @pytest.fixture(scope="module")
@@ -227,11 +225,11 @@ def test_pages_of_the_trash_and_the_activity_have_everything_once(ann, bob, top)
     assert sorted(removed) == sorted(paths)
 
 
-@pytest.mark.parametrize("build", [binary(), *([OLD_BIN] if OLD_BIN else [])], ids=["this", "old"][: 1 + bool(OLD_BIN)])
+@pytest.mark.parametrize("build", [binary, pytest.param(released_binary, marks=pytest.mark.slow)], ids=["this", "old"])
 def test_synced_devices_follow_moves_across_shared_folders(cluster, build):
-    """With OLD_BIN, also a device that runs that release."""
+    """The second device runs `build`."""
     a, b = synced_pair(cluster)
-    b.cloudsync = dataclasses.replace(b.cloudsync, command=(str(build), *b.cloudsync.command[1:]))
+    b.cloudsync = dataclasses.replace(b.cloudsync, command=(str(build()), *b.cloudsync.command[1:]))
     ann = cluster.sign_in("ann")
     for name in ("team/keep", "other/keep", "loose", "photos/2024/one", "photos/two"):
         write(a.folder / name, name)

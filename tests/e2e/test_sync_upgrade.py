@@ -1,18 +1,16 @@
 """A folder that a released client has synced continues under this one. OLD_BIN names the released build."""
 
 import os
-from pathlib import Path
 
 import pytest
 
 from harness.devices import Device
 from harness.journal import changes
 from harness.random_user import walk
+from harness.released import released_binary
 from harness.trees import write
 
-OLD_BIN = os.environ.get("OLD_BIN")
-
-pytestmark = [pytest.mark.acceptance, pytest.mark.skipif(not OLD_BIN, reason="OLD_BIN is not set")]
+pytestmark = pytest.mark.slow
 
 
 def test_a_released_clients_folder_continues_without_a_new_transfer(cluster, sandbox):
@@ -20,7 +18,7 @@ def test_a_released_clients_folder_continues_without_a_new_transfer(cluster, san
     bob = cluster.user("bob")
     bob("mkdir", "/team")
     bob("put", "-", "/team/plan", stdin=os.urandom(50_000))
-    new_build, cluster.cloudsync = cluster.cloudsync, sandbox.program(Path(OLD_BIN).resolve())
+    new_build, cluster.cloudsync = cluster.cloudsync, sandbox.program(released_binary())
     old = Device(cluster.user("ann"), "a")
     cluster.cloudsync = new_build
     new = Device(cluster.acting_as("ann"), "a")

@@ -1,18 +1,18 @@
 """Finding people, proving addresses, the life of links, file requests, and items by their ids."""
 
 import json
-import os
 import uuid
-from pathlib import Path
 
 import pytest
 
 from harness import eventually
 from harness.mailbox import Mailbox
+from harness.released import released_binary
 from harness.twins import Person, done, link, share
 from harness.web_api import PASSWORD, Browser, Upload, expect, link_prefix, new_user, sign_in
 
-OLD_BIN = os.environ.get("OLD_BIN")
+# From this feature level on, the address of a link can be shown again.
+LEVEL_TEAMS = 11
 
 
 @pytest.fixture(scope="module")
@@ -376,9 +376,9 @@ def test_a_deleted_account_cannot_be_disabled(site):
     assert "is deleted" in site.admin.refusal("admin", "user", "disable", "gone")
 
 
-@pytest.mark.skipif(not OLD_BIN, reason="OLD_BIN is not set")
+@pytest.mark.slow
 def test_the_addresses_and_links_of_a_release_keep_working(cluster, sandbox):
-    this_build, cluster.cloudsync = cluster.cloudsync, sandbox.program(Path(OLD_BIN).resolve())
+    this_build, cluster.cloudsync = cluster.cloudsync, sandbox.program(released_binary())
     cluster.up()
     ann, bob = Person.join(cluster, "ann"), Person.join(cluster, "bob")
     cluster.create_account("fay", "--name", "Fay Miller", "--email", "fay@example.org")
@@ -387,6 +387,7 @@ def test_the_addresses_and_links_of_a_release_keep_working(cluster, sandbox):
     ns = share(ann, "/team", "bob", "manager")
     old = link_prefix(bob.web.post("/links", {"ns": ns, "path": "/", "role": "viewer"}).json()["url"])
     share(ann, "/team", "bob", "manager")
+    old_level = cluster.status()["partitions"][0]["level"]
     cluster.stop()
     cluster.cloudsync = this_build
     cluster.up()
@@ -396,7 +397,10 @@ def test_the_addresses_and_links_of_a_release_keep_working(cluster, sandbox):
     assert eventually(lambda: found(ann, "ev") == ["eve"])
     assert found(ann, "boss@example.org") == []
     guest = Browser(cluster.web)
-    assert listed["url"] is None
+    if old_level < LEVEL_TEAMS:
+        assert listed["url"] is None
+    else:
+        assert link_prefix(listed["url"]) == old
     new = link_prefix(expect(edit(ann, listed["id"]), 200).json()["url"])
     assert [guest.query(prefix)["name"] for prefix in (old, new)] == ["team", "team"]
     share(ann, "/team", "bob", None)

@@ -1,9 +1,7 @@
-"""A rolling upgrade from a release, with search on. No write may fail, and both builds must read and find every file.
-
-OLD_BIN names the released build to upgrade from; without it the test is skipped.
-"""
+"""This build beside the release that OLD_BIN names: a rolling upgrade, and each one's client with the other's node."""
 
 import base64
+import contextlib
 import os
 import re
 from pathlib import Path
@@ -11,12 +9,15 @@ from pathlib import Path
 import pytest
 
 from harness import binary, eventually
-from harness.baseline import Baseline, reads_back
+from harness.baseline import Baseline, reads_back, round_trip
+from harness.delay import DelayingRelay
+from harness.devices import Device
+from harness.network import new_namespace
+from harness.office import connection
+from harness.released import released_binary
 from harness.repeating import Repeating
 
-OLD_BIN = os.environ.get("OLD_BIN")
-
-pytestmark = [pytest.mark.acceptance, pytest.mark.skipif(not OLD_BIN, reason="OLD_BIN is not set")]
+pytestmark = pytest.mark.slow
 
 
 def start_writing(files, label, writer, reader):
@@ -36,8 +37,10 @@ def found_by_content(client):
     return sorted(re.findall(r"(?m)^/load/(\S+)", client("find", "lighthouse", "--limit", 1000).text))
 
 
+@pytest.mark.long
 def test_a_release_is_upgraded_while_clients_of_both_builds_write(cluster, sandbox, work):
-    new_build, cluster.cloudsync = cluster.cloudsync, sandbox.program(Path(OLD_BIN).resolve())
+    """Search is on. No write may fail, and both builds must read and find every file."""
+    new_build, cluster.cloudsync = cluster.cloudsync, sandbox.program(released_binary())
     nodes = cluster.up_nodes("--nodes", 3, "--zones", 3, "--profile", "2+1")
     old, new = cluster.admin, new_build.with_env(CLOUDSYNC_CREDENTIALS=cluster.credentials)
     new_dev = new_build.with_options("dev", "cluster", "--dir", nodes.directory)
@@ -64,3 +67,47 @@ def test_a_release_is_upgraded_while_clients_of_both_builds_write(cluster, sandb
     assert eventually(lambda: new("admin", "meta", "compare")), "all replicas are equal"
     assert eventually(lambda: " old" in new.attempt("admin", "cluster", "status")), "the cluster has a backup"
     assert new_dev("down"), "all nodes stop when asked"
+
+
+@contextlib.contextmanager
+def only_over(transport, cluster):
+    """Programs that start in the block have no other way to the node. Yields the address to sign in at."""
+    line = cluster.accounts["ann"].cluster
+    if transport == "QUIC":
+        # A client that is slow to connect may let TCP win the race.
+        rule = f"type filter hook input priority 0; tcp dport {cluster.port} reject with tcp reset;"
+        cluster.sandbox.run("nft", f"table inet no_tcp {{ chain firewall {{ {rule} }}; }}")
+        yield line
+        return
+    address, port = (line, cluster.port) if transport == "TCP" else (cluster.web, int(cluster.web.rsplit(":", 1)[1]))
+    relay = DelayingRelay(cluster.sandbox, 0)
+    with new_namespace():
+        relay.listen(port, port)
+        yield address
+
+
+@pytest.mark.parametrize("transport", ["QUIC", "TCP", "tunnel"])
+@pytest.mark.parametrize("released", ["client", "node"], ids=["released_client", "released_node"])
+def test_a_release_and_this_build_connect(private_network, cluster, sandbox, released, transport):
+    old, new = sandbox.program(released_binary()), cluster.cloudsync
+    if "--no-browser" not in old("login", "--help"):
+        pytest.skip("OLD_BIN names a release from before clients had a choice of transports")
+    client, cluster.cloudsync = (old, new) if released == "client" else (new, old)
+    cluster.up("--no-search")
+    ann, up, down = cluster.user("ann"), os.urandom(200_000), os.urandom(200_000)
+    laptop = Device(client.with_options("--credentials", cluster.work / "laptop.cred"), "laptop")
+    with only_over(transport, cluster) as address:
+        login = ("login", "ann", "--device", "laptop", "--cluster", address, "--password-stdin")
+        assert "wrong name or password" in laptop.cloudsync.refusal(*login, stdin="wrong horse"), "an error arrives"
+        assert laptop.cloudsync(*login, stdin=cluster.accounts["ann"].password), "the client signs in"
+        assert transport in connection(laptop.cloudsync), "over this transport"
+        assert round_trip(laptop.cloudsync, "/inline", size=1000), "it stores and reads an inline file"
+        assert round_trip(laptop.cloudsync, "/chunked", size=3_000_000), "and a chunked one"
+        laptop.once()
+        laptop.launch("daemon", "--page", "off")
+        laptop.settle()
+    ann("put", "-", "/box/down", stdin=down)
+    assert eventually(lambda: (laptop.folder / "down").read_bytes() == down), "its daemon hears of a change"
+    (laptop.folder / "up").write_bytes(up)
+    assert eventually(lambda: ann("cat", "/box/up").stdout == up), "and sends its own"
+    assert laptop.quit()
