@@ -6,8 +6,9 @@ It writes NAME.tar.xz, and NAME.json with what must be read back. The directory 
 pre-1970 files; directories, links and copies; trash entries; namespaces, one of them split off; rotated keys; a content
 policy; a moved slot; an account with a group, a retention policy, a pinned version and an S3 object; a shared folder
 and one in the trash, links, a file shared with one person, marks, a conflict, a search index, a synced folder, a mount,
-live documents with a comment, a rewind, a hidden file, a legal hold, an erased person, an archive, a lock, a
-dated photo and a scan. The cluster has been restored from a backup, and has changed its profile and split partitions.
+live documents with a comment, a rewind, a hidden file, holds, an erased person, locked files and objects, app
+passwords, a dated photo and a scan. The cluster has been restored from a backup, has changed its profile, split
+partitions and erasure coded its cold chunks. A backup and an archive of all that lie beside it.
 
 CLOUDSYNC_BIN selects the program that writes it. It needs FUSE. See docs/internals/formats/README.md.
 """
@@ -24,24 +25,29 @@ import shutil
 import signal
 import tarfile
 import tempfile
+import time
 from pathlib import Path
 from typing import Any
 
 from harness import ROOT, Cluster, Program, Sandbox, eventually
-from harness.dav import Dav
+from harness.dav import Dav, app_password
 from harness.editor import Editor
 from harness.frozen_node import FROZEN, FrozenNode, content, fixed_ports
 from harness.frozen_state import Inspector
 from harness.pictures import png
-from harness.web_api import expect
+from harness.web_api import Browser, expect
 
 MODIFIED = "2026-01-02T03:04:05.678901234Z"
+RETAINED_UNTIL = "2100-01-01T00:00:00Z"
 
 
 class Freezer:
     def __init__(self, sandbox: Sandbox) -> None:
         listen = f"127.{random.randrange(50, 250)}.{random.randrange(1, 251)}.{random.randrange(1, 251)}:7400"
         self.cluster = Cluster(sandbox)
+        # A restore compares every placement group, which takes minutes with the default number.
+        settings = {"CLOUDSYNC_CLUSTER__PG_COUNT": 64, "CLOUDSYNC_GC__STRIPE_AFTER": 1}
+        self.cluster.cloudsync = self.cluster.cloudsync.with_env(**settings)
         self.node = FrozenNode(self.cluster, listen)
         self.admin, self.work = self.cluster.admin, sandbox.directory
         # The digest of every version, by namespace, path and number.
@@ -73,10 +79,10 @@ class Freezer:
         self.node.start()
         self.admin("mkdir", "-p", "/dir/below/deep")
         self.put("/inline", 1000)
-        self.admin("admin", "backup", "create", "backup")
+        self.admin("admin", "backup", "create", "first-backup")
         self.stop()
         shutil.rmtree(self.work / "data/meta")
-        self.admin("admin", "backup", "restore", "backup", "--data", "data")
+        self.admin("admin", "backup", "restore", "first-backup", "--data", "data")
         self.node.start()
         self.cluster.wait_until_healthy()
 
@@ -85,12 +91,12 @@ class Freezer:
         self.put("/empty", 0)
         self.put("/dir/old", 3000, "1965-03-01T12:00:00.123456789Z", mode=0o751)
         self.put("/dir/chunked", 120_000)
-        self.put("/dir/versions", 90_000)
+        self.put("/dir/versions", 20_000)
         self.put("/dir/versions", 500)
         self.put("/dir/below/gone", 2000)
         admin("admin", "key", "rotate")
-        self.put("/dir/versions", 100_000, "1969-12-31T23:59:59.999999999Z")
-        self.put("/after-rotation", 70_000)
+        self.put("/dir/versions", 30_000, "1969-12-31T23:59:59.999999999Z")
+        self.put("/after-rotation", 15_000)
         self.put("/dir/below/replaced", 700)
         admin("ln", "../inline", "/dir/link")
         admin("cp", "/dir/old", "/dir/below/copy")
@@ -100,7 +106,7 @@ class Freezer:
         del self.versions["home"]["/dir/below/replaced"]
         admin("rm", "/dir/below/gone")
         admin("mkdir", "/split")
-        self.put("/split/file", 60_000)
+        self.put("/split/file", 10_000)
         admin("admin", "namespace", "split", "/split")
         admin("admin", "namespace", "create", "team", "--owner", "user/ann")
         admin("admin", "cert", "issue", "user/ann", "--out", "ann.cred")
@@ -115,6 +121,32 @@ class Freezer:
         self.admin("admin", "cluster", "grow", "--profile", "3+3", "--tree-partitions", 5, "--index-partitions", 5)
         self.cluster.wait_for("cluster grow", lambda shape: not shape["recoding"] and not shape["splitting"])
         self.cluster.wait_until_healthy()
+
+    def stripe_cold_chunks(self) -> None:
+        def is_striped() -> bool:
+            self.admin("admin", "gc", "start", "--now", "--wait")
+            chunks = self.admin.json("du", "/")["cluster"]
+            # With 3+3, stripes take twice their content, and replicas four times.
+            return bool(chunks["disk_bytes"] < 2.05 * chunks["unique_bytes"])
+
+        eventually(is_striped)
+
+    def add_locked_objects(self, key: str) -> dict[str, str]:
+        """Returns the address of each one's version, by key."""
+        s3, until = self.node.s3, f"retain-until-date: {RETAINED_UNTIL}"
+        s3(key, "locked", "-X", "PUT", "-H", "x-amz-bucket-object-lock-enabled: true")
+        terms = {"compliance": ["mode: COMPLIANCE", until], "governance": ["mode: GOVERNANCE", until]}
+        versions = {}
+        for name, headers in (terms | {"held": ["legal-hold: ON"]}).items():
+            options = [f"-Hx-amz-object-lock-{header}" for header in headers]
+            version = s3(key, f"locked/{name}", "-T", "object", *options, "-w", "%header{x-amz-version-id}").text
+            versions[name] = f"locked/{name}?versionId={version}"
+        rule = "<Rule><DefaultRetention><Mode>GOVERNANCE</Mode><Days>3</Days></DefaultRetention></Rule>"
+        body = (
+            f"<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled>{rule}</ObjectLockConfiguration>"
+        )
+        s3(key, "locked?object-lock=", "-X", "PUT", "-d", body)
+        return versions
 
     def add_ann(self) -> Inspector:
         admin = self.admin
@@ -195,22 +227,79 @@ class Freezer:
         web.change({"op": "remove", "path": "/draft.txt"})
         assert (draft.close_code(), draft.status["version"]) == (4404, 1)
 
+    def add_threads(self) -> Any:
+        """A resolved thread with an edited answer, and an open one. Returns them as bob sees them."""
+        bob, carl = map(self.node.browser, ("laptop", "carl"))
+        address = f"/comments/{bob.query('/entry', path='/photos/AnnualReport.md')['id']}"
+        passage = {"quote": "budget", "start": "", "end": ""}
+        thread = expect(bob.post(address, {"text": "Enough?", "passage": passage}), 200).json()["id"]
+        answer = expect(carl.post(address, {"text": "Yes", "thread": thread}), 200).json()["id"]
+        expect(carl.request_json("PATCH", f"{address}/{answer}", {"text": "Just about"}), 204)
+        expect(bob.request_json("PATCH", f"{address}/{thread}", {"is_resolved": True}), 204)
+        expect(carl.post(address, {"text": "And the pier?"}), 200)
+        return bob.query(address)["threads"]
+
     def add_protection(self, laptop: Program) -> str:
         """Returns a time at which /vault/purged and /vault/rewound were there."""
         laptop("mkdir", "/vault")
         for name in ("purged", "rewound"):
             laptop("put", "-", f"/vault/{name}", stdin=content(name))
-        time = str(laptop.json("stat", "/vault/rewound")["changed_ms"])
+        moment = str(laptop.json("stat", "/vault/rewound")["changed_ms"])
         laptop("rm", "/vault/purged", "/vault/rewound")
         laptop("trash", "empty", "/vault", "--yes")
-        laptop("rewind", "/vault/rewound", "--to", time, "--yes")
+        laptop("rewind", "/vault/rewound", "--to", moment, "--yes")
         self.cluster.create_account("eve")
         self.admin("admin", "user", "erase", "eve", "--yes")
+        return moment
+
+    def add_holds(self, laptop: Program, carl: Program) -> Any:
+        """Legal holds on a person and on a folder, and an owner's hold on a namespace. Each keeps a deleted file."""
+        team = self.cluster.acting_as("ann").with_options("--namespace", "team")
+        laptop("mkdir", "/case")
+        folder = laptop.json("share", "/case", "ann")["namespace"]
+        for owner, path in ((carl, "/evidence"), (laptop, "/case/evidence"), (team, "/evidence")):
+            owner("put", "-", path, stdin=content("evidence"))
+            owner("rm", path)
         self.admin("admin", "hold", "set", "~carl", "--reason", "case 7")
-        self.admin("admin", "archive", "set", "archive")
+        self.admin("admin", "hold", "set", f"id:{folder}", "--reason", "case 8")
+        team("policy", "set", "--hold")
+        return {hold["reason"]: hold for hold in self.admin.json("admin", "hold", "list")}
+
+    def add_app_passwords(self) -> dict[str, str]:
+        """Bob's: three from the web app, and one from Nextcloud's login flow."""
+        web = Browser(self.cluster.web)
+        expect(web.open_session("bob", self.cluster.accounts["bob"].password), 200)
+        revoked = expect(web.post("/tokens", {"name": "revoked"}), 200).json()
+        expect(web.request("DELETE", f"/devices/{revoked['id']}"), 204)
+        guest = self.node.dav("")
+        flow = expect(guest.send("POST", "/index.php/login/v2", authorization=""), 200).json()
+        expect(web.post(f"/approvals/{flow['login'].rpartition('code=')[2]}", {"approve": True}), 204)
+        granted = guest.send("POST", f"/index.php/login/v2/poll?token={flow['poll']['token']}", authorization="")
+        return {
+            "editor": app_password(web, name="editor"),
+            "viewer": app_password(web, name="viewer", role="viewer"),
+            "revoked": revoked["token"],
+            "nextcloud": expect(granted, 200).json()["appPassword"],
+        }
+
+    def add_program_locks(self, dav: Dav) -> dict[str, str]:
+        """WebDAV locks on a file and on a folder. Returns their tokens, by the file that each covers."""
+        expect(dav("MKCOL", "/office"), 201)
+        for path in ("/open", "/office/open"):
+            expect(dav("PUT", path, b"open"), 201)
+        return {"/open": dav.lock("/open"), "/office/open": dav.lock("/office")}
+
+    def finish_archive(self) -> None:
+        """It is turned off once it has everything, because the cluster knows it by an absolute path."""
+        # Its points are whole seconds.
+        last = time.time() + 2
+
+        def has_everything(status: Any) -> bool:
+            return status["content_lag_ms"] is not None and time.time() - status["content_lag_ms"] / 1000 > last
+
+        self.cluster.wait_for("archive status", has_everything)
         self.admin("admin", "archive", "drill")
         self.admin("admin", "archive", "off", "--yes")
-        return time
 
     def add_lock(self) -> None:
         """A locked file with a WebDAV property."""
@@ -243,29 +332,43 @@ class Freezer:
         return not any(node["namespaces_behind"] + node["running"] + sum(node["waiting"].values()) for node in nodes)
 
     def fill(self) -> dict[str, Any]:
-        """Leaves `data`, `devices` and `archive` to be packed, and returns the manifest."""
+        """Leaves `data`, `devices`, `archive` and `backup` to be packed, and returns the manifest."""
         devices = self.node.devices
         devices.mkdir()
         self.start_from_backup()
         self.add_files()
         inspector = self.add_ann()
         self.grow()
+        self.stripe_cold_chunks()
         for login in ("bob", "carl"):
             self.cluster.create_account(login)
-        laptop = self.sign_in("bob", "laptop")
+        laptop, carl = self.sign_in("bob", "laptop"), self.sign_in("carl", "carl")
         self.add_synced_folder(laptop, self.sign_in("bob", "desktop"))
-        self.add_shared_folder(laptop, self.sign_in("carl", "carl"))
+        self.add_shared_folder(laptop, carl)
         self.add_deleted_share(laptop)
         self.add_marks_and_terms(laptop)
         self.add_documents(laptop)
         vault_time = self.add_protection(laptop)
+        # What precedes is in the archive's base, and what follows in its log.
+        self.admin("admin", "archive", "set", "archive")
+        self.cluster.wait_for("archive status", lambda status: status["content_lag_ms"] is not None)
         self.add_lock()
+        passwords = self.add_app_passwords()
+        added = {
+            "app_passwords": passwords,
+            "lock_tokens": self.add_program_locks(self.node.dav(passwords["editor"])),
+            "holds": self.add_holds(laptop, carl),
+            "threads": self.add_threads(),
+            "locked_objects": self.add_locked_objects(inspector.s3_key),
+        }
         laptop("put", "-", "/dated.png", stdin=png(40, 30, "2001:02:03 04:05:06"))
         laptop("put", ROOT / "server/extract/samples/scan.png", "/scan 2000-01-02.png")
         eventually(lambda: "/scan" in laptop("find", "sample"))
         self.add_mount(laptop)
         eventually(self.is_indexed)
-        manifest = inspector.describe()
+        self.finish_archive()
+        self.admin("admin", "backup", "create", "backup")
+        manifest = inspector.describe() | added
         self.stop()
         self.change_mount_offline()
         self.cluster.sandbox.run("rm", "-rf", *devices.glob("desktop.*"), *devices.glob("*.sync"))
@@ -278,6 +381,8 @@ class Freezer:
             "has_locks": True,
             "has_dates": True,
             "has_scan": True,
+            "has_backup": True,
+            "frozen_at": int(time.time()) + 1,
             "vault_time": vault_time,
             "listen": self.cluster.listen,
             "made_by": self.admin("--version").text.strip(),
@@ -303,7 +408,7 @@ def take(name: str, directory: Path) -> None:
         (work / f"{name}.json").write_text(json.dumps(manifest, indent=1, sort_keys=True) + "\n")
         # Preallocated space is beyond the end of a file, so it does not enlarge the archive.
         with tarfile.open(work / f"{name}.tar.xz", "w:xz", preset=9) as archive:
-            for member in ("data", "devices", "archive"):
+            for member in ("data", "devices", "archive", "backup"):
                 archive.add(work / member, member, filter=without_owner)
         directory.mkdir(parents=True, exist_ok=True)
         for file in (f"{name}.json", f"{name}.tar.xz"):
@@ -316,8 +421,8 @@ def main() -> None:
     parser.add_argument("name")
     parser.add_argument("directory", nargs="?", type=Path, default=FROZEN, help="tests/frozen unless given")
     arguments = parser.parse_args()
-    if not re.fullmatch(r"[A-Za-z0-9._-]+", arguments.name):
-        parser.error("a name consists of letters, digits, dots, dashes and underscores")
+    if not re.fullmatch(r"v[1-9][0-9]*", arguments.name):
+        parser.error("a name is `v` and the next number, by which the tests find the newest")
     if (archive := arguments.directory / f"{arguments.name}.tar.xz").exists():
         parser.exit(1, f"{archive} already exists, and fixtures are immutable\n")
     with fixed_ports():

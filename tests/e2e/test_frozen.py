@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import shutil
 import signal
 import sqlite3
 import tarfile
@@ -15,11 +16,30 @@ from harness import eventually
 from harness.dav import Dav
 from harness.editor import Editor
 from harness.frozen_node import FROZEN, FrozenNode, content, fixed_ports
-from harness.frozen_state import TREE_ASPECTS, Inspector, changes, count_shared_folders
+from harness.frozen_state import TREE_ASPECTS, Inspector, changes, count_shared_folders, differences
 from harness.pictures import png
 from harness.web_api import Browser, link_prefix
 
-NAMES = sorted(archive.name.removesuffix(".tar.xz") for archive in FROZEN.glob("*.tar.xz"))
+NAMES = [f"v{number}" for number in sorted(int(file.name[1:].split(".")[0]) for file in FROZEN.glob("*.tar.xz"))]
+# The oldest, the first with devices, and the newest.
+IN_GATE = {"v1", "v5", *NAMES[-1:]}
+YEAR_SECONDS = 365 * 86_400
+
+
+def manifest_of(name, directory=FROZEN):
+    return json.loads((directory / f"{name}.json").read_text())
+
+
+def names_with(key):
+    return [name for name in NAMES if key in manifest_of(name)]
+
+
+def unpack(cluster, name, directory=FROZEN):
+    manifest = manifest_of(name, directory)
+    assert manifest, f"{name} has a manifest"
+    with tarfile.open(directory / f"{name}.tar.xz") as archive:
+        archive.extractall(cluster.work, filter="tar")
+    return FrozenNode(cluster, manifest["listen"]), manifest
 
 
 @pytest.fixture(autouse=True)
@@ -29,26 +49,73 @@ def own_ports():
 
 
 def test_something_is_frozen():
-    assert NAMES, "at least one fixture exists"
+    assert IN_GATE.issubset(NAMES), "the gate's fixtures exist"
 
 
-@pytest.mark.parametrize("name", NAMES)
+@pytest.mark.parametrize(
+    "name", [pytest.param(name, marks=pytest.mark.long if name in IN_GATE else pytest.mark.slow) for name in NAMES]
+)
 def test_a_frozen_directory_opens(cluster, name):
-    check_frozen(cluster, FROZEN, name)
+    check_frozen(*unpack(cluster, name))
 
 
 @pytest.mark.slow
 def test_a_directory_that_is_frozen_now_opens(cluster, work):
     freeze.take("now", work / "frozen")
-    check_frozen(cluster, work / "frozen", "now")
+    check_frozen(*unpack(cluster, "now", work / "frozen"))
 
 
-def check_frozen(cluster, directory, name):
+@pytest.mark.slow
+def test_the_newest_directory_opens_in_twenty_years(cluster):
+    node, manifest = unpack(cluster, NAMES[-1])
+    node.set_clock(manifest["frozen_at"] + 20 * YEAR_SECONDS)
+    check_frozen(node, manifest)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", names_with("lock_tokens"))
+def test_what_expires_holds_at_the_time_of_freezing(cluster, name):
+    node, manifest = unpack(cluster, name)
+    node.set_clock(manifest["frozen_at"])
+    node.start()
+    laptop, bob, dav = node.device("laptop"), node.browser("laptop"), node.dav(manifest["app_passwords"]["editor"])
+    for path, token in manifest["lock_tokens"].items():
+        assert (bob.put(path, b"new").status, dav("DELETE", path).status) == (423, 423), "a WebDAV lock holds"
+        assert dav("PUT", path, b"new", if_=f"({token})").status == 204, "and its token passes"
+    laptop("access", "grant", "editor", "user/carl")
+    carl = node.device("carl").with_options("--namespace", "~bob")
+    assert "locked by bob" in carl.refusal("put", "-", "/locked", stdin="new"), "a person's lock keeps others out"
+    assert bob.put("/locked", b"new").status == 200, "but not its holder"
+    laptop("rewind", "/vault/purged", "--to", manifest["vault_time"], "--yes")
+    assert has(laptop, "/vault/purged", "purged"), "a purged file comes back within the protection window"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("source", ["backup", "archive"])
+@pytest.mark.parametrize("name", names_with("has_backup"))
+def test_a_frozen_cluster_is_restored(cluster, work, name, source):
+    node, manifest = unpack(cluster, name)
+    shutil.copy(work / "data/keys/cluster.key", work)
+    shutil.rmtree(work / ("data/meta" if source == "backup" else "data"))
+    options = () if source == "backup" else ("--key", "cluster.key", "--read-only")
+    assert cluster.cloudsync("admin", source, "restore", source, "--data", "data", *options), "this build restores it"
+    node.start()
+    inspector = Inspector(cluster, manifest["line"])
+    restored = inspector.describe()
+    # A restore may change the profile, and so the estimates among the totals.
+    for aspect in ("entries", "history", "contents", "trash", "journal", "namespaces", "people"):
+        assert changes(manifest, restored, aspect) == [], f"its {aspect} are back"
+    versions = manifest["versions"]
+    assert inspector.read_versions(versions, "/new/copies") == versions, "and every version of every file"
+    check_threads(node, manifest["threads"])
+    check_app_passwords(node, manifest["app_passwords"])
+    check_holds(node, inspector, manifest["holds"])
+    check_locked_objects(node, inspector.s3_key, manifest["locked_objects"])
+
+
+def check_frozen(node, manifest):
+    cluster = node.cluster
     work, admin = cluster.work, cluster.admin
-    manifest = json.loads((directory / f"{name}.json").read_text())
-    assert manifest, f"{name} has a manifest"
-    with tarfile.open(directory / f"{name}.tar.xz") as archive:
-        archive.extractall(work, filter="tar")
     if not manifest.get("has_drives"):
         for tree in manifest["trees"].values():
             count_shared_folders(tree)
@@ -56,7 +123,7 @@ def check_frozen(cluster, directory, name):
     aspects = [*TREE_ASPECTS, "namespaces", "keys"]
     aspects += ["people", "fields", "metrics"] if line else []
     aspects += ["policies"] if "policies" in manifest else []
-    node, inspector = FrozenNode(cluster, manifest["listen"]), Inspector(cluster, line)
+    inspector = Inspector(cluster, line)
 
     assert node.start(), "this build starts on it"
     opened = inspector.describe()
@@ -81,9 +148,19 @@ def check_frozen(cluster, directory, name):
     if manifest.get("has_documents"):
         check_documents(node)
     if "vault_time" in manifest:
-        check_protection(node)
+        check_protection(node, sorted(manifest.get("holds", ["case 7"])))
     if manifest.get("has_locks"):
         check_lock(node)
+    if "threads" in manifest:
+        check_threads(node, manifest["threads"])
+    if "app_passwords" in manifest:
+        check_app_passwords(node, manifest["app_passwords"])
+    if "holds" in manifest:
+        check_holds(node, inspector, manifest["holds"])
+    if "locked_objects" in manifest:
+        check_locked_objects(node, inspector.s3_key, manifest["locked_objects"])
+    if manifest.get("has_backup"):
+        assert admin("admin", "backup", "verify", "backup"), "the backup is intact"
     if node.devices.exists():
         check_timeline(node, manifest.get("has_dates", False), manifest.get("has_scan", False))
 
@@ -124,12 +201,12 @@ def names_in(device, path):
     return device("ls", path).text.split()
 
 
-def check_protection(node):
+def check_protection(node, reasons):
     """The window may have passed since the directory was frozen, so the hidden file is not checked."""
     laptop, admin, work = node.device("laptop"), node.cluster.admin, node.cluster.work
     assert has(laptop, "/vault/rewound", "rewound"), "a rewound file is there"
     assert [job["path"] for job in laptop.json("rewind", "--list")] == ["/vault/rewound"], "and its rewind is listed"
-    assert [hold["reason"] for hold in admin.json("admin", "hold", "list")] == ["case 7"], "a legal hold stays"
+    assert sorted(hold["reason"] for hold in admin.json("admin", "hold", "list")) == reasons, "a legal hold stays"
     assert admin.refusal("admin", "user", "create", "eve"), "an erased person's login is not given out"
     assert admin.json("admin", "audit", "verify")["entries"] > 0, "the audit chain holds"
     archive = ("archive", "--key", "data/keys/cluster.key")
@@ -148,6 +225,65 @@ def check_lock(node):
     dav.lock("/locked")
     assert bob.put("/locked", b"new").status == 423, "it can be locked again"
     assert dav.value("/", "d:getetag") == etag, "which is no change"
+
+
+def check_threads(node, threads):
+    bob = node.browser("laptop")
+    address = f"/comments/{bob.query('/entry', path='/photos/AnnualReport.md')['id']}"
+    for old, now in zip(threads, bob.query(address)["threads"], strict=True):
+        pairs = [
+            (old | {"comments": None}, now | {"comments": None}),
+            *zip(old["comments"], now["comments"], strict=True),
+        ]
+        assert [text for pair in pairs for text in differences(*pair)] == [], "a thread is unchanged"
+    assert bob.post(address, {"text": "Next year", "thread": threads[-1]["comments"][0]["id"]}).status == 200
+    texts = [[comment["text"] for comment in thread["comments"]] for thread in bob.query(address)["threads"]]
+    assert texts == [["Enough?", "Just about"], ["And the pier?", "Next year"]], "and takes an answer"
+
+
+def check_app_passwords(node, passwords):
+    editor, viewer, revoked = (node.dav(passwords[name]) for name in ("editor", "viewer", "revoked"))
+    phone = node.dav(passwords["nextcloud"]).as_nextcloud()
+    assert [app("GET", "/memo").body for app in (editor, viewer, phone)] == [content("memo")] * 3, "app passwords work"
+    written = [app("PUT", "/from-an-app", b"new").status for app in (editor, viewer, phone, revoked)]
+    assert written == [201, 403, 204, 401], "each with its rights"
+    assert phone.send("DELETE", "/ocs/v2.php/core/apppassword", ocs_apirequest="true").status == 200
+    assert phone("GET", "/memo").status == 401, "an app signs out"
+
+
+def check_holds(node, inspector, holds):
+    admin, folder = node.cluster.admin, f"id:{holds['case 8']['namespace']}"
+    listed = {hold["reason"]: hold for hold in admin.json("admin", "hold", "list")}
+    assert list(differences(holds, listed)) == [], "legal holds keep their terms"
+    assert "legal hold" in admin.refusal("admin", "user", "erase", "carl", "--yes"), "a held person is not erased"
+    lift, team = admin.with_options("admin", "hold", "lift"), inspector.inside("team", "user/ann")
+    for owner, release in (
+        (node.device("carl"), lift.with_options("~carl")),
+        (node.device("laptop").with_options("--namespace", folder), lift.with_options(folder)),
+        (team, team.with_options("policy", "set", "--release", "--yes")),
+    ):
+        assert "hold" in owner.refusal("trash", "empty", "--yes"), "a hold keeps the trash"
+        assert "/evidence" in owner("trash", "list")
+        release()
+        owner("trash", "empty", "--yes")
+        assert "/evidence" not in owner("trash", "list"), "until it is lifted"
+
+
+def check_locked_objects(node, key, versions):
+    delete, bypass = ("-X", "DELETE"), ("-H", "x-amz-bypass-governance-retention: true")
+    for version in versions.values():
+        assert "AccessDenied" in node.s3_refusal(key, version, *delete), "a locked version is not deleted"
+        assert node.s3(key, version).text == "an object\n"
+    assert "retain-until-date: 2100-01-01T00:00:00" in node.s3(key, versions["compliance"], "--head")
+    assert node.s3(key, versions["governance"], *delete, *bypass), "governance can be bypassed"
+    for name in ("compliance", "held"):
+        assert "AccessDenied" in node.s3_refusal(key, versions[name], *delete, *bypass), "and nothing else"
+    node.s3(key, "locked/held?legal-hold=", "-X", "PUT", "-d", "<LegalHold><Status>OFF</Status></LegalHold>")
+    assert node.s3(key, versions["held"], *delete), "a legal hold can be lifted"
+    new = node.s3(key, "locked/new", "-X", "PUT", "-d", "new", "-w", "%header{x-amz-version-id}").text
+    assert "AccessDenied" in node.s3_refusal(key, f"locked/new?versionId={new}", *delete), (
+        "the bucket's default applies"
+    )
 
 
 def check_timeline(node, has_photo, has_scan):

@@ -5,11 +5,13 @@ A node is known by its address, so each frozen directory has its own in 127.0.0.
 
 import contextlib
 import fcntl
+import time
 from collections.abc import Iterator
 from pathlib import Path
 
 from harness import network
 from harness.cluster import Cluster
+from harness.dav import Dav
 from harness.mounts import Mount
 from harness.programs import ROOT, Argument, Process, Program, Result
 from harness.web_api import Browser, token_in
@@ -46,6 +48,17 @@ class FrozenNode:
         self.cluster.data = Path("data")
         return self.cluster.up("--web", self._web, *(("--s3", self._s3) if serves_s3 else ()))
 
+    def set_clock(self, seconds: int) -> None:
+        """For all programs that start from now on, this is the present time."""
+        library = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
+        assert library, "libfaketime is missing: run `tools/setup.sh chaos`"
+        self.cluster.sandbox.env |= {
+            "LD_PRELOAD": str(library),
+            "FAKETIME": f"{seconds - int(time.time()):+}",
+            "FAKETIME_DONT_FAKE_MONOTONIC": "1",
+            "NO_FAKE_STAT": "1",
+        }
+
     def device(self, name: str) -> Program:
         return self.cluster.acting_as(f"devices/{name}")
 
@@ -53,6 +66,17 @@ class FrozenNode:
         """The web API, with a device's token."""
         return Browser(self.cluster.web, authorization=f"Bearer {token_in(self.devices / f'{name}.cred')}")
 
+    def dav(self, password: str) -> Dav:
+        """WebDAV, with an app password of bob's."""
+        return Dav(self.cluster.web, "bob", password)
+
     def s3(self, key: str, path: str, *options: Argument) -> Result:
+        return self._curl(key)(*options, f"http://{self._s3}/{path}")
+
+    def s3_refusal(self, key: str, path: str, *options: Argument) -> str:
+        return self._curl(key).refusal(*options, f"http://{self._s3}/{path}")
+
+    def _curl(self, key: str) -> Program:
+        """Unlike boto3, it signs with the time of `set_clock`."""
         signing = ("--aws-sigv4", "aws:amz:us-east-1:s3", "--user", key, "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD")
-        return self.cluster.sandbox.run("curl", "-sSf", *signing, *options, f"http://{self._s3}/{path}")
+        return self.cluster.sandbox.program("curl", "-sS", "--fail-with-body", *signing)

@@ -2,8 +2,10 @@
 
 import hashlib
 import json
+import tempfile
 import urllib.request
 from collections.abc import Iterator
+from pathlib import Path
 from typing import Any
 
 from harness.cluster import Cluster
@@ -54,6 +56,13 @@ def digest(program: Program, path: str) -> str:
     return hashlib.sha256(program("cat", path).stdout).hexdigest()
 
 
+def digests(program: Program, files: list[str]) -> dict[str, str]:
+    """Downloads the whole tree, since starting the program for each file costs more than reading it."""
+    with tempfile.TemporaryDirectory(dir=program.sandbox.directory) as directory:
+        program("get", "/", f"{directory}/tree")
+        return {path: hashlib.sha256(Path(f"{directory}/tree{path}").read_bytes()).hexdigest() for path in files}
+
+
 def field_names(value: object, path: str = "") -> Iterator[str]:
     """All field names, except keys that are numbers or dates."""
     if isinstance(value, dict):
@@ -90,7 +99,7 @@ def describe_tree(owner: Program) -> dict[str, Any]:
             for path in directories
         },
         "history": {path: {str(item["version"]): item for item in ask(owner, "history", path)} for path in files},
-        "contents": {path: digest(owner, path) for path in files},
+        "contents": digests(owner, files) if files else {},
         "trash": {} if is_bucket else {str(item["id"]): item for item in ask(owner, "trash", "list")},
         "journal": {str(change["cursor"]): change for change in journal},
     }
@@ -124,7 +133,7 @@ class Inspector:
         found = ask(self._admin, "admin", "namespace", "list")
         return {item["name"] or f"id:{item['namespace']}": item for item in found}
 
-    def _inside(self, namespace: str, owner: str) -> Program:
+    def inside(self, namespace: str, owner: str) -> Program:
         """Acts as the namespace's owner, since administrators cannot read user files."""
         if owner.startswith("user/") and owner not in self._owners:
             name = f"owner-{len(self._owners)}"
@@ -145,7 +154,7 @@ class Inspector:
         described = {
             "namespaces": {str(item["namespace"]): item for item in namespaces.values()},
             "keys": {str(item["key"]): item for item in ask(admin, "admin", "key", "list")["keys"]},
-            "trees": {name: describe_tree(self._inside(name, item["owner"])) for name, item in namespaces.items()},
+            "trees": {name: describe_tree(self.inside(name, item["owner"])) for name, item in namespaces.items()},
             "metrics": self._metrics(),
             "policies": {str(item["namespace"]): item["policy"] for item in ask(admin, "admin", "region", "lag")},
         }
@@ -166,7 +175,7 @@ class Inspector:
         namespaces = self._namespaces()
         found: dict[str, Any] = {}
         for name, paths in versions.items():
-            owner = self._inside(name, namespaces[name]["owner"])
+            owner = self.inside(name, namespaces[name]["owner"])
             owner("mkdir", "-p", target)
             wanted = [(path, number) for path, numbers in paths.items() for number in numbers]
             for index, (path, number) in enumerate(wanted):
@@ -175,11 +184,12 @@ class Inspector:
         return found
 
 
-def _differences(want: object, now: object, where: str) -> Iterator[str]:
+def differences(want: object, now: object, where: str = "") -> Iterator[str]:
+    """What `now` lacks of `want`."""
     if isinstance(want, dict) and isinstance(now, dict):
         for key, value in want.items():
             if key in now:
-                yield from _differences(value, now[key], f"{where}/{key}")
+                yield from differences(value, now[key], f"{where}/{key}")
             else:
                 yield f"{where}/{key} is missing"
     elif want != now:
@@ -208,4 +218,4 @@ def changes(want: dict[str, Any], now: dict[str, Any], aspect: str) -> list[str]
         pairs = [(aspect, want[aspect], now[aspect])]
     if not any(left for _, left, _ in pairs):
         return ["there is nothing to compare"]
-    return [text for where, left, right in pairs for text in _differences(left, right, where)]
+    return [text for where, left, right in pairs for text in differences(left, right, where)]
