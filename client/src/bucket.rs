@@ -200,8 +200,7 @@ impl Bucket {
             ListChecksums(ListObjects { view, prefix, delimiter, after, versions, limit })
         };
         match self.ask(question).await {
-            // An older server.
-            Err(e) if e.kind() == ErrorKind::Invalid => {
+            Err(e) if e.is_unknown_method() => {
                 let page = self.list((prefix, delimiter), after, (versions, limit)).await?;
                 Ok(ChecksumPage { checksums: vec![None; page.lines.len()], page })
             }

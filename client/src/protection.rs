@@ -10,7 +10,7 @@ use proto::protection::{
     Alarm, ControlProtection, DismissAlarm, ErasePerson, Erasure, HeldNamespace, HiddenSpace, ListAlarms,
     ListLegalHolds, MeasureHidden, ProtectionSettings, SetLegalHold,
 };
-use types::{DeviceId, Error, ErrorKind, Login, NamespaceId, PartitionId, Result, TenantId};
+use types::{DeviceId, Error, Login, NamespaceId, PartitionId, Result, TenantId};
 
 use crate::cluster::Cluster;
 use crate::limits::{DRILL_ATTEMPT_COUNT, JOB_POLL_PERIOD, SLOW_REQUEST_TIMEOUT};
@@ -24,7 +24,7 @@ impl Cluster {
     /// The protection window that applies now, in milliseconds; 0 for a cluster that is too old to have one.
     pub async fn protection_window(&self) -> Result<u64> {
         match self.control_protection(ControlProtection::Show).await {
-            Err(e) if e.kind() == ErrorKind::Invalid => Ok(0),
+            Err(e) if e.is_unknown_method() => Ok(0),
             settings => Ok(settings?.window_at(self.env.clock.agreed())),
         }
     }

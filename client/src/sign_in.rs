@@ -14,6 +14,7 @@ use env::Env;
 use env::time::{Duration, Instant, now};
 use net::{Client, ClientConfig, ClientIdentity, Dial, Reply, Request, Target, Transport};
 use proto::Call;
+use proto::Capabilities;
 use proto::accounts::{Proof, SignIn, SignedIn};
 use proto::map::ClusterMap;
 use tokio::sync::watch;
@@ -212,17 +213,15 @@ impl SignedDial {
         *renewed = started;
         Ok(())
     }
-}
 
-#[async_trait]
-impl Dial for SignedDial {
-    async fn call(&self, target: &Target, request: Request, timeout: Duration) -> Result<Reply> {
+    /// Renews the session token whenever a node finds it stale.
+    async fn with_fresh_token<T, F: Future<Output = Result<T>>>(&self, attempt: impl Fn() -> F) -> Result<T> {
         let mut requested_at = now();
         if self.env.clock.wall() > Millis(self.expires.load(Relaxed)) {
             self.renew(requested_at).await?;
         }
         for _ in 1..SESSION_TOKEN_ATTEMPT_COUNT {
-            match self.client.call(target, request.clone(), timeout).await {
+            match attempt().await {
                 // Safe to retry: the request was rejected for a stale session token.
                 Err(e) if e.code() == Some(ErrorCode::SignInAgain) => {
                     self.renew(requested_at).await?;
@@ -231,7 +230,18 @@ impl Dial for SignedDial {
                 answer => return answer,
             }
         }
-        self.client.call(target, request, timeout).await
+        attempt().await
+    }
+}
+
+#[async_trait]
+impl Dial for SignedDial {
+    async fn call(&self, target: &Target, request: Request, timeout: Duration) -> Result<Reply> {
+        self.with_fresh_token(|| self.client.call(target, request.clone(), timeout)).await
+    }
+
+    async fn capabilities(&self, target: &Target, timeout: Duration) -> Result<Capabilities> {
+        self.with_fresh_token(|| self.client.capabilities(target, timeout)).await
     }
 
     fn open_target(&self) -> Option<Target> {

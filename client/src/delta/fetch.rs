@@ -18,7 +18,7 @@ use proto::namespace::Opened;
 use proto::seal::Ticket;
 use tokio::sync::RwLock;
 use tracing::debug;
-use types::{Error, ErrorKind, Result};
+use types::{Error, Result};
 
 use super::calls::SignedBase;
 use super::chunk_map::{Alignment, ChunkMap, Counterpart};
@@ -282,7 +282,7 @@ impl FileFetch<'_> {
         let blocks = &self.context.blocks;
         if blocks.edge.is_none() && blocks.lan.is_none() {
             match self.remote.with_ticket(chunk.id, |chunk| blocks.get_cached(chunk, ChunkKind::Data)).await {
-                Err(e) if e.kind() == ErrorKind::Invalid => {} // An older server.
+                Err(e) if e.is_unknown_method() => {}
                 read => return check_size(read?, chunk),
             }
         }

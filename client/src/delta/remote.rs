@@ -124,7 +124,7 @@ impl RemoteContent {
         }
         let read = |node| async move {
             match blocks.get_cached(node, kind).await {
-                Err(e) if e.kind() == ErrorKind::Invalid => self.read_with_tickets(node).await,
+                Err(e) if e.is_unknown_method() => self.read_with_tickets(node).await,
                 read => read,
             }
         };
@@ -180,7 +180,7 @@ impl RemoteContent {
         }
         let question = IssueTickets { node, first, count: TICKET_PAGE_COUNT };
         match self.blocks.ask_holders(node.id, &question, Bytes::new()).await {
-            Err(e) if e.kind() == ErrorKind::Invalid => self.read_with_tickets(node).await.map(drop),
+            Err(e) if e.is_unknown_method() => self.read_with_tickets(node).await.map(drop),
             answer => {
                 let entries = parse_node(&self.nodes[&node.id])?.entries;
                 self.hold(entries.iter().skip(first as usize).map(|entry| entry.id).zip(answer?.0));

@@ -7,7 +7,7 @@ use proto::drive::KNOWS_ARRIVALS;
 use proto::namespace::{JournalPage, ListOwnChanges, PullJournal, Record};
 use proto::streaming::{FollowJournal, JournalNews};
 use types::limits::LEADER_ATTEMPT_TIMEOUT;
-use types::{ErrorKind, Result, Seq};
+use types::{Result, Seq};
 
 use super::Namespace;
 use crate::limits::{POLL_RETRY_PAUSE, POLL_RETRY_TIME};
@@ -34,8 +34,7 @@ impl Namespace {
         let page = match self.cluster.ask_once(self.id.slot(), &question, wait + LEADER_ATTEMPT_TIMEOUT).await
         {
             Err(e) if e.is_transient() => self.pull_after_failure(after).await?,
-            // Probably an older server.
-            Err(e) if e.kind() == ErrorKind::Invalid => self.poll_journal(after, wait).await?,
+            Err(e) if e.is_unknown_method() => self.poll_journal(after, wait).await?,
             followed => return followed.inspect(|followed| self.see_page(after, &followed.page)),
         };
         Ok(JournalNews { page, uploads: Vec::new() })

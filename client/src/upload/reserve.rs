@@ -46,7 +46,7 @@ impl Uploader {
         let namespace = self.namespace.id();
         match self.cluster.ask(namespace.slot(), &FetchQuota { namespace, wanted }).await {
             // Older builds lack this request and enforce the quota at commit time.
-            Err(e) if e.kind() == ErrorKind::Invalid => Ok(None),
+            Err(e) if e.is_unknown_method() => Ok(None),
             answer => Ok(answer?.bytes),
         }
     }

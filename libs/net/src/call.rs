@@ -93,15 +93,13 @@ impl<S: Send + Sync + 'static> Routes<S> {
         self
     }
 
-    /// Dispatches a request. An unknown method is `Invalid` and indicates a version mismatch.
+    /// Dispatches a request. A method without a handler is [`Error::unknown_method`].
     pub async fn dispatch(&self, server: &S, caller: &Caller, request: Request) -> Result<Reply> {
         let number = request.method;
         let handler = Method::from_number(number).and_then(|method| self.handlers.get(&method));
         match handler {
             Some(handler) => handler(server, caller, request).await,
-            None => Err(Error::invalid(format!(
-                "this node does not support method {number}: update it, or its caller"
-            ))),
+            None => Err(Error::unknown_method(number)),
         }
     }
 
@@ -154,6 +152,7 @@ mod tests {
             address: "127.0.0.1:1".parse().unwrap(),
             transport: Transport::Tcp,
             is_in_process: false,
+            capabilities: proto::Capabilities::OURS,
         };
         routes().dispatch(&Server(7), &caller, request).await
     }
@@ -180,7 +179,9 @@ mod tests {
             [(0, &b""[..]), (u16::MAX, b""), (Method::Stat as u16, b""), (1, b""), (1, b"\xff\xff")]
         {
             let request = Request { method, header: Bytes::from_static(header), body: Bytes::new() };
-            let kind = ask(request).await.unwrap_err().kind();
+            let error = ask(request).await.unwrap_err();
+            assert_eq!(error.is_unknown_method(), method != 1, "{error}");
+            let kind = error.kind();
             assert!(matches!(kind, ErrorKind::Invalid | ErrorKind::Corrupt), "{method} {header:?}: {kind:?}");
         }
     }

@@ -22,6 +22,7 @@ use std::sync::{Arc, Mutex};
 use async_trait::async_trait;
 use env::Env;
 use env::time::{self, Duration};
+use proto::Capabilities;
 use tokio_rustls::TlsConnector;
 use types::{Error, NodeId, Result};
 
@@ -144,6 +145,10 @@ impl Dial for Client {
             tally.count_error();
         }
         result
+    }
+
+    async fn capabilities(&self, target: &Target, timeout: Duration) -> Result<Capabilities> {
+        self.pool(target).capabilities(time::now() + timeout).await
     }
 
     fn open_target(&self) -> Option<Target> {

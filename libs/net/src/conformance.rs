@@ -64,7 +64,7 @@ impl Service for TestService {
                 Ok(Reply { header: text.into(), body: Bytes::new() })
             }
             OVERSIZE => Ok(Reply { header: Bytes::new(), body: vec![0; 17 * MIB].into() }),
-            other => Err(Error::invalid(format!("method {other}"))),
+            other => Err(Error::unknown_method(other).reworded("no such thing".to_owned())),
         }
     }
 }
@@ -168,6 +168,7 @@ suite!(
     large_body,
     many_at_once,
     errors_arrive,
+    capabilities_are_agreed,
     late,
     broken_service,
     sheds_load,
@@ -266,6 +267,12 @@ async fn sheds_load(fixture: Fixture) {
         }
     }
     fixture.call(request(ECHO, b"", ""), LONG).await.unwrap();
+}
+
+async fn capabilities_are_agreed(fixture: Fixture) {
+    assert_eq!(fixture.dial.capabilities(&fixture.target, LONG).await, Ok(Capabilities::OURS));
+    let error = fixture.call(request(u16::MAX, b"", ""), LONG).await.unwrap_err();
+    assert!(error.is_unknown_method(), "the cause arrives, whatever the message says");
 }
 
 async fn caller_is_known(fixture: Fixture) {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use env::time::{self, Duration, Instant};
 use futures::FutureExt;
-use proto::Method;
+use proto::{Capabilities, Method};
 use types::{ClusterId, Error, Result};
 
 use crate::admission::{Admission, ConnectionQuota, Load, Permit};
@@ -89,9 +89,10 @@ impl Dispatcher {
     /// Handles a connection's hello and authenticates any session token.
     pub(crate) fn handle_hello(&self, caller: Caller, first: &Frame) -> Result<(Frame, ConnectionPeer)> {
         let answer = self.greet(first)?;
-        let is_roaming = hello::is_roaming(&hello::newest(self.cluster), &Hello::decode(first)?);
+        let is_roaming = hello::is_roaming(&answer, &Hello::decode(first)?);
+        let caller = Caller { capabilities: answer.capabilities, ..caller };
         let peer = self.admit_caller(self.tunnels.trace(caller), first.pass())?;
-        Ok((answer, ConnectionPeer { is_roaming, ..peer }))
+        Ok((Frame::hello(&answer), ConnectionPeer { is_roaming, ..peer }))
     }
 
     /// Admits a caller's connection, with an optional session token.
@@ -109,10 +110,10 @@ impl Dispatcher {
     }
 
     /// Answers a peer's first frame; an error means that the connection ends here.
-    pub(crate) fn greet(&self, first: &Frame) -> Result<Frame> {
-        let ours = hello::newest(self.cluster);
-        hello::check(&ours, &Hello::decode(first)?)?;
-        Ok(Frame::hello(&ours))
+    pub(crate) fn greet(&self, first: &Frame) -> Result<Hello> {
+        let (ours, theirs) = (hello::newest(self.cluster), Hello::decode(first)?);
+        hello::check(&ours, &theirs)?;
+        Ok(Hello { capabilities: ours.capabilities.shared_with(theirs.capabilities), ..ours })
     }
 
     /// Admits a request by its prefix, before buffering it. `Err` holds the response to send.
@@ -159,7 +160,8 @@ impl Dispatcher {
         let done = time::timeout_at(deadline, &mut work).await;
         let late = done.is_err();
         let result = match done {
-            Ok(Ok(result)) => result,
+            Ok(Ok(result)) if caller.capabilities.has(Capabilities::ERROR_CAUSES) => result,
+            Ok(Ok(result)) => result.map_err(|e| e.with_cause(None)),
             Ok(Err(_)) => Err(report_panic(caller)),
             Err(time::Elapsed) => {
                 Err(Error::unavailable("the server did not finish before the deadline; it may still finish"))

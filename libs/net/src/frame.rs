@@ -7,8 +7,11 @@
 mod tests;
 
 use bytes::{BufMut, Bytes, BytesMut};
+use proto::{Capabilities, MessageTail, TailField};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 use types::limits::{FRAME_HEADER_SIZE_MAX, FRAME_SIZE_MAX};
-use types::{ClusterId, Error, ErrorKind, Result};
+use types::{ClusterId, Error, ErrorCause, ErrorKind, Result};
 
 use crate::{Reply, Request};
 
@@ -23,6 +26,10 @@ const HELLO_SIZE: usize = 24;
 const ERROR_FIXED_SIZE: usize = 5;
 /// Error messages are for humans and are truncated to this length.
 const ERROR_MESSAGE_SIZE_MAX: usize = 4096;
+/// In the tail of a hello.
+const CAPABILITIES: TailField<Capabilities> = TailField::new(1);
+/// In the tail of an error: the number of its finer cause.
+const CAUSE: TailField<u32> = TailField::new(1);
 
 /// The frame type. The numbers are part of the wire format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -156,7 +163,12 @@ impl Frame {
         header.put_u8(kind_number(error.kind()));
         header.put_u32_le(error.detail());
         header.put_slice(&message.as_bytes()[..end.unwrap_or(0)]);
-        Self::new(Kind::Error, id, header.freeze(), Bytes::new())
+        Self::new(
+            Kind::Error,
+            id,
+            header.freeze(),
+            tail_with(CAUSE, error.finer_cause().map(ErrorCause::number)),
+        )
     }
 
     /// First frame of each side on a connection.
@@ -166,7 +178,8 @@ impl Frame {
         header.put_u16_le(hello.version);
         header.put_u16_le(hello.oldest);
         header.put_slice(&hello.cluster.0);
-        Self::new(Kind::Hello, 0, header.freeze(), Bytes::new())
+        let named = Some(hello.capabilities).filter(|named| *named != Capabilities::NONE);
+        Self::new(Kind::Hello, 0, header.freeze(), tail_with(CAPABILITIES, named))
     }
 
     /// Appends a session token to a hello, for a caller without a certificate.
@@ -226,7 +239,7 @@ impl Frame {
     pub(crate) fn into_result(self) -> Result<Reply> {
         match self.prefix.kind {
             Kind::Reply => Ok(Reply { header: self.header, body: self.body }),
-            Kind::Error => Err(decode_error(&self.header)),
+            Kind::Error => Err(decode_error(&self)),
             other => Err(Error::invalid(format!(
                 "expected a reply but got {other:?}; the peer is broken or newer"
             ))),
@@ -248,6 +261,8 @@ pub(crate) struct Hello {
     pub oldest: u16,
     /// The cluster that it expects the peer to belong to.
     pub cluster: ClusterId,
+    /// All of a client's, and in the answer those that the server has too.
+    pub capabilities: Capabilities,
 }
 
 impl Hello {
@@ -255,7 +270,7 @@ impl Hello {
     pub(crate) fn decode(frame: &Frame) -> Result<Self> {
         let header = &frame.header;
         if frame.prefix.kind == Kind::Error {
-            return Err(decode_error(header));
+            return Err(decode_error(frame));
         }
         if frame.prefix.kind != Kind::Hello || header.len() < HELLO_SIZE || header[..4] != HELLO_MAGIC {
             return Err(Error::invalid("the peer does not begin with hello; it is broken or not CloudSync"));
@@ -263,8 +278,20 @@ impl Hello {
         let u16_at = |at: usize| u16::from_le_bytes([header[at], header[at + 1]]);
         let mut cluster = ClusterId::default();
         cluster.0.copy_from_slice(&header[8..HELLO_SIZE]);
-        Ok(Self { version: u16_at(4), oldest: u16_at(6), cluster })
+        let capabilities = from_tail(frame, CAPABILITIES)?.unwrap_or_default();
+        Ok(Self { version: u16_at(4), oldest: u16_at(6), cluster, capabilities })
     }
+}
+
+/// The body of a hello or an error. Builds without tails ignore it, and leave it empty.
+fn tail_with<T: Serialize>(field: TailField<T>, value: Option<T>) -> Bytes {
+    value
+        .map(|value| proto::encode_plain(&MessageTail::default().with(field, &value)).into())
+        .unwrap_or_default()
+}
+
+fn from_tail<T: DeserializeOwned>(frame: &Frame, field: TailField<T>) -> Result<Option<T>> {
+    if frame.body.is_empty() { Ok(None) } else { proto::decode_plain::<MessageTail>(&frame.body)?.get(field) }
 }
 
 fn kind_number(kind: ErrorKind) -> u8 {
@@ -272,14 +299,16 @@ fn kind_number(kind: ErrorKind) -> u8 {
     u8::try_from(index + 1).expect("there are ten kinds")
 }
 
-fn decode_error(header: &[u8]) -> Error {
-    let Some((fixed, message)) = header.split_first_chunk::<ERROR_FIXED_SIZE>() else {
+fn decode_error(frame: &Frame) -> Error {
+    let Some((fixed, message)) = frame.header.split_first_chunk::<ERROR_FIXED_SIZE>() else {
         return Error::internal("the peer sent an error without content");
     };
     let message = String::from_utf8_lossy(message).into_owned();
     let detail = u32::from_le_bytes([fixed[1], fixed[2], fixed[3], fixed[4]]);
+    // A damaged tail must not hide the error itself.
+    let cause = from_tail(frame, CAUSE).ok().flatten().and_then(ErrorCause::from_number);
     match usize::from(fixed[0]).checked_sub(1).and_then(|index| ErrorKind::ALL.get(index)) {
-        Some(kind) => Error::received(*kind, message, detail),
+        Some(kind) => Error::received(*kind, message, detail).with_cause(cause),
         None => Error::internal(format!("error of unknown kind {}: {message}", fixed[0])),
     }
 }

@@ -1,5 +1,6 @@
 //! The hello exchange, which checks that two peers are compatible.
 
+use proto::Capabilities;
 use types::{ClusterId, Error, Result};
 
 use crate::frame::Hello;
@@ -13,7 +14,7 @@ pub(crate) const OLDEST: u16 = 1;
 
 /// The hello of a client that sends heartbeats.
 pub(crate) fn ours(cluster: ClusterId) -> Hello {
-    Hello { version: STEADY, oldest: OLDEST, cluster }
+    Hello { version: STEADY, oldest: OLDEST, cluster, capabilities: Capabilities::OURS }
 }
 
 /// The hello of a server or a roaming client.
@@ -51,7 +52,12 @@ mod tests {
 
     #[track_caller]
     fn compare(ours: (u16, u16), theirs: (u16, u16), cluster: u8, want: Option<ErrorKind>) {
-        let hello = |(version, oldest), id| Hello { version, oldest, cluster: ClusterId([id; 16]) };
+        let hello = |(version, oldest), id| Hello {
+            version,
+            oldest,
+            cluster: ClusterId([id; 16]),
+            capabilities: Capabilities::NONE,
+        };
         let (a, b) = (hello(ours, 1), hello(theirs, cluster));
         assert_eq!(check(&a, &b).err().map(|e| e.kind()), want);
         assert_eq!(check(&b, &a).err().map(|e| e.kind()), want);
@@ -68,8 +74,10 @@ mod tests {
 
     #[test]
     fn a_refusal_names_both_versions() {
-        let old = Hello { version: 1, oldest: 1, cluster: ClusterId::default() };
-        let new = Hello { version: 7, oldest: 5, cluster: ClusterId::default() };
+        let old =
+            Hello { version: 1, oldest: 1, cluster: ClusterId::default(), capabilities: Capabilities::NONE };
+        let new =
+            Hello { version: 7, oldest: 5, cluster: ClusterId::default(), capabilities: Capabilities::NONE };
         let message = check(&old, &new).unwrap_err().message().to_owned();
         assert!(message.contains("protocol 1 to 1") && message.contains("5 to 7"), "{message}");
     }

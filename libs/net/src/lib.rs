@@ -66,6 +66,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use env::mutant::Mutant;
 use env::time::{Duration, Instant};
+use proto::Capabilities;
 use proto::session_token::SessionToken;
 use types::{Error, Identity, NodeId, Result, RevocationId};
 
@@ -124,7 +125,7 @@ pub enum Transport {
     Quic,
     /// TLS on TCP: between nodes, and where UDP is blocked.
     Tcp,
-    /// gRPC: control and administration.
+    /// gRPC: joining, and renewing a certificate by token.
     Grpc,
 }
 
@@ -174,6 +175,8 @@ pub struct Caller {
     pub transport: Transport,
     /// The request was made by this very program, in this process.
     pub is_in_process: bool,
+    /// What both the caller and this build understand.
+    pub capabilities: Capabilities,
 }
 
 impl Caller {
@@ -209,6 +212,11 @@ pub trait Dial: Send + Sync + 'static {
     ///
     /// `Unavailable` means that the request may or may not have run. It is never sent twice.
     async fn call(&self, target: &Target, request: Request, timeout: Duration) -> Result<Reply>;
+
+    /// What both this build and the node at `target` understand. It opens a connection if there is none.
+    async fn capabilities(&self, _target: &Target, _timeout: Duration) -> Result<Capabilities> {
+        Ok(Capabilities::NONE)
+    }
 
     /// A target that can be asked without opening a connection, if one is known.
     fn open_target(&self) -> Option<Target> {

@@ -198,16 +198,56 @@ async fn a_server_survives_nonsense() {
     }
 }
 
+/// A TLS connection on which nothing has been said.
+async fn bare_stream(
+    server: &Server,
+    own: &Credentials,
+) -> tokio_rustls::client::TlsStream<tokio::net::TcpStream> {
+    let tls = tls::client(&Env::real(), &ClientIdentity::from(own), tls::ALPN_NATIVE).unwrap();
+    let socket = tokio::net::TcpStream::connect(server.native_address()).await.unwrap();
+    let name = pki::NODE_DNS_NAME.try_into().unwrap();
+    tokio_rustls::TlsConnector::from(Arc::new(tls)).connect(name, socket).await.unwrap()
+}
+
+#[tokio::test]
+async fn a_caller_is_sent_only_what_both_understand() {
+    let ours = authority(1);
+    let server = serve(&node(&ours, 1)).await;
+    let later: Capabilities = proto::decode_plain(&proto::encode_plain(&u64::MAX)).unwrap();
+    for (capabilities, agreed) in [(Capabilities::NONE, Capabilities::NONE), (later, Capabilities::OURS)] {
+        let hello = frame::Frame::hello(&frame::Hello { capabilities, ..hello::newest(ClusterId([1; 16])) });
+        let mut stream = bare_stream(&server, &node(&ours, 2)).await;
+        for sent in [hello, frame::Frame::request(1, request(u16::MAX, b"", ""), 0)] {
+            tcp::write_now(&mut stream, sent, &Counters::default()).await.unwrap();
+        }
+        let mut reader = tcp::FrameReader::new(stream, LONG, Arc::default());
+        let (greeting, mut answer) = (reader.frame().await.unwrap(), frame::Frame::ping());
+        while answer.prefix.kind == frame::Kind::Ping {
+            answer = reader.frame().await.unwrap();
+        }
+        assert_eq!(frame::Hello::decode(&greeting).unwrap().capabilities, agreed);
+        let is_released = capabilities == Capabilities::NONE;
+        assert_eq!(
+            [greeting.body.is_empty(), answer.body.is_empty(), answer.header[1..5] == [0; 4]],
+            [is_released; 3]
+        );
+    }
+}
+
 /// Inside TLS, an impossible frame is answered with the reason, and then the connection ends.
 #[tokio::test]
 async fn a_broken_frame_ends_its_connection_with_a_reason() {
     let ours = authority(1);
     let own = node(&ours, 2);
     let server = serve(&node(&ours, 1)).await;
-    let tls = tls::client(&Env::real(), &ClientIdentity::from(&own), tls::ALPN_NATIVE).unwrap();
     let hello = frame::Frame::hello(&hello::ours(ClusterId([1; 16])));
     let stranger = frame::Frame::hello(&hello::ours(ClusterId([9; 16])));
-    let future = frame::Frame::hello(&frame::Hello { version: 9, oldest: 8, cluster: ClusterId([1; 16]) });
+    let future = frame::Frame::hello(&frame::Hello {
+        version: 9,
+        oldest: 8,
+        cluster: ClusterId([1; 16]),
+        capabilities: Capabilities::NONE,
+    });
     let oversize = [&[255; 4][..], &[2], &[0; 19]].concat();
     for (first, then, part) in [
         (hello.clone(), &oversize[..], "over the limit"),
@@ -216,10 +256,7 @@ async fn a_broken_frame_ends_its_connection_with_a_reason() {
         (future, &[], "8 to 9"),
         (frame::Frame::request(1, Request::default(), 1), &[], "does not begin with hello"),
     ] {
-        let socket = tokio::net::TcpStream::connect(server.native_address()).await.unwrap();
-        let name = pki::NODE_DNS_NAME.try_into().unwrap();
-        let mut stream =
-            tokio_rustls::TlsConnector::from(Arc::new(tls.clone())).connect(name, socket).await.unwrap();
+        let mut stream = bare_stream(&server, &own).await;
         let counters = Counters::default();
         tcp::write_now(&mut stream, first, &counters).await.unwrap();
         stream.write_all(then).await.unwrap();

@@ -13,6 +13,7 @@ pub mod backup;
 pub mod block;
 pub mod buckets;
 mod call;
+mod capabilities;
 pub mod catalog;
 pub mod certificates;
 pub mod cluster;
@@ -73,6 +74,7 @@ pub mod slots;
 pub mod stamps;
 pub mod store;
 pub mod streaming;
+mod tail;
 mod trailing;
 pub mod transfer;
 mod trash;
@@ -80,6 +82,8 @@ pub mod usage;
 pub mod verify;
 
 pub use call::{Call, Method};
+pub use capabilities::Capabilities;
 pub use envelope::{
     decode, decode_body, decode_plain, encode, encode_plain, encode_uncompressed, open, wrap_plain,
 };
+pub use tail::{MessageTail, TailField};

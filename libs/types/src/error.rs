@@ -5,7 +5,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::error_code::{ErrorCode, released_code};
+use crate::error_cause::ErrorCause;
+use crate::error_code::{ErrorCode, released_cause, released_code};
 use crate::error_kind::ErrorKind;
 use crate::limits::DISK_FULL_RETRY_MS;
 
@@ -30,6 +31,7 @@ pub struct Error {
     message: String,
     retry_after_ms: u32,
     code: Option<ErrorCode>,
+    cause: Option<ErrorCause>,
 }
 
 /// The serialized form of an error, used in messages and rows.
@@ -75,7 +77,7 @@ constructors! {
 impl Error {
     /// An error of `kind`; the message says what happened and what to do.
     pub fn new(kind: ErrorKind, message: impl Into<String>) -> Self {
-        Self { kind, message: message.into(), retry_after_ms: 0, code: None }
+        Self { kind, message: message.into(), retry_after_ms: 0, code: None, cause: None }
     }
 
     /// A [`ErrorKind::Busy`] error that asks the caller to come back after `retry_after_ms`.
@@ -87,12 +89,12 @@ impl Error {
     /// error codes, the code is inferred from the message; no other place may do that.
     pub fn received(kind: ErrorKind, message: impl Into<String>, detail: u32) -> Self {
         let error = Self::new(kind, message);
-        let code = match kind {
-            ErrorKind::Busy => None,
-            _ => ErrorCode::from_number(detail),
+        let (code, cause) = match kind {
+            ErrorKind::Busy => (None, None),
+            _ => (ErrorCode::from_number(detail), ErrorCause::from_number(detail)),
         };
         let retry_after_ms = if kind == ErrorKind::Busy { detail } else { 0 };
-        Self { retry_after_ms, code: code.or_else(|| released_code(kind, &error.message)), ..error }
+        Self { retry_after_ms, code: code.or_else(|| released_code(kind, &error.message)), cause, ..error }
     }
 
     /// The error's category; see [`Error::advice`].
@@ -111,11 +113,40 @@ impl Error {
         Self { code: code.into(), ..self }
     }
 
-    /// The number serialized with the kind and message: the retry delay for `Busy`, otherwise the code, or 0.
+    /// The condition, if neither the kind nor a code names it.
+    pub fn finer_cause(&self) -> Option<ErrorCause> {
+        self.cause
+    }
+
+    /// Sets or clears the finer cause. Inside a message, it is serialized only if [`Error::detail`] has room for it.
+    #[must_use]
+    pub fn with_cause(self, cause: impl Into<Option<ErrorCause>>) -> Self {
+        Self { cause: cause.into(), ..self }
+    }
+
+    /// For an error from a build that sends no causes, whose message has to tell.
+    #[must_use]
+    pub fn with_inferred_cause(self) -> Self {
+        Self { cause: self.cause.or_else(|| released_cause(self.kind, &self.message)), ..self }
+    }
+
+    /// The answer to a request that this build does not know.
+    pub fn unknown_method(number: u16) -> Self {
+        Self::invalid(format!("this node does not support method {number}: update it, or its caller"))
+            .with_cause(ErrorCause::UnknownMethod)
+    }
+
+    /// Whether the node is too old for the request, rather than the request wrong.
+    pub fn is_unknown_method(&self) -> bool {
+        self.cause == Some(ErrorCause::UnknownMethod)
+    }
+
+    /// The number serialized with the kind and message: the retry delay for `Busy`, otherwise the code, the finer
+    /// cause, or 0.
     pub fn detail(&self) -> u32 {
         match self.kind {
             ErrorKind::Busy => self.retry_after_ms,
-            _ => self.code.map_or(0, ErrorCode::number),
+            _ => self.code.map(ErrorCode::number).or(self.cause.map(ErrorCause::number)).unwrap_or(0),
         }
     }
 
@@ -233,7 +264,9 @@ mod tests {
         let wrapped = error.clone().context("a.txt").reworded("it is not there any more".to_owned());
         assert_eq!(wrapped.code(), Some(ErrorCode::NoObject));
         assert_eq!((wrapped.detail(), wrapped.advice()), (1, Advice::AskUser));
-        for sent in [wrapped, error, Error::not_found("gone"), Error::busy("full", 250)] {
+        for sent in
+            [wrapped, error, Error::not_found("gone"), Error::busy("full", 250), Error::unknown_method(7)]
+        {
             assert_eq!(Error::received(sent.kind(), sent.message(), sent.detail()), sent);
         }
     }

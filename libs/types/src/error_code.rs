@@ -2,12 +2,12 @@
 
 mod released;
 
-pub(crate) use released::released_code;
+pub(crate) use released::{released_cause, released_code};
 
 /// A condition that a caller handles or an external API names. Errors meant only for humans have no code.
 ///
 /// The numbers are part of the wire and row formats: never change or reuse one. A build treats an unknown
-/// number as no code.
+/// number as no code. The list is closed: a new condition is an [`ErrorCause`](crate::ErrorCause).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[repr(u32)]
 pub enum ErrorCode {

@@ -4,6 +4,7 @@
 //! Knows nothing of: I/O, wire formats, clocks.
 
 mod error;
+mod error_cause;
 mod error_code;
 mod error_kind;
 mod file_type;
@@ -22,6 +23,7 @@ mod text_gap;
 mod time;
 
 pub use error::{Advice, Error, Result};
+pub use error_cause::ErrorCause;
 pub use error_code::ErrorCode;
 pub use error_kind::ErrorKind;
 pub use file_type::{FileCategory, FileFormat, FileType};

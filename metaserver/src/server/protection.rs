@@ -26,7 +26,7 @@ use tracing::debug;
 use tree::namespace::{self, HiddenPage};
 use tree::root;
 use types::limits::DAY_MS;
-use types::{Error, ErrorKind, Identity, Millis, Result};
+use types::{Error, Identity, Millis, Result};
 
 use super::audit::{AuditLog, actor};
 use super::core::Metaserver;
@@ -64,7 +64,7 @@ impl Protector {
     /// The root's settings. Nothing is protected while its leader is too old to know them.
     pub(super) async fn settings(&self) -> Result<ProtectionSettings> {
         match self.server.ask_partition(ROOT, &ControlProtection::Show).await {
-            Err(e) if e.kind() == ErrorKind::Invalid => Ok(ProtectionSettings::default()),
+            Err(e) if e.is_unknown_method() => Ok(ProtectionSettings::default()),
             answer => answer,
         }
     }

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use client::{BatchLimits, Batcher, Blocks, Cluster, Wanted};
 use env::time::Instant;
 use net::{Dial, Reply, Request, Target};
+use proto::Capabilities;
 use proto::Method;
 use proto::archive::FetchArchived;
 use proto::cluster::{FilledSlot, FinishSync};
@@ -123,6 +124,10 @@ pub struct OnBehalf(pub Arc<dyn Dial>);
 impl Dial for OnBehalf {
     async fn call(&self, target: &Target, request: Request, timeout: Duration) -> Result<Reply> {
         self.0.call(target, request, timeout).await.map_err(mask_node_rejection)
+    }
+
+    async fn capabilities(&self, target: &Target, timeout: Duration) -> Result<Capabilities> {
+        self.0.capabilities(target, timeout).await.map_err(mask_node_rejection)
     }
 
     fn own_node(&self) -> Option<NodeId> {

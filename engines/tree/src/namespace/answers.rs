@@ -144,7 +144,8 @@ fn cached_form(answer: &Result<Written>, level: FeatureLevel) -> Result<Written>
 /// Truncates an error's message, and drops its code if older builds may be present.
 fn truncated(error: Error, level: FeatureLevel) -> Error {
     let code = error.code().filter(|_| level >= LEVEL_ERROR_CODES);
-    let error = error.with_code(code);
+    // No feature level stores finer causes.
+    let error = error.with_code(code).with_cause(None);
     let message = error.message();
     if message.len() <= ANSWER_MESSAGE_SIZE_MAX {
         return error;

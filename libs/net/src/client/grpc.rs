@@ -10,6 +10,7 @@ use futures::future::BoxFuture;
 use http::Uri;
 use http::uri::PathAndQuery;
 use hyper_util::rt::TokioIo;
+use proto::Capabilities;
 use tokio_rustls::client::TlsStream;
 use tonic::client::Grpc;
 use tonic::transport::{Channel, Endpoint};
@@ -30,6 +31,7 @@ pub(super) struct GrpcLink {
     channel: Channel,
     failure: FirstFailure,
     broken: AtomicBool,
+    pub(super) capabilities: Capabilities,
 }
 
 impl GrpcLink {
@@ -47,14 +49,16 @@ impl GrpcLink {
         let channel = endpoint.connect_with_connector(connector).await.map_err(|e| {
             failure.first().or_else(|| explain::from_chain(&e)).unwrap_or_else(explain::closed)
         })?;
-        let link = Self { channel, failure, broken: AtomicBool::new(false) };
+        let link =
+            Self { channel, failure, broken: AtomicBool::new(false), capabilities: Capabilities::NONE };
         let ours = hello::ours(dialer.own.trust().cluster());
         let greet = async {
             let first = link.exchange(Frame::hello(&ours)).await?;
-            hello::check(&ours, &Hello::decode(&first)?)
+            let theirs = Hello::decode(&first)?;
+            hello::check(&ours, &theirs).map(|()| theirs.capabilities)
         };
-        explain::within(HANDSHAKE_MS_MAX, greet).await?;
-        Ok(link)
+        let capabilities = explain::within(HANDSHAKE_MS_MAX, greet).await?;
+        Ok(Self { capabilities, ..link })
     }
 
     /// HTTP/2 does not tell whether a failed request was sent; it counts as sent.

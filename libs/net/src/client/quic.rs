@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use env::time::Instant;
 use futures::FutureExt;
+use proto::Capabilities;
 use quinn::crypto::rustls::QuicClientConfig;
 use quinn::{Connection, Endpoint, SendStream, TokioRuntime};
 use types::{Error, Identity, Result};
@@ -36,6 +37,7 @@ pub(super) struct QuicLink {
     watched: Option<Arc<Watched>>,
     /// The server's certified identity.
     pub(super) server: Identity,
+    pub(super) capabilities: Capabilities,
 }
 
 impl QuicLink {
@@ -54,7 +56,14 @@ impl QuicLink {
         let usage = Arc::new(Usage::default());
         env::task::spawn(guard(connection.clone(), unreachable_watcher, usage.clone()));
         let (server, _) = quic::peer(&connection)?;
-        let mut link = Self { connection, counters: dialer.counters.clone(), usage, watched: None, server };
+        let mut link = Self {
+            connection,
+            counters: dialer.counters.clone(),
+            usage,
+            watched: None,
+            server,
+            capabilities: Capabilities::NONE,
+        };
         let ours = dialer.hello();
         let greet = async {
             let first = link
@@ -62,12 +71,13 @@ impl QuicLink {
                 .await
                 .map_err(|failure| failure.error)?;
             let theirs = Hello::decode(&first)?;
-            hello::check(&ours, &theirs).map(|()| hello::is_roaming(&ours, &theirs))
+            hello::check(&ours, &theirs).map(|()| (hello::is_roaming(&ours, &theirs), theirs.capabilities))
         };
         // A certificate rejection arrives only now, as a connection close.
-        let may_idle = explain::within(dialer.handshake_ms(), greet)
+        let (may_idle, capabilities) = explain::within(dialer.handshake_ms(), greet)
             .await
             .map_err(|e| link.end_reason().unwrap_or(e))?;
+        link.capabilities = capabilities;
         link.watched = dialer.roaming.clone().map(|roaming| link.watch(roaming, may_idle));
         Ok(link)
     }

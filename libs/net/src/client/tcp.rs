@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use env::time::{self, Duration, Instant};
+use proto::Capabilities;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::{mpsc, oneshot};
 use types::{Error, Identity, Result};
@@ -31,6 +32,7 @@ pub(super) struct TcpLink {
     watched: Option<Arc<Watched>>,
     /// The server's certified identity.
     pub(super) server: Identity,
+    pub(super) capabilities: Capabilities,
 }
 
 impl TcpLink {
@@ -62,9 +64,9 @@ impl TcpLink {
             // If the write fails, the read reports why: a certificate rejection arrives only now.
             let _ = write_now(&mut write, first, &counters).await;
             let theirs = Hello::decode(&reader.frame().await?)?;
-            hello::check(&ours, &theirs).map(|()| hello::is_roaming(&ours, &theirs))
+            hello::check(&ours, &theirs).map(|()| (hello::is_roaming(&ours, &theirs), theirs.capabilities))
         };
-        let may_idle = explain::within(dialer.handshake_ms(), greet).await?;
+        let (may_idle, capabilities) = explain::within(dialer.handshake_ms(), greet).await?;
 
         let (queue, mut queued) = mpsc::channel(QUEUE_COUNT_MAX);
         let (pending, round_trip) = (Arc::<Pending>::default(), greeted.elapsed());
@@ -82,7 +84,7 @@ impl TcpLink {
             };
             waiting.end(end.err().unwrap_or_else(explain::closed), queued);
         });
-        Ok(Self { queue, pending, next_id: AtomicU64::new(1), watched, server })
+        Ok(Self { queue, pending, next_id: AtomicU64::new(1), watched, server, capabilities })
     }
 
     pub(super) async fn call(&self, request: Request, deadline: Instant) -> Result<Frame, Failure> {

@@ -44,7 +44,8 @@ fn error_bytes() {
 
 #[test]
 fn hello_and_ping_bytes() {
-    let hello = Hello { version: 2, oldest: 1, cluster: ClusterId([0xcc; 16]) };
+    let hello =
+        Hello { version: 2, oldest: 1, cluster: ClusterId([0xcc; 16]), capabilities: Capabilities::NONE };
     golden(
         &Frame::hello(&hello),
         "2c000000 01 00 0000 0000000000000000 00000000 18000000 434c5359 0200 0100 cccccccccccccccccccccccccccccccc",
@@ -54,8 +55,38 @@ fn hello_and_ping_bytes() {
 }
 
 #[test]
+fn tail_bytes() {
+    let hello = Hello {
+        version: 2,
+        oldest: 1,
+        cluster: ClusterId([0xcc; 16]),
+        capabilities: Capabilities::ERROR_CAUSES,
+    };
+    golden(
+        &Frame::hello(&hello).with_session_token(Some("t".into())),
+        "31000000 01 00 0000 0000000000000000 00000000 19000000 434c5359 0200 0100 cccccccccccccccccccccccccccccccc 74 01010101",
+    );
+    assert_eq!(Hello::decode(&Frame::hello(&hello)), Ok(hello));
+    let error = Error::busy("full", 250).with_cause(ErrorCause::UnknownMethod);
+    golden(
+        &Frame::error(7, &error),
+        "21000000 04 00 0000 0700000000000000 00000000 09000000 07 fa000000 66756c6c 01010164",
+    );
+    assert_eq!(Frame::error(7, &error).into_result(), Err(error));
+}
+
+#[test]
+fn an_error_with_an_unknown_or_damaged_tail_is_read_without_it() {
+    for body in [&[1, 1, 1, 99][..], &[1, 9, 1, 100], &[3, 1]] {
+        let frame = Frame { body: Bytes::copy_from_slice(body), ..Frame::error(7, &Error::denied("no")) };
+        assert_eq!(frame.into_result(), Err(Error::denied("no")));
+    }
+}
+
+#[test]
 fn a_longer_hello_of_a_later_version_is_read() {
-    let hello = Hello { version: 9, oldest: 3, cluster: ClusterId([1; 16]) };
+    let hello =
+        Hello { version: 9, oldest: 3, cluster: ClusterId([1; 16]), capabilities: Capabilities::NONE };
     let mut frame = Frame::hello(&hello);
     frame.header = [&frame.header[..], b"more"].concat().into();
     assert_eq!(Hello::decode(&frame), Ok(hello));
@@ -155,7 +186,7 @@ proptest! {
     fn corruption_is_handled_safely(at: Index, garbage in vec(any::<u8>(), 0..40)) {
         let body = Bytes::from_static(b"a body");
         let request = Request { method: 7, header: Bytes::from_static(b"header"), body: body.clone() };
-        let hello = Hello { version: 2, oldest: 1, cluster: ClusterId([0xcc; 16]) };
+        let hello = Hello { version: 2, oldest: 1, cluster: ClusterId([0xcc; 16]), capabilities: Capabilities::NONE };
         for frame in [
             Frame::hello(&hello),
             Frame::request(9, request, 5000),

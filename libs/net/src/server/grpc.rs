@@ -1,12 +1,13 @@
 //! Serves gRPC: administration, and nodes that join.
 
 use std::convert::Infallible;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::task::{Context, Poll};
 
 use env::time::Duration;
 use futures::FutureExt;
 use futures::future::BoxFuture;
+use proto::Capabilities;
 use tokio::sync::{mpsc, oneshot};
 use tokio_rustls::server::TlsStream;
 use tonic::server::{Grpc, NamedService, UnaryService};
@@ -37,7 +38,10 @@ pub(super) async fn serve(acceptor: Acceptor, dispatcher: Arc<Dispatcher>) {
         async move {
             let Ok(quota) = quota else { return };
             let (ended, end) = oneshot::channel();
-            let owner = Owner { peer: Peer { caller: Arc::new(caller), quota }, _ended: ended };
+            let owner = Owner {
+                peer: Peer { caller: Arc::new(caller), quota, capabilities: Arc::default() },
+                _ended: ended,
+            };
             let cut = revocation_watcher.wait().boxed();
             let connection = Watched { io, counters, failure: FirstFailure::default(), cut, owner };
             if handover.send(connection).await.is_ok() {
@@ -77,6 +81,8 @@ struct Owner {
 struct Peer {
     caller: Arc<Caller>,
     quota: ConnectionQuota,
+    /// Known after the hello, which is a call of its own.
+    capabilities: Arc<OnceLock<Capabilities>>,
 }
 
 impl Connected for Connection {
@@ -129,25 +135,27 @@ impl UnaryService<Frame> for Call {
         let dispatcher = self.0.clone();
         async move {
             let peer = request.extensions().get::<Peer>().cloned();
-            let Peer { caller, quota } =
-                peer.ok_or_else(|| Status::internal("connection without a caller"))?;
-            Ok(Response::new(answer(request.into_inner(), dispatcher, caller, &quota).await))
+            let peer = peer.ok_or_else(|| Status::internal("connection without a caller"))?;
+            Ok(Response::new(answer(request.into_inner(), dispatcher, peer).await))
         }
         .boxed()
     }
 }
 
-async fn answer(
-    frame: Frame,
-    dispatcher: Arc<Dispatcher>,
-    caller: Arc<Caller>,
-    quota: &ConnectionQuota,
-) -> Frame {
+async fn answer(frame: Frame, dispatcher: Arc<Dispatcher>, peer: Peer) -> Frame {
     match frame.prefix.kind {
-        Kind::Hello => dispatcher.greet(&frame).unwrap_or_else(|e| Frame::error(0, &e)),
+        Kind::Hello => match dispatcher.greet(&frame) {
+            Ok(ours) => {
+                peer.capabilities.get_or_init(|| ours.capabilities);
+                Frame::hello(&ours)
+            }
+            Err(e) => Frame::error(0, &e),
+        },
         Kind::Request => {
             let id = frame.prefix.id;
-            let admission = match dispatcher.admit(&caller, quota, &frame.prefix) {
+            let capabilities = peer.capabilities.get().copied().unwrap_or_default();
+            let caller = Caller { capabilities, ..Caller::clone(&peer.caller) };
+            let admission = match dispatcher.admit(&caller, &peer.quota, &frame.prefix) {
                 Ok(admission) => admission,
                 Err(refusal) => return refusal,
             };

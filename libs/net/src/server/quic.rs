@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use env::task::JoinSet;
 use env::time::{self, Duration};
+use proto::Capabilities;
 use quinn::crypto::rustls::QuicServerConfig;
 use quinn::{Connection, Endpoint, RecvStream, SendStream, TokioRuntime};
 use tokio::sync::mpsc;
@@ -87,7 +88,14 @@ async fn serve_until_revoked(
         return accepted.close(REJECTED, b"no identity");
     };
     let address = accepted.remote_address();
-    let caller = Caller { identity, pass: None, address, transport: Transport::Quic, is_in_process: false };
+    let caller = Caller {
+        identity,
+        pass: None,
+        address,
+        transport: Transport::Quic,
+        is_in_process: false,
+        capabilities: Capabilities::NONE,
+    };
     tokio::select! {
         () = connection(accepted.clone(), caller, dispatcher, stop) => {}
         () = own.revocation_watcher(serial).wait() => accepted.close(REJECTED, b"the certificate was revoked"),

@@ -103,7 +103,7 @@ impl Device {
     pub fn simulate_old_servers(&self) {
         self.before_each_request(|method| {
             match (Method::OpenFiles..=Method::ScheduleDownload).contains(&method) {
-                true => Err(Error::invalid("this node does not support the method")),
+                true => Err(Error::unknown_method(method as u16)),
                 false => Ok(()),
             }
         });
