@@ -130,6 +130,28 @@ def test_any_second_is_restored_and_sync_loses_no_file(cluster, work):
     assert contents(laptop.folder) == late, "the device keeps what the cluster has lost"
 
 
+@pytest.mark.slow
+def test_starts_without_a_small_file_of_the_metadata_store_destroy_nothing(cluster):
+    """After a restore, the log is too short to rebuild the store from."""
+    cluster.up("--no-search")
+    cluster.admin("put", "-", "/note", stdin="kept")
+    cluster.admin("admin", "archive", "set", "archive")
+    archived(cluster)
+    burn(cluster)
+    cluster.cloudsync("admin", "archive", "restore", *ARCHIVE, "--data", "data")
+    cluster.up("--no-search")
+    cluster.stop()
+    (current,) = cluster.data.glob("meta/*/state*/CURRENT")
+    aside = current.rename(cluster.work / "CURRENT")
+    before = contents(current.parent)
+    for _ in range(3):
+        assert cluster.cloudsync.spawn("up", "--data", cluster.data, "--listen", cluster.listen).wait() != 0
+        assert contents(current.parent) == before
+    aside.rename(current)
+    cluster.up("--no-search")
+    assert cluster.admin("cat", "/note").text == "kept"
+
+
 def test_files_are_recovered_into_the_running_cluster(cluster, work):
     cluster.up("--no-search")
     ann, admin = cluster.user("ann"), cluster.admin

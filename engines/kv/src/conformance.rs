@@ -6,7 +6,7 @@ use std::ops::ControlFlow;
 
 use bytes::Bytes;
 use env::disk::{Disk, RealDisk};
-use env::testing::temp_dir;
+use env::testing::{TempDir, temp_dir};
 use proptest::prelude::*;
 use types::ErrorKind;
 
@@ -321,6 +321,40 @@ fn a_locked_or_damaged_store_is_reported() {
     let error = RocksKv::open(dir.path(), Options::default()).unwrap_err();
     assert!(matches!(error.kind(), ErrorKind::Corrupt | ErrorKind::Unavailable), "{error}");
     assert!(error.message().contains(&dir.path().display().to_string()), "{error}");
+}
+
+#[test]
+fn opening_a_store_with_any_file_missing_or_empty_destroys_nothing() {
+    let open = |dir: &TempDir| RocksKv::open(dir.path(), Options::default());
+    let files = |dir: &TempDir| {
+        // Apart from the lock, these are RocksDB's messages.
+        let names = RealDisk
+            .read_dir(dir.path())
+            .unwrap()
+            .into_iter()
+            .filter(|name| !name.to_string_lossy().starts_with("LO"));
+        BTreeMap::from_iter(names.map(|name| (name.clone(), RealDisk.read(&dir.join(name)).unwrap())))
+    };
+    let original = temp_dir();
+    for key in ["a", "b"] {
+        let kv = open(&original).unwrap();
+        kv.write(batch(&[(key, Some("1"))]), Durability::Buffered).unwrap();
+        kv.flush().unwrap();
+    }
+    let whole = files(&original);
+    for (victim, is_missing) in whole.keys().flat_map(|name| [(name, true), (name, false)]) {
+        let (dir, mut damaged) = (temp_dir(), whole.clone());
+        damaged.remove(victim);
+        damaged.extend((!is_missing).then(|| (victim.clone(), Vec::new())));
+        damaged.iter().for_each(|(name, bytes)| RealDisk.write_atomic(&dir.join(name), bytes).unwrap());
+        for start in 1..=2 {
+            let case = format!("{victim:?}, missing: {is_missing}, start {start}");
+            match open(&dir) {
+                Ok(kv) => assert_eq!(list(&kv, "", "", Order::Forward), "a=1 b=1", "{case}"),
+                Err(e) => assert!(files(&dir) == damaged, "{case}: {e}"),
+            }
+        }
+    }
 }
 
 #[test]

@@ -59,6 +59,7 @@ impl RocksKv {
     /// Opens the store in `path`, creating it when missing. `Conflict` when another process has it open, `Corrupt` when
     /// its files are damaged, otherwise `Unavailable`.
     pub fn open(path: &Path, options: Options) -> Result<Self> {
+        refuse_orphaned_data(path)?;
         let threads = threads::Reservation::new().map_err(|e| open_error(path, &e))?;
         let open = || DB::open(&db_options(options), path);
         let opened = open().or_else(|e| if is_full(&e) && reserve::release(path) { open() } else { Err(e) });
@@ -130,6 +131,23 @@ fn db_options(options: Options) -> rocksdb::Options {
     db.set_keep_log_file_num(3);
     db.set_stats_dump_period_sec(0);
     db
+}
+
+/// Without `CURRENT`, RocksDB would begin a new store here, and then delete the files that this one does not list.
+fn refuse_orphaned_data(path: &Path) -> Result<()> {
+    let names = match RealDisk.read_dir(path) {
+        Err(e) if e.kind() == std::io::ErrorKind::NotFound => return Ok(()),
+        names => names.map_err(|e| Error::unavailable(format!("cannot open {}: {e}", path.display())))?,
+    };
+    // A store whose creation was interrupted has neither tables nor a write-ahead log.
+    let mut extensions = names.iter().filter_map(|name| Path::new(name).extension());
+    if extensions.any(|found| found == "sst" || found == "log") && !RealDisk.exists(&path.join("CURRENT")) {
+        return Err(Error::corrupt(format!(
+            "{} is damaged and was not opened: its file CURRENT is missing",
+            path.display()
+        )));
+    }
+    Ok(())
 }
 
 /// Removes files left by a crash during [`Kv::ingest`]. Each may be a hard link to a live table, so it must
