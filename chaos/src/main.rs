@@ -17,7 +17,6 @@ use std::process::ExitCode;
 use clap::{Parser, Subcommand};
 use env::Env;
 use env::mutant::{ARE_PLANTED, Mutant};
-use node::dev::DevCluster;
 use types::{Error, Result};
 
 /// The variable that names the source tree, if that is not the working directory.
@@ -82,7 +81,7 @@ fn run_scenario(env: &Env) -> Result<bool> {
         [root.join("tools/python.sh").into(), "python".into(), "-Pm".into(), OsString::from("chaos")];
     let variables = [
         ("PYTHONPATH", format!("{0}:{0}/tests/e2e", std::path::absolute(&root)?.display())),
-        ("CLOUDSYNC_BIN", DevCluster::sibling_program(env)?.display().to_string()),
+        ("CLOUDSYNC_BIN", env::process::current_exe()?.with_file_name("cloudsync").display().to_string()),
         ("CHAOS_MUTANTS", if ARE_PLANTED { Mutant::ALL.map(Mutant::name).join(" ") } else { String::new() }),
     ];
     let command = Vec::from_iter(python.into_iter().chain(std::env::args_os().skip(1)));

@@ -32,9 +32,9 @@ use commands::args::{
     AdminNode, AdminUser, AuditCommand, AuditRequest,
 };
 use commands::exit::{self, Exit, Failure};
-use commands::output::Outcome;
+use commands::output::{Format, Outcome};
 use commands::people;
-use commands::session::Session;
+use device::Session;
 use env::Env;
 use proto::archive::ControlArchive;
 use proto::cluster::{ClusterStatus, RemoveNode};
@@ -77,7 +77,7 @@ pub fn on_stopped_node(env: &Env, command: Admin) -> exit::Result<Outcome> {
 }
 
 /// Runs a command.
-pub async fn run(session: &Session, command: Admin) -> exit::Result<Outcome> {
+pub async fn run(session: &Session, command: Admin, format: Format) -> exit::Result<Outcome> {
     match command {
         Admin::Cluster(AdminCluster::Status) => {
             let status = health(session).await?;
@@ -120,7 +120,7 @@ pub async fn run(session: &Session, command: Admin) -> exit::Result<Outcome> {
         Admin::Audit(AuditRequest { command: Some(AuditCommand::Verify { anchor }), .. }) => {
             Ok(protection::verify_audit(session, anchor.as_deref()).await?)
         }
-        Admin::User(command) => people::user(session, command).await,
+        Admin::User(command) => people::user(session, command, format).await,
         Admin::Tenant(command) => people::tenant(session, command).await,
         Admin::Audit(request) => people::audit(session, request).await,
         Admin::BreakGlass(request) => people::break_glass(session, request).await,

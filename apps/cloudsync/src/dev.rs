@@ -7,9 +7,10 @@ mod waiting;
 
 use std::path::Path;
 
-use commands::args::{DevCommand, Global, NamespaceRef};
+use commands::args::DevCommand;
 use commands::exit::{Exit, Failure};
 use commands::output::{Outcome, Table};
+use device::{NamespaceRef, SessionOptions};
 use env::Env;
 use node::config::{overriding_variables, variables};
 use node::dev::{DevCluster, DevShape, Started, Wan};
@@ -20,7 +21,12 @@ use crate::admin;
 use waiting::StartupProgress;
 
 /// Runs a command on the cluster in `dir`.
-pub async fn run(env: &Env, global: &Global, dir: &Path, command: DevCommand) -> Result<Outcome, Failure> {
+pub async fn run(
+    env: &Env,
+    options: &SessionOptions,
+    dir: &Path,
+    command: DevCommand,
+) -> Result<Outcome, Failure> {
     let cluster = DevCluster::at(env, dir, env::process::current_exe().map_err(Error::from)?)?;
     if matches!(command, DevCommand::Status | DevCommand::Leader | DevCommand::Kill { .. }) {
         cluster.enter()?;
@@ -43,7 +49,7 @@ pub async fn run(env: &Env, global: &Global, dir: &Path, command: DevCommand) ->
         }
         DevCommand::Status => status(&cluster).await?,
         DevCommand::Env => variables_of(&cluster)?,
-        DevCommand::Leader => leader(&cluster, &global.namespace).await?,
+        DevCommand::Leader => leader(&cluster, &options.namespace).await?,
         DevCommand::Kill { nodes } => {
             let killed = cluster.kill(&nodes).await?;
             cluster.wait_until_noticed(&nodes).await?;

@@ -11,11 +11,10 @@ use std::net::{SocketAddr, TcpListener};
 use std::path::Path;
 
 use client::health::{Health, backup_problem};
-use commands::args::Global;
-use commands::credentials::expiry_warning;
 use commands::doctor::{Finding, connection, report};
 use commands::output::{Outcome, length, size, time};
-use commands::session::Session;
+use device::credentials::expiry_warning;
+use device::{Session, SessionOptions};
 use env::Env;
 use extract::{ExternalTool, ExtractError, OCR_LANGUAGES_DEFAULT, Sandbox, TOOL_SAMPLES};
 use futures::future::join_all;
@@ -35,15 +34,15 @@ use crate::serve;
 const PLAUSIBLE_TIME: Millis = Millis(1_767_225_600_000);
 
 /// Checks this machine and the cluster, and the local node if its configuration is given.
-pub async fn doctor(env: &Env, global: &Global, config: Option<&Path>) -> Outcome {
-    report(&run_checks(env, global, config).await)
+pub async fn doctor(env: &Env, options: &SessionOptions, config: Option<&Path>) -> Outcome {
+    report(&run_checks(env, options, config).await)
 }
 
 /// Runs all checks in display order.
-pub async fn run_checks(env: &Env, global: &Global, config: Option<&Path>) -> Vec<Finding> {
+pub async fn run_checks(env: &Env, options: &SessionOptions, config: Option<&Path>) -> Vec<Finding> {
     let now = env.clock.wall();
     let mut findings = vec![descriptors(env::process::descriptor_limits().ok())];
-    let session = Session::open(env, global, true).await;
+    let session = Session::open(env, options, true).await;
     let own = session.as_ref().ok().and_then(|session| session.credentials.credentials().ok());
     findings.extend(own.map(|own| match expiry_warning(&own, now) {
         None => Finding::good("credentials", format!("{}, until {}", own.identity(), time(own.expires()))),

@@ -31,22 +31,22 @@ fn main() -> ExitCode {
 }
 
 async fn run(invocation: &Invocation, command: Command) -> exit::Result<Outcome> {
-    let Invocation { env, global, .. } = invocation;
+    let Invocation { env, options, .. } = invocation;
     let session = async || invocation.session().await;
     Ok(match command {
         Command::Up { args, .. } => serve::up(env.clone(), *args).await?,
         Command::Node { config, .. } => serve::run(env.clone(), &config).await?,
-        Command::Edge { args, .. } => serve_edge::run(env, global, *args).await?,
+        Command::Edge { args, .. } => serve_edge::run(env, options, *args, invocation.format).await?,
         Command::Init { config } => serve::init(env, &config).await?,
         Command::Join { config, token } => serve::join(env, &config, &token).await?,
         Command::Renew { config, token } => serve::renew(env, &config, token.as_deref()).await?,
-        Command::Dev(Dev::Cluster { dir, command }) => dev::run(env, global, &dir, command).await?,
-        Command::Doctor { config, filesystem: None } => doctor::doctor(env, global, config.as_deref()).await,
+        Command::Dev(Dev::Cluster { dir, command }) => dev::run(env, options, &dir, command).await?,
+        Command::Doctor { config, filesystem: None } => doctor::doctor(env, options, config.as_deref()).await,
         Command::Extract(args) => preview::run(env, &args).await,
-        Command::Support(Support::Bundle(request)) => support::bundle(env, global, &request).await?,
+        Command::Support(Support::Bundle(request)) => support::bundle(env, options, &request).await?,
         Command::Top { period, count } => {
             let refresh = top::Refresh { period: Duration::from_secs(period), count };
-            top::top(&session().await?, refresh, global.format).await?
+            top::top(&session().await?, refresh, invocation.format).await?
         }
         Command::Admin(command) if admin::is_for_stopped_node(&command) => {
             admin::on_stopped_node(env, command)?
@@ -54,9 +54,9 @@ async fn run(invocation: &Invocation, command: Command) -> exit::Result<Outcome>
         Command::Admin(Admin::Plan(args)) => admin::plan(&args)?,
         Command::Admin(Admin::Backup(command)) => admin::backup(env, command, session).await?,
         Command::Admin(Admin::Archive(AdminArchive::Offline(command))) => {
-            admin::offline_archive(env, &global.namespace, command).await?
+            admin::offline_archive(env, &options.namespace, command).await?
         }
-        Command::Admin(command) => admin::run(&session().await?, command).await?,
+        Command::Admin(command) => admin::run(&session().await?, command, invocation.format).await?,
         command => commands::run(invocation, command).await?,
     })
 }

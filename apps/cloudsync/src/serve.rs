@@ -6,10 +6,10 @@ use std::sync::Arc;
 
 use client::{ADMIN_FILE, Cluster, CredentialFile, Namespace, StoredCredentials};
 use commands::args::{ListenAddress, UpArgs};
-use commands::credentials::issue;
 use commands::exit::{self, Failure};
 use commands::output::{Outcome, write_out};
-use commands::service::notify;
+use device::credentials::issue;
+use device::service::notify;
 use env::supervisor::{self, SupervisorEvent};
 use env::{Env, Stop};
 use net::ClientConfig;
@@ -40,7 +40,7 @@ const ADMIN_MOUNT: &str = "/Command line";
 
 /// Prints next steps and runs a single-process cluster until stopped.
 pub async fn up(env: Env, args: UpArgs) -> exit::Result<Outcome> {
-    let (stop, platform) = (stop_signal()?, RealPlatform(env.clone()));
+    let (stop, platform) = (stop_signal()?, RealPlatform::new(env.clone()));
     let UpArgs { config, data, disks, listen, advertise, s3, web, sign_in, no_search, new } = args;
     let [s3, web] = [s3, web].map(|flag| flag.map(|ListenAddress(address)| address));
     let flags = UpFlags { config, data, listen, advertise, s3, web, sign_in, no_search };
@@ -194,7 +194,7 @@ async fn start(env: &Env, platform: RealPlatform, config: NodeConfig, mut stop: 
     }
     let directories = [std::slice::from_ref(&config.data), &config.disks].concat();
     tokio::select! {
-        node = Node::start(env.clone(), Arc::new(platform), config) => {
+        node = Node::start(env.clone(), Arc::new(platform.with_web_app(web_assets::APP)), config) => {
             node.map_err(|error| with_ownership_hint(env, error, &directories))
         }
         () = stop.requested() => {
@@ -275,7 +275,7 @@ fn startup_banner(
 /// Runs a node until signalled.
 pub async fn run(env: Env, config: &Path) -> Result<Outcome> {
     let (stop, config) = (stop_signal()?, load(&env, config)?);
-    let node = start(&env, RealPlatform(env.clone()), config, stop.clone()).await?;
+    let node = start(&env, RealPlatform::new(env.clone()), config, stop.clone()).await?;
     serve(node, stop).await?;
     Ok(Outcome::default())
 }
@@ -291,7 +291,7 @@ pub fn stop_signal() -> Result<Stop> {
 pub async fn init(env: &Env, path: &Path) -> Result<Outcome> {
     let config = load_new(env, path)?;
     let admin = config.data.join(ADMIN_FILE).display().to_string();
-    node::init(env, &RealPlatform(env.clone()), &config)?;
+    node::init(env, &RealPlatform::new(env.clone()), &config)?;
     let mut text = format!(
         "the cluster is created; start its first node with\n  {}\nand administer it with\n  \
          export CLOUDSYNC_CREDENTIALS={admin}",
@@ -312,7 +312,7 @@ pub async fn init(env: &Env, path: &Path) -> Result<Outcome> {
 /// Joins a node to an existing cluster.
 pub async fn join(env: &Env, path: &Path, token: &str) -> Result<Outcome> {
     let (config, token) = (load_new(env, path)?, JoinToken::parse(token)?);
-    let node = node::join(env, &RealPlatform(env.clone()), &config, &token).await?;
+    let node = node::join(env, &RealPlatform::new(env.clone()), &config, &token).await?;
     let text = format!("this is node {node} of the cluster; start it with\n  {}", start_command(env, path));
     Ok(Outcome::ok(text, json!({ "node": node.0 })))
 }
@@ -320,7 +320,7 @@ pub async fn join(env: &Env, path: &Path, token: &str) -> Result<Outcome> {
 /// Gives a stopped node a new certificate.
 pub async fn renew(env: &Env, path: &Path, token: Option<&str>) -> Result<Outcome> {
     let token = token.map(JoinToken::parse).transpose()?;
-    let node = node::renew(env, &RealPlatform(env.clone()), &load(env, path)?, token.as_ref()).await?;
+    let node = node::renew(env, &RealPlatform::new(env.clone()), &load(env, path)?, token.as_ref()).await?;
     let text = format!("node {node} has a new certificate; start it with\n  {}", start_command(env, path));
     Ok(Outcome::ok(text, json!({ "node": node.0 })))
 }

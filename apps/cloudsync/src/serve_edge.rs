@@ -1,9 +1,9 @@
 //! Runs an edge until it is stopped.
 
-use commands::args::{EdgeArgs, Global};
-use commands::credentials;
-use commands::output::{Outcome, describe};
-use commands::service::notify;
+use commands::args::EdgeArgs;
+use commands::output::{Format, Outcome, describe};
+use device::service::notify;
+use device::{SessionOptions, credentials};
 use edge::{Edge, EdgeConfig};
 use env::supervisor::{self, SupervisorEvent};
 use env::{Env, task, time};
@@ -16,16 +16,16 @@ use types::{Error, Result};
 use crate::serve::stop_signal;
 
 /// Prints the listen addresses once the edge is ready.
-pub async fn run(env: &Env, global: &Global, args: EdgeArgs) -> Result<Outcome> {
+pub async fn run(env: &Env, options: &SessionOptions, args: EdgeArgs, format: Format) -> Result<Outcome> {
     let certificate = Certificate::read(env, args.certificate_file.as_ref(), args.key_file.as_ref())?;
-    let config = configure(env, global, args).await?;
+    let config = configure(env, options, args).await?;
     let _ = env::process::raise_descriptor_limit(); // A low limit only means fewer connections.
     let edge = Edge::start(env, config, certificate.as_ref().map(Certificate::shown)).await?;
     let (mut stop, _reloading) = (stop_signal()?, certificate.map(Certificate::keep));
     let addresses: Vec<_> =
         edge.addresses.iter().map(|(name, address)| (*name, address.to_string())).collect();
     Outcome::ok(format!("The edge is up.\n{}", describe(&addresses)), Value::from_iter(addresses))
-        .print(global.format)?;
+        .print(format)?;
     notify(SupervisorEvent::Ready);
     task::spawn(supervisor::send_keepalives());
     stop.requested().await;
@@ -34,7 +34,7 @@ pub async fn run(env: &Env, global: &Global, args: EdgeArgs) -> Result<Outcome> 
     Ok(Outcome::default())
 }
 
-async fn configure(env: &Env, global: &Global, args: EdgeArgs) -> Result<EdgeConfig> {
+async fn configure(env: &Env, options: &SessionOptions, args: EdgeArgs) -> Result<EdgeConfig> {
     let authorities =
         args.origin_ca.map(|path| env.disk.read(&path).map_err(|e| Error::from(e).context(path.display())));
     let authorities = authorities.transpose()?.map(|pem| String::from_utf8_lossy(&pem).into_owned());
@@ -50,8 +50,8 @@ async fn configure(env: &Env, global: &Global, args: EdgeArgs) -> Result<EdgeCon
         }
         proxies.push((name, address, Upstream::new(env, &url, authorities.as_deref())?));
     }
-    let path = credentials::path(env, global, false);
-    let stored = credentials::load(env, global, &path)?;
+    let path = credentials::path(env, options, false);
+    let stored = credentials::load(env, options, &path)?;
     let known_nodes = credentials::known_nodes(env, &stored, &path);
     Ok(EdgeConfig {
         credentials: stored.resolve(Some(&known_nodes)).await?,

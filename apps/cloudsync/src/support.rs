@@ -7,9 +7,9 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use commands::args::{BundleRequest, Global};
+use commands::args::BundleRequest;
 use commands::output::{Outcome, size, time, with_strings};
-use commands::session::Session;
+use device::{Session, SessionOptions};
 use env::Env;
 use serde_json::{Value, json};
 use types::{Error, Result};
@@ -23,15 +23,15 @@ const SENSITIVE_FIELDS: [&str; 10] =
     ["path", "native", "control", "zone", "identity", "author", "owner", "name", "cluster", "uuid"];
 
 /// Collects and writes the bundle, recording an error for each source that fails.
-pub async fn bundle(env: &Env, global: &Global, request: &BundleRequest) -> Result<Outcome> {
+pub async fn bundle(env: &Env, options: &SessionOptions, request: &BundleRequest) -> Result<Outcome> {
     let findings =
-        commands::doctor::report(&doctor::run_checks(env, global, request.config.as_deref()).await).json;
+        commands::doctor::report(&doctor::run_checks(env, options, request.config.as_deref()).await).json;
     let mut bundle = json!({
         "made": time(env.clock.wall()),
         "version": env!("CARGO_PKG_VERSION"),
         "doctor": findings,
     });
-    match cluster(env, global).await {
+    match cluster(env, options).await {
         Ok(parts) => parts.into_iter().for_each(|(name, part)| bundle[name] = part),
         Err(e) => bundle["error"] = e.message().into(),
     }
@@ -50,8 +50,8 @@ pub async fn bundle(env: &Env, global: &Global, request: &BundleRequest) -> Resu
     Ok(Outcome::ok(summary, json!({ "file": request.out, "bytes": text.len() })))
 }
 
-async fn cluster(env: &Env, global: &Global) -> Result<[(&'static str, Value); 4]> {
-    let session = Session::open(env, global, true).await?;
+async fn cluster(env: &Env, options: &SessionOptions) -> Result<[(&'static str, Value); 4]> {
+    let session = Session::open(env, options, true).await?;
     let status = session.cluster.fetch_status().await?;
     let chunks = session.blocks().stats().await.ok();
     let backups = session.cluster.fetch_backup_status().await.ok();

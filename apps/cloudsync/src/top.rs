@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use client::health::{Health, disk_report};
 use commands::output::{Format, Outcome, Table, json_line, size, write_out};
-use commands::session::Session;
+use device::Session;
 use env::time::Instant;
 use proto::cluster::{ClusterStatus, DiskReport};
 use proto::disks::DiskHealing;

@@ -68,7 +68,7 @@ async function describe(directory: string, file: string): Promise<string> {
   const tag = createHash('sha256').update(bytes).digest('hex').slice(0, 16);
   const compressed = COMPRESSED.includes(extension) ? ['None', 'None'] : await compress(name, file, bytes);
   const values = `plain: include_bytes!("${name}"), brotli: ${compressed[0] ?? ''}, gzip: ${compressed[1] ?? ''}`;
-  return `    File { path: "/${name}", media_type: "${type}", etag: "W/\\"${tag}\\"", ${values} },\n`;
+  return `    front::AssetFile { path: "/${name}", media_type: "${type}", etag: "W/\\"${tag}\\"", ${values} },\n`;
 }
 
 async function compress(name: string, file: string, bytes: Buffer): Promise<string[]> {

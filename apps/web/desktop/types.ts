@@ -1,4 +1,4 @@
-/** The JSON of `desktop/commands/src/sync/page/app.rs`. Times are milliseconds since 1970, and rates bytes per second. */
+/** The JSON of `desktop/daemon/src/page/app.rs`. Times are milliseconds since 1970, and rates bytes per second. */
 
 export interface State {
   digest: string;

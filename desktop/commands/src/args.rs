@@ -33,6 +33,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Parser, Subcommand};
+use device::{NamespaceRef, SessionOptions};
 use types::{Login, VersionId};
 
 pub use admin::{
@@ -77,7 +78,7 @@ use examples::{
 use people::login;
 pub use transfer::TransferArgs;
 pub use up::UpArgs;
-pub use values::{ListenAddress, NamespaceRef, Remote, RemoteOrLocal};
+pub use values::{ListenAddress, Remote, RemoteOrLocal};
 use values::{duration, namespace_ref, remote, remote_or_local, version};
 
 /// Scripts rely on these; see [`crate::exit::Exit`].
@@ -122,12 +123,13 @@ pub struct Global {
     /// Download file content from this edge, falling back to the cluster
     #[arg(long, global = true, value_name = "ADDR", env = "CLOUDSYNC_EDGE")]
     pub edge: Option<SocketAddr>,
-    /// The LAN peers, once a command has joined them.
-    #[arg(skip)]
-    pub peers: Option<std::sync::Arc<client::LanPeers>>,
-    /// The id of `namespace`, once a command has looked it up.
-    #[arg(skip)]
-    pub resolved: std::sync::Arc<std::sync::OnceLock<types::NamespaceId>>,
+}
+
+impl From<Global> for SessionOptions {
+    fn from(Global { namespace, credentials, timeout, edge, format: _ }: Global) -> Self {
+        let timeout = std::time::Duration::from_secs(timeout);
+        Self { namespace, credentials, timeout, edge, peers: None, resolved: Default::default() }
+    }
 }
 
 /// Freshness options for read-only commands.

@@ -1,6 +1,7 @@
 //! Runs the commands that need no server code.
 
 use client::TransferOptions;
+use device::Session;
 use futures::future::LocalBoxFuture;
 use serde_json::{Value, json};
 use types::{Error, Seq};
@@ -10,7 +11,6 @@ use crate::exit::{self, Failure};
 use crate::interrupt::until_stopped;
 use crate::invocation::Invocation;
 use crate::output::Outcome;
-use crate::session::Session;
 use crate::{doctor, files, manual, people, sync};
 
 /// Runs a command that the desktop client has too.
@@ -20,7 +20,7 @@ pub fn run(invocation: &Invocation, command: Command) -> LocalBoxFuture<'_, exit
 }
 
 async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Outcome> {
-    let Invocation { program, env, global, .. } = invocation;
+    let Invocation { program, env, options, .. } = invocation;
     let session = async || invocation.session().await.map(patient);
     let reader = async |read| invocation.reader(read).await;
     if let Command::Stat { path, .. }
@@ -29,16 +29,18 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
     | Command::Share(ShareRequest { path, .. })
     | Command::Link(LinkCommand::Create { path, .. }) = &command
     {
-        sync::check_path(env, global, path)?;
+        sync::check_path(env, options, path)?;
     }
     Ok(match command {
         #[cfg(target_os = "linux")]
-        Command::Mount { args, .. } => Box::pin(crate::mount::run(env, global, args)).await?,
+        Command::Mount { args, .. } => {
+            Box::pin(crate::mount::run(env, options, args, invocation.format)).await?
+        }
         #[cfg(not(target_os = "linux"))]
         Command::Mount { .. } => {
             return Err(Failure::usage(Error::invalid("mount needs Linux: use `cloudsync sync` here")));
         }
-        Command::Sync(args) => Box::pin(sync::run(env, global, args)).await?,
+        Command::Sync(args) => Box::pin(sync::run(env, options, args)).await?,
         Command::Put { paths, transfer, one_file_system, follow_links, allow_growing } => {
             let options = transfer.options().map_err(Failure::usage)?;
             let options = TransferOptions { one_file_system, follow_links, allow_growing, ..options };
@@ -73,7 +75,7 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
                 .await?
         }
         Command::Rewind(args) => {
-            sync::check_path(env, global, &args.path)?;
+            sync::check_path(env, options, &args.path)?;
             files::rewind(&session().await?, &args).await?
         }
         Command::Alarm(command) => files::alarm(&session().await?, command).await?,
@@ -84,7 +86,7 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
         Command::Retain(command) => files::retain(&session().await?, command).await?,
         Command::Watch { after, once, path } => {
             let watch = files::Watch { path: path.path, after: after.map(Seq), once };
-            files::watch(&session().await?, watch, global.format).await?
+            files::watch(&session().await?, watch, invocation.format).await?
         }
         Command::Du { quick, path, read } => files::du(&reader(read).await?, &path.path, quick).await?,
         Command::Doctor { config: Some(_), .. } => {
@@ -92,8 +94,10 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
                 "--config checks a node: install the full cloudsync program",
             )));
         }
-        Command::Doctor { filesystem, .. } => Box::pin(doctor::run(env, global, filesystem.as_deref())).await,
-        Command::Login(request) => people::login(env, global, request).await?,
+        Command::Doctor { filesystem, .. } => {
+            Box::pin(doctor::run(env, options, filesystem.as_deref())).await
+        }
+        Command::Login(request) => people::login(env, options, request).await?,
         Command::Completions { shell } => manual::completions(program.offered(), program.name(), shell)?,
         Command::Man { dir } => manual::pages(env, program.offered(), &dir)?,
         Command::Version { licenses } => version(licenses.then_some(program.licences)),

@@ -8,22 +8,21 @@ mod finding;
 
 use std::path::Path;
 
+use device::{Session, SessionOptions};
 use env::Env;
 use net::NetworkPath;
 use serde_json::{Value, json};
 
-use crate::args::Global;
 use crate::exit::Exit;
 use crate::output::Outcome;
-use crate::session::Session;
 pub use finding::Finding;
 
 /// Checks the file system of a directory if one is given, and otherwise the connection.
-pub(crate) async fn run(env: &Env, global: &Global, dir: Option<&Path>) -> Outcome {
+pub(crate) async fn run(env: &Env, options: &SessionOptions, dir: Option<&Path>) -> Outcome {
     if let Some(dir) = dir {
         return report(&filesystem::check(env, dir).await);
     }
-    report(&match Session::open(env, global, false).await {
+    report(&match Session::open(env, options, false).await {
         Ok(session) => {
             let who = session.principal().map(|who| match session.is_link() {
                 true => Finding::good("sign-in", format!("a link of {who}")),

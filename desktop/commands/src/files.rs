@@ -33,6 +33,7 @@ use std::sync::Arc;
 
 use client::drive::reword;
 use client::{Change, Item, Namespace, TreeReport, mount_of};
+use device::Session;
 use env::Disk;
 use proto::namespace::{Entry, Kind};
 use serde_json::{Value, json};
@@ -41,7 +42,6 @@ use types::{Error, ErrorKind, Path, Result, counted, printable};
 use crate::args::Remote;
 use crate::exit::{Exit, kind_name};
 use crate::output::{self, Outcome};
-use crate::session::Session;
 
 /// Maximum number of failures listed per reason in text output. JSON output lists all of them.
 const FAILURES_PER_REASON: usize = 20;

@@ -5,13 +5,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use clap::CommandFactory;
+use device::credentials::expiry_warning;
+use device::{Session, SessionOptions};
 use env::Env;
 use types::Result;
 
-use crate::args::{Cli, Command, Global, ReadArgs};
-use crate::credentials::expiry_warning;
-use crate::output::Outcome;
-use crate::session::Session;
+use crate::args::{Cli, Command, ReadArgs};
+use crate::output::{Format, Outcome};
 
 /// The commands that only the full program has, by name.
 const SERVER_COMMANDS: [&str; 11] =
@@ -83,23 +83,25 @@ pub struct Invocation {
     /// The real machine.
     pub env: Env,
     /// The options that every command accepts.
-    pub global: Global,
+    pub options: SessionOptions,
+    /// How results are printed.
+    pub format: Format,
     is_admin_command: bool,
     expiry_warning: OnceLock<String>,
     is_stale: Arc<AtomicBool>,
 }
 
 impl Invocation {
-    pub(crate) fn new(program: Program, global: Global, command: &Command) -> Self {
+    pub(crate) fn new(program: Program, options: SessionOptions, format: Format, command: &Command) -> Self {
         let is_admin_command =
             matches!(command, Command::Admin(_) | Command::Doctor { .. } | Command::Top { .. });
         let (expiry_warning, is_stale) = Default::default();
-        Self { program, env: Env::real(), global, is_admin_command, expiry_warning, is_stale }
+        Self { program, env: Env::real(), options, format, is_admin_command, expiry_warning, is_stale }
     }
 
     /// Connects to the cluster.
     pub async fn session(&self) -> Result<Session> {
-        let session = Session::open(&self.env, &self.global, self.is_admin_command).await?;
+        let session = Session::open(&self.env, &self.options, self.is_admin_command).await?;
         let own = session.credentials.credentials().ok();
         if let Some(warning) = own.and_then(|own| expiry_warning(&own, self.env.clock.wall())) {
             let _ = self.expiry_warning.set(warning); // A command has one session.

@@ -4,7 +4,6 @@
 //! Knows nothing of: running or administering a server.
 
 pub mod args;
-pub mod credentials;
 pub mod doctor;
 pub mod exit;
 #[cfg(any(test, fuzzing))]
@@ -13,9 +12,6 @@ pub mod log;
 pub mod output;
 pub mod people;
 pub mod progress;
-pub mod service;
-pub mod session;
-pub mod system;
 
 mod dispatch;
 mod files;

@@ -8,32 +8,32 @@ use std::io;
 use std::path::absolute;
 
 use ::mount::{CACHE_SIZE_MIN, Mount, MountConfig, MountConnection, MountConnector};
+use device::service::notify;
+use device::{Session, SessionOptions};
 use env::supervisor::{self, SupervisorEvent};
 use env::{Env, Stop, task};
 use serde_json::json;
 use types::{Error, Path, printable};
 
-use crate::args::{Global, MountArgs};
+use crate::args::MountArgs;
 use crate::exit::{Exit, Failure, Result};
 use crate::limits::{MOUNT_CACHE_SIZE, UNMOUNT_TIMEOUT};
-use crate::output::{Outcome, size};
-use crate::service::notify;
-use crate::session::Session;
+use crate::output::{Format, Outcome, size};
 use places::{authority, default_state_dir, mount_point};
 
 /// Prints a line once the file system is mounted, and another when it is unmounted.
-pub async fn run(env: &Env, global: &Global, args: MountArgs) -> Result<Outcome> {
+pub async fn run(env: &Env, options: &SessionOptions, args: MountArgs, format: Format) -> Result<Outcome> {
     if asks_for_status(env, &args) {
-        return status::run(env, global, args).await;
+        return status::run(env, options, args).await;
     }
     if args.status.is_given() {
         return Err(usage("the options of `cloudsync mount status` cannot be combined with mounting".into()));
     }
-    let global = &crate::lan::join(env, global, &args.lan).await?;
-    let config = configure(env, global, args)?;
+    let options = &crate::lan::join(env, options, &args.lan).await?;
+    let config = configure(env, options, args)?;
     let why = "exiting anyway; unsent changes are uploaded at the next start";
     let mut stop = Stop::listen(UNMOUNT_TIMEOUT, why).map_err(Error::from)?;
-    let mut mount = Mount::start(env, config.clone(), connector(env, global)).await?;
+    let mut mount = Mount::start(env, config.clone(), connector(env, options)).await?;
     match control::listen(env, &config.state_dir) {
         Ok(listener) => drop(task::spawn(control::serve(listener, mount.control()))),
         Err(error) => tracing::warn!("`cloudsync mount status` will work only after unmounting: {error}"),
@@ -42,7 +42,7 @@ pub async fn run(env: &Env, global: &Global, args: MountArgs) -> Result<Outcome>
     let remote = config.remote.to_string();
     let event = |name, pending| json!({ "event": name, "dir": dir, "remote": remote, "state": state, "pending": pending });
     let text = format!("Mounted {} at {dir}; state in {state}.", printable(&remote));
-    let printed = Outcome::ok(text, event("mounted", mount.pending_count() as u64)).print(global.format);
+    let printed = Outcome::ok(text, event("mounted", mount.pending_count() as u64)).print(format);
     if printed.is_ok() {
         notify(SupervisorEvent::Ready);
         task::spawn(supervisor::send_keepalives());
@@ -74,7 +74,7 @@ fn asks_for_status(env: &Env, args: &MountArgs) -> bool {
         && (args.status.is_given() || !is_mount_point())
 }
 
-fn configure(env: &Env, global: &Global, args: MountArgs) -> Result<MountConfig> {
+fn configure(env: &Env, options: &SessionOptions, args: MountArgs) -> Result<MountConfig> {
     let cache_size = args.cache_size.unwrap_or(MOUNT_CACHE_SIZE);
     if cache_size < CACHE_SIZE_MIN {
         return Err(usage(format!("--cache-size must be at least {}", size(CACHE_SIZE_MIN))));
@@ -85,10 +85,10 @@ fn configure(env: &Env, global: &Global, args: MountArgs) -> Result<MountConfig>
         let inside = inside.ok_or_else(|| usage(format!("--pin {} is not inside {remote}", pin.path)))?;
         pins.push(Path::try_from(inside.to_vec())?);
     }
-    let (authority, dir) = (authority(env, global)?, mount_point(&args.dir)?);
+    let (authority, dir) = (authority(env, options)?, mount_point(&args.dir)?);
     let state_dir = match args.state {
         Some(dir) => absolute(dir).map_err(Error::from)?,
-        None => default_state_dir(env, global, &dir)?,
+        None => default_state_dir(env, options, &dir)?,
     };
     let (is_read_only, guards_deletions) = (args.read_only, !args.no_deletion_guard);
     Ok(MountConfig { dir, remote, state_dir, authority, cache_size, pins, is_read_only, guards_deletions })
@@ -99,12 +99,12 @@ fn usage(text: String) -> Failure {
     Failure::usage(Error::invalid(text))
 }
 
-fn connector(env: &Env, global: &Global) -> MountConnector {
-    let (env, global) = (env.clone(), global.clone());
+fn connector(env: &Env, options: &SessionOptions) -> MountConnector {
+    let (env, options) = (env.clone(), options.clone());
     Box::new(move || {
-        let (env, global) = (env.clone(), global.clone());
+        let (env, options) = (env.clone(), options.clone());
         Box::pin(async move {
-            let session = Session::open(&env, &global, false).await?;
+            let session = Session::open(&env, &options, false).await?;
             let (namespace, blocks) = (session.namespace_id().await?, session.blocks());
             let login = session.login().ok().cloned();
             Ok(MountConnection { cluster: session.cluster, blocks, namespace, login })

@@ -7,9 +7,7 @@ mod access;
 mod accounts;
 mod ask;
 mod browser;
-mod device;
-mod enrolment;
-mod entrance;
+mod devices;
 mod export;
 mod group;
 mod key;
@@ -21,6 +19,7 @@ mod table;
 mod webhook;
 
 use client::SessionTokenFile;
+use device::{Session, credentials};
 use proto::accounts::AccountChange;
 use serde_json::json;
 use types::{Error, hex};
@@ -28,14 +27,11 @@ use types::{Error, hex};
 use ask::{ask, prompt_hidden};
 
 pub use accounts::{audit, break_glass, tenant, user};
-pub use enrolment::{Approved, Enrolment};
 pub use login::login;
 
 use crate::args::{CodesCommand, Command, PasswordArgs};
-use crate::credentials;
 use crate::exit::{self, Failure};
 use crate::output::Outcome;
-use crate::session::Session;
 
 /// Runs an account, group or sharing command.
 pub async fn run(session: &Session, command: Command) -> exit::Result<Outcome> {
@@ -45,8 +41,8 @@ pub async fn run(session: &Session, command: Command) -> exit::Result<Outcome> {
         Command::Export { dir, user } => export::export(session, &dir, user).await,
         Command::Passwd(password) => passwd(session, password).await,
         Command::Codes(command) => codes(session, command).await,
-        Command::Device(command) => device::device(session, command).await,
-        Command::Token(command) => device::token(session, command).await,
+        Command::Device(command) => devices::device(session, command).await,
+        Command::Token(command) => devices::token(session, command).await,
         Command::Key(command) => key::key(session, command).await,
         Command::Group(command) => group::group(session, command).await,
         Command::Access(command) => access::access(session, command).await,

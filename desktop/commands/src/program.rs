@@ -5,6 +5,7 @@ use std::io::Write;
 use std::process::ExitCode;
 
 use clap::{FromArgMatches, Parser};
+use device::SessionOptions;
 use types::limits::BLOCKING_THREAD_COUNT_MAX;
 use types::{Error, escape_control_chars};
 
@@ -28,8 +29,8 @@ pub fn main(
         Ok(cli) => cli,
         Err(e) => return explain_usage(e),
     };
-    let (format, namespace) = (cli.global.format, cli.global.namespace.clone());
-    let resolved = cli.global.resolved.clone();
+    let (format, options) = (cli.global.format, SessionOptions::from(cli.global));
+    let (namespace, resolved) = (options.namespace.clone(), options.resolved.clone());
     let (started, blocking_count) = match &cli.command {
         Command::Up { logging, .. } => (log::serve_quietly(logging), BLOCKING_THREAD_COUNT_MAX),
         Command::Node { logging, .. } | Command::Edge { logging, .. } => {
@@ -44,7 +45,7 @@ pub fn main(
         return ExitCode::from(Exit::Error as u8);
     }
     let work = async move {
-        let invocation = Invocation::new(program, cli.global, &cli.command);
+        let invocation = Invocation::new(program, options, format, &cli.command);
         run(&invocation, cli.command).await.map(|outcome| invocation.conclude(outcome))
     };
     let outcome = env::task::run_with(blocking_count, Box::pin(work)).and_then(|outcome| {

@@ -4,46 +4,33 @@
 //! Knows nothing of: the sync engine (the `sync` crate).
 
 mod change;
-mod channel;
 mod conflicts;
-pub(crate) mod control;
-mod daemon;
-mod folders;
 mod launch;
 mod local_path;
 mod menu;
 mod merge_tool;
-mod notices;
-mod page;
-mod power;
-mod profile;
 mod report;
-mod serve;
-mod settings;
-mod sign_in;
-#[cfg(not(target_os = "macos"))]
-mod tray;
-mod uplink;
 
 use std::path::{Path, PathBuf};
 
 use ::sync::{Explanation, GuardAnswer};
+use daemon::change::reload;
+use daemon::control::{ControlRequest, ask};
+use daemon::profile::{SyncProfile, resolved};
+use daemon::report::DaemonReport;
+use daemon::serve::{self, DaemonMode};
+use daemon::{ANY_PORT, folders};
+use device::{Session, SessionOptions, credentials};
 use env::Env;
 use serde_json::json;
 use types::{Error, Result, printable};
 
-use crate::args::{Global, SyncArgs, SyncCommand};
-use crate::credentials;
+use crate::args::{SyncArgs, SyncCommand};
 use crate::exit::{self, Failure};
 use crate::log::{self, Logging};
 use crate::output::Outcome;
-use crate::session::Session;
-use change::reload;
-use control::{ControlRequest, ask};
 pub use local_path::{at_path, check_path};
-use profile::{SyncProfile, resolved};
-use report::{DaemonReport, StatusView};
-use serve::DaemonOptions;
+use report::{StatusView, status_outcome};
 
 /// Starts logging. Only the commands that run until they are stopped log by default.
 pub fn start_log(args: &SyncArgs) -> Result<()> {
@@ -55,12 +42,12 @@ pub fn start_log(args: &SyncArgs) -> Result<()> {
 }
 
 /// Runs a `sync` command.
-pub async fn run(env: &Env, global: &Global, args: SyncArgs) -> exit::Result<Outcome> {
+pub async fn run(env: &Env, options: &SessionOptions, args: SyncArgs) -> exit::Result<Outcome> {
     let usage = |text: String| Err(Failure::usage(Error::invalid(text)));
-    let global = &crate::lan::join(env, global, &args.lan).await?;
+    let options = &crate::lan::join(env, options, &args.lan).await?;
     match (args.dir, args.command) {
         (None, Some(command)) => {
-            Ok(run_command(&profile_for(env, global, &command)?, global, command).await?)
+            Ok(run_command(&profile_for(env, options, &command)?, options, command).await?)
         }
         // A mistyped subcommand must not create a folder and download everything into it.
         (Some(dir), None)
@@ -70,39 +57,44 @@ pub async fn run(env: &Env, global: &Global, args: SyncArgs) -> exit::Result<Out
             usage(format!("{dir} is neither a command nor a directory: write ./{dir} to create it"))
         }
         (Some(dir), None) => {
-            let profile = SyncProfile::open(env, global)?;
-            let dir = folders::add(&profile, global, &dir, args.binding).await?.dir;
+            let profile = SyncProfile::open(env, options)?;
+            let dir = folders::add(&profile, options, &dir, args.binding.into()).await?.dir;
             let view = StatusView { waits: args.once, is_strict: args.strict, has_recent: false };
-            Ok(foreground(&profile, global, dir, view).await?)
+            Ok(foreground(&profile, options, dir, view).await?)
         }
         _ => usage("give either a directory or a command: see `cloudsync sync --help`".to_owned()),
     }
 }
 
 /// Most commands need a sign-in. The others use the credential file that a sign-in would write.
-fn profile_for(env: &Env, global: &Global, command: &SyncCommand) -> Result<SyncProfile> {
+fn profile_for(env: &Env, options: &SessionOptions, command: &SyncCommand) -> Result<SyncProfile> {
     use SyncCommand::{App, Daemon, Menu, Quit};
     if !matches!(command, App | Quit | Menu(_) | Daemon { wait_for_sign_in: true, .. }) {
-        return SyncProfile::open(env, global);
+        return SyncProfile::open(env, options);
     }
-    let path = global.credentials.clone().or_else(credentials::login_path);
+    let path = options.credentials.clone().or_else(credentials::login_path);
     let path =
         path.ok_or_else(|| Error::invalid("no home directory: choose a credential file with --credentials"))?;
     Ok(SyncProfile { env: env.clone(), credentials: resolved(&path)? })
 }
 
-async fn run_command(profile: &SyncProfile, global: &Global, command: SyncCommand) -> Result<Outcome> {
+async fn run_command(
+    profile: &SyncProfile,
+    options: &SessionOptions,
+    command: SyncCommand,
+) -> Result<Outcome> {
     match command {
         SyncCommand::Daemon { page, no_tray, lan, .. } => {
-            let global = &crate::lan::join(&profile.env, global, &lan).await?;
-            let page = page.map_or(Some(page::ANY_PORT), |page| page.0);
-            serve::run(profile, global, DaemonOptions { only: None, page, has_tray: !no_tray, once: None })
-                .await
+            let options = &crate::lan::join(&profile.env, options, &lan).await?;
+            let page = page.map_or(Some(ANY_PORT), |page| page.0);
+            serve::run(profile, options, DaemonMode { only: None, page, has_tray: !no_tray, is_once: false })
+                .await?;
+            Ok(Outcome::default())
         }
         SyncCommand::App => launch::open_app(profile).await,
         SyncCommand::Quit => launch::quit(profile).await,
-        SyncCommand::Menu(command) => menu::run(profile, global, command).await,
-        SyncCommand::Add { dir, binding } => change::add(profile, global, &dir, binding).await,
+        SyncCommand::Menu(command) => menu::run(profile, options, command).await,
+        SyncCommand::Add { dir, binding } => change::add(profile, options, &dir, binding).await,
         SyncCommand::Remove { dir } => change::remove(profile, &dir).await,
         SyncCommand::List => Ok(report::list_outcome(&profile.load()?.folders)),
         SyncCommand::Status { dir, wait, strict, recent } => {
@@ -120,10 +112,10 @@ async fn run_command(profile: &SyncProfile, global: &Global, command: SyncComman
             Ok(Outcome::ok(format!("{}: {}", printable(&path), printable(&why.reason)), json!(why)))
         }
         SyncCommand::Conflicts => {
-            conflicts::list(&Session::open(&profile.env, global, false).await?, profile).await
+            conflicts::list(&Session::open(&profile.env, options, false).await?, profile).await
         }
         SyncCommand::Resolve(request) => {
-            conflicts::resolve(&Session::open(&profile.env, global, false).await?, profile, request).await
+            conflicts::resolve(&Session::open(&profile.env, options, false).await?, profile, request).await
         }
         SyncCommand::Limit(limits) => change::limit(profile, limits).await,
         SyncCommand::Exclude { path } => set_excluded(profile, &path, true).await,
@@ -134,19 +126,16 @@ async fn run_command(profile: &SyncProfile, global: &Global, command: SyncComman
 /// Syncs one folder in this process, or hands it to the daemon if one is running.
 async fn foreground(
     profile: &SyncProfile,
-    global: &Global,
+    options: &SessionOptions,
     dir: PathBuf,
     view: StatusView,
 ) -> Result<Outcome> {
     let once = view.waits;
     if !reload(profile, Some(dir.clone())).await? {
-        let page = (!once).then_some(page::ANY_PORT);
-        return serve::run(
-            profile,
-            global,
-            DaemonOptions { only: Some(dir), page, has_tray: !once, once: once.then_some(view) },
-        )
-        .await;
+        let page = (!once).then_some(ANY_PORT);
+        let mode = DaemonMode { only: Some(dir), page, has_tray: !once, is_once: once };
+        let report = serve::run(profile, options, mode).await?;
+        return Ok(report.map(|report| status_outcome(&report, view)).unwrap_or_default());
     }
     let mut outcome = status(profile, Some(dir), view).await?;
     if !once {
@@ -157,12 +146,12 @@ async fn foreground(
 
 async fn status(profile: &SyncProfile, dir: Option<PathBuf>, view: StatusView) -> Result<Outcome> {
     let report: DaemonReport = ask(profile, &ControlRequest::Status { dir, wait: view.waits }).await?;
-    Ok(report.outcome(view))
+    Ok(status_outcome(&report, view))
 }
 
 async fn set_excluded(profile: &SyncProfile, path: &Path, is_excluded: bool) -> Result<Outcome> {
     let (dir, inner) = locate(profile, path)?;
-    change::set_excluded(profile, &dir, &inner, is_excluded).await?;
+    daemon::change::set_excluded(profile, &dir, &inner, is_excluded).await?;
     let json = json!({ "dir": dir, "path": inner, "excluded": is_excluded });
     let verb = if is_excluded { "excluded" } else { "included" };
     Ok(Outcome::ok(format!("{verb} {}", printable(path)), json))

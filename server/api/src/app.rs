@@ -12,15 +12,15 @@ use proto::session_token::SessionToken;
 use tokio::sync::Semaphore;
 
 use crate::brand::Brand;
-use crate::follower::Follower;
+use crate::files::uploads::UploadLocks;
 use crate::limits::{
     INVITATION_COUNT_MAX, LETTER_COUNT_MAX, LIVE_CLIENT_COUNT_MAX, MENTION_MAIL_COUNT_MAX, TUNNEL_COUNT_MAX,
 };
-use crate::mail::Mailer;
-use crate::mail_limiter::MailLimiter;
-use crate::person::{Person, SessionCache};
-use crate::recent_downloads::RecentDownloads;
-use crate::uploads::UploadLocks;
+use crate::notices::follower::Follower;
+use crate::notices::mail::Mailer;
+use crate::notices::mail_limiter::MailLimiter;
+use crate::request::person::{Person, SessionCache};
+use crate::shares::recent_downloads::RecentDownloads;
 
 /// The S3 endpoint on the same node.
 #[derive(Clone, Debug)]
@@ -67,6 +67,8 @@ pub struct Config {
     pub can_invite: bool,
     /// Lets users find each other by the beginnings of their names.
     pub can_browse_people: bool,
+    /// The web app.
+    pub assets: front::Assets,
     /// The organisation's name and logo.
     pub brand: Brand,
     /// The hosting node's address in the cluster map.
@@ -88,9 +90,13 @@ pub struct Config {
 /// The application state shared by all requests.
 #[derive(Debug)]
 pub struct App {
+    /// What the hosting node supplies.
     pub config: Config,
+    /// The people whose tokens were checked recently.
     pub sessions: SessionCache,
+    /// Bounds the requests in progress.
     pub limiter: ConcurrencyLimiter,
+    /// Tells when a namespace has changed.
     pub follower: Follower,
     /// Looks up resumable uploads.
     pub keeper: Keeper,
@@ -113,7 +119,7 @@ pub struct App {
 }
 
 impl App {
-    pub fn new(config: Config) -> Self {
+    pub(crate) fn new(config: Config) -> Self {
         let sessions = SessionCache::new(config.cluster.clone());
         let follower = Follower::new(config.cluster.clone());
         let keeper = Keeper::new(config.cluster.clone());

@@ -1,75 +1,27 @@
-//! The web front end: serves the web application, its public JSON API, WebDAV and Nextcloud's apps.
+//! The web front end: serves the web application and its public JSON API.
 //!
 //! Owns: translating HTTP and JSON to cluster requests, and browser sessions.
 //! Knows nothing of: storage layout, authorization. Each request runs with the signed-in user's permissions.
 
-mod account;
-mod accounts;
-mod addresses;
+pub mod extension;
+
+mod admin;
 mod app;
-mod approvals;
-mod archive;
 mod brand;
-mod changes;
-mod comments;
-mod conflicts;
-mod content;
-mod cookie;
-mod dav;
-mod desktop;
-mod devices;
-mod documents;
-mod entries;
-mod followed;
-mod follower;
-mod groups;
-mod history;
-mod hooks;
-mod input;
-mod invitations;
-mod items;
-mod jobs;
-mod keys;
+mod discovery;
+mod files;
+mod identity;
 mod limits;
-mod link_key;
-mod link_page;
-mod links;
-mod live;
-mod locks;
-mod mail;
-mod mail_limiter;
-mod maintenance;
-mod marks;
-mod mentions;
-mod nextcloud;
-mod origin;
-mod overview;
+mod native;
+mod notices;
 mod pages;
-mod past;
-mod people;
-mod person;
-mod photos;
-mod place;
-mod previews;
 mod problem;
-mod provider;
-mod push;
-mod recent_downloads;
-mod rewinds;
+mod recovery;
+mod request;
 mod routes;
-mod search;
-mod session;
-mod shared;
-mod sharing;
+mod shares;
 mod site;
-mod sub_path;
-mod thumbnails;
-mod trash;
-mod tunnel;
-mod uploads;
-mod usage;
-mod visitor;
-mod whole;
+mod together;
 
 use std::fmt;
 use std::net::SocketAddr;
@@ -77,11 +29,9 @@ use std::sync::Arc;
 
 pub use app::{Config, S3Endpoint};
 pub use brand::{Brand, Logo};
-#[cfg(fuzzing)]
-pub use dav::fuzz;
 use front::Front;
-pub use mail::{MailServer, Mailer};
 use net::{HttpCertificate, HttpServer};
+pub use notices::mail::{MailServer, Mailer};
 pub use routes::document;
 use types::Result;
 
@@ -100,11 +50,12 @@ impl WebListener {
     /// Listens on `address`, with TLS if there is a certificate. `Unavailable` when the port is taken.
     pub async fn start(
         config: Config,
+        extension: site::SiteExtension,
         address: SocketAddr,
         certificate: Option<&HttpCertificate>,
     ) -> Result<Self> {
         let (proxies, counters) = (config.proxies.clone(), config.counters.clone());
-        let front = Arc::new(Front { protocol: site::Site::new(config), proxies, counters });
+        let front = Arc::new(Front { protocol: site::Site::new(config, extension), proxies, counters });
         Ok(Self { server: HttpServer::start(address, certificate, front).await? })
     }
 

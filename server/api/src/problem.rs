@@ -106,19 +106,23 @@ pub struct Problem {
 }
 
 impl Problem {
+    /// The detail says what happened and what to do.
     pub fn new(code: Reason, detail: impl Into<String>) -> Self {
         let (title, status) = (code.title(), code.status().as_u16());
         Self { kind: "about:blank", title, status, code, detail: detail.into(), retry_after_ms: None }
     }
 
+    /// For a request that can never succeed.
     pub fn invalid(detail: impl Into<String>) -> Self {
         Self::new(Reason::Invalid, detail)
     }
 
+    /// For something that does not exist.
     pub fn not_found(detail: impl Into<String>) -> Self {
         Self::new(Reason::NotFound, detail)
     }
 
+    /// For a caller without a valid session.
     pub fn sign_in() -> Self {
         Self::new(Reason::SignInNeeded, "sign in to see this")
     }
@@ -144,14 +148,17 @@ impl Problem {
         Self { detail, ..self }
     }
 
+    /// What a program reacts to.
     pub fn code(&self) -> Reason {
         self.code
     }
 
+    /// That of the HTTP response.
     pub fn status(&self) -> StatusCode {
         StatusCode::from_u16(self.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
     }
 
+    /// The sentence for people.
     pub fn detail(&self) -> &str {
         &self.detail
     }

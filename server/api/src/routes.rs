@@ -12,16 +12,24 @@ use utoipa::openapi::{ContentBuilder, Ref, RefOr, Response, ResponseBuilder, Ser
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
+use crate::admin::{accounts, jobs, maintenance, overview};
 use crate::app::App;
-use crate::link_key::BASE;
-use crate::problem::Problem;
-use crate::sub_path::SubPath;
-use crate::{
-    account, accounts, addresses, approvals, archive, brand, changes, comments, conflicts, content, desktop,
-    devices, documents, entries, groups, history, hooks, invitations, items, jobs, keys, link_page, links,
-    live, locks, maintenance, marks, mentions, overview, past, people, photos, previews, provider, push,
-    rewinds, search, session, shared, sharing, thumbnails, trash, tunnel, uploads, usage, whole,
+use crate::brand;
+use crate::discovery::{photos, previews, search, thumbnails};
+use crate::files::{
+    archive, changes, conflicts, content, entries, items, locks, marks, uploads, usage, whole,
 };
+use crate::identity::{
+    account, addresses, approvals, devices, groups, invitations, keys, people, provider, session,
+};
+use crate::native::{desktop, tunnel};
+use crate::notices::{hooks, live, push};
+use crate::problem::Problem;
+use crate::recovery::{history, past, rewinds, trash};
+use crate::request::link_key::BASE;
+use crate::request::sub_path::SubPath;
+use crate::shares::{link_page, links, shared, sharing};
+use crate::together::{comments, documents, mentions};
 
 /// The operations that need no token.
 const ANONYMOUS_OPERATIONS: [&str; 14] = [
@@ -201,7 +209,7 @@ pub fn router(app: Arc<App>, sub_path: &SubPath) -> Router {
     document.servers = sub_path.text().map(|prefix| vec![Server::new(prefix)]);
     let text = document.to_json().unwrap_or_default();
     let show = move || std::future::ready(([(http::header::CONTENT_TYPE, "application/json")], text.clone()));
-    let router = router.layer(axum::middleware::from_fn(crate::followed::name_whole_path));
+    let router = router.layer(axum::middleware::from_fn(crate::request::followed::name_whole_path));
     router.route(&format!("{BASE}/openapi.json"), axum::routing::get(show)).with_state(app)
 }
 

@@ -14,9 +14,20 @@ use net::{HttpBody, HttpPeer};
 use tower_service::Service;
 
 use crate::app::{App, Config};
+use crate::files::uploads;
 use crate::problem::{Problem, Reason};
-use crate::sub_path::SubPath;
-use crate::{cookie, dav, link_key, nextcloud, origin, pages, routes, uploads};
+use crate::request::sub_path::SubPath;
+use crate::request::{cookie, link_key, origin};
+use crate::{pages, routes};
+
+/// Further protocols on the same address. Their requests pass the same checks as those of the API.
+#[derive(Clone, Copy, Debug)]
+pub struct SiteExtension {
+    /// Builds their routes, none of which may be the API's.
+    pub routes: fn(&Arc<App>) -> Router<Arc<App>>,
+    /// Answers `OPTIONS /`.
+    pub describe: fn() -> Response,
+}
 
 /// The HTTP service for browsers and API clients.
 pub struct Site {
@@ -26,11 +37,15 @@ pub struct Site {
 }
 
 impl Site {
-    pub fn new(config: Config) -> Self {
+    pub fn new(config: Config, extension: SiteExtension) -> Self {
         let app = Arc::new(App::new(config));
         let sub_path = SubPath::of(app.config.address.as_deref());
-        let pages = pages::show.with_state(sub_path.clone());
-        let apps = dav::router(&app).merge(nextcloud::router(&app)).with_state(app.clone());
+        let pages = pages::show.with_state(pages::Pages {
+            assets: app.config.assets,
+            sub_path: sub_path.clone(),
+            describe: extension.describe,
+        });
+        let apps = (extension.routes)(&app).with_state(app.clone());
         let router = routes::router(app.clone(), &sub_path).merge(apps).fallback_service(pages);
         Self { app, router, sub_path }
     }

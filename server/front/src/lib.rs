@@ -4,6 +4,7 @@
 //! preconditions, and the encodings of header values.
 //! Knows nothing of: routes, credentials, error documents.
 
+mod assets;
 mod body;
 mod cache;
 mod conditions;
@@ -15,6 +16,7 @@ pub mod percent;
 pub mod range;
 mod service;
 
+pub use assets::{Asset, AssetFile, Assets};
 pub use body::{BodyError, RequestBody};
 pub use cache::{Cache, Sessions};
 pub use conditions::{Conditions, Unmet, Validators};

@@ -7,6 +7,7 @@ use api::{S3Endpoint, WebListener};
 use client::Cluster;
 use env::Env;
 use env::task::JoinHandle;
+use front::Assets;
 use futures::future::OptionFuture;
 use gateway::Gateway;
 use net::{Credentials, HttpCounters, LocalPort, RevocationCache};
@@ -52,6 +53,7 @@ impl Listeners {
     pub async fn open(
         env: &Env,
         config: &NodeConfig,
+        web_app: Assets,
         credentials: &str,
         secret: ClusterSecret,
         view: View,
@@ -59,7 +61,7 @@ impl Listeners {
         let mut listeners = Self { s3: None, web: None, renewals: Vec::new() };
         if let Some(listen) = config.web.listen {
             let own = net::Credentials::from_pem(credentials)?;
-            listeners.open_web(env, config, listen, own.trust(), secret.clone(), &view).await?;
+            listeners.open_web(env, config, listen, web_app, own.trust(), secret.clone(), &view).await?;
         }
         if let Some(listen) = config.s3.listen {
             listeners.open_s3(env, config, listen, credentials, secret, view).await?;
@@ -72,6 +74,7 @@ impl Listeners {
         env: &Env,
         config: &NodeConfig,
         listen: SocketAddr,
+        assets: Assets,
         trust: &net::Trust,
         secret: ClusterSecret,
         view: &View,
@@ -96,6 +99,7 @@ impl Listeners {
             address,
             can_invite: config.invite,
             can_browse_people: config.browse_people,
+            assets,
             brand: config.brand(env)?,
             node_address,
             authority: trust.to_pem(),
@@ -109,8 +113,15 @@ impl Listeners {
         };
         let certificate = Certificate::read(env, config.certificate_file.as_ref(), config.key_file.as_ref())?;
         view.certificates.add("web", certificate.as_ref());
-        self.web =
-            Some(WebListener::start(settings, listen, certificate.as_ref().map(Certificate::shown)).await?);
+        self.web = Some(
+            WebListener::start(
+                settings,
+                dav::EXTENSION,
+                listen,
+                certificate.as_ref().map(Certificate::shown),
+            )
+            .await?,
+        );
         self.renewals.extend(certificate.map(Certificate::keep));
         Ok(())
     }

@@ -13,6 +13,7 @@ use async_trait::async_trait;
 use env::Env;
 use env::budget::scaled;
 use extract::{Extractor, Sandbox};
+use front::Assets;
 use kv::{Kv, RocksKv};
 use net::{
     Authority, Client, ClientConfig, ClientIdentity, Counters, Credentials, Dial, KeyPair, Load, LocalPort,
@@ -143,7 +144,23 @@ fn scaled_load() -> Load {
 
 /// RocksDB, sockets, and keys from the operating system's randomness.
 #[derive(Clone, Debug)]
-pub struct RealPlatform(pub Env);
+pub struct RealPlatform {
+    env: Env,
+    web_app: Assets,
+}
+
+impl RealPlatform {
+    /// Its web address shows only a placeholder page.
+    pub fn new(env: Env) -> Self {
+        Self { env, web_app: Assets::PLACEHOLDER }
+    }
+
+    /// Serves this application at the web address.
+    #[must_use]
+    pub fn with_web_app(self, web_app: Assets) -> Self {
+        Self { web_app, ..self }
+    }
+}
 
 #[async_trait]
 impl Platform for RealPlatform {
@@ -176,7 +193,7 @@ impl Platform for RealPlatform {
         secret: ClusterSecret,
         view: View,
     ) -> Result<Option<Listeners>> {
-        Listeners::open(&self.0, config, credentials, secret, view).await.map(Some)
+        Listeners::open(&self.env, config, self.web_app, credentials, secret, view).await.map(Some)
     }
 
     fn appear(&self, config: &NodeConfig, credentials: &str) -> Result<Arc<dyn Presence>> {
@@ -184,7 +201,7 @@ impl Platform for RealPlatform {
         let listen =
             ServerConfig { native: config.native, control: Some(config.control), load: scaled_load() };
         Ok(Arc::new(RealPresence {
-            env: self.0.clone(),
+            env: self.env.clone(),
             listen,
             client_identity,
             local: LocalPort::default(),
@@ -192,19 +209,19 @@ impl Platform for RealPlatform {
     }
 
     fn dial_anonymously(&self, _: &NodeConfig, authority: &str) -> Result<Arc<dyn Dial>> {
-        Ok(Arc::new(Client::anonymous(&self.0, &Trust::from_pem(authority)?, ClientConfig::default())?))
+        Ok(Arc::new(Client::anonymous(&self.env, &Trust::from_pem(authority)?, ClientConfig::default())?))
     }
 
     fn create_authority(&self, cluster: ClusterId) -> Result<String> {
-        Ok(Authority::create(&self.0, cluster)?.to_pem())
+        Ok(Authority::create(&self.env, cluster)?.to_pem())
     }
 
     fn issue(&self, authority: &str, terms: &Terms) -> Result<String> {
-        Ok(Authority::from_pem(authority)?.issue_on(terms, &self.0)?.to_pem())
+        Ok(Authority::from_pem(authority)?.issue_on(terms, &self.env)?.to_pem())
     }
 
     fn sign(&self, authority: &str, request: &str, terms: &Terms) -> Result<String> {
-        Authority::from_pem(authority)?.sign(request, terms, &self.0)
+        Authority::from_pem(authority)?.sign(request, terms, &self.env)
     }
 
     fn request(&self) -> Result<(String, String)> {

@@ -296,7 +296,7 @@ mod tests {
         let env = Env::simulated(1);
         env.clock.jump(-30 * 365 * 24 * 3_600_000);
         let config = NodeConfig::default();
-        let error = init(&env, &RealPlatform(env.clone()), &config).unwrap_err();
+        let error = init(&env, &RealPlatform::new(env.clone()), &config).unwrap_err();
         assert_eq!(error.kind(), ErrorKind::Invalid);
         assert!(error.message().contains("set it first"), "{error}");
         assert!(!env.disk.exists(&config.data), "nothing is left of the attempt");

@@ -7,7 +7,7 @@ use backup::BackupLocation;
 use commands::args::{AdminBackup, RestoreRequest};
 use commands::exit::{self, Exit, Failure};
 use commands::output::{Outcome, Table, size, time};
-use commands::session::Session;
+use device::Session;
 use env::Env;
 use node::RealPlatform;
 use node::config::{NodeConfig, variables};
@@ -153,7 +153,7 @@ async fn run_restore(env: &Env, request: RestoreRequest) -> exit::Result<Outcome
     let at = open(env, &place)?;
     let damaged = damaged_candidates(&*at, name.as_deref()).await?;
     let from = Restoring { place: &*at, name: name.as_deref(), node: node.map(NodeId), key: key.as_deref() };
-    let done = restore(env, &RealPlatform(env.clone()), &config, &from).await;
+    let done = restore(env, &RealPlatform::new(env.clone()), &config, &from).await;
     let restored = done.map_err(|error| match error.kind() {
         ErrorKind::Exists | ErrorKind::Conflict => Failure { exit: Exit::Unsafe, error },
         _ => error.into(),

@@ -1,7 +1,7 @@
 //! `admin bloom`: statistics for the chunk index's Bloom filters.
 
 use commands::output::{Outcome, Table, size};
-use commands::session::Session;
+use device::Session;
 use proto::index::FilterStats;
 use serde_json::json;
 use types::{PartitionId, Result};

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use commands::exit::{self, Exit};
 use commands::output::{Outcome, Table};
-use commands::session::Session;
+use device::Session;
 use futures::future::join_all;
 use proto::cluster::PartitionDigest;
 use serde_json::{Value, json};

@@ -5,7 +5,7 @@ use std::path::Path;
 use commands::args::ScrubAction;
 use commands::exit::{self, Exit, Failure};
 use commands::output::{Outcome, Table, size, time};
-use commands::session::Session;
+use device::Session;
 use proto::disks::{ControlScrub, DiskAdopted, RemoveDisk, ScrubMode, ScrubStatus};
 use proto::map::Role;
 use serde_json::json;

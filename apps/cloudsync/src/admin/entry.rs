@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use client::CredentialFile;
 use commands::args::{AdminCert, AdminToken, TokenRole};
-use commands::credentials::issue;
 use commands::exit::{self, Exit, Failure};
 use commands::output::{Outcome, Table, time};
-use commands::session::Session;
+use device::Session;
+use device::credentials::issue;
 use env::Env;
 use node::repair::StoppedMeta;
 use node::{JoinToken, RealPlatform};
@@ -99,7 +99,7 @@ pub fn recover(env: &Env, config: &Path, name: &Identity, out: Option<PathBuf>) 
     if name.is_node() {
         return Err(Error::invalid("a node gets its certificate with `cloudsync renew`"));
     }
-    let (config, platform) = (load(env, config)?, RealPlatform(env.clone()));
+    let (config, platform) = (load(env, config)?, RealPlatform::new(env.clone()));
     let identity = StoppedMeta::open(env, &platform, &config)?.issue(&platform, &config, name)?;
     let file = CredentialFile { endpoints: vec![config.announced(config.native)], identity, token: None };
     file.save(&*env.disk, &out)?;

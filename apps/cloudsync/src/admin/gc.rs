@@ -7,7 +7,7 @@ use client::lost::lost_versions;
 use commands::args::AdminGc;
 use commands::exit::{self, Exit};
 use commands::output::{Outcome, Table, size, span, time};
-use commands::session::Session;
+use device::Session;
 use proto::gc::{ExplainChunk, GcCommand, GcCycle, GcHaste, GcStatus, GcTally};
 use proto::index::{ChunkState, KnownChunk};
 use serde_json::{Value, json};

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use commands::args::AdminGrow;
 use commands::output::{Outcome, size};
-use commands::session::Session;
+use device::Session;
 use proto::cluster::ClusterStatus;
 use proto::growth::{ControlGrowth, Growth, GrowthChange, GrowthStatus};
 use proto::map::{ClusterMap, PartitionKind};

@@ -3,7 +3,7 @@
 use client::health::storm;
 use commands::exit::{self, Exit};
 use commands::output::{Outcome, Table, size};
-use commands::session::Session;
+use device::Session;
 use proto::cluster::ClusterStatus;
 use proto::disks::{DiskHealing, HealLimit};
 use proto::map::Role;

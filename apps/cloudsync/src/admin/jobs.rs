@@ -2,7 +2,7 @@
 
 use commands::exit::Exit;
 use commands::output::{Outcome, Table, size, span};
-use commands::session::Session;
+use device::Session;
 use proto::search::{ClusterJobs, FailedJob, NodeJobs};
 use serde_json::{Value, json};
 use types::{NodeId, Result, counted};

@@ -2,7 +2,7 @@
 
 use commands::exit::{self, Failure};
 use commands::output::{Outcome, Table, time};
-use commands::session::Session;
+use device::Session;
 use proto::keys::{DestroyKeys, KeyInfo, KeyList, KeyState, ListKeys, RotateKeys};
 use serde_json::{Value, json};
 use types::{Result, TenantId, counted};

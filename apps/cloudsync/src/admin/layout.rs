@@ -4,7 +4,7 @@ use client::health::{disk_report, may_vote};
 use commands::args::{AdminLayout, Domain, LayoutStage};
 use commands::exit::{self, Failure};
 use commands::output::{Outcome, Table, size};
-use commands::session::Session;
+use device::Session;
 use proto::cluster::ClusterStatus;
 use proto::layout::{ControlLayout, DiskPlan, Exclusions, LayoutChange, LayoutPlan};
 use proto::map::ClusterMap;

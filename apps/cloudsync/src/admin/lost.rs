@@ -6,7 +6,8 @@ use client::health::{missing_chunks, unchecked_groups};
 use client::lost::{LostVersion, lost_chunks, lost_versions};
 use commands::exit::{self, Exit};
 use commands::output::{Outcome, Table, size};
-use commands::session::Session;
+use device::Session;
+use proto::archive::ControlArchive;
 use proto::cluster::ClusterStatus;
 use serde_json::{Value, json};
 use types::{ChunkId, counted};
@@ -22,7 +23,30 @@ pub async fn list(session: &Session, status: &ClusterStatus) -> exit::Result<Out
     };
     let mut listed = outcome(&lost.iter().map(|chunk| chunk.id).collect(), &versions, unchecked);
     listed.json["missing_chunks"] = status.map.regions.audit.missing.into();
-    Ok(with_missing(listed, missing_chunks(&status.map)))
+    let listed = with_missing(listed, missing_chunks(&status.map));
+    if listed.exit != Exit::Ok || !status.map.epoch.is_restored() {
+        return Ok(listed);
+    }
+    Ok(match restore_doubt(session).await? {
+        Some(doubt) => Outcome {
+            text: format!("the disks have lost nothing, but {doubt}"),
+            exit: Exit::Degraded,
+            ..listed
+        },
+        None => listed,
+    })
+}
+
+/// The index of a restored cluster knows only the chunks that have come back.
+async fn restore_doubt(session: &Session) -> types::Result<Option<String>> {
+    let archive = match session.cluster.control_archive(ControlArchive::Show).await {
+        Err(e) if e.is_unknown_method() => return Ok(None),
+        archive => archive?,
+    };
+    Ok(archive
+        .progress
+        .problem
+        .or(archive.source.map(|source| format!("content is still being fetched from {source}"))))
 }
 
 /// No index calls a chunk lost that none of them knows.

@@ -3,7 +3,7 @@
 use commands::args::AdminNamespace;
 use commands::exit::{self, Failure};
 use commands::output::{Outcome, Table, size, time};
-use commands::session::Session;
+use device::Session;
 use proto::catalog::NamespaceInfo;
 use proto::namespace::{Expect, Op};
 use serde_json::{Value, json};

@@ -6,9 +6,10 @@ use std::sync::Arc;
 use backup::archive::{
     ArchivedEntry, ArchivedFiles, Recovery, RecoveryGoal, ScratchSpace, Timeline, is_damage, verify_archive,
 };
-use commands::args::{ArchiveArgs, NamespaceRef, OfflineArchive, PointArgs};
+use commands::args::{ArchiveArgs, OfflineArchive, PointArgs};
 use commands::exit::{self, Exit, Failure};
 use commands::output::{Outcome, Table, size, time};
+use device::NamespaceRef;
 use env::{Env, OpenMode};
 use futures::stream::{self, StreamExt, TryStreamExt};
 use node::RealPlatform;
@@ -32,7 +33,8 @@ pub async fn run(env: &Env, namespace: &NamespaceRef, command: OfflineArchive) -
     if let OfflineArchive::Restore { point, data, read_only, .. } = &command {
         let (config, goal) = (configuration(env, args, data)?, goal(env, point)?);
         let done =
-            rebuild(env, (Arc::new(RealPlatform(env.clone())), &config), &access, (goal, !read_only)).await;
+            rebuild(env, (Arc::new(RealPlatform::new(env.clone())), &config), &access, (goal, !read_only))
+                .await;
         let refusal = |error: Error| {
             if error.kind() == ErrorKind::Exists {
                 Failure { exit: Exit::Unsafe, error }
@@ -105,7 +107,7 @@ struct Scratch {
 impl Scratch {
     fn new(env: &Env) -> Self {
         let dir = std::env::temp_dir().join(format!("cloudsync-archive-{:016x}", env.random.u64()));
-        let space = scratch_space(env, Arc::new(RealPlatform(env.clone())), dir.clone());
+        let space = scratch_space(env, Arc::new(RealPlatform::new(env.clone())), dir.clone());
         // The rows hold names and password hashes.
         let _ = env.disk.create_dir_all(&dir).and_then(|()| env.disk.set_attributes(&dir, Some(0o700), None));
         Self { space, env: env.clone(), dir }

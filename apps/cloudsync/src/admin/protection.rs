@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use commands::args::{AdminHold, AdminProtection, NamespaceRef, Switch};
+use commands::args::{AdminHold, AdminProtection, Switch};
 use commands::exit::{self, Exit, Failure};
 use commands::output::{Outcome, Table, describe, length, size, time};
-use commands::session::Session;
+use device::{NamespaceRef, Session};
 use proto::archive::ControlArchive;
 use proto::audit_chain::AuditHash;
 use proto::protection::{ControlProtection, Erasure, HeldNamespace};

@@ -8,7 +8,7 @@ use client::{Drive, Namespace};
 use commands::args::AdminRegion;
 use commands::exit::{self, Exit, Failure};
 use commands::output::{Outcome, Table, size};
-use commands::session::Session;
+use device::Session;
 use proto::cluster::ClusterStatus;
 use proto::map::{ClusterMap, PartitionKind};
 use proto::regions::{ChangeRegions, RegionChange};

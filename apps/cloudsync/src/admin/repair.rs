@@ -28,7 +28,7 @@ const DATA_LOSS_WARNING: &str = "\
 /// Requests a recovery from quorum loss, or previews the node's state.
 pub fn recover(env: &Env, config: &Path, lost: &[u64], yes: bool) -> exit::Result<Outcome> {
     let config = load(env, config)?;
-    let stopped = StoppedMeta::open(env, &RealPlatform(env.clone()), &config)?;
+    let stopped = StoppedMeta::open(env, &RealPlatform::new(env.clone()), &config)?;
     let found = stopped.survey()?;
     let mut table = Table::new(&["partition", "voters", ">commands", ">committed", ">last"]);
     let mut values = Vec::new();
@@ -93,7 +93,7 @@ pub fn skip(
     yes: bool,
 ) -> exit::Result<Outcome> {
     let config = load(env, config)?;
-    let stopped = StoppedMeta::open(env, &RealPlatform(env.clone()), &config)?;
+    let stopped = StoppedMeta::open(env, &RealPlatform::new(env.clone()), &config)?;
     if !yes {
         return Err(Failure::refused(format!(
             "Command {index} of partition {partition} would be skipped on this node and return an error. Skip the \

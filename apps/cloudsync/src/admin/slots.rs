@@ -2,10 +2,10 @@
 
 use std::cmp::Reverse;
 
-use commands::args::{AdminSlot, NamespaceRef, SlotRef};
+use commands::args::{AdminSlot, SlotRef};
 use commands::exit;
 use commands::output::{Outcome, Table};
-use commands::session::Session;
+use device::{NamespaceRef, Session};
 use proto::map::PartitionKind;
 use proto::slot_moves::{ControlSlots, MovePhase, SlotLedger, SlotMove, SlotStatus};
 use serde_json::{Value, json};

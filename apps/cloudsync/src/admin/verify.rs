@@ -3,7 +3,7 @@
 use client::verify::{Verified, verify};
 use commands::exit::{self, Exit};
 use commands::output::{Outcome, Table, size};
-use commands::session::Session;
+use device::Session;
 use proto::verify::StoredVersion;
 use serde_json::json;
 use types::{counted, printable};

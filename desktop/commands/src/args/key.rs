@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use clap::Subcommand;
+use device::NamespaceRef;
 
 use super::people::RoleName;
-use super::values::{NamespaceRef, duration, namespace_ref};
+use super::values::{duration, namespace_ref};
 
 /// Commands of `key`.
 #[derive(Debug, Subcommand)]

@@ -4,10 +4,11 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Subcommand, ValueEnum};
+use device::NamespaceRef;
 use proto::shares::AccessRole;
 use types::{DeviceId, GroupName, Login, Principal};
 
-use super::values::{NamespaceRef, duration, message, namespace_ref};
+use super::values::{duration, message, namespace_ref};
 
 /// Options for non-interactive password input.
 #[derive(Clone, Copy, Debug, Args)]

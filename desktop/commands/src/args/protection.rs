@@ -4,10 +4,11 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use device::NamespaceRef;
 
 use super::moment::{MomentArgs, span};
 use super::sync::Switch;
-use super::values::{NamespaceRef, Remote, namespace_ref, remote};
+use super::values::{Remote, namespace_ref, remote};
 
 /// Commands of `admin protection`.
 #[derive(Debug, Subcommand)]

@@ -1,10 +1,11 @@
 //! Arguments for `admin region` and `admin layout`.
 
 use clap::Subcommand;
+use device::NamespaceRef;
 use proto::replication::ContentPolicy;
 use types::{DiskId, NodeId};
 
-use super::values::{NamespaceRef, namespace_ref};
+use super::values::namespace_ref;
 
 /// Commands of `admin region`.
 #[derive(Debug, Subcommand)]

@@ -4,11 +4,12 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Subcommand, ValueEnum};
+use device::NamespaceRef;
 use proto::shares::AccessRole;
 use types::Principal;
 
 use super::people::{RoleName, principal};
-use super::values::{NamespaceRef, Remote, RemoteOrLocal, duration, namespace_ref, remote, remote_or_local};
+use super::values::{Remote, RemoteOrLocal, duration, namespace_ref, remote, remote_or_local};
 
 /// Arguments of `share`.
 #[derive(Clone, Debug, Args)]

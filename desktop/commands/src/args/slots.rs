@@ -1,10 +1,11 @@
 //! Arguments for `admin slot`.
 
 use clap::Subcommand;
+use device::NamespaceRef;
 use proto::slot_moves::BALANCE_RATE_DEFAULT;
 use types::Slot;
 
-use super::values::{NamespaceRef, namespace_ref};
+use super::values::namespace_ref;
 
 /// Commands of `admin slot`.
 #[derive(Debug, Subcommand)]

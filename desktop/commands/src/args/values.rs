@@ -1,12 +1,12 @@
 //! Parsers for values that several commands accept.
 
 use std::ffi::{OsStr, OsString};
-use std::fmt;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::builder::{OsStringValueParser, TypedValueParser};
+use device::NamespaceRef;
 use proto::certificates::{self, Which};
 use types::{ChunkId, Error, Identity, Login, NamespaceId, NamespaceName, Path, Profile, TokenId, VersionId};
 
@@ -73,42 +73,6 @@ pub fn which(text: &str) -> Result<Which, String> {
 /// Omits the error kind, because clap already says that the value is invalid.
 pub fn message(error: Error) -> String {
     error.message().to_owned()
-}
-
-/// A namespace reference on the command line.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum NamespaceRef {
-    /// By its name.
-    Name(NamespaceName),
-    /// A user's home: `~LOGIN`.
-    Home(Login),
-    /// `id:NUMBER`. A namespace split from a directory has no name.
-    Id(NamespaceId),
-}
-
-impl NamespaceRef {
-    /// Replaces this namespace's id in a server error with the name that the user typed. Any other id, such as
-    /// that of a shared folder on the way, stays.
-    pub fn named(&self, id: Option<NamespaceId>, error: Error) -> Error {
-        let Some((before, after)) = error.message().split_once("namespace ") else { return error };
-        let rest = after.trim_start_matches(|c: char| c.is_ascii_digit());
-        let found = after[..after.len() - rest.len()].parse().ok().map(NamespaceId);
-        if found.is_none() || found != id || matches!(self, Self::Id(_)) {
-            return error;
-        }
-        let text = format!("{before}{self}{rest}");
-        error.reworded(text)
-    }
-}
-
-impl fmt::Display for NamespaceRef {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Name(name) => write!(f, "namespace {name}"),
-            Self::Home(login) => write!(f, "the home of {login}"),
-            Self::Id(id) => write!(f, "namespace id:{id}"),
-        }
-    }
 }
 
 /// Parses a namespace name, `~LOGIN` or `id:NUMBER`.

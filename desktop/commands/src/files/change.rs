@@ -3,6 +3,7 @@
 use client::Drive;
 use client::drive::EntryKind;
 use client::drive::reword;
+use device::Session;
 use proto::namespace::{Attributes, Entry, Expect, NewContent, Op};
 use proto::retention::RetentionFound;
 use serde_json::{Value, json};
@@ -11,7 +12,6 @@ use types::{Error, Millis, Name, Nanos, Path, VersionId, escape_control_chars, p
 use crate::args::{PathList, Remote};
 use crate::exit::{Exit, Failure, Result};
 use crate::output::{Outcome, size, time};
-use crate::session::Session;
 
 /// Creates a directory.
 pub async fn mkdir(session: &Session, path: &Path, parents: bool) -> Result<Outcome> {

@@ -3,6 +3,7 @@
 use std::fmt::Write;
 
 use client::drive::TrashMatches;
+use device::Session;
 use proto::search::{SearchHit, SearchNotes, SearchResults, SnippetPart};
 use query::{Calendar, TypedSearch};
 use serde_json::{Value, json};
@@ -12,7 +13,6 @@ use super::entry_json;
 use crate::args::FindArgs;
 use crate::exit::{self, Failure};
 use crate::output::{Outcome, time};
-use crate::session::Session;
 
 /// Searches a folder, or else everything that the user can read.
 pub async fn find(session: &Session, args: FindArgs) -> exit::Result<Outcome> {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use client::drive::reword;
 use client::{Change, Downloader, Progress, TransferOptions, TreeReport, local_name};
+use device::Session;
 use proto::namespace::{Entry, Version};
 use types::{Error, Name, Path, Result, VersionId, counted, printable};
 
@@ -12,7 +13,6 @@ use super::{cat, dry_run_summary, follow, is_local_dir, seconds, summary, transf
 use crate::exit::{self, Failure};
 use crate::output::{Outcome, size};
 use crate::progress::Bar;
-use crate::session::Session;
 
 /// Download parameters.
 #[derive(Clone, Debug)]

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use client::drive::reword;
 use client::{Namespace, Usage, mount_of};
+use device::Session;
 use proto::index::IndexStats;
 use proto::namespace::{DirRef, Entry, HIDDEN_DIR, Kind, OrderBy};
 use serde_json::json;
@@ -13,7 +14,6 @@ use types::{Error, ErrorKind, Millis, Name, Path, Result, printable};
 use super::{SHARED, entry, entry_json, kind_word};
 use crate::args::SortBy;
 use crate::output::{Outcome, Table, describe, file_time, size, write_out};
-use crate::session::Session;
 
 /// Listing options.
 #[derive(Clone, Copy, Debug)]

@@ -1,5 +1,6 @@
 //! `policy`: retention of old versions and deleted files.
 
+use device::Session;
 use proto::retention::{Retention, RetentionChange, RetentionPreview};
 use serde_json::{Value, json};
 use types::limits::AUTOSAVE_SPAN;
@@ -8,7 +9,6 @@ use types::{NamespaceId, counted};
 use crate::args::{PolicyArgs, PolicyCommand};
 use crate::exit::{self, Failure};
 use crate::output::{Outcome, describe, size};
-use crate::session::Session;
 
 /// Runs a retention command.
 pub async fn run(session: &Session, command: PolicyCommand) -> exit::Result<Outcome> {

@@ -6,6 +6,7 @@ use std::sync::atomic::Ordering;
 
 use client::drive::reword;
 use client::{Namespace, Progress, TransferOptions, TreeReport, Uploader};
+use device::Session;
 use proto::namespace::{Attributes, Kind, Op};
 use types::{Error, Name, Nanos, Path, Result, counted, printable};
 
@@ -14,7 +15,6 @@ use crate::args::{PathList, Remote};
 use crate::exit::{self, Failure};
 use crate::output::{Outcome, size};
 use crate::progress::Bar;
-use crate::session::Session;
 
 /// Uploads the sources, skipping unchanged entries.
 pub async fn put(

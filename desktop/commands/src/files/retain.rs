@@ -1,10 +1,11 @@
 //! Dispatch for `pin`, `unpin`, `policy` and `trash`.
 
+use device::Session;
+
 use super::{policy, trash, versions};
 use crate::args::RetainCommand;
 use crate::exit;
 use crate::output::Outcome;
-use crate::session::Session;
 
 /// Runs a retention command.
 pub async fn retain(session: &Session, command: RetainCommand) -> exit::Result<Outcome> {

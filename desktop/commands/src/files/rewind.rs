@@ -1,16 +1,16 @@
 //! `rewind` and `alarm`: undoes changes since a time, and shows the alarms that suggest it.
 
 use client::drive::RewindJobs;
+use device::{NamespaceRef, Session};
 use proto::directory::PeopleQuery;
 use proto::protection::{Alarm, AlarmKind};
 use proto::rewind::{RewindAction, RewindPreview, RewindTally, Undoing};
 use serde_json::{Value, json};
 use types::{DeviceId, Error, Login, Millis, Path, Principal, Result, counted, printable};
 
-use crate::args::{AlarmCommand, NamespaceRef, RewindArgs};
+use crate::args::{AlarmCommand, RewindArgs};
 use crate::exit::{self, Exit};
 use crate::output::{Outcome, Table, time};
-use crate::session::Session;
 
 /// What each action does, in the order of [`RewindAction::ALL`].
 const EFFECTS: [&str; 8] = [

@@ -1,6 +1,7 @@
 //! `stat` and `cat`: an entry's metadata and content.
 
 use client::Download;
+use device::Session;
 use futures::StreamExt;
 use proto::namespace::{Entry, Kind};
 use types::{Name, Path, Result, VersionId};
@@ -8,7 +9,6 @@ use types::{Name, Path, Result, VersionId};
 use super::{entry, entry_json, kind_word, within};
 use crate::args::ByteRange;
 use crate::output::{Outcome, describe, file_time, size, write_out};
-use crate::session::Session;
 
 /// Shows an entry's metadata.
 pub async fn stat(session: &Session, path: &Path) -> Result<Outcome> {

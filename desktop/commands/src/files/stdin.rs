@@ -1,12 +1,12 @@
 //! Streams standard input into a remote file without spooling it.
 
 use client::{FileState, Namespace, TreeReport, Uploader};
+use device::Session;
 use futures::{StreamExt, stream};
 use proto::namespace::{Attributes, Entry};
 use types::{Error, Millis, Nanos, Result};
 
 use crate::args::Remote;
-use crate::session::Session;
 
 /// The mode of a new file before the umask, as for shell redirection.
 const DEFAULT_MODE: u16 = 0o666;

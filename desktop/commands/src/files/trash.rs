@@ -2,6 +2,7 @@
 
 use client::Drive;
 use client::drive::TrashRow;
+use device::Session;
 use serde_json::{Value, json};
 use types::{Path, Result, counted, printable};
 
@@ -9,7 +10,6 @@ use super::{SHARED, entry_json, kind_word};
 use crate::args::Trash;
 use crate::exit::{self, Exit, Failure};
 use crate::output::{Outcome, Table, length, size, time};
-use crate::session::Session;
 
 /// Runs a `trash` subcommand.
 pub async fn run(session: &Session, command: Trash) -> exit::Result<Outcome> {

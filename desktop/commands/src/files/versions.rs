@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use client::Namespace;
+use device::Session;
 use proto::namespace::{Expect, Op, Version};
 use proto::retention::VersionPin;
 use serde_json::{Value, json};
@@ -11,7 +12,6 @@ use types::{Error, ErrorKind, Path, Result, VersionId, printable};
 
 use super::within;
 use crate::output::{Outcome, Table, size, time};
-use crate::session::Session;
 
 /// Number of content id characters shown: enough to compare by eye.
 const CONTENT_WIDTH: usize = 12;

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use client::Namespace;
+use device::Session;
 use proto::drive::{MOVED_IN, RESTORED_IN};
 use proto::namespace::{Change, Entry, Kind, ObjectAction, Record};
 use serde_json::{Value, json};
@@ -13,7 +14,6 @@ use types::{Path, Result, Seq, printable};
 use super::{follow, kind_word, rebase};
 use crate::limits::JOURNAL_CATCH_UP;
 use crate::output::{Format, Outcome, json_line, time, write_out};
-use crate::session::Session;
 
 /// What to watch.
 #[derive(Clone, Debug)]

@@ -6,13 +6,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use ::mount::{MountControl, MountRequest, MountStatus};
+use daemon::SYNC_CONTROL_TIMEOUT;
+use daemon::control::{receive, send};
 use env::time::{sleep, timeout};
 use env::{Env, File, OpenMode};
 use tokio::net::{UnixListener, UnixStream};
 use types::{Error, Result};
 
-use crate::limits::{MOUNT_ACCEPT_PAUSE, SYNC_CONTROL_TIMEOUT};
-use crate::sync::control::{receive, send};
+use crate::limits::MOUNT_ACCEPT_PAUSE;
 
 /// Listens, replacing the socket of an earlier run. The caller must hold the state directory's lock.
 pub fn listen(env: &Env, state_dir: &Path) -> Result<UnixListener> {

@@ -3,24 +3,23 @@
 use std::path::{Path as LocalPath, PathBuf, absolute};
 
 use ::mount::state_name;
+use device::{SessionOptions, credentials};
 use env::Env;
 use types::Error;
 
-use crate::args::Global;
-use crate::credentials;
 use crate::exit::{Failure, Result};
 
 pub(super) fn mount_point(dir: &LocalPath) -> Result<PathBuf> {
     Ok(absolute(dir).map_err(Error::from)?.components().collect())
 }
 
-pub(super) fn authority(env: &Env, global: &Global) -> Result<String> {
-    let credentials = credentials::load(env, global, &credentials::path(env, global, false))?;
+pub(super) fn authority(env: &Env, options: &SessionOptions) -> Result<String> {
+    let credentials = credentials::load(env, options, &credentials::path(env, options, false))?;
     Ok(credentials.file.cluster_line()?.authority)
 }
 
-pub(super) fn default_state_dir(env: &Env, global: &Global, dir: &LocalPath) -> Result<PathBuf> {
-    Ok(mounts_dir()?.join(state_name(&authority(env, global)?, &global.namespace.to_string(), dir)))
+pub(super) fn default_state_dir(env: &Env, options: &SessionOptions, dir: &LocalPath) -> Result<PathBuf> {
+    Ok(mounts_dir()?.join(state_name(&authority(env, options)?, &options.namespace.to_string(), dir)))
 }
 
 pub(super) fn mounts_dir() -> Result<PathBuf> {

@@ -4,29 +4,30 @@ use std::path::{Path, PathBuf, absolute};
 
 use ::mount::{MountRequest, MountStatus, UnsentAction, UnsentChange, UnsentKind, UnsentReason};
 use ::mount::{inspect_state, last_mount_point};
+use device::SessionOptions;
 use env::Env;
 use serde_json::json;
 use types::{Error, counted, printable};
 
 use super::control;
 use super::places::{default_state_dir, mount_point, mounts_dir};
-use crate::args::{Global, MountArgs};
+use crate::args::MountArgs;
 use crate::exit::{Exit, Failure, Result};
 use crate::limits::MOUNT_NAMED_COUNT_MAX;
 use crate::output::{Outcome, Table, size};
 
-pub async fn run(env: &Env, global: &Global, args: MountArgs) -> Result<Outcome> {
+pub async fn run(env: &Env, options: &SessionOptions, args: MountArgs) -> Result<Outcome> {
     let dir = args.remote.as_ref().map(|dir| mount_point(dir.as_ref())).transpose()?;
-    let options = args.status;
+    let asked = args.status;
     let request = MountRequest {
-        only: options.only.iter().map(|only| only.path.to_string()).collect(),
-        export: options.export.as_ref().map(absolute).transpose().map_err(Error::from)?,
-        action: options.action(),
-        acknowledges: options.acknowledge,
+        only: asked.only.iter().map(|only| only.path.to_string()).collect(),
+        export: asked.export.as_ref().map(absolute).transpose().map_err(Error::from)?,
+        action: asked.action(),
+        acknowledges: asked.acknowledge,
     };
     let states = match args.state {
         Some(state) => vec![absolute(state).map_err(Error::from)?],
-        None => find_states(env, global, dir.as_deref())?,
+        None => find_states(env, options, dir.as_deref())?,
     };
     if states.len() != 1 && (request.export.is_some() || request.action.is_some()) {
         return Err(Failure::usage(Error::invalid("name the mount: give its mount point or its --state")));
@@ -47,7 +48,7 @@ pub async fn run(env: &Env, global: &Global, args: MountArgs) -> Result<Outcome>
         let name = printable(dir.as_ref().unwrap_or(state));
         texts.push(describe(&name, state, &status, is_running, &request));
         let needs_answer = status.held > 0 || status.cluster_restored;
-        if options.strict && (needs_answer || status.pending > 0) {
+        if asked.strict && (needs_answer || status.pending > 0) {
             outcome.exit = outcome.exit.max(if needs_answer { Exit::Unsafe } else { Exit::Error });
         }
         let mut mount = json!(status);
@@ -125,7 +126,7 @@ async fn query(
 }
 
 /// The state directories in the default place: those of one mount point, or all.
-fn find_states(env: &Env, global: &Global, dir: Option<&Path>) -> Result<Vec<PathBuf>> {
+fn find_states(env: &Env, options: &SessionOptions, dir: Option<&Path>) -> Result<Vec<PathBuf>> {
     let home = mounts_dir()?;
     let names =
         if env.disk.exists(&home) { env.disk.read_dir(&home).map_err(Error::from)? } else { Vec::new() };
@@ -134,7 +135,7 @@ fn find_states(env: &Env, global: &Global, dir: Option<&Path>) -> Result<Vec<Pat
     states.sort();
     let Some(dir) = dir else { return Ok(states) };
     // The state that `cloudsync mount` would use comes first. Without credentials, the mount point has to do.
-    if let Some(own) = default_state_dir(env, global, dir).ok().filter(|own| states.contains(own)) {
+    if let Some(own) = default_state_dir(env, options, dir).ok().filter(|own| states.contains(own)) {
         return Ok(vec![own]);
     }
     states.retain(|state| last_mount_point(env, state).is_some_and(|last| last == dir));

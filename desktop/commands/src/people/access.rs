@@ -1,5 +1,6 @@
 //! `access`: namespace permissions.
 
+use device::Session;
 use proto::shares::{AccessGrant, AccessRole, ChangeAccess, Told};
 use serde_json::{Value, json};
 use types::{Error, NamespaceId, Principal, Result, counted};
@@ -8,7 +9,6 @@ use super::report::enforcement_json;
 use crate::args::AccessCommand;
 use crate::exit::{self, Exit, Failure, kind_name};
 use crate::output::{Outcome, Table, time};
-use crate::session::Session;
 
 /// Runs an `access` subcommand on the session's namespace.
 pub async fn access(session: &Session, command: AccessCommand) -> exit::Result<Outcome> {

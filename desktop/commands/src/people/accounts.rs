@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
+use device::Session;
 use proto::accounts::{AccountChange, AccountInfo, CreateAccount, login_slot};
 use proto::audit::{AuditEvent, BreakGlass};
 use proto::keys::{CreateTenant, ListKeys};
@@ -17,10 +18,9 @@ use super::table::{from_csv, to_csv};
 use crate::args::{AdminTenant, AdminUser, AuditRequest, BreakGlassRequest, Quota};
 use crate::exit::{self, Failure};
 use crate::output::{Format, Outcome, Table, size, time, write_out};
-use crate::session::Session;
 
 /// Runs an `admin user` subcommand.
-pub async fn user(session: &Session, command: AdminUser) -> exit::Result<Outcome> {
+pub async fn user(session: &Session, command: AdminUser, format: Format) -> exit::Result<Outcome> {
     let cluster = &session.cluster;
     let change = async |login: &Login, change: AccountChange, text: String| {
         let changed = cluster.change_account(login, change).await?;
@@ -102,7 +102,7 @@ pub async fn user(session: &Session, command: AdminUser) -> exit::Result<Outcome
         }
         AdminUser::Export => {
             let accounts = cluster.list_accounts().await?;
-            if session.format == Format::Table {
+            if format == Format::Table {
                 // Write it raw: terminal escaping would change the names.
                 write_out(to_csv(&accounts)?.as_bytes())?;
                 return Ok(Outcome::default());

@@ -4,6 +4,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 
 use client::{BrowserSignIn, ClusterLine};
+use device::BROWSER_SIGN_IN_TIMEOUT;
 use env::Env;
 use net::{Client, Page, PageServer, Transport};
 use proto::accounts::{Proof, SignedIn};
@@ -11,7 +12,6 @@ use tokio::sync::watch;
 use types::{Error, Result};
 
 use super::ask::ask;
-use crate::limits::BROWSER_SIGN_IN_TIMEOUT;
 
 /// The redirect port. It is fixed because some providers require an exact redirect URI.
 const PORT: u16 = 7409;

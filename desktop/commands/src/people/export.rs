@@ -7,6 +7,7 @@ use client::{
     Downloader, Export, ExportContent, ExportItem, Namespace, Progress, TransferOptions, TreeReport,
     download_file, local_name,
 };
+use device::Session;
 use proto::audit::AuditEvent;
 use proto::groups::GroupMember;
 use proto::shares::ReachedNamespace;
@@ -19,7 +20,6 @@ use super::report::{account_json, audit_event_json, device_json, reached_json};
 use crate::exit;
 use crate::files::download_outcome;
 use crate::output::{Outcome, with_strings};
-use crate::session::Session;
 
 /// Writes a user's account data as JSON and downloads their files.
 pub async fn export(session: &Session, dir: &LocalPath, user: Option<Login>) -> exit::Result<Outcome> {
@@ -39,7 +39,7 @@ pub async fn export(session: &Session, dir: &LocalPath, user: Option<Login>) -> 
     match cluster.list_links(&login).await {
         Ok(links) => documents.push(("links.json", links.iter().map(link_json).collect())),
         // Older clusters do not support this request and have nothing to export.
-        Err(e) if e.kind() == ErrorKind::Invalid => {}
+        Err(e) if e.is_unknown_method() => {}
         Err(e) => return Err(e.into()),
     }
     let mut warnings = Vec::new();

@@ -1,5 +1,6 @@
 //! `group`: group management.
 
+use device::Session;
 use proto::groups::{GroupChange, GroupChanged};
 use serde_json::json;
 use types::{Principal, TenantId, counted};
@@ -8,7 +9,6 @@ use super::report::enforcement_json;
 use crate::args::GroupCommand;
 use crate::exit::{self, Failure};
 use crate::output::{Outcome, Table, time};
-use crate::session::Session;
 
 /// Runs a `group` subcommand. Administrators default to the first tenant.
 pub async fn group(session: &Session, command: GroupCommand) -> exit::Result<Outcome> {

@@ -2,17 +2,17 @@
 
 use std::time::Duration;
 
+use device::Session;
 use proto::accounts::{CreateKey, DeviceKind, ExpireDevice, KeyCreated, secret_text};
 use proto::session_token::DeviceBounds;
 use serde_json::json;
 use types::{DeviceId, Error, Login};
 
-use super::device::{devices, remove};
+use super::devices::{devices, remove};
 use super::report;
 use crate::args::KeyCommand;
 use crate::exit;
 use crate::output::{Outcome, time};
-use crate::session::Session;
 
 /// Runs a `key` subcommand for the current user.
 pub async fn key(session: &Session, command: KeyCommand) -> exit::Result<Outcome> {

@@ -2,16 +2,16 @@
 
 use client::NewLink;
 use client::line::token_line;
+use device::{NamespaceRef, Session};
 use proto::links::{LinkAction, LinkDetails, LinkInfo, LinkUse};
 use serde_json::{Value, json};
 use types::{DeviceId, Error, Login};
 
 use super::ask::{prompt_hidden, read_password};
-use super::device::remove;
-use crate::args::{LinkCommand, NamespaceRef, PasswordArgs};
+use super::devices::remove;
+use crate::args::{LinkCommand, PasswordArgs};
 use crate::exit;
 use crate::output::{Outcome, Table, time};
-use crate::session::Session;
 use crate::sync::at_path;
 
 /// Runs a `link` subcommand for the current user.

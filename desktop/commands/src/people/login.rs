@@ -4,6 +4,7 @@ use std::io::IsTerminal;
 use std::path::Path;
 
 use client::StoredCredentials;
+use device::{Approved, Enrolment, Entrance, SessionOptions, credentials};
 use env::Env;
 use proto::accounts::{Proof, SignedIn};
 use serde_json::json;
@@ -11,21 +12,18 @@ use types::{Error, ErrorCode, Login, Result, decode_text_file};
 
 use super::ask::{ask, read_password};
 use super::browser;
-use super::enrolment::{Approved, Enrolment};
-use super::entrance::Entrance;
-use crate::args::{Global, LoginRequest, LoginTarget};
-use crate::credentials;
+use crate::args::{LoginRequest, LoginTarget};
 use crate::exit::{self, Failure};
 use crate::output::Outcome;
 
 const USAGE: &str = "give the web app's address, as in `cloudsync login https://files.example.org`";
 
 /// Signs in and saves the credentials for later commands.
-pub async fn login(env: &Env, global: &Global, request: LoginRequest) -> exit::Result<Outcome> {
+pub async fn login(env: &Env, options: &SessionOptions, request: LoginRequest) -> exit::Result<Outcome> {
     let usage = |text: &str| Failure::usage(Error::invalid(text));
-    let path = global.credentials.clone().or_else(credentials::login_path);
+    let path = options.credentials.clone().or_else(credentials::login_path);
     let path = path.ok_or_else(|| usage("no home directory: choose a credential file with --credentials"))?;
-    let (entrance, login) = find_cluster(env, global, &request).await?;
+    let (entrance, login) = find_cluster(env, options, &request).await?;
     let device = request.device.clone().unwrap_or_else(env::process::host_name);
     if entrance.web().is_some_and(|web| is_unprotected(web.address())) {
         eprintln!(
@@ -68,7 +66,7 @@ fn is_unprotected(address: &str) -> bool {
 /// The cluster that the arguments name, or else the current one; and the login, if a password is to be used.
 async fn find_cluster(
     env: &Env,
-    global: &Global,
+    options: &SessionOptions,
     request: &LoginRequest,
 ) -> exit::Result<(Entrance, Option<Login>)> {
     let authority = request.ca_file.as_deref().map(|path| read_authority(env, path)).transpose()?;
@@ -91,7 +89,7 @@ async fn find_cluster(
         };
         return Ok((entrance?, login));
     }
-    let path = credentials::path(env, global, true);
+    let path = credentials::path(env, options, true);
     match (StoredCredentials::load(&*env.disk, &path), login) {
         (Ok(stored), Some(login)) if names_host(&stored, &login) => {
             let authority = authority.or(stored.web_authority);
@@ -142,7 +140,7 @@ fn read_authority(env: &Env, path: &Path) -> Result<String> {
 async fn with_approval(entrance: Entrance, device: &str, request: &LoginRequest) -> Result<Approved> {
     let enrolment = Enrolment::at(entrance, device).await?;
     let (url, short_url, code) = (enrolment.url(), enrolment.short_url(), enrolment.code());
-    if !request.no_browser && crate::system::open(url).is_ok() {
+    if !request.no_browser && device::system::open(url).is_ok() {
         eprintln!(
             "Approve this device in your browser, if it shows the code {code}. If none has opened, go to\n\n  {url}\n"
         );

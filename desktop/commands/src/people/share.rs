@@ -1,6 +1,7 @@
 //! `share`, `unshare` and `shared`: shared folders.
 
 use client::SharedWithMe;
+use device::Session;
 use proto::links::LinkScope;
 use proto::namespace::{Attributes, DirRef, Expect, NewContent, Op, mount_target};
 use proto::shares::{AccessRole, ChangeAccess};
@@ -11,7 +12,6 @@ use super::access::report_results;
 use crate::args::{ShareRequest, SharedCommand, UnshareRequest};
 use crate::exit;
 use crate::output::{Outcome, Table};
-use crate::session::Session;
 use crate::sync::at_path;
 
 /// Maximum number of revoked users who are individually checked for remaining access.

@@ -1,6 +1,7 @@
 //! `webhook`: change notifications over HTTP.
 
 use client::hook_secret_text;
+use device::Session;
 use proto::hooks::HookInfo;
 use serde_json::json;
 use types::{Error, NamespaceId, Path, printable};
@@ -8,7 +9,6 @@ use types::{Error, NamespaceId, Path, printable};
 use crate::args::WebhookCommand;
 use crate::exit;
 use crate::output::{Outcome, Table, time};
-use crate::session::Session;
 
 /// Runs a `webhook` subcommand.
 pub async fn webhook(session: &Session, command: WebhookCommand) -> exit::Result<Outcome> {

@@ -1,14 +1,14 @@
 //! `sync app` and `sync quit`: start the daemon in the background and open its page, and stop it again.
 
+use daemon::control::{ControlRequest, DAEMON_LOCK, ask_if_running};
+use daemon::profile::SyncProfile;
+use device::system;
 use env::time;
 use serde_json::json;
 use types::{Error, ErrorKind, Result, printable};
 
-use super::control::{ControlRequest, DAEMON_LOCK, ask_if_running};
-use super::profile::SyncProfile;
 use crate::limits::{SYNC_LAUNCH_PAUSE, SYNC_LAUNCH_TIMEOUT};
 use crate::output::Outcome;
-use crate::system;
 
 /// Opens the app in the browser, and prints its address for a machine that has none.
 pub async fn open_app(profile: &SyncProfile) -> Result<Outcome> {

@@ -3,22 +3,21 @@
 use std::path::Path as LocalPath;
 
 use client::cluster_name;
+use daemon::profile::{SyncProfile, resolved, resolved_dir};
+use daemon::settings::{FolderEntry, SyncSettings};
+use device::{Session, SessionOptions, credentials};
 use env::Env;
 use types::{Error, ErrorKind, Name, NamespaceId, Path, Result, printable};
 
-use super::profile::{SyncProfile, resolved, resolved_dir};
-use super::settings::{FolderEntry, SyncSettings};
-use crate::args::{Global, RemoteOrLocal};
-use crate::credentials;
+use crate::args::RemoteOrLocal;
 use crate::exit::{self, Failure};
-use crate::session::Session;
 
 /// Refuses a relative path outside every synced folder. That is a usage error, so it needs no cluster and no credentials.
-pub fn check_path(env: &Env, global: &Global, path: &RemoteOrLocal) -> exit::Result<()> {
+pub fn check_path(env: &Env, options: &SessionOptions, path: &RemoteOrLocal) -> exit::Result<()> {
     if path.remote.is_some() {
         return Ok(());
     }
-    let settings = load_settings(env, &credentials::path(env, global, false));
+    let settings = load_settings(env, &credentials::path(env, options, false));
     settings.and_then(|settings| locate(&settings, &path.local).map(drop)).map_err(neither)
 }
 

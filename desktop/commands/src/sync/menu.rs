@@ -1,10 +1,11 @@
 //! `sync menu`: what a file manager's menu does with a synced file.
 
-mod install;
-
 use std::path::{Path as LocalPath, PathBuf};
 
 use client::{NewLink, line};
+use daemon::menu::{install, remove};
+use daemon::profile::SyncProfile;
+use device::{Session, SessionOptions, system};
 use proto::links::{LinkDetails, LinkScope, LinkTerms};
 use proto::namespace::Entry;
 use proto::shares::AccessRole;
@@ -12,12 +13,8 @@ use serde_json::json;
 use types::{Error, NamespaceId, Path, Result, printable};
 
 use super::local_path::{at_path, locate};
-use super::profile::SyncProfile;
-use crate::args::{Global, MenuCommand, RemoteOrLocal};
+use crate::args::{MenuCommand, RemoteOrLocal};
 use crate::output::Outcome;
-use crate::session::Session;
-use crate::system;
-pub use install::{install, is_installed, remove};
 
 /// The entry in the cluster that a local path stands for.
 struct Selected {
@@ -30,16 +27,16 @@ struct Selected {
 }
 
 /// Runs a `menu` subcommand. A file manager shows no output, so a failure is also a notification.
-pub async fn run(profile: &SyncProfile, global: &Global, command: MenuCommand) -> Result<Outcome> {
+pub async fn run(profile: &SyncProfile, options: &SessionOptions, command: MenuCommand) -> Result<Outcome> {
     let env = &profile.env;
     let (title, outcome) = match command {
         MenuCommand::CopyLink { paths } => {
-            ("No link was copied", async { copy_link(select(profile, global, &paths).await?).await }.await)
+            ("No link was copied", async { copy_link(select(profile, options, &paths).await?).await }.await)
         }
         MenuCommand::History { paths } => {
-            ("Cannot show the versions", select(profile, global, &paths).await.and_then(open_history))
+            ("Cannot show the versions", select(profile, options, &paths).await.and_then(open_history))
         }
-        MenuCommand::Install => return install(env, global).map(|files| files_outcome("wrote", &files)),
+        MenuCommand::Install => return install(env, options).map(|files| files_outcome("wrote", &files)),
         MenuCommand::Remove => return remove(env).map(|files| files_outcome("removed", &files)),
     };
     if let Err(e) = &outcome {
@@ -48,10 +45,10 @@ pub async fn run(profile: &SyncProfile, global: &Global, command: MenuCommand) -
     outcome
 }
 
-async fn select(profile: &SyncProfile, global: &Global, paths: &[PathBuf]) -> Result<Selected> {
+async fn select(profile: &SyncProfile, options: &SessionOptions, paths: &[PathBuf]) -> Result<Selected> {
     let [local] = paths else { return Err(Error::invalid("select one file or folder")) };
     locate(&profile.load()?, local)?;
-    let session = Session::open(&profile.env, global, false).await?;
+    let session = Session::open(&profile.env, options, false).await?;
     let no_web =
         || Error::invalid("the web app's address is not known: sign in with `cloudsync login ADDRESS`");
     let web = session.web_address().ok_or_else(no_web)?.trim_end_matches('/').to_owned();

@@ -6,14 +6,13 @@ use std::sync::Arc;
 use bytes::BytesMut;
 use client::conflicts::{Resolution, SyncConflict, resolve_conflict};
 use client::{Namespace, Progress, Uploader, download_file, local_name};
+use daemon::profile::SyncProfile;
+use device::Session;
 use env::{OpenMode, task};
 use futures::stream::{self, StreamExt};
 use proto::namespace::Kind;
 use types::limits::MIB;
 use types::{Error, Path, Result, printable};
-
-use super::profile::SyncProfile;
-use crate::session::Session;
 
 /// Runs `tool MINE MERGED THEIRS` on private copies, and commits MERGED if the tool saves it and succeeds.
 pub async fn merge(

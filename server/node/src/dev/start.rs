@@ -87,7 +87,7 @@ impl DevCluster {
         if !layout.nodes[0].joined {
             let config = layout.config(&layout.nodes[0], &self.dir)?;
             let admin = config.data.join(ADMIN_FILE);
-            ignore_exists(crate::init(&self.env, &RealPlatform(self.env.clone()), &config))?;
+            ignore_exists(crate::init(&self.env, &RealPlatform::new(self.env.clone()), &config))?;
             let identity = CredentialFile::load(&*self.env.disk, &admin)?.identity;
             let endpoints = layout.nodes.iter().map(|node| node.native).collect();
             CredentialFile { endpoints, identity, token: None }.save(&*self.env.disk, &self.credentials())?;
@@ -131,7 +131,7 @@ impl DevCluster {
             if !layout.nodes[index].joined {
                 let config = layout.config(&layout.nodes[index], &self.dir)?;
                 let joined = ignore_exists(
-                    crate::join(&self.env, &RealPlatform(self.env.clone()), &config, &token)
+                    crate::join(&self.env, &RealPlatform::new(self.env.clone()), &config, &token)
                         .await
                         .map(|_| ()),
                 );

@@ -19,8 +19,8 @@ const GLOSSARY: &str = "docs/reference/glossary.md";
 /// removed from this list.
 const EXEMPT: &str = "Config Change Content Op Role";
 
-/// Its types are public only because two programs share it.
-const PROGRAM_PART: &str = "commands";
+/// Their types are public only because two programs share them.
+const PROGRAM_PARTS: [&str; 3] = ["commands", "daemon", "device"];
 
 /// Where a type is defined.
 struct Definition<'a> {
@@ -89,7 +89,8 @@ fn redefined(name: &str, definitions: &[Definition<'_>], files: &[SourceFile]) -
     if definitions.len() == 1 || EXEMPT.split_whitespace().any(|exempt| exempt == name) {
         return Vec::new();
     }
-    let in_libraries = definitions.iter().filter(|definition| definition.file.crate_name() != PROGRAM_PART);
+    let in_libraries =
+        definitions.iter().filter(|definition| !PROGRAM_PARTS.contains(&definition.file.crate_name()));
     let mut exported = in_libraries.filter(|definition| is_exported(name, definition, files));
     let Some(first) = exported.next() else { return Vec::new() };
     let finding = |other: &Definition<'_>| {

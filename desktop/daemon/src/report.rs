@@ -1,0 +1,182 @@
+//! The status of the folders, in the words that the commands, the log and the tray icon use. Pure.
+
+use std::path::PathBuf;
+
+use device::text::{size, span, time};
+use serde::{Deserialize, Serialize};
+use sync::{ActiveTransfer, ActivityKind, FolderState, FolderStatus, Guard};
+use types::{counted, printable};
+
+use crate::settings::SyncLimits;
+
+/// The status of the daemon's folders.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DaemonReport {
+    /// Those that were asked about.
+    pub folders: Vec<FolderReport>,
+    /// They apply to all folders together.
+    pub limits: SyncLimits,
+    /// The URL of the app's page, which contains its secret.
+    pub page: Option<String>,
+}
+
+/// The status of one folder.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FolderReport {
+    /// Its absolute path on this device.
+    pub dir: PathBuf,
+    /// Its path in the cluster.
+    pub remote: String,
+    /// What the engine says about it.
+    #[serde(flatten)]
+    pub status: FolderStatus,
+}
+
+impl DaemonReport {
+    /// A paragraph for each folder, with its latest changes if `has_recent`.
+    pub fn text(&self, has_recent: bool) -> String {
+        let mut text = String::new();
+        for folder in &self.folders {
+            text += &format!(
+                "{} <-> {}: {}\n",
+                printable(&folder.dir),
+                printable(&folder.remote),
+                folder.summary()
+            );
+            let recent = if has_recent { folder.recent() } else { Vec::new() };
+            text.extend(
+                folder.details().iter().chain(&recent).map(|line| format!("  {}\n", printable(line))),
+            );
+        }
+        if self.folders.is_empty() {
+            text += NO_FOLDERS;
+        }
+        text.extend(self.page.iter().map(|url| format!("Status page: {url}\n")));
+        text
+    }
+}
+
+impl FolderReport {
+    /// The state in a few words.
+    pub fn summary(&self) -> String {
+        let state = match (self.status.state, self.status.pending) {
+            (FolderState::Starting, _) => "scanning".to_owned(),
+            (FolderState::Syncing, 0) => "syncing".to_owned(),
+            (FolderState::Syncing, pending) => format!("syncing, {pending} left"),
+            (FolderState::Synced, _) => "synced".to_owned(),
+            (FolderState::Paused, _) => "paused".to_owned(),
+            (FolderState::Offline, _) => "offline".to_owned(),
+            (FolderState::Attention, _) => "needs attention".to_owned(),
+        };
+        match self.status.open_conflicts {
+            0 => state,
+            count => format!("{state}, {} to resolve", counted(count, "conflict")),
+        }
+    }
+
+    /// Whether something waits for the user.
+    pub fn needs_attention(&self) -> bool {
+        self.status.state == FolderState::Attention || self.status.open_conflicts > 0
+    }
+
+    /// One line per noteworthy fact. Names are not escaped.
+    pub fn details(&self) -> Vec<String> {
+        let status = &self.status;
+        let mut lines: Vec<String> = status.error.iter().cloned().collect();
+        if let Some(guard) = &status.guard {
+            lines.push(guard.to_string());
+            let dir = shell_word(&self.dir.to_string_lossy());
+            lines.extend(advice(guard).iter().map(|line| line.replace("DIR", &dir)));
+        }
+        if status.open_conflicts > 0 {
+            lines.push("to list the conflicts: cloudsync sync conflicts".to_owned());
+        }
+        lines.extend(status.transfers.iter().map(progress));
+        lines.extend(status.problems.iter().map(|problem| format!("{}: {}", problem.path, problem.message)));
+        for (count, what) in [
+            (status.problem_count.saturating_sub(status.problems.len() as u64), "further problems"),
+            (status.held, "large transfers waiting"),
+            (status.merged, "files merged since the start"),
+            (status.conflicts, "conflicts since the start"),
+        ] {
+            lines.extend((count > 0).then(|| format!("{what}: {count}")));
+        }
+        // These changed a file in a way that nobody asked for, so they are shown unasked.
+        for change in status
+            .recent
+            .iter()
+            .filter(|change| matches!(change.kind, ActivityKind::Merged | ActivityKind::KeptBoth))
+        {
+            let line = format!("{}: {}", activity(change.kind), change.path);
+            if !lines.contains(&line) {
+                lines.push(line);
+            }
+        }
+        lines.extend(status.excluded.iter().map(|path| format!("excluded: {path}")));
+        lines
+    }
+
+    /// One line per change, newest first. Names are not escaped.
+    pub fn recent(&self) -> Vec<String> {
+        let changes = self.status.recent.iter();
+        changes
+            .map(|change| format!("{}  {}: {}", time(change.time), activity(change.kind), change.path))
+            .collect()
+    }
+}
+
+/// Text as one word of a shell command. It uses no backslash, which printing would escape.
+pub fn shell_word(text: &str) -> String {
+    match text.chars().all(|c| c.is_alphanumeric() || "/._-".contains(c)) {
+        true => text.to_owned(),
+        false => format!("'{}'", text.replace('\'', r#"'"'"'"#)),
+    }
+}
+
+fn progress(transfer: &ActiveTransfer) -> String {
+    let verb = if transfer.is_upload { "uploading" } else { "downloading" };
+    let percent = u128::from(transfer.done.min(transfer.size)) * 100 / u128::from(transfer.size.max(1));
+    let left = transfer.seconds_left.map(|seconds| format!(", {} left", span(seconds))).unwrap_or_default();
+    format!("{verb} {} ({percent}% of {}{left})", transfer.path, size(transfer.size))
+}
+
+fn activity(kind: ActivityKind) -> &'static str {
+    match kind {
+        ActivityKind::Uploaded => "uploaded",
+        ActivityKind::Downloaded => "downloaded",
+        ActivityKind::Moved => "moved to",
+        ActivityKind::DeletedHere => "deleted here",
+        ActivityKind::DeletedInCluster => "deleted in the cluster",
+        ActivityKind::Merged => "merged",
+        ActivityKind::Conflict => "in conflict",
+        ActivityKind::KeptBoth => "both kept, this device's as",
+    }
+}
+
+fn advice(guard: &Guard) -> &'static [&'static str] {
+    match guard {
+        Guard::FolderMissing => &[
+            "sync resumes when it is back",
+            "to download it again instead: cloudsync sync resume --restore DIR",
+        ],
+        Guard::MassDeletion { .. } => &[
+            "to bring them back: cloudsync sync resume --restore DIR",
+            "to delete them everywhere: cloudsync sync resume --delete DIR",
+        ],
+        Guard::MassEmptying { .. } => &[
+            "to bring their content back: cloudsync sync resume --restore DIR",
+            "to empty them everywhere: cloudsync sync resume --delete DIR",
+        ],
+        Guard::ReplacedByLink { .. } => &[
+            "to bring the directory back: cloudsync sync resume --restore DIR",
+            "to delete its files everywhere and sync the link: cloudsync sync resume --delete DIR",
+        ],
+        _ => &[
+            "to combine both sides, deleting nothing: cloudsync sync resume --restore DIR",
+            "to stop syncing it: cloudsync sync remove DIR",
+        ],
+    }
+}
+
+/// What stands in place of an empty list.
+pub const NO_FOLDERS: &str = "No folders are synced: add one with `cloudsync sync add DIR`.\n";

@@ -1,0 +1,6 @@
+//! The administrators' pages.
+
+pub mod accounts;
+pub mod jobs;
+pub mod maintenance;
+pub mod overview;

@@ -1,0 +1,98 @@
+//! Thumbnails of pictures, videos and PDFs.
+
+use axum::response::{IntoResponse, Response};
+use front::Conditions;
+use http::{HeaderMap, Method, StatusCode, header};
+use proto::search::{THUMBNAIL_SIZES, ThumbnailInfo};
+use serde::Deserialize;
+use types::ChunkId;
+use utoipa::IntoParams;
+
+use crate::files::entries::etag;
+use crate::problem::{Problem, Result};
+use crate::request::input::QueryParams;
+use crate::request::visitor::Visitor;
+
+/// The only size that a link serves without counting a download.
+const TILE_SIZE: u32 = THUMBNAIL_SIZES[0];
+
+/// Selects a thumbnail.
+#[derive(Clone, Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct ThumbnailParameters {
+    /// Namespace id. Defaults to `home`, the caller's own files.
+    ns: Option<String>,
+    /// Absolute path of the file.
+    path: String,
+    /// The longest side in pixels. It is rounded up to 256, 1024 or 2048, which is the maximum. Defaults to 256.
+    size: Option<u32>,
+    /// The entry's `etag`. If it is current, a signed-in user's browser may cache size 256 for an hour.
+    etag: Option<String>,
+}
+
+/// Returns a thumbnail of a file's newest version, generating it first if necessary. `not_found` says why a
+/// file has none. Through a link, sizes above 256 count as a download. Supports `If-None-Match`.
+#[utoipa::path(
+    get, path = "/thumbnail", tag = "files", params(ThumbnailParameters),
+    responses(
+        (status = 200, description = "The image", content((Vec<u8> = "image/jpeg"), (Vec<u8> = "image/png"))),
+        (status = 304, description = "Not modified"),
+        Problem,
+    )
+)]
+pub async fn read(
+    visitor: Visitor,
+    QueryParams(params): QueryParams<ThumbnailParameters>,
+    method: Method,
+    headers: HeaderMap,
+) -> Result<Response> {
+    let (space, path) = visitor.find(params.ns.as_deref(), Some(&params.path)).await?;
+    let found = visitor.describe_file(&space, path.clone()).await?;
+    let entry = found.ok_or_else(|| Problem::not_found(format!("{} does not exist", params.path)))?.entry;
+    if entry.is_dir() {
+        return Err(Problem::not_found("a folder has no thumbnail"));
+    }
+    let size = snap(params.size.unwrap_or(TILE_SIZE));
+    let tag = |content: &ChunkId| format!("{content}-{size}");
+    // A cached image would outlive revoked access, so only tiles may be cached without revalidation.
+    let is_users_tile = size == TILE_SIZE && visitor.link_target.is_none();
+    let caching = |content: &ChunkId| {
+        let may_cache = is_users_tile && params.etag.as_ref() == Some(&etag(content));
+        let rule = if may_cache { "private, max-age=3600" } else { "private, no-cache" };
+        let quoted = format!("\"{}\"", tag(content));
+        [(header::ETAG, quoted), (header::CACHE_CONTROL, rule.into()), (header::VARY, "Cookie".into())]
+    };
+    if Conditions::of(&headers).is_cached(&tag(&entry.content_root)) {
+        return Ok((StatusCode::NOT_MODIFIED, caching(&entry.content_root)).into_response());
+    }
+    let (info, image) = visitor.cluster.fetch_thumbnail(space.namespace.id(), entry.inode, size).await?;
+    if size > TILE_SIZE && method != Method::HEAD {
+        let is_file_link = visitor.link_target.is_some_and(|target| target.is_file);
+        let path = if is_file_link { format!("/{}", entry.name) } else { path.to_string() };
+        visitor.begin_preview(&path).await?;
+    }
+    // The file may have changed since it was looked up, so derive the headers from the content actually
+    // rendered.
+    Ok((caching(&info.content_root), [(header::CONTENT_TYPE, passive_type(&info))], image).into_response())
+}
+
+/// A decoder made the image from an untrusted file, so only passive types are ever declared.
+pub fn passive_type(info: &ThumbnailInfo) -> &'static str {
+    if info.media_type == "image/png" { "image/png" } else { "image/jpeg" }
+}
+
+/// The smallest available size that is large enough, or else the largest.
+pub fn snap(size: u32) -> u32 {
+    let [.., largest] = THUMBNAIL_SIZES;
+    THUMBNAIL_SIZES.into_iter().find(|available| *available >= size).unwrap_or(largest)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn any_size_snaps_to_one_of_three() {
+        assert_eq!([0, 256, 257, 1024, 1025, u32::MAX].map(snap), [256, 256, 1024, 1024, 2048, 2048]);
+    }
+}

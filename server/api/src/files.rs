@@ -1,0 +1,13 @@
+//! Reading and changing files and folders.
+
+pub mod archive;
+pub mod changes;
+pub mod conflicts;
+pub mod content;
+pub mod entries;
+pub mod items;
+pub mod locks;
+pub mod marks;
+pub mod uploads;
+pub mod usage;
+pub mod whole;

@@ -1,0 +1,79 @@
+//! A person's full export as one archive.
+
+use axum::response::Response;
+use client::{Export, ExportContent};
+use serde_json::{Value, json};
+use types::{Principal, Result};
+
+use super::{ZipStream, sanitize};
+use crate::problem::{self, Problem};
+use crate::request::visitor::Visitor;
+
+/// Downloads all that you own as a ZIP archive: account data, files, older versions, the trash and comments.
+#[utoipa::path(
+    get, path = "/export", tag = "session",
+    responses((status = 200, description = "The archive", content_type = "application/zip", body = Vec<u8>), Problem)
+)]
+pub async fn download(visitor: Visitor) -> problem::Result<Response> {
+    let (account, export) = (account(&visitor).await?, Export::of(&visitor.cluster, &visitor.login).await?);
+    let now = (visitor.cluster.env.clock.wall().0 / 1000) as i64;
+    let (mut archive, response) =
+        ZipStream::begin(&visitor, visitor.drive(None)?, &format!("cloudsync-{}.zip", visitor.login));
+    env::task::spawn(async move {
+        let added = archive.add_export(export, &account, now).await;
+        archive.finish(added).await;
+    });
+    Ok(response)
+}
+
+async fn account(visitor: &Visitor) -> Result<Value> {
+    let (cluster, login) = (&visitor.cluster, &visitor.login);
+    let account = cluster.fetch_account(login).await?;
+    let devices = cluster.list_devices(login).await?.into_iter();
+    let reached = cluster.list_reach(&Principal::User(login.clone())).await?.into_iter();
+    let roles = |roles: &[(Principal, _)]| {
+        Value::from_iter(
+            roles.iter().map(|(who, role)| json!({ "through": who.to_string(), "role": format!("{role}") })),
+        )
+    };
+    Ok(json!({
+        "login": login.as_str(),
+        "name": account.name,
+        "email": account.email,
+        "created_ms": account.created.0,
+        "quota": account.quota,
+        "devices": Value::from_iter(devices.map(|one| json!({ "name": one.name, "created_ms": one.created.0, "used_ms": one.used.0 }))),
+        "access": Value::from_iter(reached.map(|one| json!({ "namespace": one.id.to_string(), "owner": one.owner, "roles": roles(&one.roles) }))),
+    }))
+}
+
+impl ZipStream {
+    async fn add_export(&mut self, mut export: Export, account: &Value, now: i64) -> Result<()> {
+        self.add_text("account.json", now, &format!("{account:#}\n")).await?;
+        while let Some(item) = export.next().await? {
+            let name = Vec::from_iter(item.names.iter().map(|name| sanitize(name))).join("/");
+            match item.content {
+                ExportContent::Text(text) => self.add_text(&name, now, &text).await?,
+                ExportContent::File(opened) => {
+                    let modified = opened.version.attributes.modified.0.div_euclid(1_000_000_000);
+                    self.add_file(*opened, &name, modified).await?;
+                }
+            }
+        }
+        if export.omitted.is_empty() {
+            return Ok(());
+        }
+        let text = format!(
+            "These are not in the export. Download a bucket with an S3 client.\n\n{}\n",
+            export.omitted.join("\n")
+        );
+        self.add_text("not-included.txt", now, &text).await
+    }
+
+    async fn add_text(&mut self, name: &str, modified: i64, text: &str) -> Result<()> {
+        let (head, mut file) = self.writer.begin(name, modified, text.len() as u64);
+        let body = self.writer.add(&mut file, text.as_bytes());
+        let end = self.writer.end(file);
+        self.send([head, body, end].concat()).await
+    }
+}

@@ -1,0 +1,88 @@
+//! A user's signed-in devices.
+
+use axum::Json;
+use axum::extract::Path;
+use http::StatusCode;
+use proto::accounts::DeviceKind;
+use serde::Serialize;
+use types::DeviceId;
+use utoipa::ToSchema;
+
+use crate::problem::{Problem, Result};
+use crate::request::visitor::Visitor;
+
+/// The kind of credential.
+#[derive(Clone, Copy, Debug, Serialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum SignedInKind {
+    /// A browser or a machine.
+    Device,
+    /// A program or a script.
+    Token,
+    /// An S3 access key.
+    Key,
+}
+
+/// A device, token or access key.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct Device {
+    id: String,
+    name: String,
+    kind: SignedInKind,
+    /// Creation time, in milliseconds since 1970.
+    created: u64,
+    /// The day on which it was last used.
+    used: u64,
+    #[schema(required = true)]
+    expires: Option<u64>,
+    /// Whether this device made the request.
+    is_this: bool,
+}
+
+/// All of a user's devices.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct Devices {
+    devices: Vec<Device>,
+}
+
+/// Lists your devices, tokens and access keys.
+#[utoipa::path(get, path = "/devices", tag = "session", responses((status = 200, body = Devices), Problem))]
+pub async fn list(visitor: Visitor) -> Result<Json<Devices>> {
+    let devices = visitor.cluster.list_devices(&visitor.login).await?;
+    let device = |device: proto::accounts::DeviceInfo| Device {
+        id: device.id.to_string(),
+        is_this: device.id == visitor.device,
+        name: device.name,
+        kind: match device.kind {
+            DeviceKind::Device => SignedInKind::Device,
+            DeviceKind::Token => SignedInKind::Token,
+            DeviceKind::Key => SignedInKind::Key,
+        },
+        created: device.created.0,
+        used: device.used.0,
+        expires: device.expires.map(|expires| expires.0),
+    };
+    Ok(Json(Devices { devices: devices.into_iter().map(device).collect() }))
+}
+
+/// Signs a device out.
+#[utoipa::path(
+    delete, path = "/devices/{id}", tag = "session", params(("id" = String, Path, description = "Device id")),
+    responses((status = 204, description = "The device is signed out"), Problem)
+)]
+pub async fn remove(visitor: Visitor, Path(id): Path<String>) -> Result<StatusCode> {
+    let id = id.parse().map_err(|_| Problem::not_found(format!("there is no device {id:?}")))?;
+    visitor.cluster.remove_device(&visitor.login, Some(DeviceId(id))).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Signs out all other devices.
+#[utoipa::path(delete, path = "/devices", tag = "session", responses((status = 204, description = "All other devices are signed out"), Problem))]
+pub async fn remove_others(visitor: Visitor) -> Result<StatusCode> {
+    for device in visitor.cluster.list_devices(&visitor.login).await? {
+        if device.id != visitor.device && device.kind == DeviceKind::Device {
+            visitor.cluster.remove_device(&visitor.login, Some(device.id)).await?;
+        }
+    }
+    Ok(StatusCode::NO_CONTENT)
+}

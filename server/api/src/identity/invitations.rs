@@ -1,0 +1,95 @@
+//! Email invitations for people without an account.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+use axum::{Extension, Json};
+use http::HeaderMap;
+use net::HttpPeer;
+use proto::directory::{LetterPurpose, PeopleQuery, ProofStep};
+use serde::{Deserialize, Serialize};
+use types::Login;
+use utoipa::ToSchema;
+
+use crate::app::App;
+use crate::identity::people::Cards;
+use crate::limits::{CONFIRMATION_LETTER_TIME, INVITATION_COUNT_MAX};
+use crate::notices::mail::read_address;
+use crate::problem::{Problem, Reason, Result};
+use crate::request::input::JsonBody;
+use crate::request::origin::public_url_of;
+use crate::request::visitor::Visitor;
+
+/// The person to invite.
+#[derive(Deserialize, ToSchema)]
+pub struct Invitation {
+    /// The email address, which also becomes the login name.
+    email: String,
+}
+
+/// The result of an invitation.
+#[derive(Serialize, ToSchema)]
+pub struct Invited {
+    /// The login name to share with.
+    login: String,
+    /// A URL for choosing a password, returned only once. Until it is used, anyone who has it can sign in as
+    /// this user, so it leaves the account pending.
+    url: String,
+    /// Whether the URL was emailed. If not, send it yourself.
+    is_sent: bool,
+}
+
+/// Creates an account for an invitee. Fails with `denied` if only administrators may invite.
+#[utoipa::path(
+    post, path = "/invitations", tag = "sharing", request_body = Invitation,
+    responses((status = 200, body = Invited), Problem)
+)]
+pub async fn invite(
+    State(app): State<Arc<App>>,
+    Extension(peer): Extension<HttpPeer>,
+    headers: HeaderMap,
+    visitor: Visitor,
+    JsonBody(Invitation { email }): JsonBody<Invitation>,
+) -> Result<Json<Invited>> {
+    if !app.config.can_invite || visitor.link_target.is_some() {
+        return Err(Problem::new(
+            Reason::Denied,
+            "invitations are disabled: ask an administrator to create the account",
+        ));
+    }
+    let email = email.trim();
+    read_address(email)?;
+    let login = Login::parse(email)?;
+    if let Some(known) =
+        visitor.cluster.find_people(None, PeopleQuery::Address(email.to_owned())).await?.first()
+    {
+        let text = format!("{email} already belongs to {}: share with them instead", known.login);
+        return Err(Problem::new(Reason::Exists, text));
+    }
+    if !app.invitations.admit(&visitor.login) {
+        let text = format!("you have invited {INVITATION_COUNT_MAX} people today: try again tomorrow");
+        return Err(Problem::new(Reason::Busy, text));
+    }
+    let password = app.config.cluster.invite(&login, &visitor.login).await?;
+    let url =
+        format!("{}/join#{login}:{password}", public_url_of(app.config.address.as_deref(), peer, &headers));
+    let sent = send(&app, &visitor.login, (&login, email), &url).await;
+    let is_sent =
+        sent.inspect_err(|problem| tracing::warn!(?problem, "an invitation was not sent")).unwrap_or(false);
+    Ok(Json(Invited { login: login.to_string(), url, is_sent }))
+}
+
+/// Mails an invitation, if emails can be sent. Only the email has the token that proves the address.
+async fn send(app: &App, by: &Login, (login, email): (&Login, &str), url: &str) -> Result<bool> {
+    let Some((mailer, address)) = app.mail() else { return Ok(false) };
+    let issue = ProofStep::Issue(LetterPurpose::Reset, CONFIRMATION_LETTER_TIME.as_millis() as u64);
+    let letter = app.config.cluster.prove_address(login, issue).await.ok().flatten();
+    let token = letter.map(|letter| format!(":{}", letter.token)).unwrap_or_default();
+    let by = Cards::load(app, vec![by.to_string()]).await?.name(by.as_str());
+    let text = format!(
+        "{by} invites you to share files on {address}.\n\nOpen this address and choose a password:\n\n  {url}{token}\n\n\
+         From then on you sign in as {login}.\n"
+    );
+    mailer.send(email, &format!("{by} invites you"), text).await?;
+    Ok(true)
+}

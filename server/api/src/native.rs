@@ -1,0 +1,4 @@
+//! What native clients need of the web address.
+
+pub mod desktop;
+pub mod tunnel;

@@ -1,0 +1,8 @@
+//! The ways in which people and programs learn of events.
+
+pub mod follower;
+pub mod hooks;
+pub mod live;
+pub mod mail;
+pub mod mail_limiter;
+pub mod push;

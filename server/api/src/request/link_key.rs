@@ -1,0 +1,184 @@
+//! Shared link keys, which appear in the URL of every request made through a link.
+//!
+//! Owns: restricting those requests to the link's target.
+
+use std::sync::Arc;
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use client::line;
+use http::request::Parts;
+use http::{HeaderMap, Uri};
+use net::HttpPeer;
+use proto::accounts::{DeviceToken, Proof};
+use proto::links::LinkScope;
+use types::{ErrorKind, Login};
+
+use crate::app::App;
+use crate::problem::{Problem, Reason, Result};
+use crate::request::cookie;
+use crate::request::person::Person;
+
+/// The API's path prefix.
+pub const BASE: &str = "/api/v1";
+/// The path prefix of link requests.
+pub const LINK_PREFIX: &str = "/api/v1/link/";
+/// The endpoints available through a link.
+const LINK_ENDPOINTS: [&str; 12] = [
+    "entry",
+    "entries",
+    "content",
+    "content/pieces",
+    "content/batch",
+    "thumbnail",
+    "preview",
+    "sizes",
+    "zip",
+    "changes",
+    "live",
+    "uploads",
+];
+
+/// A link key taken from a request's URL.
+#[derive(Clone)]
+pub struct LinkKey(String);
+
+/// Strips the link prefix from the URL, so that the ordinary routes handle the rest.
+pub fn extract_key(head: &mut Parts) {
+    let path = head.uri.path();
+    let Some((token, rest)) = path.strip_prefix(LINK_PREFIX).and_then(|rest| rest.split_once('/')) else {
+        return;
+    };
+    if !LINK_ENDPOINTS.contains(&rest)
+        && !["uploads/", "collab/"].iter().any(|prefix| rest.starts_with(prefix))
+    {
+        return;
+    }
+    let query = head.uri.query().map(|query| format!("?{query}")).unwrap_or_default();
+    let key = LinkKey(token.to_owned());
+    if let Ok(uri) = format!("/api/v1/{rest}{query}").parse::<Uri>() {
+        head.uri = uri;
+        head.extensions.insert(key);
+    }
+}
+
+impl LinkKey {
+    /// The URL of an API path as accessed through this link.
+    pub fn address(&self, rest: &str) -> String {
+        format!("{LINK_PREFIX}{}/{rest}", self.0)
+    }
+
+    /// The link holder's session.
+    pub async fn session(&self, app: &App, peer: HttpPeer, headers: &HeaderMap) -> Result<Arc<Person>> {
+        authenticate(app, peer, headers, &self.0).await
+    }
+}
+
+pub async fn authenticate(
+    app: &App,
+    peer: HttpPeer,
+    headers: &HeaderMap,
+    token: &str,
+) -> Result<Arc<Person>> {
+    let token = read_token(token)?;
+    let value =
+        cookie::value_in(headers, &cookie_name(&token)).and_then(|value| URL_SAFE_NO_PAD.decode(value).ok());
+    let password = value.and_then(|value| String::from_utf8(value).ok());
+    let has_password = password.is_some();
+    let (proof, from) = (Proof::Link { token, password, is_counted: true }, peer.address.ip());
+    // The link may have been given another role, target or password.
+    let is_outdated = |guest: &Person| {
+        app.session_claims(guest).is_none_or(|claims| {
+            app.config.revocation_cache.check(&claims).is_err() || claims.bounds.opened != guest.link_target
+        })
+    };
+    app.config.revocation_cache.freshen(Default::default()).await?;
+    app.sessions.forget_if(&proof, is_outdated);
+    let guest = app.sessions.find(proof, from).await.map_err(|e| link_problem(e, has_password))?;
+    if let Some(recipient) = recipient_of(app, &guest).await? {
+        let person = signed_in(app, peer, headers).await?;
+        // The session may be cached although it has ended.
+        person.cluster.fetch_account(&person.login).await?;
+        if person.login != *recipient && person.login != guest.login {
+            return Err(Problem::new(
+                Reason::Denied,
+                "this file is shared with somebody else: ask the sender for access",
+            ));
+        }
+    }
+    Ok(guest)
+}
+
+async fn recipient_of<'a>(app: &App, guest: &'a Person) -> Result<Option<&'a Login>> {
+    let find = async || {
+        if guest.link_target.is_none_or(|target| !target.is_file) {
+            return Ok::<_, Problem>(None);
+        }
+        Ok(app
+            .config
+            .cluster
+            .find_links(LinkScope::Id(guest.device))
+            .await?
+            .pop()
+            .and_then(|link| link.terms.recipient))
+    };
+    Ok(guest.recipient.get_or_try_init(find).await?.as_ref())
+}
+
+/// The person whose cookie or token a request has.
+pub async fn signed_in(app: &App, peer: HttpPeer, headers: &HeaderMap) -> Result<Arc<Person>> {
+    let token = cookie::token_in(headers, &app.cookie_name()).ok_or_else(Problem::sign_in)?;
+    app.sessions.find(Proof::Token(token), peer.address.ip()).await.map_err(|e| match e.kind() {
+        ErrorKind::Denied | ErrorKind::NotFound => Problem::sign_in(),
+        _ => e.into(),
+    })
+}
+
+/// Explains a rejected link. If no password is needed or none was tried, the link has expired or been
+/// revoked.
+pub fn link_problem(error: types::Error, has_password: bool) -> Problem {
+    match error.kind() {
+        ErrorKind::Conflict => Problem::new(Reason::WrongPassword, error.message()),
+        ErrorKind::Denied if has_password => Problem::new(Reason::WrongPassword, error.message()),
+        ErrorKind::Denied => {
+            Problem::not_found("this link has expired or was revoked: ask the sender for a new one")
+        }
+        _ => error.into(),
+    }
+}
+
+pub fn read_token(text: &str) -> Result<DeviceToken> {
+    // The command line prints a link's token with a prefix.
+    line::from_line("", text)
+        .or_else(|_| line::token_of(text))
+        .map_err(|_| Problem::not_found("this link is incomplete: copy the whole URL"))
+}
+
+pub fn cookie_name(token: &DeviceToken) -> String {
+    format!("cloudsync-link-{}", token.id)
+}
+
+#[cfg(test)]
+mod tests {
+    use http::Request;
+
+    use super::*;
+
+    #[track_caller]
+    fn check(uri: &str, want: &str, token: Option<&str>) {
+        let (mut head, ()) = Request::builder().uri(uri).body(()).unwrap().into_parts();
+        extract_key(&mut head);
+        assert_eq!(head.uri, want);
+        assert_eq!(head.extensions.get::<LinkKey>().map(|key| &key.0[..]), token);
+    }
+
+    #[test]
+    fn a_link_key_is_valid_only_for_its_own_link() {
+        check("/api/v1/link/abc/entries?path=/x%2Fy", "/api/v1/entries?path=/x%2Fy", Some("abc"));
+        check("/api/v1/link/abc/uploads/1-2", "/api/v1/uploads/1-2", Some("abc"));
+        check("/api/v1/link/abc", "/api/v1/link/abc", None);
+        check("/api/v1/link/abc/session", "/api/v1/link/abc/session", None);
+        check("/api/v1/link/abc/entries/x", "/api/v1/link/abc/entries/x", None);
+        check("/api/v1/entries", "/api/v1/entries", None);
+    }
+}

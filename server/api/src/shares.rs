@@ -1,0 +1,7 @@
+//! Shared folders and links.
+
+pub mod link_page;
+pub mod links;
+pub mod recent_downloads;
+pub mod shared;
+pub mod sharing;

@@ -1,0 +1,209 @@
+//! `MKCOL`, `DELETE`, `COPY` and `MOVE`.
+
+use api::extension::{Problem, Reason, Result, upload_bytes};
+use axum::body::Body;
+use axum::response::{IntoResponse, Response};
+use client::drive::reword;
+use futures::TryStreamExt;
+use http::StatusCode;
+use proto::namespace::{Attributes, Done, Entry, Expect, Op};
+use types::{ErrorCode, ErrorKind, Path};
+
+use crate::content::now;
+use crate::properties::file_id;
+use crate::request::{DavRequest, DavTarget, changed, has_lost_race};
+use crate::safe_save;
+
+pub async fn make_folder(request: &DavRequest, target: DavTarget, body: Body) -> Result<Response> {
+    if upload_bytes(body).try_next().await?.is_some_and(|bytes| !bytes.is_empty()) {
+        return Err(Problem::invalid("MKCOL takes no body").with_status(StatusCode::UNSUPPORTED_MEDIA_TYPE));
+    }
+    let path = &target.path;
+    let exists =
+        || Problem::new(Reason::Exists, format!("{path} exists")).with_status(StatusCode::METHOD_NOT_ALLOWED);
+    if target.found.is_some() {
+        return Err(exists());
+    }
+    request.check(&target).await?;
+    let op = Op::Mkdir { path: path.clone(), parents: false, attributes: Attributes::at(now(request)) };
+    match request.drive.apply(op).await {
+        Ok(done) => Ok((StatusCode::CREATED, [("oc-fileid", file_id(done.inode))]).into_response()),
+        Err(e) if e.kind() == ErrorKind::Exists => Err(exists()),
+        Err(e) => Err(request.explain(path, e).await),
+    }
+}
+
+/// Moves an entry to the trash.
+pub async fn delete(request: &DavRequest, target: DavTarget) -> Result<Response> {
+    target.existing()?;
+    refuse_top(&target.path)?;
+    let (path, expect) = (target.path.clone(), request.check(&target).await?);
+    match request.drive.apply(Op::Remove { path, expect, recursive: target.is_folder() }).await {
+        Err(e) if has_lost_race(&e) => Err(changed(&target.path)),
+        done => Ok(done.map(|_| StatusCode::NO_CONTENT.into_response())?),
+    }
+}
+
+fn refuse_top(path: &Path) -> Result<()> {
+    match path.is_root() {
+        true => Err(Problem::new(Reason::Denied, "your top folder cannot be moved, replaced or deleted")),
+        false => Ok(()),
+    }
+}
+
+/// Copies or moves an entry. What it replaces goes to the trash, or stays as a version.
+pub async fn transfer(request: &DavRequest, source: DavTarget) -> Result<Response> {
+    let (address, entry) = (request.destination()?, source.existing()?.stored());
+    let (sent_path, mut target) = (address.path.clone(), request.target(address).await?);
+    if target.path == source.path && sent_path != source.path {
+        // The name changes only its normal form.
+        (target.path, target.found) = (sent_path, None);
+    }
+    refuse_top(&source.path).and(refuse_top(&target.path))?;
+    if source.path.is_within(&target.path) || target.path.is_within(&source.path) {
+        let text = format!("{} and {} are the same, or one holds the other", source.path, target.path);
+        return Err(Problem::new(Reason::Denied, text));
+    }
+    request.check_overwrite(&target)?;
+    let transfer = DavTransfer {
+        request,
+        expect: request.check(&source).await?,
+        source: &source,
+        entry,
+        target: &target,
+    };
+    match if request.method == "MOVE" { transfer.rename().await } else { transfer.copy().await } {
+        Ok(done) => Ok((target.status_of_write(), [("oc-fileid", file_id(done.inode))]).into_response()),
+        Err(e) if has_lost_race(&e) => Err(Problem::new(Reason::Changed, e.message())),
+        Err(e) => Err(request.explain(&target.path, e).await),
+    }
+}
+
+struct DavTransfer<'a> {
+    request: &'a DavRequest,
+    source: &'a DavTarget,
+    /// The source's entry, and the precondition on it.
+    entry: &'a Entry,
+    expect: Expect,
+    target: &'a DavTarget,
+}
+
+impl DavTransfer<'_> {
+    /// The file at the target, if the source is a file too.
+    fn replaced_file(&self) -> Option<&Entry> {
+        let old = self.target.found.as_ref()?.stored();
+        (!old.is_folder() && !self.entry.is_folder()).then_some(old)
+    }
+
+    /// The target as it was when the conditions were evaluated.
+    fn replaced(&self) -> Expect {
+        match self.target.found.as_ref().map(|old| old.stored()) {
+            None => Expect::Absent,
+            Some(old) if old.is_folder() => Expect::Inode(old.inode),
+            Some(old) => Expect::Version(old.inode, old.version),
+        }
+    }
+
+    /// The removal of what is at the target.
+    fn clearing(&self) -> Vec<Op> {
+        let remove = Op::Remove { path: self.target.path.clone(), expect: self.replaced(), recursive: true };
+        Vec::from_iter(self.target.found.as_ref().map(|_| remove))
+    }
+
+    async fn apply(&self, ops: Vec<Op>) -> types::Result<Done> {
+        Ok(self.request.drive.apply_in_order(ops).await?.pop().expect("each change has a result"))
+    }
+
+    async fn rename(&self) -> types::Result<Done> {
+        let (drive, source, target) = (&self.request.drive, &self.source.path, &self.target.path);
+        let rename = |replace| Op::Rename {
+            source: source.clone(),
+            expect: self.expect,
+            target: target.clone(),
+            replace,
+        };
+        let ((from, inner_source), (volume, inner)) =
+            (drive.resolve_entry(source).await?, drive.resolve_entry(target).await?);
+        if from.id() != volume.id() {
+            from.check_removable(&inner_source).await.map_err(|e| reword(e, &inner_source, source))?;
+        }
+        // A program keeps its temporary file beside the real one.
+        let may_be_save = !self.entry.is_folder() && from.id() == volume.id();
+        if let Some(old) = self.replaced_file() {
+            if may_be_save {
+                match drive
+                    .apply_in_order(safe_save::pour((source, self.entry), (target, old), self.replaced()))
+                    .await
+                {
+                    // For a moment, that counts the new content twice.
+                    Err(e) if e.code() == Some(ErrorCode::NoRoom) => {}
+                    done => return Ok(done?[0]),
+                }
+            }
+            return self.apply(vec![rename(self.replaced())]).await;
+        }
+        if may_be_save && self.target.found.is_none() {
+            let pour = |old: &Entry| {
+                let ops =
+                    safe_save::pour((&inner_source, self.entry), (&inner, old), Expect::Inode(old.inode));
+                // Otherwise it only returns from where it was moved to.
+                (old.inode != self.entry.inode).then_some(ops)
+            };
+            if let Some(done) = safe_save::revive(self.request, &volume, &inner, pour).await? {
+                return Ok(done);
+            }
+        }
+        match from.id() == volume.id() {
+            true => self.apply([self.clearing(), vec![rename(Expect::Absent)]].concat()).await,
+            false => self.after_clearing(self.apply(vec![rename(Expect::Absent)])).await,
+        }
+    }
+
+    async fn copy(&self) -> types::Result<Done> {
+        match self.replaced_file() {
+            Some(_) => self.copy_file(self.replaced()).await,
+            None if self.entry.is_folder() => self.after_clearing(self.copy_folder()).await,
+            None => self.after_clearing(self.copy_file(Expect::Absent)).await,
+        }
+    }
+
+    async fn copy_file(&self, expect: Expect) -> types::Result<Done> {
+        let (source, target) = (self.source.path.clone(), self.target.path.clone());
+        let copy = Op::Copy { source, version: Some(self.entry.version), target: target.clone(), expect };
+        // A version has the attributes that it was committed with, and no later ones.
+        let attributes = self.entry.attributes.clone();
+        self.apply(vec![copy, Op::SetAttributes { path: target, expect: Expect::Any, attributes }]).await
+    }
+
+    /// Copies all of a folder or nothing.
+    async fn copy_folder(&self) -> types::Result<Done> {
+        let (drive, path) = (&self.request.drive, self.target.path.clone());
+        if self.request.header("depth") == Some("0") {
+            return drive
+                .apply(Op::Mkdir { path, parents: false, attributes: self.entry.attributes.clone() })
+                .await;
+        }
+        let copied = drive.copy_folder(drive.entry(&self.source.path).await?, drive, &path).await?;
+        let Some(failure) = copied.failures.into_iter().next() else { return Ok(copied.top) };
+        drive.apply(Op::Remove { path, expect: Expect::Inode(copied.top.inode), recursive: true }).await?;
+        Err(failure)
+    }
+
+    /// Removes what is at the target for a change that takes several commands, and puts it back if that fails.
+    async fn after_clearing(&self, change: impl Future<Output = types::Result<Done>>) -> types::Result<Done> {
+        let Some(old) = &self.target.found else { return change.await };
+        let removed = self.apply(self.clearing()).await?.seq;
+        let error = match change.await {
+            Ok(done) => return Ok(done),
+            Err(error) => error,
+        };
+        match old
+            .volume
+            .apply_together(vec![Op::RestoreRemoved { removed, target: Some(old.inner_path.clone()) }])
+            .await
+        {
+            Ok(_) => Err(error),
+            Err(_) => Err(error.context(format!("the earlier {} is in the trash", old.path))),
+        }
+    }
+}
