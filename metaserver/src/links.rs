@@ -61,6 +61,9 @@ pub trait Archives: Send + Sync + std::fmt::Debug + 'static {
     /// The state of that work.
     fn progress(&self) -> ArchiveProgress;
 
+    /// Whether a restore has fetched all that it can, and waits for objects that the archive lacks.
+    fn is_restore_stuck(&self) -> bool;
+
     /// Starts a task; false if it has been started before. `Busy` during another.
     fn start(&self, id: u64, task: ArchiveTask) -> Result<bool>;
 

@@ -86,6 +86,9 @@ impl ArchiveKeeper {
                 self.audit_log.note(caller, "archive.set", &location);
             }
             ControlArchive::Off => {
+                if self.archives()?.is_restore_stuck() {
+                    let () = self.server.propose(ROOT, RootCommand::Archive(ArchiveChange::Refilled)).await?;
+                }
                 let () = self.server.propose(ROOT, RootCommand::Archive(ArchiveChange::Target(None))).await?;
                 self.audit_log.note(caller, "archive.off", "");
             }

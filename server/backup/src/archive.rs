@@ -8,6 +8,7 @@ mod copy;
 mod drill;
 mod files;
 mod follow;
+mod garbage;
 mod inventory;
 mod objects;
 mod recover;

@@ -35,6 +35,12 @@ pub const ARCHIVE_HEARTBEAT_PERIOD: Duration = Duration::from_secs(5);
 pub const ARCHIVE_TAKEOVER_TIME: Duration = Duration::from_secs(15);
 /// Pause after a failure of the archiver; the requests below it have retried already.
 pub const ARCHIVE_RETRY_PAUSE: Duration = Duration::from_secs(1);
+/// Shortest pause before a restore looks again for content that the archive lacked.
+pub const REFILL_PAUSE_MIN: Duration = Duration::from_secs(5);
+/// Looking reads all references, so the pause is at least this many times as long.
+pub const REFILL_PAUSE_FACTOR: u32 = 10;
+/// Longest such pause. The first look, which fetched everything else, may have taken days.
+pub const REFILL_PAUSE_MAX: Duration = Duration::from_secs(3600);
 /// Pause after a failed base, which holds all writes for a moment each time that it is tried.
 pub const ARCHIVE_BASE_PAUSE: Duration = Duration::from_secs(10);
 /// A partition that takes longer to answer is asked again with all the others, so that a point stays narrow.

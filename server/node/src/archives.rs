@@ -78,6 +78,10 @@ impl metaserver::Archives for OwnArchives {
         self.archiver().as_ref().map(Archiver::progress).unwrap_or_default()
     }
 
+    fn is_restore_stuck(&self) -> bool {
+        self.archiver().as_ref().is_some_and(Archiver::is_restore_stuck)
+    }
+
     fn start(&self, id: u64, task: ArchiveTask) -> Result<bool> {
         let deposed = || Error::stale_epoch("this node no longer leads the root partition");
         self.archiver().as_mut().ok_or_else(deposed)?.start_task(id, task)

@@ -3,7 +3,7 @@
 use commands::args::AdminArchive;
 use commands::exit::{self, Exit, Failure};
 use commands::output::{Outcome, Table, describe, size, span, time};
-use commands::session::Session;
+use device::Session;
 use node::config::variables;
 use proto::archive::{
     ArchiveRetention, ArchiveStatus, ArchiveTask, ArchiveTaskDone, ControlArchive, DrillReport,
@@ -71,9 +71,15 @@ pub async fn run(session: &Session, command: AdminArchive) -> exit::Result<Outco
             Outcome { text: outcome.text + advice, ..outcome }
         }
         AdminArchive::Off { yes: false } => {
-            return Err(Failure::refused(
-                "this would stop archiving, so later changes would be lost with the site: add --yes to do it",
-            ));
+            let restore = match show().await?.source {
+                Some(_) => {
+                    ". If the restore waits for missing objects, it would end, and their files would stay unreadable"
+                }
+                None => "",
+            };
+            return Err(Failure::refused(format!(
+                "this would stop archiving, so later changes would be lost with the site{restore}: add --yes to do it"
+            )));
         }
         AdminArchive::Off { yes: true } => status(&cluster.control_archive(ControlArchive::Off).await?),
         AdminArchive::Status => status(&show().await?),

@@ -44,6 +44,14 @@ impl References {
         }
     }
 
+    /// Adds those of any row of a tree partition, as a backup holds it.
+    pub fn add_row(&mut self, key: &[u8], value: &[u8]) -> Result<()> {
+        match split(key) {
+            Some((_, at, _)) if TABLES.contains(&at) => self.read(at, value).map_err(Halt::into_error),
+            _ => Ok(()),
+        }
+    }
+
     /// Adds the references of other rows.
     pub fn merge(&mut self, other: Self) {
         self.chunks.extend(other.chunks);

@@ -7,15 +7,22 @@ use env::task::JoinSet;
 use env::time::{Instant, sleep};
 use proto::archive::{
     ArchiveChange, ArchiveLedger, ArchivePlace, ArchiveProgress, ArchiveRetention, ArchiveTask,
-    ArchiveTaskDone, DrillReport,
+    ArchiveTaskDone,
 };
+use proto::map::ClusterMap;
 use tokio::sync::watch;
 use tracing::info;
 use types::{Error, Result, counted};
 
 use super::session::{Session, SessionState, SessionTerms};
 use super::site::{ArchiverSite, Problems};
-use crate::limits::{ARCHIVE_RETRY_PAUSE, ARCHIVE_TAKEOVER_TIME, DRILL_CATCH_UP_TIMEOUT};
+use crate::limits::{
+    ARCHIVE_RETRY_PAUSE, ARCHIVE_TAKEOVER_TIME, DRILL_CATCH_UP_TIMEOUT, REFILL_PAUSE_FACTOR,
+    REFILL_PAUSE_MAX, REFILL_PAUSE_MIN,
+};
+
+/// The name of the problem that files need content which cannot be fetched.
+const ABSENT: &str = "absent content";
 
 /// Writes to the ledger's target, and refills the cluster from its source.
 #[derive(Debug)]
@@ -54,13 +61,25 @@ impl Archiver {
                     .write(place, SessionTerms { retention, is_refilling: source.is_some(), awaits_content }),
             );
         }
-        source.iter().for_each(|place| tasks.spawn(shared.clone().refill(place.clone())));
+        match (&source, &target) {
+            (Some(place), _) => tasks.spawn(shared.clone().refill(place.clone(), true)),
+            // A restore may have ended without some content: by an operator's choice, or in an older release.
+            (None, Some((place, _))) if shared.site.cluster.map().epoch.is_restored() => {
+                tasks.spawn(shared.clone().refill(place.clone(), false))
+            }
+            _ => {}
+        }
         Self { target, source, started: env::time::now(), shared, tasks }
     }
 
     /// Whether it does what a ledger asks for.
     pub fn serves(&self, ledger: &ArchiveLedger) -> bool {
         self.target == ledger.target && self.source == ledger.source
+    }
+
+    /// Whether a restore has fetched all that it can, and waits for objects that the archive lacks.
+    pub fn is_restore_stuck(&self) -> bool {
+        self.source.is_some() && self.shared.problems.of(ABSENT).is_some()
     }
 
     /// The state of the work.
@@ -126,24 +145,18 @@ impl Shared {
         }
     }
 
-    async fn refill(self: Arc<Self>, place: ArchivePlace) {
+    /// Ends only when the cluster has all content that files refer to.
+    async fn refill(self: Arc<Self>, place: ArchivePlace, is_restoring: bool) {
+        let cluster = &self.site.cluster;
         let attempt = async || {
-            let missing = super::refill::refill(&self.site.cluster, &self.refilled).await? as u64;
-            // An archive that has gone away would look as if it had nothing more to give.
-            self.site.open(&place).await?;
+            let missing = super::refill::refill(cluster, &self.refilled).await? as u64;
             if missing > 0 {
-                let chunks = counted(missing, "chunk");
-                let problem = Some(format!(
-                    "the restore found {chunks} missing or damaged: `cloudsync admin verify` lists the files"
-                ));
-                let report = DrillReport {
-                    started: self.site.cluster.env.clock.agreed(),
-                    problem,
-                    ..DrillReport::default()
-                };
-                self.site.cluster.ask_root(&ArchiveChange::Drilled(report)).await?;
+                // An archive that has gone away would look as if it had nothing more to give.
+                self.site.open(&place).await?;
+            } else if is_restoring {
+                cluster.ask_root(&ArchiveChange::Refilled).await?;
             }
-            self.site.cluster.ask_root(&ArchiveChange::Refilled).await
+            Ok::<_, Error>(missing)
         };
         // A pass can take days, so progress is what ends a problem.
         let watch = async || loop {
@@ -151,22 +164,33 @@ impl Shared {
             sleep(ARCHIVE_RETRY_PAUSE).await;
             if self.refilled.load(Ordering::Relaxed) > before {
                 self.problems.note("refill", Ok(()));
+                self.problems.note(ABSENT, Ok(()));
             }
         };
-        // The cluster's own status says that it lacks disks.
-        let _ = self.site.cluster.watch_map().wait_for(|map| map.has_tables()).await;
+        // The cluster's own status says that it lacks disks. A region that is down may have what the others lack.
+        let is_ready = |map: &Arc<ClusterMap>| {
+            map.has_tables() && (is_restoring || map.stores().all(|store| store.has_quorum()))
+        };
         loop {
+            let _ = cluster.watch_map().wait_for(is_ready).await;
+            let started = env::time::now();
             let done = tokio::select! {
                 biased;
                 done = attempt() => done,
                 never = watch() => never,
             };
-            if self.problems.note("refill", done.map_err(|e| e.context("fetching the content"))).is_some() {
-                break;
+            match self.problems.note("refill", done.map_err(|e| e.context("fetching the content"))) {
+                None => sleep(ARCHIVE_RETRY_PAUSE).await,
+                Some(0) => break,
+                Some(missing) => {
+                    self.problems.note::<()>(ABSENT, Err(absent(missing, &place, is_restoring)));
+                    let pause = (env::time::now() - started) * REFILL_PAUSE_FACTOR;
+                    sleep(pause.clamp(REFILL_PAUSE_MIN, REFILL_PAUSE_MAX)).await;
+                }
             }
-            sleep(ARCHIVE_RETRY_PAUSE).await;
         }
-        info!("the restore has fetched all that the archive has");
+        self.problems.note(ABSENT, Ok(()));
+        info!("the restored cluster has all content that its files refer to");
     }
 
     async fn carry_out(&self, place: &ArchivePlace, task: ArchiveTask) -> Result<ArchiveTaskDone> {
@@ -202,4 +226,17 @@ impl Shared {
         };
         env::time::timeout(DRILL_CATCH_UP_TIMEOUT, wait).await.ok().flatten().ok_or_else(early)
     }
+}
+
+fn absent(count: u64, place: &ArchivePlace, is_restoring: bool) -> Error {
+    let otherwise = match is_restoring {
+        true => "end the restore without them: `cloudsync admin archive off`",
+        false => "delete those files for good",
+    };
+    Error::not_found(format!(
+        "the restore found {} missing or damaged: `cloudsync admin verify` lists the files. Put the objects back into \
+         {}, and they are fetched. If they are gone, {otherwise}",
+        counted(count, "chunk"),
+        place.location
+    ))
 }

@@ -1,5 +1,8 @@
 //! Lists the chunks in an archive, and checks references against that list.
 
+use std::ops::Range;
+
+use bytes::Bytes;
 use chunk::manifest::parse_node;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use tree::namespace::References;
@@ -33,11 +36,21 @@ impl Inventory {
         self.0.binary_search(name).is_ok()
     }
 
+    /// The positions of a chunk's objects, one for each scope that has it.
+    pub fn copies_of(&self, archive: &Archive, id: &ChunkId) -> Range<usize> {
+        let tag = archive.key.tag(id);
+        self.0.partition_point(|name| name.tag < tag)..self.0.partition_point(|name| name.tag <= tag)
+    }
+
     /// A scope in which a chunk is archived. `NotFound` names its object.
     fn scope_of(&self, archive: &Archive, id: &ChunkId) -> Result<Scope> {
-        let tag = archive.key.tag(id);
-        let found = self.0.get(self.0.partition_point(|name| name.tag < tag)).filter(|name| name.tag == tag);
-        found.map(|name| name.scope).ok_or_else(|| missing(&format!("{}-*", ContentName::stem(tag))))
+        let found = self.0[self.copies_of(archive, id)].first().map(|name| name.scope);
+        found.ok_or_else(|| missing(&format!("{}-*", ContentName::stem(archive.key.tag(id)))))
+    }
+
+    /// Reads a chunk whose scope is not known.
+    pub async fn read(&self, archive: &Archive, id: ChunkId) -> Result<Bytes> {
+        archive.read_chunk(id.within(self.scope_of(archive, &id)?)).await
     }
 
     /// Checks that content is archived, down through its manifest nodes. Returns the number of chunks.
@@ -48,7 +61,7 @@ impl Inventory {
             count += chunks.len() as u64;
             chunks.drain(..).try_for_each(|id| self.scope_of(archive, &id).map(drop))?;
             let Some(id) = nodes.pop() else { return Ok(count) };
-            let node = parse_node(&archive.read_chunk(id.within(self.scope_of(archive, &id)?)).await?)?;
+            let node = parse_node(&self.read(archive, id).await?)?;
             let children = if node.level == 0 { &mut chunks } else { &mut nodes };
             children.extend(node.entries.iter().map(|entry| entry.id));
         }

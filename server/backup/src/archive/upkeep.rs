@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use futures::future::try_join_all;
 use futures::stream::{self, StreamExt, TryStreamExt};
-use proto::block::ChunkKind;
 use proto::map::PartitionKind;
-use types::{ChunkKey, Result};
+use types::Result;
 
+use super::garbage::{chunks_in, find_garbage};
 use super::inventory::Inventory;
 use super::retention::pruned;
 use super::segment::{ArchiveBase, Catalog, segment_folder, segment_name};
@@ -54,7 +54,7 @@ impl Session {
             (state.stretch.unwrap_or_default(), state.next.0, state.has_base() && !state.is_suspect)
         };
         let bases = self.archive.bases();
-        // Pruning keeps only the chunks that a base's indexes list.
+        // Only the chunks that a base's indexes list are copied for it.
         let info = back_up(&self.site.cluster, &bases, Indexes::Current).await?;
         let made_by = self.now();
         let base = ArchiveBase {
@@ -148,7 +148,7 @@ impl Session {
         stream::iter(old).map(delete).buffer_unordered(OBJECTS_IN_FLIGHT).try_collect().await
     }
 
-    /// Deletes the chunks that no base and no segment lists.
+    /// Deletes the chunks that no base and no segment needs.
     async fn sweep(&self, kept: &Catalog) -> Result<()> {
         *self.spared.lock().expect("lock poisoned") = Some(BTreeSet::new());
         let swept = self.sweep_sparing(kept).await;
@@ -157,33 +157,11 @@ impl Session {
     }
 
     async fn sweep_sparing(&self, kept: &Catalog) -> Result<()> {
-        let (archive, bases) = (&self.archive, self.archive.bases());
-        let Inventory(names) = Inventory::list(archive).await?;
-        let mut is_marked = vec![false; names.len()];
-        let mut mark = |(chunk, _)| {
-            names.binary_search(&archive.name_of(chunk)).into_iter().for_each(|at| is_marked[at] = true)
-        };
-        for base in &kept.bases {
-            for partition in load_record(&bases, &base.name)
-                .await?
-                .partitions
-                .iter()
-                .filter(|one| one.kind == PartitionKind::Index)
-            {
-                let mut reader = partition.reader(&bases, &base.name);
-                while let Some(pages) = reader.next().await? {
-                    chunks_in(&pages)?.into_iter().for_each(&mut mark);
-                }
-            }
-        }
-        let last = self.state.borrow().next.0 - 1;
-        let mut segments = archive.segments(kept.first..=last);
-        while let Some((_, segment, _)) = segments.try_next().await? {
-            segment.chunks().for_each(&mut mark);
-        }
-        let garbage = Vec::from_iter(
-            names.iter().zip(is_marked).filter(|(_, is_marked)| !is_marked).map(|(name, _)| *name),
-        );
+        let archive = &self.archive;
+        // In this order: a chunk is in the log before it is copied.
+        let inventory = Inventory::list(archive).await?;
+        let log = kept.first..=self.state.borrow().next.0 - 1;
+        let garbage = find_garbage(archive, &kept.bases, inventory, log).await?;
         for batch in garbage.chunks(OBJECTS_IN_FLIGHT) {
             let _no_copy = self.content.write().await;
             let is_spared = |tag| {
@@ -195,12 +173,4 @@ impl Session {
         }
         Ok(())
     }
-}
-
-fn chunks_in(pages: &[crate::verify::Rows]) -> Result<Vec<(ChunkKey, ChunkKind)>> {
-    pages
-        .iter()
-        .flatten()
-        .filter_map(|(key, value)| tree::index::chunk_in_row(key, value).transpose())
-        .collect()
 }

@@ -244,6 +244,29 @@ fn a_restore_takes_no_file_whose_content_is_missing() {
 }
 
 #[test]
+fn a_restore_lasts_until_the_content_that_was_away_is_back() {
+    scenario(|mut site| async move {
+        put(&site.home().await, "/a", "first").await;
+        site.catch_up().await;
+        site.burn();
+        let (disk, aside) = (&site.share.disk, LocalPath::new("/archive/aside"));
+        let object = objects(disk, "/archive/content".as_ref()).remove(0);
+        disk.rename(&object, aside).unwrap();
+        let new = site.restored_at(None).await;
+        pause(20_000).await;
+        until_status(&new.admin, "it waits", |status| {
+            status.source.is_some() && !status.problems().is_empty()
+        })
+        .await;
+        disk.rename(aside, &object).unwrap();
+        until_status(&new.admin, "it ends", |status| status.source.is_none() && status.problems().is_empty())
+            .await;
+        new.share.fail(Some(ARCHIVE));
+        assert_eq!(read_all(&new.home().await, "/").await, Ok(files(&[("a", "first")])));
+    });
+}
+
+#[test]
 fn an_outage_blocks_no_write_and_loses_no_second() {
     scenario(|site| async move {
         let home = site.home().await;
