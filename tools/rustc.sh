@@ -1,6 +1,14 @@
 #!/bin/sh
 # Cargo runs the compiler through this script (decision 0003): `rustc.sh RUSTC ARGUMENTS…`.
-#
+
+# An everyday program is linked for a fixed address, or each start would apply several hundred thousand relocations.
+case " $* " in
+*" --target "*) ;;
+*" --crate-type bin "*"/debug/deps "* | *" --test "*"/debug/deps "*)
+    [ "$(uname)" != Linux ] || set -- "$@" -C link-arg=-no-pie
+    ;;
+esac
+
 # In the everyday build, clippy compiles the test programs. They contain all of our code, so linting needs no build of its
 # own.
 case "${1##*/} $* " in

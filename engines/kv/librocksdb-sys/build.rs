@@ -6,8 +6,36 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{fs, io};
 
-/// Enough for all cores of a laptop, few enough that headers are hardly read twice.
-const UNIT_COUNT: u64 = 10;
+/// One unit for each core, within these bounds. Each repeats the headers, and larger ones would take too much memory.
+const UNIT_COUNTS: (u64, u64) = (4, 10);
+
+/// Parts that `kv` does not use. The linker drops the functions of the C API that refer to them, or names what is missing.
+const UNUSED: [&str; 24] = [
+    "db/db_impl/db_impl_follower",
+    "db/repair",
+    "env/fs_on_demand",
+    "table/external_table",
+    "table/sst_file_dumper",
+    "test_util/transaction",
+    "tools/",
+    "utilities/agg_merge/",
+    "utilities/backup/",
+    "utilities/blob_db/",
+    "utilities/cache_dump",
+    "utilities/checkpoint/",
+    "utilities/copy_engine/",
+    "utilities/env_mirror",
+    "utilities/option_change_migration/",
+    "utilities/persistent_cache/",
+    "utilities/secondary_index/",
+    "utilities/simulator_cache/",
+    "utilities/sorted_run_builder/",
+    "utilities/transactions/lock/",
+    "utilities/transactions/optimistic",
+    "utilities/transactions/pessimistic",
+    "utilities/transactions/transaction",
+    "utilities/transactions/write",
+];
 
 fn main() {
     println!("cargo::rerun-if-changed=build.rs");
@@ -87,13 +115,17 @@ fn write_units(source: &Path, out: &Path) -> io::Result<Vec<PathBuf>> {
     for name in
         list.lines().map(str::trim).filter(|name| !name.is_empty() && *name != "util/build_version.cc")
     {
-        files.push((name, fs::metadata(source.join("rocksdb").join(name))?.len()));
+        if !UNUSED.iter().any(|part| name.starts_with(part)) {
+            files.push((name, fs::metadata(source.join("rocksdb").join(name))?.len()));
+        }
     }
     let total: u64 = files.iter().map(|(_, size)| size).sum();
-    let mut units = vec![String::new(); UNIT_COUNT as usize];
+    let cores: u64 = var("NUM_JOBS").ok().and_then(|jobs| jobs.parse().ok()).unwrap_or(1);
+    let count = cores.clamp(UNIT_COUNTS.0, UNIT_COUNTS.1);
+    let mut units = vec![String::new(); count as usize];
     let mut before = 0;
     for (name, size) in files {
-        units[(before * UNIT_COUNT / total) as usize] += &format!("#include \"{name}\"\n");
+        units[(before * count / total) as usize] += &format!("#include \"{name}\"\n");
         before += size;
     }
     let write = |(number, text): (usize, &String)| {

@@ -1,6 +1,5 @@
-//! Replica tests on simulated time. They share one binary to avoid compiling openraft repeatedly.
+//! Replica tests, most on simulated time. They share one binary to avoid compiling openraft repeatedly.
 
-#[path = "../harness/mod.rs"]
 mod harness;
 
 mod close;
@@ -8,8 +7,10 @@ mod cluster;
 mod headroom;
 mod heartbeats;
 mod identity;
+mod real;
 mod recover;
 mod reinstall;
 mod rejoin;
 mod snapshots;
+mod suspend;
 mod wan;

@@ -2,14 +2,13 @@
 //! tasks and monotonic clock, then read as soon as it resumes.
 #![allow(missing_docs, clippy::unwrap_used, clippy::disallowed_methods)]
 
-mod harness;
-
 use std::time::Duration;
 
-use harness::{A, Cluster, commands, eventually, kind};
 use raft::Group;
 use std::sync::Arc;
 use types::{ErrorKind, ReplicaId, Result};
+
+use crate::harness::{A, Cluster, commands, eventually, kind};
 
 /// Longer than it takes to elect another leader.
 const LONG: Duration = Duration::from_secs(10);

@@ -1,8 +1,6 @@
 //! Replication on real files, threads and RocksDB: three nodes in one process, all stopped and restarted.
 #![allow(clippy::unwrap_used)]
 
-mod harness;
-
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -11,9 +9,10 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use env::Env;
 use env::testing::temp_dir;
-use harness::{A, GROUPS, Recorder, commands, config, eventually, list, replica};
 use raft::{Group, Host, Last, Network};
 use types::{Error, NodeId, PartitionId, ReplicaId, Result};
+
+use crate::harness::{A, GROUPS, Recorder, commands, config, eventually, list, replica};
 
 type Hosts = Arc<Mutex<BTreeMap<NodeId, Arc<Host>>>>;
 
