@@ -17,12 +17,14 @@ ARGS ?=
 # `dev` is the everyday build, and `release` the fully optimised one.
 export PROFILE = dev
 PROGRAMS = $(CARGO_TARGET_DIR)/$(PROFILE:dev=debug)
-PYTEST = CLOUDSYNC_BIN="$(PROGRAMS)/cloudsync" tools/python.sh pytest tests/e2e
+PYTEST = OLD_BIN="$$(tools/released.sh --if-built)" CLOUDSYNC_BIN="$(PROGRAMS)/cloudsync" tools/python.sh pytest tests/e2e
+SUITE = @PYTHONPATH=tools exec python3 -m suite $@
 
 # Selecting the whole workspace gives every command the same library features, so that none is compiled twice.
 cargo = cargo $(1) --profile $(PROFILE) --locked --workspace
 # $(call run,PROGRAM[,CARGO OPTIONS]) builds one of the workspace's tools and starts it.
-run = $(call cargo,build) --bin $(1) $(2) && "$(PROGRAMS)/$(1)"
+# Without `cloudsync` in the build, cargo would compile the macros in another way, and then every library again.
+run = $(call cargo,build) --bin cloudsync --bin $(1) $(2) && "$(PROGRAMS)/$(1)"
 
 bench chaos sim sim-run sim-shrink sync-sim mutants accept fuzz deb dist: PROFILE = release
 
@@ -44,7 +46,7 @@ desktop: ## Build only the desktop client: the user's commands, sync and mount
 
 .PHONY: deb
 deb: setup ## Build a Debian package with a systemd unit in dist/ (docs/operations/service.md)
-	cargo build --release --locked --package cloudsync
+	$(call cargo,build) --bin cloudsync
 	@CLOUDSYNC_BIN="$(PROGRAMS)/cloudsync" tools/deb.sh
 
 .PHONY: dist
@@ -52,14 +54,18 @@ dist: ## Build the desktop client's packages for Windows, macOS and Linux in dis
 	@tools/claim_cache.py "$(CARGO_TARGET_DIR)"
 	tools/dist.sh $(ARGS)
 
+.PHONY: check
+check: setup test-clients ## Run the gate, less what has already passed with the same programs, tests and fixtures
+	$(SUITE)
+
 .PHONY: test
-test: setup test-clients ## Run formats, lints, tidy, the Rust tests and the core end-to-end tests
-	tools/test.sh
+test: setup test-clients ## Run the gate: formats, lints, tidy, the Rust tests and the core end-to-end tests
+	$(SUITE)
 
 .PHONY: test-full
-test-full: test ## Also run all other end-to-end tests and the page tests, on the release build
-	@tools/setup.sh slow
-	tools/test.sh rest
+test-full: setup test-clients ## Also run all other tests, on the release build; continues where it was stopped
+	@for group in slow windows linux-arm64 linux-x86_64; do tools/setup.sh $$group; done
+	$(SUITE)
 
 .PHONY: e2e
 e2e: setup test-clients ## Run end-to-end tests by name (ARGS='-k quota')
@@ -75,7 +81,7 @@ bench: setup ## Run the benchmarks (bench/README.md)
 .PHONY: chaos
 chaos: setup ## Inject faults into real processes and check the invariants (ARGS=--help)
 	@tools/setup.sh chaos || echo "The faults that need those programs will be skipped."
-	$(call run,chaos,--bin cloudsync $(if $(findstring mutant,$(ARGS)),--features sim/mutants)) $(ARGS)
+	$(call run,chaos,$(if $(findstring mutant,$(ARGS)),--features sim/mutants)) $(ARGS)
 
 .PHONY: sim
 sim: setup ## Run the deterministic simulator with 200 seeds (ARGS='--seeds 20')

@@ -25,10 +25,11 @@ if [ "${1:-}" = slow ] || [ "${1:-}" = acceptance ]; then
     for pair in bindfs:bindfs cadaver:cadaver git:git lowriter:libreoffice-writer mkfs.exfat:exfatprogs mkfs.ext4:e2fsprogs \
         mkfs.xfs:xfsprogs mount.exfat-fuse:exfat-fuse nft:nftables ntfs-3g:ntfs-3g qemu-aarch64:qemu-user \
         localc:libreoffice-calc loimpress:libreoffice-impress mount.davfs:davfs2 nextcloudcmd:nextcloud-desktop-cmd \
-        sqlite3:sqlite3 tinyproxy:tinyproxy-bin vim:vim; do
+        dbus-daemon:dbus-daemon dbus-monitor:dbus-bin gdbus:libglib2.0-bin sqlite3:sqlite3 tinyproxy:tinyproxy-bin vim:vim; do
         PATH=$PATH:/usr/sbin:/sbin command -v "${pair%:*}" >/dev/null || missing+=("${pair#*:}")
     done
     /usr/bin/python3 -c 'import uno' 2>/dev/null || missing+=(python3-uno)
+    command -v firefox-esr >/dev/null || command -v firefox >/dev/null || missing+=(firefox-esr)
     command -v wine >/dev/null || missing+=(wine wine64)
 fi
 case ${1:-} in

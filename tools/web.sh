@@ -2,7 +2,7 @@
 # Builds the web app into apps/web/dist for the next binary build to embed. Returns quickly if nothing changed.
 #
 #   tools/web.sh             builds it
-#   tools/web.sh check       format, lints, types and unit tests
+#   tools/web.sh lint        format, lints and types
 #   tools/web.sh test […]    all tests; the page tests start nodes from CLOUDSYNC_BIN, or else from a fresh build
 #   tools/web.sh run …       any command with the right Node.js: tools/web.sh run npm run dev
 set -euo pipefail
@@ -66,30 +66,18 @@ lints() {
     return "$code"
 }
 
-# Like cargo, it does not lint the same files twice.
-checks() {
-    local code=0 passed=$cache/web-lints inputs
-    inputs=$(find . ../../server/api/openapi.json ../../tools/web.sh \( -name node_modules -o -name dist \) -prune \
-        -o -type f -not -name schema.ts -print0 | sort -z | xargs -0 sha256sum | sha256sum)
-    if [ "$inputs" != "$(cat "$passed" 2>/dev/null)" ]; then
-        lints && mkdir -p "$cache" && echo "$inputs" >"$passed" || code=1
-    fi
-    npx vitest run src/ || code=1
-    return "$code"
-}
-
 finds_node
 cd apps/web
 # Concurrent builds would delete each other's files.
-exec 9>"${TMPDIR:-/tmp}/cloudsync-web-$(pwd | cksum | cut -d' ' -f1).lock"
+exec 9<.
 flock 9
 installs
 builds
 flock -u 9
 case "${1:-build}" in
 build) ;;
-check) checks ;;
+lint) lints ;;
 test) exec npx vitest run "${@:2}" ;;
 run) exec "${@:2}" ;;
-*) sed -n '2,8s/^# \{0,1\}//p' ../../tools/web.sh >&2; exit 2 ;;
+*) sed -n '2,7s/^# \{0,1\}//p' ../../tools/web.sh >&2; exit 2 ;;
 esac

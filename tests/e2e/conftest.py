@@ -18,6 +18,7 @@ pytest_plugins = ["harness.s3_fixtures"]
 
 LOG_TAIL_SIZE = 3000
 open_sandboxes: list[Sandbox] = []
+failed_sandboxes: set[Sandbox] = set()
 checked_lines: set[int] = set()
 totals: Counter[str] = Counter()
 
@@ -71,7 +72,7 @@ def new_sandbox() -> Iterator[Sandbox]:
             for line in log.read_text(errors="replace").splitlines()
             if "panicked at" in line
         ]
-        if not os.environ.get("KEEP_WORK"):
+        if not (panics or sandbox in failed_sandboxes or os.environ.get("KEEP_WORK")):
             shutil.rmtree(sandbox.directory, ignore_errors=True)
     assert not panics, "no program panics"
 
@@ -133,6 +134,8 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestR
     if report.when == "call":
         report.user_properties.append(("checks", len(checked_lines)))
     if report.failed:
+        failed_sandboxes.update(open_sandboxes)
+        report.sections += [("kept", str(sandbox.directory)) for sandbox in open_sandboxes]
         for log in (log for sandbox in open_sandboxes for log in logs(sandbox)):
             report.sections.append((str(log), log.read_text(errors="replace")[-LOG_TAIL_SIZE:]))
     return report

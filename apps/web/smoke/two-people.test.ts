@@ -9,7 +9,7 @@ import { png } from '../tests/support/samples';
 import { shareWith } from '../tests/support/sharing';
 import { browser, cluster, files, page, setUpStory } from '../tests/support/stage';
 
-/** A story with two new users and a link guest. `tests/e2e/test_web_app.py` runs it in the gate. */
+/** A story with two new users and a link guest. The gate runs it. */
 type Account = { login: string; password: string };
 
 let accounts: Record<'ann' | 'bob', Account>;

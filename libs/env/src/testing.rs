@@ -1,8 +1,9 @@
-//! For tests only: scratch directories, the project's files, and threads that stand in for processes.
+//! For tests only: scratch directories, seeds, the project's files, and threads that stand in for processes.
 
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-/// A directory that is removed when dropped.
+/// A directory that is removed when dropped, unless its test is failing.
 #[derive(Debug)]
 pub struct TempDir(tempfile::TempDir);
 
@@ -18,9 +19,23 @@ impl TempDir {
     }
 }
 
+impl Drop for TempDir {
+    fn drop(&mut self) {
+        self.0.disable_cleanup(std::thread::panicking());
+    }
+}
+
 /// Creates a scratch directory.
 pub fn temp_dir() -> TempDir {
     TempDir(tempfile::tempdir().expect("the system's temporary directory is writable"))
+}
+
+/// The seeds of a costly test: all, or the first fifth if `FEW_SEEDS` is set, as it is in the gate.
+pub fn seeds(all: Range<u64>) -> Range<u64> {
+    match std::env::var_os("FEW_SEEDS") {
+        Some(_) => all.start..all.start + (all.end - all.start).div_ceil(5),
+        None => all,
+    }
 }
 
 /// Reads a file outside the package under test, by its path from that package. `include_str!` would tie the cached test

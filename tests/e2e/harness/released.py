@@ -6,7 +6,7 @@ from pathlib import Path
 
 def released_binary() -> Path:
     """The program that OLD_BIN names. Without it a test fails, since a skip would go unnoticed."""
-    remedy = "run the tests with `make e2e`, which builds the last release, or set it to a released `cloudsync`"
+    remedy = "build the last release with tools/released.sh and use `make e2e`, or name a released `cloudsync`"
     named = os.environ.get("OLD_BIN")
     if not named:
         raise RuntimeError(f"OLD_BIN is not set: {remedy}")

@@ -1,6 +1,6 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Api } from './api';
@@ -88,7 +88,8 @@ export class Server {
   /** Ends the node and deletes its data. Fails if it has panicked. */
   async remove() {
     await this.stop('SIGKILL');
-    rmSync(this.#program.directory, { recursive: true });
+    writeFileSync(join(this.#program.directory, 'node.log'), this.#output);
+    if (!process.env['KEEP_WORK']) rmSync(this.#program.directory, { recursive: true });
     if (this.#output.includes('panicked at')) throw new Error(`the node panicked:\n${this.#output}`);
   }
 

@@ -95,7 +95,7 @@ async function end() {
   // A route that is still fetching would throw when its window closes.
   for (const each of openPages()) await each.unrouteAll({ behavior: 'ignoreErrors' });
   for (const context of browser.contexts()) await context.close();
-  rmSync(files, { recursive: true });
+  if (!process.env['KEEP_WORK']) rmSync(files, { recursive: true });
   const server = ownServer;
   ownServer = undefined;
   await server?.remove();

@@ -54,7 +54,8 @@ fn run(seed: u64, writers: Writers) -> (Vec<String>, String) {
 /// `SYNC_SEEDS=5000` is the nightly run, and `SYNC_SEED=7` replays one.
 fn run_seeds(writers: Writers) {
     let variable = |name| std::env::var(name).ok().map(|value| value.parse::<u64>().unwrap());
-    let seeds = variable("SYNC_SEED").map_or(0..variable("SYNC_SEEDS").unwrap_or(150), |seed| seed..seed + 1);
+    let seeds = variable("SYNC_SEED")
+        .map_or(env::testing::seeds(0..variable("SYNC_SEEDS").unwrap_or(150)), |seed| seed..seed + 1);
     let failed: Vec<_> =
         seeds.map(|seed| (seed, run(seed, writers).0)).filter(|(_, found)| !found.is_empty()).collect();
     assert!(failed.is_empty(), "{} seeds fail: {:#?}", failed.len(), &failed[..failed.len().min(6)]);

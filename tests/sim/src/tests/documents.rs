@@ -175,8 +175,8 @@ async fn converge(seed: u64) {
 #[test]
 fn documents_converge_under_all_faults() {
     let variable = |name| std::env::var(name).ok().map(|value| value.parse::<u64>().unwrap());
-    for seed in
-        variable("DOCUMENT_SEED").map_or(0..variable("DOCUMENT_SEEDS").unwrap_or(3), |seed| seed..seed + 1)
+    for seed in variable("DOCUMENT_SEED")
+        .map_or(env::testing::seeds(0..variable("DOCUMENT_SEEDS").unwrap_or(3)), |seed| seed..seed + 1)
     {
         println!("seed {seed}");
         env::task::run_simulated(seed, Box::pin(converge(seed)));

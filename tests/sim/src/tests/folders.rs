@@ -45,7 +45,9 @@ async fn violations(seed: u64, writers: Writers) -> Vec<String> {
 #[test]
 fn folders_converge_while_nodes_and_devices_fail() {
     let variable = |name| std::env::var(name).ok().map(|value| value.parse::<u64>().unwrap());
-    for seed in variable("SYNC_SEED").map_or(0..variable("SYNC_SEEDS").unwrap_or(2), |seed| seed..seed + 1) {
+    for seed in variable("SYNC_SEED")
+        .map_or(env::testing::seeds(0..variable("SYNC_SEEDS").unwrap_or(2)), |seed| seed..seed + 1)
+    {
         for writers in [Writers::One, Writers::All] {
             assert_eq!(
                 env::task::run_simulated(seed, violations(seed, writers)),

@@ -174,7 +174,7 @@ fn growing_fails_no_request() {
 
 #[test]
 fn growing_goes_on_while_nodes_lose_power() {
-    for seed in 1..=2 {
+    for seed in env::testing::seeds(1..3) {
         in_a_small_cluster(seed, |mut world, admin| async move {
             let files = Files::new(world.client(2).await.unwrap(), 30).await;
             let busy = files.keep_busy(700);

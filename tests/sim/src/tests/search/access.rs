@@ -138,7 +138,7 @@ fn the_list_of_mounts_reveals_no_name_inside_a_closed_folder() {
 /// acknowledged, and ended before the next began, must agree with it.
 #[test]
 fn a_search_agrees_with_every_acknowledged_change_of_access() {
-    for seed in 10..13 {
+    for seed in env::testing::seeds(10..13) {
         with_search(seed, |world, admin, ann| async move {
             let bob = Person::new(&world, 3, "bob").await;
             put(&ann, "/team/inner/secret.txt", "merger").await;

@@ -11,7 +11,7 @@ async fn owner(admin: &Cluster) -> NodeId {
 
 #[test]
 fn the_index_converges_on_the_tree_while_nodes_fail() {
-    for seed in 20..23 {
+    for seed in env::testing::seeds(20..23) {
         with_search(seed, |mut world, admin, ann| async move {
             let (random, home) = (env::Random::seeded(seed), ann.home());
             let folder =

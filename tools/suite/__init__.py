@@ -1,0 +1,1 @@
+"""Runs the checks and tests, and remembers what has passed (CONTRIBUTING.md)."""
