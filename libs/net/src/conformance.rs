@@ -64,7 +64,8 @@ impl Service for TestService {
                 Ok(Reply { header: text.into(), body: Bytes::new() })
             }
             OVERSIZE => Ok(Reply { header: Bytes::new(), body: vec![0; 17 * MIB].into() }),
-            other => Err(Error::unknown_method(other).reworded("no such thing".to_owned())),
+            u16::MAX => Err(Error::unknown_method(u16::MAX).reworded("no such thing".to_owned())),
+            other => Err(Error::invalid(format!("method {other}"))),
         }
     }
 }

@@ -248,6 +248,8 @@ fn a_restore_lasts_until_the_content_that_was_away_is_back() {
     scenario(|mut site| async move {
         put(&site.home().await, "/a", "first").await;
         site.catch_up().await;
+        // Until the log says that the content is copied, a restore would take an earlier second instead.
+        assert_eq!(site.drill().await.problem, None);
         site.burn();
         let (disk, aside) = (&site.share.disk, LocalPath::new("/archive/aside"));
         let object = objects(disk, "/archive/content".as_ref()).remove(0);
