@@ -18,6 +18,7 @@ MISSING = "missing or damaged"
 def restore_without_some_objects(cluster, damage):
     """Returns their content, by path."""
     cluster.up("--no-search")
+    (cluster.work / "files").mkdir()
     for number in range(6):
         write_random(cluster.work / f"files/{number}", 50_000)
     cluster.admin("put", "files", "/files")
