@@ -9,8 +9,10 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
+from harness import eventually
 from harness.dav import Dav
 from harness.journal import changes
+from harness.released import released_binary
 from harness.s3 import announced_gateway, begin_upload, complete, new_bucket, read
 from harness.trees import write
 from harness.web_api import Browser, expect, sign_in
@@ -114,6 +116,38 @@ def test_a_versioned_bucket_is_rewound(cluster):
     assert "no versioning" in ann.refusal("--namespace", new_bucket(s3), "rewind", "--to", then)
 
 
+def go_back_to(cluster, backup):
+    cluster.stop(signal.SIGKILL)
+    shutil.rmtree(cluster.data / "meta")
+    cluster.admin("admin", "backup", "restore", backup, "--data", cluster.data)
+    cluster.up("--no-search")
+
+
+@pytest.mark.slow
+def test_cursors_from_after_a_restore_by_the_last_release_still_resume(cluster, sandbox, work):
+    this_build, cluster.cloudsync = cluster.cloudsync, sandbox.program(released_binary())
+    cluster.up("--no-search")
+    old_level = cluster.status()["partitions"][-1]["level"]
+    cluster.admin("admin", "backup", "create", work / "first")
+    go_back_to(cluster, work / "first")
+    cluster.admin("mkdir", "-p", "/a/b")
+    one, two = changes(cluster.admin)
+    cluster.admin("admin", "backup", "create", work / "second")
+    cluster.admin("mkdir", "/lost")
+    (lost,) = changes(cluster.admin, two["cursor"])
+    cluster.stop()
+
+    cluster.cloudsync = this_build
+    cluster.up("--no-search")
+    assert eventually(lambda: cluster.status()["partitions"][-1]["level"] > old_level)
+    assert changes(cluster.admin, one["cursor"]) == [two, lost]
+    go_back_to(cluster, work / "second")
+    assert eventually(lambda: cluster.status()["partitions"][-1]["level"] > old_level)
+    cluster.admin("mkdir", "-p", "/c/d")
+    assert [line["path"] for line in changes(cluster.admin, two["cursor"])] == ["/c", "/c/d"]
+    assert [line["action"] for line in changes(cluster.admin, lost["cursor"])] == ["reset"]
+
+
 @pytest.mark.slow
 def test_the_cursor_of_a_lost_change_gets_a_reset(cluster, work):
     cluster.up("--no-search")
@@ -122,14 +156,13 @@ def test_the_cursor_of_a_lost_change_gets_a_reset(cluster, work):
     admin("mkdir", "/kept")
     lost, histories = [], set()
     for name in ("first", "second"):
+        kept = changes(admin)
         admin("admin", "backup", "create", work / name)
         admin("mkdir", "/lost")
         lost.append(changes(admin)[-1]["cursor"])
-        cluster.stop(signal.SIGKILL)
-        shutil.rmtree(cluster.data / "meta")
-        admin("admin", "backup", "restore", work / name, "--data", cluster.data)
-        cluster.up("--no-search")
+        go_back_to(cluster, work / name)
         admin("mkdir", "-p", f"/{name}/a/b")
+        assert kept + changes(admin, kept[-1]["cursor"]) == changes(admin), "a surviving change keeps its cursor"
         for cursor in lost:
             assert [line["action"] for line in changes(admin, cursor)] == ["reset"]
         (reset,) = changes(admin, lost[-1])

@@ -22,8 +22,6 @@ pub const CURSOR_POSITION_COUNT: u64 = 1_000_000_000_000;
 /// Restores that cursors tell apart. With more, JavaScript would round a cursor.
 pub const CURSOR_RESTORE_COUNT: u64 = 9001;
 const _: () = assert!((CURSOR_RESTORE_COUNT + 1) * CURSOR_POSITION_COUNT < 1 << 53);
-/// After a restore, inodes and versions are numbered from above this.
-pub const RESTORED_ID_MIN: u64 = 1 << 30;
 
 /// How often a progress line is drawn.
 pub const PROGRESS_PERIOD_MS: u64 = 100;
@@ -50,5 +48,3 @@ pub const PLAN_COUNT_MAX: u64 = 10_000_000_000_000;
 pub const PLAN_SIZE_MAX: u64 = 100_000_000_000_000_000;
 /// The highest price in `admin plan`, which leaves room for any currency.
 pub const PLAN_PRICE_MAX: f64 = 1e9;
-/// 2027-01-02 03:00 UTC, before which no program named a restore in a cursor. Earlier changes keep their cursors.
-pub const PLAIN_CURSORS_UNTIL: types::Millis = types::Millis(1_798_858_800_000);

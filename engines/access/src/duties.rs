@@ -109,7 +109,7 @@ duties! {
         FindReaders ListMentions MeasureHidden ListLegalHolds ListAlarms FetchAuditChain
         ListRewinds CountChanges CheckArchive FetchArchived ReadLog ListReferences TrackApproval
         AnnounceChunks FollowJournal ListAnnounced ListLocks StampFolders ListOwnChanges ListHolds
-        FindObstacles MeasureHistory FetchRehearsal CheckUnlockKey;
+        FindObstacles MeasureHistory FetchRestores CheckUnlockKey;
     Elsewhere, Harmless: FetchMap AdoptDisk PutChunk GetChunk PutShard GetShard ListShards DeleteShard
         DistrustShard ControlScrub FetchHealing VerifyChunk AskFor PutLocal GetLocal ImportChunk
         RenewEdgeLease ExchangeTickets ContinuePlan ClosePlan FetchChallenge GetEdgeChunk SignChunk PatchChunk

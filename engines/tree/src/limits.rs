@@ -25,7 +25,7 @@ pub const RESTORE_KEY_GAP: u32 = 100;
 pub const RESTORE_VERSION_GAP: u64 = 1 << 24;
 /// Epoch steps per second of wall-clock time; a restore picks one at random. Of two restores from the same
 /// backup, the later gets the higher epoch without any coordination.
-pub const RESTORE_RANDOM_COUNT: u64 = types::limits::HISTORIES_PER_SECOND;
+pub const RESTORE_RANDOM_COUNT: u64 = 64;
 /// Inode and other ids reserved per epoch step. A slot would have to assign 65,536 a second to reach the ids of a later
 /// restore.
 pub const RESTORE_IDS_PER_STEP: u64 = 1 << 10;

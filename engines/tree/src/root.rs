@@ -9,6 +9,7 @@ mod growth;
 mod histories;
 mod keys;
 mod layout;
+mod lineage;
 mod plan;
 mod profile;
 mod protection;
@@ -57,12 +58,13 @@ use change::Registry;
 pub use change::{check_disk_removal, check_removal};
 pub use gc::gc_ledger;
 pub use growth::{growth, split_room};
-pub use histories::{is_rehearsal, on_same_site, with_ring};
+pub use histories::{on_same_site, with_ring};
 pub use keys::{
     Draw, Secrets, add_tenant, initial_key_ring, keys_to_destroy, list_keys, merge_rings, open_ring,
     relock_ring, rotate_ring,
 };
 pub use layout::plan_layout;
+pub use lineage::{is_rehearsal, restores};
 pub use profile::check_profile;
 pub use protection::{archive_ledger, destroy_keys, protection, relayed_people};
 pub use readmit::would_readmit;
@@ -254,6 +256,7 @@ impl Machine for RootMachine {
                     self.carry_out(draft, command)
                 })
             }
+            RootCommand::DateHistory => answer::of(lineage::record_start(draft).map_err(Failure::from)),
             RootCommand::AuditDelivered(number) => audit::forget(draft, number),
             RootCommand::HoldPeople(held) => answer::of(protection::hold_people(draft, &held)),
             RootCommand::Protect(settings) => answer::of(protection::protect(draft, settings)),

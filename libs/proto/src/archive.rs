@@ -154,9 +154,21 @@ pub struct ArchiveSet {
     pub tail: MessageTail,
 }
 
-/// Asks whether the cluster was restored for a trial, and so must change nothing outside itself.
+/// Asks what the cluster knows of its own restores.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FetchRehearsal(pub MessageTail);
+pub struct FetchRestores(pub MessageTail);
+
+/// The answer to [`FetchRestores`].
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct RestoreList {
+    /// Each [`types::Epoch::history`] and when it began, oldest first. One from before level 16 begins with that level.
+    pub histories: Vec<(u64, Millis)>,
+    /// The latest was for a trial, so the cluster must change nothing outside itself.
+    pub is_rehearsal: bool,
+    /// For later fields.
+    pub tail: MessageTail,
+}
 
 /// Makes a rehearsal the real cluster. Administrators only.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

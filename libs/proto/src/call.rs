@@ -368,7 +368,7 @@ calls! {
     ReleaseHidden = 415, META => history::ReleaseHidden => ();
     DeliverAudit = 416, META => audit::DeliverAudit => ();
     SetArchive = 417, META => archive::SetArchive => archive::ArchiveSet;
-    FetchRehearsal = 418, META => archive::FetchRehearsal => bool;
+    FetchRestores = 418, META => archive::FetchRestores => archive::RestoreList;
     EndRehearsal = 419, META => archive::EndRehearsal => ();
     ChangeUnlockKey = 420, META => keys::ChangeUnlockKey => ();
     CheckUnlockKey = 421, META => keys::CheckUnlockKey => ();

@@ -232,6 +232,8 @@ pub enum RootCommand {
     HoldPeople(HeldPeople),
     /// Like `ChangeKeys`, under another unlock key, with the secrets encrypted by that. Level 16.
     Relock(Box<KeyRing>, Bytes),
+    /// Records that a history which was restored before level 16 begins now. Level 16.
+    DateHistory,
 }
 
 /// A map change and its consequences, computed by the proposer.
@@ -531,7 +533,7 @@ impl Command for RootCommand {
                 LEVEL_REGIONS
             }
             Self::Slots(_) => LEVEL_REGIONS,
-            Self::Archive(ArchiveChange::EndRehearsal) | Self::Relock(..) => LEVEL_KEEP,
+            Self::Archive(ArchiveChange::EndRehearsal) | Self::Relock(..) | Self::DateHistory => LEVEL_KEEP,
             Self::Protect(_) | Self::Archive(_) => LEVEL_REWIND,
             Self::Collect(_) | Self::SetRetention(_) => LEVEL_GC,
             Self::IssueCertificate { identity, .. }

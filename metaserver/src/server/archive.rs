@@ -9,8 +9,8 @@ use futures::future::try_join_all;
 use net::{Caller, Request};
 use proto::archive::{
     ArchiveChange, ArchiveLedger, ArchivePlace, ArchiveRetention, ArchiveSet, ArchiveStatus, CheckArchive,
-    ControlArchive, EndRehearsal, FetchArchived, FetchRehearsal, ListReferences, LogCursor, LogRead, ReadLog,
-    ReferencePage, SetArchive,
+    ControlArchive, EndRehearsal, FetchArchived, FetchRestores, ListReferences, LogCursor, LogRead, ReadLog,
+    ReferencePage, RestoreList, SetArchive,
 };
 use proto::command::{LEVEL_REWIND, RootCommand};
 use proto::map::{ROOT, Role};
@@ -182,9 +182,9 @@ impl ArchiveKeeper {
             .map(|(_, retention)| retention))
     }
 
-    pub(super) async fn fetch_rehearsal(&self, caller: &Caller, _: FetchRehearsal) -> Result<bool> {
+    pub(super) async fn fetch_restores(&self, caller: &Caller, _: FetchRestores) -> Result<RestoreList> {
         authorize(&caller.identity, Action::ViewCluster)?;
-        self.server.read_newest(&self.server.root()?, |state| root::is_rehearsal(state)).await
+        self.server.read_newest(&self.server.root()?, |state| root::restores(state)).await
     }
 
     pub(super) async fn end_rehearsal(&self, caller: &Caller, _: EndRehearsal) -> Result<()> {

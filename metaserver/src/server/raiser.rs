@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use proto::command::Logged;
+use proto::command::{LEVEL_KEEP, Logged, RootCommand};
 use proto::map::ROOT;
 use raft::Group;
 use tracing::info;
@@ -38,6 +38,7 @@ impl LevelRaiser {
         if let Some(root) = self.server.host.group(ROOT) {
             if root.is_leader() {
                 self.raise_root(&root).await?;
+                self.date_history(&root).await?;
             }
             self.level.observe_level(root.read(|state| tree::level(state))?);
         }
@@ -57,6 +58,18 @@ impl LevelRaiser {
         match self.detector.common_level(&map) {
             Some(level) if level > root.read(|state| tree::level(state))? => self.raise(root, level).await,
             _ => Ok(()),
+        }
+    }
+
+    /// A restore at a lower level cannot record its time, and a raise has none.
+    async fn date_history(&self, root: &Group) -> Result<()> {
+        let (known, level) =
+            root.read(|state| Ok((tree::root::restores(state)?.histories, tree::level(state)?)))?;
+        let is_dated = known.last().map_or(0, |(history, _)| *history) >= self.server.map().epoch.history();
+        if is_dated || level < LEVEL_KEEP {
+            Ok(())
+        } else {
+            self.server.propose(ROOT, RootCommand::DateHistory).await
         }
     }
 

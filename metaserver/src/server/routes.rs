@@ -249,7 +249,7 @@ fn history_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.data.rewinder.count_changes(caller, request).boxed())
         .on(|s, caller, request| s.space.archive.control_archive(caller, request).boxed())
         .on(|s, caller, request| s.space.archive.set_archive(caller, request).boxed())
-        .on(|s, caller, request| s.space.archive.fetch_rehearsal(caller, request).boxed())
+        .on(|s, caller, request| s.space.archive.fetch_restores(caller, request).boxed())
         .on(|s, caller, request| s.space.archive.end_rehearsal(caller, request).boxed())
         .on(|s, caller, request| s.space.archive.change_archive(caller, request).boxed())
         .on(|s, caller, request| s.space.archive.check_archive(caller, request).boxed())

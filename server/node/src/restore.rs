@@ -196,8 +196,12 @@ impl<'a> SameSite<'a> {
 
     pub async fn restore(self, later: Option<&FromArchive>, event: AuditEvent) -> Result<Restored> {
         let (Self { env, home, .. }, node) = (&self, self.membership.node);
-        let restorer =
-            Restorer { node, store: StoreUuid(env.random.bytes()), epoch: self.epoch(later).await? };
+        let restorer = Restorer {
+            node,
+            store: StoreUuid(env.random.bytes()),
+            epoch: self.epoch(later).await?,
+            now: event.time,
+        };
         let (map, root) = self.root(later, &restorer)?;
         let others =
             Vec::from_iter(map.nodes.keys().copied().filter(|id| *id != node && map.replica(*id).is_some()));

@@ -10,10 +10,10 @@ use device::Session;
 use proto::drive::{MOVED_IN, RESTORED_IN};
 use proto::namespace::{Change, Entry, Kind, NamespaceStats, ObjectAction, Record};
 use serde_json::{Value, json};
-use types::limits::{JOURNAL_PAGE_COUNT_MAX, JOURNAL_WAIT_MS_MAX};
+use types::limits::JOURNAL_WAIT_MS_MAX;
 use types::{Path, Result, Seq, printable};
 
-use self::cursor::{CursorMeaning, WatchCursors};
+use self::cursor::WatchCursors;
 use super::{follow, kind_word, rebase};
 use crate::limits::JOURNAL_CATCH_UP;
 use crate::output::{Format, Outcome, json_line, time, write_out};
@@ -32,15 +32,12 @@ pub struct Watch {
 /// Prints changes in journal order until stopped, so a consumer can resume from any line's cursor.
 pub async fn watch(session: &Session, watch: Watch, format: Format) -> Result<Outcome> {
     let (mut namespace, mut at) = follow(session, &watch.path).await?;
-    let mut cursors = WatchCursors(session.cluster.fetch_history(namespace.id().slot()).await?);
+    let mut history = session.cluster.fetch_history(namespace.id().slot()).await?;
+    let mut cursors = WatchCursors(session.cluster.fetch_restores().await?.histories);
     let stats = namespace.fetch_namespace().await?;
-    let start = match watch.after.map(|after| cursors.meaning(after)) {
+    let start = match watch.after {
         None => Some(stats.seq),
-        Some(CursorMeaning::Position(seq)) => Some(seq),
-        Some(CursorMeaning::BeforeRestore(seq)) => {
-            has_survived(&namespace, &stats, cursors, seq).await?.then_some(seq)
-        }
-        Some(CursorMeaning::Lost) => None,
+        Some(after) => resume(&namespace, &stats, &cursors, after).await?,
     };
     if start.is_none() {
         write_out(reset(cursors.at(stats.seq), format).as_bytes())?;
@@ -58,8 +55,11 @@ pub async fn watch(session: &Session, watch: Watch, format: Format) -> Result<Ou
             page => page,
         };
         // After a restore from backup, the same positions stand for other changes.
-        let current = WatchCursors(session.cluster.fetch_history(namespace.id().slot()).await?);
-        if std::mem::replace(&mut cursors, current) != current {
+        let current = session.cluster.fetch_history(namespace.id().slot()).await?;
+        if cursors.history() != current {
+            cursors = WatchCursors(session.cluster.fetch_restores().await?.histories);
+        }
+        if std::mem::replace(&mut history, current) != current {
             let fresh = Arc::new(Namespace::of(session.cluster.clone(), session.namespace().await?.id()));
             (namespace, at) = fresh.follow(&watch.path).await?;
             newest = namespace.fetch_namespace().await?.seq;
@@ -77,7 +77,9 @@ pub async fn watch(session: &Session, watch: Watch, format: Format) -> Result<Ou
             .records
             .iter()
             .filter(|record| concerns(record, &at))
-            .map(|record| line(&rebase_record(record, &watch.path, &at), cursors.of(record), format))
+            .map(|record| {
+                line(&rebase_record(record, &watch.path, &at), cursors.of(record.seq, record.time), format)
+            })
             .collect();
         write_out(lines.as_bytes())?;
         cursor = page.records.last().map_or(cursor, |record| record.seq);
@@ -87,24 +89,24 @@ pub async fn watch(session: &Session, watch: Watch, format: Format) -> Result<Ou
     }
 }
 
-/// Whether the last changes up to a position are still those from before the first restore.
-async fn has_survived(
+/// The position of a cursor, unless a restore may have taken its change back. 0 is the beginning of every history.
+async fn resume(
     namespace: &Namespace,
     stats: &NamespaceStats,
-    cursors: WatchCursors,
-    last: Seq,
-) -> Result<bool> {
-    if last <= stats.floor || last > stats.seq {
-        return Ok(false);
+    cursors: &WatchCursors,
+    cursor: u64,
+) -> Result<Option<Seq>> {
+    let seq = cursors.position(cursor);
+    if cursor == 0 || cursor == cursors.at(seq) {
+        return Ok(Some(seq));
     }
-    let mut after = Seq(last.0.saturating_sub(JOURNAL_PAGE_COUNT_MAX as u64)).max(stats.floor);
-    while after < last {
-        let records = namespace.pull_journal(after, JOURNAL_CATCH_UP).await?.records;
-        let is_old = records.iter().all(|record| record.seq > last || cursors.precedes_restores(record));
-        let Some(end) = records.last().filter(|_| is_old) else { return Ok(false) };
-        after = end.seq;
+    if seq <= stats.floor || seq > stats.seq {
+        return Ok(None);
     }
-    Ok(true)
+    let page = namespace.pull_journal(Seq(seq.0 - 1), JOURNAL_CATCH_UP).await?;
+    let has_survived =
+        page.records.first().is_some_and(|record| cursors.of(record.seq, record.time) == cursor);
+    Ok(has_survived.then_some(seq))
 }
 
 /// Rebases a record's paths from the resolved path `at` onto the `requested` path.

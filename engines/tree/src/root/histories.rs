@@ -70,8 +70,3 @@ pub fn on_same_site(
     draft.put(row::ARCHIVE, &ArchiveLedger { target, source: source.or(earlier.source), ..ledger });
     rewrites_of(&draft)
 }
-
-/// Whether the cluster was restored for a trial, and so must change nothing outside itself.
-pub fn is_rehearsal(state: &dyn Read) -> Result<bool> {
-    Ok(state.get(row::REHEARSAL)?.is_some())
-}

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kv::Read;
 use proto::archive::{ArchiveLedger, ArchivePlace, ArchiveRetention};
-use proto::command::NewNode;
+use proto::command::{LEVEL_KEEP, NewNode};
 use proto::growth::Growth;
 use proto::map::{ClusterMap, NodeInfo, Partition, PartitionKind, ROOT};
 use proto::slot_moves::SlotLedger;
@@ -14,7 +14,7 @@ use proto::slots::SlotMap;
 use types::{Epoch, Identity, Millis, NodeId, PartitionId, Profile, Result};
 
 use super::restore::{check_epoch, skip_versions};
-use super::{certificates, change, growth, row};
+use super::{certificates, change, growth, lineage, row};
 use crate::draft::{At, Draft};
 use crate::failure::Failure;
 use crate::limits::{RESTORE_ID_GAP, id_floor};
@@ -71,8 +71,12 @@ fn rewrite(draft: &mut Draft<'_>, site: NewSite) -> Result<ClusterMap, Failure> 
     let target = site.retention.map(|retention| (site.source.clone(), retention));
     match target {
         Some(_) => draft.delete(row::REHEARSAL),
-        None => draft.put(row::REHEARSAL, &site.now.0),
+        None => {
+            draft.at.level = draft.at.level.max(LEVEL_KEEP);
+            draft.put(row::REHEARSAL, &site.now.0);
+        }
     }
+    lineage::record_start(draft)?;
     draft.put(row::ARCHIVE, &ArchiveLedger { target, source: Some(site.source), drills: Vec::new() });
     skip_versions(draft, id_floor(site.epoch))?;
     Ok(map)

@@ -36,6 +36,8 @@ pub struct Restorer {
     pub store: StoreUuid,
     /// Epoch of the restored map; see [`restored_epoch`].
     pub epoch: Epoch,
+    /// The time of the restore.
+    pub now: Millis,
 }
 
 /// The epoch for a restore at `now` of a map that may have reached `newest`. It exceeds all earlier epochs,
@@ -72,8 +74,9 @@ pub fn restored_root(
     registry.map.check()?;
 
     let level = crate::level(backup)?.max(LEVEL_RESTORE);
-    let mut draft = Draft::new(backup, At { index: 0, time: Millis(0), level });
+    let mut draft = Draft::new(backup, At { index: 0, time: restorer.now, level });
     draft.put(row::MAP, &registry.map);
+    super::lineage::record_start(&mut draft).map_err(Halt::into_error)?;
     if registry.growth != growth(backup)? && level >= LEVEL_GROWTH {
         draft.put(row::GROWTH, &registry.growth);
     }

@@ -68,6 +68,8 @@ pub const AUDIT_QUEUE: &[u8] = b"o";
 pub const AUDIT_COUNT: &[u8] = b"co";
 /// Key of the time at which a rehearsal began. Level 16.
 pub const REHEARSAL: &[u8] = b"y";
+/// Key of the [`HistoriesRow`].
+pub const HISTORIES: &[u8] = b"z";
 /// Key prefix of tokens.
 pub const TOKENS: &[u8] = b"t";
 /// Key of the [`UnclaimedRow`].
@@ -81,6 +83,10 @@ pub struct UnclaimedRow {
     /// Disk ids.
     pub disks: Vec<(u64, u64)>,
 }
+
+/// When each restored history began, oldest first. Level 16.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HistoriesRow(pub Vec<(u64, Millis)>);
 
 /// A certificate that was issued.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -162,6 +168,7 @@ rows! {
     "protection" = ProtectionSettings;
     "archive" = ArchiveLedger;
     "unclaimed ids" = UnclaimedRow;
+    "histories" = HistoriesRow;
 }
 
 /// The canonical encoding of a row at this feature level.
@@ -180,6 +187,7 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Result<Vec
         LAYOUT => canonical::<ClusterLayout>,
         PROTECTION => canonical::<ProtectionSettings>,
         REHEARSAL => canonical::<u64>,
+        HISTORIES => canonical::<HistoriesRow>,
         ARCHIVE => canonical::<ArchiveLedger>,
         UNCLAIMED => canonical::<UnclaimedRow>,
         HELD_PEOPLE => canonical::<HeldPeople>,

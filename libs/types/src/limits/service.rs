@@ -11,8 +11,6 @@ pub const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 pub const LOG_REMINDER_PERIOD: Duration = Duration::from_secs(60);
 /// Earliest plausible wall-clock time: 2025-01-01, before any cluster existed.
 pub const CLOCK_MIN: Millis = Millis(1_735_689_600_000);
-/// A restore numbers its history by the seconds since [`CLOCK_MIN`], with this many numbers to choose from in each.
-pub const HISTORIES_PER_SECOND: u64 = 64;
 /// Maximum number of blocking threads in a server: tokio's default. Threads are created on demand.
 pub const BLOCKING_THREAD_COUNT_MAX: usize = 512;
 

@@ -183,7 +183,7 @@ fn check_history_permissions(table: &str) {
         ControlArchive ..A....... Entries("archive.") Harmless
         ChangeArchive 1......... Upkeep Harmless
         SetArchive ..A....... Entries("archive.") Harmless
-        FetchRehearsal 12Aousrvt. Nothing Harmless
+        FetchRestores 12Aousrvt. Nothing Harmless
         EndRehearsal ..A....... Entries("archive.") Harmless
         ChangeUnlockKey ..A....... Entries("keys.") Harmless
         CheckUnlockKey 1......... Nothing Harmless

@@ -151,7 +151,7 @@ fn check_history_responses(table: &str) {
         ControlArchive Denied
         ChangeArchive Invalid
         SetArchive Denied
-        FetchRehearsal StaleEpoch
+        FetchRestores StaleEpoch
         EndRehearsal Denied
         ChangeUnlockKey Denied
         CheckUnlockKey NotFound

@@ -357,7 +357,7 @@ fn history_requests() -> Vec<Request> {
         of(archive::ControlArchive::Off),
         of(archive::ArchiveChange::Refilled),
         of(archive::SetArchive::default()),
-        of(archive::FetchRehearsal::default()),
+        of(archive::FetchRestores::default()),
         of(archive::EndRehearsal::default()),
         of(proto::keys::ChangeUnlockKey::default()),
         of(proto::keys::CheckUnlockKey::default()),

@@ -14,8 +14,9 @@ impl Bench {
     /// A copy of this state, restored on a node that has last seen `saved`.
     fn try_restore(&self, node: u64, second: u64, saved: Option<&ClusterMap>) -> Result<Self> {
         let newest = saved.map_or(Epoch(0), |saved| saved.epoch).max(self.map().epoch);
-        let epoch = restored_epoch(newest, CLOCK_MIN.plus(second * 1000), 0);
-        let restorer = Restorer { node: NodeId(node), store: StoreUuid([99; 16]), epoch };
+        let now = CLOCK_MIN.plus(second * 1000);
+        let epoch = restored_epoch(newest, now, 0);
+        let restorer = Restorer { node: NodeId(node), store: StoreUuid([99; 16]), epoch, now };
         let (map, root) = restored_root(&self.0, &restorer, saved)?;
         let restored = self.copy();
         let mut batch = kv::Batch::new();

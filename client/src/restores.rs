@@ -1,19 +1,24 @@
-//! Whether the cluster is a rehearsal: a restore for a trial, which changes nothing outside itself.
+//! What the cluster knows of its own restores.
 
-use proto::archive::FetchRehearsal;
+use proto::archive::{FetchRestores, RestoreList};
 use types::{Error, Result};
 
 use crate::cluster::Cluster;
 
 impl Cluster {
     /// Only a cluster that was restored has to be asked.
-    pub async fn is_rehearsal(&self) -> Result<bool> {
+    pub async fn fetch_restores(&self) -> Result<RestoreList> {
         if !self.map().epoch.is_restored() {
-            return Ok(false);
+            return Ok(RestoreList::default());
         }
-        self.ask_root(&FetchRehearsal::default())
+        self.ask_root(&FetchRestores::default())
             .await
-            .or_else(|e| if e.is_unknown_method() { Ok(false) } else { Err(e) })
+            .or_else(|e| if e.is_unknown_method() { Ok(RestoreList::default()) } else { Err(e) })
+    }
+
+    /// Whether it was restored for a trial, and so changes nothing outside itself.
+    pub async fn is_rehearsal(&self) -> Result<bool> {
+        Ok(self.fetch_restores().await?.is_rehearsal)
     }
 
     /// Comes before whatever leaves the cluster. `Unavailable` in a rehearsal.
