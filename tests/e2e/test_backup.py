@@ -86,7 +86,10 @@ def test_a_backup_restores_all_metadata(cluster, baseline, work, files):
     assert restore(cluster, 2).code == 4, "restore refuses a second node while the first runs"
     nodes.start(2, 3)
     assert cluster.wait_until_healed(HEAL_SECONDS), "the other nodes replicate from the first"
-    assert contents(cluster) == before, "the partitions hold the same"
+    renewals = ["backup.restore", "certificate.issue", "certificate.issue"]
+    assert eventually(lambda: [event["action"] for event in admin.json("admin", "audit")][-3:] == renewals)
+    before["positions"][0] += 2
+    assert contents(cluster) == before, "the partitions hold the same, and the two nodes' audit entries"
     assert admin("-o", "json", "ls", "-R", "/tree").stdout.count(b'"kind":"file"') == files, "all files are listed"
     assert reads_back(admin, "/tree", tree), "all files are readable"
     assert admin("get", "/more", "more"), "chunked files are readable"
