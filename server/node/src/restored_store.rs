@@ -40,7 +40,7 @@ pub struct RowSources<'a> {
 
 /// The audit event for a restore of the time `then`. Whoever runs it has the key, and no certificate.
 pub fn restore_event(env: &Env, action: &str, source: &str, then: Millis) -> AuditEvent {
-    let actor = Actor { who: "admin/restore".to_owned(), from: None };
+    let actor = Actor { who: proto::drive::RESTORE_AUTHOR.to_owned(), from: None };
     AuditEvent {
         time: env.clock.wall(),
         actor,

@@ -36,7 +36,7 @@ pub fn label_of(state: &dyn Read, id: NamespaceId) -> Result<String, Halt> {
     Ok(match load::<NamespaceRow>(state, &of_namespace(id))? {
         Some(row) if !row.name.is_empty() => row.name,
         Some(row) => {
-            format!("the folder {} of {}", name_at(state, row.root)?.unwrap_or(format!("id:{id}")), row.owner)
+            format!("the folder {} of {} (id:{id})", name_at(state, row.root)?.unwrap_or_default(), row.owner)
         }
         None => format!("id:{id}"),
     })

@@ -4,9 +4,11 @@
 //! replaying commands, so it also works across a gap in the archive. What the later state no longer knows is closed.
 
 mod buckets;
+mod copies;
 mod folders;
 mod moves;
 mod persons;
+mod reach;
 mod report;
 mod trees;
 
@@ -69,9 +71,14 @@ pub fn carry(
                     })?;
                 }
             }
-            OnRestore::Objects => each(draft, Table::Body, &|draft, later, key, value| {
-                buckets::object(draft, later, (key, value), narrowing)
-            })?,
+            OnRestore::Objects => {
+                each(draft, Table::Body, &|draft, later, key, value| {
+                    buckets::object(draft, later, (key, value), narrowing)
+                })?;
+                each_in_table(state, Table::Body, |key, _| {
+                    buckets::returned(draft, later, key).map(|found| noted.extend(found))
+                })?;
+            }
             OnRestore::Files => each(draft, Table::Version, &|draft, later, key, value| {
                 buckets::file(draft, later, (key, value), narrowing)
             })?,

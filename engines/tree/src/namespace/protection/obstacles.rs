@@ -87,7 +87,8 @@ fn commented(state: &dyn Read, author: &str) -> Result<BTreeSet<String>, Halt> {
 }
 
 fn describe(state: &dyn Read, id: NamespaceId, found: &Hindrance) -> Result<String, Halt> {
-    let what = format!("{} (id:{id})", label_of(state, id)?);
+    let (label, number) = (label_of(state, id)?, format!(" (id:{id})"));
+    let what = if label.ends_with(&number) { label } else { label + &number };
     if *found != Hindrance::LegalHold {
         return Ok(format!("{what}: {}", found.refusal().message()));
     }

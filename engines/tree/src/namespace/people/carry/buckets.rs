@@ -3,12 +3,13 @@
 use proto::objects::Details;
 
 use super::trees::{Trees, put_if_changed};
-use crate::carried::BucketNarrowing;
+use crate::carried::{AccessDifference, BucketNarrowing};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt};
 use crate::namespace::key::{file_of, owner_of, versions};
+use crate::namespace::names::label_of;
 use crate::namespace::objects::files::{attributes_of, details_of};
-use crate::namespace::objects::key::{object_of, of_body, setting_of, versions_of};
+use crate::namespace::objects::key::{object_of, of_body, of_setting, setting_of, versions_of};
 use crate::namespace::objects::row::{BodyRow, BucketRow, SettingRow};
 use crate::namespace::row::{VersionRow, bad_key};
 use crate::namespace::sharing::nesting::position;
@@ -89,6 +90,26 @@ pub fn file(
         draft.put(key, &row);
     }
     Ok(())
+}
+
+/// Reports an object that is the current one again in a bucket with a policy, which goes by keys.
+pub fn returned(
+    state: &dyn kv::Read,
+    later: &Trees<'_>,
+    key: &[u8],
+) -> Result<Option<AccessDifference>, Halt> {
+    let (id, (name, _)) = owner_of(key).zip(object_of(key)).ok_or_else(bad_key::<BodyRow>)?;
+    if state.get(&of_setting(id, "policy")).map_err(Halt::new)?.is_none()
+        || current_key(state, key)?.as_deref() != Some(key)
+        || later.around(key).map(|rows| current_key(rows, key)).transpose()?.flatten().as_deref() == Some(key)
+    {
+        return Ok(None);
+    }
+    Ok(Some(AccessDifference {
+        what: format!("the object {name} of {}", label_of(state, id)?),
+        how: "was deleted, moved or replaced later, and is back where the bucket's policy may open it"
+            .to_owned(),
+    }))
 }
 
 /// The key that the body of an object's newest version has, unless that is a delete marker.

@@ -1,7 +1,8 @@
 //! What a restore keeps of folders that were closed, given away or held.
 
 use kv::Read;
-use proto::namespace::{DirRef, Op};
+use proto::drive::RESTORE_AUTHOR;
+use proto::namespace::{DirRef, Done, Op};
 use proto::retention::RetentionChange;
 use types::{InodeId, NamespaceId};
 
@@ -22,9 +23,6 @@ use crate::namespace::table::Table;
 use crate::namespace::tree::Tree;
 use crate::row::{decode, load};
 
-/// The author of what a restore changes in a tree.
-const AUTHOR: &str = "admin/restore";
-
 /// Cuts a folder off from the members of those around it, if it was later. It may have been a plain folder then.
 pub fn close(draft: &mut Draft<'_>, later: &dyn Read, key: &[u8], value: &[u8]) -> Result<(), Failure> {
     let (now, inode) =
@@ -35,7 +33,9 @@ pub fn close(draft: &mut Draft<'_>, later: &dyn Read, key: &[u8], value: &[u8]) 
     let Some(around) = namespace_at(draft, root)?.filter(|_| root != inode) else {
         return shut(draft, inode);
     };
-    let Ok(Some(id)) = split_refusal(change(draft, around, Op::Share { dir: DirRef::Inode(inode) }))? else {
+    let Ok(Done { namespace: Some(id), .. }) =
+        split_refusal(change(draft, around, Op::Share { dir: DirRef::Inode(inode) }))?
+    else {
         // A lock or a quota keeps it from standing alone.
         return seal_off(draft, around, root);
     };
@@ -50,22 +50,22 @@ pub fn seal_off(draft: &mut Draft<'_>, id: NamespaceId, root: InodeId) -> Result
     shut(draft, root)
 }
 
-fn shut(draft: &mut Draft<'_>, root: InodeId) -> Result<(), Failure> {
+pub fn shut(draft: &mut Draft<'_>, root: InodeId) -> Result<(), Failure> {
     if let Some(row) = load::<RootRow>(draft, &of_root(root))?.filter(|row| row.mount.is_some()) {
         put_if_changed(draft, &of_root(root), &row, RootRow { is_closed: true, ..row.clone() });
     }
     Ok(())
 }
 
-/// Applies one operation, and returns the namespace that it has made.
-pub fn change(draft: &mut Draft<'_>, id: NamespaceId, op: Op) -> Result<Option<NamespaceId>, Failure> {
+/// Applies one operation.
+pub fn change(draft: &mut Draft<'_>, id: NamespaceId, op: Op) -> Result<Done, Failure> {
     let (mut attempt, clean) = (draft.attempt(), CleanNamespaces::default());
-    let mut tree = Tree::open(&mut attempt, id, AUTHOR, &clean)?;
+    let mut tree = Tree::open(&mut attempt, id, RESTORE_AUTHOR, &clean)?;
     let done = tree.apply(op)?;
     tree.close()?;
     let changes = attempt.into_changes();
     draft.absorb(changes);
-    Ok(done.namespace)
+    Ok(done)
 }
 
 pub fn owner(draft: &mut Draft<'_>, later: &Trees<'_>, key: &[u8], value: &[u8]) -> Result<(), Failure> {

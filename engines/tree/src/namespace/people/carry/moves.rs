@@ -4,106 +4,34 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kv::{Order, Read};
 use proto::drive::Leaving;
-use proto::namespace::{Attributes, Expect, Kind, Op};
-use types::{Error, InodeId, Name, NamespaceId, Path, Slot};
+use proto::namespace::{Attributes, DirRef, Expect, Kind, Op};
+use types::{Error, InodeId, Name, NamespaceId, Path};
 
-use super::folders::{change, seal_off};
+use super::copies::{LaterCopies, newest};
+use super::folders::{change, seal_off, shut};
+use super::reach::{Openings, Ways};
 use super::trees::Trees;
 use crate::carried::AccessDifference;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse, split_refusal};
-use crate::namespace::key::{inode_in, of_inode, owner_of, table_range};
+use crate::namespace::key::{inode_in, of_dirent, of_inode, table_range};
 use crate::namespace::names::{label_of, namespace_at};
-use crate::namespace::objects::key::setting_of;
-use crate::namespace::people::row::SharedLinkRow;
-use crate::namespace::row::{InodeRow, RemovedRow, bad_key};
-use crate::namespace::sharing::key::of_root;
+use crate::namespace::row::{InodeRow, bad_key};
 use crate::namespace::sharing::nesting::position;
-use crate::namespace::sharing::row::RootRow;
 use crate::namespace::table::Table;
 use crate::row::{decode, load, scan_page};
 
-/// The entries through which others than the owner reach all that is below.
-#[derive(Default)]
-struct Openings {
-    all: BTreeSet<InodeId>,
-    /// The roots of buckets with a policy, which may open only some paths.
-    by_path: BTreeSet<InodeId>,
-}
+/// With a number, the name of a folder for what cannot be moved again.
+const GATHERED: &str = "Moved away";
 
-impl Openings {
-    fn of(trees: &Trees<'_>) -> Result<Self, Halt> {
-        let mut found = Self::default();
-        let root_of = |key: &[u8]| {
-            Ok::<_, Halt>(
-                owner_of(key).map(|id| trees.namespace(id)).transpose()?.flatten().map(|row| row.root),
-            )
-        };
-        for table in [Table::SharedLink, Table::Access, Table::Setting] {
-            trees.each(
-                table,
-                |_| true,
-                |_, key, value| {
-                    match table {
-                        Table::SharedLink => found.all.extend([decode::<SharedLinkRow>(value)?.target.inode]),
-                        Table::Access => found.all.extend(root_of(key)?),
-                        _ => {
-                            found.by_path.extend(root_of(key)?.filter(|_| setting_of(key) == Some("policy")))
-                        }
-                    }
-                    Ok(())
-                },
-            )?;
-        }
-        found.all.extend(&found.by_path);
-        Ok(found)
-    }
-
-    /// Those at or above an entry.
-    fn above(&self, state: &dyn Read, inode: InodeId) -> Result<BTreeSet<InodeId>, Halt> {
-        Ok(Ways::live(state).up(inode, false)?.into_iter().filter(|at| self.all.contains(at)).collect())
-    }
-}
-
-/// A partition, with the folder that each entry of a slot's trash was removed from.
-struct Ways<'a> {
-    rows: &'a dyn Read,
-    removed: BTreeMap<InodeId, InodeId>,
-}
-
-impl<'a> Ways<'a> {
-    fn live(rows: &'a dyn Read) -> Self {
-        Self { rows, removed: BTreeMap::new() }
-    }
-
-    fn with_trash(rows: &'a dyn Read, slot: Slot) -> Result<Self, Halt> {
-        let ((start, end), mut removed) = (table_range(slot, Table::Trash), BTreeMap::new());
-        scan_page(rows, (&start, &end, Order::Forward), usize::MAX, |_, value| {
-            let row: RemovedRow = decode(value)?;
-            removed.insert(row.dirent.inode, row.dir);
-            Ok(())
-        })?;
-        Ok(Self { rows, removed })
-    }
-
-    /// An entry and the folders above it, nearest first; empty if that is no longer known. Access ends at a closed folder,
-    /// unless it `passes_closed` ones.
-    fn up(&self, inode: InodeId, passes_closed: bool) -> Result<Vec<InodeId>, Halt> {
-        let (mut way, mut next) = (Vec::new(), Some(inode));
-        while let Some(at) = next {
-            let Some(row) = load::<InodeRow>(self.rows, &of_inode(at))?.filter(|_| !way.contains(&at)) else {
-                return Ok(Vec::new());
-            };
-            way.push(at);
-            next = match row.parent == at {
-                true => load::<RootRow>(self.rows, &of_root(at))?
-                    .filter(|root| passes_closed || !root.is_closed)
-                    .and_then(|root| root.mount),
-                false => Some(self.removed.get(&at).copied().unwrap_or(row.parent)),
-            };
-        }
-        Ok(way)
-    }
+/// What became of an entry that others could read.
+enum Fate {
+    /// It stayed within their reach, or was deleted there, which a restore is meant to undo.
+    Stayed,
+    /// It left their reach for a known place.
+    Moved,
+    /// It left their reach in a way that cannot be repeated.
+    Withdrawn,
 }
 
 /// Changes the `draft` over `state`, which is one partition of `then`.
@@ -113,10 +41,15 @@ pub fn move_out(
     later: &Trees<'_>,
 ) -> Result<Vec<AccessDifference>, Halt> {
     let (openings, mut noted) = (Openings::of(then)?, Vec::new());
+    if openings.all.is_empty() {
+        return Ok(noted);
+    }
+    let copies = LaterCopies::of(then, later, &openings)?;
     for slot in BTreeSet::from_iter(openings.all.iter().map(|inode| inode.slot())) {
         let (start, end) = table_range(slot, Table::Inode);
         let Some(later) = later.around(&start) else { continue };
-        let ways = Ways::with_trash(later, slot)?;
+        let (ways, mut returned, mut withdrawn) = (Ways::with_trash(later, slot)?, Vec::new(), Vec::new());
+        let copied = copies.moved(state, &ways, slot)?;
         scan_page(state, (&start, &end, Order::Forward), usize::MAX, |key, value| {
             let (row, inode) =
                 (decode::<InodeRow>(value)?, inode_in(key, &[Table::Inode]).ok_or_else(bad_key::<InodeRow>)?);
@@ -124,13 +57,85 @@ pub fn move_out(
                 Some(now) => now.parent != row.parent,
                 None => load::<InodeRow>(later, &of_inode(row.parent))?.is_some(),
             };
-            if has_left {
-                noted.extend(split_refusal(move_again(draft, &ways, &openings, inode))?.ok().flatten());
+            let fate = match (has_left, copied.get(&inode)) {
+                (false, None) => Fate::Stayed,
+                (_, reach) => fate_of(draft, &ways, &openings, inode, reach)?,
+            };
+            match fate {
+                Fate::Withdrawn => withdrawn.push(inode),
+                Fate::Moved if has_left => match split_refusal(move_again(draft, &ways, &openings, inode))? {
+                    Ok(difference) => noted.extend(difference),
+                    Err(_) => withdrawn.push(inode),
+                },
+                _ => {}
+            }
+            if has_left && ways.is_deleted(inode)? && withdrawn.last() != Some(&inode) {
+                returned.push((inode, "was deleted later, and is back where others can read it"));
+            } else if newest(state, inode)?
+                .zip(newest(later, inode)?)
+                .is_some_and(|(old, new)| old.root() != new.root())
+            {
+                returned.push((inode, "was overwritten later, and others can read its earlier content"));
             }
             Ok(())
         })?;
+        noted.extend(set_apart(draft, &withdrawn)?);
+        for (inode, how) in returned {
+            if let Some(place) = Place::of(draft, inode)?
+                && !openings.above(draft, inode)?.is_empty()
+            {
+                noted.push(AccessDifference { what: place.label(draft)?, how: how.to_owned() });
+            }
+        }
     }
     Ok(noted)
+}
+
+/// Where an entry is that is neither a root nor in the trash.
+struct Place {
+    namespace: NamespaceId,
+    root: InodeId,
+    path: Path,
+}
+
+impl Place {
+    fn of(state: &dyn Read, inode: InodeId) -> Result<Option<Self>, Halt> {
+        let Some((root, names)) = position(state, inode)?.filter(|(root, _)| *root != inode) else {
+            return Ok(None);
+        };
+        let found = namespace_at(state, root)?.zip(Path::try_from(names).ok());
+        Ok(found.map(|(namespace, path)| Self { namespace, root, path }))
+    }
+
+    fn label(&self, state: &dyn Read) -> Result<String, Halt> {
+        Ok(format!("{} in {}", self.path, label_of(state, self.namespace)?))
+    }
+}
+
+/// `copied` has the openings above its copies, if it was moved as one.
+fn fate_of(
+    state: &dyn Read,
+    later: &Ways<'_>,
+    openings: &Openings,
+    inode: InodeId,
+    copied: Option<&BTreeSet<InodeId>>,
+) -> Result<Fate, Halt> {
+    let (mut before, kept) = (openings.above(state, inode)?, later.up(inode, false)?);
+    // Its own link goes wherever it does.
+    before.remove(&inode);
+    let is_live = !later.is_deleted(inode)?;
+    if !kept.is_empty()
+        && before.iter().any(|above| !kept.contains(above) || (is_live && openings.by_path.contains(above)))
+    {
+        return Ok(Fate::Moved);
+    }
+    // The folder that it was deleted from may have come within their reach only afterwards.
+    let last_reach = match kept.get(1) {
+        Some(folder) if position(state, *folder)?.is_some() => Some(openings.above(state, *folder)?),
+        _ => None,
+    };
+    let has_escaped = copied.into_iter().chain(&last_reach).any(|reach| !before.is_subset(reach));
+    Ok(if !is_live && has_escaped { Fate::Withdrawn } else { Fate::Stayed })
 }
 
 fn move_again(
@@ -139,37 +144,65 @@ fn move_again(
     openings: &Openings,
     inode: InodeId,
 ) -> Result<Option<AccessDifference>, Failure> {
-    let Some((root, names)) = position(draft, inode)?.filter(|(root, _)| *root != inode) else {
-        return Ok(None);
-    };
-    let (before, kept) = (openings.above(draft, inode)?, later.up(inode, false)?);
-    let is_live = position(later.rows, inode)?.is_some();
-    let has_moved = !kept.is_empty()
-        && before.iter().any(|above| !kept.contains(above) || (is_live && openings.by_path.contains(above)));
-    let was_open = has_moved || (!is_live && !before.is_empty());
-    let Some(from) = was_open.then(|| namespace_at(draft, root)).transpose()?.flatten() else {
-        return Ok(None);
-    };
-    let path = Path::try_from(names).map_err(Failure::Refused)?;
-    let what = format!("{path} in {}", label_of(draft, from)?);
-    if !has_moved {
-        return Ok(Some(AccessDifference {
-            what,
-            how: "was deleted later, and is back where others can read it".to_owned(),
-        }));
-    }
-    let how = match split_refusal(follow(draft, (later, openings), inode, (from, &path)))? {
-        Ok(target) if target == what => return Ok(None),
-        Ok(target) => format!("was moved later, and is now {target}"),
-        Err(e) => {
-            seal_off(draft, from, root)?;
-            format!(
-                "was moved later, but is back ({}). The folder has lost its members: check its links",
-                e.message()
-            )
+    let Some(place) = Place::of(draft, inode)? else { return Ok(None) };
+    let (what, target) =
+        (place.label(draft)?, follow(draft, (later, openings), inode, (place.namespace, &place.path))?);
+    Ok((target != what)
+        .then(|| AccessDifference { what, how: format!("was moved later, and is now {target}") }))
+}
+
+/// Gathers entries in a closed folder at the top of their namespaces, where they keep their owner and their holds.
+fn set_apart(draft: &mut Draft<'_>, inodes: &[InodeId]) -> Result<Vec<AccessDifference>, Halt> {
+    let (mut by_namespace, mut noted) = (BTreeMap::<_, Vec<Place>>::new(), Vec::new());
+    let all = BTreeSet::from_iter(inodes);
+    for inode in inodes {
+        let goes_along = Ways::live(draft).up(*inode, false)?.iter().skip(1).any(|above| all.contains(above));
+        if let Some(place) = Place::of(draft, *inode)?.filter(|_| !goes_along) {
+            by_namespace.entry((place.namespace, place.root)).or_default().push(place);
         }
-    };
-    Ok(Some(AccessDifference { what, how }))
+    }
+    for ((namespace, root), places) in by_namespace {
+        let mut attempt = draft.attempt();
+        let how = match split_refusal(gather(&mut attempt, namespace, root, &places))? {
+            Ok(folder) => {
+                let changes = attempt.into_changes();
+                draft.absorb(changes);
+                format!("was moved later, and is now below {folder}, which only its owner can open")
+            }
+            Err(e) => {
+                split_refusal(seal_off(draft, namespace, root))?.ok();
+                format!(
+                    "was moved later, but is back ({}). The folder has lost its members: check its links",
+                    e.message()
+                )
+            }
+        };
+        for place in places {
+            noted.push(AccessDifference { what: place.label(draft)?, how: how.clone() });
+        }
+    }
+    Ok(noted)
+}
+
+fn gather(
+    draft: &mut Draft<'_>,
+    namespace: NamespaceId,
+    root: InodeId,
+    places: &[Place],
+) -> Result<Path, Failure> {
+    let mut number = 1;
+    while draft.get(&of_dirent(root, &format!("{GATHERED} {number}"))).map_err(Halt::new)?.is_some() {
+        number += 1;
+    }
+    let folder = Path::parse(&format!("/{GATHERED} {number}")).map_err(Failure::Refused)?;
+    let attributes = Attributes::at(draft.at.time.into());
+    let inode =
+        change(draft, namespace, Op::Mkdir { path: folder.clone(), parents: false, attributes })?.inode;
+    for Place { path, .. } in places {
+        move_to(draft, (namespace, path), (namespace, &folder.concat(path).map_err(Failure::Refused)?))?;
+    }
+    change(draft, namespace, Op::Share { dir: DirRef::Inode(inode) })?;
+    shut(draft, inode).map(|()| folder)
 }
 
 /// Moves an entry below the nearest of its later folders that existed then and has no further readers, and says where it

@@ -48,7 +48,7 @@ impl Trees<'_> {
                 OnRestore::Accounts if table != Table::Account => continue,
                 OnRestore::Accounts => &account,
                 OnRestore::Reported => &|rows, key, _| {
-                    about("the deletion", rows, key, "in the trash, closed to members and links".to_owned())
+                    about("the state", rows, key, "in the trash, closed to members and links".to_owned())
                 },
                 OnRestore::Providers => &provider,
                 OnRestore::Devices => &device,
@@ -74,12 +74,17 @@ impl Trees<'_> {
                     &|_, key, _| Ok((format!("the erasure of {}", name_in(key)), "done".to_owned()))
                 }
             };
+            let absent = if table.life().restore == OnRestore::Reported {
+                "open to its members and links"
+            } else {
+                "none"
+            };
             for trees in states {
                 let read = trees.each(
                     table,
                     |_| true,
                     |_, key, _| {
-                        found.extend(compare(states, key, describe)?);
+                        found.extend(compare(states, key, describe, absent)?);
                         Ok(())
                     },
                 );
@@ -94,6 +99,7 @@ fn compare(
     states: [&Trees<'_>; 3],
     key: &[u8],
     describe: Describe<'_>,
+    absent: &str,
 ) -> Result<Option<AccessDifference>, Halt> {
     let values = [states[0].get(key)?, states[1].get(key)?, states[2].get(key)?];
     if values[0] == values[1] && values[1] == values[2] {
@@ -105,7 +111,7 @@ fn compare(
             (what, *said) = describe(rows, key, &value)?;
         }
     }
-    let [then, last, now] = said.map(|text| if text.is_empty() { "none".to_owned() } else { text });
+    let [then, last, now] = said.map(|text| if text.is_empty() { absent.to_owned() } else { text });
     Ok((then != last || last != now)
         .then(|| AccessDifference { what, how: format!("then: {then}; later: {last}; now: {now}") }))
 }

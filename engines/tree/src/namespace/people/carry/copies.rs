@@ -1,0 +1,99 @@
+//! Recognises the moves that were a copy and a deletion: those out of a hold, and to another drive.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use kv::{Order, Read};
+use types::{ChunkId, InodeId, Millis, Slot};
+
+use super::reach::{Openings, Ways};
+use super::trees::Trees;
+use crate::failure::Halt;
+use crate::namespace::key::{file_of, inode_in, of_inode, table_range, versions};
+use crate::namespace::row::{VersionContent, VersionRow};
+use crate::namespace::table::Table;
+use crate::row::{decode, scan_page};
+
+/// The first time that somebody stored some content in a new file, and the openings above all such files.
+type Stored = (Millis, BTreeSet<InodeId>);
+
+/// The files that were made later, by content and author.
+pub struct LaterCopies(BTreeMap<ChunkId, BTreeMap<String, Stored>>);
+
+impl LaterCopies {
+    pub fn of(then: &Trees<'_>, later: &Trees<'_>, openings: &Openings) -> Result<Self, Halt> {
+        let (mut found, mut slot_ways) = (Self(BTreeMap::new()), None::<(Slot, Ways<'_>)>);
+        later.each(
+            Table::Version,
+            |_| true,
+            |_, key, value| {
+                if let Some((file, rows)) = file_of(key).zip(later.around(key))
+                    && then.get(&of_inode(file))?.is_none()
+                {
+                    let VersionRow { content, author, committed, .. } = decode(value)?;
+                    let ways = match slot_ways.take() {
+                        Some((slot, ways)) if slot == file.slot() => ways,
+                        _ => Ways::with_trash(rows, file.slot())?,
+                    };
+                    let authors = found.0.entry(content.root()).or_default();
+                    let (first, reach) = authors.entry(author).or_insert((committed, BTreeSet::new()));
+                    *first = committed.min(*first);
+                    reach.extend(ways.up(file, false)?.into_iter().filter(|at| openings.all.contains(at)));
+                    slot_ways = Some((file.slot(), ways));
+                }
+                Ok(())
+            },
+        )?;
+        Ok(found)
+    }
+
+    /// The files of a slot that were moved so, each with the openings above its copies. Whoever deleted it had copied it
+    /// before, along with all others that went with it. Of a purged file, only the content is known.
+    pub fn moved(
+        &self,
+        then: &dyn Read,
+        later: &Ways<'_>,
+        slot: Slot,
+    ) -> Result<BTreeMap<InodeId, BTreeSet<InodeId>>, Halt> {
+        let ((start, end), mut copied, mut incomplete) =
+            (table_range(slot, Table::Inode), Vec::new(), BTreeSet::new());
+        scan_page(then, (&start, &end, Order::Forward), usize::MAX, |key, _| {
+            if let Some(file) = inode_in(key, &[Table::Inode])
+                && later.is_deleted(file)?
+                && let Some(content) = newest(later.rows, file)?.or(newest(then, file)?)
+                && content.size() > 0
+            {
+                let removal = later.removal(file)?;
+                let copies = Vec::from_iter(self.0.get(&content.root()).into_iter().flatten().filter(
+                    |(author, (first, _))| {
+                        removal.is_none_or(|removal| removal.author == **author && *first <= removal.time)
+                    },
+                ));
+                let top = removal.map_or(file, |removal| removal.top);
+                match copies.is_empty() {
+                    true => _ = incomplete.insert(top),
+                    false => copied.push((
+                        top,
+                        file,
+                        copies.iter().flat_map(|(_, (_, reach))| reach).copied().collect(),
+                    )),
+                }
+            }
+            Ok(())
+        })?;
+        Ok(copied
+            .into_iter()
+            .filter(|(top, ..)| !incomplete.contains(top))
+            .map(|(_, file, reach)| (file, reach))
+            .collect())
+    }
+}
+
+/// The content of a file's newest version.
+pub fn newest(state: &dyn Read, file: InodeId) -> Result<Option<VersionContent>, Halt> {
+    let ((start, end), mut found) = (versions(file, None), None);
+    scan_page(state, (&start, &end, Order::Forward), 1, |_, value| {
+        found = Some(decode::<VersionRow>(value)?.content);
+        Ok(())
+    })?;
+    Ok(found)
+}
