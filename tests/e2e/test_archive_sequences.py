@@ -11,11 +11,12 @@ from harness import eventually
 from harness.baseline import random_files, reads_back
 from harness.certificates import issue_certificate
 from harness.damage import flip
+from harness.devices import Device
 from harness.http_server import HttpServer, Reply
 from harness.machines import Machine
 from harness.mounts import mount_small_disk
 from harness.s3 import announced_gateway, new_bucket
-from harness.trees import write_random
+from harness.trees import write, write_random
 from test_archive import ARCHIVE, archived, burn, is_refilled
 
 pytestmark = pytest.mark.slow
@@ -34,6 +35,14 @@ def found(cluster, disks=2, **settings):
 
 def offline(cluster, command, *arguments):
     return cluster.cloudsync.json("admin", "archive", command, *ARCHIVE, *arguments)
+
+
+def go_back(cluster, second):
+    archived(cluster)
+    burn(cluster)
+    report = offline(cluster, "restore", "--data", "data", "--to", second)["access_differences"]
+    cluster.up("--no-search")
+    return report
 
 
 def lose_metadata(node):
@@ -70,10 +79,7 @@ def test_buckets_that_were_closed_stay_closed(cluster):
         s3.put_object(Bucket=bucket, Key="k", Body=b"2")
     s3.put_bucket_policy(Bucket=opened, Policy=public(opened))
     s3.put_object_legal_hold(Bucket=locked, Key="k", LegalHold={"Status": "ON"})
-    archived(cluster)
-    burn(cluster)
-    report = offline(cluster, "restore", "--data", "data", "--to", second)["access_differences"]
-    cluster.up("--no-search")
+    report = go_back(cluster, second)
     assert [gateway.fetch(f"/{bucket}/k").status for bucket in buckets] == [403, 403, 403, 403, 403, 403, 200]
     assert s3.get_object_legal_hold(Bucket=locked, Key="k")["LegalHold"]["Status"] == "ON"
     assert {one["what"].split()[-1] for one in report} == {*buckets, locked} - {untouched}
@@ -96,10 +102,7 @@ def test_folders_that_were_closed_stay_closed(cluster):
     ann("mv", "/team/mistake", "/mistake")
     ann("share", "/team", "bob", "--role", "editor")
     admin("admin", "hold", "lift", "~bob")
-    archived(cluster)
-    burn(cluster)
-    offline(cluster, "restore", "--data", "data", "--to", second)
-    cluster.up("--no-search")
+    go_back(cluster, second)
     assert (bob("cat", "/team/plan").text, ann("cat", "/team/pay/list").text, ann("cat", "/mistake").text) == (
         "text",
     ) * 3
@@ -362,10 +365,7 @@ def test_what_was_moved_out_of_reach_stays_there(cluster):
         ann("rm", path)
     ann("mv", "/public/inner/pay", "/taken")
     ann("mv", "/public/tidied", "/public/inner/tidied")
-    archived(cluster)
-    burn(cluster)
-    report = offline(cluster, "restore", "--data", "data", "--to", second)["access_differences"]
-    cluster.up("--no-search")
+    report = go_back(cluster, second)
     assert [bool(visitor.attempt("cat", path)) for path in ("/pay", "/inner/pay", "/tidied")] == [False, False, True]
     assert (ann("cat", "/new/pay").text, ann("cat", "/taken").text) == ("/public/pay", "/taken")
     assert {one["what"].split()[0] for one in report} == {"/pay", "/inner/pay", "/gone"}
@@ -409,9 +409,115 @@ def test_a_move_that_is_repeated_publishes_nothing(cluster):
     for path in ("/withdrawn", "/old/folder/secret"):
         ann("rm", path)
     ann("mv", "/old/folder", "/new/published")
-    archived(cluster)
-    burn(cluster)
-    offline(cluster, "restore", "--data", "data", "--to", second)
-    cluster.up("--no-search")
+    go_back(cluster, second)
     for name in ("secret", "withdrawn"):
         assert [name in reader("ls", "-R", "/") for reader in (ann, old, new)] == [True, False, False]
+
+
+@pytest.mark.parametrize("way", ["held before", "held later", "other drive"])
+def test_what_has_left_as_a_copy_stays_out_of_reach(cluster, way):
+    cluster.up("--no-search")
+    ann, bob, eve, visitor = *map(cluster.user, ("ann", "bob", "eve")), cluster.acting_as("link")
+    ann("mkdir", "-p", "/public/inner")
+    for name in ("many", "Moved away 1"):
+        ann("mkdir", f"/public/{name}")
+    ann("share", "/public/Moved away 1", "eve")
+    others = ("/deleted", "/copied", "/rescued", "/many/1", "/many/2")
+    for path in ("/pay", "/inner/pay", *others):
+        ann("put", "-", f"/public{path}", stdin=path)
+    public = f"id:{ann.json('share', '/public', 'bob')['namespace']}"
+    ann("link", "create", "/public", "--out", "link.cred")
+    (eve if way == "other drive" else ann)("mkdir", "/private")
+    hold = cluster.admin.with_options("admin", "hold", "set", public, "--reason", "case")
+    if way == "other drive":
+        private = eve.json("share", "/private", "ann", "--role", "editor")["namespace"]
+        ann("shared", "add", f"id:{private}", "/private")
+    elif way == "held before":
+        hold()
+    cluster.admin("admin", "archive", "set", "archive")
+    second = archived(cluster)
+    if way == "held later":
+        hold()
+    for name in ("pay", "inner"):
+        ann("mv", f"/public/{name}", f"/private/{name}")
+    ann("cp", "/public/copied", "/private/copied")
+    ann("cp", "/public/many/1", "/private/1")
+    bob("put", "-", "/same", stdin="/deleted")
+    for name in ("deleted", "rescued", "many"):
+        ann("rm", "-r", f"/public/{name}")
+    ann("put", "-", "/private/rescued", stdin="/rescued")
+    go_back(cluster, second)
+    for reader in (visitor, bob.with_options("--namespace", public)):
+        for path in ("/pay", "/inner/pay", "/Moved away 2/pay", *others):
+            assert bool(reader.attempt("cat", path)) == ("pay" not in path), path
+    for path in ("/pay", "/inner/pay"):
+        assert ann("cat", f"/public/Moved away 2{path}").text == path
+    if way != "other drive":
+        apart = ann.with_options("--namespace", f"id:{ann.json('share', '/public/Moved away 2', 'eve')['namespace']}")
+        apart("rm", "/pay")
+        assert "hold" in apart.refusal("trash", "empty", "--yes")
+
+
+def test_the_report_names_each_deleted_file_that_others_can_read_again(cluster):
+    cluster.up("--no-search")
+    ann, folders = cluster.user("ann"), {}
+    cluster.create_account("bob")
+    for path in ("/a/team", "/b/team", "/gone", "/b"):
+        ann("mkdir", "-p", path)
+        ann("put", "-", f"{path}/file", stdin=path)
+        folders[path] = f"(id:{ann.json('share', path, 'bob')['namespace']})"
+    ann("mkdir", "/private")
+    ann("put", "-", "/b/redacted", stdin="secret")
+    s3 = announced_gateway(cluster, ann).client()
+    bucket = new_bucket(s3)
+    s3.put_bucket_policy(Bucket=bucket, Policy=public(bucket))
+    for key in ("kept", "withdrawn"):
+        s3.put_object(Bucket=bucket, Key=key, Body=b"1")
+    cluster.admin("admin", "archive", "set", "archive")
+    second = archived(cluster)
+    s3.delete_object(Bucket=bucket, Key="withdrawn")
+    ann("put", "-", "/b/redacted", stdin="------")
+    ann("mv", "/b/file", "/private/file")
+    for path in ("/a/team/file", "/b/team/file", "/gone", "/private/file"):
+        ann("rm", "-r", path)
+    ann("mv", "/b/team", "/team")
+    ann("mv", "/private", "/b/published")
+    report = go_back(cluster, second)
+    for path, words in [("/a/team", "was deleted"), ("/b/team", "was deleted"), ("/gone", "now: open"), ("/b", "away")]:
+        assert any(one["what"].endswith(folders[path]) and words in one["how"] for one in report), (path, report)
+    assert ann.refusal("cat", "/b/file")
+    assert [one["what"].split()[0] for one in report if "overwritten" in one["how"]] == ["/redacted"]
+    assert [one["what"] for one in report if bucket in one["what"]] == [f"the object withdrawn of {bucket}"]
+
+
+@pytest.mark.parametrize("login", ["ann", "bob"])
+def test_a_device_that_missed_a_move_does_not_undo_it(cluster, login):
+    cluster.up("--no-search")
+    ann, bob = cluster.user("ann"), cluster.user("bob")
+    ann("mkdir", "-p", "/box/inner")
+    for path in ("/box/pay", "/box/inner/pay", "/box/inner/draft"):
+        ann("put", "-", path, stdin=path)
+    # Their journals lose nothing, so the device may read those before it notices the restore.
+    for name in "abc":
+        ann("mkdir", f"/box/{name}")
+        ann("put", "-", f"/box/{name}/pay", stdin=name)
+        ann("link", "create", f"/box/{name}")
+    box = ann.json("share", "/box", "bob", "--role", "editor")["namespace"]
+    bob("shared", "add", f"id:{box}", "/box")
+    cluster.admin("admin", "archive", "set", "archive")
+    second, laptop = archived(cluster), Device({"ann": ann, "bob": bob}[login], "laptop")
+    ann("put", "-", "/box/lost", stdin="new")
+    laptop.once()
+    write(laptop.folder / "inner/draft", "unsent")
+    for number, name in enumerate(("pay", "inner", "a/pay", "b/pay", "c/pay")):
+        ann("mv", f"/box/{name}", f"/{number}")
+    go_back(cluster, second)
+    laptop.launch()
+    assert "restored" in laptop.guard()
+    laptop.sync("resume", "--restore", laptop.folder)
+    laptop.settle()
+    assert "pay" not in bob("ls", "-R", "/box")
+    assert "draft" not in bob("ls", "-R", "/box")
+    assert bob("cat", "/box/lost").text == "new"
+    assert (laptop.folder / "inner/draft.moved-away").read_text() == "unsent"
+    assert len(list(laptop.folder.glob(".cloudsync/trash/**/pay"))) == 5

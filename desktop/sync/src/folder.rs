@@ -20,6 +20,7 @@ use crate::hints::Inbox;
 use crate::limits::{COMMAND_COUNT_MAX, HINT_DELAY, RESTART_DELAY, SUSPEND_TIME_MIN};
 use crate::remote::Remote;
 use crate::status::{Explanation, FolderState, FolderStatus, Guard, GuardAnswer};
+use crate::withdrawn::clear_withdrawn;
 
 /// A folder that is being synced. Syncing stops when the last clone is dropped.
 #[derive(Clone, Debug)]
@@ -199,6 +200,10 @@ impl Runner {
         restores: bool,
         flushes: &mut Vec<oneshot::Sender<FolderStatus>>,
     ) -> Result<End, EngineStop> {
+        if restores {
+            clear_withdrawn(self.volume.clone(), &*self.remote, self.config.clone(), self.env.clock.wall())
+                .await?;
+        }
         let inbox = Arc::new(Inbox::default());
         let parts = (self.env.clone(), self.volume.clone(), self.remote.clone(), self.config.clone());
         let sink = inbox.clone().sink();

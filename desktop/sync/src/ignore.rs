@@ -20,6 +20,7 @@ lu*.tmp
 .goutputstream-*
 *.crdownload
 *.part
+*.moved-away
 .org.chromium.*
 .com.google.Chrome.*
 .nfs*

@@ -34,6 +34,7 @@ pub fn is_disposable(folder: &LocalFolder, path: &Path, status: &FileStatus) -> 
     match status.kind {
         FileKind::Dir => false,
         FileKind::Pipe | FileKind::Socket => true,
+        _ if relative.ends_with(".moved-away") => false,
         _ => is_junk(&relative) || side_file(&*folder.volume, path, path) == Some(SideFile::Spent),
     }
 }

@@ -43,6 +43,7 @@ pub mod testing;
 mod transfer;
 mod trash;
 mod trees;
+mod withdrawn;
 
 pub use checks::{VolumeCheck, check_volume, require_safe_volume};
 pub use config::{Direction, FolderConfig};

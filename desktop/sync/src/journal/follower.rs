@@ -165,7 +165,7 @@ impl Follower {
         number: u64,
     ) -> Result<Option<Query>> {
         self.retry_at.take_if(|due| *due <= now);
-        let Position { path, inode, cursor, time, .. } = self.position.clone();
+        let Position { path, inode, cursor, .. } = self.position.clone();
         let (purpose, query) = if self.retry_at.is_some() {
             return Ok(None);
         } else if let Some(listing) = self.next_listing(trees, top)? {
@@ -178,7 +178,7 @@ impl Follower {
             (Purpose::Pull { refresh: None }, Query::Pull(cursor, JOURNAL_WAIT))
         } else {
             // Asks for the last record again, to check that the history is still the same.
-            let after = Seq(cursor.0 - u64::from(time.is_some()));
+            let after = Seq(cursor.0.saturating_sub(1));
             (Purpose::Pull { refresh: Some(self.refreshes.0) }, Query::Pull(after, Duration::ZERO))
         };
         self.outstanding.insert(number, purpose);

@@ -91,6 +91,8 @@ impl Replay<'_> {
                 if time.is_some_and(|time| time != record.time) {
                     return Err(EngineStop::Guard(Guard::ClusterRestored));
                 }
+                // A listing has given only its position.
+                self.follower().position.time = Some(record.time);
                 continue;
             }
             if record.seq != cursor.next() {

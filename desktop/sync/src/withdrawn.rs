@@ -1,0 +1,122 @@
+//! Clears away the local copies of what a restore has moved out of other people's reach. Combining both sides would
+//! upload them to their old places, and so publish them again.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use env::FileKind;
+use env::volume::Volume;
+use proto::drive::RESTORE_AUTHOR;
+use proto::namespace::Change;
+use types::{InodeId, Millis, Path, Result, Seq};
+
+use crate::config::FolderConfig;
+use crate::item::{Fingerprint, ItemId, Side};
+use crate::journal::{POSITIONS, Position};
+use crate::limits::JOURNAL_WAIT;
+use crate::local::LocalFolder;
+use crate::open::open;
+use crate::remote::Remote;
+use crate::store::Store;
+use crate::trash::LocalTrash;
+use crate::trees::Trees;
+
+/// It needs the state from before the restore, so it comes before that is forgotten.
+pub async fn clear_withdrawn(
+    volume: Arc<dyn Volume>,
+    remote: &dyn Remote,
+    config: FolderConfig,
+    now: Millis,
+) -> Result<()> {
+    // A state that belongs to another folder or account says nothing about these files.
+    let Ok((folder, mut store)) = env::task::blocking(move || Ok(open(volume, &config, false))).await? else {
+        return Ok(());
+    };
+    let (positions, mut departed): (BTreeMap<ItemId, Position>, _) =
+        (store.setting(POSITIONS)?.unwrap_or_default(), Vec::new());
+    for position in positions.values() {
+        match departures(remote, position).await {
+            Err(e) if e.is_transient() => return Err(e),
+            // The restored cluster may not have that shared folder.
+            found => departed.extend(found.unwrap_or_default()),
+        }
+    }
+    env::task::blocking(move || {
+        let mut trash = LocalTrash::open(&mut store, now)?;
+        for (inode, dir) in departed {
+            let Some(id) = store.with_remote_inode(inode)? else { continue };
+            let item = store.item(id)?;
+            let Some(local) = &item.local else { continue };
+            let parent = match positions.get(&local.at.parent) {
+                Some(top) => top.inode,
+                None => store.item(local.at.parent)?.entry.as_ref().map(|entry| entry.inode),
+            };
+            if parent == Some(dir) {
+                set_aside(&folder, &store, &mut trash, id, now)?;
+            }
+        }
+        Ok(())
+    })
+    .await
+}
+
+/// Each entry, and the directory that a restore has taken it from. The cursor is from another history, so the whole journal
+/// is read.
+async fn departures(remote: &dyn Remote, position: &Position) -> Result<BTreeMap<InodeId, InodeId>> {
+    let head = remote.open(position.namespace, &Path::root(), None).await?.map_or(Seq(0), |root| root.seq);
+    let (mut after, mut found) = (Seq(0), BTreeMap::new());
+    while after < head {
+        let page = remote.pull_journal(position.namespace, after, JOURNAL_WAIT).await?;
+        after = page.records.last().map_or(after.max(page.floor), |record| record.seq);
+        for record in page.records {
+            match record.change {
+                // Somebody has brought it back.
+                Change::Moved { dir, .. } | Change::Returned { dir, .. }
+                    if found.get(&record.inode) == Some(&dir) =>
+                {
+                    found.remove(&record.inode)
+                }
+                _ if record.author != RESTORE_AUTHOR => None,
+                Change::Moved { source, .. } => found.insert(record.inode, source.dir),
+                Change::Removed { dir, .. } => found.insert(record.inode, dir),
+                _ => None,
+            };
+        }
+    }
+    Ok(found)
+}
+
+/// Unchanged files go to the local trash. Those that may hold unsent work stay, under a name that is ignored.
+fn set_aside(
+    folder: &LocalFolder,
+    store: &Store,
+    trash: &mut LocalTrash,
+    top: ItemId,
+    now: Millis,
+) -> Result<()> {
+    for id in store.subtree(Side::Local, top)?.into_iter().rev() {
+        let (item, path) = (store.item(id)?, folder.path(store, id)?);
+        let Ok(status) = folder.volume.stat(&path) else { continue };
+        let is_sent = item
+            .base
+            .as_ref()
+            .zip(item.local.as_ref())
+            .is_some_and(|(base, local)| base.data.is_same(&local.data));
+        if status.kind == FileKind::Dir {
+            if folder.volume.list(&path)?.is_empty() {
+                folder.volume.remove_dir(&path)?;
+            }
+        } else if is_sent
+            && item.fingerprint.is_some_and(|known| known.looks_like(&Fingerprint::from(&status)))
+        {
+            folder.volume.rename_new(&path, &trash.place(folder, &path, &status, now)?)?;
+        } else {
+            let mut kept = path.clone();
+            kept.as_mut_os_string().push(".moved-away");
+            // That name may be taken, or too long.
+            let numbered = path.with_file_name(format!("{}-{}.moved-away", now.0, id.0));
+            folder.volume.rename_new(&path, &kept).or_else(|_| folder.volume.rename_new(&path, &numbered))?;
+        }
+    }
+    Ok(())
+}
