@@ -12,6 +12,7 @@ mod alarms;
 mod approvals;
 mod archive;
 mod assembly;
+mod attempts;
 mod audit;
 mod backup;
 mod backup_scheduler;

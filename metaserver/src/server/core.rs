@@ -248,6 +248,7 @@ impl Metaserver {
                 bytes.len()
             )));
         }
+        super::attempts::check(&group)?;
         self.propose_encoded(&group, bytes).await
     }
 

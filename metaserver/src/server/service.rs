@@ -18,6 +18,7 @@ use tokio::sync::watch;
 use types::{Error, FeatureLevel, PartitionId, Result, Stamp};
 
 use super::assembly::Services;
+use super::attempts::OpenAttempts;
 use super::core::Metaserver;
 use super::routes::routes;
 use super::{Config, Protection, duty, handover, status};
@@ -28,6 +29,7 @@ use crate::limits::AUDIT_WAIT;
 pub struct MetaService {
     pub(super) services: Services,
     routes: Routes<Services>,
+    attempts: OpenAttempts,
 }
 
 impl MetaService {
@@ -40,7 +42,11 @@ impl MetaService {
         map: watch::Sender<Arc<ClusterMap>>,
     ) -> Result<Arc<Self>> {
         let bootstrap = config.bootstrap.take().map(|first| (first, config.first_window));
-        let service = Arc::new(Self { services: Services::new(env, config, map), routes: routes() });
+        let service = Arc::new(Self {
+            services: Services::new(env, config, map),
+            routes: routes(),
+            attempts: OpenAttempts::default(),
+        });
         if let Err(e) = service.services.open(bootstrap).await {
             // Release the store so that it can be reopened.
             service.server().host.shutdown().await;
@@ -148,7 +154,20 @@ impl Service for MetaService {
         let (audit, _) = access::duties_of(method);
         let root = if matches!(audit, AuditDuty::Entries(_)) { self.server().root().ok() } else { None };
         let before = root.as_ref().map(|root| root.applied());
-        let reply = duty::under(audit, self.routes.dispatch(&self.services, caller, request)).await?;
+        let serve = |request| duty::under(audit, self.routes.dispatch(&self.services, caller, request));
+        // Equal sign-ins are common, and each one counts.
+        let reply = match matches!(audit, AuditDuty::Entries(_)) && method != Method::SignIn {
+            true => {
+                Box::pin(self.attempts.serve(
+                    &self.server().host.groups(),
+                    caller,
+                    &request,
+                    serve(request.clone()),
+                ))
+                .await?
+            }
+            false => serve(request).await?,
+        };
         if root.map(|root| root.applied()) != before {
             // So that whoever made a change finds it in the audit log at once, if that is up.
             Box::pin(duty::under(AuditDuty::Relayed, self.services.base.audit_log.deliver_for(AUDIT_WAIT)))

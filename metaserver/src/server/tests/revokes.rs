@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
+use proto::Method;
 use proto::accounts::RemoveDevice;
 use proto::namespace::{Freshness, Stat, View};
 use proto::people::PeopleChange;
-use proto::shares::AccessRole;
-use types::ErrorKind;
+use proto::shares::{AccessRole, ChangeAccess};
 use types::limits::REVOCATION_LEASE;
+use types::{ErrorKind, Principal};
 
 use super::super::audit::actor;
 use super::fixtures::{admin, caller, p, refused};
@@ -79,5 +80,37 @@ async fn a_retried_revocation_is_announced_again() {
         let again = cluster.administer(&RemoveDevice { login: name.clone(), device }).await.map(drop);
         assert!(again.is_ok() || again.unwrap_err().kind() == ErrorKind::NotFound);
         refused(cluster.ask(1, &ann.caller(), &stat_root(home)).await, ErrorKind::Denied, "sign in again");
+    }
+}
+
+/// I-ACL: the caller has lost its connection and repeated the grant, at the same node or at another leader.
+#[tokio::test(start_paused = true)]
+async fn a_grant_that_was_held_up_does_not_undo_a_later_revocation() {
+    for has_election in [false, true] {
+        let cluster = UserCluster::three().await;
+        let (home, _) = (cluster.create("ann").await, cluster.create("bob").await);
+        let (ann, partition) = (cluster.sign_in("ann").await.caller(), cluster.0.core(1).partition_of(home));
+        let change = |role| {
+            let changes = vec![(Principal::User(login("bob")), role)];
+            ChangeAccess { namespace: home, changes, valid_ms: None, partly: false }
+        };
+        let (grant, leader) = (change(Some(AccessRole::Viewer)), cluster.0.leader(partition).await);
+        cluster.0.net.stall(|_, request| request.method == Method::FindAccounts as u16);
+        let mut held_up = Box::pin(cluster.ask(leader, &ann, &grant));
+        assert!(env::time::timeout(Duration::from_millis(100), &mut held_up).await.is_err());
+        cluster.0.net.stall(|_, _| false);
+
+        if has_election {
+            cluster.0.transfer(partition, leader % 3 + 1).await;
+        }
+        for request in [&grant, &change(None)] {
+            cluster.ask_any(&ann, request).await.unwrap();
+        }
+        if has_election {
+            cluster.0.transfer(partition, leader).await;
+        }
+        refused(held_up.await, ErrorKind::Unavailable, "held up");
+        let bob = cluster.sign_in("bob").await.caller();
+        refused(cluster.ask_any(&bob, &stat_root(home)).await, ErrorKind::Denied, "ask its owner");
     }
 }
