@@ -18,7 +18,7 @@ TOOLCHAIN = "1.95.0 x86_64"
 
 def test_a_dozen_seeds_break_no_invariant_and_replay(sandbox):
     result = sandbox.run(binary("sim"), "batch", "--seeds", 12, "--seconds", 20, "--twice", 3)
-    assert "17 passed, 0 failed" in result, "twelve seeds, three repeats, one with regions and one with an operator"
+    assert "18 passed, 0 failed" in result, "twelve seeds, three repeats, and regions, an operator and an archive"
 
 
 @pytest.mark.alone
