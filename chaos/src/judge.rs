@@ -13,7 +13,7 @@ pub fn judge(recording: &Recording) -> Value {
     for verdict in verdicts.iter_mut().filter(|it| survey.is_err() && it.invariant != Invariant::Bound) {
         *verdict = CheckResult::new(verdict.invariant, verdict.claim);
     }
-    verdicts.extend(attempts.as_deref().into_iter().flat_map(oracle::revoked));
+    verdicts.extend(attempts.as_deref().into_iter().flat_map(oracle::revoked_in_every_way));
     json!({
         "started_ms": started.0,
         "survey_failures": Vec::from_iter(survey.as_ref().err().map(ToString::to_string)),

@@ -27,7 +27,7 @@ use crate::verdict::CheckResult;
 
 pub use limits::{Inventory, leaks};
 pub use objects::objects;
-pub use revokes::revoked;
+pub use revokes::{revoked, revoked_in_every_way};
 pub use shares::shared;
 
 /// Runs all checkers. If the survey failed, no invariant that depends on it counts as upheld.

@@ -34,7 +34,7 @@ mod worker;
 #[cfg(test)]
 mod tests;
 
-pub use check::{Inventory, check, leaks, objects, revoked, shared};
+pub use check::{Inventory, check, leaks, objects, revoked, revoked_in_every_way, shared};
 pub use content::{Hash, KnownContent, Recipe};
 pub use history::{ClientRequest, Followed, History, Mirrored, Operation, Outcome, ReplyBody, Step, Via};
 pub use mix::{Mix, SizeWeights};

@@ -100,8 +100,12 @@ impl Revokes {
             let random = Random::seeded(self.random.u64());
             probers.spawn(prober::run(self.context.clone(), *node, info.clone(), random));
         }
-        while !self.context.is_over() {
-            self.round().await?;
+        // In turn, since a short run might never draw one of them.
+        let mut kinds = Right::ALL.into_iter().cycle();
+        while !self.context.is_over()
+            && let Some(lost) = kinds.next()
+        {
+            self.round(lost).await?;
         }
         while let Some(done) = probers.join_next().await {
             done.map_err(|e| Error::internal(format!("a prober failed: {e}")))?;
@@ -110,12 +114,10 @@ impl Revokes {
     }
 
     /// Grants the reader access, then revokes one prerequisite.
-    async fn round(&mut self) -> Result<()> {
-        let [source, other] = match self.random.below(2) {
-            0 => [Right::Grant, Right::Membership],
-            _ => [Right::Membership, Right::Grant],
-        };
-        let lost = [source, source, Right::Device, Right::Account][self.random.below(4) as usize];
+    async fn round(&mut self, lost: Right) -> Result<()> {
+        let is_by_group = lost == Right::Membership || (lost != Right::Grant && self.random.below(2) == 0);
+        let [source, other] =
+            if is_by_group { [Right::Membership, Right::Grant] } else { [Right::Grant, Right::Membership] };
         self.context.reader_state().revoked = None;
         self.retry_change(other, false).await?;
         for right in [Right::Account, Right::Device, source] {

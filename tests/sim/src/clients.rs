@@ -140,7 +140,7 @@ impl Stopped {
         let moves = self.mover.judge(&surveyor.cluster).await;
         let survey = oracle::survey(&surveyor, SERVED_BYTES_MAX).await;
         let mut verdicts = oracle::check(&self.history, &survey);
-        verdicts.extend(self.attempts.iter().flat_map(|attempts| oracle::revoked(attempts)));
+        verdicts.extend(self.attempts.iter().flat_map(|attempts| oracle::revoked_in_every_way(attempts)));
         if let Some(shares) = self.shares {
             let shared = shares.end().await.map_err(|e| e.context("checking shared folders"))?;
             verdicts.extend(oracle::shared(&shared));

@@ -2,6 +2,7 @@
 
 use types::limits::{REVOCATION_CHUNK_GRACE, REVOCATION_LEASE};
 
+use crate::revokes::Right;
 use crate::revokes::{AccessKind, Attempt};
 use crate::verdict::{CheckResult, Invariant};
 
@@ -28,12 +29,22 @@ pub fn revoked(attempts: &[Attempt]) -> [CheckResult; 2] {
     [metadata, chunks]
 }
 
+/// The same for the revocation workload, whose first verdict is green only if every kind of right was revoked.
+pub fn revoked_in_every_way(attempts: &[Attempt]) -> [CheckResult; 2] {
+    let mut verdicts = revoked(attempts);
+    let was_tried =
+        |lost| attempts.iter().any(|one| one.lost == lost && one.access_kind != AccessKind::Chunk);
+    if !Right::ALL.into_iter().all(was_tried) {
+        verdicts[0].exercised = 0;
+    }
+    verdicts
+}
+
 #[cfg(test)]
 mod tests {
     use types::NodeId;
 
     use super::*;
-    use crate::revokes::Right;
 
     /// Takes attempts (target, delay after revocation, admitted) and checks the exercise and violation
     /// counts.
@@ -48,6 +59,18 @@ mod tests {
         };
         let found = revoked(&attempts.iter().map(attempt).collect::<Vec<_>>());
         assert_eq!(found.map(|verdict| (verdict.exercised, verdict.violations.len())), want, "{attempts:?}");
+    }
+
+    #[test]
+    fn a_kind_of_revocation_that_was_left_out_makes_the_verdict_grey() {
+        let all = Right::ALL.map(|lost| Attempt {
+            access_kind: AccessKind::Metadata,
+            node: None,
+            lost,
+            after_ms: 0,
+            is_granted: false,
+        });
+        assert_eq!([&all[..], &all[1..]].map(|attempts| revoked_in_every_way(attempts)[0].exercised), [4, 0]);
     }
 
     #[test]

@@ -19,6 +19,11 @@ pub enum Right {
     Account,
 }
 
+impl Right {
+    /// Every kind of revocation.
+    pub const ALL: [Self; 4] = [Self::Membership, Self::Grant, Self::Device, Self::Account];
+}
+
 /// The kind of access attempted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum AccessKind {
