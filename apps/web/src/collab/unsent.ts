@@ -3,6 +3,7 @@
  * So a tab can only ever delete what it has read. Loads with the app, and therefore must not import Yjs.
  */
 import type { FileId } from '../api/collab';
+import { database, result } from '../state/database';
 import type { Snapshot } from './Replica';
 
 export interface LiveFile extends FileId {
@@ -24,7 +25,8 @@ const THIS_TAB = crypto.getRandomValues(new Uint32Array(4)).join('-');
 /** Plain HTTP has no locks. There, an open tab's edits may also be sent by another, which does no harm. */
 const locks = 'locks' in navigator ? navigator.locks : undefined;
 
-let opened: Promise<IDBDatabase> | undefined;
+const transact = database('cloudsync.edits', [STORE]);
+let tabLock: Promise<unknown> | undefined;
 let recordCount = 0;
 /** The records of other tabs that this one has taken over. */
 const claimed = new Set<string>();
@@ -43,7 +45,7 @@ export class Keeper {
   /** Takes over what closed tabs have left of a file, as far as it is of one generation. */
   async claim({ owner, id }: LiveFile): Promise<Unsent[]> {
     const keys = await abandonedKeys([owner, id]);
-    const store = (await open()).transaction(STORE).objectStore(STORE);
+    const store = (await begin()).objectStore(STORE);
     const found = await Promise.all(
       keys.map((key) => result(store.get(key) as IDBRequest<Unsent | undefined>)),
     );
@@ -81,7 +83,7 @@ export class Keeper {
 /** The files for which closed tabs have left edits. */
 export async function abandonedFiles(owner: string): Promise<LiveFile[]> {
   const keys = new Map((await abandonedKeys([owner])).map((key) => [key[1], key]));
-  const store = (await open()).transaction(STORE).objectStore(STORE);
+  const store = (await begin()).objectStore(STORE);
   const read = (key: Key) => result(store.get(key) as IDBRequest<Unsent | undefined>);
   return (await Promise.all([...keys.values()].map(read))).flatMap((record) => record?.file ?? []);
 }
@@ -108,7 +110,7 @@ async function abandonedKeys(prefix: string[]): Promise<Key[]> {
 }
 
 async function keysOf(prefix: string[]): Promise<Key[]> {
-  const store = (await open()).transaction(STORE).objectStore(STORE);
+  const store = (await begin()).objectStore(STORE);
   return (await result(store.getAllKeys(rangeOf(prefix)))) as unknown as Key[];
 }
 
@@ -116,30 +118,21 @@ function rangeOf(prefix: string[]): IDBKeyRange {
   return IDBKeyRange.bound(prefix, [...prefix, []]);
 }
 
-function open(): Promise<IDBDatabase> {
-  if (opened) return opened;
+function begin(mode?: IDBTransactionMode): Promise<IDBTransaction> {
   // The lock is held for as long as the tab is open.
-  locks?.request(LOCK_PREFIX + THIS_TAB, () => new Promise(() => undefined)).catch(() => undefined);
-  const request = indexedDB.open('cloudsync.edits', 1);
-  request.onupgradeneeded = () => request.result.createObjectStore(STORE);
-  opened = result(request);
-  return opened;
+  tabLock ??= locks
+    ?.request(LOCK_PREFIX + THIS_TAB, () => new Promise(() => undefined))
+    .catch(() => undefined);
+  return transact(mode, { durability: 'strict' });
 }
 
 async function change(apply: (store: IDBObjectStore) => unknown): Promise<void> {
-  const transaction = (await open()).transaction(STORE, 'readwrite', { durability: 'strict' });
+  const transaction = await begin('readwrite');
   await new Promise<void>((done, fail) => {
     transaction.oncomplete = () => done();
     transaction.onabort = () => fail(transaction.error ?? new Error('the transaction was aborted'));
     apply(transaction.objectStore(STORE));
     // The tab may be closing.
     transaction.commit();
-  });
-}
-
-function result<T>(request: IDBRequest<T>): Promise<T> {
-  return new Promise((done, fail) => {
-    request.onsuccess = () => done(request.result);
-    request.onerror = () => fail(request.error ?? new Error('cannot read the unsent edits'));
   });
 }

@@ -53,6 +53,21 @@ export async function download(id: string, place: Place, details: Details, job: 
   return index;
 }
 
+/** Takes the shared subfolders out of a copy that are no longer open to the user. */
+export async function dropClosed(cache: Cache, id: string, place: Place, signal: AbortSignal) {
+  const index = await readIndex<Entry>(cache, indexKey(id));
+  if (index === undefined) return;
+  for (const { path } of index.positions) {
+    const now = { ...place, path: place.path + path.slice(index.path.length) };
+    if (await fetchPage(now, { limit: 1 }, signal).catch(ignoreMissing)) continue;
+    const open = Object.entries(index.folders).filter(([other]) => !`${other}/`.startsWith(`${path}/`));
+    index.folders = Object.fromEntries(open);
+    // The next update must list it again, even if its journal has not moved.
+    index.positions = index.positions.map((each) => ({ ...each, seq: -1 }));
+    await cache.put(indexKey(id), Response.json(index));
+  }
+}
+
 async function isCurrent(
   old: Index,
   { ns, path }: Place,

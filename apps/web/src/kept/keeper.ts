@@ -6,7 +6,7 @@ import { nameOf, type Place } from '../places/place';
 import { Store } from '../state/store';
 import { t } from '../words/words';
 import { contentKey, indexKey, KEPT_CACHE, LIST_KEY, readIndex, type KeptPlace } from './copy';
-import { download, filesOf, locate } from './download';
+import { download, dropClosed, filesOf, locate } from './download';
 import { changeItem, changeItems, keptItems, type KeptItem } from './items';
 import { fetchHistory } from './requests';
 import { rescue } from './rescue';
@@ -48,12 +48,13 @@ export async function dropCopies() {
   });
 }
 
-export function update(ids: readonly string[]): Promise<void> {
+/** Without `mayDownload`, it only deletes what the server now refuses. */
+export function update(ids: readonly string[], mayDownload = true): Promise<void> {
   return exclusively(async (cache) => {
     let isSettled = true;
     for (const id of ids) {
       const item = keptItems.get().find((each) => each.id === id);
-      if (item && !(await updateItem(cache, item))) isSettled = false;
+      if (item && !(await updateItem(cache, item, mayDownload))) isSettled = false;
     }
     // The files of an update that broke off stay, so that the next attempt continues it.
     if (isSettled) await sweep(cache);
@@ -65,12 +66,13 @@ async function exclusively(work: (cache: Cache) => Promise<void>): Promise<void>
 }
 
 /** Returns false if it failed. */
-async function updateItem(cache: Cache, item: KeptItem): Promise<boolean> {
+async function updateItem(cache: Cache, item: KeptItem, mayDownload: boolean): Promise<boolean> {
   const [{ id }, control] = [item, new AbortController()];
   const onProgress = (done: number, total: number) => progress.set({ id, done, total });
   running.set(id, control);
   try {
     const history = await fetchHistory(control.signal);
+    if (!mayDownload && item.copy?.history !== history) return true;
     if (item.copy && item.copy.history !== history) await rescue(cache, item, control.signal);
     const found = await locate(item, control.signal);
     if (found === undefined) {
@@ -79,6 +81,10 @@ async function updateItem(cache: Cache, item: KeptItem): Promise<boolean> {
       return true;
     }
     const [place, details] = found;
+    if (!mayDownload) {
+      await dropClosed(cache, id, place, control.signal);
+      return true;
+    }
     const checked = Date.now();
     await storeViewers(control.signal);
     const files = filesOf(await download(id, place, details, { cache, signal: control.signal, onProgress }));

@@ -1,3 +1,5 @@
+import { database, result } from '../state/database';
+
 /** Owner, originating page and upload id. */
 export type Key = [owner: string, page: string, id: number];
 
@@ -11,25 +13,12 @@ export function lockOf(page: string): string {
 
 type StoreName = 'facts' | 'files';
 
-let opened: Promise<IDBDatabase> | undefined;
-
-/** Opens the upload database. Files are stored apart from their small, frequently updated state. */
-function open(): Promise<IDBDatabase> {
-  opened ??= new Promise((done, fail) => {
-    const request = indexedDB.open('cloudsync.uploads', 1);
-    request.onupgradeneeded = () => {
-      request.result.createObjectStore('facts');
-      request.result.createObjectStore('files');
-    };
-    request.onsuccess = () => done(request.result);
-    request.onerror = () => fail(request.error ?? new Error('cannot open the upload database'));
-  });
-  return opened;
-}
+/** Files are stored apart from their small, frequently updated state. */
+const begin = database('cloudsync.uploads', ['facts', 'files']);
 
 /** Makes all changes or none. */
 export async function change(apply: (parts: Record<StoreName, IDBObjectStore>) => unknown): Promise<void> {
-  const transaction = (await open()).transaction(['facts', 'files'], 'readwrite');
+  const transaction = await begin('readwrite');
   await new Promise<void>((done, fail) => {
     transaction.oncomplete = () => done();
     transaction.onabort = () => fail(transaction.error ?? new Error('the transaction was aborted'));
@@ -39,15 +28,8 @@ export async function change(apply: (parts: Record<StoreName, IDBObjectStore>) =
 
 /** All records with this key prefix, in order. */
 export async function list<T>(part: StoreName, start: readonly string[] = []): Promise<[Key, T][]> {
-  const store = (await open()).transaction(part).objectStore(part);
+  const store = (await begin()).objectStore(part);
   const range = IDBKeyRange.bound(start, [...start, []]);
   const [keys, values] = await Promise.all([result(store.getAllKeys(range)), result(store.getAll(range))]);
   return keys.map((key, index) => [key as unknown as Key, values[index] as T]);
-}
-
-function result<T>(request: IDBRequest<T>): Promise<T> {
-  return new Promise((done, fail) => {
-    request.onsuccess = () => done(request.result);
-    request.onerror = () => fail(request.error ?? new Error('cannot read from the upload database'));
-  });
 }

@@ -1,4 +1,6 @@
+import { useQueryClient } from '@tanstack/react-query';
 import { useEffect, useEffectEvent, useRef } from 'react';
+import { toProblem } from '../../api/problem';
 import { keptItems } from '../../kept/items';
 import { stopKeeping, update } from '../../kept/keeper';
 import { useWatch } from '../../live/useWatch';
@@ -23,13 +25,26 @@ export function KeptUpdates() {
   useEffect(() => {
     if (others !== '') stopKeeping(others.split(',')).catch(() => undefined);
   }, [others]);
-  const onChange = useThrottled(() => {
-    const ids = keptItems
+  const own = () =>
+    keptItems
       .get()
       .filter(({ owner }) => owner === home)
       .map(({ id }) => id);
-    return document.hidden || isSavingData() ? Promise.resolve() : update(ids);
-  });
+  const onChange = useThrottled(() => update(own(), !document.hidden && !isSavingData()));
+  const onRefusal = useEffectEvent(() => void update(own(), false).catch(() => undefined));
+  const queries = useQueryClient().getQueryCache();
+  useEffect(
+    () =>
+      queries.subscribe((event) => {
+        if (
+          event.type === 'updated' &&
+          event.action.type === 'error' &&
+          toProblem(event.action.error).code === 'denied'
+        )
+          onRefusal();
+      }),
+    [queries],
+  );
   const folders = items.map(({ place, kind }) => (kind === 'dir' ? place : parentOf(place)));
   const watched = new Map(folders.map((place) => [JSON.stringify([place.ns, place.path]), place]));
   return [...watched]

@@ -5,7 +5,7 @@ export async function copyText(text: string): Promise<boolean> {
     return true;
   } catch {
     const focused = document.activeElement;
-    const field = Object.assign(document.createElement('input'), { className: 'unseen', value: text });
+    const field = Object.assign(document.createElement('textarea'), { className: 'unseen', value: text });
     // Everything outside the topmost dialog is inert.
     ([...document.querySelectorAll('dialog[open]')].at(-1) ?? document.body).append(field);
     field.select();
