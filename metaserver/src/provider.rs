@@ -115,6 +115,10 @@ impl Provider {
                 Ok(more) => claims::add(&mut claims, more),
                 // The account cannot be determined without the login claim.
                 Err(e) if claims[&self.config.login_claim].is_null() => return Err(e),
+                // A missing list of groups is an empty one only if the provider has said all that it knows.
+                Err(_) if claims[&self.config.groups_claim].is_null() => {
+                    return Ok(Person { groups: None, ..claims::person(&claims, &self.config)? });
+                }
                 Err(_) => {}
             }
         }
@@ -122,8 +126,13 @@ impl Provider {
     }
 
     /// Builds the token request (RFC 6749, 4.1.3).
-    fn token_request(&self, discovery: &Discovery, returned: &Returned) -> Result<Request<Vec<u8>>> {
-        let ProviderConfig { client_id, client_secret, .. } = &self.config;
+    fn token_request(
+        &self,
+        discovery: &Discovery,
+        returned: &Returned,
+        client_secret: Option<&String>,
+    ) -> Result<Request<Vec<u8>>> {
+        let client_id = &self.config.client_id;
         let mut form = form_urlencoded::Serializer::new(String::new());
         form.extend_pairs([
             ("grant_type", "authorization_code"),
@@ -151,8 +160,17 @@ impl Provider {
     }
 
     async fn redeem_code(&self, discovery: &Discovery, returned: &Returned) -> Result<Value> {
-        let request = self.token_request(discovery, returned)?;
-        let answer = self.web.fetch(request).await.map_err(|e| self.unreachable(&e))?;
+        let ask = async |secret| {
+            self.web
+                .fetch(self.token_request(discovery, returned, secret)?)
+                .await
+                .map_err(|e| self.unreachable(&e))
+        };
+        let mut answer = ask(self.config.client_secret.as_ref()).await?;
+        // Entra ID wants the secret for the web app's redirect URI, and rejects it for the command line's.
+        if !answer.status().is_success() && String::from_utf8_lossy(answer.body()).contains("AADSTS700025") {
+            answer = ask(None).await?;
+        }
         let body: Option<Value> = serde_json::from_slice(answer.body()).ok();
         match body {
             Some(body) if body["error"].is_string() => Err(self.explain(&body)),
@@ -226,8 +244,9 @@ impl Provider {
                 "the provider does not know this code, or it has expired: sign in again from the beginning",
             ),
             "invalid_client" | "unauthorized_client" => self.config_error(format!(
-                "it rejected the client {:?}: check `client_id` and the client secret",
-                self.config.client_id
+                "it rejected the client {:?}: check `client_id` and the client secret{}",
+                self.config.client_id,
+                body["error_description"].as_str().map(|why| format!(" ({why})")).unwrap_or_default()
             )),
             error => self.config_error(format!("it responded with {error}: {}", text("error_description"))),
         }

@@ -90,7 +90,8 @@ fn source(claim: &str) -> String {
 fn groups(claims: &Value, claim: &str) -> Option<Vec<GroupName>> {
     let has_overage = claims["hasgroups"] == true || !claims["_claim_names"][claim].is_null();
     let names: Vec<&str> = match &claims[claim] {
-        Value::Null => return None,
+        _ if claim.is_empty() => return None,
+        Value::Null if has_overage => return None,
         Value::Array(names) if !(names.is_empty() && has_overage) => {
             names.iter().filter_map(Value::as_str).collect()
         }
@@ -164,7 +165,8 @@ mod tests {
             (json!([]), Some(&[])),
             // ZITADEL roles, each with its granting organization.
             (json!({ "design": { "383168317235462148": "example.org" } }), Some(&["design"])),
-            (Value::Null, None),
+            // Keycloak and Entra ID leave out an empty list.
+            (Value::Null, Some(&[])),
         ] {
             let found = of(json!({ "sub": "7", "groups": claim })).groups;
             let found = found.as_ref().map(|names| names.iter().map(GroupName::as_str).collect::<Vec<_>>());

@@ -154,7 +154,7 @@ async fn provider_quirks_are_tolerated() {
                 json!({ "sub": "7", "preferred_username": "ann", "email_verified": true }),
                 json!({ "expires_in": 43199 }),
             ),
-            None,
+            Some(0),
         ),
         (
             "Okta",
@@ -181,7 +181,7 @@ async fn provider_quirks_are_tolerated() {
                 Value::Null,
                 json!({ "token_type": 7 }),
             ),
-            None,
+            Some(0),
         ),
     ] {
         let bench = bench(config());

@@ -35,7 +35,7 @@ class Provider:
         self.issuer = self._server.url
 
     def knows_visitor_as(self, subject: str, name: str, *groups: str) -> None:
-        self.claims = {"sub": subject, "preferred_username": name, "groups": groups}
+        self.claims = {"sub": subject, "preferred_username": name, **({"groups": groups} if groups else {})}
 
     def close(self) -> None:
         self._server.close()
