@@ -20,6 +20,7 @@ use crate::host::HostName;
 use crate::known_nodes::KnownNodes;
 use crate::limits::RESOLVE_TIMEOUT;
 use crate::line::{self, ClusterLine};
+use crate::named_file::read_named_file;
 use crate::session_token_file::SessionTokenFile;
 use crate::sign_in::SignedDial;
 
@@ -155,7 +156,7 @@ impl From<CredentialFile> for StoredCredentials {
 impl StoredCredentials {
     /// Reads a credential file. The `NotFound` error explains how to get one; `Invalid` describes the defect.
     pub fn load(disk: &dyn Disk, path: &Path) -> Result<Self> {
-        let bytes = disk.read(path).map_err(|e| match Error::from(e) {
+        let bytes = read_named_file(disk, path).map_err(|e| match Error::from(e) {
             e if e.kind() == ErrorKind::NotFound => Error::not_found(format!(
                 "there is no credential file {}: run `cloudsync up` here, or set CLOUDSYNC_CREDENTIALS",
                 path.display()

@@ -257,3 +257,6 @@ pub const TRASH_SEARCH_LISTING_COUNT_MAX: usize = 5000;
 
 /// Tree partitions that a listing asks at once, so that 256 of them take eight round trips.
 pub const LISTED_PARTITIONS_IN_FLIGHT: usize = 32;
+
+/// Maximum size of a file that is read whole. A list of a million accounts has about 100 MB.
+pub const NAMED_FILE_MIB_MAX: u64 = 256;

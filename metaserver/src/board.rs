@@ -4,6 +4,7 @@
 //! Knows nothing of: what has changed, and what presence means.
 
 use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use bytes::Bytes;
@@ -20,6 +21,8 @@ pub struct Board {
     notes: Mutex<Notes>,
     /// Signalled when a document may be due sooner.
     pub due: Notify,
+    /// The documents that a request waits for.
+    urgent: Mutex<BTreeSet<InodeId>>,
 }
 
 #[derive(Debug)]
@@ -56,7 +59,18 @@ impl Board {
     /// `first_stamp` must be far from the stamps of other nodes and processes.
     pub fn new(first_stamp: u64) -> Self {
         let notes = Notes { stamp: first_stamp >> 1, files: BTreeMap::new(), swept: now() };
-        Self { notes: Mutex::new(notes), due: Notify::new() }
+        Self { notes: Mutex::new(notes), due: Notify::new(), urgent: Mutex::default() }
+    }
+
+    /// Makes documents due at once.
+    pub fn hurry(&self, files: &[InodeId]) {
+        self.urgent.lock().expect("lock poisoned").extend(files);
+        self.due.notify_one();
+    }
+
+    /// The documents that were hurried since the last call.
+    pub fn take_urgent(&self) -> BTreeSet<InodeId> {
+        std::mem::take(&mut self.urgent.lock().expect("lock poisoned"))
     }
 
     /// The documents that have changed since their cursors. `bell` rings at the next change of any.

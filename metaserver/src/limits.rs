@@ -328,3 +328,10 @@ const _: () = assert!(AUDIT_WAIT.as_millis() * 2 < LEADER_ATTEMPT_TIMEOUT.as_mil
 const _: () = assert!(HISTORY_WAIT.as_millis() * 2 < LEADER_ATTEMPT_TIMEOUT.as_millis());
 /// How long a node may take to read its next unlock key, which it may have to derive from a passphrase.
 pub const UNLOCK_CHECK_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Number of namespaces for which a node remembers when it checked the locks.
+pub const LOCK_CHECK_COUNT_MAX: usize = 10_000;
+/// Access also expires without a revocation, so locks are checked again after this time.
+pub const LOCK_CHECK_PERIOD: Duration = Duration::from_secs(30);
+/// How long a request waits for that check, or for typing to reach its files.
+pub const SETTLE_TIME_MAX: Duration = Duration::from_secs(1);

@@ -304,7 +304,7 @@ class Freezer:
     def add_lock(self) -> None:
         """A locked file with a WebDAV property."""
         web = self.node.browser("laptop")
-        dav = Dav.of(web)
+        dav = Dav(web.url, web.query("/session")["login"], web.post("/tokens", {"name": "app"}).json()["token"])
         expect(dav("PUT", "/locked", content("locked")), 201)
         expect(dav.patch("/locked", "<d:set><d:prop><x:colour>red</x:colour></d:prop></d:set>"), 207)
         expect(web.post("/locks", {"path": "/locked"}), 204)

@@ -521,3 +521,40 @@ def test_a_device_that_missed_a_move_does_not_undo_it(cluster, login):
     assert bob("cat", "/box/lost").text == "new"
     assert (laptop.folder / "inner/draft.moved-away").read_text() == "unsent"
     assert len(list(laptop.folder.glob(".cloudsync/trash/**/pay"))) == 5
+
+
+def test_no_client_brings_back_what_was_moved_out_of_reach(cluster):
+    cluster.up("--no-search")
+    ann, bob = cluster.user("ann"), cluster.user("bob")
+    ann("mkdir", "/box")
+    bob("shared", "add", f"id:{ann.json('share', '/box', 'bob', '--role', 'editor')['namespace']}", "/box")
+    gateway = announced_gateway(cluster, ann)
+    s3 = gateway.client()
+    cluster.admin("admin", "namespace", "create", "folders", "--owner", "user/ann")
+    buckets, private = ["folders", new_bucket(s3)], new_bucket(s3)
+    for bucket in buckets:
+        s3.put_bucket_policy(Bucket=bucket, Policy=public(bucket))
+        for key in ("kept", "moved"):
+            s3.put_object(Bucket=bucket, Key=key, Body=b"object")
+    cluster.admin("admin", "archive", "set", "archive")
+    second = archived(cluster)
+    for name in ("moved", "copied", "deleted"):
+        ann("put", "-", f"/box/{name}", stdin=name)
+    ann("mv", "/box/moved", "/moved")
+    bob("mv", "/box/copied", "/copied")
+    ann("rm", "/box/deleted")
+    for bucket in buckets:
+        s3.copy_object(Bucket=private, Key=bucket, CopySource=f"{bucket}/moved")
+        s3.delete_object(Bucket=bucket, Key="moved")
+    for _ in range(2):
+        go_back(cluster, second)
+        for name in ("moved", "copied"):
+            assert "moved out" in bob.refusal("put", "-", f"/box/{name}", stdin=name)
+        assert [gateway.fetch(f"/{bucket}/{key}").status for bucket in buckets for key in ("kept", "moved")] == [
+            200,
+            403,
+        ] * 2
+    bob("put", "-", "/box/deleted", stdin="deleted")
+    for bucket in buckets:
+        s3.copy_object(Bucket=bucket, Key="moved", CopySource=f"{bucket}/moved", MetadataDirective="REPLACE")
+        assert gateway.fetch(f"/{bucket}/moved").body == b"object"

@@ -167,3 +167,18 @@ def test_a_live_editor_only_reads_a_locked_file(team):
     assert reader.wait_until(lambda: reader.was_denied)
     Editor.open(team.ann.web, FILE).type(".").wait_for_file()
     assert team.ann.web.get(FILE).text == "one two."
+
+
+@pytest.mark.parametrize("loss", ["share", "device", "account"])
+def test_a_lock_ends_with_its_holders_access(node, team, loss):
+    ann, app = team.ann.web, Dav.of(team.bob.web)
+    app.lock(FILE)
+    expect(ann.put(FILE, b"two"), 423)
+    if loss == "share":
+        team.ann.cli("unshare", "/team", app.login)
+    elif loss == "device":
+        team.bob.cli("token", "revoke", team.bob.cli.json("token", "list")[0]["device"])
+    else:
+        node.admin("admin", "user", "disable", app.login)
+    expect(ann.put(FILE, b"two"), 200)
+    assert not ann.query("/locks", path="/team/docs")["locks"]

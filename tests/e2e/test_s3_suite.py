@@ -29,6 +29,8 @@ def write_settings(cluster, port):
         key = create_key(cluster.user(login))
         user = {"user_id": login, "display_name": login, "email": f"{login}@example.com"}
         settings[f"s3 {login}"] = user | {"access_key": key.access_key, "secret_key": key.secret_key}
+    # Two cases name it in a policy.
+    cluster.create_account("s3tenant1")
     settings["s3 main"].update(api_name="default", lc_debug_interval=str(DAY_SECONDS))
     settings["s3 tenant"]["tenant"] = "tenant"
     for section in ("iam", "iam root", "iam alt root"):

@@ -139,6 +139,7 @@ def test_an_inviter_who_uses_the_invitation_gets_nothing(site, mailbox, ann, bob
     invited = expect(bob.web.post("/invitations", {"email": address}), 200).json()
     assert len(mailbox.next_link(address)) == 3
     impostor = sign_in(Browser(site.web), *invited["url"].split("#")[1].split(":"))
+    site.admin("admin", "user", "promote", address)
     expect(impostor.post("/access", {"changes": [{"who": "bob", "role": "viewer"}]}), 200)
     home = impostor.query("/session")["home"]
     assert ann.web.query("/people", q=address)["people"] == [{"login": address, "name": "", "invited_by": "Bob Müller"}]

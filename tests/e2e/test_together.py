@@ -297,3 +297,88 @@ def test_a_client_that_never_reads_holds_nobody_up(ann, top):
     assert ann.web.get(f"{top}/notes.txt").text == typist.text
     with pytest.raises(Closed):
         stuck.wait_for(typist.text)
+
+
+@pytest.mark.parametrize(
+    ("name", "theirs", "is_typed", "merged"),
+    [
+        ("a.json", "375 for you", False, None),
+        ("a.json", "100 for me", False, None),
+        ("a.json", "100 for", False, None),
+        ("a.txt", "375 for you", False, None),
+        ("a.txt", "375 for you", True, None),
+        ("a.txt", "100 for me", False, "250 for me"),
+        ("a.txt", "250 for you", False, "250 for you"),
+    ],
+)
+def test_a_late_edit_obeys_the_rules_of_any_save(ann, top, name, theirs, is_typed, merged):
+    path = f"{top}/{name}"
+    away = edit(ann, path, b"100 for").type(" you").wait_for_file()
+    away.disconnect()
+    away.type("250", 0, 3)
+    if is_typed:
+        Editor.open(ann.web, path).type("375", 0, 3).save()
+    else:
+        create(ann, path, theirs.encode())
+    assert away.connect().wait_for_file().text == ann.web.get(path).text == (merged or theirs)
+    assert conflicts(ann, path) == ([] if merged else [b"250 for you"])
+
+
+def test_each_turn_is_its_typists_version(ann, bob, top):
+    share(ann, top, "bob")
+    file = create(ann, f"{top}/a.txt", b"")
+    Editor(ann.web, file).connect().type("ann's").save()
+    Editor(bob.web, file).connect().type(" bob's").wait_for_file()
+    versions = ann.web.query("/versions", path=f"{top}/a.txt")["versions"]
+    assert [(each["author"], each["size"]) for each in versions] == [("bob", 11), ("ann", 5), ("ann", 0)]
+    (device,) = (each["id"] for each in bob.web.query("/devices")["devices"] if each["is_this"])
+    ann.cli("rewind", top, "--ago", "1h", "--device", device, "--yes")
+    assert ann.web.get(f"{top}/a.txt").text == "ann's"
+
+
+def test_what_two_typed_together_is_not_for_one_to_rewind(ann, bob, top):
+    share(ann, top, "bob")
+    file = create(ann, f"{top}/a.txt", b"")
+    one, other = (Editor(person.web, file).connect() for person in (ann, bob))
+    for _ in range(4):
+        one.type("a").save()
+        other.type("b").save()
+    ann.cli.attempt("rewind", top, "--ago", "1h", "--by", "bob", "--yes")
+    assert ann.web.get(f"{top}/a.txt").text.count("a") == 4
+
+
+def test_typing_does_not_undo_a_later_lock_or_restore(ann, bob, top):
+    share(ann, top, "bob")
+    path = f"{top}/conf.yaml"
+    Editor(bob.web, create(ann, path, b"a: 1")).connect().type("2").save()
+    expect(ann.web.post("/locks", {"path": path}), 204)
+    create(ann, path, b"a: 3")
+    own = Editor.open(ann.web, path).wait_for("a: 3")
+    expect(ann.web.request("DELETE", f"/locks?path={path}"), 204)
+    own.type("4").save()
+    ann.cli("restore", path, "--version", 1)
+    assert own.wait_for("a: 1").wait_for_file().text == ann.web.get(path).text
+
+
+@pytest.mark.slow
+def test_a_changed_column_reaches_a_large_open_table(ann, top):
+    old, new = (
+        "".join(f"{row}, some name and an address, {row * factor}\n" for row in range(80_000)) for factor in (3, 7)
+    )
+    editor = edit(ann, f"{top}/a.csv", old.encode())
+    create(ann, f"{top}/a.csv", new.encode())
+    assert editor.wait_for(new)
+
+
+def test_a_lock_does_not_let_a_late_edit_past_the_rules(ann, bob, top):
+    share(ann, top, "bob")
+    path = f"{top}/a.txt"
+    away = Editor(bob.web, create(ann, path, b"100")).connect().type(" each").wait_for_file()
+    away.disconnect()
+    away.type("250", 0, 3)
+    expect(ann.web.post("/locks", {"path": path}), 204)
+    create(ann, path, b"375 each")
+    Editor.open(ann.web, path).wait_for("375 each")
+    assert away.connect().was_denied
+    expect(ann.web.request("DELETE", f"/locks?path={path}"), 204)
+    assert (away.connect().wait_for_file().text, conflicts(ann, path)) == ("375 each", [b"250 each"])

@@ -161,3 +161,10 @@ def test_a_node_reopens_its_log_and_misses_a_disk(cluster, work):
         return disks.code == 3 and any("missing" in line and "disk3" in line for line in disks.text.splitlines())
 
     assert eventually(names_the_disk), "and names it: exit code 3"
+
+
+@pytest.mark.parametrize("command", [("--credentials", "huge", "ls"), ("node", "--config", "huge")])
+def test_a_huge_file_is_refused_by_its_size(cluster, work, command):
+    with (work / "huge").open("wb") as file:
+        file.truncate(3 << 30)
+    assert "larger than 256 MiB" in cluster.cloudsync.refusal(*command)

@@ -135,7 +135,7 @@ def test_both_normal_forms_reach_one_file(ann, dav):
 def test_bad_requests_are_refused(dav):
     expect(dav("MKCOL", "/d"), 201)
     expect(dav("PUT", "/d/a", b"a"), 201)
-    assert "propfind-finite-depth" in expect(dav("PROPFIND", "/", depth="infinity"), 403).text
+    expect(dav("PROPFIND", "/", depth="2"), 400)
     bomb = b'<!DOCTYPE a [<!ENTITY b "c">]>' + document("d:propfind", "&b;")
     for body, status in [(bomb, 400), (document("d:propfind", "<x:a>" * 100), 400), (b" " * MIB, 413)]:
         expect(dav("PROPFIND", "/", body), status)

@@ -1,5 +1,6 @@
 //! Runs an edge until it is stopped.
 
+use client::read_named_file;
 use commands::args::EdgeArgs;
 use commands::output::{Format, Outcome, describe};
 use device::service::notify;
@@ -35,8 +36,9 @@ pub async fn run(env: &Env, options: &SessionOptions, args: EdgeArgs, format: Fo
 }
 
 async fn configure(env: &Env, options: &SessionOptions, args: EdgeArgs) -> Result<EdgeConfig> {
-    let authorities =
-        args.origin_ca.map(|path| env.disk.read(&path).map_err(|e| Error::from(e).context(path.display())));
+    let authorities = args
+        .origin_ca
+        .map(|path| read_named_file(&*env.disk, &path).map_err(|e| Error::from(e).context(path.display())));
     let authorities = authorities.transpose()?.map(|pem| String::from_utf8_lossy(&pem).into_owned());
     let mut proxies = Vec::new();
     for (name, listener) in [("s3", args.s3.zip(args.s3_origin)), ("web", args.web.zip(args.web_origin))] {

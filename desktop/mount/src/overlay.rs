@@ -24,6 +24,7 @@ use std::mem::take;
 use std::time::Duration;
 
 use proto::namespace::{Attributes, Kind};
+use proto::saves::is_backup;
 use serde::{Deserialize, Serialize};
 use types::{InodeId, NamespaceId, Nanos, numbered};
 
@@ -367,14 +368,15 @@ impl Overlay {
         }
     }
 
-    /// Binds the local file at a name to the cluster's file there, if the original was removed, or was renamed and a
-    /// new file took its name. This turns an atomic save into a version.
+    /// Binds the local file at a name to the cluster's file there, if the original was removed, became a backup, or was
+    /// renamed and a new file took its name. This turns an atomic save into a version.
     fn inherit(&mut self, at: &Dentry) {
         let created = self.sent.get(at).filter(|ino| self.remote(**ino).is_none());
         let (Some(heir), Some(&owner)) = (self.find(at), self.stored.get(at).or(created)) else { return };
         let (new, old) = (&self.inodes[&heir], &self.inodes[&owner]);
         let are_files = new.kind() == Kind::File && old.kind() == Kind::File;
-        if heir == owner || !are_files || (new.remote().is_some() && old.at.is_some()) {
+        let is_renamed = old.at.as_ref().is_some_and(|at| !is_backup(&at.name));
+        if heir == owner || !are_files || (new.remote().is_some() && is_renamed) {
             return;
         }
         let inherited = self.edit(owner, |inode| take(&mut inode.binding));

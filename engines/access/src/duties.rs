@@ -53,7 +53,7 @@ macro_rules! duties {
 duties! {
     Entries("access."), Harmless: ChangeAccess BreakGlass CloseFolder;
     Entries("account. device. group. sign-in."), Harmless: SignIn;
-    Entries("account."), Harmless: CreateAccount Invite FindSubject ProveAddress;
+    Entries("account."), Harmless: CreateAccount Invite FindSubject ProveAddress PromoteGuest;
     Entries("account."), Refused: ChangeAccount ErasePerson;
     Entries("alarm. protection."), Skips: ReleaseHidden;
     Entries("alarm."), Harmless: DismissAlarm;
@@ -62,7 +62,7 @@ duties! {
     Entries("bucket."), Harmless: ChangeBucket;
     Entries("certificate."), Harmless: RenewCertificate IssueCertificate RevokeCertificates;
     Entries("cluster."), Harmless: ControlGrowth;
-    Entries("device."), Harmless: CreateDevice RemoveDevice CreateKey ExpireDevice AddDevice;
+    Entries("device."), Harmless: CreateDevice RemoveDevice CreateKey ExpireDevice AddDevice CreateAppPassword;
     Entries("disk."), Harmless: RemoveDisk;
     Entries("gc."), Harmless: ControlGc;
     Entries("group."), Harmless: ChangeGroup FollowProvider;
@@ -85,7 +85,7 @@ duties! {
     Entries("slot."), Harmless: ControlSlots;
     Entries("tenant."), Harmless: CreateTenant;
     Entries("token."), Harmless: CreateToken RevokeToken;
-    Authored(""), Harmless: UseLink AppendUpdates SaveDocument;
+    Authored(""), Harmless: UseLink AppendUpdates AppendTyping SaveDocument;
     Authored("alarm. lock. object."), Refused: WriteNamespace WriteTogether;
     Authored("comment."), Refused: ChangeComment;
     Reads("file."), Harmless: OpenVersion OpenFile OpenFiles CheckFiles FindFile ExportFiles;
@@ -109,7 +109,7 @@ duties! {
         FindReaders ListMentions MeasureHidden ListLegalHolds ListAlarms FetchAuditChain
         ListRewinds CountChanges CheckArchive FetchArchived ReadLog ListReferences TrackApproval
         AnnounceChunks FollowJournal ListAnnounced ListLocks StampFolders ListOwnChanges ListHolds
-        FindObstacles MeasureHistory FetchRestores CheckUnlockKey;
+        FindObstacles MeasureHistory FetchRestores CheckUnlockKey FetchScopes;
     Elsewhere, Harmless: FetchMap AdoptDisk PutChunk GetChunk PutShard GetShard ListShards DeleteShard
         DistrustShard ControlScrub FetchHealing VerifyChunk AskFor PutLocal GetLocal ImportChunk
         RenewEdgeLease ExchangeTickets ContinuePlan ClosePlan FetchChallenge GetEdgeChunk SignChunk PatchChunk

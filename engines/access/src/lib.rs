@@ -10,6 +10,7 @@ mod explain;
 mod links;
 mod policy;
 mod roles;
+mod scopes;
 mod subject;
 #[cfg(test)]
 mod tests;
@@ -20,8 +21,9 @@ use types::{Error, Identity, InodeId, Login, NodeId, Principal, Result, Scope, T
 pub use acl::{Acl, Grantee, Permission};
 pub use duties::{AuditDuty, HoldDuty, duties_of};
 pub use explain::explain;
-pub use policy::{Facts, Policy, PolicyDecision, PolicyRequest, Requester};
+pub use policy::{Facts, LOGGING_SERVICE, Policy, PolicyDecision, PolicyRequest, Requester};
 pub use roles::{NamespaceFacts, Privilege};
+pub use scopes::may_know_of;
 pub use subject::AuthSubject;
 
 /// An action to authorize.
@@ -43,7 +45,7 @@ pub enum Action<'a> {
     AdministerCluster,
     /// Views or changes an account and its devices.
     ActForAccount(&'a Login),
-    /// Calls this metaserver method. Restricts only link sessions and edges.
+    /// Calls this metaserver method. Restricts only link sessions, app passwords, guests and edges.
     Ask(Method),
     /// Addresses a file by its id, or by its path (`None`).
     NameFile(Option<InodeId>),
@@ -60,7 +62,7 @@ pub fn authorize<'a>(who: impl Into<AuthSubject<'a>>, action: Action<'_>) -> Res
     let who = who.into();
     let allowed = match (who.identity, action) {
         (Identity::Edge(_), _) => action == Action::ViewCluster,
-        (_, Action::Ask(method)) => links::may_call(who, method),
+        (_, Action::Ask(method)) => links::may_call(who, method) && scopes::may_call(who, method),
         (_, Action::NameFile(file)) => links::may_address(who, file),
         (Identity::Anonymous, _) => false,
         (Identity::Node(id), Action::ActFor(node)) => *id == node,
@@ -132,6 +134,18 @@ fn refusal(who: AuthSubject<'_>, action: Action<'_>) -> String {
     // A link acts in its creator's name.
     if let (Some(_), Action::UseNamespace(privilege, _)) = (links::link_target(who), action) {
         return format!("this link may not {} this folder: ask its sender", privilege.verb());
+    }
+    match (action, who.scope()) {
+        (Action::Ask(_) | Action::AdministerCluster, scope) if scope.is_app => {
+            return "an app password opens only files: sign in to do that".to_owned();
+        }
+        (Action::Ask(_) | Action::UseNamespace(Privilege::Manage | Privilege::Own, _), scope)
+            if scope.is_guest =>
+        {
+            return "a guest can only use what others have shared: ask an administrator to make you a member"
+                .to_owned();
+        }
+        _ => {}
     }
     let what = match action {
         _ if identity.is_edge() => "do that: an edge only fetches chunks for its readers".to_owned(),

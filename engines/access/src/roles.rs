@@ -94,7 +94,10 @@ pub fn may(who: AuthSubject<'_>, privilege: Privilege, facts: &NamespaceFacts<'_
     let is_link_valid = bounds.is_none_or(|bounds| bounds.opened.is_none() || has(Privilege::Manage));
     // Administrators can see sizes but cannot read files.
     let sees_all = matches!(who.identity, Identity::Admin(_)) && privilege == Privilege::See;
-    sees_all || (is_within_bounds && is_link_valid && has(privilege))
+    let is_for_one_folder = who.scope().is_app && bounds.is_some_and(|bounds| !bounds.namespaces.is_empty());
+    let is_within_scope =
+        !(who.scope().is_guest || is_for_one_folder) || allows(AccessRole::Editor, privilege);
+    sees_all || (is_within_bounds && is_within_scope && is_link_valid && has(privilege))
 }
 
 /// False for a read-only token.

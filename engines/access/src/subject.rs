@@ -1,5 +1,6 @@
 //! The caller being authorized.
 
+use proto::session_token::SessionScope;
 use proto::session_token::SessionToken;
 use types::{Identity, TenantId};
 
@@ -28,6 +29,10 @@ impl AuthSubject<'_> {
         self.pass.map_or(TenantId::FIRST, |pass| pass.tenant)
     }
 
+    pub(crate) fn scope(&self) -> SessionScope {
+        self.pass.map(|pass| pass.scope).unwrap_or_default()
+    }
+
     /// Whether the device has all its owner's permissions.
     pub(crate) fn is_unrestricted(&self) -> bool {
         self.pass.is_none_or(|pass| pass.bounds == Default::default())
@@ -35,6 +40,6 @@ impl AuthSubject<'_> {
 
     /// Whether the caller administers accounts through group membership.
     pub(crate) fn is_administrator(&self) -> bool {
-        self.is_unrestricted() && self.pass.is_some_and(SessionToken::is_administrator)
+        self.pass.is_some_and(SessionToken::is_administrator)
     }
 }

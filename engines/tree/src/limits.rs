@@ -213,3 +213,6 @@ pub const OBSTACLE_COUNT_MAX: usize = 10;
 pub fn id_floor(epoch: types::Epoch) -> u64 {
     epoch.history().saturating_mul(RESTORE_IDS_PER_STEP)
 }
+
+/// How long a restore keeps moved content out of a shared folder. A device that was away for longer can upload it.
+pub const WITHDRAWN_MS_MAX: u64 = 90 * 86_400_000;

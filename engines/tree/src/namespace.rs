@@ -40,6 +40,7 @@ mod stamps;
 mod stored;
 pub(crate) mod table;
 mod tree;
+mod withdrawn;
 
 #[cfg(test)]
 pub mod tests;
@@ -60,7 +61,7 @@ pub use fence::gc_fence;
 pub use holder::find_file;
 pub(crate) use key::of_id_floor as id_floor_key;
 pub use listing::{list_dir, list_removed};
-pub use locks::{is_locked_against, list_locks};
+pub use locks::{HeldLock, has_locks, held_locks, is_locked_against, list_locks};
 pub use machine::NamespaceMachine;
 pub use manifests::{FoundManifest, VersionBelow, list_manifests, list_versions_below};
 pub use moves::TreeRows;
@@ -80,7 +81,7 @@ pub use people::{
     list_reach, marks, membership_dates, memberships, push_subscription, quota_lease, remaining_quota,
     shared_link, standing,
 };
-pub use people::{Trees, erasure_steps, fetch_audit_chain, is_erased};
+pub use people::{Trees, account_scopes, erasure_steps, fetch_audit_chain, is_erased, session_scope};
 pub use protection::{
     HiddenPage, HistoryContent, alarms_about, correct_held_people, expired_alarms, find_obstacles,
     held_people, history_content, is_home, list_alarms, list_holds, partition_rules, releases, scan_hidden,

@@ -39,9 +39,12 @@ impl Mergeable {
 
     /// Combines two edits of `base` word by word; `None` if that is not safe.
     pub fn merge(self, base: &[u8], sides: [&[u8]; 2], touching: Touching) -> Option<Vec<u8>> {
-        let is_toml =
-            |bytes: &[u8]| str::from_utf8(bytes).is_ok_and(|text| text.parse::<toml::Table>().is_ok());
-        merge(base, sides, Grain::Words, touching).filter(|merged| self == Self::Prose || is_toml(merged))
+        merge(base, sides, Grain::Words, touching).filter(|merged| self.accepts(merged))
+    }
+
+    /// Whether the result of a merge is valid in this format.
+    pub fn accepts(self, merged: &[u8]) -> bool {
+        self == Self::Prose || str::from_utf8(merged).is_ok_and(|text| text.parse::<toml::Table>().is_ok())
     }
 }
 

@@ -264,6 +264,7 @@ mod tests {
 
     fn pass(name: &str, noticed: u64) -> Arc<SessionToken> {
         Arc::new(SessionToken {
+            scope: Default::default(),
             login: Login::parse(name).unwrap(),
             tenant: TenantId::FIRST,
             device: DeviceId(1),

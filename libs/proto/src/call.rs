@@ -4,6 +4,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::map::Role;
+use crate::scopes;
 use crate::{
     accounts, approvals, archive, audit, audit_chain, backup, block, buckets, catalog, certificates, cluster,
     comments, directory, disks, distance, documents, drive, edge, export, feed, files, gc, groups, growth,
@@ -372,6 +373,10 @@ calls! {
     EndRehearsal = 419, META => archive::EndRehearsal => ();
     ChangeUnlockKey = 420, META => keys::ChangeUnlockKey => ();
     CheckUnlockKey = 421, META => keys::CheckUnlockKey => ();
+    CreateAppPassword = 422, META => scopes::CreateAppPassword => accounts::DeviceCreated;
+    PromoteGuest = 423, META => scopes::PromoteGuest => ();
+    FetchScopes = 424, META => scopes::FetchScopes => scopes::AccountScopes;
+    AppendTyping = 425, META => documents::AppendTyping => Vec<types::Result<u64>>;
 }
 
 const META: Option<Role> = Some(Role::Meta);

@@ -458,6 +458,8 @@ pub enum NamespaceCommand {
     DeliverAudit(u64, Box<AuditEvent>),
     /// Sets the partition's copy of the list of held people, unless it has a later one. Level 16.
     HoldPeople(HeldPeople),
+    /// Ends locks of one slot whose holders have lost their access or their devices. Level 16.
+    EndLocks(Vec<(types::InodeId, crate::locks::LockToken)>),
     /// A no-op that requires the next feature level.
     #[cfg(feature = "next-level")]
     Mark {
@@ -549,7 +551,10 @@ impl Command for RootCommand {
 
 impl Command for NamespaceCommand {
     fn has_actor(&self) -> bool {
-        matches!(self, Self::Audited(..) | Self::People(_) | Self::Rewind(..))
+        match self {
+            Self::OnDevice(_, command) => command.has_actor(),
+            _ => matches!(self, Self::Audited(..) | Self::People(_) | Self::Rewind(..)),
+        }
     }
 
     fn level(&self) -> FeatureLevel {
@@ -563,7 +568,9 @@ impl Command for NamespaceCommand {
             | Self::OnDevice(..)
             | Self::Protect(_) => LEVEL_REWIND,
             Self::Rewind(_, command) => command.level(),
-            Self::Audited(..) | Self::DeliverAudit(..) | Self::HoldPeople(_) => LEVEL_KEEP,
+            Self::Audited(..) | Self::DeliverAudit(..) | Self::HoldPeople(_) | Self::EndLocks(_) => {
+                LEVEL_KEEP
+            }
             Self::Retention(_) => LEVEL_GC,
             Self::Replication(..) | Self::Transfer(_) => LEVEL_REGIONS,
             Self::Deposit { .. } | Self::WriteTogether { .. } => LEVEL_TEAMS,

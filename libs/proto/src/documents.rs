@@ -91,6 +91,48 @@ pub struct AppendUpdates {
     pub appends: Vec<Append<Bytes>>,
 }
 
+/// Like [`AppendUpdates`], where each author is a [`Typist`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AppendTyping(pub AppendUpdates, pub crate::tail::MessageTail);
+
+impl AppendUpdates {
+    /// For a partition before level 16.
+    #[must_use]
+    pub fn without_devices(mut self) -> Self {
+        let updates = self.appends.iter_mut().flat_map(|append| &mut append.update);
+        for author in updates.flat_map(|update| &mut update.authors) {
+            author.truncate(Typist::parse(author).identity.len());
+        }
+        self
+    }
+}
+
+/// The author of an update or a checkpoint. From level 16, a space and the device follow the identity.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Typist<'a> {
+    /// As versions record it.
+    pub identity: &'a str,
+    /// `None` if it is unknown.
+    pub device: Option<types::DeviceId>,
+}
+
+impl<'a> Typist<'a> {
+    /// Reads the stored form.
+    pub fn parse(text: &'a str) -> Self {
+        match text.rsplit_once(' ').and_then(|(identity, device)| Some((identity, device.parse().ok()?))) {
+            Some((identity, device)) => Self { identity, device: Some(types::DeviceId(device)) },
+            None => Self { identity: text, device: None },
+        }
+    }
+}
+
+impl std::fmt::Display for Typist<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(self.identity)?;
+        self.device.map_or(Ok(()), |device| write!(f, " {}", device.0))
+    }
+}
+
 /// Reads a document and its file; `NotFound` if that is in the trash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OpenDocument {

@@ -200,6 +200,11 @@ pub struct ChangeUnlockKey {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CheckUnlockKey(pub Bytes, pub MessageTail);
 
+impl CheckUnlockKey {
+    /// The node answers once it uses that key.
+    pub const IN_USE: crate::tail::TailField<()> = crate::tail::TailField::new(0);
+}
+
 /// Creates a tenant and its first key. Administrators only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateTenant {}

@@ -32,6 +32,9 @@ pub const NOT_AT_END: &str = "the object does not end there";
 
 /// The field that holds an object's owner and ACL. An object without it is private.
 pub const ACL: &str = "acl";
+/// The field of an object that was brought back or copied, and that its bucket's policy does not open. It counts if the
+/// policy goes by tags, or a restore has given the bucket a setting of this name.
+pub const WITHHELD: &str = "withheld";
 /// The setting that holds a bucket's policy.
 pub const POLICY: &str = "policy";
 /// The condition key by which a policy looks at an object's tags, in lower case.

@@ -143,7 +143,7 @@ pub enum PeopleChange {
     },
     /// Changes a device's Web Push subscription. Level 7.
     ChangePush(ChangePush),
-    /// Creates an account that is pending until its login is proved as an address. Level 11.
+    /// Creates an account that is pending until its login is proved as an address. Level 11; a guest's from level 16.
     InviteAccount {
         /// The new account.
         account: NewAccount,
@@ -200,6 +200,8 @@ pub enum PeopleChange {
     NoteReads(String, Vec<(String, String)>),
     /// Places or lifts a named legal hold. Level 16.
     ChangeHold(ChangeHold),
+    /// Adds an app password to an account. Level 16.
+    AddApp(Login, NewDevice),
 }
 
 impl PeopleChange {
@@ -208,7 +210,8 @@ impl PeopleChange {
         match self {
             Self::Allot { .. } | Self::Provider(_) => LEVEL_PROVIDERS,
             Self::ChangePush(_) => LEVEL_PUSH,
-            Self::ChangeHold(_) => LEVEL_KEEP,
+            Self::ChangeHold(_) | Self::AddApp(..) => LEVEL_KEEP,
+            Self::EditAccount { edits, .. } if edits.contains(&AccountEdit::Promote) => LEVEL_KEEP,
             Self::SetLegalHold(_) | Self::ChangeAlarm { .. } | Self::Erase(..) | Self::NoteReads(..) => {
                 LEVEL_REWIND
             }
@@ -285,6 +288,8 @@ pub enum AccountEdit {
     Prove(String),
     /// Takes from a pending account whatever could let its inviter back in. Level 11.
     Reclaim,
+    /// Makes a guest a full member. Level 16.
+    Promote,
 }
 
 /// Two-factor authentication state.

@@ -37,6 +37,18 @@ pub struct SessionToken {
     pub changed: RevocationId,
     /// Not valid after this time.
     pub expires: Millis,
+    /// What narrows it beyond its bounds. Serialized only at the end of a sealed token.
+    #[serde(skip)]
+    pub scope: SessionScope,
+}
+
+/// What keeps a session from the rest of the cluster (I-SCOPE). Level 16.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SessionScope {
+    /// Its credential is an app password.
+    pub is_app: bool,
+    /// Its account is a guest's.
+    pub is_guest: bool,
 }
 
 /// Restricts a device to a subset of its owner's permissions.
@@ -77,7 +89,14 @@ struct SealedSessionToken {
 impl SessionToken {
     /// Whether the user administers accounts through group membership rather than a certificate.
     pub fn is_administrator(&self) -> bool {
-        self.tenant == TenantId::FIRST && self.groups.iter().any(|group| group.as_str() == ADMINISTRATORS)
+        self.is_whole()
+            && self.tenant == TenantId::FIRST
+            && self.groups.iter().any(|group| group.as_str() == ADMINISTRATORS)
+    }
+
+    /// Whether it has all the powers of a full member's account.
+    pub fn is_whole(&self) -> bool {
+        self.bounds == DeviceBounds::default() && self.scope == SessionScope::default()
     }
 
     /// The holder's identity.
@@ -103,6 +122,8 @@ impl ClusterSecret {
         let mut sealed = crate::encode_plain(pass);
         if let Some(opened) = &pass.bounds.opened {
             sealed.extend(crate::encode_plain(opened));
+        } else if pass.scope != SessionScope::default() {
+            sealed.extend(crate::encode_plain(&pass.scope));
         }
         let pass = sealed;
         let mac = self.mac(&[b"pass", &pass]);
@@ -123,7 +144,10 @@ impl ClusterSecret {
         }
         seal::check(self.mac(&[b"pass", &pass]), mac, String::new).map_err(|_| unknown())?;
         let (mut pass, rest): (SessionToken, _) = postcard::take_from_bytes(&pass).map_err(|_| unknown())?;
-        if !rest.is_empty() {
+        // A link's target is longer than a scope.
+        if rest.len() == size_of::<SessionScope>() {
+            pass.scope = crate::decode_plain(rest).map_err(|_| unknown())?;
+        } else if !rest.is_empty() {
             pass.bounds.opened = Some(crate::decode_plain(rest).map_err(|_| unknown())?);
         }
         Ok(pass)
@@ -138,6 +162,7 @@ mod tests {
 
     fn pass() -> SessionToken {
         SessionToken {
+            scope: Default::default(),
             login: Login::parse("ann").unwrap(),
             tenant: TenantId(2),
             device: DeviceId(3),

@@ -67,6 +67,7 @@ impl SpaceUse for NamespaceCommand {
             | Self::Mentions(_)
             | Self::Protect(_)
             | Self::DeliverAudit(..)
+            | Self::EndLocks(_)
             | Self::HoldPeople(_) => false,
             #[cfg(feature = "next-level")]
             Self::Mark { .. } => false,

@@ -96,7 +96,11 @@ impl Audience {
 
     /// Whether a person may read the folder's files.
     pub fn may_read(&self, login: &Login, groups: &[GroupName], now: Millis) -> bool {
-        self.held_by(login, groups).any(|grant| self.allows(login, grant, Privilege::Read, now))
+        self.may(Privilege::Read, login, groups, now)
+    }
+
+    pub fn may(&self, privilege: Privilege, login: &Login, groups: &[GroupName], now: Millis) -> bool {
+        self.held_by(login, groups).any(|grant| self.allows(login, grant, privilege, now))
     }
 
     /// Those who may read the folder's files through a grant of their own.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use access::{Action, authorize};
 use chunk::sealed::seal_secret;
 use net::Caller;
+use proto::Method;
 use proto::accounts::{
     AccessKey, AccountChange, AccountChanged, AccountCreated, AccountInfo, AccountPage, AccountState,
     AccountsFound, ChangeAccount, CodesPrepared, CreateAccount, CreateDevice, CreateKey, DeviceCreated,
@@ -13,9 +14,11 @@ use proto::accounts::{
 };
 use proto::approvals::AddDevice;
 use proto::audit::Actor;
+use proto::command::LEVEL_KEEP;
 use proto::command::LEVEL_TEAMS;
 use proto::people::{AccountEdit, CodeUsed, Codes, NewAccount, NewDevice, PeopleChange};
 use proto::revocations::About;
+use proto::scopes::CreateAppPassword;
 use proto::session_token::DeviceBounds;
 use raft::State;
 use tree::namespace::{self, Account};
@@ -273,18 +276,33 @@ impl Accounts {
         caller: &Caller,
         request: CreateDevice,
     ) -> Result<DeviceCreated> {
-        self.create_of_kind(caller, DeviceKind::Token, request).await
+        self.create_of_kind(caller, (DeviceKind::Token, false), request).await
     }
 
     pub(super) async fn add_device(&self, caller: &Caller, request: AddDevice) -> Result<DeviceCreated> {
         let device = CreateDevice { name: request.name, bounds: DeviceBounds::default(), valid_ms: None };
-        self.create_of_kind(caller, DeviceKind::Device, device).await
+        self.create_of_kind(caller, (DeviceKind::Device, false), device).await
+    }
+
+    pub(super) async fn create_app_password(
+        &self,
+        caller: &Caller,
+        request: CreateAppPassword,
+    ) -> Result<DeviceCreated> {
+        if let Some(pass) = &caller.pass
+            && authorize(caller.who(), Action::ActForAccount(&pass.login)).is_ok()
+            && !self.server.has_level(self.server.login_partition(&pass.login), LEVEL_KEEP)?
+        {
+            return Err(Error::unknown_method(Method::CreateAppPassword as u16));
+        }
+        let kind = if request.is_device { DeviceKind::Device } else { DeviceKind::Token };
+        self.create_of_kind(caller, (kind, true), request.new).await
     }
 
     async fn create_of_kind(
         &self,
         caller: &Caller,
-        kind: DeviceKind,
+        kind: (DeviceKind, bool),
         request: CreateDevice,
     ) -> Result<DeviceCreated> {
         let pass = caller
@@ -307,7 +325,7 @@ impl Accounts {
         let salt = self.server.env.random.u64();
         let secret = self.server.secret.key_secret(salt);
         let device = CreateDevice { name, bounds, valid_ms };
-        let id = self.make_token(caller, &pass.login, DeviceKind::Key, secret, device);
+        let id = self.make_token(caller, &pass.login, (DeviceKind::Key, false), secret, device);
         Ok(KeyCreated { key: AccessKey { device: id.await?, salt }, secret })
     }
 
@@ -316,7 +334,7 @@ impl Accounts {
         &self,
         caller: &Caller,
         login: &Login,
-        kind: DeviceKind,
+        (kind, is_app): (DeviceKind, bool),
         secret: [u8; 32],
         request: CreateDevice,
     ) -> Result<DeviceId> {
@@ -325,10 +343,11 @@ impl Accounts {
         let hash = *blake3::hash(&secret).as_bytes();
         let expires = valid_ms.map(|ms| self.server.env.clock.wall().plus(ms));
         let device = NewDevice { kind, name, hash, bounds, expires };
-        let add = PeopleChange::AddDevice { login: login.clone(), device, code: None };
-        let changed =
-            self.server.change_people(self.server.login_partition(login), actor(caller), add).await?;
-        changed.device.ok_or_else(|| Error::internal("a token was created without an id"))
+        let add = match is_app {
+            true => PeopleChange::AddApp(login.clone(), device),
+            false => PeopleChange::AddDevice { login: login.clone(), device, code: None },
+        };
+        self.server.add_credential(caller, actor(caller), login, add).await
     }
 
     pub(super) async fn expire_device(
@@ -359,6 +378,15 @@ impl Accounts {
         self.server.read_newest(&group, move |state: &State| namespace::list_devices(state, &login)).await
     }
 
+    /// Whether an id is a link's, or nothing's.
+    async fn is_no_device(&self, id: Option<DeviceId>) -> Result<bool> {
+        let Some(id) = id else { return Ok(false) };
+        let read = move |state: &State| {
+            Ok(namespace::device(state, id).is_err_and(|e| e.kind() == ErrorKind::NotFound))
+        };
+        self.server.read_newest(&self.server.group(self.server.map().tree_partition(id.slot()))?, read).await
+    }
+
     pub(super) async fn remove_device(
         &self,
         caller: &Caller,
@@ -366,7 +394,13 @@ impl Accounts {
     ) -> Result<AccountChanged> {
         let RemoveDevice { login, device } = request;
         let (partition, slot) = (self.server.login_partition(&login), login_slot(&login));
+        let app = caller.pass.as_ref().filter(|pass| pass.scope.is_app);
         match device.filter(|id| id.slot() == slot) {
+            // An app signs itself out and removes links, but no other credential.
+            Some(id) if app.is_some_and(|app| app.device == id) => {}
+            other if app.is_some() && !self.is_no_device(other).await? => {
+                authorize(caller.who(), Action::Ask(Method::ListDevices))?
+            }
             Some(id) => authorize_for_link(&self.server, caller, (&login, id), true).await?,
             None => authorize(caller.who(), Action::ActForAccount(&login))?,
         }

@@ -136,6 +136,8 @@ impl Catalog {
         let ListNamespaces { partition, after, limit } = request;
         let group = self.server.tree_group(partition)?;
         let list = move |state: &State| namespace::list_namespaces(state, owner.as_deref(), after, limit);
-        self.server.read_newest(&group, list).await
+        let mut page: NamespacePage = self.server.read_newest(&group, list).await?;
+        page.namespaces.retain(|found| access::may_know_of(caller.who(), found.id));
+        Ok(page)
     }
 }

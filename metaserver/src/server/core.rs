@@ -4,17 +4,21 @@
 //! read path.
 //! Knows nothing of: the services, and the meaning of any request.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
 use env::Env;
+use net::Caller;
 use net::{Request, RevocationCache};
 use proto::Call;
 use proto::accounts::login_slot;
 use proto::audit::Actor;
 use proto::catalog::name_slot;
+use proto::command::LEVEL_KEEP;
 use proto::command::{Command, NamespaceCommand, Stamped};
 use proto::groups::group_slot;
 use proto::map::{ClusterMap, PartitionKind, ROOT, Role};
@@ -25,6 +29,8 @@ use serde::de::DeserializeOwned;
 use tokio::sync::watch;
 use tracing::warn;
 use tree::root;
+use types::DeviceId;
+use types::RevocationId;
 use types::limits::{COMMAND_SIZE_MAX, LEADER_ATTEMPT_TIMEOUT};
 use types::{
     Error, FeatureLevel, Login, Millis, NamespaceId, NamespaceName, NodeId, PartitionId, Result, Slot,
@@ -32,6 +38,7 @@ use types::{
 };
 
 use super::duty;
+use crate::board::Board;
 use crate::clock_trust::{ClockTrust, Clocks};
 use crate::limits::NODE_WATCH_PERIOD;
 use crate::links::Links;
@@ -59,6 +66,9 @@ pub(super) struct Metaserver {
     /// The newest feature level that this build supports.
     pub level_max: FeatureLevel,
     pub readers: Readers,
+    pub board: Arc<Board>,
+    /// For each namespace whose locks were checked: the newest revocation at that time, and when it was.
+    pub checked_locks: Mutex<BTreeMap<NamespaceId, (RevocationId, env::time::Instant)>>,
     map: watch::Sender<Arc<ClusterMap>>,
     known_time: Option<Millis>,
     retired: AtomicBool,
@@ -69,6 +79,9 @@ impl Metaserver {
     pub(super) fn new(env: Env, config: CoreConfig, map: watch::Sender<Arc<ClusterMap>>) -> Self {
         let CoreConfig { host, secret, links, revocation_cache, level_max, known_time } = config;
         Self {
+            // Not from the random source, whose draws the simulator's seeds depend on.
+            board: Arc::new(Board::new(env.clock.wall().0 << 20 ^ host.replica().node().0 << 56)),
+            checked_locks: Mutex::default(),
             env,
             node: host.replica().node(),
             host,
@@ -258,6 +271,27 @@ impl Metaserver {
         logged: Bytes,
     ) -> Result<T> {
         tree::decode_answer(&group.propose(logged).await?.reply)
+    }
+
+    /// Adds a device, token, key or link, and records which credential has made it (I-SCOPE).
+    pub(super) async fn add_credential(
+        &self,
+        caller: &Caller,
+        actor: Actor,
+        login: &Login,
+        change: PeopleChange,
+    ) -> Result<DeviceId> {
+        let (partition, mut command) = (
+            self.login_partition(login),
+            NamespaceCommand::People(Box::new(PeopleCommand { actor, change })),
+        );
+        if let Some(pass) = &caller.pass
+            && self.has_level(partition, LEVEL_KEEP)?
+        {
+            command = NamespaceCommand::OnDevice(pass.device, Box::new(command));
+        }
+        let changed: PeopleChanged = self.propose(partition, command).await?;
+        changed.device.ok_or_else(|| Error::internal("a credential was created without an id"))
     }
 
     /// Replicates an account or permission change in a partition.

@@ -30,6 +30,9 @@ pub(super) async fn find_people(
             return Err(Error::invalid(format!("{} names in one request", logins.len())));
         }
         PeopleQuery::Logins(_) => {}
+        PeopleQuery::Address(_) if caller.pass.as_ref().is_some_and(|pass| pass.scope.is_guest) => {
+            return Ok(Vec::new());
+        }
         PeopleQuery::Address(address) => check_label(address)?,
         PeopleQuery::Words(words) => {
             authorize(caller.who(), Action::ActAsNode).and_then(|()| check_label(words))?

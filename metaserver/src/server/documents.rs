@@ -9,7 +9,9 @@ use bytes::Bytes;
 use chunk::manifest::Manifest;
 use env::time::{Instant, now, sleep, timeout_at};
 use net::Caller;
+use proto::command::LEVEL_KEEP;
 use proto::command::NamespaceCommand;
+use proto::documents::AppendTyping;
 use proto::documents::{
     Append, AppendUpdates, DocumentHead, DocumentNews, DocumentOpened, DocumentTail, DocumentUpdate,
     FollowDocuments, ListDue, OpenDocument, SharePresence,
@@ -63,8 +65,10 @@ impl Documents {
             let (path, tenant) = (namespace::locate(state, id, inode)?.0, namespace::head(state, id)?.tenant);
             Ok((file, path, tenant, namespace::open_document(state, inode)?))
         };
-        let (FileAccess { namespace, .. }, ((version, file), path, tenant, stored)) =
+        let (FileAccess { namespace, entry, .. }, ((mut version, file), path, tenant, stored)) =
             read_file(&self.server, caller, FindFile { inode, hint }, read).await?;
+        // The next version keeps what was changed since this one.
+        version.attributes = entry.attributes;
         let open = |manifest: Manifest| -> Result<_> {
             let tickets =
                 tickets_for(&self.server, &caller.reader(), namespace, Scope::of(tenant), &manifest);
@@ -79,6 +83,15 @@ impl Documents {
             }
         }
         Ok(opened)
+    }
+
+    pub(super) async fn append_typing(
+        &self,
+        caller: &Caller,
+        AppendTyping(request, _): AppendTyping,
+    ) -> Result<Vec<Result<u64>>> {
+        let has_devices = self.server.has_level(request.partition, LEVEL_KEEP) == Ok(true);
+        self.append_updates(caller, if has_devices { request } else { request.without_devices() }).await
     }
 
     pub(super) async fn append_updates(
@@ -199,7 +212,7 @@ impl Documents {
         authorize(caller.who(), Action::ActAsNode)?;
         let deadline = deadline(request.wait_ms);
         while !self.server.is_retired() {
-            let mut unsaved = Vec::new();
+            let (mut unsaved, urgent) = (Vec::new(), self.board.take_urgent());
             for group in self.server.led_trees() {
                 // The list fails while a slot is handed over, and is read again soon.
                 unsaved.extend(
@@ -211,7 +224,7 @@ impl Documents {
             }
             let wall = self.server.env.clock.wall();
             let soonest = unsaved.iter().map(|(_, head)| namespace::due_in(head, wall)).min();
-            unsaved.retain(|(_, head)| namespace::due_in(head, wall).is_zero());
+            unsaved.retain(|(file, head)| urgent.contains(file) || namespace::due_in(head, wall).is_zero());
             if !unsaved.is_empty() || now() >= deadline {
                 unsaved.sort_by_key(|(_, head)| head.since);
                 unsaved.truncate(DUE_PAGE_COUNT_MAX);

@@ -14,6 +14,7 @@ use types::{NamespaceId, Result};
 use super::core::Metaserver;
 use super::guests::link_of;
 use super::index::check_count;
+use super::lapsed_locks;
 use super::view::may;
 
 /// Decides which further namespaces a read may reveal.
@@ -76,6 +77,7 @@ pub(super) async fn check_move(server: &Metaserver, caller: &Caller, request: Ch
 }
 
 pub(super) async fn list_locks(server: &Metaserver, caller: &Caller, request: ListLocks) -> Result<LockList> {
+    lapsed_locks::end(server, request.view.namespace).await;
     // By the clock that dates commands.
     let now = server.env.clock.wall();
     read(server, caller, request.view, move |state, _| namespace::list_locks(state, &request, now)).await

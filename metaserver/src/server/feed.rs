@@ -37,8 +37,7 @@ pub(super) struct Feeds {
 
 impl Feeds {
     pub(super) fn new(server: Arc<Metaserver>) -> Self {
-        // Not from the random source, whose draws the simulator's seeds depend on.
-        let board = Arc::new(Board::new(server.env.clock.wall().0 << 20 ^ server.node.0 << 56));
+        let board = server.board.clone();
         Self { server, feeds: Mutex::default(), polls: Polls::default(), pacer: Pacer::default(), board }
     }
 

@@ -11,6 +11,7 @@ use types::{Error, Result};
 use super::audit::{AuditLog, author, name_of};
 use super::core::Metaserver;
 use super::guests::{check_file, link_of};
+use super::lapsed_locks;
 use super::view::{may, permit};
 
 /// This is how a live document is entered, so it is audited like a read.
@@ -21,7 +22,10 @@ pub(super) async fn find_file(
     file: FindFile,
 ) -> Result<FileAccess> {
     let name = move |state: &State, access: &FileAccess| Ok(name_of(state, access.namespace, file.inode));
-    let (access, name) = read_file(server, caller, file, name).await?;
+    let (mut access, name) = read_file(server, caller, file, name).await?;
+    if !access.can_edit && lapsed_locks::end(server, access.namespace).await {
+        access = read_file(server, caller, file, |_, _| Ok(())).await?.0;
+    }
     audit_log.note_looks(caller, (access.namespace, "file.open"), vec![name]).await?;
     Ok(access)
 }

@@ -16,6 +16,21 @@ pub(super) fn needed(ops: &[Op]) -> Privilege {
     order.into_iter().find(|privilege| is_needed(*privilege)).unwrap_or(Privilege::Add)
 }
 
+/// Lets unconditional puts add objects, but replace none. S3 clients cannot know that they may only add. False if there is
+/// no such put.
+pub(super) fn only_if_new(ops: &mut [Op]) -> bool {
+    let mut is_changed = false;
+    for op in ops {
+        if let Op::Object(op) = op
+            && let ObjectOp::Put { condition, .. } | ObjectOp::CompleteUpload { condition, .. } = &mut **op
+            && *condition == Condition::default()
+        {
+            (condition.none_matches, is_changed) = (Some("*".to_owned()), true);
+        }
+    }
+    is_changed
+}
+
 fn ability_for(op: &Op) -> Privilege {
     match op {
         Op::Mkdir { .. } | Op::CommitVersion { expect: Expect::Absent, .. } | Op::PresentTokens(_) => {

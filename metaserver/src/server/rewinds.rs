@@ -23,6 +23,7 @@ use super::quotas::Quotas;
 use super::revocations::Revoker;
 use super::served::served;
 use super::view::may;
+use super::{lapsed_locks, typing};
 use crate::limits::{NODE_WATCH_PERIOD, QUOTA_LEASE_TRY_COUNT_MAX, REWIND_PLAN_COUNT_MAX};
 
 /// Serves and runs rewinds.
@@ -116,6 +117,8 @@ impl Rewinder {
             }
             Err(_) => (self.server.authorize_newest(caller, id, Privilege::See).await?.owner, true),
         };
+        lapsed_locks::end(&self.server, id).await;
+        typing::flush(&self.server, id).await?;
         let caller = caller.clone();
         let read = move |state: &State| {
             let may = |id, privilege| Ok(is_for_owner || may(state, &caller, id, privilege, now)?);

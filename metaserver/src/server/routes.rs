@@ -6,6 +6,7 @@ use proto::Method;
 use proto::replication::PinLocal;
 
 use super::assembly::Services;
+use super::scopes;
 use super::usage::list_manifests;
 use super::verify::list_stored;
 use super::{directory, drives, erasure, holder, holds, marks, tenure};
@@ -149,6 +150,9 @@ fn people_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.people.accounts.prepare_codes(caller, request).boxed())
         .on(|s, caller, request| s.people.accounts.create_device(caller, request).boxed())
         .on(|s, caller, request| s.people.accounts.add_device(caller, request).boxed())
+        .on(|s, caller, request| s.people.accounts.create_app_password(caller, request).boxed())
+        .on(|s, caller, request| scopes::fetch(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| scopes::promote(&s.base.server, &s.base.revoker, caller, request).boxed())
         .on(|s, caller, request| s.people.approvals.track(caller, request).boxed())
         .on(|s, caller, request| s.people.accounts.list_devices(caller, request).boxed())
         .on(|s, caller, request| s.people.accounts.remove_device(caller, request).boxed())
@@ -225,6 +229,7 @@ fn document_routes(routes: Routes<Services>) -> Routes<Services> {
         })
         .on(|s, caller, request| s.data.documents.open_document(caller, request).boxed())
         .on(|s, caller, request| s.data.documents.append_updates(caller, request).boxed())
+        .on(|s, caller, request| s.data.documents.append_typing(caller, request).boxed())
         .on(|s, caller, request| s.data.documents.follow_documents(caller, request).boxed())
         .on(|s, caller, request| s.data.documents.share_presence(caller, request).boxed())
         .on(|s, caller, request| s.data.documents.list_due(caller, request).boxed())

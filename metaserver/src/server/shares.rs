@@ -66,6 +66,16 @@ impl Shares {
         if changes.iter().any(|(who, _)| matches!(who, Principal::Admin(_))) {
             return Err(Error::invalid("an administrator gets access with `cloudsync admin break-glass`"));
         }
+        if caller.pass.as_ref().is_some_and(|pass| pass.scope.is_app)
+            && changes.iter().any(|(_, role)| role.is_some())
+        {
+            let group = self.server.group(self.server.partition_of(namespace))?;
+            if self.server.read(&group, move |state: &State| namespace::is_home(state, namespace)).await? {
+                return Err(Error::denied(
+                    "an app password does not share all your files: choose a folder, or sign in",
+                ));
+            }
+        }
         let partition = self.server.partition_of(namespace);
         let named: Vec<Principal> = changes.iter().map(|(who, _)| who.clone()).collect();
         let mut unknown = people::unknown(&self.server, tenant, &named).await?;

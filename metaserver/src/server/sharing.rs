@@ -83,8 +83,7 @@ impl ShareLinks {
         } else {
             return Err(Error::invalid("messages and shared files work once all nodes are updated"));
         };
-        let changed = self.server.change_people(partition, actor(caller), change).await?;
-        let id = changed.device.ok_or_else(|| Error::internal("a link was created without an id"))?;
+        let id = self.server.add_credential(caller, actor(caller), &pass.login, change).await?;
         Ok(LinkCreated { token: DeviceToken { id, secret } })
     }
 

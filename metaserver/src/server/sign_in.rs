@@ -28,6 +28,7 @@ use super::core::Metaserver;
 use super::keys::ClusterKeys;
 use super::people;
 use super::revocations::Revoker;
+use super::served::served;
 use crate::passwords::{Failures, Passwords, code_used};
 use crate::provider::Provider;
 
@@ -140,7 +141,17 @@ impl SignIns {
         let groups = people::groups_of(&self.server, tenant, &Principal::User(login.clone())).await?;
         let end = self.server.env.clock.agreed().plus(SESSION_TOKEN_MS_MAX);
         let expires = expires.map_or(end, |expires| expires.min(end));
+        // The account was just read from the newest state.
+        let scope = self
+            .server
+            .group(partition)?
+            .read(|state| namespace::session_scope(&served(state), &login, device))?;
+        let top = match bounds.namespaces[..] {
+            [folder] if scope.is_app => folder,
+            _ => info.home,
+        };
         let mut pass = SessionToken {
+            scope,
             login: login.clone(),
             tenant,
             device,
@@ -153,7 +164,7 @@ impl SignIns {
         pass.changed = self.server.revocation_cache.changed(pass.subjects()).min(noticed);
         Ok(SignedIn {
             login,
-            home: opened.map_or(info.home, |opened| opened.namespace),
+            home: opened.map_or(top, |opened| opened.namespace),
             pass: self.server.secret.seal_session_token(&pass),
             expires,
             token,

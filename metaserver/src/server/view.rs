@@ -261,6 +261,11 @@ fn permit_in_trash(
             is_shared: false,
         });
     }
+    if caller.pass.as_ref().is_some_and(|pass| pass.scope.is_app && pass.bounds.namespaces == [namespace]) {
+        let deleted =
+            Error::not_found("the folder of this app password was deleted: restore it from the trash");
+        return Ok(Permit { allowed: Err(deleted), is_shared: false });
+    }
     let facts =
         NamespaceFacts { namespace, owner: &head.owner, tenant: head.tenant, grants: &[], above: &[], now };
     if authorize(caller.who(), Action::UseNamespace(privilege, facts)).is_ok() {

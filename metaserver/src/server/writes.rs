@@ -10,11 +10,13 @@ use net::Caller;
 use proto::command::{LEVEL_REWIND, LEVEL_TEAMS, NamespaceCommand};
 use proto::documents::{Checkpoint, SaveDocument, SaveStep};
 use proto::drive::WriteTogether;
+use proto::locks::LockOp;
 use proto::namespace::{Expect, Mode, Op, WriteNamespace, Written};
 use proto::replication::Coverage;
 use proto::seal::Receipt;
 use raft::{Group, State};
 use tree::namespace::{self, Head};
+use types::ErrorKind;
 use types::limits::BATCH_OP_COUNT_MAX;
 use types::{ChunkKey, Error, ErrorCode, Millis, NamespaceId, Path, RequestId, Result, Scope, Slot};
 
@@ -27,11 +29,13 @@ use super::keys::ClusterKeys;
 use super::load::LoadMeter;
 use super::namespace::listed_chunks;
 use super::privilege::needed;
+use super::privilege::only_if_new;
 use super::quotas::Quotas;
 use super::restore;
 use super::revocations::Revoker;
 use super::served::served;
 use super::view;
+use super::{lapsed_locks, typing};
 use crate::bursts::Act;
 
 /// A write that may be proposed.
@@ -175,7 +179,7 @@ impl Writer {
     }
 
     /// Authorizes a write, checks its content and encrypts what is inline.
-    async fn prepare(&self, caller: &Caller, write: WriteNamespace) -> Result<Prepared> {
+    async fn prepare(&self, caller: &Caller, mut write: WriteNamespace) -> Result<Prepared> {
         let partition = self.server.partition_of(write.namespace);
         let group = self.server.group(partition)?;
         if !group.is_leader() {
@@ -184,7 +188,20 @@ impl Writer {
                 self.server.node
             )));
         }
-        let (head, is_deposit) = self.permit_write(caller, &group, &write).await?;
+        let (head, is_deposit) = match self.permit_write(caller, &group, &write).await {
+            Err(e) if e.kind() == ErrorKind::Denied && only_if_new(&mut write.ops) => {
+                self.permit_write(caller, &group, &write).await.map_err(|_| e)?
+            }
+            permitted => permitted?,
+        };
+        lapsed_locks::end(&self.server, write.namespace).await;
+        if write
+            .ops
+            .iter()
+            .any(|op| matches!(op, Op::Lock { op: LockOp::Take(..), .. } | Op::RestoreVersion { .. }))
+        {
+            Box::pin(typing::flush(&self.server, write.namespace)).await?;
+        }
         let scope = Scope::of(head.tenant);
         let mut content = Vec::new();
         for op in &write.ops {
@@ -237,6 +254,10 @@ impl Writer {
             let head = namespace::head(state, namespace)?;
             let permit = view::permit(state, caller, namespace, &head, privilege, now)?;
             permit.allowed?;
+            if privilege == Privilege::See {
+                // A viewer can end their own lock, but not with a credential that only reads.
+                authorize(caller.who(), Action::StoreChunks(Scope::of(head.tenant)))?;
+            }
             let mut is_shared = permit.is_shared;
             for op in &write.ops {
                 link_of(caller).map_or(Ok(()), |_| guests::check_change(state, namespace, op))?;

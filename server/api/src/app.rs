@@ -65,6 +65,8 @@ pub struct Config {
     pub proxies: Vec<IpAddr>,
     /// Allows any user to invite others.
     pub can_invite: bool,
+    /// The origins whose pages may use WebDAV.
+    pub dav_origins: Vec<String>,
     /// Lets users find each other by the beginnings of their names.
     pub can_browse_people: bool,
     /// The web app.

@@ -103,6 +103,7 @@ fn api() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(desktop::download))
         .routes(routes!(keys::create_key))
         .routes(routes!(keys::create_token))
+        .routes(routes!(keys::create_app_password))
         .routes(routes!(account::describe))
         .routes(routes!(account::prepare_codes))
         .routes(routes!(account::use_codes))

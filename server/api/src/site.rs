@@ -25,6 +25,8 @@ use crate::{pages, routes};
 pub struct SiteExtension {
     /// Builds their routes, none of which may be the API's.
     pub routes: fn(&Arc<App>) -> Router<Arc<App>>,
+    /// Whether a path takes neither cookies nor forms, so that no other site can forge a request to it.
+    pub is_cookieless: fn(&str) -> bool,
     /// Answers `OPTIONS /`.
     pub describe: fn() -> Response,
 }
@@ -34,6 +36,7 @@ pub struct Site {
     app: Arc<App>,
     router: Router,
     sub_path: SubPath,
+    is_cookieless: fn(&str) -> bool,
 }
 
 impl Site {
@@ -47,7 +50,7 @@ impl Site {
         });
         let apps = (extension.routes)(&app).with_state(app.clone());
         let router = routes::router(app.clone(), &sub_path).merge(apps).fallback_service(pages);
-        Self { app, router, sub_path }
+        Self { app, router, sub_path, is_cookieless: extension.is_cookieless }
     }
 
     async fn route(&self, from: HttpPeer, request: Request<Body>) -> Response {
@@ -56,10 +59,13 @@ impl Site {
         };
         let (mut head, body) = request.into_parts();
         origin::set_host(&mut head);
-        if let Err(problem) = origin::check(&head, self.app.config.address.as_deref()) {
+        self.sub_path.strip(&mut head.uri);
+        if !(self.is_cookieless)(head.uri.path())
+            && let Err(problem) = origin::check(&head, self.app.config.address.as_deref())
+        {
             return problem.into_response();
         }
-        self.sub_path.strip(&mut head.uri);
+
         link_key::extract_key(&mut head);
         uploads::override_method(&mut head);
         head.extensions.insert(from);

@@ -5,6 +5,7 @@ use merge::{Mergeable, Touching};
 use proto::documents::DocumentOpened;
 use types::{Error, Result};
 
+use crate::limits::STALE_TYPING_MS;
 use crate::limits::{SNAPSHOT_SIZE_MAX, TEXT_LENGTH_MAX};
 use crate::replica::TextReplica;
 use crate::text_file::TextFile;
@@ -28,19 +29,21 @@ pub struct SavePlan {
 pub enum Loser {
     /// The save from outside.
     File(Vec<u8>),
-    /// The editors' text, since the file is no longer text.
+    /// The editors' text, since the file is no longer text, is locked, or was saved long after it.
     Document(Vec<u8>),
 }
 
-/// `file` is `None` if it is too large to read. `client` is a fresh id for the edits of a merge.
+/// `file` is `None` if it is too large to read. `client` is a fresh id for the edits of a merge. If the typing
+/// `yields`, the file stays as it is.
 pub fn plan(
     opened: &DocumentOpened,
     snapshot: &[u8],
     file: Option<Vec<u8>>,
     client: u32,
+    yields: bool,
 ) -> Result<SavePlan> {
     let (head, _) = opened.stored.as_ref().ok_or_else(|| Error::internal("there is no document to save"))?;
-    let mut replica = TextReplica::new(client);
+    let mut replica = TextReplica::for_merge(client);
     replica.apply(snapshot)?;
     let base = replica.text();
     for update in &opened.updates {
@@ -61,10 +64,18 @@ pub fn plan(
     };
     let name = opened.path.names().last().map_or("", |name| name.as_str());
     let text = combine(name, &base, &mine, outside).filter(|text| *text == mine || fits(text));
-    if text.is_none() {
-        plan.conflict = file.map(Loser::File);
-    }
-    let text = text.unwrap_or_else(|| mine.clone());
+    let is_stale = opened.version.committed.since(head.last) > STALE_TYPING_MS;
+    let text = match text.filter(|text| !yields || text == outside) {
+        Some(text) => text,
+        None if yields || is_stale => {
+            plan.conflict = Some(Loser::Document(decoded.clone().unwrap_or_default().encode(&mine)));
+            outside.clone()
+        }
+        None => {
+            plan.conflict = file.map(Loser::File);
+            mine.clone()
+        }
+    };
     if text != *outside {
         plan.version = Some(decoded.clone().unwrap_or_default().encode(&text));
     }

@@ -10,6 +10,7 @@ mod checkpoint;
 mod closing;
 #[cfg(any(test, fuzzing))]
 pub mod fuzz;
+mod late;
 mod limits;
 mod message;
 mod presence;

@@ -75,3 +75,14 @@ pub const RETRY_PAUSE: Duration = Duration::from_millis(200);
 
 const _: () = assert!(UPDATE_SIZE_MAX < MESSAGE_SIZE_MAX && UPDATE_SIZE_MAX < DOCUMENT_LOG_SIZE_MAX as usize);
 const _: () = assert!(CURSOR_LIFETIME.as_secs() > 2 * REPEAT_PERIOD.as_secs());
+
+/// A save from outside becomes at most this many edits, which keeps its cost in proportion to the file.
+pub const REWRITE_EDIT_COUNT: usize = 128;
+/// A smaller file gets as many edits as copy this much, so that comments keep their places.
+pub const REWRITE_COPY_SIZE: usize = 64 * MIB;
+/// Up to this many turns of different typists become a version each. More become one version of all of them.
+pub const TURN_COUNT_MAX: usize = 4;
+/// Typing that could not be written for this long loses against a save from outside.
+pub const STALE_TYPING_MS: u64 = 30_000;
+/// The pause between two questions for due documents.
+pub const DUE_PAUSE: Duration = Duration::from_millis(50);

@@ -1,7 +1,10 @@
 //! A copy of a document: the one place that knows the CRDT library. Pure.
 
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use merge::Hunk;
 use merge::{Grain, hunks};
 use proto::namespace::Version;
 use types::{Error, Result};
@@ -12,11 +15,14 @@ use yrs::{
     ClientID, Doc, GetString, In, OffsetKind, Options, ReadTxn, StateVector, Text, TextRef, Transact, Update,
 };
 
+use crate::limits::{REWRITE_COPY_SIZE, REWRITE_EDIT_COUNT};
 use crate::update::{Clocks, ROOT};
 
 /// A generation is the id of the client that wrote its first text. These bits tell it from an editor's.
 const GENERATION_MARK: u64 = 0xc5d0c << GENERATION_BITS;
 const GENERATION_BITS: u32 = 33;
+/// These mark the client that has merged a save from outside.
+const MERGE_MARK: u64 = 0xc5d0d << GENERATION_BITS;
 
 /// The generation that starts from a version. Every node computes the same, so opening a file need not write.
 pub fn generation_of(version: &Version) -> u64 {
@@ -32,6 +38,14 @@ pub fn has_other_generation(clocks: &Clocks, generation: u64) -> bool {
     })
 }
 
+/// What a client lacks.
+#[derive(Clone, Copy, Debug)]
+pub struct MissedChanges {
+    pub has_any: bool,
+    /// A save from outside is among them.
+    pub has_save: bool,
+}
+
 /// A document's state.
 #[derive(Debug)]
 pub struct TextReplica {
@@ -43,6 +57,17 @@ impl TextReplica {
     /// An empty document, whose own edits are those of `client`.
     pub fn new(client: u32) -> Self {
         Self::of(client.into())
+    }
+
+    /// Like [`new`](Self::new), for merging a save from outside.
+    pub fn for_merge(client: u32) -> Self {
+        Self::of(MERGE_MARK | u64::from(client))
+    }
+
+    pub fn from_updates(client: u32, updates: &[&[u8]]) -> Result<Self> {
+        let mut replica = Self::new(client);
+        updates.iter().try_for_each(|update| replica.apply(update).map(drop))?;
+        Ok(replica)
     }
 
     fn of(client: u64) -> Self {
@@ -77,7 +102,8 @@ impl TextReplica {
     pub fn rewrite(&mut self, wanted: &str) {
         let (text, length) = (self.text(), |text: &str| text.encode_utf16().count() as u32);
         let (mut deltas, mut done) = (Vec::<Delta<In>>::new(), 0);
-        for hunk in hunks(text.as_bytes(), wanted.as_bytes(), Grain::Words) {
+        let count_max = REWRITE_EDIT_COUNT.max(REWRITE_COPY_SIZE / text.len().max(1));
+        for hunk in at_most(count_max, hunks(text.as_bytes(), wanted.as_bytes(), Grain::Words)) {
             let (old, new) = (&text[hunk.before.clone()], &wanted[hunk.after]);
             let start = common_size(old.chars(), new.chars());
             let end = common_size(old[start..].chars().rev(), new[start..].chars().rev());
@@ -87,7 +113,15 @@ impl TextReplica {
             deltas.extend((!new.is_empty()).then(|| Delta::insert(new)));
             done = hunk.before.end - end;
         }
-        self.text.apply_delta(&mut self.doc.transact_mut(), deltas);
+        let only_deletes =
+            !deltas.is_empty() && !deltas.iter().any(|delta| matches!(delta, Delta::Inserted(..)));
+        let mut txn = self.doc.transact_mut();
+        self.text.apply_delta(&mut txn, deltas);
+        if only_deletes {
+            // Otherwise no state vector would show who has missed it.
+            self.text.insert(&mut txn, 0, " ");
+            self.text.remove_range(&mut txn, 0, 1);
+        }
     }
 
     pub fn text(&self) -> String {
@@ -103,6 +137,19 @@ impl TextReplica {
     pub fn clocks(&self) -> impl Fn(u64) -> u32 + use<> {
         let vector = self.doc.transact().state_vector();
         move |client| vector.get(&ClientID::new(client))
+    }
+
+    pub fn all_clocks(&self) -> Clocks {
+        self.doc.transact().state_vector().iter().map(|(client, clock)| (client.get(), *clock)).collect()
+    }
+
+    pub fn missed_by(&self, clocks: &Clocks) -> MissedChanges {
+        let mut missed = self.all_clocks();
+        missed.retain(|client, clock| clocks.get(client) < Some(clock));
+        MissedChanges {
+            has_any: !missed.is_empty(),
+            has_save: missed.keys().any(|client| client >> GENERATION_BITS == MERGE_MARK >> GENERATION_BITS),
+        }
     }
 
     pub fn state_vector(&self) -> Vec<u8> {
@@ -124,6 +171,20 @@ pub fn join(mut updates: Vec<Vec<u8>>) -> Result<Option<Vec<u8>>> {
     yrs::merge_updates_v1(updates)
         .map(Some)
         .map_err(|e| Error::internal(format!("updates cannot be joined: {e}")))
+}
+
+/// Joins the hunks that are closest. The library copies the rest of the text for each edit, here and at every client.
+fn at_most(count: usize, hunks: Vec<Hunk>) -> Vec<Hunk> {
+    let mut starts = Vec::from_iter(1..hunks.len());
+    starts.sort_by_key(|at| Reverse(hunks[*at].before.start - hunks[at - 1].before.end));
+    let (starts, mut joined) = (BTreeSet::from_iter(starts.into_iter().take(count - 1)), Vec::<Hunk>::new());
+    for (at, hunk) in hunks.into_iter().enumerate() {
+        match joined.last_mut().filter(|_| !starts.contains(&at)) {
+            Some(last) => (last.before.end, last.after.end) = (hunk.before.end, hunk.after.end),
+            None => joined.push(hunk),
+        }
+    }
+    joined
 }
 
 /// The size in bytes of the characters that both begin with.

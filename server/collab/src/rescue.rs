@@ -1,7 +1,6 @@
 //! Takes in edits that cannot be sent as updates, because the document has another generation or no socket gets through.
 
 use client::Namespace;
-use proto::namespace::Mode;
 use types::{ErrorCode, ErrorKind, InodeId, Result};
 
 use crate::checkpoint::combine;
@@ -35,11 +34,10 @@ pub async fn rescue(
         let merged =
             current.as_ref().and_then(|current| Some((current, combine(name, base, text, &current.text)?)));
         let Some((current, merged)) = merged.filter(|_| attempt <= RESCUE_ATTEMPT_COUNT) else {
-            let ops = store.conflict_ops(&opened, author, current.unwrap_or_default().encode(text)).await?;
-            // Guests may not write there.
-            let results =
-                Namespace::of(store.cluster.clone(), opened.namespace).apply_all(Mode::Atomic, ops).await?;
-            return results.into_iter().rev().try_for_each(|done| done.map(drop)).map(|()| Rescued::Conflict);
+            return store
+                .add_conflict(&opened, author, current.unwrap_or_default().encode(text))
+                .await
+                .map(|()| Rescued::Conflict);
         };
         if merged == current.text {
             break;

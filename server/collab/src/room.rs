@@ -1,6 +1,7 @@
 //! One document at one node.
 
 mod audience;
+mod returning;
 mod round;
 mod sent;
 
@@ -20,6 +21,7 @@ use crate::closing::Closing;
 use crate::limits::{FILE_SIZE_MAX, REPEAT_PERIOD};
 use crate::message::{Message, encode, kind};
 use crate::replica::{TextReplica, generation_of, has_other_generation};
+use crate::seat::Greeting;
 use crate::seat::{Occupant, SeatEvent, SeatId};
 use crate::store::DocumentStore;
 use crate::text_file::TextFile;
@@ -151,13 +153,13 @@ impl Room {
                 biased;
                 Some(head) = self.appends.next() => self.on_stored(head?),
                 news = reports.recv() => Box::pin(self.on_news(news.ok_or(Closing::Again)?)).await?,
-                event = events.recv() => self.on_event(event.ok_or(Closing::Again)?),
+                event = events.recv() => self.on_event(event.ok_or(Closing::Again)?).await,
                 () = sleep_until(due) => {}
             }
             if self.round_due().is_some_and(|due| now() >= due) {
-                (0..events.len())
-                    .map_while(|_| events.try_recv().ok())
-                    .for_each(|event| self.on_event(event));
+                for event in (0..events.len()).map_while(|_| events.try_recv().ok()) {
+                    self.on_event(event).await;
+                }
                 self.round()?;
             }
             if now() >= self.next_repeat && self.repeat() {
@@ -167,13 +169,16 @@ impl Room {
         }
     }
 
-    fn on_event(&mut self, event: SeatEvent) {
+    async fn on_event(&mut self, event: SeatEvent) {
         match event {
             SeatEvent::Enter(seat, occupant) => self.seat(seat, *occupant),
             SeatEvent::Leave(seat) => self.release(seat),
             SeatEvent::Message(seat, bytes, permit) => {
-                let message = Message::decode(&bytes).ok_or(Closing::Malformed);
-                if let Err(closing) = message.and_then(|message| self.on_message(seat, message, permit)) {
+                let taken = match Message::decode(&bytes) {
+                    Some(message) => self.on_message(seat, message, permit).await,
+                    None => Err(Closing::Malformed),
+                };
+                if let Err(closing) = taken {
                     self.audience.close(seat, closing);
                 }
             }
@@ -208,15 +213,55 @@ impl Room {
     }
 
     /// An error closes only this seat.
-    fn on_message(&mut self, seat: SeatId, message: Message, permit: OwnedSemaphorePermit) -> Result<()> {
+    async fn on_message(
+        &mut self,
+        seat: SeatId,
+        message: Message,
+        permit: OwnedSemaphorePermit,
+    ) -> Result<()> {
         let Some(occupant) = self.audience.seats.get_mut(&seat) else { return Ok(()) };
+        if let Greeting::Returning { token, .. } = &mut occupant.greeting {
+            match message {
+                Message::Update { update, is_complete: true } => {
+                    return Box::pin(self.judge(seat, update, permit)).await;
+                }
+                // The answer that is on its way covers these.
+                Message::Update { .. } | Message::Step1(_) => return Ok(()),
+                Message::Acknowledgement(latest) => {
+                    *token = Some(latest);
+                    return Ok(());
+                }
+                _ => {}
+            }
+        }
         match message {
             Message::Step1(vector) => {
                 let clocks = read_clocks(&vector).ok_or(Closing::Malformed)?;
                 if has_other_generation(&clocks, self.generation) {
                     return Err(Closing::OtherGeneration);
                 }
-                occupant.is_synced = true;
+                if matches!(occupant.greeting, Greeting::New)
+                    && occupant.visit.can_edit
+                    && clocks.contains_key(&self.generation)
+                {
+                    occupant.greeting = Greeting::Returning { clocks, shows_all: false, token: None };
+                    return Ok(());
+                }
+                let stored = self.replica.clocks();
+                if !occupant.visit.can_edit
+                    && clocks.iter().any(|(client, clock)| *clock > stored(*client))
+                    && self.replica.missed_by(&clocks).has_save
+                {
+                    // It would mix that save with its edits, and bring the mixture when a lock has ended.
+                    occupant.is_asked = true;
+                    self.audience.send(
+                        seat,
+                        kind::DENIED,
+                        b"your edits cannot be saved now: keep a copy of them",
+                    );
+                    return Ok(());
+                }
+                (occupant.is_synced, occupant.greeting) = (true, Greeting::Done);
                 self.send_when_stored(seat, kind::STEP_2, self.replica.state_since(&clocks).into());
             }
             Message::Update { .. } if !occupant.visit.can_edit => {
@@ -225,7 +270,8 @@ impl Room {
                 self.audience.send(seat, kind::DENIED, b"you may only read this file: ask its owner");
             }
             Message::Update { .. } | Message::Acknowledgement(_) => {
-                self.waiting.push_back((seat, message, permit))
+                occupant.greeting = Greeting::Done;
+                self.waiting.push_back((seat, message, permit));
             }
             Message::Awareness(states) => {
                 self.audience.cursors.receive(seat, &occupant.visit, &states).ok_or(Closing::Malformed)?;

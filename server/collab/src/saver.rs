@@ -1,26 +1,30 @@
 //! Writes documents to their files, and merges saves from outside. It keeps no state, so any node can take over.
 
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use chunk::manifest::content_root;
 use client::Cluster;
-use futures::stream::{self, StreamExt};
+use futures::FutureExt;
+use futures::stream::FuturesUnordered;
+use futures::stream::StreamExt;
 use net::Request;
+use proto::documents::Typist;
 use proto::documents::{Checkpoint, DocumentHead, DocumentOpened, ListDue, SaveDocument, SaveStep};
 use proto::namespace::{Attributes, Version};
+use proto::saves::{CONTRIBUTORS_ATTRIBUTE, contributors_of};
 use tracing::{debug, warn};
-use types::limits::{AUTOSAVE_SPAN, LEADER_ATTEMPT_TIMEOUT};
-use types::{ChunkId, ErrorCode, ErrorKind, InodeId, Millis, NamespaceId, NodeId, Result};
+use types::limits::LEADER_ATTEMPT_TIMEOUT;
+use types::{ChunkId, ErrorCode, ErrorKind, InodeId, NamespaceId, NodeId, Result};
 
 use crate::checkpoint::{Loser, SavePlan, plan};
 use crate::limits::{
     CONTRIBUTORS_SIZE_MAX, DUE_WAIT_TIME, NEAR_SAVE_IN_FLIGHT_MAX, RETRY_PAUSE, SAVE_IN_FLIGHT_MAX,
 };
+use crate::limits::{DUE_PAUSE, TURN_COUNT_MAX};
 use crate::store::DocumentStore;
-
-/// Holds a content's id and its contributors, one per line. Some clients copy attributes to the next version.
-const CONTRIBUTORS_ATTRIBUTE: &str = "cloudsync.contributors";
 
 /// Saves documents.
 #[derive(Debug)]
@@ -35,17 +39,32 @@ impl Saver {
     /// Saves the documents of the partitions that a node leads, for as long as it runs.
     pub async fn run(self, node: NodeId) {
         let request = Request::of(&ListDue { wait_ms: DUE_WAIT_TIME.as_millis() as u32 }, Bytes::new());
+        let list = async |pause| {
+            env::time::sleep(pause).await;
+            self.0
+                .cluster
+                .call_node(node, request.clone(), DUE_WAIT_TIME + LEADER_ATTEMPT_TIMEOUT)
+                .await?
+                .answer::<ListDue>()
+        };
+        let (mut listing, mut queue) = (Box::pin(list(Duration::ZERO)), VecDeque::new());
+        let (mut saves, mut taken) = (FuturesUnordered::new(), BTreeSet::new());
         loop {
-            let reply =
-                self.0.cluster.call_node(node, request.clone(), DUE_WAIT_TIME + LEADER_ATTEMPT_TIMEOUT).await;
-            match reply.and_then(|reply| reply.answer::<ListDue>()) {
-                Ok(due) => {
-                    let save = |(file, head)| Box::pin(self.save_or_stall(file, head));
-                    let has_regions = self.0.cluster.map().has_regions();
-                    let count = if has_regions { SAVE_IN_FLIGHT_MAX } else { NEAR_SAVE_IN_FLIGHT_MAX };
-                    stream::iter(due).for_each_concurrent(count, save).await;
+            tokio::select! {
+                biased;
+                Some(file) = saves.next() => drop(taken.remove(&file)),
+                due = &mut listing, if queue.is_empty() => {
+                    // Those that are being saved are still due.
+                    listing = Box::pin(list(if due.is_ok() { DUE_PAUSE } else { LEADER_ATTEMPT_TIMEOUT }));
+                    queue.extend(due.into_iter().flatten().filter(|(file, _)| taken.insert(*file)));
                 }
-                Err(_) => env::time::sleep(LEADER_ATTEMPT_TIMEOUT).await,
+            }
+            let count =
+                if self.0.cluster.map().has_regions() { SAVE_IN_FLIGHT_MAX } else { NEAR_SAVE_IN_FLIGHT_MAX };
+            while saves.len() < count
+                && let Some((file, head)) = queue.pop_front()
+            {
+                saves.push(Box::pin(self.save_or_stall(file, head)).map(move |()| file));
             }
         }
     }
@@ -67,32 +86,52 @@ impl Saver {
         }
     }
 
-    /// Saves one document now. `Conflict` if it or its file has changed meanwhile.
+    /// Saves one document now, with a version for each typist's turn. `Conflict` if it or its file has changed meanwhile.
     pub async fn save(&self, file: InodeId, hint: NamespaceId) -> Result<()> {
-        let opened = Arc::new(self.0.open(file, hint).await?);
-        let Some((head, _)) = opened.stored.as_ref().filter(|(head, _)| !head.is_in_file()) else {
-            return Ok(());
-        };
-        let (snapshot, bytes) = futures::try_join!(self.0.read_snapshot(&opened), self.0.read_file(&opened))?;
+        for turns_left in (1..=TURN_COUNT_MAX).rev() {
+            let mut opened = self.0.open(file, hint).await?;
+            let Some(head) = opened.stored.as_ref().map(|(head, _)| *head).filter(|head| !head.is_in_file())
+            else {
+                break;
+            };
+            let turns = Vec::from_iter(
+                opened.updates.chunk_by(|one, next| one.authors == next.authors).map(<[_]>::len),
+            );
+            let is_last = !(2..=turns_left).contains(&turns.len()) || head.is_overtaken || head.is_closed;
+            if !is_last {
+                opened.updates.truncate(turns[0]);
+            }
+            let opened = Arc::new(opened);
+            match self.checkpoint(&opened, &head, false).await {
+                // A lock has overtaken the typing, which must not replace its holder's work later.
+                Err(e) if e.code() == Some(ErrorCode::FileIsLocked) => {
+                    self.checkpoint(&opened, &head, true).await?
+                }
+                saved => saved?,
+            }
+            if is_last {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    async fn checkpoint(
+        &self,
+        opened: &Arc<DocumentOpened>,
+        head: &DocumentHead,
+        yields: bool,
+    ) -> Result<()> {
+        let (snapshot, bytes) = futures::try_join!(self.0.read_snapshot(opened), self.0.read_file(opened))?;
         let (input, client) = (opened.clone(), self.0.cluster.env.random.u64() as u32);
         let plan =
-            env::task::blocking(move || plan(&input, &snapshot.unwrap_or_default(), bytes, client)).await?;
-        if plan.snapshot.is_none() && !head.is_closed {
-            return self.step(file, head, SaveStep::Close).await;
-        }
-        let checkpoint = Box::pin(self.store(&opened, head, plan)).await?;
-        let write = |checkpoint| self.step(file, head, SaveStep::Checkpoint(Box::new(checkpoint)));
-        let latest = opened.updates.iter().flat_map(|update| &update.authors).next_back();
-        let as_latest = latest
-            .filter(|author| **author != checkpoint.author)
-            .map(|author| Checkpoint { author: author.clone(), ..checkpoint.clone() });
-        match (write(checkpoint).await, as_latest) {
-            // Only its holder has typed since the lock was taken.
-            (Err(e), Some(checkpoint)) if e.code() == Some(ErrorCode::FileIsLocked) => {
-                write(checkpoint).await
-            }
-            (saved, _) => saved,
-        }
+            env::task::blocking(move || plan(&input, &snapshot.unwrap_or_default(), bytes, client, yields))
+                .await?;
+        let step = match plan.snapshot.is_none() && !head.is_closed {
+            true => SaveStep::Close,
+            false => SaveStep::Checkpoint(Box::new(Box::pin(self.store(opened, head, plan)).await?)),
+        };
+        self.step(opened.version.inode, head, step).await
     }
 
     /// Stores a plan's content.
@@ -103,13 +142,12 @@ impl Saver {
         plan: SavePlan,
     ) -> Result<Checkpoint> {
         let (namespace, mut ops) = (opened.namespace, Vec::new());
-        let people = next_contributors(opened, self.0.cluster.env.clock.wall());
-        let author = people.first().copied().unwrap_or(&opened.version.author);
+        let (author, people) = authorship(opened);
         match plan.conflict {
             Some(Loser::File(bytes)) => {
                 ops = self.0.conflict_ops(opened, &opened.version.author, bytes).await?
             }
-            Some(Loser::Document(bytes)) => ops = self.0.conflict_ops(opened, author, bytes).await?,
+            Some(Loser::Document(bytes)) => ops = self.0.conflict_ops(opened, author.identity, bytes).await?,
             None => {}
         }
         if let Some(bytes) = plan.version {
@@ -121,7 +159,8 @@ impl Saver {
             Some(bytes) => Some(self.0.put(namespace, bytes).await?),
             None => None,
         };
-        let (version, covered, author) = (opened.version.id, head.head, author.to_owned());
+        let (version, covered, author) =
+            (opened.version.id, head.floor + opened.updates.len() as u64, author.to_string());
         Ok(Checkpoint { namespace, version, covered, author, ops, snapshot, is_merge: plan.is_merge })
     }
 
@@ -133,26 +172,20 @@ impl Saver {
 
 /// The identities of those who typed a version; empty unless it was written from a live document.
 pub fn contributors(version: &Version) -> Vec<&str> {
-    let mark =
-        version.attributes.xattrs.get(CONTRIBUTORS_ATTRIBUTE).and_then(|mark| str::from_utf8(mark).ok());
-    let mut lines = mark.unwrap_or_default().lines();
-    if lines.next() == Some(&version.content_root.to_string()) { lines.collect() } else { Vec::new() }
+    contributors_of(&version.attributes, version.content_root)
 }
 
-/// Retention keeps the last version of a span, if its author is the same. So that one names all who typed in the span,
-/// and the first of them stays the author.
-fn next_contributors(opened: &DocumentOpened, now: Millis) -> Vec<&str> {
-    let span = |time: Millis| time.0 / AUTOSAVE_SPAN.as_millis() as u64;
-    let mut people = contributors(&opened.version);
-    if span(opened.version.committed) != span(now) {
-        people.clear();
-    }
-    for author in opened.updates.iter().flat_map(|update| &update.authors) {
-        if !people.contains(&author.as_str()) {
-            people.push(author);
-        }
-    }
-    people
+/// The last typist, since only a lock's holder types after it is taken, and all of them. A version that several devices
+/// typed is none of theirs.
+fn authorship(opened: &DocumentOpened) -> (Typist<'_>, Vec<&str>) {
+    let typists = || opened.updates.iter().flat_map(|update| &update.authors).map(|text| Typist::parse(text));
+    let last = typists().next_back().unwrap_or(Typist { identity: &opened.version.author, device: None });
+    let (device, mut seen) =
+        (last.device.filter(|_| typists().all(|typist| typist == last)), BTreeSet::new());
+    (
+        Typist { device, ..last },
+        typists().map(|typist| typist.identity).filter(|who| seen.insert(*who)).collect(),
+    )
 }
 
 /// Names as many contributors as fit.

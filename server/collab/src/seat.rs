@@ -5,10 +5,12 @@ use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
+use types::DeviceId;
 use types::NamespaceId;
 
 use crate::closing::Closing;
 use crate::limits::{MESSAGE_SIZE_MAX, MESSAGE_SIZE_MIN, UNREAD_COUNT_MAX, UNREAD_SIZE_MAX};
+use crate::update::Clocks;
 
 /// Unique in a node.
 pub type SeatId = u64;
@@ -20,6 +22,8 @@ pub struct RoomVisit {
     pub namespace: NamespaceId,
     /// Its identity, as versions record it.
     pub author: String,
+    /// The device or link that it uses.
+    pub device: Option<DeviceId>,
     /// The name at its cursor; may be empty.
     pub name: String,
     /// It has come through a link.
@@ -51,6 +55,22 @@ pub struct Seat {
     shared: Arc<Shared>,
 }
 
+/// How far a client is in showing what it has typed while it was away.
+#[derive(Debug)]
+pub enum Greeting {
+    /// It has said nothing yet.
+    New,
+    /// It holds an earlier state, and sees nothing newer until its edits are judged.
+    Returning {
+        clocks: Clocks,
+        /// It was asked for its whole document.
+        shows_all: bool,
+        /// Its latest request for an acknowledgement.
+        token: Option<Bytes>,
+    },
+    Done,
+}
+
 /// The room's end. Dropping it ends the connection.
 #[derive(Debug)]
 pub struct Occupant {
@@ -59,6 +79,7 @@ pub struct Occupant {
     pub is_synced: bool,
     /// One of its updates was dropped, and the room has asked for all that it lacks.
     pub is_asked: bool,
+    pub greeting: Greeting,
     messages: mpsc::Sender<Bytes>,
     shared: Arc<Shared>,
 }
@@ -72,8 +93,14 @@ struct Shared {
 impl Seat {
     pub(crate) async fn take(id: SeatId, room: mpsc::Sender<SeatEvent>, visit: RoomVisit) -> Self {
         let ((sender, messages), shared) = (mpsc::channel(UNREAD_COUNT_MAX), Arc::<Shared>::default());
-        let occupant =
-            Occupant { visit, is_synced: false, is_asked: false, messages: sender, shared: shared.clone() };
+        let occupant = Occupant {
+            visit,
+            is_synced: false,
+            is_asked: false,
+            greeting: Greeting::New,
+            messages: sender,
+            shared: shared.clone(),
+        };
         // A room that has just ended drops the occupant, which closes the seat.
         let _ = room.send(SeatEvent::Enter(id, Box::new(occupant))).await;
         Self { id, room, unsent: Arc::new(Semaphore::new(MESSAGE_SIZE_MAX)), messages, shared }

@@ -8,6 +8,7 @@ use client::conflicts::record_ops;
 use client::{Blocks, Cluster, Download, Namespace, Uploader};
 use futures::stream::{self, TryStreamExt};
 use proto::documents::{DocumentOpened, OpenDocument};
+use proto::namespace::Mode;
 use proto::namespace::{Attributes, Expect, NewContent, Op};
 use proto::seal::{Receipt, Ticket};
 use types::{Error, InodeId, NamespaceId, Nanos, Result};
@@ -87,6 +88,14 @@ impl DocumentStore {
             content: NewContent::File { manifest, receipts },
             attributes,
         }
+    }
+
+    /// Puts an author's bytes in the file's conflict list, where guests may not write themselves.
+    pub async fn add_conflict(&self, opened: &DocumentOpened, author: &str, bytes: Vec<u8>) -> Result<()> {
+        let ops = self.conflict_ops(opened, author, bytes).await?;
+        let results =
+            Namespace::of(self.cluster.clone(), opened.namespace).apply_all(Mode::Atomic, ops).await?;
+        results.into_iter().rev().try_for_each(|done| done.map(drop))
     }
 
     /// Stores an author's bytes, and returns the operations that put them in the file's conflict list.

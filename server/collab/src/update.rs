@@ -1,6 +1,8 @@
 //! Checks a client's update before the library sees it, which trusts its input. Pure.
 
 use std::collections::BTreeMap;
+use std::collections::BTreeSet;
+use std::ops::Range;
 
 use crate::wire::Reader;
 
@@ -26,6 +28,9 @@ pub struct UpdateOutline {
     needs: Clocks,
     /// The clocks at which its items start.
     starts: Clocks,
+    /// The letters beside which its items were inserted, and the ranges that it deletes.
+    origins: BTreeSet<(u64, u32)>,
+    deleted: Vec<Range<(u64, u32)>>,
 }
 
 impl UpdateOutline {
@@ -47,6 +52,7 @@ impl UpdateOutline {
             for _ in 0..reader.number()? {
                 let (start, length) = (reader.clock()?, reader.clock().filter(|length| *length > 0)?);
                 outline.need(client, start.checked_add(length)?);
+                outline.deleted.push((client, start)..(client, start + length));
             }
         }
         reader.0.is_empty().then_some(outline)
@@ -65,6 +71,7 @@ impl UpdateOutline {
                 return None;
             }
             self.need(other, at.checked_add(1)?);
+            self.origins.insert((other, at));
         }
         if info != GC && origins == 0 && (reader.number()? != 1 || reader.text()? != ROOT) {
             return None;
@@ -85,6 +92,14 @@ impl UpdateOutline {
         let reached = |client: &u64| clock_of(*client).max(self.ends.get(client).copied().unwrap_or(0));
         self.starts.iter().all(|(client, start)| *start <= clock_of(*client))
             && self.needs.iter().all(|(client, needed)| *needed <= reached(client))
+    }
+
+    /// Whether it inserts beside deleted text. A generation's first letter is always deleted, and does not count.
+    pub fn replaces_text(&self, generation: u64) -> bool {
+        self.deleted
+            .iter()
+            .flat_map(|range| self.origins.range(range.clone()))
+            .any(|origin| *origin != (generation, 0))
     }
 
     /// Whether it has items that such a document lacks.

@@ -3,26 +3,38 @@
 use api::extension::{Problem, Reason, Result, upload_bytes};
 use axum::body::Body;
 use axum::response::{IntoResponse, Response};
+use client::drive::EntryKind;
 use client::drive::reword;
 use futures::TryStreamExt;
 use http::StatusCode;
 use proto::namespace::{Attributes, Done, Entry, Expect, Op};
+use proto::saves::is_backup;
 use types::{ErrorCode, ErrorKind, Path};
 
 use crate::content::now;
 use crate::properties::file_id;
 use crate::request::{DavRequest, DavTarget, changed, has_lost_race};
+use crate::resource::DavReader;
 use crate::safe_save;
 
-pub async fn make_folder(request: &DavRequest, target: DavTarget, body: Body) -> Result<Response> {
+pub async fn make_folder(request: &DavRequest, mut target: DavTarget, body: Body) -> Result<Response> {
     if upload_bytes(body).try_next().await?.is_some_and(|bytes| !bytes.is_empty()) {
         return Err(Problem::invalid("MKCOL takes no body").with_status(StatusCode::UNSUPPORTED_MEDIA_TYPE));
     }
     let path = &target.path;
     let exists =
         || Problem::new(Reason::Exists, format!("{path} exists")).with_status(StatusCode::METHOD_NOT_ALLOWED);
-    if target.found.is_some() {
-        return Err(exists());
+    if let Some(found) = &target.found {
+        // No listing shows a folder that is no longer shared, so its name is free.
+        let is_received = found.volume.id() == request.visitor.home && found.stored().mount().is_some();
+        if !is_received
+            || !DavReader::open(request, &target, false).await.is_err_and(|e| e.code() == Reason::NotFound)
+        {
+            return Err(exists());
+        }
+        let expect = Expect::Inode(found.stored().inode);
+        request.drive.apply(Op::Remove { path: path.clone(), expect, recursive: false }).await?;
+        target.found = None;
     }
     request.check(&target).await?;
     let op = Op::Mkdir { path: path.clone(), parents: false, attributes: Attributes::at(now(request)) };
@@ -37,11 +49,31 @@ pub async fn make_folder(request: &DavRequest, target: DavTarget, body: Body) ->
 pub async fn delete(request: &DavRequest, target: DavTarget) -> Result<Response> {
     target.existing()?;
     refuse_top(&target.path)?;
+    refuse_unseen(request, &target).await?;
     let (path, expect) = (target.path.clone(), request.check(&target).await?);
     match request.drive.apply(Op::Remove { path, expect, recursive: target.is_folder() }).await {
         Err(e) if has_lost_race(&e) => Err(changed(&target.path)),
         done => Ok(done.map(|_| StatusCode::NO_CONTENT.into_response())?),
     }
+}
+
+/// A client does not delete what it cannot see. Removing a received folder only leaves it.
+async fn refuse_unseen(request: &DavRequest, target: &DavTarget) -> Result<()> {
+    let Some(top) = target.found.clone().filter(|_| target.is_folder()) else { return Ok(()) };
+    if request.drive.resolve(&target.path).await?.0.id().slot() != top.volume.id().slot() {
+        return Ok(());
+    }
+    let (slot, mut walk) = (top.volume.id().slot(), request.drive.walk(top));
+    while let Some(entry) = walk.next().await? {
+        if entry.kind() == EntryKind::Symlink && entry.volume.id().slot() == slot {
+            let text = format!(
+                "{} is a symbolic link, which this app cannot show: delete it in the web app first",
+                entry.path
+            );
+            return Err(Problem::new(Reason::Denied, text));
+        }
+    }
+    Ok(())
 }
 
 fn refuse_top(path: &Path) -> Result<()> {
@@ -65,6 +97,7 @@ pub async fn transfer(request: &DavRequest, source: DavTarget) -> Result<Respons
         return Err(Problem::new(Reason::Denied, text));
     }
     request.check_overwrite(&target)?;
+    refuse_unseen(request, &target).await?;
     let transfer = DavTransfer {
         request,
         expect: request.check(&source).await?,
@@ -128,7 +161,9 @@ impl DavTransfer<'_> {
             from.check_removable(&inner_source).await.map_err(|e| reword(e, &inner_source, source))?;
         }
         // A program keeps its temporary file beside the real one.
-        let may_be_save = !self.entry.is_folder() && from.id() == volume.id();
+        // One that becomes a backup keeps its id, to return with it.
+        let is_set_aside = is_backup(&target.to_string()) && !is_backup(&source.to_string());
+        let may_be_save = !self.entry.is_folder() && from.id() == volume.id() && !is_set_aside;
         if let Some(old) = self.replaced_file() {
             if may_be_save {
                 match drive

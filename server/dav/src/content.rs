@@ -3,15 +3,20 @@
 use api::extension::{Problem, Reason, Result, Served, Space, length_of, serve, upload_bytes};
 use axum::body::Body;
 use axum::response::{IntoResponse, Response};
+use client::drive::DriveEntry;
 use client::drive::{Stamper, reword};
 use futures::stream::{self, StreamExt, TryStreamExt};
+use http::HeaderMap;
 use http::{HeaderName, HeaderValue, StatusCode, header};
 use proto::locks::first_obstacle;
+use proto::namespace::Version;
 use proto::namespace::{Attributes, Done, Entry, Expect, NewContent, Op};
 use proto::objects::Content;
 use types::{Error, ErrorKind, NamespaceId, Nanos};
 
+use crate::limits::DAV_CHECKSUM_SIZE_MAX;
 use crate::limits::{DAV_ATTEMPT_COUNT, DAV_QUOTA_CHECK_SIZE, DAV_SMALL_BODY_SIZE};
+use crate::properties::CHECKSUM_ATTRIBUTE;
 use crate::properties::{file_id, last_modified};
 use crate::request::{DavRequest, DavTarget, above, file_etag, has_lost_race};
 use crate::safe_save;
@@ -28,10 +33,31 @@ pub async fn get(request: &DavRequest, target: DavTarget) -> Result<Response> {
     let is_same = (opened.version.inode, opened.version.id) == (entry.inode, entry.version);
     let modified = if is_same { last_modified(entry) } else { opened.version.committed };
     let etag = file_etag(&opened.version.content_root);
+    let headers = with_etags(&request.headers, found, &opened.version, &front::date::format(modified)).await;
     let served =
         Served { opened, etag, name: entry.name.clone(), path: target.path.to_string(), is_download: false };
-    let response = serve(&request.app, &request.visitor, served, &request.method, &request.headers).await?;
+    let response = serve(&request.app, &request.visitor, served, &request.method, &headers).await?;
     Ok(([(header::LAST_MODIFIED, front::date::format(modified))], response).into_response())
+}
+
+/// Finder names a version by its date. That stands for the ETag, unless the version before has the same date.
+async fn with_etags(sent: &HeaderMap, file: &DriveEntry, version: &Version, date: &str) -> HeaderMap {
+    let (mut headers, seconds) =
+        (sent.clone(), |attributes: &Attributes| attributes.modified.0.div_euclid(1_000_000_000));
+    let pairs = [(header::IF_MODIFIED_SINCE, header::IF_NONE_MATCH), (header::IF_RANGE, header::IF_RANGE)];
+    for (dated, tagged) in pairs {
+        if sent.get(dated).is_none_or(|value| value != date) || sent.contains_key(header::IF_NONE_MATCH) {
+            continue;
+        }
+        let is_distinct = version.base.is_none()
+            || file.volume.open_version(&file.inner_path, version.base).await.is_ok_and(|before| {
+                seconds(&before.version.attributes) != seconds(&file.stored().attributes)
+            });
+        if is_distinct && let Ok(etag) = format!("\"{}\"", file_etag(&version.content_root)).parse() {
+            headers.insert(tagged, etag);
+        }
+    }
+    headers
 }
 
 pub async fn put(request: &DavRequest, target: DavTarget, body: Body) -> Result<Response> {
@@ -173,7 +199,8 @@ async fn commit(
     };
     let op = match old {
         Some(old) => {
-            let attributes = Attributes { modified, ..old.attributes.clone() };
+            let attributes =
+                with_checksum(request, Attributes { modified, ..old.attributes.clone() }, content);
             match old.content_root == content.root() {
                 true => Op::SetAttributes {
                     path: inner.clone(),
@@ -184,7 +211,7 @@ async fn commit(
             }
         }
         None => {
-            let new = Attributes::at(modified);
+            let new = with_checksum(request, Attributes::at(modified), content);
             let continued =
                 |old: &Entry| Some(vec![version(Expect::Inode(old.inode), safe_save::merge(old, &new))]);
             if let Some(done) = safe_save::revive(request, &volume, &inner, continued).await? {
@@ -196,6 +223,18 @@ async fn commit(
     let first = first.filter(|(namespace, _)| *namespace == volume.id()).map(|(_, op)| op.clone());
     let done = volume.apply_together(first.into_iter().chain([op]).collect()).await;
     Ok(done.map_err(|e| reword(e, &inner, &target.path))?.pop().expect("each change has a result"))
+}
+
+/// Keeps the checksum by which a client will recognise this content, if there is room.
+fn with_checksum(request: &DavRequest, attributes: Attributes, content: &Content) -> Attributes {
+    let (mut noted, sum) =
+        (attributes.clone(), request.header("oc-checksum").filter(|sum| sum.len() <= DAV_CHECKSUM_SIZE_MAX));
+    noted.xattrs.extend(
+        sum.map(|sum| {
+            (CHECKSUM_ATTRIBUTE.to_owned(), format!("{} {sum}", file_etag(&content.root())).into())
+        }),
+    );
+    if noted.check().is_ok() { noted } else { attributes }
 }
 
 /// The file that is about to be replaced.

@@ -27,6 +27,7 @@ pub fn guard(routes: Router<Arc<App>>, app: &Arc<App>, word: fn(&Problem) -> Res
 }
 
 async fn admit(app: Arc<App>, mut request: Request, next: Next, word: fn(&Problem) -> Response) -> Response {
+    let is_nextcloud = !request.uri().path().starts_with("/dav");
     let headers = request.headers_mut();
     headers.remove(header::COOKIE);
     if let Some(bearer) = basic_as_bearer(headers) {
@@ -38,6 +39,10 @@ async fn admit(app: Arc<App>, mut request: Request, next: Next, word: fn(&Proble
     if problem.code() == Reason::SignInNeeded || token.is_some_and(|token| app.sessions.is_signed_out(&token))
     {
         problem = Problem::new(Reason::SignInNeeded, NEEDS_PASSWORD);
+    }
+    if is_nextcloud && problem.status() == StatusCode::SERVICE_UNAVAILABLE {
+        // The iOS app would take the whole account for unavailable, and stop its uploads.
+        problem = problem.with_status(StatusCode::GATEWAY_TIMEOUT);
     }
     let mut worded = word(&problem);
     let headers = worded.headers_mut();

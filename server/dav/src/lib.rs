@@ -6,6 +6,7 @@
 mod address;
 mod changes;
 mod content;
+mod cors;
 #[cfg(any(test, fuzzing))]
 pub mod fuzz;
 mod gate;
@@ -23,9 +24,15 @@ mod safe_save;
 mod xml;
 
 use api::extension::SiteExtension;
+use axum::middleware::from_fn_with_state;
 
 /// Adds both protocols to the web address.
 pub const EXTENSION: SiteExtension = SiteExtension {
-    routes: |app| methods::router(app).merge(nextcloud::router(app)),
+    routes: |app| {
+        methods::router(app)
+            .merge(nextcloud::router(app))
+            .route_layer(from_fn_with_state(app.clone(), cors::allow))
+    },
+    is_cookieless: |path| ["/dav", "/remote.php"].iter().any(|top| address::below(path, top).is_some()),
     describe: methods::describe,
 };

@@ -36,3 +36,9 @@ pub const APP_NAME_LENGTH_MAX: usize = 60;
 pub const APP_TRASH_COUNT_MAX: usize = 10_000;
 /// How often an app's push connection looks for changes that no journal announces.
 pub const APP_PUSH_CHECK_PERIOD: Duration = Duration::from_secs(45);
+/// Maximum size of a checksum with the name of its algorithm.
+pub const DAV_CHECKSUM_SIZE_MAX: usize = 160;
+/// Maximum number of entries below a folder that is listed with `Depth: infinity`.
+pub const DAV_TREE_COUNT_MAX: u64 = 100_000;
+/// How long a media player's address for a file works, as in Nextcloud.
+pub const DIRECT_MS_MAX: u64 = 8 * 3_600_000;

@@ -5,6 +5,7 @@
 
 mod account;
 mod chunks;
+mod direct;
 mod login;
 mod ocs;
 mod previews;
@@ -42,6 +43,7 @@ pub fn router(app: &Arc<App>) -> Router<Arc<App>> {
         .route("/cloud/user", get(account::user))
         .route("/core/apppassword", delete(account::sign_out))
         .route("/core/getapppassword", get(account::refuse_conversion))
+        .route("/apps/dav/api/v1/direct", post(direct::create))
         .route("/search/providers", get(search::providers))
         .route("/search/providers/files/search", get(search::find_words))
         .route("/apps/files_sharing/api/v1/sharees", get(shares::suggest))
@@ -57,6 +59,7 @@ pub fn router(app: &Arc<App>) -> Router<Arc<App>> {
         .route("/index.php/204", get(async || StatusCode::NO_CONTENT))
         .route("/index.php/login/v2", post(login::begin))
         .route(login::POLL, post(login::poll))
+        .route(&format!("{}/{{sealed}}", direct::DIRECT), get(direct::serve))
         .route(push::SOCKET, get(push::connect))
         .route("/index.php/{*rest}", missing())
         .route("/ocs/{*rest}", missing())

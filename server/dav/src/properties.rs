@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use api::extension::{Problem, Result, login_of, media_type, modified};
 use http::StatusCode;
 use proto::locks::FileLock;
+use proto::saves::DAV_PROPERTY_PREFIX;
 use types::{FileFormat, InodeId, Millis};
 
 use crate::if_header::token_text;
@@ -14,8 +15,10 @@ use crate::request::file_etag;
 use crate::resource::DavResource;
 use crate::xml::{XmlElement, XmlName, escape};
 
-/// Begins the names of the extended attributes that hold clients' own properties.
-pub const STORED_PREFIX: &str = "user.dav.";
+/// Holds the ETag of some content, a space, and the checksum that its uploader has named.
+pub const CHECKSUM_ATTRIBUTE: &str = "cloudsync.checksum";
+/// The one property in Nextcloud's namespace that apps store. It pairs the halves of a Live Photo.
+pub const LIVE_PHOTO: &str = "nc:metadata-files-live-photo";
 
 const SUPPORTED_LOCKS: &str = "\
     <d:lockentry><d:lockscope><d:exclusive/></d:lockscope><d:locktype><d:write/></d:locktype></d:lockentry>\
@@ -41,7 +44,7 @@ type LiveProperty = (&'static str, fn(&DavResource, &DavContext) -> Option<Cow<'
 const USUAL_COUNT: usize = 8;
 
 /// A property that cannot be had is left out, since Android fails on an empty one.
-static LIVE: [LiveProperty; 23] = [
+static LIVE: [LiveProperty; 24] = [
     ("d:resourcetype", |it, _| Some(if it.entry.is_folder() { "<d:collection/>" } else { "" }.into())),
     ("d:displayname", |it, _| text(escape(&it.entry.name))),
     ("d:getlastmodified", |it, _| text(front::date::format(last_modified(&it.entry)))),
@@ -68,6 +71,12 @@ static LIVE: [LiveProperty; 23] = [
     ("oc:fileid", |it, _| text(it.inode())),
     ("oc:size", |it, _| text(it.stamp.as_ref().map_or(it.entry.size, |stamp| stamp.bytes))),
     ("oc:permissions", |it, all| text(permissions(it, &all.author))),
+    ("oc:checksums", |it, _| {
+        let (etag, sum) =
+            str::from_utf8(it.entry.attributes.xattrs.get(CHECKSUM_ATTRIBUTE)?).ok()?.split_once(' ')?;
+        text(format_args!("<oc:checksum>{}</oc:checksum>", escape(sum)))
+            .filter(|_| etag == file_etag(&it.entry.content_root))
+    }),
     ("oc:favorite", |it, all| text(u8::from(all.favourites.contains(&it.inode())))),
     ("oc:owner-id", |it, _| owner(it)),
     ("oc:owner-display-name", |it, _| owner(it)),
@@ -95,9 +104,12 @@ fn owner(resource: &DavResource) -> Option<Cow<'static, str>> {
     text(escape(&login_of(&resource.own_standing().owner))).filter(|login| !login.is_empty())
 }
 
-/// Nextcloud's desktop app refuses a file that is dated 1970 or earlier, and so gets the time of its commit.
+/// Nextcloud's desktop app refuses a file that is dated 1970 or earlier or after 2105, and so gets the time of its commit.
 pub fn last_modified(entry: &proto::namespace::Entry) -> Millis {
-    u64::try_from(modified(entry)).ok().filter(|millis| *millis >= 1000).map_or(entry.changed, Millis)
+    u64::try_from(modified(entry))
+        .ok()
+        .filter(|millis| (1000..u64::from(u32::MAX) * 1000).contains(millis))
+        .map_or(entry.changed, Millis)
 }
 
 pub fn content_type(file: &proto::namespace::Entry) -> String {
@@ -142,7 +154,7 @@ pub fn active_lock(href: &str, lock: &FileLock, now: Millis) -> String {
 
 /// The name of the extended attribute that holds a client's property.
 pub fn stored_name(name: &XmlName) -> String {
-    format!("{STORED_PREFIX}{{{}}}{}", name.namespace, name.local)
+    format!("{DAV_PROPERTY_PREFIX}{{{}}}{}", name.namespace, name.local)
 }
 
 /// The properties that a request asks for.
@@ -201,12 +213,16 @@ impl DavSelection {
         let stored = |key: &String| {
             let property = XmlElement::from_fragment(xattrs.get(key)?)?;
             // Anybody can set an extended attribute, and must not forge one of ours with it.
-            let is_genuine = stored_name(&property.name) == *key && property.name.prefix().is_none();
+            let is_genuine = stored_name(&property.name) == *key
+                && (property.name.prefix().is_none() || property.name.is(LIVE_PHOTO));
             is_genuine
                 .then(|| if self.omits_values { property.name.to_empty() } else { property.to_fragment() })
         };
         out.extend(
-            xattrs.keys().filter(|key| self.is_open && key.starts_with(STORED_PREFIX)).filter_map(stored),
+            xattrs
+                .keys()
+                .filter(|key| self.is_open && key.starts_with(DAV_PROPERTY_PREFIX))
+                .filter_map(stored),
         );
         for (key, empty) in &self.named {
             match stored(key) {

@@ -7,7 +7,9 @@ use futures::stream::{self, Stream, StreamExt, TryStreamExt};
 use http::StatusCode;
 use proto::quotas::FetchQuota;
 use types::{Error, ErrorKind, NamespaceId};
+use types::{Name, Path};
 
+use crate::limits::DAV_TREE_COUNT_MAX;
 use crate::limits::DAV_WRITE_SIZE;
 use crate::properties::{DavContext, DavSelection};
 use crate::request::{DavRequest, DavTarget};
@@ -19,14 +21,20 @@ pub const UNLIMITED: i64 = -3;
 
 pub async fn find(request: DavRequest, target: DavTarget, body: Body) -> Result<Response> {
     let selection = read_selection(body).await?;
-    if target.is_folder()
-        && request.header("depth").is_some_and(|depth| depth.eq_ignore_ascii_case("infinity"))
+    let is_deep = target.is_folder()
+        && request.header("depth").is_some_and(|depth| depth.eq_ignore_ascii_case("infinity"));
+    if is_deep
+        && request
+            .drive
+            .contents(&target.path)
+            .await?
+            .is_some_and(|all| all.totals.files + all.totals.dirs > DAV_TREE_COUNT_MAX)
     {
         return Ok(
             (StatusCode::FORBIDDEN, xml::document("d:error", "<d:propfind-finite-depth/>")).into_response()
         );
     }
-    let has_entries = target.is_folder() && wants_entries(&request)?;
+    let has_entries = is_deep || (target.is_folder() && wants_entries(&request)?);
     let mut reader = DavReader::open(&request, &target, selection.has("d:lockdiscovery")).await?;
     let mut context = context(&request, &selection).await?;
     if selection.has("d:quota-available-bytes") && target.is_folder() {
@@ -37,12 +45,45 @@ pub async fn find(request: DavRequest, target: DavTarget, body: Body) -> Result<
     if !has_entries {
         return Ok(respond(selection, context, stream::iter([Ok(first)])));
     }
+    if is_deep {
+        let rest = tree_below(request, target, reader, selection.has("d:lockdiscovery"));
+        return Ok(respond(selection, context, stream::iter([Ok(first)]).chain(rest)));
+    }
     first.extend(reader.next_page().await?.into_iter().flatten());
     // The request counts as being in progress until its last page.
     let rest = stream::try_unfold((reader, request), |(mut reader, request)| async move {
         Ok(reader.next_page().await?.map(|page| (page, (reader, request))))
     });
     Ok(respond(selection, context, stream::iter([Ok(first)]).chain(rest)))
+}
+
+/// All that is below a folder. The shared folders that others own are counted only on the way.
+fn tree_below(
+    request: DavRequest,
+    top: DavTarget,
+    reader: DavReader,
+    with_locks: bool,
+) -> impl Stream<Item = Result<Vec<DavResource>>> {
+    let start = (request, top, reader, Vec::<(String, Path)>::new(), 0);
+    stream::try_unfold(start, move |(request, mut at, mut reader, mut folders, count)| async move {
+        let page = loop {
+            if let Some(page) = reader.next_page().await? {
+                break page;
+            }
+            let Some((href, path)) = folders.pop() else { return Ok(None) };
+            at = DavTarget { href, found: request.look_up(&path).await?, path, ..at };
+            reader = DavReader::open(&request, &at, with_locks).await?;
+        };
+        for folder in page.iter().filter(|resource| resource.entry.is_folder()) {
+            folders.push((folder.href.clone(), at.path.join(Name::parse(&folder.entry.name)?)?));
+        }
+        match count + page.len() as u64 {
+            count if count > DAV_TREE_COUNT_MAX => {
+                Err(Problem::invalid("there are too many entries for one listing"))
+            }
+            count => Ok(Some((page, (request, at, reader, folders, count)))),
+        }
+    })
 }
 
 pub async fn read_selection(body: Body) -> Result<DavSelection> {

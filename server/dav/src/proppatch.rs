@@ -12,6 +12,7 @@ use types::Nanos;
 
 use crate::content::read_seconds;
 use crate::limits::DAV_STORED_NAME_SIZE_MAX;
+use crate::properties::LIVE_PHOTO;
 use crate::properties::{propstat, stored_name};
 use crate::request::{DavRequest, DavTarget};
 use crate::xml::{self, XmlElement, escape};
@@ -40,7 +41,7 @@ impl PropertyPatch {
         }
         if name.is("oc:favorite") {
             self.is_favourite = Some(is_set && ["1", "true"].contains(&text));
-        } else if name.prefix().is_some() {
+        } else if name.prefix().is_some() && !name.is(LIVE_PHOTO) {
             return StatusCode::FORBIDDEN;
         } else if stored_name(name).len() > DAV_STORED_NAME_SIZE_MAX {
             return StatusCode::INSUFFICIENT_STORAGE;

@@ -1,17 +1,19 @@
 //! Keeps a file's id, and so its history and links, when a program saves by putting a new file in its place.
 
 use client::Namespace;
+use proto::links::LinkScope;
 use proto::namespace::{Attributes, Change, Done, Entry, Expect, Kind, Op, Record};
+use proto::saves::DAV_PROPERTY_PREFIX;
+use proto::saves::is_backup;
 use types::{Millis, Path, Result};
 
 use crate::limits::{SAFE_SAVE_MS_MAX, SAFE_SAVE_RECORD_COUNT};
-use crate::properties::STORED_PREFIX;
 use crate::request::DavRequest;
 
 /// The attributes of a file whose content a new one's replaces. It keeps those that WebDAV knows nothing of.
 pub fn merge(old: &Entry, new: &Attributes) -> Attributes {
     let mut merged = Attributes { modified: new.modified, ..old.attributes.clone() };
-    merged.xattrs.retain(|name, _| !name.starts_with(STORED_PREFIX));
+    merged.xattrs.retain(|name, _| !name.starts_with(DAV_PROPERTY_PREFIX));
     merged.xattrs.extend(new.xattrs.clone());
     merged
 }
@@ -38,14 +40,23 @@ pub async fn revive(
     path: &Path,
     continued: impl FnOnce(&Entry) -> Option<Vec<Op>>,
 ) -> Result<Option<Done>> {
-    if request.is_nextcloud() {
-        return Ok(None);
-    }
     let revive = async {
         let records = volume.list_own_changes(SAFE_SAVE_RECORD_COUNT).await?;
         let now = request.app.config.env.clock.wall();
         let Some((mut ops, old)) = revival(&records, path, now) else { return Ok(None) };
         let (first, Some(more)) = (ops.len(), continued(old)) else { return Ok(None) };
+        // A deletion and then an upload may well be two documents, and the first one's links must not publish the second.
+        if let ([Op::RestoreRemoved { .. }], [Op::CommitVersion { .. }]) = (&ops[..], &more[..])
+            && !request
+                .app
+                .config
+                .cluster
+                .find_links(LinkScope::Item(volume.id(), old.inode))
+                .await?
+                .is_empty()
+        {
+            return Ok(None);
+        }
         ops.extend(more);
         Ok(volume.apply_together(ops).await?.get(first).copied())
     };
@@ -81,15 +92,4 @@ fn revival<'a>(records: &'a [Record], path: &Path, now: Millis) -> Option<(Vec<O
         _ => return None,
     };
     (entry.kind == Kind::File).then_some((ops, entry))
-}
-
-/// Whether programs give such a path to the old file while they save. A person's own renames move the history.
-fn is_backup(path: &str) -> bool {
-    let name = path.rsplit('/').next().unwrap_or_default().to_ascii_lowercase();
-    let is_from_excel = name.len() == 8 && name.bytes().all(|byte| byte.is_ascii_hexdigit());
-    let is_from_macos = path.contains(".sb-") || path.contains("/.TemporaryItems/");
-    is_from_excel
-        || is_from_macos
-        || name.starts_with('~')
-        || ["~", ".tmp", ".bak"].iter().any(|end| name.ends_with(end))
 }

@@ -165,7 +165,7 @@ impl S3Frontend {
             return Ok(Some(answer));
         }
         guard::check_subject(&head)?;
-        let origin = cors::origin(&head);
+
         guard::check_head(&head, config.env.clock.wall())?;
         if let Some(bucket) = bucket.filter(|_| post::is_form(&head)) {
             return post::object(&self.app, from, head, body, bucket).await.map(Some);
@@ -173,12 +173,10 @@ impl S3Frontend {
         if head.method == Method::PUT && bucket.is_some() && subject.key.is_empty() {
             head.extensions.insert(signed::BucketPut);
         }
-        let Ok(mut answer) = self.verifier.call(signed::prepare_for_verification(head, body)).await else {
+        let Ok(answer) = self.verifier.call(signed::prepare_for_verification(head, body)).await else {
             return Ok(None);
         };
-        if let (Some(origin), Some(bucket)) = (origin, bucket) {
-            answer.headers_mut().extend(cors::headers(&self.app, &origin, bucket).await);
-        }
+
         // Hold the permits until the response has been sent.
         Ok(Some(answer.map(|body| {
             let held = move |frame| {
@@ -225,6 +223,7 @@ impl Protocol for S3Frontend {
         let (subject, logged) =
             (Subject::of(config, &head), LoggedRequest::new(config.env.clock.wall(), from, &head));
         let (request_context, body) = (RequestContext::new(&id, from), intake::watch(&head, body));
+        let origin = cors::origin(&head).filter(|_| head.method != Method::OPTIONS);
         let answer = match self.route(from, (head, body), &subject, request_context.clone()).await {
             Ok(answer) => answer?,
             Err(refused) => error_response(refused)?,
@@ -233,6 +232,9 @@ impl Protocol for S3Frontend {
         let mut answer = error_body::fix_up(answer, &id, &config.region).await;
         if let Ok(id) = HeaderValue::from_str(&id) {
             answer.headers_mut().insert(REQUEST_ID, id);
+        }
+        if let Some((origin, bucket)) = origin.zip(subject.bucket.as_deref()) {
+            answer.headers_mut().extend(cors::headers(&self.app, &origin, bucket).await);
         }
         self.log_access((&logged, &subject, &request_context), &answer, time);
         Some(answer)

@@ -3,6 +3,7 @@
 //! Owns: signing in once per key, and limiting open connections.
 //! Knows nothing of: signatures.
 
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use client::{Blocks, Bucket, Cluster, Endpoints, SignedDial};
@@ -14,11 +15,11 @@ use proto::cluster::FetchMap;
 use proto::map::{ROOT, Role};
 use proto::namespace::Done;
 use proto::objects::ObjectOp;
-use proto::session_token::DeviceBounds;
 use types::limits::GATEWAY_DEADLINE;
 use types::{Error, ErrorCode, ErrorKind, Login, NamespaceName, Result};
 
 use crate::config::Config;
+use crate::limits::BUCKET_COUNT_MAX;
 use crate::limits::{
     GATEWAY_BUCKET_COUNT_MAX, GATEWAY_CACHE_AGE_MAX, GATEWAY_REJECTION_CACHE_TIME, GATEWAY_SESSION_COUNT_MAX,
 };
@@ -62,6 +63,8 @@ pub struct Session {
     pub cluster: Arc<Cluster>,
     /// When the cluster last confirmed the key.
     confirmed: Mutex<Instant>,
+    /// How many more buckets it may create before its owner's are counted again.
+    bucket_allowance: AtomicUsize,
     blocks: Arc<Blocks>,
     /// Cached buckets by name. A deleted one is detected on use.
     buckets: Cache<NamespaceName, Arc<Bucket>>,
@@ -114,7 +117,7 @@ impl SessionCache {
         let cluster = Cluster::new(env.clone(), dial.clone(), endpoints, map.clone(), GATEWAY_DEADLINE);
         dial.follow(&cluster);
         let cluster = Arc::new(cluster.with_region(self.config.cluster.region()));
-        let is_unrestricted = secret.open_session_token(&signed.pass)?.bounds == DeviceBounds::default();
+        let is_unrestricted = secret.open_session_token(&signed.pass)?.is_whole();
         Ok(Session::new(Some(signed.login), is_unrestricted, cluster))
     }
 }
@@ -123,7 +126,15 @@ impl Session {
     fn new(login: Option<Login>, is_unrestricted: bool, cluster: Arc<Cluster>) -> Self {
         let blocks = Arc::new(Blocks::new(cluster.clone()));
         let (confirmed, buckets) = (Mutex::new(now()), Cache::new(GATEWAY_BUCKET_COUNT_MAX));
-        Self { login, is_unrestricted, cluster, confirmed, blocks, buckets }
+        Self {
+            login,
+            is_unrestricted,
+            cluster,
+            confirmed,
+            bucket_allowance: AtomicUsize::new(0),
+            blocks,
+            buckets,
+        }
     }
 
     /// Revalidates the key for requests that do not otherwise use it. Returns `Denied` within a second of its
@@ -136,6 +147,20 @@ impl Session {
             *confirmed() = requested_at;
         }
         Ok(())
+    }
+
+    /// False if the owner has too many buckets for another. The more there are, the less often they are counted.
+    pub async fn count_new_bucket(&self) -> Result<bool> {
+        if self
+            .bucket_allowance
+            .fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1))
+            .is_ok()
+        {
+            return Ok(true);
+        }
+        let count = self.cluster.list_namespaces().await?.len();
+        self.bucket_allowance.store(count.min(BUCKET_COUNT_MAX.saturating_sub(count)) / 8, Ordering::Relaxed);
+        Ok(count < BUCKET_COUNT_MAX)
     }
 
     /// Applies one change to a bucket.

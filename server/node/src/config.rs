@@ -20,6 +20,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
+use client::read_named_file;
 use env::Disk;
 use proto::map::Role;
 use types::limits::NODE_DISK_COUNT_MAX;
@@ -79,7 +80,7 @@ impl NodeConfig {
     /// Reads only the table `[sign_in]`, for a node that has no file of its own.
     pub fn load_sign_in(disk: &dyn Disk, path: &Path) -> Result<SignInConfig> {
         let context = |e: Error| e.context(path.display());
-        let bytes = disk.read(path).map_err(|e| context(e.into()))?;
+        let bytes = read_named_file(disk, path).map_err(|e| context(e.into()))?;
         let text = String::from_utf8(bytes).map_err(|_| context(Error::invalid("it is not UTF-8 text")))?;
         let mut config = Self::default();
         config.read_file(&text).map_err(context)?;
@@ -108,7 +109,7 @@ impl NodeConfig {
 
     fn read_path(&mut self, disk: &dyn Disk, path: &Path) -> Result<GivenKeys> {
         let context = |e: Error| e.context(format!("configuration {}", path.display()));
-        let bytes = disk.read(path).map_err(|e| context(e.into()))?;
+        let bytes = read_named_file(disk, path).map_err(|e| context(e.into()))?;
         let text =
             std::str::from_utf8(&bytes).map_err(|_| context(Error::invalid("it is not UTF-8 text")))?;
         let given = self.read_file(text).map_err(context)?;

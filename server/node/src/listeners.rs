@@ -100,6 +100,7 @@ impl Listeners {
             has_provider,
             address,
             can_invite: config.invite,
+            dav_origins: config.dav_origins.clone(),
             can_browse_people: config.browse_people,
             assets,
             brand: config.brand(env)?,

@@ -24,7 +24,7 @@ Body = bytes | Iterator[bytes] | None
 
 
 def app_password(browser: Browser, **terms: object) -> str:
-    return str(expect(browser.post("/tokens", {"name": "app", **terms}), 200).json()["token"])
+    return str(expect(browser.post("/app-passwords", {"name": "app", **terms}), 200).json()["token"])
 
 
 def share(owner: Browser, path: str, member: Browser, role: str, place: str) -> str:

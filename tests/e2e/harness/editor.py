@@ -44,15 +44,15 @@ class Editor:
         return str(self.content)
 
     def connect(self, query: str = "") -> "Editor":
-        """Returns once it has the server's text. Its own edits follow."""
+        """Returns once it has the server's text, or was refused. Its own edits follow."""
         self.disconnect()
         path = f"{self.browser.base}{self._path}?status=true{query}"
         self._socket = WebSocket(self.browser.connect(), path, self.browser.headers())
         if self._socket.status != 101:
             raise Closed(self._socket.status)
         self.send(STEP_1, self.doc.get_state())
-        count = self._step_2_count
-        return self.wait_until(lambda: self._step_2_count > count)
+        count, self.was_denied = self._step_2_count, False
+        return self.wait_until(lambda: self._step_2_count > count or self.was_denied)
 
     def disconnect(self) -> None:
         if self._socket:

@@ -10,6 +10,7 @@ from collections import Counter
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
 from urllib.parse import parse_qsl, unquote, urlsplit
 from xml.sax.saxutils import escape
 
@@ -35,16 +36,21 @@ def access_to(url: str) -> dict[str, str]:
     return {"AWS_ENDPOINT_URL": url, "AWS_ACCESS_KEY_ID": KEY.access_key, "AWS_SECRET_ACCESS_KEY": KEY.secret_key}
 
 
-def start_minio(sandbox: Sandbox) -> Gateway:
-    """The one on the path, or else conda-forge's. Its bucket locks objects for a day."""
-    prefix = CACHE / f"minio-{MINIO_VERSION}"
-    program = shutil.which("minio") or prefix / "bin/minio"
-    if not shutil.which(program):
+def conda_program(sandbox: Sandbox, name: str, package: str, version: str) -> Path:
+    """Installs a program from conda-forge into the cache."""
+    prefix = CACHE / f"{name}-{version}"
+    if not shutil.which(prefix / "bin" / name):
         if not shutil.which("micromamba"):
-            pytest.skip("neither minio nor micromamba is on the path")
-        install = f'test -x "$0/bin/minio" || micromamba create -qy -p "$0" -c conda-forge minio-server={MINIO_VERSION}'
+            pytest.skip(f"{name} needs micromamba on the path")
+        install = f'test -x "$0/bin/{name}" || micromamba create -qy -p "$0" -c conda-forge {package}={version}'
         with machine_network():
             sandbox.run("flock", f"{prefix}.lock", "sh", "-c", install, prefix)
+    return prefix / "bin" / name
+
+
+def start_minio(sandbox: Sandbox) -> Gateway:
+    """The one on the path, or else conda-forge's. Its bucket locks objects for a day."""
+    program = shutil.which("minio") or conda_program(sandbox, "minio", "minio-server", MINIO_VERSION)
     address = f"127.0.0.1:{free_port()}"
     minio = sandbox.program(program).with_env(MINIO_BROWSER="off", MINIO_UPDATE="off", HOME=sandbox.directory)
     minio = minio.with_env(MINIO_ROOT_USER=KEY.access_key, MINIO_ROOT_PASSWORD=KEY.secret_key)

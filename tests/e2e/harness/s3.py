@@ -126,12 +126,12 @@ class Gateway:
         S3SigV4QueryAuth(self._credentials(), "s3", REGION, 60).add_auth(request)
         return str(request.prepare().url)
 
-    def send_form(self, form: Mapping[str, Any], file: bytes) -> Response:
+    def send_form(self, form: Mapping[str, Any], file: bytes, **headers: str) -> Response:
         """Posts the result of `generate_presigned_post` with a file named `f`."""
         head = "--x\r\nContent-Disposition: form-data; name="
         fields = "".join(f'{head}"{name}"\r\n\r\n{value}\r\n' for name, value in form["fields"].items())
         data = f'{fields}{head}"file"; filename="f"\r\n\r\n'.encode() + file + b"\r\n--x--\r\n"
-        return self.fetch(form["url"], "POST", {"Content-Type": "multipart/form-data; boundary=x"}, data)
+        return self.fetch(form["url"], "POST", {"Content-Type": "multipart/form-data; boundary=x", **headers}, data)
 
     def _credentials(self) -> Any:
         return Credentials(self.key.access_key, self.key.secret_key)

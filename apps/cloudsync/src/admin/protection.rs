@@ -6,6 +6,7 @@ mod holds;
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use client::read_named_file;
 use commands::args::{AdminProtection, Switch};
 use commands::exit::{self, Exit, Failure};
 use commands::output::{Outcome, describe, length, size, time};
@@ -111,7 +112,9 @@ pub async fn verify_audit(session: &Session, anchor: Option<&Path>) -> Result<Ou
     let at = |path: &Path, e: std::io::Error| Error::from(e).context(path.display());
     let anchors = match anchor.filter(|path| disk.exists(path)) {
         Some(path) => {
-            let anchors = read_anchors(&String::from_utf8_lossy(&disk.read(path).map_err(|e| at(path, e))?));
+            let anchors = read_anchors(&String::from_utf8_lossy(
+                &read_named_file(disk, path).map_err(|e| at(path, e))?,
+            ));
             anchors.ok_or_else(|| {
                 Error::invalid(format!("{} was not written by this command", path.display()))
             })?

@@ -1,6 +1,7 @@
 import { Problem } from './problem';
 import { API, callApi } from './request';
 import type {
+  AppPasswordParameters,
   Authenticator,
   Credentials,
   Device,
@@ -69,8 +70,10 @@ export async function fetchDevices(): Promise<Device[]> {
   return (await callApi('get', '/devices')).devices;
 }
 
-export function removeDevice(id: string): Promise<void> {
-  return callApi('delete', '/devices/{id}', { params: { path: { id } } });
+export function removeDevice(id: string, withMade = false): Promise<void> {
+  return callApi('delete', '/devices/{id}', {
+    params: { path: { id }, query: withMade ? { with_made: true } : {} },
+  });
 }
 
 export function removeOtherDevices(): Promise<void> {
@@ -109,4 +112,9 @@ export function createKey(params: KeyParameters): Promise<NewKey> {
 /** Creates an API token, which is returned only once. */
 export function createToken(params: KeyParameters): Promise<NewToken> {
   return callApi('post', '/tokens', { body: params });
+}
+
+/** Creates a password that opens only files. It is returned only once. */
+export function createAppPassword(params: AppPasswordParameters): Promise<NewToken> {
+  return callApi('post', '/app-passwords', { body: params });
 }

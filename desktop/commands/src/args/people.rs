@@ -103,6 +103,9 @@ pub enum DeviceCommand {
         /// Device id, as listed, or `all`
         #[arg(value_parser = device)]
         device: DeviceSelector,
+        /// Also end the devices, tokens, keys and links that it has made
+        #[arg(long)]
+        with_made: bool,
         /// Act on this user's devices (administrators only)
         #[arg(long, value_name = "LOGIN", value_parser = login)]
         user: Option<Login>,
@@ -316,6 +319,12 @@ pub enum AdminUser {
     },
     /// Disable an account but keep its data
     Disable {
+        /// Login name
+        #[arg(value_parser = login)]
+        login: Login,
+    },
+    /// Make a guest a full member, who has storage and can share
+    Promote {
         /// Login name
         #[arg(value_parser = login)]
         login: Login,

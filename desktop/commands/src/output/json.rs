@@ -5,13 +5,15 @@
 use serde_json::Value;
 
 /// A field with one of these names gets a twin, `NAME_str`, whatever the size of its number.
-const WIDE_FIELDS: [&str; 14] = [
+const WIDE_FIELDS: [&str; 16] = [
     "device",
     "home",
     "id",
     "in_namespace",
     "inode",
     "link",
+    "made_by",
+    "made_ids",
     "modified_ns",
     "namespace",
     "namespaces",

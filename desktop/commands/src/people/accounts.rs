@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
+use client::read_named_file;
 use device::Session;
 use proto::accounts::{AccountChange, AccountInfo, CreateAccount, login_slot};
 use proto::audit::{AuditEvent, BreakGlass};
@@ -53,6 +54,10 @@ pub async fn user(session: &Session, command: AdminUser, format: Format) -> exit
         }
         AdminUser::Disable { login } => {
             change(&login, AccountChange::Disable, format!("{login} cannot sign in any more")).await
+        }
+        AdminUser::Promote { login } => {
+            cluster.promote_guest(&login).await?;
+            Ok(Outcome::ok(format!("{login} is a full member"), json!({ "login": login.as_str() })))
         }
         AdminUser::Confirm { login } => {
             cluster.prove_address(&login, proto::directory::ProofStep::Vouch).await?;
@@ -215,7 +220,7 @@ async fn import(session: &Session, file: &Path) -> exit::Result<Outcome> {
         std::io::stdin().read_to_end(&mut bytes).map_err(|e| Error::from(e).context("standard input"))?;
         bytes
     } else {
-        session.env.disk.read(file).map_err(|e| Error::from(e).context(file.display()))?
+        read_named_file(&*session.env.disk, file).map_err(|e| Error::from(e).context(file.display()))?
     };
     let accounts = decode_text_file(&bytes).and_then(|text| from_csv(&text));
     let accounts = accounts.map_err(|e| Failure::usage(e.context(file.display())))?;

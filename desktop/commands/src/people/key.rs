@@ -28,7 +28,7 @@ pub async fn key(session: &Session, command: KeyCommand) -> exit::Result<Outcome
             let created = session.cluster.create_key(&login, CreateKey { name, bounds, valid_ms }).await?;
             Ok(key_outcome(&created))
         }
-        KeyCommand::List => Ok(devices(session.cluster.list_devices(&login).await?, DeviceKind::Key)),
+        KeyCommand::List => devices(session, &login, DeviceKind::Key).await,
         KeyCommand::Expire { id, after: None } => remove(session, &login, Some(DeviceId(id))).await,
         KeyCommand::Expire { id, after: Some(after) } => expire(session, &login, DeviceId(id), after).await,
         KeyCommand::Rotate { id, after } => {

@@ -4,6 +4,7 @@ use std::io::IsTerminal;
 use std::path::Path;
 
 use client::StoredCredentials;
+use client::read_named_file;
 use device::{Approved, Enrolment, Entrance, SessionOptions, credentials};
 use env::Env;
 use proto::accounts::{Proof, SignedIn};
@@ -122,7 +123,7 @@ fn names_host(stored: &StoredCredentials, login: &Login) -> bool {
 }
 
 fn read_authority(env: &Env, path: &Path) -> Result<String> {
-    let bytes = env.disk.read(path).map_err(|e| Error::from(e).context(path.display()))?;
+    let bytes = read_named_file(&*env.disk, path).map_err(|e| Error::from(e).context(path.display()))?;
     let text = decode_text_file(&bytes).map_err(|_| {
         let file = path.display();
         Error::invalid(format!(

@@ -30,7 +30,7 @@ pub async fn share(session: &Session, request: ShareRequest) -> exit::Result<Out
     let valid_ms = valid.map(|valid| valid.as_millis() as u64);
     let change = ChangeAccess { namespace, changes, valid_ms, partly };
     let changed = session.cluster.change_access(change).await?;
-    if only {
+    if only && (partly || changed.results.iter().all(|result| result.is_ok())) {
         session.cluster.close_folder(namespace, true).await?;
     }
     let what = format!("can use {} as {role}", printable(path.to_string()));

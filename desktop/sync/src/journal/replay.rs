@@ -292,12 +292,20 @@ impl Replay<'_> {
         if self.store.find(top)?.is_none_or(|item| item.remote.is_none()) {
             return Ok(());
         }
+        let count = self.followers.len();
         if self.followers.len() > 1 {
             for id in
                 self.store.subtree(Side::Remote, top)?.into_iter().filter(|id| ![ROOT, self.top].contains(id))
             {
                 self.followers.remove(&id);
             }
+        }
+        // A shared folder that has gone may have a second place, which was left out.
+        if self.followers.len() < count {
+            self.followers
+                .iter_mut()
+                .filter(|(_, other)| !other.needs_open)
+                .for_each(|(top, other)| other.list(*top));
         }
         remove_tree(self.store, Side::Remote, top)
     }

@@ -7,6 +7,7 @@ use std::path::Path;
 use env::mutant::Mutant;
 use env::volume::FileStatus;
 use proto::namespace::{Kind, mounted};
+use proto::saves::is_backup;
 use types::{Name, Nanos, Result};
 
 use super::evidence::Arrival;
@@ -129,9 +130,11 @@ impl Scan<'_> {
     }
 
     /// A file that replaces another is a save of that file, even if the old one lives on as a backup. Only in a
-    /// swap or a chain of renames, where both are known, does each keep its identity. A directory always does.
+    /// swap or a chain of renames, where both are known and the old one's name is no backup's, does each keep its
+    /// identity. A directory always does.
     fn identify(&mut self, path: &Path, arrivals: Vec<Arrival>) -> Result<()> {
-        let arrived: BTreeSet<u64> = arrivals.iter().map(|arrival| arrival.status.id.inode).collect();
+        let renamed = arrivals.iter().filter(|arrival| !is_backup(&arrival.at.name));
+        let arrived: BTreeSet<u64> = renamed.map(|arrival| arrival.status.id.inode).collect();
         let mut rest = Vec::new();
         for arrival in arrivals {
             match arrival.predecessor.filter(|_| arrival.kind != Kind::Dir) {

@@ -158,6 +158,16 @@ impl Condition {
             && self.values.iter().all(is_specific)
     }
 
+    pub fn has_no_value(&self) -> bool {
+        self.values.is_empty()
+    }
+
+    pub fn patterns(&self) -> impl Iterator<Item = &Pattern> {
+        self.values
+            .iter()
+            .filter_map(|value| if let Value::Text(pattern) = value { Some(pattern) } else { None })
+    }
+
     /// Evaluates the condition.
     pub fn holds(&self, facts: &Facts) -> bool {
         let found = facts.get(&self.key).map_or(&[][..], |found| &found[..]);

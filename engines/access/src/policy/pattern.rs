@@ -1,6 +1,7 @@
 //! Policy patterns: `*` matches any text, `?` one character, and `${aws:username}` a request value.
 
 use std::collections::BTreeMap;
+use std::fmt;
 
 /// A request's condition values, by lower-case key.
 pub type Facts = BTreeMap<String, Vec<String>>;
@@ -16,6 +17,17 @@ enum Part {
     Literal(char),
     /// A policy variable. Its value is literal, even if it contains a star.
     Variable(String),
+}
+
+impl fmt::Display for Pattern {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.iter().try_for_each(|part| match part {
+            Part::Any => f.write_str("*"),
+            Part::One => f.write_str("?"),
+            Part::Literal(letter) => write!(f, "{letter}"),
+            Part::Variable(name) => write!(f, "${{{name}}}"),
+        })
+    }
 }
 
 impl Pattern {
@@ -44,6 +56,24 @@ impl Pattern {
     /// Whether it has no wildcards or variables.
     pub fn is_fixed(&self) -> bool {
         self.0.iter().all(|part| matches!(part, Part::Literal(_)))
+    }
+
+    pub fn variables(&self) -> impl Iterator<Item = &str> {
+        self.0.iter().filter_map(|part| if let Part::Variable(name) = part { Some(&name[..]) } else { None })
+    }
+
+    /// Whether it can match a bucket itself, and an object in it.
+    pub fn reach_in(&self, bucket: &str) -> [bool; 2] {
+        let is_open = |part: &Part| matches!(part, Part::Any | Part::Variable(_));
+        let widened =
+            Self(self.0.iter().map(|part| if is_open(part) { Part::Any } else { part.clone() }).collect());
+        let (fixed, start) = (self.0.iter().take_while(|part| !is_open(part)), format!("{bucket}/"));
+        let agrees =
+            fixed.zip(start.chars()).all(|(part, letter)| [Part::One, Part::Literal(letter)].contains(part));
+        [
+            widened.matches_text(bucket, &Facts::new()),
+            agrees && (self.0.iter().any(is_open) || self.0.len() > start.len()),
+        ]
     }
 
     /// Whether it matches the whole text.

@@ -44,6 +44,7 @@ fn slot_of(command: &NamespaceCommand) -> Option<Slot> {
         | C::Retention(R::PurgeDeleted(namespace) | R::CutJournal { namespace, .. }) => namespace.slot(),
         C::Retention(R::Erase { slot, .. } | R::Release { slot, .. }) => *slot,
         C::Retention(R::Undelete(namespace)) | C::Rewind(namespace, _) => namespace.slot(),
+        C::EndLocks(locks) => locks.first()?.0.slot(),
         C::DeliverAudit(..) => Slot::default(),
         C::OnDevice(_, command) | C::Audited(_, command) => return slot_of(command),
         C::People(command) => return slot_of_people(&command.change),
@@ -66,6 +67,7 @@ fn slot_of_people(change: &PeopleChange) -> Option<Slot> {
         C::CreateAccount(new) | C::InviteAccount { account: new, .. } => login_slot(&new.login),
         C::EditAccount { login, .. }
         | C::AddDevice { login, .. }
+        | C::AddApp(login, _)
         | C::RemoveDevice { login, .. }
         | C::ExpireDevice { login, .. }
         | C::AddLink { login, .. }

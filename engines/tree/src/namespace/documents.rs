@@ -9,6 +9,7 @@ mod read;
 pub mod row;
 
 use chunk::manifest::Manifest;
+use proto::documents::Typist;
 use proto::documents::{Append, Checkpoint, DocumentHead, DocumentUpdate, SaveDocument, SaveStep, Stall};
 use proto::files::FindFile;
 use proto::namespace::Entry;
@@ -34,7 +35,7 @@ pub fn append(draft: &mut Draft<'_>, append: Append<Manifest>) -> Result<u64, Fa
     let entry = find_in_place(draft, FindFile { inode: append.inode, hint: append.namespace })?;
     let (file, now) = (append.inode, draft.at.time);
     for author in append.update.iter().flat_map(|update| &update.authors) {
-        if locks::keeps_out(draft, file, author, now)? {
+        if locks::keeps_out(draft, file, Typist::parse(author).identity, now)? {
             return refuse(Error::stale_epoch("the file has just been locked: open it again"));
         }
     }

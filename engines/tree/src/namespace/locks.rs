@@ -5,21 +5,30 @@
 
 mod golden;
 
+use std::collections::BTreeMap;
+
 use kv::{Order, Read};
+use proto::command::LEVEL_KEEP;
+use proto::locks::LockToken;
 use proto::locks::{FileLock, ListLocks, LockList, first_obstacle};
 use serde::{Deserialize, Serialize};
+use types::{DeviceId, NamespaceId};
 use types::{FeatureLevel, InodeId, Millis, Result, Slot};
 
+use super::drive::holder_of;
 use super::key;
 use super::read::{client_read, resolve};
+use super::read::{namespace_row, root_above};
 use super::row::{InodeRow, Pointer, bad_key};
 use super::sharing::key::of_root;
 use super::sharing::row::RootRow;
 use crate::draft::Draft;
+use crate::failure::Failure;
 use crate::failure::Halt;
 use crate::limits::LOCK_LIST_COUNT_MAX;
 use crate::namespace::table::Table;
-use crate::row::{canonical, load, rows, scan_page};
+use crate::row::Row;
+use crate::row::{canonical, load, scan_page};
 
 /// The locks on one entry, some of which may have expired.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,9 +36,53 @@ struct LocksRow {
     locks: Vec<FileLock>,
     /// The folders under which it is indexed, nearest first.
     above: Vec<InodeId>,
+    /// The device that took each lock, where that is known. Since version 2.
+    devices: Vec<(LockToken, DeviceId)>,
 }
 
-rows! { "locks" = LocksRow; }
+impl Row for LocksRow {
+    const NAME: &'static str = "locks";
+    const VERSION: u8 = 2;
+
+    fn version_at(level: FeatureLevel) -> u8 {
+        if level < LEVEL_KEEP { 1 } else { 2 }
+    }
+
+    fn to_plain(&self, version: u8) -> Vec<u8> {
+        if version == 1 {
+            proto::encode_plain(&(&self.locks, &self.above))
+        } else {
+            proto::encode_plain(self)
+        }
+    }
+
+    fn from_plain(version: u8, plain: &[u8]) -> Result<Self> {
+        if version > 1 {
+            return proto::decode_plain(plain);
+        }
+        let (locks, above) = proto::decode_plain(plain)?;
+        Ok(Self { locks, above, devices: Vec::new() })
+    }
+}
+
+impl LocksRow {
+    fn device_of(&self, token: LockToken) -> Option<DeviceId> {
+        self.devices.iter().find(|(other, _)| *other == token).map(|(_, device)| *device)
+    }
+}
+
+/// A lock, with what it depends on.
+#[derive(Clone, Debug)]
+pub struct HeldLock {
+    /// The entry that it is on, and its token.
+    pub id: (InodeId, LockToken),
+    /// The namespace of that entry.
+    pub namespace: NamespaceId,
+    /// The taker's identity in text form.
+    pub holder: String,
+    /// The taker's device, if that is known.
+    pub device: Option<DeviceId>,
+}
 
 /// A lock that covers an entry.
 #[derive(Clone, Debug)]
@@ -128,8 +181,62 @@ pub fn store(draft: &mut Draft<'_>, inode: InodeId, locks: Vec<FileLock>) -> Res
     }
     let above = folders_above(draft, inode)?;
     above.iter().for_each(|dir| draft.put(of_locked_below(*dir, inode), &Pointer));
-    draft.put(of_locks(inode), &LocksRow { locks, above });
+    let old = old.unwrap_or_default();
+    let device = |token| {
+        if old.locks.iter().any(|lock| lock.terms.token == token) {
+            old.device_of(token)
+        } else {
+            draft.device
+        }
+    };
+    let devices =
+        locks.iter().filter_map(|lock| Some((lock.terms.token, device(lock.terms.token)?))).collect();
+    draft.put(of_locks(inode), &LocksRow { locks, above, devices });
     Ok(())
+}
+
+/// Ends locks, whoever holds them.
+pub fn end(draft: &mut Draft<'_>, ended: Vec<(InodeId, LockToken)>) -> Result<(), Failure> {
+    for (inode, token) in ended {
+        let mut kept = on(draft, inode, draft.at.time)?;
+        kept.retain(|lock| lock.terms.token != token);
+        store(draft, inode, kept)?;
+    }
+    Ok(())
+}
+
+/// False if nothing in a slot is locked.
+pub fn has_locks(state: &dyn Read, slot: Slot) -> Result<bool> {
+    client_read(|| Ok(has_any(state, slot)?))
+}
+
+/// The locks in the whole drive that a namespace is part of.
+pub fn held_locks(state: &dyn Read, id: NamespaceId, now: Millis) -> Result<Vec<HeldLock>> {
+    client_read(|| {
+        let root = namespace_row(state, id)?.root;
+        let top = folders_above(state, root)?.pop().unwrap_or(root);
+        let (mut found, mut namespaces) = (Vec::new(), BTreeMap::from([(root, Some(id))]));
+        for inode in [top].into_iter().chain(locked_below(state, top)?) {
+            let Some((row, root)) = load::<LocksRow>(state, &of_locks(inode))?.zip(root_above(state, inode)?)
+            else {
+                continue;
+            };
+            let namespace = namespaces
+                .get(&root)
+                .map_or_else(|| holder_of(state, root).map_err(Failure::Refused), |known| Ok(*known))?;
+            namespaces.insert(root, namespace);
+            let live = row.locks.iter().filter(|lock| lock.is_live(now));
+            found.extend(live.filter_map(|FileLock { terms, holder, .. }| {
+                Some(HeldLock {
+                    id: (inode, terms.token),
+                    namespace: namespace?,
+                    holder: holder.clone(),
+                    device: row.device_of(terms.token),
+                })
+            }));
+        }
+        Ok(found)
+    })
 }
 
 /// Whether a lock keeps somebody who has no tokens from changing a file.

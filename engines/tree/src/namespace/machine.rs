@@ -5,6 +5,7 @@ use kv::Read;
 use proto::audit::Remember;
 use proto::command::NamespaceCommand;
 use proto::documents::Checkpoint;
+use proto::documents::Typist;
 use proto::namespace::{Done, Mode, Op, WriteNamespace, Written};
 use proto::retention::{Purged, RetentionCommand};
 use types::limits::BATCH_OP_COUNT_MAX;
@@ -13,6 +14,7 @@ use types::{Error, ErrorCode, FeatureLevel, Result};
 use super::answers::{AnswerLimits, CacheKey};
 use super::canonical::canonical;
 use super::clean::CleanNamespaces;
+use super::locks;
 use super::moves::TreeRows;
 use super::read::namespace_row;
 use super::tree::Tree;
@@ -141,7 +143,9 @@ impl NamespaceMachine {
             return Ok(());
         }
         assert_eq!(draft.change_count(), 0, "only the checkpoint is rolled back");
-        let mut tree = Tree::open(draft, namespace, &checkpoint.author, &self.clean)?;
+        let author = Typist::parse(&checkpoint.author);
+        draft.device = author.device;
+        let mut tree = Tree::open(draft, namespace, author.identity, &self.clean)?;
         match ops.into_iter().try_for_each(|op| tree.apply(op).map(drop)) {
             Ok(()) => Ok(tree.close().map(drop)?),
             Err(failure) => {
@@ -234,6 +238,7 @@ impl NamespaceMachine {
             NamespaceCommand::HoldPeople(held) => {
                 answer::of(protection::legal_hold::set_people(draft, &held))
             }
+            NamespaceCommand::EndLocks(ended) => answer::of(locks::end(draft, ended)),
             NamespaceCommand::Protect(rules) => answer::of(protection::set_rules(draft, rules)),
             NamespaceCommand::Rewind(namespace, command) => {
                 let answer = rewind::carry_out(draft, namespace, *command, &self.clean);

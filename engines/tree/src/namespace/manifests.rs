@@ -14,7 +14,7 @@ use super::read::{client_read, resolve, tree_row};
 use super::row::{DirentRow, RemovedRow, VersionContent, VersionRow, bad_key};
 use crate::failure::{Failure, Halt};
 use crate::limits::{MANIFEST_ENTRY_COUNT_MAX, MANIFEST_PAGE_COUNT_MAX};
-use crate::row::{damaged, decode, load, scan_page};
+use crate::row::{decode, load, scan_page};
 
 /// Entries of a directory that are read at once.
 const ENTRY_BATCH_COUNT: usize = 256;
@@ -143,7 +143,7 @@ impl Page {
             })?;
             for (name, row) in entries {
                 let is_first = first.as_ref().is_some_and(|key| *key == key::of_dirent(dir, name.as_str()));
-                let path = at.join(name).map_err(|e| damaged::<DirentRow>(e.message()))?;
+                let path = at.join(name).map_err(Failure::Refused)?;
                 // Ancestors of the resume point do not count towards the page.
                 if !is_first || inner.0.is_empty() {
                     if self.is_full() {

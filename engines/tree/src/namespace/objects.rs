@@ -5,6 +5,7 @@
 
 mod bucket;
 mod expiry;
+pub mod file_details;
 pub mod files;
 mod golden;
 pub mod key;

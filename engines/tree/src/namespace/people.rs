@@ -17,10 +17,12 @@ mod hook;
 pub(super) mod key;
 mod link;
 mod marks;
+mod origins;
 mod provider;
 mod push;
 pub(super) mod quota_lease;
 pub(super) mod row;
+mod scopes;
 mod shared_link;
 #[cfg(test)]
 mod tests;
@@ -29,6 +31,7 @@ use proto::audit::{Actor, AuditEvent};
 use proto::command::{LEVEL_KEEP, LEVEL_TEAMS};
 use proto::holds::ChangeHold;
 use proto::hooks::HookChange;
+use proto::people::{CodeUsed, NewDevice};
 use proto::people::{NewSharedLink, PeopleChange, PeopleChanged, PeopleCommand};
 use proto::protection::{AlarmChange, ErasureStep, LegalHold, SetLegalHold};
 use types::{Login, NamespaceId, Result};
@@ -57,6 +60,7 @@ pub use provider::{find_subject, link};
 pub use push::{find_subscribers, push_subscription};
 pub use quota_lease::{allotted, quota_lease};
 pub use row::{LinkTermsRow, QuotaLeaseRow, SharedLinkRow, StandingRow};
+pub use scopes::{account_scopes, session_scope};
 pub use shared_link::{collect_links, link_terms, list_link_uses, list_links, shared_link};
 
 /// Applies a command and audits it. Rejected commands are not audited.
@@ -64,7 +68,7 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
     let PeopleCommand { actor, change } = command;
     let by = actor.who.clone();
     let Some(change) = apply_unaudited(draft, change, &by)? else { return Ok(PeopleChanged::default()) };
-    let mut index = draft.at.index;
+    let (mut index, is_app) = (draft.at.index, matches!(change, PeopleChange::AddApp(..)));
     let mut attempt = draft.attempt();
     let (changed, event) = match change {
         PeopleChange::CreateAccount(new) => {
@@ -79,10 +83,8 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
             let changed = account::edit(&mut attempt, &login, edits)?;
             (changed, (action, login.to_string(), String::new()))
         }
-        PeopleChange::AddDevice { login, device, code } => {
-            let event = ("device.add".to_owned(), login.to_string(), device.name.clone());
-            (device::add(&mut attempt, &login, device, code)?, event)
-        }
+        PeopleChange::AddDevice { login, device, code } => add_device(&mut attempt, &login, device, code)?,
+        PeopleChange::AddApp(login, device) => add_device(&mut attempt, &login, device, None)?,
         PeopleChange::UseDevice(_)
         | PeopleChange::UseLink(_)
         | PeopleChange::Allot { .. }
@@ -154,6 +156,7 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
             }
         },
     };
+    changed.device.map_or(Ok(()), |id| origins::note(&mut attempt, id, is_app))?;
     let (action, target, detail) = event;
     append_audit_event(&mut attempt, AuditEvent { time: draft.at.time, actor, action, target, detail })?;
     let changes = attempt.into_changes();
@@ -223,6 +226,17 @@ fn change_hold(
     legal_hold::place(draft, id, name.as_deref().unwrap_or(&reason), &terms)?;
     let detail = name.map(|name| format!("{name}: ")).unwrap_or_default() + &reason;
     Ok(("hold.place".to_owned(), vec![(target, detail)]))
+}
+
+/// Adds a device, and returns its audit action, target and detail too.
+fn add_device(
+    draft: &mut Draft<'_>,
+    login: &Login,
+    device: NewDevice,
+    code: Option<CodeUsed>,
+) -> Result<(PeopleChanged, (String, String, String)), Failure> {
+    let event = ("device.add".to_owned(), login.to_string(), device.name.clone());
+    Ok((device::add(draft, login, device, code)?, event))
 }
 
 /// Creates a link, and returns its audit action, target and detail too.

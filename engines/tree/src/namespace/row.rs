@@ -80,11 +80,16 @@ pub struct DirentRow {
     pub target: String,
     /// Client-supplied attributes.
     pub attributes: Attributes,
-    /// Reserved for future use.
+    /// The constants below. Clients do not see them.
     pub flags: u32,
 }
 
 impl DirentRow {
+    /// The file's S3 version ids differ from those of other files. Level 16.
+    pub const HAS_OWN_IDS: u32 = 1;
+    /// The directory was made only because an S3 key leads through it. Level 16.
+    pub const IS_IMPLICIT: u32 = 2;
+
     /// The namespace that this entry mounts, if any.
     pub fn mount(&self) -> Option<NamespaceId> {
         mounted(&self.target).filter(|_| self.kind == Kind::Symlink)
@@ -107,9 +112,9 @@ impl DirentRow {
 
     /// Converts to a listing entry with this name.
     pub fn entry(self, name: &str) -> Entry {
-        let Self { inode, kind, size, changed, version, content_root, target, attributes, flags } = self;
+        let Self { inode, kind, size, changed, version, content_root, target, attributes, flags: _ } = self;
         let name = name.to_owned();
-        Entry { name, inode, kind, size, changed, version, content_root, target, attributes, flags }
+        Entry { name, inode, kind, size, changed, version, content_root, target, attributes, flags: 0 }
     }
 }
 
@@ -395,6 +400,7 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Result<Vec
         Some(Table::TrashPath | Table::Doomed) => canonical::<Pointer>,
         Some(Table::Retention) => canonical::<RetentionRow>,
         Some(Table::Replication) => canonical::<proto::replication::Replication>,
+        Some(Table::Withdrawn) => canonical::<super::withdrawn::WithdrawnRow>,
         Some(Table::Pin) => canonical::<PinRow>,
         Some(Table::Request) => canonical::<RequestRow>,
         Some(Table::Answer) => canonical::<AnswerRow>,

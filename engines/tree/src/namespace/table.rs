@@ -50,6 +50,7 @@ pub enum OnRestore {
     Groups,
     Members,
     Folders,
+    Departures,
     Grants,
     Hooks,
     Owners,
@@ -238,6 +239,9 @@ tables! {
     IdFloor = b'4':        Ignored,  Stays,       Past,      Spared,  Free, Remains;
     HeldPeople = b']':     Ignored,  Stays,       Holds,     Spared,  Free, Remains;
     Delivered = b'_':      Ignored,  InSlot,      Past,      Spared,  Free, Remains;
+    Withdrawn = b'~':      Ignored,  InSlot,      Departures, Spared, Free, InSpace(0);
+    Credential = b'{':     Ignored,  InSlot,      Derived,   Spared,  Free, ByRule;
+    Guest = b'}':          Ignored,  InSlot,      Past,      Spared,  Free, WithLogin;
 }
 
 impl Table {

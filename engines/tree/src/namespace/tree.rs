@@ -30,6 +30,7 @@ use super::read::{below, namespace_row, not_a_directory};
 use super::row::{Below, DirentRow, InodeRow, NamespaceRow, VersionContent};
 use super::sharing::nesting::MountBelow;
 use super::sharing::trashed;
+use super::withdrawn;
 use super::{fence, key, locks, origin, people};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
@@ -65,6 +66,8 @@ pub struct Tree<'a, 'b> {
     mounts: Option<Vec<MountBelow>>,
     /// False if nothing in the slot is locked.
     has_locks: bool,
+    /// A restore keeps some content out.
+    has_withdrawn: bool,
     /// The tokens of the author's locks.
     tokens: Vec<LockToken>,
     clean: &'a CleanNamespaces,
@@ -110,6 +113,7 @@ impl<'a, 'b> Tree<'a, 'b> {
         let quota = people::quota(state, namespace)?;
         let (recorded, last_dir, has_locks) = (0, None, locks::has_any(state, namespace.slot())?);
         Ok(Self {
+            has_withdrawn: withdrawn::has_any(state, namespace)?,
             state,
             namespace,
             row,
@@ -184,7 +188,7 @@ impl<'a, 'b> Tree<'a, 'b> {
                     NewContent::File { manifest, receipts: _ } => VersionContent::File(manifest),
                     NewContent::Symlink { target } => VersionContent::Symlink(target),
                 };
-                self.commit_version(&path, expect, content, attributes)
+                self.upload(&path, expect, content, attributes)
             }
             Op::SetAttributes { path, expect, attributes } => self.set_attributes(&path, expect, attributes),
             Op::Rename { source, expect, target, replace } => self.rename(&source, expect, &target, replace),

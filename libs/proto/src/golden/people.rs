@@ -52,6 +52,7 @@ fn account_commands_are_frozen() {
     let in_group = |change| PeopleChange::ChangeGroup { tenant, group: group.clone(), change };
     let revocation = Revocation { about: About::Device(DeviceId(9)), partition: PartitionId(2), index: 300 };
     let pass = SessionToken {
+        scope: Default::default(),
         login: login.clone(),
         tenant,
         device: DeviceId(9),

@@ -3,10 +3,12 @@
 use access::{Action, authorize};
 use bytes::Bytes;
 use net::{Caller, Request};
+use proto::MessageTail;
 use proto::command::{LEVEL_KEEP, RootCommand};
 use proto::keys::{ChangeUnlockKey, CheckUnlockKey, UnlockKey};
 use proto::map::{ROOT, Role};
 use tree::root;
+use types::limits::NODE_HEARTBEAT_PERIOD;
 use types::{Error, Result};
 
 use super::{ClusterKeys, acting_node};
@@ -35,16 +37,8 @@ impl ClusterKeys {
                 "the key that lies ready is in use already: give its file the name without `.new`",
             ));
         }
-        let (secrets, map) = (self.secrets().await?.seal(&new), self.server.map());
-        let check = Request::of(&CheckUnlockKey(secrets.clone(), Default::default()), Bytes::new());
-        for id in
-            Vec::from_iter(map.nodes.keys().copied().filter(|id| map.nodes[id].roles.contains(&Role::Meta)))
-        {
-            let checked = self.server.links.call_node(id, check.clone(), UNLOCK_CHECK_TIMEOUT).await;
-            checked.map_err(|e| {
-                Error::conflict(format!("node {id} has to be up and have the new key: {}", e.message()))
-            })?;
-        }
+        let secrets = self.secrets().await?.seal(&new);
+        self.ask_meta_nodes(&CheckUnlockKey(secrets.clone(), MessageTail::default())).await?;
         if request.dry_run {
             return Ok(());
         }
@@ -55,13 +49,35 @@ impl ClusterKeys {
             &mut || env.random.bytes(),
             env.clock.wall(),
         )?;
-        self.audit_log
+        let () = self
+            .audit_log
             .commit_root(
                 caller,
                 ("keys.change-unlock", String::new()),
-                RootCommand::Relock(Box::new(next), secrets),
+                RootCommand::Relock(Box::new(next), secrets.clone()),
             )
-            .await
+            .await?;
+        // The next command may need it on all nodes. One that has just gone down learns of it when it is back.
+        let _ = self
+            .ask_meta_nodes(&CheckUnlockKey(
+                secrets,
+                MessageTail::default().with(CheckUnlockKey::IN_USE, &()),
+            ))
+            .await;
+        Ok(())
+    }
+
+    async fn ask_meta_nodes(&self, check: &CheckUnlockKey) -> Result<()> {
+        let (map, check) = (self.server.map(), Request::of(check, Bytes::new()));
+        for id in
+            Vec::from_iter(map.nodes.keys().copied().filter(|id| map.nodes[id].roles.contains(&Role::Meta)))
+        {
+            let checked = self.server.links.call_node(id, check.clone(), UNLOCK_CHECK_TIMEOUT).await;
+            checked.map_err(|e| {
+                Error::conflict(format!("node {id} has to be up and have the new key: {}", e.message()))
+            })?;
+        }
+        Ok(())
     }
 
     pub(in crate::server) async fn check_unlock_key(
@@ -70,7 +86,14 @@ impl ClusterKeys {
         request: CheckUnlockKey,
     ) -> Result<()> {
         self.server.require_meta_node(acting_node(&caller.identity)?)?;
-        let opened = root::Secrets::open(&request.0, &self.stage().await?);
+        let (new, deadline) = (self.stage().await?, env::time::now() + UNLOCK_CHECK_TIMEOUT);
+        while request.1.get(CheckUnlockKey::IN_USE)?.is_some()
+            && self.unlock_key()? != new
+            && env::time::now() < deadline
+        {
+            env::time::sleep(NODE_HEARTBEAT_PERIOD / 10).await;
+        }
+        let opened = root::Secrets::open(&request.0, &new);
         opened.map(drop).map_err(|_| Error::conflict("its new key differs from the leader's"))
     }
 

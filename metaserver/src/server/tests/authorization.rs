@@ -19,6 +19,7 @@ use super::world::World;
 /// A signed-in user.
 pub fn guest(name: &str, tenant: TenantId, role: Option<AccessRole>) -> Caller {
     let pass = SessionToken {
+        scope: Default::default(),
         login: Login::parse(name).unwrap(),
         tenant,
         device: DeviceId(1),
@@ -136,6 +137,9 @@ fn check_cluster_permissions(table: &str) {
         PrepareCodes .....s.vt. Nothing Harmless
         CreateDevice .....s.vt. Entries("device.") Harmless
         AddDevice .....s.vt. Entries("device.") Harmless
+        CreateAppPassword .....s.vt. Entries("device.") Harmless
+        FetchScopes 12Ao.s.... Nothing Harmless
+        PromoteGuest ..A....... Entries("account.") Harmless
         TrackApproval 12........ Nothing Harmless
         ListDevices ..Ao.s.... Nothing Harmless
         RemoveDevice ..Ao.s.... Entries("device.") Harmless
@@ -303,6 +307,7 @@ fn check_drive_permissions(table: &str) {
         FindFile 12.o.sr... Reads("file.") Harmless
         OpenDocument 12........ Nothing Harmless
         AppendUpdates 12........ Authored("") Harmless
+        AppendTyping 12........ Authored("") Harmless
         FollowDocuments 12........ Nothing Harmless
         SharePresence 12........ Nothing Harmless
         ListDue 12........ Nothing Harmless

@@ -104,6 +104,9 @@ fn check_cluster_responses(table: &str) {
         PrepareCodes Denied
         CreateDevice Denied
         AddDevice Denied
+        CreateAppPassword Denied
+        FetchScopes StaleEpoch
+        PromoteGuest Denied
         TrackApproval StaleEpoch
         ListDevices Denied
         RemoveDevice Denied
@@ -271,6 +274,7 @@ fn check_drive_responses(table: &str) {
         FindFile StaleEpoch
         OpenDocument StaleEpoch
         AppendUpdates StaleEpoch
+        AppendTyping StaleEpoch
         FollowDocuments StaleEpoch
         SharePresence StaleEpoch
         ListDue ok

@@ -72,6 +72,7 @@ use proto::retention::{
     SetClusterRetention, SetRetention,
 };
 use proto::revocations::{Announce, FollowRevocations};
+use proto::scopes;
 use proto::session_token::DeviceBounds;
 use proto::shares::{
     AccessRole, ChangeAccess, CloseFolder, ExplainAccess, ListAccess, ListMounts, ListReach, ListShared,
@@ -303,6 +304,7 @@ async fn document_requests(world: &World) -> Vec<Request> {
         of(file),
         of(OpenDocument { inode, hint: ANN_HOME }),
         of(AppendUpdates { partition, appends: vec![] }),
+        of(proto::documents::AppendTyping(AppendUpdates { partition, appends: vec![] }, Default::default())),
         of(FollowDocuments { partition, cursors: vec![], wait_ms: 0 }),
         of(SharePresence { partition, presence: vec![] }),
         of(ListDue { wait_ms: 0 }),
@@ -439,6 +441,13 @@ fn account_requests() -> Vec<Request> {
         of(PrepareCodes {}),
         of(CreateDevice { name: "t".into(), bounds: DeviceBounds::default(), valid_ms: None }),
         of(AddDevice { name: "d".into() }),
+        of(scopes::CreateAppPassword {
+            new: CreateDevice { name: "a".into(), bounds: Default::default(), valid_ms: None },
+            is_device: false,
+            tail: Default::default(),
+        }),
+        of(scopes::FetchScopes(Login::parse("ann").unwrap(), Default::default())),
+        of(scopes::PromoteGuest(Login::parse("ann").unwrap(), Default::default())),
         of(TrackApproval::Poll { secret: [1; 32], device: "d".into(), from: [10, 0, 0, 9].into() }),
         of(ListDevices { login: login.clone() }),
         of(RemoveDevice { login, device: None }),

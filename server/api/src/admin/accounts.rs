@@ -61,6 +61,8 @@ pub struct AccountLine {
     invited_by: Option<String>,
     /// The address has been proved, or was set by an administrator.
     is_email_confirmed: bool,
+    /// The person reaches only what others have shared.
+    is_guest: bool,
 }
 
 impl AccountLine {
@@ -70,7 +72,10 @@ impl AccountLine {
         let home = Arc::new(Namespace::of(cluster.clone(), info.home));
         let contents =
             Drive::new(home, Arc::new(Blocks::new(cluster.clone()))).contents(&types::Path::root()).await;
+        let was_invited = cards.card(info.login.as_str()).is_some_and(|card| card.invited_by.is_some());
         Self {
+            is_guest: was_invited
+                && cluster.fetch_scopes(&info.login).await.is_ok_and(|scopes| scopes.is_guest),
             used: contents.ok().flatten().map(|contents| contents.totals.bytes),
             invited_by: cards.inviter(info.login.as_str()).map(Login::to_string),
             is_email_confirmed: cards.card(info.login.as_str()).is_some_and(|card| card.is_email_proved),
@@ -205,6 +210,8 @@ pub enum AccountStep {
     Reset,
     /// Confirms the email address, and that a pending account belongs to the person who was invited.
     Confirm,
+    /// Makes a guest a full member.
+    Promote,
     /// Sets the quota.
     Quota {
         /// Quota in bytes; `null` for unlimited.
@@ -245,6 +252,10 @@ pub async fn change(
         AccountStep::Enable => AccountChange::Enable,
         AccountStep::Delete => AccountChange::Delete,
         AccountStep::Reset => AccountChange::Reset,
+        AccountStep::Promote => {
+            visitor.cluster.promote_guest(&Login::parse(&login)?).await?;
+            return Ok(Json(AccountStepDone { password: None, sessions: 0 }));
+        }
         AccountStep::Confirm => {
             visitor.cluster.prove_address(&Login::parse(&login)?, ProofStep::Vouch).await?;
             return Ok(Json(AccountStepDone { password: None, sessions: 0 }));

@@ -2,8 +2,9 @@
 
 pub mod export;
 mod format;
+mod names;
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::body::Body;
@@ -26,6 +27,7 @@ use crate::problem::{self, Problem, Reason};
 use crate::request::place::name_of;
 use crate::request::visitor::Visitor;
 use format::Writer;
+use names::ZipNames;
 
 /// The default archive name.
 const NAME: &str = "cloudsync.zip";
@@ -113,8 +115,7 @@ struct ZipStream {
     drive: Drive,
     blocks: Arc<Blocks>,
     writer: Writer,
-    /// Top-level names in use. Entries from different folders may collide.
-    names: BTreeSet<String>,
+    names: ZipNames,
     sender: mpsc::Sender<Result<Bytes>>,
 }
 
@@ -127,7 +128,7 @@ impl ZipStream {
             drive,
             blocks: visitor.blocks().clone(),
             writer: Writer::default(),
-            names: BTreeSet::new(),
+            names: ZipNames::default(),
             sender,
         };
         (archive, attachment(name, "application/zip", Body::from_stream(bytes)))
@@ -156,7 +157,8 @@ impl ZipStream {
 
     /// Adds an entry recursively.
     async fn add_tree(&mut self, name: &str, top: DriveEntry) -> Result<()> {
-        let (top_name, depth) = (self.unique_name(name), top.path.names().len());
+        let (top_name, depth) = (self.names.add("", name), top.path.names().len());
+        let mut folders = BTreeMap::<Path, String>::new();
         let (mut walk, mut count) = (self.drive.walk(top).without_hidden(), 0);
         while let Some(entry) = walk.next().await? {
             count += 1;
@@ -165,12 +167,17 @@ impl ZipStream {
                     "an archive can have at most {ARCHIVE_ENTRY_COUNT_MAX} entries"
                 )));
             }
-            let below = entry.path.names()[depth..].iter().map(|name| sanitize(name.as_str()));
-            let name = Vec::from_iter(std::iter::once(top_name.clone()).chain(below)).join("/");
+            let name = match entry.path.split_last().filter(|_| entry.path.names().len() > depth) {
+                Some((parent, name)) => {
+                    self.names.add(folders.get(&parent).unwrap_or(&top_name), name.as_str())
+                }
+                None => top_name.clone(),
+            };
             let modified = modified(entry.stored()).div_euclid(1000);
             match entry.kind() {
                 EntryKind::Folder => {
                     let head = self.writer.folder(&name, modified);
+                    folders.insert(entry.path, name);
                     self.send(head).await?;
                 }
                 EntryKind::File => {
@@ -196,18 +203,4 @@ impl ZipStream {
         let end = self.writer.end(file);
         self.send(end).await
     }
-
-    fn unique_name(&mut self, name: &str) -> String {
-        let name = sanitize(name);
-        let others = (2..).map(|number| format!("{name} ({number})"));
-        let mut free = std::iter::once(name.clone()).chain(others).filter(|name| !self.names.contains(name));
-        let name = free.next().unwrap_or(name);
-        self.names.insert(name.clone());
-        name
-    }
-}
-
-/// Sanitizes a name against path traversal on any system.
-fn sanitize(name: &str) -> String {
-    name.replace(['\\', ':'], "_")
 }

@@ -8,6 +8,8 @@ use client::line::token_line;
 use client::{ClusterLine, entry_points};
 use http::StatusCode;
 use net::HttpPeer;
+use proto::accounts::{CreateDevice, DeviceToken};
+use proto::approvals::Approval;
 use proto::approvals::{ApprovalCode, Decision, TrackApproval};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -129,9 +131,9 @@ pub async fn decide(
     JsonBody(answer): JsonBody<ApprovalAnswer>,
 ) -> Result<StatusCode> {
     let (cluster, code) = (&app.config.cluster, code_for(&visitor, &code)?);
-    let name = cluster.ask_root(&TrackApproval::Find(code)).await?.device;
+    let waiting = cluster.ask_root(&TrackApproval::Find(code)).await?;
     let decision = match answer.approve {
-        true => Decision::Approved(visitor.cluster.add_device(&visitor.login, name).await?),
+        true => Decision::Approved(credential_for(&visitor, waiting).await?),
         false => Decision::Denied,
     };
     let decided = cluster.ask_root(&TrackApproval::Decide(code, decision)).await;
@@ -139,6 +141,17 @@ pub async fn decide(
         visitor.cluster.remove_device(&visitor.login, Some(token.id)).await?;
     }
     Ok(decided.map(|_| StatusCode::NO_CONTENT)?)
+}
+
+/// Another maker's app gets an app password.
+async fn credential_for(visitor: &Visitor, waiting: Approval) -> Result<DeviceToken> {
+    let new = CreateDevice { name: waiting.device.clone(), bounds: Default::default(), valid_ms: None };
+    if waiting.until.is_some()
+        && let Some(token) = visitor.cluster.create_app_password(&visitor.login, new, true).await?
+    {
+        return Ok(token);
+    }
+    Ok(visitor.cluster.add_device(&visitor.login, waiting.device).await?)
 }
 
 fn code_for(visitor: &Visitor, typed: &str) -> Result<ApprovalCode> {

@@ -4,11 +4,14 @@ use axum::Json;
 use axum::extract::Path;
 use http::StatusCode;
 use proto::accounts::DeviceKind;
+use serde::Deserialize;
 use serde::Serialize;
 use types::DeviceId;
+use utoipa::IntoParams;
 use utoipa::ToSchema;
 
 use crate::problem::{Problem, Result};
+use crate::request::input::QueryParams;
 use crate::request::visitor::Visitor;
 
 /// The kind of credential.
@@ -37,6 +40,12 @@ pub struct Device {
     expires: Option<u64>,
     /// Whether this device made the request.
     is_this: bool,
+    /// It opens only files.
+    is_app_password: bool,
+    /// It can do all that you can, including making further credentials.
+    opens_account: bool,
+    /// The names of the devices, tokens, keys and links that it has made, except this device.
+    made: Vec<String>,
 }
 
 /// All of a user's devices.
@@ -49,7 +58,18 @@ pub struct Devices {
 #[utoipa::path(get, path = "/devices", tag = "session", responses((status = 200, body = Devices), Problem))]
 pub async fn list(visitor: Visitor) -> Result<Json<Devices>> {
     let devices = visitor.cluster.list_devices(&visitor.login).await?;
+    let scopes = visitor.cluster.fetch_scopes(&visitor.login).await?;
+    let is_app = |id| scopes.find(id).is_some_and(|scope| scope.is_app);
     let device = |device: proto::accounts::DeviceInfo| Device {
+        is_app_password: is_app(device.id),
+        opens_account: !is_app(device.id)
+            && device.kind != DeviceKind::Key
+            && device.bounds == Default::default(),
+        made: scopes
+            .made_by(device.id)
+            .filter(|one| one.id != visitor.device)
+            .map(|one| one.name.clone())
+            .collect(),
         id: device.id.to_string(),
         is_this: device.id == visitor.device,
         name: device.name,
@@ -65,14 +85,31 @@ pub async fn list(visitor: Visitor) -> Result<Json<Devices>> {
     Ok(Json(Devices { devices: devices.into_iter().map(device).collect() }))
 }
 
+/// What ends with a device.
+#[derive(Clone, Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct RemovalParameters {
+    /// Also ends the devices, tokens, keys and links that it has made.
+    #[serde(default)]
+    with_made: bool,
+}
+
 /// Signs a device out.
 #[utoipa::path(
-    delete, path = "/devices/{id}", tag = "session", params(("id" = String, Path, description = "Device id")),
+    delete, path = "/devices/{id}", tag = "session", params(("id" = String, Path, description = "Device id"), RemovalParameters),
     responses((status = 204, description = "The device is signed out"), Problem)
 )]
-pub async fn remove(visitor: Visitor, Path(id): Path<String>) -> Result<StatusCode> {
+pub async fn remove(
+    visitor: Visitor,
+    Path(id): Path<String>,
+    QueryParams(params): QueryParams<RemovalParameters>,
+) -> Result<StatusCode> {
     let id = id.parse().map_err(|_| Problem::not_found(format!("there is no device {id:?}")))?;
-    visitor.cluster.remove_device(&visitor.login, Some(DeviceId(id))).await?;
+    if params.with_made {
+        visitor.cluster.remove_with_made(&visitor.login, DeviceId(id), Some(visitor.device)).await?;
+    } else {
+        visitor.cluster.remove_device(&visitor.login, Some(DeviceId(id))).await?;
+    }
     Ok(StatusCode::NO_CONTENT)
 }
 

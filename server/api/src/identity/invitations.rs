@@ -25,6 +25,8 @@ use crate::request::visitor::Visitor;
 pub struct Invitation {
     /// The email address, which also becomes the login name.
     email: String,
+    /// Invites a full member instead of a guest. Administrators only.
+    as_member: Option<bool>,
 }
 
 /// The result of an invitation.
@@ -39,7 +41,7 @@ pub struct Invited {
     is_sent: bool,
 }
 
-/// Creates an account for an invitee. Fails with `denied` if only administrators may invite.
+/// Creates a guest's account for an invitee. Fails with `denied` if only administrators may invite.
 #[utoipa::path(
     post, path = "/invitations", tag = "sharing", request_body = Invitation,
     responses((status = 200, body = Invited), Problem)
@@ -49,13 +51,23 @@ pub async fn invite(
     Extension(peer): Extension<HttpPeer>,
     headers: HeaderMap,
     visitor: Visitor,
-    JsonBody(Invitation { email }): JsonBody<Invitation>,
+    JsonBody(Invitation { email, as_member }): JsonBody<Invitation>,
 ) -> Result<Json<Invited>> {
     if !app.config.can_invite || visitor.link_target.is_some() {
         return Err(Problem::new(
             Reason::Denied,
             "invitations are disabled: ask an administrator to create the account",
         ));
+    }
+    if !app.session_claims(&visitor).is_some_and(|claims| claims.is_whole()) {
+        return Err(Problem::new(
+            Reason::Denied,
+            "guests, app passwords and limited tokens cannot invite: ask a member, or sign in",
+        ));
+    }
+    let as_member = as_member == Some(true);
+    if as_member && !visitor.is_administrator() {
+        return Err(Problem::new(Reason::Denied, "only an administrator can invite a full member"));
     }
     let email = email.trim();
     read_address(email)?;
@@ -71,6 +83,9 @@ pub async fn invite(
         return Err(Problem::new(Reason::Busy, text));
     }
     let password = app.config.cluster.invite(&login, &visitor.login).await?;
+    if as_member {
+        visitor.cluster.promote_guest(&login).await?;
+    }
     let url =
         format!("{}/join#{login}:{password}", public_url_of(app.config.address.as_deref(), peer, &headers));
     let sent = send(&app, &visitor.login, (&login, email), &url).await;

@@ -8,8 +8,10 @@ use client::line::token_line;
 use http::HeaderMap;
 use net::HttpPeer;
 use proto::accounts::{CreateDevice, CreateKey, secret_text};
+use proto::namespace::DirRef;
 use proto::session_token::DeviceBounds;
 use serde::{Deserialize, Serialize};
+use types::Path;
 use utoipa::ToSchema;
 
 use crate::app::App;
@@ -100,5 +102,44 @@ pub async fn create_token(
     let bounds = params.bounds(&visitor)?;
     let new = CreateDevice { name: params.name, bounds, valid_ms: params.valid_ms };
     let token = visitor.cluster.create_device(&visitor.login, new).await?;
+    Ok(Json(NewToken { id: token.id.to_string(), token: token_line(&token) }))
+}
+
+/// Parameters for a new app password.
+#[derive(Clone, Debug, Deserialize, ToSchema)]
+pub struct AppPasswordParameters {
+    /// Display name.
+    name: String,
+    /// The highest role allowed. Defaults to all your permissions.
+    role: Option<Role>,
+    /// The path of the only folder that it opens, which the app sees as the top. Defaults to all your files.
+    folder: Option<String>,
+    /// Lifetime in milliseconds. No expiry if omitted.
+    valid_ms: Option<u64>,
+}
+
+/// Creates a password for a WebDAV or Nextcloud app. It opens files, but not the account.
+#[utoipa::path(
+    post, path = "/app-passwords", tag = "session", request_body = AppPasswordParameters,
+    responses((status = 200, body = NewToken), Problem)
+)]
+pub async fn create_app_password(
+    visitor: Visitor,
+    JsonBody(params): JsonBody<AppPasswordParameters>,
+) -> Result<Json<NewToken>> {
+    let mut bounds = DeviceBounds { role: params.role.map(Into::into), ..DeviceBounds::default() };
+    if let Some(folder) = &params.folder {
+        let (volume, path) = visitor.drive(None)?.resolve(&Path::parse(folder)?).await?;
+        bounds.namespaces.push(if path.is_root() {
+            volume.id()
+        } else {
+            volume.share(DirRef::Path(path)).await?
+        });
+    }
+    let new = CreateDevice { name: params.name, bounds, valid_ms: params.valid_ms };
+    let token = visitor.cluster.create_app_password(&visitor.login, new, false).await?;
+    let token = token.ok_or_else(|| {
+        Problem::invalid("the cluster is being updated: try again later, or use an API token")
+    })?;
     Ok(Json(NewToken { id: token.id.to_string(), token: token_line(&token) }))
 }

@@ -117,7 +117,7 @@ pub async fn find(
 pub async fn suggest(app: &App, visitor: &Visitor, tenant: TenantId, text: &str) -> Result<Vec<PersonCard>> {
     let find = |query| app.config.cluster.find_people(Some(tenant), query);
     let mut cards = find(PeopleQuery::Logins(Login::parse(text).into_iter().collect())).await?;
-    if text.contains('@') {
+    if text.contains('@') && !visitor.scope().is_guest {
         cards.extend(find(PeopleQuery::Address(text.to_owned())).await?);
     }
     if can_browse(app, visitor).await? {
@@ -131,7 +131,7 @@ pub async fn suggest(app: &App, visitor: &Visitor, tenant: TenantId, text: &str)
 
 /// Whether somebody may find people by parts of their names.
 pub async fn can_browse(app: &App, visitor: &Visitor) -> Result<bool> {
-    let own = app.config.cluster.find_people(None, PeopleQuery::Logins(vec![visitor.login.clone()])).await?;
+    let own = visitor.cluster.find_people(None, PeopleQuery::Logins(vec![visitor.login.clone()])).await?;
     Ok(app.config.can_browse_people && own.iter().all(|own| own.invited_by.is_none()))
 }
 

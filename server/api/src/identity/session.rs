@@ -55,6 +55,8 @@ pub struct Session {
     quota: Option<u64>,
     /// Whether the user administers accounts, groups and quotas.
     is_admin: bool,
+    /// You reach only what others have shared with you.
+    is_guest: bool,
     /// Two-factor authentication is enabled.
     has_codes: bool,
     /// Number of unused recovery codes.
@@ -160,6 +162,7 @@ impl Person {
             used,
             quota: account.quota,
             is_admin: app.session_claims(self).is_some_and(|claims| claims.is_administrator()),
+            is_guest: app.session_claims(self).is_some_and(|claims| claims.scope.is_guest),
             has_codes: account.has_codes,
             recovery_count: account.recovery_count,
         })

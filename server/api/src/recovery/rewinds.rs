@@ -273,7 +273,8 @@ pub struct OpenAlarms {
 /// Lists the alarms about mass encryption or deletion of your files.
 #[utoipa::path(get, path = "/alarms", tag = "files", responses((status = 200, body = OpenAlarms), Problem))]
 pub async fn alarms(visitor: Visitor) -> Result<Json<OpenAlarms>> {
-    let mut found = visitor.cluster.list_alarms(visitor.home).await?;
+    let mut found =
+        if visitor.scope().is_guest { Vec::new() } else { visitor.cluster.list_alarms(visitor.home).await? };
     found.retain(|alarm| !alarm.is_dismissed);
     let devices =
         if found.is_empty() { Vec::new() } else { visitor.cluster.list_devices(&visitor.login).await? };

@@ -9,6 +9,7 @@ use front::{LimitKey, Permit};
 use http::request::Parts;
 use net::HttpPeer;
 use proto::links::{LinkAction, UseLink};
+use proto::session_token::SessionScope;
 use types::TenantId;
 
 use crate::app::App;
@@ -57,6 +58,12 @@ impl Visitor {
     /// The caller's tenant.
     pub fn tenant(&self) -> TenantId {
         self.app.session_claims(&self.person).map_or(TenantId::FIRST, |claims| claims.tenant)
+    }
+
+    /// What narrows the caller's session.
+    pub fn scope(&self) -> SessionScope {
+        let narrowest = SessionScope { is_app: true, is_guest: true };
+        self.app.session_claims(&self.person).map_or(narrowest, |claims| claims.scope)
     }
 
     /// Whether the caller administers accounts through group membership.

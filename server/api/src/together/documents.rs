@@ -78,7 +78,16 @@ pub async fn connect(
         false => Cards::load(&app, vec![author.clone()]).await?.person(&author).name,
     };
     let DocumentParameters { status: wants_status, generation } = params;
-    let visit = RoomVisit { namespace, author, name, is_guest, can_edit, wants_status, generation };
+    let visit = RoomVisit {
+        namespace,
+        author,
+        device: Some(person.device),
+        name,
+        is_guest,
+        can_edit,
+        wants_status,
+        generation,
+    };
     let upgrade = upgrade.max_message_size(MESSAGE_SIZE_MAX).read_buffer_size(LIVE_BUFFER_SIZE);
     Ok(upgrade.on_upgrade(move |mut socket| async move {
         let mut seat = app.rooms.enter(file.inode, visit.clone()).await;

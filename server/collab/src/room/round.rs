@@ -11,6 +11,7 @@ use bytes::Bytes;
 use env::mutant::Mutant;
 use env::time::{Instant, now};
 use futures::FutureExt;
+use proto::documents::Typist;
 use proto::documents::{Append, DocumentUpdate};
 use types::limits::{DOCUMENT_LOG_SIZE_MAX, UPDATE_SIZE_MAX};
 
@@ -122,13 +123,15 @@ impl Room {
         if let Some(new) = new {
             round.size += new.len();
             round.updates.push(new);
-            round.authors.insert(occupant.visit.author.clone());
+            round.authors.insert(
+                Typist { identity: &occupant.visit.author, device: occupant.visit.device }.to_string(),
+            );
         }
         Ok(())
     }
 
     /// Whether the replica has all that an acceptable update builds on.
-    fn check(&self, update: &[u8], round_size: usize) -> Result<bool> {
+    pub(super) fn check(&self, update: &[u8], round_size: usize) -> Result<bool> {
         // The library may encode it a little longer.
         if update.len() > UPDATE_SIZE_MAX - UPDATE_SIZE_MAX / 64 {
             return Err(Closing::TooLarge);

@@ -53,7 +53,7 @@ pub async fn serve(request: &DavRequest, body: Body) -> Result<Response> {
         (_, None) => return Err(Problem::not_found("this upload has ended: start a new one")),
         (_, Some(upload)) => upload,
     };
-    match (request.method.as_str(), part) {
+    let answer = match (request.method.as_str(), part) {
         ("PROPFIND", None) => {
             upload.list(request.href(&format!("{}/{}", address.top, percent::encode(id))), body).await
         }
@@ -64,7 +64,12 @@ pub async fn serve(request: &DavRequest, body: Body) -> Result<Response> {
             upload.put(part, Body::empty()).await.map(|_| StatusCode::NO_CONTENT.into_response())
         }
         _ => Err(unsupported(&request.method)),
+    };
+    // The file will not fit, and its parts would keep others out.
+    if answer.as_ref().is_err_and(|problem| problem.code() == Reason::NoRoom) {
+        upload.abort().await?;
     }
+    answer
 }
 
 fn bucket(request: &DavRequest, id: NamespaceId) -> Arc<Bucket> {

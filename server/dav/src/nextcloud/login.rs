@@ -59,7 +59,9 @@ pub async fn poll(
     };
     match collect.await {
         Ok(Some(granted)) => Json(granted).into_response(),
-        Err(e) if e.kind() != ErrorKind::NotFound => StatusCode::SERVICE_UNAVAILABLE.into_response(),
+        Err(e) if ![ErrorKind::NotFound, ErrorKind::Denied].contains(&e.kind()) => {
+            StatusCode::SERVICE_UNAVAILABLE.into_response()
+        }
         _ => StatusCode::NOT_FOUND.into_response(),
     }
 }

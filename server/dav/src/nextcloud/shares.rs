@@ -1,5 +1,6 @@
 //! Nextcloud's shares, which are our links and the grants on folders.
 
+use api::extension::Reason;
 use api::extension::{
     Cards, ItemFinder, Problem, Result, WEB_LOOKUP_IN_FLIGHT_MAX, link_url, login_of, public_url_of,
     read_principal,
@@ -152,7 +153,13 @@ pub async fn list(
     Extension(peer): Extension<HttpPeer>,
     form: OcsForm,
 ) -> Result<OcsAnswer> {
-    let mut shares = if form.is_on("shared_with_me") { Vec::new() } else { all(&request).await? };
+    let mut shares = match if form.is_on("shared_with_me") { Ok(Vec::new()) } else { all(&request).await } {
+        // Whoever cannot share has no shares.
+        Err(problem) if problem.code() == Reason::Denied && !request.visitor.user_session.has_ended() => {
+            Vec::new()
+        }
+        shares => shares?,
+    };
     if let Some(wanted) = path_in(&form)? {
         shares.retain(|(_, path)| above(path, form.is_on("subfiles").into()) == wanted);
     }

@@ -86,7 +86,11 @@ pub async fn create(
     let session = app.session(&request)?;
     let input = &request.input;
     let name = check_new_name(&input.bucket)?;
-    if session.cluster.list_namespaces().await.map_err(to_s3_error)?.len() >= BUCKET_COUNT_MAX {
+    // Programs make sure of their bucket by creating it.
+    if !session.is_unrestricted && session.cluster.fetch_bucket(&name).await.is_ok() {
+        return Err(s3_error!(BucketAlreadyOwnedByYou, "this key's bucket exists"));
+    }
+    if !session.count_new_bucket().await.map_err(to_s3_error)? {
         return Err(s3_error!(
             TooManyBuckets,
             "the limit of {BUCKET_COUNT_MAX} buckets is reached: delete one first"

@@ -159,7 +159,11 @@ fn check_whole(
         return Err(s3_error!(BadDigest, "the upload was created with checksum type {started}"));
     }
     let mut sums = ALGORITHMS.iter().zip(sums!(input)).filter(|(_, sum)| sum.is_some());
-    match sums.find(|((name, _), sum)| fields.get(*name) != sum.as_ref()) {
+    // MinIO's library leaves out the number of parts.
+    let is_same = |own: &str, sent: &str| own == sent || own.split('-').next() == Some(sent);
+    match sums.find(|((name, _), sum)| {
+        !fields.get(*name).zip(sum.as_ref()).is_some_and(|(own, sent)| is_same(own, sent))
+    }) {
         Some(((name, _), _)) => Err(s3_error!(BadDigest, "{name} of the object does not match")),
         None => Ok(()),
     }

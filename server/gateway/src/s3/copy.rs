@@ -138,7 +138,8 @@ pub async fn object(
     let mut about =
         Details { etag: opened.entry.etag.clone(), fields: opened.fields.clone(), lock: declared.lock };
     // The ACL, encryption, legal hold and redirect are not copied.
-    let is_new = |name: &str| [gate::ACL, metadata::REDIRECT, lock::HOLD].contains(&name);
+    let is_new =
+        |name: &str| [gate::ACL, metadata::REDIRECT, lock::HOLD, proto::objects::WITHHELD].contains(&name);
     about.fields.retain(|name, _| !is_new(name) && !encryption::is_encryption_field(name));
     let redirect =
         declared.fields.get(metadata::REDIRECT).map(|to| (metadata::REDIRECT.to_owned(), to.clone()));

@@ -11,6 +11,7 @@ use net::HttpPeer;
 use proto::buckets::Span;
 use proto::expiry::TAGGING;
 use proto::objects::Fields;
+use proto::objects::WITHHELD;
 use s3s::{S3Error, S3ErrorCode, S3Request, S3Result, s3_error};
 use types::Login;
 
@@ -165,7 +166,9 @@ impl AppState {
         }
         let is_restricted = rules.block.restrict_public_buckets == Some(true)
             && rules.policy.as_ref().is_some_and(access::Policy::is_public);
-        let is_admitted = (verdict == PolicyDecision::Allowed && !is_restricted)
+        let is_admitted = (verdict == PolicyDecision::Allowed
+            && !is_restricted
+            && !self.is_withheld(&rules, access).await?)
             || (access.version.is_none() && has_grant(&rules, who, access.action))
             || self.has_object_grant(&rules, auth, access).await?;
         match &auth.caller {
@@ -175,6 +178,27 @@ impl AppState {
             None => return Err(s3_error!(AccessDenied)),
         }
         Ok(self.sessions.gateway().clone())
+    }
+
+    /// Whether the request would read or open an object that a restore keeps from the bucket's policy.
+    async fn is_withheld(&self, rules: &Rules, access: &AccessRequest<'_>) -> S3Result<bool> {
+        let goes_by_tags = rules
+            .policy
+            .as_ref()
+            .is_some_and(|policy| policy.uses_condition_key(proto::objects::TAG_CONDITION));
+        let is_opening = access.action.starts_with("s3:GetObject") || access.action == "s3:PutObjectAcl";
+        let Some(key) = access
+            .key
+            .filter(|_| is_opening && (goes_by_tags || rules.objects.settings.contains_key(WITHHELD)))
+        else {
+            return Ok(false);
+        };
+        let version = access.version.map(str::to_owned);
+        match open_with(self.sessions.gateway(), (access.bucket, key, version.as_ref()), Span::Nothing).await
+        {
+            Err(e) if is_missing(&e) => Ok(false),
+            found => Ok(found?.1.fields.contains_key(WITHHELD)),
+        }
     }
 
     async fn evaluate_policy(

@@ -54,7 +54,13 @@ async fn change<T>(
     name: &str,
     rules: Option<(bytes::Bytes, Vec<ExpiryRule>)>,
 ) -> S3Result<()> {
-    let (session, info, _) = settings::bucket(app, request, name).await?;
+    let (session, info, objects) = settings::bucket(app, request, name).await?;
+    if objects.has_files && rules.iter().flat_map(|(_, rules)| rules).any(|rule| rule.older.is_some()) {
+        return Err(s3_error!(
+            NotImplemented,
+            "this bucket has folders: let its old versions expire with `cloudsync policy set`"
+        ));
+    }
     let (document, rules) =
         rules.map_or((None, None), |(document, rules)| (Some(document), Some(proto::encode(&rules))));
     let changes = vec![

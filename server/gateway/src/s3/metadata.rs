@@ -4,6 +4,7 @@
 
 use client::Cipher;
 use http::{HeaderMap, HeaderName, HeaderValue};
+use proto::buckets::ObjectEntry;
 use proto::objects::{Details, Fields, Lock};
 use s3s::dto::{ChecksumType, Metadata};
 use s3s::{S3Request, S3Result, s3_error};
@@ -143,6 +144,15 @@ pub fn details(fields: Fields, lock: Lock) -> Details {
 /// A stored header. The library rejects non-ASCII values, so [`verbatim_headers`] returns those.
 pub fn header(fields: &Fields, name: &str) -> Option<String> {
     fields.get(name).filter(|value| value.is_ascii()).cloned()
+}
+
+/// The media type of an object that has none. A file that no S3 client wrote goes by its name, as in the other protocols.
+pub fn default_type(entry: &ObjectEntry, part_count: u32) -> &'static str {
+    let is_foreign = part_count == 0 && entry.etag.ends_with("-1");
+    mime_guess::from_path(entry.key.as_str())
+        .first_raw()
+        .filter(|_| is_foreign)
+        .unwrap_or("binary/octet-stream")
 }
 
 /// The checksum type; full-object unless recorded otherwise.

@@ -24,7 +24,7 @@ pub fn setting(setting: &str, then: Option<&[u8]>, later: Option<&[u8]>) -> Opti
             then.map(Vec::from)
         }
         name::OWNERSHIP | name::ENCRYPTION | name::RETENTION | name::LOGGING => later.or(then).map(Vec::from),
-        TAGGING => then.map(Vec::from),
+        TAGGING | proto::objects::WITHHELD => then.map(Vec::from),
         // The others publish or delete, and so may one that is added to `name` but not here.
         _ => None,
     }

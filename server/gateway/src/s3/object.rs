@@ -143,7 +143,7 @@ macro_rules! object_output {
                     opened.entry.size
                 )),
                 content_type: metadata::header(fields, "content-type")
-                    .or(Some("binary/octet-stream".to_owned())),
+                    .or_else(|| Some(metadata::default_type(&opened.entry, opened.part_count).to_owned())),
                 e_tag: convert::tag(&opened.entry.etag),
                 expiration: lifecycle::object_expiration_header(&$rules, &opened.entry, fields),
                 last_modified: Some(convert::time(opened.entry.modified)),

@@ -1,11 +1,15 @@
 //! Bucket policies, ownership controls and public access blocks. `gate.rs` enforces them.
 
+use std::collections::BTreeSet;
+
 use access::Policy;
+use client::Cluster;
 use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
 
 use super::app_state::AppState;
 use super::error::custom_error;
+use super::error::to_s3_error;
 use super::facts::is_condition_key;
 use super::settings::{self, name};
 
@@ -26,11 +30,10 @@ pub async fn set(
     let PutBucketPolicyInput { bucket, policy: text, .. } = &request.input;
     let policy = Policy::parse(text).map_err(|e| s3_error!(MalformedPolicy, "{}", e.message()))?;
     // Validate only new policies; stored ones keep their behaviour.
-    if let Some(fact) = policy.facts().find(|fact| !is_condition_key(fact)) {
-        return Err(s3_error!(
-            MalformedPolicy,
-            "Policy has an invalid condition key: {fact} is not supported"
-        ));
+    if let Some(flaw) =
+        flaw_of(&app.sessions.gateway().cluster, bucket, &policy).await.map_err(to_s3_error)?
+    {
+        return Err(s3_error!(MalformedPolicy, "{flaw}"));
     }
     let rules = app.rules_of(bucket).await?;
     if rules.block.block_public_policy == Some(true) && policy.is_public() {
@@ -38,6 +41,15 @@ pub async fn set(
     }
     settings::set(app, &request, bucket, name::POLICY, Some(text.clone().into())).await?;
     Ok(S3Response::new(PutBucketPolicyOutput {}))
+}
+
+/// What keeps a part of a policy from ever matching.
+async fn flaw_of(cluster: &Cluster, bucket: &str, policy: &Policy) -> types::Result<Option<String>> {
+    if let Err(flaw) = policy.check(bucket, is_condition_key) {
+        return Ok(Some(flaw.message().to_owned()));
+    }
+    let unknown = cluster.find_unknown(BTreeSet::from_iter(policy.people().cloned())).await?;
+    Ok(unknown.first().map(|login| format!("Invalid principal in policy: there is no account {login}")))
 }
 
 pub async fn status(

@@ -13,6 +13,7 @@ use types::{Login, NamespaceName};
 
 use super::documents::{self, name};
 use super::error::to_s3_error;
+use super::facts::is_condition_key;
 use crate::limits::{GATEWAY_BUCKET_COUNT_MAX, GATEWAY_CACHE_AGE_MAX};
 use crate::session_cache::Session;
 
@@ -92,6 +93,12 @@ impl RulesCache {
         let requested_at = now();
         let info = gateway.cluster.fetch_bucket(name).await.map_err(to_s3_error)?;
         let rules = Arc::new(Rules::new(name, info)?);
+        if self.last(name).is_none()
+            && let Some(Err(flaw)) =
+                rules.policy.as_ref().map(|policy| policy.check(name.as_str(), is_condition_key))
+        {
+            tracing::warn!(bucket = %name, "a part of the bucket's policy never matches: {}", flaw.message());
+        }
         let mut known = self.lock();
         if known.len() >= GATEWAY_BUCKET_COUNT_MAX {
             known.retain(|_, (at, _)| at.elapsed() < GATEWAY_CACHE_AGE_MAX);

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use client::read_named_file;
 use env::Env;
 use net::{Reach, WebClient};
 use types::{Error, Result};
@@ -24,7 +25,7 @@ impl Authorities {
     pub(super) fn and(&self, env: &Env, key: &str, path: &Option<PathBuf>) -> Result<Self> {
         let Some(path) = path else { return Ok(self.clone()) };
         let read = || {
-            let text = String::from_utf8_lossy(&env.disk.read(path)?).into_owned();
+            let text = String::from_utf8_lossy(&read_named_file(&*env.disk, path)?).into_owned();
             WebClient::new(env, Reach::Https, Some(&text)).map(|_| text)
         };
         let text = read().map_err(|e: Error| e.context(format!("{} (key `{key}`)", path.display())))?;

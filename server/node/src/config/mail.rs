@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use api::{MailServer, Mailer};
+use client::read_named_file;
 use env::Env;
 use types::{Error, Result};
 
@@ -64,7 +65,7 @@ impl MailConfig {
         let mut password = String::new();
         if let Some(path) = &self.password_file {
             let context = |e: Error| e.context(format!("{} (key `mail.password_file`)", path.display()));
-            let bytes = env.disk.read(path).map_err(|e| context(e.into()))?;
+            let bytes = read_named_file(&*env.disk, path).map_err(|e| context(e.into()))?;
             let text =
                 String::from_utf8(bytes).map_err(|_| context(Error::invalid("it is not UTF-8 text")))?;
             password = text.lines().next().unwrap_or_default().trim().to_owned();

@@ -162,6 +162,8 @@ pub struct WebConfig {
     pub push_services: Vec<String>,
     /// Allows any user to invite others.
     pub invite: bool,
+    /// The origins whose pages may use WebDAV.
+    pub dav_origins: Vec<String>,
     /// Lets users find each other by the beginnings of their names.
     pub browse_people: bool,
     /// The organisation's name.

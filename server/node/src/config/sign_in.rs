@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use client::read_named_file;
 use env::Env;
 use metaserver::ProviderConfig;
 use net::{Reach, Web, WebClient};
@@ -119,7 +120,7 @@ impl SignInConfig {
         let read = |key: &str, path: &Option<PathBuf>| -> Result<Option<String>> {
             let Some(path) = path else { return Ok(None) };
             let context = |e: Error| e.context(format!("{} (key `sign_in.{key}`)", path.display()));
-            let bytes = env.disk.read(path).map_err(|e| context(e.into()))?;
+            let bytes = read_named_file(&*env.disk, path).map_err(|e| context(e.into()))?;
             String::from_utf8(bytes).map(Some).map_err(|_| context(Error::invalid("it is not UTF-8 text")))
         };
         let secret = read("client_secret_file", &self.client_secret_file)?;

@@ -163,6 +163,7 @@ fn the_web_listener_configuration_is_read() {
         hook_ca_file: None,
         hook_networks: vec!["10.1.0.0/16".parse().unwrap()],
         invite: true,
+        dav_origins: Vec::new(),
         proxies: vec!["10.0.0.2".parse().unwrap()],
         ..WebConfig::default()
     };

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use api::{Brand, Logo};
+use client::read_named_file;
 use env::Env;
 use metaserver::PushConfig;
 use net::{Reach, Web, WebClient};
@@ -112,6 +113,17 @@ pub(super) const WEB_KEYS: &[Key] = &[
         show: |config| list(config.web.proxies.iter()),
     },
     Key {
+        name: "web.dav_origins",
+        allowed: "a list of origins without a path, such as \"https://notes.example.org\", or \"*\"",
+        set: |config, raw| {
+            store(
+                &mut config.web.dav_origins,
+                raw.list().and_then(|all| all.into_iter().map(origin).collect()),
+            )
+        },
+        show: |config| list(config.web.dav_origins.iter()),
+    },
+    Key {
         name: "web.tunnel",
         allowed: "true to let native clients reach the nodes through the web port, or false",
         set: |config, raw| store(&mut config.web.tunnel, raw.flag()),
@@ -144,6 +156,7 @@ impl Default for WebConfig {
             hook_networks: Vec::new(),
             push_services: PUSH_SERVICES.map(String::from).into(),
             invite: false,
+            dav_origins: Vec::new(),
             browse_people: true,
             name: "CloudSync".to_owned(),
             logo_file: None,
@@ -168,8 +181,9 @@ impl WebConfig {
     /// Reads the logo.
     pub(crate) fn brand(&self, env: &Env) -> Result<Brand> {
         let read = |path: &PathBuf| {
-            let logo =
-                env.disk.read(path).map_err(Error::from).and_then(|bytes| Logo::new(path, bytes.into()));
+            let logo = read_named_file(&*env.disk, path)
+                .map_err(Error::from)
+                .and_then(|bytes| Logo::new(path, bytes.into()));
             logo.map_err(|e| e.context(format!("key `web.logo_file`: {}", path.display())))
         };
         Ok(Brand { name: self.name.clone(), logo: self.logo_file.as_ref().map(read).transpose()? })
@@ -195,4 +209,11 @@ impl WebConfig {
         }
         Err(Error::invalid("keys `web.certificate_file` and `web.key_file` must be set together"))
     }
+}
+
+/// As browsers send it.
+fn origin(text: &str) -> Option<String> {
+    let text = text.trim_end_matches('/');
+    let is_origin = text.split_once("://").is_some_and(|(_, host)| !host.contains(['/', '*', ' ']));
+    (is_origin || text == "*").then(|| text.to_lowercase())
 }

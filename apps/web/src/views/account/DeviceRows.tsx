@@ -1,5 +1,6 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { KeyRound, LogOut, Monitor, Smartphone, Terminal, Trash2 } from 'lucide-react';
+import { useState } from 'react';
 import { removeDevice } from '../../api/account';
 import type { Device } from '../../api/schema';
 import { keys } from '../../state/keys';
@@ -8,6 +9,7 @@ import { IconButton } from '../../ui/Button';
 import { Name } from '../../ui/Name';
 import { ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
+import { EndMade } from './EndMade';
 
 const ICONS = { device: Monitor, token: Terminal, key: KeyRound };
 const KINDS = { device: '', token: t('API token'), key: t('S3 key') };
@@ -15,8 +17,10 @@ const KINDS = { device: '', token: t('API token'), key: t('S3 key') };
 /** A list of credentials, each with a revoke button. */
 export function DeviceRows({ devices, label }: { devices: Device[]; label: string }) {
   const client = useQueryClient();
+  const [asked, ask] = useState<Device>();
   const remove = useMutation({
-    mutationFn: removeDevice,
+    mutationFn: ({ id, withMade }: { id: string; withMade: boolean }) => removeDevice(id, withMade),
+    onSuccess: () => ask(undefined),
     onSettled: () => client.invalidateQueries({ queryKey: keys.devices }),
   });
   if (devices.length === 0) return null;
@@ -41,7 +45,9 @@ export function DeviceRows({ devices, label }: { devices: Device[]; label: strin
               {!is_this && (
                 <IconButton
                   label={signOutLabel || t('Revoke {name}', { name: quoted(name) })}
-                  onClick={() => remove.mutate(id)}
+                  onClick={() =>
+                    device.made.length > 0 ? ask(device) : remove.mutate({ id, withMade: false })
+                  }
                   disabled={remove.isPending}
                 >
                   <RemoveIcon />
@@ -51,7 +57,17 @@ export function DeviceRows({ devices, label }: { devices: Device[]; label: strin
           );
         })}
       </ul>
-      <ProblemLine error={remove.error} />
+      {asked ? (
+        <EndMade
+          device={asked}
+          isBusy={remove.isPending}
+          error={remove.error}
+          onSubmit={(withMade) => remove.mutate({ id: asked.id, withMade })}
+          onClose={() => ask(undefined)}
+        />
+      ) : (
+        <ProblemLine error={remove.error} />
+      )}
     </>
   );
 }
@@ -63,10 +79,11 @@ function isToday(time: number): boolean {
   return Math.floor(time / DAY) === Math.floor(Date.now() / DAY);
 }
 
-function describe({ kind, used, expires, is_this }: Device): string {
+function describe({ kind, used, expires, is_this, is_app_password, opens_account }: Device): string {
   if (is_this) return t('This browser');
   return [
-    KINDS[kind],
+    is_app_password ? t('App password') : KINDS[kind],
+    kind === 'token' && opens_account && t('opens your whole account'),
     isToday(used) ? t('used today') : t('used {time}', { time: formatTime(used) }),
     expires !== null && t('expires {time}', { time: formatTime(expires) }),
   ]

@@ -1,7 +1,7 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
-import { createKey, createToken } from '../../api/account';
-import type { KeyParameters, Role } from '../../api/schema';
+import { createAppPassword, createKey, createToken } from '../../api/account';
+import type { AppPasswordParameters, Role } from '../../api/schema';
 import { ROLES } from '../../places/rights';
 import { keys } from '../../state/keys';
 import { Choice, Field } from '../../ui/Field';
@@ -30,21 +30,23 @@ const EXPIRY_CHOICES = [
 export function KeyDialog({ kind, onClose }: { kind: KeyKind; onClose: () => void }) {
   const client = useQueryClient();
   const [name, setName] = useState('');
+  const [folder, setFolder] = useState('');
   const [role, setRole] = useState<Role | ''>('');
   const [expiry, setExpiry] = useState<(typeof EXPIRY_CHOICES)[number][0]>('');
   const onSuccess = () => client.invalidateQueries({ queryKey: keys.devices });
   const key = useMutation({ mutationFn: createKey, onSuccess });
   const token = useMutation({ mutationFn: createToken, onSuccess });
-  const create = kind === 'key' ? key : token;
+  const password = useMutation({ mutationFn: createAppPassword, onSuccess });
+  const create = { key, token, password }[kind];
   const submit = () => {
-    const params: KeyParameters = { name: name.trim() };
+    const params: AppPasswordParameters = { name: name.trim() };
     if (role !== '') params.role = role;
     if (expiry !== '') params.valid_ms = Number(expiry);
+    if (folder.trim() !== '') params.folder = `/${folder.trim()}`;
     create.mutate(params);
   };
   if (key.data) return <NewKeyDetails created={key.data} onClose={onClose} />;
-  if (token.data && kind === 'password')
-    return <NewAppPassword password={token.data.token} onClose={onClose} />;
+  if (password.data) return <NewAppPassword password={password.data.token} onClose={onClose} />;
   if (token.data) return <NewTokenDetails token={token.data.token} onClose={onClose} />;
   return (
     <ConfirmDialog
@@ -64,6 +66,15 @@ export function KeyDialog({ kind, onClose }: { kind: KeyKind; onClose: () => voi
         autoComplete="off"
         required
       />
+      {kind === 'password' && (
+        <Field
+          label={t('Only this folder')}
+          note={t('For example /Notes. Leave it empty for all your files.')}
+          value={folder}
+          onChange={(event) => setFolder(event.target.value)}
+          autoComplete="off"
+        />
+      )}
       <Choice label={t('Maximum access')} value={role} choices={ROLE_CHOICES} onChoose={setRole} />
       <Choice label={t('Expires')} value={expiry} choices={EXPIRY_CHOICES} onChoose={setExpiry} />
     </ConfirmDialog>

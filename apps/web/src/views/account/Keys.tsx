@@ -3,6 +3,7 @@ import { KeyRound, Smartphone, Terminal } from 'lucide-react';
 import { useState } from 'react';
 import { fetchDevices } from '../../api/account';
 import { keys } from '../../state/keys';
+import { useSession } from '../../state/session';
 import { Button } from '../../ui/Button';
 import { t } from '../../words/words';
 import { DeviceRows } from './DeviceRows';
@@ -12,6 +13,7 @@ import { Section } from './Section';
 /** App passwords, API tokens and S3 access keys. */
 export function Keys() {
   const devices = useQuery({ queryKey: keys.devices, queryFn: fetchDevices });
+  const { is_guest } = useSession();
   const [dialog, openDialog] = useState<KeyKind>();
   return (
     <Section
@@ -27,14 +29,18 @@ export function Keys() {
           <Smartphone aria-hidden />
           {t('New app password')}
         </Button>
-        <Button onClick={() => openDialog('key')}>
-          <KeyRound aria-hidden />
-          {t('New S3 key')}
-        </Button>
-        <Button onClick={() => openDialog('token')}>
-          <Terminal aria-hidden />
-          {t('New API token')}
-        </Button>
+        {!is_guest && (
+          <>
+            <Button onClick={() => openDialog('key')}>
+              <KeyRound aria-hidden />
+              {t('New S3 key')}
+            </Button>
+            <Button onClick={() => openDialog('token')}>
+              <Terminal aria-hidden />
+              {t('New API token')}
+            </Button>
+          </>
+        )}
       </div>
       {dialog && <KeyDialog kind={dialog} onClose={() => openDialog(undefined)} />}
     </Section>

@@ -23,7 +23,7 @@ export function NewPerson({ onClose }: { onClose: () => void }) {
       const params = { name: name.trim(), email: email.trim(), quota: bytesOf(gigabytes) };
       const created = await createAccount({ login: login.trim(), ...params });
       const account = { login: created.login, ...params, created: Date.now(), has_codes: false };
-      const standing = { invited_by: null, is_email_confirmed: params.email !== '' };
+      const standing = { invited_by: null, is_guest: false, is_email_confirmed: params.email !== '' };
       patch.add({ ...account, ...standing, state: 'active', signed_in: null, used: 0 });
       return created;
     },

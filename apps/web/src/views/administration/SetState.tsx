@@ -5,7 +5,7 @@ import { counted, t, type Words } from '../../words/words';
 import { ConfirmDialog } from '../account/ConfirmDialog';
 import { useStep } from './useStep';
 
-export type StateStep = 'confirm' | 'disable' | 'enable' | 'delete';
+export type StateStep = 'confirm' | 'promote' | 'disable' | 'enable' | 'delete';
 
 interface Step {
   changed: Partial<AccountLine>;
@@ -24,6 +24,13 @@ const STEPS: Record<StateStep, Step> = {
     ),
     submit: t('Confirm'),
     done: 'Confirmed {who}.',
+  },
+  promote: {
+    changed: { is_guest: false },
+    title: 'Make {who} a member?',
+    what: t('Members have storage of their own, and can share, make links and invite others.'),
+    submit: t('Make a member'),
+    done: 'Made {who} a member.',
   },
   disable: {
     changed: { state: 'disabled' },

@@ -69,7 +69,9 @@ function Person(account: AccountLine) {
   const { login, name, email, is_email_confirmed, invited_by, state } = account;
   const address = is_email_confirmed ? email : t('{email} (not confirmed)', { email });
   const inviter = invited_by && t('invited by {inviter}', { inviter: invited_by });
-  const more = [name && login, email && email !== login && address, inviter].filter(Boolean).join(' · ');
+  const more = [name && login, email && email !== login && address, inviter, account.is_guest && t('guest')]
+    .filter(Boolean)
+    .join(' · ');
   return (
     <span className="person">
       <span className="avatar" aria-hidden>

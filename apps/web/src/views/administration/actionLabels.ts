@@ -8,6 +8,7 @@ const ACTION_LABELS: Record<string, string> = {
   'access.open': t('Turned on inherited access to a folder'),
   'account.codes-off': t('Turned off 2FA'),
   'account.codes-on': t('Turned on 2FA'),
+  'account.promote': t('Made a guest a member'),
   'account.confirm': t('Confirmed an account'),
   'account.create': t('Created an account'),
   'account.delete': t('Deleted an account'),

@@ -1,4 +1,4 @@
-import { BadgeCheck, Database, KeyRound, Pencil, Trash2, UserCheck, UserX } from 'lucide-react';
+import { BadgeCheck, Database, KeyRound, Pencil, Trash2, UserCheck, UserPlus, UserX } from 'lucide-react';
 import type { AccountLine } from '../../api/schema';
 import { useSession } from '../../state/session';
 import type { Action } from '../../ui/Menu';
@@ -15,7 +15,13 @@ export function useAccountActions(
     if (account === undefined) return [];
     const others = accounts.filter((each) => each.login !== login);
     const unconfirmed = accounts.filter(isUnconfirmed);
+    const guests = accounts.filter(({ is_guest }) => is_guest);
     const actions: (Action | false)[] = [
+      guests.length > 0 && {
+        label: t('Make a member'),
+        icon: UserPlus,
+        run: () => openDialog({ what: 'promote', accounts: guests }),
+      },
       unconfirmed.length > 0 && {
         label: t('Confirm'),
         icon: BadgeCheck,

@@ -190,6 +190,15 @@ export default {
   'A ZIP archive with your account data, files, older versions, trash and comments.':
     'Ein ZIP-Archiv mit deinen Kontodaten, Dateien, älteren Versionen, dem Papierkorb und Kommentaren.',
   'Download all your data': 'Alle deine Daten herunterladen',
+  'Only this folder': 'Nur dieser Ordner',
+  'For example /Notes. Leave it empty for all your files.':
+    'Zum Beispiel /Notizen. Leer lassen für alle deine Dateien.',
+  'opens your whole account': 'öffnet dein ganzes Konto',
+  'Keep them working': 'Weiter gelten lassen',
+  'End them too': 'Auch beenden',
+  'It has made {names}. If it was lost or stolen, end these too.':
+    'Damit wurde erstellt: {names}. Beende das nach einem Verlust oder Diebstahl ebenfalls.',
+  'Its devices, keys and links': 'Seine Geräte, Schlüssel und Links',
   'New app password': 'Neues App-Passwort',
   'Your new app password': 'Dein neues App-Passwort',
   'WebDAV address': 'WebDAV-Adresse',

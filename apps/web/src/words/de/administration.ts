@@ -84,6 +84,13 @@ export default {
   'Generate password': 'Neues Passwort erzeugen',
   '{who} can sign in again': '{who} kann sich wieder anmelden',
   Disable: 'Deaktivieren',
+  'Make {who} a member?': '{who} zum Mitglied machen?',
+  'Members have storage of their own, and can share, make links and invite others.':
+    'Mitglieder haben eigenen Speicher und können teilen, Links erstellen und andere einladen.',
+  'Make a member': 'Zum Mitglied machen',
+  'Made {who} a member.': '{who} zum Mitglied gemacht.',
+  'Made a guest a member': 'Gast zum Mitglied gemacht',
+  guest: 'Gast',
   'Disable {who}?': '{who} deaktivieren?',
   'They will be signed out everywhere immediately and cannot sign back in. Their files and shares are kept.':
     'Wer deaktiviert ist, wird sofort überall abgemeldet und kommt nicht mehr hinein. Dateien und geteilte Ordner bleiben.',

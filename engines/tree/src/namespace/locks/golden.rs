@@ -20,7 +20,7 @@ fn rows() -> Vec<GoldenRow> {
     let terms = LockTerms { token, kind, is_exclusive: true, is_deep: false, owner: "o".into() };
     let lock = FileLock { terms, holder: "a".into(), taken: Millis(3), expires: Millis(300) };
     vec![
-        row("locks", of_locks(file), &LocksRow { locks: vec![lock], above: vec![dir] }),
+        row("locks", of_locks(file), &LocksRow { devices: vec![], locks: vec![lock], above: vec![dir] }),
         row("locked below", of_locked_below(dir, file), &Pointer),
         row("locked entries", of_locked_count(slot), &2u64),
     ]

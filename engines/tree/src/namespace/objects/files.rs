@@ -1,8 +1,7 @@
 //! Exposes files as objects. A key is the path without its leading slash; an empty directory is a zero-length
 //! object whose key ends in a slash.
 //!
-//! S3 metadata is kept in an extended attribute along with the id of the content it describes, so other
-//! writers can ignore it.
+//! A path that is too long for a key is left out.
 
 use bytes::Bytes;
 use chunk::manifest::Manifest;
@@ -10,15 +9,13 @@ use kv::{Order, Read};
 use proto::buckets::{
     ListObjects, Listed, ObjectEntry, ObjectMark, ObjectOpened, ObjectPage, OpenObject, Piece,
 };
-use proto::namespace::{Attributes, Kind};
-use proto::objects::{Details, Fields, Lock, NO_OBJECT, NO_VERSION};
-use serde::{Deserialize, Serialize};
-use types::limits::{HISTORY_PAGE_COUNT_MAX, OBJECT_PAGE_COUNT_MAX};
-use types::{
-    ChunkId, Error, ErrorCode, InodeId, Millis, NamespaceId, Nanos, ObjectKey, ObjectVersion, Path, Result,
-    Seq, VersionId,
-};
+use proto::namespace::Kind;
+use proto::objects::{Details, Fields, NO_OBJECT, NO_VERSION};
+use types::ErrorKind;
+use types::limits::OBJECT_PAGE_COUNT_MAX;
+use types::{Error, ErrorCode, InodeId, NamespaceId, ObjectKey, ObjectVersion, Path, Result, Seq, VersionId};
 
+use super::file_details::{convert_id, details_at, details_of};
 use super::row::Body;
 use crate::failure::{Failure, Halt, refuse};
 use crate::limits::OBJECT_SCAN_COUNT_MAX;
@@ -26,19 +23,6 @@ use crate::namespace::key;
 use crate::namespace::read::{client_read, entry_of_root, namespace_row, page, resolve_below};
 use crate::namespace::row::{DirentRow, VersionContent, VersionRow, bad_key};
 use crate::row::{damaged, decode, first_key, load, scan_page};
-
-/// The extended attribute that holds the remaining S3 metadata.
-const S3_XATTR: &str = "user.s3";
-/// The field that maps to a file's media type.
-const MEDIA_TYPE: &str = "content-type";
-
-/// S3 metadata and the content it describes.
-#[derive(Serialize, Deserialize)]
-struct S3Metadata {
-    content: ChunkId,
-    etag: String,
-    fields: Fields,
-}
 
 /// Converts a key to a path; `Invalid` for keys such as `a//b`.
 pub fn path_of(object: &ObjectKey) -> Result<Path, Failure> {
@@ -58,38 +42,21 @@ pub fn is_dir(object: &ObjectKey) -> bool {
     object.as_str().ends_with('/')
 }
 
-/// Converts object metadata to the attributes of a file with this content.
-pub fn attributes_of(about: Details, content: ChunkId, time: Millis) -> Attributes {
-    let Details { etag, mut fields, .. } = about;
-    let media_type = fields.remove(MEDIA_TYPE).unwrap_or_default();
-    let metadata = proto::encode(&S3Metadata { content, etag, fields });
-    Attributes {
-        media_type,
-        xattrs: [(S3_XATTR.to_owned(), metadata)].into(),
-        ..Attributes::at(Nanos::from(time))
-    }
-}
-
-/// A file's ETag and metadata. A file not written through S3 gets an ETag derived from its content.
-pub fn details_of(attributes: &Attributes, content: ChunkId) -> Details {
-    let metadata =
-        attributes.xattrs.get(S3_XATTR).and_then(|metadata| proto::decode::<S3Metadata>(metadata).ok());
-    let (etag, mut fields) = match metadata.filter(|metadata| metadata.content == content) {
-        Some(metadata) => (metadata.etag, metadata.fields),
-        None => (format!("{}-1", types::hex(&content.0[..16])), Fields::new()),
-    };
-    if !attributes.media_type.is_empty() {
-        fields.insert(MEDIA_TYPE.to_owned(), attributes.media_type.clone());
-    }
-    Details { etag, fields, lock: Lock::default() }
-}
-
 /// A file's entry in an object listing.
 pub fn entry_of(object: ObjectKey, row: &DirentRow) -> ObjectEntry {
     let etag = details_of(&row.attributes, row.content_root).etag;
     let (size, modified) = (row.size, row.changed);
     let (is_null, is_newest, is_marker) = (false, true, false);
-    ObjectEntry { key: object, version: row.version, is_null, is_newest, is_marker, size, modified, etag }
+    ObjectEntry {
+        key: object,
+        version: convert_id(row, row.version),
+        is_null,
+        is_newest,
+        is_marker,
+        size,
+        modified,
+        etag,
+    }
 }
 
 /// The file or directory for a key, if one of the matching kind exists.
@@ -98,46 +65,59 @@ pub fn find_file(state: &dyn Read, root: InodeId, object: &ObjectKey) -> Result<
     Ok(found.filter(|row| (row.kind == Kind::Dir) == is_dir(object) && row.kind != Kind::Symlink))
 }
 
+/// The file or directory for a key, and the number and row of a version. A directory has no such row.
+pub fn find_version(
+    state: &dyn Read,
+    root: InodeId,
+    object: &ObjectKey,
+    version: Option<ObjectVersion>,
+) -> Result<(DirentRow, VersionId, Option<VersionRow>), Failure> {
+    let Some(row) = find_file(state, root, object)? else {
+        return refuse(Error::not_found(NO_OBJECT).with_code(ErrorCode::NoObject));
+    };
+    let id = if let Some(ObjectVersion::Id(id)) = version { convert_id(&row, id) } else { row.version };
+    let found = load(state, &key::of_version(row.inode, id))?;
+    if version == Some(ObjectVersion::Null) || (found.is_none() && row.kind != Kind::Dir) {
+        return refuse(Error::not_found(NO_VERSION).with_code(ErrorCode::NoVersion));
+    }
+    Ok((row, id, found))
+}
+
+/// A version's entry in an object listing.
+fn entry_at(object: &ObjectKey, file: &DirentRow, id: VersionId, row: &VersionRow) -> ObjectEntry {
+    ObjectEntry {
+        key: object.clone(),
+        version: convert_id(file, id),
+        is_null: false,
+        is_newest: id == file.version,
+        is_marker: false,
+        size: row.content.size(),
+        modified: row.committed,
+        etag: details_at(file, id, row).etag,
+    }
+}
+
 /// Opens a file for reading, without tickets.
 pub fn open_file(state: &dyn Read, request: &OpenObject, seq: Seq) -> Result<ObjectOpened> {
     client_read(|| {
         let OpenObject { view, key: object, version, span } = request;
-        let root = namespace_row(state, view.namespace)?.root;
-        let Some(row) = find_file(state, root, object)? else {
-            return refuse(Error::not_found(NO_OBJECT).with_code(ErrorCode::NoObject));
+        path_of(object)?;
+        let (file, id, found) =
+            match find_version(state, namespace_row(state, view.namespace)?.root, object, *version) {
+                // The key leads through a file or a closed folder, whose name a stranger must not learn.
+                Err(Failure::Refused(e)) if e.kind() == ErrorKind::Invalid => {
+                    return refuse(Error::not_found(NO_OBJECT).with_code(ErrorCode::NoObject));
+                }
+                found => found?,
+            };
+        let (entry, Details { fields, lock, .. }) = match &found {
+            Some(row) => (entry_at(object, &file, id, row), details_at(&file, id, row)),
+            None => (entry_of(object.clone(), &file), details_of(&file.attributes, file.content_root)),
         };
-        let id = match version {
-            Some(ObjectVersion::Id(id)) if *id != row.version => *id,
-            Some(ObjectVersion::Null) => {
-                return refuse(Error::not_found(NO_VERSION).with_code(ErrorCode::NoVersion));
-            }
-            _ => row.version,
-        };
-        let mut entry = entry_of(object.clone(), &row);
-        let (manifest, details, author) = match row.kind {
-            Kind::Dir => {
-                (Manifest::inline(Bytes::new()), details_of(&row.attributes, row.content_root), String::new())
-            }
-            _ => {
-                let found: Option<VersionRow> = load(state, &key::of_version(row.inode, id))?;
-                let Some(VersionRow { author, committed, attributes, content, .. }) = found else {
-                    return refuse(Error::not_found(NO_VERSION).with_code(ErrorCode::NoVersion));
-                };
-                let root = content.root();
-                let VersionContent::File(manifest) = content else {
-                    return Err(damaged::<VersionRow>("a file's version is a symlink").into());
-                };
-                let details = details_of(&attributes, root);
-                entry = ObjectEntry {
-                    version: id,
-                    is_newest: id == row.version,
-                    size: manifest.size,
-                    modified: committed,
-                    etag: details.etag.clone(),
-                    ..entry
-                };
-                (manifest, details, author)
-            }
+        let (manifest, author) = match found {
+            Some(VersionRow { content: VersionContent::File(manifest), author, .. }) => (manifest, author),
+            Some(_) => return Err(damaged::<VersionRow>("a file's version is a symlink").into()),
+            None => (Manifest::inline(Bytes::new()), String::new()),
         };
         let range = Body::Whole(manifest.clone()).range(entry.size, *span)?;
         let piece = || Piece {
@@ -148,8 +128,17 @@ pub fn open_file(state: &dyn Read, request: &OpenObject, seq: Seq) -> Result<Obj
             fields: Fields::new(),
         };
         let pieces = if range.0 == range.1 { Vec::new() } else { vec![piece()] };
-        let Details { fields, lock, .. } = details;
-        Ok(ObjectOpened { seq, shown: Some(id), entry, author, fields, lock, part_count: 0, range, pieces })
+        Ok(ObjectOpened {
+            seq,
+            shown: Some(entry.version),
+            entry,
+            author,
+            fields,
+            lock,
+            part_count: 0,
+            range,
+            pieces,
+        })
     })
 }
 
@@ -191,7 +180,11 @@ pub fn list_files(state: &dyn Read, request: &ListObjects, seq: Seq) -> Result<O
                     && object.starts_with(&prefix[..])
                     && returned_prefix(request, object).is_none() =>
             {
-                add_versions(state, id, object, Some(*version), &mut lines)?;
+                if let Some(key) = ObjectKey::parse(object).ok().filter(|key| path_of(key).is_ok())
+                    && let Some(file) = find_file(state, namespace_row(state, id)?.root, &key)?
+                {
+                    add_versions(state, (&key, &file), Some(convert_id(&file, *version)), limit, &mut lines)?;
+                }
             }
             Some(_) => {}
             // An empty folder requested by name.
@@ -210,16 +203,17 @@ pub fn list_files(state: &dyn Read, request: &ListObjects, seq: Seq) -> Result<O
                 levels.pop();
                 continue;
             }
+            let Ok(key) = ObjectKey::parse(&object) else { continue };
             match row.kind {
                 Kind::Dir if !delimiter.is_empty() => lines.push(Listed::Prefix(object)),
                 Kind::Dir => {
                     if is_empty(state, row.inode)? {
-                        lines.push(Listed::Object(entry_of(parse(&object)?, &row)));
+                        lines.push(Listed::Object(entry_of(key, &row)));
                     }
                     levels.push(Level::new(row.inode, object));
                 }
-                Kind::File if *versions => add_versions(state, id, &object, None, &mut lines)?,
-                Kind::File => lines.push(Listed::Object(entry_of(parse(&object)?, &row))),
+                Kind::File if *versions => add_versions(state, (&key, &row), None, limit, &mut lines)?,
+                Kind::File => lines.push(Listed::Object(entry_of(key, &row))),
                 Kind::Symlink => {}
             }
         }
@@ -241,10 +235,6 @@ pub fn list_files(state: &dyn Read, request: &ListObjects, seq: Seq) -> Result<O
         };
         Ok(ObjectPage { seq, lines, next: Some(next) })
     })
-}
-
-fn parse(object: &str) -> Result<ObjectKey, Halt> {
-    ObjectKey::parse(object).map_err(|e| damaged::<DirentRow>(e.message()))
 }
 
 fn is_empty(state: &dyn Read, dir: InodeId) -> Result<bool, Halt> {
@@ -330,32 +320,19 @@ fn next_entry(state: &dyn Read, level: &Level) -> Result<Option<(String, DirentR
     Ok(best)
 }
 
-/// Appends a file's versions after a given one, newest first.
+/// Appends a file's versions after a given one, newest first. One beyond the `limit` shows that there is a further page.
 fn add_versions(
     state: &dyn Read,
-    id: NamespaceId,
-    object: &str,
+    (object, file): (&ObjectKey, &DirentRow),
     after: Option<VersionId>,
+    limit: usize,
     lines: &mut Vec<Listed>,
-) -> Result<(), Failure> {
-    let object = parse(object)?;
-    let Some(file) = find_file(state, namespace_row(state, id)?.root, &object)? else { return Ok(()) };
+) -> Result<(), Halt> {
     let (start, end) = key::versions(file.inode, after);
-    scan_page(state, (&start, &end, Order::Forward), HISTORY_PAGE_COUNT_MAX, |key, value| {
-        let version = key::version_of(key).ok_or_else(bad_key::<VersionRow>)?;
-        let row: VersionRow = decode(value)?;
-        let etag = details_of(&row.attributes, row.content.root()).etag;
-        lines.push(Listed::Object(ObjectEntry {
-            key: object.clone(),
-            version,
-            is_null: false,
-            is_newest: version == file.version,
-            is_marker: false,
-            size: row.content.size(),
-            modified: row.committed,
-            etag,
-        }));
+    scan_page(state, (&start, &end, Order::Forward), limit + 1 - lines.len(), |key, value| {
+        let id = key::version_of(key).ok_or_else(bad_key::<VersionRow>)?;
+        lines.push(Listed::Object(entry_at(object, file, id, &decode(value)?)));
         Ok(())
-    })?;
-    Ok(())
+    })
+    .map(drop)
 }

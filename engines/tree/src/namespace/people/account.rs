@@ -2,6 +2,7 @@
 
 use kv::{Order, Read};
 use proto::accounts::{AccountInfo, AccountPage, AccountState, login_slot};
+use proto::command::LEVEL_KEEP;
 use proto::command::{LEVEL_PROVIDERS, LEVEL_TEAMS};
 use proto::people::{AccountEdit, NewAccount, PeopleChanged};
 use proto::revocations::About;
@@ -110,7 +111,10 @@ pub(super) fn create(
     })?;
     let home =
         add_namespace(draft, login_slot(&login), format!("~{login}"), format!("user/{login}"), tenant)?;
-    if quota.is_some() {
+    if invited_by.is_some() && draft.at.level >= LEVEL_KEEP {
+        draft.put(key::of_guest(&login), &Pointer);
+        set_quota(draft, &login, home, Some(0))?;
+    } else if quota.is_some() {
         set_quota(draft, &login, home, quota)?;
     }
     let row = AccountRow {
@@ -173,6 +177,19 @@ fn set_quota(
     Ok(quota_lease::set_limit(draft, login, limit)?)
 }
 
+pub(super) fn is_guest(state: &dyn Read, login: &Login) -> Result<bool, Halt> {
+    Ok(load::<Pointer>(state, &key::of_guest(login))?.is_some())
+}
+
+/// A quota that an administrator has given to the guest stays.
+fn promote(draft: &mut Draft<'_>, login: &Login, row: &AccountRow) -> Result<(), Failure> {
+    if is_guest(draft, login)? && describe(draft, login, row.clone())?.quota == Some(0) {
+        set_quota(draft, login, row.home, None)?;
+    }
+    draft.delete(key::of_guest(login));
+    Ok(())
+}
+
 pub(super) fn edit(
     draft: &mut Draft<'_>,
     login: &Login,
@@ -215,6 +232,7 @@ pub(super) fn edit(
                     changed.about.push(About::Account(login.clone()));
                 }
             }
+            AccountEdit::Promote => promote(draft, login, &row)?,
             AccountEdit::SetCodes(codes) => row.codes = codes,
             AccountEdit::UseCode(code) => row.use_code(code)?,
             AccountEdit::CountFailure => {

@@ -5,6 +5,7 @@
 
 mod buckets;
 mod copies;
+mod departures;
 mod folders;
 mod moves;
 mod persons;
@@ -58,8 +59,11 @@ pub fn carry(
                 later.each(Table::Root, has_slot, |rows, key, value| {
                     folders::close(draft, rows, key, value)
                 })?;
+
                 noted.extend(moves::move_out(draft, (state, then), later)?);
             }
+            OnRestore::Departures => later
+                .each(Table::Withdrawn, has_slot, |_, key, value| folders::keep_out(draft, key, value))?,
             OnRestore::Grants => each(draft, Table::Access, &persons::grant)?,
             OnRestore::Hooks => each(draft, Table::Hook, &persons::hook)?,
             OnRestore::Owners => each(draft, Table::Namespace, &folders::owner)?,

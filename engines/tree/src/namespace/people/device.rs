@@ -167,6 +167,7 @@ pub(super) fn remove_others(
 
 fn forget(draft: &mut Draft<'_>, login: &Login, id: DeviceId) -> About {
     draft.delete(key::of_device(id));
+    draft.delete(key::of_credential(id));
     draft.delete(key::of_device_of(login, id));
     draft.delete(key::of_subscription(login, id));
     About::Device(id)

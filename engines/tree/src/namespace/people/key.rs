@@ -295,3 +295,13 @@ pub fn of_audit_range() -> Vec<u8> {
 pub fn of_delivered() -> Vec<u8> {
     key(Slot::default(), Table::Delivered, &[])
 }
+
+/// Key of a [`CredentialRow`](super::row::CredentialRow).
+pub fn of_credential(id: DeviceId) -> Vec<u8> {
+    key(id.slot(), Table::Credential, &[&id.0.to_be_bytes()[2..]])
+}
+
+/// Marks an account as a guest's.
+pub fn of_guest(login: &Login) -> Vec<u8> {
+    key(login_slot(login), Table::Guest, &[login.as_str().as_bytes()])
+}

@@ -46,6 +46,12 @@ impl QuotaLeaseRow {
 
 /// The quota-exceeded error.
 pub fn used_up(used: u64, limit: u64, missing: u64) -> Error {
+    if (used, limit) == (0, 0) {
+        return Error::conflict(
+            "the quota allows no files here: use a folder that was shared with you, or ask an administrator",
+        )
+        .with_code(ErrorCode::NoRoom);
+    }
     Error::conflict(format!(
         "the quota is used up: {used} of {limit} bytes are taken, and this needs {missing} more; remove something, or ask an \
          administrator for more"

@@ -113,6 +113,15 @@ pub struct DeviceRow {
     pub expires: Option<Millis>,
 }
 
+/// Where a device or link comes from. Level 16.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CredentialRow {
+    /// It is an app password.
+    pub is_app: bool,
+    /// The credential that made it, after those that made that.
+    pub makers: Vec<types::DeviceId>,
+}
+
 /// A stored shared link. Never exposed in this form.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SharedLinkRow {
@@ -237,6 +246,7 @@ rows! {
     "marks" = Marks;
     "terms of links" = LinkTermsRow;
     "devices" = DeviceRow;
+    "origins of credentials" = CredentialRow;
     "shared links" = SharedLinkRow;
     "uses of links" = Vec<LinkUse>;
     "groups" = GroupRow;
@@ -257,6 +267,7 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Option<Res
         Table::Marks => canonical::<Marks>,
         Table::LinkTerms => canonical::<LinkTermsRow>,
         Table::Device => canonical::<DeviceRow>,
+        Table::Credential => canonical::<CredentialRow>,
         Table::Group => canonical::<GroupRow>,
         Table::Member => canonical::<MemberRow>,
         Table::Access => canonical::<AccessRow>,
@@ -269,6 +280,7 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Option<Res
         | Table::Directory
         | Table::Linked
         | Table::Erased
+        | Table::Guest
         | Table::Hooked => canonical::<Pointer>,
         Table::QuotaLease => canonical::<QuotaLeaseRow>,
         Table::Allotted => canonical::<QuotaLease>,

@@ -232,6 +232,7 @@ pub(super) fn remove(draft: &mut Draft<'_>, login: &Login, id: DeviceId) -> Resu
     unindex(draft, id, row.target)?;
     draft.delete(key::of_shared_link(id));
     draft.delete(key::of_link_uses(id));
+    draft.delete(key::of_credential(id));
     draft.delete(key::of_shared_link_of(login, id));
     Ok(Some(About::Device(id)))
 }

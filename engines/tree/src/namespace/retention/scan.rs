@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kv::{Order, Read};
 use proto::namespace::Record;
 use proto::retention::{PurgeItem, Retention, RetentionCommand, policy_time};
+use proto::saves::contributors_of;
 use types::limits::{NAMESPACE_PAGE_COUNT_MAX, PURGE_COUNT_MAX};
 use types::{InodeId, Millis, NamespaceId, Result, Seq, Slot, VersionId};
 
@@ -156,7 +157,11 @@ impl ExpiredVersions {
         let (mut versions, mut sizes) = (Vec::new(), BTreeMap::new());
         scan_page(state, (&start, &end, Order::Forward), VERSION_SCAN_COUNT, |key, value| {
             let version = key::version_of(key).ok_or_else(bad_key::<VersionRow>)?;
-            let VersionRow { author, committed, content, .. } = decode(value)?;
+            let VersionRow { author, committed, content, attributes, .. } = decode(value)?;
+            // What several people typed replaces only what the same people did.
+            let mut people = contributors_of(&attributes, content.root());
+            people.sort_unstable();
+            let author = if people.len() > 1 { people.join(" ") } else { author };
             let (time, is_pinned) = (terms.time(committed), pinned.contains(&version));
             versions.push(VersionSummary { version, author, time, is_pinned });
             sizes.insert(version, content.stored());

@@ -19,6 +19,8 @@ pub struct Authorship {
     pub author: Rc<str>,
     pub device: Option<DeviceId>,
     pub is_deletion: bool,
+    /// Several people typed it together, so it is not the author's alone to undo.
+    pub is_joint: bool,
 }
 
 /// How far a rewind gets in a list of changes, by their indexes.
@@ -107,6 +109,7 @@ impl<'a> Chooser<'a> {
             // A second guess at the time replaces the first.
             (now, Some(earlier)) if now == earlier => true,
             (Undoing::Everyone, _) => true,
+            _ if change.is_joint => false,
             (Undoing::Device(id), _) => change.device == Some(*id),
             (Undoing::Rewind(id), _) => change.device == Some(DeviceId(*id)),
             // Whoever has undone somebody's damage does not want it back with their own changes.

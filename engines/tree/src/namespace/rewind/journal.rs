@@ -6,6 +6,7 @@ use std::rc::Rc;
 use kv::{Order, Read};
 use proto::namespace::{Change, ObjectAction, Record};
 use proto::rewind::{RewindScope, RewindVolume};
+use proto::saves::contributors_of;
 use types::{DeviceId, Millis, NamespaceId, Seq};
 
 use super::choice::{Authorship, Chooser};
@@ -90,7 +91,8 @@ fn each_between(
                 | Change::Object { deed: ObjectAction::Marked | ObjectAction::Removed, .. }
         );
         let (seq, device) = (record.seq, origins.of(record.seq));
-        visit(Authorship { time, volume, seq, author: author.clone(), device, is_deletion }, record)
+        let is_joint = device.is_none() && matches!(&record.change, Change::Versioned { entry, .. } if contributors_of(&entry.attributes, entry.content_root).len() > 1);
+visit(Authorship { time, volume, seq, author: author.clone(), device, is_deletion, is_joint }, record)
     })
     .map(drop)
 }

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use proto::command::LEVEL_KEEP;
 use proto::namespace::{Attributes, Change, Done, Expect, Kind, check_link};
+use proto::saves::DAV_PROPERTY_PREFIX;
 use types::limits::LABEL_SIZE_MAX;
 use types::{Error, Nanos, Path, Result, Seq, VersionId};
 
@@ -11,14 +13,65 @@ use super::{Tree, check_expect};
 use crate::failure::{Failure, refuse};
 use crate::limits::VERSION_PIN_COUNT_MAX;
 use crate::namespace::new::{next_inode, next_version};
+use crate::namespace::objects::file_details::{details_at, keep_closed};
 use crate::namespace::read::missing_version;
 use crate::namespace::retention::key::of_pin;
 use crate::namespace::retention::{PinRow, pins};
 use crate::namespace::row::{DirentRow, VersionContent, VersionRow};
+use crate::namespace::withdrawn;
 use crate::namespace::{documents, key};
 use crate::row::load;
 
 impl Tree<'_, '_> {
+    /// Commits a client's content. It keeps the WebDAV properties, which no other writer knows of.
+    pub(super) fn upload(
+        &mut self,
+        path: &Path,
+        expect: Expect,
+        content: VersionContent,
+        mut attributes: Attributes,
+    ) -> Result<Done, Failure> {
+        if self.state.at.level >= LEVEL_KEEP {
+            let at = self.place(path)?;
+            match if expect == Expect::Absent { None } else { self.dirent(at.dir, &at.name)? } {
+                None => self.check_not_withdrawn(path, &content)?,
+                Some(old) => {
+                    let mut kept = attributes.clone();
+                    kept.xattrs.extend(old.attributes.xattrs.into_iter().filter(|(name, _)| {
+                        name.starts_with(DAV_PROPERTY_PREFIX) && !attributes.xattrs.contains_key(name)
+                    }));
+                    attributes = if kept.check().is_ok() { kept } else { attributes };
+                }
+            }
+        }
+        self.commit_version(path, expect, content, attributes)
+    }
+
+    pub(super) fn check_not_withdrawn(&self, path: &Path, content: &VersionContent) -> Result<(), Failure> {
+        if self.has_withdrawn {
+            withdrawn::check(self.state, self.namespace, path, content.root())
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Commits stored content again, as the successor of a file's `current` version or as a copy. That opens it to nobody.
+    fn commit_again(
+        &mut self,
+        path: &Path,
+        expect: Expect,
+        mut old: VersionRow,
+        current: Option<&DirentRow>,
+    ) -> Result<Done, Failure> {
+        if self.state.at.level >= LEVEL_KEEP {
+            let details = |file: &DirentRow| {
+                self.version(path, file, None).map(|row| details_at(file, file.version, &row))
+            };
+            keep_closed(&mut old, current.map(details).transpose()?);
+        }
+        self.commit_version(path, expect, old.content, old.attributes)
+    }
+
     pub(super) fn commit_version(
         &mut self,
         path: &Path,
@@ -44,6 +97,7 @@ impl Tree<'_, '_> {
             Some(row) => row.inode,
             None => next_inode(self.state, self.namespace.slot())?,
         };
+        let new_flags = if self.state.at.level < LEVEL_KEEP { 0 } else { DirentRow::HAS_OWN_IDS };
         let base = old.as_ref().map(|row| row.version);
         let version = base.map_or(Ok(VersionId(1)), |base| next_version(self.state, inode, base))?;
         self.jumps.extend(base.map(|base| (inode, version, base.next())).filter(|jump| jump.1 != jump.2));
@@ -56,7 +110,7 @@ impl Tree<'_, '_> {
             content_root: content.root(),
             target: content.target().to_owned(),
             attributes: attributes.clone(),
-            flags: old.as_ref().map_or(0, |row| row.flags),
+            flags: old.as_ref().map_or(new_flags, |row| row.flags),
         };
         let author = self.author.to_owned();
         let version_row = VersionRow { base, author, committed: self.time, attributes, content };
@@ -131,8 +185,7 @@ impl Tree<'_, '_> {
         expect: Expect,
     ) -> Result<Done, Failure> {
         let (_, row) = self.expect_entry(source, Expect::Any)?;
-        let VersionRow { content, attributes, .. } = self.version(source, &row, version)?;
-        self.commit_version(target, expect, content, attributes)
+        self.commit_again(target, expect, self.version(source, &row, version)?, None)
     }
 
     pub(super) fn restore_version(
@@ -142,9 +195,9 @@ impl Tree<'_, '_> {
         version: VersionId,
     ) -> Result<Done, Failure> {
         let (_, row) = self.expect_entry(path, expect)?;
-        let VersionRow { content, attributes, .. } = self.version(path, &row, Some(version))?;
-        let attributes = Attributes { modified: Nanos::from(self.time), ..attributes };
-        self.commit_version(path, Expect::Version(row.inode, row.version), content, attributes)
+        let mut old = self.version(path, &row, Some(version))?;
+        old.attributes.modified = Nanos::from(self.time);
+        self.commit_again(path, Expect::Version(row.inode, row.version), old, Some(&row))
     }
 
     /// Commits a version again with the attributes that it had, or changes only those if it is the newest.
@@ -161,7 +214,7 @@ impl Tree<'_, '_> {
         let attributes = attributes.unwrap_or(old.attributes);
         match version == newest {
             true => self.set_attributes(path, expect, attributes),
-            false => self.commit_version(path, expect, old.content, attributes),
+            false => self.commit_again(path, expect, VersionRow { attributes, ..old }, Some(&row)),
         }
     }
 

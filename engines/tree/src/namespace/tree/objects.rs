@@ -2,9 +2,12 @@
 //!
 //! Owns: enforcing preconditions (I-CAS), handling the previous version, and never weakening a lock.
 
+use std::collections::BTreeMap;
+
 use kv::Order;
 use proto::command::LEVEL_KEEP;
 use proto::namespace::{Change, Done, ObjectAction, Record};
+use proto::objects::{ACL, Fields, WITHHELD};
 use proto::objects::{
     CONDITION_FAILED, Condition, Content, Details, Lock, LockChange, NO_OBJECT, NOT_AT_END, OBJECT_IS_LOCKED,
     ObjectOp, Versioning, check_fields,
@@ -238,7 +241,7 @@ impl Tree<'_, '_> {
         bucket: BucketRow,
         key: &ObjectKey,
         version: Option<ObjectVersion>,
-        fields: std::collections::BTreeMap<String, Option<String>>,
+        fields: BTreeMap<String, Option<String>>,
         (lock, bypass): (Option<LockChange>, bool),
     ) -> Result<Done, Failure> {
         let found = match version {
@@ -247,12 +250,7 @@ impl Tree<'_, '_> {
         };
         let Some((version, row)) = found.filter(|(_, row)| !row.is_marker) else { return Err(missing()) };
         let mut body = body(self.state, self.namespace, key, version)?;
-        for (name, value) in fields {
-            match value {
-                Some(value) => drop(body.fields.insert(name, value)),
-                None => drop(body.fields.remove(&name)),
-            }
-        }
+        change_fields(&mut body.fields, fields);
         check_fields(&body.fields).map_err(Failure::Refused)?;
         if let Some(change) = lock {
             if !bucket.is_lockable {
@@ -397,6 +395,17 @@ impl Tree<'_, '_> {
             }
         }
         Ok(())
+    }
+}
+
+/// Sets or removes fields. A new access list is the owner's word on what a restore has withheld.
+pub(super) fn change_fields(fields: &mut Fields, changes: BTreeMap<String, Option<String>>) {
+    if changes.contains_key(ACL) {
+        fields.remove(WITHHELD);
+    }
+    for (name, value) in changes {
+        fields.remove(&name);
+        fields.extend(value.map(|value| (name, value)));
     }
 }
 

@@ -112,8 +112,7 @@ impl Tree<'_, '_> {
         }
         names.reverse();
         let names: Result<Vec<Name>> = names.iter().map(|name| Name::parse(name)).collect();
-        let path = names.and_then(Path::try_from);
-        path.map(Some).map_err(|e| damaged::<InodeRow>(e.message()))
+        Ok(names.and_then(Path::try_from).ok())
     }
 
     /// Refuses a move that would make paths below `target` too long.

@@ -1,5 +1,6 @@
 //! Moves entries to the trash and restores them.
 
+use proto::command::LEVEL_KEEP;
 use proto::drive::RESTORED_IN;
 use proto::namespace::{Attributes, Change, Done, Expect, Kind, Place};
 use types::{Error, NamespaceId, Nanos, Path, Result, Seq};
@@ -7,8 +8,10 @@ use types::{Error, NamespaceId, Nanos, Path, Result, Seq};
 use super::Tree;
 use crate::failure::{Failure, Halt, refuse};
 use crate::namespace::key;
+use crate::namespace::objects::file_details::keep_closed;
 use crate::namespace::protection::legal_hold;
 use crate::namespace::read::{below, not_a_directory};
+use crate::namespace::row::VersionRow;
 use crate::namespace::row::{DirentRow, InodeRow, Pointer, RemovedRow, trash_of};
 use crate::namespace::sharing::row::TrashedRow;
 use crate::namespace::sharing::trashed;
@@ -57,10 +60,16 @@ impl Tree<'_, '_> {
     }
 
     pub(super) fn undelete(&mut self, path: &Path) -> Result<Done, Failure> {
-        let at = self.place(path)?;
-        self.check_free(&at, path)?;
         let (start, end) = key::removed_from(self.namespace, &path.to_string());
         let newest = first_key(self.state, &start, &end)?.and_then(|key| key::removed_path_of(&key));
+        let at = match (self.place(path), newest) {
+            // Its folders may have gone with it, as with an S3 key.
+            (Err(Failure::Refused(_)), Some(seq)) if self.state.at.level >= LEVEL_KEEP => {
+                return self.restore_removed(self.namespace, seq, Some(path.clone()));
+            }
+            (at, _) => at?,
+        };
+        self.check_free(&at, path)?;
         let Some(seq) = newest else {
             return refuse(Error::not_found(format!("the trash has no entry removed from {path}")));
         };
@@ -128,6 +137,7 @@ impl Tree<'_, '_> {
         // It passes if the directory has only just been made.
         self.check_unlocked(path, at.dir)?;
         self.sums.flush(self.state)?;
+        self.close_if_succeeded((from, seq), &removed)?;
         let below = self.inode(removed.dirent.inode)?.below;
         let row = DirentRow { changed: self.time, ..removed.dirent };
         self.state.delete(key::of_removed(from, seq));
@@ -146,6 +156,26 @@ impl Tree<'_, '_> {
         self.record(row.inode, path, Change::Returned { dir: at.dir, entry, removed });
         self.last_dir = None;
         Ok(self.done(&row, self.row.seq))
+    }
+
+    /// A file comes back private to S3 if another has had its key meanwhile.
+    fn close_if_succeeded(
+        &mut self,
+        (from, seq): (NamespaceId, Seq),
+        removed: &RemovedRow,
+    ) -> Result<(), Halt> {
+        let ((start, end), at) = (
+            key::removed_from(from, &removed.path),
+            key::of_version(removed.dirent.inode, removed.dirent.version),
+        );
+        if self.state.at.level >= LEVEL_KEEP
+            && first_key(self.state, &start, &end)?.and_then(|key| key::removed_path_of(&key)) != Some(seq)
+            && let Some(mut version) = load::<VersionRow>(self.state, &at)?
+        {
+            keep_closed(&mut version, None);
+            self.state.put(at, &version);
+        }
+        Ok(())
     }
 
     /// The trash does not count against the quota, so a restore must fit.

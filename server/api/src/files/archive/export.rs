@@ -5,7 +5,7 @@ use client::{Export, ExportContent};
 use serde_json::{Value, json};
 use types::{Principal, Result};
 
-use super::{ZipStream, sanitize};
+use super::ZipStream;
 use crate::problem::{self, Problem};
 use crate::request::visitor::Visitor;
 
@@ -51,7 +51,7 @@ impl ZipStream {
     async fn add_export(&mut self, mut export: Export, account: &Value, now: i64) -> Result<()> {
         self.add_text("account.json", now, &format!("{account:#}\n")).await?;
         while let Some(item) = export.next().await? {
-            let name = Vec::from_iter(item.names.iter().map(|name| sanitize(name))).join("/");
+            let name = self.names.add("", &item.names.join("/"));
             match item.content {
                 ExportContent::Text(text) => self.add_text(&name, now, &text).await?,
                 ExportContent::File(opened) => {

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use access::LOGGING_SERVICE;
 use access::{Facts, PolicyDecision, PolicyRequest, Requester};
 use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
@@ -9,9 +10,6 @@ use s3s::{S3Request, S3Response, S3Result, s3_error};
 use crate::s3::app_state::AppState;
 use crate::s3::rules::Rules;
 use crate::s3::settings::{self, name};
-
-/// The logging service's principal.
-const SERVICE: &str = "logging.s3.amazonaws.com";
 
 pub async fn get(
     app: &AppState,
@@ -85,7 +83,7 @@ pub fn check_allowed((source, from): (&str, &Rules), (target, prefix): (&Rules, 
     .into();
     let resource = format!("{}/{prefix}", target.name);
     let question = PolicyRequest {
-        who: Requester::Service(SERVICE),
+        who: Requester::Service(LOGGING_SERVICE),
         action: "s3:PutObject",
         resource: &resource,
         facts: &facts,
@@ -101,7 +99,7 @@ pub fn check_allowed((source, from): (&str, &Rules), (target, prefix): (&Rules, 
         }
         _ => Err(s3_error!(
             AccessDenied,
-            "the policy of {} does not let {SERVICE} put objects at {resource}",
+            "the policy of {} does not let {LOGGING_SERVICE} put objects at {resource}",
             target.name
         )),
     }

@@ -35,6 +35,7 @@ impl Editor {
 
     pub async fn connect(&mut self, rooms: &Arc<Rooms>) -> Result<(), Closing> {
         let visit = RoomVisit {
+            device: None,
             namespace: self.file.0,
             author: format!("user/editor{}", self.doc.client_id().get()),
             name: String::new(),

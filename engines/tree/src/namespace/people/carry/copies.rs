@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kv::{Order, Read};
 use types::{ChunkId, InodeId, Millis, Slot};
 
+use super::reach::Removal;
 use super::reach::{Openings, Ways};
 use super::trees::Trees;
 use crate::failure::Halt;
@@ -13,8 +14,8 @@ use crate::namespace::row::{VersionContent, VersionRow};
 use crate::namespace::table::Table;
 use crate::row::{decode, scan_page};
 
-/// The first time that somebody stored some content in a new file, and the openings above all such files.
-type Stored = (Millis, BTreeSet<InodeId>);
+/// The first time that somebody stored some content in a new file, and the openings above each such file.
+type Stored = (Millis, BTreeSet<BTreeSet<InodeId>>);
 
 /// The files that were made later, by content and author.
 pub struct LaterCopies(BTreeMap<ChunkId, BTreeMap<String, Stored>>);
@@ -37,13 +38,23 @@ impl LaterCopies {
                     let authors = found.0.entry(content.root()).or_default();
                     let (first, reach) = authors.entry(author).or_insert((committed, BTreeSet::new()));
                     *first = committed.min(*first);
-                    reach.extend(ways.up(file, false)?.into_iter().filter(|at| openings.all.contains(at)));
+                    reach.insert(
+                        ways.up(file, false)?.into_iter().filter(|at| openings.all.contains(at)).collect(),
+                    );
                     slot_ways = Some((file.slot(), ways));
                 }
                 Ok(())
             },
         )?;
         Ok(found)
+    }
+
+    /// Whether whoever deleted some content had also stored it beyond an opening.
+    pub fn has_escaped(&self, content: ChunkId, removal: &Removal, opening: InodeId) -> bool {
+        let stored = self.0.get(&content).and_then(|authors| authors.get(&removal.author));
+        stored.is_some_and(|(first, reaches)| {
+            *first <= removal.time && reaches.iter().any(|reach| !reach.contains(&opening))
+        })
     }
 
     /// The files of a slot that were moved so, each with the openings above its copies. Whoever deleted it had copied it
@@ -74,7 +85,7 @@ impl LaterCopies {
                     false => copied.push((
                         top,
                         file,
-                        copies.iter().flat_map(|(_, (_, reach))| reach).copied().collect(),
+                        copies.iter().flat_map(|(_, (_, reach))| reach).flatten().copied().collect(),
                     )),
                 }
             }

@@ -1,6 +1,7 @@
 //! What a restore keeps of folders that were closed, given away or held.
 
 use kv::Read;
+use proto::command::LEVEL_KEEP;
 use proto::drive::RESTORE_AUTHOR;
 use proto::namespace::{DirRef, Done, Op};
 use proto::retention::RetentionChange;
@@ -14,6 +15,7 @@ use crate::namespace::clean::CleanNamespaces;
 use crate::namespace::key::{inode_in, of_namespace, owner_of};
 use crate::namespace::names::namespace_at;
 use crate::namespace::people::{access, quota_lease};
+use crate::namespace::read::namespace_row;
 use crate::namespace::retention::{self, RetentionRow};
 use crate::namespace::row::{NamespaceRow, bad_key};
 use crate::namespace::sharing::key::of_root;
@@ -21,6 +23,7 @@ use crate::namespace::sharing::nesting::position;
 use crate::namespace::sharing::row::RootRow;
 use crate::namespace::table::Table;
 use crate::namespace::tree::Tree;
+use crate::namespace::withdrawn::WithdrawnRow;
 use crate::row::{decode, load};
 
 /// Cuts a folder off from the members of those around it, if it was later. It may have been a plain folder then.
@@ -98,6 +101,15 @@ pub fn hold(draft: &mut Draft<'_>, later: &dyn Read, key: &[u8], value: &[u8]) -
         && let Some(holder) = namespace_at(draft, root)?
     {
         retention::set(draft, holder, RetentionChange::Hold(true))?;
+    }
+    Ok(())
+}
+
+/// What an earlier restore keeps out of a folder stays out.
+pub fn keep_out(draft: &mut Draft<'_>, key: &[u8], value: &[u8]) -> Result<(), Failure> {
+    namespace_row(draft, owner_of(key).ok_or_else(bad_key::<WithdrawnRow>)?)?;
+    if draft.at.level >= LEVEL_KEEP {
+        draft.put(key, &decode::<WithdrawnRow>(value)?);
     }
     Ok(())
 }

@@ -3,11 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kv::{Order, Read};
+use proto::command::LEVEL_KEEP;
 use proto::drive::Leaving;
 use proto::namespace::{Attributes, DirRef, Expect, Kind, Op};
 use types::{Error, InodeId, Name, NamespaceId, Path};
 
 use super::copies::{LaterCopies, newest};
+use super::departures;
 use super::folders::{change, seal_off, shut};
 use super::reach::{Openings, Ways};
 use super::trees::Trees;
@@ -49,6 +51,9 @@ pub fn move_out(
         let (start, end) = table_range(slot, Table::Inode);
         let Some(later) = later.around(&start) else { continue };
         let (ways, mut returned, mut withdrawn) = (Ways::with_trash(later, slot)?, Vec::new(), Vec::new());
+        if draft.at.level >= LEVEL_KEEP {
+            departures::keep_out(draft, (&ways, slot), &openings, &copies)?;
+        }
         let copied = copies.moved(state, &ways, slot)?;
         scan_page(state, (&start, &end, Order::Forward), usize::MAX, |key, value| {
             let (row, inode) =

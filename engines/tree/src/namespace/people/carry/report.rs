@@ -12,7 +12,7 @@ use crate::carried::{AccessDifference, BucketNarrowing};
 use crate::failure::Halt;
 use crate::namespace::key::{owner_of, split};
 use crate::namespace::names::{label_of, label_of_row};
-use crate::namespace::objects::files::details_of;
+use crate::namespace::objects::file_details::details_of;
 use crate::namespace::objects::key::{object_of, setting_of};
 use crate::namespace::objects::row::{BodyRow, BucketRow, SettingRow};
 use crate::namespace::people::hook::HookRow;
@@ -42,7 +42,11 @@ impl Trees<'_> {
         let object = |rows: &dyn Read, key: &[u8], value: &[u8]| object(rows, key, decode(value)?, narrowing);
         for table in Table::all() {
             let describe: Describe<'_> = match table.life().restore {
-                OnRestore::Past | OnRestore::Newest | OnRestore::Derived | OnRestore::Rules => continue,
+                OnRestore::Past
+                | OnRestore::Newest
+                | OnRestore::Derived
+                | OnRestore::Rules
+                | OnRestore::Departures => continue,
                 // Their rule reports them.
                 OnRestore::Holds => continue,
                 OnRestore::Accounts if table != Table::Account => continue,

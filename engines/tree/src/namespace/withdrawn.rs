@@ -1,0 +1,44 @@
+//! The content that had been moved out of a shared folder before a restore (I-ERASE). A device that missed the move
+//! would upload it there again.
+
+use kv::Read;
+use serde::{Deserialize, Serialize};
+use types::{ChunkId, Error, Millis, NamespaceId, Path};
+
+use super::key;
+use super::table::Table;
+use crate::draft::Draft;
+use crate::failure::{Failure, Halt, refuse};
+use crate::row::{load, rows};
+
+/// Until when content stays out. The row without content says that the namespace has others.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct WithdrawnRow(pub Millis);
+
+rows! {
+    "withdrawn content" = WithdrawnRow;
+}
+
+fn key_of(id: NamespaceId, content: &[u8]) -> Vec<u8> {
+    key::namespace(id, Table::Withdrawn, &[content])
+}
+
+pub fn add(draft: &mut Draft<'_>, id: NamespaceId, content: ChunkId, until: Millis) {
+    draft.put(key_of(id, &[]), &WithdrawnRow(until));
+    draft.put(key_of(id, &content.0), &WithdrawnRow(until));
+}
+
+pub fn has_any(state: &dyn Read, id: NamespaceId) -> Result<bool, Halt> {
+    Ok(load::<WithdrawnRow>(state, &key_of(id, &[]))?.is_some())
+}
+
+/// Refuses a new file with such content.
+pub fn check(draft: &Draft<'_>, id: NamespaceId, path: &Path, content: ChunkId) -> Result<(), Failure> {
+    match load::<WithdrawnRow>(draft, &key_of(id, &content.0))? {
+        Some(WithdrawnRow(until)) if draft.at.time < until => refuse(Error::invalid(format!(
+            "{path} had been moved out of this shared folder before the cluster was restored: keep it elsewhere. \
+             The folder's owner can move it back in"
+        ))),
+        _ => Ok(()),
+    }
+}

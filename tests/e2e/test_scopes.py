@@ -1,0 +1,113 @@
+"""No credential makes a stronger one, and a guest has only what was shared (I-SCOPE)."""
+
+import pytest
+
+from harness.dav import Dav, app_password, share
+from harness.twins import Person
+from harness.web_api import PASSWORD, Browser, expect, link_prefix, sign_in
+
+BEYOND_FILES = [
+    ("/tokens", {"name": "t"}),
+    ("/keys", {"name": "k"}),
+    ("/invitations", {"email": "x@example.org"}),
+    ("/accounts", {"login": "eve"}),
+]
+
+
+@pytest.fixture(scope="module")
+def ann(module_cluster):
+    """An administrator."""
+    module_cluster.up("--no-search")
+    ann = Person.join(module_cluster, "ann")
+    module_cluster.admin.attempt("group", "create", "cloudsync-administrators")
+    module_cluster.admin("group", "add", "cloudsync-administrators", "ann")
+    ann.web.mkdir("/notes/inner")
+    expect(ann.web.put("/secret", b"secret"), 200)
+    assert ann.web.query("/session")["is_admin"]
+    return ann
+
+
+def bearer(person, token):
+    return Browser(person.web.url, Authorization=f"Bearer {token}")
+
+
+def by_login_flow(browser):
+    app = Dav(browser.url, "", "")
+    begun = app.send("POST", "/index.php/login/v2").json()
+    expect(browser.post(f"/approvals/{begun['login'].split('=')[1]}", {"approve": True}), 204)
+    return app.send("POST", f"/index.php/login/v2/poll?token={begun['poll']['token']}").json()["appPassword"]
+
+
+def invite(person, address, **more):
+    url = expect(person.web.post("/invitations", {"email": address, **more}), 200).json()["url"]
+    return sign_in(Browser(person.web.url), address, url.rsplit(":", 1)[1])
+
+
+@pytest.mark.parametrize("make", [app_password, by_login_flow])
+def test_an_app_password_opens_files_and_nothing_else(ann, make):
+    app = bearer(ann, make(ann.web))
+    assert app.get("/secret").text == "secret"
+    code = app.post("/approvals", {"secret": make.__name__ * 4, "device": "d"}).json()["code"]
+    for path, body in [
+        *BEYOND_FILES,
+        ("/app-passwords", {"name": "a"}),
+        ("/access", {"ns": "home", "changes": [{"who": "group/cloudsync-administrators", "role": "viewer"}]}),
+        (f"/approvals/{code}", {"approve": True}),
+        ("/profile", {"name": "Eve", "email": "eve@example.org"}),
+        ("/password", {"old": PASSWORD, "new": "another long password"}),
+    ]:
+        assert app.post(path, body).status == 403, path
+    assert [app.request("GET", path).status for path in ("/devices", "/accounts", "/cluster", "/groups")] == [403] * 4
+    expect(app.request("DELETE", f"/devices/{ann.web.query('/devices')['devices'][0]['id']}"), 403)
+
+
+def test_an_app_password_for_one_folder_sees_it_as_the_top(ann):
+    dav = Dav.of(ann.web, folder="/notes")
+    assert dav.names("/") == dav.as_nextcloud().names("/") == ["inner"]
+    expect(dav("PUT", "/inner/note", b"note"), 201)
+    assert ann.web.get("/notes/inner/note").text == "note"
+    app, home = bearer(ann, dav.password), ann.web.query("/session")["home"]
+    for path in (f"/content?ns={home}&path=/secret", "/shared", "/links", "/people?q=a"):
+        assert app.request("GET", path).status == 403, path
+    ann.cli("rm", "-r", "/notes")
+    expect(dav("PROPFIND", "/"), 404)
+
+
+def test_a_limited_token_neither_administers_nor_invites(ann):
+    token = bearer(ann, ann.web.post("/tokens", {"name": "t", "role": "viewer"}).json()["token"])
+    assert [token.post(*request).status for request in BEYOND_FILES] == [403] * 4
+    expect(token.request("GET", "/cluster"), 403)
+    expect(ann.web.post("/locks", {"path": "/secret"}), 204)
+    expect(token.request("DELETE", "/locks?path=/secret"), 403)
+
+
+def test_removing_a_device_names_what_it_has_made_and_can_end_that(ann):
+    laptop = ann.cli.json("token", "create", "laptop")
+    thief = bearer(ann, laptop["token"])
+    middle = thief.post("/tokens", {"name": "middle"}).json()
+    last = bearer(ann, bearer(ann, middle["token"]).post("/tokens", {"name": "hidden"}).json()["token"])
+    expect(last.request("DELETE", f"/devices/{middle['id']}"), 204)
+    link = link_prefix(last.post("/links", {"path": "/secret", "role": "viewer"}).json()["url"])
+    assert "hidden" in ann.cli("device", "remove", laptop["device"])
+    expect(last.get("/secret"), 200)
+    assert len(ann.cli.json("device", "remove", laptop["device"], "--with-made")["made_ids"]) == 2
+    expect(last.get("/secret"), 401)
+    expect(Browser(ann.web.url).request("GET", link), 404)
+
+
+def test_a_guest_has_only_what_was_shared_until_promoted(module_cluster, ann):
+    guest = invite(ann, "cyd@example.org")
+    ann.web.mkdir("/team")
+    share(ann.web, "/team", guest, "manager", "/team")
+    expect(guest.put("/team/work", b"work"), 200)
+    assert Dav.of(guest)("GET", "/team/work").text == "work"
+    expect(guest.put("/own", b"own"), 507)
+    for path, body in [*BEYOND_FILES, ("/links", {"path": "/team/work", "role": "viewer"})]:
+        assert guest.post(path, body).status == 403, path
+    expect(guest.request("GET", "/groups"), 403)
+    assert all(guest.query(endpoint, path="/team") for endpoint in ("/rewinds", "/usage", "/alarms"))
+    module_cluster.admin("admin", "user", "promote", "cyd@example.org")
+    for member in (guest, invite(ann, "dee@example.org", as_member=True)):
+        expect(member.put("/own", b"own"), 200)
+        expect(member.post("/links", {"path": "/own", "role": "viewer"}), 200)
+    expect(guest.post("/invitations", {"email": "eve@example.org", "as_member": True}), 403)
