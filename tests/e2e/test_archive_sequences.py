@@ -507,6 +507,7 @@ def test_a_device_that_missed_a_move_does_not_undo_it(cluster, login):
     cluster.admin("admin", "archive", "set", "archive")
     second, laptop = archived(cluster), Device({"ann": ann, "bob": bob}[login], "laptop")
     ann("put", "-", "/box/lost", stdin="new")
+    ann("put", "-", "/box/pay", stdin="newer")
     laptop.once()
     write(laptop.folder / "inner/draft", "unsent")
     for number, name in enumerate(("pay", "inner", "a/pay", "b/pay", "c/pay")):
@@ -520,7 +521,9 @@ def test_a_device_that_missed_a_move_does_not_undo_it(cluster, login):
     assert "draft" not in bob("ls", "-R", "/box")
     assert bob("cat", "/box/lost").text == "new"
     assert (laptop.folder / "inner/draft.moved-away").read_text() == "unsent"
-    assert len(list(laptop.folder.glob(".cloudsync/trash/**/pay"))) == 5
+    assert len(list(laptop.folder.glob(".cloudsync/trash/**/pay"))) == 3
+    assert (laptop.folder / "pay.moved-away").read_text() == "newer"
+    assert (laptop.folder / "inner/pay.moved-away").exists(), "its version is not in this journal"
 
 
 def test_no_client_brings_back_what_was_moved_out_of_reach(cluster):
@@ -536,6 +539,10 @@ def test_no_client_brings_back_what_was_moved_out_of_reach(cluster):
         s3.put_bucket_policy(Bucket=bucket, Policy=public(bucket))
         for key in ("kept", "moved"):
             s3.put_object(Bucket=bucket, Key=key, Body=b"object")
+    s3.put_bucket_versioning(Bucket=buckets[1], VersioningConfiguration={"Status": "Enabled"})
+    key = {"Bucket": buckets[1], "Key": "k"}
+    purged = [s3.put_object(**key, Body=body)["VersionId"] for body in (b"fine", b"secret")][1]
+    s3.put_object(Bucket=buckets[1], Key="listed", ACL="public-read")
     cluster.admin("admin", "archive", "set", "archive")
     second = archived(cluster)
     for name in ("moved", "copied", "deleted"):
@@ -543,12 +550,20 @@ def test_no_client_brings_back_what_was_moved_out_of_reach(cluster):
     ann("mv", "/box/moved", "/moved")
     bob("mv", "/box/copied", "/copied")
     ann("rm", "/box/deleted")
+    cluster.create_account("cyd")
+    ann("mkdir", "/box/inner")
+    ann("share", "/box/inner", "cyd", "--only")
+    ann("put", "-", "/box/inner/closed", stdin="closed")
+    s3.delete_object(**key, VersionId=purged)
+    s3.delete_object(Bucket=buckets[1], Key="listed")
     for bucket in buckets:
         s3.copy_object(Bucket=private, Key=bucket, CopySource=f"{bucket}/moved")
         s3.delete_object(Bucket=bucket, Key="moved")
     for _ in range(2):
         go_back(cluster, second)
-        for name in ("moved", "copied"):
+        assert [gateway.fetch(f"/{buckets[1]}/{key}").status for key in ("k", "listed")] == [403, 403]
+        bob("put", "-", "/box/copied", stdin="")
+        for name in ("moved", "copied", "closed"):
             assert "moved out" in bob.refusal("put", "-", f"/box/{name}", stdin=name)
         assert [gateway.fetch(f"/{bucket}/{key}").status for bucket in buckets for key in ("kept", "moved")] == [
             200,

@@ -1,5 +1,7 @@
 """No credential makes a stronger one, and a guest has only what was shared (I-SCOPE)."""
 
+from dataclasses import replace
+
 import pytest
 
 from harness.dav import Dav, app_password, share
@@ -106,6 +108,8 @@ def test_a_guest_has_only_what_was_shared_until_promoted(module_cluster, ann):
         assert guest.post(path, body).status == 403, path
     expect(guest.request("GET", "/groups"), 403)
     assert all(guest.query(endpoint, path="/team") for endpoint in ("/rewinds", "/usage", "/alarms"))
+    module_cluster.accounts["cyd@example.org"] = replace(module_cluster.accounts["ann"], login="cyd@example.org")
+    assert module_cluster.sign_in("cyd@example.org")("export", "exported")
     module_cluster.admin("admin", "user", "promote", "cyd@example.org")
     for member in (guest, invite(ann, "dee@example.org", as_member=True)):
         expect(member.put("/own", b"own"), 200)

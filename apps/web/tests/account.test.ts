@@ -174,3 +174,15 @@ test('storage use is totalled on demand, and the trash is one click away', async
   await page.getByRole('link', { name: 'View trash' }).click();
   await page.getByRole('row', { name: /draft.txt/ }).waitFor();
 });
+
+test('signing a device out offers to end what it has made', async () => {
+  await ann.api.post('/tokens', { name: 'Left behind' });
+  await open();
+  await page.getByRole('button', { name: /Sign out “Safari on iPhone/ }).click();
+  const dialog = page.getByRole('dialog');
+  await dialog.getByText(/It has made “Left behind”/).waitFor();
+  await expectAccessible(page);
+  await dialog.getByLabel('Its devices, keys and links').selectOption('end');
+  await dialog.getByRole('button', { name: 'Sign out' }).click();
+  await expect.poll(() => page.getByText(/Left behind/).count()).toBe(0);
+});

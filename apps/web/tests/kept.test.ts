@@ -210,3 +210,16 @@ test('signing out removes the copies even without a connection, and covers other
   await signOut();
   await other.getByRole('button', { name: 'Sign in' }).waitFor();
 });
+
+test('a copy goes with its access while data is being saved', async () => {
+  const [ann, bob] = [await cluster.addPerson('ann'), await cluster.addPerson('bob')];
+  await ann.home.mkdir('/Club/Rules');
+  await ann.home.write('/Club/Rules/a.txt', 'short');
+  const ns = await ann.home.share('/Club', { [bob.login]: 'viewer' });
+  await page.addInitScript(() => localStorage.setItem('cloudsync.data-saver', 'on'));
+  await openInstalled(page, bob.api, `/shared/${ns}`);
+  await keepOffline('Rules');
+  await page.getByText('Available offline: “Rules” (5 B)').waitFor();
+  await ann.api.post('/access', { ns, changes: [{ who: bob.login, role: null }] });
+  await expect.poll(copyCount).toBe(0);
+});

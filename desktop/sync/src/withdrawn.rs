@@ -8,6 +8,7 @@ use env::FileKind;
 use env::volume::Volume;
 use proto::drive::RESTORE_AUTHOR;
 use proto::namespace::Change;
+use types::VersionId;
 use types::{InodeId, Millis, Path, Result, Seq};
 
 use crate::config::FolderConfig;
@@ -34,8 +35,9 @@ pub async fn clear_withdrawn(
     };
     let (positions, mut departed): (BTreeMap<ItemId, Position>, _) =
         (store.setting(POSITIONS)?.unwrap_or_default(), Vec::new());
+    let mut versions = BTreeMap::new();
     for position in positions.values() {
-        match departures(remote, position).await {
+        match departures(remote, position, &mut versions).await {
             Err(e) if e.is_transient() => return Err(e),
             // The restored cluster may not have that shared folder.
             found => departed.extend(found.unwrap_or_default()),
@@ -52,7 +54,7 @@ pub async fn clear_withdrawn(
                 None => store.item(local.at.parent)?.entry.as_ref().map(|entry| entry.inode),
             };
             if parent == Some(dir) {
-                set_aside(&folder, &store, &mut trash, id, now)?;
+                set_aside(&folder, &store, &mut trash, (id, &versions), now)?;
             }
         }
         Ok(())
@@ -61,14 +63,25 @@ pub async fn clear_withdrawn(
 }
 
 /// Each entry, and the directory that a restore has taken it from. The cursor is from another history, so the whole journal
-/// is read.
-async fn departures(remote: &dyn Remote, position: &Position) -> Result<BTreeMap<InodeId, InodeId>> {
+/// is read. `versions` gets the newest that it shows of each file.
+async fn departures(
+    remote: &dyn Remote,
+    position: &Position,
+    versions: &mut BTreeMap<InodeId, VersionId>,
+) -> Result<BTreeMap<InodeId, InodeId>> {
     let head = remote.open(position.namespace, &Path::root(), None).await?.map_or(Seq(0), |root| root.seq);
     let (mut after, mut found) = (Seq(0), BTreeMap::new());
     while after < head {
         let page = remote.pull_journal(position.namespace, after, JOURNAL_WAIT).await?;
         after = page.records.last().map_or(after.max(page.floor), |record| record.seq);
         for record in page.records {
+            if let Change::Created { entry, .. }
+            | Change::Versioned { entry, .. }
+            | Change::Moved { entry, .. }
+            | Change::Removed { entry, .. } = &record.change
+            {
+                versions.insert(entry.inode, entry.version);
+            }
             match record.change {
                 // Somebody has brought it back.
                 Change::Moved { dir, .. } | Change::Returned { dir, .. }
@@ -86,22 +99,25 @@ async fn departures(remote: &dyn Remote, position: &Position) -> Result<BTreeMap
     Ok(found)
 }
 
-/// Unchanged files go to the local trash. Those that may hold unsent work stay, under a name that is ignored.
+/// Unchanged files go to the local trash. Those that may hold work that the cluster lacks stay, under a name that is ignored.
 fn set_aside(
     folder: &LocalFolder,
     store: &Store,
     trash: &mut LocalTrash,
-    top: ItemId,
+    (top, versions): (ItemId, &BTreeMap<InodeId, VersionId>),
     now: Millis,
 ) -> Result<()> {
     for id in store.subtree(Side::Local, top)?.into_iter().rev() {
         let (item, path) = (store.item(id)?, folder.path(store, id)?);
         let Ok(status) = folder.volume.stat(&path) else { continue };
-        let is_sent = item
-            .base
-            .as_ref()
-            .zip(item.local.as_ref())
-            .is_some_and(|(base, local)| base.data.is_same(&local.data));
+        let has_survived =
+            item.entry.as_ref().is_some_and(|entry| versions.get(&entry.inode) >= Some(&entry.version));
+        let is_sent = has_survived
+            && item
+                .base
+                .as_ref()
+                .zip(item.local.as_ref())
+                .is_some_and(|(base, local)| base.data.is_same(&local.data));
         if status.kind == FileKind::Dir {
             if folder.volume.list(&path)?.is_empty() {
                 folder.volume.remove_dir(&path)?;

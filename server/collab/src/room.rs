@@ -250,7 +250,8 @@ impl Room {
                 let stored = self.replica.clocks();
                 if !occupant.visit.can_edit
                     && clocks.iter().any(|(client, clock)| *clock > stored(*client))
-                    && self.replica.missed_by(&clocks).has_save
+                    && (self.replica.missed_by(&clocks).has_save
+                        || self.heard.1.is_some_and(|head| head.is_overtaken))
                 {
                     // It would mix that save with its edits, and bring the mixture when a lock has ended.
                     occupant.is_asked = true;

@@ -120,7 +120,12 @@ fn concerns(event: &AuditEvent, login: &Login) -> bool {
 /// The user's direct groups. Only members and administrators can see a group's membership.
 async fn groups(session: &Session, tenant: TenantId, who: &Principal) -> Result<Vec<Value>> {
     let mut found = Vec::new();
-    for group in session.cluster.list_groups(tenant).await? {
+    let groups = match session.cluster.list_groups(tenant).await {
+        // A guest sees none.
+        Err(e) if e.kind() == ErrorKind::Denied => Vec::new(),
+        groups => groups?,
+    };
+    for group in groups {
         let members = match session.cluster.list_members(tenant, &group.name).await {
             Err(e) if e.kind() == ErrorKind::Denied => continue,
             members => members?,

@@ -32,12 +32,12 @@ pub fn has_any(state: &dyn Read, id: NamespaceId) -> Result<bool, Halt> {
     Ok(load::<WithdrawnRow>(state, &key_of(id, &[]))?.is_some())
 }
 
-/// Refuses a new file with such content.
+/// Refuses such content.
 pub fn check(draft: &Draft<'_>, id: NamespaceId, path: &Path, content: ChunkId) -> Result<(), Failure> {
     match load::<WithdrawnRow>(draft, &key_of(id, &content.0))? {
         Some(WithdrawnRow(until)) if draft.at.time < until => refuse(Error::invalid(format!(
-            "{path} had been moved out of this shared folder before the cluster was restored: keep it elsewhere. \
-             The folder's owner can move it back in"
+            "{path} had been moved out of this shared folder, or closed to its members, before the cluster was \
+             restored: keep it elsewhere. The folder's owner can move it back in"
         ))),
         _ => Ok(()),
     }

@@ -31,24 +31,20 @@ impl Tree<'_, '_> {
         content: VersionContent,
         mut attributes: Attributes,
     ) -> Result<Done, Failure> {
-        if self.state.at.level >= LEVEL_KEEP {
-            let at = self.place(path)?;
-            match if expect == Expect::Absent { None } else { self.dirent(at.dir, &at.name)? } {
-                None => self.check_not_withdrawn(path, &content)?,
-                Some(old) => {
-                    let mut kept = attributes.clone();
-                    kept.xattrs.extend(old.attributes.xattrs.into_iter().filter(|(name, _)| {
-                        name.starts_with(DAV_PROPERTY_PREFIX) && !attributes.xattrs.contains_key(name)
-                    }));
-                    attributes = if kept.check().is_ok() { kept } else { attributes };
-                }
-            }
+        self.check_not_withdrawn(path, &content)?;
+        if self.state.at.level >= LEVEL_KEEP && expect != Expect::Absent {
+            let (at, mut kept) = (self.place(path)?, attributes.clone());
+            let old = self.dirent(at.dir, &at.name)?.into_iter().flat_map(|old| old.attributes.xattrs);
+            kept.xattrs.extend(old.filter(|(name, _)| {
+                name.starts_with(DAV_PROPERTY_PREFIX) && !attributes.xattrs.contains_key(name)
+            }));
+            attributes = if kept.check().is_ok() { kept } else { attributes };
         }
         self.commit_version(path, expect, content, attributes)
     }
 
     pub(super) fn check_not_withdrawn(&self, path: &Path, content: &VersionContent) -> Result<(), Failure> {
-        if self.has_withdrawn {
+        if self.has_withdrawn && self.find(path)?.is_none_or(|old| old.content_root != content.root()) {
             withdrawn::check(self.state, self.namespace, path, content.root())
         } else {
             Ok(())

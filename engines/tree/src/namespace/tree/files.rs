@@ -122,9 +122,7 @@ impl Tree<'_, '_> {
             |old| Attributes { modified: now.modified, ..old.attributes.clone() },
         );
         let attributes = with_details(kept, about, content.root());
-        if found.is_none() {
-            self.check_not_withdrawn(&path, &content)?;
-        }
+        self.check_not_withdrawn(&path, &content)?;
         attributes.check().map_err(Failure::Refused)?;
         // This must be the last check: a later refusal would leave newly created folders behind.
         self.check_quota(content.size(), found.map_or(0, |row| row.size))?;

@@ -1,6 +1,7 @@
 //! What a restore keeps of the settings of buckets, and of the access lists and locks of objects.
 
 use proto::objects::Details;
+use proto::objects::Versioning;
 use proto::objects::{Fields, WITHHELD};
 use types::{InodeId, NamespaceId};
 
@@ -13,6 +14,7 @@ use crate::namespace::key::{of_dirent, of_inode, of_version, version_of};
 use crate::namespace::locks::folders_above;
 use crate::namespace::names::label_of;
 use crate::namespace::names::namespace_at;
+use crate::namespace::objects::bucket_of;
 use crate::namespace::objects::file_details::{details_at, revise};
 use crate::namespace::objects::key::{object_of, of_body, of_setting, setting_of, versions_of};
 use crate::namespace::objects::row::{BodyRow, BucketRow, SettingRow};
@@ -63,13 +65,17 @@ pub fn object(
     if same.is_none() || (current.as_deref() != Some(key) && current_key(draft, key)?.as_deref() == Some(key))
     {
         let successor = later_body(later, key)?;
-        if same.is_none() || successor.is_some() {
-            new.fields = (narrowing.successor)(&new.fields, successor.as_ref().map(|body| &body.fields));
-        }
+        new.fields = (narrowing.successor)(&new.fields, successor.as_ref().map(|body| &body.fields));
     }
     let is_back = match (&same, later_body(later, key)?) {
         (Some(same), _) if same.fields.contains_key(WITHHELD) => true,
         (same, None) => same.is_none() || current_key(draft, key)?.as_deref() == Some(key),
+        // Only a bucket without versions loses one by an overwrite.
+        (None, Some(_)) => owner_of(key)
+            .map(|id| bucket_of(draft, id))
+            .transpose()?
+            .flatten()
+            .is_some_and(|bucket| bucket.versioning != Versioning::Never),
         _ => false,
     };
     if is_back {

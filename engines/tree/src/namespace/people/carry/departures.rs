@@ -1,8 +1,9 @@
-//! Finds the content that has left each shared folder, whether the restored state has it or not.
+//! Finds the content that has left each shared folder or lay in a closed part of it, whether the restored state has it or not.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use kv::Order;
+use kv::Read;
 use proto::namespace::{Change, Record};
 use types::{ChunkId, InodeId, Slot};
 
@@ -11,6 +12,7 @@ use super::reach::{Openings, Ways};
 use crate::draft::Draft;
 use crate::failure::Halt;
 use crate::limits::WITHDRAWN_MS_MAX;
+use crate::namespace::key::of_inode;
 use crate::namespace::key::{file_of, rows_of, table_range};
 use crate::namespace::names::namespace_at;
 use crate::namespace::row::{VersionRow, bad_key};
@@ -37,12 +39,16 @@ pub fn keep_out(
             Ok(())
         })?;
     }
-    if removed.is_empty() {
-        return Ok(());
-    }
+
     let mut departed = BTreeSet::new();
     each_version(later, slot, |file, content| {
-        for root in later.up(file, true)?.iter().filter_map(|at| removed.get(at)).flatten() {
+        let way = later.up(file, true)?;
+        if draft.get(&of_inode(file)).map_err(Halt::new)?.is_none() {
+            // A subfolder that was made and closed later would return as an open one.
+            let beyond = way.iter().skip(later.up(file, false)?.len()).filter(|at| folders.contains_key(at));
+            departed.extend(beyond.map(|root| (content, *root)));
+        }
+        for root in way.iter().filter_map(|at| removed.get(at)).flatten() {
             let was_copied =
                 later.removal(file)?.is_some_and(|removal| copies.has_escaped(content, removal, *root));
             if was_copied || !later.up(file, false)?.contains(root) {
