@@ -60,16 +60,10 @@ impl Tree<'_, '_> {
     }
 
     pub(super) fn undelete(&mut self, path: &Path) -> Result<Done, Failure> {
+        let at = self.place(path)?;
+        self.check_free(&at, path)?;
         let (start, end) = key::removed_from(self.namespace, &path.to_string());
         let newest = first_key(self.state, &start, &end)?.and_then(|key| key::removed_path_of(&key));
-        let at = match (self.place(path), newest) {
-            // Its folders may have gone with it, as with an S3 key.
-            (Err(Failure::Refused(_)), Some(seq)) if self.state.at.level >= LEVEL_KEEP => {
-                return self.restore_removed(self.namespace, seq, Some(path.clone()));
-            }
-            (at, _) => at?,
-        };
-        self.check_free(&at, path)?;
         let Some(seq) = newest else {
             return refuse(Error::not_found(format!("the trash has no entry removed from {path}")));
         };
