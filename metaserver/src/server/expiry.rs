@@ -14,7 +14,7 @@ use raft::{Group, State};
 use tracing::warn;
 use tree::namespace::{self, ExpiryAction, KeySweepState, fate};
 use types::limits::OBJECT_PAGE_COUNT_MAX;
-use types::{Identity, Millis, NamespaceId, RequestId, Result, Seq};
+use types::{ErrorKind, Identity, Millis, NamespaceId, RequestId, Result, Seq};
 
 use super::core::Metaserver;
 use crate::limits::{EXPIRY_BATCH_COUNT, EXPIRY_PAUSE, EXPIRY_SCAN_COUNT, NODE_WATCH_PERIOD};
@@ -62,8 +62,16 @@ impl ObjectExpiry {
             self.server.read(group, move |state| namespace::next_expiring(state, after)).await?
         {
             after = Some(id);
-            self.expire_objects_of(group, id, Arc::new(rules.clone())).await?;
-            self.expire_uploads_of(group, id, Arc::new(rules)).await?;
+            let rules = Arc::new(rules);
+            let objects = self.expire_objects_of(group, id, rules.clone()).await;
+            // No bucket holds up the others. A deleted one keeps its rules for as long as it can return.
+            match objects.and(self.expire_uploads_of(group, id, rules).await) {
+                Err(e) if !group.is_leader() => return Err(e),
+                Err(e) if e.kind() != ErrorKind::NotFound => {
+                    warn!(namespace = %id, "could not remove a bucket's expired objects, trying again: {e}")
+                }
+                _ => {}
+            }
         }
         Ok(())
     }
