@@ -1,6 +1,7 @@
 """Ceph's S3 compatibility tests (docs/reference/s3-tests.md). S3_TESTS names a checkout of ceph/s3-tests."""
 
 import configparser
+import json
 import os
 from collections import Counter
 from pathlib import Path
@@ -46,14 +47,15 @@ def passing(report):
     return Counter(case.get("name").removeprefix("test_").partition("[")[0] for case in cases if not len(case))
 
 
-def listed():
-    lines = (ROOT / "docs/reference/s3-tests-passing.txt").read_text().splitlines()
+def listed(name):
+    lines = (ROOT / "docs/reference" / name).read_text().splitlines()
     cases = (line.partition(" ") for line in lines if not line.startswith("#"))
     return Counter({name: int(variants.strip("()") or 1) for name, _, variants in cases})
 
 
 @pytest.mark.timeout(3600)
-def test_the_listed_cases_of_the_ceph_suite_pass(cluster, sandbox, work):
+@pytest.mark.parametrize("has_folders", [False, True], ids=["objects", "folders"])
+def test_the_listed_cases_of_the_ceph_suite_pass(cluster, sandbox, work, has_folders):
     port = cluster.port + 2
     cluster.up("--s3", "off")
     settings = write_settings(cluster, port)
@@ -62,8 +64,13 @@ def test_the_listed_cases_of_the_ceph_suite_pass(cluster, sandbox, work):
     suite = sandbox.program(environments.program("s3-tests", "pytest"), "-q", "--tb=line", "-p", "no:cacheprovider")
     suite = suite.with_options(Path(SUITE).resolve() / "s3tests/functional/test_s3.py")
     suite = suite.with_env(S3TEST_CONF=settings, AWS_DEFAULT_REGION="default")
+    if has_folders:
+        admin = cluster.cloudsync.with_options("--credentials", cluster.credentials)
+        suite = suite.with_options("-p", "folder_buckets")
+        suite = suite.with_env(PYTHONPATH=ROOT / "tests/e2e/ceph", ADMIN_COMMAND=json.dumps(admin.command))
 
     suite.attempt("--junitxml", "solitary.xml", "-k", SOLITARY)
     print(suite.attempt("--junitxml", "rest.xml", "-k", f"not {SOLITARY}", "--numprocesses", 16).output)
     passed = passing(work / "solitary.xml") + passing(work / "rest.xml")
-    assert listed() - passed == Counter(), "every listed case passes"
+    exempt = listed("s3-tests-objects-only.txt") if has_folders else Counter()
+    assert listed("s3-tests-passing.txt") - exempt - passed == Counter(), "every listed case passes"

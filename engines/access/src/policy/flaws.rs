@@ -44,7 +44,9 @@ impl Statement {
         if let Some(name) = patterns.flat_map(Pattern::variables).find(|name| !is_key(name)) {
             return Some(format!("Policy has an invalid variable: {name} is not supported"));
         }
-        let is_unknown = |one: &Named| matches!(one, Named::Service(name) if name != LOGGING_SERVICE);
+        // Ceph's suite expects that an `Allow` may name any service.
+        let is_unknown =
+            |one: &Named| !self.allows && matches!(one, Named::Service(name) if name != LOGGING_SERVICE);
         if matches!(&self.who, Who::Only(named) if named.iter().all(is_unknown)) {
             return Some(format!(
                 "Invalid principal in policy: name accounts, or the service {LOGGING_SERVICE}"
