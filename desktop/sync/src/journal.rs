@@ -6,6 +6,7 @@
 
 mod follower;
 mod replay;
+mod second_places;
 
 use std::collections::BTreeMap;
 
@@ -74,6 +75,16 @@ impl Journal {
         store.set_setting(POSITIONS, &positions)
     }
 
+    /// The item of the shared folder that the cluster also has at a location.
+    pub fn first_place(&self, store: &Store, at: &Location) -> Result<Option<ItemId>> {
+        let id = second_places::find(store, at)?;
+        Ok(self
+            .followers
+            .iter()
+            .find(|(_, follower)| Some(follower.position.namespace) == id)
+            .map(|(top, _)| *top))
+    }
+
     /// The queries to send now.
     pub fn queries(&mut self, store: &Store, now: Instant) -> Result<Vec<(QueryId, NamespaceId, Query)>> {
         let mut queries = Vec::new();
@@ -121,6 +132,9 @@ impl Journal {
                 return Err(EngineStop::Guard(Guard::ClusterRestored));
             }
             (_, Err(error)) => {
+                if top != ROOT && error.kind() == ErrorKind::Denied && error.code().is_none() {
+                    replay.shut_out()?;
+                }
                 replay.follower().fail(error, delay);
                 return Ok(());
             }
@@ -163,7 +177,10 @@ impl Journal {
     /// Whether the shared folders around an item are settled.
     pub fn is_settled_at(&self, store: &Store, id: ItemId) -> Result<bool> {
         if self.followers.len() > 1 {
-            for side in [Side::Local, Side::Remote] {
+            // A shared folder follows the cluster out of one that is closed.
+            let is_untouched = self.followers.contains_key(&id)
+                && store.find(id)?.is_some_and(|item| item.local == item.base);
+            for side in [Side::Local, Side::Remote].into_iter().skip(is_untouched.into()) {
                 let is_unsettled =
                     |dir| self.followers.get(dir).is_some_and(|follower| !follower.is_settled());
                 if store.lineage(side, id)?.iter().skip(1).any(|(dir, _)| is_unsettled(dir)) {

@@ -164,7 +164,17 @@ impl<T: Trees> Planner<'_, T> {
             }
             (None, _) if is_left_out => Plan::Idle,
             (None, _) => return self.place(id, item, Side::Local, &remote.at),
-            (Some(base), _) => self.deleted(id, item, Side::Remote, [remote, base])?,
+            (Some(base), _) => {
+                // A shared folder that returns under another name must not take in what this device has there.
+                if item.mount().is_some()
+                    && base.at != remote.at
+                    && let Some((other, occupant)) =
+                        self.trees.occupants(Side::Local, &remote.at, self.rules)?.first()
+                {
+                    return self.collide((id, item), (*other, occupant), Side::Local, &remote.at);
+                }
+                self.deleted(id, item, Side::Remote, [remote, base])?
+            }
         };
         Ok(plan.into())
     }

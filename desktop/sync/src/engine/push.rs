@@ -282,6 +282,16 @@ impl Engine {
 
     /// Schedules a retry. A deletion or a move that is not allowed is undone, as in a read-only shared folder.
     fn refused(&mut self, id: ItemId, error: &Error) -> Result<()> {
+        if let Some(at) = self.store.find(id)?.and_then(|item| Some(item.local.as_ref()?.at.clone()))
+            && let Some(folder) = self.journal.first_place(&self.store, &at)?
+        {
+            let text = format!(
+                "the cluster has the shared folder {} under this name too: rename yours",
+                self.shown_path(folder)?
+            );
+            self.schedule.fail(id, self.now, &error.clone().reworded(text));
+            return Ok(());
+        }
         let lacks_rights = error.kind() == ErrorKind::Denied && error.code().is_none();
         // A device that was signed out is denied too, but then nothing is planned again: it cannot read the journal.
         if lacks_rights && !self.denied.remove(&id) {

@@ -222,6 +222,12 @@ impl Engine {
         if let Some(message) = self.scanner.skipped.get(&at).or(self.scanner.skipped.get(&directory)) {
             return Ok(Explanation::not_synced(message));
         }
+        if let Some(id) = self.journal.first_place(&self.store, &at)? {
+            return Ok(Explanation::not_synced(format!(
+                "this shared folder is synced as {}",
+                self.shown_path(id)?
+            )));
+        }
         let path = self.folder.path_at(&self.store, &at)?;
         let Ok(status) = self.folder.volume.stat(&path) else {
             return Ok(Explanation::not_synced("it exists neither here nor in the cluster"));

@@ -8,6 +8,7 @@ use proto::namespace::{Change, Entry, JournalPage, Kind, Listing, Record};
 use types::{Error, InodeId, Name, Path, Result};
 
 use super::follower::{Follower, Position};
+use super::second_places;
 use crate::failure::EngineStop;
 use crate::item::{Item, ItemId, Location, ROOT, RemoteEntry, Sent, Side, TreeNode, kind_of};
 use crate::local::STATE_DIR;
@@ -70,7 +71,7 @@ impl Replay<'_> {
             return Ok(());
         }
         let children = self.store.children(Side::Remote, dir, usize::MAX)?;
-        children.into_iter().filter(|id| !listing.seen.contains(id)).try_for_each(|id| self.remove(id))
+        children.into_iter().filter(|id| !listing.seen.contains(id)).try_for_each(|id| self.depart(id))
     }
 
     pub(super) fn pulled(&mut self, page: JournalPage, refresh: Option<u64>) -> Result<(), EngineStop> {
@@ -169,7 +170,12 @@ impl Replay<'_> {
                     _ => self.remove_inode(entry.inode),
                 }
             }
-            Change::Removed { entry, .. } => self.remove_inode(entry.inode),
+            Change::Removed { entry, .. } => {
+                if entry.mount().is_some() {
+                    second_places::note(self.store, entry.inode, None)?;
+                }
+                self.remove_inode(entry.inode)
+            }
             Change::Base { .. } | Change::Object { .. } => Ok(()),
         }
     }
@@ -228,13 +234,9 @@ impl Replay<'_> {
                 self.remove(other)?;
             }
         }
-        // A shared folder that is mounted twice appears only once.
-        let is_repeated = |(top, follower): (&ItemId, &Follower)| {
-            Some(follower.position.namespace) == entry.mount() && Some(*top) != known
-        };
         if Name::parse(&entry.name).is_err()
             || loose_key(&entry.name) == STATE_DIR
-            || self.followers.iter().any(is_repeated)
+            || !self.claim_place(&node.at, entry, &mut known)?
         {
             return known.map_or(Ok(()), |id| self.remove(id)).map(|()| None);
         }
@@ -262,6 +264,34 @@ impl Replay<'_> {
         Ok(Some(id))
     }
 
+    /// A shared folder appears only once: inside the one around it, or else where it was seen first. False if an entry is
+    /// another place. If it is a better one, `known` becomes the folder's item, which then moves with all that it holds.
+    fn claim_place(&mut self, at: &Location, entry: &Entry, known: &mut Option<ItemId>) -> Result<bool> {
+        let Some(target) = entry.mount() else { return Ok(true) };
+        let other = self
+            .followers
+            .iter()
+            .find(|(top, follower)| follower.position.namespace == target && Some(**top) != *known);
+        if let Some(top) = other.map(|(top, _)| *top) {
+            let old = self
+                .store
+                .find(top)?
+                .and_then(|item| Some((item.entry.as_ref()?.inode, item.remote.as_ref()?.at.clone())));
+            // A nested folder is in the slot of its mount.
+            let is_better = known.is_none()
+                && entry.inode.slot() == target.slot()
+                && !self.store.is_excluded(at.parent)?;
+            let Some((mount, place)) = old.filter(|(mount, _)| is_better && mount.slot() != target.slot())
+            else {
+                return second_places::note(self.store, entry.inode, Some((at.clone(), target)))
+                    .map(|()| false);
+            };
+            second_places::note(self.store, mount, Some((place, target)))?;
+            *known = Some(top);
+        }
+        second_places::note(self.store, entry.inode, None).map(|()| true)
+    }
+
     /// The item that this device asked the cluster to create as `node`.
     fn own_creation(&mut self, node: &TreeNode) -> Result<Option<ItemId>> {
         let Some(id) = self.creating.remove(&node.at) else { return Ok(None) };
@@ -285,7 +315,64 @@ impl Replay<'_> {
     }
 
     fn remove_inode(&mut self, inode: InodeId) -> Result<()> {
-        self.own_item(inode)?.map_or(Ok(()), |id| self.remove(id))
+        self.own_item(inode)?.map_or(Ok(()), |id| self.depart(id))
+    }
+
+    /// Removes an item that has left the cluster. The shared folders in it move to their second places, with any unsent work.
+    fn depart(&mut self, top: ItemId) -> Result<()> {
+        let mut has_moved = false;
+        if self.followers.len() > 1
+            && self.store.find(top)?.is_some_and(|item| item.kind == Kind::Dir && item.remote.is_some())
+        {
+            for id in self.store.subtree(Side::Remote, top)? {
+                has_moved |= self.take_second_place(id, top)? && id == top;
+            }
+        }
+        if has_moved { Ok(()) } else { self.remove(top) }
+    }
+
+    /// This follower has lost access. The shared folders in it go on in their second places, until a listing finds them here.
+    pub(super) fn shut_out(&mut self) -> Result<()> {
+        let nested =
+            Vec::from_iter(self.followers.keys().copied().filter(|id| ![ROOT, self.top].contains(id)));
+        for id in nested {
+            if self.owns(id)? {
+                let parent = self.store.item(id)?.node(Side::Remote)?.at.parent;
+                if self.take_second_place(id, self.top)? {
+                    self.follower().recheck(parent);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// False unless an item is a shared folder in `gone` that has a free place outside it.
+    fn take_second_place(&mut self, id: ItemId, gone: ItemId) -> Result<bool> {
+        let Some(follower) = self.followers.get(&id) else { return Ok(false) };
+        let stays = |store: &Store, id| -> Result<bool> {
+            let is_there = id == ROOT || store.find(id)?.is_some_and(|item| item.remote.is_some());
+            Ok(is_there && store.lineage(Side::Remote, id)?.iter().all(|(above, _)| *above != gone))
+        };
+        for (mount, at) in second_places::of(self.store, follower.position.namespace)? {
+            if stays(self.store, id)?
+                || !stays(self.store, at.parent)?
+                || !self.store.occupants(Side::Remote, &at, NameRules::default())?.is_empty()
+            {
+                continue;
+            }
+            // A listing confirms the place, and brings the mount's attributes.
+            if let Some(holder) = self.followers.get_mut(&self.store.enclosing_mount(at.parent)?) {
+                holder.recheck(at.parent);
+            }
+            second_places::note(self.store, mount, None)?;
+            let mut item = (*self.store.item(id)?).clone();
+            item.entry.iter_mut().for_each(|entry| entry.inode = mount);
+            item.observe_remote(TreeNode { at, ..item.node(Side::Remote)?.clone() });
+            self.store.put(id, item)?;
+            self.store.touch(self.store.subtree(Side::Remote, id)?);
+            return Ok(true);
+        }
+        Ok(false)
     }
 
     fn remove(&mut self, top: ItemId) -> Result<()> {
