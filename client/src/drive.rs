@@ -10,12 +10,14 @@ mod activity;
 mod change;
 mod copy;
 mod events;
+mod locks;
 mod paths;
 mod restore;
 mod rewind;
 mod stamps;
 mod trash;
 mod trash_search;
+mod unfinished;
 mod volumes;
 mod walk;
 
@@ -37,6 +39,7 @@ pub use rewind::{DriveRewind, RewindJobs};
 pub use stamps::{DriveStamp, Stamper, Standing};
 pub use trash::{TrashPage, TrashRow};
 pub use trash_search::{TrashMatch, TrashMatches};
+pub use unfinished::{UPLOAD_NAME, UnfinishedUpload};
 pub(crate) use volumes::{DriveVolume, Volumes};
 pub use walk::{DriveEntry, EntryKind, Walk};
 
@@ -102,6 +105,13 @@ impl Drive {
         let volumes = self.volumes().await?;
         let folder = |volume: &DriveVolume| NestedFolder { id: volume.id, path: volume.path.clone() };
         Ok(volumes.iter().skip(1).map(folder).collect())
+    }
+
+    /// The mounts of folders that lie elsewhere, and of nested ones that are closed to the caller.
+    pub async fn received(&self) -> Result<Vec<DriveMount>> {
+        let mounts =
+            self.list_mounts(&Path::root(), false).await?.map(|page| page.mounts).unwrap_or_default();
+        Ok(mounts.into_iter().filter(|mount| mount.volume.is_none()).collect())
     }
 
     /// Whether a mount is the shared folder's own place, rather than a reference to a folder that is elsewhere.

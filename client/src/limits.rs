@@ -260,3 +260,6 @@ pub const LISTED_PARTITIONS_IN_FLIGHT: usize = 32;
 
 /// Maximum size of a file that is read whole. A list of a million accounts has about 100 MB.
 pub const NAMED_FILE_MIB_MAX: u64 = 256;
+
+/// With less of a quota left than this, what was typed in a live document may not fit into its file.
+pub const TYPING_ROOM_SIZE: u64 = 1 << 20;

@@ -7,6 +7,8 @@
 mod cargo;
 mod comments;
 
+use std::collections::BTreeMap;
+
 use env::mutant::Mutant;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use proto::drive::{CheckMove, Leaving};
@@ -59,6 +61,15 @@ impl Namespace {
         }
     }
 
+    /// Whether moving an entry here ends links or memberships that the caller knows of, since they may not share here.
+    pub async fn ends_sharing(&self, source: &Self, path: &Path) -> Result<bool> {
+        if source.id() == self.id() || self.can_take_from(source).await? {
+            return Ok(false);
+        }
+        let can_share = or_none(self.cluster().list_access(self.id()).await.map(|_| true))?;
+        Ok(!can_share && Cargo::survey(source, path).await?.is_shared())
+    }
+
     pub(crate) async fn move_by_copy(
         &self,
         blocks: &Blocks,
@@ -98,6 +109,7 @@ impl Namespace {
             if !self.takes_history((source, path, top), &comments).await? {
                 let from = (source, path, Some(top.version));
                 let done = self.copy_from(blocks, from, (target, replace)).await?;
+                cargo.forward(self.cluster(), &BTreeMap::from([(Path::root(), done.inode)])).await?;
                 return remove_original().await.map(|()| done);
             }
         }
@@ -181,28 +193,34 @@ impl Namespace {
     }
 
     async fn copy_all(&self, blocks: &Blocks, cargo: &Cargo, temporary: &Path) -> Result<()> {
-        let (mut dirs, mut files) = (Vec::new(), Vec::new());
+        let (mut dirs, mut files, mut ids) = (Vec::new(), Vec::new(), BTreeMap::new());
         for (below, piece) in &cargo.pieces {
             let path = temporary.concat(below)?;
             match piece.entry.is_folder() {
                 true => {
-                    dirs.push(Op::Mkdir { path, parents: false, attributes: piece.entry.attributes.clone() })
+                    let attributes = piece.entry.attributes.clone();
+                    dirs.push((below.clone(), Op::Mkdir { path, parents: false, attributes }))
                 }
-                false => files.push((piece.clone(), path)),
+                false => files.push((below.clone(), piece.clone(), path)),
             }
         }
         // Parents sort before their children.
         for batch in dirs.chunks(BATCH_OP_COUNT_MAX) {
-            self.apply_all(Mode::PerItem, batch.to_vec()).await?.into_iter().collect::<Result<Vec<_>>>()?;
+            let (places, ops): (Vec<Path>, Vec<Op>) = batch.iter().cloned().unzip();
+            for (below, done) in places.into_iter().zip(self.apply_all(Mode::PerItem, ops).await?) {
+                ids.insert(below, done?.inode);
+            }
         }
-        let copies = stream::iter(files).map(|(piece, destination)| async move {
+        let copies = stream::iter(files).map(|(below, piece, destination)| async move {
             let copy =
                 self.copy_versions(blocks, (&piece.volume, &piece.path, &piece.entry), &destination).await?;
-            Ok::<_, Error>((piece, copy))
+            Ok::<_, Error>((below, piece, copy))
         });
         let copies: Vec<_> = copies.buffer_unordered(COPY_FILE_COUNT_MAX).try_collect().await?;
+        ids.extend(copies.iter().map(|(below, _, copy)| (below.clone(), *copy)));
+        cargo.forward(self.cluster(), &ids).await?;
         // Last, to notice typing that began during the copy.
-        let comments = stream::iter(copies).map(|(piece, copy)| async move {
+        let comments = stream::iter(copies).map(|(_, piece, copy)| async move {
             FileComments::read_unless_edited(&piece.volume, &piece.path, &piece.entry)
                 .await?
                 .add_to(self, copy)

@@ -333,5 +333,12 @@ pub const UNLOCK_CHECK_TIMEOUT: Duration = Duration::from_secs(10);
 pub const LOCK_CHECK_COUNT_MAX: usize = 10_000;
 /// Access also expires without a revocation, so locks are checked again after this time.
 pub const LOCK_CHECK_PERIOD: Duration = Duration::from_secs(30);
+/// How soon a check that failed is repeated. Writes wait for each attempt.
+pub const LOCK_CHECK_RETRY_PAUSE: Duration = Duration::from_secs(5);
 /// How long a request waits for that check, or for typing to reach its files.
 pub const SETTLE_TIME_MAX: Duration = Duration::from_secs(1);
+
+/// Maximum number of moves between owners through which an item's id is followed. Each takes a request.
+pub const FORWARD_HOP_COUNT_MAX: u32 = 32;
+/// An unfinished upload gives way to other files after this long without data. A part takes a few seconds.
+pub const UPLOAD_IDLE_MS_MAX: u64 = 60_000;

@@ -68,7 +68,7 @@ def test_a_directory_that_is_frozen_now_opens(cluster, work):
 @pytest.mark.slow
 def test_the_newest_directory_opens_in_twenty_years(cluster):
     node, manifest = unpack(cluster, NAMES[-1])
-    node.set_clock(manifest["frozen_at"] + 20 * YEAR_SECONDS)
+    node.cluster.sandbox.set_clock(manifest["frozen_at"] + 20 * YEAR_SECONDS)
     check_frozen(node, manifest)
 
 
@@ -76,7 +76,7 @@ def test_the_newest_directory_opens_in_twenty_years(cluster):
 @pytest.mark.parametrize("name", names_with("lock_tokens"))
 def test_what_expires_holds_at_the_time_of_freezing(cluster, name):
     node, manifest = unpack(cluster, name)
-    node.set_clock(manifest["frozen_at"])
+    node.cluster.sandbox.set_clock(manifest["frozen_at"])
     node.start()
     laptop, bob, dav = node.device("laptop"), node.browser("laptop"), node.dav(manifest["app_passwords"]["editor"])
     for path, token in manifest["lock_tokens"].items():

@@ -182,3 +182,17 @@ def test_a_lock_ends_with_its_holders_access(node, team, loss):
         node.admin("admin", "user", "disable", app.login)
     expect(ann.put(FILE, b"two"), 200)
     assert not ann.query("/locks", path="/team/docs")["locks"]
+
+
+def test_commands_take_list_and_end_locks(team):
+    ann, bob = team.ann.cli, team.bob.cli
+    ann("link", "create", "/team/docs")
+    bob("lock", "/team/docs")
+    assert [[lock["path"] for lock in ann.json("locks", path)] for path in ("/team", FILE)] == [["/team/docs"]] * 2
+    assert "have a manager of the folder end the lock" in ann.refusal("rm", FILE)
+    assert "/team/docs is locked by bob" in ann.refusal("unlock", "/team/docs")
+    ann("unlock", "--force", "/team/docs")
+    ann("lock", FILE)
+    bob.refusal("unlock", "--force", FILE)
+    ann("unlock", FILE)
+    bob("rm", FILE)

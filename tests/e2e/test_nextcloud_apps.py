@@ -1,6 +1,7 @@
 """Replays requests of Nextcloud's Android and iOS apps. The comments name the sources that they were read in."""
 
 import json
+import os
 import re
 import uuid
 from urllib.parse import urlencode
@@ -11,6 +12,8 @@ import pytest
 from harness import eventually
 from harness.dav import NAMESPACES, Dav, document, resources_in
 from harness.pictures import png, size_of
+from harness.trees import write
+from harness.twins import Person
 from harness.web_api import Browser, expect, link_prefix, new_user
 
 FORM = "application/x-www-form-urlencoded"
@@ -53,12 +56,14 @@ def propfind(app, path, names):
     return app("PROPFIND", path, document("d:propfind", prop(names)), depth="1")
 
 
-def search(app, names, where, newest_by="", limit=0):
+def search(app, names, where, newest_by="", limit=0, **headers):
     order = "".join(f"<d:order>{prop(name)}<d:descending/></d:order>" for name in newest_by.split())
     scope = f"<d:scope><d:href>/files/{app.login}</d:href><d:depth>infinity</d:depth></d:scope>"
     query = f"<d:select>{prop(names)}</d:select><d:from>{scope}</d:from><d:where>{where}</d:where>"
     query += f"<d:orderby>{order}</d:orderby>" + f"<d:limit><d:nresults>{limit}</d:nresults></d:limit>" * bool(limit)
-    return app.send("SEARCH", "/remote.php/dav", document("d:searchrequest", f"<d:basicsearch>{query}</d:basicsearch>"))
+    return app.send(
+        "SEARCH", "/remote.php/dav", document("d:searchrequest", f"<d:basicsearch>{query}</d:basicsearch>"), **headers
+    )
 
 
 def add_pictures(app):
@@ -218,6 +223,40 @@ def test_android_shows_media_and_favourites(app):
     eventually(lambda: found(compare("eq", "oc:favorite", "yes")) == ["/old.png"])
     expect(app.patch("/old.png", f"<d:remove>{prop('oc:favorite')}</d:remove>"), 207)
     eventually(lambda: found(compare("eq", "oc:favorite", "yes")) == [])
+
+
+def test_the_gallery_has_every_file_that_is_listed_as_a_picture_at_once(app):
+    for name, seconds in {"a.png": TAKEN, "b.jxl": TAKEN, "c.ts": TAKEN, "d.mov": -5, "e.jpg": 5 * TAKEN}.items():
+        expect(app("PUT", f"/{name}", b"x", x_oc_mtime=str(seconds)), 201)
+    dates = compare("gt", "d:getlastmodified", 1) + compare("lt", "d:getlastmodified", 2 * TAKEN)
+    found = android_entries(app, eventually(lambda: answered(search(app, BASICS, f"<d:and>{dates}{MEDIA}</d:and>"))))
+    listed = [
+        f"/{name}" for name in app.names("/") if re.match("image|video", app.value(f"/{name}", "d:getcontenttype"))
+    ]
+    assert sorted(found) == listed == ["/a.png", "/d.mov", "/e.jpg"]
+
+
+def answered(response):
+    """Unless the index says that it lags."""
+    return response.status != 504 and response
+
+
+@pytest.mark.parametrize(("count", "page_size"), [(7, 3), pytest.param(2300, 1000, marks=pytest.mark.slow)])
+def test_ios_pages_through_all_pictures(module_cluster, bob, work, count, page_size):
+    # NCMediaNetwork goes on while the answer is marked as a page, and is full.
+    person, names, found = Person.join(module_cluster, f"ios{count}"), [f"{n:04}.png" for n in range(count)], []
+    for number, name in enumerate(names):
+        write(work / "all" / name, "x" * (1 + number % 5))
+        os.utime(work / "all" / name, (TAKEN, TAKEN - min(number, count // 3)))
+    person.cli("put", work / "all", "/all")
+    app = Dav.of(person.web).as_nextcloud()
+    eventually(lambda: answered(search(app, BASICS, MEDIA, limit=1)))
+    for offset in range(0, count, page_size):
+        page = {"x_nc_paginate": "true", "x_nc_paginate_offset": str(offset), "x_nc_paginate_count": str(page_size)}
+        answer = search(app, BASICS, MEDIA, "d:getlastmodified", 1_000_000, **page)
+        assert answer.headers["x-nc-paginate"] == "true"
+        found += android_entries(app, answer)
+    assert found == [f"/all/{name}" for name in names]
 
 
 def test_android_restores_and_empties_the_trash(ann, app):

@@ -128,6 +128,14 @@ def test_a_statement_that_can_never_match_is_malformed(s3, bucket):
     assert put(Action=["s3:Get*", "s3:RestoreObject"], Resource=[arn + "/${aws:username}", "arn:aws:s3:::*"])
 
 
+def test_doctor_names_a_stored_policy_that_cannot_match(module_cluster, s3, bucket):
+    module_cluster.create_account("gone")
+    statement = {"Effect": "Deny", "Principal": {"AWS": "gone"}, "Action": "s3:*", "Resource": f"arn:aws:s3:::{bucket}"}
+    s3.put_bucket_policy(Bucket=bucket, Policy=json.dumps({"Statement": statement}))
+    module_cluster.admin("admin", "user", "delete", "gone", "--yes")
+    assert f"the policy of {bucket} never matches" in module_cluster.admin.attempt("doctor").text
+
+
 def test_a_composite_checksum_needs_no_count(s3, either):
     def upload(**more):
         begun = begin_upload(s3, either, "k", ChecksumAlgorithm="CRC32")

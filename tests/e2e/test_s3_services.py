@@ -138,8 +138,8 @@ def test_websites_are_served_under_their_own_domain(gateway, s3, bucket):
         assert (response.status, response.headers["Location"] or response.body) == expected, path
 
 
-def test_events_reach_the_webhook(gateway, s3, bucket, events):
-    def subscribe(topic):
+def test_events_reach_the_webhook(module_cluster, gateway, s3, bucket, events):
+    def subscribe(topic, bucket=bucket):
         configuration = {"TopicConfigurations": [topic]}
         s3.put_bucket_notification_configuration(Bucket=bucket, NotificationConfiguration=configuration)
 
@@ -157,6 +157,24 @@ def test_events_reach_the_webhook(gateway, s3, bucket, events):
     assert (event["eventName"], event["userIdentity"]["principalId"]) == ("ObjectCreated:Post", me)
     for wrong in [{"TopicArn": "arn:aws:sns:us-east-1:1:x"}, {"Events": ["s3:ObjectTagging:*"]}]:
         assert "InvalidArgument" in refusal(subscribe, topic | wrong)
+    module_cluster.admin("admin", "namespace", "create", "folders", "--owner", f"user/{me}")
+    assert "NotImplemented" in refusal(subscribe, topic, "folders")
+
+
+@pytest.mark.slow
+def test_a_deleted_bucket_holds_up_no_expiry(module_cluster, s3):
+    names, rule = (
+        [f"expiring-{number}" for number in range(16)],
+        {"Status": "Enabled", "Filter": {}, "Expiration": {"Days": 1}},
+    )
+    for name in names:
+        s3.create_bucket(Bucket=name)
+        s3.put_bucket_lifecycle_configuration(Bucket=name, LifecycleConfiguration={"Rules": [rule]})
+    for name in names[:8]:
+        module_cluster.admin("admin", "namespace", "delete", name, "--yes")
+    for name in names[8:]:
+        s3.put_object(Bucket=name, Key="k", Body=b"x")
+    assert eventually(lambda: not any(s3.list_objects_v2(Bucket=name)["KeyCount"] for name in names[8:]))
 
 
 def test_expiration_follows_lifecycle_rules(s3, bucket):

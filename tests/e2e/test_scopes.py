@@ -115,3 +115,12 @@ def test_a_guest_has_only_what_was_shared_until_promoted(module_cluster, ann):
         expect(member.put("/own", b"own"), 200)
         expect(member.post("/links", {"path": "/own", "role": "viewer"}), 200)
     expect(guest.post("/invitations", {"email": "eve@example.org", "as_member": True}), 403)
+
+
+def test_doctor_names_the_tokens_that_open_a_whole_account(module_cluster, ann):
+    dee = Person.join(module_cluster, "dee")
+    dee.cli("token", "create", "notes")
+    dee.cli("token", "create", "reader", "--role", "viewer")
+    app_password(dee.web)
+    (line,) = (line for line in module_cluster.admin.attempt("doctor").text.splitlines() if "account of dee" in line)
+    assert "notes" in line

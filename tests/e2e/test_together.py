@@ -153,7 +153,7 @@ def test_a_move_to_another_owner_leaves_no_edit_behind(full, bob):
     destination = share(bob, team, person.web.query("/session")["login"])
     move = {"op": "move", "path": "/notes.txt", "to": "/notes.txt", "to_ns": destination}
     editor = stall(person, set_quota, "/notes.txt", b"one")
-    assert "is being edited, and was not moved" in person.web.change(move)[0]["problem"]["detail"]
+    assert "not moved: the edits may be waiting for room" in person.web.change(move)[0]["problem"]["detail"]
     assert bob.web.names(team) == []
     set_quota("1GB")
     editor.wait_for_file()
@@ -343,7 +343,7 @@ def test_what_two_typed_together_is_not_for_one_to_rewind(ann, bob, top):
     for _ in range(4):
         one.type("a").save()
         other.type("b").save()
-    ann.cli.attempt("rewind", top, "--ago", "1h", "--by", "bob", "--yes")
+    ann.cli("rewind", top, "--ago", "1h", "--by", "bob", "--yes")
     assert ann.web.get(f"{top}/a.txt").text.count("a") == 4
 
 

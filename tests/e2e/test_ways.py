@@ -1,18 +1,19 @@
 """Each promise about a file, for every way in. The gate takes each way and each promise once."""
 
+import os
 import uuid
 from pathlib import Path
 
 import pytest
 
 from harness.dav import Dav
-from harness.devices import Device
 from harness.twins import Person, link, share
 from harness.ways import WAYS, Link, Live, Place
 from harness.web_api import Browser, expect
 
 NO_WAYS = "daemon device backup edge etag extract follow front node search web-assets"
 ODD_NAMES = ["a b+c%20#?&.txt", "é文😀.txt", "back\\slash:<'\">.txt", f"{'n' * 251}.txt"]
+ODD_DATES = {"1950.txt": -631_152_000, "1970.txt": 0, "2110.txt": 4_417_977_600}
 SAFE_SAVES = {
     "over": [("new", "k.txt")],
     "deletion": [("k.txt", None), ("new", "k.txt")],
@@ -115,14 +116,37 @@ def test_all_ways_read_the_names_that_one_accepts(place, way):
         assert [reader.read(name).decode() for name in ODD_NAMES] == ODD_NAMES, reader
 
 
-def test_a_folder_that_was_in_two_places_stays_on_the_device(ann, bob):
-    ann.web.mkdir("/team/sub")
-    expect(ann.web.put("/team/sub/a", b"one"), 200)
-    bob.web.mkdir("/box")
-    laptop = Device(bob.cli, "laptop")
-    for path, place in [("/team/sub", "/box/sub"), ("/team", "/box/team")]:
-        bob.change({"op": "mount", "path": place, "shared": share(ann, path, "bob")})
-        laptop.once()
-    bob.change({"op": "remove", "path": "/box/sub"})
-    laptop.once()
-    assert (laptop.folder / "team/sub/a").read_text() == ann.web.get("/team/sub/a").text
+@pytest.mark.slow
+@pytest.mark.parametrize("way", WAYS)
+def test_a_read_is_audited_and_a_held_version_outlasts_a_save(request, ann, place, way):
+    admin, path = place.cluster.admin.with_options("admin"), f"/{place.name}/k.txt"
+    admin("protection", "audit-reads", "on")
+    request.addfinalizer(lambda: admin("protection", "audit-reads", "off"))
+    admin("hold", "set", place.name, "--reason", "a case")
+    before = len(reads(admin))
+    writer = way(place)
+    assert writer.read("k.txt") == b"one"
+    assert len(reads(admin)) > before
+    assert writer.save("k.txt", b"second")
+    ann.cli("rm", path)
+    ann.cli.attempt("--namespace", place.name, "trash", "empty", "--yes")
+    ann.cli("restore", path)
+    assert ann.cli("cat", "--version", "1", path).text == "one"
+
+
+def reads(admin):
+    return [event for event in admin.json("audit") if "k.txt" in str(event) and event["action"] != "link.create"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("way", WAYS)
+def test_a_file_of_any_date_is_read_and_saved(ann, place, work, way):
+    for name, seconds in ODD_DATES.items():
+        (work / name).write_text(name)
+        os.utime(work / name, (seconds, seconds))
+        ann.cli("put", work / name, f"/{place.name}/{name}")
+    writer = way(place)
+    for name in ODD_DATES:
+        assert writer.read(name).decode() == name
+        assert writer.save(name, b"second")
+        assert ann.web.get(f"/{place.name}/{name}").text == "second"

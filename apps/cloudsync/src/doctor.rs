@@ -3,6 +3,7 @@
 //! Owns: the checks and their suggested fixes.
 //! Knows nothing of: applying fixes; it is read-only.
 
+mod policies;
 #[cfg(test)]
 mod tests;
 mod webhooks;
@@ -11,7 +12,7 @@ use std::net::{SocketAddr, TcpListener};
 use std::path::Path;
 
 use client::health::{Health, backup_problem};
-use commands::doctor::{Finding, connection, report};
+use commands::doctor::{Finding, connection, report, wide_tokens};
 use commands::output::{Outcome, length, size, time};
 use device::credentials::expiry_warning;
 use device::{Session, SessionOptions};
@@ -75,6 +76,10 @@ pub async fn run_checks(env: &Env, options: &SessionOptions, config: Option<&Pat
         // Such a webhook may be intended, so this check never fails.
         let private = webhooks::check(&session.cluster).await;
         findings.extend(private.into_iter().map(|found| Finding::good("webhooks", found)));
+        findings.extend(
+            policies::check(&session.cluster).await.into_iter().map(|found| Finding::good("policies", found)),
+        );
+        findings.extend(wide_tokens(session).await);
     }
     let config = config.map(|path| serve::load(env, path));
     let languages =

@@ -20,7 +20,7 @@ pub const DESCRIPTOR_COUNT_PER_DISK: u64 = 2 * SEGMENT_OPEN_COUNT_MAX as u64;
 pub const FREE_SIZE_WARN: u64 = 256 * MIB as u64;
 /// Bytes of each log's tail included in a support bundle.
 pub const SUPPORT_LOG_SIZE_MAX: u64 = MIB as u64;
-/// Maximum number of namespaces whose webhooks `doctor` lists at a time.
+/// Maximum number of namespaces that `doctor` checks at a time.
 pub const DOCTOR_REQUEST_COUNT_MAX: usize = 32;
 /// How long `doctor` waits for the name of a webhook's host.
 pub const DOCTOR_LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);

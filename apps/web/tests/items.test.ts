@@ -174,3 +174,51 @@ test('a folder that failed to load is not listed as recent', async () => {
   await page.getByRole('link', { name: 'Recent' }).click();
   await page.getByText('Files and folders that you open appear here.').waitFor();
 });
+
+/** Ann becomes an editor of Bob's folder, at /Plans/Team. */
+async function receiveTeam() {
+  const bob = await cluster.addPerson('bob');
+  await bob.home.mkdir('/Team');
+  const shared = await bob.home.share('/Team', { [ann.login]: 'editor' });
+  await ann.api.post('/changes', { changes: [{ op: 'mount', path: '/Plans/Team', shared }] });
+  return bob;
+}
+
+test('a move to another owner asks before a link ends', async () => {
+  const bob = await receiveTeam();
+  await home.link('/Plans/roof.txt', 'viewer');
+  await page.goto('/files/Plans');
+  await row(/roof/).dragTo(row(/Team/));
+  await page.getByText('Links to “roof.txt” will stop working').waitFor();
+  await screenshot(page, 'move-ends-link');
+  expect(await bob.home.names('/Team')).toEqual([]);
+  await page.getByRole('dialog').getByRole('button', { name: 'Move' }).click();
+  await page.getByText('“roof.txt” moved to “Team”.').waitFor();
+  expect(await bob.home.names('/Team')).toEqual(['roof.txt']);
+});
+
+test('an open file follows its move to another owner', async () => {
+  const bob = await receiveTeam();
+  await page.goto(`/item/${(await home.entry('/Plans/roof.txt')).id}`);
+  await page.getByText('tiles').waitFor();
+  await home.move('/Plans/roof.txt', '/Plans/Team/roof.txt');
+  await page.waitForURL(/Team/);
+  await bob.home.write('/Team/roof.txt', 'slate');
+  await page.getByText('slate').waitFor();
+});
+
+test('the account lists unfinished uploads, and discards them', async () => {
+  await ann.api.send('POST', '/uploads', Buffer.alloc(50_000, 'film'), {
+    'Tus-Resumable': '1.0.0',
+    'Upload-Length': '90000',
+    'Upload-Metadata': `path ${btoa('/film.mp4')}`,
+    'Content-Type': 'application/offset+octet-stream',
+  });
+  await page.goto('/account');
+  await page.getByText(`“film.mp4” from ${ann.login}`).waitFor();
+  await expectAccessible(page);
+  await screenshot(page, 'unfinished-uploads');
+  await button('Discard them').click();
+  await button('Discard them').waitFor({ state: 'detached' });
+  expect((await ann.api.session()).used).toBe(10);
+});

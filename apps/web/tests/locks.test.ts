@@ -36,6 +36,20 @@ test('a lock names its holder, refuses others, and can be ended by the owner', a
   await expect(bob.api.post('/locks', { ns, path: '/plan.txt' })).rejects.toThrow(/locked/);
 });
 
+test('the editor names the lock that makes a file read-only', async () => {
+  const [ann, bob] = [await cluster.addPerson('ann'), await cluster.addPerson('bob')];
+  await ann.home.mkdir('/Team');
+  await ann.home.write('/Team/plan.txt', 'tiles');
+  await ann.home.share('/Team', { [bob.login]: 'editor' });
+  const { ns } = await ann.api.post<{ ns: string }>('/shares', { path: '/Team' });
+  await bob.api.post('/locks', { ns, path: '/plan.txt' });
+  await ann.api.lendTo(page);
+  await page.goto('/files/Team');
+  await row(/plan/).dblclick();
+  await page.locator('.live-state', { hasText: /^Locked by/ }).waitFor();
+  await screenshot(page, 'locked-editor');
+});
+
 test('a new app password opens WebDAV', async () => {
   const ann = await cluster.addPerson('ann');
   await ann.home.write('/a.txt', 'text');

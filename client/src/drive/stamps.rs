@@ -41,12 +41,14 @@ pub struct Stamper {
     drive: Drive,
     /// `None` for one that is out of reach.
     received: BTreeMap<NamespaceId, Option<FolderStamp>>,
+    /// The mounts of folders that the drive also has in a better place, with their targets.
+    second_places: BTreeMap<InodeId, NamespaceId>,
 }
 
 impl Stamper {
     /// A stamper that knows nothing yet.
     pub fn new(drive: Drive) -> Self {
-        Self { drive, received: BTreeMap::new() }
+        Self { drive, received: BTreeMap::new(), second_places: BTreeMap::new() }
     }
 
     /// Only the standing of a directory of a volume, which takes one request.
@@ -59,7 +61,34 @@ impl Stamper {
     pub async fn folder(&mut self, volume: &Namespace, dir: &Path) -> Result<DriveStamp> {
         let own = ask(volume, dir, Vec::new()).await?.own;
         self.fetch(own.references.clone()).await?;
+        if !own.references.is_empty() {
+            self.find_second_places().await?;
+        }
         Ok(self.finish(own))
+    }
+
+    /// Whether an entry of the stamped folder is one that a synced copy leaves out, since it has that folder elsewhere.
+    pub fn is_second_place(&self, entry: &Entry) -> bool {
+        self.second_places.contains_key(&entry.inode)
+    }
+
+    /// A folder belongs inside the one around it, and otherwise where it was added first (I-DRIVE).
+    async fn find_second_places(&mut self) -> Result<()> {
+        let mounts =
+            self.drive.list_mounts(&Path::root(), false).await?.map(|page| page.mounts).unwrap_or_default();
+        let (nested, added): (Vec<_>, Vec<_>) = mounts.into_iter().partition(|mount| mount.volume.is_some());
+        // Only folders of one slot can be nested.
+        let slots = BTreeSet::from_iter(self.received.keys().map(|id| id.slot()));
+        self.fetch(added.iter().map(|mount| mount.target).filter(|id| slots.contains(&id.slot())).collect())
+            .await?;
+        let mut placed = BTreeSet::from_iter(nested.iter().map(|mount| mount.target));
+        placed.extend(self.received.values().flatten().flat_map(|stamp| &stamp.nested));
+        self.second_places = added
+            .iter()
+            .map(|mount| (mount.inode, mount.target))
+            .filter(|(_, id)| !placed.insert(*id))
+            .collect();
+        Ok(())
     }
 
     /// Stamps some folders that a directory lists; `None` for one that is out of reach, or has gone meanwhile.
@@ -108,6 +137,10 @@ impl Stamper {
     fn finish(&self, stamp: FolderStamp) -> DriveStamp {
         let FolderStamp { inode, mut digest, bytes, owner, rights, nested, references: mut waiting } = stamp;
         let (mut volumes, mut seen) = (BTreeSet::from_iter(nested), BTreeSet::new());
+        // A second place returns when the first goes, which need not be below this folder.
+        for (mount, _) in self.second_places.iter().filter(|(_, id)| waiting.contains(id)) {
+            digest = digest.wrapping_add(mount.0.into());
+        }
         while let Some(id) = waiting.pop() {
             if let Some(Some(received)) = self.received.get(&id).filter(|_| seen.insert(id)) {
                 digest = digest.wrapping_add(received.digest);

@@ -4,11 +4,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use proto::drive::ListVolumes;
+use proto::forwards::ForwardItems;
 use proto::links::{LinkDetails, LinkEdit, LinkScope};
 use proto::namespace::{Contents, DirRef, Entry};
 use proto::shares::{AccessGrant, ChangeAccess};
+use types::limits::BATCH_OP_COUNT_MAX;
 use types::{Error, ErrorKind, InodeId, NamespaceId, Path, Result};
 
+use crate::cluster::Cluster;
 use crate::listing::list_tree;
 use crate::namespace::Namespace;
 
@@ -37,6 +40,8 @@ pub struct Cargo {
     totals: Vec<(Arc<Namespace>, Path, Option<Contents>)>,
     folders: Vec<Folder>,
     links: Vec<(LinkDetails, Path)>,
+    /// The ids in each namespace. A shared folder has two: its mount's and its root's.
+    ids: BTreeMap<NamespaceId, Vec<(InodeId, Path)>>,
 }
 
 impl Cargo {
@@ -44,8 +49,8 @@ impl Cargo {
         let source = Arc::new(source.for_namespace(source.id()));
         let missing = || Error::not_found(format!("{top} does not exist"));
         let entry = source.stat(top).await?.ok_or_else(missing)?;
-        let (pieces, totals, folders, links) = Default::default();
-        let mut cargo = Self { top: entry, pieces, totals, folders, links };
+        let (pieces, totals, folders, links, ids) = Default::default();
+        let mut cargo = Self { top: entry, pieces, totals, folders, links, ids };
         let mut parts = vec![(source.clone(), top.clone(), Path::root())];
         while let Some((volume, start, above)) = parts.pop() {
             cargo.totals.push((
@@ -60,6 +65,7 @@ impl Cargo {
                     cargo.folders.push(Folder { id, below: below.clone(), grants });
                     parts.push((Arc::new(volume.for_namespace(id)), Path::root(), below.clone()));
                 }
+                cargo.ids.entry(volume.id()).or_default().push((entry.inode, below.clone()));
                 // A shared folder's attributes are its mount's.
                 cargo.pieces.entry(below).or_insert(Piece { volume: volume.clone(), path, entry });
             }
@@ -88,6 +94,32 @@ impl Cargo {
             }
         }
         Ok(false)
+    }
+
+    /// Whether anybody reaches a part of it by a link, or as that part's member.
+    pub fn is_shared(&self) -> bool {
+        self.links.iter().any(|(link, _)| !link.is_lapsed)
+            || self.folders.iter().any(|folder| !folder.grants.is_empty())
+    }
+
+    /// Lets addresses, marks and mentions lead to the copies once the originals are gone.
+    pub async fn forward(&self, cluster: &Cluster, copies: &BTreeMap<Path, InodeId>) -> Result<()> {
+        for (namespace, ids) in &self.ids {
+            for batch in ids.chunks(BATCH_OP_COUNT_MAX) {
+                let pairs = batch.iter().filter_map(|(id, below)| Some((*id, *copies.get(below)?))).collect();
+                match cluster
+                    .ask(
+                        namespace.slot(),
+                        &ForwardItems { namespace: *namespace, pairs, tail: Default::default() },
+                    )
+                    .await
+                {
+                    Err(e) if e.is_unknown_method() => return Ok(()),
+                    done => or_none(done)?,
+                }
+            }
+        }
+        Ok(())
     }
 
     /// Gives the copy the members and links of the original, as far as the caller may share there.

@@ -3,9 +3,11 @@
 use proto::comments::{ChangeComment, Comment, CommentBody, CommentChange, CommentProof, ListComments};
 use proto::files::FindFile;
 use proto::namespace::{Entry, Kind};
+use proto::quotas::FetchQuota;
 use types::{Error, InodeId, Path, Result};
 
 use super::cargo::or_none;
+use crate::limits::TYPING_ROOM_SIZE;
 use crate::namespace::Namespace;
 
 /// The comments of one version of a file.
@@ -21,9 +23,16 @@ impl FileComments {
         let file = FindFile { inode: entry.inode, hint: volume.id() };
         match volume.cluster().ask(file.inode.slot(), &ListComments(file)).await {
             Ok(list) if list.is_being_edited || list.access.entry.version != entry.version => {
-                Err(Error::conflict(format!(
-                    "{path} is being edited, and was not moved: move it again when the typing has stopped"
-                )))
+                let room = volume
+                    .cluster()
+                    .ask(file.inode.slot(), &FetchQuota { namespace: volume.id(), wanted: 0 })
+                    .await;
+                let remedy =
+                    match room.is_ok_and(|left| left.bytes.is_some_and(|bytes| bytes < TYPING_ROOM_SIZE)) {
+                        true => "the edits may be waiting for room, so free some of its owner's quota",
+                        false => "move it again when the typing has stopped",
+                    };
+                Err(Error::conflict(format!("{path} is being edited, and was not moved: {remedy}")))
             }
             Ok(list) => Ok(Self(list.comments)),
             // An older cluster has no comments, and guests see none.

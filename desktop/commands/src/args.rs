@@ -8,6 +8,7 @@ mod examples;
 mod find;
 mod key;
 mod lan;
+mod locks;
 mod moment;
 mod mount;
 mod people;
@@ -47,6 +48,7 @@ pub use edge::EdgeArgs;
 pub use find::FindArgs;
 pub use key::KeyCommand;
 pub use lan::LanArgs;
+pub use locks::LockCommand;
 pub use moment::MomentArgs;
 pub use mount::MountArgs;
 pub use people::{
@@ -386,6 +388,15 @@ pub enum Command {
     /// Retention commands.
     #[command(flatten)]
     Retain(RetainCommand),
+    /// Lock commands.
+    #[command(flatten)]
+    Locking(LockCommand),
+    /// List the unfinished uploads of browsers and apps, which take up your quota
+    Uploads {
+        /// Drop them; one that is still running has to start again
+        #[arg(long)]
+        drop: bool,
+    },
     /// Mount a folder as a local file system that downloads files on demand
     Mount {
         /// What to mount, and where.

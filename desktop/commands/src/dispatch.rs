@@ -83,6 +83,8 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
             files::cp(&session().await?, &paths, version, recursive).await?
         }
         Command::Ln { text, path } => files::ln(&session().await?, &text, &path.path).await?,
+        Command::Locking(command) => files::lock(&session().await?, command).await?,
+        Command::Uploads { drop } => files::uploads(&session().await?, drop).await?,
         Command::Retain(command) => files::retain(&session().await?, command).await?,
         Command::Watch { after, once, path } => {
             let watch = files::Watch { path: path.path, after, once };

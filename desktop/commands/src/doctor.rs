@@ -5,6 +5,7 @@
 
 mod filesystem;
 mod finding;
+mod tokens;
 
 use std::path::Path;
 
@@ -16,6 +17,7 @@ use serde_json::{Value, json};
 use crate::exit::Exit;
 use crate::output::Outcome;
 pub use finding::Finding;
+pub use tokens::wide_tokens;
 
 /// Checks the file system of a directory if one is given, and otherwise the connection.
 pub(crate) async fn run(env: &Env, options: &SessionOptions, dir: Option<&Path>) -> Outcome {
@@ -28,7 +30,7 @@ pub(crate) async fn run(env: &Env, options: &SessionOptions, dir: Option<&Path>)
                 true => Finding::good("sign-in", format!("a link of {who}")),
                 false => Finding::good("sign-in", who.to_string()),
             });
-            Vec::from_iter(who.into_iter().chain([connection(&session)]))
+            Vec::from_iter(who.into_iter().chain([connection(&session)]).chain(wide_tokens(&session).await))
         }
         Err(e) if e.is_transient() => {
             vec![Finding::error(

@@ -7,6 +7,7 @@ mod change;
 mod find;
 mod get;
 mod list;
+mod locks;
 mod policy;
 mod put;
 mod retain;
@@ -14,6 +15,7 @@ mod rewind;
 mod show;
 mod stdin;
 mod trash;
+mod uploads;
 mod versions;
 mod watch;
 
@@ -21,10 +23,12 @@ pub use change::{cp, ln, mkdir, mv, rm};
 pub use find::find;
 pub use get::{Fetch, download_outcome, get};
 pub use list::{ListOptions, du, ls, restore_past};
+pub use locks::lock;
 pub use put::put;
 pub use retain::retain;
 pub use rewind::{alarm, rewind};
 pub use show::{cat, stat};
+pub use uploads::uploads;
 pub use versions::{history, restore};
 pub use watch::{Watch, watch};
 

@@ -48,3 +48,6 @@ pub const PLAN_COUNT_MAX: u64 = 10_000_000_000_000;
 pub const PLAN_SIZE_MAX: u64 = 100_000_000_000_000_000;
 /// The highest price in `admin plan`, which leaves room for any currency.
 pub const PLAN_PRICE_MAX: f64 = 1e9;
+
+/// Maximum number of accounts whose tokens `doctor` lists at a time.
+pub const DOCTOR_ACCOUNT_COUNT_MAX: usize = 32;

@@ -216,3 +216,6 @@ pub fn id_floor(epoch: types::Epoch) -> u64 {
 
 /// How long a restore keeps moved content out of a shared folder. A device that was away for longer can upload it.
 pub const WITHDRAWN_MS_MAX: u64 = 90 * 86_400_000;
+
+/// Maximum number of a namespace's uploads that are examined to make room. A finished one keeps a row for a week.
+pub const IDLE_UPLOAD_COUNT_MAX: usize = 10_000;

@@ -14,6 +14,7 @@ mod content;
 mod documents;
 mod drive;
 mod fence;
+mod forwards;
 mod golden;
 mod holder;
 pub(crate) mod key;
@@ -58,6 +59,7 @@ pub use drive::{
     locate_in_drive,
 };
 pub use fence::gc_fence;
+pub use forwards::{forward_of, has_moved};
 pub use holder::find_file;
 pub(crate) use key::of_id_floor as id_floor_key;
 pub use listing::{list_dir, list_removed};
@@ -67,12 +69,13 @@ pub use manifests::{FoundManifest, VersionBelow, list_manifests, list_versions_b
 pub use moves::TreeRows;
 pub use names::label_of_row;
 pub use objects::{
-    ExpiryAction, KeySweepState, fate, fetch_bucket, list_checksums, list_objects, list_parts, list_uploads,
-    next_expiring, open_object,
+    ExpiryAction, IdleUpload, KeySweepState, fate, fetch_bucket, idle_uploads, list_checksums, list_objects,
+    list_parts, list_uploads, next_expiring, open_object,
 };
 pub use origin::list_own_changes;
 pub(crate) use people::append_audit_event;
 pub(crate) use people::carry;
+pub use people::quota_lease::charged_namespaces;
 pub use people::{
     Account, Device, DueHook, HookId, LinkRow, LinkTermsRow, QuotaLeaseRow, SharedLinkRow, StandingRow,
     account, allotted, are_members, collect_links, device, due_hooks, find_groups, find_people, find_subject,

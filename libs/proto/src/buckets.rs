@@ -252,6 +252,12 @@ pub struct ListUploads {
     pub limit: u32,
 }
 
+/// Key prefix of the uploads that hold the parts of a browser's or an app's file. S3 clients that list uploads see them too.
+pub const RESUMABLE_PREFIX: &str = ".uploads/";
+
+/// The field of a part that a node lets exceed the quota, because the whole file may fit. Level 16.
+pub const PART_IS_SPARE: &str = "cloudsync-spare";
+
 /// An incomplete multipart upload.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Upload {

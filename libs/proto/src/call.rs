@@ -4,13 +4,12 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::map::Role;
-use crate::scopes;
 use crate::{
     accounts, approvals, archive, audit, audit_chain, backup, block, buckets, catalog, certificates, cluster,
-    comments, directory, disks, distance, documents, drive, edge, export, feed, files, gc, groups, growth,
-    history, holds, hooks, index, indexing, keys, layout, links, locks, marks, namespace, pictures,
+    comments, directory, disks, distance, documents, drive, edge, export, feed, files, forwards, gc, groups,
+    growth, history, holds, hooks, index, indexing, keys, layout, links, locks, marks, namespace, pictures,
     protection, provider, push, quotas, regions, replication, restore, retention, revocations, rewind,
-    search, shares, slot_moves, stamps, streaming, transfer, usage, verify,
+    scopes, search, shares, slot_moves, stamps, streaming, transfer, usage, verify,
 };
 
 /// A request from one process to another.
@@ -377,6 +376,8 @@ calls! {
     PromoteGuest = 423, META => scopes::PromoteGuest => ();
     FetchScopes = 424, META => scopes::FetchScopes => scopes::AccountScopes;
     AppendTyping = 425, META => documents::AppendTyping => Vec<types::Result<u64>>;
+    ForwardItems = 426, META => forwards::ForwardItems => ();
+    FetchForwards = 427, META => forwards::FetchForwards => Vec<(types::InodeId, types::InodeId)>;
 }
 
 const META: Option<Role> = Some(Role::Meta);

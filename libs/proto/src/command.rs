@@ -460,6 +460,8 @@ pub enum NamespaceCommand {
     HoldPeople(HeldPeople),
     /// Ends locks of one slot whose holders have lost their access or their devices. Level 16.
     EndLocks(Vec<(types::InodeId, crate::locks::LockToken)>),
+    /// Records the copies of a namespace's items that are moving to another owner. Level 16.
+    Forward(NamespaceId, Vec<(types::InodeId, types::InodeId)>),
     /// A no-op that requires the next feature level.
     #[cfg(feature = "next-level")]
     Mark {
@@ -568,9 +570,11 @@ impl Command for NamespaceCommand {
             | Self::OnDevice(..)
             | Self::Protect(_) => LEVEL_REWIND,
             Self::Rewind(_, command) => command.level(),
-            Self::Audited(..) | Self::DeliverAudit(..) | Self::HoldPeople(_) | Self::EndLocks(_) => {
-                LEVEL_KEEP
-            }
+            Self::Audited(..)
+            | Self::DeliverAudit(..)
+            | Self::HoldPeople(_)
+            | Self::EndLocks(_)
+            | Self::Forward(..) => LEVEL_KEEP,
             Self::Retention(_) => LEVEL_GC,
             Self::Replication(..) | Self::Transfer(_) => LEVEL_REGIONS,
             Self::Deposit { .. } | Self::WriteTogether { .. } => LEVEL_TEAMS,

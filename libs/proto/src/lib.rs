@@ -33,6 +33,7 @@ pub mod expiry;
 pub mod export;
 pub mod feed;
 pub mod files;
+pub mod forwards;
 pub mod gc;
 mod golden;
 pub mod groups;

@@ -77,8 +77,10 @@ impl FileLock {
             LockKind::Manual => "ask them to unlock it",
             LockKind::Program => "wait until they close it",
         };
-        Error::conflict(format!("{path} {relation} locked by {who}: {remedy}"))
-            .with_code(ErrorCode::FileIsLocked)
+        Error::conflict(format!(
+            "{path} {relation} locked by {who}: {remedy}, or have a manager of the folder end the lock"
+        ))
+        .with_code(ErrorCode::FileIsLocked)
     }
 }
 

@@ -4,7 +4,7 @@
 //! ([`crate::indexing`]).
 
 use serde::{Deserialize, Serialize};
-use types::{ChunkId, Error, InodeId, Millis, NamespaceId, NodeId, Path, Result, TextGap};
+use types::{ChunkId, Error, InodeId, Millis, NamespaceId, Nanos, NodeId, Path, Result, TextGap};
 
 use crate::entry::Entry;
 pub use crate::limits::{
@@ -62,6 +62,11 @@ impl SearchQuery {
     /// A query for words in names and text, without a filter.
     pub fn new(text: impl Into<String>, limit: u32) -> Self {
         Self { text: text.into(), fields: SearchFields::Both, filter: SearchFilter::default(), limit }
+    }
+
+    /// Whether it lists files, newest first, instead of ranking them. Any lag then makes the results partial.
+    pub fn is_listing(&self) -> bool {
+        self.text.is_empty() && self.fields == SearchFields::Names
     }
 
     /// `Invalid` names the limit that the query exceeds.
@@ -285,4 +290,12 @@ pub struct FailedJob {
     pub name: String,
     /// Why it failed.
     pub reason: String,
+}
+
+/// The time by which searches filter and order an entry.
+pub fn indexed_time(entry: &Entry) -> Millis {
+    match entry.attributes.modified {
+        Nanos(0) => entry.changed,
+        modified => modified.millis(),
+    }
 }

@@ -56,6 +56,7 @@ impl SpaceUse for NamespaceCommand {
             | Self::Append(_)
             | Self::SaveDocument(_)
             | Self::Rewind(..)
+            | Self::Forward(..)
             | Self::Transfer(_)
             | Self::Split(_) => true,
             Self::SetOwner { .. }

@@ -19,6 +19,7 @@ use types::{Error, Login, Principal, Result};
 
 use super::audit::{AuditLog, author};
 use super::core::Metaserver;
+use super::forwards::Forwards;
 use super::holder::read_file;
 use super::index::check_count;
 use super::keys::ClusterKeys;
@@ -122,8 +123,17 @@ impl Comments {
 
     pub(super) async fn list_mentions(&self, caller: &Caller, request: ListMentions) -> Result<Vec<Mention>> {
         authorize(caller.who(), Action::ActForAccount(&request.login))?;
-        let group = self.server.group(self.server.login_partition(&request.login))?;
-        self.server.read_newest(&group, move |state| namespace::list_mentions(state, &request.login)).await
+        let (mut mentions, forwards) = self.stored_mentions(request.login).await?;
+        mentions.iter_mut().for_each(|mention| mention.file.inode = forwards.present(mention.file.inode));
+        Ok(mentions)
+    }
+
+    async fn stored_mentions(&self, login: Login) -> Result<(Vec<Mention>, Forwards)> {
+        let group = self.server.group(self.server.login_partition(&login))?;
+        let mentions =
+            self.server.read_newest(&group, move |state| namespace::list_mentions(state, &login)).await?;
+        let files = Vec::from_iter(mentions.iter().map(|mention| mention.file.inode));
+        Ok((mentions, Forwards::of(&self.server, files).await))
     }
 
     pub(super) async fn change_mentions(
@@ -135,6 +145,13 @@ impl Comments {
         let is_addition = matches!(change, MentionChange::Add(..));
         authorize(caller.who(), if is_addition { Action::ActAsNode } else { Action::ActForAccount(&login) })?;
         let partition = self.server.login_partition(&login);
+        if let MentionChange::Clear(Some(file)) = change {
+            for file in self.stored_mentions(login.clone()).await?.1.aliases(&[file]) {
+                let clear = ChangeMentions { login: login.clone(), change: MentionChange::Clear(Some(file)) };
+                self.server.propose::<_, ()>(partition, NamespaceCommand::Mentions(clear)).await?;
+            }
+            return Ok(None);
+        }
         self.server.propose::<_, ()>(partition, NamespaceCommand::Mentions(request)).await?;
         let MentionChange::Add(mention, by) = change else { return Ok(None) };
         let read = move |state: &State| {

@@ -67,7 +67,7 @@ pub(super) struct Metaserver {
     pub level_max: FeatureLevel,
     pub readers: Readers,
     pub board: Arc<Board>,
-    /// For each namespace whose locks were checked: the newest revocation at that time, and when it was.
+    /// For each namespace whose locks were checked: the newest revocation at that time, and when the next check is due.
     pub checked_locks: Mutex<BTreeMap<NamespaceId, (RevocationId, env::time::Instant)>>,
     map: watch::Sender<Arc<ClusterMap>>,
     known_time: Option<Millis>,

@@ -15,8 +15,7 @@ use types::{Login, NamespaceId, Principal, Result};
 
 use super::core::Metaserver;
 use super::{duty, people};
-use crate::limits::LOCK_CHECK_COUNT_MAX;
-use crate::limits::{LOCK_CHECK_PERIOD, SETTLE_TIME_MAX};
+use crate::limits::{LOCK_CHECK_COUNT_MAX, LOCK_CHECK_PERIOD, LOCK_CHECK_RETRY_PAUSE, SETTLE_TIME_MAX};
 use crate::push::Audience;
 
 /// Checks the locks around a namespace. They stay while that is impossible. False if no check was due.
@@ -27,19 +26,20 @@ pub(super) async fn end(server: &Metaserver, id: NamespaceId) -> bool {
     }
     let known = server.revocation_cache.known();
     let checks = || server.checked_locks.lock().expect("lock poisoned");
-    if checks().get(&id).copied().is_some_and(|(then, at)| then == known && at.elapsed() < LOCK_CHECK_PERIOD)
-    {
+    if checks().get(&id).copied().is_some_and(|(then, due)| then == known && now() < due) {
         return false;
     }
     let checked = timeout(SETTLE_TIME_MAX, Box::pin(duty::under(AuditDuty::Upkeep, check(server, id)))).await;
+    let mut pause = LOCK_CHECK_PERIOD;
     if !matches!(checked, Ok(Ok(()))) {
+        pause = LOCK_CHECK_RETRY_PAUSE;
         tracing::debug!(namespace = %id, "the holders of locks could not be checked: {checked:?}");
     }
     let mut checks = checks();
     if checks.len() >= LOCK_CHECK_COUNT_MAX {
         checks.clear();
     }
-    checks.insert(id, (known, now()));
+    checks.insert(id, (known, now() + pause));
     true
 }
 

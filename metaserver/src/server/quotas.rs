@@ -8,7 +8,7 @@ use net::Caller;
 use proto::accounts::login_slot;
 use proto::audit::Actor;
 use proto::command::NamespaceCommand;
-use proto::namespace::{Freshness, View};
+use proto::namespace::{Freshness, Op, View};
 use proto::people::PeopleChange;
 use proto::quotas::{FetchQuota, QuotaLease, QuotaLeaseStep, QuotaLeft, ReturnQuota, ShareQuota};
 use raft::State;
@@ -18,6 +18,7 @@ use types::{Error, ErrorCode, Login, PartitionId, Principal, Result, Slot};
 
 use super::core::Metaserver;
 use super::history::Histories;
+use super::idle_uploads::{IdleUploads, ends_upload};
 use super::served::served;
 use crate::limits::QUOTA_LEASE_TRY_COUNT_MAX;
 
@@ -51,12 +52,16 @@ impl Quotas {
         if login_slot(&login) == slot && self.quota_lease(partition, slot, &login)?.is_none() {
             return self.server.propose(partition, command).await;
         }
+        if let Some(ops) = ops_of(&command).filter(|ops| !ends_upload(ops)) {
+            self.make_room(&login, slot, more, ops).await?;
+        }
         for _ in 0..QUOTA_LEASE_TRY_COUNT_MAX {
             match self.server.propose(partition, command.clone()).await {
                 Err(e) if e.code() == Some(ErrorCode::AllotmentIsShort) => {}
                 done => return done,
             }
-            if !self.extend_lease(partition, slot, &login, more).await? {
+            // A command that adds nothing only needs a lease, which another request may have just brought.
+            if !self.extend_lease(partition, slot, &login, more).await? && more > 0 {
                 break;
             }
         }
@@ -80,10 +85,35 @@ impl Quotas {
             self.histories.admit(&owner, namespace.slot(), 0).await?;
         }
         let owner_quota = match Principal::parse(&owner) {
-            Ok(Principal::User(login)) => self.free_quota_of(&login, namespace.slot(), wanted).await?,
+            Ok(Principal::User(login)) => {
+                self.make_room(&login, namespace.slot(), wanted, &[]).await?;
+                self.free_quota_of(&login, namespace.slot(), wanted).await?
+            }
             _ => None,
         };
         Ok(QuotaLeft { bytes: own.into_iter().chain(owner_quota).min() })
+    }
+
+    /// Drops stalled uploads if that lets `wanted` bytes fit. `u64::MAX` stands for an unknown size.
+    async fn make_room(&self, login: &Login, slot: Slot, wanted: u64, ops: &[Op]) -> Result<()> {
+        let missing = || -> Result<u64> {
+            let lease = self.quota_lease(self.server.map().tree_partition(slot), slot, login)?;
+            Ok(lease.map_or(0, |row| {
+                row.used.saturating_add(row.given).saturating_add(wanted).saturating_sub(row.limit)
+            }))
+        };
+        if [0, u64::MAX].contains(&wanted) || missing()? == 0 {
+            return Ok(());
+        }
+        let free = async {
+            let idle = IdleUploads::find(&self.server, slot, login, ops).await?;
+            if idle.bytes() > 0 {
+                // Another slot may have quota to spare.
+                self.free_quota_of(login, slot, wanted).await?;
+            }
+            idle.free(&self.server, missing()?).await
+        };
+        Box::pin(free).await
     }
 
     /// An account's remaining quota in a slot, after extending the lease if it is below `wanted`.
@@ -225,5 +255,15 @@ impl Quotas {
         let row = self.server.read_newest(&self.server.group(partition)?, read).await?;
         let row = row.ok_or_else(|| Error::internal("a quota lease is missing"))?;
         Ok(QuotaLease { limit: row.limit, stamp: row.stamp })
+    }
+}
+
+/// The changes to files that a command makes, as far as they may concern an upload.
+fn ops_of(command: &NamespaceCommand) -> Option<&[Op]> {
+    match command {
+        NamespaceCommand::Write { write, .. } | NamespaceCommand::Deposit { write, .. } => Some(&write.ops),
+        NamespaceCommand::WriteTogether { .. } | NamespaceCommand::SaveDocument(_) => Some(&[]),
+        NamespaceCommand::OnDevice(_, command) => ops_of(command),
+        _ => None,
     }
 }

@@ -6,10 +6,10 @@ use proto::Method;
 use proto::replication::PinLocal;
 
 use super::assembly::Services;
-use super::scopes;
 use super::usage::list_manifests;
 use super::verify::list_stored;
 use super::{directory, drives, erasure, holder, holds, marks, tenure};
+use super::{forwards, scopes};
 
 /// All methods that a metaserver serves.
 pub(super) fn routes() -> Routes<Services> {
@@ -117,6 +117,8 @@ fn data_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.data.files.list_file_versions(caller, request).boxed())
         .on(|s, caller, request| s.data.files.list_mounts(caller, request).boxed())
         .on(|s, caller, request| s.data.files.list_shared(caller, request).boxed())
+        .on(|s, caller, request| forwards::add(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| forwards::fetch(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| drives::list_volumes(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| drives::list_discarded(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| drives::locate(&s.base.server, caller, request).boxed())

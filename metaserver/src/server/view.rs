@@ -272,8 +272,14 @@ fn permit_in_trash(
         return Ok(Permit { allowed: Ok(()), is_shared: false });
     }
     let is_allowed = !trashed.is_closed && may(state, caller, trashed.holder, privilege, now)?;
-    let deleted =
-        || Error::denied("this shared folder was deleted by its owner: ask them for it, or remove it");
+    let deleted = || {
+        Error::denied(match namespace::has_moved(state, namespace) {
+            Ok(true) => {
+                "this shared folder has moved to another owner: remove it, and add it again if it is still shared with you"
+            }
+            _ => "this shared folder was deleted by its owner: ask them for it, or remove it",
+        })
+    };
     Ok(Permit { allowed: is_allowed.then_some(()).ok_or_else(deleted), is_shared: true })
 }
 

@@ -256,7 +256,9 @@ impl Writer {
             permit.allowed?;
             if privilege == Privilege::See {
                 // A viewer can end their own lock, but not with a credential that only reads.
-                authorize(caller.who(), Action::StoreChunks(Scope::of(head.tenant)))?;
+                authorize(caller.who(), Action::StoreChunks(Scope::of(head.tenant))).map_err(|e| {
+                    e.reworded("this token may only read: sign in to end the lock".to_owned())
+                })?;
             }
             let mut is_shared = permit.is_shared;
             for op in &write.ops {

@@ -17,7 +17,7 @@ use crate::app::App;
 use crate::brand;
 use crate::discovery::{photos, previews, search, thumbnails};
 use crate::files::{
-    archive, changes, conflicts, content, entries, items, locks, marks, uploads, usage, whole,
+    archive, changes, conflicts, content, entries, items, locks, marks, unfinished, uploads, usage, whole,
 };
 use crate::identity::{
     account, addresses, approvals, devices, groups, invitations, keys, people, provider, session,
@@ -124,6 +124,7 @@ fn api() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(previews::read))
         .routes(routes!(photos::check))
         .routes(routes!(usage::show))
+        .routes(routes!(unfinished::list, unfinished::drop_all))
         .routes(routes!(history::versions))
         .routes(routes!(trash::list, trash::empty))
         .routes(routes!(conflicts::list, conflicts::resolve))

@@ -16,11 +16,13 @@ use crate::properties::file_id;
 use crate::request::{DavRequest, DavTarget, changed, has_lost_race};
 use crate::resource::DavReader;
 use crate::safe_save;
+use crate::second_place::move_aside;
 
 pub async fn make_folder(request: &DavRequest, mut target: DavTarget, body: Body) -> Result<Response> {
     if upload_bytes(body).try_next().await?.is_some_and(|bytes| !bytes.is_empty()) {
         return Err(Problem::invalid("MKCOL takes no body").with_status(StatusCode::UNSUPPORTED_MEDIA_TYPE));
     }
+    move_aside(request, &mut target).await?;
     let path = &target.path;
     let exists =
         || Problem::new(Reason::Exists, format!("{path} exists")).with_status(StatusCode::METHOD_NOT_ALLOWED);
@@ -96,6 +98,7 @@ pub async fn transfer(request: &DavRequest, source: DavTarget) -> Result<Respons
         let text = format!("{} and {} are the same, or one holds the other", source.path, target.path);
         return Err(Problem::new(Reason::Denied, text));
     }
+    move_aside(request, &mut target).await?;
     request.check_overwrite(&target)?;
     refuse_unseen(request, &target).await?;
     let transfer = DavTransfer {
@@ -160,10 +163,9 @@ impl DavTransfer<'_> {
         if from.id() != volume.id() {
             from.check_removable(&inner_source).await.map_err(|e| reword(e, &inner_source, source))?;
         }
-        // A program keeps its temporary file beside the real one.
-        // One that becomes a backup keeps its id, to return with it.
+        // A file that becomes a backup keeps its id, to return with it.
         let is_set_aside = is_backup(&target.to_string()) && !is_backup(&source.to_string());
-        let may_be_save = !self.entry.is_folder() && from.id() == volume.id() && !is_set_aside;
+        let may_be_save = !self.entry.is_folder() && !is_set_aside;
         if let Some(old) = self.replaced_file() {
             if may_be_save {
                 match drive
@@ -177,7 +179,7 @@ impl DavTransfer<'_> {
             }
             return self.apply(vec![rename(self.replaced())]).await;
         }
-        if may_be_save && self.target.found.is_none() {
+        if may_be_save && from.id() == volume.id() && self.target.found.is_none() {
             let pour = |old: &Entry| {
                 let ops =
                     safe_save::pour((&inner_source, self.entry), (&inner, old), Expect::Inode(old.inode));

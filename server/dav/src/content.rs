@@ -20,6 +20,7 @@ use crate::properties::CHECKSUM_ATTRIBUTE;
 use crate::properties::{file_id, last_modified};
 use crate::request::{DavRequest, DavTarget, above, file_etag, has_lost_race};
 use crate::safe_save;
+use crate::second_place::move_aside;
 
 pub async fn get(request: &DavRequest, target: DavTarget) -> Result<Response> {
     let found = target.existing()?;
@@ -60,11 +61,12 @@ async fn with_etags(sent: &HeaderMap, file: &DriveEntry, version: &Version, date
     headers
 }
 
-pub async fn put(request: &DavRequest, target: DavTarget, body: Body) -> Result<Response> {
+pub async fn put(request: &DavRequest, mut target: DavTarget, body: Body) -> Result<Response> {
     // Otherwise the part would replace the whole file (RFC 9110, section 14.5).
     if ["content-range", "oc-chunked"].iter().any(|name| request.headers.contains_key(*name)) {
         return Err(Problem::invalid("PUT takes the whole file, not a part"));
     }
+    move_aside(request, &mut target).await?;
     let replaced = file_at(request, &target)?.map_or(0, |file| file.size);
     request.check(&target).await?;
     if request.header("x-nc-webdav-auto-mkcol") == Some("1") && target.found.is_none() {
@@ -142,6 +144,7 @@ pub async fn save(
     content: Content,
     first: Option<(NamespaceId, Op)>,
 ) -> Result<Response> {
+    move_aside(request, &mut target).await?;
     let sent_time = request.header("x-oc-mtime").and_then(read_seconds);
     let (modified, mut attempt) = (sent_time.unwrap_or_else(|| now(request)), 1);
     let done = loop {

@@ -21,6 +21,7 @@ mod proppatch;
 mod request;
 mod resource;
 mod safe_save;
+mod second_place;
 mod xml;
 
 use api::extension::SiteExtension;

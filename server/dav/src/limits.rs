@@ -42,3 +42,12 @@ pub const DAV_CHECKSUM_SIZE_MAX: usize = 160;
 pub const DAV_TREE_COUNT_MAX: u64 = 100_000;
 /// How long a media player's address for a file works, as in Nextcloud.
 pub const DIRECT_MS_MAX: u64 = 8 * 3_600_000;
+
+/// Maximum number of files in one answer to a search, newest first. Each takes lookups.
+pub const APP_HIT_COUNT_MAX: usize = 10_000;
+/// The number of files on a page unless the app says otherwise, as in Nextcloud.
+pub const APP_PAGE_COUNT_DEFAULT: usize = 100;
+/// How often an app's search asks an index that lags.
+pub const INDEX_ATTEMPT_COUNT: u32 = 25;
+/// The pause between those attempts. An index commits names several times a second.
+pub const INDEX_RETRY_PAUSE: Duration = Duration::from_millis(200);

@@ -6,6 +6,7 @@
 mod account;
 mod chunks;
 mod direct;
+mod gallery;
 mod login;
 mod ocs;
 mod previews;

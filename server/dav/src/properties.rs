@@ -2,12 +2,13 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 use api::extension::{Problem, Result, login_of, media_type, modified};
 use http::StatusCode;
 use proto::locks::FileLock;
 use proto::saves::DAV_PROPERTY_PREFIX;
-use types::{FileFormat, InodeId, Millis};
+use types::{FileCategory, FileFormat, InodeId, Millis};
 
 use crate::if_header::token_text;
 use crate::limits::DAV_PROPERTY_COUNT_MAX;
@@ -20,6 +21,10 @@ pub const CHECKSUM_ATTRIBUTE: &str = "cloudsync.checksum";
 /// The one property in Nextcloud's namespace that apps store. It pairs the halves of a Live Photo.
 pub const LIVE_PHOTO: &str = "nc:metadata-files-live-photo";
 
+/// The dates that all clients take.
+pub const USUAL_MILLIS: Range<u64> = 1000..u32::MAX as u64 * 1000;
+
+const UNKNOWN_TYPE: &str = "application/octet-stream";
 const SUPPORTED_LOCKS: &str = "\
     <d:lockentry><d:lockscope><d:exclusive/></d:lockscope><d:locktype><d:write/></d:locktype></d:lockentry>\
     <d:lockentry><d:lockscope><d:shared/></d:lockscope><d:locktype><d:write/></d:locktype></d:lockentry>";
@@ -30,6 +35,7 @@ pub struct DavContext {
     /// The caller's identity.
     pub author: String,
     pub now: Millis,
+    pub is_nextcloud: bool,
     /// The number of restores that the cluster has been through.
     pub history: u64,
     pub favourites: BTreeSet<InodeId>,
@@ -49,7 +55,9 @@ static LIVE: [LiveProperty; 24] = [
     ("d:displayname", |it, _| text(escape(&it.entry.name))),
     ("d:getlastmodified", |it, _| text(front::date::format(last_modified(&it.entry)))),
     ("d:getcontentlength", |it, _| file(it).and_then(|file| text(file.size))),
-    ("d:getcontenttype", |it, _| file(it).and_then(|file| text(escape(&content_type(file))))),
+    ("d:getcontenttype", |it, all| {
+        text(escape(&file(it).map(if all.is_nextcloud { gallery_type } else { content_type })?))
+    }),
     ("d:getetag", |it, _| {
         let tag = it.stamp.as_ref().map(|stamp| stamp.etag.clone());
         let tag = tag.or_else(|| Some(file_etag(&file(it)?.content_root))).filter(|tag| !tag.is_empty())?;
@@ -108,13 +116,22 @@ fn owner(resource: &DavResource) -> Option<Cow<'static, str>> {
 pub fn last_modified(entry: &proto::namespace::Entry) -> Millis {
     u64::try_from(modified(entry))
         .ok()
-        .filter(|millis| (1000..u64::from(u32::MAX) * 1000).contains(millis))
+        .filter(|millis| USUAL_MILLIS.contains(millis))
         .map_or(entry.changed, Millis)
+}
+
+/// A gallery drops the pictures and videos that a search does not find, so apps are told of no others.
+pub fn gallery_type(file: &proto::namespace::Entry) -> String {
+    let (known, category) = (content_type(file), FileCategory::of_file(&file.name));
+    match known.split_once('/') {
+        Some((kind @ ("image" | "video"), _)) if kind != category.name() => UNKNOWN_TYPE.to_owned(),
+        _ => known,
+    }
 }
 
 pub fn content_type(file: &proto::namespace::Entry) -> String {
     let known = Some(media_type(&file.name, &file.attributes.media_type)).filter(|known| !known.is_empty());
-    known.unwrap_or_else(|| "application/octet-stream".to_owned())
+    known.unwrap_or_else(|| UNKNOWN_TYPE.to_owned())
 }
 
 /// An id in the form that Nextcloud's apps take apart.

@@ -110,7 +110,13 @@ pub async fn room(request: &DavRequest, namespace: NamespaceId) -> Result<Option
 async fn context(request: &DavRequest, selection: &DavSelection) -> Result<DavContext> {
     let cluster = &request.visitor.cluster;
     let (now, history) = (cluster.env.clock.wall(), cluster.map().epoch.history());
-    let mut context = DavContext { author: request.author(), now, history, ..DavContext::default() };
+    let mut context = DavContext {
+        author: request.author(),
+        now,
+        history,
+        is_nextcloud: request.is_nextcloud(),
+        ..DavContext::default()
+    };
     if selection.has("oc:favorite") {
         match cluster.fetch_marks(&request.visitor.login).await {
             // A limited token sees nothing of its account.

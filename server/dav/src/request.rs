@@ -99,6 +99,11 @@ impl DavRequest {
         self.url_path.starts_with("/remote.php/")
     }
 
+    /// Nextcloud's desktop app keeps a copy of the drive, in which it cannot have one id twice.
+    pub fn is_syncing(&self) -> bool {
+        self.is_nextcloud() && self.header("user-agent").is_some_and(|agent| agent.contains("mirall/"))
+    }
+
     /// The caller's identity in text form.
     pub fn author(&self) -> String {
         Principal::User(self.visitor.login.clone()).to_string()

@@ -59,6 +59,8 @@ pub struct DavReader {
     inner: Path,
     stamper: Stamper,
     locks: LockList,
+    /// The client tells folders apart by their ids, so it is shown each only once.
+    is_syncing: bool,
     /// `None` after the last page.
     cursor: Option<Option<PageToken>>,
 }
@@ -90,7 +92,15 @@ impl DavReader {
             stamp,
             ..DavResource::plain(target.href.clone(), found.stored().clone())
         };
-        Ok(Self { cursor: target.is_folder().then_some(None), resource, volume, inner, stamper, locks })
+        Ok(Self {
+            cursor: target.is_folder().then_some(None),
+            resource,
+            volume,
+            inner,
+            stamper,
+            locks,
+            is_syncing: request.is_syncing(),
+        })
     }
 
     /// `None` at the end. Symbolic links and shared folders that are out of reach are left out.
@@ -100,6 +110,7 @@ impl DavReader {
         self.cursor = page.next.map(Some);
         page.entries
             .retain(|entry| entry.name != HIDDEN_DIR && (entry.kind == Kind::File || entry.is_folder()));
+        page.entries.retain(|entry| !(self.is_syncing && self.stamper.is_second_place(entry)));
         let folders = Vec::from_iter(page.entries.iter().filter(|entry| entry.is_folder()));
         let mut stamps = self.stamper.entries(&self.volume, &self.inner, &folders).await?.into_iter();
         let (standing, top) = (Arc::new(self.resource.own_standing().clone()), &self.resource);

@@ -20,6 +20,7 @@ use net::{HttpCertificate, HttpServer};
 #[cfg(fuzzing)]
 pub use s3::fuzz;
 pub use s3::narrowing;
+pub use s3::policy::find_policy_flaw;
 use types::Result;
 
 /// Serves HTTP requests until dropped or stopped.

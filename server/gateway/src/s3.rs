@@ -40,7 +40,7 @@ pub mod narrowing;
 mod object;
 mod open;
 mod operations;
-mod policy;
+pub mod policy;
 mod post;
 mod read_conditions;
 mod remove;

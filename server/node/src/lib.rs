@@ -43,6 +43,7 @@ mod unlock;
 mod up;
 
 pub use certificate::{Certificate, Certificates};
+pub use gateway::find_policy_flaw;
 pub use platform::{CredentialStatus, Listener, Platform, Presence, RealPlatform};
 pub use run::Node;
 pub use setup::{init, join, renew};

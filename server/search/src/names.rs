@@ -9,14 +9,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
 use proto::namespace::Entry;
-use proto::search::FileCategory;
+use proto::search::{FileCategory, indexed_time};
 use query::words;
 use serde::{Deserialize, Serialize};
 use tantivy::schema::{
     FAST, Field, INDEXED, IndexRecordOption, STORED, Schema, TextFieldIndexing, TextOptions,
 };
 use tantivy::{DocAddress, Searcher, TantivyDocument, Term};
-use types::{ChunkId, InodeId, NamespaceId, Nanos, Result, Seq, TenantId, VersionId};
+use types::{ChunkId, InodeId, NamespaceId, Result, Seq, TenantId, VersionId};
 
 use crate::shard::{column, stored, with_term};
 use crate::source::{ContentId, REVISION, SourceFile, is_derivable};
@@ -119,10 +119,7 @@ impl NameRecord {
             is_dir: entry.is_dir(),
             category: if is_folder { FileCategory::Folder } else { FileCategory::of_file(&entry.name) },
             size: if is_folder { 0 } else { entry.size },
-            modified: match entry.attributes.modified {
-                Nanos(0) => entry.changed.0,
-                modified => modified.millis().0,
-            },
+            modified: indexed_time(&entry).0,
             content: is_derivable(&entry).then_some((entry.version, entry.content_root)),
             name: entry.name,
         }

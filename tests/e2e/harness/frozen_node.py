@@ -5,7 +5,6 @@ A node is known by its address, so each frozen directory has its own in 127.0.0.
 
 import contextlib
 import fcntl
-import time
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -47,17 +46,6 @@ class FrozenNode:
         # Frozen directories name their disks by relative paths.
         self.cluster.data = Path("data")
         return self.cluster.up("--web", self._web, *(("--s3", self._s3) if serves_s3 else ()))
-
-    def set_clock(self, seconds: int) -> None:
-        """For all programs that start from now on, this is the present time."""
-        library = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
-        assert library, "libfaketime is missing: run `tools/setup.sh chaos`"
-        self.cluster.sandbox.env |= {
-            "LD_PRELOAD": str(library),
-            "FAKETIME": f"{seconds - int(time.time()):+}",
-            "FAKETIME_DONT_FAKE_MONOTONIC": "1",
-            "NO_FAKE_STAT": "1",
-        }
 
     def device(self, name: str) -> Program:
         return self.cluster.acting_as(f"devices/{name}")

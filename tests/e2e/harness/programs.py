@@ -6,6 +6,7 @@ import os
 import shlex
 import signal
 import subprocess
+import time
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -124,6 +125,17 @@ class Sandbox:
         }
         self.env |= {f"XDG_{kind}_HOME": str(directory / kind.lower()) for kind in ("CONFIG", "STATE", "CACHE")}
         self.env["AWS_EC2_METADATA_DISABLED"] = "true"
+
+    def set_clock(self, seconds: int) -> None:
+        """For all programs that start from now on, this is the present time."""
+        library = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
+        assert library, "libfaketime is missing: run `tools/setup.sh chaos`"
+        self.env |= {
+            "LD_PRELOAD": str(library),
+            "FAKETIME": f"{seconds - int(time.time()):+}",
+            "FAKETIME_DONT_FAKE_MONOTONIC": "1",
+            "NO_FAKE_STAT": "1",
+        }
 
     def program(self, *command: Argument) -> "Program":
         return Program(self, words(command))

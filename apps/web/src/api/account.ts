@@ -11,6 +11,7 @@ import type {
   ProfileChange,
   Session,
   SignInMethods,
+  UnfinishedFile,
   Usage,
 } from './schema';
 
@@ -81,6 +82,14 @@ export function removeOtherDevices(): Promise<void> {
 }
 
 /** The user's storage usage. Aborting cancels the computation. */
+export async function fetchUnfinished(): Promise<UnfinishedFile[]> {
+  return (await callApi('get', '/unfinished')).uploads;
+}
+
+export function dropUnfinished(): Promise<void> {
+  return callApi('delete', '/unfinished');
+}
+
 export function fetchUsage({ signal }: { signal: AbortSignal }): Promise<Usage> {
   return callApi('get', '/usage', { signal });
 }

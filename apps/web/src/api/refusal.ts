@@ -10,10 +10,17 @@ export const USED_UP = 'This link has reached its download limit. Contact the se
  * bytes. The first match wins, and paths come first because they may contain any words.
  */
 const DETAILS: [RegExp, Words][] = [
-  [/ is locked by (?<who>\S+): ask them to unlock it$/, '{who} has locked this. Ask them to unlock it.'],
   [
-    / is locked by (?<who>\S+): wait until they close it$/,
+    / is locked by (?<who>\S+): ask them to unlock it[^:/]*$/,
+    '{who} has locked this. Ask them to unlock it.',
+  ],
+  [
+    / is locked by (?<who>\S+): wait until they close it[^:/]*$/,
     '{who} has this open in a program. Wait until they close it.',
+  ],
+  [
+    /^(?<name>\/.*) is being edited, .* waiting for room/s,
+    'The latest changes to {name} are not in the file yet. Free up space, and try again.',
   ],
   [/^(?<name>\/.*?[^/]) (already )?exists/s, '{name} already exists. Choose another name.'],
   [
@@ -45,6 +52,7 @@ const DETAILS: [RegExp, Words][] = [
     'This address belongs to another account. Enter a different one.',
   ],
   [/^the folder (?<name>.+) is closed to you/s, 'You have no access to {name}. Ask its owner to delete it.'],
+  [/^this shared folder has moved/, 'This folder has moved to another owner. Look for it under “Shared”.'],
   [/^this shared folder was deleted/, 'This folder was deleted. Ask its owner to restore it.'],
   [/^what this link led to was deleted/, 'What this link led to was deleted. Ask the sender.'],
   [/^history does not reach back/, 'The history does not go back that far. Choose a later time.'],

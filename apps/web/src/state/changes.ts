@@ -7,7 +7,7 @@ import { storeBytes } from '../api/text';
 import { childOf, HOME, nameOf, type Place } from '../places/place';
 import { quoted } from '../text/text';
 import { counted, t } from '../words/words';
-import { findExposed } from './exposure';
+import { findEndedByMove, findExposed } from './exposure';
 import { patchFolder, refreshFolders } from './folder';
 import { Spellings } from './names';
 import { notify, notifyProblem } from './notices';
@@ -59,6 +59,15 @@ export class Changes {
 
   /** Moves entries to another folder, which may be in another tree. */
   async move(folder: Place, entries: readonly Entry[], target: Place) {
+    const question = (what: string) => ({
+      title: t('Move {what}?', { what: describeEntries(entries) }),
+      text: t(
+        'You cannot share in that folder. Links to {what} will stop working, and people may lose access. Moving it back does not restore them.',
+        { what },
+      ),
+      submit: t('Move'),
+    });
+    if (!(await confirmEndOfAccess(findEndedByMove(folder, entries, target), question))) return;
     const spelled = await spellIn(target, entries);
     const move =
       (from: Place, to: Place) =>
@@ -100,7 +109,15 @@ export class Changes {
 
   /** Moves entries to the trash. Returns whether any went there. */
   async remove(folder: Place, entries: readonly Entry[]): Promise<boolean> {
-    if (!(await confirmEndOfAccess(folder, entries))) return false;
+    const question = (what: string) => ({
+      title: t('Delete {what}?', { what: describeEntries(entries) }),
+      text: t(
+        'Everyone else will lose access to {what}, and links will stop working. Restoring from the trash brings both back.',
+        { what },
+      ),
+      submit: t('Delete'),
+    });
+    if (!(await confirmEndOfAccess(findExposed(folder, entries), question))) return false;
     const change = ({ name }: Entry): Change => ({ op: 'remove', path: childOf(folder, name).path });
     const gone = await this.#each(folder, entries, change);
     if (gone.length === 0) return false;
@@ -176,11 +193,14 @@ export class Changes {
   }
 }
 
-/** Asks before deleting what is shared or linked, since that ends access to it. */
-async function confirmEndOfAccess(folder: Place, entries: readonly Entry[]): Promise<boolean> {
+/** Asks before a change that ends access to what is shared or linked. */
+async function confirmEndOfAccess(
+  exposed: Promise<string[]>,
+  question: (what: string) => Parameters<typeof confirm>[0],
+): Promise<boolean> {
   let names;
   try {
-    names = await findExposed(folder, entries);
+    names = await exposed;
   } catch (error) {
     notifyProblem(error);
     return false;
@@ -188,14 +208,7 @@ async function confirmEndOfAccess(folder: Place, entries: readonly Entry[]): Pro
   const [first] = names;
   if (first === undefined) return true;
   const what = names.length === 1 ? quoted(first) : counted(names.length, 'item');
-  return confirm({
-    title: t('Delete {what}?', { what: describeEntries(entries) }),
-    text: t(
-      'Everyone else will lose access to {what}, and links will stop working. Restoring from the trash brings both back.',
-      { what },
-    ),
-    submit: t('Delete'),
-  });
+  return confirm(question(what));
 }
 
 /** How a folder spells the names of entries that are about to arrive. */

@@ -12,6 +12,8 @@ export const keys = {
   desktop: ['desktop'],
   push: ['push'],
   usage: ['usage'],
+  unfinished: ['unfinished'],
+  obstacle: (file: string) => ['locks', 'item', file],
 
   allFolders: ['folder'],
   folder: ({ link, ns, path }: Place) => ['folder', link, ns, path],

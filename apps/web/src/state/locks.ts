@@ -1,5 +1,6 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query';
 import { use } from 'react';
+import { fetchItem, placeOf } from '../api/items';
 import { fetchLocks, releaseLock, takeLock } from '../api/locks';
 import type { HeldLock } from '../api/schema';
 import { childOf, type Place } from '../places/place';
@@ -24,6 +25,19 @@ function useLockList(folder: Place, isReader: boolean): readonly HeldLock[] {
 export function useLock(folder: Place, name: string): HeldLock | undefined {
   const locks = useLockList(folder, false);
   return locks.find((lock) => lock.name === name) ?? locks.find((lock) => lock.name === '');
+}
+
+/** Names the lock that keeps the user from editing a file, if there is one. */
+export function useObstacle(file: string, isRefused: boolean): string | undefined {
+  const login = use(SessionContext)?.login;
+  const { data } = useQuery({
+    queryKey: keys.obstacle(file),
+    queryFn: async () => fetchLocks(placeOf(await fetchItem(file))),
+    enabled: isRefused,
+    staleTime: 0,
+  });
+  const lock = data?.find(({ holder, by_program }) => by_program || holder.login !== login);
+  return isRefused && lock ? describeLock(lock) : undefined;
 }
 
 /** The locks on a folder's entries, for menus. Link guests see none. */

@@ -6,7 +6,9 @@ use bytes::Bytes;
 use chunk::manifest::Content;
 use futures::TryStreamExt;
 use proto::Call;
-use proto::buckets::{ListUploads, ObjectMark, ObjectOpened, OpenObject, Piece, Span, Upload};
+use proto::buckets::{
+    ListUploads, ObjectMark, ObjectOpened, OpenObject, Piece, RESUMABLE_PREFIX, Span, Upload,
+};
 use proto::namespace::{Freshness, Mode, Op, View, WriteNamespace, Written};
 use proto::objects::{Fields, NO_UPLOAD, ObjectOp};
 use types::limits::RESUMABLE_TIME_MAX;
@@ -18,8 +20,6 @@ use crate::cluster::Cluster;
 use crate::download::Download;
 use crate::limits::RESUMABLE_CHECK_COUNT;
 
-/// Key prefix of resumable uploads. S3 clients that list uploads see them too.
-const PREFIX: &str = ".uploads/";
 /// The field that holds the total length.
 pub(super) const LENGTH: &str = "upload-length";
 /// Error message for an upload that another sender has taken over.
@@ -95,13 +95,13 @@ impl Keeper {
 
     /// Looks up an upload by name; `NotFound` if it is unknown or has expired.
     pub async fn find(&self, namespace: NamespaceId, name: &str) -> Result<Kept> {
-        let rows = self.list(namespace, &format!("{PREFIX}{name}"), None).await?;
+        let rows = self.list(namespace, &format!("{RESUMABLE_PREFIX}{name}"), None).await?;
         Kept::of(namespace, &rows).ok_or_else(|| Error::not_found(NO_UPLOAD))
     }
 
     /// The key for an upload's rows, under which they expire.
     pub fn key_of(name: &str) -> Result<ObjectKey> {
-        ObjectKey::parse(&format!("{PREFIX}{name}"))
+        ObjectKey::parse(&format!("{RESUMABLE_PREFIX}{name}"))
     }
 
     /// The latest of a key's rows, for protocols that keep their own parts.
@@ -154,9 +154,9 @@ impl Keeper {
 
     /// Removes abandoned uploads of a namespace, sampling from a random key and from the start.
     pub async fn forget_old(&self, namespace: NamespaceId, name: &str) -> Result<()> {
-        let behind = ObjectMark { key: format!("{PREFIX}{name}"), version: None };
-        let mut rows = self.list(namespace, PREFIX, Some(behind)).await?;
-        rows.extend(self.list(namespace, PREFIX, None).await?);
+        let behind = ObjectMark { key: format!("{RESUMABLE_PREFIX}{name}"), version: None };
+        let mut rows = self.list(namespace, RESUMABLE_PREFIX, Some(behind)).await?;
+        rows.extend(self.list(namespace, RESUMABLE_PREFIX, None).await?);
         rows.sort_by(|a, b| (&a.key, a.id).cmp(&(&b.key, b.id)));
         rows.dedup_by_key(|row| row.id);
         let ops = expiry_ops(&rows, self.cluster.env.clock.wall());

@@ -37,8 +37,19 @@ async fn move_one(drive: &Drive, source: &Path, into: &Remote, force: bool) -> R
         .split_last()
         .ok_or_else(|| Failure::from(Error::invalid("/ cannot be moved: move its contents instead")))?;
     let target = target_of(into, name)?;
+    let ((from, inner), (to, _)) = (drive.resolve_entry(source).await?, drive.resolve_entry(&target).await?);
+    // The move itself reports any failure.
+    let ends_sharing = to.ends_sharing(&from, &inner).await == Ok(true);
     let done = drive.rename(source, &target, if force { Expect::Any } else { Expect::Absent }).await?;
-    Ok(Outcome::ok("", json!({ "path": target.to_string(), "inode": done.inode.0 })))
+    let mut outcome = Outcome::ok("", json!({ "path": target.to_string(), "inode": done.inode.0 }));
+    if ends_sharing {
+        outcome.json["ended_sharing"] = true.into();
+        outcome.warnings.push(format!(
+            "the links and shares of {source} have ended, since you may not share in its new folder: \
+                 `cloudsync restore` brings the original back with them"
+        ));
+    }
+    Ok(outcome)
 }
 
 /// Copies files and links, and directories if `recursive`.

@@ -14,7 +14,6 @@ use types::{Error, ErrorCode, FeatureLevel, Result};
 use super::answers::{AnswerLimits, CacheKey};
 use super::canonical::canonical;
 use super::clean::CleanNamespaces;
-use super::locks;
 use super::moves::TreeRows;
 use super::read::namespace_row;
 use super::tree::Tree;
@@ -22,6 +21,7 @@ use super::{
     admission, catalog, comments, documents, fence, moves, objects, people, protection, replication,
     retention, rewind,
 };
+use super::{forwards, locks};
 use crate::answer;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse, split_refusal};
@@ -238,6 +238,7 @@ impl NamespaceMachine {
             NamespaceCommand::HoldPeople(held) => {
                 answer::of(protection::legal_hold::set_people(draft, &held))
             }
+            NamespaceCommand::Forward(id, pairs) => answer::of(forwards::add(draft, id, pairs)),
             NamespaceCommand::EndLocks(ended) => answer::of(locks::end(draft, ended)),
             NamespaceCommand::Protect(rules) => answer::of(protection::set_rules(draft, rules)),
             NamespaceCommand::Rewind(namespace, command) => {

@@ -8,6 +8,7 @@ mod expiry;
 pub mod file_details;
 pub mod files;
 mod golden;
+mod idle;
 pub mod key;
 mod list;
 pub mod read;
@@ -18,5 +19,6 @@ mod tests;
 
 pub use bucket::{bucket_of, change_bucket, create_bucket, fetch_bucket};
 pub use expiry::{ExpiryAction, KeySweepState, fate, next_expiring};
+pub use idle::{IdleUpload, idle_uploads};
 pub use list::{list_checksums, list_objects, list_parts, list_uploads};
 pub use read::{open_object, upload_row};

@@ -242,6 +242,7 @@ tables! {
     Withdrawn = b'~':      Ignored,  InSlot,      Departures, Spared, Free, InSpace(0);
     Credential = b'{':     Ignored,  InSlot,      Derived,   Spared,  Free, ByRule;
     Guest = b'}':          Ignored,  InSlot,      Past,      Spared,  Free, WithLogin;
+    Forward = b'|':        Ignored,  InSlot,      Past,      Spared,  Free, Remains;
 }
 
 impl Table {

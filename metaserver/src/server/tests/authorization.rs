@@ -257,6 +257,8 @@ fn check_drive_permissions(table: &str) {
         ListDiscarded 12Ao.sr... Nothing Harmless
         Locate 12Ao.sr... Nothing Harmless
         CheckMove 12Ao.sr... Nothing Harmless
+        ForwardItems 12.o.s.... Upkeep Harmless
+        FetchForwards 12........ Nothing Harmless
         ListLocks 12Ao.sr... Nothing Harmless
         StampFolders 12Ao.sr... Nothing Harmless
         ListOwnChanges 12Ao.sr... Nothing Harmless

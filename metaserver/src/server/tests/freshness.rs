@@ -224,6 +224,8 @@ fn check_drive_responses(table: &str) {
         ListDiscarded StaleEpoch
         Locate StaleEpoch
         CheckMove StaleEpoch
+        ForwardItems StaleEpoch
+        FetchForwards StaleEpoch
         ListLocks StaleEpoch
         StampFolders StaleEpoch
         ListOwnChanges StaleEpoch

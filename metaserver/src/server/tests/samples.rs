@@ -34,6 +34,7 @@ use proto::documents::{
 use proto::drive::{CheckMove, ListDiscarded, ListVolumes, Locate, WriteTogether};
 use proto::feed::FollowPartition;
 use proto::files::{FileRef, FindFile, ListFileVersions, OpenFile, StatFile};
+use proto::forwards::{FetchForwards, ForwardItems};
 use proto::gc::{Collect, ControlGc, ExplainChunk, GcStep, Mark};
 use proto::groups::{
     ChangeGroup, DateMemberships, FindGroups, FindMemberships, GroupChange, ListGroups, ListMembers,
@@ -217,6 +218,8 @@ fn sharing_requests() -> Vec<Request> {
         of(ListDiscarded { view, drive: ANN_HOME, before: None, until: None, limit: 1 }),
         of(Locate { view, inode: types::InodeId(1) }),
         of(CheckMove { source: ANN_HOME, target: ANN_HOME }),
+        of(ForwardItems { namespace: ANN_HOME, pairs: Vec::new(), tail: Default::default() }),
+        of(FetchForwards { items: vec![types::InodeId(ANN_HOME.0)], ..Default::default() }),
         of(proto::locks::ListLocks { view, path: p("/"), with_entries: true }),
         of(proto::stamps::StampFolders { view, path: p("/"), names: Vec::new() }),
         of(proto::namespace::ListOwnChanges { namespace: ANN_HOME, count: 1 }),

@@ -1,15 +1,19 @@
 //! Files and folders by their ids, wherever the caller sees them now.
 
+use std::sync::Arc;
+
 use axum::Json;
-use axum::extract::Path as Address;
+use axum::extract::{Path as Address, State};
 use client::SharedWithMe;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use proto::drive::Located;
+use proto::forwards::FetchForwards;
 use serde::{Deserialize, Serialize};
 use tokio::sync::OnceCell;
 use types::{ErrorKind, InodeId, Name, NamespaceId, Path};
 use utoipa::ToSchema;
 
+use crate::app::App;
 use crate::files::entries::{Entry, Kind};
 use crate::limits::{WEB_LOOKUP_COUNT_MAX, WEB_LOOKUP_IN_FLIGHT_MAX};
 use crate::problem::{Problem, Result};
@@ -123,14 +127,28 @@ impl<'a> ItemFinder<'a> {
     }
 }
 
-/// Finds a file or folder by the id that `entry` returns, which survives renames, moves and sharing.
+/// Finds a file or folder by the id that `entry` returns, which survives renames, moves and sharing. After a move to
+/// another owner, the answer has its new id.
 #[utoipa::path(
     get, path = "/items/{id}", tag = "files", params(("id" = String, Path, description = "The item's id")),
     responses((status = 200, body = Item), Problem)
 )]
-pub async fn show(visitor: Visitor, Address(id): Address<String>) -> Result<Json<Item>> {
+pub async fn show(
+    State(app): State<Arc<App>>,
+    visitor: Visitor,
+    Address(id): Address<String>,
+) -> Result<Json<Item>> {
     let missing = || Problem::not_found("it no longer exists, or you have no access to it");
     let id = InodeId(id.parse().map_err(|_| missing())?);
+    let id = match app
+        .config
+        .cluster
+        .ask(id.slot(), &FetchForwards { items: vec![id], ..FetchForwards::default() })
+        .await
+    {
+        Err(e) if e.is_unknown_method() => id,
+        moved => moved?.pop().map_or(id, |(_, present)| present),
+    };
     ItemFinder::new(&visitor).item(id).await?.map(Json).ok_or_else(missing)
 }
 

@@ -5,17 +5,16 @@ use std::sync::Arc;
 use axum::Json;
 use axum::extract::State;
 use http::StatusCode;
-use proto::locks::{FileLock, LockKind, LockOp, LockTerms, LockToken, MANUAL_LOCK_MS_MAX};
-use proto::namespace::Op;
+use proto::locks::{FileLock, LockKind};
 use serde::{Deserialize, Serialize};
-use types::{ErrorKind, Principal};
+use types::Principal;
 use utoipa::{IntoParams, ToSchema};
 
 use crate::app::App;
 use crate::identity::people::{Cards, NamedPerson};
 use crate::problem::{Problem, Result};
 use crate::request::input::{JsonBody, QueryParams};
-use crate::request::place::Place;
+use crate::request::place::{Place, read_path};
 use crate::request::visitor::Visitor;
 
 /// A lock on a file or folder.
@@ -78,13 +77,7 @@ pub async fn take(
     visitor: Visitor,
     JsonBody(LockRequest { ns, path }): JsonBody<LockRequest>,
 ) -> Result<StatusCode> {
-    let (space, path) = visitor.find(ns.as_deref(), Some(&path)).await?;
-    let (token, kind) = (LockToken(visitor.cluster.env.random.bytes()), LockKind::Manual);
-    let terms = LockTerms { token, kind, is_exclusive: true, is_deep: true, owner: String::new() };
-    space
-        .namespace
-        .apply_together(vec![Op::Lock { path, op: LockOp::Take(terms, MANUAL_LOCK_MS_MAX) }])
-        .await?;
+    visitor.drive(ns.as_deref())?.lock(&read_path(Some(&path))?).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -110,19 +103,7 @@ pub async fn release(
     visitor: Visitor,
     QueryParams(params): QueryParams<UnlockParameters>,
 ) -> Result<StatusCode> {
-    let (space, path) = visitor.find(params.ns.as_deref(), Some(&params.path)).await?;
-    let caller = Principal::User(visitor.login.clone()).to_string();
-    for (levels, lock) in space.namespace.list_locks(&path, false).await?.covering {
-        let op = match lock.holder == caller {
-            _ if levels > 0 => return Err(lock.refusal(&path, "is in a folder that is").into()),
-            true => LockOp::Release(lock.terms.token),
-            false if params.force => LockOp::Break,
-            false => return Err(lock.refusal(&path, "is").into()),
-        };
-        match space.namespace.apply_together(vec![Op::Lock { path: path.clone(), op }]).await {
-            Err(e) if e.kind() != ErrorKind::NotFound => return Err(e.into()),
-            _ => {}
-        }
-    }
+    let (path, caller) = (read_path(Some(&params.path))?, Principal::User(visitor.login.clone()));
+    visitor.drive(params.ns.as_deref())?.unlock(&path, &caller, params.force).await?;
     Ok(StatusCode::NO_CONTENT)
 }

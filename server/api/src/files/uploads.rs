@@ -15,6 +15,7 @@ use axum::extract::{FromRequestParts, Path as Address, State};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use bytes::Bytes;
+use client::drive::UPLOAD_NAME;
 use client::{FileState, Kept, Resumed};
 use futures::future::ready;
 use futures::stream::{BoxStream, StreamExt};
@@ -167,7 +168,7 @@ async fn create(app: &App, visitor: &Visitor, headers: &HeaderMap) -> Result<Upl
         let text = format!("at most {RESUMABLE_SIZE_MAX} bytes can be sent this way: use PUT {BASE}/content");
         return Err(Problem::new(Reason::TooLarge, text));
     }
-    let fields = destination::save_headers(headers)?;
+    let mut fields = destination::save_headers(headers)?;
     let (headers, target) = (destination::restore_headers(&fields), destination::target(headers)?);
     let (space, path) = visitor.find(target.ns.as_deref(), Some(&target.path)).await?;
     let existing = check_target(&space, &path, &headers).await?;
@@ -180,6 +181,7 @@ async fn create(app: &App, visitor: &Visitor, headers: &HeaderMap) -> Result<Upl
     let name = id.name(visitor);
     app.keeper.forget_old(id.namespace, &name).await?;
     check_quota(&space, &state, length).await?;
+    fields.extend(path.split_last().map(|(_, name)| (UPLOAD_NAME.to_owned(), name.to_string())));
     space.uploader.begin(&name, length, fields).await?;
     Ok(id)
 }

@@ -213,7 +213,10 @@ pub async fn merge(
 ) -> Result<Json<MergeOutcome>> {
     let access = visitor.find_file(visitor.file(&id)?).await?;
     if !access.can_edit {
-        return Err(Problem::new(Reason::Denied, "you may only read this file: ask its owner"));
+        return Err(Problem::new(
+            Reason::Denied,
+            "you may only read this file, or it is locked: ask its owner",
+        ));
     }
     let (space, author) = (visitor.space(access.namespace), author_of(&visitor));
     let rescue = collab::rescue(&app.rooms, (&space.namespace, &author), access.entry.inode, (&base, &text));

@@ -1,7 +1,8 @@
 //! Chunked uploads: a folder of parts, whose `.file` is moved into the drive.
 //!
 //! The parts are those of a multipart upload. That is in the destination's namespace, so that it counts against the
-//! right quota, and an upload of the same key in the user's home says which that is.
+//! right quota, and an upload of the same key in the user's home says which that is. Older apps name the destination only
+//! at the end, so their parts wait in the home.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -9,14 +10,16 @@ use std::sync::Arc;
 use api::extension::{Problem, Reason, Result, length_of};
 use axum::body::Body;
 use axum::response::{IntoResponse, Response};
-use client::{Bucket, Keeper};
+use client::drive::UPLOAD_NAME;
+use client::{Bucket, Keeper, Namespace};
 use front::percent;
 use http::StatusCode;
-use proto::buckets::Part;
+use proto::buckets::{PART_IS_SPARE, Part};
 use proto::namespace::{Entry, Kind, Op};
 use proto::objects::{Details, Fields, ObjectOp};
+use proto::quotas::FetchQuota;
 use types::limits::{OBJECT_PAGE_COUNT_MAX, PART_COUNT_MAX};
-use types::{ErrorKind, InodeId, Name, NamespaceId, ObjectKey, VersionId};
+use types::{ErrorCode, ErrorKind, InodeId, Name, NamespaceId, ObjectKey, Path, VersionId};
 
 use crate::request::{DavRequest, unsupported};
 use crate::resource::DavResource;
@@ -26,6 +29,8 @@ pub const UPLOADS: &str = "/remote.php/dav/uploads";
 
 /// The field that names the namespace of the parts.
 const NAMESPACE: &str = "namespace";
+/// The field that says whether a file was at the destination.
+const REPLACES: &str = "replaces";
 /// The header with the size of the whole file. Any request may have it, so it is also a field.
 const TOTAL: &str = "oc-total-length";
 
@@ -37,6 +42,8 @@ struct ChunkedUpload<'a> {
     /// The upload that holds the parts, which may be the same.
     holder: (NamespaceId, VersionId),
     total: Option<u64>,
+    /// `None` while the destination is unknown.
+    replaces: Option<bool>,
 }
 
 pub async fn serve(request: &DavRequest, body: Body) -> Result<Response> {
@@ -78,17 +85,18 @@ fn bucket(request: &DavRequest, id: NamespaceId) -> Arc<Bucket> {
 
 async fn begin(request: &DavRequest, name: &str) -> Result<Response> {
     let (home, mut holder) = (request.visitor.home, request.visitor.home);
-    // Older apps name the destination only at the end.
+    let mut fields = Fields::from_iter(total_size(request).map(|size| (TOTAL.to_owned(), size.to_string())));
     if request.header("destination").is_some() {
         let target = request.target(request.destination()?).await?;
         content::check_early(request, &target, total_size(request).unwrap_or(0)).await?;
         holder = request.drive.resolve_entry(&target.path).await?.0.id();
+        fields.insert(REPLACES.to_owned(), target.found.is_some().to_string());
+        fields.extend(target.path.split_last().map(|(_, name)| (UPLOAD_NAME.to_owned(), name.to_string())));
     }
+    fields.insert(NAMESPACE.to_owned(), holder.to_string());
     for namespace in [holder].into_iter().chain((holder != home).then_some(home)) {
         request.app.keeper.forget_old(namespace, name).await?;
-        let mut fields = Fields::from([(NAMESPACE.to_owned(), holder.to_string())]);
-        fields.extend(total_size(request).map(|size| (TOTAL.to_owned(), size.to_string())));
-        let about = Details { fields, ..Details::default() };
+        let about = Details { fields: fields.clone(), ..Details::default() };
         bucket(request, namespace).apply(ObjectOp::BeginUpload { key: Keeper::key_of(name)?, about }).await?;
     }
     Ok(StatusCode::CREATED.into_response())
@@ -110,7 +118,15 @@ impl<'a> ChunkedUpload<'a> {
             keeper.newest(namespace, &key).await?.map(|it| it.id)
         };
         let total = total_size(request).or_else(|| pointer.fields.get(TOTAL)?.parse().ok());
-        Ok(holder.map(|id| Self { total, request, key, pointer: pointer.id, holder: (namespace, id) }))
+        let replaces = pointer.fields.get(REPLACES).map(|text| text == "true");
+        Ok(holder.map(|id| Self {
+            total,
+            replaces,
+            request,
+            key,
+            pointer: pointer.id,
+            holder: (namespace, id),
+        }))
     }
 
     /// In order, each with its name as its ETag. One that was deleted is empty, and left out.
@@ -154,10 +170,56 @@ impl<'a> ChunkedUpload<'a> {
         let whole = self.total.unwrap_or_else(|| length_of(&request.headers).unwrap_or(0).saturating_mul(2));
         let content = content::receive(request, &request.visitor.space(namespace), (whole, 0), body).await?;
         let about = Details { etag: name.to_owned(), ..Details::default() };
-        bucket(request, namespace)
-            .apply(ObjectOp::PutPart { key: self.key.clone(), upload, number, content, about })
-            .await?;
+        let put = |about| ObjectOp::PutPart {
+            key: self.key.clone(),
+            upload,
+            number,
+            content: content.clone(),
+            about,
+        };
+        match bucket(request, namespace).apply(put(about.clone())).await {
+            Err(e) if e.code() == Some(ErrorCode::NoRoom) && self.may_fit(content.manifest.size).await? => {
+                let spare = put(Details {
+                    fields: Fields::from([(PART_IS_SPARE.to_owned(), String::new())]),
+                    ..about
+                });
+                let as_node = Namespace::of(request.app.config.cluster.clone(), namespace);
+                as_node.apply_together(vec![Op::Object(Box::new(spare))]).await?;
+            }
+            done => _ = done?,
+        }
         Ok(StatusCode::CREATED.into_response())
+    }
+
+    /// Whether the file may fit though a part does not: it may replace another, or be meant for a received folder. All such
+    /// parts together exceed what that could gain by one part at most.
+    async fn may_fit(&self, size: u64) -> Result<bool> {
+        if self.replaces == Some(false) {
+            return Ok(false);
+        }
+        let (visitor, holder) = (&self.request.visitor, self.holder.0);
+        let waiting = visitor.drive_at(holder).unfinished_uploads().await?;
+        let (parts, spare) = waiting
+            .iter()
+            .fold((0, 0), |(all, spare), upload| (all + upload.bytes, spare + upload.spare_bytes));
+        let mut places = vec![(holder, parts)];
+        if self.replaces.is_none() {
+            places.extend(self.request.drive.received().await?.iter().map(|mount| (mount.target, 0)));
+        }
+        for (namespace, parts) in places {
+            let room = match visitor.cluster.ask(namespace.slot(), &FetchQuota { namespace, wanted: 0 }).await
+            {
+                Err(e) if !e.is_transient() => continue,
+                left => left?.bytes.unwrap_or(u64::MAX),
+            };
+            // Somebody who may only add files replaces none.
+            let held = visitor.drive_at(namespace).contents(&Path::root()).await.ok().flatten();
+            let files = held.map_or(0, |held| held.totals.bytes.saturating_sub(parts));
+            if spare + size <= files.saturating_add(room) || spare.max(size) < files {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     async fn complete(&self) -> Result<Response> {

@@ -6,7 +6,7 @@ use api::extension::{Problem, Result};
 use proto::search::{FileCategory, SearchFields, SearchFilter, SearchQuery};
 use types::{InodeId, Millis};
 
-use crate::properties::{content_type, last_modified};
+use crate::properties::{gallery_type, last_modified};
 use crate::resource::DavResource;
 use crate::xml::XmlElement;
 
@@ -76,7 +76,7 @@ impl DavQuery {
             Self::Id(id) => *id == resource.inode(),
             Self::Name(pattern) => is_like(&entry.name.to_lowercase(), pattern),
             Self::MediaType(pattern) if entry.is_folder() => is_like("httpd/unix-directory", pattern),
-            Self::MediaType(pattern) => is_like(&content_type(entry), pattern),
+            Self::MediaType(pattern) => is_like(&gallery_type(entry), pattern),
             Self::Modified(start, end) => (*start..*end).contains(&(last_modified(entry).0 / 1000)),
         }
     }

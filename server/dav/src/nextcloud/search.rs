@@ -1,5 +1,7 @@
 //! Finds files for the apps' galleries, favourites and search fields.
 
+use std::ops::Range;
+
 use api::extension::{
     ItemFinder, Problem, Reason, Result, Visitor, WEB_HIT_COUNT_DEFAULT, WEB_LOOKUP_IN_FLIGHT_MAX,
     public_url_of,
@@ -8,19 +10,24 @@ use axum::Extension;
 use axum::body::Body;
 use axum::response::Response;
 use futures::stream::{self, StreamExt, TryStreamExt};
+use http::HeaderValue;
 use net::HttpPeer;
 use proto::search::{SEARCH_HIT_COUNT_MAX, SearchQuery};
 use serde_json::{Value, json};
 use types::{InodeId, Path};
 
+use super::gallery::Gallery;
 use super::ocs::{OcsAnswer, OcsForm};
 use super::query::{self, DavQuery};
 use crate::address::{self, DavAddress, USER_FILES};
+use crate::limits::{APP_HIT_COUNT_MAX, APP_PAGE_COUNT_DEFAULT};
 use crate::properties::DavSelection;
 use crate::propfind;
 use crate::request::{DavRequest, above};
 use crate::resource::{DavReader, DavResource};
 use crate::xml::XmlElement;
+
+const PAGINATE: &str = "x-nc-paginate";
 
 /// Answers a `SEARCH`, from the index unless it asks for favourites or an id.
 pub async fn find_files(request: &DavRequest, body: Body) -> Result<Response> {
@@ -37,7 +44,23 @@ pub async fn find_files(request: &DavRequest, body: Body) -> Result<Response> {
     let mut selection = DavSelection::of(search.find("d:select"))?;
     ["oc:fileid", "nc:has-preview"].into_iter().for_each(|name| selection.add(name));
     let scope = DavAddress { top: address::top_of(USER_FILES, login), path: folder };
-    propfind::list(request, selection, find(request, scope, &query, limit.unwrap_or(u32::MAX)).await?).await
+    let (page, limit) = (page_of(request), limit.unwrap_or(usize::MAX));
+    let Range { start, end } = page.clone().unwrap_or(0..APP_HIT_COUNT_MAX);
+    let mut response =
+        propfind::list(request, selection, find(request, scope, &query, start..end.min(limit)).await?)
+            .await?;
+    if page.is_some() {
+        response.headers_mut().insert(PAGINATE, HeaderValue::from_static("true"));
+    }
+    Ok(response)
+}
+
+/// The part of the results that the app asks for. It goes on until a page is not full.
+fn page_of(request: &DavRequest) -> Option<Range<usize>> {
+    let number = |name: &str| request.header(&format!("{PAGINATE}-{name}"))?.parse::<usize>().ok();
+    let (start, count) = (number("offset").unwrap_or(0), number("count").filter(|count| *count > 0));
+    let end = start.saturating_add(count.unwrap_or(APP_PAGE_COUNT_DEFAULT).min(APP_HIT_COUNT_MAX));
+    request.header(PAGINATE).map(|_| start..end)
 }
 
 /// Answers a `REPORT`, which is how iOS asks for them.
@@ -47,7 +70,7 @@ pub async fn list_favourites(request: &DavRequest, body: Body) -> Result<Respons
         return Err(Problem::invalid("only favourites can be filtered"));
     }
     let scope = address::of_file(&request.url_path, &request.visitor.login)?;
-    let found = find(request, scope, &DavQuery::Favourite, u32::MAX).await?;
+    let found = find(request, scope, &DavQuery::Favourite, 0..APP_HIT_COUNT_MAX).await?;
     propfind::list(request, DavSelection::of(report.as_ref())?, found).await
 }
 
@@ -55,7 +78,7 @@ async fn find(
     request: &DavRequest,
     scope: DavAddress,
     query: &DavQuery,
-    limit: u32,
+    mut page: Range<usize>,
 ) -> Result<Vec<DavResource>> {
     let (visitor, required) = (&request.visitor, query.required());
     let wants_favourites = required.contains(&&DavQuery::Favourite);
@@ -69,17 +92,8 @@ async fn find(
         Some(id) => paths_of(visitor, vec![id]).await?,
         None if wants_favourites => paths_of(visitor, favourites.clone()).await?,
         None => {
-            // Some of the index's hits will fail the exact condition.
-            let for_index = query.for_index(limit.saturating_mul(2).min(SEARCH_HIT_COUNT_MAX));
-            let results = request.drive.top().search(&scope.path, for_index, false).await?;
-            // Android takes what is missing from its gallery for deleted.
-            if results.progress.is_partial {
-                return Err(Problem::new(
-                    Reason::Unavailable,
-                    "your files are still being indexed: try again soon",
-                ));
-            }
-            results.hits.into_iter().filter_map(|hit| hit.location).collect()
+            let newest = Gallery { request, folder: &scope.path, query }.newest(page.end).await?;
+            newest.into_iter().skip(std::mem::take(&mut page.start)).collect()
         }
     };
     let paths = Vec::from_iter(paths.into_iter().filter(|path| path.is_within(&scope.path)));
@@ -89,8 +103,7 @@ async fn find(
     let mut found =
         Vec::from_iter(found.into_iter().flatten().filter(|resource| query.matches(resource, &favourites)));
     found.sort_by(query::order);
-    found.truncate(limit as usize);
-    Ok(found)
+    Ok(found.into_iter().take(page.end).skip(page.start).collect())
 }
 
 async fn paths_of(visitor: &Visitor, ids: Vec<InodeId>) -> Result<Vec<Path>> {

@@ -155,6 +155,14 @@ pub async fn set(
         return Err(s3_error!(InvalidArgument, "no event receiver is configured (s3.webhook)"));
     }
     let document = if topics.is_empty() { None } else { Some(settings::write(wanted)?) };
+    let (.., objects) = settings::bucket(app, &request, bucket).await?;
+    // One that an earlier release has accepted may be set again.
+    if objects.has_files && document.is_some() && !objects.settings.contains_key(name::NOTIFICATION) {
+        return Err(s3_error!(
+            NotImplemented,
+            "other clients change this bucket's files without an event: use `cloudsync webhook` instead"
+        ));
+    }
     settings::set(app, &request, bucket, name::NOTIFICATION, document).await?;
     Ok(S3Response::new(PutBucketNotificationConfigurationOutput {}))
 }

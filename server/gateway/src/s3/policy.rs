@@ -4,8 +4,10 @@ use std::collections::BTreeSet;
 
 use access::Policy;
 use client::Cluster;
+use proto::accounts::AccountState;
 use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
+use types::{ErrorKind, NamespaceName};
 
 use super::app_state::AppState;
 use super::error::custom_error;
@@ -41,6 +43,29 @@ pub async fn set(
     }
     settings::set(app, &request, bucket, name::POLICY, Some(text.clone().into())).await?;
     Ok(S3Response::new(PutBucketPolicyOutput {}))
+}
+
+/// What keeps a part of a bucket's stored policy from ever matching. Earlier releases accepted such policies.
+pub async fn find_policy_flaw(cluster: &Cluster, bucket: &NamespaceName) -> types::Result<Option<String>> {
+    let Some(text) = cluster.fetch_bucket(bucket).await?.objects.settings.remove(name::POLICY) else {
+        return Ok(None);
+    };
+    let policy = Policy::parse(&String::from_utf8_lossy(&text))?;
+    if let Err(flaw) = policy.check(bucket.as_str(), is_condition_key) {
+        return Ok(Some(flaw.message().to_owned()));
+    }
+    // Only a node can ask about them all at once, and only an administrator about each.
+    for login in BTreeSet::from_iter(policy.people()) {
+        let is_gone = match cluster.fetch_account(login).await {
+            Ok(account) => matches!(account.state, AccountState::Deleted(_)),
+            Err(e) if e.is_transient() => return Err(e),
+            Err(e) => e.kind() == ErrorKind::NotFound,
+        };
+        if is_gone {
+            return Ok(Some(format!("there is no account {login}")));
+        }
+    }
+    Ok(None)
 }
 
 /// What keeps a part of a policy from ever matching.

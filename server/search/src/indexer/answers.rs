@@ -33,7 +33,8 @@ impl Indexer {
         body: Bytes,
     ) -> Result<(IndexMatches, Bytes)> {
         let cache = self.context.jobs.deriver.cache.clone();
-        self.read(scopes, proto::decode_body(&body)?, LAG_REPORTED, move |views, progress| {
+        let lag_max = if query.is_listing() { 0 } else { LAG_REPORTED };
+        self.read(scopes, proto::decode_body(&body)?, lag_max, move |views, progress| {
             let (matches, notes) = find(views, &query, &cache)?;
             Ok((IndexMatches { matches, progress }, proto::encode(&notes)))
         })

@@ -7,6 +7,7 @@ import { protectionWindowQuery } from '../../state/protection';
 import { formatSize, formatSpan } from '../../text/text';
 import { ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
+import { Unfinished } from './Unfinished';
 import './usage.css';
 
 /** A breakdown of storage usage. Computed on demand, which takes seconds for many files. */
@@ -54,6 +55,7 @@ export function Usage() {
           <ViewLink to={{ view: 'trash', place: HOME }}>{t('View trash')}</ViewLink>
         </p>
       )}
+      <Unfinished />
     </div>
   );
 }

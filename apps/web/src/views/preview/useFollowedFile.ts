@@ -11,6 +11,8 @@ interface Shown {
   place: Place;
   /** Where the file has gone, until the address follows. */
   target?: Place;
+  /** Its id there, which is a new one with another owner. */
+  targetId?: string;
   /** The path at which it was opened. */
   key: string;
 }
@@ -24,16 +26,18 @@ export function useFollowedFile(place: Place, current: Entry | undefined, isMiss
   const isHere = [last?.place, last?.target].some((each) => each && isSame(each, place));
   const shown = last && (isHere || last.entry.id === current?.id) ? last : undefined;
   const id = isMissing && place.link === undefined ? shown?.entry.id : undefined;
-  const { data: target, isError } = useQuery({
+  const { data: found, isError } = useQuery({
     queryKey: keys.whereabouts(id, place),
-    queryFn: async () => placeOf(await fetchItem(id ?? '')),
+    queryFn: () => fetchItem(id ?? '').then((item) => ({ id: item.id, place: placeOf(item) })),
     enabled: id !== undefined,
     gcTime: 0,
   });
-  const key = shown?.key ?? place.path;
+  const [target, targetId] = [found?.place, found?.id ?? shown?.targetId];
+  const isCopy = current !== undefined && current.id === targetId && current.id !== shown?.entry.id;
+  const key = isCopy ? current.id : (shown?.key ?? place.path);
   const entry = current ?? shown?.entry;
   if (entry && (entry !== last?.entry || target !== last.target || !isSame(place, last.place)))
-    setLast({ entry, place, target, key });
+    setLast({ entry, place, target, targetId, key });
   useEffect(() => {
     if (target) replaceView({ view: 'preview', place: target });
   }, [target]);

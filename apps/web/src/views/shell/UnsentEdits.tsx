@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'react';
 import { removeStranded, useStranded, type Stranded } from '../../collab/stranded';
 import { abandonedFiles } from '../../collab/unsent';
+import { useObstacle } from '../../state/locks';
 import { quoted } from '../../text/text';
 import { Button } from '../../ui/Button';
 import { Dialog } from '../../ui/Dialog';
@@ -39,6 +40,8 @@ export function UnsentEdits({ owner }: { owner: string }) {
 function Rescue({ stranded }: { stranded: Stranded }) {
   const { file, text, reason, discard } = stranded;
   const [isCopied, setCopied] = useState(false);
+  const isDenied = (typeof reason === 'string' ? reason : reason.code) === 'denied';
+  const lock = useObstacle(file.id, isDenied && file.link === undefined);
   const close = () => removeStranded(stranded);
   return (
     <Dialog
@@ -46,7 +49,7 @@ function Rescue({ stranded }: { stranded: Stranded }) {
       onClose={close}
       isWide
     >
-      <p>{typeof reason === 'string' ? REASONS[reason] : reason.message}</p>
+      <p>{lock ?? (typeof reason === 'string' ? REASONS[reason] : reason.message)}</p>
       <textarea aria-label={t('Your text, to copy')} rows={10} value={text} readOnly data-first />
       <div className="dialog-footer">
         <Button onClick={() => void discard().then(close)}>{t('Discard changes')}</Button>

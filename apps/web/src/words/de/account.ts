@@ -125,6 +125,10 @@ export default {
     'Erfahre, wenn jemand einen Ordner mit dir teilt oder darin etwas ändert, auch wenn CloudSync geschlossen ist.',
   'Notifications are on in this browser.': 'Benachrichtigungen sind in diesem Browser eingeschaltet.',
   'Notifications are off in this browser.': 'Benachrichtigungen sind in diesem Browser ausgeschaltet.',
+  'Unfinished uploads': 'Unvollständige Uploads',
+  'A file': 'Eine Datei',
+  '{name} from {who}: {size}, last on {time}': '{name} von {who}: {size}, zuletzt {time}',
+  'Discard them': 'Alle verwerfen',
   'Notifications are blocked. Allow them for this site in your browser settings.':
     'Benachrichtigungen sind blockiert. Erlaube sie für diese Website in den Browsereinstellungen.',
   'Your administrator has turned notifications off.':

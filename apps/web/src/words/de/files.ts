@@ -128,6 +128,9 @@ export default {
   Unlock: 'Entsperren',
   'Unlock {name}?': '{name} entsperren?',
   '{who} has this open in a program': '{who} hat dies in einem Programm geöffnet',
+  'Move {what}?': '{what} verschieben?',
+  'You cannot share in that folder. Links to {what} will stop working, and people may lose access. Moving it back does not restore them.':
+    'In diesem Ordner darfst du nichts freigeben. Links zu {what} funktionieren dann nicht mehr, und andere können den Zugriff verlieren. Zurückverschieben stellt sie nicht wieder her.',
   'Locked by {who} until {time}': 'Von {who} gesperrt bis {time}',
   'Changes that have not been saved yet may then be lost or end in a conflict.':
     'Noch nicht gespeicherte Änderungen können dann verloren gehen oder zu einem Konflikt führen.',

@@ -1,4 +1,6 @@
 export default {
+  'This folder has moved to another owner. Look for it under “Shared”.':
+    'Dieser Ordner gehört jetzt jemand anderem. Such ihn bei den Freigaben.',
   'This folder was deleted. Ask its owner to restore it.':
     'Dieser Ordner wurde gelöscht. Wer ihn geteilt hat, kann ihn wiederherstellen.',
   'What this link led to was deleted. Ask the sender.':
@@ -117,5 +119,7 @@ export default {
   '{who} has locked this. Ask them to unlock it.': '{who} hat dies gesperrt und kann es wieder entsperren.',
   '{who} has this open in a program. Wait until they close it.':
     '{who} hat dies in einem Programm geöffnet. Warte, bis es geschlossen ist.',
+  'The latest changes to {name} are not in the file yet. Free up space, and try again.':
+    'Die letzten Änderungen an {name} sind noch nicht in der Datei. Schaffe Platz und versuch es noch einmal.',
   'Somebody has locked this. Try again later.': 'Jemand hat dies gesperrt. Versuch es später noch einmal.',
 };

@@ -47,8 +47,8 @@ export default {
     'Deine Änderungen sind noch nicht beim Server. Dieser Browser bewahrt sie auf und sendet sie, sobald es geht.',
   'The changes are kept, but the file has no room for them. Free up space or ask the owner to.':
     'Die Änderungen bleiben erhalten, aber für die Datei fehlt der Platz. Gib Speicherplatz frei oder bitte den Eigentümer darum.',
-  'The changes are kept, but are not in the file yet: {reason}':
-    'Die Änderungen bleiben erhalten, stehen aber noch nicht in der Datei: {reason}',
+  'The changes are kept, and will be written to the file as soon as possible.':
+    'Die Änderungen bleiben erhalten und werden so bald wie möglich in die Datei geschrieben.',
   'Your offline changes to {name} were saved.': 'Deine Offline-Änderungen an {name} wurden gespeichert.',
   '{name} was changed in the meantime. Your version is kept under “Conflicts”.':
     '{name} wurde inzwischen geändert. Deine Fassung liegt unter „Konflikte“.',

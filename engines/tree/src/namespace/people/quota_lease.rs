@@ -17,7 +17,7 @@ use super::row::QuotaLeaseRow;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse, split_refusal};
 use crate::namespace::read::{client_read, namespace_row};
-use crate::namespace::row::{Pointer, bad_key};
+use crate::namespace::row::{NamespaceRow, Pointer, bad_key};
 use crate::namespace::sharing::trashed::counted_bytes;
 use crate::row::{load, scan_page};
 
@@ -168,6 +168,15 @@ pub(super) fn set_limit(draft: &mut Draft<'_>, login: &Login, limit: Option<u64>
 
 /// Computes an account's usage in a slot.
 fn used_bytes(state: &dyn Read, slot: Slot, login: &Login) -> Result<u64, Halt> {
+    owned(state, slot, login)?.iter().map(|(id, row)| counted_bytes(state, *id, row)).sum()
+}
+
+/// The namespaces of a slot that count against an account's quota.
+pub fn charged_namespaces(state: &dyn Read, slot: Slot, login: &Login) -> Result<Vec<NamespaceId>> {
+    client_read(|| Ok(owned(state, slot, login)?.into_iter().map(|(id, _)| id).collect()))
+}
+
+fn owned(state: &dyn Read, slot: Slot, login: &Login) -> Result<Vec<(NamespaceId, NamespaceRow)>, Halt> {
     let owner = Principal::User(login.clone()).to_string();
     let (start, end) = key::reach(&owner, None);
     let mut found: Vec<NamespaceId> = Vec::new();
@@ -175,16 +184,16 @@ fn used_bytes(state: &dyn Read, slot: Slot, login: &Login) -> Result<u64, Halt> 
         found.push(key::reached(key).ok_or_else(bad_key::<Pointer>)?);
         Ok(())
     })?;
-    let mut bytes = 0;
+    let mut owned = Vec::new();
     for id in found.into_iter().filter(|id| id.slot() == slot) {
         // Deleted namespaces do not count.
         if let Ok(row) = split_refusal(namespace_row(state, id))?
             && row.owner == owner
         {
-            bytes += counted_bytes(state, id, &row)?;
+            owned.push((id, row));
         }
     }
-    Ok(bytes)
+    Ok(owned)
 }
 
 /// The other slots' leases, as recorded in the account's slot.

@@ -54,7 +54,12 @@ pub struct TrashedRow {
     pub is_purged: bool,
 }
 
+/// The id of the copy that a move to another owner has made of an item.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct ForwardRow(pub InodeId);
+
 rows! {
+    "forwarding addresses" = ForwardRow;
     "roots" = RootRow;
     "shared folders in the trash" = TrashedRow;
 }
@@ -62,6 +67,7 @@ rows! {
 /// The canonical encoding of a row at this feature level; `None` for other tables.
 pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Option<Result<Vec<u8>, Halt>> {
     let canonical = match table_of(key)? {
+        Table::Forward => canonical::<ForwardRow>,
         Table::Root => canonical::<RootRow>,
         Table::Trashed => canonical::<TrashedRow>,
         Table::Mount | Table::TrashedBy => canonical::<Pointer>,

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use chunk::manifest::Manifest;
 use kv::Order;
+use proto::buckets::PART_IS_SPARE;
+use proto::command::LEVEL_KEEP;
 use proto::namespace::{Done, ObjectAction};
 use proto::objects::{Condition, Content, Details, NO_PART, NO_UPLOAD, PART_IS_SMALL};
 use types::limits::{FILE_SIZE_MAX, PART_COUNT_MAX};
@@ -47,7 +49,10 @@ impl Tree<'_, '_> {
         let row = upload_row(self.state, self.namespace, key, upload)?;
         let (manifest, at) = (content.manifest, key::of_part(self.namespace, upload, number));
         let before = load::<PartRow>(self.state, &at)?.map_or(0, |part| part.manifest.size);
-        self.check_quota(manifest.size, before)?;
+        let is_spare = about.fields.contains_key(PART_IS_SPARE) && self.author.starts_with("node/");
+        if !is_spare || self.state.at.level < LEVEL_KEEP {
+            self.check_quota(manifest.size, before)?;
+        }
         let size = manifest.size;
         self.sums.count_bytes(self.row.root, size.wrapping_sub(before));
         release(self.state, before)?;

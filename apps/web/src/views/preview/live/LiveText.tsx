@@ -18,6 +18,7 @@ import { ownerOf } from '../../../collab/unsent';
 import { PATIENCE_MS } from '../../../kept/copy';
 import type { Place } from '../../../places/place';
 import { keys } from '../../../state/keys';
+import { useObstacle } from '../../../state/locks';
 import { SessionContext } from '../../../state/session';
 import { Button, IconButton } from '../../../ui/Button';
 import { Failed, Loading } from '../../../ui/States';
@@ -86,6 +87,7 @@ function Pane(props: Props & { state: LiveState; shown: Generation }) {
   const [isReading, setReading] = useState(false);
   const isReadOnly = !state.canEdit || state.isLocked;
   const { link, ns, path } = place;
+  const lock = useObstacle(props.entry.id, !state.canEdit && link === undefined);
   const { file, comments, topic, setTopic } = use(DiscussionContext) ?? {};
   const comment = () => {
     if (file !== undefined && comments?.can_comment)
@@ -130,7 +132,7 @@ function Pane(props: Props & { state: LiveState; shown: Generation }) {
   return (
     <div className="edit">
       <Tools>
-        <SaveState state={state} canComment={comments?.can_comment === true} />
+        <SaveState state={state} lock={lock} canComment={comments?.can_comment === true} />
         <Presence awareness={shown.awareness} />
         {isMarkdown && (
           <IconButton

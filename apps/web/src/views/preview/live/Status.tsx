@@ -7,13 +7,20 @@ import { peersIn } from './people';
 
 const FACE_COUNT_MAX = 3;
 
+interface Props {
+  state: LiveState;
+  canComment: boolean;
+  /** Says who has locked the file. */
+  lock: string | undefined;
+}
+
 /** Changes with every key, so it is not announced. */
-export function SaveState({ state, canComment }: { state: LiveState; canComment: boolean }) {
+export function SaveState({ state, canComment, lock }: Props) {
   const { saving, problem, canEdit } = state;
   const role = canComment ? t('Can comment') : t('Can view');
   const saved = problem ? t('Not saved yet') : t('Saved');
   const texts = { untouched: '', waiting: t('Saving…'), late: t('Not saved yet'), saved };
-  return <span className="live-state soft">{canEdit ? texts[saving] : role}</span>;
+  return <span className="live-state soft">{canEdit ? texts[saving] : (lock ?? role)}</span>;
 }
 
 /** The only live region: it speaks when edits are at risk. */
@@ -33,8 +40,7 @@ function troubleIn({ saving, keeping, problem, error }: LiveState): string | und
     );
   if (problem?.code === 'no_room')
     return t('The changes are kept, but the file has no room for them. Free up space or ask the owner to.');
-  if (problem)
-    return t('The changes are kept, but are not in the file yet: {reason}', { reason: problem.detail });
+  if (problem) return t('The changes are kept, and will be written to the file as soon as possible.');
   return error?.message;
 }
 

@@ -1,0 +1,89 @@
+//! Lets whatever names an item by its id follow it to another owner.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use access::{Action, Privilege, authorize};
+use net::Caller;
+use proto::Method;
+use proto::command::{LEVEL_KEEP, NamespaceCommand};
+use proto::forwards::{FetchForwards, ForwardItems};
+use raft::State;
+use tree::namespace;
+use types::limits::BATCH_OP_COUNT_MAX;
+use types::{Error, InodeId, Result};
+
+use super::core::Metaserver;
+use super::index::check_count;
+use crate::limits::FORWARD_HOP_COUNT_MAX;
+
+/// The present ids of items that have moved.
+pub(super) struct Forwards(BTreeMap<InodeId, InodeId>);
+
+impl Forwards {
+    pub(super) async fn of(server: &Metaserver, items: Vec<InodeId>) -> Self {
+        Self::after(server, items, 0).await
+    }
+
+    /// An item whose partition does not answer counts as not moved, so that the others can still be shown.
+    async fn after(server: &Metaserver, items: Vec<InodeId>, hop_count: u32) -> Self {
+        let (items, mut asked) = (Vec::from_iter(BTreeSet::from_iter(items)), Vec::new());
+        for items in
+            items.chunk_by(|a, b| a.slot() == b.slot()).flat_map(|run| run.chunks(BATCH_OP_COUNT_MAX))
+        {
+            let question = FetchForwards { items: items.to_vec(), hop_count, ..FetchForwards::default() };
+            asked.push(async move { server.ask_slot(question.items[0].slot(), &question).await });
+        }
+        Self(futures::future::join_all(asked).await.into_iter().flatten().flatten().collect())
+    }
+
+    pub(super) fn present(&self, item: InodeId) -> InodeId {
+        self.0.get(&item).copied().unwrap_or(item)
+    }
+
+    /// Some items' present ids, after their earlier ones.
+    pub(super) fn aliases(&self, items: &[InodeId]) -> Vec<InodeId> {
+        self.0
+            .iter()
+            .filter(|(_, now)| items.contains(now))
+            .map(|(then, _)| then)
+            .chain(items)
+            .copied()
+            .collect()
+    }
+}
+
+pub(super) async fn add(server: &Metaserver, caller: &Caller, request: ForwardItems) -> Result<()> {
+    let ForwardItems { namespace, pairs, .. } = request;
+    check_count(pairs.len(), BATCH_OP_COUNT_MAX)?;
+    server.authorize_newest(caller, namespace, Privilege::Edit).await?;
+    let partition = server.partition_of(namespace);
+    if !server.has_level(partition, LEVEL_KEEP)? {
+        return Err(Error::unknown_method(Method::ForwardItems as u16));
+    }
+    server.propose(partition, NamespaceCommand::Forward(namespace, pairs)).await
+}
+
+pub(super) async fn fetch(
+    server: &Metaserver,
+    caller: &Caller,
+    request: FetchForwards,
+) -> Result<Vec<(InodeId, InodeId)>> {
+    authorize(caller.who(), Action::ActAsNode)?;
+    let FetchForwards { items, hop_count, .. } = request;
+    check_count(items.len(), BATCH_OP_COUNT_MAX)?;
+    let Some(first) = items.first().filter(|_| hop_count < FORWARD_HOP_COUNT_MAX) else {
+        return Ok(Vec::new());
+    };
+    let group = server.group(server.map().tree_partition(first.slot()))?;
+    let read = move |state: &State| {
+        let mut pairs = Vec::new();
+        for item in items {
+            pairs.extend(namespace::forward_of(state, item)?.map(|copy| (item, copy)));
+        }
+        Ok(pairs)
+    };
+    let pairs = server.read_newest(&group, read).await?;
+    let copies = Vec::from_iter(pairs.iter().map(|(_, copy)| *copy));
+    let further = Forwards::after(server, copies, hop_count + 1).await;
+    Ok(pairs.into_iter().map(|(item, copy)| (item, further.present(copy))).collect())
+}

@@ -1,0 +1,77 @@
+"""What names an item by its id follows it to another owner."""
+
+import uuid
+
+import pytest
+
+from harness.dav import Dav, share
+from harness.twins import Person, link
+from harness.web_api import Browser, expect
+
+
+@pytest.fixture(scope="module")
+def people(module_cluster):
+    module_cluster.up("--no-search")
+    return [Person.join(module_cluster, login) for login in ("ann", "bob", "eve")]
+
+
+@pytest.fixture
+def places(people):
+    """Ann's folder with sub/a, which all can see, and Bob's, which Ann can edit."""
+    (ann, bob, eve), own, team = people, f"/{uuid.uuid4().hex}", f"/{uuid.uuid4().hex}"
+    ann.web.mkdir(f"{own}/sub")
+    bob.web.mkdir(team)
+    expect(ann.web.put(f"{own}/sub/a", b"one"), 200)
+    for member in (bob, eve):
+        share(ann.web, own, member.web, "viewer", own)
+    share(bob.web, team, ann.web, "editor", team)
+    return own, team
+
+
+def favourites(person):
+    return [item["path"] for item in person.web.query("/marks")["favourites"]]
+
+
+@pytest.mark.parametrize("is_shared", [False, True])
+def test_addresses_favourites_and_mentions_follow_for_those_with_access(people, places, is_shared):
+    (ann, bob, eve), (own, team), names = people, places, ["sub", "sub/a"]
+    if is_shared:
+        link(ann, f"{own}/sub")
+    ids = [ann.web.query("/entry", path=f"{own}/{name}")["id"] for name in names]
+    expect(bob.web.post("/marks", {"op": "favourite", "path": f"{own}/sub/a"}), 204)
+    expect(ann.web.post(f"/comments/{ids[1]}", {"text": "@bob look", "mentions": ["bob"]}), 200)
+    for source, target in [(own, team), (team, own), (own, team)]:
+        ann.cli("mv", f"{source}/sub", target)
+        ann.cli("trash", "empty", "--yes")
+        assert [bob.web.query(f"/items/{each}")["path"] for each in ids] == [f"{target}/{name}" for name in names]
+        assert favourites(bob) == [f"{target}/sub/a"]
+    assert eve.ask(f"/items/{ids[1]}") == "not_found"
+    (notice,) = bob.web.query("/mentions")["mentions"]
+    assert notice["item"] == bob.web.query("/entry", path=f"{team}/sub/a")["id"]
+    expect(bob.web.request("DELETE", f"/mentions?file={notice['item']}"), 204)
+    expect(bob.web.post("/marks", {"op": "unfavourite", "path": f"{team}/sub/a"}), 204)
+    assert (bob.web.query("/mentions")["mentions"], favourites(bob)) == ([], [])
+
+
+def test_a_link_that_ends_is_named_and_returns_with_the_original(people, places):
+    ann, (own, team) = people[0], places
+    file, prefix = ann.web.query("/entry", path=f"{own}/sub/a")["id"], link(ann, f"{own}/sub/a")
+    assert "have ended" in ann.cli("mv", f"{own}/sub/a", team).output
+    assert ann.web.query(f"/items/{file}")["path"] == f"{team}/a"
+    ann.cli("restore", f"{own}/sub/a")
+    assert ann.web.query(f"/items/{file}")["path"] == f"{own}/sub/a"
+    assert Browser(ann.web.url).request("GET", f"{prefix}/content?path=/a").text == "one"
+
+
+def test_a_move_over_a_file_is_a_save_from_any_folder(people, places):
+    (ann, bob, _), (own, team) = people, places
+    expect(bob.web.put(f"{team}/b", b"old"), 200)
+    expect(Dav.of(ann.web).move(f"{own}/sub/a", f"{team}/b"), 204)
+    assert [each["author"] for each in bob.web.query("/versions", path=f"{team}/b")["versions"]] == ["ann", "bob"]
+    assert (bob.web.get(f"{team}/b").text, ann.web.names(f"{own}/sub")) == ("one", [])
+
+
+def test_a_member_is_told_that_the_folder_has_moved(people, places):
+    (ann, _, eve), (own, team) = people, places
+    assert ann.cli.json("mv", own, team)["ended_sharing"]
+    assert "has moved to another owner" in eve.cli.refusal("ls", own)
