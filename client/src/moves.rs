@@ -12,11 +12,13 @@ use std::collections::BTreeMap;
 use env::mutant::Mutant;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use proto::drive::{CheckMove, Leaving};
+use proto::forwards::ForwardItems;
 use proto::namespace::{Done, Entry, Expect, Kind, Mode, Op};
 use types::limits::BATCH_OP_COUNT_MAX;
-use types::{Error, ErrorCode, ErrorKind, InodeId, Name, Path, Result, VersionId};
+use types::{Error, ErrorCode, ErrorKind, InodeId, Name, NamespaceId, Path, Result, VersionId};
 
 use crate::blocks::Blocks;
+use crate::cluster::Cluster;
 use crate::limits::COPY_FILE_COUNT_MAX;
 use crate::namespace::Namespace;
 use cargo::{Cargo, or_none};
@@ -49,7 +51,7 @@ impl Namespace {
     }
 
     /// Whether entries can move here from `source` in one command.
-    pub(crate) async fn can_take_from(&self, source: &Self) -> Result<bool> {
+    pub async fn can_take_from(&self, source: &Self) -> Result<bool> {
         let (source, target) = (source.id(), self.id());
         if source.slot() != target.slot() {
             return Ok(false);
@@ -68,6 +70,11 @@ impl Namespace {
         }
         let can_share = or_none(self.cluster().list_access(self.id()).await.map(|_| true))?;
         Ok(!can_share && Cargo::survey(source, path).await?.is_shared())
+    }
+
+    /// `Invalid` if an entry holds a shared folder that must not go to another owner.
+    pub async fn check_leaving(&self, path: &Path) -> Result<()> {
+        Cargo::survey(self, path).await.map(drop)
     }
 
     pub(crate) async fn move_by_copy(
@@ -287,5 +294,19 @@ fn expect(entry: &Entry) -> Expect {
     match entry.kind {
         Kind::Dir => Expect::Inode(entry.inode),
         Kind::File | Kind::Symlink => Expect::Version(entry.inode, entry.version),
+    }
+}
+
+impl Cluster {
+    /// Lets addresses, marks and mentions of a namespace's items lead to their copies once the originals are gone.
+    pub async fn forward_items(&self, namespace: NamespaceId, pairs: Vec<(InodeId, InodeId)>) -> Result<()> {
+        for batch in pairs.chunks(BATCH_OP_COUNT_MAX) {
+            let request = ForwardItems { namespace, pairs: batch.to_vec(), tail: Default::default() };
+            match self.ask(namespace.slot(), &request).await {
+                Err(e) if e.is_unknown_method() => break,
+                done => or_none(done)?,
+            }
+        }
+        Ok(())
     }
 }

@@ -46,6 +46,16 @@ pub struct NewLink {
 }
 
 impl Cluster {
+    /// Whether a namespace has no members, inherits none, and has no link. For its managers.
+    pub async fn is_private(&self, namespace: NamespaceId) -> Result<bool> {
+        let access = self.list_access(namespace).await?;
+        if !access.grants.is_empty() || access.is_closed == Some(false) {
+            return Ok(false);
+        }
+        let links = self.find_links(LinkScope::Namespace(namespace)).await?;
+        Ok(links.iter().all(|link| link.info.is_file || link.info.namespace != namespace))
+    }
+
     /// Lists the folders shared with or by the caller, with their mount points in `home`.
     pub async fn list_shared(&self, home: NamespaceId) -> Result<Vec<SharedWithMe>> {
         self.list_between_moves(|| self.list_shared_once(home)).await

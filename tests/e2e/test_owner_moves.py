@@ -5,6 +5,7 @@ import uuid
 import pytest
 
 from harness.dav import Dav, share
+from harness.mounts import Mount
 from harness.twins import Person, link
 from harness.web_api import Browser, expect
 
@@ -75,3 +76,21 @@ def test_a_member_is_told_that_the_folder_has_moved(people, places):
     (ann, _, eve), (own, team) = people, places
     assert ann.cli.json("mv", own, team)["ended_sharing"]
     assert "has moved to another owner" in eve.cli.refusal("ls", own)
+
+
+@pytest.mark.parametrize("way", ["sync", "mount"])
+@pytest.mark.parametrize("is_shared", [False, True])
+def test_addresses_follow_a_move_on_a_device(people, places, way, is_shared):
+    (ann, bob, _), (own, team), names = people, places, ["sub", "sub/a"]
+    ids = [ann.web.query("/entry", path=f"{own}/{name}")["id"] for name in names]
+    if is_shared:
+        link(ann, f"{own}/sub")
+    if way == "mount":
+        top = Mount(ann.cli, own[1:]).start("/").path
+    else:
+        ann.cli("sync", "--once", top := ann.cli.sandbox.directory / way, "/")
+    (top / own[1:] / "sub").rename(moved := top / team[1:] / "sub")
+    if way == "sync":
+        ann.cli("sync", "--once", top, "/")
+    assert (moved / "a").read_text() == "one"
+    assert [bob.web.query(f"/items/{each}")["path"] for each in ids] == [f"{team}/{name}" for name in names]

@@ -136,3 +136,15 @@ def test_a_mount_reads_both_places(ann, bob, team):
     share(ann.web, team, bob.web, "editor", "/box/team")
     mount = Mount(bob.cli, "mount").start("/box")
     assert [(mount.path / place / "a").read_text() for place in ("sub", "team/sub", "sub")] == ["one"] * 3
+
+
+def test_the_innermost_of_three_shares_stays_in_the_middle_one(ann, bob, team):
+    laptop = Device(bob.cli, "laptop-three")
+    ann.web.mkdir(f"{team}/sub/third")
+    expect(ann.web.put(f"{team}/sub/third/b", b"two"), 200)
+    share(ann.web, f"{team}/sub/third", bob.web, "editor", "/box/third")
+    share(ann.web, team, bob.web, "editor", "/box/team")
+    laptop.once()
+    ann.cli("mv", f"{team}/sub", f"{team}-sub")
+    laptop.once()
+    assert files_in(laptop.folder) == ["sub/a", "sub/third/b"]

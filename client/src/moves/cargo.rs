@@ -4,11 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use proto::drive::ListVolumes;
-use proto::forwards::ForwardItems;
 use proto::links::{LinkDetails, LinkEdit, LinkScope};
 use proto::namespace::{Contents, DirRef, Entry};
 use proto::shares::{AccessGrant, ChangeAccess};
-use types::limits::BATCH_OP_COUNT_MAX;
 use types::{Error, ErrorKind, InodeId, NamespaceId, Path, Result};
 
 use crate::cluster::Cluster;
@@ -105,19 +103,8 @@ impl Cargo {
     /// Lets addresses, marks and mentions lead to the copies once the originals are gone.
     pub async fn forward(&self, cluster: &Cluster, copies: &BTreeMap<Path, InodeId>) -> Result<()> {
         for (namespace, ids) in &self.ids {
-            for batch in ids.chunks(BATCH_OP_COUNT_MAX) {
-                let pairs = batch.iter().filter_map(|(id, below)| Some((*id, *copies.get(below)?))).collect();
-                match cluster
-                    .ask(
-                        namespace.slot(),
-                        &ForwardItems { namespace: *namespace, pairs, tail: Default::default() },
-                    )
-                    .await
-                {
-                    Err(e) if e.is_unknown_method() => return Ok(()),
-                    done => or_none(done)?,
-                }
-            }
+            let pairs = ids.iter().filter_map(|(id, below)| Some((*id, *copies.get(below)?))).collect();
+            cluster.forward_items(*namespace, pairs).await?;
         }
         Ok(())
     }

@@ -32,6 +32,7 @@ pub async fn add(
 pub async fn remove(profile: &SyncProfile, dir: &Path) -> Result<FolderEntry> {
     let folder = profile.edit(|settings| settings.remove(&resolved_dir(dir)?)).await?;
     reload(profile, None).await?;
+    sync::keep_withheld(env::volume::real(), &folder.dir, profile.env.clock.wall())?;
     folders::forget(&*profile.env.disk, &folder.dir)?;
     Ok(folder)
 }

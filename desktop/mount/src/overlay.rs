@@ -6,6 +6,7 @@
 //! Knows nothing of: the kernel, disks, connections. Pure.
 
 mod crossing;
+mod departed;
 mod guard;
 mod local;
 mod plan;

@@ -12,6 +12,9 @@ use crate::item::{Data, ItemId};
 use crate::limits::{COMMIT_COUNT_MAX, COMMIT_OP_COUNT_MAX, COMMIT_SIZE_MAX};
 use crate::remote::Remote;
 
+/// By namespace, the entries that have moved to another owner, each with its copy.
+pub type ItemForwards = BTreeMap<NamespaceId, Vec<(InodeId, InodeId)>>;
+
 /// The purpose of a commit request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BatchPurpose {
@@ -32,6 +35,7 @@ pub struct Request {
     mode: Mode,
     parents: Premises,
     ops: Vec<Op>,
+    forwards: ItemForwards,
 }
 
 /// One commit request.
@@ -52,6 +56,8 @@ pub struct Batch {
     /// The directories that it puts entries into.
     parents: Premises,
     size: usize,
+    /// Recorded before it deletes those entries.
+    forwards: ItemForwards,
 }
 
 /// The requests that are being built, are in flight, or wait for the journal.
@@ -102,8 +108,18 @@ impl Commits {
             self.batches.iter().find(|(_, batch)| purpose == BatchPurpose::Changes && batch.takes(namespace));
         let number = open.map_or(self.count + 1, |(number, _)| *number);
         self.count = self.count.max(number);
-        let (items, paths, parents) = Default::default();
-        let new = Batch { namespace, purpose, items, seq: None, ops: Vec::new(), paths, parents, size: 0 };
+        let (items, paths, parents, forwards) = Default::default();
+        let new = Batch {
+            namespace,
+            purpose,
+            items,
+            seq: None,
+            ops: Vec::new(),
+            paths,
+            parents,
+            size: 0,
+            forwards,
+        };
         let batch = self.batches.entry(number).or_insert(new);
         batch.size += ops.iter().map(size_of_op).sum::<usize>();
         batch.paths.extend(ops.iter().flat_map(paths_of).cloned());
@@ -111,6 +127,15 @@ impl Commits {
         batch.ops.extend(ops);
         batch.items.push(id);
         self.busy.insert(id);
+    }
+
+    /// Names the copies of what goes with the deletion that was just added.
+    pub fn add_forwards(&mut self, id: ItemId, forwards: ItemForwards) {
+        if let Some(batch) = self.batches.values_mut().find(|batch| batch.items.last() == Some(&id)) {
+            forwards
+                .into_iter()
+                .for_each(|(namespace, pairs)| batch.forwards.entry(namespace).or_default().extend(pairs));
+        }
     }
 
     /// Removes and returns the operations that have not been sent, with their request's number.
@@ -121,6 +146,7 @@ impl Commits {
             mode: if batch.purpose == BatchPurpose::Changes { Mode::PerItem } else { Mode::Atomic },
             parents: std::mem::take(&mut batch.parents),
             ops: std::mem::take(&mut batch.ops),
+            forwards: std::mem::take(&mut batch.forwards),
         };
         unsent.map(|(number, batch)| (*number, request(batch))).collect()
     }
@@ -156,7 +182,10 @@ impl Batch {
 impl Request {
     /// Sends the operations, if their directories are the expected ones, and returns a result for each.
     pub async fn send(self, remote: &dyn Remote) -> Result<Vec<Result<Done>>> {
-        let Self { namespace, mode, parents, ops } = self;
+        let Self { namespace, mode, parents, ops, forwards } = self;
+        for (holder, pairs) in forwards {
+            remote.forward(holder, pairs).await?;
+        }
         write_if(parents, mode, ops, |mode, ops| remote.write(namespace, mode, ops)).await
     }
 }

@@ -15,6 +15,7 @@ mod housekeeping;
 mod one_way;
 mod prefetch;
 mod push;
+mod readers;
 mod report;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -68,6 +69,8 @@ pub enum Event {
     Purged(Vec<PathBuf>),
     /// The cluster has counted the conflicts of a follower.
     Counted(ItemId, Result<usize>),
+    /// The cluster has answered a question about an item's readers.
+    Consent(ItemId, Result<bool>),
     /// Anything may have changed, on either side.
     Refresh,
     /// The watcher has reported.
@@ -282,6 +285,7 @@ impl Engine {
     fn handle(&mut self, event: Event) -> Result<Option<Request>, EngineStop> {
         match event {
             Event::Timer => {}
+            Event::Consent(id, answer) => self.note_consent(id, answer),
             Event::Purged(paths) => self.purged(&paths),
             Event::Counted(top, count) => self.counted(top, count),
             Event::Refresh => {

@@ -1,5 +1,8 @@
 //! What the engine remembers about the steps that it holds back.
 
+use env::time::Instant;
+use types::Result;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
@@ -21,12 +24,15 @@ pub struct Holds {
     pub git_objects: BTreeSet<ItemId>,
     /// The other files of Git that may proceed.
     pub git_released: BTreeSet<ItemId>,
+    /// Whether an item may get other readers, and until when that counts. `None` while the cluster is asked.
+    pub consents: BTreeMap<ItemId, Option<(Result<bool>, Instant)>>,
 }
 
 impl Holds {
     /// Drops the state kept for an item.
     pub fn forget(&mut self, id: ItemId) {
         self.blocked.remove(&id);
+        self.consents.remove(&id);
         self.git_objects.remove(&id);
         self.git_released.remove(&id);
     }

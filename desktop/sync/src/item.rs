@@ -247,6 +247,11 @@ impl Item {
         self.entry.as_ref()?.mount
     }
 
+    /// Whether it is a shared folder that has left the cluster but not the disk.
+    pub fn has_departed(&self) -> bool {
+        self.mount().is_some() && self.remote.is_none() && self.local.is_some()
+    }
+
     /// The local executable bit, if it differs from the base.
     pub fn changed_mode(&self) -> Option<bool> {
         let is_executable = self.local.as_ref()?.is_executable;

@@ -210,6 +210,11 @@ impl Journal {
         self.followers.values().filter_map(|follower| follower.retry_at).min()
     }
 
+    /// The folder's own namespace.
+    pub fn top_namespace(&self) -> NamespaceId {
+        self.followers[&ROOT].position.namespace
+    }
+
     /// Whether a follower has this top item.
     pub fn follows(&self, top: ItemId) -> bool {
         self.followers.contains_key(&top)

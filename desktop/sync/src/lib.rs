@@ -56,3 +56,4 @@ pub use status::{
     ActiveTransfer, ActivityKind, Explanation, FolderState, FolderStatus, Guard, GuardAnswer, RecentChange,
     SyncProblem,
 };
+pub use withdrawn::keep_withheld;

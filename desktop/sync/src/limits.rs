@@ -151,3 +151,6 @@ pub const CHECK_HINT_COUNT_MAX: usize = 1;
 pub const PREFETCH_COUNT_MAX: usize = 4;
 /// What was downloaded of an upload is deleted if the file has not appeared this long after its end.
 pub const PREFETCH_KEEP_TIME: Duration = Duration::from_secs(30);
+
+/// How long the cluster's answer about a folder's readers counts.
+pub const CONSENT_AGE_MAX: Duration = Duration::from_secs(5);

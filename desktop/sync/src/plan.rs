@@ -81,6 +81,8 @@ pub struct Planner<'a, T> {
     pub rules: NameRules,
     /// If false, entries that only the cluster has are left there, as if they were excluded.
     pub downloads: bool,
+    /// This is a first sync, in which a new directory is taken for a copy of the shared folder of its name.
+    pub is_combining: bool,
 }
 
 /// A plan before deadlocks are resolved.
@@ -307,7 +309,7 @@ impl<T: Trees> Planner<'_, T> {
         to: &Location,
     ) -> Result<Draft> {
         let (local, remote) = if side == Side::Local { (other, own) } else { (own, other) };
-        if are_twins(local.1, remote.1) {
+        if are_twins(local.1, remote.1) && !self.would_share(local.0, remote.1)? {
             return Ok(rewrite(remote.0, Rewrite::Adopt(local.0)).into());
         }
         let is_there = |at: &Location| at.parent == to.parent && self.rules.collide(&at.name, &to.name);
@@ -323,6 +325,19 @@ impl<T: Trees> Planner<'_, T> {
             false => self.rename(local.0, Side::Local, true),
         }
         .map(Draft::from)
+    }
+
+    /// Whether joining a new directory with a remote one would show its files to a shared folder's members.
+    fn would_share(&self, local: ItemId, remote: &Item) -> Result<bool> {
+        if remote.mount().is_some() && !self.is_combining {
+            // An interrupted run may have made directories and links there.
+            for id in self.trees.subtree(Side::Local, local)? {
+                if self.trees.item(id)?.kind == Kind::File {
+                    return Ok(true);
+                }
+            }
+        }
+        Ok(false)
     }
 
     /// Moves an item to a numbered name that is free on both sides.

@@ -91,6 +91,21 @@ pub trait Remote: Send + Sync + Debug {
     ) -> Result<JournalNews> {
         Ok(JournalNews { page: self.pull_journal(namespace, after, wait).await?, uploads: Vec::new() })
     }
+    /// See [`Namespace::check_leaving`]. This default is for a cluster with one user.
+    async fn check_leaving(&self, _namespace: NamespaceId, _path: &Path) -> Result<()> {
+        Ok(())
+    }
+
+    /// See [`Cluster::is_private`]. This default is for a cluster with one user.
+    async fn is_private(&self, _namespace: NamespaceId) -> Result<bool> {
+        Ok(true)
+    }
+
+    /// See [`Cluster::forward_items`]. Like an older cluster, this default records nothing.
+    async fn forward(&self, _namespace: NamespaceId, _pairs: Vec<(InodeId, InodeId)>) -> Result<()> {
+        Ok(())
+    }
+
     /// See [`FileTransfers::store_new`].
     async fn store_new(
         &self,
@@ -176,6 +191,18 @@ impl Remote for ClusterRemote {
 
     async fn pull_journal(&self, namespace: NamespaceId, after: Seq, wait: Duration) -> Result<JournalPage> {
         self.namespace(namespace).pull_journal(after, wait).await
+    }
+
+    async fn is_private(&self, namespace: NamespaceId) -> Result<bool> {
+        self.cluster.is_private(namespace).await
+    }
+
+    async fn check_leaving(&self, namespace: NamespaceId, path: &Path) -> Result<()> {
+        self.namespace(namespace).check_leaving(path).await
+    }
+
+    async fn forward(&self, namespace: NamespaceId, pairs: Vec<(InodeId, InodeId)>) -> Result<()> {
+        self.cluster.forward_items(namespace, pairs).await
     }
 
     /// It fails soon after the cluster has, since an idle folder must not go on saying that it is synced.

@@ -1,7 +1,8 @@
-//! Clears away the local copies of what a restore has moved out of other people's reach. Combining both sides would
-//! upload them to their old places, and so publish them again.
+//! Clears away the local copies of what was moved out of other people's reach, before the state that knows it is
+//! forgotten. Combining both sides would upload them to their old places, and so publish them.
 
 use std::collections::BTreeMap;
+use std::path::Path as LocalPath;
 use std::sync::Arc;
 
 use env::FileKind;
@@ -57,7 +58,7 @@ pub async fn clear_withdrawn(
                 set_aside(&folder, &store, &mut trash, (id, &versions), now)?;
             }
         }
-        Ok(())
+        hide_departed(&folder, &store, now)
     })
     .await
 }
@@ -99,7 +100,7 @@ async fn departures(
     Ok(found)
 }
 
-/// Unchanged files go to the local trash. Those that may hold work that the cluster lacks stay, under a name that is ignored.
+/// Unchanged files go to the local trash. Those that may hold work that the cluster lacks stay, and `top` gets an ignored name.
 fn set_aside(
     folder: &LocalFolder,
     store: &Store,
@@ -118,21 +119,56 @@ fn set_aside(
                 .as_ref()
                 .zip(item.local.as_ref())
                 .is_some_and(|(base, local)| base.data.is_same(&local.data));
-        if status.kind == FileKind::Dir {
-            if folder.volume.list(&path)?.is_empty() {
-                folder.volume.remove_dir(&path)?;
-            }
-        } else if is_sent
+        let is_dir = status.kind == FileKind::Dir;
+        if is_dir && folder.volume.list(&path)?.is_empty() {
+            folder.volume.remove_dir(&path)?;
+        } else if !is_dir
+            && is_sent
             && item.fingerprint.is_some_and(|known| known.looks_like(&Fingerprint::from(&status)))
         {
             folder.volume.rename_new(&path, &trash.place(folder, &path, &status, now)?)?;
-        } else {
-            let mut kept = path.clone();
-            kept.as_mut_os_string().push(".moved-away");
-            // That name may be taken, or too long.
-            let numbered = path.with_file_name(format!("{}-{}.moved-away", now.0, id.0));
-            folder.volume.rename_new(&path, &kept).or_else(|_| folder.volume.rename_new(&path, &numbered))?;
+        } else if id == top {
+            give_ignored_name(folder, &path, id, now)?;
         }
     }
+    Ok(())
+}
+
+/// For a folder that is no longer synced. A state that cannot be opened says nothing. Blocking.
+pub fn keep_withheld(volume: Arc<dyn Volume>, root: &LocalPath, now: Millis) -> Result<()> {
+    let Ok(Some(folder)) = LocalFolder::open(volume, root) else { return Ok(()) };
+    Store::open(&folder.state("state.db")).map_or(Ok(()), |store| hide_departed(&folder, &store, now))
+}
+
+/// Covers the shared folders that have gone, and those whose move to another directory has not been sent.
+fn hide_departed(folder: &LocalFolder, store: &Store, now: Millis) -> Result<()> {
+    for top in store.dirty()? {
+        let item = store.item(top)?;
+        let is_moved = item
+            .local
+            .as_ref()
+            .zip(item.base.as_ref())
+            .is_some_and(|(local, base)| local.at.parent != base.at.parent);
+        if !is_moved && !item.has_departed() {
+            continue;
+        }
+        for id in store.subtree(Side::Local, top)? {
+            if store.item(id)?.mount().is_some()
+                && let path = folder.path(store, id)?
+                && folder.volume.exists(&path)
+            {
+                give_ignored_name(folder, &path, id, now)?;
+            }
+        }
+    }
+    Ok(())
+}
+
+fn give_ignored_name(folder: &LocalFolder, path: &LocalPath, id: ItemId, now: Millis) -> Result<()> {
+    let mut kept = path.to_owned();
+    kept.as_mut_os_string().push(".moved-away");
+    // That name may be taken, or too long.
+    let numbered = path.with_file_name(format!("{}-{}.moved-away", now.0, id.0));
+    folder.volume.rename_new(path, &kept).or_else(|_| folder.volume.rename_new(path, &numbered))?;
     Ok(())
 }

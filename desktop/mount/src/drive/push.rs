@@ -18,7 +18,7 @@ use types::{Error, ErrorKind, InodeId, NamespaceId, Path, Result, Seq};
 
 use super::MountedDrive;
 use crate::fault::CallError;
-use crate::inode::{Dentry, Ino, InodeBody, MountInode, Prepared};
+use crate::inode::{Dentry, Ino, InodeBody, MountInode, Prepared, TOP};
 use crate::limits::{DRAIN_TIMEOUT, ROUND_PAUSE, STORE_COUNT_MAX, TRASH_SEARCH_PAGE_COUNT_MAX, retry_time};
 use crate::names::moved_aside;
 use crate::overlay::{LostEdit, PushRound, PushStep};
@@ -89,6 +89,12 @@ impl MountedDrive {
                     self.finished(ino, listed);
                 }
                 PushStep::Conflict(edit) => self.finished(ino, self.record_conflict(ino, *edit).await),
+                PushStep::Send(send) if self.would_publish(ino, send.1.volume).await => {
+                    let text = "this shared folder was deleted or moved, and other people could read it here now: move your \
+                                changed files out of it, and remove it";
+                    self.with(|overlay| overlay.withhold(ino));
+                    self.finished(ino, Err(Error::invalid(text)));
+                }
                 PushStep::Send(send) => batches.entry(send.1.volume).or_default().push((ino, send.0)),
                 PushStep::Undo => self.change(|o| tracing::warn!("a move to {} was undone", o.describe(ino))),
             }
@@ -107,6 +113,15 @@ impl MountedDrive {
             self.with(|overlay| overlay.counted(group, count));
         }
         confirmed.map(|()| wait)
+    }
+
+    /// Whether sending an entry would make a shared folder that has gone again, where others may read it.
+    async fn would_publish(&self, ino: Ino, volume: Ino) -> bool {
+        let is_private = async {
+            let id = self.namespace(volume).await?.id();
+            self.origin.connection().await?.0.cluster.is_private(id).await
+        };
+        self.with(|overlay| overlay.has_departed(ino)) && (volume != TOP || is_private.await != Ok(true))
     }
 
     fn plan(&self, transfers: usize) -> PushRound {

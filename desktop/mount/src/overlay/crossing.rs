@@ -20,6 +20,13 @@ pub(crate) enum Crossing {
 }
 
 impl Overlay {
+    /// Whether an entry is, or is known to hold, a shared folder.
+    pub fn holds_volume(&self, at: &Dentry) -> bool {
+        let (top, mut volumes) =
+            (self.find(at), self.inodes.iter().filter(|(_, inode)| inode.volume.is_some()));
+        volumes.any(|(ino, _)| self.ancestors(*ino).any(|above| Some(above) == top))
+    }
+
     /// The request that moves an entry to another volume, once nothing on either side is waiting to be sent.
     pub fn crossing(&self, source: &Dentry, target: &Dentry) -> Crossing {
         let (Some(ino), replaced) = (self.find(source), self.find(target)) else {

@@ -1,12 +1,12 @@
 //! Applies what the cluster reports. All entries of a volume are as of one journal position, so a listing is
 //! installed only when it is at that position too.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use proto::namespace::{Change, Entry, Kind, Record};
 use types::{InodeId, NamespaceId, Seq};
 
-use super::{Invalidation, Overlay};
+use super::{Invalidation, Overlay, departed};
 use crate::inode::{Dentry, Ino, InodeBody, MountVolume, Upstream};
 use crate::names::RESERVED;
 
@@ -106,6 +106,10 @@ impl Overlay {
 
     /// Applies the records that follow the cursor and skips the others.
     pub fn apply(&mut self, volume: Ino, records: &[Record]) {
+        let shared = BTreeSet::from_iter(records.iter().filter_map(|record| match &record.change {
+            Change::Split { entry, .. } => Some(entry.inode),
+            _ => None,
+        }));
         for (index, record) in records.iter().enumerate() {
             let Some(MountVolume { namespace, position: Some((root, cursor)) }) = self.volume(volume) else {
                 return;
@@ -119,6 +123,9 @@ impl Overlay {
             let link = records.get(index + 1).and_then(placed).map(|(_, entry)| entry);
             match (&record.change, placed(record), known) {
                 (change, Some((dir, entry)), _) => {
+                    if shared.contains(&entry.inode) {
+                        self.make_way(volume, dir, entry);
+                    }
                     self.put(volume, dir, entry, matches!(change, Change::Created { .. }));
                 }
                 (Change::Split { namespace, .. }, _, Some(ino)) => match link {
@@ -128,6 +135,16 @@ impl Overlay {
                 (Change::Removed { .. }, _, Some(ino)) => self.remove(ino),
                 _ => {}
             }
+        }
+    }
+
+    /// Keeps an unsent directory from being joined with one that is about to be shared.
+    fn make_way(&mut self, volume: Ino, dir: InodeId, entry: &Entry) {
+        let Some(at) = self.dir_by_id(volume, dir).map(|dir| Dentry { dir, name: entry.name.clone() }) else {
+            return;
+        };
+        if self.find(&at).is_some_and(|ino| self.remote(ino).is_none()) {
+            self.free_name(&at);
         }
     }
 
@@ -217,8 +234,10 @@ impl Overlay {
             });
             self.inherit(&at);
             self.settle(ino);
-        } else if let Some(ino) =
-            self.find(&at).filter(|ino| fits(ino) && sent(ino).is_none_or(|s| s.at == at))
+        } else if let Some(ino) = self
+            .find(&at)
+            .filter(|ino| fits(ino) && sent(ino).is_none_or(|s| s.at == at))
+            .filter(|ino| self.has_same_readers(*ino, entry))
         {
             // Both sides created the name. Directories merge; files conflict unless their content is equal.
             let mirror = self.mirror(remote);
@@ -241,9 +260,11 @@ impl Overlay {
         let is_renamed = inode.at.as_ref().zip(inode.remote()).is_some_and(|(at, remote)| *at != remote.at);
         let stays = inode.kind() == Kind::File || inode.kind() == Kind::Symlink && is_renamed;
         self.edit(ino, |inode| {
+            let share = inode.volume.map(|volume| departed::base_of(volume.namespace));
             (inode.binding.remote, inode.volume, inode.is_listed) = (None, None, true);
             // A file that took over the name during our own removal is new, even if its content is the same.
             inode.binding.base.take_if(|_| is_renamed || inode.binding.sent.is_some());
+            inode.binding.base = share.or(inode.binding.base);
         });
         if !stays && self.children(ino).next().is_none() {
             self.relocate(ino, None);

@@ -41,19 +41,25 @@ impl Overlay {
             _ => UnsentKind::Attributes,
         };
         let volume = inode.at.as_ref().and_then(|at| self.volume_of(at.dir));
-        let (reason, detail) = match (self.hold(ino), self.verdicts.refused.get(&ino)) {
-            (Some(HoldReason::Mass), _) => (UnsentReason::Held, "many files were deleted or emptied at once"),
-            (Some(HoldReason::Received), _) => {
-                (UnsentReason::Held, "this would delete it for every member of the shared folder")
-            }
-            _ if inode.stays_local() => (UnsentReason::LocalName, "rename it to upload it"),
-            _ if volume.is_some_and(|volume| self.is_read_only(volume)) => {
-                (UnsentReason::Refused, "you may no longer change this folder")
-            }
-            (_, Some(message)) => (UnsentReason::Refused, message.as_str()),
-            _ if inode.live.writers > 0 => (UnsentReason::Waiting, "a program has it open"),
-            _ => (UnsentReason::Waiting, ""),
-        };
+        // What is in a new directory waits for it.
+        let mut new_dirs =
+            self.ancestors(ino).take_while(|above| *above == ino || self.remote(*above).is_none());
+        let (reason, detail) =
+            match (self.hold(ino), new_dirs.find_map(|above| self.verdicts.refused.get(&above))) {
+                (Some(HoldReason::Mass), _) => {
+                    (UnsentReason::Held, "many files were deleted or emptied at once")
+                }
+                (Some(HoldReason::Received), _) => {
+                    (UnsentReason::Held, "this would delete it for every member of the shared folder")
+                }
+                _ if inode.stays_local() => (UnsentReason::LocalName, "rename it to upload it"),
+                _ if volume.is_some_and(|volume| self.is_read_only(volume)) => {
+                    (UnsentReason::Refused, "you may no longer change this folder")
+                }
+                (_, Some(message)) => (UnsentReason::Refused, message.as_str()),
+                _ if inode.live.writers > 0 => (UnsentReason::Waiting, "a program has it open"),
+                _ => (UnsentReason::Waiting, ""),
+            };
         let size = spool_of(inode).filter(|_| inode.at.is_some()).map(|_| inode.size());
         UnsentChange { path: self.shown_path(ino), change, reason, detail: detail.to_owned(), size }
     }

@@ -9,6 +9,7 @@ use crate::config::Direction;
 use crate::failure::{StepFailure, StepResult};
 use crate::item::{ItemId, ROOT, Sent, Side, TreeNode};
 use crate::limits::{LARGE_TRANSFER_COUNT_MAX, SMALL_TRANSFER_COUNT_MAX, STEP_ITEM_COUNT_MAX};
+use crate::open::FirstSync;
 use crate::plan::{Plan, Planner, Step};
 use crate::rewrite::Rewrite;
 use crate::schedule::WaitReason;
@@ -75,7 +76,8 @@ impl Engine {
 
     pub(super) fn plan(&self, id: ItemId) -> Result<Plan> {
         let downloads = self.config.direction != Direction::Upload;
-        Planner { trees: &self.store, rules: self.folder.rules, downloads }.plan(id)
+        let is_combining = self.first_sync != FirstSync::Done;
+        Planner { trees: &self.store, rules: self.folder.rules, downloads, is_combining }.plan(id)
     }
 
     fn process_item(&mut self, id: ItemId) -> Result<()> {
@@ -196,7 +198,10 @@ impl Engine {
             self.commit().map_err(|_| Error::unavailable("the folder's state cannot be saved"))?;
         }
         match step {
-            Step::Rewrite(Rewrite::Detach) if !self.uncrossable.remove(&id) => self.push_crossing(id, &item),
+            Step::Rewrite(Rewrite::Detach) if !self.uncrossable.contains(&id) => {
+                self.push_crossing(id, &item)
+            }
+            Step::Rewrite(Rewrite::Detach) => self.detach(id, &item),
             Step::Rewrite(rewrite) => Ok(rewrite.apply(&mut self.store, id)?),
             Step::Read => self.read(id, &item),
             Step::Reconcile => self.reconcile(id, &item),

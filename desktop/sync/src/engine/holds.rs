@@ -27,6 +27,8 @@ impl Engine {
     pub(super) fn check_holds(&mut self, id: ItemId, item: &Item, step: &Step) -> StepResult {
         match step {
             Step::Create(Side::Remote) => self.check_rules(id, item)?,
+            Step::Rewrite(Rewrite::Revive) if item.remote.is_none() => self.check_readers(id, false)?,
+            Step::Rewrite(Rewrite::ReviveTree(Side::Local)) => self.check_readers(id, true)?,
             Step::Update(Side::Local) | Step::Delete(Side::Local) if item.kind == Kind::File => {
                 check_unused(&self.folder, &self.folder.path(&self.store, id)?)?;
             }
@@ -182,6 +184,7 @@ impl Engine {
                 self.store.occupants(Side::Remote, &above.node(Side::Local)?.at, self.folder.rules)?;
             let has_heir = heirs.iter().any(|(_, heir)| heir.kind == Kind::Dir && heir.local.is_none());
             if has_heir && above.kind == Kind::Dir && above.remote.is_none() && above.base.is_some() {
+                self.check_readers(dir, false)?;
                 return Ok(Rewrite::Revive.apply(&mut self.store, dir)?);
             }
         }

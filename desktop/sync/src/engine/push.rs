@@ -9,7 +9,7 @@ use proto::namespace::{Attributes, Done, Expect, Kind, NewContent, Op};
 use types::{Error, ErrorKind, InodeId, NamespaceId, Nanos, Path, Result, Seq};
 
 use super::{Engine, Event};
-use crate::commit::BatchPurpose;
+use crate::commit::{BatchPurpose, ItemForwards};
 use crate::failure::{StepFailure, StepResult};
 use crate::item::{Data, Item, ItemId, Location, ROOT, Sent, Side, TreeNode};
 use crate::limits::COMMIT_OP_COUNT_MAX;
@@ -101,7 +101,7 @@ impl Engine {
         let ((from, source), (namespace, target)) =
             (self.locate(&item.node(Side::Remote)?.at)?, self.locate(&to)?);
         if from.slot() != namespace.slot() {
-            return Ok(Rewrite::Detach.apply(&mut self.store, id)?);
+            return self.detach(id, item);
         }
         if let Some(other) = self.change_below(id)? {
             return Err(StepFailure::After(other));
@@ -142,9 +142,30 @@ impl Engine {
             return Err(StepFailure::Held(WaitReason::Deletion));
         }
         let (namespace, path) = self.target(&item.node(Side::Remote)?.at)?;
+        let forwards = self.forwards(id, item)?;
         // If the file is put back from now on, it is a new one, which this deletion does not concern.
         self.store.edit(id, |item| item.fingerprint = None)?;
-        self.push(namespace, id, None, Op::Remove { path, expect: expect(item), recursive: false }, None)
+        self.push(namespace, id, None, Op::Remove { path, expect: expect(item), recursive: false }, None)?;
+        self.commits.add_forwards(id, forwards);
+        Ok(())
+    }
+
+    /// The copies of what goes with an item. A shared folder goes as a whole, so it waits for all of them.
+    fn forwards(&self, top: ItemId, item: &Item) -> StepResult<ItemForwards> {
+        let mut all = ItemForwards::new();
+        for id in item.successor.map_or(Ok(Vec::new()), |_| self.store.subtree(Side::Remote, top))? {
+            let old = self.store.item(id)?;
+            let Some(successor) = old.successor else { continue };
+            let Some(copy) = self.store.find(successor)? else { continue };
+            let new = copy.entry.as_ref().ok_or(StepFailure::After(successor))?.inode;
+            let own = (self.locate(&old.node(Side::Remote)?.at)?.0, old.remote_entry()?.inode);
+            for (namespace, inode) in
+                old.mount().zip(self.journal.inode_of(&self.store, id)?).into_iter().chain([own])
+            {
+                all.entry(namespace).or_default().push((inode, new));
+            }
+        }
+        Ok(all)
     }
 
     /// `arrives` is the location that gets a new entry, if one does.

@@ -242,7 +242,10 @@ impl Replay<'_> {
         }
         let id = match known {
             Some(id) => id,
-            None => self.own_creation(&node)?.unwrap_or_else(|| self.store.new_id()),
+            None => self
+                .own_creation(&node)?
+                .or(self.remnant(&node.at, entry)?)
+                .unwrap_or_else(|| self.store.new_id()),
         };
         let mut item = self.store.find(id)?.map_or_else(|| Item::new(kind_of(entry)), |item| (*item).clone());
         let is_moved_dir =
@@ -292,6 +295,16 @@ impl Replay<'_> {
         second_places::note(self.store, entry.inode, None).map(|()| true)
     }
 
+    /// What is left on disk of a shared folder that is added again in its old place.
+    fn remnant(&self, at: &Location, entry: &Entry) -> Result<Option<ItemId>> {
+        let Some(target) = entry.mount() else { return Ok(None) };
+        let occupants = self.store.occupants(Side::Local, at, NameRules::default())?;
+        Ok(occupants
+            .iter()
+            .find(|(_, item)| item.remote.is_none() && item.mount() == Some(target))
+            .map(|(id, _)| *id))
+    }
+
     /// The item that this device asked the cluster to create as `node`.
     fn own_creation(&mut self, node: &TreeNode) -> Result<Option<ItemId>> {
         let Some(id) = self.creating.remove(&node.at) else { return Ok(None) };
@@ -320,15 +333,16 @@ impl Replay<'_> {
 
     /// Removes an item that has left the cluster. The shared folders in it move to their second places, with any unsent work.
     fn depart(&mut self, top: ItemId) -> Result<()> {
-        let mut has_moved = false;
         if self.followers.len() > 1
             && self.store.find(top)?.is_some_and(|item| item.kind == Kind::Dir && item.remote.is_some())
         {
             for id in self.store.subtree(Side::Remote, top)? {
-                has_moved |= self.take_second_place(id, top)? && id == top;
+                if self.take_second_place(id, top)? && id == top {
+                    return Ok(());
+                }
             }
         }
-        if has_moved { Ok(()) } else { self.remove(top) }
+        self.remove(top)
     }
 
     /// This follower has lost access. The shared folders in it go on in their second places, until a listing finds them here.

@@ -157,7 +157,9 @@ impl Model {
 
     /// Plans an item and takes the step. Returns the plan.
     pub fn process_item(&mut self, id: ItemId) -> Plan {
-        let plan = Planner { trees: self, rules: self.rules, downloads: true }.plan(id).unwrap();
+        let plan = Planner { trees: self, rules: self.rules, downloads: true, is_combining: false }
+            .plan(id)
+            .unwrap();
         if let Plan::Take(id, step) = plan.clone() {
             self.take(id, step);
             self.check_structure();
