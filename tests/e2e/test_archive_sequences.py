@@ -520,10 +520,10 @@ def test_a_device_that_missed_a_move_does_not_undo_it(cluster, login):
     assert "pay" not in bob("ls", "-R", "/box")
     assert "draft" not in bob("ls", "-R", "/box")
     assert bob("cat", "/box/lost").text == "new"
-    assert (laptop.folder / "inner/draft.moved-away").read_text() == "unsent"
+    assert (laptop.folder / "inner.moved-away/draft").read_text() == "unsent"
     assert len(list(laptop.folder.glob(".cloudsync/trash/**/pay"))) == 3
     assert (laptop.folder / "pay.moved-away").read_text() == "newer"
-    assert (laptop.folder / "inner/pay.moved-away").exists(), "its version is not in this journal"
+    assert (laptop.folder / "inner.moved-away/pay").exists(), "its version is not in this journal"
 
 
 def test_no_client_brings_back_what_was_moved_out_of_reach(cluster):
@@ -547,7 +547,12 @@ def test_no_client_brings_back_what_was_moved_out_of_reach(cluster):
     second = archived(cluster)
     for name in ("moved", "copied", "deleted"):
         ann("put", "-", f"/box/{name}", stdin=name)
-    ann("mv", "/box/moved", "/moved")
+    ann("mv", "/box/moved", "/box/renamed")
+    ann("mv", "/box/renamed", "/moved")
+    ann("mkdir", "/box/first")
+    ann("put", "-", "/box/first/deep", stdin="deep")
+    ann("mv", "/box/first", "/box/second")
+    ann("mv", "/box/second/deep", "/deep")
     bob("mv", "/box/copied", "/copied")
     ann("rm", "/box/deleted")
     cluster.create_account("cyd")
@@ -562,9 +567,13 @@ def test_no_client_brings_back_what_was_moved_out_of_reach(cluster):
     for _ in range(2):
         go_back(cluster, second)
         assert [gateway.fetch(f"/{buckets[1]}/{key}").status for key in ("k", "listed")] == [403, 403]
-        bob("put", "-", "/box/copied", stdin="")
+        bob("put", "-", "/box/copied-again", stdin="")
         for name in ("moved", "copied", "closed"):
-            assert "moved out" in bob.refusal("put", "-", f"/box/{name}", stdin=name)
+            assert "moved out" in bob.refusal("put", "-", f"/box/{name}-again", stdin=name)
+        bob("mkdir", "/box/first")
+        for name in ("moved", "copied", "first/deep"):
+            assert "moved out" in bob.refusal("put", "-", f"/box/{name}", stdin="edited")
+        assert "moved out" in bob.refusal("mkdir", "-p", "/box/inner/below")
         assert [gateway.fetch(f"/{bucket}/{key}").status for bucket in buckets for key in ("kept", "moved")] == [
             200,
             403,

@@ -182,7 +182,10 @@ impl<'a, 'b> Tree<'a, 'b> {
         }
         match op {
             Op::Object(op) => self.change_audited(*op),
-            Op::Mkdir { path, parents, attributes } => self.mkdir(&path, parents, attributes),
+            Op::Mkdir { path, parents, attributes } => {
+                self.check_place_not_withdrawn(&path)?;
+                self.mkdir(&path, parents, attributes)
+            }
             Op::CommitVersion { path, expect, content, attributes } => {
                 let content = match content {
                     NewContent::File { manifest, receipts: _ } => VersionContent::File(manifest),

@@ -1,5 +1,5 @@
-//! The content that had been moved out of a shared folder before a restore (I-ERASE). A device that missed the move
-//! would upload it there again.
+//! What had been moved out of a shared folder before a restore (I-ERASE). A device that missed the move would upload it
+//! there again, so it is known by its content, and by its place in case it was edited.
 
 use kv::Read;
 use serde::{Deserialize, Serialize};
@@ -11,7 +11,7 @@ use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 use crate::row::{load, rows};
 
-/// Until when content stays out. The row without content says that the namespace has others.
+/// Until when it stays out. The row that names nothing says that the namespace has others.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct WithdrawnRow(pub Millis);
 
@@ -23,6 +23,11 @@ fn key_of(id: NamespaceId, content: &[u8]) -> Vec<u8> {
     key::namespace(id, Table::Withdrawn, &[content])
 }
 
+/// What stands for a path among the contents.
+pub fn place(path: &Path) -> ChunkId {
+    ChunkId(blake3::derive_key("cloudsync withdrawn place", path.to_string().as_bytes()))
+}
+
 pub fn add(draft: &mut Draft<'_>, id: NamespaceId, content: ChunkId, until: Millis) {
     draft.put(key_of(id, &[]), &WithdrawnRow(until));
     draft.put(key_of(id, &content.0), &WithdrawnRow(until));
@@ -32,7 +37,7 @@ pub fn has_any(state: &dyn Read, id: NamespaceId) -> Result<bool, Halt> {
     Ok(load::<WithdrawnRow>(state, &key_of(id, &[]))?.is_some())
 }
 
-/// Refuses such content.
+/// Refuses such content, or such a [`place`].
 pub fn check(draft: &Draft<'_>, id: NamespaceId, path: &Path, content: ChunkId) -> Result<(), Failure> {
     match load::<WithdrawnRow>(draft, &key_of(id, &content.0))? {
         Some(WithdrawnRow(until)) if draft.at.time < until => refuse(Error::invalid(format!(

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use proto::command::LEVEL_KEEP;
+use proto::drive::RESTORE_AUTHOR;
 use proto::namespace::{Attributes, Change, Done, Expect, Kind, check_link};
 use proto::saves::DAV_PROPERTY_PREFIX;
 use types::limits::LABEL_SIZE_MAX;
@@ -44,11 +45,25 @@ impl Tree<'_, '_> {
     }
 
     pub(super) fn check_not_withdrawn(&self, path: &Path, content: &VersionContent) -> Result<(), Failure> {
+        self.check_place_not_withdrawn(path)?;
         if self.has_withdrawn && self.find(path)?.is_none_or(|old| old.content_root != content.root()) {
             withdrawn::check(self.state, self.namespace, path, content.root())
         } else {
             Ok(())
         }
+    }
+
+    /// Covers the folders that would be made on the way.
+    pub(super) fn check_place_not_withdrawn(&self, path: &Path) -> Result<(), Failure> {
+        let mut next = (self.has_withdrawn && self.author != RESTORE_AUTHOR).then(|| path.clone());
+        while let Some(at) = next {
+            if self.find(&at)?.is_some() {
+                break;
+            }
+            withdrawn::check(self.state, self.namespace, &at, withdrawn::place(&at))?;
+            next = at.split_last().map(|(parent, _)| parent);
+        }
+        Ok(())
     }
 
     /// Commits stored content again, as the successor of a file's `current` version or as a copy. That opens it to nobody.

@@ -108,6 +108,7 @@ impl Tree<'_, '_> {
             if content.manifest.size > 0 {
                 return refuse(Error::invalid(format!("{key} is a folder: it cannot have content")));
             }
+            self.check_place_not_withdrawn(&path)?;
             let done = self.mkdir(&path, true, now)?;
             self.mark_implicit(&path, false)?;
             return Ok(done);

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kv::Order;
 use kv::Read;
 use proto::namespace::{Change, Record};
-use types::{ChunkId, InodeId, Slot};
+use types::{ChunkId, ErrorKind, InodeId, Path, Slot};
 
 use super::copies::LaterCopies;
 use super::reach::{Openings, Ways};
@@ -15,12 +15,47 @@ use crate::limits::WITHDRAWN_MS_MAX;
 use crate::namespace::key::of_inode;
 use crate::namespace::key::{file_of, rows_of, table_range};
 use crate::namespace::names::namespace_at;
+use crate::namespace::read::stat;
 use crate::namespace::row::{VersionRow, bad_key};
+use crate::namespace::sharing::nesting::enclosing;
 use crate::namespace::table::Table;
 use crate::namespace::withdrawn;
 use crate::row::{decode, scan_page};
 
-/// Keeps that content out of the folders of one slot.
+/// The paths that entries have left since the restored time, by the root of their shared folder.
+#[derive(Default)]
+struct LeftPlaces {
+    /// Each with the number of renames before it.
+    paths: BTreeMap<(InodeId, InodeId), Vec<(Path, usize)>>,
+    /// The old and new paths of directories, in order.
+    renames: BTreeMap<InodeId, Vec<(Path, Path)>>,
+}
+
+impl LeftPlaces {
+    fn note(&mut self, root: InodeId, entry: InodeId, source: &str, new_dir: Option<&str>) {
+        let (Ok(source), renames) = (Path::parse(source), self.renames.entry(root).or_default()) else {
+            return;
+        };
+        self.paths.entry((root, entry)).or_default().push((source.clone(), renames.len()));
+        renames.extend(new_dir.and_then(|target| Some((source, Path::parse(target).ok()?))));
+    }
+
+    /// An entry's paths, also under the earlier names of the directories above it.
+    fn take(&mut self, root: InodeId, entry: InodeId) -> Vec<Path> {
+        let mut all = Vec::new();
+        for (mut path, count) in self.paths.remove(&(root, entry)).unwrap_or_default() {
+            for (old, new) in self.renames[&root][..count].iter().rev() {
+                if let Some(Ok(earlier)) = path.below(new).map(|rest| old.concat(&rest)) {
+                    all.push(std::mem::replace(&mut path, earlier));
+                }
+            }
+            all.push(path);
+        }
+        all
+    }
+}
+
+/// Keeps that content out of the folders of one slot, and keeps free the places that it left after the restored time.
 pub fn keep_out(
     draft: &mut Draft<'_>,
     (later, slot): (&Ways<'_>, Slot),
@@ -28,24 +63,36 @@ pub fn keep_out(
     copies: &LaterCopies,
 ) -> Result<(), Halt> {
     let (mut folders, mut removed) = (BTreeMap::new(), BTreeMap::<InodeId, BTreeSet<InodeId>>::new());
+    let mut left = LeftPlaces::default();
     for root in openings.all.range(InodeId::new(slot, 0)..).take_while(|root| root.slot() == slot) {
         let Some(id) = namespace_at(draft, *root)? else { continue };
         folders.insert(*root, id);
         let (start, end) = rows_of(id, Table::Journal);
-        scan_page(later.rows, (&start, &end, Order::Forward), usize::MAX, |_, value| {
-            if let Record { inode, change: Change::Removed { .. }, .. } = decode(value)? {
-                removed.entry(inode).or_default().insert(*root);
+        scan_page(later.rows, (&start, &end, Order::Forward), usize::MAX, |key, value| {
+            let Record { inode, path, change, .. } = decode(value)?;
+            let (source, target) = match change {
+                Change::Removed { .. } => {
+                    removed.entry(inode).or_default().insert(*root);
+                    (path, None)
+                }
+                Change::Moved { source_path, entry, .. } => (source_path, entry.is_dir().then_some(path)),
+                _ => return Ok(()),
+            };
+            if draft.get(key).map_err(Halt::new)?.is_none_or(|known| known[..] != *value) {
+                left.note(*root, inode, &source, target.as_deref());
             }
             Ok(())
         })?;
     }
 
-    let mut departed = BTreeSet::new();
+    let (mut departed, mut places, mut closed) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
     each_version(later, slot, |file, content| {
         let way = later.up(file, true)?;
         if draft.get(&of_inode(file)).map_err(Halt::new)?.is_none() {
             // A subfolder that was made and closed later would return as an open one.
-            let beyond = way.iter().skip(later.up(file, false)?.len()).filter(|at| folders.contains_key(at));
+            let open = later.up(file, false)?;
+            closed.extend(open.last().copied().filter(|_| open.len() < way.len()));
+            let beyond = way.iter().skip(open.len()).filter(|at| folders.contains_key(at));
             departed.extend(beyond.map(|root| (content, *root)));
         }
         for root in way.iter().filter_map(|at| removed.get(at)).flatten() {
@@ -53,6 +100,8 @@ pub fn keep_out(
                 later.removal(file)?.is_some_and(|removal| copies.has_escaped(content, removal, *root));
             if was_copied || !later.up(file, false)?.contains(root) {
                 departed.insert((content, *root));
+                let paths = way.iter().flat_map(|at| left.take(*root, *at));
+                places.extend(paths.map(|path| (folders[root], path)));
             }
         }
         Ok(())
@@ -65,7 +114,17 @@ pub fn keep_out(
         }
         Ok(())
     })?;
+    // A place that was used again later belongs to its new file.
+    places.retain(|(id, path)| stat(later.rows, *id, path).is_err_and(|e| e.kind() == ErrorKind::NotFound));
+    let restored = BTreeSet::from_iter(folders.values().copied());
+    for root in closed {
+        if draft.get(&of_inode(root)).map_err(Halt::new)?.is_none() {
+            let outer = enclosing(later.rows, root)?.into_iter().find(|(id, _)| restored.contains(id));
+            places.extend(outer.and_then(|(id, names)| Some((id, Path::try_from(names).ok()?))));
+        }
+    }
     let until = draft.at.time.plus(WITHDRAWN_MS_MAX);
+    places.iter().for_each(|(id, path)| withdrawn::add(draft, *id, withdrawn::place(path), until));
     departed.into_iter().for_each(|(content, root)| withdrawn::add(draft, folders[&root], content, until));
     Ok(())
 }
