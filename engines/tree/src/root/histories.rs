@@ -14,18 +14,6 @@ use crate::failure::Halt;
 use crate::restore::{Rewrites, rewrites_of};
 use crate::row::{encode, load};
 
-/// The rows that describe machines and chunk indexes, and so belong with a backup's indexes.
-const OF_THE_SITE: [&[u8]; 8] = [
-    row::MAP,
-    row::NODE_COUNT,
-    row::DISK_COUNT,
-    row::GC_LEDGER,
-    row::SLOT_LEDGER,
-    row::LAYOUT,
-    row::GROWTH,
-    row::UNCLAIMED,
-];
-
 /// The change that gives a root partition this ring.
 pub fn with_ring(root: &dyn Read, ring: &KeyRing) -> Result<Rewrites> {
     Ok([(row::KEY_RING.to_vec(), Some(encode(ring, crate::level(root)?)))].into())
@@ -40,7 +28,7 @@ pub fn on_same_site(
     source: Option<ArchivePlace>,
 ) -> Result<Rewrites> {
     let mut draft = Draft::new(newest, At { index: 0, time: Millis(0), level: crate::level(newest)? });
-    for key in OF_THE_SITE {
+    for key in row::of_the_site() {
         match backup.get(key)? {
             Some(value) => draft.put_encoded(key, value),
             None => draft.delete(key),

@@ -171,32 +171,59 @@ rows! {
     "histories" = HistoriesRow;
 }
 
+/// What a key names, and where a restore onto surviving disks takes it from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum RootKey {
+    /// A row about machines or chunk indexes, which belongs with a backup's indexes.
+    Site,
+    /// A row that is as last known.
+    Newest,
+    /// Many such rows.
+    Prefix,
+}
+
+type Canonical = fn(&[u8], FeatureLevel) -> Result<Vec<u8>, Halt>;
+
+/// A row that is missing here fails every digest.
+const KEYS: &[(&[u8], RootKey, Canonical)] = &[
+    (MAP, RootKey::Site, canonical::<ClusterMap>),
+    (SECRETS, RootKey::Newest, canonical::<SealedSecrets>),
+    (KEY_RING, RootKey::Newest, canonical::<KeyRing>),
+    (NODE_COUNT, RootKey::Site, canonical::<u64>),
+    (DISK_COUNT, RootKey::Site, canonical::<u64>),
+    (CERTIFICATE_COUNT, RootKey::Newest, canonical::<u64>),
+    (REVOKED_VERSION, RootKey::Newest, canonical::<u64>),
+    (AUDIT_COUNT, RootKey::Newest, canonical::<u64>),
+    (REVOKED, RootKey::Newest, canonical::<RevokedRow>),
+    (REVOCATION_BOUNDS, RootKey::Newest, canonical::<RevocationsRow>),
+    (GC_LEDGER, RootKey::Site, canonical::<GcLedger>),
+    (SLOT_LEDGER, RootKey::Site, canonical::<SlotLedger>),
+    (GROWTH, RootKey::Site, canonical::<Growth>),
+    (RETENTION, RootKey::Newest, canonical::<Retention>),
+    (LAYOUT, RootKey::Site, canonical::<ClusterLayout>),
+    (PROTECTION, RootKey::Newest, canonical::<ProtectionSettings>),
+    (REHEARSAL, RootKey::Newest, canonical::<u64>),
+    (HISTORIES, RootKey::Newest, canonical::<HistoriesRow>),
+    (ARCHIVE, RootKey::Newest, canonical::<ArchiveLedger>),
+    (UNCLAIMED, RootKey::Site, canonical::<UnclaimedRow>),
+    (HELD_PEOPLE, RootKey::Newest, canonical::<HeldPeople>),
+    (AUDIT_QUEUE, RootKey::Prefix, canonical::<AuditEvent>),
+    (REVOCATIONS, RootKey::Prefix, canonical::<RevocationRow>),
+    (TOKENS, RootKey::Prefix, canonical::<TokenRow>),
+    (CERTIFICATES, RootKey::Prefix, canonical::<CertificateRow>),
+];
+
+/// The keys of the rows that describe machines and chunk indexes.
+pub fn of_the_site() -> impl Iterator<Item = &'static [u8]> {
+    KEYS.iter().filter(|(_, kind, _)| *kind == RootKey::Site).map(|(key, ..)| *key)
+}
+
 /// The canonical encoding of a row at this feature level.
 pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Result<Vec<u8>, Halt> {
-    let canonical = match key {
-        MAP => canonical::<ClusterMap>,
-        SECRETS => canonical::<SealedSecrets>,
-        KEY_RING => canonical::<KeyRing>,
-        NODE_COUNT | DISK_COUNT | CERTIFICATE_COUNT | REVOKED_VERSION | AUDIT_COUNT => canonical::<u64>,
-        REVOKED => canonical::<RevokedRow>,
-        REVOCATION_BOUNDS => canonical::<RevocationsRow>,
-        GC_LEDGER => canonical::<GcLedger>,
-        SLOT_LEDGER => canonical::<SlotLedger>,
-        GROWTH => canonical::<Growth>,
-        RETENTION => canonical::<Retention>,
-        LAYOUT => canonical::<ClusterLayout>,
-        PROTECTION => canonical::<ProtectionSettings>,
-        REHEARSAL => canonical::<u64>,
-        HISTORIES => canonical::<HistoriesRow>,
-        ARCHIVE => canonical::<ArchiveLedger>,
-        UNCLAIMED => canonical::<UnclaimedRow>,
-        HELD_PEOPLE => canonical::<HeldPeople>,
-        [b'o', ..] => canonical::<AuditEvent>,
-        [b'n', ..] => canonical::<RevocationRow>,
-        [b't', ..] => canonical::<TokenRow>,
-        [b'i', ..] => canonical::<CertificateRow>,
-        _ => return Err(unknown_table(key)),
-    };
+    let found = KEYS
+        .iter()
+        .find(|(known, kind, _)| key == *known || (*kind == RootKey::Prefix && key.starts_with(known)));
+    let (.., canonical) = found.ok_or_else(|| unknown_table(key))?;
     canonical(value, level)
 }
 
