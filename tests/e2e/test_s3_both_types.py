@@ -187,3 +187,8 @@ def test_no_old_tag_or_former_file_opens_a_key(gateway, s3, folders, files):
     files("rewind", "/", "--ago", "1h", "--device", files.json("key", "list")[-1]["device"], "--yes")
     assert read(s3, folders, "x") == b"1"
     assert [gateway.fetch(f"/{folders}/{key}").status for key in ("k", "copy", "x", "x/below")] == [403] * 4
+
+
+def test_a_default_key_that_files_would_not_get_is_refused(s3, folders):
+    rules = {"Rules": [{"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms"}}]}
+    assert 501 in refusal(s3.put_bucket_encryption, Bucket=folders, ServerSideEncryptionConfiguration=rules)

@@ -267,6 +267,18 @@ pub async fn set(
     if !matches!(kinds[..], [(ServerSideEncryption::AES256, false) | (ServerSideEncryption::AWS_KMS, _)]) {
         return Err(s3_error!(MalformedXML, "exactly one rule is required, with AES256 or aws:kms"));
     }
+    if kinds[0].0 == ServerSideEncryption::AWS_KMS {
+        let rules = app.rules_of(bucket).await?;
+        // A setting that an earlier release stored can be applied again.
+        if rules.objects.has_files
+            && bucket_default(&rules)?.0.as_deref() != Some(ServerSideEncryption::AWS_KMS)
+        {
+            return Err(s3_error!(
+                NotImplemented,
+                "folder buckets use the cluster's key: choose AES256, or an object bucket"
+            ));
+        }
+    }
     settings::set(app, &request, bucket, name::ENCRYPTION, Some(settings::write(wanted)?)).await?;
     Ok(s3s::S3Response::new(PutBucketEncryptionOutput {}))
 }
