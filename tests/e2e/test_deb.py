@@ -67,6 +67,7 @@ def check_contents(debian, sandbox):
     unit = (root / UNIT).read_text().replace("\nExecStart=", f"\nExecStart={root}")
     verified = sandbox.run("systemd-analyze", "verify", write(sandbox.directory / "cloudsync.service", unit))
     assert verified, "the systemd unit is valid"
+    assert "OOMPolicy=continue" in unit.splitlines(), "a decoder that runs out of memory does not stop the node"
 
 
 def check_service(debian, sandbox):

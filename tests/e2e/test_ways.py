@@ -19,6 +19,7 @@ SAFE_SAVES = {
     "deletion": [("k.txt", None), ("new", "k.txt")],
     "backup": [("k.txt", "k.bak"), ("new", "k.txt")],
     "brief backup": [("k.txt", "k.txt~"), ("new", "k.txt"), ("k.txt~", None)],
+    "office": [("k.txt", "~WRL1.tmp"), ("new", "k.txt"), ("~WRL1.tmp", None)],
 }
 
 
@@ -76,8 +77,9 @@ def test_a_save_is_its_authors_version_and_keeps_the_attributes(ann, place, work
     assert ((work / "back").read_text(), (work / "back").stat().st_mode & 0o100) == ("second", 0o100)
 
 
-@pytest.mark.parametrize(("way", "obstacle"), cells(WAYS, ["revocation", "viewer", "lock", "quota"]))
+@pytest.mark.parametrize(("way", "obstacle"), cells(WAYS, ["revocation", "viewer", "lock", "quota", "scope"]))
 def test_no_save_passes_an_obstacle_or_claims_to(request, ann, place, way, obstacle):
+    place.role = "viewer" if obstacle == "scope" else None
     writer, top = way(place), f"/{place.name}"
     assert writer.read("k.txt") == b"one"
     if obstacle == "lock":
@@ -85,7 +87,7 @@ def test_no_save_passes_an_obstacle_or_claims_to(request, ann, place, way, obsta
     elif obstacle == "quota":
         place.cluster.admin("admin", "user", "quota", "ann", "1")
         request.addfinalizer(lambda: place.cluster.admin("admin", "user", "quota", "ann", "1GB"))
-    else:
+    elif obstacle != "scope":
         share(ann, top, "bob", "viewer" if obstacle == "viewer" else None)
     assert not writer.save("k.txt", b"second")
     assert ann.web.get(f"{top}/k.txt").text == "one"
@@ -101,6 +103,7 @@ def test_a_safe_save_keeps_history_link_and_lock(ann, bob, place, way, pattern):
         assert writer.save("new", content)
         assert writer.rearrange(SAFE_SAVES[pattern])
     assert ann.web.query("/entry", path=path)["id"] == file
+    assert len(ann.web.query("/versions", path=path)["versions"]) == 3
     assert Browser(ann.web.url).request("GET", f"{prefix}/content?path=/k.txt").text == "second"
     assert sorted(ann.web.names(f"/{place.name}")) == ["k.bak"] * (pattern == "backup") + ["k.txt"]
     expect(ann.web.put(path, b"third"), 423)
@@ -118,24 +121,32 @@ def test_all_ways_read_the_names_that_one_accepts(place, way):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("way", WAYS)
-def test_a_read_is_audited_and_a_held_version_outlasts_a_save(request, ann, place, way):
-    admin, path = place.cluster.admin.with_options("admin"), f"/{place.name}/k.txt"
+def test_a_read_is_audited(request, place, way):
+    admin = place.cluster.admin.with_options("admin")
     admin("protection", "audit-reads", "on")
     request.addfinalizer(lambda: admin("protection", "audit-reads", "off"))
-    admin("hold", "set", place.name, "--reason", "a case")
     before = len(reads(admin))
-    writer = way(place)
-    assert writer.read("k.txt") == b"one"
+    assert way(place).read("k.txt") == b"one"
     assert len(reads(admin)) > before
-    assert writer.save("k.txt", b"second")
-    ann.cli("rm", path)
-    ann.cli.attempt("--namespace", place.name, "trash", "empty", "--yes")
-    ann.cli("restore", path)
-    assert ann.cli("cat", "--version", "1", path).text == "one"
 
 
 def reads(admin):
-    return [event for event in admin.json("audit") if "k.txt" in str(event) and event["action"] != "link.create"]
+    return [
+        each for each in admin.json("audit") if "k.txt" in str(each) and each["action"].endswith((".read", ".open"))
+    ]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("way", "is_held"), [(WAYS[0], False), *((way, True) for way in WAYS)])
+def test_a_held_version_outlasts_a_save_and_a_purge(ann, place, way, is_held):
+    path = f"/{place.name}/k.txt"
+    if is_held:
+        place.cluster.admin("admin", "hold", "set", place.name, "--reason", "a case")
+    assert way(place).save("k.txt", b"second")
+    ann.cli("rm", path)
+    ann.cli.attempt("--namespace", place.name, "trash", "empty", "--yes")
+    ann.cli.attempt("restore", path)
+    assert ann.cli.attempt("cat", "--version", "1", path).text == ("one" if is_held else "")
 
 
 @pytest.mark.slow

@@ -176,25 +176,14 @@ def test_a_long_listing_is_whole(ann, dav):
     assert gzip.decompress(packed).count(b"<d:collection/>") == 6
 
 
-SAVES = {
-    "over": [("PUT", "/a.tmp"), ("MOVE", "/a.tmp", "/a")],
-    "after a deletion": [("PUT", "/a.tmp"), ("DELETE", "/a"), ("MOVE", "/a.tmp", "/a")],
-    "past a backup": [("PUT", "/new"), ("MOVE", "/a", "/~WRL1.tmp"), ("MOVE", "/new", "/a"), ("DELETE", "/~WRL1.tmp")],
-    "in place of a backup": [("MOVE", "/a", "/a~"), ("PUT", "/a"), ("DELETE", "/a~")],
-}
-
-
-@pytest.mark.parametrize("steps", SAVES.values(), ids=SAVES)
-def test_a_safe_save_keeps_history_links_and_the_lock(ann, dav, steps):
+def test_a_save_in_place_of_a_backup_keeps_history_links_and_the_lock(ann, dav):
     expect(dav("PUT", "/a", b"0"), 201)
     file = ann.query("/entry", path="/a")["id"]
     link = link_prefix(ann.post("/links", {"path": "/a", "role": "viewer"}).json()["url"])
     expect(ann.post("/locks", {"path": "/a"}), 204)
     for number in range(1, 4):
-        for method, path, *target in steps:
-            body = str(number).encode() if method == "PUT" else None
-            response = dav.move(path, *target) if target else dav(method, path, body)
-            assert response.status in (201, 204), response
+        saved = [dav.move("/a", "/a~"), dav("PUT", "/a", str(number).encode()), dav("DELETE", "/a~")]
+        assert {response.status for response in saved} <= {201, 204}
     assert (ann.names("/"), ann.query("/entry", path="/a")["id"], versions(ann, "/a")) == (["a"], file, 4)
     assert Browser(ann.url).request("GET", f"{link}/content?path=/").body == b"3"
     assert [lock["name"] for lock in ann.query("/locks", path="/")["locks"]] == ["a"]

@@ -137,9 +137,9 @@ class Gateway:
         return Credentials(self.key.access_key, self.key.secret_key)
 
 
-def announced_gateway(cluster: Cluster, user: Program) -> Gateway:
+def announced_gateway(cluster: Cluster, user: Program, *options: str) -> Gateway:
     """The gateway that `cloudsync up` has started, with a new key of this user's."""
-    return Gateway(cluster.announced(r"(http://[0-9.]+:[0-9]+)"), create_key(user))
+    return Gateway(cluster.announced(r"(http://[0-9.]+:[0-9]+)"), create_key(user, "s3", *options))
 
 
 def new_bucket(s3: Client, **options: Any) -> str:

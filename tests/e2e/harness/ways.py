@@ -25,13 +25,22 @@ class Place:
     cluster: Cluster
     person: Person
     name: str
+    # The most that the credential of a way allows.
+    role: str | None = None
+
+    def credentials(self) -> Person:
+        if self.role is None:
+            return self.person
+        token = self.person.web.post("/tokens", {"name": self.name, "role": self.role}).json()["token"]
+        self.person.cli("token", "create", self.name, "--role", self.role, "--out", f"{self.name}.cred")
+        return Person(Browser(self.person.web.url, Authorization=f"Bearer {token}"), self.cluster.acting_as(self.name))
 
 
 class Way(ABC):
     crate: str
 
     def __init__(self, place: Place) -> None:
-        self.place, self.top = place, f"/{place.name}"
+        self.place, self.top, self.user = place, f"/{place.name}", place.credentials()
 
     @abstractmethod
     def save(self, name: str, content: bytes) -> bool:
@@ -45,10 +54,10 @@ class Commands(Way):
     crate = "desktop/commands"
 
     def save(self, name: str, content: bytes) -> bool:
-        return bool(self.place.person.cli.attempt("put", "-", f"{self.top}/{name}", stdin=content))
+        return bool(self.user.cli.attempt("put", "-", f"{self.top}/{name}", stdin=content))
 
     def read(self, name: str) -> bytes:
-        return self.place.person.cli("cat", f"{self.top}/{name}").text.encode()
+        return self.user.cli("cat", f"{self.top}/{name}").text.encode()
 
 
 class Web(Way):
@@ -56,7 +65,7 @@ class Web(Way):
 
     def __init__(self, place: Place) -> None:
         super().__init__(place)
-        self.browser, self.address = place.person.web, f"/content?path={self.top}/"
+        self.browser, self.address = self.user.web, f"/content?path={self.top}/"
 
     def save(self, name: str, content: bytes) -> bool:
         return self.browser.request("PUT", self.address + quote(name), content).status == 200
@@ -70,7 +79,7 @@ class Link(Web):
         super().__init__(place)
         self.browser, self.address = (
             Browser(self.browser.url),
-            f"{link(place.person, self.top, 'editor')}/content?path=/",
+            f"{link(place.person, self.top, place.role or 'editor')}/content?path=/",
         )
 
 
@@ -78,9 +87,9 @@ class Live(Way):
     crate = "server/collab"
 
     def save(self, name: str, content: bytes) -> bool:
-        entry = self.place.person.ask("/entry", path=f"{self.top}/{name}")
+        entry = self.user.ask("/entry", path=f"{self.top}/{name}")
         try:
-            editor = Editor(self.place.person.web, "1" if isinstance(entry, str) else entry["id"]).connect()
+            editor = Editor(self.user.web, "1" if isinstance(entry, str) else entry["id"]).connect()
         except Closed:
             return False
         if not editor.status["can_edit"]:
@@ -91,7 +100,7 @@ class Live(Way):
         )
 
     def read(self, name: str) -> bytes:
-        return Editor.open(self.place.person.web, f"{self.top}/{name}").text.encode()
+        return Editor.open(self.user.web, f"{self.top}/{name}").text.encode()
 
 
 class WebDav(Way):
@@ -99,7 +108,7 @@ class WebDav(Way):
 
     def __init__(self, place: Place) -> None:
         super().__init__(place)
-        self.dav = Dav.of(place.person.web)
+        self.dav = Dav.of(place.person.web, role=place.role)
 
     def save(self, name: str, content: bytes) -> bool:
         return self.dav("PUT", f"{self.top}/{name}", content).status in (201, 204)
@@ -127,7 +136,8 @@ class S3(Way):
 
     def __init__(self, place: Place) -> None:
         super().__init__(place)
-        self.s3 = announced_gateway(place.cluster, place.person.cli).client()
+        options = ("--role", place.role) if place.role else ()
+        self.s3 = announced_gateway(place.cluster, place.person.cli, *options).client()
 
     def save(self, name: str, content: bytes) -> bool:
         try:
@@ -169,7 +179,7 @@ class Sync(OnDisk):
 
     def __init__(self, place: Place) -> None:
         super().__init__(place)
-        self.device = Device(place.person.cli, uuid.uuid4().hex[:8])
+        self.device = Device(self.user.cli, uuid.uuid4().hex[:8])
         self.folder = self.device.folder
         self.device.sync("--once", self.folder, self.top)
 
@@ -182,7 +192,7 @@ class Mounted(OnDisk):
 
     def __init__(self, place: Place) -> None:
         super().__init__(place)
-        self.mount = Mount(place.person.cli, uuid.uuid4().hex[:8]).start(self.top)
+        self.mount = Mount(self.user.cli, uuid.uuid4().hex[:8]).start(self.top)
         self.folder = self.mount.path
 
     def settle(self) -> bool:
