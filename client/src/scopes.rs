@@ -2,10 +2,23 @@
 
 use proto::MessageTail;
 use proto::accounts::{CreateDevice, DeviceToken, login_slot};
+use proto::handouts::NotedHandout;
 use proto::scopes::{AccountScopes, CreateAppPassword, CredentialScope, FetchScopes, PromoteGuest};
 use types::{DeviceId, ErrorKind, Login, Result};
 
 use crate::cluster::Cluster;
+
+/// What became of the things that a removed credential had made.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct EndedWithDevice {
+    /// The credentials and links that have ended.
+    pub credentials: Vec<CredentialScope>,
+    /// The access of others that has ended.
+    pub handouts: Vec<NotedHandout>,
+    /// Invited accounts, and the access that the caller may not end.
+    pub remaining: Vec<NotedHandout>,
+}
 
 impl Cluster {
     /// Creates a credential that opens only the caller's files. It is listed as a device or as a token. `None` until all
@@ -48,12 +61,32 @@ impl Cluster {
         login: &Login,
         id: DeviceId,
         own: Option<DeviceId>,
-    ) -> Result<Vec<CredentialScope>> {
-        let mut ended = self.remove_made(login, id, own).await?;
-        match self.remove_device(login, Some(id)).await {
-            Err(e) if e.kind() != ErrorKind::NotFound || ended.is_empty() => return Err(e),
-            _ if own == Some(id) => {}
-            _ => ended.extend(self.remove_made(login, id, own).await?),
+    ) -> Result<EndedWithDevice> {
+        let mut ended =
+            EndedWithDevice { credentials: self.remove_made(login, id, own).await?, ..Default::default() };
+        // Another device goes first, so that it gives out nothing more. The caller's own is needed until the end.
+        let mut missing = None;
+        if own != Some(id) {
+            match self.remove_device(login, Some(id)).await {
+                Err(e) if e.kind() != ErrorKind::NotFound => return Err(e),
+                removed => missing = removed.err(),
+            }
+            ended.credentials.extend(self.remove_made(login, id, own).await?);
+        }
+        let makers = Vec::from_iter(ended.credentials.iter().map(|one| one.id).chain([id]));
+        let mut handouts = self.list_handouts(login, &makers).await?;
+        handouts.retain(|noted| own == Some(id) || noted.makers.last() != own.as_ref());
+        if let Some(missing) = missing.filter(|_| ended.credentials.is_empty() && handouts.is_empty()) {
+            return Err(missing);
+        }
+        for noted in handouts {
+            match self.end_handout(noted.handout.clone()).await? {
+                true => ended.handouts.push(noted),
+                false => ended.remaining.push(noted),
+            }
+        }
+        if own == Some(id) {
+            self.remove_device(login, own).await?;
         }
         Ok(ended)
     }

@@ -38,6 +38,7 @@ mod gc;
 mod groups;
 mod growth;
 mod guests;
+mod handouts;
 mod handover;
 mod history;
 mod holder;

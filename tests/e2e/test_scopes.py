@@ -124,3 +124,25 @@ def test_doctor_names_the_tokens_that_open_a_whole_account(module_cluster, ann):
     app_password(dee.web)
     (line,) = (line for line in module_cluster.admin.attempt("doctor").text.splitlines() if "account of dee" in line)
     assert "notes" in line
+
+
+def test_what_a_device_has_given_to_others_is_named_and_ends_with_it(module_cluster, ann):
+    fay, laptop = Person.join(module_cluster, "fay"), module_cluster.sign_in("ann", "stolen")
+    token = laptop.json("token", "create", "brief")
+    thief = bearer(ann, token["token"])
+    for folder, giver in [("/kept", ann.web), ("/taken", thief), ("/undone", thief)]:
+        ann.web.mkdir(folder)
+        share(giver, folder, fay.web, "viewer", folder)
+    ann.cli("unshare", "/undone", "fay")
+    laptop("share", "/kept", "fay", "--role", "viewer")
+    expect(thief.post("/invitations", {"email": "gus@example.org"}), 200)
+    laptop("token", "revoke", token["device"])
+    laptop("group", "add", "cloudsync-administrators", "fay")
+    (device,) = (each for each in ann.web.query("/devices")["devices"] if each["name"] == "stolen")
+    assert device["made"] == ["taken: user/fay", "group/cloudsync-administrators: user/fay", "gus@example.org"]
+    assert "share of taken: user/fay" in ann.cli("device", "remove", device["id"])
+    assert fay.run("ls", "/taken") == 0
+    ended = ann.cli.json("device", "remove", device["id"], "--with-made")
+    assert ended["remaining"] == ["invitation of gus@example.org"]
+    assert [fay.run("ls", folder) == 0 for folder in ("/kept", "/taken")] == [True, False]
+    assert not fay.web.query("/session")["is_admin"]

@@ -69,3 +69,19 @@ def test_a_stalled_upload_gives_way_to_a_file_that_then_fits(cluster, ann):
     expect(dav("PUT", "/a", os.urandom(50_000)), 201)
     assert [each["name"] for each in ann.web.query("/unfinished")["uploads"]] == ["second"]
     assert finish(dav, "second", "/second") == 201
+
+
+def test_parts_end_with_their_senders_access(cluster, ann):
+    ann.web.mkdir("/team")
+    cluster.admin("group", "create", "staff")
+    for login in ("bob", "cyd", "dee"):
+        member = Person.join(cluster, login)
+        share(ann.web, "/team", member.web, "editor", "/team")
+        dav = Dav.of(member.web).as_nextcloud()
+        assert send(dav, "u", 20_000, destination=dav.address(f"/team/{login}")) == [201]
+    cluster.admin("group", "add", "staff", "cyd")
+    ann.cli("share", "/team", "group/staff", "--role", "editor")
+    ann.cli("unshare", "/team", "bob", "cyd")
+    assert ann.web.query("/session")["used"] == 40_000
+    cluster.admin("group", "remove", "staff", "cyd")
+    assert [each["name"] for each in ann.cli.json("uploads")] == ["dee"]

@@ -182,7 +182,7 @@ test('signing a device out offers to end what it has made', async () => {
   const dialog = page.getByRole('dialog');
   await dialog.getByText(/It has made “Left behind”/).waitFor();
   await expectAccessible(page);
-  await dialog.getByLabel('Its devices, keys and links').selectOption('end');
+  await dialog.getByLabel('Its devices, keys, links and shares').selectOption('end');
   await dialog.getByRole('button', { name: 'Sign out' }).click();
   await expect.poll(() => page.getByText(/Left behind/).count()).toBe(0);
 });

@@ -94,7 +94,8 @@ duties! {
     Upkeep, Harmless: Heartbeat RegisterDisks FinishSync ConfirmJoin RegisterStore Announce Raft Pin Register
         ListChunks Amend Refer Readmit ShareQuota ReturnQuota FetchQuota Collect Mark ChangePush PinLocal
         LocateChunks AuditCopies PinCopies ReportTraffic TransferSlot OpenCheckpoints ChangeMarks
-        ChangeMentions FollowProtection ChangeArchive FoundPartition AdvanceSplit Recode RelayHolds PreviewRewind ForwardItems;
+        ChangeMentions FollowProtection ChangeArchive FoundPartition AdvanceSplit Recode RelayHolds PreviewRewind ForwardItems
+        NoteHandouts;
     Nothing, Harmless: FetchStatus FindNamespace FollowRevocations FetchDigest ListTokens ListCertificates
         Stat ListDir ListVersions PullJournal FetchNamespace ListTrash RenewTickets InspectVersion
         ListNamespaces ListObjects ListUploads ListParts FetchBucket FetchIndexStats LookUp ListLost
@@ -109,7 +110,7 @@ duties! {
         FindReaders ListMentions MeasureHidden ListLegalHolds ListAlarms FetchAuditChain
         ListRewinds CountChanges CheckArchive FetchArchived ReadLog ListReferences TrackApproval
         AnnounceChunks FollowJournal ListAnnounced ListLocks StampFolders ListOwnChanges ListHolds
-        FindObstacles MeasureHistory FetchRestores CheckUnlockKey FetchScopes FetchForwards;
+        FindObstacles MeasureHistory FetchRestores CheckUnlockKey FetchScopes FetchForwards ListHandouts;
     Elsewhere, Harmless: FetchMap AdoptDisk PutChunk GetChunk PutShard GetShard ListShards DeleteShard
         DistrustShard ControlScrub FetchHealing VerifyChunk AskFor PutLocal GetLocal ImportChunk
         RenewEdgeLease ExchangeTickets ContinuePlan ClosePlan FetchChallenge GetEdgeChunk SignChunk PatchChunk

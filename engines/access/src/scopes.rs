@@ -33,7 +33,7 @@ const LINKS: &[Method] = methods!(CreateLink CreateLinkWith ChangeLink);
 const PERSON: &[Method] = methods! {
     BeginSignIn ChangeAccount PrepareCodes ProveAddress ListDevices AddDevice CreateAppPassword FetchScopes ChangePush
     FetchPush ListMentions ChangeMentions ListAlarms MeasureHistory CountChanges ListRewinds PreviewRewind
-    StartRewind ControlProtection ListManifests LookUp ExportFiles
+    StartRewind ControlProtection ListManifests LookUp ExportFiles ListHandouts
 };
 
 pub fn may_call(who: AuthSubject<'_>, method: Method) -> bool {

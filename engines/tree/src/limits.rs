@@ -219,3 +219,6 @@ pub const WITHDRAWN_MS_MAX: u64 = 90 * 86_400_000;
 
 /// Maximum number of a namespace's uploads that are examined to make room. A finished one keeps a row for a week.
 pub const IDLE_UPLOAD_COUNT_MAX: usize = 10_000;
+
+/// Handouts in one page of an account's list.
+pub const HANDOUT_PAGE_COUNT_MAX: usize = 200;

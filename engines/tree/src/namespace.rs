@@ -78,13 +78,15 @@ pub(crate) use people::carry;
 pub use people::quota_lease::charged_namespaces;
 pub use people::{
     Account, Device, DueHook, HookId, LinkRow, LinkTermsRow, QuotaLeaseRow, SharedLinkRow, StandingRow,
-    account, allotted, are_members, collect_links, device, due_hooks, find_groups, find_people, find_subject,
-    find_subscribers, find_tenant, grants, is_manager, link, link_terms, list_access, list_accounts,
-    list_audit_events, list_devices, list_groups, list_hooks, list_link_uses, list_links, list_members,
-    list_reach, marks, membership_dates, memberships, push_subscription, quota_lease, remaining_quota,
-    shared_link, standing,
+    account, allotted, allotted_to, are_members, collect_links, device, due_hooks, find_groups, find_people,
+    find_subject, find_subscribers, find_tenant, grants, is_manager, link, link_terms, list_access,
+    list_accounts, list_audit_events, list_devices, list_groups, list_hooks, list_link_uses, list_links,
+    list_members, list_reach, marks, membership_dates, memberships, push_subscription, quota_lease,
+    remaining_quota, shared_link, standing,
 };
-pub use people::{Trees, account_scopes, erasure_steps, fetch_audit_chain, is_erased, session_scope};
+pub use people::{
+    Trees, account_scopes, erasure_steps, fetch_audit_chain, is_erased, list_handouts, session_scope,
+};
 pub use protection::{
     HiddenPage, HistoryContent, alarms_about, correct_held_people, expired_alarms, find_obstacles,
     held_people, history_content, is_home, list_alarms, list_holds, partition_rules, releases, scan_hidden,
@@ -106,6 +108,7 @@ pub use sharing::trashed::trashed;
 pub use sharing::unfolded::Unfolded;
 pub use sharing::{
     direct_mounts, folder_name, inherited_principals, is_shared, list_mounts, list_shared, namespaces_above,
+    shown_name,
 };
 pub use stamps::stamp_folders;
 pub use stored::list_stored;

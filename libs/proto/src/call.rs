@@ -7,9 +7,9 @@ use crate::map::Role;
 use crate::{
     accounts, approvals, archive, audit, audit_chain, backup, block, buckets, catalog, certificates, cluster,
     comments, directory, disks, distance, documents, drive, edge, export, feed, files, forwards, gc, groups,
-    growth, history, holds, hooks, index, indexing, keys, layout, links, locks, marks, namespace, pictures,
-    protection, provider, push, quotas, regions, replication, restore, retention, revocations, rewind,
-    scopes, search, shares, slot_moves, stamps, streaming, transfer, usage, verify,
+    growth, handouts, history, holds, hooks, index, indexing, keys, layout, links, locks, marks, namespace,
+    pictures, protection, provider, push, quotas, regions, replication, restore, retention, revocations,
+    rewind, scopes, search, shares, slot_moves, stamps, streaming, transfer, usage, verify,
 };
 
 /// A request from one process to another.
@@ -378,6 +378,8 @@ calls! {
     AppendTyping = 425, META => documents::AppendTyping => Vec<types::Result<u64>>;
     ForwardItems = 426, META => forwards::ForwardItems => ();
     FetchForwards = 427, META => forwards::FetchForwards => Vec<(types::InodeId, types::InodeId)>;
+    NoteHandouts = 428, META => handouts::NoteHandouts => ();
+    ListHandouts = 429, META => handouts::ListHandouts => Vec<handouts::NotedHandout>;
 }
 
 const META: Option<Role> = Some(Role::Meta);

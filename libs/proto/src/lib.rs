@@ -38,6 +38,7 @@ pub mod gc;
 mod golden;
 pub mod groups;
 pub mod growth;
+pub mod handouts;
 pub mod history;
 pub mod holds;
 pub mod hooks;

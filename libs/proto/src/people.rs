@@ -10,6 +10,7 @@ use types::{
 use crate::accounts::{AccountState, DeviceKind};
 use crate::audit::Actor;
 use crate::groups::GroupChange;
+use crate::handouts::NoteHandouts;
 use crate::holds::ChangeHold;
 use crate::hooks::HookChange;
 use crate::level::{
@@ -202,6 +203,8 @@ pub enum PeopleChange {
     ChangeHold(ChangeHold),
     /// Adds an app password to an account. Level 16.
     AddApp(Login, NewDevice),
+    /// Records what a credential gives out. Level 16.
+    NoteHandouts(NoteHandouts),
 }
 
 impl PeopleChange {
@@ -210,7 +213,7 @@ impl PeopleChange {
         match self {
             Self::Allot { .. } | Self::Provider(_) => LEVEL_PROVIDERS,
             Self::ChangePush(_) => LEVEL_PUSH,
-            Self::ChangeHold(_) | Self::AddApp(..) => LEVEL_KEEP,
+            Self::ChangeHold(_) | Self::AddApp(..) | Self::NoteHandouts(_) => LEVEL_KEEP,
             Self::EditAccount { edits, .. } if edits.contains(&AccountEdit::Promote) => LEVEL_KEEP,
             Self::SetLegalHold(_) | Self::ChangeAlarm { .. } | Self::Erase(..) | Self::NoteReads(..) => {
                 LEVEL_REWIND

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use access::{Action, Privilege, authorize};
 use net::{Caller, Web};
+use proto::handouts::Handout;
 use proto::hooks::{CreateHook, HookChange, HookCreated, HookInfo, HookList, ListHooks, RemoveHook};
 use proto::people::PeopleChange;
 use raft::{Group, State};
@@ -14,6 +15,7 @@ use types::{Error, ErrorKind, NamespaceId, Result};
 
 use super::audit::actor;
 use super::core::Metaserver;
+use super::handouts;
 use crate::hooks::{Attempts, given_url, origin_of, signed_request, stored_url};
 use crate::limits::{HOOK_PERIOD, HOOK_URL_SIZE_MAX};
 
@@ -42,6 +44,11 @@ impl Webhooks {
         self.web.check_public(&parsed).await.map_err(|e| Error::invalid(e.message()))?;
         let (url, salt) = (stored_url(&url), self.server.env.random.u64());
         let id = self.change_hooks(caller, namespace, HookChange::Create { url, salt }).await?;
+        // Its id is known only now.
+        if let Err(error) = handouts::declare(&self.server, caller, vec![Handout::Hook(namespace, id)]).await
+        {
+            return self.change_hooks(caller, namespace, HookChange::Remove(id)).await.and(Err(error));
+        }
         Ok(HookCreated { id, secret: self.server.secret.hook_secret(salt) })
     }
 

@@ -1,14 +1,18 @@
-//! Drops stalled uploads whose parts would keep another file out of a quota.
+//! Drops stalled uploads whose parts would keep another file out of a quota, and those whose senders have lost access.
 
+use access::{AuditDuty, Privilege};
+use env::time::timeout;
 use proto::command::NamespaceCommand;
 use proto::namespace::{Mode, Op, WriteNamespace, Written};
 use proto::objects::ObjectOp;
 use raft::State;
 use tree::namespace::{self, IdleUpload};
-use types::{Login, Millis, NamespaceId, ObjectKey, RequestId, Result, Slot};
+use types::{Login, Millis, NamespaceId, ObjectKey, Principal, RequestId, Result, Slot, VersionId};
 
 use super::core::Metaserver;
-use crate::limits::UPLOAD_IDLE_MS_MAX;
+use super::{duty, people};
+use crate::limits::{SETTLE_TIME_MAX, UPLOAD_IDLE_MS_MAX};
+use crate::push::Audience;
 
 /// An account's stalled uploads in a slot, oldest first.
 pub(super) struct IdleUploads(Vec<(NamespaceId, String, IdleUpload)>);
@@ -48,12 +52,7 @@ impl IdleUploads {
             if missing == 0 || !is_enough {
                 break;
             }
-            let key = ObjectKey::parse(&key)?;
-            let abort = |upload| Op::Object(Box::new(ObjectOp::AbortUpload { key: key.clone(), upload }));
-            let (request, ops) = (RequestId(server.env.random.bytes()), ids.into_iter().map(abort).collect());
-            let write = WriteNamespace { namespace, request, mode: Mode::PerItem, ops };
-            let command = NamespaceCommand::Write { author: format!("node/{}", server.node), write };
-            let _: Written = server.propose(server.partition_of(namespace), command).await?;
+            abort(server, namespace, &key, ids).await?;
             missing = missing.saturating_sub(bytes);
         }
         Ok(())
@@ -64,4 +63,43 @@ impl IdleUploads {
 pub(super) fn ends_upload(ops: &[Op]) -> bool {
     ops.iter().any(|op| matches!(op, Op::Object(op) if matches!(**op, ObjectOp::AbortUpload { .. })))
         && ops.iter().any(|op| matches!(op, Op::CommitVersion { .. }))
+}
+
+/// Drops the uploads to a namespace that their senders may no longer finish. They stay while that cannot be checked.
+pub(super) async fn end_lapsed(server: &Metaserver, id: NamespaceId) {
+    let check = async {
+        let (group, now) = (server.group(server.partition_of(id))?, server.env.clock.agreed());
+        let read = move |state: &State| {
+            Ok((namespace::head(state, id)?, namespace::idle_uploads(state, id, Millis(u64::MAX))?))
+        };
+        let (head, uploads) = server.read(&group, read).await?;
+        for (key, IdleUpload { ids, author, .. }) in uploads {
+            let Some(Principal::User(login)) =
+                Principal::parse(&author).ok().filter(|_| author != head.owner)
+            else {
+                continue;
+            };
+            let groups = people::groups_of(server, head.tenant, &Principal::User(login.clone())).await?;
+            let may_add =
+                move |state: &State| Ok(Audience::read(state, id)?.may(Privilege::Add, &login, &groups, now));
+            if !server.read_newest(&group, may_add).await? {
+                abort(server, id, &key, ids).await?;
+            }
+        }
+        Result::<()>::Ok(())
+    };
+    let checked = timeout(SETTLE_TIME_MAX, Box::pin(duty::under(AuditDuty::Upkeep, check))).await;
+    if !matches!(checked, Ok(Ok(()))) {
+        tracing::debug!(namespace = %id, "the senders of uploads could not be checked: {checked:?}");
+    }
+}
+
+async fn abort(server: &Metaserver, namespace: NamespaceId, key: &str, ids: Vec<VersionId>) -> Result<()> {
+    let key = ObjectKey::parse(key)?;
+    let abort = |upload| Op::Object(Box::new(ObjectOp::AbortUpload { key: key.clone(), upload }));
+    let (request, ops) = (RequestId(server.env.random.bytes()), ids.into_iter().map(abort).collect());
+    let write = WriteNamespace { namespace, request, mode: Mode::PerItem, ops };
+    let command = NamespaceCommand::Write { author: format!("node/{}", server.node), write };
+    let _: Written = server.propose(server.partition_of(namespace), command).await?;
+    Ok(())
 }

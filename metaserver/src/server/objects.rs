@@ -6,7 +6,7 @@ use access::{Action, Privilege, authorize};
 use net::Caller;
 use proto::buckets::{
     BucketInfo, ChangeBucket, ChecksumPage, CreateBucket, FetchBucket, ListChecksums, ListObjects, ListParts,
-    ListUploads, ObjectOpened, ObjectPage, OpenObject, PartPage, UploadPage,
+    ListUploads, ObjectOpened, ObjectPage, OpenObject, PartPage, RESUMABLE_PREFIX, UploadPage,
 };
 use proto::catalog::{NamespaceFound, name_slot};
 use proto::command::NamespaceCommand;
@@ -17,6 +17,7 @@ use types::{ChunkKey, ErrorKind, Result, Scope, Seq, TenantId};
 
 use super::audit::AuditLog;
 use super::core::Metaserver;
+use super::idle_uploads;
 use super::keys::ClusterKeys;
 use super::namespace::listed_chunks;
 use super::quotas::Quotas;
@@ -147,6 +148,10 @@ impl Buckets {
 
     pub(super) async fn list_uploads(&self, caller: &Caller, request: ListUploads) -> Result<UploadPage> {
         let view = request.view;
+        if request.prefix == RESUMABLE_PREFIX && request.after.is_none() {
+            self.server.ask_namespace(caller, Privilege::See, view, |_, _| Ok(())).await?;
+            idle_uploads::end_lapsed(&self.server, view.namespace).await;
+        }
         let list = move |state: &State, seq| namespace::list_uploads(state, &request, seq);
         self.server.ask_namespace(caller, Privilege::See, view, list).await
     }

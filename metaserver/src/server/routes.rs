@@ -8,7 +8,7 @@ use proto::replication::PinLocal;
 use super::assembly::Services;
 use super::usage::list_manifests;
 use super::verify::list_stored;
-use super::{directory, drives, erasure, holder, holds, marks, tenure};
+use super::{directory, drives, erasure, handouts, holder, holds, marks, tenure};
 use super::{forwards, scopes};
 
 /// All methods that a metaserver serves.
@@ -154,6 +154,8 @@ fn people_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.people.accounts.add_device(caller, request).boxed())
         .on(|s, caller, request| s.people.accounts.create_app_password(caller, request).boxed())
         .on(|s, caller, request| scopes::fetch(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| handouts::note(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| handouts::list(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| scopes::promote(&s.base.server, &s.base.revoker, caller, request).boxed())
         .on(|s, caller, request| s.people.approvals.track(caller, request).boxed())
         .on(|s, caller, request| s.people.accounts.list_devices(caller, request).boxed())

@@ -11,6 +11,7 @@ use proto::groups::{
     ChangeGroup, FindGroups, FindMemberships, GroupChange, GroupChanged, GroupPage, GroupsFound, ListGroups,
     ListMembers, MemberPage, MembershipsFound, group_slot,
 };
+use proto::handouts::Handout;
 use proto::people::PeopleChange;
 use proto::revocations::About;
 use proto::shares::{
@@ -24,8 +25,8 @@ use types::{Error, GroupName, PartitionId, Principal, Result, TenantId};
 
 use super::audit::actor;
 use super::core::Metaserver;
-use super::people;
 use super::revocations::Revoker;
+use super::{handouts, idle_uploads, people};
 use crate::limits::BREAK_GLASS_MS_MAX;
 use crate::push::Backlog;
 
@@ -82,7 +83,7 @@ impl Shares {
         // A grant can be revoked even if its principal no longer exists.
         let existing = move |state: &State| namespace::grants(state, namespace, &named);
         let existing = self.server.read_newest(&self.server.group(partition)?, existing).await?;
-        let members: BTreeSet<Principal> = existing.into_iter().map(|grant| grant.who).collect();
+        let members: BTreeSet<Principal> = existing.iter().map(|grant| grant.who.clone()).collect();
         unknown.retain(|who, _| !members.contains(who));
         if !unknown.is_empty() && !partly {
             let result =
@@ -93,12 +94,23 @@ impl Shares {
             });
         }
         let until = valid_ms.map(|ms| self.server.env.clock.wall().plus(ms));
-        let known = changes.iter().filter(|(who, _)| !unknown.contains_key(who)).cloned().collect();
+        let known = Vec::from_iter(changes.iter().filter(|(who, _)| !unknown.contains_key(who)).cloned());
+        let lasting = BTreeSet::from_iter(
+            existing.into_iter().filter(|old| old.until.is_none()).map(|old| (old.who, Some(old.role))),
+        );
+        let given = known
+            .iter()
+            .filter(|change| change.1.is_some() && !lasting.contains(change))
+            .map(|(who, _)| Handout::Share(namespace, who.clone()));
+        handouts::declare(&self.server, caller, given.collect()).await?;
         let change = PeopleChange::ChangeAccess { namespace, changes: known, until, partly };
         let changed = self.server.change_people(partition, actor(caller), change).await?;
         let added = changes.iter().filter(|(who, role)| role.is_some() && !members.contains(who));
         self.push_backlog.add_grants(namespace, added.map(|(who, _)| who.clone()));
         let told = self.revoker.publish_revocations(partition, &changed).await?;
+        if !changed.about.is_empty() {
+            idle_uploads::end_lapsed(&self.server, namespace).await;
+        }
         let mut done = changed.results.into_iter();
         let result = |(who, _): &(Principal, Option<AccessRole>)| match unknown.get(who) {
             Some(error) => Err(error.clone()),
@@ -234,6 +246,10 @@ impl Shares {
                     members.iter().map(|who| unknown.get(who).cloned().map_or(Ok(()), Err)).collect();
                 return Ok(GroupChanged { results, told: Told::default() });
             }
+        }
+        if let GroupChange::Add { members, .. } = &change {
+            let given = members.iter().map(|who| Handout::Membership(tenant, group.clone(), who.clone()));
+            handouts::declare(&self.server, caller, given.collect()).await?;
         }
         let is_delete = matches!(change, GroupChange::Delete);
         let gone = is_delete.then(|| About::Group(tenant, group.clone()));

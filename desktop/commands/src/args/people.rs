@@ -103,7 +103,7 @@ pub enum DeviceCommand {
         /// Device id, as listed, or `all`
         #[arg(value_parser = device)]
         device: DeviceSelector,
-        /// Also end the devices, tokens, keys and links that it has made
+        /// Also end the devices, tokens, keys, links and shares that it has made
         #[arg(long)]
         with_made: bool,
         /// Act on this user's devices (administrators only)

@@ -4,6 +4,7 @@ use client::line::token_line;
 use client::line::token_of;
 use device::Session;
 use proto::accounts::{CreateDevice, DeviceInfo, DeviceKind};
+use proto::handouts::{Handout, NotedHandout};
 use proto::scopes::CredentialScope;
 use proto::session_token::DeviceBounds;
 use serde_json::json;
@@ -101,9 +102,18 @@ pub async fn remove(session: &Session, login: &Login, device: Option<DeviceId>) 
         scopes => scopes?,
     };
     let made = Vec::from_iter(device.into_iter().flat_map(|id| scopes.made_by(id)).cloned());
+    let given = match session.cluster.list_handouts(login, device.as_slice()).await {
+        Err(e) if e.kind() == ErrorKind::Denied => Ok(Vec::new()),
+        given => given,
+    };
     let told = session.cluster.remove_device(login, device).await?.told;
     let mut text = format!("signed out; {} closed", counted(told.connections.into(), "connection"));
-    if let Some(id) = device.filter(|_| !made.is_empty()) {
+    // A folder that cannot be reached must not keep a stolen device signed in.
+    let given = given.unwrap_or_else(|error| {
+        text += &format!("\nits shares could not be listed: {error}");
+        Vec::new()
+    });
+    if let Some(id) = device.filter(|_| !made.is_empty() || !given.is_empty()) {
         let user = if session.login().is_ok_and(|own| own == login) {
             String::new()
         } else {
@@ -111,11 +121,12 @@ pub async fn remove(session: &Session, login: &Login, device: Option<DeviceId>) 
         };
         text += &format!(
             "\nwhat it has made still works:{}\nend that too: cloudsync device remove {id} --with-made{user}",
-            lines_of(&made)
+            lines_of(&made, &given)
         );
     }
     let mut json = report::enforcement_json(told);
     json["made_ids"] = made.iter().map(|one| one.id.0).collect();
+    json["handouts"] = names_of(&given).into();
     Ok(Outcome::ok(text, json))
 }
 
@@ -123,13 +134,35 @@ pub async fn remove(session: &Session, login: &Login, device: Option<DeviceId>) 
 async fn remove_with_made(session: &Session, login: &Login, id: DeviceId) -> exit::Result<Outcome> {
     let own = session.credentials.token.as_deref().map(token_of).transpose()?.map(|token| token.id);
     let ended = session.cluster.remove_with_made(login, id, own).await?;
-    let text = format!("signed out, with all that it has made{}", lines_of(&ended));
-    Ok(Outcome::ok(text, json!({ "made_ids": Vec::from_iter(ended.iter().map(|one| one.id.0)) })))
+    let mut text =
+        format!("signed out, with what it has made{}", lines_of(&ended.credentials, &ended.handouts));
+    if !ended.remaining.is_empty() {
+        text += &format!(
+            "\nthese remain:{}\na folder's manager ends a share, and an administrator an account: cloudsync admin user disable LOGIN",
+            lines_of(&[], &ended.remaining)
+        );
+    }
+    let ids = Vec::from_iter(ended.credentials.iter().map(|one| one.id.0));
+    let (handouts, remaining) = (names_of(&ended.handouts), names_of(&ended.remaining));
+    Ok(Outcome::ok(text, json!({ "made_ids": ids, "handouts": handouts, "remaining": remaining })))
 }
 
-fn lines_of(made: &[CredentialScope]) -> String {
-    let line = |one: &CredentialScope| {
-        format!("\n  {}  {}{}", one.id, if one.is_link { "link " } else { "" }, one.name)
+fn lines_of(made: &[CredentialScope], given: &[NotedHandout]) -> String {
+    let line =
+        |one: &CredentialScope| format!("{}  {}{}", one.id, if one.is_link { "link " } else { "" }, one.name);
+    made.iter()
+        .map(line)
+        .chain(names_of(given))
+        .map(|line| format!("\n  {}", line.replace(char::is_control, "?")))
+        .collect()
+}
+
+fn names_of(given: &[NotedHandout]) -> Vec<String> {
+    let name = |noted: &NotedHandout| match noted.handout {
+        Handout::Share(..) => format!("share of {}", noted.name()),
+        Handout::Membership(..) => format!("member of {}", noted.name()),
+        Handout::Invitation(_) => format!("invitation of {}", noted.name()),
+        _ => noted.name(),
     };
-    made.iter().map(line).collect()
+    given.iter().map(name).collect()
 }

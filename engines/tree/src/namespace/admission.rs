@@ -80,6 +80,7 @@ fn slot_of_people(change: &PeopleChange) -> Option<Slot> {
         }
         C::Allot { slot, step: Q::Take(_) | Q::Return { .. }, .. } => *slot,
         C::ChangePush(request) => login_slot(&request.subscriber.login),
+        C::NoteHandouts(request) => login_slot(&request.login),
         C::ChangeMarks(request) => login_slot(&request.login),
         C::UseDevice(device) | C::EditLink { link: device, .. } => device.slot(),
         C::UseLink(used) => used.link.slot(),

@@ -13,6 +13,7 @@ mod device_id;
 mod directory;
 pub(super) mod erasure;
 mod group;
+mod handouts;
 mod hook;
 pub(super) mod key;
 mod link;
@@ -53,12 +54,13 @@ pub use erasure::{erasure_steps, is_erased};
 pub use group::{
     are_members, find_groups, is_manager, list_groups, list_members, membership_dates, memberships,
 };
+pub use handouts::list_handouts;
 pub use hook::{DueHook, HookId, due_hooks, list_hooks};
 pub use link::LinkRow;
 pub use marks::marks;
 pub use provider::{find_subject, link};
 pub use push::{find_subscribers, push_subscription};
-pub use quota_lease::{allotted, quota_lease};
+pub use quota_lease::{allotted, allotted_to, quota_lease};
 pub use row::{LinkTermsRow, QuotaLeaseRow, SharedLinkRow, StandingRow};
 pub use scopes::{account_scopes, session_scope};
 pub use shared_link::{collect_links, link_terms, list_link_uses, list_links, shared_link};
@@ -90,6 +92,7 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
         | PeopleChange::Allot { .. }
         | PeopleChange::IndexAccount { .. }
         | PeopleChange::ChangeMarks(_)
+        | PeopleChange::NoteHandouts(_)
         | PeopleChange::ChangePush(_) => unreachable!("it was applied above"),
         change @ (PeopleChange::SetLegalHold(_)
         | PeopleChange::ChangeHold(_)
@@ -276,6 +279,7 @@ fn apply_unaudited(
         PeopleChange::IndexAccount { login, is_email_proved } => {
             drop(account::index(draft, &login, is_email_proved)?)
         }
+        PeopleChange::NoteHandouts(request) => handouts::note(draft, request)?,
         PeopleChange::ChangeMarks(request) => marks::change(draft, request)?,
         other => return Ok(Some(other)),
     }

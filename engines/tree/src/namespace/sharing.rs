@@ -137,6 +137,11 @@ pub fn list_shared(state: &dyn Read, who: &[Principal], after: Option<NamespaceI
     Ok(SharedPage { folders, next })
 }
 
+/// The owner's name for a shared folder, or else the namespace's name.
+pub fn shown_name(state: &dyn Read, id: NamespaceId) -> Result<String> {
+    folder_name(state, id)?.map_or_else(|| client_read(|| Ok(namespace_row(state, id)?.name)), Ok)
+}
+
 /// Lists a namespace's mounts with their paths. A path through a nested shared folder reveals names in that folder, so
 /// it is listed only if `may_see` allows the folder.
 pub fn list_mounts(

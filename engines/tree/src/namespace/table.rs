@@ -243,6 +243,7 @@ tables! {
     Credential = b'{':     Ignored,  InSlot,      Derived,   Spared,  Free, ByRule;
     Guest = b'}':          Ignored,  InSlot,      Past,      Spared,  Free, WithLogin;
     Forward = b'|':        Ignored,  InSlot,      Past,      Spared,  Free, Remains;
+    Handout = b'`':        Ignored,  InSlot,      Past,      Spared,  Free, ByRule;
 }
 
 impl Table {

@@ -259,6 +259,8 @@ fn check_drive_permissions(table: &str) {
         CheckMove 12Ao.sr... Nothing Harmless
         ForwardItems 12.o.s.... Upkeep Harmless
         FetchForwards 12........ Nothing Harmless
+        NoteHandouts 12........ Upkeep Harmless
+        ListHandouts ..Ao.s.... Nothing Harmless
         ListLocks 12Ao.sr... Nothing Harmless
         StampFolders 12Ao.sr... Nothing Harmless
         ListOwnChanges 12Ao.sr... Nothing Harmless

@@ -226,6 +226,8 @@ fn check_drive_responses(table: &str) {
         CheckMove StaleEpoch
         ForwardItems StaleEpoch
         FetchForwards StaleEpoch
+        NoteHandouts StaleEpoch
+        ListHandouts StaleEpoch
         ListLocks StaleEpoch
         StampFolders StaleEpoch
         ListOwnChanges StaleEpoch

@@ -40,6 +40,7 @@ use proto::groups::{
     ChangeGroup, DateMemberships, FindGroups, FindMemberships, GroupChange, ListGroups, ListMembers,
 };
 use proto::growth::{AdvanceSplit, ControlGrowth, FoundPartition, SplitCommand};
+use proto::handouts::{ListHandouts, NoteHandouts};
 use proto::hooks::{CreateHook, ListHooks, RemoveHook};
 use proto::index::{
     Amend, FetchFilter, FetchIndexStats, ListChunks, Locator, LookUp, Pin, Recode, Register, Registration,
@@ -220,6 +221,14 @@ fn sharing_requests() -> Vec<Request> {
         of(CheckMove { source: ANN_HOME, target: ANN_HOME }),
         of(ForwardItems { namespace: ANN_HOME, pairs: Vec::new(), tail: Default::default() }),
         of(FetchForwards { items: vec![types::InodeId(ANN_HOME.0)], ..Default::default() }),
+        of(NoteHandouts {
+            login: Login::parse("ann").unwrap(),
+            maker: Default::default(),
+            folder: String::new(),
+            handouts: Vec::new(),
+            tail: Default::default(),
+        }),
+        of(ListHandouts(Login::parse("ann").unwrap(), None, Default::default())),
         of(proto::locks::ListLocks { view, path: p("/"), with_entries: true }),
         of(proto::stamps::StampFolders { view, path: p("/"), names: Vec::new() }),
         of(proto::namespace::ListOwnChanges { namespace: ANN_HOME, count: 1 }),

@@ -4,13 +4,14 @@ use axum::Json;
 use axum::extract::Path;
 use http::StatusCode;
 use proto::accounts::DeviceKind;
+use proto::handouts::{Handout, NotedHandout};
 use serde::Deserialize;
 use serde::Serialize;
 use types::DeviceId;
 use utoipa::IntoParams;
 use utoipa::ToSchema;
 
-use crate::problem::{Problem, Result};
+use crate::problem::{Problem, Reason, Result};
 use crate::request::input::QueryParams;
 use crate::request::visitor::Visitor;
 
@@ -44,7 +45,7 @@ pub struct Device {
     is_app_password: bool,
     /// It can do all that you can, including making further credentials.
     opens_account: bool,
-    /// The names of the devices, tokens, keys and links that it has made, except this device.
+    /// The names of the devices, tokens, keys, links and shares that it has made, except this device.
     made: Vec<String>,
 }
 
@@ -59,6 +60,9 @@ pub struct Devices {
 pub async fn list(visitor: Visitor) -> Result<Json<Devices>> {
     let devices = visitor.cluster.list_devices(&visitor.login).await?;
     let scopes = visitor.cluster.fetch_scopes(&visitor.login).await?;
+    let ids = Vec::from_iter(devices.iter().map(|device| device.id).filter(|id| *id != visitor.device));
+    let mut given = visitor.cluster.list_handouts(&visitor.login, &ids).await?;
+    given.retain(|noted| noted.makers.last() != Some(&visitor.device));
     let is_app = |id| scopes.find(id).is_some_and(|scope| scope.is_app);
     let device = |device: proto::accounts::DeviceInfo| Device {
         is_app_password: is_app(device.id),
@@ -69,6 +73,7 @@ pub async fn list(visitor: Visitor) -> Result<Json<Devices>> {
             .made_by(device.id)
             .filter(|one| one.id != visitor.device)
             .map(|one| one.name.clone())
+            .chain(given.iter().filter(|noted| noted.makers.contains(&device.id)).map(NotedHandout::name))
             .collect(),
         id: device.id.to_string(),
         is_this: device.id == visitor.device,
@@ -89,7 +94,7 @@ pub async fn list(visitor: Visitor) -> Result<Json<Devices>> {
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct RemovalParameters {
-    /// Also ends the devices, tokens, keys and links that it has made.
+    /// Also ends the devices, tokens, keys, links and shares that it has made. Invited accounts stay.
     #[serde(default)]
     with_made: bool,
 }
@@ -106,7 +111,17 @@ pub async fn remove(
 ) -> Result<StatusCode> {
     let id = id.parse().map_err(|_| Problem::not_found(format!("there is no device {id:?}")))?;
     if params.with_made {
-        visitor.cluster.remove_with_made(&visitor.login, DeviceId(id), Some(visitor.device)).await?;
+        let ended =
+            visitor.cluster.remove_with_made(&visitor.login, DeviceId(id), Some(visitor.device)).await?;
+        if let Some(left) =
+            ended.remaining.iter().find(|noted| !matches!(noted.handout, Handout::Invitation(_)))
+        {
+            let text = format!(
+                "it is signed out, but you may no longer end {}: ask one of its managers",
+                left.name()
+            );
+            return Err(Problem::new(Reason::Denied, text));
+        }
     } else {
         visitor.cluster.remove_device(&visitor.login, Some(DeviceId(id))).await?;
     }

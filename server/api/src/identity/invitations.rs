@@ -83,6 +83,7 @@ pub async fn invite(
         return Err(Problem::new(Reason::Busy, text));
     }
     let password = app.config.cluster.invite(&login, &visitor.login).await?;
+    app.config.cluster.note_invitation((&visitor.login, visitor.device), &login).await?;
     if as_member {
         visitor.cluster.promote_guest(&login).await?;
     }

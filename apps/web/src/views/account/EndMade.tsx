@@ -36,7 +36,13 @@ export function EndMade({ device: { name, made }, onSubmit, ...dialog }: Props) 
       {...dialog}
     >
       <p>{t('It has made {names}. If it was lost or stolen, end these too.', { names })}</p>
-      <Choice label={t('Its devices, keys and links')} value={choice} choices={CHOICES} onChoose={choose} />
+      <Choice
+        label={t('Its devices, keys, links and shares')}
+        value={choice}
+        choices={CHOICES}
+        onChoose={choose}
+      />
+      <p>{t('Invited people keep their accounts until an administrator disables them.')}</p>
     </ConfirmDialog>
   );
 }

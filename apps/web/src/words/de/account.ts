@@ -202,7 +202,9 @@ export default {
   'End them too': 'Auch beenden',
   'It has made {names}. If it was lost or stolen, end these too.':
     'Damit wurde erstellt: {names}. Beende das nach einem Verlust oder Diebstahl ebenfalls.',
-  'Its devices, keys and links': 'Seine Geräte, Schlüssel und Links',
+  'Its devices, keys, links and shares': 'Seine Geräte, Schlüssel, Links und Freigaben',
+  'Invited people keep their accounts until an administrator disables them.':
+    'Eingeladene behalten ihr Konto, bis die Verwaltung es sperrt.',
   'New app password': 'Neues App-Passwort',
   'Your new app password': 'Dein neues App-Passwort',
   'WebDAV address': 'WebDAV-Adresse',

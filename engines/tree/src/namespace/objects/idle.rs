@@ -19,6 +19,8 @@ use crate::row::{decode, scan_page};
 pub struct IdleUpload {
     /// Their ids.
     pub ids: Vec<VersionId>,
+    /// Their sender's identity in text form.
+    pub author: String,
     /// The size of their parts.
     pub bytes: u64,
     /// When data last arrived.
@@ -40,6 +42,7 @@ pub fn idle_uploads(
             let all = found.entry(object.to_owned()).or_default();
             all.ids.push(upload);
             (all.bytes, all.changed) = (all.bytes + row.bytes, all.changed.max(row.begun));
+            all.author = row.author;
             Ok(())
         })?;
         found.retain(|_, all| all.bytes > 0 && all.changed < since);

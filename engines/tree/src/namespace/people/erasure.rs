@@ -144,6 +144,7 @@ fn erase_account(draft: &mut Draft<'_>, login: &Login, occasion: Occasion) -> Re
         directory::leave(draft, login, (&row, &standing));
     }
     draft.delete(key::of_listed(login));
+    super::handouts::erase(draft, login)?;
     for table in Table::all().filter(|table| table.life().erasure == OnErasure::WithLogin) {
         clearance.delete(
             draft,

@@ -305,3 +305,10 @@ pub fn of_credential(id: DeviceId) -> Vec<u8> {
 pub fn of_guest(login: &Login) -> Vec<u8> {
     key(login_slot(login), Table::Guest, &[login.as_str().as_bytes()])
 }
+
+/// Key range of an account's handouts.
+pub fn handouts_of(login: &Login) -> (Vec<u8>, Vec<u8>) {
+    let start = key(login_slot(login), Table::Handout, &[login.as_str().as_bytes(), END]);
+    let end = kv::prefix_end(&start);
+    (start, end)
+}

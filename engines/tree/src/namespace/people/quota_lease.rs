@@ -285,3 +285,8 @@ pub fn quota_lease(state: &dyn Read, slot: Slot, login: &Login) -> Result<Option
 pub fn allotted(state: &dyn Read, login: &Login) -> Result<Vec<(Slot, QuotaLease)>> {
     client_read(|| Ok(leases(state, login)?))
 }
+
+/// One of those leases; empty if the slot has never had one.
+pub fn allotted_to(state: &dyn Read, login: &Login, slot: Slot) -> Result<QuotaLease> {
+    client_read(|| Ok(load(state, &key::of_allotted(login, slot))?.unwrap_or_default()))
+}

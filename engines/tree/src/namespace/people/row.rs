@@ -3,6 +3,7 @@
 use kv::Read;
 use proto::accounts::{AccountState, DeviceKind};
 use proto::audit::AuditEvent;
+use proto::handouts::NotedHandout;
 use proto::links::{LinkTerms, LinkUse};
 use proto::marks::Marks;
 use proto::people::{CodeUsed, Codes};
@@ -247,6 +248,7 @@ rows! {
     "terms of links" = LinkTermsRow;
     "devices" = DeviceRow;
     "origins of credentials" = CredentialRow;
+    "handouts" = NotedHandout;
     "shared links" = SharedLinkRow;
     "uses of links" = Vec<LinkUse>;
     "groups" = GroupRow;
@@ -267,6 +269,7 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Option<Res
         Table::Marks => canonical::<Marks>,
         Table::LinkTerms => canonical::<LinkTermsRow>,
         Table::Device => canonical::<DeviceRow>,
+        Table::Handout => canonical::<NotedHandout>,
         Table::Credential => canonical::<CredentialRow>,
         Table::Group => canonical::<GroupRow>,
         Table::Member => canonical::<MemberRow>,
