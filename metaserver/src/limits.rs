@@ -342,3 +342,9 @@ pub const SETTLE_TIME_MAX: Duration = Duration::from_secs(1);
 pub const FORWARD_HOP_COUNT_MAX: u32 = 32;
 /// An unfinished upload gives way to other files after this long without data. A part takes a few seconds.
 pub const UPLOAD_IDLE_MS_MAX: u64 = 60_000;
+
+/// The accounts whose quotas one node can move between slots at once.
+pub const LEASE_TRANSFER_COUNT_MAX: usize = 32;
+
+/// How long such a transfer waits for its turn. It is half of an attempt, or the queue would fill with abandoned ones.
+pub const LEASE_TRANSFER_WAIT_MAX: Duration = Duration::from_millis(750);

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use access::{Action, Privilege, authorize};
+use env::time::timeout;
 use net::Caller;
 use proto::accounts::login_slot;
 use proto::audit::Actor;
@@ -20,7 +21,7 @@ use super::core::Metaserver;
 use super::history::Histories;
 use super::idle_uploads::{IdleUploads, ends_upload};
 use super::served::served;
-use crate::limits::QUOTA_LEASE_TRY_COUNT_MAX;
+use crate::limits::{LEASE_TRANSFER_COUNT_MAX, LEASE_TRANSFER_WAIT_MAX, QUOTA_LEASE_TRY_COUNT_MAX};
 
 /// Moves quota between the slots of an account.
 #[derive(Debug)]
@@ -28,13 +29,13 @@ pub(super) struct Quotas {
     server: Arc<Metaserver>,
     /// The bound on what no quota counts.
     pub histories: Arc<Histories>,
-    /// Serializes quota lease transfers.
-    lease_transfer: tokio::sync::Mutex<()>,
+    /// Serializes the transfers of each account's quota.
+    lease_transfers: [tokio::sync::Mutex<()>; LEASE_TRANSFER_COUNT_MAX],
 }
 
 impl Quotas {
     pub(super) fn new(server: Arc<Metaserver>, histories: Arc<Histories>) -> Self {
-        Self { server, histories, lease_transfer: tokio::sync::Mutex::default() }
+        Self { server, histories, lease_transfers: Default::default() }
     }
 
     /// Proposes a command that adds `more` bytes for `owner`, extending the slot's quota lease if needed.
@@ -190,7 +191,17 @@ impl Quotas {
         authorize(caller.who(), Action::ActAsNode)?;
         let ShareQuota { login, slot, want } = request;
         let (partition, home) = (self.server.login_partition(&login), login_slot(&login));
-        let _one = self.lease_transfer.lock().await;
+        // Without a quota, the slots compete for nothing.
+        let _turn = match self.quota_lease(partition, home, &login)? {
+            None => None,
+            Some(_) => {
+                let turn = self.lease_transfers[usize::from(home.number()) % LEASE_TRANSFER_COUNT_MAX].lock();
+                let busy = |_| {
+                    Error::busy(format!("many requests are using the quota of {login}: try again shortly"), 0)
+                };
+                Some(timeout(LEASE_TRANSFER_WAIT_MAX, turn).await.map_err(busy)?)
+            }
+        };
         let missing = |own: QuotaLeaseRow, share: QuotaLease| match slot == home {
             true => want.saturating_sub(own.used) > own.remaining_quota(),
             false => want.saturating_sub(share.limit) > own.remaining_quota(),
@@ -220,9 +231,7 @@ impl Quotas {
         let login = login.clone();
         let read = move |state: &State| {
             let own = namespace::quota_lease(state, login_slot(&login), &login)?;
-            let shares = namespace::allotted(state, &login)?;
-            let share = shares.into_iter().find(|(other, _)| *other == slot);
-            Ok((own, share.map(|(_, share)| share).unwrap_or_default()))
+            Ok((own, namespace::allotted_to(state, &login, slot)?))
         };
         self.server.read_newest(&self.server.group(partition)?, read).await
     }
