@@ -34,7 +34,9 @@ pub(super) async fn declare(server: &Metaserver, caller: &Caller, handouts: Vec<
 pub(super) async fn note(server: &Metaserver, caller: &Caller, request: NoteHandouts) -> Result<()> {
     authorize(caller.who(), Action::ActAsNode)?;
     let partition = server.login_partition(&request.login);
-    if server.has_level(partition, LEVEL_KEEP)? {
+    // A follower may not have heard of the level yet, and would drop the record.
+    if server.read_newest(&server.group(partition)?, |state: &State| tree::level(state)).await? >= LEVEL_KEEP
+    {
         server.change_people(partition, actor(caller), PeopleChange::NoteHandouts(request)).await?;
     }
     Ok(())

@@ -227,7 +227,7 @@ fn check_drive_responses(table: &str) {
         ForwardItems StaleEpoch
         FetchForwards StaleEpoch
         NoteHandouts StaleEpoch
-        ListHandouts StaleEpoch
+        ListHandouts Denied
         ListLocks StaleEpoch
         StampFolders StaleEpoch
         ListOwnChanges StaleEpoch
