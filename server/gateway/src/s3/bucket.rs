@@ -163,9 +163,11 @@ pub async fn delete(
     let (session, info, _) = settings::bucket(app, &request, &request.input.bucket).await?;
     let deleted = session.cluster.delete_namespace(info.id, false).await;
     app.rules.forget(&bucket_name(&request.input.bucket)?);
-    deleted.map_err(|e| match e.kind() {
-        types::ErrorKind::Conflict => s3_error!(BucketNotEmpty),
-        _ => to_s3_error(e),
+    deleted.or_else(|e| match e.kind() {
+        // It existed a moment ago, so a repeated attempt has found its own deletion, or a concurrent one.
+        types::ErrorKind::NotFound => Ok(()),
+        types::ErrorKind::Conflict => Err(s3_error!(BucketNotEmpty)),
+        _ => Err(to_s3_error(e)),
     })?;
     Ok(S3Response::new(DeleteBucketOutput {}))
 }
