@@ -85,3 +85,14 @@ def test_parts_end_with_their_senders_access(cluster, ann):
     assert ann.web.query("/session")["used"] == 40_000
     cluster.admin("group", "remove", "staff", "cyd")
     assert [each["name"] for each in ann.cli.json("uploads")] == ["dee"]
+
+
+def test_parts_end_with_their_device(ann):
+    for name in ("kept", "stolen"):
+        known = {each["id"] for each in ann.web.query("/devices")["devices"]}
+        dav = Dav.of(ann.web).as_nextcloud()
+        assert send(dav, name, 20_000, destination=dav.address(f"/{name}")) == [201]
+    (stolen,) = {each["id"] for each in ann.web.query("/devices")["devices"]} - known
+    ann.cli("device", "remove", stolen)
+    assert [each["name"] for each in ann.cli.json("uploads")] == ["kept"]
+    assert ann.web.query("/session")["used"] == 20_000

@@ -1,4 +1,8 @@
-//! Drops stalled uploads whose parts would keep another file out of a quota, and those whose senders have lost access.
+//! Drops stalled uploads whose parts would keep another file out of a quota, and those whose senders have lost their access or device.
+
+use proto::accounts::login_slot;
+use proto::scopes::FetchScopes;
+use std::collections::BTreeMap;
 
 use access::{AuditDuty, Privilege};
 use env::time::timeout;
@@ -73,17 +77,26 @@ pub(super) async fn end_lapsed(server: &Metaserver, id: NamespaceId) {
             Ok((namespace::head(state, id)?, namespace::idle_uploads(state, id, Millis(u64::MAX))?))
         };
         let (head, uploads) = server.read(&group, read).await?;
-        for (key, IdleUpload { ids, author, .. }) in uploads {
-            let Some(Principal::User(login)) =
-                Principal::parse(&author).ok().filter(|_| author != head.owner)
-            else {
-                continue;
-            };
-            let groups = people::groups_of(server, head.tenant, &Principal::User(login.clone())).await?;
-            let may_add =
+        // Each sender is looked up once.
+        let mut by_sender = BTreeMap::<Login, Vec<(String, IdleUpload)>>::new();
+        for (key, upload) in uploads {
+            if let Ok(Principal::User(login)) = Principal::parse(&upload.author) {
+                by_sender.entry(login).or_default().push((key, upload));
+            }
+        }
+        for (login, uploads) in by_sender {
+            let sender = Principal::User(login.clone());
+            let groups = people::groups_of(server, head.tenant, &sender).await?;
+            let scopes =
+                server.ask_slot(login_slot(&login), &FetchScopes(login.clone(), Default::default())).await?;
+            let read =
                 move |state: &State| Ok(Audience::read(state, id)?.may(Privilege::Add, &login, &groups, now));
-            if !server.read_newest(&group, may_add).await? {
-                abort(server, id, &key, ids).await?;
+            let may_add = sender.to_string() == head.owner || server.read_newest(&group, read).await?;
+            for (key, IdleUpload { ids, device, .. }) in uploads {
+                if !may_add || device.is_some_and(|device| !scopes.is_active || scopes.find(device).is_none())
+                {
+                    abort(server, id, &key, ids).await?;
+                }
             }
         }
         Result::<()>::Ok(())

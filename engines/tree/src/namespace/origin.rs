@@ -63,6 +63,11 @@ impl Origins {
     }
 }
 
+/// The device behind one record.
+pub fn device_at(state: &dyn Read, id: NamespaceId, seq: Seq) -> Result<Option<DeviceId>, Halt> {
+    Ok(Origins(read(state, id, (Seq(1), seq.next(), Order::Backward), 1)?).of(seq))
+}
+
 /// A device's records among a journal's latest.
 pub fn list_own_changes(
     state: &dyn Read,

@@ -4,12 +4,14 @@ use std::collections::BTreeMap;
 
 use kv::{Order, Read};
 use proto::buckets::RESUMABLE_PREFIX;
-use types::{Millis, NamespaceId, Result, VersionId};
+use types::{DeviceId, Millis, NamespaceId, Result, Seq, VersionId};
 
 use super::bucket::bucket_of;
 use super::key;
 use super::row::{PartRow, UploadRow};
 use crate::limits::IDLE_UPLOAD_COUNT_MAX;
+use crate::namespace::new::id_floor;
+use crate::namespace::origin::device_at;
 use crate::namespace::read::client_read;
 use crate::namespace::row::bad_key;
 use crate::row::{decode, scan_page};
@@ -21,6 +23,8 @@ pub struct IdleUpload {
     pub ids: Vec<VersionId>,
     /// Their sender's identity in text form.
     pub author: String,
+    /// The device that began the newest, if the journal knows it.
+    pub device: Option<DeviceId>,
     /// The size of their parts.
     pub bytes: u64,
     /// When data last arrived.
@@ -46,7 +50,12 @@ pub fn idle_uploads(
             Ok(())
         })?;
         found.retain(|_, all| all.bytes > 0 && all.changed < since);
-        for IdleUpload { ids, changed, .. } in found.values_mut() {
+        let floor = id_floor(state)?;
+        for IdleUpload { ids, changed, device, .. } in found.values_mut() {
+            // An id follows the journal position, unless it is from before a restore.
+            if let Some(seq) = ids.iter().max().and_then(|newest| newest.0.checked_sub(floor)) {
+                *device = device_at(state, id, Seq(seq))?;
+            }
             for (start, end) in ids.iter().map(|upload| key::parts(id, *upload, 0)) {
                 scan_page(state, (&start, &end, Order::Forward), usize::MAX, |_, value| {
                     *changed = decode::<PartRow>(value)?.modified.max(*changed);
