@@ -257,6 +257,15 @@ def test_ios_pages_through_all_pictures(module_cluster, bob, work, count, page_s
         assert answer.headers["x-nc-paginate"] == "true"
         found += android_entries(app, answer)
     assert found == [f"/all/{name}" for name in names]
+    # It sends back the newest token, so a change between two pages skips nothing.
+    found, page = [], {"x_nc_paginate": "true", "x_nc_paginate_count": str(page_size)}
+    for offset in range(0, count, page_size):
+        answer = search(app, BASICS, MEDIA, "d:getlastmodified", 1_000_000, x_nc_paginate_offset=str(offset), **page)
+        found += android_entries(app, answer)
+        page["x_nc_paginate_token"] = answer.headers.get("x-nc-paginate-token", "")
+        expect(app("DELETE", found[-1]), 204)
+        eventually(lambda: answered(search(app, BASICS, MEDIA, limit=1)))
+    assert found == [f"/all/{name}" for name in names]
 
 
 def test_android_restores_and_empties_the_trash(ann, app):

@@ -9,6 +9,7 @@ mod direct;
 mod gallery;
 mod login;
 mod ocs;
+mod pages;
 mod previews;
 mod push;
 mod query;

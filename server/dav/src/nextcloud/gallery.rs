@@ -6,6 +6,7 @@ use proto::search::{
 };
 use types::{Millis, Path};
 
+use super::pages::PageToken;
 use super::query::{self, DavQuery};
 use crate::limits::{INDEX_ATTEMPT_COUNT, INDEX_RETRY_PAUSE};
 use crate::properties::USUAL_MILLIS;
@@ -17,19 +18,22 @@ pub struct Gallery<'a> {
     pub request: &'a DavRequest,
     pub folder: &'a Path,
     pub query: &'a DavQuery,
+    /// Where the previous page ended.
+    pub after: Option<&'a PageToken>,
 }
 
 impl Gallery<'_> {
-    /// The paths of the first matches, newest first. Words in names find only as many as one search does.
-    pub async fn newest(&self, count: usize) -> Result<Vec<Path>> {
+    /// The first matches, newest first. Words in names find only as many as one search does.
+    pub async fn newest(&self, count: usize) -> Result<Vec<(Path, DavResource)>> {
         // Some of the index's hits will fail the exact condition.
         let search = self.query.for_index(count.saturating_mul(2).min(SEARCH_HIT_COUNT_MAX as usize) as u32);
         let mut found = Vec::new();
         if search.is_listing() {
             let (start, end) = (Millis(USUAL_MILLIS.start), Millis(USUAL_MILLIS.end));
             let SearchFilter { modified_after, modified_before, .. } = search.filter;
+            let latest = self.after.map_or(end, |token| token.modified.plus(1).min(end));
             let usual =
-                (modified_after.max(Some(start)), Some(modified_before.unwrap_or(end).min(end)), count);
+                (modified_after.max(Some(start)), Some(modified_before.unwrap_or(end).min(latest)), count);
             // A file with an odd date is shown with another.
             for (after, before, count) in
                 [usual, (None, Some(start), usize::MAX), (Some(end), None, usize::MAX)]
@@ -37,10 +41,12 @@ impl Gallery<'_> {
                 found.extend(self.scan(between(&search, after, before), count).await?);
             }
         } else {
+            let search = SearchQuery { limit: SEARCH_HIT_COUNT_MAX, ..search };
             found = self.matches(self.ask(&search).await?.hits);
         }
         found.sort_by(|a, b| query::order(&a.1, &b.1));
-        Ok(found.into_iter().take(count).map(|(path, _)| path).collect())
+        found.truncate(count);
+        Ok(found)
     }
 
     /// Goes back in time until it has enough. It ends after all files of a millisecond, so that pages fit together.
@@ -102,7 +108,9 @@ impl Gallery<'_> {
         let describe = |SearchHit { location, entry, .. }| {
             let path: Path = location?;
             let resource = DavResource::plain(path.to_string(), entry);
-            (path.is_within(self.folder) && self.query.matches(&resource, &[])).then_some((path, resource))
+            let is_due = self.after.is_none_or(|token| token.precedes(&resource));
+            (is_due && path.is_within(self.folder) && self.query.matches(&resource, &[]))
+                .then_some((path, resource))
         };
         hits.into_iter().filter_map(describe).collect()
     }

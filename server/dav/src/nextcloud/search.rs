@@ -10,7 +10,7 @@ use axum::Extension;
 use axum::body::Body;
 use axum::response::Response;
 use futures::stream::{self, StreamExt, TryStreamExt};
-use http::HeaderValue;
+use http::{HeaderName, HeaderValue};
 use net::HttpPeer;
 use proto::search::{SEARCH_HIT_COUNT_MAX, SearchQuery};
 use serde_json::{Value, json};
@@ -18,16 +18,15 @@ use types::{InodeId, Path};
 
 use super::gallery::Gallery;
 use super::ocs::{OcsAnswer, OcsForm};
+use super::pages::{PAGINATE, PAGINATE_TOKEN, PageToken, page_of};
 use super::query::{self, DavQuery};
 use crate::address::{self, DavAddress, USER_FILES};
-use crate::limits::{APP_HIT_COUNT_MAX, APP_PAGE_COUNT_DEFAULT};
+use crate::limits::APP_HIT_COUNT_MAX;
 use crate::properties::DavSelection;
 use crate::propfind;
 use crate::request::{DavRequest, above};
 use crate::resource::{DavReader, DavResource};
 use crate::xml::XmlElement;
-
-const PAGINATE: &str = "x-nc-paginate";
 
 /// Answers a `SEARCH`, from the index unless it asks for favourites or an id.
 pub async fn find_files(request: &DavRequest, body: Body) -> Result<Response> {
@@ -46,21 +45,15 @@ pub async fn find_files(request: &DavRequest, body: Body) -> Result<Response> {
     let scope = DavAddress { top: address::top_of(USER_FILES, login), path: folder };
     let (page, limit) = (page_of(request), limit.unwrap_or(usize::MAX));
     let Range { start, end } = page.clone().unwrap_or(0..APP_HIT_COUNT_MAX);
-    let mut response =
-        propfind::list(request, selection, find(request, scope, &query, start..end.min(limit)).await?)
-            .await?;
+    let (found, token) = find(request, scope, &query, start..end.min(limit)).await?;
+    let mut response = propfind::list(request, selection, found).await?;
     if page.is_some() {
         response.headers_mut().insert(PAGINATE, HeaderValue::from_static("true"));
+        response
+            .headers_mut()
+            .extend(token.map(|token| (HeaderName::from_static(PAGINATE_TOKEN), token.header())));
     }
     Ok(response)
-}
-
-/// The part of the results that the app asks for. It goes on until a page is not full.
-fn page_of(request: &DavRequest) -> Option<Range<usize>> {
-    let number = |name: &str| request.header(&format!("{PAGINATE}-{name}"))?.parse::<usize>().ok();
-    let (start, count) = (number("offset").unwrap_or(0), number("count").filter(|count| *count > 0));
-    let end = start.saturating_add(count.unwrap_or(APP_PAGE_COUNT_DEFAULT).min(APP_HIT_COUNT_MAX));
-    request.header(PAGINATE).map(|_| start..end)
 }
 
 /// Answers a `REPORT`, which is how iOS asks for them.
@@ -70,7 +63,7 @@ pub async fn list_favourites(request: &DavRequest, body: Body) -> Result<Respons
         return Err(Problem::invalid("only favourites can be filtered"));
     }
     let scope = address::of_file(&request.url_path, &request.visitor.login)?;
-    let found = find(request, scope, &DavQuery::Favourite, 0..APP_HIT_COUNT_MAX).await?;
+    let (found, _) = find(request, scope, &DavQuery::Favourite, 0..APP_HIT_COUNT_MAX).await?;
     propfind::list(request, DavSelection::of(report.as_ref())?, found).await
 }
 
@@ -79,7 +72,7 @@ async fn find(
     scope: DavAddress,
     query: &DavQuery,
     mut page: Range<usize>,
-) -> Result<Vec<DavResource>> {
+) -> Result<(Vec<DavResource>, Option<PageToken>)> {
     let (visitor, required) = (&request.visitor, query.required());
     let wants_favourites = required.contains(&&DavQuery::Favourite);
     let favourites = if wants_favourites {
@@ -88,12 +81,22 @@ async fn find(
         Vec::new()
     };
     let id = required.iter().find_map(|query| if let DavQuery::Id(id) = query { Some(*id) } else { None });
+    let mut token = None;
     let paths = match id {
         Some(id) => paths_of(visitor, vec![id]).await?,
         None if wants_favourites => paths_of(visitor, favourites.clone()).await?,
         None => {
-            let newest = Gallery { request, folder: &scope.path, query }.newest(page.end).await?;
-            newest.into_iter().skip(std::mem::take(&mut page.start)).collect()
+            let after = request
+                .header(PAGINATE_TOKEN)
+                .and_then(PageToken::parse)
+                .filter(|token| token.offset == page.start);
+            let skipped = if after.is_some() { 0 } else { page.start };
+            let newest = Gallery { request, folder: &scope.path, query, after: after.as_ref() }
+                .newest(skipped.saturating_add(page.len()))
+                .await?;
+            token = newest.last().map(|(_, last)| PageToken::after(last, page.end));
+            page = 0..page.len();
+            newest.into_iter().skip(skipped).map(|(path, _)| path).collect()
         }
     };
     let paths = Vec::from_iter(paths.into_iter().filter(|path| path.is_within(&scope.path)));
@@ -103,7 +106,7 @@ async fn find(
     let mut found =
         Vec::from_iter(found.into_iter().flatten().filter(|resource| query.matches(resource, &favourites)));
     found.sort_by(query::order);
-    Ok(found.into_iter().take(page.end).skip(page.start).collect())
+    Ok((found.into_iter().take(page.end).skip(page.start).collect(), token))
 }
 
 async fn paths_of(visitor: &Visitor, ids: Vec<InodeId>) -> Result<Vec<Path>> {
