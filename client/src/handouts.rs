@@ -1,5 +1,7 @@
 //! Lists and ends the access that credentials have given to others.
 
+use std::collections::BTreeMap;
+
 use futures::{StreamExt, stream};
 use proto::MessageTail;
 use proto::accounts::login_slot;
@@ -15,7 +17,8 @@ impl Cluster {
     /// Records that a credential has invited somebody. Nodes only.
     pub async fn note_invitation(&self, (by, maker): (&Login, DeviceId), invited: &Login) -> Result<()> {
         let (handouts, tail) = (vec![Handout::Invitation(invited.clone())], MessageTail::default());
-        let request = NoteHandouts { login: by.clone(), maker, folder: String::new(), handouts, tail };
+        let request =
+            NoteHandouts { login: by.clone(), maker, folder: String::new(), root: None, handouts, tail };
         match self.ask(login_slot(by), &request).await {
             Err(e) if e.is_unknown_method() => Ok(()),
             noted => noted,
@@ -37,7 +40,9 @@ impl Cluster {
             after = Some(last.handout.clone());
             all.extend(page.into_iter().filter(|noted| noted.makers.iter().any(|id| makers.contains(id))));
         }
+        all.extend(Vec::from_iter(all.iter().flat_map(carried)));
         all.sort_by(|a, b| a.handout.cmp(&b.handout));
+        all.dedup_by(|a, b| (&a.handout, &a.makers) == (&b.handout, &b.makers));
         let runs = all.chunk_by(|a, b| are_listed_together(&a.handout, &b.handout));
         let checks = Vec::from_iter(runs.map(|run| self.still_in_force(login, run.to_vec())));
         Ok(stream::iter(checks).buffered(DRIVE_READ_COUNT_MAX).concat().await)
@@ -45,29 +50,36 @@ impl Cluster {
 
     /// Those of one folder or group that nobody has taken back or made their own.
     async fn still_in_force(&self, login: &Login, mut run: Vec<NotedHandout>) -> Vec<NotedHandout> {
-        match self.given_beside(&Principal::User(login.clone()).to_string(), &run[0].handout).await {
-            Ok(present) => run.retain(|noted| present.contains(&noted.handout)),
-            Err(e) if e.kind() == ErrorKind::NotFound => run.clear(),
+        let own = Principal::User(login.clone()).to_string();
+        match self.given_beside(&run[0].handout).await {
+            Ok(present) => run.retain(|noted| {
+                let is_own =
+                    |by: &Option<String>| is_carried(noted) || by.as_ref().is_none_or(|by| *by == own);
+                noted.copies.is_none() || present.get(&noted.handout).is_some_and(is_own)
+            }),
+            Err(e) if e.kind() == ErrorKind::NotFound => run.retain(|noted| noted.copies.is_none()),
             Err(_) => {}
         }
         run
     }
 
-    async fn given_beside(&self, by: &str, handout: &Handout) -> Result<Vec<Handout>> {
+    /// All that is in force in its folder or group, each with its giver if that is recorded there.
+    async fn given_beside(&self, handout: &Handout) -> Result<BTreeMap<Handout, Option<String>>> {
         Ok(match handout {
             Handout::Share(id, _) => {
                 let grants = self.list_access(*id).await?.grants.into_iter();
-                grants.filter(|grant| grant.by == by).map(|grant| Handout::Share(*id, grant.who)).collect()
+                grants.map(|grant| (Handout::Share(*id, grant.who), Some(grant.by))).collect()
             }
             Handout::Membership(tenant, group, _) => {
-                let members =
-                    self.list_members(*tenant, group).await?.into_iter().filter(|member| member.by == by);
-                members.map(|member| Handout::Membership(*tenant, group.clone(), member.who)).collect()
+                let members = self.list_members(*tenant, group).await?.into_iter();
+                members
+                    .map(|member| (Handout::Membership(*tenant, group.clone(), member.who), Some(member.by)))
+                    .collect()
             }
             Handout::Hook(id, _) => {
-                self.list_hooks(*id).await?.iter().map(|hook| Handout::Hook(*id, hook.id)).collect()
+                self.list_hooks(*id).await?.iter().map(|hook| (Handout::Hook(*id, hook.id), None)).collect()
             }
-            _ => vec![handout.clone()],
+            _ => BTreeMap::from([(handout.clone(), None)]),
         })
     }
 
@@ -92,6 +104,20 @@ impl Cluster {
             Err(_) => Ok(false),
         }
     }
+}
+
+/// The same share in each copy of its folder. There it is in the mover's name.
+fn carried(noted: &NotedHandout) -> Vec<NotedHandout> {
+    let Handout::Share(_, who) = &noted.handout else { return Vec::new() };
+    Vec::from_iter(noted.copies.iter().flatten().map(|id| {
+        let mut copy = noted.clone();
+        copy.handout = Handout::Share(*id, who.clone());
+        copy
+    }))
+}
+
+fn is_carried(noted: &NotedHandout) -> bool {
+    matches!((&noted.handout, &noted.copies), (Handout::Share(id, _), Some(copies)) if copies.contains(id))
 }
 
 fn are_listed_together(one: &Handout, other: &Handout) -> bool {

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use env::mutant::Mutant;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use proto::drive::{CheckMove, Leaving};
-use proto::forwards::ForwardItems;
+use proto::forwards::{CheckPlaces, ForwardItems};
 use proto::namespace::{Done, Entry, Expect, Kind, Mode, Op};
 use types::limits::BATCH_OP_COUNT_MAX;
 use types::{Error, ErrorCode, ErrorKind, InodeId, Name, NamespaceId, Path, Result, VersionId};
@@ -26,6 +26,18 @@ use comments::FileComments;
 
 /// Name prefix of an incomplete copy.
 pub(crate) const MOVING: &str = ".moving-";
+
+/// Whether a move ends links or memberships.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum SharingLoss {
+    /// They all follow.
+    None,
+    /// Any that exist end, and only the managers of its present folder can see them.
+    Unknown,
+    /// Some end, since the mover or a link's creator may not share in the new folder.
+    Certain,
+}
 
 impl Namespace {
     /// Moves an entry from `source` to `target`, provided that the target matches `replace`. Files keep their versions,
@@ -63,13 +75,38 @@ impl Namespace {
         }
     }
 
-    /// Whether moving an entry here ends links or memberships that the caller knows of, since they may not share here.
-    pub async fn ends_sharing(&self, source: &Self, path: &Path) -> Result<bool> {
+    /// What moving an entry here does to its links and members.
+    pub async fn sharing_loss(&self, source: &Self, path: &Path) -> Result<SharingLoss> {
         if source.id() == self.id() || self.can_take_from(source).await? {
-            return Ok(false);
+            return Ok(SharingLoss::None);
         }
-        let can_share = or_none(self.cluster().list_access(self.id()).await.map(|_| true))?;
-        Ok(!can_share && Cargo::survey(source, path).await?.is_shared())
+        if !source.is_managed().await? {
+            return Ok(SharingLoss::Unknown);
+        }
+        let cargo = Cargo::survey(source, path).await?;
+        let ends = cargo.is_shared() && !(self.is_managed().await? && cargo.do_links_follow(self).await?);
+        Ok(if ends { SharingLoss::Certain } else { SharingLoss::None })
+    }
+
+    /// Whether the caller manages this namespace.
+    async fn is_managed(&self) -> Result<bool> {
+        or_none(self.cluster().list_access(self.id()).await.map(|_| true))
+    }
+
+    /// Whether a device's copies of what was at some paths would reach new readers, if it sent them again.
+    pub async fn are_vacated(&self, paths: &[Path]) -> Result<Vec<bool>> {
+        let mut answers = Vec::new();
+        for batch in paths.chunks(BATCH_OP_COUNT_MAX) {
+            let request =
+                CheckPlaces { namespace: self.id(), paths: batch.to_vec(), tail: Default::default() };
+            match self.cluster().ask(self.id().slot(), &request).await {
+                Err(e) if e.is_unknown_method() || e.kind() == ErrorKind::Denied => {
+                    return Ok(vec![false; paths.len()]);
+                }
+                found => answers.extend(found?),
+            }
+        }
+        Ok(answers)
     }
 
     /// `Invalid` if an entry holds a shared folder that must not go to another owner.
@@ -88,7 +125,7 @@ impl Namespace {
         }
         let cargo = Cargo::survey(source, path).await?;
         let done = self.carry(blocks, (source, path), &cargo, (target, replace)).await?;
-        let left = format!("{path} was moved to {target}, but not all of its links and members followed");
+        let left = "it was moved, but not all of its links and members followed";
         cargo.share_again(self, target).await.map(|()| done).map_err(|e| e.context(left))
     }
 

@@ -80,7 +80,7 @@ impl Cluster {
             return Err(missing);
         }
         for noted in handouts {
-            match self.end_handout(noted.handout.clone()).await? {
+            match self.end_handout(noted.handout.clone()).await? && noted.copies.is_some() {
                 true => ended.handouts.push(noted),
                 false => ended.remaining.push(noted),
             }

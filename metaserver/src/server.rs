@@ -63,6 +63,7 @@ mod push;
 mod quotas;
 mod raiser;
 mod regions;
+mod remount;
 mod replicator;
 mod restore;
 mod retention;

@@ -94,3 +94,68 @@ def test_addresses_follow_a_move_on_a_device(people, places, way, is_shared):
         ann.cli("sync", "--once", top, "/")
     assert (moved / "a").read_text() == "one"
     assert [bob.web.query(f"/items/{each}")["path"] for each in ids] == [f"{team}/{name}" for name in names]
+
+
+@pytest.mark.parametrize("count", [1, pytest.param(70, marks=pytest.mark.slow)])
+def test_members_keep_the_folder_where_they_have_it(module_cluster, people, places, count):
+    (ann, bob, eve), (own, team) = people, places
+    bob.cli("share", team, "ann", "--role", "manager")
+    members = {login: module_cluster.user(login) for login in (f"m{count}-{number}" for number in range(count))}
+    module_cluster.admin("group", "create", f"g{count}")
+    module_cluster.admin("group", "add", f"g{count}", *members)
+    folder = ann.cli.json("share", own, f"group/g{count}", "eve", "--role", "editor")["namespace"]
+    for member in members.values():
+        member("shared", "add", f"id:{folder}", "/mine")
+    eve.web.mkdir(box := f"/box{count}")
+    eve.cli("mv", own, f"{box}/mine")
+    eve.cli("sync", "--once", laptop := eve.cli.sandbox.directory / f"member{count}", box)
+    (laptop / "mine/draft").write_text("unsent")
+    prefix = link(ann, own)
+    for source, target in [(own, f"{team}/moved"), (f"{team}/moved", own)]:
+        ann.cli("mv", source, target)
+        ann.cli("put", "-", f"{target}/sub/a", stdin=target)
+        assert {member("cat", "/mine/sub/a").text for member in members.values()} == {target}
+        assert Browser(ann.web.url).request("GET", f"{prefix}/content?path=/sub/a").text == target
+        eve.cli("sync", "--once", laptop, box)
+        assert ((laptop / "mine/sub/a").read_text(), ann.web.names(target)) == (target, ["sub"])
+    assert (laptop / "mine (2)/draft").read_text() == "unsent"
+
+
+@pytest.mark.parametrize(("role", "loss"), [("editor", "unknown"), ("manager", "certain")])
+def test_a_mover_is_warned_of_other_peoples_links(people, places, role, loss):
+    (ann, bob, _), (own, team) = people, places
+    bob.cli("share", team, "ann", "--role", role)
+    bob.web.mkdir(f"{team}/sub")
+    expect(bob.web.put(f"{team}/sub/b", b"two"), 200)
+    link(bob, f"{team}/sub/b")
+    assert "have ended" not in ann.cli("mv", f"{team}/sub/b", team).output
+    move = {"ns": "home", "path": team, "names": ["b"], "to_ns": "home", "to": own}
+    assert ann.web.post("/moves/preview", move).json() == {"certain": [], "unknown": [], loss: ["b"]}
+    assert "have ended" in ann.cli("mv", f"{team}/b", own).output
+
+
+def test_a_link_that_ends_strands_no_member_and_the_new_owner_keeps_her_place(people, places):
+    (ann, bob, eve), (own, team) = people, places
+    bob.cli("share", team, "ann", "--role", "manager")
+    bob.web.mkdir(f"{team}/inner/below")
+    for member in (ann, eve):
+        share(bob.web, f"{team}/inner", member.web, "viewer", f"{team}-inner")
+    link(bob, f"{team}/inner")
+    assert ann.cli.json("mv", f"{team}/inner", own)["ended_sharing"]
+    assert [member.web.names(f"{team}-inner") for member in (ann, eve)] == [["below"]] * 2
+
+
+@pytest.mark.parametrize("then", ["purge", "restore"])
+def test_a_share_that_has_moved_ends_with_its_device(module_cluster, people, places, then):
+    (ann, bob, eve), (own, team) = people, places
+    bob.cli("share", team, "ann", "--role", "manager")
+    ann.cli("share", own, "bob", "--role", "manager")
+    laptop = module_cluster.sign_in("ann", then)
+    folder = laptop.json("share", f"{own}/sub", "eve")["namespace"]
+    eve.cli("shared", "add", f"id:{folder}", f"{own}-sub")
+    bob.cli("mv", f"{own}/sub", team)
+    ann.cli(*(("trash", "empty", "--yes") if then == "purge" else ("restore", f"{own}/sub")))
+    assert eve.web.names(f"{own}-sub") == ["a"]
+    (device,) = (each["device"] for each in ann.cli.json("device", "list") if each["name"] == then)
+    ann.cli("device", "remove", device, "--with-made")
+    assert eve.ask("/entries", path=f"{own}-sub") == "denied"

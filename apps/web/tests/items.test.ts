@@ -197,6 +197,19 @@ test('a move to another owner asks before a link ends', async () => {
   expect(await bob.home.names('/Team')).toEqual(['roof.txt']);
 });
 
+test('an editor is asked too, although she cannot see the links', async () => {
+  const bob = await receiveTeam();
+  await bob.home.write('/Team/offer.txt', 'cheap');
+  await page.goto('/files/Plans/Team');
+  await row(/offer/).click({ button: 'right' });
+  await page.getByRole('menuitem', { name: 'Move' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Plans' }).click();
+  await page.getByRole('button', { name: 'Move here' }).click();
+  await page.getByText('that others have made of “offer.txt” will end').waitFor();
+  await screenshot(page, 'move-may-end-links');
+  expect(await bob.home.names('/Team')).toEqual(['offer.txt']);
+});
+
 test('an open file follows its move to another owner', async () => {
   const bob = await receiveTeam();
   await page.goto(`/item/${(await home.entry('/Plans/roof.txt')).id}`);

@@ -34,7 +34,9 @@ impl Drive {
     /// trash; `Exists` if the path is taken.
     pub async fn bring_back(&self, path: &Path) -> Result<Done> {
         let (parent, _) = path.split_last().ok_or_else(|| Error::invalid("/ itself cannot be changed"))?;
-        if self.stat(path).await?.is_some() {
+        if let Some(found) = self.stat(path).await? {
+            // This says so if it is there only as part of a deleted shared folder.
+            found.volume.fetch_namespace().await?;
             return Err(Error::exists(format!(
                 "{path} exists: move it away before restoring the removed entry"
             )));

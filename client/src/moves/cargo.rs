@@ -1,13 +1,14 @@
 //! What a move by copying takes along: the entries, also those in shared folders, and their members and links.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use proto::drive::ListVolumes;
+use proto::forwards::FollowFolder;
 use proto::links::{LinkDetails, LinkEdit, LinkScope};
 use proto::namespace::{Contents, DirRef, Entry};
-use proto::shares::{AccessGrant, ChangeAccess};
-use types::{Error, ErrorKind, InodeId, NamespaceId, Path, Result};
+use proto::shares::{AccessGrant, AccessRole, ChangeAccess};
+use types::{Error, ErrorKind, InodeId, NamespaceId, Path, Principal, Result};
 
 use crate::cluster::Cluster;
 use crate::listing::list_tree;
@@ -100,6 +101,26 @@ impl Cargo {
             || self.folders.iter().any(|folder| !folder.grants.is_empty())
     }
 
+    /// Whether the creator of each link will manage its target in a destination that the caller manages.
+    pub async fn do_links_follow(&self, destination: &Namespace) -> Result<bool> {
+        let manages = |grant: &AccessGrant| grant.role >= AccessRole::Manager;
+        let mut creators = BTreeSet::new();
+        for (link, below) in self.links.iter().filter(|(link, _)| !link.is_lapsed) {
+            let who = Principal::User(link.by.clone());
+            let around = self.folders.iter().filter(|folder| below.is_within(&folder.below));
+            if !around.flat_map(|folder| &folder.grants).any(|grant| grant.who == who && manages(grant)) {
+                creators.insert(who);
+            }
+        }
+        for who in creators {
+            let reasons = destination.cluster().explain_access(destination.id(), &who).await?;
+            if !reasons.iter().any(|reason| manages(&reason.grant)) {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
     /// Lets addresses, marks and mentions lead to the copies once the originals are gone.
     pub async fn forward(&self, cluster: &Cluster, copies: &BTreeMap<Path, InodeId>) -> Result<()> {
         for (namespace, ids) in &self.ids {
@@ -113,24 +134,47 @@ impl Cargo {
     pub async fn share_again(&self, destination: &Namespace, top: &Path) -> Result<()> {
         let destination = Arc::new(destination.for_namespace(destination.id()));
         let cluster = destination.cluster();
-        for Folder { below, grants, .. } in self.folders.iter().filter(|folder| !folder.grants.is_empty()) {
+
+        for Folder { id, below, grants } in self.folders.iter().filter(|folder| !folder.grants.is_empty()) {
             let shared = destination.share(DirRef::Path(top.concat(below)?)).await;
             let Some(namespace) = or_none(shared.map(Some))? else { continue };
+
             let now = cluster.env.clock.wall();
             for run in grants.chunk_by(|a, b| a.until == b.until) {
                 let changes = run.iter().map(|grant| (grant.who.clone(), Some(grant.role))).collect();
                 let valid_ms = run[0].until.map(|until| until.since(now));
                 cluster.change_access(ChangeAccess { namespace, changes, valid_ms, partly: true }).await?;
             }
+            remount(
+                cluster,
+                FollowFolder { old: *id, new: namespace, after: None, tail: Default::default() },
+            )
+            .await?;
         }
         for (link, below) in &self.links {
             let retarget = async {
                 let target = Some(target_at(&destination, &top.concat(below)?, link.info.is_file).await?);
                 cluster.change_link(link.info.id, LinkEdit { target, ..LinkEdit::default() }).await.map(drop)
             };
-            or_none(retarget.await)?;
+            match retarget.await {
+                // It was revoked meanwhile.
+                Err(e) if e.kind() == ErrorKind::NotFound => {}
+                done => or_none(done)?,
+            }
         }
+
         Ok(())
+    }
+}
+
+/// Where the cluster cannot or may not do this, members add the folder again.
+async fn remount(cluster: &Cluster, mut request: FollowFolder) -> Result<()> {
+    loop {
+        match cluster.ask(request.old.slot(), &request).await {
+            Ok(next) if next > request.after => request.after = next,
+            Err(e) if e.is_transient() => return Err(e),
+            _ => return Ok(()),
+        }
     }
 }
 

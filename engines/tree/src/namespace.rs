@@ -59,7 +59,7 @@ pub use drive::{
     locate_in_drive,
 };
 pub use fence::gc_fence;
-pub use forwards::{forward_of, has_moved};
+pub use forwards::{forward_of, forward_of_folder, is_vacated, trace_folder};
 pub use holder::find_file;
 pub(crate) use key::of_id_floor as id_floor_key;
 pub use listing::{list_dir, list_removed};

@@ -380,6 +380,9 @@ calls! {
     FetchForwards = 427, META => forwards::FetchForwards => Vec<(types::InodeId, types::InodeId)>;
     NoteHandouts = 428, META => handouts::NoteHandouts => ();
     ListHandouts = 429, META => handouts::ListHandouts => Vec<handouts::NotedHandout>;
+    FollowFolder = 430, META => forwards::FollowFolder => Option<types::Login>;
+    CheckPlaces = 431, META => forwards::CheckPlaces => Vec<bool>;
+    TraceFolder = 432, META => forwards::TraceFolder => (Option<types::NamespaceId>, Option<types::InodeId>);
 }
 
 const META: Option<Role> = Some(Role::Meta);

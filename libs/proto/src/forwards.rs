@@ -1,7 +1,7 @@
-//! Forwarding addresses: the new ids of items that were moved to another owner. Level 16.
+//! What items leave behind: their new ids after a move to another owner, and places that stay empty. Level 16.
 
 use serde::{Deserialize, Serialize};
-use types::{InodeId, NamespaceId};
+use types::{InodeId, Login, NamespaceId, Path};
 
 use crate::tail::MessageTail;
 
@@ -26,3 +26,32 @@ pub struct FetchForwards {
     /// For later fields.
     pub tail: MessageTail,
 }
+
+/// Makes the members' mounts of a shared folder that has moved lead to its copy. For its managers. The answer is where to
+/// continue.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FollowFolder {
+    /// The original, which is in the trash.
+    pub old: NamespaceId,
+    /// The copy, which has its members already.
+    pub new: NamespaceId,
+    /// The previous answer.
+    pub after: Option<Login>,
+    /// For later fields.
+    pub tail: MessageTail,
+}
+
+/// Asks of each path whether a device's copy of what was there would reach new readers, if it were sent again.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CheckPlaces {
+    /// The namespace that the paths are in.
+    pub namespace: NamespaceId,
+    /// At most `BATCH_OP_COUNT_MAX`.
+    pub paths: Vec<Path>,
+    /// For later fields.
+    pub tail: MessageTail,
+}
+
+/// Asks for the shared folder with this root, and for the root's copy, also if the original is back. For nodes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TraceFolder(pub InodeId, pub MessageTail);

@@ -1,7 +1,7 @@
 //! The access that a credential has given to others, so that it can end with the credential (I-SCOPE). Level 16.
 
 use serde::{Deserialize, Serialize};
-use types::{DeviceId, GroupName, Login, NamespaceId, Principal, TenantId};
+use types::{DeviceId, GroupName, InodeId, Login, NamespaceId, Principal, TenantId};
 
 use crate::tail::MessageTail;
 
@@ -28,6 +28,8 @@ pub struct NoteHandouts {
     pub maker: DeviceId,
     /// The name of the folder that they concern, if any.
     pub folder: String,
+    /// That folder's root.
+    pub root: Option<InodeId>,
     /// What it gives out.
     pub handouts: Vec<Handout>,
     /// For later fields.
@@ -48,12 +50,16 @@ pub struct NotedHandout {
     pub folder: String,
     /// The credential that gave it out last, after those that made that.
     pub makers: Vec<DeviceId>,
+    /// Its folder's root, by which a move to another owner is found.
+    pub root: Option<InodeId>,
+    /// The folders that such moves have made, with the same members. Looked up for each listing; `None` if that failed.
+    pub copies: Option<Vec<NamespaceId>>,
 }
 
 impl NotedHandout {
     /// The record that is stored with the account.
-    pub fn new(handout: Handout, folder: String, makers: Vec<DeviceId>) -> Self {
-        Self { handout, folder, makers }
+    pub fn new(handout: Handout, folder: String, root: Option<InodeId>, makers: Vec<DeviceId>) -> Self {
+        Self { handout, folder, makers, root, copies: Some(Vec::new()) }
     }
 
     /// A name that needs no translation.

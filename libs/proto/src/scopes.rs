@@ -1,7 +1,7 @@
 //! App passwords, guests, and which credential has made which (I-SCOPE). Level 16.
 
 use serde::{Deserialize, Serialize};
-use types::{DeviceId, Login};
+use types::{DeviceId, Login, NamespaceId};
 
 use crate::accounts::CreateDevice;
 use crate::tail::MessageTail;
@@ -34,6 +34,8 @@ pub struct AccountScopes {
     pub is_active: bool,
     /// It reaches only what is shared with it.
     pub is_guest: bool,
+    /// Where its folders are mounted.
+    pub home: Option<NamespaceId>,
     /// Its devices, tokens, keys and links.
     pub credentials: Vec<CredentialScope>,
     tail: MessageTail,

@@ -3,19 +3,20 @@
 use access::Privilege;
 use net::Caller;
 use proto::drive::{CheckMove, DiscardedPage, ListDiscarded, ListVolumes, Locate, Located, VolumePage};
+use proto::forwards::CheckPlaces;
 use proto::locks::{ListLocks, LockList};
 use proto::namespace::{Freshness, ListOwnChanges, Record, View};
 use proto::stamps::{FolderRights, FolderStamps, StampFolders};
 use raft::State;
 use tree::namespace;
-use types::limits::LIST_PAGE_COUNT_MAX;
+use types::limits::{BATCH_OP_COUNT_MAX, LIST_PAGE_COUNT_MAX};
 use types::{NamespaceId, Result};
 
 use super::core::Metaserver;
 use super::guests::link_of;
 use super::index::check_count;
 use super::lapsed_locks;
-use super::view::may;
+use super::view::{Subject, may};
 
 /// Decides which further namespaces a read may reveal.
 type MaySee<'a> = &'a dyn Fn(NamespaceId) -> Result<bool>;
@@ -23,7 +24,7 @@ type MaySee<'a> = &'a dyn Fn(NamespaceId) -> Result<bool>;
 async fn read<T: Send + 'static>(
     server: &Metaserver,
     caller: &Caller,
-    view: View,
+    view: impl Into<Subject> + Send,
     question: impl Fn(&State, MaySee<'_>) -> Result<T> + Send + Sync + 'static,
 ) -> Result<T> {
     let (viewer, now) = (caller.clone(), server.env.clock.agreed());
@@ -49,7 +50,7 @@ pub(super) async fn list_discarded(
     caller: &Caller,
     request: ListDiscarded,
 ) -> Result<DiscardedPage> {
-    read(server, caller, request.view, move |state, may_see| {
+    read(server, caller, Subject::History(request.view), move |state, may_see| {
         namespace::list_discarded(state, &request, may_see)
     })
     .await
@@ -73,6 +74,20 @@ pub(super) async fn check_move(server: &Metaserver, caller: &Caller, request: Ch
             && namespace::can_move(state, source, target)?)
     };
     let view = View { namespace: source, freshness: Freshness::Linearizable };
+    server.ask_namespace(caller, Privilege::See, view, check).await
+}
+
+pub(super) async fn check_places(
+    server: &Metaserver,
+    caller: &Caller,
+    request: CheckPlaces,
+) -> Result<Vec<bool>> {
+    let CheckPlaces { namespace: id, paths, .. } = request;
+    check_count(paths.len(), BATCH_OP_COUNT_MAX)?;
+    let (view, now) = (View { namespace: id, freshness: Freshness::Linearizable }, server.env.clock.wall());
+    let check = move |state: &State, _| {
+        paths.iter().map(|path| namespace::is_vacated(state, id, path, now)).collect()
+    };
     server.ask_namespace(caller, Privilege::See, view, check).await
 }
 

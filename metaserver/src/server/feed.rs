@@ -17,6 +17,7 @@ use types::limits::JOURNAL_WAIT_MS_MAX;
 use types::{ErrorKind, NamespaceId, PartitionId, Result, Seq};
 
 use super::core::Metaserver;
+use super::view::Subject;
 use crate::board::Board;
 use crate::feed::{Changes, Feed};
 use crate::machine::NotifyingMachine;
@@ -104,6 +105,7 @@ impl Feeds {
         let wait = Duration::from_millis(u64::from(wait_ms.min(JOURNAL_WAIT_MS_MAX)));
         let deadline = env::time::now() + wait;
         let view = View { namespace, freshness: Freshness::AtLeast(after) };
+        let view = if wait.is_zero() { Subject::History(view) } else { Subject::Present(view) };
         let applied = self.server.group(self.server.partition_of(namespace))?.watch_applied();
         let (mut poll, mut had_turn) = (None, false);
         let is_stopped = || self.server.is_retired() || applied.has_changed().is_err();

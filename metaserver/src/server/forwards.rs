@@ -6,11 +6,11 @@ use access::{Action, Privilege, authorize};
 use net::Caller;
 use proto::Method;
 use proto::command::{LEVEL_KEEP, NamespaceCommand};
-use proto::forwards::{FetchForwards, ForwardItems};
+use proto::forwards::{FetchForwards, ForwardItems, TraceFolder};
 use raft::State;
 use tree::namespace;
 use types::limits::BATCH_OP_COUNT_MAX;
-use types::{Error, InodeId, Result};
+use types::{Error, InodeId, NamespaceId, Result};
 
 use super::core::Metaserver;
 use super::index::check_count;
@@ -86,4 +86,26 @@ pub(super) async fn fetch(
     let copies = Vec::from_iter(pairs.iter().map(|(_, copy)| *copy));
     let further = Forwards::after(server, copies, hop_count + 1).await;
     Ok(pairs.into_iter().map(|(item, copy)| (item, further.present(copy))).collect())
+}
+
+pub(super) async fn trace(
+    server: &Metaserver,
+    caller: &Caller,
+    TraceFolder(root, _): TraceFolder,
+) -> Result<(Option<NamespaceId>, Option<InodeId>)> {
+    authorize(caller.who(), Action::ActAsNode)?;
+    let group = server.group(server.map().tree_partition(root.slot()))?;
+    server.read_newest(&group, move |state: &State| namespace::trace_folder(state, root)).await
+}
+
+/// The shared folders that moves to other owners have made of the one with this root.
+pub(super) async fn copies_of(server: &Metaserver, root: InodeId) -> Result<Vec<NamespaceId>> {
+    let (mut at, mut copies) = (root, Vec::new());
+    for _ in 0..=FORWARD_HOP_COUNT_MAX {
+        let (folder, next) = server.ask_slot(at.slot(), &TraceFolder(at, Default::default())).await?;
+        copies.extend(folder.filter(|_| at != root));
+        let Some(next) = next else { break };
+        at = next;
+    }
+    Ok(copies)
 }

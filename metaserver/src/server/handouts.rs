@@ -1,6 +1,10 @@
 //! Records with each account what its credentials give to others (I-SCOPE).
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use access::{Action, authorize};
+use env::time::timeout;
+use futures::{StreamExt, stream};
 use net::Caller;
 use proto::accounts::login_slot;
 use proto::command::LEVEL_KEEP;
@@ -12,19 +16,24 @@ use types::Result;
 
 use super::audit::actor;
 use super::core::Metaserver;
+use super::forwards;
+use crate::limits::{FOLLOW_COUNT_MAX, SETTLE_TIME_MAX};
 
 /// Records handouts of one folder or group. It comes before the change, so that none is given without its record.
 pub(super) async fn declare(server: &Metaserver, caller: &Caller, handouts: Vec<Handout>) -> Result<()> {
     let (Some(pass), Some(first)) = (&caller.pass, handouts.first()) else { return Ok(()) };
-    let folder = match *first {
+    let (folder, root) = match *first {
         Handout::Share(id, _) | Handout::Hook(id, _) => {
             let group = server.group(server.partition_of(id))?;
-            server.read(&group, move |state: &State| namespace::shown_name(state, id)).await?
+            let read = move |state: &State| {
+                Ok((namespace::shown_name(state, id)?, Some(namespace::fetch_namespace(state, id)?.root)))
+            };
+            server.read(&group, read).await?
         }
-        _ => String::new(),
+        _ => (String::new(), None),
     };
     let (login, maker) = (pass.login.clone(), pass.device);
-    let request = NoteHandouts { login, maker, folder, handouts, tail: Default::default() };
+    let request = NoteHandouts { login, maker, folder, root, handouts, tail: Default::default() };
     match server.ask_slot(login_slot(&pass.login), &request).await {
         Err(e) if e.is_unknown_method() => Ok(()),
         noted => noted,
@@ -49,7 +58,19 @@ pub(super) async fn list(
 ) -> Result<Vec<NotedHandout>> {
     authorize(caller.who(), Action::ActForAccount(&login))?;
     let group = server.group(server.login_partition(&login))?;
-    server
+    let mut page = server
         .read_newest(&group, move |state: &State| namespace::list_handouts(state, &login, after.as_ref()))
-        .await
+        .await?;
+    let trace = |root| async move {
+        (root, timeout(SETTLE_TIME_MAX, forwards::copies_of(server, root)).await.ok().and_then(Result::ok))
+    };
+    let roots = BTreeSet::from_iter(page.iter().filter_map(|noted| noted.root));
+    let traced: BTreeMap<_, _> =
+        stream::iter(roots).map(trace).buffer_unordered(FOLLOW_COUNT_MAX).collect().await;
+    for noted in &mut page {
+        if let Some(root) = noted.root {
+            noted.copies.clone_from(&traced[&root]);
+        }
+    }
+    Ok(page)
 }

@@ -9,9 +9,9 @@ use net::Caller;
 use proto::export::{ExportFiles, ExportPage, ExportedVersion};
 use proto::files::{FileRef, ListFileVersions, OpenFile, StatFile};
 use proto::namespace::{
-    FetchNamespace, Found, Freshness, InspectVersion, ListDir, ListRemoved, ListTrash, ListVersions, Listing,
-    NamespaceStats, OpenVersion, Opened, RenewTickets, Stat, TicketsRenewed, Totals, TrashPage, Version,
-    Versions, View,
+    DirRef, FetchNamespace, Found, Freshness, InspectVersion, ListDir, ListRemoved, ListTrash, ListVersions,
+    Listing, NamespaceStats, OpenVersion, Opened, RenewTickets, Stat, TicketsRenewed, Totals, TrashPage,
+    Version, Versions, View,
 };
 use proto::seal::{Ticket, inspector};
 use proto::shares::{ListMounts, ListShared, MountList, SharedPage};
@@ -27,7 +27,7 @@ use super::core::Metaserver;
 use super::guests::{self, link_of};
 use super::index::check_count;
 use super::keys::ClusterKeys;
-use super::view::may;
+use super::view::{Subject, may};
 
 /// Reads namespaces, and issues tickets for their content.
 #[derive(Debug)]
@@ -45,8 +45,10 @@ impl Files {
     pub(super) async fn stat(&self, caller: &Caller, request: Stat) -> Result<Found> {
         let Stat { view, path } = request;
         link_of(caller).map_or(Ok(()), |_| guests::check_path(&path))?;
+        // A restore looks up the entry that it takes out of a deleted folder.
+        let subject = if path.is_root() { Subject::Present(view) } else { Subject::History(view) };
         self.server
-            .ask_namespace(caller, Privilege::See, view, move |state, seq| {
+            .ask_namespace(caller, Privilege::See, subject, move |state, seq| {
                 let (entry, contents) = namespace::stat(state, view.namespace, &path)?;
                 Ok(Found { seq, entry, contents })
             })
@@ -69,7 +71,12 @@ impl Files {
     }
 
     pub(super) async fn list_dir(&self, caller: &Caller, request: ListDir) -> Result<Listing> {
-        let (view, has_link) = (request.view, link_of(caller).is_some());
+        let has_link = link_of(caller).is_some();
+        // The past is listed by id.
+        let view = match request.dir {
+            DirRef::Path(_) => Subject::Present(request.view),
+            DirRef::Inode(_) => Subject::History(request.view),
+        };
         let list = move |state: &State, _| match has_link {
             true => guests::list_dir(state, &request),
             false => namespace::list_dir(state, &request),
@@ -80,14 +87,14 @@ impl Files {
     pub(super) async fn list_trash(&self, caller: &Caller, request: ListTrash) -> Result<TrashPage> {
         let ListTrash { view, under, before, limit } = request;
         self.server
-            .ask_namespace(caller, Privilege::See, view, move |state, _| {
+            .ask_namespace(caller, Privilege::See, Subject::History(view), move |state, _| {
                 namespace::list_trash(state, view.namespace, &under, before, limit)
             })
             .await
     }
 
     pub(super) async fn list_removed(&self, caller: &Caller, request: ListRemoved) -> Result<Listing> {
-        let view = request.view;
+        let view = Subject::History(request.view);
         let list = move |state: &State, _| namespace::list_removed(state, &request);
         self.server.ask_namespace(caller, Privilege::See, view, list).await
     }
@@ -282,7 +289,7 @@ impl Files {
     ) -> Result<Versions> {
         let ListFileVersions { view, file, before, limit } = request;
         self.server
-            .ask_namespace(caller, Privilege::See, view, move |state, _| {
+            .ask_namespace(caller, Privilege::See, Subject::History(view), move |state, _| {
                 namespace::list_file_versions(state, view.namespace, &file, before, limit)
             })
             .await

@@ -1,12 +1,12 @@
 //! Looks up accounts and groups, in whichever partition holds them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use proto::accounts::FindAccounts;
-use proto::groups::{FindGroups, FindMemberships, group_slot};
+use proto::groups::{FindGroups, FindMemberships, ListMembers, group_slot};
 use raft::State;
 use tree::namespace::{self, Account};
-use types::{Error, GroupName, Login, PartitionId, Principal, Result, TenantId};
+use types::{Error, ErrorKind, GroupName, Login, PartitionId, Principal, Result, TenantId};
 
 use super::core::Metaserver;
 
@@ -96,4 +96,32 @@ async fn find_unknown(
         }));
     }
     Ok(unknown)
+}
+
+/// Replaces groups by their members, recursively.
+pub(super) async fn expand_groups(
+    server: &Metaserver,
+    tenant: TenantId,
+    mut seen: BTreeSet<Principal>,
+) -> Result<Vec<Login>> {
+    let mut queue: Vec<_> = seen.iter().map(|who| (who.clone(), None)).collect();
+    let mut logins = Vec::new();
+    while let Some((who, after)) = queue.pop() {
+        match who {
+            Principal::User(login) => logins.push(login),
+            Principal::Admin(_) => {}
+            Principal::Group(group) => {
+                let request = ListMembers { tenant, group: group.clone(), after };
+                let page = match server.ask_slot(group_slot(tenant), &request).await {
+                    // A grant can outlive its group.
+                    Err(e) if e.kind() == ErrorKind::NotFound => continue,
+                    page => page?,
+                };
+                queue.extend(page.next.map(|next| (Principal::Group(group), Some(next))));
+                let unseen = page.members.into_iter().filter(|member| seen.insert(member.who.clone()));
+                queue.extend(unseen.map(|member| (member.who, None)));
+            }
+        }
+    }
+    Ok(logins)
 }

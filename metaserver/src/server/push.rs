@@ -10,7 +10,6 @@ use proto::accounts::login_slot;
 use proto::command::LEVEL_PUSH;
 use proto::comments::{FindReaders, Mention};
 use proto::files::FileAccess;
-use proto::groups::{ListMembers, group_slot};
 use proto::people::PeopleChange;
 use proto::push::{
     ChangePush, FetchPush, FindSubscribers, PushChange, PushStatus, Subscriber, SubscriberList,
@@ -21,7 +20,7 @@ use tokio::sync::Semaphore;
 use tracing::{debug, warn};
 use tree::namespace;
 use types::limits::WEB_REQUEST_COUNT_MAX;
-use types::{Error, ErrorKind, Login, NamespaceId, PartitionId, Principal, Result, Seq, TenantId};
+use types::{Error, Login, NamespaceId, PartitionId, Principal, Result, Seq, TenantId};
 
 use super::audit::actor;
 use super::core::Metaserver;
@@ -159,7 +158,7 @@ impl Notifier {
     async fn announce_event(self: Arc<Self>, folder: NamespaceId, event: FolderEvent) -> Result<()> {
         let audience = self.audience(folder).await?;
         let (tenant, event) = (audience.tenant, &event);
-        let logins = self.expand_groups(tenant, audience.candidates(event)).await?;
+        let logins = people::expand_groups(&self.server, tenant, audience.candidates(event)).await?;
         let mut pending =
             net::rerouted(self.server.watch_map(), || self.subscribers_among(logins.clone())).await?;
         // A pending retry must not keep the store of a stopped server open.
@@ -271,30 +270,6 @@ impl Notifier {
     async fn audience(&self, folder: NamespaceId) -> Result<Audience> {
         let group = self.server.group(self.server.partition_of(folder))?;
         self.server.read_newest(&group, move |state: &State| Audience::read(state, folder)).await
-    }
-
-    /// Replaces groups by their members, recursively.
-    async fn expand_groups(&self, tenant: TenantId, mut seen: BTreeSet<Principal>) -> Result<Vec<Login>> {
-        let mut queue: Vec<_> = seen.iter().map(|who| (who.clone(), None)).collect();
-        let mut logins = Vec::new();
-        while let Some((who, after)) = queue.pop() {
-            match who {
-                Principal::User(login) => logins.push(login),
-                Principal::Admin(_) => {}
-                Principal::Group(group) => {
-                    let request = ListMembers { tenant, group: group.clone(), after };
-                    let page = match self.server.ask_slot(group_slot(tenant), &request).await {
-                        // A grant can outlive its group.
-                        Err(e) if e.kind() == ErrorKind::NotFound => continue,
-                        page => page?,
-                    };
-                    queue.extend(page.next.map(|next| (Principal::Group(group), Some(next))));
-                    let unseen = page.members.into_iter().filter(|member| seen.insert(member.who.clone()));
-                    queue.extend(unseen.map(|member| (member.who, None)));
-                }
-            }
-        }
-        Ok(logins)
     }
 
     async fn subscribers_among(&self, logins: Vec<Login>) -> Result<Vec<Subscriber>> {

@@ -22,7 +22,7 @@ use super::core::Metaserver;
 use super::quotas::Quotas;
 use super::revocations::Revoker;
 use super::served::served;
-use super::view::may;
+use super::view::{Subject, may};
 use super::{lapsed_locks, typing};
 use crate::limits::{NODE_WATCH_PERIOD, QUOTA_LEASE_TRY_COUNT_MAX, REWIND_PLAN_COUNT_MAX};
 
@@ -88,7 +88,8 @@ impl Rewinder {
     ) -> Result<Vec<RewindJob>> {
         let view = View { namespace: id, freshness: Freshness::Linearizable };
         let list = move |state: &State, _| namespace::list_rewinds(state, id);
-        let mut jobs = self.server.ask_namespace(caller, Privilege::See, view, list).await?;
+        let mut jobs =
+            self.server.ask_namespace(caller, Privilege::See, Subject::History(view), list).await?;
         for job in jobs.iter_mut().filter(|job| job.by != caller.identity.to_string()) {
             (job.scope.request.path, job.skipped) = Default::default();
         }
@@ -101,7 +102,7 @@ impl Rewinder {
         let count = move |state: &State, _| {
             namespace::count_changes(state, request, &|id| may(state, &who, id, Privilege::See, now))
         };
-        self.server.ask_namespace(caller, Privilege::See, view, count).await
+        self.server.ask_namespace(caller, Privilege::See, Subject::History(view), count).await
     }
 
     /// An administrator may rewind anybody's files. That is audited, and shows no content.

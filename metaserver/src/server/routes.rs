@@ -9,7 +9,7 @@ use super::assembly::Services;
 use super::usage::list_manifests;
 use super::verify::list_stored;
 use super::{directory, drives, erasure, handouts, holder, holds, marks, tenure};
-use super::{forwards, scopes};
+use super::{forwards, remount, scopes};
 
 /// All methods that a metaserver serves.
 pub(super) fn routes() -> Routes<Services> {
@@ -119,6 +119,9 @@ fn data_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.data.files.list_shared(caller, request).boxed())
         .on(|s, caller, request| forwards::add(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| forwards::fetch(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| forwards::trace(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| remount::follow_folder(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| drives::check_places(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| drives::list_volumes(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| drives::list_discarded(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| drives::locate(&s.base.server, caller, request).boxed())

@@ -104,8 +104,14 @@ fn managers_of(state: &State, id: NamespaceId, now: Millis) -> Result<Option<Man
         Err(e) if e.kind() == ErrorKind::NotFound => return Ok(None),
         head => head?.tenant,
     };
+    // A folder in the trash keeps the managers that it had, so that their links can follow it to another owner.
+    let (mut around, mut next) = (Vec::new(), Some(id));
+    while let Some(at) = next.filter(|at| !around.contains(at) && namespace::head(state, *at).is_ok()) {
+        around.extend(namespace::namespaces_above(state, at)?.into_iter().chain([at]));
+        next = namespace::trashed(state, at)?.filter(|row| !row.is_closed).map(|row| row.holder);
+    }
     let mut since = Vec::new();
-    for id in namespace::namespaces_above(state, id)?.into_iter().chain([id]) {
+    for id in around {
         let access = namespace::list_access(state, id)?;
         since.extend(Principal::parse(&access.owner).map(|owner| (owner, Millis(0))));
         let manages = |grant: &AccessGrant| {

@@ -9,6 +9,7 @@ use tree::namespace::{self, FoundManifest};
 use types::{Result, Scope};
 
 use super::core::Metaserver;
+use super::view::Subject;
 
 /// Read access to files includes their manifests.
 pub(super) async fn list_manifests(
@@ -21,7 +22,8 @@ pub(super) async fn list_manifests(
         let scope = Scope::of(namespace::head(state, view.namespace)?.tenant);
         Ok((scope, namespace::list_manifests(state, &request)?))
     };
-    let (scope, (found, next)) = server.ask_namespace(caller, Privilege::Read, view, list).await?;
+    let (scope, (found, next)) =
+        server.ask_namespace(caller, Privilege::Read, Subject::History(view), list).await?;
     let (reader, now) = (caller.reader(), server.env.clock.agreed());
     let listed = |(version, is_newest, manifest): FoundManifest| {
         let ticket = match manifest.content {

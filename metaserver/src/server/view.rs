@@ -21,6 +21,19 @@ use super::guests::link_of;
 use super::served::served_as;
 use crate::limits::READ_CATCH_UP_MS_MAX;
 
+/// What a read asks about. The members of a shared folder in the trash see at most its history, through the folder around it.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Subject {
+    Present(View),
+    History(View),
+}
+
+impl From<View> for Subject {
+    fn from(view: View) -> Self {
+        Self::Present(view)
+    }
+}
+
 /// The outcome of one read attempt.
 enum ReadAttempt<T> {
     /// The result, or an authorization error.
@@ -36,9 +49,11 @@ impl Metaserver {
         &self,
         caller: &Caller,
         privilege: Privilege,
-        view: View,
+        subject: impl Into<Subject> + Send,
         question: impl Fn(&State, Seq) -> Result<T> + Send + Sync + 'static,
     ) -> Result<T> {
+        let subject: Subject = subject.into();
+        let (Subject::Present(view) | Subject::History(view)) = subject;
         let partition = self.partition_of(view.namespace);
         let group = self.group(partition)?;
         let question = Arc::new(question);
@@ -61,6 +76,7 @@ impl Metaserver {
                 privilege,
                 wanted,
                 is_newest: confirmed,
+                is_history: matches!(subject, Subject::History(_)),
                 now: self.env.clock.agreed(),
             };
             let question = question.clone();
@@ -158,6 +174,7 @@ struct ReadRequest {
     wanted: Seq,
     /// The state includes everything acknowledged before the request arrived.
     is_newest: bool,
+    is_history: bool,
     now: Millis,
 }
 
@@ -166,7 +183,7 @@ fn try_read<T>(
     request: &ReadRequest,
     question: &dyn Fn(&State, Seq) -> Result<T>,
 ) -> Result<ReadAttempt<T>> {
-    let ReadRequest { caller, namespace, privilege, wanted, is_newest, now } = request;
+    let ReadRequest { caller, namespace, privilege, wanted, is_newest, is_history, now } = request;
     let head = match answer(namespace::head(state, *namespace))? {
         Ok(found) => found,
         // Catching up does not bring back a slot that has left.
@@ -183,6 +200,13 @@ fn try_read<T>(
     }
     if let Err(denied) = permit.allowed {
         return Ok(ReadAttempt::Answered(Err(denied)));
+    }
+    if permit.is_shared
+        && !is_history
+        && namespace::trashed(state, *namespace)?.is_some()
+        && !namespace::grants(state, *namespace, &principals(caller.who()))?.is_empty()
+    {
+        return Ok(ReadAttempt::Answered(Err(deleted(state, *namespace))));
     }
     if head.seq < *wanted {
         return Ok(ReadAttempt::Missing(Error::invalid(format!(
@@ -272,15 +296,16 @@ fn permit_in_trash(
         return Ok(Permit { allowed: Ok(()), is_shared: false });
     }
     let is_allowed = !trashed.is_closed && may(state, caller, trashed.holder, privilege, now)?;
-    let deleted = || {
-        Error::denied(match namespace::has_moved(state, namespace) {
-            Ok(true) => {
-                "this shared folder has moved to another owner: remove it, and add it again if it is still shared with you"
-            }
-            _ => "this shared folder was deleted by its owner: ask them for it, or remove it",
-        })
-    };
-    Ok(Permit { allowed: is_allowed.then_some(()).ok_or_else(deleted), is_shared: true })
+    Ok(Permit { allowed: is_allowed.then_some(()).ok_or_else(|| deleted(state, namespace)), is_shared: true })
+}
+
+fn deleted(state: &dyn kv::Read, namespace: NamespaceId) -> Error {
+    Error::denied(match namespace::forward_of_folder(state, namespace) {
+        Ok(Some(_)) => {
+            "this shared folder has moved to another owner: remove it, and add it again if it is still shared with you"
+        }
+        _ => "this shared folder was deleted by its owner: ask them for it, or remove it",
+    })
 }
 
 /// Whether a namespace exists and the caller has a permission on it.

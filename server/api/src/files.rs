@@ -8,6 +8,7 @@ pub mod entries;
 pub mod items;
 pub mod locks;
 pub mod marks;
+pub mod moves;
 pub mod unfinished;
 pub mod uploads;
 pub mod usage;

@@ -17,7 +17,8 @@ use crate::app::App;
 use crate::brand;
 use crate::discovery::{photos, previews, search, thumbnails};
 use crate::files::{
-    archive, changes, conflicts, content, entries, items, locks, marks, unfinished, uploads, usage, whole,
+    archive, changes, conflicts, content, entries, items, locks, marks, moves, unfinished, uploads, usage,
+    whole,
 };
 use crate::identity::{
     account, addresses, approvals, devices, groups, invitations, keys, people, provider, session,
@@ -138,6 +139,7 @@ fn api() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(archive::export::download))
         .routes(routes!(items::show))
         .routes(routes!(items::sizes))
+        .routes(routes!(moves::preview))
         .routes(routes!(locks::list, locks::take, locks::release))
         .routes(routes!(marks::list, marks::change))
         .routes(routes!(people::find))

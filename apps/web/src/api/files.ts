@@ -4,7 +4,17 @@ import type { Place } from '../places/place';
 import { t } from '../words/words';
 import { Problem, toProblem } from './problem';
 import { API, callApi, withQuery } from './request';
-import type { Change, Details, Emptied, Entry, Listing, Outcome, TrashListing, Versions } from './schema';
+import type {
+  Change,
+  Details,
+  Emptied,
+  Entry,
+  Listing,
+  MoveLosses,
+  Outcome,
+  TrashListing,
+  Versions,
+} from './schema';
 
 /** Where a download comes from. */
 export interface Source {
@@ -51,10 +61,31 @@ export function fetchEntry(place: Place, signal?: AbortSignal): Promise<Details>
   return callApi('get', '/entry', { baseUrl: apiBaseOf(place), params: { query: { ns, path } }, signal });
 }
 
+/** The most names that the server looks up in one request. */
+export const LOOKUP_COUNT_MAX = 200;
+
 /** The bytes at any depth in some subfolders of a folder; `null` for one that cannot be read. */
 export async function fetchSizes(folder: Place, names: string[]): Promise<(number | null)[]> {
   const { ns, path } = folder;
   return (await callApi('post', '/sizes', { baseUrl: apiBaseOf(folder), body: { ns, path, names } })).sizes;
+}
+
+/** Which of a folder's entries would lose links or members in a move. */
+export async function previewMove(
+  folder: Place,
+  names: readonly string[],
+  target: Place,
+): Promise<MoveLosses> {
+  const losses: MoveLosses = { certain: [], unknown: [] };
+  if (folder.link !== undefined) return losses;
+  const places = { ns: folder.ns ?? 'home', path: folder.path, to_ns: target.ns ?? 'home', to: target.path };
+  for (let start = 0; start < names.length; start += LOOKUP_COUNT_MAX) {
+    const body = { ...places, names: names.slice(start, start + LOOKUP_COUNT_MAX) };
+    const { certain, unknown } = await callApi('post', '/moves/preview', { body });
+    losses.certain.push(...certain);
+    losses.unknown.push(...unknown);
+  }
+  return losses;
 }
 
 /** Applies changes in the namespace of `place`. Each succeeds or fails independently. */

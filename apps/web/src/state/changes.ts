@@ -1,13 +1,13 @@
 import { useQueryClient, type QueryClient } from '@tanstack/react-query';
 import { useMemo } from 'react';
-import { makeChange, makeChanges } from '../api/files';
+import { makeChange, makeChanges, previewMove } from '../api/files';
 import { Problem, toProblem } from '../api/problem';
-import type { Change, Entry, Outcome, Removed, SharedFolder } from '../api/schema';
+import type { Change, Entry, MoveLosses, Outcome, Removed, SharedFolder } from '../api/schema';
 import { storeBytes } from '../api/text';
 import { childOf, HOME, nameOf, type Place } from '../places/place';
 import { quoted } from '../text/text';
 import { counted, t } from '../words/words';
-import { findEndedByMove, findExposed } from './exposure';
+import { findExposed } from './exposure';
 import { patchFolder, refreshFolders } from './folder';
 import { Spellings } from './names';
 import { notify, notifyProblem } from './notices';
@@ -59,15 +59,7 @@ export class Changes {
 
   /** Moves entries to another folder, which may be in another tree. */
   async move(folder: Place, entries: readonly Entry[], target: Place) {
-    const question = (what: string) => ({
-      title: t('Move {what}?', { what: describeEntries(entries) }),
-      text: t(
-        'You cannot share in that folder. Links to {what} will stop working, and people may lose access. Moving it back does not restore them.',
-        { what },
-      ),
-      submit: t('Move'),
-    });
-    if (!(await confirmEndOfAccess(findEndedByMove(folder, entries, target), question))) return;
+    if (!(await confirmMove(folder, entries, target))) return;
     const spelled = await spellIn(target, entries);
     const move =
       (from: Place, to: Place) =>
@@ -233,4 +225,28 @@ function summary([entry, problem]: [Entry, Problem], count: number): Problem {
   if (count === 1) return problem;
   const failure = t('{what} could not be moved.', { what: counted(count, 'item') });
   return toProblem(`${failure} ${quoted(entry.name)}: ${problem.message}`);
+}
+
+/** Asks before links or memberships end with a move. */
+async function confirmMove(folder: Place, entries: readonly Entry[], target: Place): Promise<boolean> {
+  const losses = previewMove(
+    folder,
+    entries.map(({ name }) => name),
+    target,
+  );
+  const ask = (kind: keyof MoveLosses, describe: (what: string) => string) =>
+    confirmEndOfAccess(
+      losses.then((found) => found[kind]),
+      (what) => ({
+        title: t('Move {what}?', { what: describeEntries(entries) }),
+        text: `${describe(what)} ${t('Moving it back does not restore them.')}`,
+        submit: t('Move'),
+      }),
+    );
+  return (
+    (await ask('certain', (what) =>
+      t('Links to {what} will stop working, or people will lose access.', { what }),
+    )) &&
+    ask('unknown', (what) => t('Any links and shares that others have made of {what} will end.', { what }))
+  );
 }

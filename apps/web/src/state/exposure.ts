@@ -1,4 +1,4 @@
-/** Finds what other people would lose access to if entries were deleted or moved. */
+/** Finds what other people would lose access to if entries were deleted. */
 import { fetchEntry, isFolder } from '../api/files';
 import { toProblem } from '../api/problem';
 import type { Entry, Link } from '../api/schema';
@@ -29,19 +29,6 @@ export async function findExposed(folder: Place, entries: readonly Entry[]): Pro
   const isOwnHome = role === 'owner' && folder.ns === undefined;
   const foreign = isOwnHome ? [] : await findForeign(folder, entries, rightsOf(role).canShare);
   return [...new Set([...linked, ...shared.map(({ name }) => name), ...foreign])];
-}
-
-/** Those of them whose links end with a move, since the user may not share in the target. */
-export async function findEndedByMove(
-  folder: Place,
-  entries: readonly Entry[],
-  target: Place,
-): Promise<string[]> {
-  const canShare = async (place: Place) => rightsOf((await fetchEntry(place)).role).canShare;
-  if (folder.link !== undefined) return [];
-  // Somebody who may only add files cannot look at the target. The move itself reports any other failure.
-  if (await canShare(target).catch(() => false)) return [];
-  return (await canShare(folder)) ? findExposed(folder, entries) : [];
 }
 
 /** Outside the user's home, members and other people's links can only be listed item by item. */

@@ -1,12 +1,10 @@
 /** The sizes of folders. Listings lack them, so they are fetched for the rows that are shown. */
 import { useQuery, type QueryClient } from '@tanstack/react-query';
 import { useMemo } from 'react';
-import { fetchSizes, isFolder } from '../api/files';
+import { fetchSizes, isFolder, LOOKUP_COUNT_MAX } from '../api/files';
 import type { Entry } from '../api/schema';
 import type { Place } from '../places/place';
 
-/** Maximum number of names per request. */
-const NAME_COUNT_MAX = 200;
 /** With more subfolders, sorting by size leaves them in the order of their names. */
 const SORTED_COUNT_MAX = 2000;
 /** Rows that scroll past within this time cost no request. */
@@ -77,7 +75,7 @@ function requestSize(folder: Place, name: string, signal: AbortSignal): Promise<
 async function answer(folder: Place, batch: readonly Wanted[]) {
   const wanted = batch.filter(({ signal }) => !signal.aborted);
   while (wanted.length > 0) {
-    const part = wanted.splice(0, NAME_COUNT_MAX);
+    const part = wanted.splice(0, LOOKUP_COUNT_MAX);
     try {
       const sizes = await fetchSizes(
         folder,

@@ -1,8 +1,8 @@
 //! `mkdir`, `mv`, `cp`, `ln` and `rm`.
 
-use client::Drive;
 use client::drive::EntryKind;
 use client::drive::reword;
+use client::{Drive, SharingLoss};
 use device::Session;
 use proto::namespace::{Attributes, Entry, Expect, NewContent, Op};
 use proto::retention::RetentionFound;
@@ -39,16 +39,22 @@ async fn move_one(drive: &Drive, source: &Path, into: &Remote, force: bool) -> R
     let target = target_of(into, name)?;
     let ((from, inner), (to, _)) = (drive.resolve_entry(source).await?, drive.resolve_entry(&target).await?);
     // The move itself reports any failure.
-    let ends_sharing = to.ends_sharing(&from, &inner).await == Ok(true);
+    let loss = to.sharing_loss(&from, &inner).await;
     let done = drive.rename(source, &target, if force { Expect::Any } else { Expect::Absent }).await?;
     let mut outcome = Outcome::ok("", json!({ "path": target.to_string(), "inode": done.inode.0 }));
-    if ends_sharing {
-        outcome.json["ended_sharing"] = true.into();
-        outcome.warnings.push(format!(
-            "the links and shares of {source} have ended, since you may not share in its new folder: \
-                 `cloudsync restore` brings the original back with them"
-        ));
-    }
+    let ended = match loss {
+        Ok(SharingLoss::Certain) => {
+            outcome.json["ended_sharing"] = true.into();
+            format!(
+                "links or shares of {source} have ended, since you or their makers may not share in its new folder"
+            )
+        }
+        Ok(SharingLoss::Unknown) => {
+            format!("any links and shares that others had made of {source} have ended")
+        }
+        _ => return Ok(outcome),
+    };
+    outcome.warnings.push(format!("{ended}: `cloudsync restore` brings the original back with them"));
     Ok(outcome)
 }
 

@@ -1,14 +1,14 @@
-//! Where items went that were moved to another owner. A row holds only ids, gives no access, and outlasts the trash.
+//! What items leave behind when they go. A forwarding address holds only ids, gives no access, and outlasts the trash.
 
 use kv::Read;
-use types::{InodeId, NamespaceId, Result};
+use types::{ErrorKind, InodeId, Millis, NamespaceId, Path, Result};
 
-use super::key;
-use super::read::{client_read, namespace_row, root_above};
+use super::read::{client_read, namespace_row, root_above, stat};
 use super::sharing::key::of_root;
 use super::sharing::row::{ForwardRow, RootRow};
 use super::sharing::trashed;
 use super::table::Table;
+use super::{key, withdrawn};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt};
 use crate::row::load;
@@ -36,9 +36,29 @@ pub fn forward_of(state: &dyn Read, item: InodeId) -> Result<Option<InodeId>> {
     })
 }
 
-/// Whether a shared folder in the trash has gone to another owner.
-pub fn has_moved(state: &dyn Read, id: NamespaceId) -> Result<bool> {
-    Ok(forward_of(state, client_read(|| namespace_row(state, id))?.root)?.is_some())
+/// The copy of a shared folder in the trash that has gone to another owner.
+pub fn forward_of_folder(state: &dyn Read, id: NamespaceId) -> Result<Option<InodeId>> {
+    forward_of(state, client_read(|| namespace_row(state, id))?.root)
+}
+
+/// The shared folder with this root, and the root's copy.
+pub fn trace_folder(state: &dyn Read, root: InodeId) -> Result<(Option<NamespaceId>, Option<InodeId>)> {
+    client_read(|| {
+        let folder = load::<RootRow>(state, &of_root(root))?.map(|row| row.namespace);
+        Ok((folder, load(state, &key_of(root))?.map(|ForwardRow(copy)| copy)))
+    })
+}
+
+/// Whether a path is in a place that a restore has cleared or a closed folder has left, and that is still empty.
+pub fn is_vacated(state: &dyn Read, id: NamespaceId, path: &Path, now: Millis) -> Result<bool> {
+    for at in std::iter::successors(Some(path.clone()), |at| Some(at.split_last()?.0)) {
+        if client_read(|| Ok(withdrawn::is_marked(state, id, &at, now)?))?
+            && stat(state, id, &at).is_err_and(|e| e.kind() == ErrorKind::NotFound)
+        {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 fn is_live(state: &dyn Read, item: InodeId) -> Result<bool, Halt> {

@@ -28,7 +28,7 @@ use super::objects::row::BucketRow;
 use super::people::row::QuotaLeaseRow;
 use super::read::{below, namespace_row, not_a_directory};
 use super::row::{Below, DirentRow, InodeRow, NamespaceRow, VersionContent};
-use super::sharing::nesting::MountBelow;
+use super::sharing::nesting::{MountBelow, nested_at};
 use super::sharing::trashed;
 use super::withdrawn;
 use super::{fence, key, locks, origin, people};
@@ -286,6 +286,9 @@ impl<'a, 'b> Tree<'a, 'b> {
         self.check_path_limits(&row, target)?;
         self.sums.flush(self.state)?;
         let namespace = old.as_ref().map(|old| self.discard(&to, target, old)).transpose()?.flatten();
+        if let Some(id) = row.mount().filter(|_| from.name != to.name) {
+            self.vacate_name(&from.name, nested_at(self.state, row.inode, id)?.as_ref());
+        }
         let below = self.unlink(&from, &row)?;
         let row = DirentRow { changed: self.time, ..row };
         self.link(&to, &row, below);

@@ -259,6 +259,9 @@ fn check_drive_permissions(table: &str) {
         CheckMove 12Ao.sr... Nothing Harmless
         ForwardItems 12.o.s.... Upkeep Harmless
         FetchForwards 12........ Nothing Harmless
+        FollowFolder 12.o.s.... Upkeep Harmless
+        CheckPlaces 12Ao.sr... Nothing Harmless
+        TraceFolder 12........ Nothing Harmless
         NoteHandouts 12........ Upkeep Harmless
         ListHandouts ..Ao.s.... Nothing Harmless
         ListLocks 12Ao.sr... Nothing Harmless

@@ -226,6 +226,9 @@ fn check_drive_responses(table: &str) {
         CheckMove StaleEpoch
         ForwardItems StaleEpoch
         FetchForwards StaleEpoch
+        FollowFolder StaleEpoch
+        CheckPlaces StaleEpoch
+        TraceFolder StaleEpoch
         NoteHandouts StaleEpoch
         ListHandouts Denied
         ListLocks StaleEpoch

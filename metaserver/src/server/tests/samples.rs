@@ -34,7 +34,7 @@ use proto::documents::{
 use proto::drive::{CheckMove, ListDiscarded, ListVolumes, Locate, WriteTogether};
 use proto::feed::FollowPartition;
 use proto::files::{FileRef, FindFile, ListFileVersions, OpenFile, StatFile};
-use proto::forwards::{FetchForwards, ForwardItems};
+use proto::forwards::{CheckPlaces, FetchForwards, FollowFolder, ForwardItems, TraceFolder};
 use proto::gc::{Collect, ControlGc, ExplainChunk, GcStep, Mark};
 use proto::groups::{
     ChangeGroup, DateMemberships, FindGroups, FindMemberships, GroupChange, ListGroups, ListMembers,
@@ -221,7 +221,11 @@ fn sharing_requests() -> Vec<Request> {
         of(CheckMove { source: ANN_HOME, target: ANN_HOME }),
         of(ForwardItems { namespace: ANN_HOME, pairs: Vec::new(), tail: Default::default() }),
         of(FetchForwards { items: vec![types::InodeId(ANN_HOME.0)], ..Default::default() }),
+        of(FollowFolder { old: ANN_HOME, new: ANN_HOME, after: None, tail: Default::default() }),
+        of(CheckPlaces { namespace: ANN_HOME, paths: Vec::new(), tail: Default::default() }),
+        of(TraceFolder(types::InodeId(ANN_HOME.0), Default::default())),
         of(NoteHandouts {
+            root: None,
             login: Login::parse("ann").unwrap(),
             maker: Default::default(),
             folder: String::new(),

@@ -129,8 +129,11 @@ export default {
   'Unlock {name}?': '{name} entsperren?',
   '{who} has this open in a program': '{who} hat dies in einem Programm geöffnet',
   'Move {what}?': '{what} verschieben?',
-  'You cannot share in that folder. Links to {what} will stop working, and people may lose access. Moving it back does not restore them.':
-    'In diesem Ordner darfst du nichts freigeben. Links zu {what} funktionieren dann nicht mehr, und andere können den Zugriff verlieren. Zurückverschieben stellt sie nicht wieder her.',
+  'Links to {what} will stop working, or people will lose access.':
+    'Links zu {what} funktionieren dann nicht mehr, oder andere verlieren den Zugriff.',
+  'Any links and shares that others have made of {what} will end.':
+    'Links und Freigaben, die andere für {what} erstellt haben, enden dann.',
+  'Moving it back does not restore them.': 'Zurückverschieben stellt sie nicht wieder her.',
   'Locked by {who} until {time}': 'Von {who} gesperrt bis {time}',
   'Changes that have not been saved yet may then be lost or end in a conflict.':
     'Noch nicht gespeicherte Änderungen können dann verloren gehen oder zu einem Konflikt führen.',

@@ -17,12 +17,12 @@ fn key_of(login: &Login, handout: &Handout) -> Vec<u8> {
 
 /// Refuses a credential that has been removed meanwhile.
 pub(super) fn note(draft: &mut Draft<'_>, request: NoteHandouts) -> Result<(), Failure> {
-    let NoteHandouts { login, maker, folder, handouts, .. } = request;
+    let NoteHandouts { login, maker, folder, root, handouts, .. } = request;
     device::owned_device(draft, &login, maker)?;
     let makers = origins::lineage(draft, maker)?;
     for handout in handouts {
         let key = key_of(&login, &handout);
-        draft.put(key, &NotedHandout::new(handout, folder.clone(), makers.clone()));
+        draft.put(key, &NotedHandout::new(handout, folder.clone(), root, makers.clone()));
     }
     Ok(())
 }

@@ -31,7 +31,8 @@ pub fn account_scopes(state: &dyn Read, login: &Login, now: Millis) -> Result<Ac
     let links = list_links(state, login)?.into_iter().map(|link| (link.id, link.name, true));
     client_read(|| {
         let mut scopes = AccountScopes::default();
-        scopes.is_active = AccountRow::find(state, login)?.state == AccountState::Active;
+        let account = AccountRow::find(state, login)?;
+        (scopes.is_active, scopes.home) = (account.state == AccountState::Active, Some(account.home));
         scopes.is_guest = is_guest(state, login)?;
         for (id, name, is_link) in devices.chain(links) {
             let (mut one, CredentialRow { is_app, makers }) =

@@ -75,6 +75,7 @@ impl<'b> Tree<'_, 'b> {
         let below = source.unlink(&at, &row)?;
         let entry = row.clone().entry(at.name.as_str());
         source.record(row.inode, &path, Change::Removed { dir: at.dir, entry });
+        source.vacate(&mounts);
         source.close()?;
 
         let row = DirentRow { changed: self.time, ..row };

@@ -1,8 +1,8 @@
 //! What a change means for the shared folders below its entry: they go to the trash and return with it.
 
-use proto::command::LEVEL_DRIVES;
+use proto::command::{LEVEL_DRIVES, LEVEL_KEEP};
 use proto::namespace::Kind;
-use types::{NamespaceId, Path, Seq};
+use types::{Name, NamespaceId, Path, Seq};
 
 use super::Tree;
 use crate::failure::Halt;
@@ -10,9 +10,10 @@ use crate::namespace::people::quota_lease;
 use crate::namespace::people::row::QuotaLeaseRow;
 use crate::namespace::read::below;
 use crate::namespace::row::DirentRow;
-use crate::namespace::sharing::nesting::{MountBelow, enclosing, mounts_below, nested_at, origins};
+use crate::namespace::sharing::nesting::{MountBelow, Nested, enclosing, mounts_below, nested_at, origins};
 use crate::namespace::sharing::row::TrashedRow;
 use crate::namespace::sharing::trashed;
+use crate::namespace::withdrawn;
 
 impl Tree<'_, '_> {
     /// The kind that people see: a mount is a folder.
@@ -54,13 +55,34 @@ impl Tree<'_, '_> {
         Ok(taken)
     }
 
+    /// Notes that some mounts leave this namespace.
+    pub(super) fn vacate(&mut self, mounts: &[MountBelow]) {
+        for mount in mounts {
+            if let Some(name) = mount.names.last() {
+                self.vacate_name(name, mount.nested.as_ref());
+            }
+        }
+    }
+
+    /// Remembers a name that a closed or received folder had in a shared one.
+    pub(super) fn vacate_name(&mut self, name: &Name, nested: Option<&Nested>) {
+        if self.state.at.level >= LEVEL_KEEP
+            && !self.is_home()
+            && nested.is_none_or(|nested| nested.is_closed)
+        {
+            withdrawn::add_closed(self.state, self.namespace, name);
+        }
+    }
+
     /// Sends the shared folders at or below an entry to the trash with it, and returns one of them. A folder that
     /// belongs to someone else, or is closed to the author, only loses its mount.
     pub(super) fn suspend(&mut self, path: &Path, row: &DirentRow) -> Result<Option<NamespaceId>, Halt> {
         let (holder, removed) = (self.namespace, self.row.seq.next());
         let mut closed = std::collections::BTreeMap::from([(holder, false)]);
         let mut first = None;
-        for mount in self.take_mounts(path, row)? {
+        let mounts = self.take_mounts(path, row)?;
+        self.vacate(&mounts);
+        for mount in mounts {
             let (Some(nested), Some(outer)) = (mount.nested, closed.get(&mount.holder)) else { continue };
             let is_closed = *outer || nested.is_closed;
             if nested.row.owner != self.row.owner || (is_closed && nested.row.owner != self.author) {

@@ -95,7 +95,7 @@ impl Tree<'_, '_> {
         }
     }
 
-    fn is_home(&self) -> bool {
+    pub(super) fn is_home(&self) -> bool {
         self.row.name.starts_with('~')
     }
 

@@ -5,19 +5,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use kv::Order;
 use kv::Read;
 use proto::namespace::{Change, Record};
-use types::{ChunkId, ErrorKind, InodeId, Path, Slot};
+use types::{ChunkId, ErrorKind, InodeId, NamespaceId, Path, Slot};
 
 use super::copies::LaterCopies;
 use super::reach::{Openings, Ways};
 use crate::draft::Draft;
-use crate::failure::Halt;
+use crate::failure::{Halt, split_refusal};
 use crate::limits::WITHDRAWN_MS_MAX;
 use crate::namespace::key::of_inode;
 use crate::namespace::key::{file_of, rows_of, table_range};
 use crate::namespace::names::namespace_at;
-use crate::namespace::read::stat;
+use crate::namespace::read::{namespace_row, stat};
 use crate::namespace::row::{VersionRow, bad_key};
 use crate::namespace::sharing::nesting::enclosing;
+use crate::namespace::sharing::row::RootRow;
 use crate::namespace::table::Table;
 use crate::namespace::withdrawn;
 use crate::row::{decode, scan_page};
@@ -85,13 +86,13 @@ pub fn keep_out(
         })?;
     }
 
-    let (mut departed, mut places, mut closed) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+    let (mut departed, mut places) = (BTreeSet::new(), BTreeSet::new());
     each_version(later, slot, |file, content| {
         let way = later.up(file, true)?;
         if draft.get(&of_inode(file)).map_err(Halt::new)?.is_none() {
             // A subfolder that was made and closed later would return as an open one.
             let open = later.up(file, false)?;
-            closed.extend(open.last().copied().filter(|_| open.len() < way.len()));
+
             let beyond = way.iter().skip(open.len()).filter(|at| folders.contains_key(at));
             departed.extend(beyond.map(|root| (content, *root)));
         }
@@ -116,17 +117,40 @@ pub fn keep_out(
     })?;
     // A place that was used again later belongs to its new file.
     places.retain(|(id, path)| stat(later.rows, *id, path).is_err_and(|e| e.kind() == ErrorKind::NotFound));
-    let restored = BTreeSet::from_iter(folders.values().copied());
-    for root in closed {
-        if draft.get(&of_inode(root)).map_err(Halt::new)?.is_none() {
-            let outer = enclosing(later.rows, root)?.into_iter().find(|(id, _)| restored.contains(id));
-            places.extend(outer.and_then(|(id, names)| Some((id, Path::try_from(names).ok()?))));
-        }
-    }
+    places.extend(closed_places(draft, (later, slot), &folders, &mut left)?);
     let until = draft.at.time.plus(WITHDRAWN_MS_MAX);
     places.iter().for_each(|(id, path)| withdrawn::add(draft, *id, withdrawn::place(path), until));
     departed.into_iter().for_each(|(content, root)| withdrawn::add(draft, folders[&root], content, until));
     Ok(())
+}
+
+/// Every path that a closed folder has had, if it was made after the restored time.
+fn closed_places(
+    restored: &dyn Read,
+    (later, slot): (&Ways<'_>, Slot),
+    folders: &BTreeMap<InodeId, NamespaceId>,
+    left: &mut LeftPlaces,
+) -> Result<Vec<(NamespaceId, Path)>, Halt> {
+    let ((start, end), mut places) = (table_range(slot, Table::Root), Vec::new());
+    scan_page(later.rows, (&start, &end, Order::Forward), usize::MAX, |_, value| {
+        let RootRow { namespace, mount: Some(mount), is_closed: true, .. } = decode(value)? else {
+            return Ok(());
+        };
+        let Ok(row) = split_refusal(namespace_row(later.rows, namespace))? else { return Ok(()) };
+        if restored.get(&of_inode(row.root)).map_err(Halt::new)?.is_some() {
+            return Ok(());
+        }
+        let present = BTreeMap::from_iter(enclosing(later.rows, row.root)?);
+        for (outer, id) in folders {
+            if let Some(Ok(path)) = present.get(id).cloned().map(Path::try_from) {
+                left.note(*outer, mount, &path.to_string(), None);
+            }
+            let paths = [row.root, mount].into_iter().flat_map(|entry| left.take(*outer, entry));
+            places.extend(paths.map(|path| (*id, path)));
+        }
+        Ok(())
+    })?;
+    Ok(places)
 }
 
 /// Visits each version that has content.
