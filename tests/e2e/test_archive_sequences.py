@@ -14,7 +14,7 @@ from harness.damage import flip
 from harness.devices import Device
 from harness.http_server import HttpServer, Reply
 from harness.machines import Machine
-from harness.mounts import mount_small_disk
+from harness.mounts import Mount, mount_small_disk
 from harness.s3 import announced_gateway, new_bucket
 from harness.trees import write, write_random
 from test_archive import ARCHIVE, archived, burn, is_refilled
@@ -526,6 +526,65 @@ def test_a_device_that_missed_a_move_does_not_undo_it(cluster, login):
     assert (laptop.folder / "inner.moved-away/pay").exists(), "its version is not in this journal"
 
 
+def test_sync_does_not_reopen_a_newer_closed_folder_under_another_name(cluster):
+    cluster.up("--no-search")
+    ann, _, _ = (cluster.user(login) for login in ("ann", "bob", "cyd"))
+    ann("mkdir", "/box")
+    ann("share", "/box", "bob")
+    cluster.admin("admin", "archive", "set", "archive")
+    second, laptop = archived(cluster), Device(ann, "laptop")
+    for path in ("/box/pay", "/box/above/wages"):
+        ann("mkdir", "-p", path)
+        ann("share", path, "cyd", "--only")
+    ann("put", "-", "/box/left", stdin="moved out")
+    laptop.once()
+    ann("mv", "/box/left", "/left")
+    for path in ("pay/secret", "above/wages/secret", "above/open", "left"):
+        (laptop.folder / path).write_text("unsent")
+    (laptop.folder / "pay").rename(laptop.folder / "pay2")
+    go_back(cluster, second)
+    laptop.launch()
+    assert "restored" in laptop.guard()
+    for name in ("above", "left"):
+        (laptop.folder / name).rename(laptop.folder / f"{name}2")
+    laptop.sync("resume", "--restore", laptop.folder)
+    laptop.settle()
+    assert ann("cat", "/box/above2/open").text == "unsent"
+    assert not any(name in ann("ls", "-R", "/box") for name in ("secret", "left"))
+    assert len(list(laptop.folder.glob("**/*.moved-away/secret"))) == 2
+
+
+def test_a_mount_does_not_undo_a_move_under_another_name(cluster):
+    cluster.up("--no-search")
+    ann, _ = cluster.user("ann"), cluster.user("bob")
+    paths = ["pay", "above/pay", "inner/pay", "stays"]
+    for name in ("above", "inner"):
+        ann("mkdir", "-p", f"/box/{name}")
+    for path in paths:
+        ann("put", "-", f"/box/{path}", stdin=path)
+    ann("share", "/box", "bob")
+    cluster.admin("admin", "archive", "set", "archive")
+    second, mount = archived(cluster), Mount(ann, "mount").start("/box")
+    assert [(mount.path / path).read_text() for path in paths] == paths
+    cluster.stop()
+    for path in [*paths, "inner/new"]:
+        (mount.path / path).write_text("edited")
+    for name in ("pay", "above", "inner", "stays"):
+        (mount.path / name).rename(mount.path / f"{name}2")
+    mount.stop()
+    cluster.up("--no-search")
+    for number, name in enumerate(("pay", "above/pay", "inner")):
+        ann("mv", f"/box/{name}", f"/{number}")
+    go_back(cluster, second)
+    for _ in range(2):
+        mount.start("/box")
+        eventually(lambda: mount.status()["waiting"] == 0 and ann.attempt("cat", "/box/stays2").text == "edited")
+        assert not any(name in ann("ls", "-R", "/box") for name in ("pay", "inner"))
+        assert {(mount.path / path).read_text() for path in ("pay2", "above2/pay", "inner2/new")} == {"edited"}
+        assert "other people could read it" in str(mount.status())
+        mount.stop()
+
+
 def test_no_client_brings_back_what_was_moved_out_of_reach(cluster):
     cluster.up("--no-search")
     ann, bob = cluster.user("ann"), cluster.user("bob")
@@ -556,6 +615,10 @@ def test_no_client_brings_back_what_was_moved_out_of_reach(cluster):
     bob("mv", "/box/copied", "/copied")
     ann("rm", "/box/deleted")
     cluster.create_account("cyd")
+    ann("mkdir", "-p", "/box/above/empty")
+    ann("share", "/box/above/empty", "cyd", "--only")
+    ann("mv", "/box/above/empty", "/box/above/void")
+    ann("mv", "/box/above", "/box/over")
     ann("mkdir", "/box/inner")
     ann("share", "/box/inner", "cyd", "--only")
     ann("put", "-", "/box/inner/closed", stdin="closed")
@@ -573,7 +636,8 @@ def test_no_client_brings_back_what_was_moved_out_of_reach(cluster):
         bob("mkdir", "/box/first")
         for name in ("moved", "copied", "first/deep"):
             assert "moved out" in bob.refusal("put", "-", f"/box/{name}", stdin="edited")
-        assert "moved out" in bob.refusal("mkdir", "-p", "/box/inner/below")
+        for name in ("inner/below", "above/empty", "above/void", "over/void"):
+            assert "moved out" in bob.refusal("mkdir", "-p", f"/box/{name}")
         assert [gateway.fetch(f"/{bucket}/{key}").status for bucket in buckets for key in ("kept", "moved")] == [
             200,
             403,

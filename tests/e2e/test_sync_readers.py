@@ -5,7 +5,7 @@ import uuid
 
 import pytest
 
-from harness.dav import share
+from harness.dav import Dav, NextcloudClient, share
 from harness.devices import Device
 from harness.mounts import Mount
 from harness.twins import Person, link
@@ -69,7 +69,7 @@ def test_a_new_first_sync_does_not_send_what_was_withheld(ann, top, laptop):
     (laptop.folder / "team/pay/new").write_text("secret")
     ann.cli("rm", "-r", f"{top}/team/pay")
     assert laptop.problems()
-    laptop.sync("remove", laptop.folder)
+    assert "team/pay.moved-away" in laptop.sync("remove", laptop.folder).output
     laptop.sync("--once", laptop.folder, top)
     assert (ann.web.names(f"{top}/team"), (laptop.folder / "team/pay.moved-away/new").read_text()) == ([], "secret")
 
@@ -155,3 +155,19 @@ def test_a_mount_joins_no_unsent_folder_with_a_shared_one(cluster):
     mount.start()
     eventually(lambda: all(ann.attempt("cat", f"/{name} (2)/mine").text == "private" for name in ("photos", "own")))
     assert "mine" not in bob("ls", "/photos")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("loss", ["delete", "move", "rename"])
+def test_nextclouds_client_does_not_reopen_it_either(ann, top, loss):
+    ann.cli("share", f"{top}/team", "bob")
+    client = NextcloudClient(ann.cli.sandbox, Dav.of(ann.web), f"nextcloud-{loss}", f"{top}/team")
+    assert client.sync()
+    (client.folder / "pay/new").write_text("secret")
+    pay = f"{top}/team/pay"
+    if loss == "rename":
+        ann.cli("mv", pay, pay := f"{top}/team/wages")
+    ann.cli(*(("mv", pay, top) if loss == "move" else ("rm", "-r", pay)))
+    client.sync()
+    assert (ann.web.names(f"{top}/team"), (client.folder / "pay/new").read_text()) == (["programs"], "secret")
+    expect(Dav.of(ann.web)("MKCOL", f"{top}/team/pay"), 201)

@@ -1,6 +1,7 @@
 """A folder that two shares lead to is synced once: inside the outer one."""
 
 import shutil
+import time
 import uuid
 
 import pytest
@@ -136,6 +137,9 @@ def test_a_mount_reads_both_places(ann, bob, team):
     share(ann.web, team, bob.web, "editor", "/box/team")
     mount = Mount(bob.cli, "mount").start("/box")
     assert [(mount.path / place / "a").read_text() for place in ("sub", "team/sub", "sub")] == ["one"] * 3
+    ann.cli("rm", "-r", f"{team}/sub")
+    with pytest.raises(PermissionError):
+        list((Mount(bob.cli, "later").start("/box").path / "sub").iterdir())
 
 
 def test_the_innermost_of_three_shares_stays_in_the_middle_one(ann, bob, team):
@@ -148,3 +152,25 @@ def test_the_innermost_of_three_shares_stays_in_the_middle_one(ann, bob, team):
     ann.cli("mv", f"{team}/sub", f"{team}-sub")
     laptop.once()
     assert files_in(laptop.folder) == ["sub/a", "sub/third/b"]
+
+
+def test_a_deleted_folder_is_closed_in_both_places_but_keeps_its_history(ann, bob, team):
+    laptop = Device(bob.cli, "laptop-deleted")
+    share(ann.web, team, bob.web, "editor", "/box/team")
+    laptop.once()
+    expect(ann.web.put(f"{team}/sub/earlier", b"two"), 200)
+    ann.cli("rm", f"{team}/sub/earlier")
+    before = time.time_ns() // 1_000_000
+    ann.cli("rm", "-r", f"{team}/sub")
+    for command in [("ls", "/box/sub"), ("cat", "/box/sub/a"), ("restore", "/box/sub/a")]:
+        assert "was deleted" in bob.cli.refusal(*command)
+    assert "was deleted" in laptop.problems()["sub"], "as for any member, its copy stays"
+    assert Dav.of(bob.web).names("/box") == ["team"]
+    assert "earlier" in str(bob.web.query("/trash", path="/box/team"))
+    assert [each["name"] for each in bob.web.query("/past", path="/box/team/sub", time=before)["entries"]] == ["a"]
+    bob.cli("restore", "/box/team/sub")
+    laptop.once()
+    assert (files_in(laptop.folder), bob.cli("cat", "/box/sub/a").text) == (["team/sub/a"], "one")
+    ann.cli("rm", "-r", f"{team}/sub")
+    bob.cli("restore", "/box/team/sub/a")
+    assert ann.web.get(f"{team}/sub/a").text == "one"

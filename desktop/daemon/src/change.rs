@@ -28,13 +28,13 @@ pub async fn add(
     Ok((folder, is_running))
 }
 
-/// Stops syncing a folder, and deletes none of its files.
-pub async fn remove(profile: &SyncProfile, dir: &Path) -> Result<FolderEntry> {
+/// Stops syncing a folder, and deletes none of its files. Also returns the subfolders that got ignored names.
+pub async fn remove(profile: &SyncProfile, dir: &Path) -> Result<(FolderEntry, Vec<PathBuf>)> {
     let folder = profile.edit(|settings| settings.remove(&resolved_dir(dir)?)).await?;
     reload(profile, None).await?;
-    sync::keep_withheld(env::volume::real(), &folder.dir, profile.env.clock.wall())?;
+    let renamed = sync::keep_withheld(env::volume::real(), &folder.dir, profile.env.clock.wall())?;
     folders::forget(&*profile.env.disk, &folder.dir)?;
-    Ok(folder)
+    Ok((folder, renamed))
 }
 
 /// Pauses one folder or all, and returns them.

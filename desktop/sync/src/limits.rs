@@ -69,6 +69,9 @@ pub const RESTART_DELAY: Duration = Duration::from_secs(5);
 pub const JOURNAL_WAIT: Duration = Duration::from_secs(50);
 const _: () = assert!(JOURNAL_WAIT.as_millis() < JOURNAL_WAIT_MS_MAX as u128);
 
+/// A pull that does not wait at all reads history, and so would not notice that a shared folder was deleted.
+pub const JOURNAL_WAIT_MIN: Duration = Duration::from_millis(1);
+
 /// A device counts as in use for this long after a local change, and the servers start its downloads first.
 pub const IN_USE_TIME: Duration = Duration::from_secs(600);
 

@@ -18,7 +18,7 @@ use proto::streaming::JournalNews;
 use types::limits::LIST_PAGE_COUNT_MAX;
 use types::{Error, InodeId, NamespaceId, Path, Result, Seq, VersionId};
 
-use crate::limits::IN_USE_TIME;
+use crate::limits::{IN_USE_TIME, JOURNAL_WAIT_MIN};
 
 /// A directory in the cluster, after following mounts.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -99,6 +99,11 @@ pub trait Remote: Send + Sync + Debug {
     /// See [`Cluster::is_private`]. This default is for a cluster with one user.
     async fn is_private(&self, _namespace: NamespaceId) -> Result<bool> {
         Ok(true)
+    }
+
+    /// See [`Namespace::are_vacated`]. This default is for a cluster with one user.
+    async fn are_vacated(&self, _namespace: NamespaceId, paths: &[Path]) -> Result<Vec<bool>> {
+        Ok(vec![false; paths.len()])
     }
 
     /// See [`Cluster::forward_items`]. Like an older cluster, this default records nothing.
@@ -190,7 +195,7 @@ impl Remote for ClusterRemote {
     }
 
     async fn pull_journal(&self, namespace: NamespaceId, after: Seq, wait: Duration) -> Result<JournalPage> {
-        self.namespace(namespace).pull_journal(after, wait).await
+        self.namespace(namespace).pull_journal(after, wait.max(JOURNAL_WAIT_MIN)).await
     }
 
     async fn is_private(&self, namespace: NamespaceId) -> Result<bool> {
@@ -199,6 +204,10 @@ impl Remote for ClusterRemote {
 
     async fn check_leaving(&self, namespace: NamespaceId, path: &Path) -> Result<()> {
         self.namespace(namespace).check_leaving(path).await
+    }
+
+    async fn are_vacated(&self, namespace: NamespaceId, paths: &[Path]) -> Result<Vec<bool>> {
+        self.namespace(namespace).are_vacated(paths).await
     }
 
     async fn forward(&self, namespace: NamespaceId, pairs: Vec<(InodeId, InodeId)>) -> Result<()> {

@@ -2,19 +2,19 @@
 //! forgotten. Combining both sides would upload them to their old places, and so publish them.
 
 use std::collections::BTreeMap;
-use std::path::Path as LocalPath;
+use std::path::{Path as LocalPath, PathBuf};
 use std::sync::Arc;
 
 use env::FileKind;
 use env::volume::Volume;
 use proto::drive::RESTORE_AUTHOR;
 use proto::namespace::Change;
-use types::VersionId;
 use types::{InodeId, Millis, Path, Result, Seq};
+use types::{NamespaceId, VersionId};
 
 use crate::config::FolderConfig;
-use crate::item::{Fingerprint, ItemId, Side};
-use crate::journal::{POSITIONS, Position};
+use crate::item::{Fingerprint, ItemId, ROOT, Side};
+use crate::journal::{Journal, POSITIONS, Position};
 use crate::limits::JOURNAL_WAIT;
 use crate::local::LocalFolder;
 use crate::open::open;
@@ -30,6 +30,7 @@ pub async fn clear_withdrawn(
     config: FolderConfig,
     now: Millis,
 ) -> Result<()> {
+    let top = (config.namespace, config.path.clone());
     // A state that belongs to another folder or account says nothing about these files.
     let Ok((folder, mut store)) = env::task::blocking(move || Ok(open(volume, &config, false))).await? else {
         return Ok(());
@@ -44,7 +45,7 @@ pub async fn clear_withdrawn(
             found => departed.extend(found.unwrap_or_default()),
         }
     }
-    env::task::blocking(move || {
+    let (folder, renamed) = env::task::blocking(move || {
         let mut trash = LocalTrash::open(&mut store, now)?;
         for (inode, dir) in departed {
             let Some(id) = store.with_remote_inode(inode)? else { continue };
@@ -58,7 +59,67 @@ pub async fn clear_withdrawn(
                 set_aside(&folder, &store, &mut trash, (id, &versions), now)?;
             }
         }
-        hide_departed(&folder, &store, now)
+        hide_departed(&folder, &store, now)?;
+        let renamed = find_renamed(&folder, &store, &Journal::load(&store, &[], top.0, &top.1)?)?;
+        Ok((folder, renamed))
+    })
+    .await?;
+    hide_vacated(folder, remote, renamed, now).await
+}
+
+/// By namespace, the paths that entries had in the cluster, and where they are on disk now.
+type Renamed = BTreeMap<NamespaceId, (Vec<Path>, Vec<(ItemId, PathBuf)>)>;
+
+/// The entries whose path has changed here. It reads the disk, since a folder behind a guard is not scanned.
+fn find_renamed(folder: &LocalFolder, store: &Store, journal: &Journal) -> Result<Renamed> {
+    // Each directory with its item, if it is where the cluster had it.
+    let (mut found, mut dirs) = (Renamed::new(), vec![(folder.root.clone(), Some(ROOT))]);
+    while let Some((dir, parent)) = dirs.pop() {
+        for (name, status) in folder.volume.list(&dir).unwrap_or_default() {
+            let (path, mut in_place) = (dir.join(&name), None);
+            if path == folder.state("") || path.extension().is_some_and(|ending| ending == "moved-away") {
+                continue;
+            }
+            for id in store.with_local_inode(status.id.inode)? {
+                let item = store.item(id)?;
+                let is_same = item.fingerprint.is_some_and(|known| known.born == status.id.born);
+                let Some(at) = item.remote.as_ref().filter(|_| is_same).map(|node| &node.at) else {
+                    continue;
+                };
+                if Some(at.parent) == parent && path.ends_with(&*folder.rules.to_disk(&at.name)) {
+                    in_place = Some(id);
+                } else if let Ok((namespace, former)) = journal.locate(store, at)? {
+                    let (paths, entries) = found.entry(namespace).or_default();
+                    paths.push(former);
+                    entries.push((id, path.clone()));
+                }
+            }
+            dirs.extend((status.kind == FileKind::Dir).then_some((path, in_place)));
+        }
+    }
+    Ok(found)
+}
+
+/// The cluster keeps a cleared place free, but would accept its files under another name.
+async fn hide_vacated(folder: LocalFolder, remote: &dyn Remote, renamed: Renamed, now: Millis) -> Result<()> {
+    let mut vacated = Vec::new();
+    for (namespace, (paths, entries)) in renamed {
+        let answers = match remote.are_vacated(namespace, &paths).await {
+            Err(e) if e.is_transient() => return Err(e),
+            answers => answers.unwrap_or_default(),
+        };
+        vacated.extend(
+            entries.into_iter().zip(answers).filter_map(|(entry, is_vacated)| is_vacated.then_some(entry)),
+        );
+    }
+    env::task::blocking(move || {
+        // A folder comes before its entries, and takes them along.
+        for (id, path) in vacated {
+            if folder.volume.exists(&path) {
+                give_ignored_name(&folder, &path, id, now)?;
+            }
+        }
+        Ok(())
     })
     .await
 }
@@ -134,14 +195,15 @@ fn set_aside(
     Ok(())
 }
 
-/// For a folder that is no longer synced. A state that cannot be opened says nothing. Blocking.
-pub fn keep_withheld(volume: Arc<dyn Volume>, root: &LocalPath, now: Millis) -> Result<()> {
-    let Ok(Some(folder)) = LocalFolder::open(volume, root) else { return Ok(()) };
-    Store::open(&folder.state("state.db")).map_or(Ok(()), |store| hide_departed(&folder, &store, now))
+/// For a folder that is no longer synced. Returns the new names. A state that cannot be opened says nothing. Blocking.
+pub fn keep_withheld(volume: Arc<dyn Volume>, root: &LocalPath, now: Millis) -> Result<Vec<PathBuf>> {
+    let Ok(Some(folder)) = LocalFolder::open(volume, root) else { return Ok(Vec::new()) };
+    Store::open(&folder.state("state.db")).map_or(Ok(Vec::new()), |store| hide_departed(&folder, &store, now))
 }
 
 /// Covers the shared folders that have gone, and those whose move to another directory has not been sent.
-fn hide_departed(folder: &LocalFolder, store: &Store, now: Millis) -> Result<()> {
+fn hide_departed(folder: &LocalFolder, store: &Store, now: Millis) -> Result<Vec<PathBuf>> {
+    let mut renamed = Vec::new();
     for top in store.dirty()? {
         let item = store.item(top)?;
         let is_moved = item
@@ -157,18 +219,18 @@ fn hide_departed(folder: &LocalFolder, store: &Store, now: Millis) -> Result<()>
                 && let path = folder.path(store, id)?
                 && folder.volume.exists(&path)
             {
-                give_ignored_name(folder, &path, id, now)?;
+                renamed.push(give_ignored_name(folder, &path, id, now)?);
             }
         }
     }
-    Ok(())
+    Ok(renamed)
 }
 
-fn give_ignored_name(folder: &LocalFolder, path: &LocalPath, id: ItemId, now: Millis) -> Result<()> {
+fn give_ignored_name(folder: &LocalFolder, path: &LocalPath, id: ItemId, now: Millis) -> Result<PathBuf> {
     let mut kept = path.to_owned();
     kept.as_mut_os_string().push(".moved-away");
     // That name may be taken, or too long.
     let numbered = path.with_file_name(format!("{}-{}.moved-away", now.0, id.0));
-    folder.volume.rename_new(path, &kept).or_else(|_| folder.volume.rename_new(path, &numbered))?;
-    Ok(())
+    let rename = |to: PathBuf| folder.volume.rename_new(path, &to).map(|()| to);
+    Ok(rename(kept).or_else(|_| rename(numbered))?)
 }

@@ -39,12 +39,29 @@ pub async fn make_folder(request: &DavRequest, mut target: DavTarget, body: Body
         target.found = None;
     }
     request.check(&target).await?;
+    refuse_vacated(request, path).await?;
     let op = Op::Mkdir { path: path.clone(), parents: false, attributes: Attributes::at(now(request)) };
     match request.drive.apply(op).await {
         Ok(done) => Ok((StatusCode::CREATED, [("oc-fileid", file_id(done.inode))]).into_response()),
         Err(e) if e.kind() == ErrorKind::Exists => Err(exists()),
         Err(e) => Err(request.explain(path, e).await),
     }
+}
+
+/// A sync client makes a folder again for the sake of its unsent files, and knows nothing of who could read them there.
+async fn refuse_vacated(request: &DavRequest, path: &Path) -> Result<()> {
+    if !request.is_syncing() {
+        return Ok(());
+    }
+    let (volume, inner) = request.drive.resolve_entry(path).await?;
+    if volume.are_vacated(&[inner]).await?.contains(&true) {
+        let text = format!(
+            "{path} has the name of a closed folder that has gone, and other people could read it here: move your changed \
+             files out of it, or make the folder in the web app"
+        );
+        return Err(Problem::new(Reason::Denied, text));
+    }
+    Ok(())
 }
 
 /// Moves an entry to the trash.

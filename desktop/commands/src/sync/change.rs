@@ -44,9 +44,14 @@ pub async fn add(
 }
 
 pub async fn remove(profile: &SyncProfile, dir: &Path) -> Result<Outcome> {
-    let folder = change::remove(profile, dir).await?;
+    let (folder, renamed) = change::remove(profile, dir).await?;
     let text = format!("{} is no longer synced; no files were deleted", printable(&folder.dir));
-    Ok(Outcome::ok(text, report::folder_json(&folder)))
+    let mut outcome = Outcome::ok(text, report::folder_json(&folder));
+    let explain = |path| {
+        format!("a shared folder is now {}, so that no later sync gives it other readers", printable(path))
+    };
+    outcome.warnings.extend(renamed.into_iter().map(explain));
+    Ok(outcome)
 }
 
 pub async fn pause(profile: &SyncProfile, dir: Option<PathBuf>) -> Result<Outcome> {

@@ -9,7 +9,7 @@ use env::task::JoinSet;
 use env::time::sleep;
 use proto::namespace::{DirRef, OrderBy, Record};
 use types::limits::LIST_PAGE_COUNT_MAX;
-use types::{Error, ErrorKind, InodeId, Result, Seq};
+use types::{Error, ErrorKind, InodeId, Path, Result, Seq};
 
 use super::MountedDrive;
 use crate::inode::Ino;
@@ -118,7 +118,11 @@ impl MountedDrive {
         self.origin.reset_all();
         Box::pin(self.rescue(current)).await?;
         for volume in self.with(|overlay| Vec::from_iter(overlay.volumes())) {
-            match self.enter(volume, self.with(|overlay| overlay.cursor(volume))).await {
+            let entered = async {
+                self.withdraw_moved(volume).await?;
+                self.enter(volume, self.with(|overlay| overlay.cursor(volume))).await
+            };
+            match Box::pin(entered).await {
                 Err(e) if e.is_transient() => return Err(e),
                 Err(_) => self.change(|overlay| overlay.unlist(volume)),
                 Ok(()) => {}
@@ -127,6 +131,16 @@ impl MountedDrive {
         *history = current;
         self.state.set_history(current);
         self.remote_changes.send_replace(());
+        Ok(())
+    }
+
+    /// Withholds the changes to what a restore has moved out of a volume. Under another name, the cluster would accept them.
+    async fn withdraw_moved(&self, volume: Ino) -> Result<()> {
+        let namespace = self.namespace(volume).await?;
+        let (inos, paths) = self.with(|overlay| overlay.changed_places(volume));
+        let moved =
+            inos.into_iter().zip(namespace.are_vacated(&paths).await?).filter(|(_, is_moved)| *is_moved);
+        self.change(|overlay| moved.for_each(|(ino, _)| overlay.withdraw(ino, namespace.id())));
         Ok(())
     }
 
@@ -177,10 +191,12 @@ impl MountedDrive {
     async fn read_listing(&self, volume: Ino, dir: InodeId) -> Result<(DirSnapshot, Seq)> {
         let namespace = self.namespace(volume).await?;
         let mut snapshot = DirSnapshot { dir, seq: Seq(u64::MAX), entries: Default::default() };
-        let mut after = None;
+        // By id, a deleted shared folder could still be listed, as part of history.
+        let is_root = self.with(|overlay| overlay.address(volume)) == Some((volume, Some(dir)));
+        let (dir, mut after) = (if is_root { DirRef::Path(Path::root()) } else { DirRef::Inode(dir) }, None);
         loop {
             let (order, limit) = ((OrderBy::Name, false), LIST_PAGE_COUNT_MAX as u32);
-            let page = namespace.list(DirRef::Inode(dir), order, after.clone(), limit).await?;
+            let page = namespace.list(dir.clone(), order, after.clone(), limit).await?;
             snapshot.seq = snapshot.seq.min(page.seq);
             snapshot.entries.extend(page.entries.into_iter().map(|entry| (entry.inode, entry)));
             match page.next {

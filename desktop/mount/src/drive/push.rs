@@ -90,8 +90,8 @@ impl MountedDrive {
                 }
                 PushStep::Conflict(edit) => self.finished(ino, self.record_conflict(ino, *edit).await),
                 PushStep::Send(send) if self.would_publish(ino, send.1.volume).await => {
-                    let text = "this shared folder was deleted or moved, and other people could read it here now: move your \
-                                changed files out of it, and remove it";
+                    let text = "it was deleted or moved, and other people could read it here now: move your changed \
+                                files elsewhere, and remove what is left";
                     self.with(|overlay| overlay.withhold(ino));
                     self.finished(ino, Err(Error::invalid(text)));
                 }
@@ -115,7 +115,7 @@ impl MountedDrive {
         confirmed.map(|()| wait)
     }
 
-    /// Whether sending an entry would make a shared folder that has gone again, where others may read it.
+    /// Whether sending an entry would bring back what has departed, where others may read it.
     async fn would_publish(&self, ino: Ino, volume: Ino) -> bool {
         let is_private = async {
             let id = self.namespace(volume).await?.id();

@@ -1,14 +1,17 @@
-//! Recognises what is left of a shared folder that has gone, so that its unsent files get no other readers (I-SYNC).
+//! Recognises what is left of a shared folder that has gone, or of what a restore has moved out of one, so that unsent
+//! files get no other readers (I-SYNC).
+
+use std::collections::BTreeSet;
 
 use proto::namespace::Entry;
-use types::{ChunkId, NamespaceId};
+use types::{ChunkId, NamespaceId, Path};
 
 use super::Overlay;
-use crate::inode::{Ino, InodeBody};
+use crate::inode::Ino;
 
 const MARK: &[u8; 24] = b"departed shared folder: ";
 
-/// A directory has no content to be based on, so its base names the shared folder that it was.
+/// What the cluster no longer has is based on no content, so its base names the shared folder that it was, or was in.
 pub(super) fn base_of(namespace: NamespaceId) -> ChunkId {
     let mut bytes = [0; 32];
     bytes[..MARK.len()].copy_from_slice(MARK);
@@ -19,6 +22,24 @@ pub(super) fn base_of(namespace: NamespaceId) -> ChunkId {
 impl Overlay {
     pub fn has_departed(&self, ino: Ino) -> bool {
         self.former_share(ino).is_some()
+    }
+
+    /// The entries of a volume that have or hold unsent changes, and their paths in the cluster.
+    pub fn changed_places(&self, volume: Ino) -> (Vec<Ino>, Vec<Path>) {
+        let changed = BTreeSet::from_iter(self.pending.iter().flat_map(|ino| self.ancestors(*ino)));
+        let place =
+            |ino| Some((ino, self.path(&self.remote(ino).filter(|remote| remote.volume == volume)?.at)?));
+        changed.into_iter().filter_map(place).unzip()
+    }
+
+    /// Records that an entry was moved out of a shared folder, whatever it is called here.
+    pub fn withdraw(&mut self, ino: Ino, folder: NamespaceId) {
+        if self.remote(ino).is_some() {
+            self.remove(ino);
+        }
+        if self.get(ino).is_some() && !self.has_departed(ino) {
+            self.edit(ino, |inode| inode.binding.base = Some(base_of(folder)));
+        }
     }
 
     /// Takes back a change that was planned but not sent.
@@ -35,7 +56,7 @@ impl Overlay {
     }
 
     fn former_share(&self, ino: Ino) -> Option<ChunkId> {
-        let dir = self.get(ino).filter(|inode| inode.body == InodeBody::Dir && inode.remote().is_none())?;
-        dir.binding.base.filter(|base| base.0.starts_with(MARK))
+        let inode = self.get(ino).filter(|inode| inode.remote().is_none())?;
+        inode.binding.base.filter(|base| base.0.starts_with(MARK))
     }
 }

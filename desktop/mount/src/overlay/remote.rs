@@ -254,7 +254,7 @@ impl Overlay {
 
     /// Records that an entry has left the known part of the tree. Files and links that were edited or renamed here stay
     /// and are created again.
-    fn remove(&mut self, ino: Ino) {
+    pub(super) fn remove(&mut self, ino: Ino) {
         self.stored_children(ino).into_iter().for_each(|child| self.remove(child));
         let inode = &self.inodes[&ino];
         let is_renamed = inode.at.as_ref().zip(inode.remote()).is_some_and(|(at, remote)| *at != remote.at);
