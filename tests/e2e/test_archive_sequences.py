@@ -585,6 +585,49 @@ def test_a_mount_does_not_undo_a_move_under_another_name(cluster):
         mount.stop()
 
 
+def test_sharing_a_subfolder_does_not_let_moved_files_back(cluster):
+    cluster.up("--no-search")
+    ann = cluster.user("ann")
+    for login in ("bob", "cyd"):
+        cluster.create_account(login)
+    # Each is named after the time at which it is shared.
+    names = ("throughout", "formerly", "before-the-move", "before-a-rename", "after-the-move", "after-the-restore")
+    for name in (*names, "closed"):
+        ann("mkdir", "-p", f"/box/{name}")
+    ann("share", "/box", "bob")
+    ann("share", "/box/closed", "cyd", "--only")
+    for name in names[:2]:
+        ann("share", f"/box/{name}", "cyd")
+    ann("unshare", "/box/formerly", "cyd")
+    cluster.admin("admin", "archive", "set", "archive")
+    second = archived(cluster)
+    for name in names[2:4]:
+        ann("link", "create", f"/box/{name}")
+    for name in names:
+        for file in ("moved", "reused", "deleted"):
+            ann("put", "-", f"/box/{name}/{file}", stdin=name + file)
+        for file in ("moved", "reused"):
+            ann("mv", f"/box/{name}/{file}", f"/{name}-{file}")
+        ann("put", "-", f"/box/{name}/reused", stdin="another file")
+        ann("rm", f"/box/{name}/deleted")
+    ann("mv", "/box/before-a-rename", "/box/renamed")
+    ann("share", "/box/after-the-move", "cyd")
+    go_back(cluster, second)
+    ann("link", "create", "/box/after-the-restore")
+
+    returned = []
+    for name in names:
+        for file, content in (("moved", "edited"), ("other", f"{name}moved")):
+            if "moved out" not in ann.attempt("put", "-", f"/box/{name}/{file}", stdin=content):
+                returned.append(f"{name}/{file}")
+    assert returned == []
+    for name in names:
+        ann("put", "-", f"/box/closed/{name}", stdin=f"{name}moved")
+        ann("put", "-", f"/box/{name}/deleted", stdin=f"{name}deleted")
+        if name != "before-a-rename":
+            ann("put", "-", f"/box/{name}/reused", stdin="another file")
+
+
 def test_no_client_brings_back_what_was_moved_out_of_reach(cluster):
     cluster.up("--no-search")
     ann, bob = cluster.user("ann"), cluster.user("bob")

@@ -171,3 +171,15 @@ def test_nextclouds_client_does_not_reopen_it_either(ann, top, loss):
     client.sync()
     assert (ann.web.names(f"{top}/team"), (client.folder / "pay/new").read_text()) == (["programs"], "secret")
     expect(Dav.of(ann.web)("MKCOL", f"{top}/team/pay"), 201)
+
+
+@pytest.mark.slow
+def test_nor_once_the_folder_above_it_has_a_link(ann, top):
+    ann.cli("share", top, "bob")
+    client = NextcloudClient(ann.cli.sandbox, Dav.of(ann.web), "nextcloud-link", top)
+    assert client.sync()
+    (client.folder / "team/pay/new").write_text("secret")
+    ann.cli("rm", "-r", f"{top}/team/pay")
+    ann.cli("link", "create", f"{top}/team")
+    client.sync()
+    assert (ann.web.names(f"{top}/team"), (client.folder / "team/pay/new").read_text()) == ([], "secret")

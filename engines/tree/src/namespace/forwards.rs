@@ -51,8 +51,9 @@ pub fn trace_folder(state: &dyn Read, root: InodeId) -> Result<(Option<Namespace
 
 /// Whether a path is in a place that a restore has cleared or a closed folder has left, and that is still empty.
 pub fn is_vacated(state: &dyn Read, id: NamespaceId, path: &Path, now: Millis) -> Result<bool> {
+    let marks = client_read(|| Ok(withdrawn::Marks::of(state, id, namespace_row(state, id)?.root)?))?;
     for at in std::iter::successors(Some(path.clone()), |at| Some(at.split_last()?.0)) {
-        if client_read(|| Ok(withdrawn::is_marked(state, id, &at, now)?))?
+        if client_read(|| Ok(marks.has_place(state, &at, now)? || marks.has_name(state, &at, now)?))?
             && stat(state, id, &at).is_err_and(|e| e.kind() == ErrorKind::NotFound)
         {
             return Ok(true);

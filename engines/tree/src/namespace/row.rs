@@ -400,7 +400,6 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Result<Vec
         Some(Table::TrashPath | Table::Doomed) => canonical::<Pointer>,
         Some(Table::Retention) => canonical::<RetentionRow>,
         Some(Table::Replication) => canonical::<proto::replication::Replication>,
-        Some(Table::Withdrawn) => canonical::<super::withdrawn::WithdrawnRow>,
         Some(Table::Pin) => canonical::<PinRow>,
         Some(Table::Request) => canonical::<RequestRow>,
         Some(Table::Answer) => canonical::<AnswerRow>,

@@ -66,8 +66,8 @@ pub struct Tree<'a, 'b> {
     mounts: Option<Vec<MountBelow>>,
     /// False if nothing in the slot is locked.
     has_locks: bool,
-    /// A restore keeps some content out.
-    has_withdrawn: bool,
+    /// What a restore keeps out.
+    withdrawn: Option<withdrawn::Marks>,
     /// The tokens of the author's locks.
     tokens: Vec<LockToken>,
     clean: &'a CleanNamespaces,
@@ -113,7 +113,7 @@ impl<'a, 'b> Tree<'a, 'b> {
         let quota = people::quota(state, namespace)?;
         let (recorded, last_dir, has_locks) = (0, None, locks::has_any(state, namespace.slot())?);
         Ok(Self {
-            has_withdrawn: withdrawn::has_any(state, namespace)?,
+            withdrawn: withdrawn::Marks::of(state, namespace, row.root)?.if_restored(state)?,
             state,
             namespace,
             row,

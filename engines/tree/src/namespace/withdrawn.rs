@@ -4,23 +4,17 @@
 //! The names that closed folders have given up are noted too. People may use those again, so only devices that ask avoid them.
 
 use kv::Read;
-use serde::{Deserialize, Serialize};
-use types::{ChunkId, Error, Millis, Name, NamespaceId, Path};
+use types::{ChunkId, Error, InodeId, Millis, Name, NamespaceId, Path};
 
 use super::key;
+use super::read::namespace_row;
+use super::sharing::nesting::enclosing;
+use super::sharing::row::{RootRow, WithdrawnRow};
 use super::table::Table;
 use crate::draft::Draft;
-use crate::failure::{Failure, Halt, refuse};
+use crate::failure::{Halt, split_refusal};
 use crate::limits::WITHDRAWN_MS_MAX;
-use crate::row::{load, rows};
-
-/// Until when it stays out. The row that names nothing says that the namespace has others.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub struct WithdrawnRow(pub Millis);
-
-rows! {
-    "withdrawn content" = WithdrawnRow;
-}
+use crate::row::load;
 
 fn key_of(id: NamespaceId, content: &[u8]) -> Vec<u8> {
     key::namespace(id, Table::Withdrawn, &[content])
@@ -36,21 +30,6 @@ pub fn add(draft: &mut Draft<'_>, id: NamespaceId, content: ChunkId, until: Mill
     draft.put(key_of(id, &content.0), &WithdrawnRow(until));
 }
 
-pub fn has_any(state: &dyn Read, id: NamespaceId) -> Result<bool, Halt> {
-    Ok(load::<WithdrawnRow>(state, &key_of(id, &[]))?.is_some())
-}
-
-/// Refuses such content, or such a [`place`].
-pub fn check(draft: &Draft<'_>, id: NamespaceId, path: &Path, content: ChunkId) -> Result<(), Failure> {
-    match load::<WithdrawnRow>(draft, &key_of(id, &content.0))? {
-        Some(WithdrawnRow(until)) if draft.at.time < until => refuse(Error::invalid(format!(
-            "{path} had been moved out of this shared folder, or closed to its members, before the cluster was \
-             restored: keep it elsewhere. The folder's owner can move it back in"
-        ))),
-        _ => Ok(()),
-    }
-}
-
 fn closed_name(name: &Name) -> ChunkId {
     ChunkId(blake3::derive_key("cloudsync closed name", name.as_str().as_bytes()))
 }
@@ -61,10 +40,84 @@ pub fn add_closed(draft: &mut Draft<'_>, id: NamespaceId, name: &Name) {
     draft.put(key_of(id, &closed_name(name).0), &WithdrawnRow(until));
 }
 
-/// Whether a restore has cleared this very path, or a closed folder had its name.
-pub fn is_marked(state: &dyn Read, id: NamespaceId, path: &Path, now: Millis) -> Result<bool, Halt> {
-    let has = |mark: ChunkId| {
-        Ok::<_, Halt>(load::<WithdrawnRow>(state, &key_of(id, &mark.0))?.is_some_and(|row| now < row.0))
-    };
-    Ok(has(place(path))? || path.names().last().map_or(Ok(false), |name| has(closed_name(name)))?)
+/// The namespaces whose marks hold in one: itself and those around it, since sharing a subfolder must not lift them.
+pub struct Marks(Vec<Holder>);
+
+struct Holder {
+    id: NamespaceId,
+    /// The path from there to the namespace.
+    names: Vec<Name>,
+}
+
+impl Marks {
+    pub fn of(state: &dyn Read, id: NamespaceId, root: InodeId) -> Result<Self, Halt> {
+        let all = [(id, Vec::new())].into_iter().chain(enclosing(state, root)?);
+        Ok(Self(all.map(|(id, names)| Holder { id, names }).collect()))
+    }
+
+    /// `None` unless a restore has left any.
+    pub fn if_restored(self, state: &dyn Read) -> Result<Option<Self>, Halt> {
+        for holder in &self.0 {
+            if load::<WithdrawnRow>(state, &key_of(holder.id, &[]))?.is_some() {
+                return Ok(Some(self));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Whether a restore keeps that content from the namespace's readers. A closed folder is a safe place for it.
+    pub fn has_content(&self, state: &dyn Read, content: ChunkId, now: Millis) -> Result<bool, Halt> {
+        for holder in &self.0 {
+            if holder.has(state, content, now)? {
+                return Ok(true);
+            }
+            let Ok(row) = split_refusal(namespace_row(state, holder.id))? else { break };
+            if RootRow::inheritance_disabled(state, row.root)? == Some(true) {
+                break;
+            }
+        }
+        Ok(false)
+    }
+
+    /// Whether a restore has cleared this very path.
+    pub fn has_place(&self, state: &dyn Read, path: &Path, now: Millis) -> Result<bool, Halt> {
+        self.has(state, now, |holder| {
+            let whole = Path::try_from([&holder.names[..], path.names()].concat()).ok()?;
+            (!path.is_root()).then(|| place(&whole))
+        })
+    }
+
+    /// Whether a closed folder had the path's last name.
+    pub fn has_name(&self, state: &dyn Read, path: &Path, now: Millis) -> Result<bool, Halt> {
+        self.has(state, now, |_| path.names().last().map(closed_name))
+    }
+
+    fn has(
+        &self,
+        state: &dyn Read,
+        now: Millis,
+        mark_in: impl Fn(&Holder) -> Option<ChunkId>,
+    ) -> Result<bool, Halt> {
+        for holder in &self.0 {
+            if let Some(mark) = mark_in(holder)
+                && holder.has(state, mark, now)?
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}
+
+impl Holder {
+    fn has(&self, state: &dyn Read, mark: ChunkId, now: Millis) -> Result<bool, Halt> {
+        Ok(load::<WithdrawnRow>(state, &key_of(self.id, &mark.0))?.is_some_and(|row| now < row.0))
+    }
+}
+
+pub fn refusal(path: &Path) -> Error {
+    Error::invalid(format!(
+        "{path} had been moved out of this shared folder, or closed to its members, before the cluster was \
+         restored: keep it elsewhere. The folder's owner can move it back in"
+    ))
 }

@@ -2,7 +2,7 @@
 
 use kv::Read;
 use serde::{Deserialize, Serialize};
-use types::{FeatureLevel, InodeId, NamespaceId, Path, Result, Seq};
+use types::{FeatureLevel, InodeId, Millis, NamespaceId, Path, Result, Seq};
 
 use super::key::of_root;
 use crate::failure::Halt;
@@ -58,10 +58,15 @@ pub struct TrashedRow {
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct ForwardRow(pub InodeId);
 
+/// Until when something stays out of a folder. The row that names nothing says that a restore has left others.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct WithdrawnRow(pub Millis);
+
 rows! {
     "forwarding addresses" = ForwardRow;
     "roots" = RootRow;
     "shared folders in the trash" = TrashedRow;
+    "withdrawn content" = WithdrawnRow;
 }
 
 /// The canonical encoding of a row at this feature level; `None` for other tables.
@@ -70,6 +75,7 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Option<Res
         Table::Forward => canonical::<ForwardRow>,
         Table::Root => canonical::<RootRow>,
         Table::Trashed => canonical::<TrashedRow>,
+        Table::Withdrawn => canonical::<WithdrawnRow>,
         Table::Mount | Table::TrashedBy => canonical::<Pointer>,
         _ => return None,
     };

@@ -46,21 +46,26 @@ impl Tree<'_, '_> {
 
     pub(super) fn check_not_withdrawn(&self, path: &Path, content: &VersionContent) -> Result<(), Failure> {
         self.check_place_not_withdrawn(path)?;
-        if self.has_withdrawn && self.find(path)?.is_none_or(|old| old.content_root != content.root()) {
-            withdrawn::check(self.state, self.namespace, path, content.root())
-        } else {
-            Ok(())
+        if let Some(marks) = &self.withdrawn
+            && marks.has_content(self.state, content.root(), self.state.at.time)?
+            && self.find(path)?.is_none_or(|old| old.content_root != content.root())
+        {
+            return refuse(withdrawn::refusal(path));
         }
+        Ok(())
     }
 
     /// Covers the folders that would be made on the way.
     pub(super) fn check_place_not_withdrawn(&self, path: &Path) -> Result<(), Failure> {
-        let mut next = (self.has_withdrawn && self.author != RESTORE_AUTHOR).then(|| path.clone());
+        let Some(marks) = &self.withdrawn else { return Ok(()) };
+        let mut next = (self.author != RESTORE_AUTHOR).then(|| path.clone());
         while let Some(at) = next {
             if self.find(&at)?.is_some() {
                 break;
             }
-            withdrawn::check(self.state, self.namespace, &at, withdrawn::place(&at))?;
+            if marks.has_place(self.state, &at, self.state.at.time)? {
+                return refuse(withdrawn::refusal(&at));
+            }
             next = at.split_last().map(|(parent, _)| parent);
         }
         Ok(())

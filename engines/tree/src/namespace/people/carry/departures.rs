@@ -5,23 +5,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use kv::Order;
 use kv::Read;
 use proto::namespace::{Change, Record};
-use types::{ChunkId, ErrorKind, InodeId, NamespaceId, Path, Slot};
+use types::{ChunkId, InodeId, NamespaceId, Path, Slot};
 
 use super::copies::LaterCopies;
 use super::reach::{Openings, Ways};
 use crate::draft::Draft;
 use crate::failure::{Halt, split_refusal};
 use crate::limits::WITHDRAWN_MS_MAX;
-use crate::namespace::key::of_inode;
-use crate::namespace::key::{file_of, rows_of, table_range};
+use crate::namespace::key::{file_of, of_dirent, of_inode, rows_of, table_range};
 use crate::namespace::names::namespace_at;
-use crate::namespace::read::{namespace_row, stat};
-use crate::namespace::row::{VersionRow, bad_key};
-use crate::namespace::sharing::nesting::enclosing;
+use crate::namespace::read::namespace_row;
+use crate::namespace::row::{DirentRow, VersionRow, bad_key};
+use crate::namespace::sharing::nesting::{enclosing, nested_at};
 use crate::namespace::sharing::row::RootRow;
 use crate::namespace::table::Table;
 use crate::namespace::withdrawn;
-use crate::row::{decode, scan_page};
+use crate::row::{decode, load, scan_page};
 
 /// The paths that entries have left since the restored time, by the root of their shared folder.
 #[derive(Default)]
@@ -66,21 +65,26 @@ pub fn keep_out(
     let (mut folders, mut removed) = (BTreeMap::new(), BTreeMap::<InodeId, BTreeSet<InodeId>>::new());
     let mut left = LeftPlaces::default();
     for root in openings.all.range(InodeId::new(slot, 0)..).take_while(|root| root.slot() == slot) {
-        let Some(id) = namespace_at(draft, *root)? else { continue };
-        folders.insert(*root, id);
+        folders.extend(namespace_at(draft, *root)?.map(|id| (*root, id)));
+    }
+    let nested = nested_folders(later, slot)?;
+    for JournalSource { id, root, above } in journals(later, &folders, &nested)? {
         let (start, end) = rows_of(id, Table::Journal);
         scan_page(later.rows, (&start, &end, Order::Forward), usize::MAX, |key, value| {
             let Record { inode, path, change, .. } = decode(value)?;
             let (source, target) = match change {
                 Change::Removed { .. } => {
-                    removed.entry(inode).or_default().insert(*root);
+                    removed.entry(inode).or_default().insert(root);
                     (path, None)
                 }
-                Change::Moved { source_path, entry, .. } => (source_path, entry.is_dir().then_some(path)),
+                Change::Moved { source_path, entry, .. } => (source_path, entry.is_folder().then_some(path)),
                 _ => return Ok(()),
             };
-            if draft.get(key).map_err(Halt::new)?.is_none_or(|known| known[..] != *value) {
-                left.note(*root, inode, &source, target.as_deref());
+            if let Some(above) = &above
+                && draft.get(key).map_err(Halt::new)?.is_none_or(|known| known[..] != *value)
+            {
+                let target = target.map(|path| format!("{above}{path}"));
+                left.note(root, inode, &format!("{above}{source}"), target.as_deref());
             }
             Ok(())
         })?;
@@ -101,8 +105,12 @@ pub fn keep_out(
                 later.removal(file)?.is_some_and(|removal| copies.has_escaped(content, removal, *root));
             if was_copied || !later.up(file, false)?.contains(root) {
                 departed.insert((content, *root));
-                let paths = way.iter().flat_map(|at| left.take(*root, *at));
-                places.extend(paths.map(|path| (folders[root], path)));
+                for path in way.iter().flat_map(|at| left.take(*root, *at)) {
+                    // A place that was used again later belongs to its new file.
+                    if !is_taken(later.rows, *root, &path)? {
+                        places.insert((folders[root], path));
+                    }
+                }
             }
         }
         Ok(())
@@ -115,41 +123,94 @@ pub fn keep_out(
         }
         Ok(())
     })?;
-    // A place that was used again later belongs to its new file.
-    places.retain(|(id, path)| stat(later.rows, *id, path).is_err_and(|e| e.kind() == ErrorKind::NotFound));
-    places.extend(closed_places(draft, (later, slot), &folders, &mut left)?);
+    places.extend(closed_places(draft, (later, &nested), &folders, &mut left)?);
     let until = draft.at.time.plus(WITHDRAWN_MS_MAX);
     places.iter().for_each(|(id, path)| withdrawn::add(draft, *id, withdrawn::place(path), until));
     departed.into_iter().for_each(|(content, root)| withdrawn::add(draft, folders[&root], content, until));
     Ok(())
 }
 
+/// The later state's shared folders that lie in others, by their roots.
+type NestedFolders = BTreeMap<InodeId, RootRow>;
+
+fn nested_folders(later: &Ways<'_>, slot: Slot) -> Result<NestedFolders, Halt> {
+    let ((start, end), mut found) = (table_range(slot, Table::Root), BTreeMap::new());
+    scan_page(later.rows, (&start, &end, Order::Forward), usize::MAX, |_, value| {
+        let folder: RootRow = decode(value)?;
+        if folder.mount.is_some()
+            && let Ok(row) = split_refusal(namespace_row(later.rows, folder.namespace))?
+        {
+            found.insert(row.root, folder);
+        }
+        Ok(())
+    })?;
+    Ok(found)
+}
+
+/// A namespace whose records tell what has left a restored folder.
+struct JournalSource {
+    id: NamespaceId,
+    /// That folder's root.
+    root: InodeId,
+    /// What precedes the records' paths there; `None` if the namespace is in the trash.
+    above: Option<String>,
+}
+
+/// The folders' own, then those of their open subfolders that were shared later or are shared no longer.
+fn journals(
+    later: &Ways<'_>,
+    folders: &BTreeMap<InodeId, NamespaceId>,
+    nested: &NestedFolders,
+) -> Result<Vec<JournalSource>, Halt> {
+    let mut all = Vec::from_iter(folders.iter().map(|(&root, &id)| JournalSource {
+        id,
+        root,
+        above: Some(String::new()),
+    }));
+    for (inner, folder) in nested.iter().filter(|(inner, _)| !folders.contains_key(inner)) {
+        let Some(root) = later.up(*inner, false)?.into_iter().find(|at| folders.contains_key(at)) else {
+            continue;
+        };
+        let found = enclosing(later.rows, *inner)?.into_iter().find(|(id, _)| *id == folders[&root]);
+        let above = found.and_then(|(_, names)| Some(Path::try_from(names).ok()?.to_string()));
+        all.push(JournalSource { id: folder.namespace, root, above });
+    }
+    Ok(all)
+}
+
+/// Whether a path leads to an entry, also through nested shared folders.
+fn is_taken(state: &dyn Read, root: InodeId, path: &Path) -> Result<bool, Halt> {
+    let mut dir = root;
+    for name in path.names() {
+        let Some(row) = load::<DirentRow>(state, &of_dirent(dir, name.as_str()))? else { return Ok(false) };
+        let nested = row.mount().map_or(Ok(None), |target| nested_at(state, row.inode, target))?;
+        dir = nested.map_or(row.inode, |nested| nested.row.root);
+    }
+    Ok(true)
+}
+
 /// Every path that a closed folder has had, if it was made after the restored time.
 fn closed_places(
     restored: &dyn Read,
-    (later, slot): (&Ways<'_>, Slot),
+    (later, nested): (&Ways<'_>, &NestedFolders),
     folders: &BTreeMap<InodeId, NamespaceId>,
     left: &mut LeftPlaces,
 ) -> Result<Vec<(NamespaceId, Path)>, Halt> {
-    let ((start, end), mut places) = (table_range(slot, Table::Root), Vec::new());
-    scan_page(later.rows, (&start, &end, Order::Forward), usize::MAX, |_, value| {
-        let RootRow { namespace, mount: Some(mount), is_closed: true, .. } = decode(value)? else {
-            return Ok(());
-        };
-        let Ok(row) = split_refusal(namespace_row(later.rows, namespace))? else { return Ok(()) };
-        if restored.get(&of_inode(row.root)).map_err(Halt::new)?.is_some() {
-            return Ok(());
+    let mut places = Vec::new();
+    for (&root, folder) in nested {
+        let Some(mount) = folder.mount.filter(|_| folder.is_closed) else { continue };
+        if restored.get(&of_inode(root)).map_err(Halt::new)?.is_some() {
+            continue;
         }
-        let present = BTreeMap::from_iter(enclosing(later.rows, row.root)?);
+        let present = BTreeMap::from_iter(enclosing(later.rows, root)?);
         for (outer, id) in folders {
             if let Some(Ok(path)) = present.get(id).cloned().map(Path::try_from) {
                 left.note(*outer, mount, &path.to_string(), None);
             }
-            let paths = [row.root, mount].into_iter().flat_map(|entry| left.take(*outer, entry));
+            let paths = [root, mount].into_iter().flat_map(|entry| left.take(*outer, entry));
             places.extend(paths.map(|path| (*id, path)));
         }
-        Ok(())
-    })?;
+    }
     Ok(places)
 }
 

@@ -20,10 +20,9 @@ use crate::namespace::retention::{self, RetentionRow};
 use crate::namespace::row::{NamespaceRow, bad_key};
 use crate::namespace::sharing::key::of_root;
 use crate::namespace::sharing::nesting::position;
-use crate::namespace::sharing::row::RootRow;
+use crate::namespace::sharing::row::{RootRow, WithdrawnRow};
 use crate::namespace::table::Table;
 use crate::namespace::tree::Tree;
-use crate::namespace::withdrawn::WithdrawnRow;
 use crate::row::{decode, load};
 
 /// Cuts a folder off from the members of those around it, if it was later. It may have been a plain folder then.
