@@ -24,6 +24,11 @@ prepare() {
     fi
     options=(--profile "$profile" --locked --package cloudsync-desktop --target "$2")
     programs=${CARGO_TARGET_DIR:-target}/$2/${profile/#dev/debug}
+    # Of the everyday packages only Windows' runs long tests, so optimising the others would not repay its time.
+    if [ "$profile" = dev ] && [ "$1" != windows ]; then
+        options+=(--config "target.$2.rustflags=['--cfg', 'tokio_unstable', '-C', 'opt-level=0']")
+        options+=(--config profile.dev.package.libsqlite3-sys.opt-level=0)
+    fi
 }
 
 # contents NAME starts a package in the directory `tree`.

@@ -32,7 +32,9 @@ if [ ! -e "$home/cloudsync" ]; then
     (
         cd "$work/source"
         tools/web.sh
-        CARGO_TARGET_DIR=$work/target cargo build --locked --workspace --bin cloudsync
+        # It is built once and handles little data.
+        CARGO_TARGET_DIR=$work/target CARGO_INCREMENTAL=0 cargo build --locked --workspace --bin cloudsync \
+            --config profile.dev.package.librocksdb-sys.opt-level=0
     ) >&2
     mv "$work/target/debug/cloudsync" "$home/cloudsync"
 fi
