@@ -179,7 +179,7 @@ test('people show their used space, and pending invitations and addresses can be
   await open('people');
   await page.getByLabel('Search people').fill(cluster.unique(''));
   await row(/not confirmed.*Active 2.5 MB/).waitFor();
-  await row(`invited by ${bob.login} Invitation pending`).waitFor();
+  await row(`invited by ${bob.login} · guest Invitation pending`).waitFor();
   await screenshot(page, 'people-pending');
   await expectAccessible(page);
   await confirm('(not confirmed)');
