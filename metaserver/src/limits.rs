@@ -340,6 +340,8 @@ pub const SETTLE_TIME_MAX: Duration = Duration::from_secs(1);
 
 /// Maximum number of moves between owners through which an item's id is followed. Each takes a request.
 pub const FORWARD_HOP_COUNT_MAX: u32 = 32;
+/// Maximum number of copies that are found of one shared folder. Each takes a request.
+pub const TRACED_COPY_COUNT_MAX: usize = 1000;
 
 /// Maximum number of members' mounts, or of shares, that a request follows to another owner at once.
 pub const FOLLOW_COUNT_MAX: usize = 32;

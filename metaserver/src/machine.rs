@@ -83,6 +83,7 @@ impl StateMachine for NotifyingMachine {
         let changed = namespace::changed(changes);
         self.feed.note(index, &changed);
         self.polls.wake(&changed);
+        namespace::changed_alarms(changes).into_iter().for_each(|slot| self.polls.wake_slot(slot));
         self.board.touch(namespace::changed_files(changes));
         if namespace::has_due_change(changes) {
             self.board.due.notify_one();

@@ -55,6 +55,7 @@ mod load;
 mod marks;
 mod mover;
 mod namespace;
+mod notices;
 mod objects;
 mod people;
 mod privilege;

@@ -628,6 +628,24 @@ def test_sharing_a_subfolder_does_not_let_moved_files_back(cluster):
             ann("put", "-", f"/box/{name}/reused", stdin="another file")
 
 
+def test_a_folder_that_changes_its_owner_does_not_let_moved_files_back(cluster):
+    cluster.up("--no-search")
+    ann, bob, _ = (cluster.user(login) for login in ("ann", "bob", "cyd"))
+    ann("mkdir", "/box")
+    ann("share", "/box", "cyd")
+    bob("mkdir", "/team")
+    ann("shared", "add", f"id:{bob.json('share', '/team', 'ann', '--role', 'manager')['namespace']}", "/team")
+    cluster.admin("admin", "archive", "set", "archive")
+    second = archived(cluster)
+    ann("put", "-", "/box/moved", stdin="secret")
+    ann("mv", "/box/moved", "/moved")
+    go_back(cluster, second)
+    ann("mv", "/box", "/team")
+    for name, content in (("moved", "edited"), ("other", "secret")):
+        assert "moved out" in ann.refusal("put", "-", f"/team/box/{name}", stdin=content)
+    assert ann("put", "-", "/team/box/other", stdin="harmless")
+
+
 def test_no_client_brings_back_what_was_moved_out_of_reach(cluster):
     cluster.up("--no-search")
     ann, bob = cluster.user("ann"), cluster.user("bob")

@@ -145,7 +145,7 @@ def test_a_link_that_ends_strands_no_member_and_the_new_owner_keeps_her_place(pe
     assert [member.web.names(f"{team}-inner") for member in (ann, eve)] == [["below"]] * 2
 
 
-@pytest.mark.parametrize("then", ["purge", "restore"])
+@pytest.mark.parametrize("then", ["purge", "restore", "move-again"])
 def test_a_share_that_has_moved_ends_with_its_device(module_cluster, people, places, then):
     (ann, bob, eve), (own, team) = people, places
     bob.cli("share", team, "ann", "--role", "manager")
@@ -155,6 +155,8 @@ def test_a_share_that_has_moved_ends_with_its_device(module_cluster, people, pla
     eve.cli("shared", "add", f"id:{folder}", f"{own}-sub")
     bob.cli("mv", f"{own}/sub", team)
     ann.cli(*(("trash", "empty", "--yes") if then == "purge" else ("restore", f"{own}/sub")))
+    if then == "move-again":
+        bob.cli("mv", f"{own}/sub", f"{team}/second")
     assert eve.web.names(f"{own}-sub") == ["a"]
     (device,) = (each["device"] for each in ann.cli.json("device", "list") if each["name"] == then)
     ann.cli("device", "remove", device, "--with-made")

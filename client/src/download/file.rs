@@ -283,8 +283,11 @@ impl Writer {
     /// error.
     fn apply_metadata(&self, partial: &Partial, file: &NewFile, size: u64) -> Result<Result<()>> {
         partial.file().set_len(size).map_err(local)?;
-        let refused = self.xattrs.set(&*self.disk, partial.path(), &file.attributes);
         let replaced = self.existing_metadata(&file.local_path)?;
+        if replaced.is_some() {
+            self.disk.inherit(&file.local_path, partial.path()).map_err(local)?;
+        }
+        let refused = self.xattrs.set(&*self.disk, partial.path(), &file.attributes);
         let mode = file_mode(&file.attributes, replaced.and_then(|found| found.mode), self.umask);
         let modified = modified(&file.attributes);
         set_attributes(&*self.disk, partial.path(), Some(mode), modified).map_err(local)?;

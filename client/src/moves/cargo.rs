@@ -130,41 +130,45 @@ impl Cargo {
         Ok(())
     }
 
-    /// Gives the copy the members and links of the original, as far as the caller may share there.
+    /// Gives the copy the members and links of the original, as far as the caller may share there. A failure stops
+    /// nothing else, and the first one is returned.
     pub async fn share_again(&self, destination: &Namespace, top: &Path) -> Result<()> {
         let destination = Arc::new(destination.for_namespace(destination.id()));
-        let cluster = destination.cluster();
-
-        for Folder { id, below, grants } in self.folders.iter().filter(|folder| !folder.grants.is_empty()) {
-            let shared = destination.share(DirRef::Path(top.concat(below)?)).await;
-            let Some(namespace) = or_none(shared.map(Some))? else { continue };
-
-            let now = cluster.env.clock.wall();
-            for run in grants.chunk_by(|a, b| a.until == b.until) {
-                let changes = run.iter().map(|grant| (grant.who.clone(), Some(grant.role))).collect();
-                let valid_ms = run[0].until.map(|until| until.since(now));
-                cluster.change_access(ChangeAccess { namespace, changes, valid_ms, partly: true }).await?;
-            }
-            remount(
-                cluster,
-                FollowFolder { old: *id, new: namespace, after: None, tail: Default::default() },
-            )
-            .await?;
+        let (cluster, mut outcome) = (destination.cluster(), Ok(()));
+        let has_link = |folder: &Folder| self.links.iter().any(|(_, below)| *below == folder.below);
+        for folder in self.folders.iter().filter(|folder| !folder.grants.is_empty() || has_link(folder)) {
+            let path = top.concat(&folder.below)?;
+            let shared = share_folder(&destination, &path, folder).await;
+            let remedy = format!("check who has access to {path}, and have those who miss it add it again");
+            outcome = outcome.and(shared.map_err(|e| e.context(remedy)));
         }
         for (link, below) in &self.links {
+            let path = top.concat(below)?;
             let retarget = async {
-                let target = Some(target_at(&destination, &top.concat(below)?, link.info.is_file).await?);
+                let target = Some(target_at(&destination, &path, link.info.is_file).await?);
                 cluster.change_link(link.info.id, LinkEdit { target, ..LinkEdit::default() }).await.map(drop)
             };
-            match retarget.await {
+            outcome = outcome.and(match retarget.await {
                 // It was revoked meanwhile.
-                Err(e) if e.kind() == ErrorKind::NotFound => {}
-                done => or_none(done)?,
-            }
+                Err(e) if e.kind() == ErrorKind::NotFound => Ok(()),
+                done => or_none(done).map_err(|e| e.context(format!("make a new link to {path}"))),
+            });
         }
-
-        Ok(())
+        outcome
     }
+}
+
+async fn share_folder(destination: &Arc<Namespace>, path: &Path, original: &Folder) -> Result<()> {
+    let (cluster, shared) = (destination.cluster(), destination.share(DirRef::Path(path.clone())).await);
+    let Some(namespace) = or_none(shared.map(Some))? else { return Ok(()) };
+    let now = cluster.env.clock.wall();
+    for run in original.grants.chunk_by(|a, b| a.until == b.until) {
+        let changes = run.iter().map(|grant| (grant.who.clone(), Some(grant.role))).collect();
+        let valid_ms = run[0].until.map(|until| until.since(now));
+        cluster.change_access(ChangeAccess { namespace, changes, valid_ms, partly: true }).await?;
+    }
+    remount(cluster, FollowFolder { old: original.id, new: namespace, after: None, tail: Default::default() })
+        .await
 }
 
 /// Where the cluster cannot or may not do this, members add the folder again.

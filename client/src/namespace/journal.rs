@@ -5,9 +5,10 @@ use std::time::Duration;
 use env::time::Instant;
 use proto::drive::KNOWS_ARRIVALS;
 use proto::namespace::{JournalPage, ListOwnChanges, PullJournal, Record};
+use proto::notices::{FolderNews, NoticeCursor, NoticeUpdate, WatchFolder};
 use proto::streaming::{FollowJournal, JournalNews};
 use types::limits::LEADER_ATTEMPT_TIMEOUT;
-use types::{Result, Seq};
+use types::{InodeId, Result, Seq};
 
 use super::Namespace;
 use crate::limits::{POLL_RETRY_PAUSE, POLL_RETRY_TIME};
@@ -40,11 +41,57 @@ impl Namespace {
         Ok(JournalNews { page, uploads: Vec::new() })
     }
 
+    /// Like [`Namespace::follow_journal`], and brings the notices of a folder, or of the whole namespace, up to date from
+    /// `seen`. A cluster that is too old for them has none. A wait below a second is retried like [`Namespace::pull_journal`].
+    pub async fn watch_folder(
+        &self,
+        (after, wait, known): (Seq, Duration, Vec<u64>),
+        top: Option<InodeId>,
+        seen: NoticeCursor,
+    ) -> Result<(JournalNews, NoticeUpdate)> {
+        let question = |wait| {
+            let follow = FollowJournal { pull: self.journal_question(after, wait), known: known.clone() };
+            WatchFolder { follow, top, seen, tail: Default::default() }
+        };
+        let (slot, attempt, is_poll) = (self.id.slot(), wait + LEADER_ATTEMPT_TIMEOUT, wait.as_secs() > 0);
+        let answer = match is_poll {
+            true => self.cluster.ask_once(slot, &question(wait), attempt).await,
+            false => {
+                self.cluster.ask_until(slot, &question(wait), attempt, self.cluster.deadline() + wait).await
+            }
+        };
+        let answer = match answer {
+            Err(e) if e.is_transient() && is_poll => {
+                let deadline = self.pause_after_failure().await;
+                self.cluster
+                    .ask_until(slot, &question(Duration::ZERO), LEADER_ATTEMPT_TIMEOUT, deadline)
+                    .await
+            }
+            answer => answer,
+        };
+        let none = || NoticeUpdate::new(seen, 0, Default::default());
+        match answer {
+            Ok(FolderNews { journal, notices, .. }) => {
+                self.see_page(after, &journal.page);
+                Ok((journal, notices))
+            }
+            Err(e) if !e.is_unknown_method() => Err(e),
+            Err(_) if is_poll => Ok((self.follow_journal(after, wait, known).await?, none())),
+            Err(_) => {
+                Ok((JournalNews { page: self.pull_journal(after, wait).await?, uploads: Vec::new() }, none()))
+            }
+        }
+    }
+
     async fn pull_after_failure(&self, after: Seq) -> Result<JournalPage> {
+        self.pull_until(after, Duration::ZERO, self.pause_after_failure().await).await
+    }
+
+    /// Returns the deadline of the next request.
+    async fn pause_after_failure(&self) -> Instant {
         // A node with too many polls refuses each at once, and would be asked again without a pause.
         env::time::sleep(POLL_RETRY_PAUSE).await;
-        let deadline = self.cluster.deadline().min(env::time::now() + POLL_RETRY_TIME);
-        self.pull_until(after, Duration::ZERO, deadline).await
+        self.cluster.deadline().min(env::time::now() + POLL_RETRY_TIME)
     }
 
     async fn pull_until(&self, after: Seq, wait: Duration, deadline: Instant) -> Result<JournalPage> {

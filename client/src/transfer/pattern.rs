@@ -3,7 +3,10 @@
 //! Owns: pattern matching. Braces are literal, as in git.
 //! Knows nothing of: precedence among patterns. Pure.
 
+use std::borrow::Cow;
+
 use types::{Error, Result};
+use unicode_normalization::UnicodeNormalization;
 
 /// A parsed pattern.
 #[derive(Clone, Debug)]
@@ -48,7 +51,8 @@ impl Pattern {
     /// Parses a line; `None` if it is blank or a comment. A pattern that can never match is `Invalid`: git
     /// ignores it, but the user meant to exclude something.
     pub(super) fn parse(line: &str) -> Result<Option<Self>> {
-        let line = trimmed(line);
+        let line = composed(trimmed(line));
+        let line = &*line;
         if line.starts_with('#') {
             return Ok(None);
         }
@@ -81,6 +85,7 @@ impl Pattern {
         if self.is_dir_only && !is_dir {
             return false;
         }
+        let path = &*composed(path);
         if self.is_unanchored {
             let name = path.rsplit('/').next().unwrap_or(path);
             return self
@@ -94,6 +99,11 @@ impl Pattern {
             |part: &Part, name: &&str| matches!(part, Part::Name(tokens) if matches_name(tokens, name));
         wildcard_match(&self.parts, &names, is_any, fits)
     }
+}
+
+/// An accent is the same whether or not it is a character of its own.
+fn composed(text: &str) -> Cow<'_, str> {
+    if text.is_ascii() { text.into() } else { text.nfc().collect::<String>().into() }
 }
 
 /// Spaces at the end do not count, unless the last one is escaped.

@@ -95,7 +95,7 @@ duties! {
         ListChunks Amend Refer Readmit ShareQuota ReturnQuota FetchQuota Collect Mark ChangePush PinLocal
         LocateChunks AuditCopies PinCopies ReportTraffic TransferSlot OpenCheckpoints ChangeMarks
         ChangeMentions FollowProtection ChangeArchive FoundPartition AdvanceSplit Recode RelayHolds PreviewRewind ForwardItems
-        NoteHandouts FollowFolder;
+        NoteHandouts FollowFolder KeepOut;
     Nothing, Harmless: FetchStatus FindNamespace FollowRevocations FetchDigest ListTokens ListCertificates
         Stat ListDir ListVersions PullJournal FetchNamespace ListTrash RenewTickets InspectVersion
         ListNamespaces ListObjects ListUploads ListParts FetchBucket FetchIndexStats LookUp ListLost
@@ -111,7 +111,7 @@ duties! {
         ListRewinds CountChanges CheckArchive FetchArchived ReadLog ListReferences TrackApproval
         AnnounceChunks FollowJournal ListAnnounced ListLocks StampFolders ListOwnChanges ListHolds
         FindObstacles MeasureHistory FetchRestores CheckUnlockKey FetchScopes FetchForwards ListHandouts CheckPlaces
-        TraceFolder;
+        TraceFolder WatchFolder;
     Elsewhere, Harmless: FetchMap AdoptDisk PutChunk GetChunk PutShard GetShard ListShards DeleteShard
         DistrustShard ControlScrub FetchHealing VerifyChunk AskFor PutLocal GetLocal ImportChunk
         RenewEdgeLease ExchangeTickets ContinuePlan ClosePlan FetchChallenge GetEdgeChunk SignChunk PatchChunk

@@ -216,6 +216,10 @@ pub fn id_floor(epoch: types::Epoch) -> u64 {
 
 /// How long a restore keeps moved content out of a shared folder. A device that was away for longer can upload it.
 pub const WITHDRAWN_MS_MAX: u64 = 90 * 86_400_000;
+/// Maximum number of times that one shared folder goes to another owner. It must return from the trash in between.
+pub const FOLDER_COPY_COUNT_MAX: usize = 100;
+/// Maximum number of journal records that one answer examines for the changes of an accused device.
+pub const SUSPECT_RECORD_COUNT_MAX: u64 = 10_000;
 
 /// Maximum number of a namespace's uploads that are examined to make room. A finished one keeps a row for a week.
 pub const IDLE_UPLOAD_COUNT_MAX: usize = 10_000;

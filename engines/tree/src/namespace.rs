@@ -25,6 +25,7 @@ mod manifests;
 mod moves;
 mod names;
 mod new;
+mod notices;
 mod objects;
 mod origin;
 mod people;
@@ -68,6 +69,7 @@ pub use machine::NamespaceMachine;
 pub use manifests::{FoundManifest, VersionBelow, list_manifests, list_versions_below};
 pub use moves::TreeRows;
 pub use names::label_of_row;
+pub use notices::{NoticeReader, changed_alarms, folder_notices};
 pub use objects::{
     ExpiryAction, IdleUpload, KeySweepState, fate, fetch_bucket, idle_uploads, list_checksums, list_objects,
     list_parts, list_uploads, next_expiring, open_object,
@@ -113,3 +115,4 @@ pub use sharing::{
 pub use stamps::stamp_folders;
 pub use stored::list_stored;
 pub use tree::{EXPIRY_DEVICE, can_move};
+pub use withdrawn::list_marks;

@@ -115,6 +115,12 @@ pub trait Disk: Send + Sync + Debug {
     fn set_xattr(&self, _path: &Path, _name: &OsStr, _value: &[u8]) -> io::Result<()> {
         Err(io::ErrorKind::Unsupported.into())
     }
+    /// Gives a new file what this machine keeps with the one that it will replace: owner, group, access list, extended
+    /// attributes and, on Windows, streams, flags and encryption. If `model` is a directory, it gets the access list and
+    /// group of a file that is created there. Mode bits may change with an access list.
+    fn inherit(&self, _model: &Path, _new: &Path) -> io::Result<()> {
+        Ok(())
+    }
 
     /// Extra simulated latency of the next operation; `None` while the disk hangs. Zero for a real disk.
     fn delay(&self) -> Option<Duration> {

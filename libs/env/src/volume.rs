@@ -21,6 +21,9 @@ use types::Nanos;
 
 use crate::disk::{Disk, File, FileKind};
 
+/// The bits of a mode that allow writing.
+pub const WRITE_BITS: u16 = 0o222;
+
 /// A [`Disk`] that is shared with the user's programs.
 pub trait Volume: Disk {
     /// The status of `path`, without following a symlink.
@@ -42,6 +45,10 @@ pub trait Volume: Disk {
     fn has_writer(&self, path: &Path) -> bool;
     /// What the file system that holds `path` is known to guarantee.
     fn guarantees(&self, path: &Path) -> io::Result<Guarantees>;
+    /// Sets the write bits of a file's mode, and leaves the others. On Windows, 0 makes it read-only.
+    fn set_write_bits(&self, path: &Path, bits: u16) -> io::Result<()> {
+        self.set_attributes(path, Some(self.stat(path)?.mode & !WRITE_BITS | bits), None)
+    }
     /// Whether names must be valid on Windows.
     fn has_windows_names(&self) -> bool {
         cfg!(windows)
@@ -102,7 +109,7 @@ pub struct FileStatus {
     pub modified: Nanos,
     /// Last change of content, attributes or name. Programs cannot set it.
     pub changed: Nanos,
-    /// Permission bits.
+    /// Permission bits. On Windows, they tell only whether a file is read-only.
     pub mode: u16,
 }
 

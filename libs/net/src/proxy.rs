@@ -34,6 +34,15 @@ impl Proxy {
         port: u16,
         variable: impl Fn(&str) -> Option<String>,
     ) -> Result<Option<Self>> {
+        Self::setting(host, port, variable).map(|text| Self::parse(&text)).transpose()
+    }
+
+    /// The same, as the variable has it.
+    pub(crate) fn setting(
+        host: &str,
+        port: u16,
+        variable: impl Fn(&str) -> Option<String>,
+    ) -> Option<String> {
         let get = |name: &str| {
             [name.to_ascii_lowercase(), name.to_owned()]
                 .iter()
@@ -41,7 +50,9 @@ impl Proxy {
         };
         let exceptions = format!("localhost,127.0.0.0/8,::1,{}", get("NO_PROXY").unwrap_or_default());
         let is_excepted = exceptions.split([',', ' ']).any(|pattern| matches(pattern, host, port));
-        get("HTTPS_PROXY").filter(|_| !is_excepted).map(|text| Self::parse(text.trim())).transpose()
+        // That one often names a SOCKS proxy.
+        let general = || get("ALL_PROXY").filter(|text| text.trim().starts_with("http://"));
+        get("HTTPS_PROXY").or_else(general).filter(|_| !is_excepted).map(|text| text.trim().to_owned())
     }
 
     /// Errors do not repeat the text, which may hold a password.

@@ -30,6 +30,8 @@ pub struct WebEntry {
     address: String,
     /// Further authorities to trust, as PEM.
     authority: Option<String>,
+    /// The proxy to try first if the environment names none.
+    usual_proxy: Option<String>,
     /// Made on first use, because reading the system's authorities takes longer than most commands.
     tls: Arc<OnceCell<TlsConnector>>,
 }
@@ -44,7 +46,13 @@ impl WebEntry {
     /// Takes an address as typed or pasted; without a scheme it is HTTPS. `authority` holds a private CA, as PEM.
     pub fn new(env: &Env, typed: &str, authority: Option<String>) -> Result<Self> {
         public_roots(authority.as_deref()).map_err(|e| e.context("the certificate authority"))?;
-        Ok(Self { env: env.clone(), address: normalized(typed)?, authority, tls: Arc::default() })
+        Ok(Self {
+            env: env.clone(),
+            address: normalized(typed)?,
+            authority,
+            usual_proxy: None,
+            tls: Arc::default(),
+        })
     }
 
     /// The address, without a slash at its end.
@@ -66,6 +74,18 @@ impl WebEntry {
     /// The proxy on the way, as host and port.
     pub fn proxy(&self) -> Option<String> {
         self.find_proxy().ok()?.map(|proxy| format!("{}:{}", proxy.host, proxy.port))
+    }
+
+    /// The proxy that the environment names for this address, with any password.
+    pub fn proxy_setting(&self) -> Option<String> {
+        let (host, port, _) = self.parts().ok().filter(|(.., is_plain)| !is_plain)?;
+        Proxy::setting(&host, port, |name| std::env::var(name).ok())
+    }
+
+    /// Has an earlier [`WebEntry::proxy_setting`] tried first while the environment names none, as that of a service.
+    #[must_use]
+    pub fn with_usual_proxy(self, usual_proxy: Option<String>) -> Self {
+        Self { usual_proxy, ..self }
     }
 
     /// Sends a GET, or with a body a POST of JSON, to a path below the address. Returns any response.
@@ -92,20 +112,24 @@ impl WebEntry {
     }
 
     fn find_proxy(&self) -> Result<Option<Proxy>> {
-        let (host, port, is_plain) = self.parts()?;
-        if is_plain { Ok(None) } else { Proxy::of(&host, port, |name| std::env::var(name).ok()) }
+        self.proxy_setting().map(|text| Proxy::parse(&text)).transpose()
     }
 
     /// Looks the name up every time, so the address behind it may change.
     pub(crate) async fn connect(&self) -> Result<WebStream> {
         let (host, port, is_plain) = self.parts()?;
+        let target = if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") };
+        // The computer may have left the network that needs it.
+        let usual = async {
+            let proxy = Proxy::parse(self.usual_proxy.as_deref()?).ok()?;
+            env::time::timeout(TUNNEL_OPEN_TIMEOUT / 2, through(&proxy, &target)).await.ok()?.ok()
+        };
         let stream: WebStream = match self.find_proxy()? {
-            None => Box::new(dial(&host, port).await?),
-            Some(proxy) => {
-                let target =
-                    if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") };
-                through(&proxy, &target).await?
-            }
+            Some(proxy) => through(&proxy, &target).await?,
+            None => match Box::pin(usual).await {
+                Some(stream) => stream,
+                None => Box::new(dial(&host, port).await?),
+            },
         };
         if is_plain {
             return Ok(stream);

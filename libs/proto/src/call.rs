@@ -8,8 +8,8 @@ use crate::{
     accounts, approvals, archive, audit, audit_chain, backup, block, buckets, catalog, certificates, cluster,
     comments, directory, disks, distance, documents, drive, edge, export, feed, files, forwards, gc, groups,
     growth, handouts, history, holds, hooks, index, indexing, keys, layout, links, locks, marks, namespace,
-    pictures, protection, provider, push, quotas, regions, replication, restore, retention, revocations,
-    rewind, scopes, search, shares, slot_moves, stamps, streaming, transfer, usage, verify,
+    notices, pictures, protection, provider, push, quotas, regions, replication, restore, retention,
+    revocations, rewind, scopes, search, shares, slot_moves, stamps, streaming, transfer, usage, verify,
 };
 
 /// A request from one process to another.
@@ -382,7 +382,9 @@ calls! {
     ListHandouts = 429, META => handouts::ListHandouts => Vec<handouts::NotedHandout>;
     FollowFolder = 430, META => forwards::FollowFolder => Option<types::Login>;
     CheckPlaces = 431, META => forwards::CheckPlaces => Vec<bool>;
-    TraceFolder = 432, META => forwards::TraceFolder => (Option<types::NamespaceId>, Option<types::InodeId>);
+    TraceFolder = 432, META => forwards::TraceFolder => (Option<types::NamespaceId>, Vec<types::InodeId>);
+    KeepOut = 433, META => forwards::KeepOut => ();
+    WatchFolder = 434, META => notices::WatchFolder => notices::FolderNews;
 }
 
 const META: Option<Role> = Some(Role::Meta);
@@ -396,7 +398,7 @@ impl Method {
 
     /// Whether this is the number of a client's long poll.
     pub fn is_poll(number: u16) -> bool {
-        number == Self::PullJournal as u16 || number == Self::FollowJournal as u16
+        [Self::PullJournal, Self::FollowJournal, Self::WatchFolder].iter().any(|poll| *poll as u16 == number)
     }
 }
 

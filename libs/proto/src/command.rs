@@ -462,6 +462,8 @@ pub enum NamespaceCommand {
     EndLocks(Vec<(types::InodeId, crate::locks::LockToken)>),
     /// Records the copies of a namespace's items that are moving to another owner. Level 16.
     Forward(NamespaceId, Vec<(types::InodeId, types::InodeId)>),
+    /// Gives the copy of a shared folder the marks of its original. Level 16.
+    KeepOut(NamespaceId, Vec<crate::forwards::WithdrawalMark>),
     /// A no-op that requires the next feature level.
     #[cfg(feature = "next-level")]
     Mark {
@@ -574,7 +576,8 @@ impl Command for NamespaceCommand {
             | Self::DeliverAudit(..)
             | Self::HoldPeople(_)
             | Self::EndLocks(_)
-            | Self::Forward(..) => LEVEL_KEEP,
+            | Self::Forward(..)
+            | Self::KeepOut(..) => LEVEL_KEEP,
             Self::Retention(_) => LEVEL_GC,
             Self::Replication(..) | Self::Transfer(_) => LEVEL_REGIONS,
             Self::Deposit { .. } | Self::WriteTogether { .. } => LEVEL_TEAMS,

@@ -1,7 +1,7 @@
 //! What items leave behind: their new ids after a move to another owner, and places that stay empty. Level 16.
 
 use serde::{Deserialize, Serialize};
-use types::{InodeId, Login, NamespaceId, Path};
+use types::{InodeId, Login, Millis, NamespaceId, Path};
 
 use crate::tail::MessageTail;
 
@@ -52,6 +52,20 @@ pub struct CheckPlaces {
     pub tail: MessageTail,
 }
 
-/// Asks for the shared folder with this root, and for the root's copy, also if the original is back. For nodes.
+/// Asks for the shared folder with this root, and for the root's copies, also if the original is back. For nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TraceFolder(pub InodeId, pub MessageTail);
+
+/// Has the copy of a shared folder refuse what the original keeps out. For nodes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct KeepOut {
+    /// The shared folder at its new owner.
+    pub namespace: NamespaceId,
+    /// At most `BATCH_OP_COUNT_MAX`.
+    pub marks: Vec<WithdrawalMark>,
+    /// For later fields.
+    pub tail: MessageTail,
+}
+
+/// What a shared folder keeps out, in a form that only `tree` knows, and until when.
+pub type WithdrawalMark = (Vec<u8>, Millis);

@@ -57,6 +57,7 @@ pub mod marks;
 mod mount;
 pub mod namespace;
 mod new_node;
+pub mod notices;
 pub mod objects;
 pub mod people;
 pub mod pictures;

@@ -57,6 +57,7 @@ impl SpaceUse for NamespaceCommand {
             | Self::SaveDocument(_)
             | Self::Rewind(..)
             | Self::Forward(..)
+            | Self::KeepOut(..)
             | Self::Transfer(_)
             | Self::Split(_) => true,
             Self::SetOwner { .. }

@@ -91,16 +91,18 @@ impl Feeds {
 
     /// Returns a journal page, empty only once the capped wait has elapsed.
     pub(super) async fn pull_journal(&self, caller: &Caller, request: PullJournal) -> Result<JournalPage> {
-        self.pull_until(caller, request, || false).await
+        Ok(self.pull_until(caller, request, |_| Ok(()), |()| false).await?.0)
     }
 
-    /// Like [`Feeds::pull_journal`], but also ends once there is other news, after which [`Feeds::wake`] must be called.
-    pub(super) async fn pull_until(
+    /// Like [`Feeds::pull_journal`], and answers another question from the same state. It also ends once there is other
+    /// news, which must wake the namespace's polls.
+    pub(super) async fn pull_until<T: Send + 'static>(
         &self,
         caller: &Caller,
         request: PullJournal,
-        has_news: impl Fn() -> bool,
-    ) -> Result<JournalPage> {
+        question: impl Fn(&State) -> Result<T> + Clone + Send + Sync + 'static,
+        has_news: impl Fn(&T) -> bool,
+    ) -> Result<(JournalPage, T)> {
         let PullJournal { namespace, after, limit, wait_ms } = request;
         let wait = Duration::from_millis(u64::from(wait_ms.min(JOURNAL_WAIT_MS_MAX)));
         let deadline = env::time::now() + wait;
@@ -110,24 +112,28 @@ impl Feeds {
         let (mut poll, mut had_turn) = (None, false);
         let is_stopped = || self.server.is_retired() || applied.has_changed().is_err();
         loop {
-            let pull = move |state: &State, _| namespace::pull_journal(state, namespace, after, limit);
+            let question = question.clone();
+            let pull = move |state: &State, _| {
+                Ok((namespace::pull_journal(state, namespace, after, limit)?, question(state)?))
+            };
             // Boxed, so that a waiting poll does not hold its memory.
-            let mut journal = Box::pin(self.server.ask_namespace(caller, Privilege::See, view, pull)).await?;
+            let (mut journal, answer) =
+                Box::pin(self.server.ask_namespace(caller, Privilege::See, view, pull)).await?;
             if Mutant::JournalGap.is_planted() && journal.records.len() > 2 {
                 journal.records.remove(1);
             }
             if limit != KNOWS_ARRIVALS {
                 stop_at_arrival(&mut journal);
             }
-            let is_news = !journal.records.is_empty() || journal.floor > after || has_news();
+            let is_news = !journal.records.is_empty() || journal.floor > after || has_news(&answer);
             // A device that is pages behind would queue for each of them.
             let is_behind = journal.records.last().is_some_and(|last| last.seq < journal.head);
             if env::time::now() >= deadline
                 || (is_news && (had_turn || is_behind || !self.is_crowded(namespace)))
             {
-                return Ok(journal);
+                return Ok((journal, answer));
             }
-            drop(journal);
+            drop((journal, answer));
             if is_stopped() {
                 return Err(self.server.stopped());
             }

@@ -6,7 +6,7 @@ use access::{Action, Privilege, authorize};
 use net::Caller;
 use proto::Method;
 use proto::command::{LEVEL_KEEP, NamespaceCommand};
-use proto::forwards::{FetchForwards, ForwardItems, TraceFolder};
+use proto::forwards::{FetchForwards, ForwardItems, KeepOut, TraceFolder};
 use raft::State;
 use tree::namespace;
 use types::limits::BATCH_OP_COUNT_MAX;
@@ -14,7 +14,7 @@ use types::{Error, InodeId, NamespaceId, Result};
 
 use super::core::Metaserver;
 use super::index::check_count;
-use crate::limits::FORWARD_HOP_COUNT_MAX;
+use crate::limits::{FORWARD_HOP_COUNT_MAX, TRACED_COPY_COUNT_MAX};
 
 /// The present ids of items that have moved.
 pub(super) struct Forwards(BTreeMap<InodeId, InodeId>);
@@ -92,7 +92,7 @@ pub(super) async fn trace(
     server: &Metaserver,
     caller: &Caller,
     TraceFolder(root, _): TraceFolder,
-) -> Result<(Option<NamespaceId>, Option<InodeId>)> {
+) -> Result<(Option<NamespaceId>, Vec<InodeId>)> {
     authorize(caller.who(), Action::ActAsNode)?;
     let group = server.group(server.map().tree_partition(root.slot()))?;
     server.read_newest(&group, move |state: &State| namespace::trace_folder(state, root)).await
@@ -100,12 +100,33 @@ pub(super) async fn trace(
 
 /// The shared folders that moves to other owners have made of the one with this root.
 pub(super) async fn copies_of(server: &Metaserver, root: InodeId) -> Result<Vec<NamespaceId>> {
-    let (mut at, mut copies) = (root, Vec::new());
-    for _ in 0..=FORWARD_HOP_COUNT_MAX {
-        let (folder, next) = server.ask_slot(at.slot(), &TraceFolder(at, Default::default())).await?;
+    let (mut seen, mut next, mut copies) = (BTreeSet::from([root]), vec![root], Vec::new());
+    while let Some(at) = next.pop() {
+        if seen.len() > TRACED_COPY_COUNT_MAX {
+            return Err(Error::unavailable("the folder has too many copies to find them all"));
+        }
+        let (folder, further) = server.ask_slot(at.slot(), &TraceFolder(at, Default::default())).await?;
         copies.extend(folder.filter(|_| at != root));
-        let Some(next) = next else { break };
-        at = next;
+        next.extend(further.into_iter().filter(|copy| seen.insert(*copy)));
     }
     Ok(copies)
+}
+
+/// Has the copy of a shared folder refuse what a restore or a closed subfolder has left the original to keep out.
+pub(super) async fn pass_marks_on(server: &Metaserver, old: NamespaceId, new: NamespaceId) -> Result<()> {
+    let (group, mut after) = (server.group(server.partition_of(old))?, None::<Vec<u8>>);
+    loop {
+        let read = move |state: &State| namespace::list_marks(state, old, after.as_deref());
+        let marks = server.read_newest(&group, read).await?;
+        let Some((last, _)) = marks.last() else { return Ok(()) };
+        after = Some(last.clone());
+        server.ask_slot(new.slot(), &KeepOut { namespace: new, marks, tail: Default::default() }).await?;
+    }
+}
+
+pub(super) async fn keep_out(server: &Metaserver, caller: &Caller, request: KeepOut) -> Result<()> {
+    authorize(caller.who(), Action::ActAsNode)?;
+    let KeepOut { namespace, marks, .. } = request;
+    check_count(marks.len(), BATCH_OP_COUNT_MAX)?;
+    server.propose(server.partition_of(namespace), NamespaceCommand::KeepOut(namespace, marks)).await
 }

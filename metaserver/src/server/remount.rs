@@ -14,7 +14,7 @@ use tree::namespace;
 use types::{Error, Login, NamespaceId, Path, Principal, RequestId, Result};
 
 use super::core::Metaserver;
-use super::people;
+use super::{forwards, people};
 use crate::limits::FOLLOW_COUNT_MAX;
 
 pub(super) async fn follow_folder(
@@ -30,6 +30,9 @@ pub(super) async fn follow_folder(
     let root = Stat { view: newest(new), path: Path::root() };
     if copy.is_none() || copy != Some(server.ask_slot(new.slot(), &root).await?.entry.inode) {
         return Err(Error::invalid(format!("shared folder {old} has not moved to {new}")));
+    }
+    if after.is_none() {
+        forwards::pass_marks_on(server, old, new).await?;
     }
 
     let access = server.ask_slot(new.slot(), &ListAccess { namespace: new }).await?;

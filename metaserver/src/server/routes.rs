@@ -120,6 +120,10 @@ fn data_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| forwards::add(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| forwards::fetch(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| forwards::trace(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| forwards::keep_out(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| {
+            super::notices::watch_folder(&s.base.server, &s.base.streaming, caller, request).boxed()
+        })
         .on(|s, caller, request| remount::follow_folder(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| drives::check_places(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| drives::list_volumes(&s.base.server, caller, request).boxed())

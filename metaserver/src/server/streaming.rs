@@ -67,10 +67,22 @@ impl Streaming {
         caller: &Caller,
         request: FollowJournal,
     ) -> Result<JournalNews> {
-        let (FollowJournal { known, .. }, namespace) = (&request, request.pull.namespace);
-        let has_news = || self.lock().running(namespace, now()).any(|upload| !known.contains(&upload.id));
-        let page = self.feeds.pull_until(caller, request.pull.clone(), has_news).await?;
-        Ok(JournalNews { page, uploads: self.lock().running(namespace, now()).cloned().collect() })
+        Ok(self.follow_until(caller, request, |_| Ok(()), |()| false).await?.0)
+    }
+
+    /// Like [`Feeds::pull_until`], with the running uploads.
+    pub(super) async fn follow_until<T: Send + 'static>(
+        &self,
+        caller: &Caller,
+        FollowJournal { pull, known }: FollowJournal,
+        question: impl Fn(&State) -> Result<T> + Clone + Send + Sync + 'static,
+        has_news: impl Fn(&T) -> bool,
+    ) -> Result<(JournalNews, T)> {
+        let namespace = pull.namespace;
+        let has_upload = || self.lock().running(namespace, now()).any(|upload| !known.contains(&upload.id));
+        let has_news = |answer: &T| has_news(answer) || has_upload();
+        let (page, answer) = self.feeds.pull_until(caller, pull, question, has_news).await?;
+        Ok((JournalNews { page, uploads: self.lock().running(namespace, now()).cloned().collect() }, answer))
     }
 
     pub(super) async fn list_announced(&self, caller: &Caller, request: ListAnnounced) -> Result<Announced> {

@@ -63,7 +63,7 @@ fn listing(versions: &[Version], pins: &[VersionPin], own: &BTreeMap<VersionId, 
             pins.get(&version.id)
                 .map(|name| if name.is_empty() { "yes" } else { name }.to_owned())
                 .unwrap_or_default(),
-            sync::merged_on(version).unwrap_or_default().to_owned(),
+            rules::merge::merged_on(version).unwrap_or_default().to_owned(),
         ]);
     }
     Outcome::ok(
@@ -87,7 +87,7 @@ fn version_json(version: &Version, pin: Option<&&str>, own: Option<&u64>) -> Val
         "own_bytes": own,
         "content": version.content_root.to_string(),
         "pin": pin,
-        "merged_on": sync::merged_on(version),
+        "merged_on": rules::merge::merged_on(version),
     })
 }
 

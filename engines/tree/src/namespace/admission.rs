@@ -41,6 +41,7 @@ fn slot_of(command: &NamespaceCommand) -> Option<Slot> {
         | C::ChangeBucket { namespace, .. }
         | C::Replication(namespace, _)
         | C::Forward(namespace, _)
+        | C::KeepOut(namespace, _)
         | C::Retention(R::Set { namespace, .. } | R::Purge { namespace, .. })
         | C::Retention(R::PurgeDeleted(namespace) | R::CutJournal { namespace, .. }) => namespace.slot(),
         C::Retention(R::Erase { slot, .. } | R::Release { slot, .. }) => *slot,

@@ -1,7 +1,7 @@
 //! What items leave behind when they go. A forwarding address holds only ids, gives no access, and outlasts the trash.
 
 use kv::Read;
-use types::{ErrorKind, InodeId, Millis, NamespaceId, Path, Result};
+use types::{Error, ErrorKind, InodeId, Millis, NamespaceId, Path, Result};
 
 use super::read::{client_read, namespace_row, root_above, stat};
 use super::sharing::key::of_root;
@@ -10,7 +10,8 @@ use super::sharing::trashed;
 use super::table::Table;
 use super::{key, withdrawn};
 use crate::draft::Draft;
-use crate::failure::{Failure, Halt};
+use crate::failure::{Failure, Halt, refuse};
+use crate::limits::FOLDER_COPY_COUNT_MAX;
 use crate::row::load;
 
 fn key_of(item: InodeId) -> Vec<u8> {
@@ -22,16 +23,27 @@ pub fn add(draft: &mut Draft<'_>, id: NamespaceId, pairs: Vec<(InodeId, InodeId)
     let root = namespace_row(draft, id)?.root;
     for (item, copy) in pairs {
         if item.slot() == id.slot() && root_above(draft, item)? == Some(root) {
-            draft.put(key_of(item), &ForwardRow(copy));
+            // Each copy of a shared folder has its members, so none may be forgotten.
+            let ForwardRow(mut copies) =
+                load(draft, &key_of(item))?.filter(|_| item == root).unwrap_or_default();
+            copies.retain(|known| *known != copy);
+            if copies.len() >= FOLDER_COPY_COUNT_MAX {
+                draft.clear();
+                return refuse(Error::invalid(format!(
+                    "this shared folder has been moved to other owners {FOLDER_COPY_COUNT_MAX} times: copy it instead"
+                )));
+            }
+            copies.push(copy);
+            draft.put(key_of(item), &ForwardRow(copies));
         }
     }
     Ok(())
 }
 
-/// An item's copy, unless the item itself is still there or back from the trash.
+/// An item's latest copy, unless the item itself is still there or back from the trash.
 pub fn forward_of(state: &dyn Read, item: InodeId) -> Result<Option<InodeId>> {
     client_read(|| match load(state, &key_of(item))? {
-        Some(ForwardRow(copy)) if !is_live(state, item)? => Ok(Some(copy)),
+        Some(ForwardRow(mut copies)) if !is_live(state, item)? => Ok(copies.pop()),
         _ => Ok(None),
     })
 }
@@ -41,11 +53,11 @@ pub fn forward_of_folder(state: &dyn Read, id: NamespaceId) -> Result<Option<Ino
     forward_of(state, client_read(|| namespace_row(state, id))?.root)
 }
 
-/// The shared folder with this root, and the root's copy.
-pub fn trace_folder(state: &dyn Read, root: InodeId) -> Result<(Option<NamespaceId>, Option<InodeId>)> {
+/// The shared folder with this root, and the root's copies.
+pub fn trace_folder(state: &dyn Read, root: InodeId) -> Result<(Option<NamespaceId>, Vec<InodeId>)> {
     client_read(|| {
         let folder = load::<RootRow>(state, &of_root(root))?.map(|row| row.namespace);
-        Ok((folder, load(state, &key_of(root))?.map(|ForwardRow(copy)| copy)))
+        Ok((folder, load::<ForwardRow>(state, &key_of(root))?.unwrap_or_default().0))
     })
 }
 

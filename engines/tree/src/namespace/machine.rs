@@ -239,6 +239,7 @@ impl NamespaceMachine {
                 answer::of(protection::legal_hold::set_people(draft, &held))
             }
             NamespaceCommand::Forward(id, pairs) => answer::of(forwards::add(draft, id, pairs)),
+            NamespaceCommand::KeepOut(id, marks) => answer::of(super::withdrawn::inherit(draft, id, marks)),
             NamespaceCommand::EndLocks(ended) => answer::of(locks::end(draft, ended)),
             NamespaceCommand::Protect(rules) => answer::of(protection::set_rules(draft, rules)),
             NamespaceCommand::Rewind(namespace, command) => {

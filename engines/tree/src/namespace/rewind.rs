@@ -13,7 +13,7 @@ mod objects;
 mod order;
 mod plan;
 mod preview;
-mod scope;
+pub(super) mod scope;
 mod step;
 
 use proto::rewind::RewindJob;

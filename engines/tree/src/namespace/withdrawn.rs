@@ -3,18 +3,20 @@
 //!
 //! The names that closed folders have given up are noted too. People may use those again, so only devices that ask avoid them.
 
-use kv::Read;
+use kv::{Order, Read};
+use proto::forwards::WithdrawalMark;
+use types::limits::BATCH_OP_COUNT_MAX;
 use types::{ChunkId, Error, InodeId, Millis, Name, NamespaceId, Path};
 
 use super::key;
-use super::read::namespace_row;
+use super::read::{client_read, namespace_row};
 use super::sharing::nesting::enclosing;
 use super::sharing::row::{RootRow, WithdrawnRow};
 use super::table::Table;
 use crate::draft::Draft;
-use crate::failure::{Halt, split_refusal};
+use crate::failure::{Failure, Halt, split_refusal};
 use crate::limits::WITHDRAWN_MS_MAX;
-use crate::row::load;
+use crate::row::{decode, load, scan_page};
 
 fn key_of(id: NamespaceId, content: &[u8]) -> Vec<u8> {
     key::namespace(id, Table::Withdrawn, &[content])
@@ -38,6 +40,30 @@ fn closed_name(name: &Name) -> ChunkId {
 pub fn add_closed(draft: &mut Draft<'_>, id: NamespaceId, name: &Name) {
     let until = draft.at.time.plus(WITHDRAWN_MS_MAX);
     draft.put(key_of(id, &closed_name(name).0), &WithdrawnRow(until));
+}
+
+/// A page of a namespace's own marks, after the given one.
+pub fn list_marks(
+    state: &dyn Read,
+    id: NamespaceId,
+    after: Option<&[u8]>,
+) -> types::Result<Vec<WithdrawalMark>> {
+    let ((first, end), mut marks) = (key::rows_of(id, Table::Withdrawn), Vec::new());
+    let start = after.map_or(first.clone(), |last| [key_of(id, last), vec![0]].concat());
+    client_read(|| {
+        Ok(scan_page(state, (&start, &end, Order::Forward), BATCH_OP_COUNT_MAX, |key, value| {
+            marks.push((key[first.len()..].to_vec(), decode::<WithdrawnRow>(value)?.0));
+            Ok(())
+        })?)
+    })?;
+    Ok(marks)
+}
+
+/// Adds marks that [`list_marks`] has returned for another namespace.
+pub fn inherit(draft: &mut Draft<'_>, id: NamespaceId, marks: Vec<WithdrawalMark>) -> Result<(), Failure> {
+    namespace_row(draft, id)?;
+    marks.into_iter().for_each(|(mark, until)| draft.put(key_of(id, &mark), &WithdrawnRow(until)));
+    Ok(())
 }
 
 /// The namespaces whose marks hold in one: itself and those around it, since sharing a subfolder must not lift them.

@@ -288,6 +288,10 @@ impl Disk for FaultyDisk {
         RealDisk.xattrs(path)
     }
 
+    fn inherit(&self, model: &Path, new: &Path) -> io::Result<()> {
+        RealDisk.inherit(model, new)
+    }
+
     fn set_xattr(&self, path: &Path, name: &OsStr, value: &[u8]) -> io::Result<()> {
         self.inject(path, Operation::Name)?;
         RealDisk.set_xattr(path, name, value)

@@ -1,6 +1,7 @@
 //! The files of Linux and macOS.
 
 mod entry;
+mod inherit;
 
 use std::ffi::{OsStr, OsString};
 use std::fs;
@@ -95,7 +96,8 @@ impl Disk for RealDisk {
 
     fn sync_dir(&self, path: &Path) -> io::Result<()> {
         let path = if path.as_os_str().is_empty() { Path::new(".") } else { path };
-        fs::File::open(path)?.sync_all()
+        let dir = fs::File::open(path)?;
+        dir.sync_all().or_else(|error| flush_plainly(&dir, error))
     }
 
     #[cfg(target_os = "linux")]
@@ -140,6 +142,16 @@ impl Disk for RealDisk {
     fn set_xattr(&self, path: &Path, name: &OsStr, value: &[u8]) -> io::Result<()> {
         entry::set_xattr(path, name, value)
     }
+
+    fn inherit(&self, model: &Path, new: &Path) -> io::Result<()> {
+        inherit::inherit(model, new)
+    }
+}
+
+/// On macOS the standard library flushes with `F_FULLFSYNC`, which network file systems lack.
+fn flush_plainly(file: &fs::File, error: io::Error) -> io::Result<()> {
+    let is_unsupported = matches!(error.raw_os_error(), Some(libc::ENOTSUP | libc::ENOTTY | libc::EINVAL));
+    if cfg!(target_os = "macos") && is_unsupported { Ok(rustix::fs::fsync(file)?) } else { Err(error) }
 }
 
 impl File for RealFile {
@@ -211,7 +223,7 @@ impl File for RealFile {
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        self.0.sync_data()
+        self.0.sync_data().or_else(|error| flush_plainly(&self.0, error))
     }
 
     #[cfg(target_os = "linux")]

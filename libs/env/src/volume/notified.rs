@@ -4,6 +4,8 @@
 
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use notify::event::ModifyKind;
 use notify::{Event, EventKind, RecommendedWatcher, RecursiveMode, Watcher as _};
@@ -15,22 +17,39 @@ pub(crate) struct SystemWatcher {
     watcher: RecommendedWatcher,
     /// The tops of the watched trees.
     tops: Vec<PathBuf>,
+    /// An error may have ended the watches. It also causes a scan, which asks for them again.
+    has_failed: Arc<AtomicBool>,
 }
 
 impl SystemWatcher {
     pub(crate) fn start(sink: HintSink) -> io::Result<Self> {
+        let has_failed = Arc::new(AtomicBool::new(false));
+        let failed = has_failed.clone();
         let report = move |event: notify::Result<Event>| match event {
             Ok(Event { kind, paths, attrs }) if attrs.flag().is_none() => {
                 paths.into_iter().filter_map(|path| hint(kind, path)).for_each(&sink);
             }
-            _ => sink(Hint::Overflow),
+            other => {
+                failed.fetch_or(other.is_err(), Ordering::Relaxed);
+                sink(Hint::Overflow);
+            }
         };
-        Ok(Self { watcher: notify::recommended_watcher(report).map_err(io::Error::other)?, tops: Vec::new() })
+        Ok(Self {
+            watcher: notify::recommended_watcher(report).map_err(io::Error::other)?,
+            tops: Vec::new(),
+            has_failed,
+        })
     }
 }
 
 impl Watcher for SystemWatcher {
     fn watch(&mut self, dir: &Path) -> io::Result<()> {
+        if self.has_failed.swap(false, Ordering::Relaxed) {
+            for top in std::mem::take(&mut self.tops) {
+                let _ = self.watcher.unwatch(&top); // It may have ended already.
+                self.watch(&top)?;
+            }
+        }
         let is_covered = self.tops.iter().any(|top| dir.starts_with(top));
         // Wine's watch of a tree misses the directories that were there before it.
         #[cfg(windows)]

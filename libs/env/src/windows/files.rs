@@ -9,7 +9,7 @@ use std::io::{self, ErrorKind};
 use std::ops::Range;
 use std::os::windows::fs::{FileExt, MetadataExt, OpenOptionsExt};
 use std::os::windows::io::{AsRawHandle, FromRawHandle};
-use std::path::{Component, Path, PathBuf, Prefix};
+use std::path::{Path, PathBuf};
 use std::ptr::null_mut;
 use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
@@ -20,15 +20,15 @@ use windows_sys::Win32::Foundation::{
     ERROR_USER_MAPPED_FILE, GENERIC_WRITE, INVALID_HANDLE_VALUE,
 };
 use windows_sys::Win32::Storage::FileSystem::{
-    BY_HANDLE_FILE_INFORMATION, FILE_ATTRIBUTE_DIRECTORY, FILE_ATTRIBUTE_REPARSE_POINT, FILE_BASIC_INFO,
-    FILE_FLAG_BACKUP_SEMANTICS, FILE_FLAG_OPEN_REPARSE_POINT, FILE_READ_ATTRIBUTES, FILE_SHARE_DELETE,
-    FILE_SHARE_READ, FILE_SHARE_WRITE, FILE_WRITE_ATTRIBUTES, FileBasicInfo, GetDiskFreeSpaceExW,
-    GetFileInformationByHandle, GetFileInformationByHandleEx, LOCKFILE_EXCLUSIVE_LOCK,
-    LOCKFILE_FAIL_IMMEDIATELY, LockFileEx, ReOpenFile,
+    BY_HANDLE_FILE_INFORMATION, FILE_ATTRIBUTE_DIRECTORY, FILE_ATTRIBUTE_READONLY,
+    FILE_ATTRIBUTE_REPARSE_POINT, FILE_BASIC_INFO, FILE_FLAG_BACKUP_SEMANTICS, FILE_FLAG_OPEN_REPARSE_POINT,
+    FILE_READ_ATTRIBUTES, FILE_SHARE_DELETE, FILE_SHARE_READ, FILE_SHARE_WRITE, FILE_WRITE_ATTRIBUTES,
+    FileBasicInfo, GetDiskFreeSpaceExW, GetFileInformationByHandle, GetFileInformationByHandleEx,
+    LOCKFILE_EXCLUSIVE_LOCK, LOCKFILE_FAIL_IMMEDIATELY, LockFileEx, ReOpenFile,
 };
 use windows_sys::Win32::System::IO::OVERLAPPED;
 
-use super::{check, wide};
+use super::{check, inherit, verbatim, wide};
 use crate::disk::{Disk, File, FileKind, Metadata, OpenMode, Space};
 use crate::limits::HELD_FILE_PAUSES_MS;
 
@@ -119,7 +119,15 @@ impl Disk for RealDisk {
     }
 
     fn remove_dir(&self, path: &Path) -> io::Result<()> {
+        // Explorer makes a folder with an icon of its own read-only.
+        if fs::symlink_metadata(path).is_ok_and(|found| found.is_dir()) && entries(path)?.next().is_none() {
+            inherit::set_flags(path, FILE_ATTRIBUTE_READONLY, 0)?;
+        }
         fs::remove_dir(path).map_err(|e| explain(e, path))
+    }
+
+    fn inherit(&self, model: &Path, new: &Path) -> io::Result<()> {
+        inherit::inherit(model, new)
     }
 
     fn read_link(&self, path: &Path) -> io::Result<PathBuf> {
@@ -240,8 +248,8 @@ pub(super) fn entries(dir: &Path) -> io::Result<fs::ReadDir> {
     fs::read_dir(verbatim(dir)?).map_err(|e| if dir.is_file() { ErrorKind::NotADirectory.into() } else { e })
 }
 
-/// An open entry's metadata, and when anything about it last changed.
-pub(super) fn describe(entry: &fs::File) -> io::Result<(Metadata, Nanos)> {
+/// An open entry's metadata, when anything about it last changed, and whether it is read-only.
+pub(super) fn describe(entry: &fs::File) -> io::Result<(Metadata, Nanos, bool)> {
     let (mut found, mut times) = (BY_HANDLE_FILE_INFORMATION::default(), FILE_BASIC_INFO::default());
     let (handle, size) = (entry.as_raw_handle(), size_of_val(&times) as u32);
     // SAFETY: the handle is open, and each call fills the struct of its kind.
@@ -267,31 +275,12 @@ pub(super) fn describe(entry: &fs::File) -> io::Result<(Metadata, Nanos)> {
         // Unknown. This way, a refusal to set a directory's time is no failure.
         is_own: false,
     };
-    Ok((metadata, nanos(times.ChangeTime)))
+    Ok((metadata, nanos(times.ChangeTime), has(FILE_ATTRIBUTE_READONLY)))
 }
 
 /// Converts a time of Windows.
 pub(super) fn nanos(ticks: i64) -> Nanos {
     Nanos(ticks.saturating_sub(EPOCH_TICKS).saturating_mul(100))
-}
-
-/// The `\\?\` form of a path, which may be longer than 260 characters.
-pub(super) fn verbatim(path: &Path) -> io::Result<PathBuf> {
-    let path = std::path::absolute(if path.as_os_str().is_empty() { Path::new(".") } else { path })?;
-    let mut parts = path.components();
-    let mut long = OsString::from(r"\\?\");
-    match parts.next() {
-        Some(Component::Prefix(prefix)) => match prefix.kind() {
-            Prefix::Disk(_) => long.push(prefix.as_os_str()),
-            Prefix::UNC(server, share) => long.push(Path::new("UNC").join(server).join(share)),
-            _ => return Ok(path),
-        },
-        _ => return Ok(path),
-    }
-    long.push(r"\");
-    Ok(parts
-        .filter(|part| *part != Component::RootDir)
-        .fold(long.into(), |long: PathBuf, part| long.join(part)))
 }
 
 /// Tells a file in the way from a missing directory, and names a sharing violation.

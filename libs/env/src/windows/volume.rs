@@ -11,21 +11,27 @@ use std::sync::Arc;
 
 use types::Nanos;
 use windows_sys::Win32::Storage::FileSystem::{
-    FILE_FLAG_OPEN_REPARSE_POINT, FILE_READ_ATTRIBUTES, FILE_SHARE_DELETE, FILE_SHARE_READ,
-    GetVolumeInformationByHandleW, MoveFileExW,
+    FILE_ATTRIBUTE_READONLY, FILE_FLAG_OPEN_REPARSE_POINT, FILE_READ_ATTRIBUTES, FILE_SHARE_DELETE,
+    FILE_SHARE_READ, GetVolumeInformationByHandleW, MoveFileExW,
 };
 
-use super::files::{RealDisk, describe, entries, explain, nanos, open_entry, open_file, verbatim};
-use super::{check, narrow, wide};
+use super::files::{RealDisk, describe, entries, explain, nanos, open_entry, open_file};
+use super::verbatim;
+use super::{check, inherit, narrow, wide};
 use crate::disk::{Disk, File, FileKind};
 use crate::volume::notified::SystemWatcher;
-use crate::volume::{FileId, FileStatus, Guarantees, HintSink, Volume, Watcher};
+use crate::volume::{FileId, FileStatus, Guarantees, HintSink, Volume, WRITE_BITS, Watcher};
 
 impl Volume for RealDisk {
     fn stat(&self, path: &Path) -> io::Result<FileStatus> {
-        let (found, changed) =
+        let (found, changed, is_read_only) =
             describe(&open_entry(path, FILE_READ_ATTRIBUTES, FILE_FLAG_OPEN_REPARSE_POINT)?)?;
-        Ok(status(found.stamp.1, found.kind, found.size, (found.modified, changed)))
+        let status = status(found.stamp.1, found.kind, found.size, (found.modified, changed));
+        Ok(FileStatus { mode: if is_read_only { status.mode & !WRITE_BITS } else { status.mode }, ..status })
+    }
+
+    fn set_write_bits(&self, path: &Path, bits: u16) -> io::Result<()> {
+        inherit::set_flags(path, FILE_ATTRIBUTE_READONLY, if bits == 0 { FILE_ATTRIBUTE_READONLY } else { 0 })
     }
 
     /// Opens each entry, because a directory has no file ids, and the sizes in it are out of date while a file is open.

@@ -262,6 +262,8 @@ fn check_drive_permissions(table: &str) {
         FollowFolder 12.o.s.... Upkeep Harmless
         CheckPlaces 12Ao.sr... Nothing Harmless
         TraceFolder 12........ Nothing Harmless
+        KeepOut 12........ Upkeep Harmless
+        WatchFolder 12Ao.sr... Nothing Harmless
         NoteHandouts 12........ Upkeep Harmless
         ListHandouts ..Ao.s.... Nothing Harmless
         ListLocks 12Ao.sr... Nothing Harmless

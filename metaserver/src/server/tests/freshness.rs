@@ -229,6 +229,8 @@ fn check_drive_responses(table: &str) {
         FollowFolder StaleEpoch
         CheckPlaces StaleEpoch
         TraceFolder StaleEpoch
+        KeepOut StaleEpoch
+        WatchFolder ok
         NoteHandouts StaleEpoch
         ListHandouts Denied
         ListLocks StaleEpoch

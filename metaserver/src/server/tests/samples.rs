@@ -224,6 +224,13 @@ fn sharing_requests() -> Vec<Request> {
         of(FollowFolder { old: ANN_HOME, new: ANN_HOME, after: None, tail: Default::default() }),
         of(CheckPlaces { namespace: ANN_HOME, paths: Vec::new(), tail: Default::default() }),
         of(TraceFolder(types::InodeId(ANN_HOME.0), Default::default())),
+        of(proto::forwards::KeepOut { namespace: ANN_HOME, marks: Vec::new(), tail: Default::default() }),
+        of(proto::notices::WatchFolder {
+            follow: super::streaming::follow(0, Vec::new()),
+            top: None,
+            seen: Default::default(),
+            tail: Default::default(),
+        }),
         of(NoteHandouts {
             root: None,
             login: Login::parse("ann").unwrap(),

@@ -16,6 +16,7 @@ use utoipa::ToSchema;
 
 use crate::app::App;
 use crate::limits::APPROVAL_SECRET_SIZE_MIN;
+use crate::native::desktop::{DesktopPackage, offered};
 use crate::problem::{Problem, Reason, Result};
 use crate::request::input::JsonBody;
 use crate::request::visitor::Visitor;
@@ -25,6 +26,8 @@ use crate::request::visitor::Visitor;
 pub struct ConnectionDetails {
     /// The argument of `cloudsync login --cluster`: some nodes, and the cluster's authority. It holds no secret.
     connection_string: String,
+    /// The desktop client's packages, by whose names it knows that a newer version is available.
+    desktop_packages: Vec<DesktopPackage>,
 }
 
 /// Tells native clients where the nodes are and how to recognise them.
@@ -33,6 +36,7 @@ pub async fn connection(State(app): State<Arc<App>>) -> Json<ConnectionDetails> 
     let endpoints = entry_points(&app.config.cluster.map());
     Json(ConnectionDetails {
         connection_string: ClusterLine { endpoints, authority: app.config.authority.clone() }.to_text(),
+        desktop_packages: offered(&app).await.unwrap_or_default(),
     })
 }
 

@@ -80,8 +80,12 @@ pub async fn list(
     _visitor: Visitor,
 ) -> Result<Json<DesktopOffer>> {
     let address = public_url_of(app.config.address.as_deref(), peer, &headers);
-    let packages = packages(&app).await?.into_iter().map(|(package, _)| package).collect();
-    Ok(Json(DesktopOffer { address, packages }))
+    Ok(Json(DesktopOffer { address, packages: offered(&app).await? }))
+}
+
+/// The packages that are in the directory now.
+pub async fn offered(app: &App) -> Result<Vec<DesktopPackage>> {
+    Ok(packages(app).await?.into_iter().map(|(package, _)| package).collect())
 }
 
 /// Downloads one of them.

@@ -86,7 +86,7 @@ pub fn count_changes(state: &dyn Read, request: CountChanges, may_see: MaySee<'_
 }
 
 /// The last record at or before a time, or else the floor.
-fn last_until(state: &dyn Read, id: NamespaceId, row: &NamespaceRow, time: Millis) -> Result<Seq, Halt> {
+pub fn last_until(state: &dyn Read, id: NamespaceId, row: &NamespaceRow, time: Millis) -> Result<Seq, Halt> {
     let is_later = |seq| {
         Ok::<_, Halt>(load::<Record>(state, &of_record(id, Seq(seq)))?.is_some_and(|found| found.time > time))
     };

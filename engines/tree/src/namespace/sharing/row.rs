@@ -54,9 +54,9 @@ pub struct TrashedRow {
     pub is_purged: bool,
 }
 
-/// The id of the copy that a move to another owner has made of an item.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub struct ForwardRow(pub InodeId);
+/// The ids of the copies that moves to other owners have made of an item, oldest first. Only a root has several.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct ForwardRow(pub Vec<InodeId>);
 
 /// Until when something stays out of a folder. The row that names nothing says that a restore has left others.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]

@@ -115,7 +115,7 @@ pub(super) fn set_xattr(path: &Path, name: &OsStr, value: &[u8]) -> io::Result<(
 }
 
 /// Doubles the buffer until the data fits.
-fn read_sized(syscall: impl Fn(&mut [u8]) -> Result<usize, Errno>) -> Result<Vec<u8>, Errno> {
+pub(super) fn read_sized(syscall: impl Fn(&mut [u8]) -> Result<usize, Errno>) -> Result<Vec<u8>, Errno> {
     let mut bytes = vec![0; KIB];
     loop {
         match syscall(&mut bytes) {
@@ -129,11 +129,11 @@ fn read_sized(syscall: impl Fn(&mut [u8]) -> Result<usize, Errno>) -> Result<Vec
     }
 }
 
-fn c_path(path: &Path) -> io::Result<CString> {
+pub(super) fn c_path(path: &Path) -> io::Result<CString> {
     Ok(CString::new(path.as_os_str().as_bytes())?)
 }
 
-fn check(code: libc::c_int) -> io::Result<()> {
+pub(super) fn check(code: libc::c_int) -> io::Result<()> {
     if code == 0 { Ok(()) } else { Err(io::Error::last_os_error()) }
 }
 

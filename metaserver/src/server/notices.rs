@@ -1,0 +1,54 @@
+//! Tells the devices that follow a folder of its locks and alarms.
+
+use access::Privilege;
+use env::time::timeout;
+use net::Caller;
+use proto::accounts::login_slot;
+use proto::notices::{AlarmNotice, FolderNews, NoticeUpdate, WatchFolder};
+use proto::scopes::FetchScopes;
+use raft::State;
+use tree::namespace::{self, NoticeReader};
+use types::Result;
+
+use super::audit::author;
+use super::core::Metaserver;
+use super::lapsed_locks;
+use super::streaming::Streaming;
+use super::view::may;
+use crate::limits::SETTLE_TIME_MAX;
+
+pub(super) async fn watch_folder(
+    server: &Metaserver,
+    streaming: &Streaming,
+    caller: &Caller,
+    request: WatchFolder,
+) -> Result<FolderNews> {
+    let WatchFolder { follow, top, seen, .. } = request;
+    let id = follow.pull.namespace;
+    Box::pin(lapsed_locks::end(server, id)).await;
+    let device = caller.pass.as_ref().map(|pass| pass.device);
+    let (reader, viewer, clock) =
+        (NoticeReader { author: author(caller), device, seen }, caller.clone(), server.env.clock.clone());
+    let read = move |state: &State| {
+        let is_owner = || may(state, &viewer, id, Privilege::Own, clock.agreed());
+        // By the clock that dates commands.
+        namespace::folder_notices(state, (id, top), &reader, is_owner, clock.wall())
+    };
+    let has_news = |update: &NoticeUpdate| update.seen != seen;
+    let (journal, mut notices) = streaming.follow_until(caller, follow, read, has_news).await?;
+    if let Some(changed) = notices.changed.as_mut().filter(|changed| !changed.alarms.is_empty()) {
+        Box::pin(name_devices(server, caller, &mut changed.alarms)).await;
+    }
+    Ok(FolderNews { journal, notices, tail: Default::default() })
+}
+
+/// Names the caller's own devices. An alarm does not wait for the partition that knows them.
+async fn name_devices(server: &Metaserver, caller: &Caller, alarms: &mut [AlarmNotice]) {
+    let Some(login) = caller.pass.as_ref().map(|pass| &pass.login) else { return };
+    let question = FetchScopes(login.clone(), Default::default());
+    if let Ok(Ok(account)) = timeout(SETTLE_TIME_MAX, server.ask_slot(login_slot(login), &question)).await {
+        for notice in alarms {
+            notice.device_name = account.find(notice.alarm.device).map(|device| device.name.clone());
+        }
+    }
+}
