@@ -137,22 +137,27 @@ def test_sync_keeps_a_blocked_edit_and_names_the_holder(team):
     write(laptop.folder / "docs/plan.txt", "bob's")
     write(laptop.folder / "free", "free")
     (laptop.folder / "gone").unlink()
-    assert [f"locked by {holder}" in message for message in laptop.problems().values()] == [True, True]
+    assert [f"locked by {holder}" in message for message in laptop.problems().values()] == [True]
+    assert (laptop.folder / "gone").read_text() == "one", "the deletion is undone"
     assert (team.ann.web.get("/team/free").text, (laptop.folder / "docs/plan.txt").read_text()) == ("free", "bob's")
     expect(team.ann.web.put("/team/gone", b"edited"), 200)
     for path in (FILE, "/team/gone"):
         team.unlock(path)
     laptop.sync("--once", laptop.folder)
     assert team.ann.web.get(FILE).text == "bob's"
-    assert (laptop.folder / "gone").read_text() == "edited", "a deletion that waited loses to the holder's edit"
+    assert (laptop.folder / "gone").read_text() == "edited"
 
 
 @pytest.mark.slow
 def test_a_mount_keeps_a_blocked_edit(team):
     mount = Mount(team.bob.cli, f"mount-{uuid.uuid4().hex[:8]}").start("/team")
-    team.lock("program")
-    write(mount.path / "docs/plan.txt", "bob's")
-    assert eventually(lambda: "locked by" in str(mount.status()))
+    with (mount.path / "docs/plan.txt").open("w") as file:
+        file.write("bob's")
+        file.flush()
+        team.lock("program")
+    assert eventually(lambda: "locked by" in str(mount.status()["changes"]))
+    with pytest.raises(PermissionError):
+        write(mount.path / "docs/plan.txt", "later")
     assert team.ann.web.get(FILE).text == "one"
     team.unlock()
     assert eventually(lambda: team.ann.web.get(FILE).text == "bob's")

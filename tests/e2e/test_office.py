@@ -124,7 +124,8 @@ def test_a_proxy_may_need_a_password_and_cut_idle_connections(office):
     assert "guess" not in refusal
     laptop = office.enrol(through("ann:s3cret@"))
     assert f"the proxy {SERVER_IP}:{PROXY_PORT}" in connection(laptop)
-    device = start_syncing(laptop)
+    # A service does not get the variables of the shell.
+    device = start_syncing(laptop.with_env(HTTPS_PROXY=""))
     cuts = proxy.output.count("Idle Timeout")
     eventually(lambda: proxy.output.count("Idle Timeout") > cuts + 3)
     assert carries_changes(device, office.ann, "cut")

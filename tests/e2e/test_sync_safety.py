@@ -150,12 +150,9 @@ def test_a_commit_keeps_its_message_while_another_device_writes_one(cluster, san
     on_a("init", "-q", "-b", "main")
     on_a("commit", "-qm", "start", "--allow-empty")
     if was_draft_synced:
-        # As by an older client. The manual says to delete it once.
-        rules = write(a.folder / ".cloudsyncignore", "!COMMIT_EDITMSG\n")
-        exchange(a, b)
-        rules.unlink()
-        (b.folder / ".git/COMMIT_EDITMSG").unlink()
-        exchange(b)
+        # As by an older client.
+        exchange(a)
+        a.cloudsync("put", "-", "/box/.git/COMMIT_EDITMSG", stdin="an old draft")
     exchange(a, b)
     on_b("tag", "--annotate", "-m", "first", "v1")
     assert not on_b.with_env(GIT_EDITOR="false").attempt("commit", "--edit", "-m", "on b", "--allow-empty")

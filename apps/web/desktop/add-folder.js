@@ -20,7 +20,7 @@ export function forgetChoices() {
  * @param {Machine} machine
  * @param {boolean} isFirst
  */
-export function addScreen(account, { dir, is_autostart, has_menu }, isFirst) {
+export function addScreen(account, { dir, is_autostart, has_menu, can_mount }, isFirst) {
   if (account.error) {
     forgetChoices();
     return gate(
@@ -71,6 +71,7 @@ export function addScreen(account, { dir, is_autostart, has_menu }, isFirst) {
       buttons(
         submit('add', 'Start syncing', 'Starting…'),
         isFirst ? link('Use another account', '#sign-in') : link('Cancel', '#'),
+        isFirst && can_mount && link('Files on demand instead', '#settings', 'quiet'),
       ),
     ),
   );

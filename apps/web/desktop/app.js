@@ -3,13 +3,14 @@
  * needs no Node.js. Every screen is a function of the daemon's state and of the address after the `#`.
  */
 /** @import { Child } from './dom.js' */
-/** @import { Account, Folder } from './types' */
+/** @import { Account, State } from './types' */
 import { addScreen, canChoose, chooseScreen, forgetChoices } from './add-folder.js';
+import { alarmCards } from './alarms.js';
 import { conflictsCard } from './conflicts.js';
 import { ask, daemon, errors, follow } from './daemon.js';
 import { h, keyOf, patchChildren, redraw } from './dom.js';
 import { folderCard, recentCard } from './folder.js';
-import { actionButton, brand, errorOf, gate, icon, name, soft } from './parts.js';
+import { actionButton, brand, errorOf, gate, icon, link, name, soft } from './parts.js';
 import { settingsCards } from './settings.js';
 import { signInScreen } from './sign-in.js';
 import { counted, summary } from './words.js';
@@ -29,18 +30,19 @@ function screen() {
   }
   if (state === undefined || machine === undefined) return h('main');
   const place = location.hash.slice(1);
-  const { account, folders } = state;
+  const { account, folders, mount } = state;
   if (account === null || state.sign_in.stage !== 'none' || place === 'sign-in') {
     forgetChoices();
     return signInScreen(state, machine);
   }
-  if (folders.length === 0 || place === 'add') return addScreen(account, machine, folders.length === 0);
+  const isFirst = folders.length === 0 && !mount;
+  if ((isFirst && place !== 'settings') || place === 'add') return addScreen(account, machine, isFirst);
   const chosen = folders.find(({ dir }) => place === `choose/${encodeURIComponent(dir)}`);
   if (chosen && canChoose(chosen)) return chooseScreen(chosen);
   forgetChoices();
   return place === 'settings'
     ? frame('#settings', settingsCards(state, account, machine))
-    : frame('#', statusCards(folders, account));
+    : frame('#', statusCards(state, account));
 }
 
 /**
@@ -59,11 +61,12 @@ function frame(current, cards) {
 }
 
 /**
- * @param {Folder[]} folders
+ * @param {State} state
  * @param {Account} account
  */
-function statusCards(folders, account) {
-  const { mood, text } = summary(folders);
+function statusCards({ folders, mount }, account) {
+  const places = mount ? [...folders, mount] : folders;
+  const { mood, text } = summary(places);
   const isPaused = folders.some((folder) => folder.state === 'paused');
   const hero = h(
     'div',
@@ -76,17 +79,30 @@ function statusCards(folders, account) {
         'div',
         { class: 'rows-text' },
         h('h1', { tabindex: '-1' }, text),
-        soft(account.login && name(`${account.login} · `), counted(folders.length, 'folder')),
+        soft(account.login && name(`${account.login} · `), counted(places.length, 'folder')),
       ),
-      actionButton('all', isPaused ? 'Resume syncing' : 'Pause syncing', () =>
-        ask(isPaused ? 'resume' : 'pause', {}),
-      ),
+      folders.length > 0 &&
+        actionButton('all', isPaused ? 'Resume syncing' : 'Pause syncing', () =>
+          ask(isPaused ? 'resume' : 'pause', {}),
+        ),
     ),
     errorOf('all'),
+    daemon.newerVersion &&
+      h(
+        'div',
+        { class: 'line' },
+        h('p', { class: 'rows-text' }, `A newer version is available: ${daemon.newerVersion}`),
+        account.web && link('Get it', `${account.web}/desktop`),
+      ),
   );
   return [
     hero,
-    h('div', { class: 'stack' }, folders.map(folderCard)),
+    ...alarmCards(places, account),
+    h(
+      'div',
+      { class: 'stack' },
+      places.map((place) => folderCard(place, place === mount)),
+    ),
     conflictsCard(folders, account),
     recentCard(folders),
   ];

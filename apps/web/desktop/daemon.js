@@ -8,7 +8,7 @@ const RETRY_PAUSE_MS = 3000;
 
 /**
  * The daemon's latest answers. While `isGone`, they may be out of date.
- * @type {{ state?: State, machine?: Machine, isGone: boolean }}
+ * @type {{ state?: State, machine?: Machine, newerVersion?: string | null, isGone: boolean }}
  */
 export const daemon = { isGone: false };
 
@@ -43,6 +43,11 @@ export async function refreshMachine() {
   daemon.machine = await ask('machine', {});
 }
 
+async function refreshVersion() {
+  daemon.newerVersion = await ask('newer-version', {}).catch(() => null);
+  redraw();
+}
+
 /** @type {AbortController | undefined} */
 let following;
 
@@ -56,11 +61,16 @@ export async function follow() {
    * @type {string | undefined}
    */
   let seen;
+  let hasAskedForVersion = false;
   for (;;) {
     try {
       if (seen === undefined) await refreshMachine();
       daemon.state = await ask('state', { seen }, signal);
       [seen, daemon.isGone] = [daemon.state.digest, false];
+      if (daemon.state.account?.web && !hasAskedForVersion) {
+        hasAskedForVersion = true;
+        void refreshVersion();
+      }
     } catch {
       if (signal.aborted) return;
       [seen, daemon.isGone] = [undefined, true];

@@ -1,7 +1,7 @@
-/** A synced folder's guard, transfers and problems, and the latest changes of all folders. */
+/** A synced folder's guard, transfers, problems and locks, and the latest changes of all folders. */
 /** @import { Child } from './dom.js' */
 /** @import { Icon, Variant } from './parts.js' */
-/** @import { Change, Folder, Guard, Transfer } from './types' */
+/** @import { Change, Folder, Guard, Lock, Transfer } from './types' */
 import { canChoose } from './add-folder.js';
 import { ask } from './daemon.js';
 import { h, redraw } from './dom.js';
@@ -24,14 +24,18 @@ const ACTIVITY_ICONS = {
  */
 let confirming;
 
-/** @param {Folder} folder */
-export function folderCard(folder) {
-  const { dir, remote, state, guard, error, transfers, problems, problem_count, excluded } = folder;
+/**
+ * @param {Folder} folder
+ * @param {boolean} isMount
+ */
+export function folderCard(folder, isMount) {
+  const { dir, remote, state, guard, error, transfers, problems, problem_count, excluded, locks } = folder;
   const part = `folder ${dir}`;
   /** @type {(label: string, verb: 'open' | 'pause' | 'resume', variant?: Variant) => Element} */
   const action = (label, verb, variant = 'quiet') =>
     actionButton(part, label, () => ask(verb, { dir }), variant);
   const facts = [summary([folder]).text, remote === '/' ? 'all your files' : remote];
+  if (isMount) facts.push('downloaded when opened');
   if (excluded.length > 0) facts.push(`${counted(excluded.length, 'folder')} left out`);
   const canRetry = !guard && (error || problem_count > 0);
   return h(
@@ -44,8 +48,10 @@ export function folderCard(folder) {
       h('div', { class: 'rows-text' }, h('h2', {}, name(dir)), soft(name(facts.join(' · ')))),
       buttons(
         action('Open', 'open'),
-        canChoose(folder) && link('Choose folders', `#choose/${encodeURIComponent(dir)}`, 'quiet'),
-        state === 'paused' ? action('Resume', 'resume') : action('Pause', 'pause'),
+        !isMount &&
+          canChoose(folder) &&
+          link('Choose folders', `#choose/${encodeURIComponent(dir)}`, 'quiet'),
+        !isMount && (state === 'paused' ? action('Resume', 'resume') : action('Pause', 'pause')),
       ),
     ),
     errorOf(part),
@@ -64,10 +70,11 @@ export function folderCard(folder) {
       ),
     problem_count > problems.length &&
       soft(`And ${counted(problem_count - problems.length, 'more problem')}.`),
+    locks.length > 0 && h('ul', { class: 'rows', 'aria-label': 'Locks' }, locks.map(lockRow)),
     canRetry &&
       buttons(
         folder.is_denied && link('Sign in again', '#sign-in', 'main'),
-        action('Try again', 'resume', 'plain'),
+        !isMount && action('Try again', 'resume', 'plain'),
       ),
   );
 }
@@ -112,6 +119,15 @@ function guardBox(dir, guard, part) {
  */
 function row(kind, path, ...details) {
   return h('li', {}, icon(kind), h('div', { class: 'rows-text' }, name(path), soft(...details)));
+}
+
+/** @param {Lock} lock */
+function lockRow({ path, holder, keeps_out }) {
+  return row(
+    'locked',
+    path || '/',
+    name(keeps_out ? `Locked by ${holder}, so it is read-only here` : 'Locked by you'),
+  );
 }
 
 /** @param {Transfer} transfer */

@@ -21,6 +21,7 @@ const ICONS = {
   down: 'M12 5v14M6 13l6 6 6-6',
   changed: 'M5 12h14M13 6l6 6-6 6',
   deleted: 'M6 6l12 12M18 6L6 18',
+  locked: 'M6 11h12v9H6zM8.5 11V8a3.5 3.5 0 0 1 7 0v3',
   open: 'M9 6l6 6-6 6',
 };
 

@@ -21,17 +21,23 @@ import {
 import { size } from './words.js';
 
 /**
- * The folder that the user has asked to stop syncing, and has yet to confirm.
+ * What the user has asked for, and has yet to confirm.
  * @type {string | undefined}
  */
-let removing;
+let asked;
+
+/** @param {string} [value] */
+const setAsked = (value) => () => {
+  asked = value;
+  redraw();
+};
 
 /**
  * @param {State} state
  * @param {Account} account
  * @param {Machine} machine
  */
-export function settingsCards({ limits, folders }, account, machine) {
+export function settingsCards({ limits, folders, mount }, account, machine) {
   return [
     h('h1', { class: 'unseen', tabindex: '-1' }, 'Settings'),
     accountCard(account),
@@ -39,8 +45,10 @@ export function settingsCards({ limits, folders }, account, machine) {
       'Folders',
       h('ul', { class: 'rows' }, folders.map(folderRow)),
       errorOf('remove'),
+      ...folders.filter(({ dir }) => asked === `move ${dir}`).map(moveForm),
       buttons(link('Add a folder', '#add')),
     ),
+    machine.can_mount && mountCard(mount, machine),
     limitsCard(limits),
     machineCard(machine),
   ];
@@ -48,23 +56,32 @@ export function settingsCards({ limits, folders }, account, machine) {
 
 /** @param {Account} account */
 function accountCard({ login, web, path, error }) {
+  const isLeaving = asked === 'sign-out';
   return card(
     'Account',
     login && h('p', {}, 'Signed in as ', h('strong', {}, name(login)), web && ` at ${web}`),
     path && soft(`Connection: ${path}`),
     problem(error),
-    buttons(web && link('Open the web app', web), link('Sign in again', '#sign-in')),
+    buttons(
+      web && link('Open the web app', web),
+      link('Sign in again', '#sign-in'),
+      button(isLeaving ? 'Cancel' : 'Sign out…', setAsked(isLeaving ? undefined : 'sign-out')),
+    ),
+    isLeaving &&
+      h(
+        'p',
+        {},
+        'Sync stops. Your files stay on this computer, and so do changes that are not uploaded yet.',
+      ),
+    isLeaving &&
+      buttons(actionButton('account', 'Sign out', () => ask('sign-out', {}).finally(setAsked()), 'danger')),
+    errorOf('account'),
   );
 }
 
 /** @param {Folder} folder */
 function folderRow({ dir, remote }) {
-  /** @param {string} [value] */
-  const setRemoving = (value) => () => {
-    removing = value;
-    redraw();
-  };
-  const isRemoving = removing === dir;
+  const isRemoving = asked === `remove ${dir}`;
   const note = isRemoving
     ? 'Its files stay on this computer and on the server.'
     : `Paired with ${remote === '/' ? 'all your files' : remote}`;
@@ -74,8 +91,54 @@ function folderRow({ dir, remote }) {
     icon('folder'),
     h('div', { class: 'rows-text' }, name(dir), soft(name(note))),
     isRemoving &&
-      actionButton('remove', 'Stop syncing', () => ask('remove', { dir }).finally(setRemoving()), 'danger'),
-    button(isRemoving ? 'Cancel' : 'Stop syncing…', setRemoving(isRemoving ? undefined : dir)),
+      actionButton('remove', 'Stop syncing', () => ask('remove', { dir }).finally(setAsked()), 'danger'),
+    !isRemoving && button('Move folder…', setAsked(`move ${dir}`)),
+    button(isRemoving ? 'Cancel' : 'Stop syncing…', setAsked(isRemoving ? undefined : `remove ${dir}`)),
+  );
+}
+
+/** @param {Folder} folder */
+function moveForm({ dir }) {
+  return form(
+    'move',
+    (input) => ask('move', { dir, to: input('to')?.value ?? '' }).then(setAsked()),
+    field(
+      'New place',
+      { name: 'to', value: dir, required: true },
+      'Its full path. Nothing is downloaded again.',
+    ),
+    errorOf('move'),
+    buttons(submit('move', 'Move', 'Moving…'), button('Cancel', setAsked())),
+  );
+}
+
+/**
+ * @param {Folder | null} mount
+ * @param {Machine} machine
+ */
+function mountCard(mount, { dir }) {
+  return card(
+    'Files on demand',
+    soft('A mount shows all your files without filling the disk: each is downloaded when you open it.'),
+    mount
+      ? h(
+          'div',
+          { class: 'line' },
+          icon('folder'),
+          h('div', { class: 'rows-text' }, name(mount.dir)),
+          actionButton('mount', 'Unmount', () => ask('set-mount', {})),
+        )
+      : form(
+          'mount',
+          (input) => ask('set-mount', { dir: input('mount')?.value ?? '' }).then(() => (location.hash = '')),
+          field(
+            'Place of the mount',
+            { name: 'mount', value: dir && `${dir} Drive`, required: true },
+            'An empty or a new folder.',
+          ),
+          buttons(submit('mount', 'Mount', 'Mounting…', 'plain')),
+        ),
+    errorOf('mount'),
   );
 }
 
@@ -136,7 +199,7 @@ function machineCard({ is_autostart, has_menu, version }) {
   return card(
     'This computer',
     option('Start CloudSync when I log in', 'set-autostart', is_autostart),
-    option('Show “Copy link” and “Version history” in Nautilus and Dolphin', 'set-menu', has_menu),
+    option('Show “Copy link”, “Version history” and “Lock” in Nautilus and Dolphin', 'set-menu', has_menu),
     errorOf('machine'),
     buttons(
       actionButton('machine', 'Quit CloudSync', () => ask('quit', {})),

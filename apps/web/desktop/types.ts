@@ -6,6 +6,8 @@ export interface State {
   account: Account | null;
   sign_in: SignIn;
   folders: Folder[];
+  /** The app's mount, which reports as a folder does. */
+  mount: Folder | null;
   limits: Limits;
 }
 
@@ -37,11 +39,26 @@ export interface Folder {
   problems: { path: string; message: string }[];
   problem_count: number;
   guard: Guard | null;
+  alarms: Alarm[];
+  locks: Lock[];
   error: string | null;
   is_denied: boolean;
   is_over_quota: boolean;
   excluded: string[];
   recent: Change[];
+}
+
+export interface Alarm {
+  device: string;
+  text: string;
+  since: number;
+  needs_other_device: boolean;
+}
+
+export interface Lock {
+  path: string;
+  holder: string;
+  keeps_out: boolean;
 }
 
 export interface Transfer {
@@ -90,6 +107,7 @@ export interface Machine {
   dir: string | null;
   is_autostart: boolean | null;
   has_menu: boolean | null;
+  can_mount: boolean;
   version: string;
 }
 
@@ -126,6 +144,11 @@ export interface Actions {
   'sign-in': [{ address: string; device: string; authority?: string }, null];
   'confirm-sign-in': [{ login: string }, null];
   'cancel-sign-in': [Nothing, null];
+  'sign-out': [Nothing, null];
+  'newer-version': [Nothing, string | null];
+  'set-mount': [{ dir?: string }, null];
+  move: [{ dir: string; to: string }, null];
+  'dismiss-alarm': [{ device: string }, null];
   list: [{ dir?: string; path: string }, { dirs: ListedDir[]; more: number }];
   add: [{ dir: string; remote: string; excluded: string[] }, null];
   remove: [{ dir: string }, null];

@@ -57,6 +57,8 @@ export function summary(folders) {
   /** @param {'pending' | 'held' | 'open_conflicts' | 'is_denied' | 'is_over_quota'} field */
   const sum = (field) => folders.reduce((all, folder) => all + Number(folder[field]), 0);
   const [pending, held, conflicts] = [sum('pending'), sum('held'), sum('open_conflicts')];
+  if (folders.some(({ alarms }) => alarms.length > 0))
+    return { mood: 'attention', text: 'Your files may be under attack' };
   if (folders.some(({ guard }) => guard)) return { mood: 'attention', text: 'Waiting for your answer' };
   if (sum('is_denied') > 0) return { mood: 'attention', text: 'Signed out, or no access' };
   if (sum('is_over_quota') > 0) return { mood: 'attention', text: 'Storage is full' };

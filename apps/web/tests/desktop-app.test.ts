@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, rmSync } from 'node:fs';
+import { readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
@@ -166,6 +167,89 @@ test('folders are left out, brought back, added and removed', async () => {
   await page.getByText(films).waitFor({ state: 'detached' });
   expect(await computer.sync('list')).not.toContain(films);
   expect(existsSync(join(films, 'a'))).toBe(true);
+});
+
+test('a lock names its holder', async () => {
+  const bob = await cluster.addPerson('bob');
+  await bob.home.mkdir('/Team');
+  await bob.home.write('/Team/Budget 2027.xlsx', 'figures');
+  const colleague = await Computer.syncing(bob);
+  const words = ['-o', 'json', 'share', '/Team', ann.login, '--role', 'editor'];
+  // As a number, it would be rounded.
+  const namespace = /"namespace": ?(\d+)/.exec(await colleague.program.run(words))?.[1] ?? '';
+  const computer = await openSynced();
+  await computer.program.run(['shared', 'add', `id:${namespace}`, '/Team']);
+  await recent('Budget 2027.xlsx').waitFor();
+  await colleague.sync('menu', 'lock', join(colleague.folder, 'Team/Budget 2027.xlsx'));
+  await page.getByRole('list', { name: 'Locks' }).getByText(`Locked by ${bob.login}`).waitFor();
+  await heading('Up to date');
+  await expectAccessible(page);
+  await screenshot(page, 'desktop-lock');
+});
+
+test('an alarm names the device, and its changes wait for the answer', async () => {
+  const names = Array.from({ length: 120 }, (_, number) => `report-${number}.txt`);
+  const text = 'All is well.\n'.repeat(100);
+  const infected = await Computer.syncing(ann);
+  for (const name of names) infected.write(name, text);
+  await infected.sync('--once', infected.folder);
+  const computer = await Computer.syncing(ann);
+  for (const name of names) infected.write(name, randomBytes(text.length + 16));
+  await infected.sync('--once', infected.folder).catch(() => 'it may see its own alarm');
+  await expect.poll(() => computer.program.run(['alarm', 'list']).catch(() => 'open')).toBe('open');
+  await computer.openApp();
+  await heading('Your files may be under attack');
+  await page.getByRole('heading', { name: /Your device "laptop" has encrypted/ }).waitFor();
+  await link('Review and rewind').waitFor();
+  await expectAccessible(page);
+  await screenshot(page, 'desktop-alarm');
+  expect(names.filter((name) => computer.read(name) !== text)).toEqual([]);
+  await button('This was me…').click();
+  await button('Accept the changes').click();
+  await heading('Up to date');
+  expect(names.filter((name) => computer.read(name) === text)).toEqual([]);
+});
+
+test('a folder is moved, files are mounted, and the computer signs out', async () => {
+  await ann.home.write('/plan', 'plan');
+  const computer = await openSynced();
+  const [moved, mount] = [join(computer.home, 'Work/Cloud'), join(computer.home, 'Drive')];
+  await link('Settings').click();
+  await button('Move folder…').click();
+  await page.getByLabel('New place').fill(join(computer.folder, 'inner'));
+  await button('Move').click();
+  await page.getByText('is inside the folder').waitFor();
+  await page.getByLabel('New place').fill(moved);
+  await button('Move').click();
+  await page.getByText(moved, { exact: true }).waitFor();
+  await computer.sync('status', '--wait', '--strict');
+  expect([computer.has('plan'), existsSync(join(moved, 'plan'))]).toEqual([false, true]);
+
+  if (existsSync('/dev/fuse')) {
+    await page.getByLabel('Place of the mount').fill(mount);
+    await button('Mount').click();
+    await page.getByRole('region', { name: mount }).getByText('Up to date').waitFor();
+    await writeFile(join(mount, 'mounted'), await readFile(join(mount, 'plan')));
+    await expect.poll(() => ann.home.text('/mounted')).toBe('plan');
+    await link('Settings').click();
+  }
+  await button('Sign out…').click();
+  await button('Sign out').click();
+  await page.getByLabel(/address/i).waitFor();
+  expect([existsSync(computer.credentials), existsSync(join(mount, 'plan'))]).toEqual([false, false]);
+  expect(existsSync(join(moved, 'plan'))).toBe(true);
+});
+
+test('a newer version on the server is announced', async () => {
+  const computer = new Computer();
+  const config = join(computer.home, 'server.toml');
+  await writeFile(join(computer.home, 'cloudsync-desktop-99.1.0-linux-x86_64.tar.gz'), 'package');
+  await writeFile(config, `[web]\ndesktop_dir = "${computer.home}"\n`);
+  await startOwnCluster('--config', config, '--no-search');
+  ann = await cluster.addPerson('ann');
+  await openSynced();
+  await page.getByText('A newer version is available: 99.1.0').waitFor();
+  expect(await link('Get it').getAttribute('href')).toMatch(/\/desktop$/);
 });
 
 test('a full quota names the file that waits', async () => {

@@ -6,7 +6,7 @@ use futures::future::LocalBoxFuture;
 use serde_json::{Value, json};
 use types::Error;
 
-use crate::args::{Command, LinkCommand, ReadArgs, ShareRequest};
+use crate::args::{Command, LinkCommand, ReadArgs, RemoteOrLocal, ShareRequest};
 use crate::exit::{self, Failure};
 use crate::interrupt::until_stopped;
 use crate::invocation::Invocation;
@@ -23,12 +23,7 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
     let Invocation { program, env, options, .. } = invocation;
     let session = async || invocation.session().await.map(patient);
     let reader = async |read| invocation.reader(read).await;
-    if let Command::Stat { path, .. }
-    | Command::History { path, .. }
-    | Command::Restore { path, .. }
-    | Command::Share(ShareRequest { path, .. })
-    | Command::Link(LinkCommand::Create { path, .. }) = &command
-    {
+    if let Some(path) = local_path(&command) {
         sync::check_path(env, options, path)?;
     }
     Ok(match command {
@@ -58,7 +53,12 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
             files::ls(&reader(read).await?, &path.path, list_options).await?
         }
         Command::Find(args) => files::find(&invocation.session().await?, *args).await?,
-        Command::Stat { path, read } => sync::at_path(&reader(read).await?, &path, files::stat).await?,
+        Command::Stat { path, read } => {
+            sync::at_path(&reader(read).await?, &path, async |s, path| {
+                files::stat(s, path, !read.stale_ok).await
+            })
+            .await?
+        }
         Command::Cat { version, range, path, read } => {
             files::cat(&reader(read).await?, &path.path, version, range).await?
         }
@@ -74,16 +74,18 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
             sync::at_path(&session().await?, &path, async |s, path| files::restore_past(s, path, ago).await)
                 .await?
         }
-        Command::Rewind(args) => {
-            sync::check_path(env, options, &args.path)?;
-            files::rewind(&session().await?, &args).await?
-        }
+        Command::Rewind(args) => files::rewind(&session().await?, &args).await?,
         Command::Alarm(command) => files::alarm(&session().await?, command).await?,
         Command::Cp { recursive, version, paths } => {
             files::cp(&session().await?, &paths, version, recursive).await?
         }
         Command::Ln { text, path } => files::ln(&session().await?, &text, &path.path).await?,
-        Command::Locking(command) => files::lock(&session().await?, command).await?,
+        Command::Locking(command) => {
+            sync::at_path(&session().await?, command.path(), async |s, path| {
+                files::lock(s, &command, path).await
+            })
+            .await?
+        }
         Command::Uploads { drop } => files::uploads(&session().await?, drop).await?,
         Command::Retain(command) => files::retain(&session().await?, command).await?,
         Command::Watch { after, once, path } => {
@@ -109,6 +111,20 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
         }
         command => people::run(&session().await?, command).await?,
     })
+}
+
+/// The argument that may be a path in a synced folder.
+fn local_path(command: &Command) -> Option<&RemoteOrLocal> {
+    match command {
+        Command::Stat { path, .. }
+        | Command::History { path, .. }
+        | Command::Restore { path, .. }
+        | Command::Share(ShareRequest { path, .. })
+        | Command::Link(LinkCommand::Create { path, .. }) => Some(path),
+        Command::Rewind(args) => Some(&args.path),
+        Command::Locking(command) => Some(command.path()),
+        _ => None,
+    }
 }
 
 /// A listing soon says that there is no leader, but a transfer or a change waits for one until `--timeout`.

@@ -7,15 +7,9 @@ use types::limits::MIB;
 /// How long a mount may keep uploading after a stop signal.
 #[cfg(target_os = "linux")]
 pub const UNMOUNT_TIMEOUT: Duration = Duration::from_secs(600);
-/// The size of a mount's cache, unless another is given.
-#[cfg(target_os = "linux")]
-pub const MOUNT_CACHE_SIZE: u64 = 10_000_000_000;
 /// Maximum number of paths that one line about a mount's unsent changes names.
 #[cfg(target_os = "linux")]
 pub const MOUNT_NAMED_COUNT_MAX: usize = 10;
-/// The pause after a mount's control socket has failed to accept a connection.
-#[cfg(target_os = "linux")]
-pub const MOUNT_ACCEPT_PAUSE: Duration = Duration::from_secs(1);
 
 /// Journal positions that a cursor of `watch` can name after a restore: 1,000 changes a second for 30 years.
 pub const CURSOR_POSITION_COUNT: u64 = 1_000_000_000_000;

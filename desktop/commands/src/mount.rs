@@ -1,15 +1,15 @@
 //! Runs a mount until it is stopped, or reports on its unsent changes.
 
-mod control;
-mod places;
 mod status;
 
 use std::io;
 use std::path::absolute;
 
-use ::mount::{CACHE_SIZE_MIN, Mount, MountConfig, MountConnection, MountConnector};
+use ::mount::{CACHE_SIZE_MIN, MountConfig};
+use daemon::mount::places::{authority, default_state_dir, mount_point};
+use daemon::mount::{MOUNT_CACHE_SIZE, start};
+use device::SessionOptions;
 use device::service::notify;
-use device::{Session, SessionOptions};
 use env::supervisor::{self, SupervisorEvent};
 use env::{Env, Stop, task};
 use serde_json::json;
@@ -17,9 +17,8 @@ use types::{Error, Path, printable};
 
 use crate::args::MountArgs;
 use crate::exit::{Exit, Failure, Result};
-use crate::limits::{MOUNT_CACHE_SIZE, UNMOUNT_TIMEOUT};
+use crate::limits::UNMOUNT_TIMEOUT;
 use crate::output::{Format, Outcome, size};
-use places::{authority, default_state_dir, mount_point};
 
 /// Prints a line once the file system is mounted, and another when it is unmounted.
 pub async fn run(env: &Env, options: &SessionOptions, args: MountArgs, format: Format) -> Result<Outcome> {
@@ -33,11 +32,7 @@ pub async fn run(env: &Env, options: &SessionOptions, args: MountArgs, format: F
     let config = configure(env, options, args)?;
     let why = "exiting anyway; unsent changes are uploaded at the next start";
     let mut stop = Stop::listen(UNMOUNT_TIMEOUT, why).map_err(Error::from)?;
-    let mut mount = Mount::start(env, config.clone(), connector(env, options)).await?;
-    match control::listen(env, &config.state_dir) {
-        Ok(listener) => drop(task::spawn(control::serve(listener, mount.control()))),
-        Err(error) => tracing::warn!("`cloudsync mount status` will work only after unmounting: {error}"),
-    }
+    let (mut mount, _socket) = start(env, options, &config).await?;
     let (dir, state) = (printable(&config.dir), printable(&config.state_dir));
     let remote = config.remote.to_string();
     let event = |name, pending| json!({ "event": name, "dir": dir, "remote": remote, "state": state, "pending": pending });
@@ -88,26 +83,12 @@ fn configure(env: &Env, options: &SessionOptions, args: MountArgs) -> Result<Mou
     let (authority, dir) = (authority(env, options)?, mount_point(&args.dir)?);
     let state_dir = match args.state {
         Some(dir) => absolute(dir).map_err(Error::from)?,
-        None => default_state_dir(env, options, &dir)?,
+        None => default_state_dir(env, options, &dir).map_err(Failure::usage)?,
     };
     let (is_read_only, guards_deletions) = (args.read_only, !args.no_deletion_guard);
     Ok(MountConfig { dir, remote, state_dir, authority, cache_size, pins, is_read_only, guards_deletions })
 }
 
-/// Resolves no links, which would fail on the mount point of a killed process.
 fn usage(text: String) -> Failure {
     Failure::usage(Error::invalid(text))
-}
-
-fn connector(env: &Env, options: &SessionOptions) -> MountConnector {
-    let (env, options) = (env.clone(), options.clone());
-    Box::new(move || {
-        let (env, options) = (env.clone(), options.clone());
-        Box::pin(async move {
-            let session = Session::open(&env, &options, false).await?;
-            let (namespace, blocks) = (session.namespace_id().await?, session.blocks());
-            let login = session.login().ok().cloned();
-            Ok(MountConnection { cluster: session.cluster, blocks, namespace, login })
-        })
-    })
 }

@@ -18,8 +18,7 @@ mod share;
 mod table;
 mod webhook;
 
-use client::SessionTokenFile;
-use device::{Session, credentials};
+use device::Session;
 use proto::accounts::AccountChange;
 use serde_json::json;
 use types::{Error, hex};
@@ -58,12 +57,7 @@ pub async fn run(session: &Session, command: Command) -> exit::Result<Outcome> {
 /// Revokes this device and deletes its local credentials.
 async fn logout(session: &Session) -> exit::Result<Outcome> {
     let login = session.login()?.clone();
-    let device = session.device();
-    session.cluster.remove_device(&login, device).await?;
-    let path = session.path.clone();
-    credentials::remove(&session.env, &path)?;
-    device.iter().for_each(|device| SessionTokenFile::for_credentials(&session.env, &path, *device).forget());
-    session.known_nodes.forget();
+    session.sign_out().await?;
     Ok(Outcome::ok(format!("signed out {login}"), json!({ "login": login.as_str() })))
 }
 

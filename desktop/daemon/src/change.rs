@@ -4,12 +4,12 @@ use std::path::{Path, PathBuf};
 
 use device::SessionOptions;
 use sync::GuardAnswer;
-use types::{Error, Result};
+use types::{Error, Result, printable};
 
 use crate::control::{ControlRequest, ask, ask_if_running};
 use crate::folders::{self, FolderChoices};
 use crate::profile::{SyncProfile, resolved_dir};
-use crate::settings::{FolderEntry, SyncLimits};
+use crate::settings::{FolderEntry, SyncLimits, SyncSettings};
 
 /// Tells the daemon to apply the settings. Returns false if no daemon is running.
 pub async fn reload(profile: &SyncProfile, start: Option<PathBuf>) -> Result<bool> {
@@ -32,9 +32,57 @@ pub async fn add(
 pub async fn remove(profile: &SyncProfile, dir: &Path) -> Result<(FolderEntry, Vec<PathBuf>)> {
     let folder = profile.edit(|settings| settings.remove(&resolved_dir(dir)?)).await?;
     reload(profile, None).await?;
+    sync::end_locks(env::volume::real(), &folder.dir)?;
     let renamed = sync::keep_withheld(env::volume::real(), &folder.dir, profile.env.clock.wall())?;
     folders::forget(&*profile.env.disk, &folder.dir)?;
     Ok((folder, renamed))
+}
+
+/// Moves a synced folder, or tells sync where its user has moved it. Returns it at its new place.
+pub async fn move_folder(profile: &SyncProfile, from: &Path, to: &Path) -> Result<FolderEntry> {
+    let (from, to) = (resolved_dir(from)?, resolved_dir(to)?);
+    let relocate = |settings: &mut SyncSettings, paused| {
+        let folder = FolderEntry { dir: to.clone(), paused, ..settings.remove(&from)? };
+        if !settings.insert(&folder)? {
+            return Err(Error::exists(format!("{} is synced already", printable(&to))));
+        }
+        Ok(folder)
+    };
+    let stop = profile.edit(|settings| {
+        relocate(&mut settings.clone(), true)?;
+        let was_paused = settings.containing_folder(&from)?.0.paused;
+        settings.set_paused(Some(&from), true);
+        Ok(was_paused)
+    });
+    let was_paused = stop.await?;
+    reload(profile, None).await?;
+    let moved = profile.edit(|settings| {
+        let moved = folders::move_dir(profile, &from, &to);
+        settings.set_paused(Some(&from), was_paused);
+        Ok(moved.and_then(|()| relocate(settings, was_paused)))
+    });
+    let moved = moved.await?;
+    reload(profile, moved.is_ok().then_some(to)).await?;
+    moved
+}
+
+/// Has the daemon mount all of the user's files at `dir`, or nowhere.
+pub async fn set_mount(profile: &SyncProfile, dir: Option<PathBuf>) -> Result<()> {
+    let dir = dir.as_deref().map(resolved_dir).transpose()?;
+    if let Some(dir) =
+        dir.as_ref().filter(|dir| profile.env.disk.read_dir(dir).is_ok_and(|names| !names.is_empty()))
+    {
+        return Err(Error::invalid(format!(
+            "{} is not empty: choose an empty or a new folder",
+            printable(dir)
+        )));
+    }
+    let edit = profile.edit(|settings| {
+        settings.mount = dir;
+        Ok(())
+    });
+    edit.await?;
+    reload(profile, None).await.map(drop)
 }
 
 /// Pauses one folder or all, and returns them.

@@ -6,12 +6,13 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use device::{Session, SessionOptions};
+use device::{Session, SessionOptions, credentials};
 use futures::future::{self, FutureExt};
 use sync::{FolderState, FolderStatus, GuardAnswer, SyncedFolder};
 use tokio::sync::{Mutex, Notify, watch};
 use types::{Error, ErrorKind, Result, printable};
 
+use crate::app_mount::AppMount;
 use crate::power::is_on_battery;
 use crate::profile::SyncProfile;
 use crate::report::{DaemonReport, FolderReport};
@@ -28,6 +29,7 @@ pub struct SyncDaemon {
     /// Held while folders are started or stopped.
     inputs: Mutex<DaemonInputs>,
     roster: watch::Sender<FolderRoster>,
+    pub mount: AppMount,
     quit: Notify,
 }
 
@@ -60,6 +62,7 @@ impl SyncDaemon {
             connecting: Mutex::default(),
             inputs: Mutex::new(inputs),
             roster: watch::Sender::default(),
+            mount: AppMount::default(),
             quit: Notify::new(),
         }
     }
@@ -81,6 +84,9 @@ impl SyncDaemon {
             roster.folders.iter_mut().for_each(|(_, folder)| *folder = Err(connecting()));
             roster.session = None;
         });
+        if current != *used && !used.is_empty() {
+            self.mount_at(None).await;
+        }
         (inputs.uplink, *used) = (uplink, current);
         self.apply(&inputs).await.and(connected)
     }
@@ -97,7 +103,21 @@ impl SyncDaemon {
         let mut inputs = self.inputs.lock().await;
         inputs.is_stopped = true;
         let folders = self.handles(None);
-        future::join_all(folders.iter().map(SyncedFolder::stop)).await;
+        tokio::join!(future::join_all(folders.iter().map(SyncedFolder::stop)), self.mount_at(None));
+    }
+
+    /// Signs the device out, after the mount has sent what it can. The folders stay, for the next sign-in.
+    pub async fn sign_out(&self) -> Result<()> {
+        self.mount_at(None).await;
+        let ended = async { self.session()?.sign_out().await }.await;
+        let ended = match ended {
+            // The server has done it already.
+            Err(e) if e.kind() == ErrorKind::Denied => {
+                credentials::remove(&self.profile.env, &self.profile.credentials)
+            }
+            ended => ended,
+        };
+        self.reload(None).await.and(ended)
     }
 
     /// Tells whoever runs the daemon to end it.
@@ -115,7 +135,7 @@ impl SyncDaemon {
         let roster = self.roster.borrow();
         let chosen = roster.folders.iter().filter(|(entry, _)| dir.is_none_or(|dir| dir == entry.dir));
         let folders = chosen.map(|(entry, folder)| report(entry, folder)).collect();
-        DaemonReport { folders, limits: roster.limits, page: None }
+        DaemonReport { folders, mount: self.mount_report(dir), limits: roster.limits, page: None }
     }
 
     /// The current connection, or why there is none.
@@ -134,7 +154,8 @@ impl SyncDaemon {
                 Err(_) => report(entry, folder),
             }
         });
-        DaemonReport { folders: future::join_all(flushes).await, limits: roster.limits, page: None }
+        let folders = future::join_all(flushes).await;
+        DaemonReport { folders, mount: self.mount_report(dir), limits: roster.limits, page: None }
     }
 
     /// Retries one folder or all. An answer must match the guard that the folder is waiting on.
@@ -189,7 +210,11 @@ impl SyncDaemon {
     /// Completes when a report would differ from one taken after this call.
     pub fn changed(&self) -> impl Future<Output = ()> + use<> {
         let mut roster = self.roster.subscribe();
-        let mut changes = vec![async move { drop(roster.changed().await) }.boxed()];
+        let mut mount = self.mount.reports.subscribe();
+        let mut changes = vec![
+            async move { drop(roster.changed().await) }.boxed(),
+            async move { drop(mount.changed().await) }.boxed(),
+        ];
         for mut status in self.handles(None).iter().map(SyncedFolder::status) {
             status.mark_unchanged();
             changes.push(
@@ -216,6 +241,14 @@ impl SyncDaemon {
         for folder in self.handles(None) {
             folder.hold_large_transfers(hold).await;
         }
+    }
+
+    fn mount_report(&self, dir: Option<&Path>) -> Option<FolderReport> {
+        self.mount.reports.borrow().clone().filter(|mount| dir.is_none_or(|dir| dir == mount.dir))
+    }
+
+    async fn mount_at(&self, dir: Option<&Path>) {
+        self.mount.apply(&self.profile.env, &self.options, dir).await;
     }
 
     fn handles(&self, dir: Option<&Path>) -> Vec<SyncedFolder> {
@@ -265,6 +298,8 @@ impl SyncDaemon {
         for (folder, is_paused) in toggled {
             set_paused(&folder, is_paused).await;
         }
+        let is_wanted = inputs.only.is_none() && self.profile.env.disk.exists(&self.profile.credentials);
+        self.mount_at(settings.mount.as_deref().filter(|_| is_wanted)).await;
         Ok(())
     }
 }

@@ -1,4 +1,4 @@
-//! Adds a folder to the settings, and cleans up after a removed one.
+//! Adds a folder to the settings, moves it, and cleans up after a removed one.
 
 use std::io;
 use std::path::{Component, MAIN_SEPARATOR, Path as LocalPath, PathBuf};
@@ -99,6 +99,33 @@ pub fn forget(disk: &dyn Disk, dir: &LocalPath) -> Result<()> {
     files
         .try_for_each(|name| disk.remove_file(&state.join(name)))
         .map_err(|e| Error::from(e).context(printable(&state)))
+}
+
+/// Renames a folder's directory, unless its user has moved it to `to` already.
+pub(crate) fn move_dir(profile: &SyncProfile, from: &LocalPath, to: &LocalPath) -> Result<()> {
+    let (disk, old, new) = (&profile.env.disk, printable(from), printable(to));
+    if profile.credentials.starts_with(to) || to.starts_with(from) {
+        return Err(Error::invalid(format!(
+            "{new} is inside the folder, or holds your credential file: choose another place"
+        )));
+    }
+    if !disk.exists(&from.join(sync::STATE_DIR)) {
+        let is_there = disk.exists(&to.join(sync::STATE_DIR));
+        let missing =
+            || Error::not_found(format!("{old} is missing, and {new} is not a synced folder that was moved"));
+        return is_there.then_some(()).ok_or_else(missing);
+    }
+    if disk.exists(to) && disk.remove_dir(to).is_err() {
+        return Err(Error::exists(format!("{new} is in use: name a new folder, such as one inside it")));
+    }
+    let moved =
+        to.parent().map_or(Ok(()), |parent| disk.create_dir_all(parent)).and_then(|()| disk.rename(from, to));
+    moved.map_err(|error| match error.kind() {
+        io::ErrorKind::CrossesDevices => Error::invalid(format!(
+            "{new} is on another disk: pause the folder, move it there with your file manager, and then repeat this"
+        )),
+        _ => Error::from(error).context(&new),
+    })
 }
 
 async fn bind(

@@ -30,7 +30,7 @@ pub const SYNC_RETRY_PAUSE_MAX: Duration = Duration::from_secs(30);
 pub const SYNC_BATTERY_PERIOD: Duration = Duration::from_secs(60);
 /// Shortest time between updates of the tray icon and the log, which would otherwise change with every file.
 pub const SYNC_DISPLAY_PAUSE: Duration = Duration::from_millis(500);
-/// Maximum number of tray menu clicks waiting to be handled.
+/// Maximum number of tray menu clicks, or of answers to a mount's guard, waiting to be handled.
 pub const SYNC_CLICK_COUNT_MAX: usize = 8;
 /// Shortest time between two desktop notifications of one kind. Later events are told together.
 pub const SYNC_NOTICE_PAUSE: Duration = Duration::from_secs(60);
@@ -46,3 +46,6 @@ pub const SYNC_CHOICE_SIZED_COUNT_MAX: usize = 200;
 pub const SYNC_SOCKET_TABLE_SIZE_MAX: usize = 16 * MIB;
 /// How long a one-time address of the app's page is valid: enough for a browser to start.
 pub const SYNC_TICKET_LIFE: Duration = Duration::from_secs(60);
+/// The size of a mount's cache, unless another is given.
+#[cfg(target_os = "linux")]
+pub const MOUNT_CACHE_SIZE: u64 = 10_000_000_000;

@@ -14,9 +14,11 @@ const SCRIPT: &str = include_str!("../../../deploy/desktop/linux-menu/nautilus.i
 const SERVICE_MENU: &str = include_str!("../../../deploy/desktop/linux-menu/dolphin.desktop.in");
 
 /// Below the user's data directory. Nautilus shows a script's directory as a submenu, and its name as the label.
-const FILES: [&str; 3] = [
+const FILES: [&str; 5] = [
     "nautilus/scripts/CloudSync/Copy link",
     "nautilus/scripts/CloudSync/Version history",
+    "nautilus/scripts/CloudSync/Lock",
+    "nautilus/scripts/CloudSync/Unlock",
     "kio/servicemenus/cloudsync.desktop",
 ];
 
@@ -70,10 +72,16 @@ fn paths() -> Result<Vec<PathBuf>> {
 }
 
 /// The content of each of [`FILES`], for a command in shell syntax.
-fn texts(command: &str) -> [String; 3] {
+fn texts(command: &str) -> [String; 5] {
     let script = |action| SCRIPT.replace("@ACTION@", action).replace("@COMMAND@", command);
     let value = command.replace('\\', r"\\").replace('\n', r"\n").replace('%', "%%");
-    [script("copy-link"), script("history"), SERVICE_MENU.replace("@COMMAND@", &value)]
+    [
+        script("copy-link"),
+        script("history"),
+        script("lock"),
+        script("unlock"),
+        SERVICE_MENU.replace("@COMMAND@", &value),
+    ]
 }
 
 #[cfg(test)]
@@ -82,7 +90,7 @@ mod tests {
 
     #[test]
     fn any_path_stays_one_word() {
-        let [script, _, menu] = texts(&shell_word(r"/ann's 100%/a\b"));
+        let [script, .., menu] = texts(&shell_word(r"/ann's 100%/a\b"));
         assert!(script.contains(r#"exec '/ann'"'"'s 100%/a\b' sync menu copy-link -- "$@""#), "{script}");
         assert!(menu.contains(r#"Exec='/ann'"'"'s 100%%/a\\b' sync menu history -- %F"#), "{menu}");
     }

@@ -1,4 +1,4 @@
-//! Desktop notifications for conflicts, guards and a full quota.
+//! Desktop notifications for alarms, conflicts, guards and a full quota.
 //!
 //! Owns: telling the user once of each, and never more than one of a kind per `SYNC_NOTICE_PAUSE`.
 //! Knows nothing of: how a desktop shows them.
@@ -19,6 +19,7 @@ use crate::report::FolderReport;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Topic {
+    Alarm,
     Guard,
     Quota,
     Conflicts,
@@ -36,7 +37,7 @@ pub async fn follow(daemon: Arc<SyncDaemon>) {
     let mut notices = Notices::default();
     loop {
         let changed = daemon.changed();
-        let (news, due) = notices.step(time::now(), &daemon.report(None).folders);
+        let (news, due) = notices.step(time::now(), &daemon.report(None).into_places());
         for (title, text) in news {
             system::notify(title, &text).await;
         }
@@ -56,7 +57,7 @@ impl Notices {
     ) -> (Vec<(&'static str, String)>, Option<Instant>) {
         self.told.retain(|(_, dir), _| folders.iter().any(|folder| folder.dir == *dir));
         let (mut news, mut waits) = (Vec::new(), Vec::new());
-        for topic in [Topic::Guard, Topic::Quota, Topic::Conflicts] {
+        for topic in [Topic::Alarm, Topic::Guard, Topic::Quota, Topic::Conflicts] {
             let quiet_until = self.quiet_until.get(&topic).copied().filter(|end| now < *end);
             let mut affected = Vec::new();
             for folder in folders {
@@ -90,6 +91,7 @@ fn is_complete(status: &FolderStatus) -> bool {
 impl Topic {
     fn count(self, status: &FolderStatus) -> u64 {
         match self {
+            Topic::Alarm => status.alarms.len() as u64,
             Topic::Guard => status.guard.is_some().into(),
             Topic::Quota => status.is_over_quota.into(),
             Topic::Conflicts => status.open_conflicts,
@@ -97,8 +99,13 @@ impl Topic {
     }
 
     fn notice(self, folder: &FolderReport, other_count: u64) -> (&'static str, String) {
-        let FolderStatus { guard, open_conflicts, .. } = &folder.status;
+        let FolderStatus { alarms, guard, open_conflicts, .. } = &folder.status;
         let (title, fact, advice) = match self {
+            Topic::Alarm => (
+                "Your files may be under attack",
+                alarms.first().map(|alarm| alarm.text.clone()).unwrap_or_default(),
+                "Open CloudSync to undo the changes, or to accept them.",
+            ),
             Topic::Guard => (
                 "Sync needs your answer",
                 guard.as_ref().map(ToString::to_string).unwrap_or_default(),

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use device::text::{size, span, time};
+use rules::notices::ShownAlarm;
 use serde::{Deserialize, Serialize};
 use sync::{ActiveTransfer, ActivityKind, FolderState, FolderStatus, Guard};
 use types::{counted, printable};
@@ -14,6 +15,9 @@ use crate::settings::SyncLimits;
 pub struct DaemonReport {
     /// Those that were asked about.
     pub folders: Vec<FolderReport>,
+    /// The app's mount.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mount: Option<FolderReport>,
     /// They apply to all folders together.
     pub limits: SyncLimits,
     /// The URL of the app's page, which contains its secret.
@@ -33,6 +37,11 @@ pub struct FolderReport {
 }
 
 impl DaemonReport {
+    /// The folders, then the mount.
+    pub fn into_places(self) -> Vec<FolderReport> {
+        self.folders.into_iter().chain(self.mount).collect()
+    }
+
     /// A paragraph for each folder, with its latest changes if `has_recent`.
     pub fn text(&self, has_recent: bool) -> String {
         let mut text = String::new();
@@ -48,7 +57,13 @@ impl DaemonReport {
                 folder.details().iter().chain(&recent).map(|line| format!("  {}\n", printable(line))),
             );
         }
-        if self.folders.is_empty() {
+        if let Some(mount) = &self.mount {
+            let (dir, error) = (
+                printable(&mount.dir),
+                mount.status.error.as_deref().unwrap_or("for details: cloudsync mount status"),
+            );
+            text += &format!("{dir} (mount): {}\n  {}\n", mount.summary(), printable(error));
+        } else if self.folders.is_empty() {
             text += NO_FOLDERS;
         }
         text.extend(self.page.iter().map(|url| format!("Status page: {url}\n")));
@@ -88,6 +103,7 @@ impl FolderReport {
             let dir = shell_word(&self.dir.to_string_lossy());
             lines.extend(advice(guard).iter().map(|line| line.replace("DIR", &dir)));
         }
+        lines.extend(status.alarms.iter().flat_map(ShownAlarm::lines));
         if status.open_conflicts > 0 {
             lines.push("to list the conflicts: cloudsync sync conflicts".to_owned());
         }
@@ -112,6 +128,7 @@ impl FolderReport {
                 lines.push(line);
             }
         }
+        lines.extend(status.locks.iter().map(|lock| format!("{}: {}", lock.path, lock.text())));
         lines.extend(status.excluded.iter().map(|path| format!("excluded: {path}")));
         lines
     }

@@ -2,16 +2,17 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use client::local_name;
 use device::SessionOptions;
 use device::service::notify;
 use env::supervisor::SupervisorEvent;
 use env::task::JoinSet;
 use env::{Stop, time};
 use serde_json::{Value, json};
-use sync::FolderState;
+use sync::{Explanation, FolderState};
 use tracing::{info, warn};
 use types::limits::STOP_TIMEOUT;
 use types::{Error, Result, printable};
@@ -22,7 +23,7 @@ use crate::limits::{SYNC_BATTERY_PERIOD, SYNC_CONTROL_COUNT_MAX, SYNC_DISPLAY_PA
 use crate::page::PageAddress;
 use crate::profile::SyncProfile;
 use crate::report::DaemonReport;
-use crate::{notices, page, sign_in};
+use crate::{conflicts, notices, page, sign_in};
 
 /// How the daemon runs.
 #[derive(Debug)]
@@ -119,7 +120,7 @@ async fn handle(
             json!(DaemonReport { page: page.as_ref().map(PageAddress::secret_url), ..report })
         }
         ControlRequest::Resume { dir, answer } => json!(daemon.resume(dir.as_deref(), answer).await?),
-        ControlRequest::Why { dir, path } => json!(daemon.connected_folder(&dir).await?.why(&path).await),
+        ControlRequest::Why { dir, path } => json!(why(&daemon, &dir, &path).await?),
         ControlRequest::Exclude { dir, path, is_excluded } => {
             json!(daemon.connected_folder(&dir).await?.set_excluded(&path, is_excluded).await?)
         }
@@ -133,6 +134,20 @@ async fn handle(
             json!(page.ok_or_else(is_off)?.one_time_url(&daemon.profile.env))
         }
     })
+}
+
+/// A file that matches the cluster may still have an edit in the conflict list.
+async fn why(daemon: &SyncDaemon, dir: &Path, inner: &str) -> Result<Explanation> {
+    let folder = daemon.connected_folder(dir).await?;
+    let mut why = folder.why(inner).await;
+    if why.is_synced && folder.status().borrow().open_conflicts > 0 {
+        let local = dir.join(inner.split('/').map(local_name).collect::<PathBuf>());
+        let all = conflicts::gather(&daemon.session()?, &daemon.profile).await?;
+        if all.iter().any(|placed| Path::new(&placed.shown()).starts_with(&local)) {
+            why.reason += ", but an edit is in conflict: see `cloudsync sync conflicts`";
+        }
+    }
+    Ok(why)
 }
 
 async fn follow_power(daemon: Arc<SyncDaemon>) {
@@ -154,7 +169,7 @@ async fn log_changes(daemon: Arc<SyncDaemon>) {
             let is_transitional = matches!(state, FolderState::Starting | FolderState::Syncing);
             let summary = (
                 folder.summary(),
-                folder.status.guard.clone(),
+                (folder.status.guard.clone(), folder.status.alarms.len()),
                 folder.status.conflicts,
                 folder.status.merged,
             );

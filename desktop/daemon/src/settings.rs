@@ -15,6 +15,9 @@ use crate::limits::{SYNC_EXCLUDE_COUNT_MAX, SYNC_FOLDER_COUNT_MAX, SYNC_RATE_MIN
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct SyncSettings {
+    /// Where the daemon mounts all of the user's files. Written only if it is set, for older clients.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub mount: Option<PathBuf>,
     /// They apply to all folders together.
     pub limits: SyncLimits,
     /// What is synced with what.
@@ -145,6 +148,19 @@ impl SyncSettings {
         }
         if [self.limits.upload, self.limits.download].into_iter().flatten().any(|rate| rate < SYNC_RATE_MIN) {
             return Err(Error::invalid(format!("a limit must be at least {SYNC_RATE_MIN} bytes per second")));
+        }
+        if let Some(mount) = &self.mount {
+            if !cfg!(target_os = "linux") || !mount.is_absolute() || mount.to_str().is_none() {
+                return Err(Error::invalid("a mount needs Linux, and a path that is absolute and UTF-8"));
+            }
+            if let Some(FolderEntry { dir, .. }) =
+                self.folders.iter().find(|f| f.dir.starts_with(mount) || mount.starts_with(&f.dir))
+            {
+                let (mount, dir) = (printable(mount), printable(dir));
+                return Err(Error::exists(format!(
+                    "the mount at {mount} and the synced folder {dir} would overlap: choose another place"
+                )));
+            }
         }
         for (index, folder) in self.folders.iter().enumerate() {
             folder.check().map_err(|e| e.context(printable(&folder.dir)))?;

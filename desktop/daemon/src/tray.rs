@@ -27,8 +27,11 @@ use windows::PanelIcon;
 /// Shows the icon and keeps it current. Returns at once if there is no desktop.
 pub async fn show(daemon: Arc<SyncDaemon>, page: Option<PageAddress>) {
     let (clicks, mut clicked) = mpsc::channel(SYNC_CLICK_COUNT_MAX);
-    let content =
-        || TrayContent { folders: daemon.report(None).folders, page: page.clone(), clicks: clicks.clone() };
+    let content = || TrayContent {
+        folders: daemon.report(None).into_places(),
+        page: page.clone(),
+        clicks: clicks.clone(),
+    };
     let icon = match PanelIcon::show(content()).await {
         Ok(Some(icon)) => icon,
         Ok(None) => return,

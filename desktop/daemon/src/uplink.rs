@@ -31,7 +31,7 @@ impl Uplink {
             remote: Arc::new(ClusterRemote::new(session.cluster.clone(), transfers.clone())),
             transfers,
             cluster: session.cluster.map().cluster.to_string(),
-            device: device_name(&session).await.unwrap_or_else(env::process::host_name),
+            device: session.device_name().await,
             session,
         })
     }
@@ -64,13 +64,6 @@ impl Uplink {
         };
         Ok(SyncedFolder::start(env.clone(), env::volume::real(), self.remote.clone(), config))
     }
-}
-
-/// The name that this device was given at sign-in.
-async fn device_name(session: &Session) -> Option<String> {
-    let (id, login) = (session.device()?, session.login().ok()?);
-    let devices = session.cluster.list_devices(login).await.ok()?;
-    devices.into_iter().find(|device| device.id == id).map(|device| device.name)
 }
 
 fn machine_id() -> String {

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use client::{ADMIN_FILE, Cluster, KnownNodes, StoredCredentials};
 use env::Env;
-use net::{Credentials, KeyPair};
+use net::{Credentials, KeyPair, Roaming};
 use proto::certificates::IssueCertificate;
 use types::{Error, Identity, Millis, Result, counted, printable};
 
@@ -64,7 +64,25 @@ pub fn save(env: &Env, stored: &StoredCredentials, path: &Path) -> Result<()> {
 pub fn remove(env: &Env, path: &Path) -> Result<()> {
     #[cfg(windows)]
     vault::forget(StoredCredentials::load(&*env.disk, path));
+    save_proxy(env, path, None)?;
     env.disk.remove_file(path).map_err(|e| Error::from(e).context(printable(path)))
+}
+
+/// Remembers the proxy of a sign-in, since a service does not get the variables of the user's shell.
+pub fn save_proxy(env: &Env, path: &Path, proxy: Option<String>) -> Result<()> {
+    let path = path.with_extension("proxy");
+    let saved = match proxy {
+        Some(proxy) => env.disk.write_atomic(&path, proxy.as_bytes()),
+        None if env.disk.exists(&path) => env.disk.remove_file(&path),
+        None => Ok(()),
+    };
+    saved.map_err(|e| Error::from(e).context(printable(&path)))
+}
+
+/// The ways to the cluster for the credentials at `path`, with the proxy of their sign-in.
+pub fn roaming(env: &Env, stored: &StoredCredentials, path: &Path) -> Result<Roaming> {
+    let proxy = || String::from_utf8(env.disk.read(&path.with_extension("proxy")).ok()?).ok();
+    Ok(Roaming::new(stored.roaming(env)?.web().map(|web| web.clone().with_usual_proxy(proxy()))))
 }
 
 /// The nodes last seen with the credentials at `path`.

@@ -86,7 +86,7 @@ impl Entrance {
     pub async fn of_credentials(env: &Env, stored: StoredCredentials, path: &Path) -> Result<Self> {
         let line =
             stored.resolve(Some(&credentials::known_nodes(env, &stored, path))).await?.cluster_line()?;
-        let roaming = stored.roaming(env)?;
+        let roaming = credentials::roaming(env, &stored, path)?;
         Self::new(env, line, stored.hosts, roaming)
     }
 
@@ -125,7 +125,8 @@ impl Entrance {
             web: self.web().map(|web| web.address().to_owned()),
             web_authority: self.web().and_then(WebEntry::authority).map(str::to_owned),
         };
-        credentials::save(&self.env, &stored, path)
+        credentials::save(&self.env, &stored, path)?;
+        credentials::save_proxy(&self.env, path, self.web().and_then(WebEntry::proxy_setting))
     }
 }
 

@@ -13,6 +13,7 @@ mod entrance;
 mod limits;
 mod options;
 mod session;
+mod update;
 
 pub use enrolment::{Approved, Enrolment};
 pub use entrance::Entrance;

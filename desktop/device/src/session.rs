@@ -6,15 +6,15 @@ use std::sync::{Arc, OnceLock};
 
 use client::{
     Blocks, Cluster, ClusterLine, Connection, CredentialFile, Drive, EdgeLink, HostName, KnownNodes,
-    LanPeers, Namespace, StoredCredentials, entry_points, line,
+    LanPeers, Namespace, SessionTokenFile, StoredCredentials, entry_points, line,
 };
 use env::Env;
 use net::{ClientConfig, Counters, NetworkPath, Roaming, Trust, WebEntry};
 use proto::accounts::SignedIn;
 use types::{DeviceId, Error, ErrorKind, Login, NamespaceId, Principal, Result};
 
-use crate::credentials;
 use crate::options::{NamespaceRef, SessionOptions};
+use crate::{credentials, update};
 
 /// The alias for the user's own namespace.
 const HOME: &str = "home";
@@ -54,7 +54,7 @@ impl Session {
         let path = credentials::path(env, options, is_admin_command);
         let stored = credentials::load(env, options, &path)?;
         let known_nodes = credentials::known_nodes(env, &stored, &path);
-        let roaming = stored.roaming(env)?;
+        let roaming = credentials::roaming(env, &stored, &path)?;
         // With a web address, the endpoints are not what the user would have to mend.
         let with_hint =
             |e| if stored.web.is_some() { e } else { credentials::with_credential_hint(e, &path) };
@@ -142,6 +142,33 @@ impl Session {
     /// The signed-in device.
     pub fn device(&self) -> Option<DeviceId> {
         self.credentials.token.as_deref().and_then(|token| line::token_of(token).ok()).map(|token| token.id)
+    }
+
+    /// The name that this device was given at sign-in, or else the machine's.
+    pub async fn device_name(&self) -> String {
+        let given = async {
+            let (id, login) = (self.device()?, self.login().ok()?);
+            let devices = self.cluster.list_devices(login).await.ok()?;
+            devices.into_iter().find(|device| device.id == id).map(|device| device.name)
+        };
+        given.await.unwrap_or_else(env::process::host_name)
+    }
+
+    /// Revokes this device, and deletes its credentials.
+    pub async fn sign_out(&self) -> Result<()> {
+        self.cluster.remove_device(self.login()?, self.device()).await?;
+        credentials::remove(&self.env, &self.path)?;
+        if let Some(device) = self.device() {
+            SessionTokenFile::for_credentials(&self.env, &self.path, device).forget();
+        }
+        self.known_nodes.forget();
+        Ok(())
+    }
+
+    /// The version of the newest desktop client that the server offers for this system, if it is newer than this one.
+    pub async fn newer_version(&self) -> Option<String> {
+        let response = self.roaming.web()?.fetch("/api/v1/connection", None).await.ok()?;
+        update::newer_version(response.body(), std::env::consts::OS, env!("CARGO_PKG_VERSION"))
     }
 
     /// Whether the credentials are those of a link.

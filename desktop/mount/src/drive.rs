@@ -2,25 +2,30 @@
 //!
 //! Owns: locking and saving the overlay. `calls` serves programs, `follow` reads the cluster, `push` writes to it,
 //! `allowance` asks it for rights and quota, `pin` fills the cache, and `rescue` saves what a restore has lost.
+//! `conflict` settles two edits, `git` keeps indexes current, and `sign_in` continues after a sign-out.
 
 mod allowance;
 mod calls;
+mod conflict;
 mod cross;
 mod follow;
+mod git;
 mod pin;
 mod push;
 mod rescue;
+mod sign_in;
 #[cfg(test)]
 mod tests;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
 use env::Env;
 use env::task::blocking;
 use env::time::{Instant, now};
+use rules::git::ObjectId;
 use tokio::sync::watch;
 use types::{Nanos, Result};
 
@@ -33,11 +38,12 @@ use crate::state::StateDir;
 use crate::status::{self, MountRequest, MountStatus};
 pub(crate) use calls::{AttributeChange, InodeStat};
 
+/// The directory of an index and a process, with the commit for which that has read it.
+type IndexReader = ((Ino, u32), Option<ObjectId>);
+
 #[derive(Debug)]
 pub(crate) struct MountedDrive {
     env: Env,
-    /// This computer's name in conflict records.
-    device: String,
     origin: Arc<MountOrigin>,
     reader: Arc<ChunkReader>,
     state: StateDir,
@@ -51,7 +57,14 @@ pub(crate) struct MountedDrive {
     remote_changes: watch::Sender<()>,
     pinned_dirs: Mutex<BTreeSet<Ino>>,
     allowances: Mutex<BTreeMap<Ino, Allowance>>,
+    /// Held while an index is brought up to date or replaced, and while a ref is. By directory and process, the commit
+    /// of the index that was last read.
+    index_readers: tokio::sync::Mutex<VecDeque<IndexReader>>,
+    /// When the credentials were last tried again.
+    sign_in: tokio::sync::Mutex<Option<Instant>>,
     is_draining: AtomicBool,
+    /// The latest request for the journal found no cluster.
+    is_offline: AtomicBool,
 }
 
 impl MountedDrive {
@@ -62,12 +75,11 @@ impl MountedDrive {
         state: StateDir,
         overlay: Overlay,
     ) -> Self {
-        let (changes, remote_changes, pinned_dirs, allowances, is_draining) = Default::default();
-        let (device, started) = (env::process::host_name(), now());
+        let (changes, remote_changes, pinned_dirs, allowances, is_draining, is_offline) = Default::default();
+        let (index_readers, sign_in, started) = (Default::default(), Default::default(), now());
         let (reader, overlay) = (Arc::new(reader), Mutex::new(overlay));
         Self {
             env,
-            device,
             origin,
             reader,
             history: state.history().into(),
@@ -78,7 +90,10 @@ impl MountedDrive {
             remote_changes,
             pinned_dirs,
             allowances,
+            index_readers,
+            sign_in,
             is_draining,
+            is_offline,
         }
     }
 
@@ -123,12 +138,12 @@ impl MountedDrive {
 
     /// Serves a request of `cloudsync mount status`.
     pub async fn serve(self: &Arc<Self>, request: MountRequest) -> Result<MountStatus> {
-        let drive = self.clone();
+        let (drive, has_action) = (self.clone(), request.action.is_some());
         self.with(|_| ()); // Sets the overlay's time.
         let status =
             blocking(move || status::serve(&drive.env.disk, &drive.state, &drive.overlay, &request)).await;
-        self.changes.send_replace(());
-        status
+        self.changes.send_if_modified(|()| has_action);
+        Ok(MountStatus { is_offline: self.is_offline.load(Ordering::Relaxed), ..status? })
     }
 
     /// Runs blocking work and keeps its `errno`.

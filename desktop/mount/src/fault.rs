@@ -29,3 +29,10 @@ impl From<io::Error> for CallError {
         Self(error.raw_os_error().unwrap_or(libc::EIO))
     }
 }
+
+impl From<CallError> for Error {
+    /// For work that the mount does by itself. Its cause has been logged.
+    fn from(CallError(errno): CallError) -> Self {
+        Error::unavailable(io::Error::from_raw_os_error(errno).to_string())
+    }
+}

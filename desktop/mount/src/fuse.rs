@@ -208,14 +208,15 @@ impl Filesystem for FuseShell {
     }
 
     fn rename(
-        &self, _: &Request, dir: INodeNo, name: &OsStr, new_dir: INodeNo, new_name: &OsStr, flags: RenameFlags,
+        &self, request: &Request, dir: INodeNo, name: &OsStr, new_dir: INodeNo, new_name: &OsStr, flags: RenameFlags,
         _: Option<Owner>, reply: ReplyEmpty,
     ) {
         if !RenameFlags::RENAME_NOREPLACE.contains(flags) {
             return reply.error(Errno::EINVAL);
         }
-        let (source, target) = (self.dentry(dir, name), self.dentry(new_dir, new_name));
-        serve!(shell = self, reply, shell.drive.rename(source?, target?, flags.is_empty()).await, () => reply.ok());
+        let (source, target, process) = (self.dentry(dir, name), self.dentry(new_dir, new_name), request.pid());
+        serve!(shell = self, reply, shell.drive.rename([source?, target?], flags.is_empty(), process).await,
+            () => reply.ok());
     }
 
     fn create(
@@ -223,14 +224,15 @@ impl Filesystem for FuseShell {
         reply: ReplyCreate,
     ) {
         let (at, user, flags) = (self.dentry(dir, name), user(request), FopenFlags::FOPEN_KEEP_CACHE);
-        serve!(shell = self, reply, shell.drive.create(at?, mode as u16).await,
+        let process = request.pid();
+        serve!(shell = self, reply, shell.drive.create(at?, mode as u16, process).await,
             stat => reply.created(&KERNEL_CACHE_TIME, &shell.attr(stat, user), Generation(0), WRITER, flags));
     }
 
     /// Cached pages stay valid, because a version from elsewhere is a new inode.
-    fn open(&self, _: &Request, ino: INodeNo, flags: OpenFlags, _: bool, reply: ReplyOpen) {
-        let writes = flags.acc_mode() != OpenAccMode::O_RDONLY;
-        serve!(shell = self, reply, shell.drive.open(shell.ino(ino), writes).await,
+    fn open(&self, request: &Request, ino: INodeNo, flags: OpenFlags, _: bool, reply: ReplyOpen) {
+        let (writes, process) = (flags.acc_mode() != OpenAccMode::O_RDONLY, request.pid());
+        serve!(shell = self, reply, shell.drive.open(shell.ino(ino), writes, process).await,
             () => reply.opened(FileHandle(writes.into()), FopenFlags::FOPEN_KEEP_CACHE));
     }
 

@@ -7,10 +7,9 @@ use std::time::Duration;
 use chunk::manifest::Manifest;
 use proto::namespace::{Attributes, Entry, Kind};
 use proto::seal::Receipt;
+use rules::git::GitRole;
 use serde::{Deserialize, Serialize};
 use types::{ChunkId, InodeId, NamespaceId, Nanos, Seq, VersionId};
-
-use crate::names::stays_local;
 
 /// An entry's local inode number. Never reused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -92,6 +91,21 @@ pub(crate) struct Prepared {
     pub content: Option<(Manifest, Vec<Receipt>)>,
 }
 
+/// Why an entry is not uploaded.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Kept {
+    /// It matches an ignore rule. Like the next two, this counts only while the cluster does not have the entry.
+    Ignored,
+    /// That rule is for the files of a program that is still at work.
+    Unfinished,
+    /// An ignore file above it is malformed, in this way.
+    Unjudged(String),
+    /// It is a database's side file.
+    SideFile,
+    /// Git keeps it for each device.
+    Git,
+}
+
 /// State that is kept only in memory.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Live {
@@ -121,6 +135,14 @@ pub(crate) struct Live {
     pub read_end: u64,
     /// When a directory's entries last changed.
     pub changed: Option<Nanos>,
+    /// The first bytes of a file, where they have been seen.
+    pub head: Option<Vec<u8>>,
+    /// Found out whenever the entry is changed here, like the next field.
+    pub kept: Option<Kept>,
+    /// The Git directory that it is in, and what it is there.
+    pub git: Option<(Ino, GitRole)>,
+    /// It is one of Git's objects, was removed, and no ref needs it.
+    pub is_unneeded: bool,
 }
 
 /// A file, link or directory.
@@ -211,17 +233,22 @@ impl MountInode {
         match (&self.at, self.remote()) {
             _ if self.binding.sent.is_some() => true,
             (None, remote) => remote.is_some(),
-            (Some(_), None) => !self.stays_local(),
+            _ if self.stays_local() => false,
+            (Some(_), None) => true,
             (Some(at), Some(remote)) => {
                 *at != remote.at || self.is_edited() || self.attributes != remote.entry.attributes
             }
         }
     }
 
-    /// Whether it is a new file that is not uploaded because of its name.
+    /// Whether it is not uploaded, by a rule.
     pub fn stays_local(&self) -> bool {
-        let is_new = self.remote().is_none() && matches!(self.body, InodeBody::Spooled(_));
-        is_new && self.at.as_ref().is_some_and(|at| stays_local(&at.name))
+        self.at.is_some() && self.live.kept.is_some() && (self.remote().is_none() || self.is_per_device())
+    }
+
+    /// Whether each device has its own, whatever the cluster has under that name.
+    pub fn is_per_device(&self) -> bool {
+        matches!(self.live.kept, Some(Kept::SideFile | Kept::Git))
     }
 
     /// Whether it matches `entry`, apart from a file's content.

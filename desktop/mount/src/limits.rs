@@ -8,14 +8,8 @@ use types::limits::{BATCH_OP_COUNT_MAX, CHUNK_SIZE_MAX, JOURNAL_WAIT_MS_MAX, KIB
 pub const SETTLE_TIME: Duration = Duration::from_millis(250);
 /// How long a rename or removal waits, because an editor may be about to write the name again.
 pub const VACATE_TIME: Duration = Duration::from_secs(1);
-/// The user's own deletions are judged after this long, even if more keep coming. As in sync.
-pub const DELETION_DELAY_MAX: Duration = Duration::from_secs(30);
 /// Deletions in a received folder wait until there has been none for this long, since the folder itself may go next.
 pub const RECEIVED_DELETION_DELAY: Duration = Duration::from_secs(5);
-/// The user is asked before this many files are deleted in the cluster, as in sync,
-pub const MASS_DELETION_COUNT: usize = 1000;
-/// or this many if they are more than half of the folder.
-pub const MAJORITY_DELETION_COUNT: usize = 50;
 /// The pause between passes over the waiting deletions.
 pub const REVIEW_PAUSE: Duration = Duration::from_millis(250);
 /// How long calls rely on the rights and quota that the cluster last reported.
@@ -51,6 +45,15 @@ pub const CROSSING_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long the kernel may keep names and attributes. Changes invalidate them sooner, and expiry causes no request.
 pub const KERNEL_CACHE_TIME: Duration = Duration::from_secs(600);
 
+/// How often calls try the credential file while this computer is signed out.
+pub const SIGN_IN_PAUSE: Duration = Duration::from_secs(1);
+
+/// Maximum number of running Git commands for which it is known which index they have read.
+pub const INDEX_READER_COUNT_MAX: usize = 1024;
+/// How long after reading a ref a Git command is expected to lock the index.
+pub const GIT_START_TIME: Duration = Duration::from_secs(10);
+/// How long after writing the index it is expected to write its refs.
+pub const GIT_FINISH_TIME: Duration = Duration::from_secs(1);
 /// Maximum number of changes per round. Each may carry an inline file, and need two premises.
 pub const ROUND_OP_COUNT_MAX: usize = 170;
 /// Maximum number of concurrent uploads.

@@ -13,7 +13,7 @@ use proto::files::FileRef;
 use proto::namespace::Opened;
 use tokio::sync::OnceCell;
 use types::limits::CHUNK_SIZE_MAX;
-use types::{Login, NamespaceId, Result};
+use types::{Error, Login, NamespaceId, Result};
 
 use crate::inode::StoredVersion;
 use crate::limits::{DOWNLOAD_COUNT_MAX, PAGE_CHUNK_COUNT, PAGE_SIZE};
@@ -29,6 +29,8 @@ pub struct MountConnection {
     pub namespace: NamespaceId,
     /// The user whose quota `df` shows, if a user is signed in.
     pub login: Option<Login>,
+    /// This computer's name in conflict records.
+    pub device: String,
 }
 
 /// Connects to the cluster. Called until it succeeds.
@@ -64,9 +66,12 @@ impl<K: PartialEq, V: Clone> Recent<K, V> {
     }
 }
 
+type Link = (MountConnection, FileTransfers);
+
 pub(crate) struct MountOrigin {
     connect: MountConnector,
-    connection: OnceCell<(MountConnection, FileTransfers)>,
+    /// Replaced by a new sign-in.
+    connection: Mutex<Arc<OnceCell<Arc<Link>>>>,
     namespaces: Mutex<BTreeMap<NamespaceId, Arc<Namespace>>>,
     /// By version and page.
     downloads: Recent<(StoredVersion, u64), Arc<Download>>,
@@ -74,7 +79,7 @@ pub(crate) struct MountOrigin {
 
 impl fmt::Debug for MountOrigin {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("MountOrigin").field("connected", &self.connection.initialized()).finish()
+        f.debug_struct("MountOrigin").finish_non_exhaustive()
     }
 }
 
@@ -84,13 +89,28 @@ impl MountOrigin {
         Self { connect, connection, namespaces, downloads: Recent::new(DOWNLOAD_COUNT_MAX) }
     }
 
-    pub async fn connection(&self) -> Result<&(MountConnection, FileTransfers)> {
-        let connect = async || {
-            let connection = (self.connect)().await?;
-            let transfers = FileTransfers::new(connection.cluster.clone(), connection.blocks.clone());
-            Ok((connection, transfers))
-        };
-        self.connection.get_or_try_init(connect).await
+    pub async fn connection(&self) -> Result<Arc<Link>> {
+        let cell = self.connection.lock().expect("lock poisoned").clone();
+        cell.get_or_try_init(|| self.link()).await.cloned()
+    }
+
+    /// Connects with the credentials as they are now, and uses that connection if it can read the mounted namespace.
+    pub async fn reconnect(&self, top: NamespaceId) -> Result<()> {
+        let link = self.link().await?;
+        if link.0.namespace != top {
+            return Err(Error::denied("somebody else has signed in"));
+        }
+        Namespace::of(link.0.cluster.clone(), top).fetch_namespace().await?;
+        *self.connection.lock().expect("lock poisoned") = Arc::new(OnceCell::new_with(Some(link)));
+        self.downloads.cells.lock().expect("lock poisoned").clear();
+        self.reset_all();
+        Ok(())
+    }
+
+    async fn link(&self) -> Result<Arc<Link>> {
+        let connection = (self.connect)().await?;
+        let transfers = FileTransfers::new(connection.cluster.clone(), connection.blocks.clone());
+        Ok(Arc::new((connection, transfers)))
     }
 
     pub async fn namespace(&self, id: NamespaceId) -> Result<Arc<Namespace>> {

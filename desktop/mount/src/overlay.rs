@@ -2,13 +2,19 @@
 //!
 //! Owns: the entries and their indexes. `local` applies system calls, `remote` applies listings and journal records,
 //! and `plan` derives what to send from the difference. Nothing is queued, so a restart only plans again.
-//! `guard` holds deletions back, `rights` knows what may be written, and `unsent` lists what has not been sent.
+//! `guard` holds deletions back, `rights` and `notices` know what may be written, `kept` and `git` apply the rules for
+//! files, and `unsent` lists what has not been sent.
 //! Knows nothing of: the kernel, disks, connections. Pure.
 
 mod crossing;
 mod departed;
+mod git;
+mod git_view;
 mod guard;
+mod kept;
 mod local;
+mod local_state;
+mod notices;
 mod plan;
 mod premises;
 mod remote;
@@ -26,12 +32,17 @@ use std::time::Duration;
 
 use proto::namespace::{Attributes, Kind};
 use proto::saves::is_backup;
+use rules::ignore::IGNORE_FILE;
+use rules::names::alternative;
+use rules::office::is_owner_file;
 use serde::{Deserialize, Serialize};
-use types::{InodeId, NamespaceId, Nanos, numbered};
+use types::{InodeId, NamespaceId, Nanos};
 
 use crate::inode::{Binding, Dentry, Ino, InodeBody, Live, MountInode, MountVolume, SpoolId};
 use crate::inode::{StoredVersion, TOP, Upstream};
 pub(crate) use crossing::Crossing;
+use local_state::LocalState;
+pub(crate) use local_state::SavedRules;
 pub(crate) use plan::{LostEdit, PushRound, PushStep};
 pub(crate) use remote::DirSnapshot;
 use verdicts::DeletionGuard;
@@ -70,6 +81,7 @@ pub(crate) struct Overlay {
     invalid: BTreeSet<Invalidation>,
     verdicts: Verdicts,
     guard: DeletionGuard,
+    local: LocalState,
     wall: Nanos,
     now: Duration,
 }
@@ -84,8 +96,8 @@ impl Overlay {
         overlay
     }
 
-    /// Rebuilds the state from saved deltas. `spooled` gives the length of a spool file, if it exists.
-    pub fn restore(deltas: Vec<StateDelta>, spooled: impl Fn(SpoolId) -> Option<u64>) -> Self {
+    /// Rebuilds the state from saved deltas. `spooled` gives the length and first bytes of a spool file, if it exists.
+    pub fn restore(deltas: Vec<StateDelta>, spooled: impl Fn(SpoolId) -> Option<(u64, Vec<u8>)>) -> Self {
         let (mut overlay, mut rows) = (Self::default(), BTreeMap::new());
         for delta in deltas {
             overlay.last_id = delta.last_id;
@@ -94,16 +106,19 @@ impl Overlay {
         overlay.inodes.extend(rows.into_iter().filter_map(|(ino, inode)| Some((ino, inode?))));
         let all: Vec<Ino> = overlay.inodes.keys().copied().collect();
         all.iter().for_each(|ino| overlay.index(*ino));
-        for ino in all {
+        for ino in all.iter().copied() {
             if let Some(InodeBody::Spooled(id)) = overlay.get(ino).map(|inode| &inode.body) {
                 match spooled(*id) {
-                    Some(size) => overlay.update_live(ino, |live| live.size = size),
+                    Some((size, head)) => {
+                        overlay.update_live(ino, |live| (live.size, live.head) = (size, Some(head)))
+                    }
                     // A file that was never closed or synced was lost in a power cut.
                     None => overlay.discard(ino),
                 }
             }
-            overlay.settle(ino);
         }
+        overlay.classify_all(|_, _| true);
+        all.into_iter().for_each(|ino| overlay.settle(ino));
         overlay
     }
 
@@ -150,10 +165,14 @@ impl Overlay {
     }
 
     fn shown_path(&self, ino: Ino) -> String {
-        let place =
-            |ino| self.get(ino).and_then(|inode| inode.at.as_ref().or_else(|| Some(&inode.remote()?.at)));
-        let places = successors(place(ino), |at| place(at.dir)).take(types::limits::PATH_DEPTH_MAX);
+        let places =
+            successors(self.shown_at(ino), |at| self.shown_at(at.dir)).take(types::limits::PATH_DEPTH_MAX);
         places.fold(String::new(), |path, at| format!("/{}{path}", at.name))
+    }
+
+    /// Where programs see an entry, or where it was.
+    fn shown_at(&self, ino: Ino) -> Option<&Dentry> {
+        self.get(ino).and_then(|inode| inode.at.as_ref().or_else(|| Some(&inode.remote()?.at)))
     }
 
     /// The visible files whose content is a version in the cluster, with their paths.
@@ -241,6 +260,11 @@ impl Overlay {
         let inode = &self.inodes[&ino];
         if let Some(at) = &inode.at {
             assert!(self.visible.insert(at.clone(), ino).is_none(), "{at:?} is taken");
+            self.local
+                .rule_files
+                .extend((at.name == IGNORE_FILE && inode.kind() == Kind::File).then_some(ino));
+            self.local.owner_files.extend(is_owner_file(&at.name).then_some(ino));
+            self.local.kept.extend(inode.stays_local().then_some(ino));
         }
         if let Some(remote) = inode.remote() {
             self.stored.insert(remote.at.clone(), ino);
@@ -255,6 +279,8 @@ impl Overlay {
         let inode = &self.inodes[&ino];
         if let Some(at) = &inode.at {
             self.visible.remove(at);
+            let LocalState { rule_files, owner_files, kept, .. } = &mut self.local;
+            [rule_files, owner_files, kept].into_iter().for_each(|set| _ = set.remove(&ino));
         }
         if let Some(remote) = inode.remote() {
             self.stored.remove(&remote.at);
@@ -294,7 +320,8 @@ impl Overlay {
     fn free_name(&mut self, at: &Dentry) {
         self.revive(at.dir);
         let Some(ino) = self.find(at) else { return };
-        let names = (2..).map(|number| Dentry { dir: at.dir, name: numbered(&at.name, number) });
+        let dir = self.shown_path(at.dir);
+        let names = (2..).map(|number| Dentry { dir: at.dir, name: alternative(&dir, &at.name, number) });
         let mut free = names.filter(|at| !self.visible.contains_key(at) && !self.stored.contains_key(at));
         let to = free.next();
         self.relocate(ino, to);
@@ -332,6 +359,7 @@ impl Overlay {
     /// so programs that have the file open keep reading consistent content.
     fn discard(&mut self, ino: Ino) {
         let at = self.inodes[&ino].at.clone();
+        self.note_replacement(ino);
         self.relocate(ino, None);
         let Binding { remote, sent, .. } = self.edit(ino, |inode| take(&mut inode.binding));
         let Some(remote) = remote else { return };
@@ -355,10 +383,11 @@ impl Overlay {
                     (inode.body, inode.binding.base) = (InodeBody::Stored(stored), Some(stored.root));
                     inode.live.prepared = None;
                 }),
-                _ if !inode.is_edited() || inode.is_uploaded() => self.discard(ino),
-                _ => {}
+                _ if inode.is_edited() && !inode.is_uploaded() => {}
+                _ if self.in_use(ino).is_some() || self.is_steady(ino) => _ = self.local.in_use.insert(ino),
+                _ => self.discard(ino),
             }
-        } else if inode.at.is_none() && inode.is_outdated() {
+        } else if inode.at.is_none() && inode.is_outdated() && !inode.is_per_device() {
             // An edit always takes precedence over a deletion.
             self.discard(ino);
         }

@@ -53,6 +53,11 @@ impl MountControl {
     pub async fn serve(&self, request: MountRequest) -> Result<MountStatus> {
         self.0.serve(request).await
     }
+
+    /// Signals whenever the status may have changed.
+    pub fn changes(&self) -> watch::Receiver<()> {
+        self.0.watch()
+    }
 }
 
 /// A mounted file system.
@@ -79,6 +84,8 @@ impl Mount {
         }
         drive.with(|overlay| overlay.update_live(root, |live| live.lookups += 1));
         drive.with(|overlay| overlay.configure_guard(root, config.guards_deletions));
+        let place = format!("{}\n{}", env::process::host_name(), printable(&config.state_dir));
+        drive.with(|overlay| overlay.lock_documents_as(&place));
         drive.save(true).await?;
         drive.save_verdicts().await?;
         drive.save_mount_point(config.dir.clone()).await?;
@@ -147,7 +154,7 @@ async fn open_drive(env: &Env, config: &MountConfig, connect: MountConnector) ->
     let (saved, state, cache) = opened.await.map_err(in_state)?;
     let origin = Arc::new(MountOrigin::new(connect));
     let namespace_of = |overlay: &Overlay| overlay.volume(TOP).map(|top| top.namespace);
-    let overlay = match (origin.connection().await.map(|(connection, _)| connection.namespace), saved) {
+    let overlay = match (origin.connection().await.map(|link| link.0.namespace), saved) {
         (Ok(id), Some(saved)) if namespace_of(&saved) == Some(id) => saved,
         (Ok(_), Some(saved)) if !saved.spool_ids().is_empty() || saved.pending_count() > 0 => {
             let text =

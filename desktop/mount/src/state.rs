@@ -10,11 +10,12 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use env::{Disk, Env, File, OpenMode};
+use rules::database::HEAD_SIZE;
 use types::{ChunkId, Error, Result, printable};
 
 use crate::inode::SpoolId;
 use crate::limits::{LOG_FRAME_ROW_COUNT, LOG_SLACK_SIZE};
-use crate::overlay::{Overlay, StateDelta, Verdicts};
+use crate::overlay::{Overlay, SavedRules, StateDelta, Verdicts};
 
 const MAGIC: &[u8; 8] = b"CSMOUNT\x01";
 /// File that holds the [`types::Epoch::history`] of the journal cursors; absent until the first restore.
@@ -92,7 +93,8 @@ impl StateDir {
     }
 
     pub fn encode_verdicts(overlay: &Overlay) -> Vec<u8> {
-        [&VERDICTS_MAGIC[..], &encode(overlay.verdicts())].concat()
+        let rules = Some(overlay.saved_rules()).filter(|rules| **rules != SavedRules::default());
+        [VERDICTS_MAGIC.to_vec(), encode(overlay.verdicts()), rules.map(encode).unwrap_or_default()].concat()
     }
 
     /// Durably saves the result of [`Self::encode_verdicts`], if it has changed.
@@ -107,9 +109,11 @@ impl StateDir {
     }
 
     /// Without them, the guard and the cluster decide again.
-    fn load_verdicts(&self) -> Option<Verdicts> {
+    fn load_verdicts(&self) -> Option<(Verdicts, SavedRules)> {
         let bytes = self.disk.read(&self.dir.join(VERDICTS_FILE)).ok()?;
-        postcard::from_bytes(split_frame(bytes.strip_prefix(VERDICTS_MAGIC)?)?.0).ok()
+        let (verdicts, rest) = split_frame(bytes.strip_prefix(VERDICTS_MAGIC)?)?;
+        let rules = split_frame(rest).and_then(|(rules, _)| postcard::from_bytes(rules).ok());
+        Some((postcard::from_bytes(verdicts).ok()?, rules.unwrap_or_default()))
     }
 
     /// The [`types::Epoch::history`] that the journal cursors belong to.
@@ -142,17 +146,20 @@ impl StateDir {
         let mut sizes = std::collections::BTreeMap::new();
         for name in self.disk.read_dir(&self.dir.join("spool"))? {
             if let Some(id) = name.to_str().and_then(|name| name.parse().ok()).map(SpoolId) {
-                sizes.insert(id, self.disk.metadata(&self.spool_path(id))?.size);
+                let file = self.open_spool(id, OpenMode::Read)?;
+                sizes.insert(id, (file.len()?, head_of(&*file)?));
             }
         }
         let mut overlay =
-            (!deltas.is_empty()).then(|| Overlay::restore(deltas, |id| sizes.get(&id).copied()));
+            (!deltas.is_empty()).then(|| Overlay::restore(deltas, |id| sizes.get(&id).cloned()));
         let used = overlay.as_ref().map(Overlay::spool_ids).unwrap_or_default();
         for id in sizes.into_keys().filter(|id| !used.contains(id)) {
             if is_intact { self.disk.remove_file(&self.spool_path(id))? } else { self.rescue(id)? }
         }
         if let Some(overlay) = &mut overlay {
-            overlay.resume(self.load_verdicts().unwrap_or_default());
+            let (verdicts, rules) = self.load_verdicts().unwrap_or_default();
+            overlay.resume(verdicts);
+            overlay.resume_rules(rules);
         }
         Ok(overlay)
     }
@@ -240,6 +247,14 @@ impl StateDir {
     fn log(&self) -> MutexGuard<'_, StateLog> {
         self.log.lock().expect("lock poisoned")
     }
+}
+
+/// The first bytes of a spool file, which tell what it is.
+pub(crate) fn head_of(file: &dyn File) -> io::Result<Vec<u8>> {
+    let mut head = vec![0; HEAD_SIZE];
+    let count = file.read_at(&mut head, 0)?;
+    head.truncate(count);
+    Ok(head)
 }
 
 fn encode(value: &impl serde::Serialize) -> Vec<u8> {

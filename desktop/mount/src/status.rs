@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex};
 
 use env::task::blocking;
 use env::{Disk, Env, OpenMode};
+use rules::notices::{ShownAlarm, ShownLock};
 use serde::{Deserialize, Serialize};
 use types::limits::CHUNK_SIZE_MAX;
 use types::{Error, Result, printable};
@@ -41,7 +42,7 @@ pub enum UnsentAction {
 }
 
 /// The changes that exist only on this computer.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MountStatus {
     /// Number of changes, which is the sum of the next four.
     pub pending: u64,
@@ -65,10 +66,25 @@ pub struct MountStatus {
     /// The directory with the cached files that the restored cluster lacks, if there were any.
     #[serde(default)]
     pub rescued: Option<String>,
+    /// Number of files that are not uploaded because they are ignored. They do not count as changes.
+    #[serde(default)]
+    pub ignored: u64,
+    /// The cluster does not answer. Known only while the mount runs, like the next three.
+    #[serde(default)]
+    pub is_offline: bool,
+    /// The cluster refuses this computer, or access to the whole mount has ended.
+    #[serde(default)]
+    pub is_denied: bool,
+    /// The open alarms.
+    #[serde(default)]
+    pub alarms: Vec<ShownAlarm>,
+    /// The first locks in the directories that have been listed.
+    #[serde(default)]
+    pub locks: Vec<ShownLock>,
 }
 
 /// One entry's change.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnsentChange {
     /// The remote path.
     pub path: String,
@@ -194,6 +210,10 @@ pub(crate) fn summarize(overlay: &Overlay, only: &[String]) -> MountStatus {
         refused: count(UnsentReason::Refused),
         held: count(UnsentReason::Held),
         local_name: count(UnsentReason::LocalName),
+        ignored: overlay.ignored_count() as u64,
+        is_denied: overlay.is_signed_out(),
+        alarms: overlay.alarms(),
+        locks: overlay.shown_locks(),
         ..MountStatus::default()
     };
     changes.truncate(SHOWN_CHANGE_COUNT_MAX);

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use env::mutant::Mutant;
 use env::volume::{FileStatus, Volume};
 use proto::namespace::Kind;
+use rules::database::DATABASE_IN_USE;
 use types::{Millis, Nanos, Result};
 
 use crate::database::live_side_file;
@@ -90,7 +91,7 @@ impl Applier<'_> {
             }
             Fingerprint::from(&volume.stat(&path)?)
         } else {
-            let (staged, fingerprint) = self.stage(id, item, node, None)?;
+            let (staged, fingerprint) = self.stage(id, item, node, (path.parent().unwrap_or(&path), None))?;
             volume.rename_new(&staged, &path).map_err(naming_failure)?;
             fingerprint
         };
@@ -100,7 +101,7 @@ impl Applier<'_> {
     /// Replaces the item's content with the cluster's.
     pub fn update(&mut self, id: ItemId, item: &Item, local: &TreeNode, remote: &TreeNode) -> StepResult {
         let (volume, (path, old)) = (&self.folder.volume, self.dispensable(id, item)?);
-        let (staged, new) = self.stage(id, item, remote, Some(old.mode))?;
+        let (staged, new) = self.stage(id, item, remote, (&path, Some(old.mode)))?;
         let trashed = self.trash.place(self.folder, &path, &old, self.now)?;
         // Swap with a path in the trash, so that both versions have a name at every moment.
         volume.rename_new(&staged, &trashed)?;
@@ -232,13 +233,13 @@ impl Applier<'_> {
         Ok(self.folder.path_at(self.store, at)?)
     }
 
-    /// Gives the staged file its attributes, or stages a link. `mode` is the replaced file's mode.
+    /// Gives the staged file its attributes, or stages a link. `model` is the replaced file, with its mode, or the directory.
     fn stage(
         &self,
         id: ItemId,
         item: &Item,
         node: &TreeNode,
-        mode: Option<u16>,
+        (model, mode): (&Path, Option<u16>),
     ) -> StepResult<(PathBuf, Fingerprint)> {
         let (volume, staged) = (&self.folder.volume, self.folder.staging(id));
         let entry = item.remote_entry()?;
@@ -255,6 +256,7 @@ impl Applier<'_> {
                 _ => error.into(),
             })?;
         } else {
+            volume.inherit(model, &staged)?;
             // The umask has decided a new file's mode; a private file stays private.
             let allowed = entry.attributes.mode.unwrap_or(0o777) | 0o700;
             let initial = volume.stat(&staged)?.mode;
@@ -298,8 +300,8 @@ pub fn check_unused(folder: &LocalFolder, path: &Path) -> StepResult {
 
 /// Fails while the file is a database that is incomplete without a side file.
 pub fn check_database(folder: &LocalFolder, path: &Path) -> StepResult {
-    let text = "the database is in use or was not closed: it is synced once its program has closed it";
-    live_side_file(&*folder.volume, path).map_or(Ok(()), |_| Err(StepFailure::Blocked(text.to_owned())))
+    live_side_file(&*folder.volume, path)
+        .map_or(Ok(()), |_| Err(StepFailure::Blocked(DATABASE_IN_USE.to_owned())))
 }
 
 /// Makes all of the renames, or tries to undo them. On Windows, any program that opens a file can prevent one.

@@ -1,42 +1,16 @@
-//! Recognises SQLite's side files, which are valid only beside the very database file that they were written for.
-//!
-//! They never travel. A database travels only while it is complete without them (I-SYNC). Blocking.
+//! Looks at a database and its side files on disk, for [`rules::database`]. Blocking.
 
 use std::path::{Path, PathBuf};
 
 use env::volume::Volume;
 use env::{FileKind, OpenMode};
-
-/// The side files that hold data. `-shm` is only an index of `-wal`.
-const LOG_SUFFIXES: [&str; 2] = ["-wal", "-journal"];
-const INDEX_SUFFIX: &str = "-shm";
-
-const DATABASE_MAGIC: &[u8] = b"SQLite format 3\0";
-/// How a write-ahead log, a rollback journal and an index begin, even if the database is encrypted.
-const SIDE_MAGICS: [&[u8]; 4] =
-    [b"\x37\x7f\x06\x82", b"\x37\x7f\x06\x83", b"\xd9\xd5\x05\xf9\x20\xa1\x63\xd7", b"\x18\xe2\x2d\x00"];
-
-/// What a side file holds.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum SideFile {
-    /// Nothing that the database needs.
-    Spent,
-    /// Transactions that the database lacks, or what is needed to undo half of one.
-    Live,
-}
+use rules::database::{self, DATABASE_MAGIC, HEAD_SIZE, LOG_SUFFIXES, SideFile};
 
 /// Whether the file at `content` would be a side file under the name `path`.
 pub fn side_file(volume: &dyn Volume, path: &Path, content: &Path) -> Option<SideFile> {
     let name = path.file_name()?.to_str()?;
-    let mut suffixes = LOG_SUFFIXES.into_iter().chain([INDEX_SUFFIX]);
-    let database = path.with_file_name(suffixes.find_map(|suffix| name.strip_suffix(suffix))?);
-    let head = head(volume, content)?;
-    let is_blank = head.iter().all(|byte| *byte == 0);
-    let is_side_file = SIDE_MAGICS.iter().any(|magic| head.starts_with(magic))
-        || (is_blank && self::head(volume, &database).is_some())
-        || is_database(volume, &database);
-    let is_spent = is_blank || name.ends_with(INDEX_SUFFIX);
-    is_side_file.then_some(if is_spent { SideFile::Spent } else { SideFile::Live })
+    let database = path.with_file_name(database::database_of(name)?);
+    database::side_file(name, &head(volume, content)?, head(volume, &database).as_deref())
 }
 
 /// The side file without which the file at `path` is incomplete.
@@ -57,7 +31,7 @@ pub fn is_database(volume: &dyn Volume, path: &Path) -> bool {
 /// The first bytes of a readable file.
 fn head(volume: &dyn Volume, path: &Path) -> Option<Vec<u8>> {
     let status = volume.stat(path).ok().filter(|status| status.kind == FileKind::File)?;
-    let mut head = vec![0; status.size.min(DATABASE_MAGIC.len() as u64) as usize];
+    let mut head = vec![0; status.size.min(HEAD_SIZE as u64) as usize];
     volume.open(path, OpenMode::ReadEntry).ok()?.read_exact_at(&mut head, 0).ok().map(|()| head)
 }
 

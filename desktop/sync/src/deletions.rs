@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use env::time::Instant;
+use rules::limits::{DELETION_DELAY, DELETION_DELAY_MAX};
 
 use crate::item::ItemId;
-use crate::limits::{DELETION_DELAY, DELETION_DELAY_MAX};
 use crate::status::Guard;
 
 /// The state of deletions on their way to the cluster.
@@ -17,6 +17,8 @@ pub struct Deletions {
     pub guard: Option<Guard>,
     /// Number of held items that were not counted when the guard was raised, such as directories.
     pub uncounted: usize,
+    /// When the user last confirmed a mass deletion.
+    pub confirmed: Option<Instant>,
     /// When the first and the latest of the held items vanished.
     times: (Option<Instant>, Instant),
 }
@@ -24,7 +26,7 @@ pub struct Deletions {
 impl Deletions {
     /// Treats startup as a deletion, since the first scan may find some.
     pub fn new(now: Instant) -> Self {
-        Self { approved: BTreeSet::new(), guard: None, uncounted: 0, times: (None, now) }
+        Self { approved: BTreeSet::new(), guard: None, uncounted: 0, confirmed: None, times: (None, now) }
     }
 
     /// Notes that something has vanished.

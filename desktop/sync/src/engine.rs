@@ -5,13 +5,14 @@
 //! Knows nothing of: tasks and timers, which `folder` runs. Blocking.
 
 mod act;
-mod branches;
 mod conflicts;
 mod content;
 mod doubts;
+mod git;
 mod guards;
 mod holds;
 mod housekeeping;
+mod notices;
 mod one_way;
 mod prefetch;
 mod push;
@@ -28,6 +29,7 @@ use env::time::Instant;
 use env::volume::{HintSink, Volume};
 use futures::future::{BoxFuture, FutureExt};
 use proto::namespace::{Attributes, Done};
+use proto::notices::NoticeUpdate;
 use proto::streaming::JournalNews;
 use tokio::sync::oneshot;
 use types::{NamespaceId, Result};
@@ -41,11 +43,12 @@ use crate::deletions::Deletions;
 use crate::doubts::Doubts;
 use crate::failure::{EngineStop, StepResult};
 use crate::hints::{Debouncer, Hints};
-use crate::holds::{Holds, UNITED_LOGS};
+use crate::holds::Holds;
 use crate::item::{ItemId, ROOT, Side};
 use crate::journal::{Journal, Query, QueryId, Reply};
 use crate::limits::{PROGRESS_PERIOD, RECONNECT_DELAY_MAX};
 use crate::local::LocalFolder;
+use crate::notices::Notices;
 use crate::open::{FIRST_SYNC, FirstSync, open};
 use crate::prefetches::Prefetches;
 use crate::remote::Remote;
@@ -83,8 +86,10 @@ pub enum Event {
     Request(Request),
     /// The cluster has answered a follower.
     Reply(QueryId, Result<Reply>),
-    /// A follower's long poll of this namespace has ended.
-    Followed(QueryId, NamespaceId, JournalNews),
+    /// The cluster has answered a follower's pull of this namespace.
+    Followed(QueryId, NamespaceId, JournalNews, NoticeUpdate),
+    /// The cluster has been sent the index of this Git directory.
+    Indexed(String, Result<()>),
     /// This upload's chunks are no longer being downloaded.
     Prefetched(u64),
     /// The cluster has answered a commit request.
@@ -151,8 +156,7 @@ pub struct Engine {
     counting: BTreeSet<ItemId>,
     /// See [`Event::Purged`]. Relative to the folder.
     late_writes: Vec<String>,
-    /// See [`UNITED_LOGS`].
-    united_logs: BTreeSet<ItemId>,
+    notices: Notices,
     doubts: Doubts,
     holds: Holds,
     activity: ActivityLog,
@@ -183,6 +187,9 @@ impl Engine {
         restores: bool,
     ) -> Result<Self, EngineStop> {
         let (folder, mut store) = open(volume, &config, restores)?;
+        if let Err(error) = crate::git::finish_update(&folder) {
+            tracing::warn!(%error, "cannot finish the update of a Git repository");
+        }
         let (dirty, mut schedule, now) = (store.dirty()?, Schedule::default(), env::time::now());
         schedule.wake(&dirty);
         let doubts = Doubts::load(&store, env.clock.wall().into())?;
@@ -191,7 +198,7 @@ impl Engine {
             unsynced: Unsynced::after_interruption(&store, &dirty)?,
             scanner: Scanner::new(folder.volume.watcher(sink), doubts.watched_until),
             trash: LocalTrash::open(&mut store, env.clock.wall())?,
-            united_logs: store.setting(UNITED_LOGS)?.unwrap_or_default(),
+            notices: Notices::load(&store, &config, now)?,
             first_sync: store.setting(FIRST_SYNC)?.unwrap_or_default(),
             env,
             remote,
@@ -238,9 +245,8 @@ impl Engine {
         self.now = now;
         // A long poll that ends without changes must not wake the disk.
         let is_empty_poll = |event: &Event| match event {
-            Event::Reply(_, Ok(Reply::Pulled(page))) => page.records.is_empty(),
-            Event::Followed(.., JournalNews { page, uploads }) => {
-                page.records.is_empty() && uploads.is_empty()
+            Event::Followed(.., JournalNews { page, uploads }, update) => {
+                page.records.is_empty() && uploads.is_empty() && update.changed.is_none()
             }
             _ => false,
         };
@@ -262,10 +268,9 @@ impl Engine {
         // A scan of a folder that was just unmounted has seen nothing but deletions.
         self.check_presence()?;
         self.work()?;
-        if !self.united_logs.is_empty() && self.journal.is_settled() && self.is_idle() {
-            self.rescue_branches()?;
-        }
         self.commit()?;
+        self.tend_locks()?;
+        self.publish_indexes()?;
         let queries = self.journal.queries(&self.store, now)?;
         queries.into_iter().for_each(|(id, namespace, query)| self.ask(id, namespace, query));
         self.send_commits();
@@ -314,7 +319,16 @@ impl Engine {
             }
             Event::Request(request) => return Ok(Some(request)),
             Event::Reply(id, reply) => self.receive(id, reply)?,
-            Event::Followed(id, namespace, JournalNews { page, uploads }) => {
+            Event::Indexed(dir, result) => {
+                self.holds.git.indexing.remove(&dir);
+                _ = result.inspect_err(
+                    |error| tracing::warn!(%error, dir, "cannot send the index of a repository"),
+                );
+            }
+            Event::Followed(id, namespace, JournalNews { page, uploads }, update) => {
+                if self.journal.awaits(id) {
+                    self.note_notices(id.0, update);
+                }
                 self.receive(id, Ok(Reply::Pulled(page)))?;
                 self.note_uploads((id.0, namespace), uploads)?;
             }
@@ -380,19 +394,17 @@ impl Engine {
 
     fn ask(&mut self, id: QueryId, namespace: NamespaceId, query: Query) {
         let (remote, attributes) = (self.remote.clone(), Attributes::at(self.env.clock.wall().into()));
-        let known = self.prefetches.known(id.0);
+        let (known, top) = (self.prefetches.known(id.0), self.journal.top_inode(id.0));
+        let seen = self.notices.boards.get(&id.0).map(|board| board.seen()).unwrap_or_default();
         let reply = async move {
             let reply = match query {
                 Query::Open { path, creates } => {
                     remote.open(namespace, &path, creates.then_some(attributes)).await.map(Reply::Opened)
                 }
                 Query::List(dir, after) => remote.list_dir(namespace, dir, after).await.map(Reply::Listed),
-                Query::Pull(after, wait) if wait.is_zero() => {
-                    remote.pull_journal(namespace, after, wait).await.map(Reply::Pulled)
-                }
                 Query::Pull(after, wait) => {
-                    match remote.follow_journal(namespace, after, wait, known).await {
-                        Ok(followed) => return Event::Followed(id, namespace, followed),
+                    match remote.watch_folder(namespace, (after, wait, known), top, seen).await {
+                        Ok((news, update)) => return Event::Followed(id, namespace, news, update),
                         Err(error) => Err(error),
                     }
                 }
@@ -407,7 +419,8 @@ impl Engine {
             return true;
         }
         let is_working = self.schedule.has_work(true) || self.commits.len() > 0 || !self.transfers.is_empty();
-        let is_working = is_working || !self.counting.is_empty();
+        let is_working = is_working || !self.counting.is_empty() || !self.holds.git.indexing.is_empty();
+        let is_working = is_working || self.notices.settling.is_some();
         let is_scanning = !self.scanner.trees.is_empty() || self.debouncer.next_due(self.now).is_some();
         let is_deleting =
             !self.schedule.held(WaitReason::Deletion).is_empty() && self.deletions.guard.is_none();
@@ -424,6 +437,7 @@ impl Engine {
             self.debouncer.next_due(self.now),
             self.journal.next_due(),
             self.prefetches.next_due(self.now),
+            self.locks_due(),
             self.doubts.next_scan,
             self.doubts.next_check,
             (self.transfer_counts()[1] > 0).then_some(self.now + PROGRESS_PERIOD),

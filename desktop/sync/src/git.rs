@@ -1,99 +1,155 @@
-//! The roles of the files in a `.git` directory. Pure.
+//! A repository in a synced folder, for [`rules::git`]. Blocking.
 
-use std::collections::BTreeSet;
+use std::io;
+use std::path::PathBuf;
 
-use types::ChunkId;
+use async_trait::async_trait;
+use client::IgnoreFiles;
+use env::{FileKind, OpenMode};
+use futures::FutureExt;
+use rules::git::{self, GitFiles, GitPath, GitRole, OPERATION_MARKS};
+use types::{Error, Result};
 
-/// What a path inside a `.git` directory is to Git.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum GitFile {
-    /// Objects and packs, which are named after their content.
-    Object,
-    /// The tip of a branch.
-    Branch,
-    /// A reflog. Git keeps every commit that one names.
-    Log,
-    /// The index and other notes on the latest command, which the next one rewrites.
-    Scratch,
-    /// Anything else, such as the configuration or a tag.
-    Other,
+use crate::local::LocalFolder;
+
+/// Names the ref whose update holds Git's locks: the Git directory, a zero and the path in it.
+const UPDATE_NOTE: &str = "git-update";
+
+/// One Git directory. Its calls never wait, so [`run`] completes them.
+#[derive(Debug)]
+pub struct GitDir {
+    folder: LocalFolder,
+    /// See [`GitPath::dir`].
+    dir: String,
 }
 
-/// The role of a path, given relative to the synced folder. `None` outside a `.git` directory.
-pub fn git_file(path: &str) -> Option<GitFile> {
-    let inner = path.rsplit_once("/.git/").map(|(_, inner)| inner).or_else(|| path.strip_prefix(".git/"))?;
-    let names: Vec<&str> = inner.split('/').collect();
-    // A submodule has the same layout below `modules/NAME`, and its name may have slashes.
-    let start = match names[0] {
-        "modules" | "worktrees" => names.iter().position(|name| matches!(*name, "objects" | "refs" | "logs")),
-        _ => Some(0),
+/// The result of a rule that was given a [`GitDir`].
+pub fn run<T>(rule: impl Future<Output = Result<T>>) -> Result<T> {
+    rule.now_or_never().expect("a disk's calls block instead of waiting")
+}
+
+/// The repository that a path is in, by what is on disk.
+pub fn locate_on_disk(folder: &LocalFolder, path: &str) -> Option<GitPath> {
+    git::locate(path, |other| folder.volume.exists(&folder.path_of(other)))
+}
+
+/// Whether a path is one of those that Git keeps for this device alone.
+pub fn stays_local(folder: &LocalFolder, path: &str) -> bool {
+    locate_on_disk(folder, path).is_some_and(|found| found.role == GitRole::Local)
+}
+
+/// See [`rules::ignore::takes`].
+pub fn takes(folder: &LocalFolder, rules: &IgnoreFiles, path: &str, is_dir: bool) -> bool {
+    rules::ignore::takes(rules, path, is_dir, || Some(locate_on_disk(folder, path)?.role))
+}
+
+/// Releases the locks of an update that has ended, in whatever way.
+pub fn finish_update(folder: &LocalFolder) -> Result<()> {
+    let path = folder.state(UPDATE_NOTE);
+    let Ok(note) = folder.volume.read(&path) else { return Ok(()) };
+    let finished = match String::from_utf8_lossy(&note).split_once('\0') {
+        Some((dir, inner)) => run(git::finish_update(&GitDir::new(folder, dir), inner)),
+        None => Ok(()),
     };
-    Some(match names[start.unwrap_or(names.len() - 1)..] {
-        ["objects", ..] => GitFile::Object,
-        ["refs", "heads", _, ..] => GitFile::Branch,
-        ["logs", ..] => GitFile::Log,
-        ["refs", "remotes", ..]
-        | ["info", "refs"]
-        | ["index" | "HEAD" | "ORIG_HEAD" | "FETCH_HEAD" | "COMMIT_EDITMSG"] => GitFile::Scratch,
-        _ => GitFile::Other,
-    })
+    folder.volume.remove_file(&path).map_err(failure).and(finished)
 }
 
-/// A valid name for the branch that keeps a losing tip. The same tip always gets the same name.
-pub fn rescue_branch(name: &str, device: &str, content: &ChunkId) -> String {
-    let device: String = device.chars().filter(char::is_ascii_alphanumeric).take(32).collect();
-    let name: String = name.chars().take(50).collect();
-    format!("{name}-conflict-{device}-{}", &content.to_string()[..8])
-}
-
-/// The Git directory and the branch of a branch's reflog.
-pub fn branch_of_log(path: &str) -> Option<(&str, &str)> {
-    path.split_once("/logs/refs/heads/").filter(|_| git_file(path) == Some(GitFile::Log))
-}
-
-/// The two tips at which a united reflog ends, if it forks. A line says from which commit to which the branch moved.
-pub fn forked_tips(log: &str) -> Vec<&str> {
-    let is_id = |id: &str| matches!(id.len(), 40 | 64) && id.bytes().all(|byte| byte.is_ascii_hexdigit());
-    let moves = log.lines().filter_map(|line| line.split(' ').next().zip(line.split(' ').nth(1)));
-    let moves: Vec<_> = moves.filter(|(from, to)| from != to && is_id(to)).collect();
-    let mut seen: BTreeSet<&str> = moves.iter().map(|(from, _)| *from).collect();
-    let tips: Vec<_> = moves.iter().rev().map(|(_, to)| *to).filter(|to| seen.insert(to)).take(2).collect();
-    if tips.len() == 2 { tips } else { Vec::new() }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::GitFile::{Branch, Log, Object, Other, Scratch};
-    use super::*;
-
-    #[test]
-    fn a_reflog_forks_only_where_two_moves_start_from_one_commit() {
-        let id = |digit: char| digit.to_string().repeat(40);
-        let tips = |moves: &[(char, char)]| {
-            let lines: Vec<_> =
-                moves.iter().map(|(from, to)| format!("{} {} Ann\n", id(*from), id(*to))).collect();
-            forked_tips(&lines.concat()).iter().map(|tip| &tip[..1]).collect::<String>()
-        };
-        assert_eq!(tips(&[('0', '1'), ('1', '2'), ('2', '1'), ('1', '3')]), "");
-        assert_eq!(tips(&[('0', '1'), ('1', 'a'), ('1', '2'), ('2', 'b')]), "ba");
-        assert_eq!(forked_tips("../x ../y\n../x ../z\n\n "), [""; 0]);
+impl GitDir {
+    /// The directory at a path from the folder's top.
+    pub fn new(folder: &LocalFolder, dir: &str) -> Self {
+        Self { folder: folder.clone(), dir: dir.to_owned() }
     }
 
-    #[test]
-    fn files_are_known_by_their_place() {
-        for (path, want) in [
-            (".git/objects/ab/cd", Some(Object)),
-            ("p/.git/refs/heads/objects/x", Some(Branch)),
-            ("p/.git/logs/refs/heads/main", Some(Log)),
-            ("p/.git/index", Some(Scratch)),
-            ("p/.git/modules/a/b/refs/heads/main", Some(Branch)),
-            ("p/.git/modules/a/index", Some(Scratch)),
-            ("p/.git/config", Some(Other)),
-            ("p/.git", None),
-            ("p.git/index", None),
-        ] {
-            assert_eq!(git_file(path), want, "{path}");
+    /// Whether it has an entry.
+    pub fn has(&self, inner: &str) -> bool {
+        self.folder.volume.exists(&self.path(inner))
+    }
+
+    /// Whether a rebase or the like is unfinished.
+    pub fn is_in_operation(&self) -> bool {
+        OPERATION_MARKS.iter().any(|mark| self.has(mark))
+    }
+
+    /// The path on disk of one of its entries.
+    pub fn path(&self, inner: &str) -> PathBuf {
+        self.folder.path_of(format!("{}{inner}", self.dir).trim_end_matches('/'))
+    }
+
+    /// See [`git::prepare_update`]. [`finish_update`] must follow.
+    pub fn prepare_update(&self, path: &GitPath, content: Option<&[u8]>) -> Result<()> {
+        let note = self.folder.volume.create(&self.folder.state(UPDATE_NOTE));
+        note.and_then(|note| note.write_at(&[path.dir.as_bytes(), b"\0", path.inner.as_bytes()], 0))
+            .map_err(failure)?;
+        run(git::prepare_update(self, path, content))
+    }
+
+    /// Writes a file in staging, and makes the directories for it. It follows no link, which may have come from anybody.
+    fn stage(&self, inner: &str, bytes: &[u8], is_durable: bool) -> io::Result<PathBuf> {
+        let (volume, staged) = (&self.folder.volume, self.folder.state("staging").join("git"));
+        for dir in inner.match_indices('/').map(|(end, _)| self.path(&inner[..end])) {
+            match volume.stat(&dir) {
+                Ok(found) if found.kind == FileKind::Dir => {}
+                _ => volume.create_dir(&dir)?,
+            }
         }
-        assert_eq!(rescue_branch("main", "Ann's PC", &ChunkId([0xab; 32])), "main-conflict-AnnsPC-abababab");
+        let file = volume.create(&staged)?;
+        file.set_len(0).and_then(|()| file.write_at(&[bytes], 0))?;
+        if is_durable { file.sync_data().map(|()| staged) } else { Ok(staged) }
     }
+}
+
+#[async_trait]
+impl GitFiles for GitDir {
+    async fn read_at(&self, path: &str, offset: u64, count: usize) -> Result<Option<Vec<u8>>> {
+        let (volume, path) = (&self.folder.volume, self.path(path));
+        let read = || {
+            if volume.stat(&path)?.kind != FileKind::File {
+                return Err(io::ErrorKind::NotFound.into());
+            }
+            let file = volume.open(&path, OpenMode::ReadEntry)?;
+            let mut bytes = vec![0; file.len()?.saturating_sub(offset).min(count as u64) as usize];
+            file.read_exact_at(&mut bytes, offset).map(|()| bytes)
+        };
+        unless_missing(read())
+    }
+
+    async fn list(&self, dir: &str) -> Result<Vec<(String, bool)>> {
+        let entries =
+            unless_missing(self.folder.volume.list(&self.path(dir)))?.unwrap_or_default().into_iter();
+        let name = |listed: std::ffi::OsString| self.folder.rules.to_cluster(&listed.to_string_lossy());
+        Ok(entries.map(|(listed, status)| (name(listed), status.kind == FileKind::Dir)).collect())
+    }
+
+    async fn create(&self, path: &str, bytes: &[u8]) -> Result<bool> {
+        let staged = self.stage(path, bytes, false).map_err(failure)?;
+        match self.folder.volume.rename_new(&staged, &self.path(path)) {
+            Err(e) if e.kind() == io::ErrorKind::AlreadyExists => Ok(false),
+            created => created.map(|()| true).map_err(failure),
+        }
+    }
+
+    async fn write(&self, path: &str, bytes: &[u8]) -> Result<()> {
+        let (volume, target) = (&self.folder.volume, self.path(path));
+        let write = || {
+            volume.rename(&self.stage(path, bytes, true)?, &target)?;
+            volume.sync_dir(target.parent().expect("it is in a Git directory"))
+        };
+        write().map_err(failure)
+    }
+
+    async fn remove(&self, path: &str) -> Result<()> {
+        unless_missing(self.folder.volume.remove_file(&self.path(path))).map(drop)
+    }
+}
+
+fn unless_missing<T>(result: io::Result<T>) -> Result<Option<T>> {
+    match result {
+        Err(e) if matches!(e.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) => Ok(None),
+        result => result.map(Some).map_err(failure),
+    }
+}
+
+/// Not one of the kinds that the rules take for a fact about the repository, or that would pass for a network problem.
+fn failure(error: io::Error) -> Error {
+    Error::conflict(error.to_string())
 }

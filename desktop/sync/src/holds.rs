@@ -6,10 +6,8 @@ use types::Result;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
+use crate::git_steps::GitSteps;
 use crate::item::ItemId;
-
-/// The setting that lists the reflogs that this device has united and not examined yet.
-pub const UNITED_LOGS: &str = "united reflogs";
 
 /// What steps are waiting for.
 #[derive(Debug, Default)]
@@ -20,10 +18,8 @@ pub struct Holds {
     pub rule_files: BTreeSet<ItemId>,
     /// An ignore file has been downloaded since the last scan.
     pub has_new_rules: bool,
-    /// The Git objects that have yet to reach the other side.
-    pub git_objects: BTreeSet<ItemId>,
-    /// The other files of Git that may proceed.
-    pub git_released: BTreeSet<ItemId>,
+    /// The steps in Git repositories.
+    pub git: GitSteps,
     /// Whether an item may get other readers, and until when that counts. `None` while the cluster is asked.
     pub consents: BTreeMap<ItemId, Option<(Result<bool>, Instant)>>,
 }
@@ -33,7 +29,6 @@ impl Holds {
     pub fn forget(&mut self, id: ItemId) {
         self.blocked.remove(&id);
         self.consents.remove(&id);
-        self.git_objects.remove(&id);
-        self.git_released.remove(&id);
+        self.git.forget(id);
     }
 }

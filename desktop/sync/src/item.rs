@@ -14,7 +14,7 @@ pub struct ItemId(pub i64);
 pub const ROOT: ItemId = ItemId(0);
 
 /// One of the two trees that users change.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Side {
     /// The disk, as last scanned.
     Local,
@@ -55,6 +55,14 @@ pub enum Data {
 }
 
 impl Data {
+    /// A file's content root, if it is known.
+    pub fn root(&self) -> Option<ChunkId> {
+        match self {
+            Data::File(root) => Some(*root),
+            _ => None,
+        }
+    }
+
     /// Whether both are known and equal.
     pub fn is_same(&self, other: &Data) -> bool {
         self == other && *self != Data::Unknown

@@ -144,6 +144,21 @@ impl Journal {
         Ok(())
     }
 
+    /// Whether the reply to a query will be applied.
+    pub fn awaits(&self, (top, number): QueryId) -> bool {
+        self.followers.get(&top).is_some_and(|follower| follower.outstanding.contains_key(&number))
+    }
+
+    /// A follower's namespace, and the last record that it has applied.
+    pub fn cursor(&self, top: ItemId) -> Option<(NamespaceId, Seq)> {
+        self.followers.get(&top).map(|follower| (follower.position.namespace, follower.position.cursor))
+    }
+
+    /// A follower's top directory, once it is known.
+    pub fn top_inode(&self, top: ItemId) -> Option<InodeId> {
+        self.followers.get(&top)?.position.inode
+    }
+
     /// Suspends planning until every follower has heard from the cluster again.
     pub fn refresh(&mut self) {
         self.followers.values_mut().for_each(Follower::refresh);

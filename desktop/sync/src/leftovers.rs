@@ -6,10 +6,12 @@ use std::path::{MAIN_SEPARATOR, Path};
 use env::FileKind;
 use env::volume::FileStatus;
 use proto::namespace::Kind;
+use rules::database::SideFile;
+use rules::ignore::is_junk;
 use types::Result;
 
-use crate::database::{SideFile, side_file};
-use crate::ignore::is_junk;
+use crate::database::side_file;
+use crate::git::stays_local;
 use crate::item::{ItemId, Side};
 use crate::limits::NAMED_FILE_COUNT_MAX;
 use crate::local::LocalFolder;
@@ -35,7 +37,11 @@ pub fn is_disposable(folder: &LocalFolder, path: &Path, status: &FileStatus) -> 
         FileKind::Dir => false,
         FileKind::Pipe | FileKind::Socket => true,
         _ if relative.ends_with(".moved-away") => false,
-        _ => is_junk(&relative) || side_file(&*folder.volume, path, path) == Some(SideFile::Spent),
+        _ => {
+            is_junk(&relative)
+                || stays_local(folder, &relative)
+                || side_file(&*folder.volume, path, path) == Some(SideFile::Spent)
+        }
     }
 }
 

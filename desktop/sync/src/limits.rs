@@ -43,21 +43,11 @@ pub const MOVE_HASH_SIZE_MAX: u64 = 16 * MIB as u64;
 /// The boot-time clock must gain this much on the monotonic one to count as a suspend.
 pub const SUSPEND_TIME_MIN: Duration = Duration::from_secs(2);
 
-/// Deletions are sent once nothing has vanished for this long. The file may be half way through a save or a
-/// move, or be the first of a mass deletion.
-pub const DELETION_DELAY: Duration = Duration::from_secs(1);
-/// Deletions are sent after this long even if files keep vanishing.
-pub const DELETION_DELAY_MAX: Duration = Duration::from_secs(30);
-/// Sync asks before it deletes this many files in the cluster,
-pub const MASS_DELETION_COUNT: usize = 1000;
-/// or this many if they are more than half of the folder.
-pub const MAJORITY_DELETION_COUNT: usize = 50;
-
 /// First delay before a failed step is retried. It doubles with each failure.
 pub const RETRY_DELAY_MIN: Duration = Duration::from_millis(50);
 /// Maximum retry delay for one entry.
 pub const RETRY_DELAY_MAX: Duration = Duration::from_secs(300);
-/// The same for a change that a lock keeps out. The journal does not say when that ends.
+/// The same for a change that a lock keeps out. An older cluster does not say when that ends.
 pub const LOCKED_RETRY_DELAY_MAX: Duration = Duration::from_secs(30);
 /// Longest delay between attempts to reach the cluster.
 pub const RECONNECT_DELAY_MAX: Duration = Duration::from_secs(10);
@@ -65,6 +55,8 @@ pub const RECONNECT_DELAY_MAX: Duration = Duration::from_secs(10);
 pub const QUIET_RETRY_COUNT_MAX: u32 = 6;
 /// Delay before a failed or missing folder is opened again.
 pub const RESTART_DELAY: Duration = Duration::from_secs(5);
+/// A device whose user has confirmed a mass deletion dismisses the alarm about it within this time.
+pub const ALARM_SETTLE_TIME: Duration = Duration::from_secs(2);
 /// How long the cluster holds a journal request that has nothing to report.
 pub const JOURNAL_WAIT: Duration = Duration::from_secs(50);
 const _: () = assert!(JOURNAL_WAIT.as_millis() < JOURNAL_WAIT_MS_MAX as u128);
@@ -105,12 +97,8 @@ pub const SINGLE_SYNC_COUNT_MAX: usize = 16;
 pub const FREE_SPACE_MIN: u64 = 32 * MIB as u64;
 /// A download that would fit only without the running ones is tried again after this long.
 pub const SPACE_RETRY_DELAY: Duration = Duration::from_secs(1);
-/// Larger text files are not merged.
-pub const MERGE_SIZE_MAX: u64 = 4 * MIB as u64;
-/// Text files with more lines are not merged: comparing them takes quadratic time in the worst case.
-pub const MERGE_LINE_COUNT_MAX: usize = 50_000;
-/// An ignore file is a list of patterns; anything larger is a mistake.
-pub const IGNORE_FILE_SIZE_MAX: u64 = MIB as u64;
+/// The content of a ref is one line. A longer file in its place names no commit.
+pub const REF_SIZE_MAX: u64 = 4096;
 
 /// Maximum number of components in a local path. Bounds every walk to the root.
 pub const DEPTH_MAX: usize = PATH_SIZE_MAX / 2;

@@ -13,6 +13,7 @@ use crate::failure::EngineStop;
 use crate::item::{Fingerprint, ItemId};
 use crate::journal::{POSITIONS, Position};
 use crate::local::{LocalFolder, prepare};
+use crate::locked::unlock_all;
 use crate::status::Guard;
 use crate::store::Store;
 use crate::trees::Trees;
@@ -54,7 +55,7 @@ pub fn open(
     let owner: StateOwner =
         (folder.identity, config.machine.clone(), (config.namespace, config.path.clone()));
     match store.setting::<StateOwner>(OWNER)? {
-        Some(old) if restores => forget_history(&mut store, old.2 == owner.2)?,
+        Some(old) if restores => forget_history(&folder, &mut store, old.2 == owner.2)?,
         Some(old) if old.2 != owner.2 => return Err(EngineStop::Guard(Guard::OtherRemote)),
         Some(old) if old.0 != owner.0 && folder.guarantees.keeps_ids => {
             return Err(EngineStop::Guard(Guard::FolderRestored));
@@ -85,7 +86,8 @@ fn open_store(folder: &LocalFolder, path: &LocalPath) -> Result<Store> {
 }
 
 /// Forgets all three trees. If `keeps_exclusions`, excluded directories are still recognised by their inode.
-fn forget_history(store: &mut Store, keeps_exclusions: bool) -> Result<()> {
+fn forget_history(folder: &LocalFolder, store: &mut Store, keeps_exclusions: bool) -> Result<()> {
+    unlock_all(folder, store)?;
     let excluded: Vec<_> = store.excluded().iter().filter(|_| keeps_exclusions).copied().collect();
     let mut inodes = BTreeSet::new();
     for id in excluded {

@@ -12,7 +12,8 @@ mod tests;
 use client::NameRules;
 use env::mutant::Mutant;
 use proto::namespace::Kind;
-use types::{Result, numbered};
+use rules::names::alternative;
+use types::Result;
 
 use crate::item::{Data, Item, ItemId, Location, ROOT, Side, TreeNode};
 use crate::limits::{DEPTH_MAX, WAIT_CHAIN_COUNT_MAX};
@@ -344,9 +345,9 @@ impl<T: Trees> Planner<'_, T> {
     fn rename(&self, id: ItemId, side: Side, is_edit: bool) -> Result<Plan> {
         let item = self.trees.item(id)?;
         let Some(TreeNode { at, .. }) = item.on(side) else { return Ok(Plan::Idle) };
-        let mut number = 2;
+        let (dir, mut number) = (self.trees.path(side, at.parent)?, 2);
         loop {
-            let to = Location { parent: at.parent, name: numbered(&at.name, number) };
+            let to = Location { parent: at.parent, name: alternative(&dir, &at.name, number) };
             if self.trees.similar(Side::Local, &to)?.is_empty()
                 && self.trees.similar(Side::Remote, &to)?.is_empty()
             {

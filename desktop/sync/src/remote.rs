@@ -14,9 +14,10 @@ use proto::files::FileRef;
 use proto::namespace::{
     Attributes, DirRef, Done, JournalPage, Listing, Mode, Op, OrderBy, PageToken, Version,
 };
+use proto::notices::{NoticeCursor, NoticeUpdate};
 use proto::streaming::JournalNews;
 use types::limits::LIST_PAGE_COUNT_MAX;
-use types::{Error, InodeId, NamespaceId, Path, Result, Seq, VersionId};
+use types::{DeviceId, Error, InodeId, NamespaceId, Path, Result, Seq, VersionId};
 
 use crate::limits::{IN_USE_TIME, JOURNAL_WAIT_MIN};
 
@@ -81,16 +82,23 @@ pub trait Remote: Send + Sync + Debug {
     /// See [`client::conflicts::count_conflicts`].
     async fn count_conflicts(&self, namespace: NamespaceId, top: &Path) -> Result<usize>;
 
-    /// See [`Namespace::follow_journal`]. Like an older cluster, this default announces no uploads.
-    async fn follow_journal(
+    /// See [`Namespace::watch_folder`]. Like an older cluster, this default announces no uploads and has no notices.
+    async fn watch_folder(
         &self,
         namespace: NamespaceId,
-        after: Seq,
-        wait: Duration,
-        _known: Vec<u64>,
-    ) -> Result<JournalNews> {
-        Ok(JournalNews { page: self.pull_journal(namespace, after, wait).await?, uploads: Vec::new() })
+        (after, wait, _known): (Seq, Duration, Vec<u64>),
+        _top: Option<InodeId>,
+        _seen: NoticeCursor,
+    ) -> Result<(JournalNews, NoticeUpdate)> {
+        let page = self.pull_journal(namespace, after, wait).await?;
+        Ok((JournalNews { page, uploads: Vec::new() }, NoticeUpdate::default()))
     }
+
+    /// See [`Cluster::dismiss_alarm`]. This default is for a cluster that raises none.
+    async fn dismiss_alarm(&self, _namespace: NamespaceId, _device: DeviceId) -> Result<()> {
+        Ok(())
+    }
+
     /// See [`Namespace::check_leaving`]. This default is for a cluster with one user.
     async fn check_leaving(&self, _namespace: NamespaceId, _path: &Path) -> Result<()> {
         Ok(())
@@ -215,14 +223,18 @@ impl Remote for ClusterRemote {
     }
 
     /// It fails soon after the cluster has, since an idle folder must not go on saying that it is synced.
-    async fn follow_journal(
+    async fn watch_folder(
         &self,
         namespace: NamespaceId,
-        after: Seq,
-        wait: Duration,
-        known: Vec<u64>,
-    ) -> Result<JournalNews> {
-        self.namespace(namespace).follow_journal(after, wait, known).await
+        (after, wait, known): (Seq, Duration, Vec<u64>),
+        top: Option<InodeId>,
+        seen: NoticeCursor,
+    ) -> Result<(JournalNews, NoticeUpdate)> {
+        self.namespace(namespace).watch_folder((after, wait.max(JOURNAL_WAIT_MIN), known), top, seen).await
+    }
+
+    async fn dismiss_alarm(&self, namespace: NamespaceId, device: DeviceId) -> Result<()> {
+        self.cluster.dismiss_alarm(namespace, device).await
     }
 
     async fn store_new(

@@ -11,18 +11,17 @@ mod renumbered;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use client::{IgnoreFiles, NameRules};
 use env::volume::{FileStatus, Watcher};
 use proto::namespace::Kind;
-use types::{Error, Nanos, Result, decode_text_file};
+use rules::ignore::{IGNORE_FILE, check_size, default_rules, with_file};
+use types::{Nanos, Result};
 
 use self::evidence::Evidence;
 use crate::hints::DuePaths;
-use crate::ignore::{IGNORE_FILE, default_rules};
 use crate::item::{Fingerprint, Item, ItemId, Location, ROOT, Side, local_kind};
-use crate::limits::IGNORE_FILE_SIZE_MAX;
 use crate::local::LocalFolder;
 use crate::rewrite::remove_tree;
 use crate::store::Store;
@@ -41,6 +40,10 @@ pub struct Scanner {
     pub gap: Option<Nanos>,
     /// The files whose time has changed while their size has not.
     pub retimed: Vec<ItemId>,
+    /// The other names of files that have changed. A write is reported only under the name that it used.
+    pub linked: Vec<PathBuf>,
+    /// The owner files of office programs that were seen. They may have gone since.
+    pub owner_files: BTreeSet<Location>,
     defaults: IgnoreFiles,
 }
 
@@ -49,8 +52,18 @@ impl Scanner {
     pub fn new(watcher: io::Result<Box<dyn Watcher>>, gap: Nanos) -> Self {
         let unwatched = watcher.as_ref().err().map(cannot_watch);
         let (watcher, trees) = (watcher.ok(), BTreeSet::from([ROOT]));
-        let (skipped, retimed) = Default::default();
-        Self { watcher, unwatched, trees, skipped, gap: Some(gap), retimed, defaults: default_rules() }
+        let (skipped, retimed, linked, owner_files) = Default::default();
+        Self {
+            watcher,
+            unwatched,
+            trees,
+            skipped,
+            gap: Some(gap),
+            retimed,
+            linked,
+            owner_files,
+            defaults: default_rules(),
+        }
     }
 
     /// Scans the hinted paths and the pending trees. Returns whether anything has vanished.
@@ -97,10 +110,11 @@ impl Scanner {
         let relative = store.path(Side::Local, dir)?;
         let mut names = relative.split('/').filter(|name| !name.is_empty());
         loop {
-            let text = if dropped == Some(&path) { Ok(None) } else { read_ignore_file(folder, &path) };
-            match text.and_then(|text| text.map(|text| rules.with(&prefix, &text)).transpose()) {
-                Ok(more) => rules = more.unwrap_or(rules),
-                Err(error) => return Ok(Err(error.context(format!("{prefix}{IGNORE_FILE}")))),
+            if let Some(content) = read_ignore_file(folder, &path).filter(|_| dropped != Some(&path)) {
+                match with_file(&rules, &prefix, content.as_deref().map_err(Clone::clone)) {
+                    Ok(more) => rules = more,
+                    Err(error) => return Ok(Err(error)),
+                }
             }
             let Some(name) = names.next() else { return Ok(Ok((rules, prefix))) };
             prefix = format!("{prefix}{name}/");
@@ -272,16 +286,10 @@ fn is_file_of(item: &Item, status: &FileStatus) -> bool {
         && item.fingerprint.is_some_and(|fingerprint| fingerprint.is_same_file(&Fingerprint::from(status)))
 }
 
-fn read_ignore_file(folder: &LocalFolder, dir: &Path) -> Result<Option<String>> {
+fn read_ignore_file(folder: &LocalFolder, dir: &Path) -> Option<Result<Vec<u8>>> {
     let path = dir.join(IGNORE_FILE);
-    match folder.volume.stat(&path) {
-        Ok(status) if status.kind != env::FileKind::File => Ok(None),
-        Ok(status) if status.size > IGNORE_FILE_SIZE_MAX => {
-            Err(Error::invalid("it is too large for a list of patterns"))
-        }
-        Ok(_) => decode_text_file(&folder.volume.read(&path)?).map(Some),
-        Err(_) => Ok(None),
-    }
+    let status = folder.volume.stat(&path).ok().filter(|status| status.kind == env::FileKind::File)?;
+    Some(check_size(status.size).and_then(|()| Ok(folder.volume.read(&path)?)))
 }
 
 fn cannot_watch(error: &io::Error) -> String {

@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use env::time::{Duration, Instant};
-use types::{Error, ErrorCode, ErrorKind};
+use rules::refusal::Refusal;
+use types::Error;
 
 use crate::item::ItemId;
 use crate::limits::{
@@ -23,8 +24,10 @@ pub enum WaitReason {
     Deletion,
     /// The journal of a shared folder.
     Journal,
-    /// The objects of Git repositories, which must arrive before anything that names them.
+    /// The earlier steps in a Git repository, above all its objects.
     GitObjects,
+    /// The user's answer to an alarm.
+    Alarm,
 }
 
 #[derive(Debug, Default)]
@@ -46,7 +49,7 @@ pub struct Schedule {
     waiting: BTreeSet<(ItemId, ItemId)>,
     /// The pairs in which the waiting item can be part of a deadlock.
     contested: BTreeSet<(ItemId, ItemId)>,
-    held: [BTreeSet<ItemId>; 6],
+    held: [BTreeSet<ItemId>; 7],
     retries: BTreeMap<ItemId, Retry>,
     timers: BTreeSet<(Instant, ItemId)>,
     /// Something has changed since the waiting items were last planned.
@@ -137,10 +140,9 @@ impl Schedule {
     pub fn fail(&mut self, id: ItemId, now: Instant, error: &Error) {
         let retry = self.retries.entry(id).or_default();
         retry.failures += 1;
-        let is_race = matches!(error.kind(), ErrorKind::Conflict | ErrorKind::Exists | ErrorKind::NotFound);
-        retry.lacks_room = error.code() == Some(ErrorCode::NoRoom);
-        let is_locked = error.code() == Some(ErrorCode::FileIsLocked);
-        let is_quiet = (is_race || error.is_transient()) && !retry.lacks_room && !is_locked;
+        let refusal = Refusal::of(error);
+        let (is_quiet, is_locked) = (refusal.is_passing(), refusal == Refusal::Locked);
+        retry.lacks_room = refusal == Refusal::NoRoom;
         retry.problem =
             (!is_quiet || retry.failures > QUIET_RETRY_COUNT_MAX).then(|| error.message().to_owned());
         let due =

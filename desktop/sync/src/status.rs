@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use rules::notices::{ShownAlarm, ShownLock};
 use serde::{Deserialize, Serialize};
 use types::Millis;
 
@@ -30,6 +31,12 @@ pub struct FolderStatus {
     pub problem_count: u64,
     /// The question that sync is waiting on.
     pub guard: Option<Guard>,
+    /// The open alarms. What their devices have changed is not applied here until they are dismissed.
+    #[serde(default)]
+    pub alarms: Vec<ShownAlarm>,
+    /// The first locks in the folder.
+    #[serde(default)]
+    pub locks: Vec<ShownLock>,
     /// Why the whole folder is offline or has failed. It is retried.
     pub error: Option<String>,
     /// That error is a refusal: the device was signed out, or has lost access to the folder.
@@ -60,7 +67,7 @@ pub enum FolderState {
     Paused,
     /// The cluster does not respond.
     Offline,
-    /// A guard, a problem or an error needs the user.
+    /// A guard, an alarm, a problem or an error needs the user.
     Attention,
 }
 

@@ -29,7 +29,7 @@ const PENDING_EXCLUSIONS: &str = "returning exclusions";
 
 /// The exclusive lock keeps a second process out, and lets the log work without shared memory.
 const SETTINGS: &str = "
-    PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;
+    PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA fullfsync = ON;
     PRAGMA cache_size = -32768; PRAGMA journal_size_limit = 8388608; BEGIN IMMEDIATE;";
 
 const SCHEMA: &str = "

@@ -13,13 +13,14 @@ use client::{Basis, Outline, Previous, StoredFile};
 use env::mutant::Mutant;
 use env::volume::Volume;
 use env::{File, OpenMode};
+use rules::limits::MERGE_SIZE_MAX;
+use rules::merge::{Lineage, Merge};
 use types::{ChunkId, NamespaceId, Path, Result};
 
 use crate::digest::{digest, read_whole};
 use crate::failure::{StepFailure, StepResult};
 use crate::item::{Data, Fingerprint};
-use crate::limits::{MERGE_SIZE_MAX, SMALL_FILE_SIZE_MAX, UPLOAD_CHECK_PERIOD};
-use crate::merge::Merge;
+use crate::limits::{REF_SIZE_MAX, SMALL_FILE_SIZE_MAX, UPLOAD_CHECK_PERIOD};
 use crate::remote::{Remote, VersionRef};
 
 /// A local file, as it was scanned.
@@ -103,6 +104,8 @@ pub enum Verdict {
     Equal(Outline),
     /// The local content is an older version, so nothing is lost by replacing it.
     Outdated,
+    /// The cluster's side stays by rule. This is its content, if it may be a ref.
+    Superseded(Vec<u8>),
     /// The local content and the merged content, both uploaded.
     Merged(StoredFile, StoredFile),
     /// The local content, uploaded.
@@ -196,7 +199,14 @@ pub async fn download(
         let basis = |(path, outline): (PathBuf, _)| {
             Some(Basis { file: volume.open(&path, OpenMode::ReadEntry).ok()?, outline })
         };
-        Ok((volume.create(&staging)?, similar.and_then(basis)))
+        // An attempt that failed late has given it the mode of a read-only file.
+        let target = volume.create(&staging).or_else(|error| match error.kind() {
+            io::ErrorKind::PermissionDenied => {
+                volume.remove_file(&staging).and_then(|()| volume.create(&staging))
+            }
+            _ => Err(error),
+        });
+        Ok((target?, similar.and_then(basis)))
     })
     .await?;
     let outline = remote.fetch(version, basis, target.clone(), &done).await.map_err(StepFailure::Failed)?;
@@ -242,14 +252,9 @@ async fn judge(remote: &dyn Remote, divergence: &Divergence, file: Arc<dyn File>
     }
     let mut history = remote.list_versions(namespace, inode).await.map_err(StepFailure::Failed)?;
     history.retain(|older| older.id <= version);
-    let ancestor = history.iter().position(|older| Data::File(older.content_root) == *base);
-    // After a crash or a restored backup, the disk can hold a version that the state does not know of.
-    if history[..ancestor.unwrap_or(history.len())]
-        .iter()
-        .any(|older| Data::File(older.content_root) == *mine)
-    {
+    let Lineage::Forked(ancestor) = Lineage::of(&history, base.root(), mine.root()) else {
         return Ok(Verdict::Outdated);
-    }
+    };
     if !may_upload {
         return Ok(Verdict::Different);
     }
@@ -258,16 +263,16 @@ async fn judge(remote: &dyn Remote, divergence: &Divergence, file: Arc<dyn File>
         let previous = Previous { inode, version, outline: Outline::default() };
         remote.store(namespace, file, size, Some(previous), &done).await.map_err(StepFailure::Failed)
     };
-    let stored = store(file.clone(), size).await?;
-    let ancestor =
-        ancestor.map(|at| (history[at].id, history[at].size)).filter(|(_, size)| *size <= MERGE_SIZE_MAX);
-    let Some(merge) = merge.filter(|_| size.max(theirs.size) <= MERGE_SIZE_MAX) else {
-        return Ok(Verdict::Conflict(stored));
+    let (merge, versions) = match *merge {
+        Some(Merge::Theirs) if theirs.size > REF_SIZE_MAX => return Ok(Verdict::Superseded(Vec::new())),
+        Some(Merge::Theirs) => (Merge::Theirs, None),
+        Some(merge) if size.max(theirs.size) <= MERGE_SIZE_MAX => (merge, ancestor),
+        _ => return Ok(Verdict::Conflict(store(file, size).await?)),
     };
     let (volume, staging) = (theirs.volume.clone(), theirs.staging.clone());
     let scratch = blocking(move || Ok(volume.create(&staging)?)).await?;
     let mut texts = Vec::new();
-    for (version, size) in [(version, theirs.size)].into_iter().chain(ancestor) {
+    for (version, size) in [(version, theirs.size)].into_iter().chain(versions) {
         remote
             .fetch((namespace, inode, version), None, scratch.clone(), &done)
             .await
@@ -275,6 +280,10 @@ async fn judge(remote: &dyn Remote, divergence: &Divergence, file: Arc<dyn File>
         let scratch = scratch.clone();
         texts.push(blocking(move || Ok(read_whole(&*scratch, size)?)).await?);
     }
+    if merge == Merge::Theirs {
+        return Ok(Verdict::Superseded(texts[0].to_vec()));
+    }
+    let stored = store(file.clone(), size).await?;
     let target = scratch.clone();
     let merged = blocking(move || {
         let write = |merged: Vec<u8>| -> io::Result<u64> {

@@ -13,7 +13,7 @@ from typing import BinaryIO
 FILE_NAMES = [f"{stem}.{kind}" for stem in "abcdef" for kind in ("txt", "bin")]
 DIR_NAMES = ["p", "q", "r", "s"]
 # Each device keeps its own.
-GIT_DRAFT = ".git/COMMIT_EDITMSG"
+GIT_LOCAL = (".git/COMMIT_EDITMSG", ".git/index")
 # Real programs work here, undisturbed by the random changes.
 PROGRAMS_DIR = "programs"
 
@@ -41,7 +41,7 @@ def snapshot(top: Path, has_modes: bool = True) -> dict[str, str]:
         mode = path.stat().st_mode & 0o100 if has_modes else 0
         return "dir" if path.is_dir() else f"{digest(path.read_bytes())[:12]} {mode:o}"
 
-    return {str(path.relative_to(top)): describe(path) for path in walk(top) if not path.match(GIT_DRAFT)}
+    return {str(path.relative_to(top)): describe(path) for path in walk(top) if not any(map(path.match, GIT_LOCAL))}
 
 
 def digests(top: Path) -> set[str]:

@@ -238,6 +238,18 @@ pub enum MenuCommand {
         #[arg(value_name = "PATH")]
         paths: Vec<PathBuf>,
     },
+    /// Keep everybody else from changing a synced file or folder for a week
+    Lock {
+        /// A local path in a synced folder
+        #[arg(value_name = "PATH")]
+        paths: Vec<PathBuf>,
+    },
+    /// End your lock on a synced file or folder
+    Unlock {
+        /// A local path in a synced folder
+        #[arg(value_name = "PATH")]
+        paths: Vec<PathBuf>,
+    },
     /// Add the menu to Nautilus and Dolphin, for this user
     Install,
     /// Remove the menu from Nautilus and Dolphin

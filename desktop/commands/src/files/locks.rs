@@ -9,15 +9,13 @@ use crate::args::LockCommand;
 use crate::output::{Outcome, Table, time};
 
 /// Runs a lock command.
-pub async fn lock(session: &Session, command: LockCommand) -> Result<Outcome> {
+pub async fn lock(session: &Session, command: &LockCommand, path: &Path) -> Result<Outcome> {
     let drive = session.drive().await?;
-    let path = match command {
-        LockCommand::Lock { path } => drive.lock(&path.path).await.map(|()| path.path)?,
-        LockCommand::Unlock { path, force } => {
-            drive.unlock(&path.path, &session.principal()?, force).await.map(|()| path.path)?
-        }
-        LockCommand::Locks { path } => return Ok(listing(drive.locks(&path.path).await?)),
-    };
+    match command {
+        LockCommand::Lock { .. } => drive.lock(path).await?,
+        LockCommand::Unlock { force, .. } => drive.unlock(path, &session.principal()?, *force).await?,
+        LockCommand::Locks { .. } => return Ok(listing(drive.locks(path).await?)),
+    }
     Ok(Outcome::ok("", json!({ "path": path.to_string() })))
 }
 

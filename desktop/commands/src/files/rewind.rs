@@ -198,6 +198,12 @@ pub async fn alarm(session: &Session, command: AlarmCommand) -> Result<Outcome> 
         ));
     }
     alarms.retain(|alarm| !alarm.is_dismissed);
+    let devices = match session.login() {
+        Ok(login) if !alarms.is_empty() => session.cluster.list_devices(login).await.unwrap_or_default(),
+        _ => Vec::new(),
+    };
+    let name_of =
+        |alarm: &Alarm| devices.iter().find(|device| device.id == alarm.device).map(|device| &device.name);
     let place = |alarm: &Alarm| match alarm.namespace == home && session.has_default_namespace() {
         true => String::new(),
         false => format!(" --namespace id:{}", alarm.namespace),
@@ -211,8 +217,9 @@ pub async fn alarm(session: &Session, command: AlarmCommand) -> Result<Outcome> 
             counted(alarm.count, "file"),
         );
         let (Alarm { device, author, example, .. }, since) = (alarm, time(alarm.since));
+        let name = name_of(alarm).map(|name| format!(" (\"{}\")", printable(name))).unwrap_or_default();
         let what = format!(
-            "device {device} of {author} has {did} at least {files} since {since}, such as {}",
+            "device {device}{name} of {author} has {did} at least {files} since {since}, such as {}",
             printable(example)
         );
         format!("{what}.\n  If you did not mean it, sign the device out, and run: {}\n", command(alarm))
@@ -221,6 +228,7 @@ pub async fn alarm(session: &Session, command: AlarmCommand) -> Result<Outcome> 
         json!({
             "namespace": alarm.namespace.0,
             "device": alarm.device.0,
+            "device_name": name_of(alarm),
             "by": alarm.author,
             "kind": if alarm.kind == AlarmKind::Encryption { "encryption" } else { "deletion" },
             "since_ms": alarm.since.0,

@@ -10,15 +10,21 @@ use super::{entry, entry_json, kind_word, within};
 use crate::args::ByteRange;
 use crate::output::{Outcome, describe, file_time, size, write_out};
 
-/// Shows an entry's metadata.
-pub async fn stat(session: &Session, path: &Path) -> Result<Outcome> {
-    let entry = within(session, path, async |namespace, at| entry(&namespace, at).await).await?;
+/// Shows an entry's metadata. Locks are known only to the leader, and not to every caller.
+pub async fn stat(session: &Session, path: &Path, with_locks: bool) -> Result<Outcome> {
+    let found = within(session, path, async |namespace, at| {
+        let locks = async { if with_locks { namespace.list_locks(at, false).await.ok() } else { None } };
+        let (entry, locks) = futures::join!(entry(&namespace, at), locks);
+        Ok((entry?, locks.unwrap_or_default().covering))
+    });
+    let (entry, locks) = found.await?;
     // A shared folder's root takes the name of its mount.
     let name = path.names().last().map(Name::to_string).unwrap_or_default();
-    Ok(description(path, &Entry { name, ..entry }))
+    let holders = Vec::from_iter(locks.into_iter().map(|(_, lock)| lock.holder));
+    Ok(description(path, &Entry { name, ..entry }, &holders))
 }
 
-fn description(path: &Path, entry: &Entry) -> Outcome {
+fn description(path: &Path, entry: &Entry, holders: &[String]) -> Outcome {
     let mut lines = vec![
         ("path", path.to_string()),
         ("kind", kind_word(entry.kind).to_owned()),
@@ -32,7 +38,12 @@ fn description(path: &Path, entry: &Entry) -> Outcome {
     if !path.is_root() {
         lines.push(("modified", file_time(entry.attributes.modified)));
     }
-    Outcome::ok(describe(&lines), entry_json(path, entry))
+    let mut json = entry_json(path, entry);
+    if !holders.is_empty() {
+        lines.push(("locked by", holders.join(", ")));
+        json["locked_by"] = holders.into();
+    }
+    Outcome::ok(describe(&lines), json)
 }
 
 /// Writes a file, or a range of it, to standard output as it arrives.
@@ -79,8 +90,8 @@ mod tests {
             content   abababababababababababababababababababababababababababababababab
             modified  1970-01-01 00:00:00
         "#]]
-        .assert_eq(&description(&path, &entry).text);
+        .assert_eq(&description(&path, &entry, &[]).text);
         entry.kind = Kind::Dir;
-        assert_eq!(description(&Path::root(), &entry).text, "path   /\nkind   dir\ninode  5\n");
+        assert_eq!(description(&Path::root(), &entry, &[]).text, "path   /\nkind   dir\ninode  5\n");
     }
 }

@@ -4,13 +4,14 @@ use std::path::{Path, PathBuf, absolute};
 
 use ::mount::{MountRequest, MountStatus, UnsentAction, UnsentChange, UnsentKind, UnsentReason};
 use ::mount::{inspect_state, last_mount_point};
+use daemon::mount::control;
+use daemon::mount::places::{default_state_dir, mount_point, mounts_dir};
 use device::SessionOptions;
 use env::Env;
+use rules::notices::ShownAlarm;
 use serde_json::json;
 use types::{Error, counted, printable};
 
-use super::control;
-use super::places::{default_state_dir, mount_point, mounts_dir};
 use crate::args::MountArgs;
 use crate::exit::{Exit, Failure, Result};
 use crate::limits::MOUNT_NAMED_COUNT_MAX;
@@ -47,8 +48,8 @@ pub async fn run(env: &Env, options: &SessionOptions, args: MountArgs) -> Result
         };
         let name = printable(dir.as_ref().unwrap_or(state));
         texts.push(describe(&name, state, &status, is_running, &request));
-        let needs_answer = status.held > 0 || status.cluster_restored;
-        if asked.strict && (needs_answer || status.pending > 0) {
+        let needs_answer = status.held > 0 || status.cluster_restored || !status.alarms.is_empty();
+        if asked.strict && (needs_answer || status.is_denied || status.pending > 0) {
             outcome.exit = outcome.exit.max(if needs_answer { Exit::Unsafe } else { Exit::Error });
         }
         let mut mount = json!(status);
@@ -73,6 +74,12 @@ pub fn advice(status: &MountStatus, state: &Path, is_running: bool) -> Vec<Strin
         paths.join(", ") + if count > paths.len() as u64 { ", ..." } else { "" }
     };
     let mut lines = Vec::new();
+    if status.is_denied {
+        lines.push("This device was signed out, or has lost its access: run `cloudsync login`, and the mount continues".to_owned());
+    } else if status.is_offline && is_running {
+        lines.push("The server does not answer: changes are kept, and uploaded when it is back".to_owned());
+    }
+    lines.extend(status.alarms.iter().flat_map(ShownAlarm::lines).map(printable));
     if status.cluster_restored {
         let saved = status.rescued.as_ref().map(|dir| format!(" Those that were cached are saved in {dir}."));
         lines.push(format!(
@@ -127,7 +134,7 @@ async fn query(
 
 /// The state directories in the default place: those of one mount point, or all.
 fn find_states(env: &Env, options: &SessionOptions, dir: Option<&Path>) -> Result<Vec<PathBuf>> {
-    let home = mounts_dir()?;
+    let home = mounts_dir().map_err(Failure::usage)?;
     let names =
         if env.disk.exists(&home) { env.disk.read_dir(&home).map_err(Error::from)? } else { Vec::new() };
     let mut states: Vec<PathBuf> = names.into_iter().map(|name| home.join(name)).collect();
@@ -174,6 +181,10 @@ fn describe(
     let unlisted = status.pending - status.changes.len() as u64;
     lines.extend((unlisted > 0).then(|| format!("and {unlisted} more; --only narrows the list")));
     lines.extend(advice(status, state, is_running));
+    lines.extend(status.locks.iter().map(|lock| printable(format!("{}: {}", lock.path, lock.text()))));
+    if status.ignored > 0 {
+        lines.push(format!("{} ignored, and only on this computer", counted(status.ignored, "file")));
+    }
     lines.join("\n")
 }
 

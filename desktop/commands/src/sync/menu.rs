@@ -19,8 +19,6 @@ use crate::output::Outcome;
 /// The entry in the cluster that a local path stands for.
 struct Selected {
     session: Session,
-    /// The web app's address.
-    web: String,
     namespace: NamespaceId,
     entry: Entry,
     path: Path,
@@ -36,6 +34,12 @@ pub async fn run(profile: &SyncProfile, options: &SessionOptions, command: MenuC
         MenuCommand::History { paths } => {
             ("Cannot show the versions", select(profile, options, &paths).await.and_then(open_history))
         }
+        MenuCommand::Lock { paths } => {
+            ("Not locked", async { set_lock(select(profile, options, &paths).await?, true).await }.await)
+        }
+        MenuCommand::Unlock { paths } => {
+            ("Not unlocked", async { set_lock(select(profile, options, &paths).await?, false).await }.await)
+        }
         MenuCommand::Install => return install(env, options).map(|files| files_outcome("wrote", &files)),
         MenuCommand::Remove => return remove(env).map(|files| files_outcome("removed", &files)),
     };
@@ -49,24 +53,40 @@ async fn select(profile: &SyncProfile, options: &SessionOptions, paths: &[PathBu
     let [local] = paths else { return Err(Error::invalid("select one file or folder")) };
     locate(&profile.load()?, local)?;
     let session = Session::open(&profile.env, options, false).await?;
-    let no_web =
-        || Error::invalid("the web app's address is not known: sign in with `cloudsync login ADDRESS`");
-    let web = session.web_address().ok_or_else(no_web)?.trim_end_matches('/').to_owned();
     let argument = RemoteOrLocal { remote: None, local: local.clone() };
     let found = at_path(&session, &argument, async |session, path| {
         let (namespace, at) = session.namespace().await?.follow(path).await?;
         let entry = namespace.stat(&at).await?.ok_or_else(|| not_uploaded(local))?;
-        Ok((namespace.id(), entry, path.clone()))
+        Ok(Selected { session: session.clone(), namespace: namespace.id(), entry, path: path.clone() })
     });
-    let (namespace, entry, path) = found.await.map_err(|failure| failure.error)?;
-    Ok(Selected { session, web, namespace, entry, path })
+    found.await.map_err(|failure| failure.error)
+}
+
+fn web_address(session: &Session) -> Result<&str> {
+    let unknown =
+        || Error::invalid("the web app's address is not known: sign in with `cloudsync login ADDRESS`");
+    Ok(session.web_address().ok_or_else(unknown)?.trim_end_matches('/'))
+}
+
+async fn set_lock(Selected { session, path, .. }: Selected, is_locked: bool) -> Result<Outcome> {
+    let (drive, name) = (session.drive().await?, printable(path.to_string()));
+    let (title, text) = if is_locked {
+        drive.lock(&path).await?;
+        ("Locked", format!("Nobody else can change {name} for a week, or until you unlock it."))
+    } else {
+        drive.unlock(&path, &session.principal()?, false).await?;
+        ("Unlocked", format!("Others can change {name}."))
+    };
+    system::notify(title, &text).await;
+    Ok(Outcome::ok(text, json!({ "path": path.to_string() })))
 }
 
 fn not_uploaded(local: &LocalPath) -> Error {
     Error::not_found(format!("{} has not been uploaded: `cloudsync sync why` says why", printable(local)))
 }
 
-async fn copy_link(Selected { session, web, namespace, entry, path }: Selected) -> Result<Outcome> {
+async fn copy_link(Selected { session, namespace, entry, path }: Selected) -> Result<Outcome> {
+    let web = web_address(&session)?;
     if path.is_root() {
         return Err(Error::invalid("that would publish all your files: select a file or folder inside"));
     }
@@ -111,7 +131,8 @@ fn is_plain(LinkDetails { info, terms, is_lapsed, .. }: &LinkDetails) -> bool {
     info.role == AccessRole::Viewer && !is_limited && !is_lapsed && *terms == LinkTerms::default()
 }
 
-fn open_history(Selected { web, entry, path, .. }: Selected) -> Result<Outcome> {
+fn open_history(Selected { session, entry, path, .. }: Selected) -> Result<Outcome> {
+    let web = web_address(&session)?;
     if entry.is_dir() {
         return Err(Error::invalid(format!("{path} is a folder, and only files have versions")));
     }

@@ -22,7 +22,11 @@ pub struct StatusView {
 
 /// The result of `sync status` and `sync --once`.
 pub fn status_outcome(report: &DaemonReport, view: StatusView) -> Outcome {
-    let exits = report.folders.iter().map(|folder| exit_for(folder, view.is_strict));
+    let exits = report
+        .folders
+        .iter()
+        .chain(report.mount.iter().filter(|_| view.is_strict))
+        .map(|folder| exit_for(folder, view.is_strict));
     let exit = exits.max().filter(|_| view.waits || view.is_strict).unwrap_or_default();
     Outcome { exit, ..Outcome::ok(report.text(view.has_recent), json!(report)) }
 }
@@ -31,6 +35,13 @@ fn exit_for(folder: &FolderReport, is_strict: bool) -> Exit {
     let FolderStatus { open_conflicts, pending, held, problem_count, .. } = folder.status;
     match &folder.status {
         FolderStatus { guard: Some(_), .. } => Exit::Unsafe,
+        FolderStatus { alarms, .. } if !alarms.is_empty() && (is_strict || pending > 0) => Exit::Unsafe,
+        // The alarm holds nothing back here.
+        FolderStatus { alarms, state: FolderState::Attention, error: None, .. }
+            if !alarms.is_empty() && held + problem_count == 0 =>
+        {
+            Exit::Ok
+        }
         _ if is_strict && [open_conflicts, pending, held, problem_count] != [0; 4] => Exit::Error,
         FolderStatus { state: FolderState::Synced, .. } => Exit::Ok,
         _ => Exit::Error,

@@ -14,7 +14,7 @@ use env::time;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use sync::{Guard, GuardAnswer};
-use types::{Error, ErrorKind, Name, Path, Result, printable};
+use types::{DeviceId, Error, ErrorKind, Name, NamespaceId, Path, Result, printable};
 
 use super::enrol::PendingSignIn;
 use crate::conflicts::{self, KeptSide, PlacedConflict};
@@ -50,6 +50,21 @@ pub enum PageAction {
         login: String,
     },
     CancelSignIn,
+    SignOut,
+    /// The version of a newer client that the server offers.
+    NewerVersion,
+    /// Mounts at a place as it was typed, or unmounts.
+    SetMount {
+        dir: Option<String>,
+    },
+    Move {
+        dir: PathBuf,
+        to: String,
+    },
+    /// Accepts what the device has done.
+    DismissAlarm {
+        device: String,
+    },
     /// The directories below a synced folder's remote side, or without `dir`, below the home.
     List {
         dir: Option<PathBuf>,
@@ -125,12 +140,25 @@ impl DesktopApp {
                 let _ = system::open(&url); // The page links to it too.
             }
             PageAction::ConfirmSignIn { login } => self.sign_in.confirm(&login, daemon).await?,
+            PageAction::SignOut => daemon.sign_out().await?,
+            PageAction::NewerVersion => return Ok(json!(daemon.session()?.newer_version().await)),
+            PageAction::SetMount { dir } => {
+                change::set_mount(profile, dir.map(|dir| typed_dir(&dir, system::home_dir())).transpose()?)
+                    .await?;
+            }
+            PageAction::Move { dir, to } => {
+                drop(change::move_folder(profile, &dir, &typed_dir(&to, system::home_dir())?).await?)
+            }
+            PageAction::DismissAlarm { device } => self.dismiss_alarm(&device).await?,
             PageAction::Quit => daemon.ask_to_quit(),
             PageAction::CancelSignIn => self.sign_in.cancel().await,
             PageAction::Add { dir, remote, excluded } => self.add(&dir, &remote, excluded).await?,
             PageAction::Remove { dir } => drop(change::remove(profile, &dir).await?),
             PageAction::Open { dir } => {
-                system::open(&profile.load()?.containing_folder(&dir)?.0.dir.to_string_lossy())?;
+                let place = daemon.report(Some(&dir)).into_places().pop();
+                system::open(
+                    &place.ok_or_else(|| Error::not_found("it is no longer synced"))?.dir.to_string_lossy(),
+                )?;
             }
             PageAction::Pause { dir } => drop(change::pause(profile, dir).await?),
             PageAction::Resume { dir } => {
@@ -138,11 +166,15 @@ impl DesktopApp {
                 change::resume(profile, dir, None).await?;
             }
             PageAction::Answer { dir, guard, answer } => {
-                let now = daemon.report(Some(&dir)).folders.pop().and_then(|folder| folder.status.guard);
-                if now != Some(guard) {
+                let report = daemon.report(Some(&dir));
+                let is_mount = report.mount.is_some();
+                if report.into_places().pop().and_then(|folder| folder.status.guard) != Some(guard) {
                     return Err(Error::conflict("the situation has changed: look at it again"));
                 }
-                change::resume(profile, Some(dir), Some(answer)).await?;
+                match is_mount {
+                    true => daemon.mount.answer(answer).await?,
+                    false => drop(change::resume(profile, Some(dir), Some(answer)).await?),
+                }
             }
             PageAction::Exclude { dir, path, is_excluded } => {
                 change::set_excluded(profile, &dir, &path, is_excluded).await?;
@@ -187,7 +219,7 @@ impl DesktopApp {
             Err(e) => json!({ "error": e.message(), "is_transient": e.is_transient() }),
         };
         let sign_in = json!(*self.sign_in.stage().borrow());
-        let mut state = json!({ "account": account, "sign_in": sign_in, "folders": report.folders, "limits": report.limits });
+        let mut state = json!({ "account": account, "sign_in": sign_in, "folders": report.folders, "mount": report.mount, "limits": report.limits });
         let mut hasher = DefaultHasher::new();
         state.to_string().hash(&mut hasher);
         state["digest"] = json!(hasher.finish().to_string());
@@ -203,6 +235,7 @@ impl DesktopApp {
             "device": env::process::host_name(),
             "dir": system::home_dir().map(|home| home.join("CloudSync").to_string_lossy().into_owned()),
             "is_autostart": is_usual.then(|| system::is_autostart(env)),
+            "can_mount": cfg!(target_os = "linux"),
             "has_menu": menu::is_installed(env),
             "version": env!("CARGO_PKG_VERSION"),
         })
@@ -234,6 +267,13 @@ impl DesktopApp {
         let mut sizes = drive.sizes(&path, sized).await.unwrap_or_default().into_iter(); // They are only a help.
         let dirs = names.iter().map(|name| json!({ "name": name.as_str(), "size": sizes.next().flatten() }));
         Ok(json!({ "dirs": dirs.collect::<Vec<_>>(), "more": more }))
+    }
+
+    async fn dismiss_alarm(&self, device: &str) -> Result<()> {
+        let (places, session) = (self.daemon.report(None).into_places(), self.daemon.session()?);
+        let alarm = places.iter().flat_map(|place| &place.status.alarms).find(|alarm| alarm.device == device);
+        let Some((alarm, device)) = alarm.zip(device.parse().ok()) else { return Ok(()) };
+        session.cluster.dismiss_alarm(NamespaceId(alarm.namespace), DeviceId(device)).await.map(drop)
     }
 
     async fn add(&self, typed: &str, remote: &str, exclude: Vec<PathBuf>) -> Result<()> {

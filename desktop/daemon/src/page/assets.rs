@@ -29,6 +29,7 @@ pub fn file(name: &str) -> Option<(&'static str, &'static str)> {
         "icon.svg" => return Some(("image/svg+xml", web!("public/favicon.svg"))),
         "app.js" => web!("desktop/app.js"),
         "add-folder.js" => web!("desktop/add-folder.js"),
+        "alarms.js" => web!("desktop/alarms.js"),
         "chooser.js" => web!("desktop/chooser.js"),
         "conflicts.js" => web!("desktop/conflicts.js"),
         "daemon.js" => web!("desktop/daemon.js"),

@@ -106,7 +106,7 @@ impl MountedDrive {
         let answer = answer.map(|answer| answer.map_err(|error| error.kind()));
         let (room, is_read_only) = match answer {
             Some(Ok(room)) => (room, Some(false)),
-            Some(Err(ErrorKind::Denied)) => (None, Some(true)),
+            Some(Err(ErrorKind::Denied)) if !Box::pin(self.was_signed_out()).await => (None, Some(true)),
             _ => (None, None),
         };
         if let Some(is_read_only) = is_read_only {
@@ -162,7 +162,7 @@ impl MountedDrive {
         Ok(Drive::new(self.namespace(volume).await?, self.origin.connection().await?.0.blocks.clone()))
     }
 
-    fn allowances(&self) -> MutexGuard<'_, BTreeMap<Ino, Allowance>> {
+    pub(super) fn allowances(&self) -> MutexGuard<'_, BTreeMap<Ino, Allowance>> {
         self.allowances.lock().expect("lock poisoned")
     }
 }

@@ -4,8 +4,9 @@ use std::io;
 use std::sync::Arc;
 
 use env::{File, OpenMode};
-use libc::{EFBIG, EINVAL, EISDIR, ESTALE, EXDEV};
+use libc::{EACCES, EFBIG, EINVAL, EISDIR, ESTALE, EXDEV};
 use proto::namespace::Kind;
+use rules::database::HEAD_SIZE;
 use types::Nanos;
 use types::limits::{CHUNK_SIZE_MAX, FILE_SIZE_MAX};
 
@@ -13,6 +14,7 @@ use super::MountedDrive;
 use crate::fault::{CallError, CallResult};
 use crate::inode::{Dentry, Ino, InodeBody, SpoolId, StoredVersion, TOP};
 use crate::limits::SEQUENTIAL_GAP_MAX;
+use crate::state::head_of;
 
 /// What `stat` shows.
 #[derive(Clone, Copy, Debug)]
@@ -40,19 +42,30 @@ impl MountedDrive {
             let (kind, attributes) = (inode.kind(), &inode.attributes);
             let usual = if kind == Kind::Dir || attributes.executable { 0o755 } else { 0o644 };
             let mode = if kind == Kind::Symlink { 0o777 } else { attributes.mode.unwrap_or(usual) };
-            let is_locked = kind != Kind::Symlink && overlay.looks_read_only(ino);
+            let is_locked = kind != Kind::Symlink && overlay.looks_read_only(ino)
+                || kind == Kind::File && overlay.obstacle(ino).is_some();
             let mode = if is_locked { mode & !0o222 } else { mode };
             let modified = inode.live.changed.unwrap_or(attributes.modified);
             Ok(InodeStat { ino, kind, size: inode.size(), mode, modified })
         })
     }
 
-    pub async fn lookup(&self, at: Dentry) -> CallResult<InodeStat> {
+    pub async fn lookup(self: &Arc<Self>, at: Dentry) -> CallResult<InodeStat> {
         self.enter_dir(at.dir).await?;
+        self.before_lookup(&at).await?;
+        if let Some((ino, version)) = self.with(|overlay| overlay.unseen_side_file(&at)) {
+            let head = Box::pin(self.reader.read(version, 0..HEAD_SIZE as u64, false)).await?;
+            self.change(|overlay| overlay.note_head(ino, head));
+            // SQLite ignores an empty one.
+            if self.with(|overlay| overlay.is_foreign_side_file(ino)) {
+                Box::pin(self.put_file(at.clone(), Vec::new())).await?;
+            }
+        }
         self.stat(self.with(|overlay| overlay.lookup(&at))?)
     }
 
     pub async fn read_dir(&self, dir: Ino) -> CallResult<Vec<(Ino, Kind, String)>> {
+        self.sign_in_again().await;
         self.list(dir).await?;
         self.with(|overlay| {
             let parent = overlay.inode(dir)?.at.as_ref().map_or(dir, |at| at.dir);
@@ -77,18 +90,23 @@ impl MountedDrive {
     ) -> CallResult<InodeStat> {
         self.enter_dir(at.dir).await?;
         self.permit(at.dir, 0).await?;
+        self.check_unlocked([Some(at.dir)])?;
         let ino = self.change(|overlay| overlay.create(at, body, mode))?;
         self.save(false).await?;
         self.stat(ino)
     }
 
     /// Creates a file and opens it for writing.
-    pub async fn create(self: &Arc<Self>, at: Dentry, mode: u16) -> CallResult<InodeStat> {
+    pub async fn create(self: &Arc<Self>, at: Dentry, mode: u16, process: u32) -> CallResult<InodeStat> {
         self.enter_dir(at.dir).await?;
         self.permit(at.dir, 0).await?;
+        self.check_unlocked([Some(at.dir)])?;
         let id = self.with(|overlay| overlay.new_spool_id());
         self.on_disk(move |drive| drive.state.open_spool(id, OpenMode::CreateNew)).await?;
         let created = self.with(|overlay| {
+            if !overlay.admits(&at, process) {
+                return Err(CallError(libc::EEXIST));
+            }
             let ino = overlay.create(at, InodeBody::Spooled(id), Some(mode))?;
             overlay.open(ino, true).map(|()| ino)
         });
@@ -100,8 +118,10 @@ impl MountedDrive {
         self.stat(ino)
     }
 
-    pub async fn open(&self, ino: Ino, writes: bool) -> CallResult<()> {
+    pub async fn open(self: &Arc<Self>, ino: Ino, writes: bool, process: u32) -> CallResult<()> {
+        self.before_open(ino, process).await?;
         if writes {
+            self.check_unlocked([Some(ino)])?;
             self.permit_edit(ino, 0).await?;
         }
         self.with(|overlay| overlay.open(ino, writes))
@@ -110,16 +130,28 @@ impl MountedDrive {
     pub async fn unlink(self: &Arc<Self>, at: Dentry, is_dir: bool) -> CallResult<()> {
         self.list_with_entry(&at).await?;
         self.permit(at.dir, 0).await?;
+        self.check_unlocked([self.with(|overlay| overlay.find(&at))])?;
+        if self.is_pruning(&at).await {
+            return Ok(());
+        }
         self.change(|overlay| overlay.unlink(&at, is_dir))?;
         Ok(self.save(false).await?)
     }
 
-    pub async fn rename(self: &Arc<Self>, source: Dentry, target: Dentry, replaces: bool) -> CallResult<()> {
+    pub async fn rename(
+        self: &Arc<Self>,
+        [source, target]: [Dentry; 2],
+        replaces: bool,
+        process: u32,
+    ) -> CallResult<()> {
         self.enter_dir(source.dir).await?;
         self.list_with_entry(&target).await?;
         self.permit(source.dir, 0).await?;
         self.permit(target.dir, 0).await?;
-        match self.change(|overlay| overlay.rename(&source, target.clone(), replaces)) {
+        self.check_unlocked(self.with(|overlay| [overlay.find(&source), overlay.find(&target)]))?;
+        self.check_unlocked([Some(target.dir)])?;
+        let rename = || self.change(|overlay| overlay.rename(&source, target.clone(), replaces));
+        match self.rename_in_git(&target, process, rename).await {
             Err(CallError(EXDEV)) => Box::pin(self.move_across(&source, &target)).await?,
             renamed => renamed?,
         }
@@ -157,7 +189,8 @@ impl MountedDrive {
         let end = checked_size(offset.saturating_add(bytes.len() as u64))?;
         self.permit_edit(ino, end).await?;
         let id = self.spool(ino, u64::MAX).await?;
-        self.edit_spool(ino, id, move |file| file.write_at(&[&bytes], offset), |size| size.max(end)).await
+        let write = move |file: &dyn File| file.write_at(&[&bytes], offset);
+        self.edit_spool((ino, id), offset, write, |size| size.max(end)).await
     }
 
     pub async fn set_attributes(
@@ -166,6 +199,10 @@ impl MountedDrive {
         change: AttributeChange,
     ) -> CallResult<InodeStat> {
         self.permit_edit(ino, checked_size(change.size.unwrap_or(0))?).await?;
+        // A program that had it open before the lock may finish its work.
+        self.check_unlocked(
+            [self.with(|o| o.get(ino).filter(|inode| inode.live.writers == 0).map(|_| ino))],
+        )?;
         if let Some(size) = change.size {
             self.with(|overlay| overlay.open(ino, true))?;
             let truncated = self.truncate(ino, size).await;
@@ -238,14 +275,14 @@ impl MountedDrive {
 
     async fn truncate(self: &Arc<Self>, ino: Ino, size: u64) -> CallResult<()> {
         let id = self.spool(ino, size).await?;
-        self.edit_spool(ino, id, move |file| file.set_len(size), |_| size).await
+        self.edit_spool((ino, id), size, move |file| file.set_len(size), |_| size).await
     }
 
-    /// Changes a spool file. `resize` maps its old length to the new one.
+    /// Changes a spool file from an offset on. `resize` maps its old length to the new one.
     async fn edit_spool(
         self: &Arc<Self>,
-        ino: Ino,
-        id: SpoolId,
+        (ino, id): (Ino, SpoolId),
+        offset: u64,
         edit: impl FnOnce(&dyn File) -> io::Result<()> + Send + 'static,
         resize: impl FnOnce(u64) -> u64,
     ) -> CallResult<()> {
@@ -254,13 +291,43 @@ impl MountedDrive {
             return Err(CallError(libc::EIO));
         }
         self.with(|overlay| overlay.update_live(ino, |live| live.writing += 1));
-        let edited =
-            self.on_disk(move |drive| edit(&*drive.state.open_spool(id, OpenMode::ReadWrite)?)).await;
+        let has_head = self.with(|overlay| overlay.get(ino).is_some_and(|inode| inode.live.head.is_some()));
+        let work = move |drive: &Self| {
+            let file = drive.state.open_spool(id, OpenMode::ReadWrite)?;
+            edit(&*file)?;
+            (!has_head || offset < HEAD_SIZE as u64).then(|| head_of(&*file)).transpose()
+        };
+        let mut edited = self.on_disk(work).await;
         self.with(|overlay| {
+            if let Some(head) = edited.as_mut().ok().and_then(Option::take) {
+                overlay.note_head(ino, head);
+            }
             overlay.update_live(ino, |live| live.writing -= 1);
             overlay.wrote(ino, |size| if edited.is_ok() { resize(size) } else { size });
         });
-        Ok(edited?)
+        Ok(edited.map(drop)?)
+    }
+
+    /// Saves a file as the mount's own doing.
+    pub(super) async fn put_file(self: &Arc<Self>, at: Dentry, bytes: Vec<u8>) -> CallResult<()> {
+        let (id, size) = (self.with(|overlay| overlay.new_spool_id()), bytes.len() as u64);
+        let write = move |drive: &Self| {
+            drive.state.open_spool(id, OpenMode::CreateNew)?.write_at(&[&bytes], 0)?;
+            drive.state.sync_spool(id)
+        };
+        let written = self.on_disk(write).await.map_err(CallError::from);
+        if let Err(error) = written.and_then(|()| self.change(|overlay| overlay.replace(at, id, size))) {
+            self.remove_spool(id).await;
+            return Err(error);
+        }
+        Ok(self.save(true).await?)
+    }
+
+    /// Refuses a change to entries that somebody else has locked. The mode alone would not stop root, or a removal.
+    fn check_unlocked<const N: usize>(&self, entries: [Option<Ino>; N]) -> CallResult<()> {
+        let is_locked =
+            self.with(|overlay| entries.into_iter().flatten().any(|ino| overlay.obstacle(ino).is_some()));
+        if is_locked { Err(CallError(EACCES)) } else { Ok(()) }
     }
 
     async fn remove_spool(self: &Arc<Self>, id: SpoolId) {
@@ -279,6 +346,7 @@ impl MountedDrive {
 
     async fn enter_dir(&self, dir: Ino) -> CallResult<()> {
         self.check_dir(dir)?;
+        self.sign_in_again().await;
         Ok(self.list(dir).await?)
     }
 

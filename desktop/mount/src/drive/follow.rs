@@ -2,17 +2,20 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use client::Namespace;
 use env::task::JoinSet;
 use env::time::sleep;
-use proto::namespace::{DirRef, OrderBy, Record};
+use futures::FutureExt;
+use futures::future::BoxFuture;
+use proto::namespace::{DirRef, JournalPage, OrderBy, Record};
 use types::limits::LIST_PAGE_COUNT_MAX;
 use types::{Error, ErrorKind, InodeId, Path, Result, Seq};
 
 use super::MountedDrive;
-use crate::inode::Ino;
+use crate::inode::{Ino, TOP};
 use crate::limits::{INODE_COUNT_MAX, JOURNAL_WAIT, LISTING_ATTEMPT_COUNT_MAX, retry_time};
 use crate::overlay::DirSnapshot;
 
@@ -21,7 +24,7 @@ impl MountedDrive {
     pub async fn list(&self, dir: Ino) -> Result<()> {
         for _ in 0..LISTING_ATTEMPT_COUNT_MAX {
             let Some(next) = self.with(|overlay| overlay.unlisted(dir)) else { return Ok(()) };
-            Box::pin(self.list_one(next)).await?;
+            self.list_one(next).boxed().await?;
         }
         Err(too_busy())
     }
@@ -51,7 +54,7 @@ impl MountedDrive {
     pub(super) async fn catch_up(&self, volume: Ino) -> Result<()> {
         let head = self.namespace(volume).await?.fetch_namespace().await?.seq;
         while let Some(cursor) = self.with(|overlay| overlay.cursor(volume)).filter(|cursor| *cursor < head) {
-            self.pull(volume, cursor, Duration::ZERO).await?;
+            self.pull(volume, cursor).await?;
         }
         Ok(())
     }
@@ -64,9 +67,15 @@ impl MountedDrive {
     }
 
     async fn follow_volume(self: Arc<Self>, volume: Ino) -> Ino {
-        let mut failures = 0;
+        let (mut failures, mut uploads) = (0, Vec::new());
         while let Some(cursor) = self.with(|overlay| overlay.cursor(volume)) {
-            let Err(error) = self.pull(volume, cursor, JOURNAL_WAIT).await else {
+            let wait = if failures == 0 { JOURNAL_WAIT } else { Duration::ZERO };
+            let watched = self.watch_volume(volume, cursor, wait, &mut uploads).await;
+            let is_offline = watched.as_ref().is_err_and(Error::is_transient);
+            if volume == TOP && self.is_offline.swap(is_offline, Ordering::Relaxed) != is_offline {
+                self.changes.send_replace(());
+            }
+            let Err(error) = watched else {
                 failures = 0;
                 continue;
             };
@@ -75,6 +84,7 @@ impl MountedDrive {
             }
             if matches!(error.kind(), ErrorKind::Denied | ErrorKind::NotFound) {
                 self.change(|overlay| overlay.unlist(volume));
+                self.was_signed_out().await;
             }
             sleep(retry_time(failures)).await;
             failures += 1;
@@ -82,13 +92,51 @@ impl MountedDrive {
         volume
     }
 
+    /// Applies the next records and notices. `uploads` are the running ones, which end the wait if they are not named.
+    async fn watch_volume(
+        &self,
+        volume: Ino,
+        after: Seq,
+        wait: Duration,
+        uploads: &mut Vec<u64>,
+    ) -> Result<()> {
+        let (namespace, seen) =
+            (self.namespace(volume).await?, self.with(|overlay| overlay.notices_seen(volume)));
+        let watch = async {
+            let (news, update) = namespace.watch_folder((after, wait, uploads.clone()), None, seen).await?;
+            *uploads = news.uploads.iter().map(|upload| upload.id).collect();
+            let is_new = update.changed.is_some();
+            let answered = self.with(|overlay| overlay.note_notices(volume, seen, update));
+            if is_new {
+                self.changes.send_replace(());
+                self.remote_changes.send_replace(());
+            }
+            if let Some(device) = answered {
+                // If that fails, the status shows the alarm.
+                _ = self.origin.connection().await?.0.cluster.dismiss_alarm(namespace.id(), device).await;
+            }
+            Ok(news.page)
+        };
+        self.apply_page(volume, after, watch.boxed()).await.map(drop)
+    }
+
+    async fn pull(&self, volume: Ino, after: Seq) -> Result<Option<Vec<Record>>> {
+        let page = async { self.namespace(volume).await?.pull_journal(after, Duration::ZERO).await };
+        self.apply_page(volume, after, page.boxed()).await
+    }
+
     /// Applies and returns the records after `after`. Returns `None` and starts over if the journal no longer has
     /// them, because it was trimmed or the cluster was restored from a backup.
-    async fn pull(&self, volume: Ino, after: Seq, wait: Duration) -> Result<Option<Vec<Record>>> {
+    async fn apply_page(
+        &self,
+        volume: Ino,
+        after: Seq,
+        page: BoxFuture<'_, Result<JournalPage>>,
+    ) -> Result<Option<Vec<Record>>> {
         let namespace = self.namespace(volume).await?;
         let cursor = self.with(|overlay| overlay.cursor(volume));
         let history = *self.history.lock().await;
-        let records = match namespace.pull_journal(after, wait).await {
+        let records = match page.await {
             Ok(page) if page.floor <= after => Some(page.records),
             Err(e) if e.kind() != ErrorKind::Invalid => return Err(e),
             _ => None,
@@ -116,7 +164,7 @@ impl MountedDrive {
             return Ok(());
         }
         self.origin.reset_all();
-        Box::pin(self.rescue(current)).await?;
+        self.rescue(current).boxed().await?;
         for volume in self.with(|overlay| Vec::from_iter(overlay.volumes())) {
             let entered = async {
                 self.withdraw_moved(volume).await?;
@@ -160,7 +208,9 @@ impl MountedDrive {
         let Some((volume, id)) = self.with(|overlay| overlay.address(dir)) else { return Ok(()) };
         let Some(id) = id else {
             // The entries must look read-only from their first listing on.
-            return tokio::join!(self.enter(volume, None), self.examine(volume)).0;
+            tokio::join!(self.enter(volume, None), self.examine(volume)).0?;
+            let Some(cursor) = self.with(|overlay| overlay.cursor(volume)) else { return Ok(()) };
+            return self.watch_volume(volume, cursor, Duration::ZERO, &mut Vec::new()).await;
         };
         let (mut snapshot, newest) = match self.read_listing(volume, id).await {
             Err(e) if e.kind() == ErrorKind::NotFound => {
@@ -181,7 +231,7 @@ impl MountedDrive {
                 Some(cursor.min(snapshot.seq))
             });
             let Some(after) = behind else { return Ok(()) };
-            let Some(records) = self.pull(volume, after, Duration::ZERO).await? else { return Ok(()) };
+            let Some(records) = self.pull(volume, after).await? else { return Ok(()) };
             snapshot.apply(&records);
         }
         Err(too_busy())

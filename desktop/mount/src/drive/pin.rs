@@ -40,6 +40,11 @@ impl MountedDrive {
         let (mut changes, mut failures, mut reported) = (self.remote_changes.subscribe(), 0, None);
         loop {
             changes.mark_unchanged();
+            // What is in the cache may be the last good copy.
+            if self.with(|overlay| !overlay.alarms().is_empty()) {
+                let _ = changes.changed().await; // The drive holds the sender, so this cannot fail.
+                continue;
+            }
             let mut pass = PinPass::default();
             for path in &paths {
                 match self.resolve(root, path).await {

@@ -1,5 +1,6 @@
 //! Executes the overlay's plan: uploads, tree changes, and conflict records.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -7,21 +8,23 @@ use std::time::Duration;
 
 use chunk::manifest::content_root;
 use chunk::split::SplitRule;
-use client::conflicts::record_ops;
 use client::premises::{Premises, write_if};
 use client::{Namespace, Previous};
 use env::OpenMode;
 use env::task::JoinSet;
 use env::time::{now, sleep, timeout, timeout_at};
 use proto::namespace::{Done, Mode, Op};
-use types::{Error, ErrorKind, InodeId, NamespaceId, Path, Result, Seq};
+use rules::ignore::check_size;
+use rules::limits::IGNORE_FILE_SIZE_MAX;
+use rules::refusal::Refusal;
+use types::{Error, InodeId, NamespaceId, Path, Result, Seq};
 
 use super::MountedDrive;
 use crate::fault::CallError;
 use crate::inode::{Dentry, Ino, InodeBody, MountInode, Prepared, TOP};
 use crate::limits::{DRAIN_TIMEOUT, ROUND_PAUSE, STORE_COUNT_MAX, TRASH_SEARCH_PAGE_COUNT_MAX, retry_time};
 use crate::names::moved_aside;
-use crate::overlay::{LostEdit, PushRound, PushStep};
+use crate::overlay::{PushRound, PushStep};
 
 impl MountedDrive {
     /// Sends local changes as they become due. Never returns.
@@ -71,13 +74,17 @@ impl MountedDrive {
 
     /// Returns how long to sleep unless something changes.
     async fn round(self: &Arc<Self>, transfers: &mut JoinSet<()>) -> Result<Option<Duration>> {
-        let confirmed = self.confirm().await;
+        let confirmed =
+            self.confirm().await.and(self.read_rule_files().await).and(self.publish_indexes().await);
+        let confirmed = confirmed.and(self.restore_pruned().await);
+        let renewal = self.lock_documents().await;
         let mut round = self.plan(STORE_COUNT_MAX - transfers.len());
         // An intent must be durable before its change is sent.
         let saved = self.save(true).await;
         let is_idle = round.steps.is_empty() && round.uncounted.is_empty();
-        let wait = if is_idle { round.wait } else { Some(Duration::ZERO) };
+        let wait = if is_idle { round.wait.into_iter().chain(renewal).min() } else { Some(Duration::ZERO) };
         let (mut batches, mut unlistable) = (BTreeMap::<Ino, Vec<(Ino, Op)>>::new(), BTreeSet::new());
+        let mut checked = BTreeMap::new();
         for (ino, step) in round.steps {
             match step {
                 PushStep::Store(namespace) => transfers.spawn(self.clone().transfer(ino, Some(namespace))),
@@ -88,7 +95,15 @@ impl MountedDrive {
                     unlistable.extend(listed.is_err().then_some(dir));
                     self.finished(ino, listed);
                 }
-                PushStep::Conflict(edit) => self.finished(ino, self.record_conflict(ino, *edit).await),
+                PushStep::Conflict(edit) => {
+                    self.finished(ino, Box::pin(self.settle_conflict(ino, *edit)).await)
+                }
+                PushStep::CheckObjects(dir) => {
+                    if let Entry::Vacant(entry) = checked.entry(dir) {
+                        entry.insert(Box::pin(self.check_objects(dir)).await);
+                    }
+                    self.finished(ino, checked[&dir].clone());
+                }
                 PushStep::Send(send) if self.would_publish(ino, send.1.volume).await => {
                     let text = "it was deleted or moved, and other people could read it here now: move your changed \
                                 files elsewhere, and remove what is left";
@@ -115,6 +130,59 @@ impl MountedDrive {
         confirmed.map(|()| wait)
     }
 
+    async fn read_rule_files(self: &Arc<Self>) -> Result<()> {
+        for ino in self.with(|overlay| overlay.unread_rule_files()) {
+            let found = self.with(|overlay| overlay.get(ino).map(|inode| (inode.size(), inode.live.stamp)));
+            let Some((size, stamp)) = found else { continue };
+            let content = match check_size(size) {
+                Ok(()) => Ok(self.read(ino, 0, IGNORE_FILE_SIZE_MAX as u32).await?),
+                Err(error) => Err(error),
+            };
+            self.change(|overlay| overlay.read_rule_file(ino, stamp, content));
+        }
+        Ok(())
+    }
+
+    async fn publish_indexes(self: &Arc<Self>) -> Result<()> {
+        for dir in self.with(|overlay| overlay.unindexed()) {
+            match Box::pin(self.publish_index(dir)).await {
+                Err(error) if error.is_transient() => return Err(error),
+                Err(error) => {
+                    tracing::warn!("cannot send the index in {}: {error}", self.with(|o| o.describe(dir)))
+                }
+                Ok(()) => {}
+            }
+            self.change(|overlay| overlay.indexed(dir));
+        }
+        Ok(())
+    }
+
+    async fn restore_pruned(self: &Arc<Self>) -> Result<()> {
+        while let Some((dir, first)) = self.with(|overlay| overlay.take_removal()) {
+            match Box::pin(self.restore_objects(dir, first)).await {
+                Err(error) if error.is_transient() => {
+                    self.with(|overlay| overlay.keep_removal(dir, first));
+                    return Err(error);
+                }
+                Err(error) => {
+                    tracing::warn!("cannot check the objects in {}: {error}", self.with(|o| o.describe(dir)))
+                }
+                Ok(()) => {}
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns how long until a lock has to be renewed.
+    async fn lock_documents(&self) -> Option<Duration> {
+        let (requests, renewal) = self.with(|overlay| overlay.office_requests());
+        for (volume, op) in requests {
+            // A refusal only leaves the document unlocked.
+            _ = self.write_if(volume, Premises::default(), vec![op]).await;
+        }
+        renewal
+    }
+
     /// Whether sending an entry would bring back what has departed, where others may read it.
     async fn would_publish(&self, ino: Ino, volume: Ino) -> bool {
         let is_private = async {
@@ -126,10 +194,13 @@ impl MountedDrive {
 
     fn plan(&self, transfers: usize) -> PushRound {
         let is_urgent = self.is_draining.load(Ordering::Relaxed);
-        let (round, is_newly_held) = self.with(|overlay| {
-            let held_count = overlay.held_group_count();
-            (overlay.plan(transfers, is_urgent), overlay.held_group_count() > held_count)
+        let (round, is_newly_held, has_caught_up) = self.with(|overlay| {
+            let (held_count, outdated_count) = (overlay.held_group_count(), overlay.outdated_count());
+            let round = overlay.plan(transfers, is_urgent);
+            (round, overlay.held_group_count() > held_count, overlay.outdated_count() < outdated_count)
         });
+        // The kernel has to be told.
+        self.changes.send_if_modified(|()| has_caught_up);
         if is_newly_held {
             tracing::warn!(
                 "changes are held back until you confirm or undo them: see `cloudsync mount status`"
@@ -159,10 +230,15 @@ impl MountedDrive {
             batch.into_iter().map(|(ino, op)| ((ino, can_undo(&op)), op)).unzip();
         let results = self.write_if(volume, premises, ops).await;
         let results = results.unwrap_or_else(|error| vec![Err(error); entries.len()]);
+        let refusal = |result: &Result<Done>| result.as_ref().err().map(Refusal::of);
+        let is_denied = results.iter().any(|result| refusal(result) == Some(Refusal::Denied));
+        if is_denied && self.was_signed_out().await {
+            return entries.into_iter().for_each(|(ino, _)| _ = self.with(|overlay| overlay.failed(ino)));
+        }
         for ((ino, can_undo), result) in entries.into_iter().zip(results) {
-            let is_denied = result.as_ref().is_err_and(|error| error.kind() == ErrorKind::Denied);
+            let undoes = refusal(&result).is_some_and(Refusal::undoes);
             self.finished(ino, result.map(drop));
-            if is_denied && can_undo {
+            if undoes && can_undo {
                 self.change(|overlay| overlay.undo(ino));
             }
         }
@@ -180,12 +256,12 @@ impl MountedDrive {
                 return overlay.update_live(ino, |live| live.failures = 0);
             };
             // A lost race is resolved by the journal, so it is logged only if it persists.
-            let is_race =
-                matches!(error.kind(), ErrorKind::Conflict | ErrorKind::Exists | ErrorKind::NotFound)
-                    && error.code() != Some(types::ErrorCode::FileIsLocked);
-            let (failures, tolerated) = (overlay.failed(ino), if is_race { 3 } else { 0 });
-            if failures >= tolerated && !error.is_transient() {
-                overlay.set_refusal(ino, Some(error.message().to_owned()));
+            let refusal = Refusal::of(&error);
+            let (failures, tolerated) = (overlay.failed(ino), if refusal == Refusal::Race { 3 } else { 0 });
+            if failures >= tolerated && refusal != Refusal::Offline && !overlay.is_signed_out() {
+                let lock = overlay.obstacle(ino).filter(|_| refusal == Refusal::Locked);
+                overlay
+                    .set_refusal(ino, Some(lock.map_or(error.message().to_owned(), |lock| lock.refusal())));
             }
             if failures == tolerated {
                 tracing::warn!("cannot send the change to {}: {error}", overlay.describe(ino));
@@ -281,25 +357,10 @@ impl MountedDrive {
     }
 
     /// Whether the content is unchanged since `stamp`.
-    fn is_untouched(&self, ino: Ino, stamp: u64) -> bool {
+    pub(super) fn is_untouched(&self, ino: Ino, stamp: u64) -> bool {
         self.with(|overlay| {
             overlay.get(ino).is_some_and(|inode| inode.live.stamp == stamp && inode.live.writing == 0)
         })
-    }
-
-    async fn record_conflict(&self, ino: Ino, edit: LostEdit) -> Result<()> {
-        let (manifest, receipts) = edit.content;
-        let ops = record_ops(edit.inode, &edit.path, &self.device, manifest, receipts, edit.attributes)?;
-        let results = self.origin.namespace(edit.namespace).await?.apply_all(Mode::Atomic, ops).await?;
-        results.into_iter().collect::<Result<Vec<_>, Error>>()?;
-        self.change(|overlay| {
-            tracing::warn!(
-                "{} was also changed elsewhere: see `cloudsync sync conflicts`",
-                overlay.describe(ino)
-            );
-            overlay.conflict_recorded(ino, edit.stamp);
-        });
-        Ok(())
     }
 }
 

@@ -32,6 +32,9 @@ impl Overlay {
         let (Some(ino), replaced) = (self.find(source), self.find(target)) else {
             return Crossing::Impossible;
         };
+        if self.get(target.dir).is_some_and(MountInode::stays_local) {
+            return Crossing::Impossible;
+        }
         let is_inside =
             |other: &Ino| self.ancestors(*other).any(|above| above == ino || Some(above) == replaced);
         // A new entry has no history to keep, and an open file would be cut off from its name.

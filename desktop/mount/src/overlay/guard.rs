@@ -9,12 +9,14 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use proto::namespace::Kind;
+use rules::deletions::needs_consent;
+use rules::limits::{DELETION_DELAY, DELETION_DELAY_MAX};
 
 use super::Overlay;
+use super::local_state::SavedRules;
 use super::verdicts::{Burst, HoldReason, Verdicts};
-use crate::inode::{Binding, Ino, MountInode, TOP};
-use crate::limits::{DELETION_DELAY_MAX, MAJORITY_DELETION_COUNT, MASS_DELETION_COUNT};
-use crate::limits::{RECEIVED_DELETION_DELAY, REVIEW_PAUSE, VACATE_TIME};
+use crate::inode::{Binding, Dentry, Ino, MountInode, TOP};
+use crate::limits::{RECEIVED_DELETION_DELAY, REVIEW_PAUSE};
 
 /// What a review is waiting for.
 #[derive(Debug, Default)]
@@ -41,6 +43,10 @@ impl Overlay {
     /// Sets the mounted directory, and whether finished bursts may be held for the user.
     pub fn configure_guard(&mut self, root: Ino, is_on: bool) {
         (self.guard.root, self.guard.is_off) = (Some(root), !is_on);
+        self.resume_rules(SavedRules {
+            root: Some(root).filter(|root| *root != TOP),
+            ..self.local.saved.clone()
+        });
         self.verdicts.held.retain(|_, hold| is_on || *hold != HoldReason::Mass);
     }
 
@@ -75,7 +81,10 @@ impl Overlay {
     /// Sends a held deletion, or brings the entry back.
     pub fn answer(&mut self, ino: Ino, deletes: bool) {
         match self.hold(ino) {
-            Some(_) if deletes => drop(self.verdicts.approved.insert(ino)),
+            Some(_) if deletes => {
+                self.verdicts.approved.insert(ino);
+                self.local.confirmed = Some(self.now);
+            }
             Some(_) if self.inodes[&ino].is_emptied() => self.drop_changes(vec![ino]),
             Some(_) => self.undo(ino),
             None => {}
@@ -93,7 +102,7 @@ impl Overlay {
         for (group, deletions) in self.unjudged() {
             let burst = self.guard.bursts.get(&group).copied().unwrap_or_default();
             let due = match group {
-                TOP => (burst.latest + VACATE_TIME).min(burst.first + DELETION_DELAY_MAX),
+                TOP => (burst.latest + DELETION_DELAY).min(burst.first + DELETION_DELAY_MAX),
                 _ => burst.latest + RECEIVED_DELETION_DELAY,
             };
             if self.verdicts.held.contains_key(&group) {
@@ -111,6 +120,7 @@ impl Overlay {
 
     /// Forgets what was decided about changes that are over.
     pub fn prune_verdicts(&mut self) {
+        self.prune_rules();
         let groups = self.unjudged();
         let Self { verdicts, inodes, pending, guard, .. } = self;
         guard.bursts.retain(|group, _| groups.contains_key(group));
@@ -182,12 +192,10 @@ impl Overlay {
         let is_removed = |ino: &&Ino| self.inodes[*ino].at.is_none() && self.counts(**ino);
         let removed_count = deletions.iter().filter(is_removed).count();
         let is_aimed_at_all = burst.is_from_walk || self.children(group).next().is_none();
-        let hold = match burst.file_count {
+        let hold = match needs_consent(count, burst.file_count.map(|count| count as usize)) {
             _ if self.guard.is_off => None,
             _ if group != TOP && removed_count > 1 && is_aimed_at_all => Some(HoldReason::Received),
-            _ if count >= MASS_DELETION_COUNT => Some(HoldReason::Mass),
-            _ if count < MAJORITY_DELETION_COUNT => None,
-            Some(file_count) => (2 * count as u64 > file_count).then_some(HoldReason::Mass),
+            Some(is_mass) => is_mass.then_some(HoldReason::Mass),
             None => return false,
         };
         self.guard.bursts.remove(&group);
@@ -200,8 +208,12 @@ impl Overlay {
 
     /// Git deletes thousands of its own files when it packs them.
     fn counts(&self, ino: Ino) -> bool {
-        let is_git = |dir| self.inodes[&dir].at.as_ref().is_some_and(|at| at.name == ".git");
-        self.inodes[&ino].kind() != Kind::Dir && !self.remote_ancestors(ino).any(is_git)
+        let remains = |dir: Ino| {
+            self.get(dir).and_then(|dir| dir.at.as_ref()).is_some_and(|at| at.name == ".git")
+                || self.find(&Dentry { dir, name: "HEAD".to_owned() }).is_some()
+        };
+        self.inodes[&ino].kind() != Kind::Dir
+            && !self.inodes[&ino].live.git.is_some_and(|(dir, _)| remains(dir))
     }
 
     /// The part of a group's folder that is mounted.

@@ -42,11 +42,25 @@ impl Overlay {
         let mut inode = MountInode::new(Some(at.clone()), body, Attributes::at(self.wall));
         mode.into_iter().for_each(|mode| set_mode(&mut inode, mode));
         (inode.live.lookups, inode.live.stamp) = (1, 1);
+        inode.live.head = (inode.kind() == Kind::File).then(Vec::new);
         let ino = self.insert(inode);
+        self.classify(ino);
         self.touch_dir(at.dir);
         self.inherit(&at);
         self.delay(ino);
         Ok(ino)
+    }
+
+    /// Puts a durable spool file under a name without a system call, as a save of any file there.
+    pub fn replace(&mut self, at: Dentry, content: SpoolId, size: u64) -> CallResult<()> {
+        let old = self.find(&at);
+        self.check_name(&at).and(old.map_or(Ok(()), |old| self.check_removable(old, false)))?;
+        old.into_iter().for_each(|old| self.relocate(old, None));
+        self.invalidate_attributes(at.dir);
+        let ino = self.create(at, InodeBody::Spooled(content), None)?;
+        self.update_live(ino, |live| (live.lookups, live.size, live.synced) = (0, size, live.stamp));
+        old.into_iter().for_each(|old| self.settle(old));
+        Ok(())
     }
 
     /// `ESTALE` makes the kernel look the name up again, if a newer version has replaced this inode.
@@ -97,6 +111,7 @@ impl Overlay {
             return false;
         }
         self.edit(ino, |inode| (inode.body, inode.live.size) = (InodeBody::Spooled(copy), size));
+        self.classify(ino);
         true
     }
 
@@ -122,6 +137,7 @@ impl Overlay {
                 (inode.attributes.modified, inode.live.changed) = (modified, None);
             }
         });
+        self.classify(ino);
         self.delay(ino);
         Ok(())
     }
@@ -130,13 +146,16 @@ impl Overlay {
     pub fn unlink(&mut self, at: &Dentry, is_dir: bool) -> CallResult<()> {
         let ino = self.find(at).ok_or(CallError(ENOENT))?;
         self.check_removable(ino, is_dir)?;
+        self.classify(ino);
         self.edit(ino, |inode| inode.at = None);
         self.touch_dir(at.dir);
+        self.name_vacated(at);
         self.vacated(ino);
         Ok(())
     }
 
-    /// Returns `EXDEV` across namespaces, where only the cluster can move an entry.
+    /// Returns `EXDEV` across namespaces, where only the cluster can move an entry, and for a move out of the cluster
+    /// into an ignored directory.
     pub fn rename(&mut self, source: &Dentry, target: Dentry, replaces: bool) -> CallResult<()> {
         let ino = self.find(source).ok_or(CallError(ENOENT))?;
         self.check_name(&target)?;
@@ -150,16 +169,36 @@ impl Overlay {
         if self.ancestors(target.dir).any(|above| above == ino) {
             return Err(CallError(EINVAL));
         }
-        if self.volume_of(source.dir) != self.volume_of(target.dir) {
+        if self.volume_of(source.dir) != self.volume_of(target.dir)
+            || self.inodes[&target.dir].stays_local() && self.needs_cluster(ino)
+        {
             return Err(CallError(EXDEV));
         }
+        let is_blind = self.overwrites_unseen((source, ino), &target);
         replaced.into_iter().for_each(|other| self.edit(other, |inode| inode.at = None));
         self.edit(ino, |inode| inode.at = Some(target.clone()));
         [source.dir, target.dir].into_iter().for_each(|dir| self.touch_dir(dir));
+        self.classify_tree(ino);
+        self.name_vacated(source);
         self.inherit(&target);
+        if is_blind {
+            self.edit(ino, |inode| inode.binding.base = None);
+        }
         self.delay(ino);
         replaced.into_iter().for_each(|other| self.vacated(other));
         Ok(())
+    }
+
+    /// Whether an entry is, or holds, one that the cluster has or is being sent.
+    fn needs_cluster(&self, top: Ino) -> bool {
+        let mut next = vec![top];
+        while let Some(ino) = next.pop() {
+            if self.remote(ino).is_some() || self.inodes[&ino].binding.sent.is_some() {
+                return true;
+            }
+            next.extend(self.children(ino).map(|(_, child)| child));
+        }
+        false
     }
 
     fn vacated(&mut self, ino: Ino) {

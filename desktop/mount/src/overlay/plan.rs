@@ -7,7 +7,8 @@ use chunk::manifest::Manifest;
 use client::premises::Premises;
 use proto::namespace::{Attributes, Expect, Kind, NewContent, Op};
 use proto::seal::Receipt;
-use types::{InodeId, Name, NamespaceId, Path};
+use rules::git::Stage;
+use types::{ChunkId, InodeId, Name, NamespaceId, Path};
 
 use super::guard::Review;
 use super::{Overlay, entries_in};
@@ -24,10 +25,12 @@ pub(crate) enum PushStep {
     Store(NamespaceId),
     /// Copy the content to the spool.
     Spool,
-    /// Record a conflict and call [`Overlay::conflict_recorded`].
+    /// Merge the two edits or record a conflict, and call [`Overlay::conflict_recorded`].
     Conflict(Box<LostEdit>),
     /// Save the state, send the change, catch up with the journal and call [`Overlay::confirm`].
     Send(Box<(Op, Intent)>),
+    /// Find out whether a ref in this Git directory needs its removed objects, and call [`Overlay::judge_objects`].
+    CheckObjects(Ino),
     /// Show the cluster's state again, since the change has become impossible. The plan does this itself.
     Undo,
 }
@@ -35,8 +38,10 @@ pub(crate) enum PushStep {
 /// An edit of a file that was also edited elsewhere.
 #[derive(Debug)]
 pub(crate) struct LostEdit {
-    pub namespace: NamespaceId,
-    pub inode: InodeId,
+    pub volume: Ino,
+    pub theirs: StoredVersion,
+    /// The content that the edit is based on.
+    pub base: Option<ChunkId>,
     pub path: Path,
     pub content: (Manifest, Vec<Receipt>),
     pub attributes: Attributes,
@@ -59,9 +64,11 @@ impl Overlay {
     /// Plans a round with up to `transfers` uploads, and marks its steps as started. `is_urgent` skips settling
     /// times.
     pub fn plan(&mut self, mut transfers: usize, is_urgent: bool) -> PushRound {
-        let (unconfirmed, copied) = (self.unconfirmed(), self.copy_sources());
+        self.settle_used();
+        let (unconfirmed, copied, stages) = (self.unconfirmed(), self.copy_sources(), self.git_stages());
         let Review { wait, uncounted } = self.review(is_urgent);
         let (mut round, mut blocked) = (PushRound { wait, uncounted, ..PushRound::default() }, Vec::new());
+        self.steady_time().into_iter().for_each(|wait| round.wait_until(wait));
         for &ino in self.pending.iter().filter(|ino| !self.is_unjudged(**ino)) {
             let MountInode { live, binding, .. } = &self.inodes[&ino];
             let due = if is_urgent { live.retry } else { live.due.max(live.retry) };
@@ -69,7 +76,8 @@ impl Overlay {
                 round.wait_until(due - self.now);
                 continue;
             }
-            match self.step(ino, &copied).filter(|_| !live.is_busy && binding.sent.is_none()) {
+            let step = self.step(ino, &copied).filter(|_| !live.is_busy && binding.sent.is_none());
+            match step.and_then(|step| self.in_turn(ino, step, &stages)) {
                 None => blocked.push(ino),
                 Some(PushStep::Send(send)) if unconfirmed.contains(&send.1.volume) => {}
                 Some(PushStep::Store(_) | PushStep::Spool) if transfers == 0 => {}
@@ -134,7 +142,10 @@ impl Overlay {
     /// Shows the other side's version, now that the cluster keeps this one.
     pub fn conflict_recorded(&mut self, ino: Ino, stamp: u64) {
         let is_same = |inode: &MountInode| inode.live.stamp == stamp && inode.live.writers == 0;
-        if self.get(ino).is_some_and(|inode| is_same(inode) && inode.is_outdated()) {
+        if self.get(ino).is_some_and(|inode| is_same(inode) && inode.is_outdated())
+            && self.in_use(ino).is_none()
+            && !self.is_steady(ino)
+        {
             self.discard(ino);
             self.settle(ino);
         }
@@ -184,9 +195,27 @@ impl Overlay {
     fn begin(&mut self, ino: Ino, step: &PushStep) {
         match step {
             PushStep::Store(_) | PushStep::Spool => self.update_live(ino, |live| live.is_busy = true),
-            PushStep::Send(send) => self.edit(ino, |inode| inode.binding.sent = Some(send.1.clone())),
+            PushStep::Send(send) => {
+                let git = self.inodes[&ino].live.git.filter(|(_, role)| role.is_tip());
+                self.local.unindexed.extend(git.map(|(dir, _)| dir));
+                self.edit(ino, |inode| inode.binding.sent = Some(send.1.clone()));
+            }
             PushStep::Undo => self.undo(ino),
-            PushStep::List(_) | PushStep::Conflict(_) => {}
+            PushStep::List(_) | PushStep::Conflict(_) | PushStep::CheckObjects(_) => {}
+        }
+    }
+
+    /// Holds a change to a file in a Git repository back until those of earlier stages have been sent.
+    fn in_turn(&self, ino: Ino, step: PushStep, stages: &BTreeMap<Ino, Stage>) -> Option<PushStep> {
+        let (inode, is_change) =
+            (&self.inodes[&ino], matches!(step, PushStep::Send(_) | PushStep::Conflict(_)));
+        match self.git_stage(ino).filter(|_| is_change && inode.kind() == Kind::File) {
+            Some((dir, stage)) if stages[&dir] < stage || self.git_operation(ino).is_some() => None,
+            Some(_) if matches!(step, PushStep::Conflict(_)) && self.is_steady(ino) => None,
+            Some((dir, stage)) if self.needs_check(dir, stage) && !inode.live.is_unneeded => {
+                Some(PushStep::CheckObjects(dir))
+            }
+            _ => Some(step),
         }
     }
 
@@ -210,6 +239,9 @@ impl Overlay {
         }
         let Some(at) = &inode.at else { return self.removal_step(ino, copied) };
         let volume = self.volume_of(at.dir)?;
+        if inode.remote().is_none() && self.awaits_rules(at) || self.in_use(ino).is_some() {
+            return None;
+        }
         let is_open = inode.live.writers > 0;
         let waits = !inode.is_saved() || is_open && (inode.is_uploaded() || inode.is_outdated());
         let lacks_chunks = inode.live.prepared.as_ref().is_none_or(|prepared| prepared.content.is_none());
@@ -285,8 +317,9 @@ impl Overlay {
     fn conflict(&self, inode: &MountInode, remote: &Upstream) -> Option<PushStep> {
         let Some(prepared) = inode.live.prepared.clone() else { return Some(PushStep::Spool) };
         Some(PushStep::Conflict(Box::new(LostEdit {
-            namespace: self.volume(remote.volume)?.namespace,
-            inode: remote.entry.inode,
+            volume: remote.volume,
+            theirs: self.version_of(remote),
+            base: inode.binding.base,
             path: self.path(&remote.at)?,
             content: prepared.content?,
             attributes: inode.attributes.clone(),

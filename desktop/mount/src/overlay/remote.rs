@@ -90,7 +90,8 @@ impl Overlay {
     /// Installs a listing that is at the volume's cursor.
     pub fn install(&mut self, volume: Ino, snapshot: &DirSnapshot) {
         assert_eq!(self.cursor(volume), Some(snapshot.seq), "the caller has caught up");
-        let Some(dir) = self.dir_by_id(volume, snapshot.dir).filter(|dir| !self.inodes[dir].is_listed) else {
+        let Some(dir) = self.by_cluster_id(volume, snapshot.dir).filter(|dir| !self.inodes[dir].is_listed)
+        else {
             return;
         };
         self.edit(dir, |inode| inode.is_listed = true);
@@ -110,6 +111,14 @@ impl Overlay {
             Change::Split { entry, .. } => Some(entry.inode),
             _ => None,
         }));
+        let is_foreign_removal = |record: &&Record| {
+            let known = self.by_id.get(&(volume, record.inode));
+            matches!(record.change, Change::Removed { .. })
+                && known.is_none_or(|ino| self.inodes[ino].at.is_some())
+        };
+        if let Some(removal) = records.iter().find(is_foreign_removal) {
+            self.note_removal(volume, removal.seq);
+        }
         for (index, record) in records.iter().enumerate() {
             let Some(MountVolume { namespace, position: Some((root, cursor)) }) = self.volume(volume) else {
                 return;
@@ -132,7 +141,10 @@ impl Overlay {
                     Some(link) if link.mount() == Some(*namespace) => self.share(ino, *namespace, link),
                     _ => self.remove(ino),
                 },
-                (Change::Removed { .. }, _, Some(ino)) => self.remove(ino),
+                (Change::Removed { .. }, _, Some(ino)) => {
+                    self.note_pruned(ino, record.seq);
+                    self.remove(ino);
+                }
                 _ => {}
             }
         }
@@ -140,7 +152,8 @@ impl Overlay {
 
     /// Keeps an unsent directory from being joined with one that is about to be shared.
     fn make_way(&mut self, volume: Ino, dir: InodeId, entry: &Entry) {
-        let Some(at) = self.dir_by_id(volume, dir).map(|dir| Dentry { dir, name: entry.name.clone() }) else {
+        let Some(at) = self.by_cluster_id(volume, dir).map(|dir| Dentry { dir, name: entry.name.clone() })
+        else {
             return;
         };
         if self.find(&at).is_some_and(|ino| self.remote(ino).is_none()) {
@@ -148,15 +161,10 @@ impl Overlay {
         }
     }
 
-    fn dir_by_id(&self, volume: Ino, id: InodeId) -> Option<Ino> {
-        let is_root = self.volume(volume)?.position?.0 == id;
-        if is_root { Some(volume) } else { self.by_id.get(&(volume, id)).copied() }
-    }
-
     /// Records that the cluster has `entry` in the directory `dir`. `is_new` means that it has just been created.
     fn put(&mut self, volume: Ino, dir: InodeId, entry: &Entry, is_new: bool) {
         let known = |overlay: &Self| overlay.by_id.get(&(volume, entry.inode)).copied();
-        let dir = self.dir_by_id(volume, dir).filter(|dir| *dir != volume || entry.name != RESERVED);
+        let dir = self.by_cluster_id(volume, dir).filter(|dir| *dir != volume || entry.name != RESERVED);
         // Outdated listings could otherwise form a cycle.
         let dir = dir.filter(|dir| self.remote_ancestors(*dir).all(|above| Some(above) != known(self)));
         let Some(dir) = dir else {
@@ -185,6 +193,7 @@ impl Overlay {
         inode.remote().is_some_and(|old| old.entry.target != new.entry.target)
             || inode.kind() == Kind::File
                 && !inode.is_pending()
+                && self.in_use(ino).is_none()
                 && self.find(&new.at).is_some_and(is_new_file)
     }
 
@@ -195,8 +204,9 @@ impl Overlay {
         let follows = old.at != new.at && !is_own_move && inode.at.as_ref() == Some(&old.at);
         let is_own_content = sent.is_some_and(|sent| sent.root == Some(new.entry.content_root));
         let takes_attributes = inode.attributes == old.entry.attributes
+            && !(inode.stays_local() && inode.is_edited())
             && sent.is_none_or(|sent| sent.attributes != new.entry.attributes && !is_own_content);
-        let at = new.at.clone();
+        let (from, at) = (old.at.clone(), new.at.clone());
         self.edit(ino, |inode| {
             if is_own_content {
                 inode.binding.base = Some(new.entry.content_root);
@@ -213,6 +223,7 @@ impl Overlay {
             if self.ancestors(at.dir).all(|above| above != ino) {
                 self.free_name(&at);
                 self.relocate(ino, Some(at.clone()));
+                self.move_side_files(&from, &at);
             }
         }
         self.settle(ino);
@@ -256,6 +267,7 @@ impl Overlay {
     /// and are created again.
     pub(super) fn remove(&mut self, ino: Ino) {
         self.stored_children(ino).into_iter().for_each(|child| self.remove(child));
+        self.drop_leftovers(ino);
         let inode = &self.inodes[&ino];
         let is_renamed = inode.at.as_ref().zip(inode.remote()).is_some_and(|(at, remote)| *at != remote.at);
         let stays = inode.kind() == Kind::File || inode.kind() == Kind::Symlink && is_renamed;

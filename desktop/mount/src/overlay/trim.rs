@@ -16,7 +16,11 @@ impl Overlay {
     pub fn trim(&mut self, pinned: &BTreeSet<Ino>) {
         let is_needed = |ino: &Ino| {
             let inode = &self.inodes[ino];
-            inode.live.lookups > 0 || inode.is_pending() || inode.remote().is_none() || pinned.contains(ino)
+            inode.live.lookups > 0
+                || inode.is_pending()
+                || inode.remote().is_none()
+                || pinned.contains(ino)
+                || inode.stays_local()
         };
         let mut next: Vec<Ino> = self.inodes.keys().copied().filter(is_needed).chain([TOP]).collect();
         let mut kept = BTreeSet::new();

@@ -3,22 +3,36 @@
 use std::cmp::Reverse;
 
 use proto::namespace::Kind;
+use rules::database::{SIDE_FILE_IN_USE, SideFile};
 
 use super::verdicts::HoldReason;
 use super::{Overlay, spool_of};
-use crate::inode::{Ino, MountInode};
+use crate::inode::{Ino, Kept};
 use crate::status::{UnsentChange, UnsentKind, UnsentReason};
 
 impl Overlay {
-    /// The entries with changes that the cluster does not have, including files that stay local by name.
+    /// The entries with changes that the cluster does not have, including unfinished work that stays local.
     pub fn unsent(&self) -> Vec<Ino> {
-        let is_unsent = |inode: &MountInode| inode.is_pending() || inode.stays_local();
-        self.inodes.iter().filter(|(_, inode)| is_unsent(inode)).map(|(ino, _)| *ino).collect()
+        let is_unsent = |ino: &Ino| match self.inodes[ino].live.kept {
+            Some(Kept::Unfinished | Kept::Unjudged(_)) => true,
+            Some(Kept::SideFile) => {
+                self.inodes[ino].is_edited() && self.side_file(*ino) == Some(SideFile::Live)
+            }
+            _ => false,
+        };
+        self.pending.iter().copied().chain(self.local.kept.iter().copied().filter(is_unsent)).collect()
+    }
+
+    /// The number of files and links that only this computer has because they are ignored.
+    pub fn ignored_count(&self) -> usize {
+        let all = self.local.kept.iter().map(|ino| &self.inodes[ino]);
+        all.filter(|inode| inode.live.kept == Some(Kept::Ignored) && inode.kind() != Kind::Dir).count()
     }
 
     /// The number of changes that can be sent without the user.
     pub fn sendable_count(&self) -> usize {
-        self.pending.iter().filter(|ino| self.hold(**ino).is_none()).count()
+        self.pending.iter().filter(|ino| self.hold(**ino).is_none() && self.in_use(**ino).is_none()).count()
+            + self.unindexed().len()
     }
 
     /// Records why the cluster refused an entry's change, or that it no longer does.
@@ -52,13 +66,18 @@ impl Overlay {
                 (Some(HoldReason::Received), _) => {
                     (UnsentReason::Held, "this would delete it for every member of the shared folder")
                 }
-                _ if inode.stays_local() => (UnsentReason::LocalName, "rename it to upload it"),
+                _ if inode.stays_local() => match &inode.live.kept {
+                    Some(Kept::Unjudged(cause)) => (UnsentReason::Refused, cause.as_str()),
+                    Some(Kept::SideFile) => (UnsentReason::Waiting, SIDE_FILE_IN_USE),
+                    _ => (UnsentReason::LocalName, "rename it to upload it"),
+                },
+                _ if self.is_signed_out() => (UnsentReason::Waiting, "this computer is signed out"),
                 _ if volume.is_some_and(|volume| self.is_read_only(volume)) => {
                     (UnsentReason::Refused, "you may no longer change this folder")
                 }
                 (_, Some(message)) => (UnsentReason::Refused, message.as_str()),
                 _ if inode.live.writers > 0 => (UnsentReason::Waiting, "a program has it open"),
-                _ => (UnsentReason::Waiting, ""),
+                _ => (UnsentReason::Waiting, self.in_use(ino).unwrap_or_default()),
             };
         let size = spool_of(inode).filter(|_| inode.at.is_some()).map(|_| inode.size());
         UnsentChange { path: self.shown_path(ino), change, reason, detail: detail.to_owned(), size }

@@ -69,7 +69,9 @@ impl Engine {
         if !self.schedule.has_work(true) && self.commits.len() == 0 {
             self.schedule.sweep();
         }
-        self.release_git_files();
+        if !self.schedule.has_work(true) {
+            self.release_git_files()?;
+        }
         self.release_deletions()?;
         Ok(self.schedule.has_work(self.takes_backlog()))
     }
@@ -88,7 +90,7 @@ impl Engine {
             self.schedule.hold(id, WaitReason::Journal);
             return Ok(());
         }
-        match self.plan(id)? {
+        match if self.skips_git_file(id)? { Plan::Idle } else { self.plan(id)? } {
             Plan::Idle => match self.sync_time(id) {
                 Ok(()) => self.forget(id)?,
                 Err(failure) => self.failed(id, id, failure)?,
@@ -97,6 +99,7 @@ impl Engine {
                 self.schedule.succeed(id);
                 self.holds.forget(id);
                 let item = self.store.item(id)?;
+                self.wait_in_git(id, &item, other)?;
                 match item.base.is_none() && item.destination().is_some_and(|at| at.parent == other) {
                     true => self.schedule.wait_for_parent(id, other),
                     false => self.schedule.wait(id, other),

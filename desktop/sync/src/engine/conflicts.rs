@@ -1,9 +1,9 @@
 //! Settles two edits of one item, and counts the conflicts that are still open.
 
-use chunk::manifest::content_root;
 use client::{NameRules, StoredFile, conflicts};
 use futures::future::FutureExt;
 use proto::namespace::{Attributes, Expect};
+use rules::merge::{Merge, mark_merged};
 use types::{Result, numbered};
 
 use super::push::{commit, expect};
@@ -12,9 +12,7 @@ use crate::apply::check_unused;
 use crate::commit::BatchPurpose;
 use crate::config::Direction;
 use crate::failure::{StepFailure, StepResult};
-use crate::git::{GitFile, git_file, rescue_branch};
 use crate::item::{Data, Item, ItemId, Location, Sent, Side};
-use crate::merge::{Merge, mark_merged};
 use crate::open::FirstSync;
 use crate::status::ActivityKind;
 use crate::transfer::{self, Divergence, Prepared, Verdict, data_of};
@@ -40,6 +38,10 @@ impl Engine {
                         Ok(self.record_content(id, fingerprint, remote.data.clone())?)
                     }
                     Verdict::Outdated => Ok(self.mark_replaceable(id, local.data.clone())?),
+                    Verdict::Superseded(theirs) => {
+                        self.keep_tip(id, &theirs)?;
+                        Ok(self.mark_replaceable(id, local.data.clone())?)
+                    }
                     Verdict::Merged(mine, merged) => {
                         self.record_content(id, fingerprint, data_of(&mine))?;
                         self.push_merge(id, item, mine, merged)
@@ -49,12 +51,13 @@ impl Engine {
                 }
             }
             _ => {
+                let git = self.git_path(id)?.map(|path| path.role);
                 let divergence = Divergence {
                     source: self.source(id, item, false)?,
                     mine: local.data.clone(),
                     base: item.base.as_ref().map_or(Data::Unknown, |base| base.data.clone()),
                     theirs: self.download_spec(id, item, theirs)?,
-                    merge: Merge::of(&self.store.path(Side::Remote, id)?, self.config.merges),
+                    merge: Merge::of(&self.store.path(Side::Remote, id)?, git, self.config.merges),
                     may_upload: self.config.direction != Direction::Download,
                 };
                 let (size, remote) = (divergence.source.fingerprint.size, self.remote.clone());
@@ -79,8 +82,7 @@ impl Engine {
         let first = commit(path.clone(), expect(item), mine, attributes);
         let second = commit(path, Expect::Version(entry.inode, entry.version.next()), merged, now);
         self.commits.add(namespace, id, BatchPurpose::Merge, vec![first, second], None);
-        self.note_united_log(id)?;
-        let is_gits = git_file(&self.store.path(Side::Remote, id)?).is_some();
+        let is_gits = self.git_path(id)?.is_some();
         Ok(self.note_sending(id, if is_gits { ActivityKind::Uploaded } else { ActivityKind::Merged })?)
     }
 
@@ -89,7 +91,7 @@ impl Engine {
         let (at, attributes) = (&item.node(Side::Remote)?.at, self.attributes(id, item)?);
         let (namespace, path) = self.locate(at)?;
         let purpose = BatchPurpose::Conflict(item.node(Side::Local)?.data.clone());
-        let Some(name) = self.copy_name(id, item, &mine, &attributes)? else {
+        let Some(name) = self.copy_name(id, item, &attributes)? else {
             let (inode, StoredFile { manifest, receipts, .. }) = (item.remote_entry()?.inode, mine);
             let ops =
                 conflicts::record_ops(inode, &path, &self.config.device, manifest, receipts, attributes);
@@ -104,23 +106,13 @@ impl Engine {
     }
 
     /// The name under which the losing content stays beside the file, if it does. A retry gets the same name.
-    fn copy_name(
-        &self,
-        id: ItemId,
-        item: &Item,
-        mine: &StoredFile,
-        attributes: &Attributes,
-    ) -> Result<Option<String>> {
+    fn copy_name(&self, id: ItemId, item: &Item, attributes: &Attributes) -> Result<Option<String>> {
         let (name, device) = (&item.node(Side::Remote)?.at.name, &self.config.device);
         let is_first = self.first_sync != FirstSync::Done
             && item.base.as_ref().is_none_or(|base| base.data == Data::Unknown);
-        Ok(match git_file(&self.store.path(Side::Remote, id)?) {
-            Some(GitFile::Branch) => Some(rescue_branch(name, device, &content_root(&mine.manifest))),
-            // Git would stumble over a copy.
-            Some(_) => None,
-            None => (is_first || self.config.conflict_copies)
-                .then(|| conflicts::copy_name(name, device, attributes.modified.millis())),
-        })
+        // Git would stumble over a copy.
+        let has_copy = (is_first || self.config.conflict_copies) && self.git_path(id)?.is_none();
+        Ok(has_copy.then(|| conflicts::copy_name(name, device, attributes.modified.millis())))
     }
 
     /// The location, numbered until it is free in the cluster or already holds `data`.

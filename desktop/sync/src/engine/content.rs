@@ -158,10 +158,10 @@ impl Engine {
             }
         }
         let staged = self.prepared.remove(&id);
-        match &item.local {
-            Some(local) => self.applier().update(id, item, local, remote)?,
-            None => self.applier().create(id, item, remote)?,
-        }
+        self.with_index(id, true, |engine| match &item.local {
+            Some(local) => engine.applier().update(id, item, local, remote),
+            None => engine.applier().create(id, item, remote),
+        })?;
         if let Some(Prepared::Download(content, outline)) = staged {
             self.store.set_outline(id, &content, &outline)?;
         }

@@ -26,6 +26,7 @@ impl Engine {
                 self.deletions.observe(env::time::now());
             }
             self.holds.has_new_rules = false;
+            self.scanner.linked.drain(..).for_each(|path| self.debouncer.add_path(path));
             self.retimed.extend(self.scanner.retimed.drain(..).map(|id| (id, Side::Local)));
         }
         if is_complete

@@ -6,11 +6,12 @@ use std::collections::BTreeSet;
 use env::mutant::Mutant;
 use env::time::Instant;
 use proto::namespace::Kind;
+use rules::deletions::needs_consent;
 use types::Result;
 
 use super::Engine;
-use crate::item::{Data, Item, ItemId, Side};
-use crate::limits::{MAJORITY_DELETION_COUNT, MASS_DELETION_COUNT};
+use crate::git::GitDir;
+use crate::item::{Data, ItemId, Side};
 use crate::rewrite::Rewrite;
 use crate::schedule::WaitReason;
 use crate::status::{Guard, GuardAnswer};
@@ -52,8 +53,9 @@ impl Engine {
         if let Some(id) = self.replaced_by_link(dirs)? {
             return Ok(Some(Guard::ReplacedByLink { path: self.store.path(Side::Remote, id)? }));
         }
-        let is_majority = count >= MAJORITY_DELETION_COUNT && self.store.file_count(2 * count)? < 2 * count;
-        Ok((count >= MASS_DELETION_COUNT || is_majority).then_some(match 2 * emptied_count > count {
+        let file_count =
+            needs_consent(count, None).is_none().then(|| self.store.file_count(2 * count)).transpose()?;
+        Ok((needs_consent(count, file_count) == Some(true)).then_some(match 2 * emptied_count > count {
             true => Guard::MassEmptying { count: count as u64 },
             false => Guard::MassDeletion { count: count as u64 },
         }))
@@ -86,17 +88,23 @@ impl Engine {
         })
     }
 
-    /// Whether the item was in a `.git` that still exists. `git gc` packs thousands of files there without being asked.
+    /// Whether the item was in a Git directory that still exists. `git gc` packs thousands of files there without being asked.
     fn is_in_git_directory(&self, id: ItemId) -> Result<bool> {
-        let is_git = |item: &Item| item.on(Side::Local).is_some_and(|node| node.at.name == ".git");
-        Ok(self.store.lineage(Side::Remote, id)?.iter().any(|(_, item)| is_git(item)))
+        Ok(self.git_path(id)?.is_some_and(|path| {
+            GitDir::new(&self.folder, &path.dir).has(if path.dir.ends_with(".git/") { "" } else { "HEAD" })
+        }))
     }
 
     pub(super) fn answer_mass_deletion(&mut self, answer: GuardAnswer) -> Result<()> {
-        if self.deletions.guard.is_some() { self.answer_deletions(answer) } else { Ok(()) }
+        if self.deletions.guard.is_none() {
+            return Ok(());
+        }
+        self.deletions.confirmed = (answer == GuardAnswer::Delete).then_some(self.now);
+        self.answer_deletions(answer)
     }
 
     fn answer_deletions(&mut self, answer: GuardAnswer) -> Result<()> {
+        self.restore_needed_objects()?;
         for id in self.schedule.held(WaitReason::Deletion).clone() {
             match (answer, self.store.find(id)?.map(|item| item.local.clone())) {
                 (GuardAnswer::Delete, _) => _ = self.deletions.approved.insert(id),

@@ -4,27 +4,29 @@
 use std::path::Path;
 
 use proto::namespace::Kind;
+use rules::ignore::IGNORE_FILE;
 use types::{Error, Result};
 
 use super::Engine;
 use crate::apply::check_unused;
 use crate::config::Direction;
 use crate::failure::{StepFailure, StepResult};
-use crate::git::{GitFile, git_file};
-use crate::ignore::IGNORE_FILE;
+use crate::git::stays_local;
 use crate::item::{Item, ItemId, Location, ROOT, Side};
 use crate::leftovers::{Leftover, leftovers, listed};
 use crate::limits::HINT_DELAY;
 use crate::local::STATE_DIR;
 use crate::plan::Step;
 use crate::rewrite::Rewrite;
-use crate::schedule::WaitReason;
 use crate::status::ActivityKind;
 use crate::trees::Trees;
 
 impl Engine {
     /// Fails if the step has to wait.
     pub(super) fn check_holds(&mut self, id: ItemId, item: &Item, step: &Step) -> StepResult {
+        if step.side() == Some(Side::Local) {
+            self.check_alarms(id, item)?;
+        }
         match step {
             Step::Create(Side::Remote) => self.check_rules(id, item)?,
             Step::Rewrite(Rewrite::Revive) if item.remote.is_none() => self.check_readers(id, false)?,
@@ -40,7 +42,10 @@ impl Engine {
     /// Reports an item as waiting, and tries it again when something changes nearby.
     pub(super) fn block(&mut self, id: ItemId, text: String) -> Result<()> {
         let local = self.store.find(id)?.and_then(|item| item.local.clone());
-        let dir = self.folder.path(&self.store, local.map_or(ROOT, |node| node.at.parent))?;
+        let dir = match self.git_path(id)? {
+            Some(path) => self.folder.path_of(path.dir.trim_end_matches('/')),
+            None => self.folder.path(&self.store, local.map_or(ROOT, |node| node.at.parent))?,
+        };
         self.holds.blocked.insert(id, dir);
         self.schedule.fail(id, self.now, &Error::conflict(text));
         Ok(())
@@ -102,30 +107,6 @@ impl Engine {
         Ok(())
     }
 
-    /// Objects travel first, so that no branch, index or pack list names one that is missing, and no object is deleted
-    /// before the pack that replaces it has arrived.
-    fn check_git(&mut self, id: ItemId, item: &Item, step: &Step) -> StepResult {
-        let Some(side) = step.side() else { return Ok(()) };
-        let is_deletion = matches!(step, Step::Delete(_));
-        match git_file(&self.store.path(if is_deletion { side } else { side.other() }, id)?) {
-            Some(GitFile::Object) if !is_deletion => _ = self.holds.git_objects.insert(id),
-            Some(_) if item.kind == Kind::File && !self.holds.git_released.contains(&id) => {
-                self.holds.git_objects.remove(&id);
-                return Err(StepFailure::Held(WaitReason::GitObjects));
-            }
-            _ => _ = self.holds.git_objects.remove(&id),
-        }
-        Ok(())
-    }
-
-    /// Lets Git's other files follow once its objects have arrived.
-    pub(super) fn release_git_files(&mut self) {
-        if self.holds.git_objects.is_empty() && !self.schedule.has_work(true) {
-            self.holds.git_released.extend(self.schedule.held(WaitReason::GitObjects));
-            self.schedule.release(WaitReason::GitObjects, usize::MAX);
-        }
-    }
-
     /// Deletes a local entry, unless that would destroy or upload files that exist only here.
     pub(super) fn pull_deletion(&mut self, id: ItemId, item: &Item) -> StepResult {
         let kept = match item.kind {
@@ -140,7 +121,7 @@ impl Engine {
             return Ok(());
         }
         let path = self.store.path(Side::Local, id)?;
-        self.applier().delete(id, item)?;
+        self.with_index(id, false, |engine| engine.applier().delete(id, item))?;
         self.note_path(path, ActivityKind::DeletedHere);
         Ok(())
     }
@@ -155,6 +136,8 @@ impl Engine {
         leftovers(&self.folder, &self.store, top, |entry| {
             let at = Location { parent: entry.dir, name: entry.name.clone() };
             let is_skipped = self.scanner.skipped.contains_key(&at) || entry.name == STATE_DIR;
+            let path = format!("{}/{}", self.store.path(Side::Local, entry.dir)?, entry.name);
+            let is_skipped = is_skipped || stays_local(&self.folder, path.trim_start_matches('/'));
             Ok((is_skipped || self.is_ignored(entry, None)?) && !exempt(entry)?)
         })
     }
@@ -174,7 +157,9 @@ impl Engine {
 
     fn is_ignored(&self, entry: &Leftover, without: Option<&Path>) -> Result<bool> {
         let rules = self.scanner.rules_without(&self.folder, &self.store, entry.dir, without)?;
-        Ok(!rules.is_ok_and(|(rules, prefix)| rules.takes(&format!("{prefix}{}", entry.name), entry.is_dir)))
+        Ok(!rules.is_ok_and(|(rules, prefix)| {
+            crate::git::takes(&self.folder, &rules, &format!("{prefix}{}", entry.name), entry.is_dir)
+        }))
     }
 
     /// Leaves an entry in place. If the cluster has a new directory where a deleted one above it is, the two are joined.

@@ -6,6 +6,7 @@ use env::mutant::Mutant;
 use futures::future::FutureExt;
 use proto::drive::Leaving;
 use proto::namespace::{Attributes, Done, Expect, Kind, NewContent, Op};
+use rules::refusal::{Refusal, outcome};
 use types::{Error, ErrorKind, InodeId, NamespaceId, Nanos, Path, Result, Seq};
 
 use super::{Engine, Event};
@@ -233,7 +234,7 @@ impl Engine {
         let executable = item.changed_mode().unwrap_or(item.remote.as_ref().unwrap_or(local).is_executable);
         let is_current = item.kind != Kind::File || executable == (status.mode & 0o100 != 0);
         let mode = (self.folder.has_modes && is_current && item.kind != Kind::Symlink)
-            .then_some(status.mode & 0o777);
+            .then_some(status.mode & 0o777 | self.notices.locked.get(&id).copied().unwrap_or(0));
         Ok(Attributes { mode, executable, ..Attributes::at(status.modified) })
     }
 
@@ -266,7 +267,7 @@ impl Engine {
         let (purpose, items) = (batch.purpose.clone(), batch.items.clone());
         let outcomes: Vec<Result<()>> = match purpose {
             BatchPurpose::Changes => results.into_iter().map(|result| result.map(drop)).collect(),
-            _ => vec![results.into_iter().try_for_each(|result| result.map(drop))],
+            _ => vec![outcome(results)],
         };
         for (id, outcome) in items.into_iter().zip(outcomes) {
             if let Err(error) = outcome {
@@ -301,7 +302,7 @@ impl Engine {
         }
     }
 
-    /// Schedules a retry. A deletion or a move that is not allowed is undone, as in a read-only shared folder.
+    /// Schedules a retry. A deletion or a move that is not allowed is undone, as in a read-only shared folder or under a lock.
     fn refused(&mut self, id: ItemId, error: &Error) -> Result<()> {
         if let Some(at) = self.store.find(id)?.and_then(|item| Some(item.local.as_ref()?.at.clone()))
             && let Some(folder) = self.journal.first_place(&self.store, &at)?
@@ -313,14 +314,14 @@ impl Engine {
             self.schedule.fail(id, self.now, &error.clone().reworded(text));
             return Ok(());
         }
-        let lacks_rights = error.kind() == ErrorKind::Denied && error.code().is_none();
+        let refusal = Refusal::of(error);
         // A device that was signed out is denied too, but then nothing is planned again: it cannot read the journal.
-        if lacks_rights && !self.denied.remove(&id) {
+        if refusal == Refusal::Denied && !self.denied.remove(&id) {
             self.denied.insert(id);
             self.journal.refresh();
             return Ok(());
         }
-        let Some(item) = self.store.find(id)?.filter(|_| lacks_rights) else {
+        let Some(item) = self.store.find(id)?.filter(|_| refusal.undoes()) else {
             self.schedule.fail(id, self.now, error);
             return Ok(());
         };
@@ -328,6 +329,15 @@ impl Engine {
             (None, _, Some(_)) => return self.restore_deleted(id),
             (Some(local), Some(remote), Some(base)) if local.at != base.at && remote.at == base.at => {
                 return Rewrite::Yield.apply(&mut self.store, id);
+            }
+            _ if refusal == Refusal::Locked => {
+                let text = self.lock_around(id)?.filter(|lock| lock.keeps_out).map(|lock| lock.refusal());
+                self.schedule.fail(
+                    id,
+                    self.now,
+                    &text.map_or(error.clone(), |text| error.clone().reworded(text)),
+                );
+                return Ok(());
             }
             (Some(local), remote, _) if remote.as_ref().is_none_or(|remote| remote.at == local.at) => local,
             _ => {

@@ -1,12 +1,14 @@
 //! Answers the user: the status, explanations, and exclusions.
 
 use proto::namespace::Kind;
+use rules::git::GitRole;
+use rules::ignore::IGNORE_FILE;
+use rules::refusal::explain;
 use types::{Error, ErrorKind, Result};
 
 use super::{Engine, Request};
 use crate::config::Direction;
 use crate::database::{live_side_file, side_file};
-use crate::ignore::IGNORE_FILE;
 use crate::item::{ItemId, Location, ROOT, Side};
 use crate::leftovers::listed;
 use crate::limits::{PROBLEM_COUNT_MAX, SHOWN_TRANSFER_COUNT_MAX};
@@ -40,14 +42,18 @@ impl Engine {
             Ok(SyncProblem { path, message: message.to_owned() })
         };
         let problems = all.by_ref().take(PROBLEM_COUNT_MAX).map(problem).collect::<Result<Vec<_>>>()?;
-        let guard = self.deletion_guard();
+        let (guard, alarms) = (self.deletion_guard(), self.alarms());
         let mut transfers: Vec<_> = self.transfers.values().collect();
         transfers.sort_by_key(|transfer| std::cmp::Reverse(transfer.size));
         let pending = self.schedule.len() + self.commits.len() + transfers.len();
         Ok(FolderStatus {
             state: match error {
                 Some(error) if error.is_transient() => FolderState::Offline,
-                _ if error.is_some() || guard.is_some() || (is_idle && !problems.is_empty()) => {
+                _ if error.is_some()
+                    || guard.is_some()
+                    || !alarms.is_empty()
+                    || (is_idle && !problems.is_empty()) =>
+                {
                     FolderState::Attention
                 }
                 _ if is_idle && pending == 0 => FolderState::Synced,
@@ -67,7 +73,9 @@ impl Engine {
             problem_count: (problems.len() + all.count()) as u64,
             problems,
             guard,
-            error: error.map(Error::to_string),
+            alarms,
+            locks: self.shown_locks()?,
+            error: error.map(explain),
             is_denied: error.is_some_and(|error| error.kind() == ErrorKind::Denied),
             is_over_quota: self.schedule.lacks_room(),
             excluded: self
@@ -162,6 +170,9 @@ impl Engine {
     }
 
     fn explain(&self, path: &str) -> Result<Explanation> {
+        if self.locate_git(path).is_some_and(|found| found.role == GitRole::Local) {
+            return Ok(Explanation::not_synced("Git keeps this for each device, so it is not synced"));
+        }
         let id = match (self.walk(Side::Local, path)?, self.walk(Side::Remote, path)?) {
             ((id, None), _) | (_, (id, None)) => id,
             ((dir, Some(name)), _) => {
@@ -187,7 +198,9 @@ impl Engine {
             }
         }
         if id == ROOT || self.store.item(id)?.is_synced() {
-            return Ok(Explanation { is_synced: true, reason: "it matches the cluster".to_owned() });
+            let lock =
+                self.lock_around(id)?.map(|lock| format!(", and is {}", lock.text())).unwrap_or_default();
+            return Ok(Explanation { is_synced: true, reason: format!("it matches the cluster{lock}") });
         }
         if !self.journal.is_settled() || !self.journal.is_settled_at(&self.store, id)? {
             return Ok(Explanation::not_synced("it is waiting for the cluster's changes"));
@@ -196,6 +209,9 @@ impl Engine {
         let reason = match self.plan(id)? {
             _ if is_held(WaitReason::Deletion) && self.deletions.guard.is_some() => {
                 "the change looks like an accident and needs your answer"
+            }
+            _ if is_held(WaitReason::Alarm) => {
+                "a device that has raised an alarm changed it: see `cloudsync alarm list`"
             }
             _ if is_held(WaitReason::LargeTransfer) && self.holds_large => "large transfers are on hold",
             Plan::Idle if self.store.is_excluded(id)? => "it is excluded on this device",
@@ -238,7 +254,12 @@ impl Engine {
                 "the side files of a database are not synced".to_owned()
             }
             Ok((rules, prefix))
-                if !rules.takes(&format!("{prefix}{}", at.name), status.kind == env::FileKind::Dir) =>
+                if !crate::git::takes(
+                    &self.folder,
+                    &rules,
+                    &format!("{prefix}{}", at.name),
+                    status.kind == env::FileKind::Dir,
+                ) =>
             {
                 format!("{prefix}{} matches an ignore rule", at.name)
             }
@@ -247,7 +268,7 @@ impl Engine {
     }
 
     /// Follows a path as far as it exists on one side. Returns the last item and the first missing name.
-    fn walk<'a>(&self, side: Side, path: &'a str) -> Result<(ItemId, Option<&'a str>)> {
+    pub(super) fn walk<'a>(&self, side: Side, path: &'a str) -> Result<(ItemId, Option<&'a str>)> {
         let mut id = ROOT;
         for name in path.split('/').filter(|name| !matches!(*name, "" | ".")) {
             let at = Location { parent: id, name: name.to_owned() };

@@ -8,11 +8,15 @@ use env::mutant::Mutant;
 use env::volume::FileStatus;
 use proto::namespace::{Kind, mounted};
 use proto::saves::is_backup;
+use rules::database::{SIDE_FILE_IN_USE, SideFile};
+use rules::git::INDEX;
+use rules::office::is_owner_file;
 use types::{Name, Nanos, Result};
 
 use super::evidence::Arrival;
 use super::{Scan, is_file_of};
-use crate::database::{SideFile, side_file};
+use crate::database::side_file;
+use crate::git::{locate_on_disk, stays_local};
 use crate::item::{Data, Fingerprint, Item, ItemId, Location, Side, TreeNode, local_kind};
 use crate::limits::CLOCK_SETBACK_MAX;
 use crate::local::STATE_DIR;
@@ -34,12 +38,17 @@ impl Scan<'_> {
         let mut known: BTreeMap<_, _> =
             present.filter_map(|(id, item)| Some((name_of(&item)?, (id, item)))).collect();
         let mut arrivals = Vec::new();
+        let prefix = format!("{}/", self.store.path(Side::Local, dir)?).trim_start_matches('/').to_owned();
+        let is_gits = locate_on_disk(self.folder, &format!("{prefix}{INDEX}")).is_some();
         found.sort_unstable_by(|a, b| a.0.cmp(&b.0));
         for (listed, status) in found {
             let at = Location { parent: dir, name: rules.to_cluster(&listed.to_string_lossy()) };
-            if rules.collide(&at.name, STATE_DIR) {
+            if rules.collide(&at.name, STATE_DIR)
+                || is_gits && stays_local(self.folder, &format!("{prefix}{}", at.name))
+            {
                 continue;
             }
+            self.scanner.owner_files.extend(is_owner_file(&at.name).then(|| at.clone()));
             // An alias has more bytes than its name.
             let name =
                 if listed.to_str().is_some() { Name::parse(&at.name) } else { Name::parse_os(&listed) };
@@ -109,9 +118,7 @@ impl Scan<'_> {
     fn is_left_out(&mut self, at: &Location, path: &Path, kind: Kind, is_known: bool) -> Result<bool> {
         if let Some(side) = side_file(&*self.folder.volume, path, path) {
             if side == SideFile::Live && !self.is_database_ignored(at)? {
-                let text = "it holds changes of a database that is in use or was not closed: they are synced \
-                    once its program has closed the database";
-                self.scanner.skipped.insert(at.clone(), text.to_owned());
+                self.scanner.skipped.insert(at.clone(), SIDE_FILE_IN_USE.to_owned());
             }
             return Ok(true);
         }
@@ -193,7 +200,9 @@ impl Scan<'_> {
             _ => self.scanner.rules(self.folder, self.store, at.parent)?,
         };
         let is_ignored = match &rules {
-            Ok((rules, prefix)) => !rules.takes(&format!("{prefix}{}", at.name), is_dir),
+            Ok((rules, prefix)) => {
+                !crate::git::takes(self.folder, rules, &format!("{prefix}{}", at.name), is_dir)
+            }
             Err(error) => {
                 self.scanner.skipped.insert(at.clone(), error.message().to_owned());
                 true
@@ -240,6 +249,9 @@ impl Scan<'_> {
         if item.kind == Kind::File && item.base.is_some() && item.fingerprint.is_some_and(is_retimed) {
             self.scanner.retimed.push(id);
         }
+        if item.kind == Kind::File && old.is_some() && !is_unchanged && self.folder.guarantees.keeps_ids {
+            self.note_links(id, fingerprint)?;
+        }
         let is_at = |old: &&Location| old.parent == at.parent && rules.is_spelling_of(&at.name, &old.name);
         let place = old.map(|old| &old.at).filter(is_at);
         let is_executable = match self.folder.has_modes {
@@ -272,6 +284,20 @@ impl Scan<'_> {
         };
         let local = Some(TreeNode { at: place.cloned().unwrap_or(at), data, is_executable });
         self.store.put(id, Item { local, fingerprint: Some(fingerprint), ..item })
+    }
+
+    /// Has the other names of a changed file scanned.
+    fn note_links(&mut self, id: ItemId, fingerprint: Fingerprint) -> Result<()> {
+        for other in self.store.with_local_inode(fingerprint.inode)?.into_iter().filter(|other| *other != id)
+        {
+            let item = self.store.item(other)?;
+            if item.local.is_some()
+                && item.fingerprint.is_some_and(|old| old.is_same_file(&fingerprint) && old != fingerprint)
+            {
+                self.scanner.linked.push(self.folder.path(self.store, other)?);
+            }
+        }
+        Ok(())
     }
 
     /// Whether a file may have been written although its fingerprint is the same.

@@ -259,7 +259,7 @@ impl Device {
         self.log.push(postcard::to_stdvec(&self.overlay.take_delta(false).0).unwrap());
         let deltas: Vec<StateDelta> =
             self.log.iter().map(|bytes| postcard::from_bytes(bytes).unwrap()).collect();
-        self.overlay = Overlay::restore(deltas, |id| Some(self.spool.get(&id)?.len() as u64));
+        self.overlay = Overlay::restore(deltas, |id| Some((self.spool.get(&id)?.len() as u64, Vec::new())));
     }
 
     /// Runs one round and leaves its outcome unconfirmed. If `is_lost`, its requests never arrive.

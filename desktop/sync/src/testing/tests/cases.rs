@@ -7,9 +7,9 @@ use env::time::{Duration, sleep};
 use env::volume::Hint;
 
 use super::pair::{path, settle, with_pair};
+use crate::FolderState;
 use crate::testing::Personality::{Ext4, Fat, Hfs, Ntfs};
 use crate::testing::user::write;
-use crate::{FolderState, merged_on};
 
 #[test]
 fn a_renamed_directory_is_one_record_and_an_idle_device_does_nothing() {
@@ -76,8 +76,12 @@ fn disjoint_edits_merge_and_overlapping_ones_are_listed() {
         );
         assert_eq!([pair.a.status().open_conflicts, pair.b.status().open_conflicts], [1, 1]);
         let tree = pair.cloud.tree();
-        let merges: Vec<_> =
-            tree.versions.values().flatten().filter_map(|it| Some((it.id.0, merged_on(it)?))).collect();
+        let merges: Vec<_> = tree
+            .versions
+            .values()
+            .flatten()
+            .filter_map(|it| Some((it.id.0, rules::merge::merged_on(it)?)))
+            .collect();
         assert_eq!(merges, [(4, "Ext4")]);
     });
 }

@@ -87,7 +87,7 @@ fn two_commits_on_one_branch_both_stay_reachable() {
     with_pair(Ext4, async |pair| {
         [".git", ".git/logs", ".git/refs", ".git/refs/heads"].iter().for_each(|dir| pair.a.mkdir(dir));
         let commit = |device: &crate::testing::SimDevice, tip: &str| {
-            [".git/index", ".git/refs/heads/main"].iter().for_each(|name| device.write(name, tip));
+            device.write(".git/refs/heads/main", &format!("{}\n", tip.repeat(40)));
             device.write(
                 ".git/logs/HEAD",
                 &format!("first\n{}", if tip == "0" { String::new() } else { format!("{tip}\n") }),
@@ -99,10 +99,10 @@ fn two_commits_on_one_branch_both_stay_reachable() {
             [(&pair.a, "a"), (&pair.b, "b")].iter().for_each(|(device, tip)| commit(device, tip))
         })
         .await;
-        let rescued = &chunk::chunk_id(b"b").to_string()[..8];
+        let [a, b] = ["a", "b"].map(|tip| tip.repeat(40));
         pair.expect(&format!(
-            ".git/ .git/index:a .git/logs/ .git/logs/HEAD:first\na\nb\n .git/refs/ .git/refs/heads/ \
-            .git/refs/heads/main:a .git/refs/heads/main-conflict-Ext4-{rescued}:b"
+            ".git/ .git/logs/ .git/logs/HEAD:first\na\nb\n .git/refs/ .git/refs/heads/ \
+            .git/refs/heads/main:{a}\n .git/refs/heads/main-conflict-Ext4-bbbbbbbb:{b}\n"
         ))
         .await;
         assert_eq!(pair.b.status().open_conflicts, 0);

@@ -1,15 +1,15 @@
-//! Which files are merged, how, and the mark that a merge leaves in the history. Pure.
+//! Which files are merged, how, and the mark that a merge leaves in the history.
 
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use merge::{Grain, Mergeable, Touching};
 use proto::namespace::{Attributes, Version};
-use types::VersionId;
+use types::{ChunkId, VersionId};
 
-use crate::git::{GitFile, git_file};
+use crate::git::{GitRole, STASH_LOG, merge_packed_refs, merge_stashes};
 use crate::ignore::IGNORE_FILE;
-use crate::limits::MERGE_LINE_COUNT_MAX;
+use crate::limits::{MERGE_LINE_COUNT_MAX, MERGE_SIZE_MAX};
 
 /// Holds the merged version's number and the device. Some clients copy attributes to the next version.
 const MERGED_ATTRIBUTE: &str = "cloudsync.merged";
@@ -21,19 +21,25 @@ pub enum Merge {
     Words(Mergeable),
     /// Edits to different lines both apply, and otherwise the result has every line of either side.
     Union,
-    /// The cluster's side stays.
+    /// The cluster's side stays, and the other is not uploaded. A ref is first given to [`crate::git::keep_tip`].
     Theirs,
+    /// Git's list of refs is merged ref by ref.
+    PackedRefs,
+    /// Git's list of stashes gets those of both sides.
+    Stashes,
 }
 
 impl Merge {
     /// How the file at `path` is merged, if at all. Ignore files and Git's own files are merged even without
     /// `merges_text`, since dropping a side would upload secrets or lose commits.
-    pub fn of(path: &str, merges_text: bool) -> Option<Self> {
+    pub fn of(path: &str, git: Option<GitRole>, merges_text: bool) -> Option<Self> {
         let name = path.rsplit('/').next().unwrap_or(path);
-        match git_file(path) {
-            Some(GitFile::Log) => Some(Merge::Union),
-            Some(GitFile::Object | GitFile::Scratch) => Some(Merge::Theirs),
-            Some(GitFile::Branch | GitFile::Other) => None,
+        match git {
+            Some(GitRole::Log) if path.ends_with(STASH_LOG) => Some(Merge::Stashes),
+            Some(GitRole::Log) => Some(Merge::Union),
+            Some(GitRole::Object | GitRole::Head | GitRole::Ref | GitRole::Local) => Some(Merge::Theirs),
+            Some(GitRole::PackedRefs) => Some(Merge::PackedRefs),
+            Some(GitRole::Other) => None,
             None if name == IGNORE_FILE => Some(Merge::Union),
             None => Mergeable::of(name).filter(|_| merges_text).map(Merge::Words),
         }
@@ -44,11 +50,35 @@ impl Merge {
         let base = base.filter(|base| are_compatible(&[base, mine, theirs]));
         match self {
             Merge::Theirs => Some(theirs.to_vec()),
+            Merge::PackedRefs => merge_packed_refs(base.unwrap_or_default(), mine, theirs),
+            Merge::Stashes => merge_stashes(base.unwrap_or_default(), mine, theirs),
             Merge::Words(format) => format.merge(base?, [mine, theirs], Touching::Collide),
             Merge::Union => base
                 .and_then(|base| merge::merge(base, [mine, theirs], Grain::Lines, Touching::Collide))
                 .or_else(|| unite(mine, theirs)),
         }
+    }
+}
+
+/// How an edit relates to the newer versions that the cluster has of its file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Lineage {
+    /// The edit is one of them, as after a crash or a restored backup. Nothing is lost by replacing it.
+    Outdated,
+    /// Both come from this version, of this size, if it is still there and small enough to merge.
+    Forked(Option<(VersionId, u64)>),
+}
+
+impl Lineage {
+    /// `history` has the versions, newest first, and `base` is the content from which the edit started.
+    pub fn of(history: &[Version], base: Option<ChunkId>, mine: Option<ChunkId>) -> Self {
+        let ancestor = history.iter().position(|older| Some(older.content_root) == base);
+        if history[..ancestor.unwrap_or(history.len())].iter().any(|newer| Some(newer.content_root) == mine) {
+            return Self::Outdated;
+        }
+        Self::Forked(
+            ancestor.map(|at| (history[at].id, history[at].size)).filter(|(_, size)| *size <= MERGE_SIZE_MAX),
+        )
     }
 }
 
@@ -113,14 +143,15 @@ mod tests {
 
     #[test]
     fn only_listed_formats_are_merged() {
-        for path in ["Makefile", "txt", "a.rs", "a.csv", "a.json", "a.yaml", "Cargo.lock", ".git/a.txt"] {
-            assert_eq!(Merge::of(path, true), None, "{path}");
+        for path in ["Makefile", "txt", "a.rs", "a.csv", "a.json", "a.yaml", "Cargo.lock"] {
+            assert_eq!(Merge::of(path, None, true), None, "{path}");
         }
+        assert_eq!(Merge::of(".git/a.txt", Some(GitRole::Other), true), None);
         assert_eq!(
-            [Merge::of("d/notes.MD", true), Merge::of("notes.md", false)],
+            [Merge::of("d/notes.MD", None, true), Merge::of("notes.md", None, false)],
             [Some(Merge::Words(Mergeable::Prose)), None]
         );
-        assert_eq!(Merge::of("d/.cloudsyncignore", false), Some(Merge::Union));
+        assert_eq!(Merge::of("d/.cloudsyncignore", None, false), Some(Merge::Union));
     }
 
     #[test]

@@ -6,27 +6,26 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use ::mount::{MountControl, MountRequest, MountStatus};
-use daemon::SYNC_CONTROL_TIMEOUT;
-use daemon::control::{receive, send};
 use env::time::{sleep, timeout};
 use env::{Env, File, OpenMode};
 use tokio::net::{UnixListener, UnixStream};
 use types::{Error, Result};
 
-use crate::limits::MOUNT_ACCEPT_PAUSE;
+use crate::control::{receive, send};
+use crate::limits::{SYNC_CONTROL_TIMEOUT, SYNC_RETRY_PAUSE_MIN};
 
 /// Listens, replacing the socket of an earlier run. The caller must hold the state directory's lock.
-pub fn listen(env: &Env, state_dir: &Path) -> Result<UnixListener> {
+pub(super) fn listen(env: &Env, state_dir: &Path) -> Result<UnixListener> {
     let (path, _handle) = socket(env, state_dir)?;
     let _ = env.disk.remove_file(&path); // Binding reports a real failure.
     Ok(UnixListener::bind(&path)?)
 }
 
 /// Serves one request at a time. Never returns.
-pub async fn serve(listener: UnixListener, control: MountControl) {
+pub(super) async fn serve(listener: UnixListener, control: MountControl) {
     loop {
         let Ok((mut stream, _)) = listener.accept().await else {
-            sleep(MOUNT_ACCEPT_PAUSE).await;
+            sleep(SYNC_RETRY_PAUSE_MIN).await;
             continue;
         };
         let answer = match timeout(SYNC_CONTROL_TIMEOUT, receive(&mut stream)).await {

@@ -1,0 +1,68 @@
+//! Gives a Git command one view of the refs. If one moved between two of its reads, a switch of branches would take the
+//! difference for changes to undo.
+
+use std::time::Duration;
+
+use rules::git::INDEX;
+
+use super::Overlay;
+use crate::inode::{Dentry, Ino};
+use crate::limits::{GIT_FINISH_TIME, GIT_START_TIME, INDEX_READER_COUNT_MAX};
+
+impl Overlay {
+    /// Notes which refs a process has begun with, if the file is one.
+    pub fn note_reader(&mut self, ino: Ino, process: u32) {
+        let Some((dir, _)) = self.git_place(ino).filter(|(_, path)| path.role.is_tip()) else { return };
+        let (now, count, readers) = (self.now, self.tip_change_count(dir), &mut self.local.tip_readers);
+        readers.retain(|(.., time)| now < *time + GIT_START_TIME);
+        if readers.iter().all(|(reader, ..)| *reader != (dir, process)) {
+            readers.push_front(((dir, process), count, now));
+            readers.truncate(INDEX_READER_COUNT_MAX);
+        }
+    }
+
+    /// Whether a process may create a file. It may not lock an index after a ref has moved under it, but may try again.
+    pub fn admits(&mut self, at: &Dentry, process: u32) -> bool {
+        let is_lock = at.name.strip_suffix(".lock") == Some(INDEX);
+        let Some((dir, _)) = is_lock.then(|| self.git_place_at(at)).flatten() else { return true };
+        let (now, count, readers) = (self.now, self.tip_change_count(dir), &mut self.local.tip_readers);
+        let stale = readers.iter().position(|(reader, seen, time)| {
+            *reader == (dir, process) && *seen != count && now < *time + GIT_START_TIME
+        });
+        stale.and_then(|index| readers.remove(index)).is_none()
+    }
+
+    /// Notes that a command has written an index, and may be about to write refs.
+    pub fn index_written(&mut self, dir: Ino) {
+        self.local.steady_until.insert(dir, self.now + GIT_FINISH_TIME);
+    }
+
+    /// Whether a file is a ref that must not be replaced for the moment.
+    pub(super) fn is_steady(&self, ino: Ino) -> bool {
+        self.git_place(ino).is_some_and(|(dir, path)| {
+            let is_locked = self
+                .find(&Dentry { dir, name: format!("{INDEX}.lock") })
+                .is_some_and(|lock| self.remote(lock).is_none());
+            path.role.is_tip()
+                && (is_locked || self.local.steady_until.get(&dir).is_some_and(|end| self.now < *end))
+        })
+    }
+
+    /// How long until some refs may be replaced again.
+    pub(super) fn steady_time(&mut self) -> Option<Duration> {
+        self.local.steady_until.retain(|_, end| self.now < *end);
+        self.local.steady_until.values().min().map(|end| *end - self.now)
+    }
+
+    /// Notes that a file is about to be replaced by the cluster's version. An old ref can no longer be opened.
+    pub(super) fn note_replacement(&mut self, ino: Ino) {
+        if let Some((dir, path)) = self.git_place(ino).filter(|(_, path)| path.role.is_tip()) {
+            *self.local.tip_changes.entry(dir).or_default() += 1;
+            self.update_live(ino, |live| live.git = Some((dir, path.role)));
+        }
+    }
+
+    fn tip_change_count(&self, dir: Ino) -> u64 {
+        self.local.tip_changes.get(&dir).copied().unwrap_or_default()
+    }
+}

@@ -1,0 +1,35 @@
+//! A Git repository as one thing (decision 0072).
+//!
+//! Objects and refs travel, in an order in which each state is a repository. The index and an unfinished operation stay
+//! on their device, and the index follows when a ref that another device has moved changes the checked-out commit.
+
+mod checkout;
+mod files;
+mod index;
+mod objects;
+mod reach;
+mod refs;
+mod role;
+mod stashes;
+#[cfg(test)]
+mod tests;
+mod update;
+
+pub use checkout::{clean_index, follow};
+pub use files::{GitFiles, checkouts};
+pub use objects::ObjectId;
+pub use reach::{has_refs, is_whole, needed_files};
+pub use refs::{head, is_only_packed, keep_tip, loosen_branches, merge_packed_refs};
+pub use role::{GitPath, GitRole, INDEX, OPERATION_IN_PROGRESS, OPERATION_MARKS, PACKED_REFS, Stage, locate};
+pub use stashes::{STASH_LOG, merge_stashes};
+pub use update::{finish_update, prepare_update};
+
+/// For `make fuzz`: no content of Git's files causes a panic.
+pub fn fuzz(bytes: &[u8]) {
+    let (first, second) = bytes.split_at(bytes.len() / 2);
+    _ = index::GitIndex::parse(bytes, 20).map(|index| index.to_bytes());
+    _ = objects::apply_delta(first, second);
+    _ = objects::tree_entries(bytes, 20);
+    _ = merge_stashes(b"", first, second);
+    _ = merge_packed_refs(b"", first, second);
+}

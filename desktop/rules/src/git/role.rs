@@ -1,0 +1,147 @@
+//! Recognises a repository, and what each of its files is to Git (gitrepository-layout(5)).
+
+/// The name of the index.
+pub const INDEX: &str = "index";
+/// The name of the list of refs that have no files of their own.
+pub const PACKED_REFS: &str = "packed-refs";
+/// While one of these exists, a merge, rebase or the like is unfinished, and no ref travels in either direction.
+pub const OPERATION_MARKS: [&str; 7] = [
+    "rebase-merge",
+    "rebase-apply",
+    "sequencer",
+    "MERGE_HEAD",
+    "CHERRY_PICK_HEAD",
+    "REVERT_HEAD",
+    "BISECT_LOG",
+];
+/// Why a ref waits then.
+pub const OPERATION_IN_PROGRESS: &str =
+    "a merge, rebase or bisection is unfinished here: finish or abort it to continue";
+
+/// What a path inside a Git directory is to Git.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum GitRole {
+    /// Objects and packs, which are named after their content.
+    Object,
+    /// `HEAD`, which says what the working tree was checked out from.
+    Head,
+    /// A branch, tag or other ref with a file of its own.
+    Ref,
+    /// See [`PACKED_REFS`].
+    PackedRefs,
+    /// Below `logs/`. Git only appends lines to it, so two are united.
+    Log,
+    /// It stays on its device: the index, locks, caches, and the state of the latest command.
+    Local,
+    /// Anything else, such as the configuration.
+    Other,
+}
+
+/// The order in which the changes to one repository travel.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Stage {
+    /// Nothing may name an object that is missing.
+    Objects,
+    /// Refs and all other files.
+    Refs,
+    /// It may name a new branch.
+    Head,
+    /// What is removed may live on in `packed-refs`, or be what `HEAD` named.
+    Removals,
+    /// These go last, and only if nothing needs them.
+    ObjectRemovals,
+}
+
+/// A path in a repository.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct GitPath {
+    /// The Git directory's path, which is empty or ends with `/`.
+    pub dir: String,
+    /// The path from that directory.
+    pub inner: String,
+    /// What that is.
+    pub role: GitRole,
+}
+
+impl GitPath {
+    /// Whether the repository has a working tree, and so needs an index.
+    pub fn has_work_tree(&self) -> bool {
+        self.dir.split('/').any(|name| name == ".git")
+    }
+
+    /// What precedes the name if this is the index or `HEAD` of a working tree.
+    pub fn checkout_of(&self, name: &str) -> Option<&str> {
+        let prefix = self.inner.strip_suffix(name)?;
+        let is_linked = matches!(Vec::from_iter(prefix.split('/'))[..], ["worktrees", _, ""]);
+        (prefix.is_empty() || is_linked).then_some(prefix)
+    }
+}
+
+impl GitRole {
+    /// Whether a change can move the checked-out commit.
+    pub fn is_tip(self) -> bool {
+        matches!(self, Self::Head | Self::Ref | Self::PackedRefs)
+    }
+
+    /// When a change or a removal travels.
+    pub fn stage(self, is_removal: bool) -> Stage {
+        match (self, is_removal) {
+            (Self::Object, false) => Stage::Objects,
+            (Self::Object, true) => Stage::ObjectRemovals,
+            (_, true) => Stage::Removals,
+            (Self::Head, false) => Stage::Head,
+            (_, false) => Stage::Refs,
+        }
+    }
+
+    fn of(inner: &str) -> Self {
+        let (names, name) = (Vec::from_iter(inner.split('/')), inner.rsplit('/').next().unwrap_or(inner));
+        let is_temporary = name.starts_with("tmp_") || name.starts_with(".tmp-");
+        let is_cache = name.starts_with("multi-pack-index") || name.ends_with(".bitmap");
+        match names[..] {
+            _ if name.ends_with(".lock") => Self::Local,
+            ["objects", "info"] | ["objects", "info", "alternates" | "http-alternates"] => Self::Other,
+            ["objects", "info", ..] => Self::Local,
+            ["objects", dir, ..] if is_temporary || is_cache || dir.starts_with("tmp_") => Self::Local,
+            ["objects", ..] => Self::Object,
+            ["refs", "bisect" | "rewritten" | "worktree", ..] | ["worktrees", ..] | ["info", "refs"] => {
+                Self::Local
+            }
+            ["refs", ..] => Self::Ref,
+            ["logs", ..] => Self::Log,
+            ["HEAD"] => Self::Head,
+            [PACKED_REFS] => Self::PackedRefs,
+            [first, ..] if is_local_name(first) => Self::Local,
+            _ => Self::Other,
+        }
+    }
+}
+
+fn is_local_name(name: &str) -> bool {
+    const NAMES: [&str; 6] = [INDEX, "AUTO_MERGE", "SQUASH_MSG", "gc.pid", "gc.log", "packed-refs.new"];
+    const STARTS: [&str; 7] =
+        ["MERGE_", "BISECT_", "NOTES_MERGE_", "index.", "sharedindex", "next-index-", "fsmonitor"];
+    NAMES.contains(&name)
+        || OPERATION_MARKS.contains(&name)
+        || STARTS.iter().any(|start| name.starts_with(start))
+        || ["_HEAD", "_EDITMSG"].iter().any(|end| name.ends_with(end))
+}
+
+/// The repository that a path is in. `exists` is asked about other paths from the same top, rarely for one in none.
+pub fn locate(path: &str, exists: impl Fn(&str) -> bool) -> Option<GitPath> {
+    let starts = path.rmatch_indices('/').map(|(slash, _)| slash + 1).chain([0]);
+    starts.map(|start| path.split_at(start)).find_map(|(dir, inner)| {
+        let (role, has) = (GitRole::of(inner), |name| exists(&format!("{dir}{name}")));
+        let is_repository = match dir.strip_suffix(".git/") {
+            Some(above) if above.is_empty() || above.ends_with('/') => true,
+            Some(_) => has("objects"),
+            None => role != GitRole::Other && has("HEAD") && has("objects") && has("refs"),
+        };
+        // With that format, refs have no files by which they could be told apart.
+        (is_repository && !has("reftable")).then(|| GitPath {
+            dir: dir.to_owned(),
+            inner: inner.to_owned(),
+            role,
+        })
+    })
+}

@@ -1,0 +1,296 @@
+//! Takes the steps in a Git repository in their order, and with its index (decision 0072).
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::AtomicU64;
+
+use futures::future::FutureExt;
+use proto::namespace::{Attributes, Expect, Kind, Mode};
+use rules::git::{self, GitPath, GitRole, INDEX, OPERATION_IN_PROGRESS, PACKED_REFS, Stage};
+use types::Result;
+
+use super::push::commit;
+use super::{Engine, Event};
+use crate::config::Direction;
+use crate::failure::{StepFailure, StepResult};
+use crate::git::{GitDir, finish_update, run};
+use crate::item::{Item, ItemId, Location, ROOT, Side};
+use crate::limits::HINT_DELAY;
+use crate::plan::Step;
+use crate::rewrite::Rewrite;
+use crate::schedule::WaitReason;
+use crate::status::ActivityKind;
+use crate::transfer::data_of;
+use crate::trees::Trees;
+
+impl Engine {
+    /// The repository that an item is in, on this device or in the cluster.
+    pub(super) fn git_path(&self, id: ItemId) -> Result<Option<GitPath>> {
+        Ok(self.locate_git(&self.shown_path(id)?))
+    }
+
+    pub(super) fn locate_git(&self, path: &str) -> Option<GitPath> {
+        let is_remote = |other: &str| matches!(self.walk(Side::Remote, other), Ok((_, None)));
+        git::locate(path, |other| self.folder.volume.exists(&self.folder.path_of(other)) || is_remote(other))
+    }
+
+    /// Leaves alone what the cluster has of the files that stay on each device, except that they go with their directory.
+    /// Returns whether the item needs no step for that reason.
+    pub(super) fn skips_git_file(&mut self, id: ItemId) -> Result<bool> {
+        let Some(item) = self.store.find(id)?.filter(|item| id != ROOT && item.local.is_none()) else {
+            return Ok(false);
+        };
+        let Some(at) = item.remote.as_ref().map(|node| &node.at) else { return Ok(false) };
+        let (path, is_deleted) =
+            (self.store.path(Side::Remote, id)?, |item: &Item| item.local.is_none() && item.base.is_some());
+        if self.locate_git(&path).is_some_and(|found| found.role == GitRole::Local) {
+            let goes = at.parent != ROOT && is_deleted(&*self.store.item(at.parent)?);
+            let base = item.remote.clone().filter(|_| goes);
+            if item.base != base {
+                self.store.edit(id, |item| (item.base, item.fingerprint) = (base, None))?;
+            }
+            if !goes {
+                return Ok(true);
+            }
+        }
+        if item.kind == Kind::Dir
+            && is_deleted(&item)
+            && self.locate_git(&format!("{path}/{INDEX}")).is_some()
+        {
+            for child in self.store.children(Side::Remote, id, usize::MAX)? {
+                if self.store.item(child)?.base.is_none() {
+                    self.skips_git_file(child)?;
+                }
+            }
+        }
+        Ok(false)
+    }
+
+    /// Fails while a step has to wait for those of an earlier [`Stage`], or for Git.
+    pub(super) fn check_git(&mut self, id: ItemId, item: &Item, step: &Step) -> StepResult {
+        let side = match step {
+            Step::Reconcile => Side::Local,
+            Step::Rewrite(Rewrite::Revive) if item.local.is_none() => {
+                return self.git_path(id)?.map_or(Ok(()), |path| self.keep_branches_loose(item, &path));
+            }
+            _ => match step.side() {
+                Some(side) => side,
+                None => return Ok(()),
+            },
+        };
+        let Some(path) = self.git_path(id)? else { return Ok(()) };
+        let stage = path.role.stage(matches!(step, Step::Delete(_)));
+        if item.kind != Kind::File && stage >= Stage::Removals {
+            self.holds.git.forget(id);
+            return Ok(());
+        }
+        self.holds.git.note(id, &path.dir, side, stage);
+        if item.kind != Kind::File || stage == Stage::Objects {
+            return Ok(());
+        }
+        if !self.holds.git.may_go(id) {
+            return Err(StepFailure::Held(WaitReason::GitObjects));
+        }
+        if path.role.is_tip() {
+            if GitDir::new(&self.folder, &path.dir).is_in_operation() {
+                return Err(StepFailure::Blocked(OPERATION_IN_PROGRESS.to_owned()));
+            }
+            self.keep_branches_loose(item, &path)?;
+            self.holds.git.unindexed.extend((side == Side::Remote).then_some(path.dir));
+        }
+        Ok(())
+    }
+
+    /// Has refs wait for a new object that waits itself. If it waits for its name, the pruned entry there cannot go before
+    /// those refs, so the two become one.
+    pub(super) fn wait_in_git(&mut self, id: ItemId, item: &Item, other: ItemId) -> Result<()> {
+        let Some(at) = item.destination().filter(|_| item.base.is_none()) else { return Ok(()) };
+        let Some(path) = self.git_path(id)?.filter(|path| path.role == GitRole::Object) else {
+            return Ok(());
+        };
+        let side = if item.local.is_none() { Side::Local } else { Side::Remote };
+        self.holds.git.note(id, &path.dir, side, Stage::Objects);
+        let is_pruned = |old: &Item| {
+            old.base.is_some()
+                && old.on(side.other()).is_none()
+                && old.on(side).is_some_and(|node| node.at == *at)
+        };
+        if self.store.find(other)?.is_some_and(|old| is_pruned(&old)) {
+            Rewrite::Revive.apply(&mut self.store, other)?;
+        }
+        Ok(())
+    }
+
+    /// Lets the steps go whose turn has come. Call it when everything has been planned.
+    pub(super) fn release_git_files(&mut self) -> Result<()> {
+        if self.keep_repositories()? {
+            return Ok(());
+        }
+        let held = self.schedule.held(WaitReason::GitObjects).iter().copied();
+        let due = Vec::from_iter(held.filter(|id| self.holds.git.release(*id)));
+        let doomed =
+            due.iter().copied().filter(|id| self.holds.git.is_at(*id, Side::Local, Stage::ObjectRemovals));
+        for (dir, objects) in self.objects_by_repository(doomed, Side::Local)? {
+            let paths = BTreeSet::from_iter(objects.keys().cloned());
+            // They stay if that cannot be found out.
+            for path in run(git::needed_files(&GitDir::new(&self.folder, &dir), &paths)).unwrap_or(paths) {
+                Rewrite::Revive.apply(&mut self.store, objects[&path])?;
+            }
+        }
+        self.schedule.wake(&due);
+        Ok(())
+    }
+
+    /// Downloads the objects again that were removed here, if a ref from another device has turned out to need any.
+    pub(super) fn restore_needed_objects(&mut self) -> Result<()> {
+        let removed = self.schedule.held(WaitReason::Deletion).iter().copied();
+        let removed = removed.filter(|id| self.holds.git.is_at(*id, Side::Remote, Stage::ObjectRemovals));
+        for (dir, objects) in self.objects_by_repository(removed, Side::Remote)? {
+            let files = GitDir::new(&self.folder, &dir);
+            if files.has("HEAD") && !run(git::is_whole(&files)).unwrap_or(false) {
+                objects.into_values().try_for_each(|id| self.restore_deleted(id))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Changes a file on disk, or without `is_staged` removes it. If it is a ref, the index follows.
+    pub(super) fn with_index(
+        &mut self,
+        id: ItemId,
+        is_staged: bool,
+        change: impl FnOnce(&mut Self) -> StepResult,
+    ) -> StepResult {
+        let is_ref = self.holds.git.has(id) && self.store.item(id)?.kind == Kind::File;
+        let path = if is_ref { self.git_path(id)? } else { None };
+        let Some(path) = path.filter(|path| path.role.is_tip()) else { return change(self) };
+        let content = is_staged.then(|| self.folder.volume.read(&self.folder.staging(id))).transpose()?;
+        let prepared = GitDir::new(&self.folder, &path.dir).prepare_update(&path, content.as_deref());
+        let changed = prepared.map_err(StepFailure::Failed).and_then(|()| change(self));
+        changed.and(finish_update(&self.folder).map_err(StepFailure::Failed))
+    }
+
+    /// Gives the tip in a ref that has lost to another device's a branch of its own.
+    pub(super) fn keep_tip(&mut self, id: ItemId, theirs: &[u8]) -> StepResult {
+        let Some(path) = self.git_path(id)?.filter(|path| path.role.is_tip()) else { return Ok(()) };
+        let files = GitDir::new(&self.folder, &path.dir);
+        let kept = run(git::keep_tip(&files, &path.inner, theirs, &self.config.device));
+        if let Some(name) = kept.map_err(StepFailure::Failed)? {
+            self.debouncer.add_path(files.path(&name));
+            self.note_path(format!("{}{name}", path.dir), ActivityKind::KeptBoth);
+        }
+        Ok(())
+    }
+
+    /// Gives the cluster an index for the refs that were sent, so that a plain copy of a repository works.
+    pub(super) fn publish_indexes(&mut self) -> Result<()> {
+        for dir in self.holds.git.take_unindexed() {
+            let path = format!("{dir}{INDEX}");
+            let (Some(found), (parent, None)) = (self.locate_git(&path), self.walk(Side::Remote, &dir)?)
+            else {
+                continue;
+            };
+            let files = GitDir::new(&self.folder, &dir);
+            let Ok((namespace, target)) = self.locate(&Location { parent, name: INDEX.to_owned() }) else {
+                continue;
+            };
+            if !found.has_work_tree() && !files.has(INDEX) {
+                continue;
+            }
+            let known = match self.walk(Side::Remote, &path)? {
+                (id, None) => self.store.item(id)?.remote.as_ref().map(|node| node.data.clone()),
+                _ => None,
+            };
+            let (volume, staging, remote) =
+                (self.folder.volume.clone(), self.folder.staging(parent), self.remote.clone());
+            let attributes = Attributes::at(self.env.clock.wall().into());
+            let stage = env::task::blocking(move || {
+                let Some(bytes) = run(git::clean_index(&files, run(git::head(&files, ""))?))? else {
+                    return Ok(None);
+                };
+                let file = volume.create(&staging)?;
+                file.write_at(&[&bytes], 0)?;
+                Ok(Some((file, bytes.len() as u64)))
+            });
+            let publish = async move {
+                let Some((file, size)) = stage.await? else { return Ok(()) };
+                let stored = remote.store(namespace, file, size, None, &AtomicU64::new(0)).await?;
+                if known == Some(data_of(&stored)) {
+                    return Ok(());
+                }
+                let ops = vec![commit(target, Expect::Any, stored, attributes)];
+                rules::refusal::outcome(remote.write(namespace, Mode::Atomic, ops).await?)
+            };
+            self.has_leftovers = true;
+            self.holds.git.indexing.insert(dir.clone());
+            self.jobs.push(publish.map(move |result| Event::Indexed(dir, result)).boxed());
+        }
+        Ok(())
+    }
+
+    /// Cancels the deletion of a whole repository on one side if there is new work in it on the other.
+    fn keep_repositories(&mut self) -> Result<bool> {
+        let held = [WaitReason::GitObjects, WaitReason::Deletion].map(|reason| self.schedule.held(reason));
+        let contested =
+            held.into_iter().flatten().filter_map(|id| Some((*id, self.holds.git.contested_removal(*id)?)));
+        for (id, side) in Vec::from_iter(contested) {
+            let item =
+                self.store.find(id)?.filter(|item| item.base.is_some() && item.on(side.other()).is_none());
+            if let Some(at) = item
+                .as_ref()
+                .and_then(|item| item.on(side))
+                .map(|node| &node.at)
+                .filter(|at| at.name == "HEAD")
+                && self.git_path(id)?.is_some_and(|path| path.role == GitRole::Head)
+            {
+                Rewrite::ReviveTree(side).apply(&mut self.store, at.parent)?;
+                self.schedule.wake(&self.store.take_changed());
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Before a ref's step, undoes what `git gc` has done here to the files of branches.
+    fn keep_branches_loose(&mut self, item: &Item, path: &GitPath) -> StepResult {
+        if !path.role.is_tip() || self.config.direction != Direction::Both {
+            return Ok(());
+        }
+        let files = GitDir::new(&self.folder, &path.dir);
+        let packed = match self.walk(Side::Local, &format!("{}{PACKED_REFS}", path.dir))? {
+            (id, None) => Some(self.store.item(id)?).filter(|packed| packed.local != packed.base),
+            _ => None,
+        };
+        let packed = packed.and_then(|packed| packed.fingerprint);
+        let is_removed = item.local.is_none() && item.base.is_some();
+        let is_pruned =
+            is_removed && run(git::is_only_packed(&files, &path.inner)).map_err(StepFailure::Failed)?;
+        if !is_pruned && (packed.is_none() || packed == self.holds.git.loosened) {
+            return Ok(());
+        }
+        let written = run(git::loosen_branches(&files)).map_err(StepFailure::Failed)?;
+        self.holds.git.loosened = packed;
+        let paths = BTreeSet::from_iter(written.into_iter().chain(is_pruned.then(|| path.inner.clone())));
+        paths.iter().for_each(|inner| self.debouncer.add_path(files.path(inner)));
+        if paths.is_empty() { Ok(()) } else { Err(StepFailure::Later(self.now + HINT_DELAY)) }
+    }
+
+    /// The files among some items that only one side still has, by Git directory and path in it.
+    fn objects_by_repository(
+        &self,
+        ids: impl Iterator<Item = ItemId>,
+        side: Side,
+    ) -> Result<BTreeMap<String, BTreeMap<String, ItemId>>> {
+        let mut found = BTreeMap::<String, BTreeMap<_, _>>::new();
+        for id in ids {
+            if self
+                .store
+                .find(id)?
+                .is_some_and(|item| item.on(side).is_some() && item.on(side.other()).is_none())
+                && let Some(path) = self.git_path(id)?
+            {
+                found.entry(path.dir).or_default().insert(path.inner, id);
+            }
+        }
+        Ok(found)
+    }
+}
