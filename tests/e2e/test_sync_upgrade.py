@@ -4,11 +4,12 @@ import os
 
 import pytest
 
-from harness.devices import Device
+from harness.devices import Device, exchange
 from harness.journal import changes
 from harness.random_user import walk
 from harness.released import released_binary
 from harness.trees import write
+from harness.writers import git
 
 pytestmark = pytest.mark.slow
 
@@ -59,3 +60,35 @@ def test_a_released_clients_folder_continues_without_a_new_transfer(cluster, san
     assert new.cloudsync("cat", "/box/docs/edited").text == "offline"
     new.quit()
     assert old.sync("list"), "the released client can still read the settings"
+
+
+def test_a_repository_that_released_clients_have_synced_becomes_safe(cluster, sandbox):
+    cluster.up()
+    cluster.create_account("ann")
+    new_build, cluster.cloudsync = cluster.cloudsync, sandbox.program(released_binary())
+    old = [Device(cluster.sign_in("ann", name), name) for name in "ab"]
+    cluster.cloudsync = new_build
+    a, b = (Device(cluster.acting_as(name), name) for name in "ab")
+    on_a, on_b = (git(sandbox, device.folder) for device in (a, b))
+
+    def commit(device, program, name):
+        write(device.folder / name, name)
+        program("add", name)
+        program("commit", "-qm", name)
+        return program("show", "--name-status", "--format=").text
+
+    exchange(old[0])
+    on_a("init", "-q", "-b", "main")
+    commit(a, on_a, "start")
+    exchange(*old)
+    journal = changes(a.cloudsync)
+    exchange(a)
+    assert changes(a.cloudsync) == journal, "nothing is sent or deleted"
+    commit(a, on_a, "one")
+    exchange(a, old[1])
+    assert on_b("status", "--porcelain", "-uno").text == "", "a released client still gets an index"
+    (b.folder / "start").touch()
+    on_b("status")
+    commit(a, on_a, "two")
+    exchange(b, a, b)
+    assert [commit(a, on_a, "three"), commit(b, on_b, "four")] == ["A\tthree\n", "A\tfour\n"]
