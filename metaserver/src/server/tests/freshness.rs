@@ -229,7 +229,7 @@ fn check_drive_responses(table: &str) {
         FollowFolder StaleEpoch
         CheckPlaces StaleEpoch
         TraceFolder StaleEpoch
-        KeepOut StaleEpoch
+        KeepOut Invalid
         WatchFolder ok
         NoteHandouts StaleEpoch
         ListHandouts Denied
