@@ -2,7 +2,9 @@
 
 import os
 import platform
+import plistlib
 import struct
+from pathlib import Path
 
 import pytest
 
@@ -51,3 +53,9 @@ def test_the_macos_program_is_linked_against_the_system_alone(work):
     assert {0x80000028, 0x1D} <= commands, "it has an entry point and the ad hoc signature that arm64 requires"
     assert all(library.startswith(("/usr/lib/", "/System/Library/")) for library in libraries), libraries
     assert {"libSystem.B.dylib", "CoreServices"} <= {library.rsplit("/", 1)[1] for library in libraries}
+    assert 0x1B in commands, "it has the UUID by which macOS remembers its permission for the local network"
+    _, size, offset = struct.unpack_from("<2QI", program, program.index(b"__info_plist\0\0\0\0__TEXT", 0, at) + 32)
+    identity = plistlib.loads(program[offset : offset + size])
+    agent = plistlib.loads((Path(__file__).parent / "../../deploy/desktop/macos/agent.plist.in").read_bytes())
+    assert agent["AssociatedBundleIdentifiers"] == [identity["CFBundleIdentifier"]]
+    assert "your network" in identity["NSLocalNetworkUsageDescription"]

@@ -42,10 +42,15 @@ fn sync(disk: &dyn Disk, files: &[Written]) -> Vec<Result<()>> {
             // A failed syncfs does not identify the file, so fall back to syncing each one.
             count >= SYNC_TOGETHER_COUNT_MIN && disk.sync_all(&written.dir).unwrap_or(false)
         });
-        let synced = if is_done { written.file.check_written() } else { written.file.sync_data() };
+        let synced = if is_done { written.file.check_written() } else { written.file.write_back() };
         synced.map_err(local)
     };
-    files.iter().map(sync_one).collect()
+    let (synced, mut flushed) = (Vec::from_iter(files.iter().map(sync_one)), BTreeMap::new());
+    let flush = |(written, synced): (&Written, Result<()>)| {
+        let flush = || disk.flush_drive(&written.dir).map_err(local);
+        synced.and(flushed.entry(written.device).or_insert_with(flush).clone())
+    };
+    files.iter().zip(synced).map(flush).collect()
 }
 
 #[cfg(test)]

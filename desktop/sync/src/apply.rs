@@ -42,7 +42,8 @@ impl Unsynced {
     /// lists and the disk has lost would look like the user's deletion.
     pub fn sync(&mut self, folder: &LocalFolder, store: &Store) -> Result<()> {
         let dirs = std::mem::take(&mut self.0);
-        if Mutant::RenameUnsynced.is_planted()
+        if dirs.is_empty()
+            || Mutant::RenameUnsynced.is_planted()
             || (dirs.len() > SINGLE_SYNC_COUNT_MAX && folder.volume.sync_all(&folder.root)?)
         {
             return Ok(());
@@ -52,13 +53,13 @@ impl Unsynced {
                 continue;
             }
             // The user may have moved the directory meanwhile.
-            if let Err(error) = folder.volume.sync_dir(&folder.path(store, dir)?)
+            if let Err(error) = folder.volume.write_back_dir(&folder.path(store, dir)?)
                 && !folder.volume.sync_all(&folder.root)?
             {
                 return Err(error.into());
             }
         }
-        Ok(())
+        Ok(folder.volume.flush_drive(&folder.root)?)
     }
 }
 

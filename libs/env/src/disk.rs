@@ -83,6 +83,15 @@ pub trait Disk: Send + Sync + Debug {
     fn sync_all(&self, _path: &Path) -> io::Result<bool> {
         Ok(false)
     }
+    /// [`Self::sync_dir`] for one of many directories. [`Self::flush_drive`] must follow them.
+    fn write_back_dir(&self, path: &Path) -> io::Result<()> {
+        self.sync_dir(path)
+    }
+    /// Makes durable what was written back to the drive that holds the directory `path`. Only macOS leaves it in the drive's
+    /// cache until then, since a flush there takes milliseconds.
+    fn flush_drive(&self, _path: &Path) -> io::Result<()> {
+        Ok(())
+    }
     /// Space on the file system that holds `path`.
     fn space(&self, path: &Path) -> io::Result<Space>;
 
@@ -183,6 +192,10 @@ pub trait File: Send + Sync + Debug {
     fn write_at(&self, parts: &[&[u8]], offset: u64) -> io::Result<()>;
     /// Makes all written bytes and the length durable.
     fn sync_data(&self) -> io::Result<()>;
+    /// [`Self::sync_data`] for one of many files. [`Disk::flush_drive`] must follow them.
+    fn write_back(&self) -> io::Result<()> {
+        self.sync_data()
+    }
     /// After [`Disk::sync_all`]: an error if bytes of this file did not reach the disk since it was opened.
     fn check_written(&self) -> io::Result<()> {
         self.sync_data()

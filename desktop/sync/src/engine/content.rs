@@ -10,7 +10,7 @@ use env::mutant::Mutant;
 use futures::future::{BoxFuture, FutureExt};
 use proto::namespace::Kind;
 use types::limits::INLINE_SIZE_MAX;
-use types::{ChunkId, NamespaceId, Nanos, Result};
+use types::{ChunkId, Error, NamespaceId, Nanos, Result};
 
 use super::{Engine, Event};
 use crate::activity::RunningTransfer;
@@ -384,14 +384,19 @@ impl Engine {
     /// Makes the small downloads durable, before any of them gets its name.
     pub(super) fn sync_downloads(&mut self) {
         let (staged, volume) = (std::mem::take(&mut self.staged), self.folder.volume.clone());
-        let is_done =
-            staged.len() > SINGLE_SYNC_COUNT_MAX && volume.sync_all(&self.folder.root).unwrap_or(false);
-        for id in staged.into_iter().filter(|_| !is_done && !Mutant::StagingUnsynced.is_planted()) {
-            if let Err(error) =
-                volume.open(&self.folder.staging(id), OpenMode::ReadWrite).and_then(|file| file.sync_data())
-            {
+        if staged.is_empty()
+            || staged.len() > SINGLE_SYNC_COUNT_MAX && volume.sync_all(&self.folder.root).unwrap_or(false)
+            || Mutant::StagingUnsynced.is_planted()
+        {
+            return;
+        }
+        let write_back = |id| volume.open(&self.folder.staging(id), OpenMode::ReadWrite)?.write_back();
+        let written = Vec::from_iter(staged.into_iter().map(|id| (id, write_back(id).map_err(Error::from))));
+        let flushed = volume.flush_drive(&self.folder.root).map_err(Error::from);
+        for (id, written) in written {
+            if let Err(error) = written.and(flushed.clone()) {
                 self.prepared.remove(&id);
-                self.schedule.fail(id, self.now, &error.into());
+                self.schedule.fail(id, self.now, &error);
             }
         }
     }

@@ -107,6 +107,16 @@ impl Disk for RealDisk {
         if unsafe { libc::syncfs(dir.as_raw_fd()) } == 0 { Ok(true) } else { Err(io::Error::last_os_error()) }
     }
 
+    #[cfg(target_os = "macos")]
+    fn write_back_dir(&self, path: &Path) -> io::Result<()> {
+        Ok(rustix::fs::fsync(fs::File::open(path)?)?)
+    }
+
+    #[cfg(target_os = "macos")]
+    fn flush_drive(&self, path: &Path) -> io::Result<()> {
+        self.sync_dir(path)
+    }
+
     fn space(&self, path: &Path) -> io::Result<Space> {
         let found = rustix::fs::statvfs(path)?;
         // Exclude blocks reserved for root, or the disk would look full too early.
@@ -224,6 +234,11 @@ impl File for RealFile {
 
     fn sync_data(&self) -> io::Result<()> {
         self.0.sync_data().or_else(|error| flush_plainly(&self.0, error))
+    }
+
+    #[cfg(target_os = "macos")]
+    fn write_back(&self) -> io::Result<()> {
+        Ok(rustix::fs::fsync(&self.0)?)
     }
 
     #[cfg(target_os = "linux")]

@@ -8,6 +8,16 @@ use std::process::Command;
 
 use super::{Signal, UMASK_USUAL};
 
+#[cfg(target_os = "macos")]
+const INFO: &[u8] = include_bytes!("../../../../deploy/desktop/macos/Info.plist");
+
+/// The identity of a program that is not in a bundle. Without one, macOS keeps an agent off the local network and does not ask.
+#[cfg(target_os = "macos")]
+#[used]
+// SAFETY: the section holds only these bytes, which nothing runs or changes.
+#[unsafe(link_section = "__TEXT,__info_plist")]
+static INFO_SECTION: [u8; INFO.len()] = *INFO.first_chunk().expect("that is its length");
+
 /// Gives the program a session of its own.
 pub(super) fn detach(command: &mut Command) {
     // SAFETY: setsid is async-signal-safe and touches no memory of ours.
