@@ -86,7 +86,7 @@ pub use line::ClusterLine;
 pub use listing::{list_tree, list_whole_tree};
 pub use mirror::Mirror;
 pub use mounts::mount_of;
-pub use moves::SharingLoss;
+pub use moves::{LeavingShares, SharingLoss};
 pub use named_file::read_named_file;
 pub use names::{NameRules, cluster_name, local_name, loose_key};
 pub use namespace::Namespace;

@@ -7,12 +7,13 @@
 mod cargo;
 mod comments;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use env::mutant::Mutant;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use proto::drive::{CheckMove, Leaving};
 use proto::forwards::{CheckPlaces, ForwardItems};
+use proto::links::LinkScope;
 use proto::namespace::{Done, Entry, Expect, Kind, Mode, Op};
 use types::limits::BATCH_OP_COUNT_MAX;
 use types::{Error, ErrorCode, ErrorKind, InodeId, Name, NamespaceId, Path, Result, VersionId};
@@ -38,6 +39,10 @@ pub enum SharingLoss {
     /// Some end, since the mover or a link's creator may not share in the new folder.
     Certain,
 }
+
+/// The links and members of an entry, as they were before it left for another owner.
+#[derive(Debug)]
+pub struct LeavingShares(Cargo);
 
 impl Namespace {
     /// Moves an entry from `source` to `target`, provided that the target matches `replace`. Files keep their versions,
@@ -83,7 +88,10 @@ impl Namespace {
         if !source.is_managed().await? {
             return Ok(SharingLoss::Unknown);
         }
-        let cargo = Cargo::survey(source, path).await?;
+        self.loss_of(&Cargo::survey(source, path).await?).await
+    }
+
+    async fn loss_of(&self, cargo: &Cargo) -> Result<SharingLoss> {
         let ends = cargo.is_shared() && !(self.is_managed().await? && cargo.do_links_follow(self).await?);
         Ok(if ends { SharingLoss::Certain } else { SharingLoss::None })
     }
@@ -109,9 +117,25 @@ impl Namespace {
         Ok(answers)
     }
 
-    /// `Invalid` if an entry holds a shared folder that must not go to another owner.
-    pub async fn check_leaving(&self, path: &Path) -> Result<()> {
-        Cargo::survey(self, path).await.map(drop)
+    /// For a caller that moves an entry to another owner by itself. `Invalid` if it holds a shared folder that must not go there.
+    pub async fn check_leaving(&self, path: &Path) -> Result<LeavingShares> {
+        Cargo::survey(self, path).await.map(LeavingShares)
+    }
+
+    /// Gives that caller's copy the links and members, once the original is in the trash.
+    pub async fn take_shares(
+        &self,
+        LeavingShares(cargo): &LeavingShares,
+        copy: &Path,
+    ) -> Result<SharingLoss> {
+        let loss = self.loss_of(cargo).await?;
+        cargo.share_again(self, copy).await.map(|()| loss)
+    }
+
+    /// The entries that have a link which the caller may see, and whether those are all links.
+    pub async fn list_linked(&self) -> Result<(BTreeSet<InodeId>, bool)> {
+        let links = or_none(self.cluster().find_links(LinkScope::Namespace(self.id())).await)?;
+        Ok((links.into_iter().map(|link| link.info.inode).collect(), self.is_managed().await?))
     }
 
     pub(crate) async fn move_by_copy(

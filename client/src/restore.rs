@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use proto::namespace::{Attributes, Done, Entry, Expect, Op};
+use proto::namespace::{Attributes, Done, Entry, Expect, Mode, Op};
 use types::{Error, Name, Nanos, Path, Result, Seq};
 
 use crate::drive::Drive;
@@ -23,6 +23,15 @@ impl Namespace {
         let done = Drive::of(Arc::new(self.for_namespace(self.id()))).bring_back(path).await?;
         self.catch_up().await;
         Ok(done)
+    }
+
+    /// Restores the entry at a path from a known removal: its own, or that of the directory `dir` above it.
+    pub async fn bring_back_from(&self, path: &Path, dir: &Path, removed: Seq) -> Result<Done> {
+        let ops = match path == dir {
+            true => vec![Op::RestoreRemoved { removed, target: None }],
+            false => self.extraction(path, dir, removed, self.stat(dir).await?.is_some())?,
+        };
+        outcome(self.apply_all(Mode::Atomic, ops).await?)
     }
 
     /// An entry of a directory in the trash; `dir` is relative to the entry that was removed.

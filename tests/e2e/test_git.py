@@ -5,6 +5,7 @@ import shutil
 import pytest
 
 from harness import eventually
+from harness.devices import Device
 from harness.trees import write
 from harness.workplaces import exchange, start_places
 from harness.writers import git
@@ -173,19 +174,154 @@ def test_the_stashes_of_both_devices_can_be_applied(places):
         b.git("restore", ".")
 
 
+# What a device does in a repository, and the command whose output shows it.
+WORK = {
+    "commit": ("commit -qm new --allow-empty", "log --format=%s"),
+    "tag": ("tag v1", "tag"),
+    "branch": ("branch topic/new", "branch"),
+    "config": ("config alias.new status", "config alias.new"),
+}
+
+
 @pytest.mark.parametrize("is_deleted_first", [True, False])
-def test_a_repository_that_is_deleted_stays_for_another_devices_commit(places, is_deleted_first):
+@pytest.mark.parametrize("kind", WORK)
+def test_a_repository_that_is_deleted_stays_for_another_devices_change(places, kind, is_deleted_first):
     a, b = places
-    deleting, working = places if is_deleted_first else places[::-1]
+    (deleting, working), (change, show) = places if is_deleted_first else places[::-1], map(str.split, WORK[kind])
     with b.offline():
         shutil.rmtree(deleting.folder / "code")
-        commit(working, "new")
+        working.git(*change)
+        expected = (working.git(*show).text, tips(working.git))
         a.settle()
     exchange(b, a)
-    assert [tips(place.git) for place in places] == [["new"]] * 2
+    assert [(place.git(*show).text, tips(place.git)) for place in places] == [expected] * 2
     shutil.rmtree(deleting.folder / "code")
     exchange(deleting, working)
     assert not (working.folder / "code").exists(), "without new work, it goes"
+
+
+@pytest.mark.parametrize("is_one_operation", [False, True])
+@pytest.mark.parametrize("kind", ["staged", "worktree", "unsent"])
+def test_a_repository_that_is_deleted_stays_for_work_that_only_one_device_sees(
+    places, sandbox, work, kind, is_one_operation
+):
+    a, b = places
+    linked = git(sandbox, work / "linked")
+    if kind == "staged":
+        write(b.folder / "code/staged", "kept")
+        b.git("add", "staged")
+    elif kind == "worktree":
+        b.git("worktree", "add", "-q", "--detach", work / "linked")
+        linked("commit", "-qm", "kept", "--allow-empty")
+    write(b.folder / "code/other", "other")
+    exchange(b, a)
+    with b.offline():
+        if kind == "unsent":
+            b.git("branch", "new", b.git("commit-tree", "-m", "kept", "HEAD^{tree}").text.strip())
+        a.cloudsync("rm", "-r", "/box/code") if is_one_operation else shutil.rmtree(a.folder / "code")
+        a.settle()
+    exchange(b, a)
+    shown = {
+        "staged": lambda: b.git("show", ":staged"),
+        "worktree": lambda: linked("log", "-1", "--format=%s"),
+        "unsent": lambda: a.git("log", "-1", "--format=%s", "new"),
+    }
+    assert shown[kind]().text.strip() == "kept"
+    assert ["start" in tips(place.git) for place in places] == [True, True]
+    assert not (a.folder / "code/other").exists(), "nothing else comes back"
+
+
+def add_submodule(a, b, work):
+    a.git("clone", "-q", "--no-hardlinks", ".", work / "lib")
+    a.git("-c", "protocol.file.allow=always", "submodule", "-q", "add", f"file://{work}/lib", "lib")
+    a.git("commit", "-qm", "lib")
+    # Without these, the repository is too small for the deletion guard.
+    for hooks in ("hooks", "modules/lib/hooks"):
+        shutil.rmtree(a.folder / "code/.git" / hooks)
+    exchange(a, b)
+
+
+def test_work_in_a_submodule_keeps_the_repository_around_it(places, work):
+    a, b = places
+    add_submodule(a, b, work)
+    write(b.folder / "code/lib/staged", "kept")
+    b.git("-C", "lib", "add", "staged")
+    exchange(b, a)
+    a.cloudsync("rm", "-r", "/box/code")
+    exchange(a, b)
+    assert tips(a.git) == ["lib"]
+    assert b.git("--git-dir=.git/modules/lib", "--work-tree=.", "show", ":staged").text == "kept"
+
+
+def test_a_repository_that_was_only_looked_at_goes_while_a_device_is_off(places):
+    a, b = places
+    b.git("status")
+    b.stop()
+    a.cloudsync("rm", "-r", "/box/code")
+    b.start()
+    exchange(b, a)
+    assert [(place.folder / "code").exists() for place in places] == [False, False]
+
+
+@pytest.mark.parametrize("is_one_operation", [False, True])
+def test_a_repository_that_was_only_looked_at_goes_with_its_submodule(places, sandbox, work, is_one_operation):
+    a, b = places
+    add_submodule(a, b, work)
+    assert [place.git("status", "--porcelain").text for place in places] == ["", ""]
+    exchange(a, b)
+    a.cloudsync("rm", "-r", "/box/code") if is_one_operation else sandbox.run("rm", "-rf", a.folder / "code")
+    exchange(a, b)
+    assert [list(place.folder.glob("code/**/*")) for place in places] == [[], []]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("answer", ["--delete", "--restore"])
+def test_one_answer_is_about_a_whole_repository(cluster, sandbox, answer):
+    cluster.up("--no-search")
+    ann = Device(cluster.user("ann"), "ann")
+    source, hub = git(sandbox, ann.folder / "../source"), git(sandbox, ann.folder / "hub")
+    for number in range(60):
+        write(sandbox.directory / f"source/{number}", str(number))
+    ann.folder.mkdir()
+    for arguments in ("init -q", "add .", "commit -qm start", f"clone -q --bare --no-hardlinks . {ann.folder}/hub"):
+        source(*arguments.split())
+    ann.once()
+    shutil.rmtree(ann.folder / "hub")
+    ann.launch()
+    assert "mass-deletion" in ann.guard()
+    assert ann.cloudsync.attempt("stat", "/box/hub/HEAD"), "nothing goes before the answer"
+    ann.sync("resume", answer, ann.folder)
+    assert eventually(ann.settle)
+    assert tips(hub) == ["start"] if answer == "--restore" else ann.cloudsync("ls", "/box").text == ""
+
+
+def test_a_branch_that_another_device_checks_out_gets_its_pruned_objects_back(places):
+    a, b = places
+    a.git("switch", "-qc", "old")
+    commit(a, "base")
+    a.git("switch", "-q", "main")
+    exchange(a, b)
+    with b.offline():
+        a.git("switch", "-qc", "new", "old")
+        b.git("branch", "-qD", "old")
+        b.git("reflog", "expire", "--expire=now", "--all")
+        b.git("gc", "-q", "--prune=now")
+        a.settle()
+    exchange(b, a)
+    assert (tips(b.git), b.git("status", "--branch", "--porcelain").text) == (["base", "start"], "## new\n")
+
+
+@pytest.mark.parametrize("names", [("fix", "fix/x"), ("fix/x", "fix")])
+def test_a_checked_out_branch_that_gets_another_name_stays_checked_out(places, names):
+    a, b = places
+    with b.offline():
+        a.git("branch", names[0])
+        b.git("switch", "-qc", names[1])
+        commit(b, "on-b")
+        a.settle()
+    exchange(b, a)
+    renamed = names[1].replace("fix", "fix-conflict-2")
+    assert [place.git("status", "--branch", "--porcelain").text for place in places] == [f"## {renamed}\n"] * 2
 
 
 def test_another_devices_prune_spares_what_is_staged_and_a_linked_worktree(places, sandbox, work):

@@ -96,6 +96,29 @@ def test_addresses_follow_a_move_on_a_device(people, places, way, is_shared):
     assert [bob.web.query(f"/items/{each}")["path"] for each in ids] == [f"{team}/{name}" for name in names]
 
 
+@pytest.mark.parametrize("role", ["manager", pytest.param("editor", marks=pytest.mark.slow)])
+def test_links_and_members_follow_a_move_by_sync_or_it_says_so(module_cluster, people, places, role):
+    (ann, bob, eve), (own, team) = people, places
+    bob.cli("share", team, "ann", "--role", role)
+    expect(ann.web.put(f"{own}/b", b"two"), 200)
+    share(ann.web, f"{own}/sub", eve.web, "viewer", f"{own}-sub")
+    links = {"/a": link(ann, f"{own}/sub"), "/b": link(ann, f"{own}/b")}
+    laptop = module_cluster.sign_in("ann", role)
+    laptop("sync", "--once", top := laptop.sandbox.directory / role, "/")
+    for name in ("sub", "b"):
+        (top / own[1:] / name).rename(top / team[1:] / name)
+    said = laptop("sync", "--once", top, "/").output
+    visitor = Browser(ann.web.url)
+    texts = [visitor.request("GET", f"{prefix}/content?path={path}").text for path, prefix in links.items()]
+    if role == "manager":
+        assert (texts, eve.web.names(f"{own}-sub"), "have ended" in said) == (["one", "two"], ["a"], False)
+    else:
+        for name in ("sub", "b"):
+            assert f"have ended with the move to: {team[1:]}/{name}" in said
+        (top / team[1:] / "b").rename(top / own[1:] / "b")
+        assert f"others had made end with the move to: {own[1:]}/b" in laptop("sync", "--once", top, "/")
+
+
 @pytest.mark.parametrize("count", [1, pytest.param(70, marks=pytest.mark.slow)])
 def test_members_keep_the_folder_where_they_have_it(module_cluster, people, places, count):
     (ann, bob, eve), (own, team) = people, places

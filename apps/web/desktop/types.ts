@@ -80,7 +80,9 @@ export interface Change {
     | 'deleted-in-cluster'
     | 'merged'
     | 'conflict'
-    | 'kept-both';
+    | 'kept-both'
+    | 'sharing-ended'
+    | 'sharing-unknown';
 }
 
 export type Guard =

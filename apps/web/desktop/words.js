@@ -83,6 +83,8 @@ export const ACTIVITY = {
   merged: 'Two edits merged',
   conflict: 'In conflict',
   'kept-both': 'Kept beside the server’s file',
+  'sharing-ended': 'Moved here, which ended links or shares',
+  'sharing-unknown': 'Moved here, which ends any links and shares that others had made',
 };
 
 const MISMATCHES = {

@@ -109,6 +109,14 @@ pub(crate) fn move_dir(profile: &SyncProfile, from: &LocalPath, to: &LocalPath) 
             "{new} is inside the folder, or holds your credential file: choose another place"
         )));
     }
+    if let Some(other) =
+        to.ancestors().skip(1).find(|dir| disk.exists(&dir.join(sync::STATE_DIR).join(DATABASE)))
+    {
+        let other = printable(other);
+        return Err(Error::invalid(format!(
+            "{new} is inside the synced folder {other}: choose another place"
+        )));
+    }
     if !disk.exists(&from.join(sync::STATE_DIR)) {
         let is_there = disk.exists(&to.join(sync::STATE_DIR));
         let missing =

@@ -117,11 +117,11 @@ impl FolderReport {
         ] {
             lines.extend((count > 0).then(|| format!("{what}: {count}")));
         }
-        // These changed a file in a way that nobody asked for, so they are shown unasked.
+        // Conflicts have lines of their own.
         for change in status
             .recent
             .iter()
-            .filter(|change| matches!(change.kind, ActivityKind::Merged | ActivityKind::KeptBoth))
+            .filter(|change| change.kind.is_notable() && change.kind != ActivityKind::Conflict)
         {
             let line = format!("{}: {}", activity(change.kind), change.path);
             if !lines.contains(&line) {
@@ -167,6 +167,8 @@ fn activity(kind: ActivityKind) -> &'static str {
         ActivityKind::Merged => "merged",
         ActivityKind::Conflict => "in conflict",
         ActivityKind::KeptBoth => "both kept, this device's as",
+        ActivityKind::SharingEnded => "links or shares have ended with the move to",
+        ActivityKind::SharingUnknown => "any links and shares that others had made end with the move to",
     }
 }
 

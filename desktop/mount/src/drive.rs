@@ -10,6 +10,7 @@ mod conflict;
 mod cross;
 mod follow;
 mod git;
+mod git_removals;
 mod pin;
 mod push;
 mod rescue;

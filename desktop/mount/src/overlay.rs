@@ -9,6 +9,7 @@
 mod crossing;
 mod departed;
 mod git;
+mod git_deletion;
 mod git_view;
 mod guard;
 mod kept;
@@ -42,7 +43,7 @@ use crate::inode::{Binding, Dentry, Ino, InodeBody, Live, MountInode, MountVolum
 use crate::inode::{StoredVersion, TOP, Upstream};
 pub(crate) use crossing::Crossing;
 use local_state::LocalState;
-pub(crate) use local_state::SavedRules;
+pub(crate) use local_state::{DeletedRepository, SavedRules};
 pub(crate) use plan::{LostEdit, PushRound, PushStep};
 pub(crate) use remote::DirSnapshot;
 use verdicts::DeletionGuard;
@@ -324,6 +325,7 @@ impl Overlay {
         let names = (2..).map(|number| Dentry { dir: at.dir, name: alternative(&dir, &at.name, number) });
         let mut free = names.filter(|at| !self.visible.contains_key(at) && !self.stored.contains_key(at));
         let to = free.next();
+        self.note_renamed_ref(at, to.as_ref());
         self.relocate(ino, to);
     }
 

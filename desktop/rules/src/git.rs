@@ -4,6 +4,7 @@
 //! on their device, and the index follows when a ref that another device has moved changes the checked-out commit.
 
 mod checkout;
+mod deletion;
 mod files;
 mod index;
 mod objects;
@@ -16,10 +17,11 @@ mod tests;
 mod update;
 
 pub use checkout::{clean_index, follow};
+pub use deletion::{IndexBase, drop_local_files, has_own_work, is_revived};
 pub use files::{GitFiles, checkouts};
 pub use objects::ObjectId;
-pub use reach::{has_refs, is_whole, needed_files};
-pub use refs::{head, is_only_packed, keep_tip, loosen_branches, merge_packed_refs};
+pub use reach::{is_whole, needed_files};
+pub use refs::{follow_rename, head, is_only_packed, keep_tip, loosen_branches, merge_packed_refs};
 pub use role::{GitPath, GitRole, INDEX, OPERATION_IN_PROGRESS, OPERATION_MARKS, PACKED_REFS, Stage, locate};
 pub use stashes::{STASH_LOG, merge_stashes};
 pub use update::{finish_update, prepare_update};

@@ -55,9 +55,7 @@ impl ActivityLog {
     pub fn add(&mut self, activity: RecentChange) {
         // A merge or a conflict ends in a download, which must not push it out of sight.
         if self.recent.len() == ACTIVITY_COUNT_MAX {
-            let is_routine = |old: &RecentChange| {
-                !matches!(old.kind, ActivityKind::Merged | ActivityKind::Conflict | ActivityKind::KeptBoth)
-            };
+            let is_routine = |old: &RecentChange| !old.kind.is_notable();
             let older = self.recent.iter().rposition(is_routine).filter(|at| *at >= ACTIVITY_COUNT_MAX / 2);
             self.recent.remove(older.unwrap_or(ACTIVITY_COUNT_MAX - 1));
         }

@@ -14,6 +14,7 @@ mod holds;
 mod housekeeping;
 mod notices;
 mod one_way;
+mod owners;
 mod prefetch;
 mod push;
 mod readers;
@@ -23,6 +24,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use client::{LeavingShares, SharingLoss};
 use env::Env;
 use env::mutant::Mutant;
 use env::time::Instant;
@@ -43,7 +45,7 @@ use crate::deletions::Deletions;
 use crate::doubts::Doubts;
 use crate::failure::{EngineStop, StepResult};
 use crate::hints::{Debouncer, Hints};
-use crate::holds::Holds;
+use crate::holds::{Asked, Holds};
 use crate::item::{ItemId, ROOT, Side};
 use crate::journal::{Journal, Query, QueryId, Reply};
 use crate::limits::{PROGRESS_PERIOD, RECONNECT_DELAY_MAX};
@@ -51,6 +53,7 @@ use crate::local::LocalFolder;
 use crate::notices::Notices;
 use crate::open::{FIRST_SYNC, FirstSync, open};
 use crate::prefetches::Prefetches;
+use crate::remote::LinkedItems;
 use crate::remote::Remote;
 use crate::scan::Scanner;
 use crate::schedule::{Schedule, WaitReason, backoff};
@@ -72,8 +75,14 @@ pub enum Event {
     Purged(Vec<PathBuf>),
     /// The cluster has counted the conflicts of a follower.
     Counted(ItemId, Result<usize>),
-    /// The cluster has answered a question about an item's readers.
-    Consent(ItemId, Result<bool>),
+    /// The cluster has said whether nobody else reads the folder.
+    Privacy(bool),
+    /// It has listed the entries of a namespace that have links.
+    Linked(NamespaceId, Result<LinkedItems>),
+    /// It has examined an item that is to go to another owner.
+    Surveyed(ItemId, Result<Option<LeavingShares>>),
+    /// The copy at this path was given that item's links and members.
+    Shared(String, Result<SharingLoss>),
     /// Anything may have changed, on either side.
     Refresh,
     /// The watcher has reported.
@@ -290,7 +299,12 @@ impl Engine {
     fn handle(&mut self, event: Event) -> Result<Option<Request>, EngineStop> {
         match event {
             Event::Timer => {}
-            Event::Consent(id, answer) => self.note_consent(id, answer),
+            Event::Privacy(answer) => self.holds.privacy = Some(Asked::answered(answer, self.now)),
+            Event::Linked(id, answer) => _ = self.holds.linked.insert(id, Asked::answered(answer, self.now)),
+            Event::Surveyed(id, answer) => {
+                _ = self.holds.surveys.insert(id, Asked::answered(answer, self.now))
+            }
+            Event::Shared(path, loss) => self.note_shared(path, loss),
             Event::Purged(paths) => self.purged(&paths),
             Event::Counted(top, count) => self.counted(top, count),
             Event::Refresh => {
@@ -420,7 +434,7 @@ impl Engine {
         }
         let is_working = self.schedule.has_work(true) || self.commits.len() > 0 || !self.transfers.is_empty();
         let is_working = is_working || !self.counting.is_empty() || !self.holds.git.indexing.is_empty();
-        let is_working = is_working || self.notices.settling.is_some();
+        let is_working = is_working || self.notices.settling.is_some() || self.holds.sharing_count > 0;
         let is_scanning = !self.scanner.trees.is_empty() || self.debouncer.next_due(self.now).is_some();
         let is_deleting =
             !self.schedule.held(WaitReason::Deletion).is_empty() && self.deletions.guard.is_none();

@@ -16,6 +16,10 @@ pub struct GitSteps {
     counts: BTreeMap<Place, usize>,
     /// Those that have waited until everything was planned, so that all earlier ones are known.
     released: BTreeSet<ItemId>,
+    /// The removals of `HEAD`, each of which stands for that of its repository.
+    head_removals: BTreeSet<ItemId>,
+    /// The directories whose removal has passed the deletion guard, objects included.
+    counted: BTreeSet<String>,
     /// The directories whose refs were sent after their index.
     pub unindexed: BTreeSet<String>,
     /// Those whose index is being sent.
@@ -28,6 +32,9 @@ impl GitSteps {
     /// Records an item's next step.
     pub fn note(&mut self, id: ItemId, dir: &str, side: Side, stage: Stage) {
         let place = (dir.to_owned(), side, stage);
+        if stage < Stage::Removals {
+            self.counted.remove(dir);
+        }
         if self.places.get(&id) != Some(&place) {
             self.forget(id);
             *self.counts.entry(place.clone()).or_default() += 1;
@@ -38,10 +45,21 @@ impl GitSteps {
     /// Records that an item has no step.
     pub fn forget(&mut self, id: ItemId) {
         self.released.remove(&id);
+        self.head_removals.remove(&id);
         if let Some(place) = self.places.remove(&id) {
             let left = self.counts.remove(&place).unwrap_or(1) - 1;
             self.counts.extend((left > 0).then_some((place, left)));
         }
+    }
+
+    /// Has every step wait for its turn again if a repository is about to be removed. Returns whether one is.
+    pub fn reconsider_removals(&mut self) -> bool {
+        let due = self.head_removals.intersection(&self.released).map(|id| self.places[id].0.clone());
+        let due = Vec::from_iter(due);
+        let is_due = !due.is_empty();
+        self.counted.extend(due);
+        self.released.retain(|_| !is_due);
+        is_due
     }
 
     /// Whether an item has a step.
@@ -66,10 +84,32 @@ impl GitSteps {
         self.released.contains(&id) && !self.has_earlier(id)
     }
 
-    /// The side on which a step removes something, if work in its repository is on its way to the other side.
-    pub fn contested_removal(&self, id: ItemId) -> Option<Side> {
-        let (dir, side, _) = self.places.get(&id).filter(|place| place.2 == Stage::Removals)?;
-        self.has_before(dir, side.other(), Stage::Removals).then_some(*side)
+    /// Records that an item's step removes a `HEAD`.
+    pub fn note_head_removal(&mut self, id: ItemId) {
+        self.head_removals.insert(id);
+    }
+
+    /// Those steps, each with its Git directory and side.
+    pub fn head_removals(&self) -> Vec<(ItemId, String, Side)> {
+        self.head_removals.iter().map(|id| (*id, self.places[id].0.clone(), self.places[id].1)).collect()
+    }
+
+    /// The objects of a repository that are to be removed in the cluster.
+    pub fn object_removals(&self, dir: &str) -> Vec<ItemId> {
+        let place = (dir.to_owned(), Side::Remote, Stage::ObjectRemovals);
+        self.places.iter().filter(|(_, other)| **other == place).map(|(id, _)| *id).collect()
+    }
+
+    /// Whether a step removes an object that the guard has counted with its repository's `HEAD`.
+    pub fn is_counted(&self, id: ItemId) -> bool {
+        self.places
+            .get(&id)
+            .is_some_and(|place| place.2 == Stage::ObjectRemovals && self.counted.contains(&place.0))
+    }
+
+    /// The number of [`Self::object_removals`].
+    pub fn object_removal_count(&self, dir: &str) -> usize {
+        self.counts.get(&(dir.to_owned(), Side::Remote, Stage::ObjectRemovals)).copied().unwrap_or(0)
     }
 
     /// Takes the unindexed directories whose refs have all been sent.

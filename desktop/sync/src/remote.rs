@@ -1,12 +1,14 @@
 //! The cluster operations that sync needs.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
-use client::{Basis, Cluster, FileTransfers, Namespace, Outline, Previous, StoredFile};
+use client::{
+    Basis, Cluster, FileTransfers, LeavingShares, Namespace, Outline, Previous, SharingLoss, StoredFile,
+};
 use env::File;
 use env::time::{Duration, Instant, now};
 use futures::future::BoxFuture;
@@ -20,6 +22,9 @@ use types::limits::LIST_PAGE_COUNT_MAX;
 use types::{DeviceId, Error, InodeId, NamespaceId, Path, Result, Seq, VersionId};
 
 use crate::limits::{IN_USE_TIME, JOURNAL_WAIT_MIN};
+
+/// The entries of a namespace that have links, and whether the user may see all of those.
+pub type LinkedItems = (BTreeSet<InodeId>, bool);
 
 /// A directory in the cluster, after following mounts.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -100,8 +105,23 @@ pub trait Remote: Send + Sync + Debug {
     }
 
     /// See [`Namespace::check_leaving`]. This default is for a cluster with one user.
-    async fn check_leaving(&self, _namespace: NamespaceId, _path: &Path) -> Result<()> {
-        Ok(())
+    async fn check_leaving(&self, _namespace: NamespaceId, _path: &Path) -> Result<Option<LeavingShares>> {
+        Ok(None)
+    }
+
+    /// See [`Namespace::take_shares`]. This default is for a cluster with one user.
+    async fn take_shares(
+        &self,
+        _namespace: NamespaceId,
+        _: &LeavingShares,
+        _copy: &Path,
+    ) -> Result<SharingLoss> {
+        Ok(SharingLoss::None)
+    }
+
+    /// See [`Namespace::list_linked`]. This default is for a cluster with one user.
+    async fn list_linked(&self, _namespace: NamespaceId) -> Result<LinkedItems> {
+        Ok((BTreeSet::new(), true))
     }
 
     /// See [`Cluster::is_private`]. This default is for a cluster with one user.
@@ -210,8 +230,21 @@ impl Remote for ClusterRemote {
         self.cluster.is_private(namespace).await
     }
 
-    async fn check_leaving(&self, namespace: NamespaceId, path: &Path) -> Result<()> {
-        self.namespace(namespace).check_leaving(path).await
+    async fn check_leaving(&self, namespace: NamespaceId, path: &Path) -> Result<Option<LeavingShares>> {
+        self.namespace(namespace).check_leaving(path).await.map(Some)
+    }
+
+    async fn take_shares(
+        &self,
+        namespace: NamespaceId,
+        shares: &LeavingShares,
+        copy: &Path,
+    ) -> Result<SharingLoss> {
+        self.namespace(namespace).take_shares(shares, copy).await
+    }
+
+    async fn list_linked(&self, namespace: NamespaceId) -> Result<LinkedItems> {
+        self.namespace(namespace).list_linked().await
     }
 
     async fn are_vacated(&self, namespace: NamespaceId, paths: &[Path]) -> Result<Vec<bool>> {

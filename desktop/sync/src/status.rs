@@ -119,6 +119,20 @@ pub enum ActivityKind {
     Conflict,
     /// This device's content was saved under this path, beside the cluster's.
     KeptBoth,
+    /// It went to another owner, and not all of its links and members could follow.
+    SharingEnded,
+    /// Likewise, if it had any: only the managers of its old folder could see them.
+    SharingUnknown,
+}
+
+impl ActivityKind {
+    /// Whether it is something that nobody asked for.
+    pub fn is_notable(self) -> bool {
+        matches!(
+            self,
+            Self::Merged | Self::Conflict | Self::KeptBoth | Self::SharingEnded | Self::SharingUnknown
+        )
+    }
 }
 
 /// An entry that cannot be synced at the moment.

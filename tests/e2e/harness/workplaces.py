@@ -31,8 +31,11 @@ class Workplace:
     def start(self) -> None:
         raise NotImplementedError
 
-    def kill(self) -> None:
+    def stop(self, number: int = signal.SIGTERM) -> None:
         raise NotImplementedError
+
+    def kill(self) -> None:
+        self.stop(signal.SIGKILL)
 
     def status(self) -> Any:
         raise NotImplementedError
@@ -65,8 +68,8 @@ class SyncedPlace(Workplace):
     def start(self) -> None:
         self.device.launch("daemon", "--timeout", 5, "--page", "off", "--no-tray")
 
-    def kill(self) -> None:
-        self.device.daemon.stop(signal.SIGKILL)
+    def stop(self, number: int = signal.SIGTERM) -> None:
+        self.device.daemon.stop(number)
 
     def status(self) -> Any:
         return self.device.status()
@@ -87,8 +90,8 @@ class MountedPlace(Workplace):
     def start(self) -> None:
         self.mount.start(REMOTE, "--pin", REMOTE)
 
-    def kill(self) -> None:
-        self.mount.stop(signal.SIGKILL)
+    def stop(self, number: int = signal.SIGTERM) -> None:
+        self.mount.stop(number)
 
     def status(self) -> Any:
         return self.mount.status()

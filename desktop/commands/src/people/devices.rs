@@ -1,5 +1,7 @@
 //! Signed-in devices and script tokens.
 
+use std::collections::BTreeSet;
+
 use client::line::token_line;
 use client::line::token_of;
 use device::Session;
@@ -164,5 +166,7 @@ fn names_of(given: &[NotedHandout]) -> Vec<String> {
         Handout::Invitation(_) => format!("invitation of {}", noted.name()),
         _ => noted.name(),
     };
-    given.iter().map(name).collect()
+    // A folder that was moved to another owner has the same share in each copy.
+    let mut seen = BTreeSet::new();
+    given.iter().filter(|noted| seen.insert((noted.root, noted.name()))).map(name).collect()
 }

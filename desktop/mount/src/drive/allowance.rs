@@ -106,7 +106,7 @@ impl MountedDrive {
         let answer = answer.map(|answer| answer.map_err(|error| error.kind()));
         let (room, is_read_only) = match answer {
             Some(Ok(room)) => (room, Some(false)),
-            Some(Err(ErrorKind::Denied)) if !Box::pin(self.was_signed_out()).await => (None, Some(true)),
+            Some(Err(ErrorKind::Denied)) if !Box::pin(self.check_sign_in()).await => (None, Some(true)),
             _ => (None, None),
         };
         if let Some(is_read_only) = is_read_only {

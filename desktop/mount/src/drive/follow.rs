@@ -84,7 +84,7 @@ impl MountedDrive {
             }
             if matches!(error.kind(), ErrorKind::Denied | ErrorKind::NotFound) {
                 self.change(|overlay| overlay.unlist(volume));
-                self.was_signed_out().await;
+                self.check_sign_in().await;
             }
             sleep(retry_time(failures)).await;
             failures += 1;

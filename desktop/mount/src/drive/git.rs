@@ -10,8 +10,7 @@ use libc::ESTALE;
 use proto::namespace::{Attributes, Expect, Kind, Mode, NewContent, Op};
 use rules::git::{self, GitFiles, GitPath, GitRole, INDEX, ObjectId};
 use rules::refusal::outcome;
-use types::limits::BATCH_OP_COUNT_MAX;
-use types::{Error, Result, Seq};
+use types::{Error, Result};
 
 use super::MountedDrive;
 use crate::fault::{CallError, CallResult};
@@ -19,10 +18,12 @@ use crate::inode::{Dentry, Ino, InodeBody};
 use crate::limits::INDEX_READER_COUNT_MAX;
 
 /// A Git directory in the mount.
-struct MountedGit(Arc<MountedDrive>, Ino);
+pub(super) struct MountedGit(pub Arc<MountedDrive>, pub Ino);
 
 impl MountedDrive {
-    /// Brings an index up to date that is being looked up. A failure shows when it is opened, or now if there is none, which Git would take for an empty one.
+    /// Brings an index up to date that is being looked up.
+    ///
+    /// A failure shows when it is opened. If there is no index it shows now, since Git takes a missing one for empty.
     pub(super) async fn before_lookup(self: &Arc<Self>, at: &Dentry) -> Result<()> {
         let Some((files, path)) = self.index_at(at) else { return Ok(()) };
         let _turn = self.index_readers.lock().await;
@@ -119,52 +120,15 @@ impl MountedDrive {
         Ok(())
     }
 
-    /// Lets the removals of a repository's objects be sent, unless a ref from another device needs any.
-    pub(super) async fn check_objects(self: &Arc<Self>, dir: Ino) -> Result<()> {
-        let (objects, volume) = self.with(|overlay| (overlay.removed_objects(dir), overlay.volume_of(dir)));
-        let files = MountedGit(self.clone(), dir);
-        if let Some(volume) = volume {
-            self.catch_up(volume).await?;
-        }
-        let are_needed = match files.find("HEAD").await? {
-            Some(_) => !git::is_whole(&files).await?,
-            // Only a change from elsewhere has brought them back.
-            None => git::has_refs(&files).await?,
-        };
-        self.change(|overlay| overlay.judge_objects(objects, are_needed));
-        Ok(())
-    }
-
-    /// Brings back from the trash what another device has removed from a repository since `first`, if a ref needs it.
-    pub(super) async fn restore_objects(self: &Arc<Self>, dir: Ino, first: Seq) -> Result<()> {
-        let Some((volume, path)) = self.with(|overlay| overlay.git_target(dir, "objects")) else {
-            return Ok(());
-        };
-        let files = MountedGit(self.clone(), dir);
-        let is_deleted = files.find("HEAD").await?.is_none();
-        // Only unsent work keeps the refs of a repository that was deleted.
-        if is_deleted && !git::has_refs(&files).await? {
-            return Ok(());
-        }
-        let path = path.split_last().filter(|_| is_deleted).map_or(path.clone(), |(dir, _)| dir);
-        let (namespace, mut pruned, mut before) = (self.namespace(volume).await?, Vec::new(), None);
-        loop {
-            let page = namespace.list_trash(&path, before).await?;
-            pruned.extend(page.removed.iter().map(|removed| removed.seq).filter(|seq| *seq >= first));
-            before = page.next.filter(|next| *next > first);
-            if before.is_none() {
-                break;
+    /// Keeps the branches checked out that have given way to another device's.
+    pub(super) async fn follow_renamed_refs(self: &Arc<Self>) {
+        while let Some((dir, from, name)) = self.with(|overlay| overlay.take_renamed_ref()) {
+            if let Err(error) =
+                Box::pin(git::follow_rename(&MountedGit(self.clone(), dir), &from, &name)).await
+            {
+                tracing::warn!("{}/{from} is now called {name}: {error}", self.with(|o| o.describe(dir)));
             }
         }
-        if pruned.is_empty() || !is_deleted && git::is_whole(&files).await? {
-            return Ok(());
-        }
-        // The newest come first, so a directory returns before its files.
-        for removals in pruned.chunks(BATCH_OP_COUNT_MAX) {
-            let ops = removals.iter().map(|removed| Op::RestoreRemoved { removed: *removed, target: None });
-            namespace.apply_all(Mode::PerItem, ops.collect()).await?;
-        }
-        self.catch_up(volume).await
     }
 
     /// Gives the cluster an index for the refs that were sent, so that a plain copy of the repository works.
@@ -227,7 +191,7 @@ impl MountedDrive {
 }
 
 impl MountedGit {
-    async fn find(&self, path: &str) -> Result<Option<Ino>> {
+    pub(super) async fn find(&self, path: &str) -> Result<Option<Ino>> {
         let mut ino = self.1;
         for name in path.split('/').filter(|name| !name.is_empty()) {
             if self.kind(ino) != Some(Kind::Dir) {

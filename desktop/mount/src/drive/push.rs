@@ -56,7 +56,10 @@ impl MountedDrive {
     }
 
     /// Sends everything at once, and waits while that makes progress.
-    pub async fn drain(&self) {
+    pub async fn drain(self: &Arc<Self>) {
+        // Otherwise a repository that Git has just read would count as having work at the next start.
+        _ = timeout(DRAIN_TIMEOUT, self.examine_repositories(true)).await;
+        _ = self.save_verdicts().await;
         let mut changes = self.watch();
         self.is_draining.store(true, Ordering::Relaxed);
         self.change(|overlay| overlay.release_all());
@@ -76,7 +79,9 @@ impl MountedDrive {
     async fn round(self: &Arc<Self>, transfers: &mut JoinSet<()>) -> Result<Option<Duration>> {
         let confirmed =
             self.confirm().await.and(self.read_rule_files().await).and(self.publish_indexes().await);
-        let confirmed = confirmed.and(self.restore_pruned().await);
+        let confirmed = confirmed.and(self.restore_repositories().await);
+        self.follow_renamed_refs().await;
+        self.examine_repositories(false).await;
         let renewal = self.lock_documents().await;
         let mut round = self.plan(STORE_COUNT_MAX - transfers.len());
         // An intent must be durable before its change is sent.
@@ -157,22 +162,6 @@ impl MountedDrive {
         Ok(())
     }
 
-    async fn restore_pruned(self: &Arc<Self>) -> Result<()> {
-        while let Some((dir, first)) = self.with(|overlay| overlay.take_removal()) {
-            match Box::pin(self.restore_objects(dir, first)).await {
-                Err(error) if error.is_transient() => {
-                    self.with(|overlay| overlay.keep_removal(dir, first));
-                    return Err(error);
-                }
-                Err(error) => {
-                    tracing::warn!("cannot check the objects in {}: {error}", self.with(|o| o.describe(dir)))
-                }
-                Ok(()) => {}
-            }
-        }
-        Ok(())
-    }
-
     /// Returns how long until a lock has to be renewed.
     async fn lock_documents(&self) -> Option<Duration> {
         let (requests, renewal) = self.with(|overlay| overlay.office_requests());
@@ -232,7 +221,7 @@ impl MountedDrive {
         let results = results.unwrap_or_else(|error| vec![Err(error); entries.len()]);
         let refusal = |result: &Result<Done>| result.as_ref().err().map(Refusal::of);
         let is_denied = results.iter().any(|result| refusal(result) == Some(Refusal::Denied));
-        if is_denied && self.was_signed_out().await {
+        if is_denied && self.check_sign_in().await {
             return entries.into_iter().for_each(|(ino, _)| _ = self.with(|overlay| overlay.failed(ino)));
         }
         for ((ino, can_undo), result) in entries.into_iter().zip(results) {

@@ -8,8 +8,8 @@ use crate::inode::TOP;
 use crate::limits::SIGN_IN_PAUSE;
 
 impl MountedDrive {
-    /// Whether a denial may have been about the sign-in rather than about the request. Only then can the top not be read.
-    pub(super) async fn was_signed_out(&self) -> bool {
+    /// After a denial, reads the top and signs in again if that is denied too. True unless the denial was about the request.
+    pub(super) async fn check_sign_in(&self) -> bool {
         let top = async { self.namespace(TOP).await?.fetch_namespace().await };
         match top.await {
             Ok(_) => self.set_signed_out(false),

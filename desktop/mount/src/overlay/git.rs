@@ -84,6 +84,18 @@ impl Overlay {
         }
     }
 
+    /// Notes a name that an entry has to give up, in case it is a checked-out branch's.
+    pub(super) fn note_renamed_ref(&mut self, from: &Dentry, to: Option<&Dentry>) {
+        let found = self.git_place_at(from).filter(|(_, path)| path.role == GitRole::Ref);
+        self.local
+            .renamed_refs
+            .extend(found.zip(to).map(|((dir, path), to)| (dir, path.inner, to.name.clone())));
+    }
+
+    pub fn take_renamed_ref(&mut self) -> Option<(Ino, String, String)> {
+        self.local.renamed_refs.pop()
+    }
+
     /// Notes that another device may have pruned objects on which an unsent ref builds.
     pub(super) fn note_removal(&mut self, volume: Ino, seq: Seq) {
         let tips =

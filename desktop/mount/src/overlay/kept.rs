@@ -19,12 +19,21 @@ impl Overlay {
 
     /// Continues with what was saved, or with another mounted directory.
     pub fn resume_rules(&mut self, saved: SavedRules) {
+        self.local.unexamined.clone_from(&saved.own_work);
         (self.local.saved, self.local.compiled) = (saved, None);
         self.classify_all(|_, _| true);
     }
 
     /// Decides what an entry is to the rules, after it was created, named or first written here.
     pub(super) fn classify(&mut self, ino: Ino) {
+        self.reclassify(ino);
+        let git = self.get(ino).and_then(|inode| inode.live.git);
+        if let Some((dir, _)) = git.filter(|(_, role)| *role != GitRole::Object) {
+            self.note_own_work(dir);
+        }
+    }
+
+    fn reclassify(&mut self, ino: Ino) {
         if self.get(ino).is_none() {
             return;
         }
@@ -57,7 +66,7 @@ impl Overlay {
         all.sort_by_cached_key(|ino| self.ancestors(*ino).count());
         for ino in all {
             let (was_kept, due) = (self.inodes[&ino].stays_local(), self.now + VACATE_TIME);
-            self.classify(ino);
+            self.reclassify(ino);
             // An editor may be about to write the ignore file again.
             self.update_live(ino, |live| live.due = if was_kept { due } else { live.due });
         }
@@ -108,6 +117,7 @@ impl Overlay {
             self.local.read_rule_files.remove(&dir);
         }
         self.local.saved.index_commits.retain(|dir, _| self.inodes.contains_key(dir));
+        self.local.saved.own_work.retain(|dir| self.inodes.contains_key(dir));
     }
 
     /// Records a file's first bytes.
@@ -190,7 +200,7 @@ impl Overlay {
             };
             is_worthless && inode.stays_local() && inode.kind() == Kind::File && inode.live.writers == 0
         };
-        if self.children(dir).all(is_disposable) {
+        if self.children(dir).all(is_disposable) && !self.awaits_restore(dir) {
             for ino in Vec::from_iter(self.children(dir).map(|(_, ino)| ino)) {
                 self.relocate(ino, None);
                 self.settle(ino);

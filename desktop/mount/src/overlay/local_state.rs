@@ -8,7 +8,7 @@ use rules::git::ObjectId;
 use rules::notices::NoticeBoard;
 use rules::office::OfficeLocks;
 use serde::{Deserialize, Serialize};
-use types::{Result, Seq};
+use types::{Path, Result, Seq};
 
 use crate::inode::Ino;
 
@@ -23,6 +23,21 @@ pub(crate) struct SavedRules {
     pub(super) index_commits: BTreeMap<Ino, Option<ObjectId>>,
     /// By Git directory, the first removal from elsewhere that arrived while a ref in it was unsent.
     pub(super) removals: BTreeMap<Ino, Seq>,
+    /// The Git directories that may have work which no other device can see.
+    pub(super) own_work: BTreeSet<Ino>,
+    /// The Git directories to restore after their deletion elsewhere.
+    pub(super) deleted: BTreeMap<Ino, DeletedRepository>,
+}
+
+/// What to take from the trash for one repository.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct DeletedRepository {
+    /// Where its Git directory was.
+    pub path: Path,
+    /// No earlier removal below that belongs to the deletion.
+    pub first: Seq,
+    /// The removal that took that directory, once one has: the removed path, and its position.
+    pub removal: Option<(Path, Seq)>,
 }
 
 /// The directories above an entry that have ignore files, with their paths.
@@ -44,6 +59,10 @@ pub(super) struct LocalState {
     pub(super) in_use: BTreeSet<Ino>,
     /// The Git directories whose refs were sent after their index.
     pub(super) unindexed: BTreeSet<Ino>,
+    /// Those whose own work has changed since it was examined.
+    pub(super) unexamined: BTreeSet<Ino>,
+    /// The refs that have given way to another device's: the Git directory, the old path in it, and the new name.
+    pub(super) renamed_refs: Vec<(Ino, String, String)>,
     /// By Git directory, how often a ref was replaced from elsewhere.
     pub(super) tip_changes: BTreeMap<Ino, u64>,
     /// The processes that have just read a ref, newest first: each with the Git directory, that count, and the time.

@@ -254,7 +254,7 @@ impl Overlay {
             _ if self.crosses_volumes(inode) => return Some(PushStep::Undo),
             Some(remote) if remote.at != *at => self.rename_op(ino, remote, at)?,
             _ if waits || is_open && !inode.is_edited() => return None,
-            None if self.stored.contains_key(at) => return None,
+            None if self.stored.contains_key(at) || self.awaits_restore(ino) => return None,
             Some(remote) if !inode.is_edited() => {
                 Op::SetAttributes { path: self.path(at)?, expect: expect(remote), attributes }
             }

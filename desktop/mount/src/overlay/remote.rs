@@ -116,8 +116,11 @@ impl Overlay {
             matches!(record.change, Change::Removed { .. })
                 && known.is_none_or(|ino| self.inodes[ino].at.is_some())
         };
-        if let Some(removal) = records.iter().find(is_foreign_removal) {
-            self.note_removal(volume, removal.seq);
+        let first_removal = records.iter().find(is_foreign_removal).map(|record| record.seq);
+        let mut repositories = BTreeSet::new();
+        if let Some(first) = first_removal {
+            self.note_removal(volume, first);
+            repositories = self.repositories_with_work(volume);
         }
         for (index, record) in records.iter().enumerate() {
             let Some(MountVolume { namespace, position: Some((root, cursor)) }) = self.volume(volume) else {
@@ -143,6 +146,7 @@ impl Overlay {
                 },
                 (Change::Removed { .. }, _, Some(ino)) => {
                     self.note_pruned(ino, record.seq);
+                    self.note_deletion(&repositories, ino, [first_removal.unwrap_or(record.seq), record.seq]);
                     self.remove(ino);
                 }
                 _ => {}
@@ -185,12 +189,14 @@ impl Overlay {
     }
 
     /// Whether a known entry is better treated as new: a link with another target, or an untouched file that lands on
-    /// the name of a local one, which is a conflict between the two.
+    /// the name of a local one, which is a conflict between the two. So is a repository that returns to its place.
     fn is_replacement(&self, ino: Ino, new: &Upstream) -> bool {
         let inode = &self.inodes[&ino];
         let is_new_file =
             |other: Ino| self.remote(other).is_none() && self.inodes[&other].resembles(&new.entry);
+        let is_restored = |other: Ino| self.remote(other).is_none() && self.awaits_restore(other);
         inode.remote().is_some_and(|old| old.entry.target != new.entry.target)
+            || inode.kind() == Kind::Dir && !inode.is_pending() && self.find(&new.at).is_some_and(is_restored)
             || inode.kind() == Kind::File
                 && !inode.is_pending()
                 && self.in_use(ino).is_none()

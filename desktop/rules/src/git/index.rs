@@ -114,6 +114,11 @@ impl GitIndex {
         self.entries.values().map(IndexEntry::tracked)
     }
 
+    /// Whether another index has the same files, whatever it remembers of their status.
+    pub fn tracks_same(&self, other: &Self) -> bool {
+        self.entries.keys().eq(other.entries.keys()) && self.tracked().eq(other.tracked())
+    }
+
     /// Applies a commit's change to a path, unless the user has staged something there. Removals must come first.
     pub fn follow(&mut self, path: &[u8], old: Option<Tracked>, new: Option<Tracked>) {
         let key = (path.to_vec(), 0);

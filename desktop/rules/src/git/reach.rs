@@ -67,11 +67,6 @@ pub async fn needed_files(files: &dyn GitFiles, doomed: &BTreeSet<String>) -> Re
     Ok(doomed.iter().filter(|path| needed.contains(&holder_of(path))).cloned().collect())
 }
 
-/// Whether any ref has a file.
-pub async fn has_refs(files: &dyn GitFiles) -> Result<bool> {
-    Ok(!list_all(files, "refs").await?.is_empty())
-}
-
 /// The files in the indexes.
 async fn staged(files: &dyn GitFiles, id_size: usize) -> Result<BTreeSet<ObjectId>> {
     let mut staged = BTreeSet::new();

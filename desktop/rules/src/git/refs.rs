@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use types::{Error, Result};
 
-use super::files::{GitFiles, read};
+use super::files::{GitFiles, checkouts, read};
 use super::objects::{ObjectId, Objects, linked};
 use super::role::PACKED_REFS;
 use crate::limits::{GIT_ANCESTOR_COUNT_MAX, GIT_OBJECT_SIZE_MAX, GIT_SYMBOLIC_COUNT_MAX};
@@ -93,6 +93,21 @@ pub async fn keep_tip(
         files.write(&kept, format!("{mine}\n").as_bytes()).await?;
     }
     Ok(Some(kept))
+}
+
+/// Keeps a branch checked out after it, or a directory of branches, has had to take another name. Returns the changed files.
+pub async fn follow_rename(files: &dyn GitFiles, from: &str, new_name: &str) -> Result<Vec<String>> {
+    let (dir, mut changed) = (from.rsplit_once('/').map_or("", |(dir, _)| dir), Vec::new());
+    for name in checkouts(files).await?.into_iter().map(|checkout| checkout + "HEAD") {
+        let content = read(files, &name, GIT_OBJECT_SIZE_MAX).await?.unwrap_or_default();
+        let content = String::from_utf8_lossy(&content);
+        let rest = content.strip_prefix("ref:").and_then(|target| target.trim().strip_prefix(from));
+        if let Some(rest) = rest.filter(|rest| rest.is_empty() || rest.starts_with('/')) {
+            files.write(&name, format!("ref: {dir}/{new_name}{rest}\n").as_bytes()).await?;
+            changed.push(name);
+        }
+    }
+    Ok(changed)
 }
 
 /// Merges two edits of `packed-refs`. If both have changed a tag, mine gets another name. A branch's own file decides.

@@ -83,6 +83,11 @@ impl GitRole {
         matches!(self, Self::Head | Self::Ref | Self::PackedRefs)
     }
 
+    /// Whether it reaches other devices. A change to such a file outweighs the repository's deletion elsewhere.
+    pub fn travels(self) -> bool {
+        self != Self::Local
+    }
+
     /// When a change or a removal travels.
     pub fn stage(self, is_removal: bool) -> Stage {
         match (self, is_removal) {
@@ -94,7 +99,7 @@ impl GitRole {
         }
     }
 
-    fn of(inner: &str) -> Self {
+    pub(super) fn of(inner: &str) -> Self {
         let (names, name) = (Vec::from_iter(inner.split('/')), inner.rsplit('/').next().unwrap_or(inner));
         let is_temporary = name.starts_with("tmp_") || name.starts_with(".tmp-");
         let is_cache = name.starts_with("multi-pack-index") || name.ends_with(".bitmap");

@@ -23,7 +23,8 @@ impl GitFiles for Memory {
     }
 
     async fn list(&self, dir: &str) -> Result<Vec<(String, bool)>> {
-        let (files, dir) = (self.0.lock().unwrap(), format!("{dir}/"));
+        let (files, dir) =
+            (self.0.lock().unwrap(), if dir.is_empty() { String::new() } else { format!("{dir}/") });
         let below = files.keys().filter_map(|path| path.strip_prefix(&dir));
         let names = below
             .map(|rest| rest.split_once('/').map_or((rest.into(), false), |(name, _)| (name.into(), true)));
@@ -118,6 +119,35 @@ fn a_repository_is_known_by_its_content_and_a_file_by_its_place() {
     ] {
         let found = locate(path, exists);
         assert_eq!(found.as_ref().map(|found| (&*found.dir, found.role)), want, "{path}");
+    }
+}
+
+#[test]
+fn work_that_no_other_device_sees_is_known() {
+    for (path, files, want) in [
+        ("index", "a1 b1", false),
+        ("ORIG_HEAD", "a1", false),
+        ("index", "a1 b2", true),
+        ("index", "a1 c1", true),
+        ("index", "a1", true),
+        ("MERGE_HEAD", "a1", true),
+        ("rebase-merge/done", "a1", true),
+        ("worktrees/w/HEAD", "a1", true),
+    ] {
+        let git = Memory::default();
+        git.on_main(git.commit("a1 b1", None));
+        git.set(path, git.index_of(files));
+        assert_eq!(has_own_work(&git, IndexBase::Head).now_or_never(), Some(want), "{path} with {files}");
+    }
+}
+
+#[test]
+fn head_follows_only_the_branch_that_is_renamed() {
+    for (branch, want) in [("fix", "new"), ("fix/x", "new/x"), ("fixes", "fixes")] {
+        let git = Memory::default();
+        git.set("HEAD", format!("ref: refs/heads/{branch}\n"));
+        run(follow_rename(&git, "refs/heads/fix", "new"));
+        assert_eq!(git.get("HEAD"), Some(format!("ref: refs/heads/{want}\n").into_bytes()));
     }
 }
 

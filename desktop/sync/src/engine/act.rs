@@ -13,7 +13,6 @@ use crate::open::FirstSync;
 use crate::plan::{Plan, Planner, Step};
 use crate::rewrite::Rewrite;
 use crate::schedule::WaitReason;
-use crate::status::ActivityKind;
 use crate::trees::Trees;
 
 impl Engine {
@@ -73,7 +72,7 @@ impl Engine {
             self.release_git_files()?;
         }
         self.release_deletions()?;
-        Ok(self.schedule.has_work(self.takes_backlog()))
+        Ok(self.journal.is_settled() && self.schedule.has_work(self.takes_backlog()))
     }
 
     pub(super) fn plan(&self, id: ItemId) -> Result<Plan> {
@@ -143,6 +142,7 @@ impl Engine {
         self.denied.remove(&id);
         self.retimed.remove(&id);
         self.holds.forget(id);
+        self.pass_shares_on(id)?;
         self.set_sent(id, None)
     }
 
@@ -214,10 +214,7 @@ impl Engine {
             Step::Move { side: Side::Remote, to, is_edit } => self.push_move(id, &item, to, is_edit),
             Step::Create(Side::Local) | Step::Update(Side::Local) => self.pull_content(id, &item),
             Step::Chmod(Side::Local) => self.applier().chmod(id, &item, item.node(Side::Local)?),
-            Step::Move { side: Side::Local, to, is_edit } => {
-                self.applier().rename(id, &item, to, is_edit)?;
-                Ok(self.note_done(id, ActivityKind::Moved)?)
-            }
+            Step::Move { side: Side::Local, to, is_edit } => self.pull_move(id, &item, to, is_edit),
             Step::Delete(Side::Local) => self.pull_deletion(id, &item),
         }
     }

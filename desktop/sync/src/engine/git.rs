@@ -5,15 +5,15 @@ use std::sync::atomic::AtomicU64;
 
 use futures::future::FutureExt;
 use proto::namespace::{Attributes, Expect, Kind, Mode};
-use rules::git::{self, GitPath, GitRole, INDEX, OPERATION_IN_PROGRESS, PACKED_REFS, Stage};
-use types::Result;
+use rules::git::{self, GitPath, GitRole, INDEX, IndexBase, OPERATION_IN_PROGRESS, PACKED_REFS, Stage};
+use types::{ErrorKind, Result};
 
 use super::push::commit;
 use super::{Engine, Event};
 use crate::config::Direction;
 use crate::failure::{StepFailure, StepResult};
 use crate::git::{GitDir, finish_update, run};
-use crate::item::{Item, ItemId, Location, ROOT, Side};
+use crate::item::{Item, ItemId, Location, ROOT, Side, TreeNode};
 use crate::limits::HINT_DELAY;
 use crate::plan::Step;
 use crate::rewrite::Rewrite;
@@ -81,9 +81,22 @@ impl Engine {
         let stage = path.role.stage(matches!(step, Step::Delete(_)));
         if item.kind != Kind::File && stage >= Stage::Removals {
             self.holds.git.forget(id);
+            // With `HEAD`, these two make it a repository.
+            if matches!(&*path.inner, "objects" | "refs")
+                && let (head, None) = self.walk(side, &format!("{}HEAD", path.dir))?
+                && self
+                    .store
+                    .find(head)?
+                    .is_some_and(|head| head.base.is_some() && head.on(side.other()).is_none())
+            {
+                return Err(StepFailure::After(head));
+            }
             return Ok(());
         }
         self.holds.git.note(id, &path.dir, side, stage);
+        if (path.role, stage) == (GitRole::Head, Stage::Removals) {
+            self.holds.git.note_head_removal(id);
+        }
         if item.kind != Kind::File || stage == Stage::Objects {
             return Ok(());
         }
@@ -164,9 +177,30 @@ impl Engine {
         let path = if is_ref { self.git_path(id)? } else { None };
         let Some(path) = path.filter(|path| path.role.is_tip()) else { return change(self) };
         let content = is_staged.then(|| self.folder.volume.read(&self.folder.staging(id))).transpose()?;
-        let prepared = GitDir::new(&self.folder, &path.dir).prepare_update(&path, content.as_deref());
+        // A repository that is only excluded may have work, which goes to the trash with it.
+        let (files, is_deleted) =
+            (GitDir::new(&self.folder, &path.dir), self.store.item(id)?.remote.is_none());
+        let prepared = files.prepare_update(&path, content.as_deref());
+        let lacks_object = prepared.as_ref().is_err_and(|error| error.kind() == ErrorKind::NotFound);
         let changed = prepared.map_err(StepFailure::Failed).and_then(|()| change(self));
-        changed.and(finish_update(&self.folder).map_err(StepFailure::Failed))
+        let finished = changed.and(finish_update(&self.folder).map_err(StepFailure::Failed));
+        if lacks_object {
+            // It may be among those that were removed here, whose removal waits for this very step.
+            let removed = self.holds.git.object_removals(&path.dir);
+            for id in Vec::from_iter(removed.into_iter().filter(|id| !self.commits.is_busy(*id))) {
+                self.restore_deleted(id)?;
+            }
+        } else if finished.is_ok() && is_deleted && path.role == GitRole::Head {
+            run(git::drop_local_files(&files)).map_err(StepFailure::Failed)?;
+        }
+        finished
+    }
+
+    /// The number of objects that go if the held removals of whole repositories are approved.
+    pub(super) fn doomed_object_count(&self) -> usize {
+        let heads = self.holds.git.head_removals().into_iter();
+        let held = heads.filter(|(id, ..)| self.schedule.held(WaitReason::Deletion).contains(id));
+        held.map(|(_, dir, _)| self.holds.git.object_removal_count(&dir)).sum()
     }
 
     /// Gives the tip in a ref that has lost to another device's a branch of its own.
@@ -179,6 +213,19 @@ impl Engine {
             self.note_path(format!("{}{name}", path.dir), ActivityKind::KeptBoth);
         }
         Ok(())
+    }
+
+    /// Renames an entry on disk. If it is a branch that gives way to another device's, `HEAD` follows.
+    pub(super) fn pull_move(&mut self, id: ItemId, item: &Item, to: Location, is_edit: bool) -> StepResult {
+        let from = if is_edit { self.git_path(id)? } else { None };
+        let name = to.name.clone();
+        self.applier().rename(id, item, to, is_edit)?;
+        if let Some(from) = from.filter(|path| path.role == GitRole::Ref) {
+            let files = GitDir::new(&self.folder, &from.dir);
+            let changed = run(git::follow_rename(&files, &from.inner, &name)).map_err(StepFailure::Failed)?;
+            changed.iter().for_each(|inner| self.debouncer.add_path(files.path(inner)));
+        }
+        Ok(self.note_done(id, ActivityKind::Moved)?)
     }
 
     /// Gives the cluster an index for the refs that were sent, so that a plain copy of a repository works.
@@ -227,23 +274,38 @@ impl Engine {
         Ok(())
     }
 
-    /// Cancels the deletion of a whole repository on one side if there is new work in it on the other.
+    /// Cancels the deletion of a whole repository on one side if there is work in it on the other.
     fn keep_repositories(&mut self) -> Result<bool> {
-        let held = [WaitReason::GitObjects, WaitReason::Deletion].map(|reason| self.schedule.held(reason));
-        let contested =
-            held.into_iter().flatten().filter_map(|id| Some((*id, self.holds.git.contested_removal(*id)?)));
-        for (id, side) in Vec::from_iter(contested) {
-            let item =
-                self.store.find(id)?.filter(|item| item.base.is_some() && item.on(side.other()).is_none());
-            if let Some(at) = item
-                .as_ref()
-                .and_then(|item| item.on(side))
-                .map(|node| &node.at)
-                .filter(|at| at.name == "HEAD")
-                && self.git_path(id)?.is_some_and(|path| path.role == GitRole::Head)
-            {
-                Rewrite::ReviveTree(side).apply(&mut self.store, at.parent)?;
+        for (id, dir, side) in self.holds.git.head_removals() {
+            let head =
+                self.store.find(id)?.filter(|head| head.base.is_some() && head.on(side.other()).is_none());
+            let Some(top) = head.as_ref().and_then(|head| head.on(side)).map(|node| node.at.parent) else {
+                continue;
+            };
+            let files = GitDir::new(&self.folder, &dir);
+            let is_wanted_here = || match side {
+                Side::Local => run(git::has_own_work(&files, IndexBase::Head).map(Ok)),
+                Side::Remote => run(git::is_revived(&files)),
+            };
+            if self.has_changes_in(top, side)? || is_wanted_here().unwrap_or(true) {
+                Rewrite::ReviveTree(side).apply(&mut self.store, top)?;
                 self.schedule.wake(&self.store.take_changed());
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Whether one side has a file in a Git directory that has yet to reach the other.
+    fn has_changes_in(&self, top: ItemId, side: Side) -> Result<bool> {
+        for id in self.store.subtree(side, top)? {
+            let item = self.store.item(id)?;
+            let is_same =
+                |(node, base): (&TreeNode, &TreeNode)| node.at == base.at && node.data.is_same(&base.data);
+            if item.kind != Kind::Dir
+                && !item.on(side).zip(item.base.as_ref()).is_some_and(is_same)
+                && self.git_path(id)?.is_none_or(|path| path.role.travels())
+            {
                 return Ok(true);
             }
         }

@@ -44,12 +44,14 @@ impl Engine {
         let (mut count, mut emptied_count) = (0, 0);
         for id in held {
             let Some(item) = self.store.find(*id)?.filter(|item| item.remote.is_some()) else { continue };
-            if item.kind != Kind::Dir && !self.is_in_git_directory(*id)? {
+            if item.kind != Kind::Dir && !self.holds.git.is_counted(*id) && !self.is_in_git_directory(*id)? {
                 dirs.insert(item.node(Side::Remote)?.at.parent);
                 (count, emptied_count) = (count + 1, emptied_count + usize::from(item.local.is_some()));
             }
         }
         self.deletions.uncounted = held.len() - count;
+        // They leave last, but count with `HEAD`, so that one answer is about the whole repository.
+        count += self.doomed_object_count();
         if let Some(id) = self.replaced_by_link(dirs)? {
             return Ok(Some(Guard::ReplacedByLink { path: self.store.path(Side::Remote, id)? }));
         }
@@ -79,8 +81,8 @@ impl Engine {
 
     /// The guard as the status shows it. More files may have vanished since it was raised.
     pub(super) fn deletion_guard(&self) -> Option<Guard> {
-        let count =
-            self.schedule.held(WaitReason::Deletion).len().saturating_sub(self.deletions.uncounted) as u64;
+        let count = self.schedule.held(WaitReason::Deletion).len().saturating_sub(self.deletions.uncounted);
+        let count = (count + self.doomed_object_count()) as u64;
         self.deletions.guard.clone().map(|guard| match guard {
             Guard::MassDeletion { .. } => Guard::MassDeletion { count },
             Guard::MassEmptying { .. } => Guard::MassEmptying { count },
@@ -105,6 +107,10 @@ impl Engine {
 
     fn answer_deletions(&mut self, answer: GuardAnswer) -> Result<()> {
         self.restore_needed_objects()?;
+        // The link may be down unnoticed. The removal would then arrive later, past the change that forbids it.
+        if self.holds.git.reconsider_removals() {
+            self.journal.refresh();
+        }
         for id in self.schedule.held(WaitReason::Deletion).clone() {
             match (answer, self.store.find(id)?.map(|item| item.local.clone())) {
                 (GuardAnswer::Delete, _) => _ = self.deletions.approved.insert(id),

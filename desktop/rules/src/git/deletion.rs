@@ -1,0 +1,74 @@
+//! Decides whether a repository that one device has deleted stays, whole, for what another has done in it.
+//!
+//! It does for a change that the deleting device had not received ([`GitRole::travels`]), and for work that no other device can
+//! see ([`has_own_work`]).
+
+use types::Result;
+
+use super::checkout::clean_index;
+use super::files::{GitFiles, checkouts, list_all, read};
+use super::index::GitIndex;
+use super::objects::ObjectId;
+use super::refs::head;
+use super::role::{GitRole, INDEX, OPERATION_MARKS};
+use crate::limits::GIT_INDEX_SIZE_MAX;
+
+/// What a repository's index was made for.
+#[derive(Clone, Copy, Debug)]
+pub enum IndexBase {
+    /// The checked-out commit.
+    Head,
+    /// This commit, from which it has yet to follow.
+    Commit(Option<ObjectId>),
+    /// It is the cluster's, in which nothing is staged.
+    Foreign,
+}
+
+/// Whether something is staged, an operation is unfinished, or a linked worktree exists. True if that cannot be found out.
+pub async fn has_own_work(files: &dyn GitFiles, base: IndexBase) -> bool {
+    let find = async {
+        let is_marked = files.list("").await?.iter().any(|(name, _)| OPERATION_MARKS.contains(&&**name));
+        Result::<bool>::Ok(is_marked || checkouts(files).await?.len() > 1 || is_staged(files, base).await?)
+    };
+    find.await.unwrap_or(true)
+}
+
+/// Whether a change from elsewhere has brought a file back into a repository that was deleted here. Objects do not count: they
+/// may be the rest of a slow deletion, and whoever needs them has a ref or [`has_own_work`].
+pub async fn is_revived(files: &dyn GitFiles) -> Result<bool> {
+    // A submodule's index is no change, and any other change there keeps the submodule.
+    let is_change = |path: &String| GitRole::of(path).travels() && !path.starts_with("modules/");
+    Ok(own_files(files, "objects").await?.iter().any(is_change))
+}
+
+/// Removes what stays on this device, once `HEAD` has gone. Without that, it might pass for ordinary files and be sent.
+pub async fn drop_local_files(files: &dyn GitFiles) -> Result<()> {
+    for path in own_files(files, "modules").await?.iter().filter(|path| !GitRole::of(path).travels()) {
+        files.remove(path).await?;
+    }
+    Ok(())
+}
+
+/// The paths of all files, apart from one directory's.
+async fn own_files(files: &dyn GitFiles, without: &str) -> Result<Vec<String>> {
+    let mut paths = Vec::new();
+    for (name, is_dir) in files.list("").await?.into_iter().filter(|(name, _)| name != without) {
+        paths.extend(if is_dir { list_all(files, &name).await? } else { vec![name] });
+    }
+    Ok(paths)
+}
+
+async fn is_staged(files: &dyn GitFiles, base: IndexBase) -> Result<bool> {
+    let commit = match base {
+        IndexBase::Head => head(files, "").await?,
+        IndexBase::Commit(commit) => commit,
+        IndexBase::Foreign => return Ok(false),
+    };
+    let Some(bytes) = read(files, INDEX, GIT_INDEX_SIZE_MAX).await? else { return Ok(false) };
+    let id_size = commit.map_or(20, |id| id.bytes().len());
+    let clean = match clean_index(files, commit).await? {
+        Some(clean) => GitIndex::parse(&clean, id_size)?,
+        None => GitIndex::new(id_size),
+    };
+    Ok(!GitIndex::parse(&bytes, id_size)?.tracks_same(&clean))
+}
