@@ -75,7 +75,7 @@ e2e: setup test-clients ## Run end-to-end tests by name (ARGS='-k quota')
 
 .PHONY: bench
 bench: setup ## Run the benchmarks (bench/README.md)
-	$(call cargo,build) --bin cloudsync --bin bench --bin s3-load --bin device-load --bin file-load
+	$(call cargo,build) --bin cloudsync --bin bench --bin chaos --bin s3-load --bin device-load --bin file-load
 	PYTHONPATH=tests/e2e CLOUDSYNC_BIN="$(PROGRAMS)/cloudsync" tools/python.sh python bench/drivers/main.py $(ARGS)
 
 .PHONY: chaos

@@ -96,6 +96,8 @@ def main(arguments: list[str]) -> bool:
             refuse("name the directory of one run: chaos check DIR")
         case ["mutants", *names]:
             return find_mutants(names)
+        case ["overload", *words]:
+            return isolation.run("chaos.overload", *words)
         case ["etcd"]:
             return isolation.run("chaos.etcd")
     options = parse(arguments)

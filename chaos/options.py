@@ -17,8 +17,9 @@ OTHER_COMMANDS = {
     "list": "Describe the faults and procedures",
     "check DIR": "Check a stored run again, and rewrite its report",
     "mutants [NAME…]": "Plant bugs of different kinds, and see whether the checks find each",
+    "overload": "Offer a node ten times what it can do, and see who suffers; see its --help",
     "etcd": "Measure how long etcd takes to replace its leader, as `recovery` does for CloudSync",
-    "revoke, write": "Workloads for a running cluster; see their --help",
+    "revoke, write, flood": "Workloads for a running cluster; see their --help",
 }
 
 

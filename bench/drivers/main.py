@@ -54,6 +54,8 @@ DRIVERS = {
     "builds": builds.run,
     "units": units.run,
     "devices": devices.run,
+    "crowd": devices.run_crowd,
+    "overload": devices.run_overload,
     "many-files": many_files.run,
     "small-chunks": small_chunks.run,
     "scenario": scenario.run,

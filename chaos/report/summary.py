@@ -81,7 +81,7 @@ class Summary:
         lines = [f"seed {self.header.seed}"]
         for verdict in self.verdicts:
             color, violations = verdict.color.replace("red", "RED"), verdict.violations
-            lines.append(f"{color:6} {verdict.invariant:10} {verdict.exercised:7} times: {verdict.claim}")
+            lines.append(f"{color:6} {verdict.claim} ({verdict.invariant}, checked {verdict.exercised} times)")
             lines += [f"       ! {violation.text}" for violation in violations[:SHOWN_COUNT]]
             lines += [f"       ! and {len(violations) - SHOWN_COUNT} more"] * (len(violations) > SHOWN_COUNT)
         counts = (f"{name} {it.total()} ({it['unknown']} unanswered)" for name, it in sorted(self.outcomes.items()))

@@ -4,6 +4,7 @@
 //! crate. The checkers are in `oracle`.
 //! Knows nothing of: library use, server internals.
 
+mod flood;
 mod judge;
 mod record;
 mod revoke;
@@ -30,6 +31,8 @@ enum Command {
     Revoke(revoke::Revokes),
     /// Uploads files to a running cluster and prints when each was acknowledged
     Write(write::Writes),
+    /// Overloads a running node, and prints what it still does
+    Flood(flood::Flood),
     /// Runs random clients on a running cluster and stores their history
     Record(record::RecordOptions),
     /// Checks a history that `record` has stored, and prints the result as JSON
@@ -62,6 +65,7 @@ async fn run_command(command: Command) -> Result<bool> {
             Ok(is_good)
         }
         Command::Write(writes) => write::run(&env, &writes, print).await.map(|()| true),
+        Command::Flood(flood) => flood::run(&env, &flood, print).await.map(|()| true),
         Command::Record(options) => record::run(&env, &options, print).await.map(|()| true),
         Command::Judge { history } => {
             let recording = proto::decode_plain(&env.disk.read(&history)?)?;

@@ -259,6 +259,9 @@ impl Blocks {
                     let reply = self.cluster.call_node(node, request(node), timeout).await;
                     // The timeout leaves out the time that a slow link takes, and so must the deadline.
                     deadline += started.elapsed().saturating_sub(timeout);
+                    if reply.is_ok() {
+                        self.cluster.retries.note_success();
+                    }
                     reply.and_then(|reply| accept(node, reply))
                 }
                 Err(e) => Err(e),

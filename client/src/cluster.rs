@@ -5,6 +5,8 @@ mod node_calls;
 mod reads;
 mod refresh;
 mod regional;
+mod wait_state;
+mod waits;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -23,14 +25,17 @@ use proto::cluster::{ClusterStatus, FetchMap, FetchStatus};
 use proto::map::{ClusterMap, ROOT};
 use proto::regions::FIRST_REGION;
 use tokio::sync::watch;
-use types::limits::{LEADER_ATTEMPT_TIMEOUT, LEADER_WAIT_TIMEOUT, LOG_FULL_RETRY_MS};
-use types::{Advice, Epoch, Error, ErrorKind, NodeId, PartitionId, RegionId, Result, Slot};
+use types::limits::{LEADER_ATTEMPT_TIMEOUT, LEADER_WAIT_TIMEOUT};
+use types::{Epoch, Error, ErrorKind, NodeId, PartitionId, RegionId, Result, Slot};
 
-use crate::limits::{CLIENT_BACKOFF_MS, LOG_FULL_TIMEOUT};
+use crate::limits::LOG_FULL_TIMEOUT;
 use crate::mounts::KnownMounts;
+use crate::retry::{RetryPolicy, delay_of, is_full};
 use crate::route::{Route, is_elsewhere};
 use crate::seeds;
 use leaders::Leaders;
+pub(crate) use wait_state::Waited;
+use wait_state::Waits;
 
 /// Seed addresses for finding the cluster.
 #[derive(Clone, Debug)]
@@ -49,6 +54,8 @@ pub struct Cluster {
     endpoints: Endpoints,
     map: watch::Sender<Arc<ClusterMap>>,
     leaders: Mutex<Leaders>,
+    pub(crate) retries: RetryPolicy,
+    waits: Mutex<Waits>,
     /// When each node, or another in its region, last failed to answer. Only with regions.
     silent: Arc<Mutex<BTreeMap<NodeId, Instant>>>,
     pub(crate) mounts: Mutex<KnownMounts>,
@@ -88,7 +95,8 @@ impl Cluster {
             map.ok_or_else(|| Error::unavailable(format!("{address} has no map of the cluster yet")))
         };
         let (map, _) = watch::channel(Arc::new(seeds::race(&endpoints.addresses, ask).await?));
-        let cluster = Self::new(env, dial, endpoints, map, deadline);
+        let cluster =
+            Self { retries: RetryPolicy::of_client(), ..Self::new(env, dial, endpoints, map, deadline) };
         let region = cluster.nearest_region().await.unwrap_or(FIRST_REGION);
         Ok(Arc::new(cluster.with_region(region)))
     }
@@ -101,9 +109,23 @@ impl Cluster {
         map: watch::Sender<Arc<ClusterMap>>,
         deadline: Duration,
     ) -> Self {
-        let (leaders, silent, mounts, is_patient, moved) = Default::default();
-        let region = FIRST_REGION;
-        Self { env, dial, endpoints, map, leaders, silent, mounts, deadline, is_patient, region, moved }
+        let (leaders, waits, silent, mounts, is_patient, moved) = Default::default();
+        let (region, retries) = (FIRST_REGION, RetryPolicy::of_node());
+        Self {
+            env,
+            dial,
+            endpoints,
+            map,
+            leaders,
+            retries,
+            waits,
+            silent,
+            mounts,
+            deadline,
+            is_patient,
+            region,
+            moved,
+        }
     }
 
     /// Overrides node addresses until the map has new ones for them.
@@ -124,8 +146,9 @@ impl Cluster {
     /// The region whose node answers first.
     async fn nearest_region(&self) -> Option<RegionId> {
         let map = self.map();
-        let live = map.nodes.iter().filter(|(_, node)| map.has_regions() && node.up);
-        let probes = BTreeMap::from_iter(live.map(|(id, _)| (map.region_of(*id), *id)));
+        let mut live = Vec::from_iter(map.nodes.iter().filter(|(_, node)| map.has_regions() && node.up));
+        live.sort_by_cached_key(|_| self.env.random.u64());
+        let probes = BTreeMap::from_iter(live.into_iter().map(|(id, _)| (map.region_of(*id), *id)));
         let probe = |(region, node)| {
             self.call_node(node, seeds::ping(), LEADER_ATTEMPT_TIMEOUT).map_ok(move |_| region)
         };
@@ -141,7 +164,13 @@ impl Cluster {
     pub(crate) fn for_caller(&self, dial: Arc<dyn Dial>, deadline: Duration) -> Self {
         let (env, endpoints, map) = (self.env.clone(), self.endpoints.clone(), self.map.clone());
         let (silent, moved) = (self.silent.clone(), self.moved.clone());
-        Self { silent, moved, region: self.region, ..Self::new(env, dial, endpoints, map, deadline) }
+        Self {
+            silent,
+            moved,
+            region: self.region,
+            retries: RetryPolicy::of_client(),
+            ..Self::new(env, dial, endpoints, map, deadline)
+        }
     }
 
     /// The transport used to reach nodes.
@@ -206,15 +235,15 @@ impl Cluster {
         self.send_in_rounds(route.into(), request, (attempt, deadline), usize::MAX).await
     }
 
-    /// Asks each voter at most once.
-    pub(crate) async fn ask_once<Q: Call>(
+    /// Asks each voter at most once, as suits a long poll.
+    pub async fn ask_once<Q: Call>(
         &self,
-        slot: Slot,
+        route: impl Into<Route>,
         question: &Q,
         attempt: Duration,
     ) -> Result<Q::Answer> {
         let times = (attempt, self.deadline() + attempt);
-        self.send_in_rounds(slot.into(), Request::of(question, Bytes::new()), times, 1).await?.answer::<Q>()
+        self.send_in_rounds(route.into(), Request::of(question, Bytes::new()), times, 1).await?.answer::<Q>()
     }
 
     /// Asks all live voters at once. False if each has refused for good.
@@ -240,13 +269,16 @@ impl Cluster {
         let mut reason: Option<Error> = None;
         for round in 0.. {
             let partition = route.partition(&self.map());
-            let mut error = None;
+            let (mut error, mut is_map_suspect) = (None, false);
+            let mut is_settled = false;
             let mut unasked = self.voters_in_order(partition, is_local).into_iter();
             for node in unasked.by_ref() {
                 match self.call_voter(node, &request, attempt, deadline).await {
-                    Ok(reply) if is_local => return Ok(reply),
                     Ok(reply) => {
-                        self.leaders().found(partition, node);
+                        if !is_local {
+                            self.leaders().found(partition, node);
+                        }
+                        self.retries.note_success();
                         return Ok(reply);
                     }
                     Err(e) if !e.is_transient() => return Err(e),
@@ -255,16 +287,25 @@ impl Cluster {
                     Err(e) if is_full(&e) && started.elapsed() >= LOG_FULL_TIMEOUT => return Err(e),
                     Err(e) => {
                         tracing::debug!(%partition, %node, method = request.method, "an attempt failed: {e}");
+                        // The others would only say that they do not lead, or take on a share of the overload.
+                        let is_busy = delay_of(&e).is_some();
+                        is_settled = is_busy && (is_local || self.leaders().is_known(partition, node));
+                        is_map_suspect |= !is_busy;
                         error = Some(more_informative(error, e));
                     }
                 }
-                if env::time::now() >= deadline {
+                if is_settled || env::time::now() >= deadline {
                     break;
                 }
             }
-            self.leaders().missed(partition, unasked.collect(), env::time::now());
+            if !is_settled {
+                self.leaders().missed(partition, unasked.collect(), env::time::now());
+            }
             let no_voters = || Error::unavailable(format!("partition {partition} has no voters in the map"));
             let error = error.unwrap_or_else(no_voters);
+            let may_repeat = round + 1 < round_count;
+            let pause =
+                may_repeat.then(|| self.retries.pause(&error, round, deadline, &self.env.random)).flatten();
             let error = match reason.take() {
                 Some(before) if before.kind() == ErrorKind::Busy => more_informative(Some(before), error),
                 // A round that the deadline has cut short reports only a timeout.
@@ -273,12 +314,17 @@ impl Cluster {
                 }
                 _ => error,
             };
-            reason = Some(error.clone());
-            let pause = Duration::from_millis(backoff_ms(round));
-            if round + 1 == round_count || env::time::now() + pause >= deadline {
-                return Err(error.context(format!("no leader of partition {partition} answered in time")));
+            match pause {
+                Some(pause) if is_map_suspect || self.map().voters(partition).is_empty() => {
+                    self.pause_and_refresh(pause, deadline).await
+                }
+                Some(pause) => env::time::sleep(pause).await,
+                None if delay_of(&error).is_some() => return Err(error.context("the cluster is busy")),
+                None => {
+                    return Err(error.context(format!("no leader of partition {partition} answered in time")));
+                }
             }
-            self.pause_and_refresh(pause, deadline).await;
+            reason = Some(error);
         }
         unreachable!("the loop ends by returning")
     }
@@ -288,8 +334,8 @@ impl Cluster {
         let (deadline, mut round) = (self.deadline(), 0);
         loop {
             match attempt().await {
-                Err(e) if is_elsewhere(&e) && env::time::now() < deadline => {
-                    self.pause_and_refresh(Duration::from_millis(backoff_ms(round)), deadline).await;
+                Err(e) if is_elsewhere(&e) => {
+                    self.recover(e, round, deadline).await?;
                     round += 1;
                 }
                 done => return done,
@@ -336,15 +382,13 @@ impl Cluster {
 
     /// Handles a failed attempt: backs off as the error advises, or returns it.
     pub(crate) async fn recover(&self, error: Error, attempt: usize, deadline: Instant) -> Result<()> {
-        let pause = match error.advice() {
-            Advice::Retry(ms) => Duration::from_millis(ms.max(backoff_ms(attempt))),
-            Advice::RefreshMap => Duration::from_millis(backoff_ms(0)),
-            Advice::AskUser | Advice::GiveUp => return Err(error),
-        };
-        if env::time::now() + pause >= deadline {
-            return Err(error);
+        let pause =
+            error.is_transient().then(|| self.retries.pause(&error, attempt, deadline, &self.env.random));
+        match pause.flatten() {
+            Some(pause) if delay_of(&error).is_some() => env::time::sleep(pause).await,
+            Some(pause) => self.pause_and_refresh(pause, deadline).await,
+            None => return Err(error),
         }
-        self.pause_and_refresh(pause, deadline).await;
         Ok(())
     }
 
@@ -402,11 +446,6 @@ async fn fetch_map(
     Ok(reply.answer::<FetchMap>()?.map)
 }
 
-/// Capped, increasing backoff after the `attempt`-th failure, counted from 0.
-fn backoff_ms(attempt: usize) -> u64 {
-    CLIENT_BACKOFF_MS[attempt.min(CLIENT_BACKOFF_MS.len() - 1)]
-}
-
 /// Picks the more informative error: a specific cause beats "unreachable", which beats "not the leader".
 fn more_informative(before: Option<Error>, now: Error) -> Error {
     let rank = |error: &Error| match error.kind() {
@@ -417,20 +456,11 @@ fn more_informative(before: Option<Error>, now: Error) -> Error {
     before.filter(|before| rank(before) > rank(&now)).unwrap_or(now)
 }
 
-/// Whether the error means that the partition's leader is out of disk space.
-fn is_full(error: &Error) -> bool {
-    error.advice() == Advice::Retry(LOG_FULL_RETRY_MS.into())
-}
-
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use types::limits::LOG_FULL_RETRY_MS;
 
-    #[test]
-    fn backoff_grows_to_a_cap() {
-        let pauses = [0, 1, 2, 3, 4, 5, usize::MAX].map(backoff_ms);
-        assert_eq!(pauses, [10, 30, 60, 100, 150, 150, 150]);
-    }
+    use super::*;
 
     #[test]
     fn the_more_informative_error_is_kept() {

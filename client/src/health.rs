@@ -13,6 +13,7 @@ use proto::backup::BackupStatus;
 use proto::cluster::ClusterStatus;
 use proto::index::IndexStats;
 use proto::map::ClusterMap;
+use proto::overload::Slowdown;
 use types::limits::CLOCK_SKEW_WARNING_MS;
 use types::{DiskId, Epoch, NodeId, counted};
 
@@ -88,6 +89,17 @@ impl Health {
         self.problems.extend(archive.problems());
         let fetching = |source| format!("some content is only in the archive {source}, and is being fetched");
         self.notes.extend(archive.source.as_ref().map(fetching));
+    }
+
+    /// Notes whom overloaded nodes are slowing down.
+    pub fn judge_slowdowns(&mut self, reports: &[(NodeId, Vec<Slowdown>)]) {
+        for (node, slowdowns) in reports {
+            for same in slowdowns.chunk_by(|one, next| one.shortage == next.shortage) {
+                let who = Vec::from_iter(same.iter().map(|it| format!("{} ({} refused)", it.who, it.count)));
+                let (cause, who) = (same[0].shortage.describe(), who.join(", "));
+                self.notes.push(format!("node {node} {cause}, and is slowing down {who}"));
+            }
+        }
     }
 
     /// Whether no operator action is needed.

@@ -12,7 +12,7 @@ use env::Env;
 
 use crate::cluster::Cluster;
 use crate::limits::{KNOWN_NODE_COUNT_MAX, MAP_POLL_PERIOD, MAP_POLL_PERIOD_MAX};
-use crate::seeds::{entry_points, merge};
+use crate::seeds::{merge, own_entry_points};
 
 /// The nodes last seen with one credential file. They are hints: a list that is missing or damaged is ignored.
 #[derive(Clone, Debug)]
@@ -50,14 +50,18 @@ impl KnownNodes {
 
     /// Saves the nodes now, and after every change for as long as the cluster is in use.
     pub fn follow(self, cluster: &Arc<Cluster>) {
-        let (mut maps, cluster) = (cluster.watch_map(), Arc::downgrade(cluster));
-        let (mut latest, mut period) = (entry_points(&maps.borrow_and_update()), MAP_POLL_PERIOD);
+        let (mut maps, region, cluster) = (cluster.watch_map(), cluster.region(), Arc::downgrade(cluster));
+        let saved = self.lists().into_iter().next().unwrap_or_default();
+        let mut latest = own_entry_points(&maps.borrow_and_update(), (region, &self.env.random), &saved);
+        let mut period = MAP_POLL_PERIOD;
         self.save(&latest);
         env::task::spawn(async move {
             loop {
                 match env::time::timeout(period, maps.changed()).await {
                     Ok(Ok(())) => {
-                        let (known, nodes) = (self.clone(), entry_points(&maps.borrow_and_update()));
+                        let known = self.clone();
+                        let nodes =
+                            own_entry_points(&maps.borrow_and_update(), (region, &self.env.random), &latest);
                         if nodes != latest {
                             (latest, period) = (nodes.clone(), MAP_POLL_PERIOD);
                         }
@@ -70,6 +74,7 @@ impl KnownNodes {
                     Ok(Err(_)) => return,
                     // A client whose requests all succeed has no other reason to fetch the map.
                     Err(_) => match cluster.upgrade() {
+                        Some(cluster) if cluster.is_kept_informed() => {}
                         Some(cluster) => {
                             period = MAP_POLL_PERIOD_MAX.min(period * 2);
                             Box::pin(cluster.poll_map()).await;

@@ -48,6 +48,7 @@ mod regions;
 mod restore;
 mod restores;
 mod retention;
+mod retry;
 mod route;
 mod scopes;
 mod search;

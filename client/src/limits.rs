@@ -55,6 +55,22 @@ pub const POLL_RETRY_PAUSE: Duration = Duration::from_millis(300);
 pub const POLL_RETRY_TIME: Duration = Duration::from_secs(5);
 /// An election takes about a second; by then the second round of voters has an answer.
 pub const CLIENT_BACKOFF_MS: [u64; 5] = [10, 30, 60, 100, 150];
+/// Retries of a request that need no budget, unless a node is busy. They take two seconds.
+pub const ELECTION_RETRY_COUNT: usize = 16;
+/// Further quick retries that a client can save up.
+pub const RETRY_BUDGET_MAX: f64 = 20.0;
+/// What each success adds to them.
+pub const RETRY_BUDGET_PER_SUCCESS: f64 = 0.1;
+/// The least pause without a budget.
+pub const RETRY_PAUSE_SLOW: Duration = Duration::from_secs(1);
+/// Folders that begin to wait within this time of each other do so in one request.
+pub const WAIT_GATHER_TIME: Duration = Duration::from_millis(5);
+/// A wait that ends this close to its time is over.
+pub const WAIT_SLACK: Duration = Duration::from_millis(100);
+/// How long a device polls the voters after a node has said that it cannot wait there, or avoids TCP after that has failed.
+pub const WAIT_DETOUR_TIME: Duration = Duration::from_secs(600);
+/// Waits over TCP that must fail in a row before that.
+pub const WAIT_TCP_FAILURE_COUNT_MAX: u32 = 2;
 /// Head start of each seed address over the next, so that dead ones cost little.
 pub const SEED_HEAD_START: Duration = Duration::from_millis(250);
 /// QUIC, TCP and the tunnel.
@@ -92,8 +108,11 @@ pub const SESSION_TOKEN_MARGIN_MS: u64 = 60_000;
 pub const MOUNT_MEMORY_COUNT_MAX: usize = 1_000;
 /// Maximum number of session tokens tried per request; permissions may change again during renewal.
 pub const SESSION_TOKEN_ATTEMPT_COUNT: usize = 4;
-/// Pause before a front end asks all meta nodes again, while none of them leads.
-pub const SIGN_IN_RETRY_PAUSE: Duration = Duration::from_millis(100);
+/// A session token is renewed at random between these shares of its life, in percent, so that devices which signed in
+/// together do not stay in step.
+pub const RENEWAL_PERCENT: std::ops::Range<u64> = 75..95;
+/// One that has less time left than this is simply used up.
+pub const RENEWAL_LEAD_MS_MIN: u64 = 120_000;
 
 /// A file that changes while it is read is read at most this many times. If it changes during all of them, it
 /// is still being written.

@@ -4,12 +4,13 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use bytes::Bytes;
+use env::Random;
 use futures::stream::{FuturesUnordered, StreamExt};
 use net::{Dial, Reply, Request, Target, Transport};
 use proto::cluster::FetchMap;
 use proto::map::{ClusterMap, ROOT, Role};
 use types::limits::LEADER_ATTEMPT_TIMEOUT;
-use types::{Epoch, Error, ErrorKind, Result};
+use types::{Epoch, Error, ErrorKind, RegionId, Result};
 
 use crate::limits::{KNOWN_NODE_COUNT_MAX, NETWORK_PATH_COUNT, SEED_HEAD_START};
 
@@ -24,6 +25,31 @@ pub fn entry_points(map: &ClusterMap) -> Vec<SocketAddr> {
     let mut metas = Vec::from_iter(map.nodes.iter().filter(|(_, node)| node.roles.contains(&Role::Meta)));
     metas.sort_by_key(|(id, _)| !map.voters(ROOT).contains(id));
     metas.into_iter().map(|(_, node)| node.native).take(KNOWN_NODE_COUNT_MAX).collect()
+}
+
+/// The addresses of all meta nodes in a random order, the live ones first, and among those the ones in `region`.
+pub(crate) fn shuffled_metas(map: &ClusterMap, region: RegionId, random: &Random) -> Vec<SocketAddr> {
+    let mut metas = Vec::from_iter(map.nodes.iter().filter(|(_, node)| node.roles.contains(&Role::Meta)));
+    metas.sort_by_cached_key(|(id, node)| (!node.up, map.region_of(**id) != region, random.u64()));
+    metas.into_iter().map(|(_, node)| node.native).collect()
+}
+
+/// One device's entry points. In a cluster with more meta nodes than it remembers, it draws its own, half of them nearby,
+/// and keeps those `known` while they last.
+pub(crate) fn own_entry_points(
+    map: &ClusterMap,
+    (region, random): (RegionId, &Random),
+    known: &[SocketAddr],
+) -> Vec<SocketAddr> {
+    let common = entry_points(map);
+    if common.len() < KNOWN_NODE_COUNT_MAX {
+        return common;
+    }
+    let mut drawn = shuffled_metas(map, region, random);
+    drawn[KNOWN_NODE_COUNT_MAX / 2..].sort_by_cached_key(|_| random.u64());
+    let kept =
+        Vec::from_iter(known.iter().copied().filter(|address| known != common && drawn.contains(address)));
+    merge(&kept, &drawn).into_iter().take(KNOWN_NODE_COUNT_MAX).collect()
 }
 
 /// The `given` addresses and the cluster's `current` ones, each once. Those that have left the cluster come last.
@@ -95,5 +121,27 @@ pub async fn first_live(
 pub(crate) async fn prefer_live(dial: &dyn Dial, transport: Transport, addresses: &mut [SocketAddr]) {
     if let Ok(live) = first_live(dial, transport, addresses).await {
         addresses.sort_by_key(|address| *address != live);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use proto::regions::FIRST_REGION;
+
+    use super::*;
+
+    #[test]
+    fn the_devices_of_a_large_cluster_begin_at_different_nodes_and_keep_them() {
+        let mut map = crate::testing::status(40).map;
+        for (port, node) in (1..).zip(map.nodes.values_mut()) {
+            (node.roles, node.native) = (vec![Role::Meta], SocketAddr::from(([10, 0, 0, 1], port)));
+        }
+        let draw =
+            |seed, known: &[SocketAddr]| own_entry_points(&map, (FIRST_REGION, &Random::seeded(seed)), known);
+        let lists = Vec::from_iter((0..400).map(|seed| draw(seed, &entry_points(&map))));
+        assert_eq!(BTreeSet::from_iter(lists.iter().map(|list| list[0])).len(), 40);
+        assert_eq!(draw(999, &lists[0]), lists[0]);
     }
 }

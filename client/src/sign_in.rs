@@ -12,18 +12,22 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use env::Env;
 use env::time::{Duration, Instant, now};
-use net::{Client, ClientConfig, ClientIdentity, Dial, Reply, Request, Target, Transport};
+use net::{Client, ClientConfig, ClientIdentity, Dial, NetworkPath, Reply, Request, Target, Transport};
 use proto::Call;
 use proto::Capabilities;
 use proto::accounts::{Proof, SignIn, SignedIn};
 use proto::map::ClusterMap;
 use tokio::sync::watch;
 use types::limits::{EXCHANGE_TIMEOUT, LEADER_ATTEMPT_TIMEOUT};
-use types::{Error, ErrorCode, ErrorKind, Millis, NodeId, Result};
+use types::{Error, ErrorCode, ErrorKind, Millis, NodeId, RegionId, Result};
 
 use crate::cluster::{Cluster, Endpoints};
-use crate::limits::{SESSION_TOKEN_ATTEMPT_COUNT, SIGN_IN_RETRY_PAUSE, SILENCE_MIN, SLOT_POLL_PERIOD};
-use crate::seeds::{call_on_any_path, entry_points, first_live, merge, prefer_live};
+use crate::limits::{
+    KNOWN_NODE_COUNT_MAX, RENEWAL_LEAD_MS_MIN, RENEWAL_PERCENT, SESSION_TOKEN_ATTEMPT_COUNT, SILENCE_MIN,
+    SLOT_POLL_PERIOD,
+};
+use crate::retry::RetryPolicy;
+use crate::seeds::{call_on_any_path, first_live, merge, prefer_live, shuffled_metas};
 use crate::session_token_file::SessionTokenFile;
 
 /// Tries to sign in at each of `endpoints` in turn.
@@ -39,22 +43,29 @@ pub async fn sign_in(
 
 /// Signs in, and waits up to `patience` for a cluster that is up but cannot serve yet, as during an election.
 async fn sign_in_within(
+    env: &Env,
     dial: &dyn Dial,
     Endpoints { addresses, transport }: &Endpoints,
     proof: &Proof,
     patience: Duration,
 ) -> Result<SignedIn> {
-    let deadline = now() + patience;
-    loop {
+    let (deadline, retries) = (now() + patience, RetryPolicy::of_client());
+    for attempt in 0.. {
         let error = match sign_in(dial, addresses, *transport, proof).await {
-            Err(e) if e.is_transient() && now() + SIGN_IN_RETRY_PAUSE < deadline => e,
+            Err(e) if e.is_transient() => e,
             outcome => return outcome,
         };
-        if first_live(dial, *transport, addresses).await.is_err() {
-            return Err(error);
+        match retries.pause(&error, attempt, deadline, &env.random) {
+            Some(pause)
+                if error.kind() == ErrorKind::Busy
+                    || first_live(dial, *transport, addresses).await.is_ok() =>
+            {
+                env::time::sleep(pause).await
+            }
+            _ => return Err(error),
         }
-        env::time::sleep(SIGN_IN_RETRY_PAUSE).await;
     }
+    unreachable!("the loop ends by returning")
 }
 
 /// Sign-in timeout per node.
@@ -109,6 +120,18 @@ pub(crate) async fn ask_in_turn<Q: Call>(
     }
 }
 
+/// When to renew a session token: late in what is left of its life, at a moment that differs between devices.
+fn renewal_time(env: &Env, expires: Millis) -> u64 {
+    let now = env.clock.wall();
+    let percent = match expires.since(now) {
+        left if left < RENEWAL_LEAD_MS_MIN => return expires.0,
+        left => left / 100,
+    };
+    now.0
+        + percent * RENEWAL_PERCENT.start
+        + env.random.below(percent * (RENEWAL_PERCENT.end - RENEWAL_PERCENT.start))
+}
+
 /// Connections of a signed-in user.
 pub struct SignedDial {
     env: Env,
@@ -118,12 +141,14 @@ pub struct SignedDial {
     client_identity: ClientIdentity,
     endpoints: Endpoints,
     /// The map, once there is one: the endpoints may leave the cluster while the session lasts.
-    map: OnceLock<watch::Receiver<Arc<ClusterMap>>>,
+    map: OnceLock<(watch::Receiver<Arc<ClusterMap>>, RegionId)>,
     /// The credential for renewals: a device token or a link.
     proof: Proof,
     cache: Option<SessionTokenFile>,
     /// Expiry of the session token.
     expires: AtomicU64,
+    /// When to renew it while it is still valid.
+    due: AtomicU64,
     /// Serializes renewals and holds the time of the last one.
     renewed: tokio::sync::Mutex<Instant>,
 }
@@ -166,13 +191,14 @@ impl SignedDial {
         let signed = match cache.as_ref().and_then(SessionTokenFile::load) {
             Some(signed) => signed,
             None => {
-                let signed = sign_in_within(&anonymous, &endpoints, &proof, patience).await?;
+                let signed = sign_in_within(env, &anonymous, &endpoints, &proof, patience).await?;
                 cache.iter().for_each(|cache| cache.save(&signed));
                 signed
             }
         };
         client_identity.show_pass(signed.pass.clone());
         let expires = AtomicU64::new(signed.expires.0);
+        let due = AtomicU64::new(renewal_time(env, signed.expires));
         let renewed = tokio::sync::Mutex::new(now());
         let env = env.clone();
         Ok((
@@ -186,6 +212,7 @@ impl SignedDial {
                 proof,
                 cache,
                 expires,
+                due,
                 renewed,
             }),
             signed,
@@ -194,7 +221,7 @@ impl SignedDial {
 
     /// Renews at the cluster's current nodes from now on.
     pub fn follow(&self, cluster: &Cluster) {
-        self.map.get_or_init(|| cluster.watch_map());
+        self.map.get_or_init(|| (cluster.watch_map(), cluster.region()));
     }
 
     /// Renews the session token, unless another task has done so since `requested_at`.
@@ -205,13 +232,40 @@ impl SignedDial {
         }
         let started = now();
         let Endpoints { addresses, transport } = &self.endpoints;
-        let current = self.map.get().map(|map| entry_points(&map.borrow())).unwrap_or_default();
-        let signed = sign_in(&self.anonymous, &merge(addresses, &current), *transport, &self.proof).await?;
+        let mut current = self.metas();
+        current.truncate(KNOWN_NODE_COUNT_MAX);
+        // The given addresses come last, or every device would renew at the first of them.
+        let seeds = merge(&[&current[..], addresses].concat(), &current);
+        self.adopt(sign_in(&self.anonymous, &seeds, *transport, &self.proof).await?);
+        *renewed = started;
+        Ok(())
+    }
+
+    /// Renews a session token that is still valid, over the connection that is open or about to be used. If that fails,
+    /// there is time for another attempt.
+    async fn renew_early(&self, target: &Target) {
+        let (Ok(mut renewed), started) = (self.renewed.try_lock(), now()) else { return };
+        self.due.store(renewal_time(&self.env, Millis(self.expires.load(Relaxed))), Relaxed);
+        let question = Request::of(&SignIn { proof: self.proof.clone(), from: None }, Bytes::new());
+        let reply = self.client.call(target, question, LEADER_ATTEMPT_TIMEOUT).await;
+        if let Ok(signed) = reply.and_then(|reply| reply.answer::<SignIn>()) {
+            self.adopt(signed);
+            *renewed = started;
+        }
+    }
+
+    fn adopt(&self, signed: SignedIn) {
         self.cache.iter().for_each(|cache| cache.save(&signed));
         self.client_identity.show_pass(signed.pass);
         self.expires.store(signed.expires.0, Relaxed);
-        *renewed = started;
-        Ok(())
+        self.due.store(renewal_time(&self.env, signed.expires), Relaxed);
+    }
+
+    fn metas(&self) -> Vec<SocketAddr> {
+        let shuffle = |(map, region): &(watch::Receiver<Arc<ClusterMap>>, _)| {
+            shuffled_metas(&map.borrow(), *region, &self.env.random)
+        };
+        self.map.get().map(shuffle).unwrap_or_default()
     }
 
     /// Renews the session token whenever a node finds it stale.
@@ -237,6 +291,9 @@ impl SignedDial {
 #[async_trait]
 impl Dial for SignedDial {
     async fn call(&self, target: &Target, request: Request, timeout: Duration) -> Result<Reply> {
+        if (self.due.load(Relaxed)..self.expires.load(Relaxed)).contains(&self.env.clock.wall().0) {
+            Box::pin(self.renew_early(target)).await;
+        }
         self.with_fresh_token(|| self.client.call(target, request.clone(), timeout)).await
     }
 
@@ -246,6 +303,10 @@ impl Dial for SignedDial {
 
     fn open_target(&self) -> Option<Target> {
         self.client.open_target()
+    }
+
+    fn waits_over_tcp(&self) -> bool {
+        self.client.path() == Some(NetworkPath::Quic)
     }
 
     fn own_node(&self) -> Option<NodeId> {

@@ -21,7 +21,7 @@ use types::{ErrorCode, ErrorKind, Millis, NodeId, Result};
 
 use crate::browser::BrowserSignIn;
 use crate::cluster::Cluster;
-use crate::limits::{SESSION_TOKEN_ATTEMPT_COUNT, SIGN_IN_RETRY_PAUSE};
+use crate::limits::SESSION_TOKEN_ATTEMPT_COUNT;
 use crate::sign_in::{ask_in_turn, sign_in_timeout};
 
 impl Cluster {
@@ -30,15 +30,14 @@ impl Cluster {
         let timeout = sign_in_timeout(&proof);
         let question = SignIn { proof, from };
         let deadline = env::time::now() + LEADER_WAIT_TIMEOUT;
-        loop {
+        for attempt in 0.. {
             match ask_in_turn(&*self.dial, &self.metas(), self.transport(), &question, timeout).await {
                 // The account's partition is changing its leader.
-                Err(e) if e.kind() == ErrorKind::StaleEpoch && env::time::now() < deadline => {
-                    env::time::sleep(SIGN_IN_RETRY_PAUSE).await;
-                }
+                Err(e) if e.kind() == ErrorKind::StaleEpoch => self.recover(e, attempt, deadline).await?,
                 answer => return answer,
             }
         }
+        unreachable!("the loop ends by returning")
     }
 
     /// The identity provider's authorization URL for a browser at this node's front end.

@@ -185,3 +185,11 @@ groups:
         annotations:
           summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: "A node renews its own certificate, and its log says why that fails. Replace the files of a web or S3 certificate."
+      - alert: CloudSyncOverloaded
+        expr: cloudsync_slowed_recently and on (instance, reason) rate(cloudsync_slowed_total[2m]) > 1
+        for: 2m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "{{ $labels.instance }} is overloaded ({{ $labels.reason }}), and is slowing down {{ $labels.who }}"
+          description: "`cloudsync admin cluster status` says who else. Find out what they run, or add nodes."

@@ -19,14 +19,16 @@ pub type Placed = (u64, ChunkRef);
 /// An upload's namespace and id.
 type UploadKey = (NamespaceId, u64);
 
-/// All announced uploads.
+/// All announced uploads, and how many have ever begun.
 #[derive(Debug, Default)]
-pub struct Announcements(BTreeMap<UploadKey, Entry>);
+pub struct Announcements(BTreeMap<UploadKey, Entry>, u64);
 
 #[derive(Debug)]
 struct Entry {
     upload: RunningUpload,
     uploader: Identity,
+    /// How many had begun before it.
+    number: u64,
     /// The latest chunks, each with its number. A lost announcement leaves a gap.
     chunks: VecDeque<(u64, Placed)>,
     expires: Instant,
@@ -53,7 +55,13 @@ impl Announcements {
             stalest.and_then(|key| self.0.remove(&key));
         }
         let (uploader, expires) = (uploader.clone(), now + ANNOUNCEMENT_LIFETIME);
-        self.0.insert(key, Entry { upload, uploader, chunks: VecDeque::new(), expires });
+        self.0.insert(key, Entry { upload, uploader, number: self.1, chunks: VecDeque::new(), expires });
+        self.1 += 1;
+    }
+
+    /// The number of uploads that have ever begun, and the namespaces of those after the first `count`.
+    pub fn begun_after(&self, count: u64) -> (u64, Vec<NamespaceId>) {
+        (self.1, self.0.iter().filter(|(_, entry)| entry.number >= count).map(|((id, _), _)| *id).collect())
     }
 
     /// Adds chunks, numbered from `first` on.

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use tokio::sync::watch;
-use types::NamespaceId;
+use types::{NamespaceId, Slot};
 
 use crate::limits::{FEED_COUNT_MAX, FEED_PAGE_COUNT_MAX};
 
@@ -27,6 +27,8 @@ struct Recent {
     /// Each namespace once, at its last change.
     changes: BTreeSet<(u64, NamespaceId)>,
     positions: BTreeMap<NamespaceId, u64>,
+    /// The last change of each slot's alarms.
+    alarms: BTreeMap<Slot, u64>,
     /// Changes up to this index may be missing; `None` before the first is recorded.
     floor: Option<u64>,
 }
@@ -60,6 +62,21 @@ impl Feed {
         }
         drop(recent);
         self.0.newest.send_replace(index);
+    }
+
+    /// Records the slots whose alarms the command at this index has changed. [`Feed::note`] must follow.
+    pub fn note_alarms(&self, index: u64, slots: &[Slot]) {
+        self.recent().alarms.extend(slots.iter().map(|slot| (*slot, index)));
+    }
+
+    /// The slots whose alarms have changed after an index.
+    pub fn alarms_after(&self, after: u64) -> Vec<Slot> {
+        self.recent().alarms.iter().filter(|(_, index)| **index > after).map(|(slot, _)| *slot).collect()
+    }
+
+    /// Wakes the subscribers for news that is in no command.
+    pub fn ring(&self) {
+        self.0.newest.send_modify(|_| {});
     }
 
     /// Reports a gap to every caller who has not seen the command at this index.

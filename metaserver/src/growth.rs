@@ -18,6 +18,18 @@ pub fn is_busy(map: &ClusterMap, load: &SlotLoad, threshold: u32) -> bool {
     divisible > u64::from(threshold) * map.of_kind(PartitionKind::Tree).count() as u64
 }
 
+/// Whether `count` partitions of a kind double, in a cluster whose largest region has this many meta nodes.
+pub fn is_short_of_partitions(count: usize, nodes: usize, stays_busy: bool) -> bool {
+    // The commits of files bring the work of the index with them.
+    (nodes >= GROWTH_NODE_COUNT_MIN && count < nodes)
+        || (stays_busy && 2 * count <= nodes * GROWTH_PARTITIONS_PER_NODE_MAX)
+}
+
+/// Whether the placement groups double, given a region's slots and the largest region's disks.
+pub fn is_short_of_slots(slots: usize, disks: usize) -> bool {
+    disks >= GROWTH_DISK_COUNT_MIN && slots < disks * SLOTS_PER_DISK_MIN
+}
+
 /// The changes that the largest region calls for, or a load that stays high. Each at most doubles a count.
 pub fn due_changes(map: &ClusterMap, growth: &Growth, stays_busy: bool) -> Vec<GrowthChange> {
     let most = |count: &dyn Fn(ChunkStore<'_>) -> usize| map.stores().map(count).max().unwrap_or_default();
@@ -34,16 +46,13 @@ pub fn due_changes(map: &ClusterMap, growth: &Growth, stays_busy: bool) -> Vec<G
     ];
     for (kind, count, copies) in kinds {
         let added = count.min(usize::try_from(split_room(map, kind)).unwrap_or(0) / copies);
-        let for_nodes = nodes >= GROWTH_NODE_COUNT_MIN && count < nodes;
-        // The commits of files bring the work of the index with them.
-        let for_load = stays_busy && count + added <= nodes * GROWTH_PARTITIONS_PER_NODE_MAX;
-        if (for_nodes || for_load) && added > 0 && growth.splits.is_empty() {
+        if is_short_of_partitions(count, nodes, stays_busy) && added > 0 && growth.splits.is_empty() {
             due.push(GrowthChange::Partitions(kind, (count + added) as u32));
         }
     }
     let slots = usize::from(map.pg_count) * map.profile.n();
     let has_room = map.pg_count < PG_COUNT_MAX && 2 * slots * regions <= PLACED_SLOT_COUNT_MAX;
-    if disks >= GROWTH_DISK_COUNT_MIN && slots < disks * SLOTS_PER_DISK_MIN && has_room {
+    if is_short_of_slots(slots, disks) && has_room {
         due.push(GrowthChange::PgCount(2 * map.pg_count));
     }
     due

@@ -8,6 +8,7 @@
 mod announcements;
 mod backup_schedule;
 mod balancer;
+mod batches;
 mod board;
 mod bursts;
 mod captures;
@@ -36,6 +37,7 @@ mod server;
 mod sessions;
 
 pub use encoded_map::EncodedMap;
+pub use growth::{is_short_of_partitions, is_short_of_slots};
 pub use keychain::{UnlockKeys, Unlocking};
 pub use links::{Archives, Backups, Links};
 pub use liveness::Liveness;

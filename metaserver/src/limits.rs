@@ -111,6 +111,10 @@ pub const GC_RETRY_PERIOD: Duration = Duration::from_secs(30);
 pub const FILTER_CHECK_PERIOD: Duration = Duration::from_secs(1);
 /// Maximum number of concurrent metadata reads: more than a disk serves at a time.
 pub const READ_THREAD_COUNT_MAX: usize = 16;
+/// Reads that compute at once on each core. The second fills the gaps between two.
+pub const READ_COUNT_PER_CORE: usize = 2;
+/// A read that takes longer than this is presumed to be waiting for the disk, and lets another begin.
+pub const READ_COMPUTE_TIME: Duration = Duration::from_millis(25);
 /// Maximum number of queued reads; matches the node's admission limit.
 pub const READ_QUEUE_COUNT_MAX: usize = NODE_REQUEST_COUNT_MAX;
 /// Maximum number of journal long polls per node, a few kilobytes each: enough for every device of a large
@@ -133,6 +137,12 @@ pub const HOOK_RETRY_RANGE: std::ops::RangeInclusive<Duration> =
 pub const FEED_COUNT_MAX: usize = 20_000;
 /// A feed page ends once it has at least this many namespaces.
 pub const FEED_PAGE_COUNT_MAX: usize = 1_000;
+/// How often a node that serves a waiting feed makes sure that it still leads.
+pub const FEED_LEADER_CHECK_PERIOD: Duration = Duration::from_secs(2);
+/// Maximum number of users whose groups are looked up in one request.
+pub const GROUP_LOOKUP_COUNT_MAX: usize = 256;
+/// How long the root leader shows a node's report of whom it is slowing down.
+pub const SLOWDOWN_MEMORY_TIME: Duration = Duration::from_millis(3 * types::limits::SLOWDOWN_REPORT_MS);
 
 /// Password length limits. Shorter passwords are guessable; longer ones only waste server time.
 pub const PASSWORD_SIZE_MIN: usize = 8;

@@ -80,10 +80,11 @@ impl StateMachine for NotifyingMachine {
             moved.into_iter().for_each(|slot| self.polls.wake_slot(slot));
             self.board.touch_all();
         }
-        let changed = namespace::changed(changes);
+        let (changed, alarms) = (namespace::changed(changes), namespace::changed_alarms(changes));
+        self.feed.note_alarms(index, &alarms);
         self.feed.note(index, &changed);
         self.polls.wake(&changed);
-        namespace::changed_alarms(changes).into_iter().for_each(|slot| self.polls.wake_slot(slot));
+        alarms.into_iter().for_each(|slot| self.polls.wake_slot(slot));
         self.board.touch(namespace::changed_files(changes));
         if namespace::has_due_change(changes) {
             self.board.due.notify_one();

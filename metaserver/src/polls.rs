@@ -41,7 +41,10 @@ impl Polls {
     /// entries than remain free.
     pub fn begin(&self, caller: &Identity, namespace: NamespaceId) -> Result<Poll> {
         let mut table = self.lock();
-        let (free, own) = (POLL_COUNT_MAX - table.count, table.callers.get(caller).copied().unwrap_or(0));
+        let (free, own) = (
+            env::budget::scaled_count(POLL_COUNT_MAX).saturating_sub(table.count),
+            table.callers.get(caller).copied().unwrap_or(0),
+        );
         if own >= free {
             let full = format!("{} long polls are pending here, {own} of them from {caller}", table.count);
             return Err(Error::busy(format!("{full}: ask again later"), POLL_RETRY_MS));

@@ -78,6 +78,7 @@ mod shares;
 mod sharing;
 mod sign_in;
 mod slots;
+mod slowdowns;
 mod status;
 mod streaming;
 mod tenure;
@@ -129,6 +130,8 @@ pub struct Config {
     pub expiry_day: Duration,
     /// The last recorded time at which this store was in use.
     pub known_time: Option<Millis>,
+    /// Number of processor cores.
+    pub core_count: usize,
     /// Interval between garbage collection cycles.
     pub gc_period: Duration,
     /// Grace period before unreferenced chunks are deleted, so that running reads can finish.

@@ -52,6 +52,11 @@ impl Leaders {
         self.0.insert(partition, Hint { first: vec![leader], failing_since: None });
     }
 
+    /// Whether a node has answered as the leader, and no round has failed since.
+    pub fn is_known(&self, partition: PartitionId, leader: NodeId) -> bool {
+        self.0.get(&partition).is_some_and(|hint| hint.failing_since.is_none() && hint.first == [leader])
+    }
+
     /// Records a round without a leader. `unasked` go first next time, or silent voters could use up every deadline.
     pub fn missed(&mut self, partition: PartitionId, unasked: Vec<NodeId>, now: Instant) {
         let hint = self.0.entry(partition).or_default();

@@ -8,7 +8,9 @@ use proto::namespace::{
     FetchNamespace, Freshness, InspectVersion, ListDir, ListRemoved, ListTrash, ListVersions, OpenVersion,
     PullJournal, Stat,
 };
+use proto::notices::WatchFolder;
 use proto::retention::ListPins;
+use proto::session_token::AskFor;
 use proto::transfer::OpenFiles;
 use proto::usage::ListManifests;
 
@@ -23,6 +25,7 @@ pub(super) fn suits_any_replica(request: &Request) -> bool {
                 Some(Method::PullJournal) => proto::decode::<PullJournal>(&request.header)
                     .is_ok_and(|pull| pull.wait_ms > 0),
                 Some(Method::FetchContentPolicy | Method::FetchMap | Method::FollowJournal) => true,
+                Some(Method::AskFor) => proto::decode::<AskFor>(&request.header).is_ok_and(|it| is_plain_watch(&it)),
                 _ => false,
             }
         };
@@ -44,4 +47,10 @@ pub(super) fn suits_any_replica(request: &Request) -> bool {
             Stat,
             StatFile
         )
+}
+
+/// Only the leader ends the locks of those who have lost their access, so it checks a folder that has any.
+fn is_plain_watch(request: &AskFor) -> bool {
+    request.method == Method::WatchFolder as u16
+        && proto::decode::<WatchFolder>(&request.header).is_ok_and(|watch| watch.seen.digest == 0)
 }

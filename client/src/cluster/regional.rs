@@ -152,7 +152,7 @@ impl Cluster {
         }
     }
 
-    fn target(&self, map: &ClusterMap, node: NodeId) -> Option<Target> {
+    pub(super) fn target(&self, map: &ClusterMap, node: NodeId) -> Option<Target> {
         let address = self.current_address(node, map.nodes.get(&node)?.native);
         Some(Target { transport: self.transport(), address, node: Some(node) })
     }

@@ -11,6 +11,7 @@ use types::limits::LEADER_ATTEMPT_TIMEOUT;
 use types::{InodeId, Result, Seq};
 
 use super::Namespace;
+use crate::cluster::Waited;
 use crate::limits::{POLL_RETRY_PAUSE, POLL_RETRY_TIME};
 
 impl Namespace {
@@ -55,7 +56,7 @@ impl Namespace {
         };
         let (slot, attempt, is_poll) = (self.id.slot(), wait + LEADER_ATTEMPT_TIMEOUT, wait.as_secs() > 0);
         let answer = match is_poll {
-            true => self.cluster.ask_once(slot, &question(wait), attempt).await,
+            true => self.wait_for_news(question(Duration::ZERO), wait).await,
             false => {
                 self.cluster.ask_until(slot, &question(wait), attempt, self.cluster.deadline() + wait).await
             }
@@ -79,6 +80,27 @@ impl Namespace {
             Err(_) if is_poll => Ok((self.follow_journal(after, wait, known).await?, none())),
             Err(_) => {
                 Ok((JournalNews { page: self.pull_journal(after, wait).await?, uploads: Vec::new() }, none()))
+            }
+        }
+    }
+
+    /// Waits with the device's other folders, or else at a voter.
+    async fn wait_for_news(&self, mut question: WatchFolder, wait: Duration) -> Result<FolderNews> {
+        let (began, after, seen) = (env::time::now(), question.follow.pull.after, question.seen);
+        match self.cluster.wait_at_node(question.clone(), wait).await? {
+            Waited::News(news) => Ok(*news),
+            Waited::Unchanged => Ok(FolderNews {
+                journal: JournalNews {
+                    page: JournalPage { records: Vec::new(), head: after, floor: Seq(0) },
+                    uploads: Vec::new(),
+                },
+                notices: NoticeUpdate::new(seen, seen.digest, Default::default()),
+                tail: Default::default(),
+            }),
+            Waited::Declined => {
+                let wait = wait.saturating_sub(began.elapsed()).max(POLL_RETRY_PAUSE);
+                question.follow.pull = self.journal_question(after, wait);
+                self.cluster.ask_once(self.id.slot(), &question, wait + LEADER_ATTEMPT_TIMEOUT).await
             }
         }
     }

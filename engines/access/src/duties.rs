@@ -111,11 +111,11 @@ duties! {
         ListRewinds CountChanges CheckArchive FetchArchived ReadLog ListReferences TrackApproval
         AnnounceChunks FollowJournal ListAnnounced ListLocks StampFolders ListOwnChanges ListHolds
         FindObstacles MeasureHistory FetchRestores CheckUnlockKey FetchScopes FetchForwards ListHandouts CheckPlaces
-        TraceFolder WatchFolder;
+        TraceFolder WatchFolder WatchPartition FindGroupsOf ReportSlowdowns ListSlowdowns;
     Elsewhere, Harmless: FetchMap AdoptDisk PutChunk GetChunk PutShard GetShard ListShards DeleteShard
         DistrustShard ControlScrub FetchHealing VerifyChunk AskFor PutLocal GetLocal ImportChunk
         RenewEdgeLease ExchangeTickets ContinuePlan ClosePlan FetchChallenge GetEdgeChunk SignChunk PatchChunk
         GetDelta IssueTickets ScheduleDownload Search FetchThumbnail FetchPlaceholders ControlJobs QueryIndex
         RenderThumbnail ReadPlaceholders ReportJobs AnnounceTunnel PutHashed GetCached ListPictures FindCopies
-        QueryPictures QueryCopies FetchPreview FetchTextGap RenderPreview ReadTextGap;
+        QueryPictures QueryCopies FetchPreview FetchTextGap RenderPreview ReadTextGap WatchFolders;
 }

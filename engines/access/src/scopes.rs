@@ -17,7 +17,7 @@ const FILES: &[Method] = methods! {
     ListTrash ListRemoved ListDiscarded Purge PullJournal FollowJournal ListOwnChanges ListLocks
     Pin PinLocal Refer FetchFilter AnnounceChunks ListAnnounced OpenObject ListUploads ListParts
     Search ListPictures FindCopies FetchThumbnail FetchPreview FetchPlaceholders FetchTextGap ListComments ChangeComment
-    ExplainAccess RemoveDevice ForwardItems FollowFolder CheckPlaces WatchFolder
+    ExplainAccess RemoveDevice ForwardItems FollowFolder CheckPlaces WatchFolder WatchFolders
 };
 
 /// What a drive shows around its files. An app password for one folder sees none of it.

@@ -114,8 +114,10 @@ pub const ACCOUNT_PAGE_COUNT_MAX: usize = 500;
 pub const GROUP_PAGE_COUNT_MAX: usize = 1_000;
 /// Entries per page of a user's accessible namespaces.
 pub const REACH_PAGE_COUNT_MAX: usize = 1_000;
-/// Maximum number of revocations retained. Beyond it, session tokens must be renewed early.
-pub const REVOCATION_COUNT_MAX: u64 = 100_000;
+/// Maximum number of revocations retained: an hour of 500 a second. Beyond it, session tokens must be renewed early.
+pub const REVOCATION_COUNT_MAX: u64 = 2_000_000;
+/// The same below level 16.
+pub const EARLY_REVOCATION_COUNT_MAX: u64 = 100_000;
 /// Maximum number of revocations one command prunes: more than it adds, so the backlog shrinks.
 pub const REVOCATION_PRUNE_COUNT_MAX: usize = 2 * REVOCATION_PAGE_COUNT_MAX;
 

@@ -50,6 +50,7 @@ use types::{
 use crate::answer;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
+pub use crate::limits::REVOCATION_COUNT_MAX;
 use crate::replica::Machine;
 use crate::row::load;
 pub use audit::next_audit_event;

@@ -8,7 +8,7 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::time::Instant;
 
-use types::limits::{KIB, MEMORY_MIB_DEFAULT, MIB, TRANSFER_POOL_SIZE};
+use types::limits::{KIB, MEMORY_MIB_DEFAULT, MIB, NODE_DEVICE_COUNT_MAX, TRANSFER_POOL_SIZE};
 
 use crate::limits::{MEMORY_CHECK_PERIOD, TIGHT_POOL_DIVISOR};
 
@@ -57,6 +57,12 @@ fn is_near(used: usize, budget: usize, was_near: bool) -> bool {
 /// The size of something that has `size` bytes with the default budget.
 pub fn scaled(size: usize) -> usize {
     size / MEMORY_MIB_DEFAULT as usize * MIB_COUNT.load(Relaxed)
+}
+
+/// How many connections or waiters of some kind a node takes, if it takes `count` with the default budget. A smaller
+/// budget leaves that as it is.
+pub fn scaled_count(count: usize) -> usize {
+    (count * MIB_COUNT.load(Relaxed) / MEMORY_MIB_DEFAULT as usize).min(NODE_DEVICE_COUNT_MAX).max(count)
 }
 
 /// Room for a chunk that only makes its transfer faster; `None` if the pool is used up. Nobody waits for the pool, so a

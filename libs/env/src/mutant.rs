@@ -173,11 +173,21 @@ pub enum Mutant {
     NewestHistoryOnly,
     /// Lifting a legal hold lifts the others on the same data too.
     HoldIsOneFlag,
+    /// A node checks a waiting device's folder at a replica that is behind the feed.
+    CheckBehindFeed,
+    /// A folder that was checked for one session counts as checked for the next.
+    MarkUnbound,
+    /// A deposed leader keeps its followers waiting.
+    FeedWithoutLeader,
+    /// Those who watch a slot that has moved keep relying on its former partition.
+    WatchLeftBehind,
+    /// A sign-in takes its groups from a lookup that was sent before it began.
+    LookupJoinedLate,
 }
 
 impl Mutant {
     /// All planted bugs.
-    pub const ALL: [Mutant; 84] = [
+    pub const ALL: [Mutant; 89] = [
         Mutant::SkippedSync,
         Mutant::AckAtK,
         Mutant::LostException,
@@ -262,6 +272,11 @@ impl Mutant {
         Mutant::SettingsUncarried,
         Mutant::NewestHistoryOnly,
         Mutant::HoldIsOneFlag,
+        Mutant::CheckBehindFeed,
+        Mutant::MarkUnbound,
+        Mutant::FeedWithoutLeader,
+        Mutant::WatchLeftBehind,
+        Mutant::LookupJoinedLate,
     ];
 
     /// Its value for [`MUTANT_VARIABLE`].
@@ -351,6 +366,11 @@ impl Mutant {
             Mutant::SettingsUncarried => "settings-uncarried",
             Mutant::NewestHistoryOnly => "newest-history-only",
             Mutant::HoldIsOneFlag => "hold-is-one-flag",
+            Mutant::CheckBehindFeed => "check-behind-feed",
+            Mutant::MarkUnbound => "mark-unbound",
+            Mutant::FeedWithoutLeader => "feed-without-leader",
+            Mutant::WatchLeftBehind => "watch-left-behind",
+            Mutant::LookupJoinedLate => "lookup-joined-late",
         }
     }
 

@@ -1,4 +1,4 @@
-//! Load shedding: an overloaded server responds with `Busy` immediately.
+//! Load shedding: a server that is full responds with `Busy` before it reads a request.
 //!
 //! Each lane has its own capacity, so clients cannot starve consensus. Within a lane, no caller may hold more
 //! than remains free: a lone caller gets half, and there is always capacity for another.
@@ -7,18 +7,23 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard};
 
+use env::time::{self, Duration};
 use proto::Method;
+use proto::map::Role;
+use proto::overload::Shortage;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use types::limits::NODE_REQUEST_COUNT_MAX;
 use types::{Error, Identity, Result};
 
 use crate::Transport;
 use crate::counters::{BusyReason, Counters};
+use crate::fair_queue::{FairQueue, Party};
 use crate::lane::Lane;
 use crate::limits::{
-    CONNECTION_CLIENT_COUNT_MAX, CONNECTION_REQUEST_COUNT_MAX, CONSENSUS_REQUEST_BYTES_MAX,
-    CONSENSUS_REQUEST_COUNT_MAX, CONTROL_REQUEST_BYTES_MAX, CONTROL_REQUEST_COUNT_MAX,
-    NODE_REQUEST_BYTES_MAX, QUIC_CLIENT_COUNT_DEFAULT, REQUEST_RETRY_MS, TIGHT_READ_COUNT_MAX,
+    CONNECTION_READ_COUNT_MAX, CONNECTION_REQUEST_COUNT_MAX, CONSENSUS_REQUEST_BYTES_MAX,
+    CONSENSUS_REQUEST_COUNT_MAX, CONTENT_PACE, CONTROL_REQUEST_BYTES_MAX, CONTROL_REQUEST_COUNT_MAX,
+    HELD_REFUSAL_COUNT_MAX, METADATA_PACE, NODE_REQUEST_BYTES_MAX, QUIC_CLIENT_COUNT_DEFAULT,
+    REFUSAL_HOLD_MAX, REQUEST_RETRY_MS, RUNNING_COUNT_MIN, TCP_CLIENT_COUNT_DEFAULT, TIGHT_READ_COUNT_MAX,
 };
 
 /// A number of in-flight requests and their total size.
@@ -39,6 +44,8 @@ pub struct Load {
     pub client_connections: usize,
     /// The same over QUIC.
     pub quic_connections: usize,
+    /// Number of clients' requests for metadata, and for content, that always may run at once.
+    pub running_requests: usize,
     /// Capacity of each lane, in the order of [`Lane::ALL`].
     pub lanes: [Allowance; Lane::ALL.len()],
 }
@@ -55,7 +62,8 @@ impl Default for Load {
         let allowance = |requests, bytes| Allowance { requests, bytes };
         Self {
             connection_requests: CONNECTION_REQUEST_COUNT_MAX as usize,
-            client_connections: CONNECTION_CLIENT_COUNT_MAX,
+            client_connections: TCP_CLIENT_COUNT_DEFAULT,
+            running_requests: RUNNING_COUNT_MIN,
             quic_connections: QUIC_CLIENT_COUNT_DEFAULT,
             lanes: [
                 allowance(CONSENSUS_REQUEST_COUNT_MAX, CONSENSUS_REQUEST_BYTES_MAX),
@@ -73,6 +81,10 @@ pub(crate) struct Admission {
     load: Load,
     counters: Arc<Counters>,
     held: Mutex<InFlight>,
+    metadata: Arc<FairQueue>,
+    content: Arc<FairQueue>,
+    /// Each refusal that is held back has a clone.
+    held_refusals: Arc<()>,
 }
 
 #[derive(Debug, Default)]
@@ -118,7 +130,32 @@ pub(crate) struct Permit(Claim);
 
 impl Admission {
     pub(crate) fn new(load: Load, counters: Arc<Counters>) -> Arc<Self> {
-        Arc::new(Self { load, counters, held: Mutex::default() })
+        let [metadata, content] =
+            [METADATA_PACE, CONTENT_PACE].map(|pace| FairQueue::new(pace, load.running_requests));
+        Arc::new(Self {
+            load,
+            counters,
+            held: Mutex::default(),
+            metadata,
+            content,
+            held_refusals: Arc::default(),
+        })
+    }
+
+    /// While requests are waiting for their turn, the pause before a client hears that one was refused. It has `left`
+    /// of its `timeout`.
+    pub(crate) fn hold_refusal(
+        &self,
+        timeout: Duration,
+        left: Duration,
+    ) -> Option<impl Future<Output = ()> + use<>> {
+        let pause = (timeout * 3 / 4).min(REFUSAL_HOLD_MAX).checked_sub(timeout.saturating_sub(left))?;
+        let has_room = Arc::strong_count(&self.held_refusals) <= HELD_REFUSAL_COUNT_MAX;
+        let place = (has_room && self.metadata.has_line()).then(|| self.held_refusals.clone())?;
+        Some(async move {
+            time::sleep(pause).await;
+            drop(place);
+        })
     }
 
     /// Admits a connection. `Busy` if there are too many client connections; the remaining slots are for
@@ -134,13 +171,14 @@ impl Admission {
             let count = held.connections(transport);
             if *count >= if transport == Transport::Quic { quic_connections } else { client_connections } {
                 self.counters.count_refusal(Lane::Clients, BusyReason::Connections);
+                self.counters.slowdowns().count(Shortage::Connections, Party::Person(identity.clone()));
                 let full = format!("the node has {count} client connections; try again shortly");
                 return Err(Error::busy(full, REQUEST_RETRY_MS));
             }
             *count += 1;
         }
         let (admission, identity) = (self.clone(), identity.clone());
-        let (requests, reads) = (AtomicUsize::new(0), Arc::new(Semaphore::new(TIGHT_READ_COUNT_MAX)));
+        let (requests, reads) = (AtomicUsize::new(0), Arc::new(Semaphore::new(CONNECTION_READ_COUNT_MAX)));
         Ok(ConnectionQuota(Arc::new(ConnectionState { admission, identity, transport, requests, reads })))
     }
 
@@ -181,6 +219,7 @@ impl Claim {
         };
         if let Some((reason, full)) = refused {
             counters.count_refusal(self.lane, reason);
+            counters.slowdowns().count(Shortage::Requests, Party::Person(connection.identity.clone()));
             return Err(Error::busy(format!("{full}; try again shortly"), REQUEST_RETRY_MS));
         }
         let own = match held.callers.get_mut(&connection.identity) {
@@ -238,14 +277,30 @@ impl Permit {
         self.0.lane
     }
 
-    /// A request's size says nothing about its answer's. So near the memory budget, a client's chunk reads take turns,
-    /// each until its answer has been sent.
+    /// A request's size says nothing about its answer's. So a client's chunk reads take turns, each until its answer has
+    /// been sent, and fewer of them near the memory budget.
     pub(crate) async fn read_turn(&self, method: u16) -> Option<OwnedSemaphorePermit> {
         let is_read = method == Method::GetChunk as u16 || method == Method::GetDelta as u16;
-        match is_read && self.lane() == Lane::Clients && env::budget::is_tight() {
-            true => self.0.quota.0.reads.clone().acquire_owned().await.ok(),
-            false => None,
+        if !is_read || self.lane() != Lane::Clients {
+            return None;
         }
+        let weight =
+            if env::budget::is_tight() { CONNECTION_READ_COUNT_MAX / TIGHT_READ_COUNT_MAX } else { 1 };
+        self.0.quota.0.reads.clone().acquire_many_owned(weight as u32).await.ok()
+    }
+
+    /// The queue in which a client's request takes its turn, what it shares out, and where refusals are counted. Search
+    /// and the waits of devices have limits of their own.
+    pub(crate) fn queue_for(&self, method: u16) -> Option<(Arc<FairQueue>, Shortage, Arc<Counters>)> {
+        let Admission { metadata, content, counters, .. } = &*self.0.quota.0.admission;
+        let method = Method::from_number(method).filter(|_| self.lane() == Lane::Clients)?;
+        let (queue, shortage) = match method.role() {
+            Some(Role::Block) => (content, Shortage::Content),
+            Some(Role::Meta) => (metadata, Shortage::Metadata),
+            None if method == Method::FetchMap => (metadata, Shortage::Metadata),
+            None => return None,
+        };
+        Some((queue.clone(), shortage, counters.clone()))
     }
 
     /// A handle for readmitting the request after this permit is dropped.

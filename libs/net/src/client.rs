@@ -27,6 +27,7 @@ use tokio_rustls::TlsConnector;
 use types::{Error, NodeId, Result};
 
 use crate::frame::check_size;
+use crate::limits::SHARED_WAIT_BODY_SIZE_MAX;
 use crate::quic::{End, transport_config};
 use crate::{ClientIdentity, Counters, Dial, LocalPort, Reply, Request, Target, Transport, Trust, tls};
 use dialer::Dialer;
@@ -113,6 +114,22 @@ impl Client {
         self.dialer.counters.clone()
     }
 
+    /// The network path of a roaming client's newest connection.
+    pub fn path(&self) -> Option<NetworkPath> {
+        self.dialer.roaming.as_ref()?.path()
+    }
+
+    /// The connection on which a device waits at a node, if that saves a request a handshake.
+    fn waiting_pool(&self, target: &Target, request: &Request) -> Option<Arc<Pool>> {
+        let is_small = request.body.len() <= SHARED_WAIT_BODY_SIZE_MAX;
+        if self.dialer.roaming.is_none() || target.transport != Transport::Quic || !is_small {
+            return None;
+        }
+        let pools = self.pools.lock().expect("lock poisoned");
+        let waiting = pools.get(&Target { transport: Transport::Tcp, ..*target })?;
+        (waiting.has_room() && !pools.get(target).is_some_and(|own| own.is_open())).then(|| waiting.clone())
+    }
+
     fn pool(&self, target: &Target) -> Arc<Pool> {
         let mut pools = self.pools.lock().expect("lock poisoned");
         if let Some(pool) = pools.get(target) {
@@ -137,7 +154,10 @@ impl Dial for Client {
         let deadline = time::now() + timeout;
         distance::delay(target.address).await;
         let result = match check_size(request.header.len(), request.body.len()) {
-            Ok(()) => self.pool(target).call(request, deadline).await,
+            Ok(()) => {
+                let pool = self.waiting_pool(target, &request).unwrap_or_else(|| self.pool(target));
+                pool.call(request, deadline).await
+            }
             Err(e) => Err(e),
         };
         distance::delay(target.address).await;

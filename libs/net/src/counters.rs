@@ -2,14 +2,15 @@
 
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
-use crate::Transport;
 use crate::lane::Lane;
+use crate::{Slowdowns, Transport};
 
 /// A process's counters in one role (server or client): per transport, and in a server per lane.
 #[derive(Debug, Default)]
 pub struct Counters {
     transports: [Tally; Transport::ALL.len()],
     lanes: [LaneTally; Lane::ALL.len()],
+    slowdowns: Slowdowns,
 }
 
 /// Why a request, or a connection, was refused at once.
@@ -126,6 +127,11 @@ impl Counters {
             sent: tally.sent.load(Relaxed),
             refused: tally.refused.each_ref().map(|count| count.load(Relaxed)),
         }
+    }
+
+    /// Whom a server refuses for lack of capacity.
+    pub fn slowdowns(&self) -> &Slowdowns {
+        &self.slowdowns
     }
 
     pub(crate) fn tally(&self, transport: Transport) -> &Tally {

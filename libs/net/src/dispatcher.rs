@@ -1,21 +1,27 @@
 //! Common request handling for all transports: counting, admission and deadlines.
 
 use std::future::Future;
+use std::net::IpAddr;
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 
 use env::time::{self, Duration, Instant};
 use futures::FutureExt;
+use futures::future::{BoxFuture, OptionFuture};
+use proto::overload::Shortage;
 use proto::{Capabilities, Method};
-use types::{ClusterId, Error, Result};
+use types::{ClusterId, Error, ErrorKind, Result};
 
 use crate::admission::{Admission, ConnectionQuota, Load, Permit};
 use crate::announced_tunnels::AnnouncedTunnels;
+use crate::fair_queue::Party;
 use crate::frame::{Frame, Hello, Prefix};
-use crate::limits::FINAL_FLUSH_TIMEOUT;
-use crate::limits::{REQUEST_DEADLINE_MS_DEFAULT, REQUEST_DEADLINE_MS_MAX};
+use crate::limits::{
+    FINAL_FLUSH_TIMEOUT, HANDSHAKE_LINE_COUNT_MAX, HANDSHAKE_LINE_TIME_MAX, REQUEST_DEADLINE_MS_DEFAULT,
+    REQUEST_DEADLINE_MS_MAX,
+};
 use crate::permit_slot::PermitSlot;
-use crate::{Caller, Counters, Guest, Request, Service, hello};
+use crate::{Caller, Counters, Guest, Lane, Pacer, Request, Service, hello};
 
 /// Delivers a response, dropping it if the caller is gone.
 pub(crate) trait ResponseSink: Send {
@@ -28,6 +34,7 @@ pub(crate) struct Dispatcher {
     service: Arc<dyn Service>,
     admission: Arc<Admission>,
     tunnels: AnnouncedTunnels,
+    handshakes: Pacer,
     pub counters: Arc<Counters>,
 }
 
@@ -74,11 +81,39 @@ impl Admitted {
     }
 }
 
+/// The response to a request that was not admitted.
+pub(crate) struct Refusal {
+    pub frame: Frame,
+    /// The pause before it is sent.
+    pub hold: Option<BoxFuture<'static, ()>>,
+}
+
+impl Refusal {
+    pub(crate) async fn deliver(self, sink: impl ResponseSink) {
+        OptionFuture::from(self.hold).await;
+        sink.deliver(self.frame).await;
+    }
+}
+
 impl Dispatcher {
     pub(crate) fn new(cluster: ClusterId, service: Arc<dyn Service>, load: Load) -> Arc<Self> {
         let counters: Arc<Counters> = Arc::default();
         let admission = Admission::new(load, counters.clone());
-        Arc::new(Self { cluster, service, admission, tunnels: AnnouncedTunnels::default(), counters })
+        let (tunnels, handshakes) = Default::default();
+        Arc::new(Self { cluster, service, admission, tunnels, handshakes, counters })
+    }
+
+    /// Waits until there is time for a new connection's handshake. False if it must be dropped instead.
+    pub(crate) async fn admit_handshake(&self, address: IpAddr) -> bool {
+        if !self.service.paces(address) {
+            return true;
+        }
+        let is_admitted = self.handshakes.line_length() < HANDSHAKE_LINE_COUNT_MAX
+            && time::timeout(HANDSHAKE_LINE_TIME_MAX, self.handshakes.turn(1)).await.is_ok();
+        if !is_admitted {
+            self.counters.slowdowns().count(Shortage::Handshakes, Party::Address(address));
+        }
+        is_admitted
     }
 
     /// Admits a connection; `Busy` if there are too many.
@@ -122,19 +157,21 @@ impl Dispatcher {
         caller: &Caller,
         quota: &ConnectionQuota,
         prefix: &Prefix,
-    ) -> Result<Admitted, Frame> {
+    ) -> Result<Admitted, Refusal> {
         let tally = self.counters.tally(caller.transport);
         tally.count_request();
-        let permit = quota.admit(prefix.method, prefix.payload_size()).map_err(|e| {
-            tally.count_error();
-            Frame::error(prefix.id, &e)
-        })?;
-        self.counters.count_admitted(permit.lane(), prefix.payload_size());
         let ms = match prefix.deadline_ms {
             0 => REQUEST_DEADLINE_MS_DEFAULT,
             ms => ms.min(REQUEST_DEADLINE_MS_MAX),
         };
         let timeout = Duration::from_millis(u64::from(ms));
+        let permit = quota.admit(prefix.method, prefix.payload_size()).map_err(|e| {
+            tally.count_error();
+            let is_client = Lane::of(&caller.identity, prefix.method) == Lane::Clients;
+            let hold = if is_client { self.admission.hold_refusal(timeout, timeout) } else { None };
+            Refusal { frame: Frame::error(prefix.id, &e), hold: hold.map(FutureExt::boxed) }
+        })?;
+        self.counters.count_admitted(permit.lane(), prefix.payload_size());
         Ok(Admitted { id: prefix.id, deadline: time::now() + timeout, timeout, permit })
     }
 
@@ -147,7 +184,7 @@ impl Dispatcher {
         request: Request,
         sink: impl ResponseSink,
     ) {
-        let Admitted { id, deadline, permit, .. } = admitted;
+        let Admitted { id, deadline, permit, timeout } = admitted;
         let lane = permit.lane();
         // The transfers of a node's own front ends share a connection, and borrow their memory from the pool.
         let _turn = if caller.is_in_process { None } else { permit.read_turn(request.method).await };
@@ -171,6 +208,7 @@ impl Dispatcher {
             self.counters.tally(caller.transport).count_error();
         }
         let is_error = result.is_err();
+        let is_refused = lane == Lane::Clients && result.as_ref().is_err_and(|e| e.kind() == ErrorKind::Busy);
         let answer = Frame::answer(id, result);
         self.counters.count_answer(lane, answer.prefix.payload_size(), is_error);
         let deliver = sink.deliver(answer);
@@ -180,6 +218,10 @@ impl Dispatcher {
             }
         } else {
             permit_slot.release();
+            let left = deadline.saturating_duration_since(time::now());
+            if is_refused && let Some(hold) = self.admission.hold_refusal(timeout, left) {
+                Box::pin(hold).await;
+            }
             deliver.await;
         }
     }

@@ -6,10 +6,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use proto::revocations::About;
+use proto::revocations::{About, RevocationPage};
 use proto::session_token::SessionToken;
 use tokio::sync::Semaphore;
-use types::Millis;
+use types::{Millis, RevocationId};
 
 use crate::limits::LATCH_PERMIT_COUNT;
 
@@ -20,6 +20,7 @@ type Key = (Millis, u64);
 pub(crate) struct Guests {
     seats: BTreeMap<Key, Arc<Seat>>,
     subjects: BTreeSet<(About, Key)>,
+    noticed: BTreeSet<(RevocationId, Key)>,
     seat_count: u64,
 }
 
@@ -42,18 +43,25 @@ impl Guests {
         self.seat_count += 1;
         let key = (pass.expires, self.seat_count);
         self.subjects.extend(pass.subjects().map(|about| (about, key)));
+        self.noticed.insert((pass.noticed, key));
         self.seats
             .entry(key)
             .or_insert(Arc::new(Seat { pass, key, latch: Semaphore::new(LATCH_PERMIT_COUNT) }))
             .clone()
     }
 
-    pub(crate) fn all(&self) -> Vec<Arc<Seat>> {
-        self.seats.values().cloned().collect()
+    /// The seats that a page may end: those of its subjects, and those from before its floor.
+    pub(crate) fn concerned_by(&self, page: &RevocationPage) -> Vec<Arc<Seat>> {
+        let subjects = page.revocations.iter().map(|(_, revocation)| &revocation.about);
+        [self.about(subjects), self.noticed_before(page.floor)].concat()
+    }
+
+    fn noticed_before(&self, id: RevocationId) -> Vec<Arc<Seat>> {
+        self.noticed.range(..(id, (Millis(0), 0))).map(|(_, key)| self.seats[key].clone()).collect()
     }
 
     /// The seats with any of these subjects, once for each.
-    pub(crate) fn about<'a>(&self, subjects: impl Iterator<Item = &'a About>) -> Vec<Arc<Seat>> {
+    fn about<'a>(&self, subjects: impl Iterator<Item = &'a About>) -> Vec<Arc<Seat>> {
         let keys =
             |about: &About| (about.clone(), (Millis(0), 0))..=(about.clone(), (Millis(u64::MAX), u64::MAX));
         let found =
@@ -67,6 +75,7 @@ impl Guests {
         for about in seat.pass.subjects() {
             self.subjects.remove(&(about, seat.key));
         }
+        self.noticed.remove(&(seat.pass.noticed, seat.key));
         self.seats.remove(&seat.key).is_some()
     }
 

@@ -117,7 +117,8 @@ pub trait HttpService: Send + Sync + 'static {
 
     /// The limits of its port.
     fn limits(&self) -> HttpLimits {
-        let (connection_count_max, head_size_max) = (GATEWAY_CONNECTION_COUNT_MAX, GATEWAY_HEAD_SIZE_MAX);
+        let (connection_count_max, head_size_max) =
+            (env::budget::scaled_count(GATEWAY_CONNECTION_COUNT_MAX), GATEWAY_HEAD_SIZE_MAX);
         HttpLimits { connection_count_max, head_size_max, keeps_connections: true }
     }
 }

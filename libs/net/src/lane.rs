@@ -13,7 +13,7 @@ pub enum Lane {
     Control,
     /// Other node-to-node requests: shards and registrations.
     Nodes,
-    /// Everything else.
+    /// Everything else, and what nodes ask on behalf of users.
     Clients,
 }
 
@@ -24,18 +24,22 @@ impl Lane {
     /// Classifies a request.
     pub fn of(caller: &Identity, method: u16) -> Self {
         use Method::{
-            AdoptDisk, Announce, ControlScrub, CreateNamespace, CreateToken, DestroyKeys, FetchHealing,
-            FetchKeys, FetchMap, FetchStatus, FindNamespace, FinishSync, FollowRevocations, Heartbeat,
-            IssueCertificate, Join, ListCertificates, ListKeys, ListTokens, Raft, RegisterDisks, RemoveDisk,
-            RemoveNode, RenewCertificate, RevokeCertificates, RevokeToken, RotateKeys,
+            AdoptDisk, Announce, AskFor, ControlScrub, CreateNamespace, CreateToken, DestroyKeys,
+            FetchHealing, FetchKeys, FetchMap, FetchStatus, FindNamespace, FinishSync, FollowRevocations,
+            Heartbeat, IssueCertificate, Join, ListCertificates, ListKeys, ListSlowdowns, ListTokens, Raft,
+            RegisterDisks, RemoveDisk, RemoveNode, RenewCertificate, ReportSlowdowns, RevokeCertificates,
+            RevokeToken, RotateKeys,
         };
         match Method::from_number(method) {
             Some(Raft | Heartbeat | FollowRevocations | Announce) if caller.is_node() => Lane::Consensus,
+            Some(AskFor) => Lane::Clients,
+            Some(FetchMap | FindNamespace) if !caller.is_node() && !caller.is_admin() => Lane::Clients,
             Some(
                 AdoptDisk | ControlScrub | CreateNamespace | CreateToken | DestroyKeys | FetchHealing
                 | FetchKeys | FetchMap | FetchStatus | FindNamespace | FinishSync | IssueCertificate | Join
                 | ListCertificates | ListKeys | ListTokens | RegisterDisks | RemoveDisk | RemoveNode
-                | RenewCertificate | RevokeCertificates | RevokeToken | RotateKeys,
+                | ListSlowdowns | ReportSlowdowns | RenewCertificate | RevokeCertificates | RevokeToken
+                | RotateKeys,
             ) => Lane::Control,
             _ if caller.is_node() => Lane::Nodes,
             _ => Lane::Clients,
@@ -66,6 +70,8 @@ mod tests {
             (Method::Raft, Lane::Consensus, Lane::Clients),
             (Method::Heartbeat, Lane::Consensus, Lane::Clients),
             (Method::FetchStatus, Lane::Control, Lane::Control),
+            (Method::FetchMap, Lane::Control, Lane::Clients),
+            (Method::AskFor, Lane::Clients, Lane::Clients),
             (Method::PutShard, Lane::Nodes, Lane::Clients),
             (Method::WriteNamespace, Lane::Nodes, Lane::Clients),
         ] {

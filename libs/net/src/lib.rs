@@ -17,6 +17,8 @@ mod congestion;
 mod counters;
 mod dispatcher;
 mod explain;
+mod fair_line;
+mod fair_queue;
 mod frame;
 #[cfg(any(test, fuzzing))]
 pub mod fuzz;
@@ -40,6 +42,8 @@ mod reroute;
 mod revocation_cache;
 mod self_signed;
 mod server;
+mod slowdowns;
+mod socket;
 mod stall;
 mod subnet;
 mod tcp;
@@ -60,7 +64,7 @@ mod refusals;
 mod renewals;
 
 use std::fmt;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -85,11 +89,12 @@ pub use line::HttpConnection;
 pub use local::LocalPort;
 pub use pacer::Pacer;
 pub use pages::{Page, PageServer};
-pub use permit_slot::without_permit;
+pub use permit_slot::{in_turn, without_permit};
 pub use pki::{Authority, Credentials, KeyPair, Terms, Trust};
 pub use reroute::rerouted;
 pub use revocation_cache::{Guest, RevocationCache};
 pub use server::{Server, ServerConfig};
+pub use slowdowns::Slowdowns;
 pub use subnet::{Subnet, is_public};
 pub use upstream::Upstream;
 pub use web::{PublicOnly, Reach, Web, WebClient};
@@ -205,6 +210,11 @@ pub trait Service: Send + Sync + 'static {
     fn recognise(&self, _pass: &[u8]) -> Result<Guest> {
         Err(Error::denied("this server does not accept sign-ins: present a certificate"))
     }
+
+    /// Whether new connections from this address take turns when there are many. By default none do.
+    fn paces(&self, _address: IpAddr) -> bool {
+        false
+    }
 }
 
 /// The client interface. [`Client`] and `testing::Switchboard` pass the same conformance suite.
@@ -223,6 +233,11 @@ pub trait Dial: Send + Sync + 'static {
     /// A target that can be asked without opening a connection, if one is known.
     fn open_target(&self) -> Option<Target> {
         None
+    }
+
+    /// Whether a long wait should name [`Transport::Tcp`], which costs a node less than the path that is in use.
+    fn waits_over_tcp(&self) -> bool {
+        false
     }
 
     /// The node that this process is. Calls to it cross no trust boundary.

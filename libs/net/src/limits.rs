@@ -3,11 +3,13 @@
 use std::time::Duration;
 
 use types::limits::{
-    DISK_ADOPT_TIMEOUT, FRAME_SIZE_MAX, HAND_OVER_TIMEOUT, JOURNAL_WAIT_MS_MAX, KIB, MIB,
-    NODE_REQUEST_DEADLINE, STOP_TIMEOUT,
+    DISK_ADOPT_TIMEOUT, FRAME_SIZE_MAX, HAND_OVER_TIMEOUT, JOURNAL_WAIT_MS_MAX, KIB, LEADER_ATTEMPT_TIMEOUT,
+    LOG_FULL_RETRY_MS, MIB, NODE_REQUEST_COUNT_MAX, NODE_REQUEST_DEADLINE, STOP_TIMEOUT,
 };
 
-/// Maximum number of connections per gateway.
+use crate::fair_queue::Pace;
+
+/// Maximum number of connections per gateway with the default memory budget.
 pub const GATEWAY_CONNECTION_COUNT_MAX: usize = 4096;
 /// Timeout for receiving the request headers.
 pub const GATEWAY_HEAD_TIMEOUT: Duration = Duration::from_secs(30);
@@ -47,12 +49,10 @@ pub const CONTROL_REQUEST_BYTES_MAX: usize = 64 * MIB;
 pub const REQUEST_DEADLINE_MS_DEFAULT: u32 = 10_000;
 /// The longest deadline that a request may set.
 pub const REQUEST_DEADLINE_MS_MAX: u32 = 120_000;
-/// Maximum number of connections per TCP listener. Each takes a file descriptor.
-pub const CONNECTION_COUNT_MAX: usize = 8192;
 /// Number of a listener's connections that clients cannot take. Nodes need two per peer.
 pub const CONNECTION_RESERVE_COUNT: usize = 1024;
-/// Maximum number of client connections across all TCP listeners.
-pub const CONNECTION_CLIENT_COUNT_MAX: usize = CONNECTION_COUNT_MAX - CONNECTION_RESERVE_COUNT;
+/// Maximum number of client connections across all TCP listeners with the default memory budget. Idle, they take half of it.
+pub const TCP_CLIENT_COUNT_DEFAULT: usize = 48 * 1024;
 /// Maximum number of client connections over QUIC with the default memory budget. Even idle, they take most of it.
 pub const QUIC_CLIENT_COUNT_DEFAULT: usize = 32 * 1024;
 /// The same with any budget. All their packets pass through one task.
@@ -129,7 +129,6 @@ pub const LATCH_COUNT: usize = 1;
 pub const LATCH_PERMIT_COUNT: usize = 0;
 
 const _: () = assert!(HEARTBEAT_MS * 4 <= PEER_SILENCE_MS_MAX);
-const _: () = assert!(CONNECTION_CLIENT_COUNT_MAX < CONNECTION_COUNT_MAX);
 /// An otherwise idle caller can always send the largest frame.
 const _: () = assert!(FRAME_SIZE_MAX <= CONTROL_REQUEST_BYTES_MAX);
 const _: () = assert!(FRAME_SIZE_MAX <= CONSENSUS_REQUEST_BYTES_MAX);
@@ -161,8 +160,16 @@ pub const RANDOM_LOSS_SAMPLE_SIZE: u64 = 1 << 20;
 
 /// Maximum number of bytes per read of an HTTP/1 connection. Larger reads would not stay in the processor's cache.
 pub const GATEWAY_READ_SIZE_MAX: usize = 256 << 10;
-/// Number of chunks that a client's connection may be reading at once while the node is short of memory.
+/// Number of chunks that a client's connection may be reading at once.
+pub const CONNECTION_READ_COUNT_MAX: usize = 64;
+/// The same while the node is short of memory.
 pub const TIGHT_READ_COUNT_MAX: usize = 2;
+/// Maximum number of answers queued for a device on TCP. One that does not read then holds up its own requests.
+pub const DEVICE_QUEUE_COUNT_MAX: usize = 8;
+/// A device's calls share the TCP connection on which it waits, up to this many. Further ones open their own.
+pub const SHARED_WAIT_REQUEST_COUNT: usize = 32;
+/// The largest body that does so. A lost packet on TCP holds up everything behind it.
+pub const SHARED_WAIT_BODY_SIZE_MAX: usize = 16 * KIB;
 
 /// Fewer devices than this are served at once: any node gets through their work before it times out.
 pub const CROWD_COUNT_MIN: usize = 64;
@@ -180,3 +187,44 @@ pub const PACER_LAG_MAX: Duration = Duration::from_millis(10);
 pub const PACER_DOUBLING_TIME: Duration = Duration::from_secs(1);
 /// The rate halves in this time under overload.
 pub const PACER_HALVING_TIME: Duration = Duration::from_millis(250);
+
+/// Requests for metadata. The target is above a commit between regions, and far below a client's patience.
+pub(crate) const METADATA_PACE: Pace =
+    Pace { target: Duration::from_millis(300), running_count_max: 1024, waiting_count_max: 1536 };
+/// Requests for content. The target is above a write to hard disks in two regions.
+pub(crate) const CONTENT_PACE: Pace =
+    Pace { target: Duration::from_secs(2), running_count_max: 512, waiting_count_max: 768 };
+/// Requests of each kind that run at once on two cores, however slowly they finish.
+pub const RUNNING_COUNT_MIN: usize = 32;
+/// A namespace for which this many people are waiting has one share for them all.
+pub const CROWDED_PEOPLE_COUNT_MIN: usize = 8;
+/// Retry delay for a request whose turn did not come.
+pub const OVERLOAD_RETRY_MS: u32 = 700;
+/// An overloaded node holds a refusal back for up to this long, which slows down a client that ignores delays.
+pub const REFUSAL_HOLD_MAX: Duration = Duration::from_millis(1200);
+/// Maximum number of refusals that are held back. Each takes about a kilobyte.
+pub const HELD_REFUSAL_COUNT_MAX: usize = 16 * 1024;
+/// How long a new connection waits for its handshake before it is dropped. Its client gives up soon afterwards.
+pub const HANDSHAKE_LINE_TIME_MAX: Duration = Duration::from_secs(2);
+/// Maximum number of connections that wait for it. They leave the rest of the reserve to nodes.
+pub const HANDSHAKE_LINE_COUNT_MAX: usize = CONNECTION_RESERVE_COUNT / 2;
+/// A refusal is recent for one or two such periods.
+pub const SLOWED_PERIOD: Duration = Duration::from_secs(5);
+/// Maximum number of parties whose refusals are counted separately in a period.
+pub const SLOWED_PARTY_COUNT_MAX: usize = 1024;
+/// Number of them that are named for each reason.
+pub const SLOWED_NAME_COUNT: usize = 3;
+
+/// A place becomes free before a waiting request gives up.
+const _: () = assert!(4 * ms(METADATA_PACE.target) < ms(LEADER_ATTEMPT_TIMEOUT));
+/// The queues refuse fairly before their lane refuses everybody.
+const _: () = assert!(
+    METADATA_PACE.running_count_max
+        + METADATA_PACE.waiting_count_max
+        + CONTENT_PACE.running_count_max
+        + CONTENT_PACE.waiting_count_max
+        < NODE_REQUEST_COUNT_MAX
+);
+/// Clients take that delay for a full disk.
+const _: () = assert!(OVERLOAD_RETRY_MS != LOG_FULL_RETRY_MS);
+const _: () = assert!(ms(HANDSHAKE_LINE_TIME_MAX) < ROAMING_CONNECT_MS_MAX);

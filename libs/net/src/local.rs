@@ -119,7 +119,7 @@ impl LocalLink {
             Ok(admitted) => drop(env::task::spawn(async move {
                 dispatcher.answer(&caller, admitted, frame.into_request(), sink).await;
             })),
-            Err(refusal) => drop(sink.send(refusal)),
+            Err(refusal) => drop(sink.send(refusal.frame)),
         }
         Some(async move {
             tokio::select! {

@@ -3,7 +3,8 @@
 //! Owns: which session tokens are stale, the connections using them, and the lease for serving users (I-ACL).
 //! Knows nothing of: how revocations arrive (`node`), authorization (`access`).
 
-use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use env::Clock;
@@ -47,7 +48,9 @@ struct State {
 struct Revocations {
     known: RevocationId,
     floor: RevocationId,
-    about: BTreeMap<About, Vec<(RevocationId, PartitionId, u64)>>,
+    about: BTreeMap<About, VecDeque<(RevocationId, PartitionId, u64)>>,
+    /// The subject of each, oldest first.
+    order: VecDeque<(RevocationId, About)>,
 }
 
 impl Revocations {
@@ -55,15 +58,19 @@ impl Revocations {
         for (id, Revocation { about, partition, index }) in
             page.revocations.iter().filter(|(id, _)| *id > self.known)
         {
-            self.about.entry(about.clone()).or_default().push((*id, *partition, *index));
+            self.about.entry(about.clone()).or_default().push_back((*id, *partition, *index));
+            self.order.push_back((*id, about.clone()));
         }
         self.known = self.known.max(page.newest);
-        if page.floor > self.floor {
-            self.floor = page.floor;
-            self.about.retain(|_, entries| {
-                entries.retain(|(id, ..)| *id > page.floor);
-                !entries.is_empty()
-            });
+        self.floor = self.floor.max(page.floor);
+        while self.order.front().is_some_and(|(id, _)| *id <= self.floor)
+            && let Some((_, about)) = self.order.pop_front()
+            && let Entry::Occupied(mut entries) = self.about.entry(about)
+        {
+            entries.get_mut().pop_front();
+            if entries.get().is_empty() {
+                entries.remove();
+            }
         }
     }
 
@@ -106,10 +113,7 @@ impl RevocationCache {
     pub fn learn(&self, page: &RevocationPage, started: Duration) {
         let mut state = self.lock();
         let State { revocations, lease, guests, closed, .. } = &mut *state;
-        let suspects = match page.floor > revocations.floor {
-            true => guests.all(),
-            false => guests.about(page.revocations.iter().map(|(_, revocation)| &revocation.about)),
-        };
+        let suspects = guests.concerned_by(page);
         revocations.learn(page);
         if !page.more {
             *lease = (*lease).max(started + REVOCATION_LEASE);
@@ -350,6 +354,25 @@ mod tests {
         assert_eq!(revocation_cache.take_closed(), 2);
         let late = revocation_cache.welcome(pass("ann", 3));
         assert!(late.dismissed().now_or_never().is_some(), "it was stale before it came");
+    }
+
+    #[test]
+    fn a_revocation_visits_only_the_connections_that_it_ends() {
+        for count in [5_000, 50_000] {
+            let (mut guests, mut revocations) = (Guests::default(), Revocations::default());
+            let account = |number: u64| About::Account(Login::parse(&format!("user{number}")).unwrap());
+            for number in 0..count {
+                guests.seat(pass(&format!("user{number}"), if number == 0 { 0 } else { count }));
+            }
+            revocations.learn(&page(&Vec::from_iter((1..=count).map(|id| (id, account(id)))), count, 0));
+            let next = page(&[(count + 1, account(7))], count + 1, 2);
+            assert_eq!(guests.concerned_by(&next).len(), 2, "its subject, and the one from before the floor");
+            revocations.learn(&next);
+            assert_eq!(
+                [revocations.order.len(), revocations.about.len()],
+                [count - 1, count - 2].map(|it| it as usize)
+            );
+        }
     }
 
     #[test]

@@ -70,9 +70,12 @@ impl Server {
         let native_tls = tls::server(env, &own, tls::ALPN_NATIVE)?;
         let (listener, endpoint) = bind_native(config.native, &native_tls).await?;
         let native = listener.local_addr().map_err(|e| bind_error(config.native, &e))?;
-        let acceptor =
-            |listener, tls, transport| Acceptor::new(listener, tls, transport, own.clone(), stopping.clone());
-        acceptors.spawn(tcp::serve(acceptor(listener, native_tls, Transport::Tcp), dispatcher.clone()));
+        let tcp_count = config.load.client_connections + CONNECTION_RESERVE_COUNT;
+        let acceptor = |listener, tls, transport| {
+            Acceptor::new(listener, tls, transport, own.clone(), tcp_count, stopping.clone())
+        };
+        let paced = acceptor(listener, native_tls, Transport::Tcp).paced_by(dispatcher.clone());
+        acceptors.spawn(tcp::serve(paced, dispatcher.clone()));
         let quic_count = config.load.quic_connections + CONNECTION_RESERVE_COUNT;
         acceptors.spawn(quic::serve(endpoint, dispatcher.clone(), own.clone(), quic_count, stopping.clone()));
 

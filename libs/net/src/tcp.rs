@@ -26,6 +26,8 @@ use crate::{Counters, Transport};
 pub(crate) const QUEUE_COUNT_MAX: usize = 256;
 /// Size of one read, and of the buffer in which small frames are batched for writing.
 const BATCH_SIZE: usize = 64 * 1024;
+/// Size of a roaming connection's first read after a pause. It holds no more than this while it is idle.
+const IDLE_READ_SIZE: usize = 512;
 /// A payload of this size or more is not copied through the batch.
 const LARGE_SIZE_MIN: usize = 16 * 1024;
 
@@ -48,6 +50,7 @@ pub(crate) struct FrameReader<R> {
     silence: Duration,
     /// The longest silence between frames.
     idle_silence: Duration,
+    may_idle: bool,
     counters: Arc<Counters>,
     pub(crate) arrivals: Arc<Arrivals>,
 }
@@ -55,8 +58,13 @@ pub(crate) struct FrameReader<R> {
 impl<R: AsyncRead + Unpin> FrameReader<R> {
     /// A reader that gives up when nothing arrives for `silence`.
     pub(crate) fn new(io: R, silence: Duration, counters: Arc<Counters>) -> Self {
-        let (buffer, arrivals) = (BytesMut::with_capacity(BATCH_SIZE), Arc::default());
-        Self { io, buffer, silence, idle_silence: silence, counters, arrivals }
+        let (buffer, arrivals) = (BytesMut::with_capacity(IDLE_READ_SIZE), Arc::default());
+        Self { io, buffer, silence, idle_silence: silence, may_idle: true, counters, arrivals }
+    }
+
+    /// Keeps a large buffer from now on, for a connection that is never idle for long.
+    pub(crate) fn keep_buffer(&mut self) {
+        self.may_idle = false;
     }
 
     /// Allows the silence of a roaming connection from now on.
@@ -68,7 +76,11 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
     pub(crate) async fn prefix(&mut self) -> Result<Option<Prefix>> {
         loop {
             while self.buffer.len() < PREFIX_SIZE {
-                if self.fill(self.idle_silence).await? == 0 {
+                match self.may_idle && self.buffer.is_empty() {
+                    true => self.buffer = BytesMut::with_capacity(IDLE_READ_SIZE),
+                    false => self.buffer.reserve(BATCH_SIZE),
+                }
+                if self.read(self.idle_silence).await? == 0 {
                     return if self.buffer.is_empty() { Ok(None) } else { Err(explain::closed()) };
                 }
             }
@@ -140,6 +152,10 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
 
     async fn fill(&mut self, silence: Duration) -> Result<usize> {
         self.buffer.reserve(BATCH_SIZE);
+        self.read(silence).await
+    }
+
+    async fn read(&mut self, silence: Duration) -> Result<usize> {
         read_some(&mut self.io, &mut self.buffer, silence, &self.counters, &self.arrivals).await
     }
 }
@@ -173,11 +189,14 @@ pub(crate) async fn write_frames<W: AsyncWrite + Unpin>(
 ) -> Result<()> {
     // On a slow link, the kernel takes more only after it has sent a third of its large buffer.
     let stall = if is_roaming { TRANSFER_TIME_MAX } else { PEER_STALL_MAX };
-    let mut batch = BytesMut::with_capacity(2 * BATCH_SIZE);
+    let mut batch = BytesMut::new();
     loop {
         let frame = match queue.try_recv() {
             Ok(frame) => Some(frame),
-            Err(_) if is_roaming => queue.recv().await,
+            Err(_) if is_roaming => {
+                batch = BytesMut::new();
+                queue.recv().await
+            }
             Err(_) => match time::timeout(Duration::from_millis(HEARTBEAT_MS), queue.recv()).await {
                 Ok(next) => next,
                 Err(time::Elapsed) => Some(Frame::ping()),

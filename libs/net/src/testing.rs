@@ -71,12 +71,19 @@ impl Switchboard {
         self.attach_with_load(address, service, Load::default());
     }
 
-    /// As [`Switchboard::attach`], refusing more than `load`.
-    pub fn attach_with_load(&self, address: SocketAddr, service: Arc<dyn Service>, load: Load) {
+    /// As [`Switchboard::attach`], refusing more than `load`. Returns the server's counters.
+    pub fn attach_with_load(
+        &self,
+        address: SocketAddr,
+        service: Arc<dyn Service>,
+        load: Load,
+    ) -> Arc<crate::Counters> {
         let dispatcher = Dispatcher::new(ClusterId::default(), service, load);
+        let counters = dispatcher.counters.clone();
         let alone = || Owner::new(address.to_string(), self.fabric.split_random());
         let owner = Owner::current().unwrap_or_else(alone);
         self.attachments.replace(address, Some(Attached::new(self.fabric.clone(), dispatcher, owner)));
+        counters
     }
 
     /// Kills the process at `address`: running calls abort, their callers see a closed connection, and new

@@ -19,9 +19,6 @@ use rustls::{
     CertificateError, ClientConfig, DigitallySignedStruct, DistinguishedName, OtherError, RootCertStore,
     ServerConfig, SignatureScheme, version,
 };
-use tokio::io::BufReader;
-use tokio::net::TcpStream;
-use types::limits::KIB;
 use types::{Error, Identity, Result, Serial};
 
 use crate::pki::{CertificateClaims, EDGE_DNS_NAME, NODE_DNS_NAME, Trust};
@@ -31,19 +28,6 @@ use crate::{ClientIdentity, explain};
 pub(crate) const ALPN_NATIVE: &[u8] = b"cloudsync/1";
 /// Protocol of the control port: HTTP/2.
 pub(crate) const ALPN_CONTROL: &[u8] = b"h2";
-
-/// A socket below TLS. rustls asks for 4 KiB at a time: the buffer saves a system call for each read.
-pub(crate) type Socket = BufReader<TcpStream>;
-
-/// Maximum number of bytes read per system call.
-const SOCKET_BUFFER_SIZE: usize = 64 * KIB;
-
-/// Prepares a connected socket for TLS.
-pub(crate) fn socket(stream: TcpStream) -> Socket {
-    // Fails only on a broken socket, which its next use reports.
-    let _ = stream.set_nodelay(true);
-    BufReader::with_capacity(SOCKET_BUFFER_SIZE, stream)
-}
 
 /// The client configuration.
 pub(crate) fn client(env: &Env, own: &ClientIdentity, alpn: &[u8]) -> Result<ClientConfig> {

@@ -8,8 +8,9 @@ use crate::{
     accounts, approvals, archive, audit, audit_chain, backup, block, buckets, catalog, certificates, cluster,
     comments, directory, disks, distance, documents, drive, edge, export, feed, files, forwards, gc, groups,
     growth, handouts, history, holds, hooks, index, indexing, keys, layout, links, locks, marks, namespace,
-    notices, pictures, protection, provider, push, quotas, regions, replication, restore, retention,
-    revocations, rewind, scopes, search, shares, slot_moves, stamps, streaming, transfer, usage, verify,
+    notices, overload, pictures, protection, provider, push, quotas, regions, replication, restore,
+    retention, revocations, rewind, scopes, search, shares, slot_moves, stamps, streaming, transfer, usage,
+    verify, waiting,
 };
 
 /// A request from one process to another.
@@ -385,6 +386,12 @@ calls! {
     TraceFolder = 432, META => forwards::TraceFolder => (Option<types::NamespaceId>, Vec<types::InodeId>);
     KeepOut = 433, META => forwards::KeepOut => ();
     WatchFolder = 434, META => notices::WatchFolder => notices::FolderNews;
+
+    WatchFolders = 440, None => waiting::WatchFolders => waiting::FoldersWatched;
+    WatchPartition = 441, META => waiting::WatchPartition => waiting::PartitionNews;
+    FindGroupsOf = 442, META => groups::FindGroupsOf => Vec<types::Result<Vec<types::GroupName>>>;
+    ReportSlowdowns = 443, META => overload::ReportSlowdowns => ();
+    ListSlowdowns = 444, META => overload::ListSlowdowns => overload::SlowdownList;
 }
 
 const META: Option<Role> = Some(Role::Meta);
@@ -398,7 +405,9 @@ impl Method {
 
     /// Whether this is the number of a client's long poll.
     pub fn is_poll(number: u16) -> bool {
-        [Self::PullJournal, Self::FollowJournal, Self::WatchFolder].iter().any(|poll| *poll as u16 == number)
+        [Self::PullJournal, Self::FollowJournal, Self::WatchFolder, Self::WatchFolders]
+            .iter()
+            .any(|poll| *poll as u16 == number)
     }
 }
 

@@ -135,6 +135,17 @@ pub struct FindMemberships {
     pub who: Principal,
 }
 
+/// Lists the direct and indirect groups of each of several users. Nodes only.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FindGroupsOf {
+    /// The owning tenant.
+    pub tenant: TenantId,
+    /// At most 256 users.
+    pub who: Vec<Principal>,
+    /// For later fields.
+    pub tail: crate::MessageTail,
+}
+
 /// Response to [`FindMemberships`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MembershipsFound {

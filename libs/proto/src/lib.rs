@@ -59,6 +59,7 @@ pub mod namespace;
 mod new_node;
 pub mod notices;
 pub mod objects;
+pub mod overload;
 pub mod people;
 pub mod pictures;
 pub mod protection;
@@ -88,6 +89,7 @@ pub mod transfer;
 mod trash;
 pub mod usage;
 pub mod verify;
+pub mod waiting;
 
 pub use call::{Call, Method};
 pub use capabilities::Capabilities;

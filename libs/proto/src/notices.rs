@@ -88,6 +88,13 @@ pub struct AlarmNotice {
     pub is_about_caller: bool,
 }
 
+impl WatchFolder {
+    /// Whether its caller knows of locks, alarms or uploads. Those can end with time, which no feed reports.
+    pub fn can_expire(&self) -> bool {
+        self.seen.digest != 0 || !self.follow.known.is_empty()
+    }
+}
+
 impl NoticeUpdate {
     /// The update from `earlier` to these notices. `digest` stands for them.
     pub fn new(

@@ -39,6 +39,11 @@ impl Identity {
         matches!(self, Identity::Admin(_))
     }
 
+    /// Whether it has presented neither a certificate nor a session token.
+    pub fn is_anonymous(&self) -> bool {
+        *self == Self::Anonymous
+    }
+
     /// Whether this is the given node's identity.
     pub fn is_of(&self, node: NodeId) -> bool {
         *self == Identity::Node(node)

@@ -64,6 +64,7 @@ use super::shares::Shares;
 use super::sharing::ShareLinks;
 use super::sign_in::SignIns;
 use super::slots::{Balancer, SlotControl};
+use super::slowdowns::SlowdownReports;
 use super::streaming::Streaming;
 use super::traffic::Traffic;
 use super::upkeep::NodeWatcher;
@@ -93,8 +94,9 @@ impl Services {
     pub(super) fn new(env: Env, config: Config, map: watch::Sender<Arc<ClusterMap>>) -> Self {
         let provider = config.provider.map(|(settings, web)| Provider::new(settings, web, env.clock.clone()));
         let push_sender = PushSender::new(env.clone(), config.push, config.secret.vapid_seed());
-        let Config { host, secret, links, revocation_cache, level, known_time, .. } = config;
-        let core = CoreConfig { host, secret, links, revocation_cache, level_max: level, known_time };
+        let Config { host, secret, links, revocation_cache, level, known_time, core_count, .. } = config;
+        let core =
+            CoreConfig { host, secret, links, revocation_cache, level_max: level, known_time, core_count };
         let base = Base::new(Arc::new(Metaserver::new(env, core, map)), config.unlocking);
         let cluster = Cluster::new(&base, config.signer, config.down_out, config.leader_stay);
         let people = People::new(&base, provider, push_sender, config.web);
@@ -214,6 +216,7 @@ pub(super) struct Cluster {
     pub node_watcher: Arc<NodeWatcher>,
     pub voter_keeper: Arc<VoterKeeper>,
     pub digests: Digests,
+    pub slowdowns: SlowdownReports,
 }
 
 impl Cluster {
@@ -247,6 +250,7 @@ impl Cluster {
             )),
             voter_keeper: Arc::new(VoterKeeper::new(server.clone(), raiser, leader_stay)),
             digests: Digests::new(server.clone()),
+            slowdowns: SlowdownReports::new(server.clone()),
             detector,
             regions,
         }

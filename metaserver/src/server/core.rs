@@ -33,16 +33,19 @@ use types::DeviceId;
 use types::RevocationId;
 use types::limits::{COMMAND_SIZE_MAX, LEADER_ATTEMPT_TIMEOUT};
 use types::{
-    Error, FeatureLevel, Login, Millis, NamespaceId, NamespaceName, NodeId, PartitionId, Result, Slot,
-    TenantId,
+    Error, FeatureLevel, GroupName, Login, Millis, NamespaceId, NamespaceName, NodeId, PartitionId,
+    Principal, Result, Slot, TenantId,
 };
 
 use super::duty;
+use crate::batches::Batches;
 use crate::board::Board;
 use crate::clock_trust::{ClockTrust, Clocks};
 use crate::limits::NODE_WATCH_PERIOD;
 use crate::links::Links;
 use crate::readers::Readers;
+
+type GroupLookups = Batches<Principal, Vec<GroupName>>;
 
 /// What the core takes from a metaserver's configuration.
 pub(super) struct CoreConfig {
@@ -52,6 +55,7 @@ pub(super) struct CoreConfig {
     pub revocation_cache: RevocationCache,
     pub level_max: FeatureLevel,
     pub known_time: Option<Millis>,
+    pub core_count: usize,
 }
 
 /// This node's replicas, the cluster map, and the read and write paths.
@@ -69,6 +73,8 @@ pub(super) struct Metaserver {
     pub board: Arc<Board>,
     /// For each namespace whose locks were checked: the newest revocation at that time, and when the next check is due.
     pub checked_locks: Mutex<BTreeMap<NamespaceId, (RevocationId, env::time::Instant)>>,
+    /// For each tenant, the lookups of people's groups.
+    pub group_lookups: Mutex<BTreeMap<TenantId, Arc<GroupLookups>>>,
     map: watch::Sender<Arc<ClusterMap>>,
     known_time: Option<Millis>,
     retired: AtomicBool,
@@ -77,11 +83,12 @@ pub(super) struct Metaserver {
 
 impl Metaserver {
     pub(super) fn new(env: Env, config: CoreConfig, map: watch::Sender<Arc<ClusterMap>>) -> Self {
-        let CoreConfig { host, secret, links, revocation_cache, level_max, known_time } = config;
+        let CoreConfig { host, secret, links, revocation_cache, level_max, known_time, core_count } = config;
         Self {
             // Not from the random source, whose draws the simulator's seeds depend on.
             board: Arc::new(Board::new(env.clock.wall().0 << 20 ^ host.replica().node().0 << 56)),
             checked_locks: Mutex::default(),
+            group_lookups: Mutex::default(),
             env,
             node: host.replica().node(),
             host,
@@ -89,7 +96,7 @@ impl Metaserver {
             links,
             revocation_cache,
             level_max,
-            readers: Readers::default(),
+            readers: Readers::new(core_count),
             map,
             known_time,
             retired: AtomicBool::new(false),

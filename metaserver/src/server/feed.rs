@@ -1,6 +1,6 @@
 //! Serves changes as they happen: a partition's feed to nodes, and a namespace's journal to long polls.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -10,6 +10,7 @@ use net::{CROWD_COUNT_MIN, Caller, Pacer};
 use proto::drive::{KNOWS_ARRIVALS, MOVED_IN, RESTORED_IN};
 use proto::feed::{ChangedNamespaces, FollowPartition};
 use proto::namespace::{Change, Freshness, JournalPage, PullJournal, Record, View};
+use proto::waiting::{FeedCursor, PartitionNews, WatchPartition};
 use raft::{Group, State};
 use tree::Replica;
 use tree::namespace::{self, NamespaceMachine};
@@ -20,6 +21,7 @@ use super::core::Metaserver;
 use super::view::Subject;
 use crate::board::Board;
 use crate::feed::{Changes, Feed};
+use crate::limits::FEED_LEADER_CHECK_PERIOD;
 use crate::machine::NotifyingMachine;
 use crate::polls::{Poll, Polls};
 
@@ -89,6 +91,56 @@ impl Feeds {
         }
     }
 
+    /// Like [`Feeds::follow_partition`], for as long as this node leads. `uploads` is [`Announcements::begun_after`].
+    ///
+    /// [`Announcements::begun_after`]: crate::announcements::Announcements::begun_after
+    pub(super) async fn watch_partition(
+        &self,
+        caller: &Caller,
+        request: WatchPartition,
+        uploads: impl Fn(u64) -> (u64, Vec<NamespaceId>),
+    ) -> Result<PartitionNews> {
+        authorize(caller.who(), Action::ActAsNode)?;
+        let WatchPartition { partition, after, wait_ms, .. } = request;
+        let group = self.server.tree_group(partition)?;
+        let feed = self.feed(partition).ok_or_else(|| self.server.stopped())?;
+        let deadline = env::time::now() + Duration::from_millis(u64::from(wait_ms.min(JOURNAL_WAIT_MS_MAX)));
+        let after =
+            after.unwrap_or_else(|| FeedCursor { index: group.applied(), upload_count: uploads(0).0 });
+        let mut newest = feed.watch();
+        loop {
+            // A replica that is cut off would see no changes, and its followers would take that for none.
+            if !group.still_leader() && !Mutant::FeedWithoutLeader.is_planted() {
+                group.linearize().await?;
+            }
+            newest.borrow_and_update();
+            let Changes { index, namespaces, has_gap } = feed.after(after.index, group.applied());
+            let (alarms, (upload_count, mut others)) =
+                (feed.alarms_after(after.index), uploads(after.upload_count));
+            others.retain(|id| self.server.partition_of(*id) == partition);
+            let is_quiet = namespaces.is_empty() && others.is_empty() && alarms.is_empty() && !has_gap;
+            if !is_quiet || env::time::now() >= deadline {
+                let changed = BTreeSet::from_iter(namespaces.iter().copied());
+                let heads = self.server.read(&group, move |state| heads(state, &namespaces)).await?;
+                others.extend(&changed - &heads.iter().map(|(id, _)| *id).collect());
+                let cursor = FeedCursor { index, upload_count };
+                return Ok(PartitionNews {
+                    cursor,
+                    heads,
+                    others,
+                    alarms,
+                    has_gap,
+                    tail: Default::default(),
+                });
+            }
+            if self.server.is_retired() {
+                return Err(self.server.stopped());
+            }
+            let until = deadline.min(env::time::now() + FEED_LEADER_CHECK_PERIOD);
+            let _ = net::without_permit(env::time::timeout_at(until, newest.changed())).await?;
+        }
+    }
+
     /// Returns a journal page, empty only once the capped wait has elapsed.
     pub(super) async fn pull_journal(&self, caller: &Caller, request: PullJournal) -> Result<JournalPage> {
         Ok(self.pull_until(caller, request, |_| Ok(()), |()| false).await?.0)
@@ -105,7 +157,8 @@ impl Feeds {
     ) -> Result<(JournalPage, T)> {
         let PullJournal { namespace, after, limit, wait_ms } = request;
         let wait = Duration::from_millis(u64::from(wait_ms.min(JOURNAL_WAIT_MS_MAX)));
-        let deadline = env::time::now() + wait;
+        // The shortest wait only asks for the present.
+        let deadline = env::time::now() + if wait_ms > 1 { wait } else { Duration::ZERO };
         let view = View { namespace, freshness: Freshness::AtLeast(after) };
         let view = if wait.is_zero() { Subject::History(view) } else { Subject::Present(view) };
         let applied = self.server.group(self.server.partition_of(namespace))?.watch_applied();
@@ -183,10 +236,12 @@ impl Feeds {
 
     pub(super) fn wake(&self, namespace: NamespaceId) {
         self.polls.wake(&[namespace]);
+        self.feed(self.server.partition_of(namespace)).iter().for_each(Feed::ring);
     }
 
     pub(super) fn wake_all(&self) {
         self.polls.wake_all();
+        self.lock().values().for_each(Feed::ring);
         self.board.touch_all();
     }
 

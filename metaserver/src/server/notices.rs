@@ -1,21 +1,23 @@
 //! Tells the devices that follow a folder of its locks and alarms.
 
 use access::Privilege;
-use env::time::timeout;
+use env::mutant::Mutant;
+use env::time::{Duration, timeout};
 use net::Caller;
 use proto::accounts::login_slot;
 use proto::notices::{AlarmNotice, FolderNews, NoticeUpdate, WatchFolder};
 use proto::scopes::FetchScopes;
+use proto::waiting::APPLIED;
 use raft::State;
 use tree::namespace::{self, NoticeReader};
-use types::Result;
+use types::{Error, Result};
 
 use super::audit::author;
 use super::core::Metaserver;
 use super::lapsed_locks;
 use super::streaming::Streaming;
 use super::view::may;
-use crate::limits::SETTLE_TIME_MAX;
+use crate::limits::{READ_CATCH_UP_MS_MAX, SETTLE_TIME_MAX};
 
 pub(super) async fn watch_folder(
     server: &Metaserver,
@@ -23,8 +25,18 @@ pub(super) async fn watch_folder(
     caller: &Caller,
     request: WatchFolder,
 ) -> Result<FolderNews> {
-    let WatchFolder { follow, top, seen, .. } = request;
+    let WatchFolder { follow, top, seen, tail } = request;
     let id = follow.pull.namespace;
+    // If the slot is elsewhere by now, the asking node learns that from the map, and asks again.
+    if let Some((partition, index)) = tail.get(APPLIED)?
+        && partition == server.partition_of(id)
+        && !Mutant::CheckBehindFeed.is_planted()
+    {
+        let caught_up =
+            server.group(partition)?.wait_applied(index, Duration::from_millis(READ_CATCH_UP_MS_MAX)).await;
+        caught_up
+            .map_err(|_| Error::stale_epoch(format!("node {} is behind: ask another voter", server.node)))?;
+    }
     Box::pin(lapsed_locks::end(server, id)).await;
     let device = caller.pass.as_ref().map(|pass| pass.device);
     let (reader, viewer, clock) =

@@ -1,14 +1,17 @@
 //! Looks up accounts and groups, in whichever partition holds them.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use proto::accounts::FindAccounts;
-use proto::groups::{FindGroups, FindMemberships, ListMembers, group_slot};
+use proto::groups::{FindGroups, FindGroupsOf, FindMemberships, ListMembers, group_slot};
 use raft::State;
 use tree::namespace::{self, Account};
 use types::{Error, ErrorKind, GroupName, Login, PartitionId, Principal, Result, TenantId};
 
 use super::core::Metaserver;
+use crate::batches::Batches;
+use crate::limits::GROUP_LOOKUP_COUNT_MAX;
 
 pub(super) async fn account(server: &Metaserver, partition: PartitionId, login: &Login) -> Result<Account> {
     let login = login.clone();
@@ -26,12 +29,23 @@ pub(super) async fn tenant_of(server: &Metaserver, login: &Login) -> Result<Opti
     Ok(net::rerouted(server.watch_map(), find).await?.tenants.pop().flatten())
 }
 
-/// A user's direct and indirect groups.
+/// A user's direct and indirect groups. All sign-ins of a tenant need one leader, so a node asks it once at a time.
 pub(super) async fn groups_of(
     server: &Metaserver,
     tenant: TenantId,
     who: &Principal,
 ) -> Result<Vec<GroupName>> {
+    let new = || Arc::new(Batches::new(GROUP_LOOKUP_COUNT_MAX));
+    let batches =
+        server.group_lookups.lock().expect("lock poisoned").entry(tenant).or_insert_with(new).clone();
+    let send = |who| async move {
+        server.ask_slot(group_slot(tenant), &FindGroupsOf { tenant, who, tail: Default::default() }).await
+    };
+    match Box::pin(batches.ask(who.clone(), send)).await {
+        // The leader is of an earlier release.
+        Err(e) if e.is_unknown_method() => {}
+        groups => return groups,
+    }
     let question = FindMemberships { tenant, who: who.clone() };
     let found = server.ask_slot(group_slot(tenant), &question).await?;
     Ok(found.memberships.into_iter().map(|membership| membership.group).collect())

@@ -8,8 +8,8 @@ use env::mutant::Mutant;
 use net::Caller;
 use proto::audit::BreakGlass;
 use proto::groups::{
-    ChangeGroup, FindGroups, FindMemberships, GroupChange, GroupChanged, GroupPage, GroupsFound, ListGroups,
-    ListMembers, MemberPage, MembershipsFound, group_slot,
+    ChangeGroup, FindGroups, FindGroupsOf, FindMemberships, GroupChange, GroupChanged, GroupPage,
+    GroupsFound, ListGroups, ListMembers, MemberPage, MembershipsFound, group_slot,
 };
 use proto::handouts::Handout;
 use proto::people::PeopleChange;
@@ -317,6 +317,26 @@ impl Shares {
         let group = self.server.group(self.server.tenant_partition(tenant))?;
         let find = move |state: &State| namespace::memberships(state, tenant, &who);
         Ok(MembershipsFound { memberships: self.server.read_newest(&group, find).await? })
+    }
+
+    pub(super) async fn find_groups_of(
+        &self,
+        caller: &Caller,
+        FindGroupsOf { tenant, who, .. }: FindGroupsOf,
+    ) -> Result<Vec<Result<Vec<types::GroupName>>>> {
+        authorize(caller.who(), Action::ActAsNode)?;
+        super::index::check_count(who.len(), crate::limits::GROUP_LOOKUP_COUNT_MAX)?;
+        let group = self.server.group(self.server.tenant_partition(tenant))?;
+        let find = move |state: &State| {
+            let groups = |who| match namespace::memberships(state, tenant, who) {
+                Ok(found) => Ok(Ok(found.into_iter().map(|membership| membership.group).collect())),
+                // Such as a slot that has moved, which concerns them all.
+                Err(e) if e.is_transient() || e.kind() == types::ErrorKind::Corrupt => Err(e),
+                Err(e) => Ok(Err(e)),
+            };
+            who.iter().map(groups).collect()
+        };
+        self.server.read_newest(&group, find).await
     }
 
     pub(super) async fn find_groups(&self, caller: &Caller, request: FindGroups) -> Result<GroupsFound> {

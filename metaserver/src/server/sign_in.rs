@@ -312,12 +312,20 @@ impl SignIns {
             _ => return Err(refused()),
         };
         let Device { login, info, .. } = device;
-        if now.0.abs_diff(info.used.0) >= DAY_MS {
+        if is_use_due(id, info.used, now) {
             let actor = Actor { who: format!("user/{login}"), from };
             self.server.change_people(partition, actor, PeopleChange::UseDevice(id)).await?;
         }
         Ok(Authenticated { login, device: id, bounds: info.bounds, expires: info.expires, token: None })
     }
+}
+
+/// Whether to record the day on which a device is used. One that was used yesterday too has a time of its own for that, or
+/// all would do it in the hour after midnight.
+fn is_use_due(device: DeviceId, used: Millis, now: Millis) -> bool {
+    let hash = blake3::hash(&device.0.to_le_bytes());
+    let offset = u64::from_le_bytes(*hash.as_bytes().first_chunk().expect("a hash has 32 bytes")) % DAY_MS;
+    now.0.abs_diff(used.0) >= DAY_MS + offset
 }
 
 /// The encryption context of an authenticator secret.
@@ -333,4 +341,20 @@ pub(super) fn check_label(text: &str) -> Result<()> {
         )));
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn devices_record_their_use_throughout_the_day() {
+        let due_at = |hour| {
+            (0..2400)
+                .filter(|id| is_use_due(DeviceId(*id), Millis(DAY_MS), Millis(DAY_MS + hour * DAY_MS / 24)))
+                .count()
+        };
+        assert_eq!((due_at(23), due_at(48)), (0, 2400));
+        assert!((24..48).all(|hour| due_at(hour + 1) - due_at(hour) < 150));
+    }
 }

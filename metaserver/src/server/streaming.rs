@@ -10,6 +10,7 @@ use proto::namespace::{Freshness, View};
 use proto::streaming::{
     ANNOUNCED_CHUNK_COUNT_MAX, AnnounceChunks, Announced, FollowJournal, JournalNews, ListAnnounced,
 };
+use proto::waiting::{PartitionNews, WatchPartition};
 use raft::State;
 use tree::namespace;
 use types::limits::CHUNK_SIZE_MAX;
@@ -83,6 +84,14 @@ impl Streaming {
         let has_news = |answer: &T| has_news(answer) || has_upload();
         let (page, answer) = self.feeds.pull_until(caller, pull, question, has_news).await?;
         Ok((JournalNews { page, uploads: self.lock().running(namespace, now()).cloned().collect() }, answer))
+    }
+
+    pub(super) async fn watch_partition(
+        &self,
+        caller: &Caller,
+        request: WatchPartition,
+    ) -> Result<PartitionNews> {
+        self.feeds.watch_partition(caller, request, |count| self.lock().begun_after(count)).await
     }
 
     pub(super) async fn list_announced(&self, caller: &Caller, request: ListAnnounced) -> Result<Announced> {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use client::{Cluster, Keeper};
 use collab::Rooms;
 use env::Env;
+use env::budget::scaled_count;
 use front::ConcurrencyLimiter;
 use net::{HttpCounters, RevocationCache};
 use proto::session_token::SessionToken;
@@ -16,7 +17,6 @@ use crate::files::uploads::UploadLocks;
 use crate::limits::{
     INVITATION_COUNT_MAX, LETTER_COUNT_MAX, LIVE_CLIENT_COUNT_MAX, MENTION_MAIL_COUNT_MAX, TUNNEL_COUNT_MAX,
 };
-use crate::notices::follower::Follower;
 use crate::notices::mail::Mailer;
 use crate::notices::mail_limiter::MailLimiter;
 use crate::request::person::{Person, SessionCache};
@@ -53,6 +53,8 @@ pub struct Config {
     pub cluster: Arc<Cluster>,
     /// Serves read plans to edges in place of downloads.
     pub edges: Arc<edge::EdgeOrigin>,
+    /// Tells when a namespace has changed.
+    pub follower: follow::Follower,
     /// The node's revocation cache.
     pub revocation_cache: RevocationCache,
     /// The secret that verifies session tokens.
@@ -98,8 +100,6 @@ pub struct App {
     pub sessions: SessionCache,
     /// Bounds the requests in progress.
     pub limiter: ConcurrencyLimiter,
-    /// Tells when a namespace has changed.
-    pub follower: Follower,
     /// Looks up resumable uploads.
     pub keeper: Keeper,
     /// Serializes appends to each upload on this node.
@@ -118,14 +118,15 @@ pub struct App {
     pub live: Arc<Semaphore>,
     /// Limits the number of tunnels.
     pub tunnels: Arc<Semaphore>,
+    /// Lets a crowd of them open in turn.
+    pub new_tunnels: net::Pacer,
 }
 
 impl App {
     pub(crate) fn new(config: Config) -> Self {
         let sessions = SessionCache::new(config.cluster.clone());
-        let follower = Follower::new(config.cluster.clone());
         let keeper = Keeper::new(config.cluster.clone());
-        let live = Arc::new(Semaphore::new(LIVE_CLIENT_COUNT_MAX));
+        let live = Arc::new(Semaphore::new(scaled_count(LIVE_CLIENT_COUNT_MAX)));
         let (limiter, upload_locks, recent_downloads) = Default::default();
         let (invitations, letters) =
             (MailLimiter::new(INVITATION_COUNT_MAX), MailLimiter::new(LETTER_COUNT_MAX));
@@ -135,14 +136,14 @@ impl App {
             config,
             sessions,
             limiter,
-            follower,
             keeper,
             upload_locks,
             recent_downloads,
             invitations,
             letters,
             live,
-            tunnels: Arc::new(Semaphore::new(TUNNEL_COUNT_MAX)),
+            new_tunnels: net::Pacer::default(),
+            tunnels: Arc::new(Semaphore::new(scaled_count(TUNNEL_COUNT_MAX))),
         }
     }
 

@@ -42,7 +42,7 @@ pub const WEB_NAMESAKE_COUNT_MAX: u64 = 100;
 pub const WEB_PIECE_COUNT_MAX: usize = 10_000;
 /// How long an unused browser stays signed in.
 pub const WEB_COOKIE_AGE: Duration = Duration::from_secs(60 * 60 * 24 * 90);
-/// Maximum number of live connections per node.
+/// Maximum number of live connections per node with the default memory budget.
 pub const LIVE_CLIENT_COUNT_MAX: usize = 20_000;
 /// Maximum number of watches per live connection: open folders, not whole trees.
 pub const LIVE_WATCH_COUNT_MAX: usize = 32;
@@ -72,15 +72,11 @@ pub const LINK_READER_TIME: Duration = Duration::from_secs(1800);
 pub const LINK_READER_COUNT_MAX: usize = 10_000;
 /// Maximum size of a message from a live client.
 pub const LIVE_MESSAGE_SIZE_MAX: usize = 64 * KIB;
-/// Changes within this interval are coalesced into one notification.
-pub const LIVE_PAUSE: Duration = Duration::from_millis(100);
-/// Maximum wait of one long poll for changes.
-pub const LIVE_POLL_TIME: Duration = Duration::from_secs(30);
 /// A live client that reads nothing for this long is disconnected and must reconnect.
 pub const LIVE_SEND_TIMEOUT: Duration = Duration::from_secs(10);
 /// An editor whose rights cannot be confirmed this soon after a revocation is disconnected.
 pub const REAUTHORIZE_TIMEOUT: Duration = Duration::from_secs(1);
-/// How long a follower waits after an error.
+/// How long a live connection waits after an error.
 pub const LIVE_RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// Maximum number of entries in an archive, whose listing stays in memory until the end.
 pub const ARCHIVE_ENTRY_COUNT_MAX: usize = 200_000;
@@ -98,9 +94,11 @@ const _: () = assert!(RESUMABLE_SIZE_MAX < (PART_COUNT_MAX * MANIFEST_INLINE_COU
 
 /// Minimum size of the secret with which a device waits for approval.
 pub const APPROVAL_SECRET_SIZE_MIN: usize = 32;
-/// Maximum number of tunnels per node. Each takes two file descriptors and about 200 KiB.
+/// Maximum number of tunnels per node with the default memory budget. Each takes two file descriptors and about 200 KiB.
 pub const TUNNEL_COUNT_MAX: usize = 4096;
 /// Maximum number of desktop packages that are offered.
 pub const PACKAGE_COUNT_MAX: usize = 100;
 /// A package is read in pieces of this size.
 pub const PACKAGE_PIECE_SIZE: usize = 256 * 1024;
+/// How long a new tunnel waits for its turn when there are many.
+pub const TUNNEL_LINE_TIME_MAX: Duration = Duration::from_secs(2);

@@ -1,6 +1,5 @@
 //! The ways in which people and programs learn of events.
 
-pub mod follower;
 pub mod hooks;
 pub mod live;
 pub mod mail;

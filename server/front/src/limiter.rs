@@ -25,6 +25,10 @@ pub enum LimitKey {
     Person(Login),
     /// One access key.
     Key(AccessKey),
+    /// All who use one access key's presigned URLs and forms. They are not its application, and must not hold that up.
+    Visitors(AccessKey),
+    /// All who use any key's.
+    AllVisitors,
     /// One browser, token or link.
     Session(DeviceId),
 }
@@ -48,9 +52,9 @@ impl ConcurrencyLimiter {
     pub fn take(&self, limit_key: LimitKey) -> Result<Permit, Busy> {
         let count_max = match limit_key {
             LimitKey::All => GATEWAY_REQUEST_COUNT_MAX,
-            LimitKey::Key(_) => KEY_REQUEST_COUNT_MAX,
+            LimitKey::Key(_) | LimitKey::Visitors(_) => KEY_REQUEST_COUNT_MAX,
             LimitKey::Session(_) => SESSION_REQUEST_COUNT_MAX,
-            LimitKey::Anonymous | LimitKey::Person(_) => USER_REQUEST_COUNT_MAX,
+            LimitKey::Anonymous | LimitKey::AllVisitors | LimitKey::Person(_) => USER_REQUEST_COUNT_MAX,
         };
         let mut taken = self.lock();
         let count = taken.entry(limit_key.clone()).or_default();

@@ -224,7 +224,7 @@ impl Protocol for S3Frontend {
             (Subject::of(config, &head), LoggedRequest::new(config.env.clock.wall(), from, &head));
         let (request_context, body) = (RequestContext::new(&id, from), intake::watch(&head, body));
         let origin = cors::origin(&head).filter(|_| head.method != Method::OPTIONS);
-        let answer = match self.route(from, (head, body), &subject, request_context.clone()).await {
+        let answer = match Box::pin(self.route(from, (head, body), &subject, request_context.clone())).await {
             Ok(answer) => answer?,
             Err(refused) => error_response(refused)?,
         };

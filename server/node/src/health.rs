@@ -12,10 +12,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use metaserver::Protection;
-use net::{BusyReason, Counters, HttpCounters, Lane, Page, Transport};
+use net::{BusyReason, Counters, HttpCounters, Lane, Page, Slowdowns, Transport};
 use proto::cluster::DiskReport;
 use proto::disks::{DiskHealing, ScrubStatus};
 use proto::index::IndexStats;
+use proto::overload::Shortage;
 use proto::search::NodeJobs;
 use raft::{GroupStatus, Role};
 use types::limits::NODE_SILENCE_MS_MAX;
@@ -120,6 +121,7 @@ impl Health {
         protection::add_certificates(&mut text, &self.certificates);
         self.jobs.iter().for_each(|jobs| add_jobs(&mut text, jobs));
         add_traffic(&mut text, counters);
+        add_slowdowns(&mut text, counters.slowdowns());
         add_responses(&mut text, ("s3", "S3"), &self.s3_responses);
         add_responses(&mut text, ("web", "the web"), &self.web_responses);
         text.finish()
@@ -171,6 +173,22 @@ fn add_jobs(text: &mut Metrics, jobs: &NodeJobs) {
     text.family("search_paused", "gauge", "1 while indexing is stuck")
         .add("", (!jobs.problem.is_empty()).into());
     text.family("search_cache_bytes", "gauge", "Cached thumbnails and text").add("", jobs.cache_bytes);
+}
+
+fn add_slowdowns(text: &mut Metrics, slowdowns: &Slowdowns) {
+    text.family(
+        "slowed_total",
+        "counter",
+        "Requests and connections refused in an overload, by what was short",
+    );
+    for shortage in Shortage::ALL {
+        text.add(&format!("reason=\"{}\"", shortage.name()), slowdowns.total(shortage));
+    }
+    text.family("slowed_recently", "gauge", "Those of the last ten seconds, for whoever had the most");
+    for slowdown in slowdowns.recent() {
+        let who = slowdown.who.replace(['\\', '"', '\n'], "_");
+        text.add(&format!("reason=\"{}\",who=\"{who}\"", slowdown.shortage.name()), slowdown.count);
+    }
 }
 
 fn add_traffic(text: &mut Metrics, counters: &Counters) {

@@ -37,6 +37,7 @@ mod rivals;
 mod run;
 mod service;
 mod setup;
+mod slowdowns;
 mod store;
 mod token;
 mod unlock;
@@ -49,3 +50,11 @@ pub use run::Node;
 pub use setup::{init, join, renew};
 pub use token::JoinToken;
 pub use up::{Embedded, is_foreign, is_free, prepare_configured, prepare_embedded, unmounted};
+
+/// The rules by which a cluster grows, and limits that it meets on the way, for planning one.
+pub mod growth {
+    pub use metaserver::{is_short_of_partitions, is_short_of_slots};
+    pub use tree::root::REVOCATION_COUNT_MAX;
+
+    pub use crate::limits::PG_COUNT_DEFAULT;
+}

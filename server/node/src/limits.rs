@@ -133,3 +133,8 @@ pub const DEV_LINK_PACKET_COUNT_MAX: usize = 16_384;
 
 /// GC cycles for which a small chunk stays copies: a week, in which most of its owner's devices have fetched it.
 pub const STRIPE_AFTER_DEFAULT: u32 = 7;
+
+/// Number of clients that a node takes on each transport, however little memory it has.
+pub const CLIENT_COUNT_MIN: usize = 7168;
+/// Clients on TCP leave a node one in this many of its file descriptors.
+pub const DESCRIPTOR_RESERVE_DIVISOR: usize = 5;

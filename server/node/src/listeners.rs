@@ -31,6 +31,8 @@ pub struct View {
     pub edges: Arc<edge::EdgeOrigin>,
     /// The cluster map, kept current by the node.
     pub map: watch::Sender<Arc<ClusterMap>>,
+    /// Tells when a namespace has changed.
+    pub follower: follow::Follower,
     /// The node's revocation cache.
     pub revocation_cache: RevocationCache,
     /// S3 response counters.
@@ -113,6 +115,7 @@ impl Listeners {
             proxies: config.proxies.clone(),
             counters: web,
             edges: view.edges.clone(),
+            follower: view.follower.clone(),
         };
         let certificate = Certificate::read(env, config.certificate_file.as_ref(), config.key_file.as_ref())?;
         view.certificates.add("web", certificate.as_ref());

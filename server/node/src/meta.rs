@@ -389,6 +389,7 @@ impl MetaKeeper {
             down_out: self.config.meta_down_out,
             expiry_day: self.config.meta_expiry_day,
             known_time: TimeNote::load(&self.home),
+            core_count: self.platform.core_count(),
             gc_period: self.config.gc_period,
             gc_grace: self.config.gc_grace,
             leader_stay: LEADER_TENURE_MIN,

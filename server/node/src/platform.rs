@@ -20,9 +20,11 @@ use net::{
     Page, PageServer, Server, ServerConfig, Service, Terms, Trust,
 };
 use proto::seal::ClusterSecret;
+use types::limits::NODE_DEVICE_COUNT_MAX;
 use types::{ClusterId, Millis, Result, Serial};
 
 use crate::config::NodeConfig;
+use crate::limits::{CLIENT_COUNT_MIN, DESCRIPTOR_RESERVE_DIVISOR};
 use crate::listeners::{Listeners, View};
 
 /// A node's platform. Certificates and keys are opaque PEM text.
@@ -37,6 +39,11 @@ pub trait Platform: Send + Sync + Debug + 'static {
     }
     /// Sets the process's memory budget. Simulated nodes share a process, and have none.
     fn limit_memory(&self, _mib: u32) {}
+
+    /// Number of processor cores. That of a simulated node does not depend on the machine.
+    fn core_count(&self) -> usize {
+        8
+    }
 
     /// Attaches a node with this configuration and `credentials` to the network.
     fn appear(&self, config: &NodeConfig, credentials: &str) -> Result<Arc<dyn Presence>>;
@@ -138,8 +145,12 @@ pub trait Listener: Send + Sync {
 /// The connections and requests that the memory budget allows.
 fn scaled_load() -> Load {
     let mut load = Load::default();
-    load.quic_connections =
-        scaled(load.quic_connections).clamp(load.client_connections, net::QUIC_CLIENT_COUNT_MAX);
+    load.quic_connections = scaled(load.quic_connections).clamp(CLIENT_COUNT_MIN, net::QUIC_CLIENT_COUNT_MAX);
+    // Disks, peers and the HTTP ports need descriptors too.
+    let descriptors = env::process::raise_descriptor_limit().map_or(usize::MAX, |limit| limit as usize);
+    let for_memory = scaled(load.client_connections).clamp(CLIENT_COUNT_MIN, NODE_DEVICE_COUNT_MAX);
+    load.client_connections = for_memory.min(descriptors - descriptors / DESCRIPTOR_RESERVE_DIVISOR);
+    load.running_requests *= env::process::core_count().div_ceil(2);
     for lane in [net::Lane::Nodes, net::Lane::Clients] {
         let allowance = &mut load.lanes[lane as usize];
         allowance.bytes = scaled(allowance.bytes);
@@ -182,6 +193,10 @@ impl Platform for RealPlatform {
 
     fn limit_memory(&self, mib: u32) {
         env::budget::set(mib);
+    }
+
+    fn core_count(&self) -> usize {
+        env::process::core_count()
     }
 
     fn extractor(&self) -> Option<Arc<dyn Extractor>> {

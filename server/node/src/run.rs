@@ -10,6 +10,7 @@ use collab::Saver;
 use env::Env;
 use env::task::{JoinHandle, boxed};
 use env::time::Duration;
+use follow::{DeviceWaits, Follower};
 use futures::future::OptionFuture;
 use net::{Dial, HttpCounters, PageServer, RevocationCache, Transport};
 use proto::map::{ClusterMap, Role};
@@ -35,7 +36,7 @@ use crate::repair::{self, Moved};
 use crate::revocations;
 use crate::service::NodeService;
 use crate::store::StoreRecord;
-use crate::{joined, maps, rivals, setup, unlock};
+use crate::{joined, maps, rivals, setup, slowdowns, unlock};
 
 /// A running node.
 pub struct Node {
@@ -142,11 +143,12 @@ impl Node {
         let (credentials, secret) = (membership.credentials.clone(), membership.secret.clone());
         let cluster = start.view_through(Arc::new(OnBehalf(start.presence.dial()?)))?;
         let local = start.presence.local_port();
-        node.start_services(start).await?;
+        let follower = Follower::new(start.view_through(Arc::new(OnBehalf(start.presence.dial()?)))?);
+        node.start_services(start, &follower).await?;
         let (revocation_cache, ResponseCounters { s3, web }) =
             (node.service.revocation_cache.clone(), node.responses.clone());
         let certificates = node.certificates.clone();
-        let view = View { cluster, local, edges, map, revocation_cache, s3, web, certificates };
+        let view = View { cluster, local, edges, map, follower, revocation_cache, s3, web, certificates };
         node.listeners = platform.open_listeners(&config, &credentials, secret, view).await?;
         info!(node = %node.id, %native, "node is up");
         Ok(node)
@@ -218,7 +220,8 @@ impl Node {
                 scrubs: block.map(|block| block.scrubs()).unwrap_or_default(),
                 healing: block.map(|block| block.healing().disks).unwrap_or_default(),
                 indexes: meta.as_ref().map(|meta| meta.index_stats()).unwrap_or_default(),
-                polls: meta.as_ref().map_or(0, |meta| meta.poll_count()),
+                polls: meta.as_ref().map_or(0, |meta| meta.poll_count())
+                    + service.waits.get().map_or(0, DeviceWaits::count),
                 polls_woken: meta.as_ref().map_or(0, |meta| meta.poll_woken_count()),
                 protection: meta.as_ref().map(|meta| meta.protection()).unwrap_or_default(),
                 certificates: expiries
@@ -232,7 +235,7 @@ impl Node {
         start.platform.show(&start.config, Arc::new(move |path| health().page(path, &counters))).await
     }
 
-    async fn start_services(&mut self, start: Start) -> Result<()> {
+    async fn start_services(&mut self, start: Start, follower: &Follower) -> Result<()> {
         let Start { env, platform, config, membership, map, presence, .. } = &start;
         let spans = maps::keep(env.clone(), self.home.clone(), map.subscribe());
         if config.roles.contains(&Role::Meta) {
@@ -252,6 +255,11 @@ impl Node {
         self.tasks.0.push(env::task::spawn(renewal.run()));
         let follow = revocations::follow(start.view()?, self.id, self.service.revocation_cache.clone());
         self.tasks.0.push(env::task::spawn(follow));
+        self.tasks.0.push(env::task::spawn(follower.clone().run()));
+        let _ = self.service.waits.set(DeviceWaits::new(follower.clone(), membership.secret.clone()));
+        self.tasks
+            .0
+            .push(env::task::spawn(slowdowns::report(self.cluster.clone(), self.listener.counters())));
         let report = Reporter {
             node: self.id,
             service: self.service.clone(),
@@ -291,7 +299,8 @@ impl Node {
             let _ = self.service.block.set(block);
         }
         let indexer = platform.extractor().and_then(|extractor| config.indexer(extractor));
-        let _ = self.service.search.set(SearchService::start(self.id, start.view()?, indexer));
+        let _ =
+            self.service.search.set(SearchService::start(self.id, start.view()?, follower.clone(), indexer));
         Ok(())
     }
 
@@ -341,6 +350,7 @@ impl Node {
         if let Some(listeners) = &self.listeners {
             listeners.close().await;
         }
+        self.service.waits.get().into_iter().for_each(DeviceWaits::stop);
         self.service.search.get().into_iter().for_each(SearchService::stop);
         // Stop failure detection first, since no more heartbeats will arrive, not even our own.
         if let Some(meta) = self.service.meta() {

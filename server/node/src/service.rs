@@ -1,5 +1,6 @@
 //! Routes each request to the service that handles it.
 
+use std::net::IpAddr;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
@@ -7,6 +8,7 @@ use access::{Action, authorize};
 use async_trait::async_trait;
 use blockserver::Blockserver;
 use env::mutant::Mutant;
+use follow::DeviceWaits;
 use futures::FutureExt;
 use metaserver::{EncodedMap, MetaService};
 use net::{Caller, Guest, Reply, Request, RevocationCache, Routes, Service};
@@ -16,6 +18,7 @@ use proto::disks::{AdoptDisk, DiskAdopted};
 use proto::map::{ClusterMap, Role};
 use proto::seal::ClusterSecret;
 use proto::session_token::{AskFor, SIGN_IN_AGAIN};
+use proto::waiting::{FoldersWatched, WatchFolders};
 use search::SearchService;
 use tokio::sync::watch;
 use types::limits::REVOCATION_CHUNK_GRACE;
@@ -48,6 +51,8 @@ pub struct NodeService {
     pub block: OnceLock<Arc<Blockserver>>,
     /// Set when the other services have started.
     pub search: OnceLock<SearchService>,
+    /// Set once the node follows revocations.
+    pub waits: OnceLock<DeviceWaits>,
 }
 
 #[async_trait]
@@ -56,6 +61,25 @@ impl Service for NodeService {
         if request.method == Method::AskFor as u16 {
             return Box::pin(self.answer_for(caller, request, deadline)).await;
         }
+        let subject = (request.method, request.header.clone());
+        net::in_turn(caller, subject, deadline, Box::pin(self.serve(caller, request, deadline))).await
+    }
+
+    fn recognise(&self, pass: &[u8]) -> Result<Guest> {
+        let pass = self.secret.open_session_token(pass)?;
+        self.revocation_cache.check(&pass)?;
+        Ok(self.revocation_cache.welcome(Arc::new(pass)))
+    }
+
+    /// Other nodes, and operators on any of them, never wait behind a crowd.
+    fn paces(&self, address: IpAddr) -> bool {
+        let address = address.to_canonical();
+        !address.is_loopback() && self.map.borrow().nodes.values().all(|node| node.native.ip() != address)
+    }
+}
+
+impl NodeService {
+    async fn serve(&self, caller: &Caller, request: Request, deadline: env::time::Instant) -> Result<Reply> {
         let method = Method::from_number(request.method);
         let role = method.and_then(Method::role);
         if let Some(pass) = &caller.pass {
@@ -87,14 +111,6 @@ impl Service for NodeService {
         }
     }
 
-    fn recognise(&self, pass: &[u8]) -> Result<Guest> {
-        let pass = self.secret.open_session_token(pass)?;
-        self.revocation_cache.check(&pass)?;
-        Ok(self.revocation_cache.welcome(Arc::new(pass)))
-    }
-}
-
-impl NodeService {
     /// Creates a router with no services yet. `map` is the node's cluster map.
     pub fn new(
         map: watch::Sender<Arc<ClusterMap>>,
@@ -110,9 +126,10 @@ impl NodeService {
             .on_request(Method::FetchMap, |s: &Self, caller, request| {
                 std::future::ready(s.fetch_map(caller, &request)).boxed()
             })
+            .on(|s: &Self, caller, question| s.watch_folders(caller, question).boxed())
             .on(|s: &Self, caller, question| s.adopt_disk(caller, question).boxed());
         let (encoded_map, meta, store_problem) = Default::default();
-        let (disks, block, search) = Default::default();
+        let (disks, block, search, waits) = Default::default();
         Self {
             routes,
             map,
@@ -125,6 +142,7 @@ impl NodeService {
             disks,
             block,
             search,
+            waits,
         }
     }
 
@@ -190,6 +208,17 @@ impl NodeService {
                 Err(Error::denied(message).with_code(ErrorCode::SignInAgain))
             }
         }
+    }
+
+    async fn watch_folders(&self, caller: &Caller, question: WatchFolders) -> Result<FoldersWatched> {
+        authorize(caller.who(), Action::Ask(Method::WatchFolders))?;
+        let pass =
+            caller.pass.as_ref().ok_or_else(|| Error::denied("only a signed-in device can wait here"))?;
+        let waits = self.waits.get().ok_or_else(|| Error::stale_epoch("this node is still starting"))?;
+        let answer = waits.watch_folders(pass, question).await?;
+        // "Unchanged" is a statement about a folder too, and no voter has checked it against the latest revocations.
+        self.revocation_cache.freshen(Duration::ZERO).await?;
+        self.revocation_cache.check(pass).map(|()| answer)
     }
 
     async fn adopt_disk(&self, caller: &Caller, question: AdoptDisk) -> Result<DiskAdopted> {

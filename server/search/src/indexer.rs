@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use client::{Blocks, Cluster, Namespace};
 use env::task::{JoinSet, blocking};
 use extract::Extractor;
-use follow::{JobLane, Ownership, Workers, bucket_of};
+use follow::{Follower, JobLane, Ownership, Workers, bucket_of};
 use futures::future::join_all;
 use futures::{FutureExt, StreamExt};
 use tokio::sync::Semaphore;
@@ -99,7 +99,7 @@ impl Indexer {
     }
 
     /// Does this node's share of the indexing work. Never returns.
-    pub async fn run(self: Arc<Self>, workers: Arc<Workers>) {
+    pub async fn run(self: Arc<Self>, workers: Arc<Workers>, follower: Follower) {
         while self.refresh_keys().await.is_err() {
             env::time::sleep(FAILURE_PAUSE / 4).await;
         }
@@ -111,7 +111,7 @@ impl Indexer {
         }
         tokio::join!(
             workers.hold_lease(),
-            self.follow(&workers),
+            self.follow(&workers, &follower),
             self.assign_unplaced(),
             self.refresh_keys_periodically(),
             self.checkpoint_periodically(),
@@ -124,7 +124,7 @@ impl Indexer {
         self.followers.lock().expect("lock poisoned").abort_all();
     }
 
-    async fn follow(&self, workers: &Workers) {
+    async fn follow(&self, workers: &Workers, follower: &Follower) {
         let (mut changes, mut maps) = (workers.watch(), self.context.cluster.watch_map());
         loop {
             let history = maps.borrow().epoch.history();
@@ -137,6 +137,7 @@ impl Indexer {
             let owns = |bucket| ownership.owner(bucket) == Some(self.node);
             self.close(|id| !owns(id.number));
             self.owned().unplaced.retain(|id, _| owns(bucket_of(*id)));
+            let wanted = |slot| owns(bucket_of(NamespaceId::new(slot, 0)));
             let on_head = |namespace, head| {
                 if owns(bucket_of(namespace)) {
                     self.observe(namespace, head);
@@ -146,7 +147,7 @@ impl Indexer {
                 biased;
                 _ = changes.changed() => {}
                 () = maps.wait_for(|map| map.epoch.history() != history).map(drop) => {}
-                () = follow::follow_heads(&self.context.cluster, &on_head) => {}
+                () = follower.follow_heads(&wanted, &on_head) => {}
             }
         }
     }

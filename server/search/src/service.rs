@@ -13,7 +13,7 @@ use client::Cluster;
 use env::mutant::Mutant;
 use env::task::JoinHandle;
 use env::time::{Duration, Instant};
-use follow::{Ownership, Workers, bucket_of};
+use follow::{Follower, Ownership, Workers, bucket_of};
 use futures::FutureExt;
 use futures::future::join_all;
 use net::{Caller, Reply, Request, Routes, Service};
@@ -71,11 +71,16 @@ impl Service for SearchService {
 
 impl SearchService {
     /// Starts indexing if there is a configuration. `cluster` has the node's own permissions.
-    pub fn start(node: NodeId, cluster: Arc<Cluster>, config: Option<IndexerConfig>) -> Self {
+    pub fn start(
+        node: NodeId,
+        cluster: Arc<Cluster>,
+        follower: Follower,
+        config: Option<IndexerConfig>,
+    ) -> Self {
         let workers = Arc::new(Workers::new(cluster.clone()));
         let indexer = config.map(|config| {
             let indexer = Arc::new(Indexer::new(node, cluster.clone(), config));
-            (indexer.clone(), env::task::spawn(indexer.run(workers.clone())))
+            (indexer.clone(), env::task::spawn(indexer.run(workers.clone(), follower)))
         });
         let routes = Routes::<Self>::new()
             .on_with_body(|s, caller, request, body| s.search(caller, request, body).boxed())

@@ -153,6 +153,23 @@ const SCENARIOS: [(Mutant, [&str; 4]); 59] = [
     (Mutant::MoveUnannounced, ["sim", "--lib", "--", "a_replica_that_missed_a_slot_move_authorizes_no_one"]),
     (Mutant::ListingAcrossMove, ["sim", "--lib", "--", "a_listing_includes_a_slot_that_moves_behind_it"]),
     (Mutant::LeaseUnawaited, ["metaserver", "--lib", "--", "a_new_leader_waits_for_a_lease"]),
+    (
+        Mutant::CheckBehindFeed,
+        ["sim", "--lib", "--", "a_replica_behind_the_feed_cannot_say_that_nothing_has_changed"],
+    ),
+    (Mutant::MarkUnbound, ["sim", "--lib", "--", "a_former_member_learns_nothing_from_waiting"]),
+    (
+        Mutant::FeedWithoutLeader,
+        ["sim", "--lib", "--", "a_wait_leaves_a_leader_that_is_cut_off_from_its_voters"],
+    ),
+    (
+        Mutant::WatchLeftBehind,
+        ["follow", "--lib", "--", "a_folder_is_checked_again_when_its_slot_has_moved"],
+    ),
+    (
+        Mutant::LookupJoinedLate,
+        ["metaserver", "--lib", "--", "a_lookup_is_answered_by_a_batch_that_is_sent_after_it"],
+    ),
     (Mutant::DroppedNote, ["segments", "--lib", "--", "tombstones_last_as_long_as_their_targets"]),
     (Mutant::TrimAhead, ["raft", "--test=replicas", "--", "a_node_catches_up_under_load"]),
 ];

@@ -15,6 +15,7 @@ mod sharing;
 mod slots;
 mod transfer;
 mod trees;
+mod waits;
 
 use std::path::Path as LocalPath;
 use std::sync::Arc;

@@ -1,5 +1,6 @@
 //! `admin plan`: the hardware and the cost of a cluster that does not exist yet.
 
+mod devices;
 mod estimate;
 mod sizes;
 #[cfg(test)]
@@ -65,6 +66,14 @@ fn summary(args: &PlanArgs, estimate: &Estimate) -> String {
         ),
         ("monthly traffic", format!("{to_clients} to clients, {between_regions} between regions")),
         ("daily upkeep", format!("{marking} to mark what is in use, {backup} for a backup")),
+        (
+            "archive",
+            format!(
+                "{}, and {} objects a month",
+                bytes(upkeep.archive_size),
+                grouped(upkeep.archive_put_count)
+            ),
+        ),
         ("each disk", format!("{repair} to rebuild, {scrub}/s to scrub")),
     ])
 }
@@ -98,6 +107,7 @@ fn as_json(estimate: &Estimate) -> Value {
             "repair_s": whole(upkeep.repair_seconds),
             "scrub_bytes_per_s": whole(upkeep.scrub_byte_rate),
         },
+        "archive": { "bytes": whole(upkeep.archive_size), "monthly_objects": whole(upkeep.archive_put_count) },
         "monthly_cost": Value::from_iter(costs.map(|(name, cost)| (name, cost.round()))),
         "exceeded": Vec::from_iter(estimate.exceeded.iter().map(excess)),
     })

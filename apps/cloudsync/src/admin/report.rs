@@ -19,7 +19,7 @@ pub fn cluster(
     chunks: Option<&IndexStats>,
     backups: Option<&BackupStatus>,
 ) -> Outcome {
-    cluster_with_archive(status, chunks, backups, None)
+    cluster_with_archive(status, chunks, backups, None, &[])
 }
 
 /// The same, with the state of the archive if that is known.
@@ -28,9 +28,11 @@ pub fn cluster_with_archive(
     chunks: Option<&IndexStats>,
     backups: Option<&BackupStatus>,
     archive: Option<&proto::archive::ArchiveStatus>,
+    slowdowns: &[(types::NodeId, Vec<proto::overload::Slowdown>)],
 ) -> Outcome {
     let map = &status.map;
     let mut health = Health::of(status);
+    health.judge_slowdowns(slowdowns);
     archive.into_iter().for_each(|archive| health.judge_archive(archive));
     chunks.into_iter().for_each(|chunks| health.judge_chunks(chunks));
     backups.into_iter().for_each(|backups| health.judge_backups(backups));

@@ -1,5 +1,5 @@
-//! Thousands of devices in one process. Each has its own socket, connection and long poll, like a sync daemon with one
-//! folder.
+//! Thousands of devices in one process. Each has its own sockets and connections, and waits for its folders as a sync
+//! daemon does.
 //!
 //! Owns: what a device asks, and counting those that have a change.
 //! Knows nothing of: the server's startup or resource usage (`bench/drivers/devices.py`).
@@ -12,11 +12,14 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use clap::Parser;
-use client::{Blocks, Cluster, FileTransfers, Namespace, StoredCredentials};
+use client::{Blocks, Cluster, Endpoints, FileTransfers, Namespace, StoredCredentials};
 use env::task::JoinSet;
 use env::{Env, OpenMode};
+use futures::future::try_join_all;
 use futures::{StreamExt, TryStreamExt, stream};
-use net::ClientConfig;
+use net::{Client, ClientConfig, ClientIdentity, Roaming, Transport, Trust};
+use proto::notices::NoticeCursor;
+use tokio::sync::watch;
 use types::{Error, NamespaceId, Path, Result, Seq};
 
 const TIMEOUT: Duration = Duration::from_secs(120);
@@ -36,15 +39,23 @@ struct Options {
     /// Download and verify every file that changes, without keeping it
     #[arg(long)]
     download: bool,
-    /// The namespace to follow, and whom as
-    #[arg(required = true, value_name = "NAMESPACE=CREDENTIALS", value_parser = parse_member)]
-    members: Vec<(NamespaceId, PathBuf)>,
+    /// Poll a voter for each folder, as the clients of earlier releases do
+    #[arg(long)]
+    poll: bool,
+    /// Let the devices of a file share its sign-in and its map, so that each opens only the connection that it waits on
+    #[arg(long)]
+    light: bool,
+    /// The namespaces to follow, and whom as
+    #[arg(required = true, value_name = "NAMESPACE,…=CREDENTIALS", value_parser = parse_member)]
+    members: Vec<Member>,
 }
 
-fn parse_member(text: &str) -> Result<(NamespaceId, PathBuf)> {
-    let parsed =
-        text.split_once('=').and_then(|(id, path)| Some((NamespaceId(id.parse().ok()?), path.into())));
-    parsed.ok_or_else(|| Error::invalid("expected a namespace's number, `=` and a file"))
+type Member = (Vec<NamespaceId>, PathBuf);
+
+fn parse_member(text: &str) -> Result<Member> {
+    let ids = |ids: &str| ids.split(',').map(|id| id.parse().ok().map(NamespaceId)).collect::<Option<_>>();
+    let parsed = text.split_once('=').and_then(|(list, path)| Some((ids(list)?, path.into())));
+    parsed.ok_or_else(|| Error::invalid("expected the numbers of namespaces, `=` and a file"))
 }
 
 /// How many devices have each path.
@@ -64,46 +75,87 @@ impl Arrivals {
 
 struct Device {
     cluster: Arc<Cluster>,
+    cursors: Vec<(NamespaceId, Seq)>,
+    /// What it presents to nodes.
+    identity: ClientIdentity,
+}
+
+/// A device's view of one of its folders.
+struct Folder {
+    cluster: Arc<Cluster>,
     namespace: Arc<Namespace>,
     cursor: Seq,
 }
 
-impl Device {
-    /// Keeps trying for a while, since thousands that start together can outrun the node.
-    async fn start(env: &Env, member: &(NamespaceId, PathBuf)) -> Result<Self> {
-        let began = env::time::now();
-        loop {
-            match Self::connect(env, member).await {
-                Err(e) if e.is_transient() && began.elapsed() < TIMEOUT => {
-                    eprintln!("a device is offline: {e}")
-                }
-                done => return done,
-            }
-            env::time::sleep(RETRY_PAUSE).await;
+/// Keeps trying for a while, since thousands that start together can outrun the node.
+async fn persist<T, F: Future<Output = Result<T>>>(attempt: impl Fn() -> F) -> Result<T> {
+    let began = env::time::now();
+    loop {
+        match attempt().await {
+            Err(e) if e.is_transient() && began.elapsed() < TIMEOUT => eprintln!("a device is offline: {e}"),
+            done => return done,
         }
+        env::time::sleep(RETRY_PAUSE).await;
     }
+}
 
-    async fn connect(env: &Env, (namespace, path): &(NamespaceId, PathBuf)) -> Result<Self> {
+impl Device {
+    async fn connect(env: &Env, (namespaces, path): &Member) -> Result<Self> {
         let stored = StoredCredentials::load(&*env.disk, path)?;
-        let cluster =
-            stored.file.connect_from(env, ClientConfig::default(), TIMEOUT, Some(path)).await?.cluster;
+        let connection = stored.file.connect_from(env, ClientConfig::default(), TIMEOUT, Some(path)).await?;
+        let (cluster, identity) =
+            (connection.cluster, ClientIdentity::anonymous(&Trust::from_pem(&stored.file.identity)?));
+        connection.signed.into_iter().for_each(|signed| identity.show_pass(signed.pass));
         stored.known_nodes(env, path, None).follow(&cluster);
-        let namespace = Arc::new(Namespace::of(cluster.clone(), *namespace));
-        Ok(Self { cursor: namespace.fetch_namespace().await?.seq, cluster, namespace })
+        let cursor = async |id: &NamespaceId| {
+            Ok::<_, Error>((*id, Namespace::of(cluster.clone(), *id).fetch_namespace().await?.seq))
+        };
+        Ok(Self { cursors: try_join_all(namespaces.iter().map(cursor)).await?, cluster, identity })
     }
 
-    async fn follow(mut self, downloads: bool, arrivals: Arc<Arrivals>) -> Result<()> {
+    /// Another device with this one's sign-in and map.
+    async fn twin(&self, transport: Transport) -> Result<Self> {
+        let (env, identity, cursors) =
+            (self.cluster.env.clone(), self.identity.clone(), self.cursors.clone());
+        let client = Client::new(&env, &identity, ClientConfig::default())?.roaming(Roaming::default());
+        let (endpoints, map) =
+            (Endpoints { addresses: Vec::new(), transport }, watch::Sender::new(self.cluster.map()));
+        let cluster = Arc::new(Cluster::new(env, Arc::new(client), endpoints, map, TIMEOUT));
+        cluster.fetch_history(cursors[0].0.slot()).await?;
+        Ok(Self { cluster, cursors, identity })
+    }
+
+    async fn follow(self, options: Arc<Options>, arrivals: Arc<Arrivals>) -> Result<()> {
+        let follow = |(id, cursor): &(NamespaceId, Seq)| {
+            let namespace = Arc::new(Namespace::of(self.cluster.clone(), *id));
+            Folder { cluster: self.cluster.clone(), namespace, cursor: *cursor }.follow(&options, &arrivals)
+        };
+        try_join_all(self.cursors.iter().map(follow)).await.map(drop)
+    }
+}
+
+impl Folder {
+    async fn follow(mut self, options: &Options, arrivals: &Arrivals) -> Result<()> {
         loop {
-            match self.take_changes(downloads, &arrivals).await {
+            match self.take_changes(options, arrivals).await {
                 Err(e) if e.is_transient() => eprintln!("a device is offline: {e}"),
                 done => done?,
             }
         }
     }
 
-    async fn take_changes(&mut self, downloads: bool, arrivals: &Arrivals) -> Result<()> {
-        for record in self.namespace.follow_journal(self.cursor, WAIT, Vec::new()).await?.page.records {
-            if downloads {
+    async fn take_changes(&mut self, options: &Options, arrivals: &Arrivals) -> Result<()> {
+        let news = match options.poll {
+            true => self.namespace.follow_journal(self.cursor, WAIT, Vec::new()).await?,
+            false => {
+                self.namespace
+                    .watch_folder((self.cursor, WAIT, Vec::new()), None, NoticeCursor::default())
+                    .await?
+                    .0
+            }
+        };
+        for record in news.page.records {
+            if options.download {
                 Box::pin(self.download(&Path::parse(&record.path)?)).await?;
             }
             arrivals.add(&record.path)?;
@@ -129,16 +181,26 @@ fn say(line: &str) -> Result<()> {
     Ok(writeln!(std::io::stdout(), "{line}")?)
 }
 
-async fn run(Options { each, download, members }: Options) -> Result<()> {
-    let env = Env::real();
+async fn run(options: Options) -> Result<()> {
+    let (env, options) = (&Env::real(), Arc::new(options));
     env::process::raise_descriptor_limit()?;
-    let arrivals = Arc::new(Arrivals { device_count: each * members.len(), counts: Mutex::default() });
-    let all = members.iter().cycle().take(arrivals.device_count);
-    let mut connected =
-        stream::iter(all).map(|member| Device::start(&env, member)).buffer_unordered(START_COUNT);
-    let mut devices = JoinSet::new();
-    while let Some(device) = connected.try_next().await? {
-        devices.spawn(device.follow(download, arrivals.clone()));
+    let arrivals =
+        Arc::new(Arrivals { device_count: options.each * options.members.len(), counts: Mutex::default() });
+    let (transport, mut devices) =
+        (if options.poll { Transport::Quic } else { Transport::Tcp }, JoinSet::new());
+    for member in &options.members {
+        let first = if options.light { Some(persist(|| Device::connect(env, member)).await?) } else { None };
+        let start = || async {
+            match &first {
+                Some(first) => first.twin(transport).await,
+                None => Device::connect(env, member).await,
+            }
+        };
+        let mut connected =
+            stream::iter(0..options.each).map(|_| persist(start)).buffer_unordered(START_COUNT);
+        while let Some(device) = connected.try_next().await? {
+            devices.spawn(device.follow(options.clone(), arrivals.clone()));
+        }
     }
     say("ready")?;
     match devices.join_next().await {

@@ -141,7 +141,11 @@ impl MountedDrive {
             Err(e) if e.kind() != ErrorKind::Invalid => return Err(e),
             _ => None,
         };
-        let current = self.origin.connection().await?.0.cluster.fetch_history(namespace.id().slot()).await?;
+        let cluster = self.origin.connection().await?.0.cluster.clone();
+        let current = match records.as_ref().is_some_and(Vec::is_empty) && cluster.is_kept_informed() {
+            true => cluster.map().epoch.history(),
+            false => cluster.fetch_history(namespace.id().slot()).await?,
+        };
         if current != history {
             return self.enter_history(current).await.map(|()| None);
         }

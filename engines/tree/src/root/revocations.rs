@@ -2,6 +2,7 @@
 //! older session token may exist, up to a maximum count.
 
 use kv::{Order, Read};
+use proto::command::LEVEL_KEEP;
 use proto::revocations::{Revocation, RevocationPage};
 use types::limits::{CLOCK_SKEW_MAX, REVOCATION_PAGE_COUNT_MAX, SESSION_TOKEN_MS_MAX};
 use types::{Error, Result, RevocationId};
@@ -9,7 +10,7 @@ use types::{Error, Result, RevocationId};
 use super::row::{self, RevocationRow, RevocationsRow};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
-use crate::limits::{REVOCATION_COUNT_MAX, REVOCATION_PRUNE_COUNT_MAX};
+use crate::limits::{EARLY_REVOCATION_COUNT_MAX, REVOCATION_COUNT_MAX, REVOCATION_PRUNE_COUNT_MAX};
 use crate::row::{decode, load, scan_page};
 
 /// A page of the revocations after an id.
@@ -40,11 +41,13 @@ pub fn announce(draft: &mut Draft<'_>, revocations: Vec<Revocation>) -> Result<R
         bounds.newest = bounds.newest.next();
         draft.put(row::revocation_key(bounds.newest), &RevocationRow { time, revocation });
     }
+    let count_max =
+        if draft.at.level >= LEVEL_KEEP { REVOCATION_COUNT_MAX } else { EARLY_REVOCATION_COUNT_MAX };
     for _ in 0..REVOCATION_PRUNE_COUNT_MAX {
         let oldest = row::revocation_key(bounds.floor.next());
         let Some(RevocationRow { time: announced, .. }) = load(draft, &oldest)? else { break };
         let is_over = time.since(announced) > SESSION_TOKEN_MS_MAX + CLOCK_SKEW_MAX.as_millis() as u64;
-        if !is_over && bounds.newest.0 - bounds.floor.0 <= REVOCATION_COUNT_MAX {
+        if !is_over && bounds.newest.0 - bounds.floor.0 <= count_max {
             break;
         }
         draft.delete(oldest);

@@ -13,7 +13,7 @@ use types::limits::{CONNECT_MS_MAX, HANDSHAKE_MS_MAX};
 use super::roaming::Roaming;
 use crate::frame::Hello;
 use crate::limits::{ROAMING_CONNECT_MS_MAX, SLOW_HANDSHAKE_MS_MAX};
-use crate::tls::{self, Socket};
+use crate::socket::Socket;
 use crate::{ClientIdentity, Counters, LocalPort, explain, hello, pki};
 
 /// Shared configuration for opening connections on any transport.
@@ -33,7 +33,7 @@ impl Dialer {
     /// Opens TCP.
     pub(super) async fn connect(&self, address: SocketAddr) -> Result<Socket> {
         let connect = async { TcpStream::connect(address).await.map_err(|e| explain::from_io(&e)) };
-        explain::within(self.connect_ms(), connect).await.map(tls::socket)
+        explain::within(self.connect_ms(), connect).await.map(Socket::new)
     }
 
     /// Starts TLS with a node.

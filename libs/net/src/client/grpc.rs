@@ -24,7 +24,7 @@ use super::dialer::Dialer;
 use crate::frame::{Frame, Hello};
 use crate::grpc::{FirstFailure, FrameCodec, MESSAGE_SIZE_MAX, METHOD, WINDOW, Watched};
 use crate::limits::{HEARTBEAT_MS, PEER_SILENCE_MS_MAX};
-use crate::tls::Socket;
+use crate::socket::Socket;
 use crate::{Request, explain, hello, tls};
 
 pub(super) struct GrpcLink {

@@ -35,7 +35,12 @@ impl Link {
                 roaming.race(|path| Box::pin(Self::open_path(dialer, roaming, target, path))).await?
             }
             (Transport::Quic, None) => Link::Quic(QuicLink::open(dialer, target.address).await?),
-            (Transport::Tcp, _) => Link::Tcp(TcpLink::open(dialer, target.address).await?),
+            // It is no detour, and says nothing about the other paths.
+            (Transport::Tcp, Some(_)) => {
+                let dialer = Dialer { roaming: Some(Roaming::default()), ..dialer.clone() };
+                Link::Tcp(TcpLink::open(&dialer, target.address).await?)
+            }
+            (Transport::Tcp, None) => Link::Tcp(TcpLink::open(dialer, target.address).await?),
             (Transport::Grpc, _) => Link::Grpc(GrpcLink::open(dialer, target.address).await?),
         };
         link.check_server(target)?;

@@ -13,7 +13,7 @@ use types::{Error, Result};
 use super::dialer::Dialer;
 use super::link::Link;
 use super::roaming::Roaming;
-use crate::limits::QUIC_SHARED_REQUEST_COUNT;
+use crate::limits::{QUIC_SHARED_REQUEST_COUNT, SHARED_WAIT_REQUEST_COUNT};
 use crate::{Reply, Request, Target, Transport};
 
 /// A connection that is open or opening. All waiters share the result.
@@ -39,7 +39,11 @@ impl Pool {
 
     /// Calls over the least busy connection. A request that was provably not sent is tried once more, over a new one.
     pub(super) async fn call(&self, request: Request, mut deadline: Instant) -> Result<Reply> {
-        let share = if self.target.transport == Transport::Quic { QUIC_SHARED_REQUEST_COUNT } else { 1 };
+        let share = match (self.target.transport, &self.dialer.roaming) {
+            (Transport::Quic, _) => QUIC_SHARED_REQUEST_COUNT,
+            (_, Some(_)) => usize::MAX,
+            (_, None) => 1,
+        };
         let load = |slot: &&PoolSlot| slot.in_flight.load(Relaxed) / share;
         let slot = self.slots.iter().min_by_key(load).expect("a pool has a connection");
         slot.in_flight.fetch_add(1, Relaxed);
@@ -77,6 +81,18 @@ impl Pool {
     /// Whether a call is waiting for its answer, which keeps a connection open.
     pub(super) fn is_in_use(&self) -> bool {
         self.slots.iter().any(|slot| slot.in_flight.load(Relaxed) > 0)
+    }
+
+    /// Whether a call would need no new connection.
+    pub(super) fn is_open(&self) -> bool {
+        let dialing = self.slots[0].dialing.lock().expect("lock poisoned");
+        let link = dialing.as_ref().and_then(|(dialing, _)| dialing.peek()?.as_ref().ok());
+        link.is_some_and(|link| link.is_usable())
+    }
+
+    /// Whether its connection is open, and carries so little that other calls may share it.
+    pub(super) fn has_room(&self) -> bool {
+        self.is_open() && self.slots[0].in_flight.load(Relaxed) < SHARED_WAIT_REQUEST_COUNT
     }
 
     async fn link(&self, slot: &PoolSlot, deadline: Instant) -> Result<Arc<Link>> {

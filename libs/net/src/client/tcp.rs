@@ -54,8 +54,9 @@ impl TcpLink {
         let (read, mut write) = tokio::io::split(stream);
         let counters = dialer.counters.clone();
         let mut reader = FrameReader::new(read, Duration::from_millis(PEER_SILENCE_MS_MAX), counters.clone());
-        if dialer.roaming.is_some() {
-            reader.allow_idling();
+        match dialer.roaming {
+            Some(_) => reader.allow_idling(),
+            None => reader.keep_buffer(),
         }
         let (ours, greeted) = (dialer.hello(), time::now());
         let first = Frame::hello(&ours).with_session_token(dialer.own.pass());

@@ -19,8 +19,10 @@ use types::{Error, Serial};
 
 use super::stop::Stop;
 use crate::client_identity::RevocationWatcher;
-use crate::limits::{ACCEPT_PAUSE, CONNECTION_COUNT_MAX, SLOW_HANDSHAKE_MS_MAX};
-use crate::tls::{self, Socket};
+use crate::dispatcher::Dispatcher;
+use crate::limits::{ACCEPT_PAUSE, SLOW_HANDSHAKE_MS_MAX};
+use crate::socket::Socket;
+use crate::tls;
 use crate::{Caller, ClientIdentity, Transport, explain};
 
 /// A TCP port with TLS.
@@ -29,6 +31,9 @@ pub(super) struct Acceptor {
     tls: TlsAcceptor,
     transport: Transport,
     own: ClientIdentity,
+    connection_count_max: usize,
+    /// Decides when a handshake begins; `None` for at once.
+    pacer: Option<Arc<Dispatcher>>,
     pub(super) stop: Stop,
 }
 
@@ -38,9 +43,15 @@ impl Acceptor {
         tls: rustls::ServerConfig,
         transport: Transport,
         own: ClientIdentity,
+        connection_count_max: usize,
         stop: Stop,
     ) -> Self {
-        Self { listener, tls: TlsAcceptor::from(Arc::new(tls)), transport, own, stop }
+        let tls = TlsAcceptor::from(Arc::new(tls));
+        Self { listener, tls, transport, own, connection_count_max, pacer: None, stop }
+    }
+
+    pub(super) fn paced_by(self, dispatcher: Arc<Dispatcher>) -> Self {
+        Self { pacer: Some(dispatcher), ..self }
     }
 
     /// Accepts connections until the server stops, each in its own task, and then waits for these tasks.
@@ -55,16 +66,26 @@ impl Acceptor {
             let accepted = tokio::select! {
                 () = self.stop.wait() => break,
                 Some(_) = connections.join_next() => continue,
-                accepted = self.listener.accept(), if connections.len() < CONNECTION_COUNT_MAX => accepted,
+                accepted = self.listener.accept(), if connections.len() < self.connection_count_max => accepted,
             };
             match accepted {
                 Ok((socket, address)) => {
                     let (tls, transport, serve) = (self.tls.clone(), self.transport, serve.clone());
-                    let own = self.own.clone();
-                    connections.spawn(async move {
-                        if let Some((stream, caller, serial)) = secure(&tls, socket, address, transport).await
+                    let (own, pacer) = (self.own.clone(), self.pacer.clone());
+                    // Boxed, so that an idle connection does not hold its memory.
+                    let open = Box::pin(async move {
+                        if let Some(pacer) = pacer
+                            && !pacer.admit_handshake(address.ip()).await
                         {
-                            serve(stream, caller, own.revocation_watcher(serial)).await;
+                            return None;
+                        }
+                        let (stream, caller, serial) = secure(&tls, socket, address, transport).await?;
+                        Some(Box::pin(serve(stream, caller, own.revocation_watcher(serial))))
+                    });
+                    connections.spawn(async move {
+                        let served = open.await;
+                        if let Some(served) = served {
+                            served.await;
                         }
                     });
                 }
@@ -87,7 +108,7 @@ async fn secure(
     address: SocketAddr,
     transport: Transport,
 ) -> Option<(TlsStream<Socket>, Caller, Option<Serial>)> {
-    let accept = tls.accept(tls::socket(socket)).into_fallible();
+    let accept = tls.accept(Socket::new(socket)).into_fallible();
     let handshake = time::timeout(Duration::from_millis(SLOW_HANDSHAKE_MS_MAX), accept);
     let (error, socket) = match handshake.await {
         Ok(Ok(stream)) => {

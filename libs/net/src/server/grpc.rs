@@ -24,11 +24,12 @@ use crate::dispatcher::{Dispatcher, ResponseSink};
 use crate::frame::{Frame, Kind};
 use crate::grpc::{FirstFailure, FrameCodec, MESSAGE_SIZE_MAX, SERVICE, WINDOW, Watched};
 use crate::limits::{CONNECTION_REQUEST_COUNT_MAX, HEARTBEAT_MS, PEER_SILENCE_MS_MAX};
-use crate::tls::Socket;
+use crate::socket::Socket;
 
 /// Maximum number of connections waiting to be handed to the HTTP/2 server.
 const HANDOVER_COUNT_MAX: usize = 64;
 
+#[env::task::boxed]
 pub(super) async fn serve(acceptor: Acceptor, dispatcher: Arc<Dispatcher>) {
     let (handover, secured) = mpsc::channel(HANDOVER_COUNT_MAX);
     let mut stop = acceptor.stop.clone();
@@ -157,7 +158,7 @@ async fn answer(frame: Frame, dispatcher: Arc<Dispatcher>, peer: Peer) -> Frame 
             let caller = Caller { capabilities, ..Caller::clone(&peer.caller) };
             let admission = match dispatcher.admit(&caller, &peer.quota, &frame.prefix) {
                 Ok(admission) => admission,
-                Err(refusal) => return refusal,
+                Err(refusal) => return refusal.frame,
             };
             let (sink, answered) = oneshot::channel();
             // Run in a separate task, because HTTP/2 drops this future when the caller goes away.

@@ -44,6 +44,7 @@ pub(super) fn bind(address: SocketAddr, tls: &rustls::ServerConfig) -> Result<En
     make().map_err(|e| bind_error(address, &e))
 }
 
+#[env::task::boxed]
 pub(super) async fn serve(
     endpoint: Endpoint,
     dispatcher: Arc<Dispatcher>,
@@ -65,6 +66,9 @@ pub(super) async fn serve(
         }
         let (dispatcher, own, stop) = (dispatcher.clone(), own.clone(), stop.clone());
         connections.spawn(async move {
+            if !dispatcher.admit_handshake(incoming.remote_address().ip()).await {
+                return incoming.refuse();
+            }
             let handshake = async { incoming.await.map_err(|e| explain::from_quic(&e)) };
             match explain::within(SLOW_HANDSHAKE_MS_MAX, handshake).await {
                 Ok(accepted) => serve_until_revoked(accepted, dispatcher, &own, stop).await,
@@ -195,7 +199,7 @@ async fn request(
         Ok(admission) => admission,
         Err(refusal) => {
             let _ = receive.stop(ABANDONED);
-            return ReplyStream { stream: send, counters: &dispatcher.counters }.deliver(refusal).await;
+            return refusal.deliver(ReplyStream { stream: send, counters: &dispatcher.counters }).await;
         }
     };
     let payload = read_payload(&mut receive, prefix, &dispatcher.counters);

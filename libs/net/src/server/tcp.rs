@@ -13,19 +13,23 @@ use super::stop::Stop;
 use crate::client_identity::RevocationWatcher;
 use crate::dispatcher::{ConnectionPeer, Dispatcher, ResponseSink};
 use crate::frame::{Frame, Kind};
-use crate::limits::{ECHO_DELAY, SERVER_SILENCE_MAX, SLOW_HANDSHAKE_MS_MAX};
+use crate::limits::{
+    DEVICE_QUEUE_COUNT_MAX, ECHO_DELAY, IDLE_PING_PERIOD, SERVER_SILENCE_MAX, SLOW_HANDSHAKE_MS_MAX,
+};
+use crate::socket::Socket;
 use crate::tcp::{Arrivals, FrameReader, QUEUE_COUNT_MAX, write_frames, write_now};
-use crate::tls::Socket;
 use crate::{Caller, explain, tls};
 
 /// TLS plaintext buffer size. Fits a whole batch, to minimize system calls.
 const TLS_BUFFER_SIZE: usize = 256 * 1024;
 
+#[env::task::boxed]
 pub(super) async fn serve(acceptor: Acceptor, dispatcher: Arc<Dispatcher>) {
     let stop = acceptor.stop.clone();
     acceptor
         .accept(move |stream, caller, revocation_watcher: RevocationWatcher| {
-            let connection = connection(stream, caller, dispatcher.clone(), stop.clone());
+            // Boxed, since the block below would have room for it twice.
+            let connection = Box::pin(connection(stream, caller, dispatcher.clone(), stop.clone()));
             async move {
                 // Close silently; the caller learns of the revocation when it reconnects.
                 tokio::select! {
@@ -49,7 +53,8 @@ async fn connection(
     let (read, mut write) = tokio::io::split(stream);
     let mut reader = FrameReader::new(read, SERVER_SILENCE_MAX, dispatcher.counters.clone());
     let greeted = if agreed {
-        explain::within(SLOW_HANDSHAKE_MS_MAX, greet(caller, &dispatcher, &mut reader, &mut write)).await
+        Box::pin(explain::within(SLOW_HANDSHAKE_MS_MAX, greet(caller, &dispatcher, &mut reader, &mut write)))
+            .await
     } else {
         Err(explain::other_protocol())
     };
@@ -58,14 +63,18 @@ async fn connection(
         Err(error) => {
             tracing::debug!(%address, %error, "refused a caller");
             if write_now(&mut write, Frame::error(0, &error), &dispatcher.counters).await.is_ok() {
-                linger(reader.into_inner().unsplit(write)).await;
+                Box::pin(linger(reader.into_inner().unsplit(write))).await;
             }
             return;
         }
     };
-    let (queue, mut queued) = mpsc::channel(QUEUE_COUNT_MAX);
-    if peer.is_roaming {
-        reader.allow_idling();
+    let (queue, mut queued) = match peer.is_roaming {
+        true => mpsc::channel(DEVICE_QUEUE_COUNT_MAX),
+        false => mpsc::channel(QUEUE_COUNT_MAX),
+    };
+    match peer.is_roaming {
+        true => reader.allow_idling(),
+        false => reader.keep_buffer(),
     }
     let echoes = echo(reader.arrivals.clone(), queue.downgrade());
     let receive = async {
@@ -99,10 +108,14 @@ async fn connection(
 
 /// Acknowledges whatever a roaming client sends. It cannot ping while it uploads, and must still hear from us.
 async fn echo(arrivals: Arc<Arrivals>, queue: mpsc::WeakSender<Frame>) {
-    let mut acknowledged = 0;
+    let (mut acknowledged, mut due) = (0, env::time::now());
     loop {
         arrivals.read.notified().await;
-        env::time::sleep(ECHO_DELAY).await;
+        // After a pause it is sent at once, which spares an idle connection a wake-up.
+        if env::time::now() < due {
+            env::time::sleep(ECHO_DELAY).await;
+        }
+        due = env::time::now() + IDLE_PING_PERIOD / 2;
         let size = arrivals.size.load(Relaxed);
         let Some(queue) = queue.upgrade() else { return };
         if std::mem::replace(&mut acknowledged, size) != size {
@@ -139,6 +152,10 @@ async fn receive<R: AsyncRead + Unpin>(
         if prefix.kind != Kind::Request {
             return Err(Error::invalid(format!("expected a request but got {:?}", prefix.kind)));
         }
+        // A client that does not read its answers gets no more of them.
+        if !caller.identity.is_node() && queue.reserve().await.is_err() {
+            break;
+        }
         match dispatcher.admit(caller, quota, &prefix) {
             Ok(admission) => {
                 let request = reader.payload(prefix).await?.into_request();
@@ -150,7 +167,10 @@ async fn receive<R: AsyncRead + Unpin>(
             }
             Err(refusal) => {
                 // Respond before skipping the body, so that the sender of a large request learns early.
-                Queue(queue.clone()).deliver(refusal).await;
+                match refusal.hold {
+                    Some(_) => drop(env::task::spawn(refusal.deliver(Queue(queue.clone())))),
+                    None => refusal.deliver(Queue(queue.clone())).await,
+                }
                 reader.skip(&prefix).await?;
             }
         }

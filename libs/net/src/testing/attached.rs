@@ -13,7 +13,7 @@ use types::{Identity, Result};
 use super::event::{LinkEventKind, Packet};
 use super::fabric::{Fabric, Side};
 use crate::Caller;
-use crate::dispatcher::{ConnectionPeer, Dispatcher, ResponseSink};
+use crate::dispatcher::{ConnectionPeer, Dispatcher, Refusal, ResponseSink};
 use crate::frame::Frame;
 
 /// The service at each address.
@@ -100,13 +100,13 @@ impl Attached {
             return_path.fabric.note(LinkEventKind::Delivered, &return_path.packet);
             let admitted = connections
                 .find(&dispatcher, identity)
-                .map_err(|refused| Frame::error(frame.prefix.id, &refused))
+                .map_err(|refused| Refusal { frame: Frame::error(frame.prefix.id, &refused), hold: None })
                 .and_then(|peer| {
                     let admitted = dispatcher.admit(&peer.caller, &peer.quota, &frame.prefix)?;
                     Ok((peer.caller.clone(), admitted))
                 });
             match admitted {
-                Err(refusal) => return_path.deliver(refusal).await,
+                Err(refusal) => refusal.deliver(return_path).await,
                 Ok((caller, admission)) => {
                     dispatcher.answer(&caller, admission, frame.into_request(), return_path).await;
                 }

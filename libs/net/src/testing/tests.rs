@@ -3,6 +3,7 @@
 
 mod lanes;
 mod links;
+mod overload;
 mod owners;
 mod traces;
 

@@ -46,3 +46,11 @@ pub const TICKET_STEP_MS: u64 = 15 * 1000;
 pub const TICKET_RENEW_COUNT_MAX: usize = 256;
 /// Age at which a reader renews a ticket, well before it expires.
 pub const TICKET_RENEW_AFTER: Duration = Duration::from_secs(30);
+/// Maximum number of devices that wait at one node, with any amount of memory.
+pub const NODE_DEVICE_COUNT_MAX: usize = 500_000;
+/// Maximum number of folders in one wait. A device with more waits several times, on the same connection.
+pub const WATCHED_FOLDER_COUNT_MAX: usize = 256;
+/// How long a node may take to check those folders, on top of the wait.
+pub const FOLDER_CHECK_MS_MAX: u64 = 5_000;
+/// How often a node that is slowing clients down reports it.
+pub const SLOWDOWN_REPORT_MS: u64 = 2_000;

@@ -80,6 +80,8 @@ fn check_cluster_permissions(table: &str) {
         Heartbeat 1......... Upkeep Harmless
         Join 12Aousrvt- Entries("node.") Harmless
         FetchStatus 12Aousrvt. Nothing Harmless
+        ReportSlowdowns 12........ Nothing Harmless
+        ListSlowdowns ..A....... Nothing Harmless
         CreateToken ..A....... Entries("token.") Harmless
         CreateNamespace ..A....... Entries("namespace.") Follows
         FindNamespace 12Aousrvt. Nothing Harmless
@@ -264,6 +266,8 @@ fn check_drive_permissions(table: &str) {
         TraceFolder 12........ Nothing Harmless
         KeepOut 12........ Upkeep Harmless
         WatchFolder 12Ao.sr... Nothing Harmless
+        WatchPartition 12........ Nothing Harmless
+        FindGroupsOf 12........ Nothing Harmless
         NoteHandouts 12........ Upkeep Harmless
         ListHandouts ..Ao.s.... Nothing Harmless
         ListLocks 12Ao.sr... Nothing Harmless

@@ -47,6 +47,8 @@ fn check_cluster_responses(table: &str) {
         Heartbeat StaleEpoch
         Join StaleEpoch
         FetchStatus StaleEpoch
+        ReportSlowdowns StaleEpoch
+        ListSlowdowns Denied
         CreateToken Denied
         CreateNamespace Denied
         FindNamespace ok
@@ -231,6 +233,8 @@ fn check_drive_responses(table: &str) {
         TraceFolder StaleEpoch
         KeepOut Invalid
         WatchFolder ok
+        WatchPartition Invalid
+        FindGroupsOf StaleEpoch
         NoteHandouts StaleEpoch
         ListHandouts Denied
         ListLocks StaleEpoch

@@ -105,6 +105,8 @@ pub async fn sample_requests(world: &World) -> Vec<Request> {
         of(heartbeat(1)),
         of(join_with(token, request.clone(), 2, &[Role::Block])),
         of(FetchStatus {}),
+        of(proto::overload::ReportSlowdowns::default()),
+        of(proto::overload::ListSlowdowns::default()),
         of(CreateToken { valid_ms: 1, ..token_for(1) }),
         of(CreateNamespace { name: NamespaceName::parse("new").unwrap(), owner: None }),
         of(FindNamespace { name: name() }),
@@ -229,6 +231,17 @@ fn sharing_requests() -> Vec<Request> {
             follow: super::streaming::follow(0, Vec::new()),
             top: None,
             seen: Default::default(),
+            tail: Default::default(),
+        }),
+        of(proto::waiting::WatchPartition {
+            partition: PartitionId(3),
+            after: None,
+            wait_ms: 0,
+            tail: Default::default(),
+        }),
+        of(proto::groups::FindGroupsOf {
+            tenant: TenantId::FIRST,
+            who: Vec::new(),
             tail: Default::default(),
         }),
         of(NoteHandouts {

@@ -229,6 +229,7 @@ impl World {
             down_out: self.down_out,
             expiry_day: EXPIRY_DAY,
             known_time: None,
+            core_count: 8,
             gc_period: GC_PERIOD_DEFAULT,
             gc_grace: EXPIRY_DAY,
             leader_stay: self.leader_stay,

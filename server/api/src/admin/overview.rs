@@ -7,6 +7,7 @@ use axum::extract::State;
 use client::health::{Health, Slots, disk_problem, disk_report, node_problem};
 use proto::cluster::ClusterStatus;
 use proto::map::{ClusterMap, Role as NodeRole};
+use proto::overload::ListSlowdowns;
 use serde::Serialize;
 use types::{DiskId, NodeId};
 use utoipa::ToSchema;
@@ -94,6 +95,7 @@ pub async fn show(State(app): State<Arc<App>>, visitor: Visitor) -> Result<Json<
     if let Ok(archive) = visitor.cluster.control_archive(proto::archive::ControlArchive::Show).await {
         health.judge_archive(&archive);
     }
+    health.judge_slowdowns(&visitor.cluster.ask_root(&ListSlowdowns::default()).await.unwrap_or_default());
     let map = &status.map;
     let Slots { serving, syncing, offline } = Slots::of(map);
     Ok(Json(Overview {

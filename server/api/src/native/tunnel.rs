@@ -22,6 +22,7 @@ use types::limits::LEADER_ATTEMPT_TIMEOUT;
 use utoipa::IntoParams;
 
 use crate::app::App;
+use crate::limits::TUNNEL_LINE_TIME_MAX;
 use crate::problem::{Problem, Reason, Result};
 use crate::request::input::QueryParams;
 
@@ -55,6 +56,9 @@ pub async fn connect(
         .ok_or_else(|| Problem::not_found("the cluster has no such node"))?;
     let upgrade =
         upgrade.map_err(|_| Problem::invalid("this needs a WebSocket: a proxy must pass `Upgrade` on"))?;
+    // The node sees the handshake within come from this address, and would let it pass.
+    let turn = env::time::timeout(TUNNEL_LINE_TIME_MAX, app.new_tunnels.turn(1)).await;
+    turn.map_err(|_| Problem::new(Reason::Busy, "this node gets new tunnels faster than it can open them"))?;
     let permit = app.tunnels.clone().try_acquire_owned();
     let permit = permit.map_err(|_| Problem::new(Reason::Busy, "this node has too many tunnels"))?;
     // The reason would name a private address.

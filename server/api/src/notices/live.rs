@@ -10,10 +10,11 @@ use axum::extract::ws::{Message, WebSocket, WebSocketUpgrade};
 use axum::response::Response;
 use client::Namespace;
 use env::time::{Instant, now, sleep_until, timeout};
+use follow::Subscription;
 use futures::future::{FutureExt, pending, select_all};
 use net::Guest;
 use serde::{Deserialize, Serialize};
-use tokio::sync::{OwnedSemaphorePermit, watch};
+use tokio::sync::OwnedSemaphorePermit;
 use types::limits::LIVE_REPEAT_PERIOD;
 use types::{ErrorKind, Seq};
 use utoipa::ToSchema;
@@ -157,7 +158,9 @@ struct Live {
 struct Watch {
     wanted: WatchRequest,
     space: Arc<Space>,
-    seen: watch::Receiver<Option<Seq>>,
+    subscription: Subscription,
+    /// The last position that was sent.
+    sent: Option<Seq>,
 }
 
 /// An event on a live connection.
@@ -179,7 +182,7 @@ impl Live {
                 Event::Received(Some(Message::Text(text))) => self.on_message(&text).await.is_none(),
                 Event::Received(Some(Message::Close(_)) | None) => true,
                 Event::Received(Some(_)) => false,
-                Event::Changed(index) => self.notify(index).await.is_none(),
+                Event::Changed(index) => self.notify(index, false).await.is_none(),
                 Event::Repeat => {
                     repeat = now() + LIVE_REPEAT_PERIOD;
                     self.end_deleted_watches().await.is_none() || self.notify_all().await.is_none()
@@ -199,7 +202,8 @@ impl Live {
     }
 
     async fn next(&mut self, registration: &Guest, repeat: Instant) -> Event {
-        let changes: Vec<_> = self.watches.iter_mut().map(|watch| watch.seen.changed().boxed()).collect();
+        let changes: Vec<_> =
+            self.watches.iter_mut().map(|watch| watch.subscription.changed().boxed()).collect();
         let changed = match changes.is_empty() {
             true => pending().boxed(),
             false => select_all(changes).map(|(_, index, _)| index).boxed(),
@@ -252,9 +256,9 @@ impl Live {
         for wanted in wanted {
             match resolve_watch(&self.person, &wanted).await {
                 Ok(space) => {
-                    let seen = self.app.follower.follow(space.namespace.id());
-                    self.watches.push(Watch { wanted, space, seen });
-                    self.notify(self.watches.len() - 1).await?;
+                    let subscription = self.app.config.follower.subscribe(space.namespace.id());
+                    self.watches.push(Watch { wanted, space, subscription, sent: None });
+                    self.notify(self.watches.len() - 1, true).await?;
                 }
                 Err(problem) => {
                     self.send(&ServerMessage::Gone { id: &wanted.id, code: problem.code() }).await?
@@ -285,16 +289,19 @@ impl Live {
             return self.send_frame(Message::Ping(Default::default())).await;
         }
         for index in 0..self.watches.len() {
-            self.notify(index).await?;
+            self.notify(index, true).await?;
         }
         Some(())
     }
 
-    async fn notify(&mut self, index: usize) -> Option<()> {
+    async fn notify(&mut self, index: usize, may_repeat: bool) -> Option<()> {
         let watch = &mut self.watches[index];
-        let Some(seq) = *watch.seen.borrow_and_update() else {
+        let Ok(seq) = watch.subscription.head().await else {
             return Some(()); // The position is sent once it is known.
         };
+        if watch.sent.replace(seq) == Some(seq) && !may_repeat {
+            return Some(());
+        }
         // The client's next read must reflect this position.
         watch.space.namespace.see(seq);
         let id = watch.wanted.id.clone();

@@ -46,7 +46,10 @@ async fn run(app: Arc<App>, from: IpAddr, mut socket: WebSocket) -> Option<()> {
         let (volumes, count) =
             (Vec::from_iter(known.volumes.iter().copied().chain([person.home])), heads.len());
         heads.extend(Vec::from_iter(
-            volumes.iter().filter(|id| !heads.contains_key(*id)).map(|id| (*id, app.follower.follow(*id))),
+            volumes
+                .iter()
+                .filter(|id| !heads.contains_key(*id))
+                .map(|id| (*id, app.config.follower.subscribe(*id))),
         ));
         // A change may have come before a new volume was followed.
         let is_following_all = heads.len() == count;

@@ -22,7 +22,7 @@ impl S3Access for AppState {
             None => None,
         };
         let who = caller.as_ref().and_then(|caller| caller.login.as_ref());
-        RequestContext::of(context.extensions_mut()).admit_caller(&self.limiter, who, signer.key)?;
+        RequestContext::of(context.extensions_mut()).admit_caller(&self.limiter, who, signer)?;
         let from = context.extensions_mut().get::<HttpPeer>().copied();
         let auth = RequestAuth::new(caller, signer, from);
         let (bucket, key) = match context.s3_path() {

@@ -83,7 +83,7 @@ pub async fn object(
         (None, None) => (0, u64::MAX),
     };
     let auth = RequestAuth::new(caller, signer, Some(from));
-    RequestContext::of(&head.extensions).admit_caller(&app.limiter, auth.login(), signer.key)?;
+    RequestContext::of(&head.extensions).admit_caller(&app.limiter, auth.login(), signer)?;
     let (headers, key) = (headers(&submitted)?, submitted["key"].clone());
     let access_request = AccessRequest {
         action: "s3:PutObject",

@@ -6,9 +6,10 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use front::{Busy, ConcurrencyLimiter, LimitKey, Permit};
 use http::Extensions;
 use net::HttpPeer;
-use proto::accounts::AccessKey;
 use s3s::{S3Result, s3_error};
 use types::Login;
+
+use super::signer::Signer;
 
 /// Shared by the service and the operation. Clones share state.
 #[derive(Clone, Debug, Default)]
@@ -43,11 +44,16 @@ impl RequestContext {
         &self,
         limiter: &ConcurrencyLimiter,
         who: Option<&Login>,
-        key: Option<AccessKey>,
+        signer: Signer,
     ) -> S3Result<()> {
-        let holder = who.map_or(LimitKey::Anonymous, |who| LimitKey::Person(who.clone()));
+        let (holder, key) = match signer.is_presigned() {
+            true => (LimitKey::AllVisitors, signer.key.map(LimitKey::Visitors)),
+            false => {
+                (who.cloned().map_or(LimitKey::Anonymous, LimitKey::Person), signer.key.map(LimitKey::Key))
+            }
+        };
         self.take(limiter, holder)?;
-        key.map(|key| self.take(limiter, LimitKey::Key(key))).transpose()?;
+        key.map(|key| self.take(limiter, key)).transpose()?;
         self.lock().who = who.cloned();
         Ok(())
     }

@@ -8,6 +8,8 @@ use types::Millis;
 
 use super::links::{self, LinkVersion};
 
+const IN_HEADER: &str = "REST-HEADER";
+
 /// The signer of a request.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Signer {
@@ -29,7 +31,7 @@ impl Signer {
         let scheme = match links::version(uri) {
             Some(LinkVersion::Two) => ("REST-QUERY-STRING", "AWS"),
             Some(LinkVersion::Four) => ("REST-QUERY-STRING", "AWS4-HMAC-SHA256"),
-            None => ("REST-HEADER", "AWS4-HMAC-SHA256"),
+            None => (IN_HEADER, "AWS4-HMAC-SHA256"),
         };
         Self { scheme: key.map(|_| scheme), at: date.and_then(|date| time(&date)), key }
     }
@@ -38,6 +40,11 @@ impl Signer {
     pub fn from_form(key: AccessKey, is_v2: bool) -> Self {
         let version = if is_v2 { "AWS" } else { "AWS4-HMAC-SHA256" };
         Self { scheme: Some(("POST", version)), at: None, key: Some(key) }
+    }
+
+    /// Whether the signature is in a URL or a form, which the key's holder hands to others.
+    pub fn is_presigned(self) -> bool {
+        self.scheme.is_some_and(|(place, _)| place != IN_HEADER)
     }
 
     /// The condition key values.

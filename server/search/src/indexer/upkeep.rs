@@ -82,7 +82,9 @@ impl Indexer {
         };
         let unseen = Mutex::new(BTreeMap::from_iter(self.buckets().iter().flat_map(of)));
         let on_head = |id, _| drop(unseen.lock().expect("lock poisoned").remove(&id));
-        follow::list_heads(&self.context.cluster, &on_head).await?;
+        let numbers = BTreeSet::from_iter(self.buckets().iter().map(|bucket| bucket.id.number));
+        let wanted = |slot| numbers.contains(&follow::bucket_of(types::NamespaceId::new(slot, 0)));
+        follow::list_heads(&self.context.cluster, &wanted, &on_head).await?;
         // The follower finds out whether it is really gone.
         for (id, bucket) in unseen.into_inner().expect("lock poisoned") {
             bucket.update(|state| {

@@ -20,7 +20,7 @@ use super::*;
 /// Enough meta nodes for partitions to have different voters.
 const WIDE: Shape = Shape { nodes: 6, meta: 6, profile: Profile { k: 2, m: 1 }, pg_count: 4 };
 
-async fn pause(ms: u64) {
+pub async fn pause(ms: u64) {
     time::sleep(Duration::from_millis(ms)).await;
 }
 
@@ -40,7 +40,7 @@ pub async fn settle(admin: &Cluster, nodes: usize) {
     panic!("the cluster does not settle");
 }
 
-fn in_a_wide_cluster<F: Future<Output = ()>>(scenario: impl FnOnce(World, Arc<Cluster>) -> F) {
+pub fn in_a_wide_cluster<F: Future<Output = ()>>(scenario: impl FnOnce(World, Arc<Cluster>) -> F) {
     env::task::run_simulated(1, async move {
         let mut world = World::new(1, WIDE, &Trace::new(false));
         world.bootstrap().await.unwrap();
@@ -51,7 +51,7 @@ fn in_a_wide_cluster<F: Future<Output = ()>>(scenario: impl FnOnce(World, Arc<Cl
 }
 
 /// The tree partition before the slot's own.
-async fn elsewhere(admin: &Cluster, slot: Slot) -> PartitionId {
+pub async fn elsewhere(admin: &Cluster, slot: Slot) -> PartitionId {
     let own = admin.ask_root(&ControlSlots::Show).await.unwrap().slots.partition(slot);
     PartitionId((own.0 + 2) % 4 + 1)
 }

@@ -3,15 +3,16 @@
 //! Owns: the formulas. Knows nothing of: any cluster, the output.
 
 use commands::args::PlanArgs;
-use net::QUIC_CLIENT_COUNT_MAX;
+use node::growth::{PG_COUNT_DEFAULT, REVOCATION_COUNT_MAX, is_short_of_partitions, is_short_of_slots};
 use proto::growth::PLACED_SLOT_COUNT_MAX;
 use proto::regions::REGION_COUNT_MAX;
 use types::limits::{
-    FILE_SIZE_MAX, GC_PARTITIONS_IN_FLIGHT, GC_PERIOD_DEFAULT, NODE_COUNT_MAX, NODE_DISK_COUNT_MAX,
-    PARTITION_COUNT_MAX, PG_COUNT_MAX,
+    FILE_SIZE_MAX, GC_PARTITIONS_IN_FLIGHT, GC_PERIOD_DEFAULT, GC_ROW_COUNT, NODE_COUNT_MAX,
+    NODE_DEVICE_COUNT_MAX, NODE_DISK_COUNT_MAX, PARTITION_COUNT_MAX, PG_COUNT_MAX,
 };
 use types::{Error, Result};
 
+use super::devices::Devices;
 use super::sizes::Mix;
 use super::units::*;
 
@@ -48,6 +49,9 @@ pub struct Space {
     pub search: f64,
     /// Rows of the indexes of all regions.
     pub chunk_count: f64,
+    pub shard_count: f64,
+    /// The shards that are read to rebuild them all.
+    pub repair_read_count: f64,
 }
 
 /// What users cause. Rates are per second, in the busiest hour.
@@ -56,6 +60,7 @@ pub struct Load {
     pub devices: f64,
     pub commit_rate: f64,
     pub chunk_rate: f64,
+    pub revocation_rate: f64,
     pub disk_operation_rate: f64,
     pub cores: f64,
     /// Bytes that the links of all machines carry, in the busier direction.
@@ -75,6 +80,10 @@ pub struct Upkeep {
     pub repair_seconds: f64,
     /// For each disk.
     pub scrub_byte_rate: f64,
+    /// Bytes of content and of the bases that are kept.
+    pub archive_size: f64,
+    /// A month's.
+    pub archive_put_count: f64,
 }
 
 /// A limit of this release that a plan does not keep.
@@ -115,27 +124,15 @@ pub fn estimate(args: &PlanArgs) -> Result<Estimate> {
     let for_uploads = upload_disks(args) + (upload_disks(args) / (machines / regions - 1.0)).ceil();
     let disks = in_each_region(for_space.max(for_operations).max(shards.max(for_uploads) * regions));
 
-    let partitions = |size: f64, rate: f64, at_least: f64| {
-        let count = (size / PARTITION_SIZE).max(rate / PARTITION_RATE).max(at_least);
-        power_of_two(count / regions) * regions
-    };
-    // A device waits for changes at a voter of its namespace's partition.
-    let for_devices = load.devices / (tree_voters(args) * connections(args));
-    let tree_partitions = partitions(space.trees / tree_voters(args), load.commit_rate, for_devices);
-    let disk_content = space.on_disks / disks;
+    let tree_partitions = grown_partitions(machines / regions, 1, load.commit_rate);
     let mut estimate = Estimate {
         machines,
         needs,
         disks,
         tree_partitions,
-        index_partitions: partitions(space.indexes / VOTER_COUNT, load.chunk_rate, 1.0),
-        placement_groups: power_of_two(disks / regions * DISK_SLOT_COUNT / shards),
-        upkeep: Upkeep {
-            mark_seconds: versions(args) / (MARK_RATE * tree_partitions.min(GC_PARTITIONS_IN_FLIGHT as f64)),
-            backup_seconds: args.files as f64 / BACKUP_RATE,
-            repair_seconds: disk_content / REPAIR_BYTE_RATE,
-            scrub_byte_rate: disk_content / (SCRUB_DAY_COUNT * DAY_SECONDS),
-        },
+        index_partitions: grown_partitions(machines / regions, args.regions as usize, load.chunk_rate),
+        placement_groups: placement_groups(args, disks),
+        upkeep: upkeep(args, (&space, &load), disks, tree_partitions),
         costs: [
             ("machines", machines * args.machine_price),
             ("disks", disks * args.disk_size as f64 / 1e12 * args.disk_price),
@@ -165,26 +162,36 @@ fn space(args: &PlanArgs, mix: &Mix) -> Space {
         indexes: chunk_count * CHUNK_ROW_SIZE * VOTER_COUNT,
         search: files * NAME_INDEX_SIZE,
         chunk_count,
+        shard_count: versions * copies * shard_count(args, mix),
+        repair_read_count: versions
+            * copies
+            * (mix.small_count * replicas + mix.striped_count * shards * f64::from(args.profile.k)),
     }
 }
 
 fn load(args: &PlanArgs, mix: &Mix, cold: &Mix) -> Load {
-    let devices = args.users as f64 * args.devices_per_user * args.online_percent / 100.0;
+    let devices = Devices::of(args);
     let (copies, version_size) = (region_copies(args), args.bytes as f64 / versions(args));
     // Averages per second.
     let writes = args.operations as f64 / DAY_SECONDS * args.write_percent / 100.0;
     let reads = args.operations as f64 / DAY_SECONDS - writes;
     let uploaded = writes * version_size;
     let downloaded = args.downloads.map_or(reads * version_size, |size| size as f64 / MONTH_SECONDS);
-    let keep_alive = devices * DEVICE_BYTE_RATE / 2.0;
+    let keep_alive = devices.keep_alive();
+    let revocations = args.users as f64 / (REVOCATION_DAY_COUNT * DAY_SECONDS);
+    let devices_per_user = devices.count / args.users as f64;
 
     let chunks = writes * mix.chunk_count() * copies;
     let reads_of = |mix: &Mix| mix.small_count + mix.striped_count * f64::from(args.profile.k);
     let shard_reads = reads_of(mix) * (1.0 - COLD_READ_SHARE) + reads_of(cold) * COLD_READ_SHARE;
-    let disk_operations = writes * shard_count(args, mix) * copies + downloaded / version_size * shard_reads;
+    // The archiver reads each new version once.
+    let seeks = (downloaded / version_size * shard_reads + writes * reads_of(mix)) * READ_SEEK_COUNT;
+    let disk_operations = writes * shard_count(args, mix) * copies + seeks;
+    let recoded = writes * (mix.small_count - cold.small_count) * copies;
     let cores = writes * COMMIT_SECONDS * tree_voters(args) / VOTER_COUNT
         + chunks * CHUNK_SECONDS
-        + reads * READ_SECONDS
+        // A device has a folder checked for the news, and again before it goes on waiting.
+        + (reads + 2.0 * writes * devices_per_user * args.folders_per_device) * READ_SECONDS
         + uploaded * copies * PUT_BYTE_SECONDS
         + downloaded * GET_BYTE_SECONDS;
     // Content passes through a coordinator on its way between a client and the disks.
@@ -192,11 +199,16 @@ fn load(args: &PlanArgs, mix: &Mix, cold: &Mix) -> Load {
     let scattered = mix.small_size * args.profile.replicas() as f64 + mix.striped_size * coded;
     let moved = (uploaded + writes * scattered) * copies + 2.0 * downloaded;
     Load {
-        devices,
+        devices: devices.count,
+        revocation_rate: revocations * args.peak,
         commit_rate: writes * args.peak,
         chunk_rate: chunks * args.peak,
-        disk_operation_rate: disk_operations * args.peak,
-        cores: cores * args.peak + devices * DEVICE_CORES,
+        disk_operation_rate: disk_operations * args.peak
+            + recoded * (READ_SEEK_COUNT + args.profile.n() as f64),
+        cores: cores * args.peak
+            + recoded * CHUNK_SECONDS
+            + versions(args) / RETENTION_SECONDS / MARK_RATE
+            + devices.cores(revocations * args.peak * devices_per_user),
         byte_rate: moved * args.peak + keep_alive,
         to_clients: (downloaded + keep_alive) * MONTH_SECONDS,
         between_regions: uploaded * (copies - 1.0) * MONTH_SECONDS,
@@ -214,15 +226,20 @@ fn needs(
     // No machine may hold more shards of a chunk than can be lost.
     let for_shards = (shards / f64::from(args.profile.m).min(bays)).max(upload_disks(args) / bays + 1.0);
     let filters = space.chunk_count * (FILTER_SIZE * VOTER_COUNT + MARK_SIZE);
+    let (devices, disks) = (Devices::of(args), disks_for_space.max(disks_for_operations));
+    let slots = placement_groups(args, disks) * shards * f64::from(args.regions);
     vec![
         ("redundancy", for_shards.ceil().max(VOTER_COUNT) * f64::from(args.regions)),
         ("disk space", disks_for_space / bays),
         ("disk operations", disks_for_operations / bays),
         ("metadata", (space.trees + space.indexes + space.search) / (args.ssd_size as f64 * SSD_FILL)),
-        ("connections", load.devices * failover / connections(args)),
+        (
+            "connections",
+            failover * args.connections.map_or(devices.machines(), |count| devices.count / count as f64),
+        ),
         ("processor", load.cores * failover / (f64::from(args.cores) * PEAK_FILL)),
-        ("memory", (load.devices * failover * DEVICE_MEMORY_SIZE + filters) / spare_memory(args)),
-        ("network", load.byte_rate * failover / (args.gbits * 1e9 / 8.0 * PEAK_FILL)),
+        ("memory", (devices.memory() * failover + filters) / spare_memory(args)),
+        ("network", (load.byte_rate + devices.maps(slots)) * failover / (args.gbits * 1e9 / 8.0 * PEAK_FILL)),
     ]
 }
 
@@ -230,15 +247,23 @@ fn exceeded(args: &PlanArgs, estimate: &Estimate) -> Vec<Excess> {
     let (regions, partitions) = (f64::from(args.regions), f64::from(PARTITION_COUNT_MAX));
     let Estimate { load, space, upkeep, .. } = estimate;
     let gc_hours = GC_PERIOD_DEFAULT.as_secs_f64() / 3600.0;
-    let connections = (load.devices * failover(args) / estimate.machines).min(connections(args));
+    let connections = load.devices * failover(args) / estimate.machines;
+    let (tree_size, index_size) = (space.trees / tree_voters(args), space.indexes / VOTER_COUNT);
+    let for_polls = Devices::of(args).partitions(tree_voters(args));
+    let needed = |size: f64, rate: f64| (size / PARTITION_SIZE).max(rate / PARTITION_RATE);
+    let metadata = tree_size + index_size;
     let inventory = space.chunk_count / region_copies(args) * INVENTORY_SIZE;
     let limits = [
         ("regions", regions, f64::from(REGION_COUNT_MAX)),
         ("nodes", estimate.machines, NODE_COUNT_MAX as f64),
         ("disks per node", estimate.disks / estimate.machines, NODE_DISK_COUNT_MAX as f64),
-        ("connections per node", connections, QUIC_CLIENT_COUNT_MAX as f64),
-        ("tree partitions", estimate.tree_partitions, partitions),
-        ("index partitions", estimate.index_partitions, partitions),
+        ("connections per node", connections, NODE_DEVICE_COUNT_MAX as f64),
+        ("tree partitions", needed(tree_size, load.commit_rate).max(for_polls), partitions),
+        ("index partitions", needed(index_size, load.chunk_rate), partitions),
+        // Growth does not split by size.
+        ("GB in a tree partition", tree_size / estimate.tree_partitions / 1e9, PARTITION_SIZE / 1e9),
+        ("GB in an index partition", index_size / estimate.index_partitions / 1e9, PARTITION_SIZE / 1e9),
+        ("revocations in an hour", load.revocation_rate * 3600.0, REVOCATION_COUNT_MAX as f64),
         ("placement groups", estimate.placement_groups, f64::from(PG_COUNT_MAX)),
         (
             "placement slots",
@@ -248,6 +273,13 @@ fn exceeded(args: &PlanArgs, estimate: &Estimate) -> Vec<Excess> {
         ("hours to mark for daily garbage collection", upkeep.mark_seconds / 3600.0, gc_hours),
         ("hours for the daily backup", upkeep.backup_seconds / 3600.0, gc_hours),
         ("commits a second through the archiver", load.commit_rate, ARCHIVE_RATE),
+        (
+            "chunks a second through the archiver",
+            load.chunk_rate / region_copies(args),
+            ARCHIVE_COPY_COUNT / ARCHIVE_PUT_SECONDS,
+        ),
+        ("GB that a restore loads onto one machine", metadata / 1e9, args.ssd_size as f64 / 1e9),
+        ("hours to restore the metadata", metadata / RESTORE_BYTE_RATE / 3600.0, RESTORE_HOUR_COUNT_MAX),
         ("GB of memory for the archiver", inventory / 1e9, args.memory as f64 / 1e9),
     ];
     let over = limits.into_iter().filter(|(_, needed, limit)| needed > limit);
@@ -286,14 +318,46 @@ fn failover(args: &PlanArgs) -> f64 {
     if args.regions < 3 { 1.0 } else { f64::from(args.regions) / f64::from(args.regions - 1) }
 }
 
-fn connections(args: &PlanArgs) -> f64 {
-    args.connections.map_or(QUIC_CLIENT_COUNT_MAX as f64, |count| count as f64)
-}
-
 fn spare_memory(args: &PlanArgs) -> f64 {
     args.memory as f64 * PEAK_FILL - NODE_MEMORY_SIZE
 }
 
-fn power_of_two(at_least: f64) -> f64 {
-    at_least.max(1.0).log2().ceil().exp2()
+/// The partitions that a cluster gives itself, of a kind that it has `copies` sets of, for `rate` commands a second.
+fn grown_partitions(nodes_per_region: f64, copies: usize, rate: f64) -> f64 {
+    let (mut count, count_max) = (FIRST_PARTITION_COUNT, PARTITION_COUNT_MAX as usize / copies);
+    let is_busy = |count: usize| rate > PARTITION_RATE * (count * copies) as f64;
+    while count < count_max && is_short_of_partitions(count, nodes_per_region as usize, is_busy(count)) {
+        count = count_max.min(2 * count);
+    }
+    (count * copies) as f64
+}
+
+/// Those of each region that a cluster would give itself, if there were no limit.
+fn placement_groups(args: &PlanArgs, disks: f64) -> f64 {
+    let (mut count, disks) =
+        (PG_COUNT_DEFAULT as usize, (disks / f64::from(args.regions)).min(1e12) as usize);
+    while is_short_of_slots(count * args.profile.n(), disks) {
+        count *= 2;
+    }
+    count as f64
+}
+
+fn upkeep(args: &PlanArgs, (space, load): (&Space, &Load), disks: f64, tree_partitions: f64) -> Upkeep {
+    let (regions, disk_content) = (f64::from(args.regions), space.on_disks / disks);
+    // Each page of rows waits for every region's index.
+    let mark_rate = if args.regions == 1 { MARK_RATE } else { GC_ROW_COUNT as f64 / FAR_ROUND_TRIP_SECONDS };
+    // The disks that share a lost one's groups rebuild it, with the operations that users leave them.
+    let helpers =
+        (placement_groups(args, disks) * args.profile.n() as f64 * regions / disks).min(disks / regions);
+    let seeks = (space.repair_read_count * READ_SEEK_COUNT + space.shard_count) / disks;
+    let base_size = space.trees / tree_voters(args) + space.indexes / VOTER_COUNT;
+    Upkeep {
+        mark_seconds: versions(args) / (mark_rate * tree_partitions.min(GC_PARTITIONS_IN_FLIGHT as f64)),
+        backup_seconds: args.files as f64 / BACKUP_RATE,
+        repair_seconds: (disk_content / REPAIR_BYTE_RATE)
+            .max(seeks / (helpers * args.disk_iops as f64 * (1.0 - PEAK_FILL))),
+        scrub_byte_rate: disk_content / (SCRUB_DAY_COUNT * DAY_SECONDS),
+        archive_size: args.bytes as f64 + ARCHIVE_BASE_COUNT * base_size,
+        archive_put_count: load.chunk_rate / args.peak / region_copies(args) * MONTH_SECONDS,
+    }
 }

@@ -69,13 +69,20 @@ fn the_scenario_is_described() {
 }
 
 #[test]
+fn connections_decide_only_while_most_clients_are_old() {
+    assert_eq!(plan(SCENARIO, "").needs[0].0, "disk operations");
+    let old = plan(SCENARIO, "--old-client-percent 100");
+    assert_eq!((old.needs[0].0, whole(old.machines)), ("connections", 4122));
+}
+
+#[test]
 fn each_resource_can_decide() {
     for (more, resource) in [
         ("", "redundancy"),
         ("--bytes 2PB", "disk space"),
         ("--operations 200M", "disk operations"),
         ("--files 20B", "metadata"),
-        ("--users 1M", "connections"),
+        ("--users 10M", "connections"),
         ("--operations 200M --disk-iops 1M --cores 1", "processor"),
         ("--users 1M --connections 1M --memory 8GB", "memory"),
         ("--operations 10M --gbits 0.1", "network"),
@@ -137,8 +144,13 @@ fn each_limit_can_be_exceeded() {
         ("--regions 16", "regions"),
         ("--users 5M --connections 1k", "nodes"),
         ("--bytes 10PB --disks 500", "disks per node"),
-        ("--users 10M --connections 1M", "connections per node"),
-        ("--users 10M --connections 1k", "tree partitions"),
+        ("--users 10M --connections 1M --memory 1TB --cores 256", "connections per node"),
+        ("--users 50M --old-client-percent 100", "tree partitions"),
+        ("--files 20B", "GB in a tree partition"),
+        ("--users 200M", "revocations in an hour"),
+        ("--operations 10M", "chunks a second through the archiver"),
+        ("--files 20B", "GB that a restore loads onto one machine"),
+        ("--files 5B", "hours to restore the metadata"),
         ("--bytes 100PB --files 100B", "index partitions"),
         ("--bytes 10PB", "placement groups"),
         ("--files 200B", "hours to mark for daily garbage collection"),

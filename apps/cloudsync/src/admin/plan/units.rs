@@ -25,10 +25,16 @@ pub const PUT_BYTE_SECONDS: f64 = 7.6e-9;
 /// Core-seconds per downloaded byte (`s3`).
 pub const GET_BYTE_SECONDS: f64 = 1.1e-9;
 
-/// Bytes of a node's memory per idle device (`devices`).
-pub const DEVICE_MEMORY_SIZE: f64 = 92e3;
-/// Cores per idle device (`devices`).
-pub const DEVICE_CORES: f64 = 20e-6;
+/// Bytes of a node's memory per idle device with three folders, the kernel's included (`devices`).
+pub const DEVICE_MEMORY_SIZE: f64 = 40e3;
+/// Cores per such device (`devices`).
+pub const DEVICE_CORES: f64 = 10e-6;
+/// Bytes of a node's memory for each folder that a client of an earlier release polls (`devices`).
+pub const POLL_MEMORY_SIZE: f64 = 92e3;
+/// Cores for each such folder (`devices`).
+pub const POLL_CORES: f64 = 20e-6;
+/// Bytes of the compressed map per placement slot (`map`).
+pub const MAP_SLOT_SIZE: f64 = 5.3;
 /// Bytes a second that an idle device sends and receives together (`idle`).
 pub const DEVICE_BYTE_RATE: f64 = 2300.0 / 60.0;
 
@@ -38,6 +44,8 @@ pub const MARK_RATE: f64 = 320_000.0;
 pub const BACKUP_RATE: f64 = 50_000.0;
 /// Bytes a second at which a lost disk is rebuilt under load (`block`).
 pub const REPAIR_BYTE_RATE: f64 = 145e6;
+/// Bytes of metadata a second that a restore loads (`scenario`).
+pub const RESTORE_BYTE_RATE: f64 = 18.5e6;
 /// Small files a second that one node has stored while it archived them (`recovery`).
 pub const ARCHIVE_RATE: f64 = 22_758.0;
 
@@ -57,6 +65,18 @@ pub const FILTER_SIZE: f64 = 2.4;
 pub const MARK_SIZE: f64 = 4.1;
 /// Bytes of memory per chunk in the archiver's inventory.
 pub const INVENTORY_SIZE: f64 = 32.0;
+/// Partitions of each kind in a new cluster.
+pub const FIRST_PARTITION_COUNT: usize = 4;
+/// Seconds after which a device renews its session token, and has its folders checked again.
+pub const RENEWAL_SECONDS: f64 = 0.85 * 3600.0;
+/// Seconds between the maps that a client of an earlier release fetches during a repair.
+pub const MAP_POLL_SECONDS: f64 = 480.0;
+/// Seconds in which retention reads every version.
+pub const RETENTION_SECONDS: f64 = 3600.0;
+/// Chunks that the archiver copies at once.
+pub const ARCHIVE_COPY_COUNT: f64 = 12.0;
+/// Bases that the archive keeps by default.
+pub const ARCHIVE_BASE_COUNT: f64 = 120.0;
 /// Days in which scrubbing reads every disk.
 pub const SCRUB_DAY_COUNT: f64 = 30.0;
 
@@ -74,5 +94,17 @@ pub const COLD_READ_SHARE: f64 = 0.25;
 pub const PARTITION_SIZE: f64 = 200e9;
 /// Commands a second per partition: a fifth of what two cores commit.
 pub const PARTITION_RATE: f64 = 1000.0;
-/// Placement slots per disk. With fewer, disks fill unevenly.
-pub const DISK_SLOT_COUNT: f64 = 100.0;
+/// Seeks for reading a shard: one for the disk's index, which is larger than the cache, and one for the shard.
+pub const READ_SEEK_COUNT: f64 = 2.0;
+/// Core-seconds of a handshake.
+pub const HANDSHAKE_SECONDS: f64 = 1e-3;
+/// Reads of metadata for a sign-in: the device, the account and its groups.
+pub const SIGN_IN_READ_COUNT: f64 = 3.0;
+/// Days between the revocations that concern a user.
+pub const REVOCATION_DAY_COUNT: f64 = 10.0;
+/// Seconds of a round trip to the farthest region.
+pub const FAR_ROUND_TRIP_SECONDS: f64 = 0.14;
+/// Seconds in which the archive's store takes an object.
+pub const ARCHIVE_PUT_SECONDS: f64 = 0.1;
+/// Hours that a restore may take.
+pub const RESTORE_HOUR_COUNT_MAX: f64 = 12.0;

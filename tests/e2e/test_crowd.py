@@ -1,0 +1,86 @@
+"""A device waits once for all its folders, and visitors of presigned URLs do not hold up their application."""
+
+import os
+import re
+import socket
+from contextlib import ExitStack
+from urllib.parse import urlsplit
+
+import pytest
+
+from harness import eventually
+from harness.devices import Device
+from harness.released import released_binary
+from harness.s3 import announced_gateway, new_bucket
+
+SHARED = ("one", "two", "three")
+
+
+def waiting_count(cluster):
+    metrics = cluster.sandbox.run("curl", "-s", f"http://127.0.0.1:{cluster.port + 2}/metrics").text
+    return int(re.search(r"^cloudsync_polls (\d+)$", metrics, re.MULTILINE)[1])
+
+
+def follow_shared_folders(cluster, device_program):
+    """Bob's device has three of ann's folders, and gets an edit in each without being asked to look."""
+    ann, bob = cluster.user("ann"), cluster.user("bob")
+    bob("mkdir", "/box")
+    for name in SHARED:
+        ann("mkdir", f"/{name}")
+        bob("shared", "add", f"id:{ann.json('share', f'/{name}', 'bob')['namespace']}", f"/box/{name}")
+    cluster.cloudsync = device_program
+    device = Device.join(cluster, "bob", "laptop")
+    device.once()
+    device.launch()
+    device.settle()
+    for name in SHARED:
+        ann("put", "-", f"/{name}/news", stdin=name)
+        eventually(lambda name=name: (device.folder / name / "news").read_text() == name)
+    return device
+
+
+def test_a_waiting_device_gets_the_edits_of_all_its_folders_also_after_a_restart(cluster):
+    cluster.up("--no-search")
+    device = follow_shared_folders(cluster, cluster.cloudsync)
+    cluster.stop()
+    cluster.up("--no-search")
+    cluster.acting_as("ann")("put", "-", "/two/later", stdin="after a restart")
+    assert eventually(lambda: (device.folder / "two/later").read_text() == "after a restart")
+
+
+@pytest.mark.slow
+def test_the_waits_that_news_have_split_become_one_again(cluster):
+    cluster.up("--no-search")
+    follow_shared_folders(cluster, cluster.cloudsync)
+    assert eventually(lambda: waiting_count(cluster) == 1, 120)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("released", ["node", "device"])
+def test_this_build_and_the_released_one_follow_each_other(cluster, sandbox, released):
+    programs = {"node": cluster.cloudsync, "device": cluster.cloudsync, released: sandbox.program(released_binary())}
+    cluster.cloudsync = programs["node"]
+    cluster.up("--no-search")
+    follow_shared_folders(cluster, programs["device"])
+    assert eventually(lambda: waiting_count(cluster) > len(SHARED))
+
+
+@pytest.mark.slow
+def test_slow_visitors_of_a_presigned_url_leave_the_key_to_its_application(cluster):
+    cluster.up("--no-search")
+    s3 = announced_gateway(cluster, cluster.user("ann")).client()
+    bucket = new_bucket(s3)
+    s3.put_object(Bucket=bucket, Key="film", Body=os.urandom(12_000_000))
+    url = urlsplit(s3.generate_presigned_url("get_object", {"Bucket": bucket, "Key": "film"}))
+    with ExitStack() as stack:
+
+        def visit():
+            visitor = stack.enter_context(socket.socket())
+            visitor.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+            visitor.connect((url.hostname, url.port))
+            visitor.sendall(f"GET {url.path}?{url.query} HTTP/1.1\r\nHost: {url.netloc}\r\n\r\n".encode())
+            return visitor.recv(12).split()[1]
+
+        assert [visit() for _ in range(257)] == [b"200"] * 256 + [b"503"]
+        s3.put_object(Bucket=bucket, Key="new", Body=b"written meanwhile")
+        assert s3.get_object(Bucket=bucket, Key="new")["Body"].read() == b"written meanwhile"
