@@ -3,20 +3,24 @@
 import argparse
 import json
 import os
+import signal
 import statistics
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 from collections.abc import Iterator
-from contextlib import closing
+from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import Any
 
-from harness import Cluster, Sandbox, binary
+from harness import Cluster, Process, Sandbox, binary
 from harness.machines import Machine
 
 LOUD_COUNT = 20
+# The node runs, and is then stopped. Sending ten times its capacity takes more processor time than serving it once.
+RUN_SECONDS, STOP_SECONDS = 0.005, 0.015
 USEFUL_SHARE_MIN = 0.7
 # Latency is normal up to twice what it was, and this much.
 LATENCY_SLACK_SECONDS = 0.01
@@ -31,14 +35,36 @@ def parse() -> argparse.Namespace:
     return parser.parse_args()
 
 
+@contextmanager
+def slowed(server: Process) -> Iterator[None]:
+    is_over = threading.Event()
+
+    def throttle() -> None:
+        while not is_over.wait(RUN_SECONDS):
+            os.kill(server.pid, signal.SIGSTOP)
+            time.sleep(STOP_SECONDS)
+            os.kill(server.pid, signal.SIGCONT)
+
+    thread = threading.Thread(target=throttle)
+    thread.start()
+    try:
+        yield
+    finally:
+        is_over.set()
+        thread.join()
+
+
 def measure(program: Path, options: argparse.Namespace) -> Any:
-    """The node has one core, and the load the others."""
+    """The node has a quarter of one core, and the load the others."""
     cores = sorted(os.sched_getaffinity(0))
     with tempfile.TemporaryDirectory() as directory, closing(Sandbox(Path(directory))) as sandbox:
         cluster = Cluster(sandbox)
         node = Machine(cluster, "node", 6, {"cluster.pg_count": 16, "search.enabled": False})
         node.cloudsync = sandbox.program("taskset", "--cpu-list", cores[0], program)
         node.found()
+        node.stop()
+        server = node.start()
+        cluster.wait_until_healthy()
         logins = [f"loud{number}" for number in range(LOUD_COUNT)]
         quiet, *_ = [cluster.user(login) for login in ["quiet", *logins]]
         flood = sandbox.program("taskset", "--cpu-list", ",".join(map(str, cores[1:] or cores)), binary("chaos"))
@@ -46,9 +72,10 @@ def measure(program: Path, options: argparse.Namespace) -> Any:
         loud = [f"{cluster.work / login}.cred" for login in logins]
         load = flood.spawn("flood", "--quiet", cluster.work / "quiet.cred", *sizes, *loud)
         statuses = []
-        while load.is_running:
-            time.sleep(3)
-            if "offering" in load.out.read_text():
+        load.wait_for("measuring")
+        with slowed(server):
+            while load.is_running:
+                time.sleep(3)
                 statuses.append(cluster.admin.attempt("admin", "cluster", "status"))
         assert "capacity" in load.out.read_text(), load.output[-2000:]
         found = json.loads(load.out.read_text().splitlines()[-1])
@@ -79,7 +106,7 @@ def verdicts(found: Any) -> Iterator[tuple[bool, str]]:
 
 def show(title: str, program: Path, options: argparse.Namespace) -> bool:
     found = measure(program, options)
-    print(f"{title}: one core lists {options.entries:,} entries {found['capacity']:.0f} times a second")
+    print(f"{title}: the node lists {options.entries:,} entries {found['capacity']:.0f} times a second")
     judged = list(verdicts(found))
     print("\n".join(f"{'green' if has_held else 'RED':6} {text}" for has_held, text in judged), flush=True)
     return all(has_held for has_held, _ in judged)

@@ -170,7 +170,7 @@ async fn offer(loud: &[Arc<Person>], entries: u32, rate: f64, time: Duration) ->
     answered.load(Relaxed) as f64 / began.elapsed().as_secs_f64()
 }
 
-/// Reports a line of JSON as each load begins, and one with all figures at the end.
+/// Reports a line of JSON as each phase begins, and one with all figures at the end.
 pub async fn run(env: &Env, flood: &Flood, report: fn(&str) -> Result<()>) -> Result<()> {
     let (quiet, mut loud) = (Arc::new(Person::sign_in(env, &flood.quiet).await?), Vec::new());
     for path in &flood.loud {
@@ -182,6 +182,8 @@ pub async fn run(env: &Env, flood: &Flood, report: fn(&str) -> Result<()>) -> Re
         }
         loud.push(Arc::new(person));
     }
+    report("{\"measuring\":true}\n")?;
+    sleep(QUIET_PERIOD * 5).await;
     let (capacity, samples) = (capacity(&loud, flood.entries).await?, Samples::default());
     let (began, worker) = (now(), spawn(work_quietly(quiet.clone(), samples.clone())));
     sleep(RECOVERY_TIMES[1] - RECOVERY_TIMES[0]).await;

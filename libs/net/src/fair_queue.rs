@@ -15,7 +15,7 @@ use types::{Identity, NamespaceId, TenantId};
 
 use crate::Caller;
 use crate::fair_line::FairLine;
-use crate::limits::CROWDED_PEOPLE_COUNT_MIN;
+use crate::limits::{CROWDED_PEOPLE_COUNT_MIN, REQUEST_TIME_MIN};
 
 /// The shape of a queue.
 #[derive(Clone, Copy, Debug)]
@@ -75,8 +75,7 @@ pub(crate) struct FairQueue {
 #[derive(Debug)]
 struct State {
     running_count: usize,
-    /// The requests finished, each fading with the target time, as of this instant.
-    finished: (f64, Instant),
+    finished: Finished,
     line: FairLine<Party, u64>,
     /// Tells each request in the line that it may run. One that has been evicted finds its sender gone.
     bells: BTreeMap<u64, oneshot::Sender<()>>,
@@ -85,10 +84,33 @@ struct State {
     crowds: BTreeMap<NamespaceId, BTreeMap<Party, usize>>,
 }
 
+/// The durations of the requests finished, in seconds, each fading with the target time.
+#[derive(Clone, Copy, Debug)]
+struct Finished {
+    sum: f64,
+    sum_of_squares: f64,
+    as_of: Instant,
+}
+
+impl Finished {
+    fn now(self, target: Duration) -> Self {
+        let (as_of, Self { sum, sum_of_squares, .. }) = (time::now(), self);
+        let kept = (-as_of.saturating_duration_since(self.as_of).div_duration_f64(target)).exp();
+        Self { sum: sum * kept, sum_of_squares: sum_of_squares * kept, as_of }
+    }
+
+    /// Their number, in which quick ones count for little beside slow ones. Otherwise a flood of trifles would let so many
+    /// of the slow ones run that none finished in time.
+    fn count(self) -> usize {
+        (self.sum * self.sum / self.sum_of_squares) as usize
+    }
+}
+
 /// The right to run, until it is dropped.
 #[derive(Debug)]
 pub(crate) struct Turn {
     queue: Arc<FairQueue>,
+    began: Instant,
     /// Whether the request has done its work.
     pub is_finished: bool,
 }
@@ -105,14 +127,20 @@ struct Place {
 impl FairQueue {
     pub(crate) fn new(pace: Pace, running_count_min: usize) -> Arc<Self> {
         let (line, bells, crowds) = Default::default();
-        let state =
-            State { running_count: 0, finished: (0.0, time::now()), line, bells, ticket_count: 0, crowds };
+        let finished = Finished { sum: 0.0, sum_of_squares: 0.0, as_of: time::now() };
+        let state = State { running_count: 0, finished, line, bells, ticket_count: 0, crowds };
         Arc::new(Self { pace, running_count_min, state: Mutex::new(state) })
     }
 
     /// A request that takes longer than this is waiting for something else, and should give up its turn.
     pub(crate) fn turn_time(&self) -> Duration {
         2 * self.pace.target
+    }
+
+    /// Until when a request can begin and still be expected to finish by its deadline.
+    pub(crate) fn latest_start(&self, deadline: Instant) -> Instant {
+        let left = deadline.saturating_duration_since(time::now());
+        time::now() + left.saturating_sub((left / 2).max(self.pace.target))
     }
 
     pub(crate) fn has_line(&self) -> bool {
@@ -124,7 +152,7 @@ impl FairQueue {
         let mut state = self.lock();
         (state.line.len() == 0 && self.has_room(&state)).then(|| {
             state.running_count += 1;
-            Turn { queue: self.clone(), is_finished: false }
+            self.turn()
         })
     }
 
@@ -160,19 +188,19 @@ impl FairQueue {
             Place { queue: self.clone(), path, namespace, ticket, bell }
         };
         match time::timeout_at(until, &mut place.bell).await {
-            Ok(Ok(())) => Ok(Turn { queue: self.clone(), is_finished: false }),
+            Ok(Ok(())) => Ok(self.turn()),
             _ => Err(place.path[1].clone()),
         }
     }
 
-    fn finished_lately(&self, state: &State) -> f64 {
-        let (count, then) = state.finished;
-        count * (-then.elapsed().div_duration_f64(self.pace.target)).exp()
+    fn turn(self: &Arc<Self>) -> Turn {
+        Turn { queue: self.clone(), began: time::now(), is_finished: false }
     }
 
     fn has_room(&self, state: &State) -> bool {
         state.running_count < self.running_count_min
-            || state.running_count < (self.finished_lately(state) as usize).min(self.pace.running_count_max)
+            || state.running_count
+                < state.finished.now(self.pace.target).count().min(self.pace.running_count_max)
     }
 
     fn advance(&self, state: &mut State) {
@@ -192,7 +220,10 @@ impl Drop for Turn {
         let mut state = self.queue.lock();
         state.running_count -= 1;
         if self.is_finished {
-            state.finished = (self.queue.finished_lately(&state) + 1.0, time::now());
+            let seconds = self.began.elapsed().max(REQUEST_TIME_MIN).as_secs_f64();
+            state.finished = state.finished.now(self.queue.pace.target);
+            state.finished.sum += seconds;
+            state.finished.sum_of_squares += seconds * seconds;
         }
         self.queue.advance(&mut state);
     }

@@ -194,8 +194,12 @@ pub(crate) const METADATA_PACE: Pace =
 /// Requests for content. The target is above a write to hard disks in two regions.
 pub(crate) const CONTENT_PACE: Pace =
     Pace { target: Duration::from_secs(2), running_count_max: 512, waiting_count_max: 768 };
-/// Requests of each kind that run at once on two cores, however slowly they finish.
+/// Requests of each kind that run at once by default, however slowly they finish.
 pub const RUNNING_COUNT_MIN: usize = 32;
+/// Number of those who had nothing waiting that may go ahead of a round.
+pub const FAST_PARTY_COUNT_MAX: usize = 4;
+/// No request counts as quicker than this.
+pub const REQUEST_TIME_MIN: Duration = Duration::from_micros(100);
 /// A namespace for which this many people are waiting has one share for them all.
 pub const CROWDED_PEOPLE_COUNT_MIN: usize = 8;
 /// Retry delay for a request whose turn did not come.

@@ -48,7 +48,7 @@ pub async fn in_turn<'a>(
     let turn = match queue.try_enter() {
         Some(turn) => turn,
         None => {
-            let until = time::now() + deadline.saturating_duration_since(time::now()) / 2;
+            let until = queue.latest_start(deadline);
             let entered =
                 Box::pin(queue.enter(Party::of(caller), namespace_of(method, &header), until)).await;
             entered.map_err(|who| {

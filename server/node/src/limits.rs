@@ -138,3 +138,6 @@ pub const STRIPE_AFTER_DEFAULT: u32 = 7;
 pub const CLIENT_COUNT_MIN: usize = 7168;
 /// Clients on TCP leave a node one in this many of its file descriptors.
 pub const DESCRIPTOR_RESERVE_DIVISOR: usize = 5;
+/// Clients' requests of each kind that run at once on a core, however slowly they finish. With more, requests that take
+/// over 50 ms of a core would begin faster than they end.
+pub const RUNNING_COUNT_PER_CORE: usize = 8;

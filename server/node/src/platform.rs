@@ -24,7 +24,7 @@ use types::limits::NODE_DEVICE_COUNT_MAX;
 use types::{ClusterId, Millis, Result, Serial};
 
 use crate::config::NodeConfig;
-use crate::limits::{CLIENT_COUNT_MIN, DESCRIPTOR_RESERVE_DIVISOR};
+use crate::limits::{CLIENT_COUNT_MIN, DESCRIPTOR_RESERVE_DIVISOR, RUNNING_COUNT_PER_CORE};
 use crate::listeners::{Listeners, View};
 
 /// A node's platform. Certificates and keys are opaque PEM text.
@@ -150,7 +150,7 @@ fn scaled_load() -> Load {
     let descriptors = env::process::raise_descriptor_limit().map_or(usize::MAX, |limit| limit as usize);
     let for_memory = scaled(load.client_connections).clamp(CLIENT_COUNT_MIN, NODE_DEVICE_COUNT_MAX);
     load.client_connections = for_memory.min(descriptors - descriptors / DESCRIPTOR_RESERVE_DIVISOR);
-    load.running_requests *= env::process::core_count().div_ceil(2);
+    load.running_requests = RUNNING_COUNT_PER_CORE * env::process::core_count();
     for lane in [net::Lane::Nodes, net::Lane::Clients] {
         let allowance = &mut load.lanes[lane as usize];
         allowance.bytes = scaled(allowance.bytes);

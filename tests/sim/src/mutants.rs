@@ -162,10 +162,7 @@ const SCENARIOS: [(Mutant, [&str; 4]); 59] = [
         Mutant::FeedWithoutLeader,
         ["sim", "--lib", "--", "a_wait_leaves_a_leader_that_is_cut_off_from_its_voters"],
     ),
-    (
-        Mutant::WatchLeftBehind,
-        ["follow", "--lib", "--", "a_folder_is_checked_again_when_its_slot_has_moved"],
-    ),
+    (Mutant::WatchLeftBehind, ["follow", "--lib", "--", "a_folder_is_checked_again_when_its_slot_has_moved"]),
     (
         Mutant::LookupJoinedLate,
         ["metaserver", "--lib", "--", "a_lookup_is_answered_by_a_batch_that_is_sent_after_it"],

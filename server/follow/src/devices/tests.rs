@@ -78,7 +78,8 @@ async fn device(waits: Arc<DeviceWaits>, number: u64) {
 fn start(map: ClusterMap) -> (Arc<Voters>, Arc<DeviceWaits>, JoinSet<()>) {
     let (voters, map) = (Arc::new(Voters::default()), watch::Sender::new(Arc::new(map)));
     let endpoints = Endpoints { addresses: Vec::new(), transport: Transport::Tcp };
-    let follower = Follower::new(Arc::new(Cluster::new(Env::simulated(1), voters.clone(), endpoints, map, WAIT)));
+    let follower =
+        Follower::new(Arc::new(Cluster::new(Env::simulated(1), voters.clone(), endpoints, map, WAIT)));
     let mut running = JoinSet::new();
     running.spawn(follower.clone().run());
     (voters, Arc::new(DeviceWaits::new(follower, ClusterSecret::first([1; 32]))), running)

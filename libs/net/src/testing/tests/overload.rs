@@ -26,6 +26,9 @@ impl Service for Processor {
             if request.method == Method::Stat as u16 {
                 time::sleep(Duration::from_secs(60)).await;
             }
+            if request.method == Method::FetchMap as u16 {
+                return Ok(Reply::default());
+            }
             let _processor = self.0.lock().await;
             time::sleep(ms(1000 / CAPACITY)).await;
             Ok(Reply::default())
@@ -79,6 +82,15 @@ async fn ten_times_the_capacity_leaves_it_useful_and_a_quiet_person_unharmed() {
     assert!(slowed.iter().all(|it| it.who != "user/user9999"), "{slowed:?}");
     assert_eq!(world.offer(CAPACITY / 2, Method::FetchNamespace, |_| (1, 1)).await, CAPACITY * SECONDS / 2);
     assert_eq!(world.1.slowdowns().recent(), []);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_flood_of_trifles_does_not_make_the_real_work_late() {
+    let world = World::new();
+    let trifles = world.offer(6 * CAPACITY, Method::FetchMap, |number| (10 + number % 40, 0));
+    let (served, _) =
+        futures::join!(world.offer(3 * CAPACITY, Method::FetchNamespace, |number| (number % 4, 1)), trifles);
+    assert!(served > CAPACITY * SECONDS * 9 / 10, "{served}");
 }
 
 #[tokio::test(start_paused = true)]
