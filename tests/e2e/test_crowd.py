@@ -12,6 +12,7 @@ from harness import eventually
 from harness.devices import Device
 from harness.released import released_binary
 from harness.s3 import announced_gateway, new_bucket
+from harness.web_api import new_user
 
 SHARED = ("one", "two", "three")
 
@@ -46,6 +47,23 @@ def test_a_waiting_device_gets_the_edits_of_all_its_folders_also_after_a_restart
     cluster.up("--no-search")
     cluster.acting_as("ann")("put", "-", "/two/later", stdin="after a restart")
     assert eventually(lambda: (device.folder / "two/later").read_text() == "after a restart")
+
+
+@pytest.mark.slow
+def test_a_browser_hears_of_no_change_after_its_grant_has_expired(cluster):
+    cluster.up("--no-search")
+    ann, live = cluster.user("ann"), new_user(cluster, "bob").live()
+    bob = cluster.sign_in("bob")
+    ann("mkdir", "/team")
+    namespace = ann.json("share", "/team", "bob", "--valid", "8s")["namespace"]
+    live.send({"watch": [{"id": "team", "ns": str(namespace)}]})
+    first = live.receive()
+    bob("shared", "add", f"id:{namespace}", "/team")
+    eventually(lambda: not bob.attempt("ls", "/team"))
+    ann("put", "-", "/team/secret", stdin="news")
+    while (message := live.receive()) == first:
+        pass
+    assert message == {"id": "team", "code": "denied"}
 
 
 @pytest.mark.slow

@@ -15,3 +15,5 @@ pub const SESSION_REQUEST_COUNT_MAX: usize = 64;
 pub const DRAIN_SIZE_MAX: usize = 256 * MIB;
 /// Maximum time spent draining such a body.
 pub const DRAIN_TIME_MAX: Duration = Duration::from_secs(60);
+/// No 503 is sent sooner than this. A client that ignores `Retry-After` would otherwise keep a core busy with refusing it.
+pub const REFUSAL_TIME_MIN: Duration = Duration::from_millis(500);

@@ -12,6 +12,7 @@ use tracing::debug;
 use types::limits::GATEWAY_HEAD_SIZE_MAX;
 
 use crate::body::{Remainder, RequestBody};
+use crate::limits::REFUSAL_TIME_MIN;
 
 /// A protocol on top of HTTP.
 #[async_trait]
@@ -56,6 +57,7 @@ impl<P: Protocol> HttpService for Front<P> {
         debug!(id, %method, path, status = status.as_u16(), from = %from.address, micros, "{} request", P::NAME);
         if status == StatusCode::SERVICE_UNAVAILABLE {
             response.headers_mut().entry(header::RETRY_AFTER).or_insert(HeaderValue::from_static("1"));
+            env::time::sleep_until(started + REFUSAL_TIME_MIN).await;
         }
         let is_reusable = match unread.try_recv() {
             Err(_) => true,

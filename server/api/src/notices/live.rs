@@ -182,10 +182,10 @@ impl Live {
                 Event::Received(Some(Message::Text(text))) => self.on_message(&text).await.is_none(),
                 Event::Received(Some(Message::Close(_)) | None) => true,
                 Event::Received(Some(_)) => false,
-                Event::Changed(index) => self.notify(index, false).await.is_none(),
+                Event::Changed(index) => self.on_change(index).await.is_none(),
                 Event::Repeat => {
                     repeat = now() + LIVE_REPEAT_PERIOD;
-                    self.end_deleted_watches().await.is_none() || self.notify_all().await.is_none()
+                    self.notify_all().await.is_none()
                 }
                 Event::Revoked => match self.renew_session().await {
                     Some(renewed) => {
@@ -268,22 +268,31 @@ impl Live {
         Some(())
     }
 
-    /// A shared folder's own journal does not record that it was deleted.
-    async fn end_deleted_watches(&mut self) -> Option<()> {
-        for watch in std::mem::take(&mut self.watches) {
-            let is_own = self.person.link_target.is_none() && watch.space.namespace.id() == self.person.home;
-            let problem = if is_own { None } else { resolve_watch(&self.person, &watch.wanted).await.err() };
-            match problem.map(|problem| problem.code()) {
-                Some(code @ (Reason::Denied | Reason::NotFound)) => {
-                    self.send(&ServerMessage::Gone { id: &watch.wanted.id, code }).await?
-                }
-                _ => self.watches.push(watch),
-            }
+    /// Ends a watch whose folder was deleted or whose grant has expired, which no revocation announces. True if it goes on.
+    async fn check_access(&mut self, index: usize, reasons: &[Reason]) -> Option<bool> {
+        let watch = &self.watches[index];
+        let is_own = self.person.link_target.is_none() && watch.space.namespace.id() == self.person.home;
+        let problem = if is_own { None } else { resolve_watch(&self.person, &watch.wanted).await.err() };
+        let Some(code) = problem.map(|problem| problem.code()).filter(|code| reasons.contains(code)) else {
+            return Some(true);
+        };
+        let ended = self.watches.remove(index);
+        self.send(&ServerMessage::Gone { id: &ended.wanted.id, code }).await.map(|()| false)
+    }
+
+    /// A client whose path has gone hears of the change, and can follow a folder that was moved.
+    async fn on_change(&mut self, index: usize) -> Option<()> {
+        if self.check_access(index, &[Reason::Denied]).await? {
+            self.notify(index, false).await
+        } else {
+            Some(())
         }
-        Some(())
     }
 
     async fn notify_all(&mut self) -> Option<()> {
+        for index in (0..self.watches.len()).rev() {
+            self.check_access(index, &[Reason::Denied, Reason::NotFound]).await?;
+        }
         // Only sending reveals a client that has vanished, and proxies close silent connections.
         if self.watches.is_empty() {
             return self.send_frame(Message::Ping(Default::default())).await;

@@ -26,7 +26,7 @@ impl Devices {
 
     /// The machines that their connections take. Each kind has its own limit.
     pub fn machines(self) -> f64 {
-        (self.waiting / NODE_DEVICE_COUNT_MAX as f64).max(self.polls / QUIC_CLIENT_COUNT_MAX as f64)
+        (self.count / NODE_DEVICE_COUNT_MAX as f64).max(self.polls / QUIC_CLIENT_COUNT_MAX as f64)
     }
 
     /// The partitions whose voters can hold all polls.

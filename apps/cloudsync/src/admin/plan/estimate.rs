@@ -336,6 +336,10 @@ fn grown_partitions(nodes_per_region: f64, copies: usize, rate: f64) -> f64 {
 fn placement_groups(args: &PlanArgs, disks: f64) -> f64 {
     let (mut count, disks) =
         (PG_COUNT_DEFAULT as usize, (disks / f64::from(args.regions)).min(1e12) as usize);
+    // With many regions, an operator has to begin with fewer.
+    while count > 1 && count * args.profile.n() * args.regions as usize > PLACED_SLOT_COUNT_MAX {
+        count /= 2;
+    }
     while is_short_of_slots(count * args.profile.n(), disks) {
         count *= 2;
     }

@@ -30,40 +30,45 @@ fn plan(base: &str, more: &str) -> Estimate {
 fn the_scenario_is_described() {
     let args = parse(SCENARIO, "");
     expect![[r#"
-        machines          1,032, decided by connections
-        disks             2,379 of 16 TB
+        machines          390, decided by disk operations
+        disks             4,650 of 16 TB
         content           15 PB on disks, with 4+2
         small chunks      0.7% of that, beyond what erasure coding would take
         metadata          232 TB, and 8.7 TB for search
-        partitions        384 tree, 96 index
-        placement groups  16,384 per region
-        peak              45,000,000 devices, 6,944 commits a second, 137.4 Gbit/s
-        monthly traffic   7.6 PB to clients, 600 TB between regions
-        daily upkeep      11 h to mark what is in use, 278 h for a backup
-        each disk         13 h to rebuild, 2.5 MB/s to scrub
+        partitions        256 tree, 255 index
+        placement groups  32,768 per region
+        peak              45,000,000 devices, 6,944 commits a second, 137.6 Gbit/s
+        monthly traffic   7.7 PB to clients, 600 TB between regions
+        daily upkeep      475 h to mark what is in use, 278 h for a backup
+        archive           11 PB, and 4,749,045,852 objects a month
+        each disk         40 h to rebuild, 1.3 MB/s to scrub
 
         resource         machines
-        connections         1,032
-        disk operations       201
+        disk operations       390
+        connections           135
         disk space             99
-        memory                 84
-        processor              66
         metadata               63
-        network                12
+        memory                 48
+        processor              45
+        network                15
         redundancy              9
 
         cost       a month
-        machines  $309,600
-        disks      $57,096
-        ssds       $82,560
-        traffic    $82,356
-        total     $531,612
+        machines  $117,000
+        disks     $111,600
+        ssds       $31,200
+        traffic    $83,027
+        total     $342,827
 
-        limit exceeded                  needed    limit
-        tree partitions                    384      256
-        placement slots                294,912  262,144
-        hours for the daily backup         278       24
-        GB of memory for the archiver    1,267      128
+        limit exceeded                               needed    limit
+        placement groups                             32,768   16,384
+        placement slots                             589,824  262,144
+        hours to mark for daily garbage collection      475       24
+        hours for the daily backup                      278       24
+        chunks a second through the archiver          5,497      120
+        GB that a restore loads onto one machine     50,617    8,000
+        hours to restore the metadata                   761       12
+        GB of memory for the archiver                 1,267      128
     "#]]
     .assert_eq(&as_text(&args, &estimate(&args).unwrap()));
 }
@@ -152,7 +157,7 @@ fn each_limit_can_be_exceeded() {
         ("--files 20B", "GB that a restore loads onto one machine"),
         ("--files 5B", "hours to restore the metadata"),
         ("--bytes 100PB --files 100B", "index partitions"),
-        ("--bytes 10PB", "placement groups"),
+        ("--bytes 20PB", "placement groups"),
         ("--files 200B", "hours to mark for daily garbage collection"),
         ("--files 5B", "hours for the daily backup"),
         ("--operations 10B", "commits a second through the archiver"),
