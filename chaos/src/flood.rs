@@ -141,7 +141,8 @@ fn summarise(samples: &Samples, from: Instant, until: Instant) -> Value {
 /// Listings a second.
 async fn capacity(loud: &[Arc<Person>], entries: u32) -> Result<f64> {
     let (end, mut workers, mut total) = (now() + MEASURING_TIME, JoinSet::new(), 0);
-    for person in loud.iter().cycle().take(MEASURING_COUNT).cloned() {
+    for person in loud.iter().cycle().take(MEASURING_COUNT) {
+        let person = person.clone();
         workers.spawn(async move {
             let mut count = 0;
             while person.list(entries, false).await.map(|()| now() < end)? {
@@ -162,7 +163,7 @@ async fn offer(loud: &[Arc<Person>], entries: u32, rate: f64, time: Duration) ->
     for (number, person) in loud.iter().cycle().take((rate * time.as_secs_f64()) as usize).enumerate() {
         sleep_until(began + Duration::from_secs_f64(number as f64 / rate)).await;
         let (person, answered, is_released) =
-            (person.clone(), answered.clone(), number % loud.len() % 2 == 0);
+            (person.clone(), answered.clone(), (number % loud.len()).is_multiple_of(2));
         spawn(
             async move { answered.fetch_add(person.list(entries, is_released).await.is_ok().into(), Relaxed) },
         );

@@ -60,7 +60,7 @@ fn a_device_misses_no_change_while_slots_move() {
         let (home, slot) = (ann.home(), ann.signed.home.slot());
         let moves = Repeated::start(700, move |_| {
             let admin = admin.clone();
-            async move { drop(admin.move_slot(slot, elsewhere(&admin, slot).await).await.unwrap()) }
+            async move { admin.move_slot(slot, elsewhere(&admin, slot).await).await.unwrap() }
         });
         let (first, reader) = (head(&home).await, ann.sign_in_again(&world, 3).await);
         let follower = spawn(follow_until(reader.home(), first, Seq(first.0 + 40)));
@@ -151,7 +151,12 @@ fn a_former_member_learns_nothing_from_waiting() {
             change(&ann.home(), note("/secret")).await;
         };
         let (state, ()) = tokio::join!(wait_at(&bob, node, (folder, 0), WAIT), revoke);
-        assert_eq!(state.unwrap_err().code(), Some(types::ErrorCode::SignInAgain));
+        // Whether the voter or the node hears of the revocation first, the device gets no news.
+        let state = state.map_err(|e| e.code());
+        assert!(
+            matches!(state, Ok(WaitOutcome::AskVoter) | Err(Some(types::ErrorCode::SignInAgain))),
+            "{state:?}"
+        );
 
         // The mark is one that a member got, and nothing has changed since.
         let (bob, folder) = (bob.sign_in_again(&world, 3).await, question(id, head(&ann.home()).await));
