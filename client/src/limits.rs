@@ -63,6 +63,8 @@ pub const RETRY_BUDGET_MAX: f64 = 20.0;
 pub const RETRY_BUDGET_PER_SUCCESS: f64 = 0.1;
 /// The least pause without a budget.
 pub const RETRY_PAUSE_SLOW: Duration = Duration::from_secs(1);
+/// How often it doubles while a node stays busy.
+pub const BUSY_PAUSE_DOUBLING_COUNT: usize = 2;
 /// Folders that begin to wait within this time of each other do so in one request.
 pub const WAIT_GATHER_TIME: Duration = Duration::from_millis(5);
 /// A wait that ends this close to its time is over.

@@ -11,7 +11,7 @@ use types::limits::LOG_FULL_RETRY_MS;
 use types::{Advice, Error, ErrorKind};
 
 use crate::limits::{
-    CLIENT_BACKOFF_MS, ELECTION_RETRY_COUNT, RETRY_BUDGET_MAX, RETRY_BUDGET_PER_SUCCESS, RETRY_PAUSE_SLOW,
+    BUSY_PAUSE_DOUBLING_COUNT, CLIENT_BACKOFF_MS, ELECTION_RETRY_COUNT, RETRY_BUDGET_MAX, RETRY_BUDGET_PER_SUCCESS, RETRY_PAUSE_SLOW,
 };
 
 /// Retries are quick while an election may be under way, and after that while they have a budget. Successes refill it,
@@ -70,7 +70,11 @@ impl RetryPolicy {
         let pause = match is_free || self.budget.as_ref().is_none_or(draw) {
             true if told.is_none() => least,
             true => with_jitter(least, random),
-            false => with_jitter(least.max(RETRY_PAUSE_SLOW), random),
+            false if told.is_none() => with_jitter(least.max(RETRY_PAUSE_SLOW), random),
+            false => {
+                let grown = RETRY_PAUSE_SLOW * (1 << attempt.min(BUSY_PAUSE_DOUBLING_COUNT));
+                with_jitter(least.max(grown), random)
+            }
         };
         (least < left).then(|| pause.min(least.max(left / 2)))
     }
@@ -127,6 +131,16 @@ mod tests {
     async fn a_busy_node_is_left_alone_for_as_long_as_it_asks() {
         let found = pauses(&RetryPolicy::of_client(), &Error::busy("overloaded", 700)).await;
         assert!(found.iter().all(|pause| *pause >= 700) && found.iter().any(|pause| *pause != found[0]));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn without_a_budget_each_refusal_doubles_the_pause() {
+        let (policy, error) = (RetryPolicy::of_client(), Error::busy("overloaded", 700));
+        let pause = |attempt| policy.pause(&error, attempt, now() + Duration::from_secs(60), &Random::seeded(1));
+        (0..RETRY_BUDGET_MAX as usize).for_each(|_| assert!(pause(9).unwrap().as_millis() <= 1050));
+        for (attempt, least) in [(0, 1000), (1, 2000), (2, 4000), (9, 4000)] {
+            assert!((least..=least * 3 / 2).contains(&pause(attempt).unwrap().as_millis()));
+        }
     }
 
     #[tokio::test(start_paused = true)]

@@ -1,5 +1,6 @@
-"""A device waits once for all its folders, and visitors of presigned URLs do not hold up their application."""
+"""A device waits once for all its folders, and a crowd holds up neither an election nor an application."""
 
+import json
 import os
 import re
 import socket
@@ -8,12 +9,13 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from harness import eventually
+from harness import binary, eventually
 from harness.devices import Device
 from harness.released import released_binary
 from harness.s3 import announced_gateway, new_bucket
 from harness.web_api import new_user
 
+STATUS = ("admin", "cluster", "status")
 SHARED = ("one", "two", "three")
 
 
@@ -100,5 +102,28 @@ def test_slow_visitors_of_a_presigned_url_leave_the_key_to_its_application(clust
             return visitor.recv(12).split()[1]
 
         assert [visit() for _ in range(257)] == [b"200"] * 256 + [b"503"]
+        assert eventually(lambda: "slowing down presigned URLs of key" in cluster.admin.attempt(*STATUS).text)
         s3.put_object(Bucket=bucket, Key="new", Body=b"written meanwhile")
         assert s3.get_object(Bucket=bucket, Key="new")["Body"].read() == b"written meanwhile"
+
+
+@pytest.mark.slow
+def test_the_root_elects_a_leader_under_full_load(cluster, sandbox):
+    nodes = cluster.up_nodes("--nodes", 3, "--zones", 3, "--profile", "1+1")
+    cluster.wait_for_voters()
+    logins = ["quiet", *(f"loud{number}" for number in range(6))]
+    quiet, *_ = [cluster.user(login) for login in logins]
+    credentials = [f"{cluster.work / login}.cred" for login in logins]
+    flood = sandbox.program(binary("chaos")).spawn(
+        "flood", "--entries=1000", "--factors=3", "--seconds=20", "--quiet", *credentials
+    )
+    flood.wait_for("offering")
+    eventually(lambda: "slowing down" in cluster.admin.attempt(*STATUS).text)
+    leader = nodes.leader()
+    nodes.kill(leader)
+    assert eventually(lambda: nodes.leader() != leader)
+    assert "acknowledged" not in flood.out.read_text(), "the flood was over before the election"
+    flood.wait_for("acknowledged")
+    found = json.loads(flood.out.read_text().splitlines()[-1])
+    assert found["phases"][0]["after"]["seconds"] and not found["phases"][0]["after"]["errors"]
+    assert set(found["acknowledged"]) <= {line.rstrip("/") for line in quiet("ls", "/").text.split()}

@@ -1,5 +1,6 @@
 //! Live traffic counters.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 use crate::lane::Lane;
@@ -10,7 +11,7 @@ use crate::{Slowdowns, Transport};
 pub struct Counters {
     transports: [Tally; Transport::ALL.len()],
     lanes: [LaneTally; Lane::ALL.len()],
-    slowdowns: Slowdowns,
+    slowdowns: Arc<Slowdowns>,
 }
 
 /// Why a request, or a connection, was refused at once.
@@ -130,7 +131,7 @@ impl Counters {
     }
 
     /// Whom a server refuses for lack of capacity.
-    pub fn slowdowns(&self) -> &Slowdowns {
+    pub fn slowdowns(&self) -> &Arc<Slowdowns> {
         &self.slowdowns
     }
 

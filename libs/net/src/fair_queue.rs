@@ -39,6 +39,8 @@ pub(crate) enum Party {
     Person(Identity),
     Address(IpAddr),
     Namespace(NamespaceId),
+    /// One that a front end tells apart.
+    Named(String),
 }
 
 impl Party {
@@ -61,6 +63,7 @@ impl fmt::Display for Party {
             Self::Person(who) => who.fmt(f),
             Self::Address(address) => write!(f, "address {address}"),
             Self::Namespace(id) => write!(f, "namespace {id}"),
+            Self::Named(name) => f.write_str(name),
         }
     }
 }

@@ -18,6 +18,7 @@ use http_body_util::combinators::UnsyncBoxBody;
 use hyper::body::Incoming;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto;
+use proto::overload::Shortage;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Notify, Semaphore, watch};
@@ -25,6 +26,7 @@ use tokio_rustls::TlsAcceptor;
 use types::Result;
 use types::limits::{GATEWAY_HEAD_SIZE_MAX, GATEWAY_STOP_TIMEOUT};
 
+use crate::fair_queue::Party;
 use crate::http_certificate::HttpCertificate;
 use crate::limits::{
     ACCEPT_PAUSE, GATEWAY_CONNECTION_COUNT_MAX, GATEWAY_HEAD_TIMEOUT, GATEWAY_IDLE_TIMEOUT,
@@ -32,6 +34,7 @@ use crate::limits::{
 };
 use crate::server::bind_error;
 use crate::stall::StallGuard;
+use crate::{Counters, Slowdowns};
 
 /// A response body.
 pub type HttpBody = UnsyncBoxBody<Bytes, Box<dyn std::error::Error + Send + Sync>>;
@@ -42,9 +45,20 @@ pub struct HttpCounters {
     /// Responses per status class, starting at 1xx.
     answers: [AtomicU64; 5],
     micros: AtomicU64,
+    slowdowns: Arc<Slowdowns>,
 }
 
 impl HttpCounters {
+    /// Counters whose refusals appear among those of a node's own server.
+    pub fn beside(server: &Counters) -> Self {
+        Self { slowdowns: server.slowdowns().clone(), ..Self::default() }
+    }
+
+    /// Records that `who` was refused for having too many requests in progress.
+    pub fn count_refusal(&self, who: String) {
+        self.slowdowns.count(Shortage::Requests, Party::Named(who));
+    }
+
     /// Records a response that took `time`.
     pub fn count(&self, status: http::StatusCode, time: Duration) {
         let class = usize::from(status.as_u16() / 100).clamp(1, 5) - 1;

@@ -114,6 +114,10 @@ pub const REQUEST_RETRY_MS: u32 = 50;
 /// QUIC resends a lost first packet after three times this value. The default would use up the connect
 /// timeout.
 pub const QUIC_INITIAL_RTT: Duration = Duration::from_millis(100);
+/// A QUIC connection that fails to open is tried again at once this many times in a row.
+pub const QUICK_REDIAL_COUNT: usize = 3;
+/// After those, calls share each failure for this long. An attempt holds 13 MB of buffers for about a second.
+pub const QUIC_REDIAL_PAUSE: Duration = Duration::from_millis(500);
 /// After a failed accept, usually for lack of file descriptors, a server waits this long before trying again.
 pub const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 /// Server-side idle timeout. Longer than the client's, so that the client, which can reconnect, notices

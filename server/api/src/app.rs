@@ -127,7 +127,8 @@ impl App {
         let sessions = SessionCache::new(config.cluster.clone());
         let keeper = Keeper::new(config.cluster.clone());
         let live = Arc::new(Semaphore::new(scaled_count(LIVE_CLIENT_COUNT_MAX)));
-        let (limiter, upload_locks, recent_downloads) = Default::default();
+        let limiter = ConcurrencyLimiter::new(config.counters.clone());
+        let (upload_locks, recent_downloads) = Default::default();
         let (invitations, letters) =
             (MailLimiter::new(INVITATION_COUNT_MAX), MailLimiter::new(LETTER_COUNT_MAX));
         Self {

@@ -2,8 +2,10 @@
 //! without affecting others.
 
 use std::collections::BTreeMap;
+use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard};
 
+use net::HttpCounters;
 use proto::accounts::AccessKey;
 use types::limits::GATEWAY_REQUEST_COUNT_MAX;
 use types::{DeviceId, Login};
@@ -11,8 +13,11 @@ use types::{DeviceId, Login};
 use crate::limits::{KEY_REQUEST_COUNT_MAX, SESSION_REQUEST_COUNT_MAX, USER_REQUEST_COUNT_MAX};
 
 /// The permits in use. Clones share state.
-#[derive(Clone, Debug, Default)]
-pub struct ConcurrencyLimiter(Arc<Mutex<BTreeMap<LimitKey, usize>>>);
+#[derive(Clone, Debug)]
+pub struct ConcurrencyLimiter {
+    taken: Arc<Mutex<BTreeMap<LimitKey, usize>>>,
+    counters: Arc<HttpCounters>,
+}
 
 /// The scope of a limit.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -29,8 +34,21 @@ pub enum LimitKey {
     Visitors(AccessKey),
     /// All who use any key's.
     AllVisitors,
-    /// One browser, token or link.
-    Session(DeviceId),
+    /// One browser, token or link, and whose it is.
+    Session(DeviceId, Login),
+}
+
+impl fmt::Display for LimitKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::All => f.write_str("all HTTP clients"),
+            Self::Anonymous => f.write_str("anonymous S3 clients"),
+            Self::Person(login) | Self::Session(_, login) => write!(f, "user/{login}"),
+            Self::Key(key) => write!(f, "key {key}"),
+            Self::Visitors(key) => write!(f, "presigned URLs of key {key}"),
+            Self::AllVisitors => f.write_str("presigned URLs"),
+        }
+    }
 }
 
 /// A limit is reached.
@@ -48,17 +66,23 @@ pub struct Permit {
 }
 
 impl ConcurrencyLimiter {
+    /// `counters` learn who is refused.
+    pub fn new(counters: Arc<HttpCounters>) -> Self {
+        Self { taken: Arc::default(), counters }
+    }
+
     /// Acquires a permit without waiting.
     pub fn take(&self, limit_key: LimitKey) -> Result<Permit, Busy> {
         let count_max = match limit_key {
             LimitKey::All => GATEWAY_REQUEST_COUNT_MAX,
             LimitKey::Key(_) | LimitKey::Visitors(_) => KEY_REQUEST_COUNT_MAX,
-            LimitKey::Session(_) => SESSION_REQUEST_COUNT_MAX,
+            LimitKey::Session(..) => SESSION_REQUEST_COUNT_MAX,
             LimitKey::Anonymous | LimitKey::AllVisitors | LimitKey::Person(_) => USER_REQUEST_COUNT_MAX,
         };
         let mut taken = self.lock();
         let count = taken.entry(limit_key.clone()).or_default();
         if *count >= count_max {
+            self.counters.count_refusal(limit_key.to_string());
             return Err(Busy { count: *count });
         }
         *count += 1;
@@ -67,7 +91,7 @@ impl ConcurrencyLimiter {
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<LimitKey, usize>> {
-        self.0.lock().expect("lock poisoned")
+        self.taken.lock().expect("lock poisoned")
     }
 }
 
@@ -87,11 +111,13 @@ mod tests {
 
     #[test]
     fn a_busy_client_leaves_capacity_for_others() {
-        let limiter = ConcurrencyLimiter::default();
+        let server = net::Counters::default();
+        let limiter = ConcurrencyLimiter::new(Arc::new(HttpCounters::beside(&server)));
         let person = |name: &str| LimitKey::Person(Login::parse(name).unwrap());
         let taken: Vec<Permit> =
             (0..USER_REQUEST_COUNT_MAX).map(|_| limiter.take(person("ann")).unwrap()).collect();
         assert_eq!(limiter.take(person("ann")).unwrap_err(), Busy { count: taken.len() });
+        assert_eq!(server.slowdowns().recent()[0].who, "user/ann");
         assert!(limiter.take(person("bob")).is_ok() && limiter.take(LimitKey::Anonymous).is_ok());
         drop(taken);
         assert!(limiter.take(person("ann")).is_ok());

@@ -113,7 +113,8 @@ impl S3Frontend {
         let sessions = Arc::new(SessionCache::new(config));
         let webhook = webhook::Webhook::start(sessions.config().webhook.clone());
         let period = sessions.config().log_period;
-        let (rules, limiter, logs) = Default::default();
+        let (rules, logs) = Default::default();
+        let limiter = front::ConcurrencyLimiter::new(sessions.config().counters.clone());
         let app = AppState { sessions, rules, webhook, limiter, logs };
         let mut limits = S3Config::default();
         limits.xml_max_body_size = XML_SIZE_MAX;

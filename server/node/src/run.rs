@@ -58,7 +58,7 @@ pub struct Node {
 }
 
 /// Response counters for the HTTP front ends.
-#[derive(Clone, Default)]
+#[derive(Clone)]
 struct ResponseCounters {
     s3: Arc<HttpCounters>,
     web: Arc<HttpCounters>,
@@ -111,6 +111,7 @@ impl Node {
         let edges = Arc::new(edge::EdgeOrigin::new(env.clone(), membership.node, secret.clone()));
         let service = Arc::new(NodeService::new(map.clone(), secret, revocation_cache, edges.clone()));
         let listener = presence.listen(service.clone()).await?;
+        let [s3, web] = [(); 2].map(|()| Arc::new(HttpCounters::beside(&listener.counters())));
         let native = config.announced(config.native);
         let mut moved = repair::moved(&home)?;
         // If this node is the leader, only it can announce its new address.
@@ -133,7 +134,7 @@ impl Node {
             pages: None,
             keeper: None,
             listeners: None,
-            responses: ResponseCounters::default(),
+            responses: ResponseCounters { s3, web },
             certificates: Certificates::default(),
         };
         node.pages = node.show(&start).await?;

@@ -13,7 +13,9 @@ use types::{Error, Result};
 use super::dialer::Dialer;
 use super::link::Link;
 use super::roaming::Roaming;
-use crate::limits::{QUIC_SHARED_REQUEST_COUNT, SHARED_WAIT_REQUEST_COUNT};
+use crate::limits::{
+    QUIC_REDIAL_PAUSE, QUIC_SHARED_REQUEST_COUNT, QUICK_REDIAL_COUNT, SHARED_WAIT_REQUEST_COUNT,
+};
 use crate::{Reply, Request, Target, Transport};
 
 /// A connection that is open or opening. All waiters share the result.
@@ -29,7 +31,24 @@ pub(super) struct Pool {
 struct PoolSlot {
     /// The connection and the session token it presented.
     dialing: Mutex<Option<(Dialing, Option<Bytes>)>>,
+    redials: Mutex<Redials>,
     in_flight: AtomicUsize,
+}
+
+/// The attempts to connect that have followed a failed one in a row, and when the last began.
+#[derive(Default)]
+struct Redials(Option<(usize, Instant)>);
+
+impl Redials {
+    /// Counts another, unless it is too soon.
+    fn allow(&mut self, now: Instant) -> bool {
+        let (count, last) = self.0.unwrap_or((0, now));
+        let is_due = count < QUICK_REDIAL_COUNT || now >= last + QUIC_REDIAL_PAUSE;
+        if is_due {
+            self.0 = Some((count + 1, now));
+        }
+        is_due
+    }
 }
 
 impl Pool {
@@ -118,13 +137,11 @@ impl Pool {
         if let Some((dialing, presented)) = &*held
             && *presented == pass
         {
-            let usable = match dialing.peek() {
-                None => true,
-                Some(Ok(link)) => link.is_usable(),
-                Some(Err(_)) => false,
-            };
-            if usable {
-                return dialing.clone();
+            let redials = || slot.redials.lock().expect("lock poisoned");
+            match dialing.peek() {
+                Some(Ok(link)) if !link.is_usable() => *redials() = Redials::default(),
+                Some(Err(_)) if self.target.transport != Transport::Quic || redials().allow(time::now()) => {}
+                _ => return dialing.clone(),
             }
         }
         // Dial in a separate task, so that it completes even if the first callers time out.
@@ -144,5 +161,19 @@ struct InFlightGuard<'a>(&'a PoolSlot);
 impl Drop for InFlightGuard<'_> {
     fn drop(&mut self) {
         self.0.in_flight.fetch_sub(1, Relaxed);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_node_that_stays_down_is_dialled_rarely_however_many_ask() {
+        let (mut redials, began) = (Redials::default(), time::now());
+        let asked = (0..10_000).map(|ms| began + Duration::from_millis(ms));
+        let allowed = Vec::from_iter(asked.filter(|at| redials.allow(*at)));
+        assert!(allowed[QUICK_REDIAL_COUNT - 1] < began + Duration::from_millis(10));
+        assert!(allowed[QUICK_REDIAL_COUNT - 1..].windows(2).all(|it| it[1] - it[0] == QUIC_REDIAL_PAUSE));
     }
 }

@@ -46,7 +46,7 @@ impl FromRequestParts<Arc<App>> for Visitor {
             Some(key) => key.session(app, peer, &head.headers).await?,
             None => signed_in(app, peer, &head.headers).await?,
         };
-        let permit = app.limiter.take(LimitKey::Session(person.device)).map_err(|_| {
+        let permit = app.limiter.take(LimitKey::Session(person.device, person.login.clone())).map_err(|_| {
             Problem::new(Reason::Busy, "you have too many requests in progress: wait for some to finish")
         })?;
         let followed = head.extensions.get().cloned().unwrap_or_default();

@@ -172,7 +172,7 @@ fn a_former_member_learns_nothing_from_waiting() {
 }
 
 #[test]
-fn hundreds_of_folders_wait_together() {
+fn thousands_of_folders_wait_together() {
     in_a_healthy_cluster(|world, _, _| async move {
         let (ann, mut folders) = (Person::new(&world, 2, "ann").await, Vec::new());
         change(&ann.home(), Op::Mkdir { path: p("/a"), parents: false, attributes: Default::default() })
@@ -180,7 +180,7 @@ fn hundreds_of_folders_wait_together() {
         let shared = ann.namespace(ann.cluster.share(ann.signed.home, &p("/a")).await.unwrap());
         let (home, first) = (ann.home(), head(&shared).await);
         let after = head(&home).await;
-        for _ in 0..600 {
+        for _ in 0..5_000 {
             folders.push(spawn(follow_until(home.clone(), after, after.next())));
         }
         let follower = spawn(follow_until(shared.clone(), first, first.next()));
