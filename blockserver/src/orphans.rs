@@ -106,19 +106,27 @@ impl Blockserver {
         // An index that was down has missed cycles, and may still register the writes from before.
         let epoch = self.links.index_epoch(epoch).await?;
         loop {
+            let began = env::time::now();
             let page = disk.list_shards(EVERYTHING.0, EVERYTHING.1, after, GC_PART_COUNT).await?;
             let Some((last, _)) = page.last() else { return Ok(deleted) };
             after = Some(*last);
+            let has_more = page.len() == GC_PART_COUNT;
             let old: Vec<ShardKey> = page
                 .into_iter()
                 .map(|(key, _)| key)
                 .filter(|key| has_expired(key.generation, epoch))
                 .collect();
             let orphans = self.orphans_among(old, epoch).await?;
-            deleted += orphans.len() as u64;
+            if has_more {
+                jobs::rest(began).await;
+            }
+            let count = orphans.len() as u64;
+            deleted += count;
             let deletions = stream::iter(orphans).map(|key| disk.delete(key));
             deletions.buffer_unordered(DELETIONS_IN_FLIGHT).try_collect::<()>().await?;
-            self.throttle.wait_for_budget(GC_PART_COST).await;
+            if count > 0 {
+                self.throttle.wait_for_budget(count * GC_PART_COST / GC_PART_COUNT as u64).await;
+            }
             env::time::sleep(GC_PAUSE).await;
         }
     }

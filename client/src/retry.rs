@@ -11,7 +11,8 @@ use types::limits::LOG_FULL_RETRY_MS;
 use types::{Advice, Error, ErrorKind};
 
 use crate::limits::{
-    BUSY_PAUSE_DOUBLING_COUNT, CLIENT_BACKOFF_MS, ELECTION_RETRY_COUNT, RETRY_BUDGET_MAX, RETRY_BUDGET_PER_SUCCESS, RETRY_PAUSE_SLOW,
+    BUSY_PAUSE_DOUBLING_COUNT, CLIENT_BACKOFF_MS, ELECTION_RETRY_COUNT, RETRY_BUDGET_MAX,
+    RETRY_BUDGET_PER_SUCCESS, RETRY_PAUSE_SLOW,
 };
 
 /// Retries are quick while an election may be under way, and after that while they have a budget. Successes refill it,
@@ -136,7 +137,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn without_a_budget_each_refusal_doubles_the_pause() {
         let (policy, error) = (RetryPolicy::of_client(), Error::busy("overloaded", 700));
-        let pause = |attempt| policy.pause(&error, attempt, now() + Duration::from_secs(60), &Random::seeded(1));
+        let pause =
+            |attempt| policy.pause(&error, attempt, now() + Duration::from_secs(60), &Random::seeded(1));
         (0..RETRY_BUDGET_MAX as usize).for_each(|_| assert!(pause(9).unwrap().as_millis() <= 1050));
         for (attempt, least) in [(0, 1000), (1, 2000), (2, 4000), (9, 4000)] {
             assert!((least..=least * 3 / 2).contains(&pause(attempt).unwrap().as_millis()));

@@ -15,6 +15,7 @@ use env::time::Instant;
 use proto::gc::{GcTally, Judgement, MarksId};
 use raft::State;
 use tree::moving::Holdings;
+use tree::namespace::References;
 use types::{ChunkId, ChunkKey, GcEpoch, PartitionId};
 
 use partition_states::PartitionStates;
@@ -101,6 +102,8 @@ pub struct Scan {
     pub state: Option<Arc<State>>,
     /// The key to resume from.
     pub next: Vec<u8>,
+    /// References that are read but not yet marked.
+    pub found: References,
     /// Manifest nodes that are marked but not yet expanded.
     pub nodes: Vec<ChunkKey>,
     /// Manifest nodes already expanded.
@@ -109,7 +112,12 @@ pub struct Scan {
 }
 
 impl Scan {
-    pub fn is_done(&self) -> bool {
+    /// Whether only marking what it has found can bring more to read.
+    pub fn is_read(&self) -> bool {
         self.state.is_none() && self.nodes.is_empty()
+    }
+
+    pub fn is_done(&self) -> bool {
+        self.is_read() && self.found.chunks.is_empty() && self.found.nodes.is_empty()
     }
 }

@@ -4,11 +4,13 @@ use proto::growth::{Growth, GrowthChange, PLACED_SLOT_COUNT_MAX};
 use proto::map::{ClusterMap, PartitionKind, Role};
 use proto::slot_moves::SlotLoad;
 use proto::store::ChunkStore;
+use proto::upkeep::PartitionSizes;
 use tree::root::split_room;
 use types::limits::PG_COUNT_MAX;
 
 use crate::limits::{
-    GROWTH_DISK_COUNT_MIN, GROWTH_NODE_COUNT_MIN, GROWTH_PARTITIONS_PER_NODE_MAX, SLOTS_PER_DISK_MIN,
+    GROWTH_DISK_COUNT_MIN, GROWTH_NODE_COUNT_MIN, GROWTH_PARTITIONS_PER_NODE_MAX, PARTITION_SIZE_MAX,
+    SLOTS_PER_DISK_MIN,
 };
 
 /// Whether the tree partitions average more than `threshold` commits a second. A slot cannot split, so it counts as one busy
@@ -25,13 +27,24 @@ pub fn is_short_of_partitions(count: usize, nodes: usize, stays_busy: bool) -> b
         || (stays_busy && 2 * count <= nodes * GROWTH_PARTITIONS_PER_NODE_MAX)
 }
 
+/// Whether partitions of a kind double because `count` of them take `size` bytes. Splitting cannot help one large slot, so
+/// it is the average that counts.
+pub fn are_too_large(count: usize, size: u64) -> bool {
+    size > count as u64 * PARTITION_SIZE_MAX
+}
+
 /// Whether the placement groups double, given a region's slots and the largest region's disks.
 pub fn is_short_of_slots(slots: usize, disks: usize) -> bool {
     disks >= GROWTH_DISK_COUNT_MIN && slots < disks * SLOTS_PER_DISK_MIN
 }
 
-/// The changes that the largest region calls for, or a load that stays high. Each at most doubles a count.
-pub fn due_changes(map: &ClusterMap, growth: &Growth, stays_busy: bool) -> Vec<GrowthChange> {
+/// The changes that the largest region calls for, a load that stays high, or the partitions' sizes. Each at most doubles a count.
+pub fn due_changes(
+    map: &ClusterMap,
+    growth: &Growth,
+    stays_busy: bool,
+    sizes: &PartitionSizes,
+) -> Vec<GrowthChange> {
     let most = |count: &dyn Fn(ChunkStore<'_>) -> usize| map.stores().map(count).max().unwrap_or_default();
     let is_in = |store: ChunkStore<'_>, node| map.region_of(node) == store.region;
     let metas = map.nodes.iter().filter(|(_, node)| node.up && node.roles.contains(&Role::Meta));
@@ -46,7 +59,9 @@ pub fn due_changes(map: &ClusterMap, growth: &Growth, stays_busy: bool) -> Vec<G
     ];
     for (kind, count, copies) in kinds {
         let added = count.min(usize::try_from(split_room(map, kind)).unwrap_or(0) / copies);
-        if is_short_of_partitions(count, nodes, stays_busy) && added > 0 && growth.splits.is_empty() {
+        let size = map.of_kind(kind).filter_map(|id| sizes.get(&id)).sum();
+        let is_due = is_short_of_partitions(count, nodes, stays_busy) || are_too_large(count * copies, size);
+        if is_due && added > 0 && growth.splits.is_empty() {
             due.push(GrowthChange::Partitions(kind, (count + added) as u32));
         }
     }
@@ -73,7 +88,9 @@ mod tests {
             (1..=disks).map(|id| (DiskId(id), DiskInfo { node: NodeId(1), ..DiskInfo::default() })).collect();
         let load = (0..).map(|number| Slot::new(number).unwrap()).zip(rates.iter().copied()).collect();
         Vec::from_iter(
-            due_changes(&map, &Growth::default(), is_busy(&map, &load, 1000)).iter().map(ToString::to_string),
+            due_changes(&map, &Growth::default(), is_busy(&map, &load, 1000), &PartitionSizes::new())
+                .iter()
+                .map(ToString::to_string),
         )
         .join(", ")
     }
@@ -83,6 +100,17 @@ mod tests {
         assert_eq!(due(7, 63, &[]), "");
         assert_eq!(due(8, 63, &[]), "8 tree partitions, 8 index partitions");
         assert_eq!(due(3, 64, &[]), "4 placement groups");
+    }
+
+    #[test]
+    fn partitions_that_have_grown_too_large_double() {
+        let map = crate::balancer::tests::map_of(&[[1, 2, 3]; 4]);
+        let due = |size| {
+            let sizes = map.of_kind(PartitionKind::Tree).map(|id| (id, size)).collect();
+            due_changes(&map, &Growth::default(), false, &sizes)
+        };
+        assert_eq!(due(PARTITION_SIZE_MAX), []);
+        assert_eq!(due(PARTITION_SIZE_MAX + 1), [GrowthChange::Partitions(PartitionKind::Tree, 8)]);
     }
 
     #[test]

@@ -37,8 +37,9 @@ mod server;
 mod sessions;
 
 pub use encoded_map::EncodedMap;
-pub use growth::{is_short_of_partitions, is_short_of_slots};
+pub use growth::{are_too_large, is_short_of_partitions, is_short_of_slots};
 pub use keychain::{UnlockKeys, Unlocking};
+pub use limits::PARTITION_SIZE_MAX;
 pub use links::{Archives, Backups, Links};
 pub use liveness::Liveness;
 pub use provider::ProviderConfig;

@@ -66,6 +66,14 @@ pub const GC_MARK_COUNT_MAX: usize = 1024;
 /// Maximum number of manifest nodes remembered as visited. Versions of a large file share most of their
 /// nodes.
 pub const GC_NODE_COUNT_MAX: usize = 1 << 20;
+/// References that a tree gathers before it marks them, so that a round trip to the farthest index costs little.
+pub const GC_GATHERED_COUNT: usize = 64 * 1024;
+/// Requests with marks that a tree has open at one index.
+pub const GC_MARKS_IN_FLIGHT: usize = 16;
+/// One in this many index partitions may sit out a cycle.
+pub const GC_ABSENT_DIVISOR: usize = 8;
+/// How often the root leader asks after the marks; well below `GC_IDLE_MAX`.
+pub const GC_KEEPALIVE_PERIOD: Duration = Duration::from_secs(60);
 /// Concurrent manifest node reads.
 pub const GC_NODES_IN_FLIGHT: usize = 16;
 /// How long a frozen slot waits for its target before the move is aborted. Less than a reader's
@@ -86,6 +94,8 @@ pub const GROWTH_SAMPLE_PERIOD: Duration = Duration::from_secs(60);
 pub const GROWTH_SAMPLE_COUNT: usize = 5;
 /// Load adds partitions of each kind up to this many per meta node. With three voters each, a node then applies 24 logs.
 pub const GROWTH_PARTITIONS_PER_NODE_MAX: usize = 4;
+/// Partitions of a kind double when they average more bytes than this, which a new voter can copy within an hour or so.
+pub const PARTITION_SIZE_MAX: u64 = 200_000_000_000;
 /// Placement groups double by themselves from this many disks in a region. Smaller clusters keep what they were given.
 pub const GROWTH_DISK_COUNT_MIN: usize = 64;
 /// They double while a disk has fewer slots than this on average. One slot is then under 2% of a disk's share.

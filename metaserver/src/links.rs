@@ -11,6 +11,9 @@ use proto::archive::{
 use proto::backup::BackupList;
 use proto::map::ClusterMap;
 use proto::seal::Ticket;
+use proto::upkeep::{
+    ArchiveChunks, ChunksArchived, PartWritten, PartitionRefilled, RefillPartition, WriteBackupPart,
+};
 use types::{ChunkId, ChunkKey, Millis, NodeId, PartitionId, Result, Slot};
 
 /// Access to other metaservers. Accounts, groups and grants live in different slots (by login, tenant and
@@ -79,4 +82,13 @@ pub trait Archives: Send + Sync + std::fmt::Debug + 'static {
 
     /// Reads a chunk from an archive.
     async fn fetch_chunk(&self, place: &ArchivePlace, chunk: ChunkKey) -> Result<Bytes>;
+
+    /// Writes a file of a backup or of a base, and reads it back.
+    async fn write_part(&self, request: WriteBackupPart) -> Result<PartWritten>;
+
+    /// Copies the chunks that an archive lacks.
+    async fn copy_chunks(&self, request: ArchiveChunks) -> Result<ChunksArchived>;
+
+    /// Fetches some of a restored partition's content.
+    async fn refill(&self, request: RefillPartition) -> Result<PartitionRefilled>;
 }

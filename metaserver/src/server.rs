@@ -148,6 +148,8 @@ pub struct Config {
     pub backups: Arc<dyn Backups>,
     /// Access to the continuous archive.
     pub archives: Option<Arc<dyn Archives>>,
+    /// Where the jobs that this node drives report their progress, also those of `backups` and `archives`.
+    pub jobs: jobs::JobBoard,
     /// The protection window that a new cluster begins with.
     pub first_window: Duration,
     /// The identity provider and its HTTP client.

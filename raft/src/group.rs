@@ -299,6 +299,11 @@ impl Group {
         self.check_damage(result)
     }
 
+    /// About how many bytes the local state takes on disk.
+    pub fn approximate_size(&self) -> Result<u64> {
+        self.store.approximate_size()
+    }
+
     /// A snapshot for incremental reading. It keeps deleted rows on disk while open.
     pub fn snapshot(&self) -> Result<State> {
         self.check_damage(self.store.snapshot().map(|(state, _)| state))

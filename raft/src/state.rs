@@ -210,6 +210,12 @@ impl StateStore {
         Ok(())
     }
 
+    /// About how many bytes the state takes on disk.
+    pub fn approximate_size(&self) -> Result<u64> {
+        let prefix = self.lock().generation.prefix.clone();
+        self.kv.approximate_size(&prefix, &prefix_end(&prefix))
+    }
+
     /// The underlying store.
     pub fn kv(&self) -> &dyn Kv {
         &*self.kv

@@ -95,6 +95,25 @@ def test_a_node_starts_with_the_disks_that_it_finds(cluster, eight, work):
 
 
 @slow
+def test_indexes_move_to_the_data_directory_and_back(cluster, eight):
+    def restart(place):
+        eight.stop()
+        cluster.sandbox.env["CLOUDSYNC_DISK_INDEX"] = place
+        cluster.up()
+        eight.heals()
+        eight.serves()
+        on_disks = [any(eight.disks[number].glob("index*")) for number in range(1, 9)]
+        assert on_disks == [place == "disk"] * 8
+        assert len(list(cluster.data.glob("indexes/*"))) == (8 if place == "data" else 0)
+
+    for place in ("data", "disk", "data"):
+        restart(place)
+        assert "rebuilding" not in cluster.server.output, "the rows are copied"
+    shutil.rmtree(next(cluster.data.glob("indexes/*")))
+    restart("data")
+
+
+@slow
 def test_a_lost_disk_is_removed_and_new_ones_are_adopted(cluster, eight, work):
     disks, disk = eight.disks, eight.admin.with_options("admin", "disk")
     disks[2].rename(eight.away)

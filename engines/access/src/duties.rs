@@ -111,7 +111,8 @@ duties! {
         ListRewinds CountChanges CheckArchive FetchArchived ReadLog ListReferences TrackApproval
         AnnounceChunks FollowJournal ListAnnounced ListLocks StampFolders ListOwnChanges ListHolds
         FindObstacles MeasureHistory FetchRestores CheckUnlockKey FetchScopes FetchForwards ListHandouts CheckPlaces
-        TraceFolder WatchFolder WatchPartition FindGroupsOf ReportSlowdowns ListSlowdowns;
+        TraceFolder WatchFolder WatchPartition FindGroupsOf ReportSlowdowns ListSlowdowns ListUpkeep
+        WriteBackupPart ArchiveChunks RefillPartition MeasurePartitions;
     Elsewhere, Harmless: FetchMap AdoptDisk PutChunk GetChunk PutShard GetShard ListShards DeleteShard
         DistrustShard ControlScrub FetchHealing VerifyChunk AskFor PutLocal GetLocal ImportChunk
         RenewEdgeLease ExchangeTickets ContinuePlan ClosePlan FetchChallenge GetEdgeChunk SignChunk PatchChunk

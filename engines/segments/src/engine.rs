@@ -243,6 +243,12 @@ impl Engine {
         if !space::has_space(group.space, size, purpose) {
             return Err(self.full(group));
         }
+        if !self.shared.status().index_has_space(purpose) {
+            let root = self.shared.root.display();
+            let what =
+                format!("the data directory with the index of disk {root} is full; free some space there");
+            return Err(Error::busy(what, DISK_FULL_RETRY_MS));
+        }
         self.store(group, key, meta, payload, tail, self.replaced(&known))
     }
 

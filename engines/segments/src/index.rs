@@ -7,6 +7,7 @@
 //! The rows are in `docs/internals/formats/disk-index.md`.
 
 pub(crate) mod change;
+pub(crate) mod home;
 pub(crate) mod row;
 pub(crate) mod tables;
 
@@ -39,6 +40,8 @@ pub(crate) enum Mode {
 /// A disk's index, which may be replaced while the disk is in use.
 pub(crate) struct ShardIndex {
     open: OpenKv,
+    /// The disk's root, unless it lies apart.
+    pub(crate) dir: PathBuf,
     current: RwLock<Current>,
 }
 
@@ -55,7 +58,7 @@ impl fmt::Debug for ShardIndex {
 }
 
 impl ShardIndex {
-    /// Opens the newest index of the disk at `root`, or creates one. A damaged one is discarded.
+    /// Opens the newest index in the directory `root`, or creates one. A damaged one is discarded.
     pub(crate) fn open(disk: &dyn Disk, root: &Path, open: OpenKv) -> Result<Self> {
         let old = paths(disk, root)?;
         let path = old.last().cloned().unwrap_or_else(|| root.join(NAME));
@@ -71,7 +74,7 @@ impl ShardIndex {
             opened => opened?,
         };
         let current = Current { tables: Tables::new(kv), mode: Mode::Lost, path };
-        Ok(Self { open, current: RwLock::new(current) })
+        Ok(Self { open, dir: root.to_owned(), current: RwLock::new(current) })
     }
 
     /// The tables as they are, complete or not.
@@ -102,9 +105,9 @@ impl ShardIndex {
     }
 
     /// Replaces this index, however damaged, with an empty one.
-    pub(crate) fn replace(&self, disk: &dyn Disk, root: &Path, before: u32) -> Result<()> {
-        let number = paths(disk, root)?.last().and_then(|path| number(path)).unwrap_or(0);
-        let path = root.join(format!("{NAME}-{}", number + 1));
+    pub(crate) fn replace(&self, disk: &dyn Disk, before: u32) -> Result<()> {
+        let number = paths(disk, &self.dir)?.last().and_then(|path| number(path)).unwrap_or(0);
+        let path = self.dir.join(format!("{NAME}-{}", number + 1));
         disk.create_dir_durably(&path)?;
         let tables = Tables::new((self.open)(&path)?);
         tables.clear()?;

@@ -44,6 +44,7 @@ pub use cached::CachedShard;
 pub use compact::Compacted;
 pub use health::{DiskFailures, is_slow};
 pub use identity::{DiskIdentity, hand_over, identify};
+pub use index::home::IndexShelf;
 pub use open::DiskConfig;
 pub use progress::ScrubProgress;
 pub use space::Purpose;

@@ -11,7 +11,8 @@ use types::{ClusterId, DiskUuid, NodeId, Result};
 
 use crate::engine::Engine;
 use crate::files::SegmentFiles;
-use crate::index::ShardIndex;
+use crate::index::home::{self, IndexShelf};
+use crate::index::{OpenKv, ShardIndex};
 use crate::limits::SEGMENT_SIZE_MAX;
 use crate::recovery;
 use crate::segment;
@@ -33,6 +34,8 @@ pub struct DiskConfig {
     pub expected: Option<DiskUuid>,
     /// Size at which a segment is sealed; less on a small disk.
     pub segment_size: u64,
+    /// Where its index may lie instead of on the disk.
+    pub shelf: Option<IndexShelf>,
 }
 
 impl DiskConfig {
@@ -43,7 +46,7 @@ impl DiskConfig {
         node: NodeId,
         expected: Option<DiskUuid>,
     ) -> Self {
-        Self { root: root.into(), cluster, node, expected, segment_size: SEGMENT_SIZE_MAX }
+        Self { root: root.into(), cluster, node, expected, segment_size: SEGMENT_SIZE_MAX, shelf: None }
     }
 }
 
@@ -53,7 +56,7 @@ pub(crate) fn open_engine(
     config: DiskConfig,
     open_index: impl Fn(&std::path::Path) -> Result<Arc<dyn Kv>> + Send + Sync + 'static,
 ) -> Result<Engine> {
-    let DiskConfig { root, cluster, node, expected, segment_size } = config;
+    let DiskConfig { root, cluster, node, expected, segment_size, shelf } = config;
     assert!(segment_size <= SEGMENT_SIZE_MAX, "offsets in a segment take 32 bits");
     let (disk, expected) = (env.disk.clone(), Expected { cluster, node, uuid: expected });
     // Check before writing anything, since this may be the wrong directory.
@@ -73,7 +76,12 @@ pub(crate) fn open_engine(
             new
         }
     };
-    let index = ShardIndex::open(&*disk, &root, Arc::new(open_index))?;
+    let open_index: OpenKv = Arc::new(open_index);
+    let index_dir = match shelf {
+        Some(shelf) => home::settle(env, (&root, superblock.uuid), &shelf, superblock.failed, &open_index)?,
+        None => root.clone(),
+    };
+    let index = ShardIndex::open(&*disk, &index_dir, open_index)?;
     let reason = || format!("disk {} failed a write before; replace it", root.display());
     let read_only = superblock.failed.then(reason);
     let shared = Arc::new(Shared {

@@ -179,7 +179,7 @@ impl Engine {
         }
         let Shared { index, disk, root, .. } = &*self.shared;
         tracing::warn!("disk {}: the index is lost; rebuilding it from the segments", root.display());
-        index.replace(&**disk, root, before)
+        index.replace(&**disk, before)
     }
 
     /// Activates a rebuilt index, merging in the concurrent changes.
@@ -219,4 +219,4 @@ impl Engine {
 }
 
 /// Number of rows moved from one table to another at a time.
-const REBUILD_PAGE_COUNT: usize = 4096;
+pub(crate) const REBUILD_PAGE_COUNT: usize = 4096;

@@ -5,6 +5,7 @@
 
 use env::OpenMode;
 use env::disk::Cause;
+use env::mutant::Mutant;
 use types::{Error, ErrorKind, Result};
 
 use crate::active::Active;
@@ -34,7 +35,7 @@ pub(crate) fn recover(shared: &Shared) -> Result<Active> {
         Ok(None) => start_without_index(shared, &numbers)?,
         Err(error) if error.kind() == ErrorKind::Corrupt => {
             shared.lose_index(&shared.index.tables(), &error);
-            shared.index.replace(&*shared.disk, &shared.root, 0)?;
+            shared.index.replace(&*shared.disk, 0)?;
             start_without_index(shared, &usable_segments(shared)?)?
         }
         Err(error) => return Err(error),
@@ -93,6 +94,10 @@ fn catch_up(shared: &Shared, numbers: &[u32], known: Position, holes: Holes) -> 
     let last = numbers.last().copied().unwrap_or(0);
     let mut replay = Replay { shared, is_durable: true, last, holes, missing: Vec::new() };
     replay.missing_segments(numbers, known.segment)?;
+    // Either of the two devices may have been put back to an earlier state.
+    if shared.is_index_apart() && !replay.holes.is_empty() && !Mutant::StaleIndexTrusted.is_planted() {
+        return Err(Error::corrupt("it does not fit the segments"));
+    }
     let mut writable = None;
     for &number in numbers.iter().filter(|&&number| number >= known.segment) {
         if replay.is_durable && !is_durable(shared, number) {

@@ -46,10 +46,19 @@ pub(crate) struct Status {
     pub(crate) read_only: Option<String>,
     /// When the last write ran out of space, whatever the file system reports.
     pub(crate) out_of_space: Option<env::time::Instant>,
+    /// The space of the device that has the index, if that is another.
+    pub(crate) index_space: Option<Space>,
     /// Comparable disks are much faster.
     pub(crate) is_slow: bool,
     pub(crate) totals: Totals,
     pub(crate) damage: Damage,
+}
+
+impl Status {
+    /// Whether the index's device has room for new shards.
+    pub(crate) fn index_has_space(&self, purpose: Purpose) -> bool {
+        self.index_space.is_none_or(|space| space::has_space(space, 0, purpose))
+    }
 }
 
 impl Shared {
@@ -149,10 +158,17 @@ impl Shared {
     pub(crate) fn query_space(&self) -> Result<Space> {
         let space = self.disk.space(&self.root)?;
         *self.space.lock().expect("never poisoned: no panic inside") = space;
-        if let Some(size) = space::ballast(space).filter(|_| !self.is_read_only()) {
+        if self.is_index_apart() {
+            let index_space = self.disk.space(&self.index.dir)?;
+            self.status().index_space = Some(index_space);
+        } else if let Some(size) = space::ballast(space).filter(|_| !self.is_read_only()) {
             self.index.tables().set_ballast(size);
         }
         Ok(space)
+    }
+
+    pub(crate) fn is_index_apart(&self) -> bool {
+        self.index.dir != self.root
     }
 
     /// Whether an operation has been pending for so long that the next one may hang too.
@@ -187,6 +203,7 @@ impl Shared {
             DiskCondition::ReadOnly(reason.clone())
         } else if status.out_of_space.is_some_and(|at| at.elapsed() < DISK_FULL_HOLD)
             || !space::has_space(space, 0, Purpose::Store)
+            || !status.index_has_space(Purpose::Store)
         {
             DiskCondition::Full
         } else if space::is_backfill_full(space) {

@@ -15,6 +15,7 @@ mod rebuilding;
 mod scrubbing;
 mod sealing;
 mod service;
+mod shelving;
 mod space;
 mod unreadable;
 

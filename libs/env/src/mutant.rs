@@ -97,6 +97,10 @@ pub enum Mutant {
     MoveUnannounced,
     /// Garbage collection trusts marks that were taken while a slot moved.
     MarksAcrossMove,
+    /// An index partition that has missed marks is swept all the same.
+    SweptUnmarked,
+    /// A disk's index on another device is trusted although it does not fit the segments.
+    StaleIndexTrusted,
     /// A listing of all partitions is trusted although a slot moved during it.
     ListingAcrossMove,
     /// A new partition serves slots without the fences of the one that it split from.
@@ -187,7 +191,7 @@ pub enum Mutant {
 
 impl Mutant {
     /// All planted bugs.
-    pub const ALL: [Mutant; 89] = [
+    pub const ALL: [Mutant; 91] = [
         Mutant::SkippedSync,
         Mutant::AckAtK,
         Mutant::LostException,
@@ -234,6 +238,8 @@ impl Mutant {
         Mutant::AnswersLeftBehind,
         Mutant::MoveUnannounced,
         Mutant::MarksAcrossMove,
+        Mutant::SweptUnmarked,
+        Mutant::StaleIndexTrusted,
         Mutant::ListingAcrossMove,
         Mutant::FencesLeftBehind,
         Mutant::RecodingSkipped,
@@ -328,6 +334,8 @@ impl Mutant {
             Mutant::AnswersLeftBehind => "answers-left-behind",
             Mutant::MoveUnannounced => "move-unannounced",
             Mutant::MarksAcrossMove => "marks-across-move",
+            Mutant::SweptUnmarked => "swept-unmarked",
+            Mutant::StaleIndexTrusted => "stale-index-trusted",
             Mutant::ListingAcrossMove => "listing-across-move",
             Mutant::FencesLeftBehind => "fences-left-behind",
             Mutant::RecodingSkipped => "recoding-skipped",

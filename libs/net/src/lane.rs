@@ -26,9 +26,9 @@ impl Lane {
         use Method::{
             AdoptDisk, Announce, AskFor, ControlScrub, CreateNamespace, CreateToken, DestroyKeys,
             FetchHealing, FetchKeys, FetchMap, FetchStatus, FindNamespace, FinishSync, FollowRevocations,
-            Heartbeat, IssueCertificate, Join, ListCertificates, ListKeys, ListSlowdowns, ListTokens, Raft,
-            RegisterDisks, RemoveDisk, RemoveNode, RenewCertificate, ReportSlowdowns, RevokeCertificates,
-            RevokeToken, RotateKeys,
+            Heartbeat, IssueCertificate, Join, ListCertificates, ListKeys, ListSlowdowns, ListTokens,
+            ListUpkeep, Raft, RegisterDisks, RemoveDisk, RemoveNode, RenewCertificate, ReportSlowdowns,
+            RevokeCertificates, RevokeToken, RotateKeys,
         };
         match Method::from_number(method) {
             Some(Raft | Heartbeat | FollowRevocations | Announce) if caller.is_node() => Lane::Consensus,
@@ -38,8 +38,8 @@ impl Lane {
                 AdoptDisk | ControlScrub | CreateNamespace | CreateToken | DestroyKeys | FetchHealing
                 | FetchKeys | FetchMap | FetchStatus | FindNamespace | FinishSync | IssueCertificate | Join
                 | ListCertificates | ListKeys | ListTokens | RegisterDisks | RemoveDisk | RemoveNode
-                | ListSlowdowns | ReportSlowdowns | RenewCertificate | RevokeCertificates | RevokeToken
-                | RotateKeys,
+                | ListSlowdowns | ListUpkeep | ReportSlowdowns | RenewCertificate | RevokeCertificates
+                | RevokeToken | RotateKeys,
             ) => Lane::Control,
             _ if caller.is_node() => Lane::Nodes,
             _ => Lane::Clients,

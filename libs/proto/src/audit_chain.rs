@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use types::{Error, PartitionId, Result};
 
 use crate::audit::AuditEvent;
-pub use crate::limits::AUDIT_EVENT_COUNT_MAX;
+pub use crate::limits::{AUDIT_EVENT_COUNT_MAX, AUDIT_KEEP_TIME, AUDIT_YOUNG_COUNT_MAX};
 
 /// The hash of an event and of all before it.
 pub type AuditHash = [u8; 32];

@@ -9,8 +9,8 @@ use crate::{
     comments, directory, disks, distance, documents, drive, edge, export, feed, files, forwards, gc, groups,
     growth, handouts, history, holds, hooks, index, indexing, keys, layout, links, locks, marks, namespace,
     notices, overload, pictures, protection, provider, push, quotas, regions, replication, restore,
-    retention, revocations, rewind, scopes, search, shares, slot_moves, stamps, streaming, transfer, usage,
-    verify, waiting,
+    retention, revocations, rewind, scopes, search, shares, slot_moves, stamps, streaming, transfer, upkeep,
+    usage, verify, waiting,
 };
 
 /// A request from one process to another.
@@ -392,6 +392,12 @@ calls! {
     FindGroupsOf = 442, META => groups::FindGroupsOf => Vec<types::Result<Vec<types::GroupName>>>;
     ReportSlowdowns = 443, META => overload::ReportSlowdowns => ();
     ListSlowdowns = 444, META => overload::ListSlowdowns => overload::SlowdownList;
+
+    ListUpkeep = 450, META => upkeep::ListUpkeep => Vec<upkeep::JobProgress>;
+    WriteBackupPart = 451, META => upkeep::WriteBackupPart => upkeep::PartWritten;
+    ArchiveChunks = 452, META => upkeep::ArchiveChunks => upkeep::ChunksArchived;
+    RefillPartition = 453, META => upkeep::RefillPartition => upkeep::PartitionRefilled;
+    MeasurePartitions = 454, META => upkeep::MeasurePartitions => upkeep::PartitionSizes;
 }
 
 const META: Option<Role> = Some(Role::Meta);

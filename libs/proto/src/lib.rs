@@ -87,6 +87,7 @@ mod tail;
 mod trailing;
 pub mod transfer;
 mod trash;
+pub mod upkeep;
 pub mod usage;
 pub mod verify;
 pub mod waiting;

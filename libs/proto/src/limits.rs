@@ -100,8 +100,12 @@ pub const ALARM_HOLD_TIME: Duration = Duration::from_secs(14 * 24 * 3600);
 pub const ARCHIVE_LAG_MAX: Duration = Duration::from_secs(60);
 /// Drills are daily, so one may fail to run before this age is a problem.
 pub const DRILL_AGE_MAX: Duration = Duration::from_secs(2 * 24 * 3600);
-/// Audit events kept per partition; the oldest are evicted beyond that.
+/// Audit events that a partition keeps whatever their age, so a shorter log that lacks its first has been tampered with.
 pub const AUDIT_EVENT_COUNT_MAX: u64 = 1_000_000;
+/// It keeps all that are younger than this: a year, and a month to audit it.
+pub const AUDIT_KEEP_TIME: Duration = Duration::from_secs(400 * 24 * 3600);
+/// But never more than this many, about 20 GB, so that audited requests cannot fill a meta node.
+pub const AUDIT_YOUNG_COUNT_MAX: u64 = 100_000_000;
 
 /// How long a program's lock lasts unless it is refreshed, and so how long a crashed program keeps others out.
 pub const PROGRAM_LOCK_MS_MAX: u64 = 3_600_000;

@@ -14,6 +14,9 @@ use proto::archive::{
 };
 use proto::command::{LEVEL_REWIND, RootCommand};
 use proto::map::{ROOT, Role};
+use proto::upkeep::{
+    ArchiveChunks, ChunksArchived, PartWritten, PartitionRefilled, RefillPartition, WriteBackupPart,
+};
 use raft::{CommandRun, LogPosition};
 use tree::{namespace, root};
 use types::limits::GC_ROW_COUNT;
@@ -262,6 +265,33 @@ impl ArchiveKeeper {
                 namespace::list_slot_references(state, &from, GC_ROW_COUNT, &destroyed)
             })
             .await
+    }
+
+    pub(super) async fn write_backup_part(
+        &self,
+        caller: &Caller,
+        request: WriteBackupPart,
+    ) -> Result<PartWritten> {
+        self.server.require_meta_node(acting_node(&caller.identity)?)?;
+        self.archives()?.write_part(request).await
+    }
+
+    pub(super) async fn archive_chunks(
+        &self,
+        caller: &Caller,
+        request: ArchiveChunks,
+    ) -> Result<ChunksArchived> {
+        self.server.require_meta_node(acting_node(&caller.identity)?)?;
+        self.archives()?.copy_chunks(request).await
+    }
+
+    pub(super) async fn refill_partition(
+        &self,
+        caller: &Caller,
+        request: RefillPartition,
+    ) -> Result<PartitionRefilled> {
+        self.server.require_meta_node(acting_node(&caller.identity)?)?;
+        self.archives()?.refill(request).await
     }
 
     fn archives(&self) -> Result<&dyn Archives> {

@@ -94,9 +94,18 @@ impl Services {
     pub(super) fn new(env: Env, config: Config, map: watch::Sender<Arc<ClusterMap>>) -> Self {
         let provider = config.provider.map(|(settings, web)| Provider::new(settings, web, env.clock.clone()));
         let push_sender = PushSender::new(env.clone(), config.push, config.secret.vapid_seed());
-        let Config { host, secret, links, revocation_cache, level, known_time, core_count, .. } = config;
-        let core =
-            CoreConfig { host, secret, links, revocation_cache, level_max: level, known_time, core_count };
+        let Config { host, secret, links, revocation_cache, level, known_time, core_count, jobs, .. } =
+            config;
+        let core = CoreConfig {
+            host,
+            secret,
+            links,
+            revocation_cache,
+            level_max: level,
+            known_time,
+            core_count,
+            jobs,
+        };
         let base = Base::new(Arc::new(Metaserver::new(env, core, map)), config.unlocking);
         let cluster = Cluster::new(&base, config.signer, config.down_out, config.leader_stay);
         let people = People::new(&base, provider, push_sender, config.web);

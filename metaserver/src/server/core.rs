@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use env::Env;
+use jobs::JobBoard;
 use net::Caller;
 use net::{Request, RevocationCache};
 use proto::Call;
@@ -56,6 +57,7 @@ pub(super) struct CoreConfig {
     pub level_max: FeatureLevel,
     pub known_time: Option<Millis>,
     pub core_count: usize,
+    pub jobs: JobBoard,
 }
 
 /// This node's replicas, the cluster map, and the read and write paths.
@@ -70,6 +72,7 @@ pub(super) struct Metaserver {
     /// The newest feature level that this build supports.
     pub level_max: FeatureLevel,
     pub readers: Readers,
+    pub jobs: JobBoard,
     pub board: Arc<Board>,
     /// For each namespace whose locks were checked: the newest revocation at that time, and when the next check is due.
     pub checked_locks: Mutex<BTreeMap<NamespaceId, (RevocationId, env::time::Instant)>>,
@@ -83,7 +86,8 @@ pub(super) struct Metaserver {
 
 impl Metaserver {
     pub(super) fn new(env: Env, config: CoreConfig, map: watch::Sender<Arc<ClusterMap>>) -> Self {
-        let CoreConfig { host, secret, links, revocation_cache, level_max, known_time, core_count } = config;
+        let CoreConfig { host, secret, links, revocation_cache, level_max, known_time, core_count, jobs } =
+            config;
         Self {
             // Not from the random source, whose draws the simulator's seeds depend on.
             board: Arc::new(Board::new(env.clock.wall().0 << 20 ^ host.replica().node().0 << 56)),
@@ -97,6 +101,7 @@ impl Metaserver {
             revocation_cache,
             level_max,
             readers: Readers::new(core_count),
+            jobs,
             map,
             known_time,
             retired: AtomicBool::new(false),

@@ -1,33 +1,29 @@
 //! Garbage collection: the leader of the root partition drives a cycle step by step, and each partition does
 //! its part (I-GC, decision 0034).
 //!
-//! Owns: the order of steps. All are idempotent, so an interrupted cycle restarts in the same epoch; only
-//! completion advances it. Knows nothing of: rows.
+//! Owns: when a cycle runs, and its outcome. All steps are idempotent, so an interrupted cycle restarts in the same epoch;
+//! only completion advances it. Knows nothing of: rows.
 
+mod cycle;
 mod marks;
 mod scan;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use access::{Action, acting_node, authorize};
-use bytes::Bytes;
-use env::mutant::Mutant;
-use futures::stream::{self, StreamExt, TryStreamExt};
-use net::{Caller, Request};
-use proto::command::{LEVEL_GC, LEVEL_GROWTH, RootCommand};
+use net::Caller;
+use proto::command::{LEVEL_GC, RootCommand};
 use proto::gc::{
     ChunkExplained, Collect, ControlGc, ExplainChunk, GcChange, GcCommand, GcCycle, GcLedger, GcStatus,
-    GcStep, GcStepDone, GcTally, Judgement, MarksId,
+    GcStep, GcStepDone, GcTally,
 };
-use proto::map::{PartitionKind, ROOT};
-use proto::store::ChunkStore;
+use proto::map::ROOT;
 use raft::State;
 use tracing::{info, warn};
 use tree::{index, root};
-use types::limits::GC_PARTITIONS_IN_FLIGHT;
-use types::{Error, GcEpoch, PartitionId, Result};
+use types::{GcEpoch, Result};
 
+use self::cycle::Cycle;
 use super::GcFigures;
 use super::audit::AuditLog;
 use super::backup_scheduler::BackupScheduler;
@@ -39,7 +35,7 @@ use crate::clock_trust::age_ms;
 use crate::copier::Copier;
 use crate::gc::schedule::{self, Plan, Times, excess, may_sweep, plan};
 use crate::gc::{DryRun, Gc, Progress};
-use crate::limits::{GC_RETRY_PERIOD, GC_STEP_TIMEOUT, NODE_WATCH_PERIOD};
+use crate::limits::{GC_RETRY_PERIOD, NODE_WATCH_PERIOD};
 
 /// Drives garbage collection cycles while this node leads the root partition.
 #[derive(Debug)]
@@ -128,10 +124,11 @@ impl Collector {
         let plan = plan(&ledger, cycle, self.server.env.clock.agreed(), &self.gc_times());
         match plan {
             _ if is_dry_run => {
-                let ended = match self.weigh(cycle, GcEpoch(0)).await {
-                    Ok(weighed) => DryRun::Done(weighed.tally),
-                    Err(e) => DryRun::Failed(e.message().to_owned()),
-                };
+                let ended =
+                    match Cycle::new(&self.server, &self.gc, &self.level, cycle).weigh(GcEpoch(0)).await {
+                        Ok(weighed) => DryRun::Done(weighed.tally),
+                        Err(e) => DryRun::Failed(e.message().to_owned()),
+                    };
                 self.gc.progress().dry_run = Some(ended);
                 Ok(())
             }
@@ -150,109 +147,27 @@ impl Collector {
         }
     }
 
-    async fn run_cycle(&self, cycle: GcEpoch, ledger: &GcLedger, plan: Plan) -> Result<()> {
+    async fn run_cycle(&self, epoch: GcEpoch, ledger: &GcLedger, plan: Plan) -> Result<()> {
         if may_sweep(ledger, &plan) {
             self.gc.progress().step = "backing up the metadata";
             let made = self.backups.make().await;
             made.map_err(|e| e.context("nothing is deleted without a backup (--force overrides this)"))?;
         }
-        let mark_result = self.weigh(cycle, plan.condemned_by).await?;
-        let excess = excess(ledger, &mark_result.tally, mark_result.released);
+        let cycle = Cycle::new(&self.server, &self.gc, &self.level, epoch);
+        let weighed = cycle.weigh(plan.condemned_by).await?;
+        let excess = excess(ledger, &weighed.tally, weighed.released);
         if excess > 0 && !plan.force {
-            warn!(%cycle, excess, "garbage collection stopped: it found more garbage than expected");
+            warn!(cycle = %epoch, excess, "garbage collection stopped: it found more garbage than expected");
             return self.server.propose(ROOT, RootCommand::Collect(GcChange::Stop(excess))).await;
         }
-        let sweep = |marks| GcStep::Sweep(Judgement { marks, condemned_by: plan.condemned_by });
-        let swept = self.run_on_indexes("condemning and sweeping", cycle, &mark_result.marks, sweep).await?;
-        // A region that returns condemns the same content, so the released bytes must cover it then.
-        let abandoned = if mark_result.is_partial { 0 } else { swept.abandoned };
-        let tally = GcTally { marked: mark_result.tally.marked, abandoned, ..swept };
-        let done = GcCycle { cycle, ended: self.server.env.clock.agreed(), tally };
-        let end = GcChange::End { cycle: done, released: mark_result.released };
+        let tally = GcTally { marked: weighed.tally.marked, ..cycle.sweep(plan.condemned_by).await? };
+        let done = GcCycle { cycle: epoch, ended: self.server.env.clock.agreed(), tally };
+        let end = GcChange::End { cycle: done, released: weighed.released };
         let () = self.server.propose(ROOT, RootCommand::Collect(end)).await?;
         let (condemned, swept) = (tally.condemned.chunks, tally.swept.chunks);
-        info!(%cycle, marked = tally.marked, condemned, swept, "a garbage collection cycle has finished");
+        info!(cycle = %epoch, marked = tally.marked, condemned, swept, "a garbage collection cycle has finished");
         self.gc.progress().forget_failures();
         Ok(())
-    }
-
-    /// Runs the steps that change only epochs: marks referenced chunks and counts the rest.
-    async fn weigh(&self, cycle: GcEpoch, condemned_by: GcEpoch) -> Result<MarkResult> {
-        let map = self.server.map();
-        // Nodes of earlier levels assume that no index misses a cycle.
-        let may_skip = map.has_regions() && self.level.has_reached(LEVEL_GROWTH);
-        let is_down = |id: &PartitionId| may_skip && map.store_of(*id).is_ok_and(|store| !store.has_quorum());
-        let (skipped, indexes): (Vec<_>, Vec<_>) = map.of_kind(PartitionKind::Index).partition(is_down);
-        let trees: Vec<PartitionId> = map.of_kind(PartitionKind::Tree).collect();
-        // Safety depends on this order; `engines/tree/tests/collection.rs` explores the alternatives.
-        let taken = self.run_step("beginning", cycle, &indexes, |_| GcStep::TakeMarks).await?;
-        let marks: BTreeMap<PartitionId, MarksId> =
-            taken.into_iter().map(|(partition, done)| (partition, done.marks)).collect();
-        self.run_step("fencing old receipts", cycle, &trees, |_| GcStep::Fence).await?;
-        let marked =
-            self.run_step("marking what is in use", cycle, &trees, |_| GcStep::Mark(marks.clone())).await?;
-        // A slot that moved may be in neither snapshot. Comparing maps would miss one that also moved back.
-        let moves = self.server.read_newest(&self.server.root()?, |state| root::slot_ledger(state)).await?;
-        let now = self.server.map();
-        if moves.switched > map.epoch && !Mutant::MarksAcrossMove.is_planted()
-            || !now.stores().map(|store| store.index).eq(map.stores().map(|store| store.index))
-        {
-            return Err(Error::stale_epoch("slots have moved to other partitions while they were marked"));
-        }
-        let weigh = |marks| GcStep::Weigh(Judgement { marks, condemned_by });
-        let mut tally = self.run_on_indexes("weighing what is not", cycle, &marks, weigh).await?;
-        tally.marked = marked.values().map(|done| done.tally.marked).sum();
-        let released = marked.values().map(|done| done.released).sum();
-        Ok(MarkResult { marks, released, tally, is_partial: !skipped.is_empty() })
-    }
-
-    async fn run_on_indexes(
-        &self,
-        name: &'static str,
-        cycle: GcEpoch,
-        marks: &BTreeMap<PartitionId, MarksId>,
-        step: impl Fn(MarksId) -> GcStep,
-    ) -> Result<GcTally> {
-        let indexes: Vec<PartitionId> = marks.keys().copied().collect();
-        let done = self.run_step(name, cycle, &indexes, |partition| step(marks[&partition])).await?;
-        let mut sum = GcTally::default();
-        done.values().for_each(|done| sum += done.tally);
-        // Content is released once, but each region may condemn a copy of it.
-        let abandoned = |store: ChunkStore<'_>| {
-            store.partitions().iter().filter_map(|id| done.get(id)).map(|done| done.tally.abandoned).sum()
-        };
-        sum.abandoned = self.server.map().stores().map(abandoned).max().unwrap_or_default();
-        Ok(sum)
-    }
-
-    /// Runs a step to completion on each partition, with limited concurrency.
-    async fn run_step(
-        &self,
-        name: &'static str,
-        cycle: GcEpoch,
-        partitions: &[PartitionId],
-        step: impl Fn(PartitionId) -> GcStep,
-    ) -> Result<BTreeMap<PartitionId, GcStepDone>> {
-        self.gc.progress().step = name;
-        let pending = partitions.iter().map(|&partition| {
-            let question = Collect { partition, cycle, step: step(partition) };
-            async move {
-                loop {
-                    self.server.require_root_leader()?;
-                    let request = Request::of(&question, Bytes::new());
-                    let answer = self.server.links.ask(partition, request, GC_STEP_TIMEOUT).await;
-                    let done = answer.and_then(|reply| reply.answer::<Collect>());
-                    let done = done.map_err(|e| e.context(format!("partition {partition}")))?;
-                    if done.is_done {
-                        return Ok((partition, done));
-                    }
-                }
-            }
-        });
-        stream::iter(pending.collect::<Vec<_>>())
-            .buffer_unordered(GC_PARTITIONS_IN_FLIGHT)
-            .try_collect()
-            .await
     }
 
     pub(super) async fn control_gc(&self, caller: &Caller, request: ControlGc) -> Result<GcStatus> {
@@ -335,14 +250,4 @@ impl GcSteps {
         let explain = move |state: &State| index::explain(state, id);
         Ok(ChunkExplained { found: self.server.read_newest(&group, explain).await? })
     }
-}
-
-/// Results of the mark phase, before anything is condemned.
-struct MarkResult {
-    marks: BTreeMap<PartitionId, MarksId>,
-    /// Total bytes ever released by the tree partitions.
-    released: u64,
-    tally: GcTally,
-    /// A region is down, and takes no part in the cycle.
-    is_partial: bool,
 }

@@ -12,6 +12,7 @@ use proto::command::{LEVEL_GROWTH, MapChange};
 use proto::growth::{ControlGrowth, FoundPartition, GrowthChange, GrowthStatus, Split};
 use proto::map::{ClusterMap, ROOT};
 use proto::slot_moves::SlotChange;
+use proto::upkeep::PartitionSizes;
 use raft::State;
 use tracing::{debug, info};
 use tree::root;
@@ -85,7 +86,7 @@ impl Grower {
 
     pub(super) async fn run(self: Arc<Self>) {
         let (mut last_check, mut switched) = (env::time::now(), (Epoch(0), env::time::now()));
-        let (mut last_sample, mut busy_count) = (env::time::now(), 0);
+        let (mut last_sample, mut busy_count, mut sizes) = (env::time::now(), 0, PartitionSizes::new());
         while !self.server.is_retired() {
             env::time::sleep(NODE_WATCH_PERIOD).await;
             let Some(ledger) = self.mover.ledger_if_leader() else {
@@ -102,6 +103,7 @@ impl Grower {
             if last_sample.elapsed() >= GROWTH_SAMPLE_PERIOD {
                 last_sample = env::time::now();
                 busy_count = if self.is_busy(ledger.balance_above).await { busy_count + 1 } else { 0 };
+                sizes = self.load.sample_sizes(&self.server.map()).await;
             }
             if ledger.balance_above.is_some() && last_check.elapsed() >= SLOT_LOAD_WINDOW {
                 last_check = env::time::now();
@@ -109,7 +111,7 @@ impl Grower {
                 if stays_busy {
                     busy_count = 0;
                 }
-                if let Err(e) = self.grow_if_due(stays_busy).await {
+                if let Err(e) = self.grow_if_due(stays_busy, &std::mem::take(&mut sizes)).await {
                     debug!("the cluster will grow later: {e}");
                 }
             }
@@ -121,13 +123,13 @@ impl Grower {
         self.load.sample_load(&map).await.is_ok_and(|load| is_busy(&map, &load, threshold))
     }
 
-    async fn grow_if_due(&self, stays_busy: bool) -> Result<()> {
+    async fn grow_if_due(&self, stays_busy: bool, sizes: &PartitionSizes) -> Result<()> {
         let (map, growth) = (self.server.map(), self.server.root()?.read(|state| root::growth(state))?);
         if !self.server.has_level(ROOT, LEVEL_GROWTH)? {
             return Ok(());
         }
         let mut outcome = Ok(());
-        for change in due_changes(&map, &growth, stays_busy) {
+        for change in due_changes(&map, &growth, stays_busy, sizes) {
             outcome = outcome.and(self.grow(change, RootEntry::default()).await);
         }
         outcome

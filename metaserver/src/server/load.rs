@@ -1,13 +1,15 @@
-//! Measures the rate of commits in each slot.
+//! Measures the rate of commits in each slot, and the size of each partition.
 
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use access::{Action, acting_node, authorize};
 use bytes::Bytes;
-use futures::future::try_join_all;
-use net::{Caller, Request};
+use futures::future::{BoxFuture, join_all, try_join_all};
+use net::{Caller, Reply, Request};
+use proto::Call;
 use proto::map::{ClusterMap, Role};
 use proto::slot_moves::{FetchSlotLoad, SlotLoad};
+use proto::upkeep::{MeasurePartitions, PartitionSizes};
 use types::limits::LEADER_ATTEMPT_TIMEOUT;
 use types::{Result, Slot};
 
@@ -42,19 +44,46 @@ impl LoadMeter {
 
     /// The sum of all live meta nodes' rates.
     pub(super) async fn sample_load(&self, map: &ClusterMap) -> Result<SlotLoad> {
-        let request = Request::of(&FetchSlotLoad {}, Bytes::new());
-        let nodes = map.nodes.iter().filter(|(_, node)| node.up && node.roles.contains(&Role::Meta));
-        let calls = Vec::from_iter(
-            nodes.map(|(id, _)| self.server.links.call_node(*id, request.clone(), LEADER_ATTEMPT_TIMEOUT)),
-        );
         let mut load = SlotLoad::new();
-        for reply in try_join_all(calls).await? {
+        for reply in try_join_all(self.ask_all(map, &FetchSlotLoad {})).await? {
             for (slot, rate) in reply.answer::<FetchSlotLoad>()? {
                 let sum = load.entry(slot).or_default();
                 *sum = sum.saturating_add(rate);
             }
         }
         Ok(load)
+    }
+
+    pub(super) async fn measure_partitions(
+        &self,
+        caller: &Caller,
+        _: MeasurePartitions,
+    ) -> Result<PartitionSizes> {
+        self.server.require_meta_node(acting_node(&caller.identity)?)?;
+        let groups = self.server.host.groups();
+        let measure =
+            move || groups.iter().map(|group| Ok((group.id(), group.approximate_size()?))).collect();
+        self.server.readers.run(measure).await
+    }
+
+    /// Each partition's largest replica, among the nodes that answer.
+    pub(super) async fn sample_sizes(&self, map: &ClusterMap) -> PartitionSizes {
+        let replies = join_all(self.ask_all(map, &MeasurePartitions::default())).await.into_iter().flatten();
+        let mut sizes = PartitionSizes::new();
+        for (partition, size) in replies.flat_map(|reply| reply.answer::<MeasurePartitions>()).flatten() {
+            let largest = sizes.entry(partition).or_default();
+            *largest = size.max(*largest);
+        }
+        sizes
+    }
+
+    /// A call to each live meta node.
+    fn ask_all<Q: Call>(&self, map: &ClusterMap, question: &Q) -> Vec<BoxFuture<'_, Result<Reply>>> {
+        let request = Request::of(question, Bytes::new());
+        let nodes = map.nodes.iter().filter(|(_, node)| node.up && node.roles.contains(&Role::Meta));
+        nodes
+            .map(|(id, _)| self.server.links.call_node(*id, request.clone(), LEADER_ATTEMPT_TIMEOUT))
+            .collect()
     }
 
     fn meter(&self) -> MutexGuard<'_, Meter> {

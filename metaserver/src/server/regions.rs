@@ -6,15 +6,15 @@ use std::sync::Arc;
 use access::{Action, acting_node, authorize};
 use bytes::Bytes;
 use env::mutant::Mutant;
-use futures::stream::{self, StreamExt, TryStreamExt};
+use jobs::Step;
 use net::{Caller, Request};
 use proto::command::MapChange;
 use proto::map::{ClusterMap, PartitionKind};
 use proto::regions::{ChangeRegions, CopyAudit, RegionChange};
 use proto::replication::{AuditCopies, CopiesAudited};
-use tracing::{info, warn};
+use proto::upkeep::JobKind;
+use tracing::info;
 use tree::{namespace, root};
-use types::limits::GC_PARTITIONS_IN_FLIGHT;
 use types::{Error, Result, Slot};
 
 use super::audit::AuditLog;
@@ -22,9 +22,15 @@ use super::change::MapChanges;
 use super::core::Metaserver;
 use super::status::RegionFigures;
 use crate::copier::Copier;
-use crate::limits::{
-    AUDIT_PAUSE_FACTOR, AUDIT_SETTLE_TIME, COPY_RETRY_PAUSE, GC_STEP_TIMEOUT, NODE_WATCH_PERIOD,
-};
+use crate::limits::{AUDIT_PAUSE_FACTOR, AUDIT_SETTLE_TIME, GC_STEP_TIMEOUT, NODE_WATCH_PERIOD};
+
+/// How far the audit of a range of slots has come.
+#[derive(Clone)]
+struct AuditedRange {
+    from: (Slot, Vec<u8>),
+    last: Slot,
+    missing: u64,
+}
 
 /// Changes regions and audits their copies.
 #[derive(Debug)]
@@ -113,15 +119,21 @@ impl Regions {
         }
     }
 
+    /// Ends early when the regions change.
     async fn audit(&self, map: &ClusterMap) -> Result<()> {
-        // The second pass finds commits that were authorized under the previous map, and rows copied behind the first.
-        let settled = env::time::now() + AUDIT_SETTLE_TIME;
-        self.audit_pass(map).await?;
-        while env::time::now() < settled {
-            self.check_audit(map)?;
-            env::time::sleep(NODE_WATCH_PERIOD).await;
-        }
-        let audit = CopyAudit { regions: map.writable_regions(), missing: self.audit_pass(map).await? };
+        let outdated = async {
+            loop {
+                self.check_audit(map)?;
+                env::time::sleep(NODE_WATCH_PERIOD).await;
+            }
+        };
+        let missing = tokio::select! {
+            biased;
+            ended = outdated => ended,
+            missing = self.count_missing(map) => missing,
+        }?;
+        self.check_audit(map)?;
+        let audit = CopyAudit { regions: map.writable_regions(), missing };
         if audit == map.regions.audit {
             return Ok(());
         }
@@ -132,39 +144,31 @@ impl Regions {
             .map(drop)
     }
 
-    async fn audit_pass(&self, map: &ClusterMap) -> Result<u64> {
-        let ranges = map.of_kind(PartitionKind::Tree).flat_map(|partition| map.slots_of(partition));
-        let ranges = Vec::from_iter(ranges.map(|(first, last)| self.audit_slots(map, first, last)));
-        let missing: Vec<u64> =
-            stream::iter(ranges).buffer_unordered(GC_PARTITIONS_IN_FLIGHT).try_collect().await?;
-        Ok(missing.into_iter().sum())
+    async fn count_missing(&self, map: &ClusterMap) -> Result<u64> {
+        let (job, settled) =
+            (self.server.jobs.begin(JobKind::CopyAudit).persistent(), env::time::now() + AUDIT_SETTLE_TIME);
+        let mut ranges = Vec::new();
+        for partition in map.partitions.iter().filter(|partition| partition.kind == PartitionKind::Tree) {
+            let begin = |(first, last)| AuditedRange { from: (first, Vec::new()), last, missing: 0 };
+            ranges.extend(
+                map.slots_of(partition.id).into_iter().map(|it| (partition.preferred_leader(), begin(it))),
+            );
+        }
+        job.run("copying content", ranges.clone(), |range| self.audit_page(range)).await?;
+        // The second pass finds commits that were authorized under the previous map, and rows copied behind the first.
+        env::time::sleep_until(settled).await;
+        Ok(job.run("checking the copies", ranges, |range| self.audit_page(range)).await?.into_iter().sum())
     }
 
-    /// Audits a range of slots, following any that move.
-    async fn audit_slots(&self, initial: &ClusterMap, first: Slot, last: Slot) -> Result<u64> {
-        let (mut missing, mut next, mut problem) = (0, Some((first, Vec::new())), None);
-        while let Some(from) = next.clone() {
-            self.check_audit(initial)?;
-            let map = self.server.map();
-            let partition = map.tree_partition(from.0);
-            let request = Request::of(&AuditCopies { epoch: map.epoch, from, last }, Bytes::new());
-            match self
-                .server
-                .links
-                .ask(partition, request, GC_STEP_TIMEOUT)
-                .await
-                .and_then(|reply| reply.answer::<AuditCopies>())
-            {
-                Ok(page) => (missing, next) = (missing + page.missing, page.next),
-                Err(e) => {
-                    if problem.replace(e.kind()) != Some(e.kind()) {
-                        warn!(%partition, "copying content between regions will be retried: {e}");
-                    }
-                    env::time::sleep(COPY_RETRY_PAUSE).await;
-                }
-            }
-        }
-        Ok(missing)
+    /// Audits the next page of a range of slots, following any that move.
+    async fn audit_page(&self, range: AuditedRange) -> Result<Step<AuditedRange, u64>> {
+        let (AuditedRange { from, last, missing }, map) = (range, self.server.map());
+        let partition = map.tree_partition(from.0);
+        let request = Request::of(&AuditCopies { epoch: map.epoch, from, last }, Bytes::new());
+        let reply = self.server.links.ask(partition, request, GC_STEP_TIMEOUT).await;
+        let page = reply.map_err(|e| e.context(format!("partition {partition}")))?.answer::<AuditCopies>()?;
+        let missing = missing + page.missing;
+        Ok(page.next.map_or(Step::Done(missing), |from| Step::Next(AuditedRange { from, last, missing })))
     }
 
     /// Fails if an audit that began with this map must not continue.

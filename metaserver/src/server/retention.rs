@@ -131,8 +131,12 @@ impl Pruner {
     async fn thin_versions(&self, group: &Arc<Group>, terms: RetentionScanParams) -> Result<()> {
         let mut after = None;
         loop {
+            let began = env::time::now();
             let aged =
                 self.server.read(group, move |state| namespace::old_versions(state, &terms, after)).await?;
+            if aged.next.is_some() {
+                jobs::rest(began).await;
+            }
             for same_namespace in aged.items.chunk_by(|(a, _), (b, _)| a == b) {
                 for part in same_namespace.chunks(PURGE_COUNT_MAX) {
                     let items = part.iter().map(|(_, item)| *item).collect();
@@ -151,6 +155,7 @@ impl Pruner {
     async fn clear_namespaces(&self, group: &Arc<Group>, terms: RetentionScanParams) -> Result<()> {
         let (mut after, mut before) = (None, Vec::new());
         loop {
+            let began = env::time::now();
             let (commands, next) =
                 self.server.read(group, move |state| namespace::overdue(state, &terms, after)).await?;
             // Repeat while there is more, unless the commands were rejected.
@@ -159,6 +164,7 @@ impl Pruner {
                     return Ok(());
                 }
                 after = next;
+                jobs::rest(began).await;
                 continue;
             }
             for command in &commands {

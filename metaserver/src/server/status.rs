@@ -83,3 +83,14 @@ pub(super) fn partition_reports(server: &Metaserver) -> Vec<PartitionReport> {
     };
     ids.filter_map(report).collect()
 }
+
+/// The jobs that the root leader is driving.
+pub(super) async fn list_upkeep(
+    server: &super::core::Metaserver,
+    caller: &net::Caller,
+    _: proto::upkeep::ListUpkeep,
+) -> types::Result<Vec<proto::upkeep::JobProgress>> {
+    access::authorize(caller.who(), access::Action::AdministerCluster)?;
+    server.require_root_leader()?;
+    Ok(server.jobs.list())
+}

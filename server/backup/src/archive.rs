@@ -37,6 +37,7 @@ pub use archiver::Archiver;
 pub use files::{ArchivedEntry, ArchivedFiles};
 pub use objects::{Archive, ArchiveHeader, ArchiveKey, is_damage};
 pub use recovery::{Recovery, RecoveryGoal};
+pub use refill::refill_partition;
 pub use replay::PastState;
 pub use restored::RestoreTerms;
 pub use scratch::{OpenKv, ScratchSpace};

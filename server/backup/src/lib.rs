@@ -6,12 +6,14 @@
 
 pub mod archive;
 mod carry;
+mod crew;
 mod dir;
 mod file;
 mod limits;
 mod location;
 mod locations;
 mod make;
+mod part;
 mod record;
 mod rehearsals;
 mod s3;
@@ -21,6 +23,7 @@ mod verify;
 pub use carry::down_regions;
 pub use location::BackupLocation;
 pub use locations::{Contents, Pruning, find, make_room, open_location, remove_old};
-pub use make::make;
+pub use make::{make, make_on_leaders};
+pub use part::write_part;
 pub use record::{BackupRecord, CopiedPartition};
 pub use verify::{Rows, read_map, read_root, verify};

@@ -8,8 +8,20 @@ use types::limits::MIB;
 pub const BACKUP_FILE_SIZE_TARGET: usize = 16 * MIB;
 /// Largest backup file accepted on read. The last rows may overshoot the target by one message.
 pub const BACKUP_FILE_SIZE_MAX: usize = 2 * BACKUP_FILE_SIZE_TARGET;
-/// Number of partitions read concurrently.
-pub const BACKUP_PARTITIONS_IN_FLIGHT: usize = 4;
+/// Files of a backup that its driver writes at once in place of other nodes, each from memory.
+pub const OWN_FILE_COUNT_MAX: usize = 4;
+/// How long another node may take for a step, which writes and reads a file.
+pub const WORKER_TIMEOUT: Duration = Duration::from_secs(240);
+/// A node whose step has failed gets no other for this long.
+pub const WORKER_REST_TIME_MIN: Duration = Duration::from_secs(60);
+/// Or for this many times as long as the job has waited for it.
+pub const WORKER_REST_FACTOR: u32 = 10;
+/// Chunks that one node is told to archive at once: enough that it seldom waits for the slowest.
+pub const ARCHIVE_BATCH_COUNT_MAX: usize = 8 * OBJECTS_IN_FLIGHT;
+/// A step of a refill begins no further batch after this time.
+pub const REFILL_STEP_TIME: Duration = Duration::from_secs(2);
+/// Chunks in such a batch; a gigabyte at most.
+pub const REFILL_BATCH_COUNT: usize = 256;
 /// Maximum number of attempts to pause all partitions; a leader change forces a new attempt.
 pub const BACKUP_TRY_COUNT_MAX: usize = 10;
 /// Delay between attempts: about one election.

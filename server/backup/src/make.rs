@@ -4,34 +4,45 @@
 //! share one instant. This takes two round trips; the rest is only reading.
 
 use std::convert::Infallible;
+use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use client::Cluster;
 use env::task::boxed;
-use futures::future::{join_all, try_join_all};
-use futures::stream::{self, StreamExt, TryStreamExt};
+use futures::future::{FutureExt, join_all, select_ok, try_join_all};
+use jobs::{Job, JobBoard, Step};
 use net::Request;
 use proto::backup::{BackUp, BackupInfo, BackupStep, BackupStepDone, Captured};
 use proto::map::{ClusterMap, Partition};
+use proto::upkeep::{BackupPart, BackupTarget, JobKind, WriteBackupPart};
 use tracing::{info, warn};
 use tree::Digest;
 use types::limits::{BACKUP_STEP_TIMEOUT, LEADER_ATTEMPT_TIMEOUT};
 use types::{Error, ErrorKind, Millis, NodeId, PartitionId, Result};
 
 use crate::carry::{self, Carried};
-use crate::limits::{
-    BACKUP_FILE_SIZE_TARGET, BACKUP_KEEPALIVE_PERIOD, BACKUP_PARTITIONS_IN_FLIGHT, BACKUP_PAUSE,
-    BACKUP_TRY_COUNT_MAX,
-};
+use crate::crew::Crew;
+use crate::limits::{BACKUP_KEEPALIVE_PERIOD, BACKUP_PAUSE, BACKUP_TRY_COUNT_MAX, OWN_FILE_COUNT_MAX};
 use crate::location::BackupLocation;
+use crate::part::{ask_holder, write_part};
 use crate::record::{self, BackupRecord, CopiedPartition};
-use crate::{file, locations, verify};
+use crate::{file, locations};
 
-/// Creates and verifies a backup, restarting if a partition's leader changes. The chunk index of a region that is down
+/// Creates and verifies a backup, restarting if a node loses its snapshot. The chunk index of a region that is down
 /// comes from the previous backup.
 pub async fn make(cluster: &Cluster, location: &dyn BackupLocation) -> Result<BackupInfo> {
-    back_up(cluster, location, Indexes::Newest).await
+    make_on_leaders(cluster, location, None, &JobBoard::default()).await
+}
+
+/// Like [`make`], for a meta node. If the location is a `bucket` that all have, each leader writes its own partitions.
+pub async fn make_on_leaders(
+    cluster: &Cluster,
+    location: &dyn BackupLocation,
+    bucket: Option<String>,
+    board: &JobBoard,
+) -> Result<BackupInfo> {
+    back_up(cluster, (location, bucket.map(BackupTarget::Bucket)), Indexes::Newest, board).await
 }
 
 /// Which state of the regions' chunk indexes a backup needs.
@@ -46,22 +57,35 @@ pub(crate) enum Indexes {
 #[boxed]
 pub(crate) async fn back_up(
     cluster: &Cluster,
-    location: &dyn BackupLocation,
+    destination: (&dyn BackupLocation, Option<BackupTarget>),
     indexes: Indexes,
+    board: &JobBoard,
 ) -> Result<BackupInfo> {
-    let mut attempt = 1;
+    let (location, mut target) = destination;
+    let kind = if indexes == Indexes::Newest { JobKind::Backup } else { JobKind::Base };
+    let (mut attempt, crew) = (1, Crew::new(OWN_FILE_COUNT_MAX));
     loop {
         cluster.refresh_map(cluster.map().epoch).await;
         let map = cluster.map();
         let carried = if indexes == Indexes::Newest { Carried::find(location, &map).await? } else { None };
-        let job = BackupJob { cluster, location, map, carried, backup: cluster.env.random.u64() };
+        target = target.filter(|_| !crew.workers(&map).is_empty());
+        let (progress, backup) = (&board.begin(kind), cluster.env.random.u64());
+        let job = BackupJob {
+            cluster,
+            location,
+            target: target.as_ref(),
+            crew: &crew,
+            progress,
+            map,
+            carried,
+            backup,
+        };
         job.check_quorums()?;
         let made = job.run().await;
         // The partitions cannot know that the backup is over.
         job.release_all().await;
         match made {
             Ok((name, record)) => {
-                verify::verify(location, &name, &record).await?;
                 info!(
                     name,
                     rows = record.row_count(),
@@ -78,14 +102,25 @@ pub(crate) async fn back_up(
                 env::time::sleep(BACKUP_PAUSE).await;
                 attempt += 1;
             }
+            // The same name may lead each node to another place.
+            Err(e) if e.kind() == ErrorKind::Corrupt && target.take().is_some() => {
+                warn!("restarting the backup on this node alone: {e}");
+            }
             Err(e) => return Err(e),
         }
     }
 }
 
+/// A partition's next file, and its copy so far.
+type Copying = (BackupPart, CopiedPartition);
+
 struct BackupJob<'a> {
     cluster: &'a Cluster,
     location: &'a dyn BackupLocation,
+    /// The location, if other nodes can write to it.
+    target: Option<&'a BackupTarget>,
+    crew: &'a Crew,
+    progress: &'a Job,
     map: Arc<ClusterMap>,
     carried: Option<Carried>,
     /// The backup id sent to partitions.
@@ -133,16 +168,24 @@ impl BackupJob<'_> {
             return Err(Error::conflict("partitions were added meanwhile"));
         }
         let name = record::name_at(made);
+        let parts = ids.iter().zip(&captured).map(|(id, captured)| self.first_part(&name, *id, captured));
+        let parts = try_join_all(Vec::from_iter(parts)).await?;
         let copy = async {
-            let mut record = self.record(made, &captured, self.copy_all(&name, &captured).await?);
+            let mut record = self.record(made, &captured, self.copy_all(&parts, &captured).await?);
+            if self.target.is_some() {
+                record.check_files(&self.location.sizes(&name).await?)?;
+            }
             if let Some(carried) = &self.carried {
                 carried.add_to(self.location, &name, &mut record).await?;
+            }
+            for carried in record.partitions.iter().filter(|partition| !ids.contains(&partition.id)) {
+                carried.read(self.location, &name, |_| Ok(ControlFlow::Continue(()))).await?;
             }
             Ok::<_, Error>(record)
         };
         let copied = tokio::select! {
             copied = copy => copied,
-            never = self.keep_snapshots_alive(&ids) => match never {},
+            never = self.keep_snapshots_alive(&parts) => match never {},
         };
         if copied.is_err() {
             // Repeated attempts must not fill the destination. What remains is pruned later.
@@ -159,46 +202,76 @@ impl BackupJob<'_> {
         BackupRecord { cluster, made, epoch, gc_epoch, derivation, partitions }
     }
 
-    async fn copy_all(&self, name: &str, captured: &[Captured]) -> Result<Vec<CopiedPartition>> {
-        let copies = self.partitions().zip(captured);
-        let copies = copies.map(|(partition, captured)| self.copy(name, partition, captured));
-        let copies: Vec<_> = copies.collect();
-        stream::iter(copies).buffered(BACKUP_PARTITIONS_IN_FLIGHT).try_collect().await
+    /// Finds the voter that has the snapshot.
+    async fn first_part(
+        &self,
+        name: &str,
+        partition: PartitionId,
+        captured: &Captured,
+    ) -> Result<BackupPart> {
+        let step = BackUp { partition, backup: self.backup, step: BackupStep::Capture };
+        let (map, step) = (self.cluster.map(), &step);
+        let ask = |voter| async move {
+            let has_it = ask_holder(self.cluster, voter, step.clone()).await?.captured == *captured;
+            if has_it {
+                Ok(voter)
+            } else {
+                Err(Error::conflict(format!("partition {partition} has another leader")))
+            }
+        };
+        let voters = map.partition(partition)?.voters.iter().map(|voter| ask(*voter).boxed());
+        let holder = select_ok(Vec::from_iter(voters)).await?.0;
+        Ok(BackupPart {
+            name: name.to_owned(),
+            backup: self.backup,
+            partition,
+            holder,
+            number: 0,
+            after: Bytes::new(),
+        })
     }
 
-    /// Copies all of a partition's rows into files.
-    async fn copy(&self, name: &str, partition: &Partition, captured: &Captured) -> Result<CopiedPartition> {
-        let Partition { id, kind, .. } = *partition;
-        let (mut content, mut files) = (BytesMut::new(), Vec::new());
-        let (mut last, mut row_count, mut digest) = (Bytes::new(), 0, Digest::default());
-        loop {
-            let page = self.send_step(id, BackupStep::Read(last)).await?;
-            file::append(&mut content, &page.rows);
-            digest = digest.plus(Digest::from_bytes(&page.digest));
-            row_count += page.row_count;
-            last = page.last;
-            if content.len() >= BACKUP_FILE_SIZE_TARGET || page.is_done {
-                let bytes = file::wrap(&std::mem::take(&mut content));
-                let size = bytes.len() as u64;
-                self.location.put(name, &record::rows_file(id, files.len()), bytes).await?;
-                files.push(size);
-            }
-            if page.is_done {
-                break;
-            }
+    async fn copy_all(&self, parts: &[BackupPart], captured: &[Captured]) -> Result<Vec<CopiedPartition>> {
+        let mut tasks = Vec::new();
+        for (part, &Captured { commands, level, .. }) in parts.iter().zip(captured) {
+            let Partition { id, kind, .. } = *self.map.partition(part.partition)?;
+            let (digest, files) = (Digest::default().to_bytes(), Vec::new());
+            let copied = CopiedPartition { id, kind, level, commands, row_count: 0, digest, files };
+            tasks.push((part.holder, (part.clone(), copied)));
         }
-        self.send_step(id, BackupStep::Release).await?;
-        let Captured { commands, level, .. } = *captured;
-        Ok(CopiedPartition { id, kind, level, commands, row_count, digest: digest.to_bytes(), files })
+        self.progress.run("copying the partitions", tasks, |task| self.copy_part(task)).await
+    }
+
+    /// Adds the next file to a partition's copy.
+    async fn copy_part(&self, (part, mut copied): Copying) -> Result<Step<Copying, CopiedPartition>> {
+        let order = |target: &BackupTarget| WriteBackupPart(target.clone(), part.clone(), Default::default());
+        let order = self.target.map(|target| (part.holder, order(target)));
+        let written =
+            self.crew.take(self.cluster, order, write_part(self.cluster, self.location, &part)).await?;
+        copied.digest =
+            Digest::from_bytes(&copied.digest).plus(Digest::from_bytes(&written.digest)).to_bytes();
+        copied.row_count += written.row_count;
+        copied.files.push(written.size);
+        if let Some(after) = written.last {
+            return Ok(Step::Next((BackupPart { number: part.number + 1, after, ..part }, copied)));
+        }
+        // A snapshot keeps deleted rows on disk. If this fails, it goes at the end.
+        let _ = self.tell_holder(&part, BackupStep::Release).await;
+        Ok(Step::Done(copied))
     }
 
     /// Keeps snapshots alive while they wait to be read, since partitions drop idle ones.
-    async fn keep_snapshots_alive(&self, ids: &[PartitionId]) -> Infallible {
+    async fn keep_snapshots_alive(&self, parts: &[BackupPart]) -> Infallible {
         loop {
             env::time::sleep(BACKUP_KEEPALIVE_PERIOD).await;
             // A partition that has been read has already released its snapshot.
-            join_all(ids.iter().map(|id| self.send_step(*id, BackupStep::Capture))).await;
+            join_all(parts.iter().map(|part| self.tell_holder(part, BackupStep::Capture))).await;
         }
+    }
+
+    async fn tell_holder(&self, part: &BackupPart, step: BackupStep) -> Result<BackupStepDone> {
+        ask_holder(self.cluster, part.holder, BackUp { partition: part.partition, backup: self.backup, step })
+            .await
     }
 
     /// Tells every voter, since a former leader may have the snapshot. One that misses it drops the snapshot later.

@@ -4,9 +4,9 @@ use std::ops::ControlFlow;
 
 use bytes::Bytes;
 use kv::{Batch, Durability, Kv, MemKv};
-use proto::map::{ClusterMap, ROOT};
+use proto::map::{ClusterMap, PartitionKind, ROOT};
 use tree::Digest;
-use types::{Error, Result};
+use types::{Error, FeatureLevel, Result};
 
 use crate::file;
 use crate::location::BackupLocation;
@@ -21,6 +21,23 @@ pub async fn verify(location: &dyn BackupLocation, name: &str, record: &BackupRe
         partition.read(location, name, |_| Ok(ControlFlow::Continue(()))).await?;
     }
     Ok(())
+}
+
+/// The digest and the pages of one file of rows.
+pub(crate) async fn read_file(
+    location: &dyn BackupLocation,
+    (backup, name): (&str, &str),
+    kind: PartitionKind,
+    level: FeatureLevel,
+) -> Result<(Digest, Vec<Rows>)> {
+    let with_context = |e: Error| e.context(format!("{name} of backup {backup}"));
+    let bytes = location.get(backup, name).await.map_err(with_context)?;
+    let decode = move || {
+        let pages = file::pages(file::unwrap(bytes)?)?;
+        let pairs = pages.iter().flatten().map(|(key, value)| (&key[..], &value[..]));
+        Ok((tree::digest_rows(kind, level, pairs)?, pages))
+    };
+    env::task::blocking(decode).await.map_err(with_context)
 }
 
 /// The cluster map in a backup.
@@ -96,14 +113,7 @@ impl RowReader<'_> {
         let Self { partition: &CopiedPartition { id, kind, level, .. }, backup, row_count, .. } = *self;
         if self.number < self.partition.files.len() {
             let name = record::rows_file(id, self.number);
-            let with_context = |e: Error| e.context(format!("{name} of backup {backup}"));
-            let bytes = self.location.get(backup, &name).await.map_err(with_context)?;
-            let decode = move || {
-                let pages = file::pages(file::unwrap(bytes)?)?;
-                let pairs = pages.iter().flatten().map(|(key, value)| (&key[..], &value[..]));
-                Ok((tree::digest_rows(kind, level, pairs)?, pages))
-            };
-            let (digest, pages) = env::task::blocking(decode).await.map_err(with_context)?;
+            let (digest, pages) = read_file(self.location, (backup, &name), kind, level).await?;
             self.digest = self.digest.plus(digest);
             self.row_count += pages.iter().map(|rows| rows.len() as u64).sum::<u64>();
             self.number += 1;

@@ -6,12 +6,18 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use async_trait::async_trait;
 use backup::archive::{Archive, Archiver, ArchiverSite, ScratchSpace};
 use bytes::Bytes;
+use jobs::JobBoard;
 use proto::archive::{
     ArchiveLedger, ArchivePlace, ArchiveProgress, ArchiveRetention, ArchiveTask, SetArchive,
 };
 use proto::keys::{Derivation, Unlock};
+use proto::upkeep::{
+    ArchiveChunks, BackupTarget, ChunksArchived, PartWritten, PartitionRefilled, RefillPartition,
+    WriteBackupPart,
+};
 use types::{ChunkKey, Error, Millis, Result};
 
+use crate::backups::OwnBackups;
 use crate::config::NodeConfig;
 use crate::home::Home;
 use crate::meta::MetaKeeper;
@@ -38,6 +44,8 @@ pub fn scratch_space(env: &env::Env, platform: Arc<dyn Platform>, dir: PathBuf) 
     ScratchSpace::new(env, dir, Arc::new(move |path| platform.open_kv(path)))
 }
 
+type LastOpened = tokio::sync::Mutex<Option<(ArchivePlace, Archive)>>;
+
 #[derive(Debug)]
 pub struct OwnArchives {
     site: ArchiverSite,
@@ -48,14 +56,17 @@ pub struct OwnArchives {
     home: Arc<Home>,
     last: tokio::sync::Mutex<Option<(ArchivePlace, bool)>>,
     archiver: Mutex<Option<Archiver>>,
-    /// The archive that chunks were last fetched from.
-    source: tokio::sync::Mutex<Option<(ArchivePlace, Archive)>>,
+    /// The archives that were last read from and written to, whose connections stay open.
+    source: LastOpened,
+    target: LastOpened,
+    backups: Arc<OwnBackups>,
 }
 
 impl OwnArchives {
-    pub fn new(keeper: &MetaKeeper) -> Self {
+    pub fn new(keeper: &MetaKeeper, backups: Arc<OwnBackups>, jobs: JobBoard) -> Self {
         let site = ArchiverSite {
             cluster: keeper.cluster.clone(),
+            jobs,
             unlock: keeper.unlocking.current().key,
             scratch: scratch_space(&keeper.env, keeper.platform.clone(), keeper.home.join(SCRATCH)),
             day: keeper.config.meta_expiry_day,
@@ -82,12 +93,24 @@ impl OwnArchives {
             last: last_archive(&keeper.home).into(),
             archiver: Mutex::default(),
             source: Default::default(),
+            target: Default::default(),
+            backups,
         }
     }
 
     /// With the unlock key that applies now.
     fn site(&self) -> ArchiverSite {
         ArchiverSite { unlock: self.keys.current().key, ..self.site.clone() }
+    }
+
+    async fn open(&self, last: &LastOpened, place: &ArchivePlace) -> Result<Archive> {
+        let mut last = last.lock().await;
+        if let Some((_, archive)) = last.as_ref().filter(|(known, _)| known == place) {
+            return Ok(archive.clone());
+        }
+        // An archive that cannot be opened may still have a chunk.
+        let opened = self.site().open(place).await.map_err(|e| Error::unavailable(e.message()))?;
+        Ok(last.insert((place.clone(), opened)).1.clone())
     }
 
     fn check_apart(&self, location: &str) -> Result<()> {
@@ -177,14 +200,27 @@ impl metaserver::Archives for OwnArchives {
     }
 
     async fn fetch_chunk(&self, place: &ArchivePlace, chunk: ChunkKey) -> Result<Bytes> {
-        let mut source = self.source.lock().await;
-        if source.as_ref().is_none_or(|(known, _)| known != place) {
-            // An archive that cannot be opened may still have the chunk.
-            let opened = self.site().open(place).await.map_err(|e| Error::unavailable(e.message()))?;
-            *source = Some((place.clone(), opened));
+        self.open(&self.source, place).await?.read_chunk(chunk).await
+    }
+
+    async fn write_part(&self, request: WriteBackupPart) -> Result<PartWritten> {
+        match request {
+            WriteBackupPart(BackupTarget::Bucket(bucket), part, _) => {
+                self.backups.write_part(&bucket, &part).await
+            }
+            WriteBackupPart(BackupTarget::Bases(place), part, _) => {
+                let bases = self.open(&self.target, &place).await?.as_backups();
+                backup::write_part(&self.site.cluster, &bases, &part).await
+            }
         }
-        let (_, archive) = source.clone().expect("it was just opened");
-        drop(source);
-        archive.read_chunk(chunk).await
+    }
+
+    async fn copy_chunks(&self, request: ArchiveChunks) -> Result<ChunksArchived> {
+        let ArchiveChunks(place, chunks, _) = request;
+        self.open(&self.target, &place).await?.fill(&self.site.cluster, &chunks).await
+    }
+
+    async fn refill(&self, request: RefillPartition) -> Result<PartitionRefilled> {
+        backup::archive::refill_partition(&self.site.cluster, request).await
     }
 }

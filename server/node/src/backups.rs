@@ -6,9 +6,11 @@ use std::time::Duration;
 use async_trait::async_trait;
 use backup::{BackupLocation, Contents, Pruning};
 use client::Cluster;
+use jobs::JobBoard;
 use proto::backup::BackupList;
 use proto::map::ClusterMap;
-use types::{Millis, Result};
+use proto::upkeep::{BackupPart, PartWritten};
+use types::{Error, Millis, Result};
 
 use crate::config::{NodeConfig, variables};
 use crate::limits::BACKUP_PERIOD_MAX;
@@ -17,6 +19,7 @@ use crate::limits::BACKUP_PERIOD_MAX;
 #[derive(Debug)]
 pub struct OwnBackups {
     cluster: Arc<Cluster>,
+    jobs: JobBoard,
     place: String,
     /// Where a rehearsal keeps them instead, since `place` may be the real cluster's.
     own_place: String,
@@ -28,12 +31,13 @@ pub struct OwnBackups {
 
 impl OwnBackups {
     /// Reads the settings from the configuration.
-    pub fn new(cluster: Arc<Cluster>, config: &NodeConfig) -> Self {
+    pub fn new(cluster: Arc<Cluster>, config: &NodeConfig, jobs: JobBoard) -> Self {
         let period = config.gc_period.min(BACKUP_PERIOD_MAX);
         let ca_file = config.ca_file.as_ref().map(|path| path.display().to_string());
         let own_place = NodeConfig { gc_backups: String::new(), ..config.clone() }.backups();
         Self {
             cluster,
+            jobs,
             place: config.backups(),
             own_place,
             kept: config.gc_backups_kept as usize,
@@ -48,6 +52,19 @@ impl OwnBackups {
         } else {
             &self.place
         })
+    }
+
+    /// The place, if it is one that other nodes can reach by the same name.
+    async fn bucket(&self) -> Result<Option<String>> {
+        Ok(Some(self.place().await?.to_owned()).filter(|place| place.starts_with("s3://")))
+    }
+
+    /// Writes a file of the root leader's backup.
+    pub async fn write_part(&self, bucket: &str, part: &BackupPart) -> Result<PartWritten> {
+        if self.bucket().await?.as_deref() != Some(bucket) {
+            return Err(Error::invalid(format!("this node's `gc.backups` is not {bucket}")));
+        }
+        backup::write_part(&self.cluster, &*self.open().await?, part).await
     }
 
     async fn open(&self) -> Result<Arc<dyn BackupLocation>> {
@@ -69,7 +86,8 @@ impl metaserver::Backups for OwnBackups {
         let make = async {
             let place = self.open().await?;
             backup::make_room(&*place, pruning, self.cluster.env.clock.agreed()).await?;
-            let made = backup::make(&self.cluster, &*place).await?;
+            let made =
+                backup::make_on_leaders(&self.cluster, &*place, self.bucket().await?, &self.jobs).await?;
             backup::remove_old(&*place, pruning, Some(&made.name)).await
         };
         let name = self.place().await?;

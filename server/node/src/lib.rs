@@ -53,7 +53,7 @@ pub use up::{Embedded, is_foreign, is_free, prepare_configured, prepare_embedded
 
 /// The rules by which a cluster grows, and limits that it meets on the way, for planning one.
 pub mod growth {
-    pub use metaserver::{is_short_of_partitions, is_short_of_slots};
+    pub use metaserver::{PARTITION_SIZE_MAX, are_too_large, is_short_of_partitions, is_short_of_slots};
     pub use tree::root::REVOCATION_COUNT_MAX;
 
     pub use crate::limits::PG_COUNT_DEFAULT;

@@ -379,7 +379,8 @@ impl MetaKeeper {
     }
 
     async fn serve(&self, host: Host) -> Result<Arc<MetaService>> {
-        let signer = self.platform.clone();
+        let (signer, jobs) = (self.platform.clone(), jobs::JobBoard::default());
+        let backups = Arc::new(OwnBackups::new(self.cluster.clone(), &self.config, jobs.clone()));
         let config = metaserver::Config {
             host,
             secret: self.membership.secret.clone(),
@@ -396,8 +397,9 @@ impl MetaKeeper {
             level: LEVEL_NEWEST,
             revocation_cache: self.service.revocation_cache.clone(),
             links: Arc::new(MetaLinks::new(self.cluster.clone())),
-            backups: Arc::new(OwnBackups::new(self.cluster.clone(), &self.config)),
-            archives: Some(Arc::new(OwnArchives::new(self))),
+            backups: backups.clone(),
+            archives: Some(Arc::new(OwnArchives::new(self, backups, jobs.clone()))),
+            jobs,
             first_window: self.config.cluster.protection_window,
             provider: self.provider.clone(),
             web: outbound(&self.cluster, self.web.clone()),

@@ -280,6 +280,7 @@ impl Node {
                 membership: membership.clone(),
                 cluster: self.cluster.clone(),
                 configured: config.disks.clone(),
+                has_indexes_apart: config.has_indexes_apart,
             });
             let keeper = keeper.await?;
             let disks = keeper.disks().clone();

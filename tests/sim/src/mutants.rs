@@ -150,6 +150,11 @@ const SCENARIOS: [(Mutant, [&str; 4]); 64] = [
         Mutant::MarksAcrossMove,
         ["metaserver", "--lib", "--", "a_slot_that_moves_during_marking_keeps_its_chunks"],
     ),
+    (Mutant::SweptUnmarked, ["metaserver", "--lib", "--", "an_index_that_misses_marks_sits_out_the_cycle"]),
+    (
+        Mutant::StaleIndexTrusted,
+        ["segments", "--lib", "--", "an_index_that_does_not_fit_its_disk_is_rebuilt"],
+    ),
     (Mutant::MoveUnannounced, ["sim", "--lib", "--", "a_replica_that_missed_a_slot_move_authorizes_no_one"]),
     (Mutant::ListingAcrossMove, ["sim", "--lib", "--", "a_listing_includes_a_slot_that_moves_behind_it"]),
     (Mutant::LeaseUnawaited, ["metaserver", "--lib", "--", "a_new_leader_waits_for_a_lease"]),

@@ -1,15 +1,51 @@
-//! `admin jobs`: the progress and failures of indexing and thumbnails.
+//! `admin jobs`: the progress and failures of the cluster's own jobs, of indexing and of thumbnails.
 
 use commands::exit::Exit;
 use commands::output::{Outcome, Table, size, span};
 use device::Session;
 use proto::search::{ClusterJobs, FailedJob, NodeJobs};
+use proto::upkeep::{JobProgress, ListUpkeep};
 use serde_json::{Value, json};
 use types::{NodeId, Result, counted};
 
 /// Reports each node's work. With `retry`, failed jobs are queued again first.
 pub async fn run(session: &Session, retry: bool) -> Result<Outcome> {
-    Ok(report(&session.cluster.control_jobs(retry).await?))
+    let mut outcome = report(&session.cluster.control_jobs(retry).await?);
+    // A root leader of an earlier release does not say.
+    let upkeep = session.cluster.ask_root(&ListUpkeep::default()).await.ok();
+    outcome.json["upkeep"] = json!(upkeep.as_ref().map(|jobs| Vec::from_iter(jobs.iter().map(upkeep_json))));
+    if let Some(jobs) = upkeep.filter(|jobs| !jobs.is_empty()) {
+        outcome.text = format!("{}\n{}", outcome.text, upkeep_table(&jobs));
+    }
+    Ok(outcome)
+}
+
+fn upkeep_table(jobs: &[JobProgress]) -> String {
+    let mut table =
+        Table::new(&["job", "phase", ">done", ">running", ">phase ends in", "trying again after"]);
+    for job in jobs {
+        table.row([
+            job.name.clone(),
+            job.phase.clone(),
+            format!("{}/{}", job.done_count, job.task_count),
+            span(job.running_ms / 1000),
+            job.left_ms.map_or_else(|| "?".to_owned(), |ms| span(ms.div_ceil(1000))),
+            job.problem.clone().unwrap_or_else(|| "-".to_owned()),
+        ]);
+    }
+    table.render()
+}
+
+fn upkeep_json(job: &JobProgress) -> Value {
+    json!({
+        "job": job.name,
+        "phase": job.phase,
+        "done": job.done_count,
+        "tasks": job.task_count,
+        "running_ms": job.running_ms,
+        "left_ms": job.left_ms,
+        "problem": job.problem,
+    })
 }
 
 /// Unreadable files are normal. Only a node that is unresponsive or stuck makes the result degraded.

@@ -12,7 +12,7 @@ use commands::exit::{self, Failure};
 use commands::output::{Outcome, Table, describe, size, span};
 use serde_json::{Value, json};
 
-use estimate::{Estimate, Excess, estimate};
+use estimate::{Estimate, Excess, Settings, estimate};
 
 /// Needs neither a cluster nor credentials. A plan that exceeds a limit is still a result.
 pub fn run(args: &PlanArgs) -> exit::Result<Outcome> {
@@ -52,6 +52,7 @@ fn summary(args: &PlanArgs, estimate: &Estimate) -> String {
     describe(&[
         ("machines", format!("{}, decided by {}", grouped(estimate.machines), estimate.needs[0].0)),
         ("disks", format!("{} of {}", grouped(estimate.disks), size(args.disk_size))),
+        ("settings", settings(estimate)),
         ("content", format!("{} on disks, with {}", bytes(space.on_disks), args.profile)),
         ("small chunks", format!("{small_percent:.1}% of that, beyond what erasure coding would take")),
         (
@@ -78,6 +79,14 @@ fn summary(args: &PlanArgs, estimate: &Estimate) -> String {
     ])
 }
 
+/// The keys that differ from their defaults.
+fn settings(estimate: &Estimate) -> String {
+    let Settings { keeps_copies, has_indexes_apart } = estimate.settings;
+    let keys = [(has_indexes_apart, "disk_index = \"data\""), (keeps_copies, "gc.stripe_after = 0")];
+    let set = Vec::from_iter(keys.into_iter().filter_map(|(is_set, key)| is_set.then_some(key)));
+    if set.is_empty() { "the defaults".to_owned() } else { set.join(", ") }
+}
+
 fn as_json(estimate: &Estimate) -> Value {
     let Estimate { space, load, upkeep, .. } = estimate;
     let need = |(name, machines): &(&str, f64)| json!({ "resource": name, "machines": whole(*machines) });
@@ -88,6 +97,8 @@ fn as_json(estimate: &Estimate) -> Value {
         "decided_by": estimate.needs[0].0,
         "needs": Vec::from_iter(estimate.needs.iter().map(need)),
         "disks": whole(estimate.disks),
+        "keep_copies": estimate.settings.keeps_copies,
+        "disk_index": if estimate.settings.has_indexes_apart { "data" } else { "disk" },
         "content_bytes": whole(space.on_disks),
         "small_chunk_excess_bytes": whole(space.small_chunk_excess),
         "metadata_bytes": whole(space.trees + space.indexes),

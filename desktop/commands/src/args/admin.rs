@@ -56,7 +56,7 @@ pub enum Admin {
     /// Manage garbage collection
     #[command(subcommand)]
     Gc(AdminGc),
-    /// Show the progress and failures of search indexing and thumbnails; exit code 3 if a node cannot work
+    /// Show the progress of upkeep, search indexing and thumbnails; exit code 3 if a node cannot index
     Jobs {
         /// Queue the failed jobs again
         #[arg(long)]

@@ -15,6 +15,7 @@ use super::row::{
     parse_key, parse_loss, parse_scrub, scrub_bytes,
 };
 use crate::progress::ScrubProgress;
+use crate::rebuild::REBUILD_PAGE_COUNT;
 
 pub(super) const SHARDS: u8 = b's';
 pub(super) const QUARANTINE: u8 = b'q';
@@ -241,6 +242,31 @@ impl Tables {
             batch.delete_range(&[prefix], &kv::prefix_end(&[prefix]));
         }
         self.kv.write(batch, Durability::Buffered)
+    }
+
+    /// Replaces the rows of other tables by these. The checkpoint comes last, so an unfinished copy is rebuilt.
+    pub(crate) fn copy_to(&self, target: &Tables) -> Result<()> {
+        target.clear()?;
+        let mut next = Some(Vec::new());
+        while let Some(from) = next.take() {
+            let (mut batch, mut count) = (Batch::new(), 0);
+            self.kv.scan(&from, &[], Order::Forward, &mut |key, value| {
+                if count == REBUILD_PAGE_COUNT {
+                    next = Some(key.to_vec());
+                    return ControlFlow::Break(());
+                }
+                if key != CHECKPOINT {
+                    batch.put(key, value);
+                }
+                count += 1;
+                ControlFlow::Continue(())
+            })?;
+            target.kv.write(batch, Durability::Buffered)?;
+        }
+        let mut batch = Batch::new();
+        self.kv.get(CHECKPOINT)?.inspect(|checkpoint| batch.put(CHECKPOINT, checkpoint));
+        target.kv.write(batch, Durability::Buffered)?;
+        target.flush()
     }
 
     /// The next open rebuilds the index.

@@ -7,8 +7,6 @@ use std::time::Duration;
 pub const GC_FALSE_MARK_RATE: f64 = 1e-6;
 /// Tree rows scanned for references per page.
 pub const GC_ROW_COUNT: usize = 1024;
-/// Maximum number of partitions running a step concurrently.
-pub const GC_PARTITIONS_IN_FLIGHT: usize = 4;
 
 // ---- times -------------------------------------------------------------------------------------------------------
 

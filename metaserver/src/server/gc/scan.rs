@@ -11,6 +11,7 @@ use futures::stream::{self, StreamExt, TryStreamExt};
 use net::Request;
 use proto::command::NamespaceCommand;
 use proto::gc::{GcStepDone, GcTally, Mark, MarksId};
+use proto::replication::LocateChunks;
 use proto::store::ChunkStore;
 use tree::namespace::{self, References};
 use types::limits::{GC_PAUSE, GC_ROW_COUNT};
@@ -19,7 +20,8 @@ use types::{ChunkId, ChunkKey, Error, GcEpoch, PartitionId, Result, Scope};
 use super::GcSteps;
 use crate::gc::Scan;
 use crate::limits::{
-    GC_MARK_COUNT_MAX, GC_NODE_COUNT_MAX, GC_NODES_IN_FLIGHT, GC_STEP_TIME, GC_STEP_TIMEOUT,
+    GC_GATHERED_COUNT, GC_MARK_COUNT_MAX, GC_MARKS_IN_FLIGHT, GC_NODE_COUNT_MAX, GC_NODES_IN_FLIGHT,
+    GC_STEP_TIME, GC_STEP_TIMEOUT,
 };
 
 impl GcSteps {
@@ -36,9 +38,10 @@ impl GcSteps {
         marks: BTreeMap<PartitionId, MarksId>,
     ) -> Result<GcStepDone> {
         let mut guard = self.gc.scans.try_lock_state(partition)?;
-        let known = guard.take().filter(|scan| scan.cycle == cycle && scan.marks == marks);
-        let scan = match known {
-            Some(scan) => guard.insert(scan),
+        // It goes on without the indexes that sit out. Any other set of marks lacks what it has marked so far.
+        let has_marked = |scan: &Scan| marks.iter().all(|(index, id)| scan.marks.get(index) == Some(id));
+        let scan = match guard.take().filter(|scan| scan.cycle == cycle && has_marked(scan)) {
+            Some(scan) => guard.insert(Scan { marks, ..scan }),
             None => guard.insert(self.begin_scan(partition, cycle, marks).await?),
         };
         let until = env::time::now() + GC_STEP_TIME;
@@ -65,30 +68,36 @@ impl GcSteps {
         }
         let state = Some(Arc::new(group.snapshot()?));
         let (next, nodes, seen) = (Vec::new(), Vec::new(), BTreeSet::new());
-        Ok(Scan { cycle, marks, state, next, nodes, seen, marked: 0 })
+        Ok(Scan { cycle, marks, state, next, found: References::default(), nodes, seen, marked: 0 })
     }
 
-    /// Processes a page of rows, or the manifest nodes that the previous page found, which keeps the backlog
-    /// small.
+    /// Marks what has gathered, or else reads manifest nodes before further rows, which keeps the backlog small. A failure
+    /// leaves the scan as it was.
     async fn mark_more(&self, scan: &mut Scan) -> Result<()> {
-        if !scan.nodes.is_empty() {
-            let count = scan.nodes.len().min(GC_NODES_IN_FLIGHT);
-            let found = self.expand_nodes(&scan.nodes[..count]).await?;
-            let children = self.mark(scan, found).await?;
-            scan.nodes.drain(..count);
-            scan.nodes.extend(children);
-            return Ok(());
+        let References { chunks, nodes, .. } = &scan.found;
+        if chunks.len() >= GC_GATHERED_COUNT || nodes.len() >= GC_MARK_COUNT_MAX || scan.is_read() {
+            return self.mark(scan).await;
         }
-        let Some(state) = scan.state.clone() else { return Ok(()) };
-        let from = scan.next.clone();
-        let list = move || namespace::list_references(&*state, &from, GC_ROW_COUNT);
-        let mut found = self.server.readers.run(list).await?;
-        let next = found.next.take();
-        scan.nodes = self.mark(scan, found).await?;
-        match next {
-            Some(next) => scan.next = next,
-            None => scan.state = None,
-        }
+        let found = match scan.state.clone().filter(|_| scan.nodes.is_empty()) {
+            Some(state) => {
+                let from = scan.next.clone();
+                let list = move || namespace::list_references(&*state, &from, GC_ROW_COUNT);
+                let mut found = self.server.readers.run(list).await?;
+                match found.next.take() {
+                    Some(next) => scan.next = next,
+                    None => scan.state = None,
+                }
+                found
+            }
+            None => {
+                let rest = scan.nodes.len().saturating_sub(GC_NODES_IN_FLIGHT);
+                let found = self.expand_nodes(&scan.nodes[rest..]).await?;
+                scan.nodes.truncate(rest);
+                found
+            }
+        };
+        scan.found.chunks.extend(found.chunks);
+        scan.found.nodes.extend(found.nodes);
         Ok(())
     }
 
@@ -109,12 +118,13 @@ impl GcSteps {
         parse_node(&bytes.map_err(|e| e.context(format!("a file needs chunk {node} to be read")))?)
     }
 
-    /// Marks chunks in the index of every region that takes part. Returns the manifest nodes not yet expanded.
-    async fn mark(&self, scan: &mut Scan, found: References) -> Result<Vec<ChunkKey>> {
+    /// Marks what has gathered in the index of every region that takes part, and queues its manifest nodes.
+    async fn mark(&self, scan: &mut Scan) -> Result<()> {
         let map = self.server.map();
-        let chunks = BTreeSet::from_iter(found.chunks);
-        let nodes = BTreeSet::from_iter(found.nodes.into_iter().filter(|id| !scan.seen.contains(id)));
-        scan.marked += (chunks.len() + nodes.len()) as u64;
+        let chunks = BTreeSet::from_iter(scan.found.chunks.iter().copied());
+        let nodes =
+            BTreeSet::from_iter(scan.found.nodes.iter().copied().filter(|id| !scan.seen.contains(id)));
+        let count = (chunks.len() + nodes.len()) as u64;
         let mut by_partition: BTreeMap<PartitionId, (Vec<ChunkId>, Vec<ChunkId>)> = BTreeMap::new();
         let takes_part =
             |store: &ChunkStore<'_>| store.partitions().iter().any(|id| scan.marks.contains_key(id));
@@ -125,21 +135,9 @@ impl GcSteps {
             chunks.iter().for_each(|id| by_partition.entry(store.partition(id)).or_default().0.push(*id));
             nodes.iter().for_each(|id| by_partition.entry(store.partition(id)).or_default().1.push(*id));
         }
-        let sent = by_partition.into_iter().map(|(partition, (chunks, nodes))| {
-            let marks = scan.marks.get(&partition).copied().unwrap_or_default();
-            async move {
-                for chunks in chunks.chunks(GC_MARK_COUNT_MAX) {
-                    self.send_marks(partition, marks, chunks, &[]).await?;
-                }
-                let mut scopes = Vec::new();
-                for nodes in nodes.chunks(GC_MARK_COUNT_MAX) {
-                    scopes.extend(self.send_marks(partition, marks, &[], nodes).await?);
-                }
-                Ok::<_, Error>(Vec::from_iter(
-                    nodes.into_iter().zip(scopes).filter_map(|(id, scope)| Some((id, scope?))),
-                ))
-            }
-        });
+        let sent = by_partition
+            .into_iter()
+            .map(|(partition, found)| self.mark_in(partition, scan.marks.get(&partition).copied(), found));
         let scopes = BTreeMap::from_iter(try_join_all(sent).await?.concat());
         let mut children = Vec::new();
         for id in nodes {
@@ -161,7 +159,36 @@ impl GcSteps {
             scan.seen.clear(); // At worst, some nodes are read again.
         }
         scan.seen.extend(children.iter().map(|node| node.id));
-        Ok(children)
+        scan.nodes.extend(children);
+        (scan.found, scan.marked) = (References::default(), scan.marked + count);
+        Ok(())
+    }
+
+    /// Marks chunks and manifest nodes in one index, and returns a scope of each of those nodes that it has. An index that
+    /// sits out is only asked for them.
+    async fn mark_in(
+        &self,
+        partition: PartitionId,
+        marks: Option<MarksId>,
+        (chunks, nodes): (Vec<ChunkId>, Vec<ChunkId>),
+    ) -> Result<Vec<(ChunkId, Scope)>> {
+        let mut scopes = Vec::new();
+        if let Some(marks) = marks {
+            let batches = chunks.chunks(GC_MARK_COUNT_MAX);
+            let sent = Vec::from_iter(batches.map(|batch| self.send_marks(partition, marks, batch, &[])));
+            stream::iter(sent).buffer_unordered(GC_MARKS_IN_FLIGHT).try_collect::<Vec<_>>().await?;
+        }
+        for nodes in nodes.chunks(GC_MARK_COUNT_MAX) {
+            match marks {
+                Some(marks) => scopes.extend(self.send_marks(partition, marks, &[], nodes).await?),
+                None => {
+                    let question = LocateChunks { partition, chunks: nodes.to_vec() };
+                    let located = self.server.ask_partition(partition, &question).await?.0;
+                    scopes.extend(located.into_iter().map(|scopes| scopes.into_iter().next()));
+                }
+            }
+        }
+        Ok(nodes.into_iter().zip(scopes).filter_map(|(id, scope)| Some((id, scope?))).collect())
     }
 
     async fn send_marks(

@@ -197,6 +197,11 @@ fn check_history_permissions(table: &str) {
         FetchArchived 12........ Nothing Harmless
         ReadLog 1......... Nothing Harmless
         ListReferences 1......... Nothing Harmless
+        ListUpkeep ..A....... Nothing Harmless
+        WriteBackupPart 1......... Nothing Harmless
+        ArchiveChunks 1......... Nothing Harmless
+        RefillPartition 1......... Nothing Harmless
+        MeasurePartitions 1......... Nothing Harmless
         ChangeHold ..A....... Entries("hold.") Changes
         ListHolds ..A....... Nothing Harmless
         RelayHolds 1......... Upkeep Harmless

@@ -164,6 +164,11 @@ fn check_history_responses(table: &str) {
         FetchArchived NotFound
         ReadLog StaleEpoch
         ListReferences Invalid
+        ListUpkeep Denied
+        WriteBackupPart NotFound
+        ArchiveChunks NotFound
+        RefillPartition NotFound
+        MeasurePartitions ok
         ChangeHold Denied
         ListHolds Denied
         RelayHolds StaleEpoch

@@ -5,16 +5,19 @@ use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use chunk::manifest::{ChunkRef, Content, Manifest, TreeBuilder};
-use proto::command::LEVEL_GC;
-use proto::gc::{ControlGc, ExplainChunk, GcCommand, GcHaste, GcStatus, GcTally, Mark, RECEIPT_IS_OLD};
+use proto::Method;
+use proto::command::{LEVEL_GC, LEVEL_KEEP};
+use proto::gc::{
+    Collect, ControlGc, ExplainChunk, GcCommand, GcHaste, GcStatus, GcStep, GcTally, Mark, RECEIPT_IS_OLD,
+};
 use proto::index::{ChunkState, Register};
 use proto::namespace::{Expect, Mode, NewContent, Op, Written};
 use proto::seal::Receipt;
-use types::{ChunkId, ErrorKind, GcEpoch, Generation, Scope};
+use types::{ChunkId, ErrorKind, GcEpoch, Generation, PartitionId, Scope};
 
-use super::fixtures::{SECRET, admin, ann, eventually, node, p, refused, registration};
+use super::fixtures::{SECRET, admin, ann, eventually, node, p, refused, registration, replica};
 use super::world::{EXPIRY_DAY, World};
-use crate::limits::GC_RETRY_PERIOD;
+use crate::limits::{GC_RETRY_PERIOD, GC_STEP_TIME};
 
 async fn world() -> World {
     let world = World::one().await.at_level(LEVEL_GC).await;
@@ -212,4 +215,54 @@ async fn marks_that_reach_a_follower_are_sent_on() {
     let mark = Mark { partition, marks: 7, chunks: vec![id(1)], nodes: Vec::new() };
     refused(world.ask(leader, &node(1), &mark).await, ErrorKind::Conflict, "marks were lost");
     refused(world.ask(leader % 3 + 1, &node(1), &mark).await, ErrorKind::StaleEpoch, "does not lead");
+}
+
+async fn lead(world: &World, partition: PartitionId, id: u64) {
+    eventually("the new leader", async || {
+        for leader in (1..=3).filter(|other| *other != id && world.group(*other, partition).is_leader()) {
+            let _ = world.group(leader, partition).transfer_leader(replica(id)).await;
+        }
+        world.group(id, partition).still_leader().then_some(())
+    })
+    .await;
+}
+
+/// Its first leader returns with marks that lack the chunk.
+#[tokio::test(start_paused = true)]
+async fn an_index_that_misses_marks_sits_out_the_cycle() {
+    let world = World::three_with_indexes(8).await.at_level(LEVEL_KEEP).await;
+    for partition in &world.map(1).partitions {
+        lead(&world, partition.id, 1).await;
+    }
+    world.add_disks().await;
+    world.write(vec![small("/kept", id(1), store(&world, id(1)).await)]).await;
+    let index = world.map(1).chunk_partition(&id(1));
+    let garbage = (2..).map(id).find(|id| world.map(1).chunk_partition(id) != index).unwrap();
+    store(&world, garbage).await;
+    cycle(&world, NO_HASTE).await;
+    let stall = |is_held: fn(&GcStep) -> bool| {
+        world.net.stall(move |_, request| {
+            request.method == Method::Collect as u16
+                && is_held(&proto::decode::<Collect>(&request.header).unwrap().step)
+        });
+    };
+    stall(|step| matches!(step, GcStep::Mark(_)));
+    control(&world, Some(GcCommand::Start(NO_HASTE))).await;
+    env::time::sleep(GC_STEP_TIME).await;
+    lead(&world, index, 2).await;
+    stall(|step| matches!(step, GcStep::Weigh(_)));
+    eventually("the marks", async || control(&world, None).await.step.contains("weighing").then_some(()))
+        .await;
+    let jobs = world.ask(1, &admin(), &proto::upkeep::ListUpkeep::default()).await.unwrap();
+    assert_eq!((&jobs[0].name[..], jobs[0].task_count), ("garbage collection", 8));
+    lead(&world, index, 1).await;
+    stall(|_| false);
+    let status = eventually("its end", async || {
+        Some(control(&world, None).await).filter(|it| it.ledger.cycles.len() == 2)
+    })
+    .await;
+    let tally = status.ledger.cycles[1].tally;
+    assert_eq!((tally.chunks, tally.condemned.chunks), (1, 1), "the others went on");
+    assert_eq!(state(&world, id(1)).await, Some(ChunkState::Live));
+    assert_eq!(cycle(&world, NO_HASTE).await.chunks, 2, "it takes part in the next");
 }

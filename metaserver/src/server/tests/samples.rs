@@ -399,10 +399,19 @@ fn history_requests() -> Vec<Request> {
         of(archive::EndRehearsal::default()),
         of(proto::keys::ChangeUnlockKey::default()),
         of(proto::keys::CheckUnlockKey::default()),
-        of(archive::CheckArchive(place)),
+        of(archive::CheckArchive(place.clone())),
         of(archive::FetchArchived(types::ChunkKey::default())),
         of(archive::ReadLog { partition, after: None }),
         of(archive::ListReferences { partition, from: from() }),
+        of(proto::upkeep::ListUpkeep::default()),
+        of(proto::upkeep::WriteBackupPart(
+            proto::upkeep::BackupTarget::Bases(place.clone()),
+            Default::default(),
+            Default::default(),
+        )),
+        of(proto::upkeep::ArchiveChunks(place, Vec::new(), Default::default())),
+        of(proto::upkeep::RefillPartition::default()),
+        of(proto::upkeep::MeasurePartitions::default()),
     ]
 }
 

@@ -89,6 +89,10 @@ impl World {
 
     /// As [`World::one`], with these settings.
     pub async fn one_with(down_out: Duration, leader_stay: Duration) -> Self {
+        Self::founded(down_out, leader_stay, 2).await
+    }
+
+    async fn founded(down_out: Duration, leader_stay: Duration, index_partitions: u32) -> Self {
         let env = Env::simulated(1);
         let net = Links::new();
         let bootstrap = Bootstrap {
@@ -96,7 +100,7 @@ impl World {
             profile: Profile { k: 2, m: 1 },
             pg_count: 4,
             tree_partitions: 2,
-            index_partitions: 2,
+            index_partitions,
             secrets: root::Secrets {
                 authority: Authority::create(&env, CLUSTER).unwrap().to_pem(),
                 secret: SECRET,
@@ -135,7 +139,12 @@ impl World {
 
     /// A cluster of three metaservers that all vote; the first leads everything.
     pub async fn three() -> Self {
-        let mut world = Self::one().await;
+        Self::three_with_indexes(2).await
+    }
+
+    /// As [`World::three`], with this many index partitions.
+    pub async fn three_with_indexes(count: u32) -> Self {
+        let mut world = Self::founded(META_DOWN_OUT_DEFAULT, Duration::MAX, count).await;
         for id in [2, 3] {
             let joined = world.join(id, &[Role::Meta]).await;
             world.add(id, joined.map).await;
@@ -238,6 +247,7 @@ impl World {
             links: self.net.links_of(id),
             backups: self.backups.clone(),
             archives: None,
+            jobs: Default::default(),
             first_window: Duration::ZERO,
             provider: self.provider.clone(),
             web: self.webhook_receiver.clone(),

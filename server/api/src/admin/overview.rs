@@ -8,6 +8,7 @@ use client::health::{Health, Slots, disk_problem, disk_report, node_problem};
 use proto::cluster::ClusterStatus;
 use proto::map::{ClusterMap, Role as NodeRole};
 use proto::overload::ListSlowdowns;
+use proto::upkeep::{JobProgress, ListUpkeep};
 use serde::Serialize;
 use types::{DiskId, NodeId};
 use utoipa::ToSchema;
@@ -77,6 +78,25 @@ pub struct Overview {
     stored: u64,
     /// The fraction of the placement table whose shards are in place; below 1 during a repair or rebalance.
     in_place: f64,
+    /// The jobs that are visiting all partitions now.
+    jobs: Vec<RunningJob>,
+}
+
+/// How far a job has come.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct RunningJob {
+    /// `garbage collection`, `backup`, `archive base`, `region audit` or `refill`.
+    name: String,
+    /// The tasks of its current phase that are done.
+    done: u32,
+    /// All of them.
+    tasks: u32,
+    /// The phase's remaining time, in milliseconds; `null` without an estimate.
+    #[schema(required = true)]
+    left_ms: Option<u64>,
+    /// Why a task is being tried again; `null` if none is.
+    #[schema(required = true)]
+    problem: Option<String>,
 }
 
 /// Returns the cluster's status. Administrators only.
@@ -96,6 +116,14 @@ pub async fn show(State(app): State<Arc<App>>, visitor: Visitor) -> Result<Json<
         health.judge_archive(&archive);
     }
     health.judge_slowdowns(&visitor.cluster.ask_root(&ListSlowdowns::default()).await.unwrap_or_default());
+    let jobs = visitor.cluster.ask_root(&ListUpkeep::default()).await.unwrap_or_default();
+    let running = |JobProgress { name, done_count, task_count, left_ms, problem, .. }| RunningJob {
+        name,
+        done: done_count,
+        tasks: task_count,
+        left_ms,
+        problem,
+    };
     let map = &status.map;
     let Slots { serving, syncing, offline } = Slots::of(map);
     Ok(Json(Overview {
@@ -107,6 +135,7 @@ pub async fn show(State(app): State<Arc<App>>, visitor: Visitor) -> Result<Json<
         chunks: chunks.chunks,
         stored: chunks.plain_bytes,
         in_place: serving as f64 / (serving + syncing + offline).max(1) as f64,
+        jobs: jobs.into_iter().map(running).collect(),
     }))
 }
 

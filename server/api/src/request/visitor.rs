@@ -46,9 +46,10 @@ impl FromRequestParts<Arc<App>> for Visitor {
             Some(key) => key.session(app, peer, &head.headers).await?,
             None => signed_in(app, peer, &head.headers).await?,
         };
-        let permit = app.limiter.take(LimitKey::Session(person.device, person.login.clone())).map_err(|_| {
-            Problem::new(Reason::Busy, "you have too many requests in progress: wait for some to finish")
-        })?;
+        let permit =
+            app.limiter.take(LimitKey::Session(person.device, person.login.clone())).map_err(|_| {
+                Problem::new(Reason::Busy, "you have too many requests in progress: wait for some to finish")
+            })?;
         let followed = head.extensions.get().cloned().unwrap_or_default();
         Ok(Self { person, followed, app: app.clone(), from: peer.address.ip(), _permit: permit })
     }

@@ -131,7 +131,7 @@ impl Shared {
             let begin = async {
                 let archive = self.site.open(&place).await?;
                 self.adopt_retention(&archive, &place, terms.retention).await?;
-                Session::begin(site, archive, terms, is_contested).await
+                Session::begin(site, (archive, place.clone()), terms, is_contested).await
             };
             let Some((session, end)) = self.problems.note("access", begin.await) else {
                 sleep(ARCHIVE_RETRY_PAUSE).await;
@@ -179,7 +179,7 @@ impl Shared {
     async fn refill(self: Arc<Self>, place: Option<ArchivePlace>, is_restoring: bool) {
         let cluster = &self.site.cluster;
         let attempt = async || {
-            let missing = super::refill::refill(cluster, &self.refilled).await? as u64;
+            let missing = super::refill::refill(&self.site, &self.refilled).await?;
             let missing = if Mutant::RestoreGivesUp.is_planted() { 0 } else { missing };
             if let Some(place) = place.as_ref().filter(|_| missing > 0) {
                 // An archive that has gone away would look as if it had nothing more to give.

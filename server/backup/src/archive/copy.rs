@@ -1,16 +1,22 @@
 //! Copies the chunks that the log lists into the archive, segment by segment.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::convert::Infallible;
+use std::sync::Mutex;
 
+use client::Cluster;
+use futures::future::try_join_all;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use proto::block::ChunkKind;
-use types::{ChunkKey, Error, Result};
+use proto::upkeep::{ArchiveChunks, ChunkToArchive, ChunksArchived};
+use types::{ChunkKey, Error, NodeId, Result};
 
 use super::chunks::read_stored;
-use super::objects::is_damage;
+use super::objects::{Archive, is_damage};
 use super::session::Session;
-use crate::limits::{ARCHIVE_RETRY_PAUSE, OBJECTS_IN_FLIGHT, STRAGGLER_COUNT_MAX, STRAGGLER_PERIOD};
+use crate::limits::{
+    ARCHIVE_BATCH_COUNT_MAX, ARCHIVE_RETRY_PAUSE, OBJECTS_IN_FLIGHT, STRAGGLER_COUNT_MAX, STRAGGLER_PERIOD,
+};
 
 /// A chunk, and why the cluster could not read it.
 type Unread = ((ChunkKey, ChunkKind), Error);
@@ -38,32 +44,75 @@ impl Session {
         }
     }
 
-    /// Copies the chunks that the archive lacks, and returns those that the cluster cannot read now or has no more.
+    /// Has all meta nodes copy the chunks that the archive lacks. Returns those that the cluster cannot read now or has lost.
     pub async fn copy_chunks(&self, chunks: Vec<(ChunkKey, ChunkKind)>) -> Result<Vec<Unread>> {
-        let copies =
-            stream::iter(chunks).map(|chunk| self.copy_chunk(chunk)).buffer_unordered(OBJECTS_IN_FLIGHT);
-        Ok(copies.try_collect::<Vec<_>>().await?.into_iter().flatten().collect())
+        let orders = self.spare(&chunks).await;
+        let cluster = &self.site.cluster;
+        let mut workers = Vec::from_iter(self.crew.workers(&cluster.map()).into_iter().map(Some));
+        // Even small batches then reach every node in turn.
+        let first = cluster.env.random.u64().checked_rem(workers.len() as u64).unwrap_or(0);
+        workers.rotate_left(first as usize);
+        if workers.is_empty() {
+            workers.push(None);
+        }
+        let count = orders.len().div_ceil(workers.len()).clamp(OBJECTS_IN_FLIGHT, ARCHIVE_BATCH_COUNT_MAX);
+        let batches = &Mutex::new(orders.chunks(count));
+        let next = || batches.lock().expect("lock poisoned").next();
+        let work = |worker: Option<NodeId>| async move {
+            let mut unread = Vec::new();
+            while let Some(batch) = next() {
+                let order =
+                    |node| (node, ArchiveChunks(self.place.clone(), batch.to_vec(), Default::default()));
+                let outcomes =
+                    self.crew.take(cluster, worker.map(order), self.archive.fill(cluster, batch)).await?;
+                if outcomes.len() != batch.len() {
+                    return Err(Error::unavailable(
+                        "a node has not accounted for all chunks that it was to archive",
+                    ));
+                }
+                let failed = batch
+                    .iter()
+                    .zip(outcomes)
+                    .filter_map(|(it, done)| Some(((it.chunk, it.kind), done.err()?)));
+                unread.extend(failed);
+            }
+            Ok(unread)
+        };
+        Ok(try_join_all(workers.into_iter().map(work)).await?.concat())
     }
 
-    async fn copy_chunk(&self, (chunk, kind): (ChunkKey, ChunkKind)) -> Result<Option<Unread>> {
-        {
-            let _no_deletion = self.content.read().await;
-            self.spared
-                .lock()
-                .expect("lock poisoned")
-                .iter_mut()
-                .for_each(|tags| tags.extend([self.archive.name_of(chunk).tag]));
+    /// Keeps a sweep from deleting these chunks once a node has found them in the archive.
+    async fn spare(&self, chunks: &[(ChunkKey, ChunkKind)]) -> Vec<ChunkToArchive> {
+        let names = Vec::from_iter(chunks.iter().map(|(chunk, _)| self.archive.name_of(*chunk)));
+        let _no_deletion = self.content.read().await;
+        if let Some(tags) = &mut *self.spared.lock().expect("lock poisoned") {
+            tags.extend(names.iter().map(|name| name.tag));
         }
-        let is_damaged = self.state.borrow().damaged.contains(&self.archive.name_of(chunk));
-        if !is_damaged && self.archive.has_chunk(chunk).await? {
-            return Ok(None);
+        let state = self.state.borrow();
+        let order =
+            |(&(chunk, kind), name)| ChunkToArchive { chunk, kind, is_damaged: state.damaged.contains(name) };
+        chunks.iter().zip(&names).map(order).collect()
+    }
+}
+
+impl Archive {
+    /// Copies those of the chunks that it lacks. Fails if the archive does; the cluster's failures are in the answer.
+    pub async fn fill(&self, cluster: &Cluster, chunks: &[ChunkToArchive]) -> Result<ChunksArchived> {
+        let copy = |(at, order)| async move { Ok::<_, Error>((at, self.copy_chunk(cluster, order).await?)) };
+        let copies = stream::iter(chunks.to_vec().into_iter().enumerate()).map(copy);
+        let outcomes: BTreeMap<usize, _> = copies.buffer_unordered(OBJECTS_IN_FLIGHT).try_collect().await?;
+        Ok(outcomes.into_values().collect())
+    }
+
+    async fn copy_chunk(&self, cluster: &Cluster, order: ChunkToArchive) -> Result<Result<()>> {
+        let ChunkToArchive { chunk, kind, is_damaged } = order;
+        if !is_damaged && self.has_chunk(chunk).await? {
+            return Ok(Ok(()));
         }
-        match read_stored(&self.site.cluster, chunk, kind).await {
-            Ok(Some(bytes)) => self.archive.write_chunk(chunk, bytes).await.map(|()| None),
-            Ok(None) => {
-                Ok(Some(((chunk, kind), Error::not_found(format!("chunk {chunk} was collected or lost")))))
-            }
-            Err(e) => Ok(Some(((chunk, kind), e))),
+        match read_stored(cluster, chunk, kind).await {
+            Ok(Some(bytes)) => self.write_chunk(chunk, bytes).await.map(Ok),
+            Ok(None) => Ok(Err(Error::not_found(format!("chunk {chunk} was collected or lost")))),
+            Err(e) => Ok(Err(e)),
         }
     }
 }

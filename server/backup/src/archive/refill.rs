@@ -7,30 +7,56 @@ use bytes::Bytes;
 use chunk::manifest::parse_node;
 use client::Cluster;
 use futures::stream::{self, BoxStream, StreamExt, TryStreamExt};
+use jobs::Step;
 use proto::archive::{ListReferences, ReferencePage};
 use proto::block::ChunkKind;
 use proto::map::PartitionKind;
 use proto::replication::LocateChunks;
-use types::limits::PIN_COUNT_MAX;
-use types::{ChunkId, ChunkKey, PartitionId, Result, Scope};
+use proto::upkeep::{JobKind, PartitionRefilled, RefillPartition};
+use types::{ChunkId, ChunkKey, NodeId, PartitionId, Result, Scope};
 
 use super::chunks::{import, read_stored};
-use crate::limits::OBJECTS_IN_FLIGHT;
+use super::site::ArchiverSite;
+use crate::crew::Crew;
+use crate::limits::{OBJECTS_IN_FLIGHT, REFILL_BATCH_COUNT, REFILL_STEP_TIME};
 
 /// Imports all referenced content, and counts the chunks. A file that moves meanwhile can evade a pass, so it ends only
 /// with a pass that finds nothing to do. Returns the number of chunks that the archive lacks.
-pub async fn refill(cluster: &Cluster, count: &AtomicU64) -> Result<usize> {
+pub async fn refill(site: &ArchiverSite, count: &AtomicU64) -> Result<u64> {
+    let (cluster, crew) = (&*site.cluster, &Crew::new(1));
+    let step = |(node, order, missing): (NodeId, RefillPartition, u64)| async move {
+        // A step that is taken here counts each chunk as it arrives.
+        let here = async {
+            let done = Pass { cluster, count }.step(order.clone()).await?;
+            Ok(PartitionRefilled { fetched_count: 0, ..done })
+        };
+        let done = crew.take(cluster, Some((node, order.clone())), here).await?;
+        count.fetch_add(done.fetched_count, Ordering::Relaxed);
+        let missing = missing + done.missing_count;
+        let next = |backlog| Step::Next((node, RefillPartition { backlog, ..order }, missing));
+        Ok(done.backlog.map_or(Step::Done(missing), next))
+    };
     loop {
-        let mut pass = Pass { cluster, count, missing: 0 };
-        let before = (count.load(Ordering::Relaxed), cluster.map().tree.clone());
-        let mut pages = live_references(cluster);
-        while let Some(page) = pages.try_next().await? {
-            pass.fill(page).await?;
+        let (map, before, job) =
+            (cluster.map(), count.load(Ordering::Relaxed), site.jobs.begin(JobKind::Refill));
+        let mut tasks = Vec::new();
+        for tree in map.partitions.iter().filter(|partition| partition.kind == PartitionKind::Tree) {
+            let backlog = ReferencePage { next: Some(Bytes::new()), ..ReferencePage::default() };
+            let order = RefillPartition { partition: tree.id, backlog, tail: Default::default() };
+            tasks.push((tree.preferred_leader(), (tree.preferred_leader(), order, 0)));
         }
-        if before == (count.load(Ordering::Relaxed), cluster.map().tree.clone()) {
-            return Ok(pass.missing);
+        let missing = job.run("fetching the content", tasks, step).await?;
+        if before == count.load(Ordering::Relaxed) && map.tree == cluster.map().tree {
+            return Ok(missing.into_iter().sum());
         }
     }
+}
+
+/// Takes one step of a refill for the root leader.
+pub async fn refill_partition(cluster: &Cluster, order: RefillPartition) -> Result<PartitionRefilled> {
+    let count = AtomicU64::new(0);
+    let done = Pass { cluster, count: &count }.step(order).await?;
+    Ok(PartitionRefilled { fetched_count: count.into_inner(), ..done })
 }
 
 /// The chunks that the cluster's files refer to.
@@ -49,34 +75,43 @@ pub fn live_references(cluster: &Cluster) -> BoxStream<'_, Result<ReferencePage>
 struct Pass<'a> {
     cluster: &'a Cluster,
     count: &'a AtomicU64,
-    missing: usize,
 }
 
 impl Pass<'_> {
-    async fn fill(&mut self, page: ReferencePage) -> Result<()> {
-        let ReferencePage { tenants, mut chunks, mut nodes, .. } = page;
-        let scopes = Vec::from_iter(tenants.into_iter().map(Scope::of));
-        // Data first, which keeps the backlog of a large file small.
-        while !chunks.is_empty() || !nodes.is_empty() {
-            let (ids, kind) = match chunks.is_empty() {
-                false => (chunks.split_off(chunks.len().saturating_sub(PIN_COUNT_MAX)), ChunkKind::Data),
-                true => {
-                    (nodes.split_off(nodes.len().saturating_sub(OBJECTS_IN_FLIGHT)), ChunkKind::ManifestNode)
-                }
-            };
-            let ids = BTreeSet::from_iter(ids);
-            let stored = BTreeMap::from_iter(
-                self.ensure(&ids, &scopes, kind).await?.into_iter().map(|key| (key.id, key)),
-            );
-            self.missing += ids.len() - stored.len();
-            for key in stored.into_values().filter(|_| kind == ChunkKind::ManifestNode) {
-                let Some(bytes) = read_stored(self.cluster, key, kind).await? else { continue };
-                let node = parse_node(&bytes)?;
-                let children = if node.level == 0 { &mut chunks } else { &mut nodes };
-                children.extend(node.entries.iter().map(|entry| entry.id));
+    async fn step(&self, order: RefillPartition) -> Result<PartitionRefilled> {
+        let RefillPartition { partition, mut backlog, .. } = order;
+        let (began, mut done) = (env::time::now(), PartitionRefilled::default());
+        while began.elapsed() < REFILL_STEP_TIME {
+            if !backlog.chunks.is_empty() || !backlog.nodes.is_empty() {
+                done.missing_count += self.fill_some(&mut backlog).await? as u64;
+                continue;
             }
+            let Some(from) = backlog.next else { return Ok(done) };
+            backlog = self.cluster.ask(partition, &ListReferences { partition, from }).await?;
         }
-        Ok(())
+        Ok(PartitionRefilled { backlog: Some(backlog), ..done })
+    }
+
+    /// Imports a batch, and returns how many of its chunks the archive lacks.
+    async fn fill_some(&self, backlog: &mut ReferencePage) -> Result<usize> {
+        let ReferencePage { tenants, chunks, nodes, .. } = backlog;
+        let scopes = Vec::from_iter(tenants.iter().copied().map(Scope::of));
+        // Data first, which keeps the backlog of a large file small.
+        let (ids, kind) = match chunks.is_empty() {
+            false => (chunks.split_off(chunks.len().saturating_sub(REFILL_BATCH_COUNT)), ChunkKind::Data),
+            true => (nodes.split_off(nodes.len().saturating_sub(OBJECTS_IN_FLIGHT)), ChunkKind::ManifestNode),
+        };
+        let ids = BTreeSet::from_iter(ids);
+        let stored =
+            BTreeMap::from_iter(self.ensure(&ids, &scopes, kind).await?.into_iter().map(|key| (key.id, key)));
+        let missing = ids.len() - stored.len();
+        for key in stored.into_values().filter(|_| kind == ChunkKind::ManifestNode) {
+            let Some(bytes) = read_stored(self.cluster, key, kind).await? else { continue };
+            let node = parse_node(&bytes)?;
+            let children = if node.level == 0 { &mut *chunks } else { &mut *nodes };
+            children.extend(node.entries.iter().map(|entry| entry.id));
+        }
+        Ok(missing)
     }
 
     /// Imports chunks into each of these scopes that the archive has them in. Returns all that the cluster then has.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex};
 
-use proto::archive::ArchiveRetention;
+use proto::archive::{ArchivePlace, ArchiveRetention};
 use tokio::sync::{RwLock, watch};
 use types::{Error, Millis, Result};
 
@@ -11,12 +11,16 @@ use super::objects::{Archive, ContentName};
 use super::segment::{Catalog, Cursors, Queued, SegmentHash};
 use super::site::{ArchiverSite, Problems};
 use super::timeline::Timeline;
+use crate::crew::Crew;
 
 /// The jobs of a writer: [`Session::follow`], [`Session::ship`], [`Session::copy`] and [`Session::keep_up`].
 #[derive(Debug)]
 pub struct Session {
     pub site: Arc<ArchiverSite>,
     pub archive: Archive,
+    /// How other nodes find it.
+    pub place: ArchivePlace,
+    pub(crate) crew: Crew,
     pub problems: Problems,
     pub terms: SessionTerms,
     pub state: watch::Sender<SessionState>,
@@ -116,7 +120,7 @@ impl Session {
     /// Takes over the log. `Conflict` while another cluster writes to it, which `is_contested` suspects.
     pub async fn begin(
         (site, problems): (Arc<ArchiverSite>, Problems),
-        archive: Archive,
+        (archive, place): (Archive, ArchivePlace),
         terms: SessionTerms,
         is_contested: bool,
     ) -> Result<(Arc<Self>, LogEnd)> {
@@ -151,6 +155,8 @@ impl Session {
         let session = Self {
             site,
             archive,
+            place,
+            crew: Crew::new(1),
             problems,
             terms,
             state: watch::Sender::new(state),

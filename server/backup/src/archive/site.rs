@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use client::Cluster;
+use jobs::JobBoard;
 use proto::archive::ArchivePlace;
 use proto::keys::UnlockKey;
 use tracing::{info, warn};
@@ -18,6 +19,8 @@ use super::scratch::ScratchSpace;
 pub struct ArchiverSite {
     /// The node's own connections.
     pub cluster: Arc<Cluster>,
+    /// Where its jobs report their progress.
+    pub jobs: JobBoard,
     /// The cluster's unlock key.
     pub unlock: UnlockKey,
     /// Where drills and recoveries put their rows.

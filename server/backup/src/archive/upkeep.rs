@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use env::time::Instant;
 use proto::map::PartitionKind;
+use proto::upkeep::BackupTarget;
 use types::Result;
 
 use super::garbage::chunks_in;
@@ -99,9 +100,10 @@ impl Session {
                 state.hole_count,
             )
         };
-        let bases = self.archive.bases();
+        let (bases, target) = (self.archive.bases(), BackupTarget::Bases(self.place.clone()));
         // Only the chunks that a base's indexes list are copied for it.
-        let info = back_up(&self.site.cluster, &bases, Indexes::Current).await?;
+        let info =
+            back_up(&self.site.cluster, (&bases, Some(target)), Indexes::Current, &self.site.jobs).await?;
         let made_by = self.now();
         let base = ArchiveBase {
             name: info.name,

@@ -92,6 +92,15 @@ pub(super) const KEYS: &[Key] = &[
         show: |config| list(config.disks.iter().map(|disk| disk.display())),
     },
     Key {
+        name: "disk_index",
+        allowed: "\"disk\" or \"data\"",
+        set: |config, raw| {
+            let place = raw.word(|word| ["disk", "data"].contains(&word));
+            store(&mut config.has_indexes_apart, place.map(|place| place == "data"))
+        },
+        show: |config| text(if config.has_indexes_apart { "data" } else { "disk" }),
+    },
+    Key {
         name: "ca_file",
         allowed: "the path of a file with certificates (PEM), or \"\"",
         set: |config, raw| store(&mut config.ca_file, raw.optional_path()),

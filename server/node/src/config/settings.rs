@@ -43,6 +43,8 @@ pub struct NodeConfig {
     pub admin: Option<SocketAddr>,
     /// Its disk directories, usually one mount point each.
     pub disks: Vec<PathBuf>,
+    /// Whether their indexes are in the data directory rather than on the disks.
+    pub has_indexes_apart: bool,
     /// Private certificate authorities for all outbound TLS.
     pub ca_file: Option<PathBuf>,
     /// Settings for `init`. Joining nodes use only the passphrase.
@@ -266,6 +268,7 @@ impl Default for NodeConfig {
             advertise: None,
             admin: None,
             disks: Vec::new(),
+            has_indexes_apart: false,
             ca_file: None,
             cluster: ClusterConfig::default(),
             sign_in: SignInConfig::default(),

@@ -47,6 +47,7 @@ const EVERY_KEY: &str = r#"
     advertise = "fd00::5"
     admin = "127.0.0.1:3"
     disks = ["/mnt/1", "two"]
+    disk_index = "data"
     ca_file = "all.pem"
     [cluster]
     profile = "6+3"
@@ -97,6 +98,7 @@ fn every_key_is_read() {
         advertise: Some("fd00::5".parse().unwrap()),
         admin: Some("127.0.0.1:3".parse().unwrap()),
         disks: vec![PathBuf::from("/mnt/1"), PathBuf::from("/etc/two")],
+        has_indexes_apart: true,
         ca_file: Some(PathBuf::from("/etc/all.pem")),
         cluster: ClusterConfig {
             profile: Profile { k: 6, m: 3 },

@@ -15,7 +15,7 @@ use env::task::JoinSet;
 use env::time::Duration;
 use proto::cluster::DiskReport;
 use proto::map::DiskState;
-use segments::{DiskConfig, DiskStore, is_slow};
+use segments::{DiskConfig, DiskStore, IndexShelf, is_slow};
 use tokio::sync::Notify;
 use tracing::{debug, info, warn};
 use types::{DiskId, DiskUuid, Epoch, Result};
@@ -27,6 +27,9 @@ use super::record::Record;
 use crate::home::{Home, Membership};
 use crate::limits::{DISK_OPEN_WAIT, DISK_PROBE_PERIOD, DISK_PROBE_TIMEOUT};
 use crate::platform::Platform;
+
+/// The directory below the data directory for the indexes of disks.
+const INDEXES: &str = "indexes";
 
 /// The disk manager's dependencies.
 #[derive(Clone)]
@@ -43,6 +46,8 @@ pub struct KeeperContext {
     pub cluster: Arc<Cluster>,
     /// The configured disk directories.
     pub configured: Vec<PathBuf>,
+    /// Whether their indexes are in the data directory.
+    pub has_indexes_apart: bool,
 }
 
 /// An open disk, with its id and report if it is registered.
@@ -263,6 +268,11 @@ impl DiskKeeper {
         let Some((id, _)) = known.id else { return };
         if !self.context.cluster.map().epoch.is_restored() {
             info!(disk = %id, "the cluster has removed this disk, or given it to another node: forgetting it");
+            let (disk, index) =
+                (self.context.env.disk.clone(), self.context.home.join(INDEXES).join(uuid.to_string()));
+            if self.context.has_indexes_apart {
+                env::task::spawn(env::task::blocking(move || Ok(disk.remove_dir_all(&index)?)));
+            }
         } else if !self.context.configured.contains(&known.path) {
             // Keep looking there: the restored cluster may take the disk in.
             self.state().record.directories.insert(known.path);
@@ -343,8 +353,9 @@ impl DiskKeeper {
     }
 
     async fn try_open(&self, path: &Path, uuid: Option<DiskUuid>) -> Result<Opened> {
-        let KeeperContext { env, platform, membership, .. } = self.context.clone();
-        let config = DiskConfig::new(path, membership.cluster, membership.node, uuid);
+        let KeeperContext { env, platform, home, membership, has_indexes_apart, .. } = self.context.clone();
+        let shelf = Some(IndexShelf { dir: home.join(INDEXES), is_used: has_indexes_apart });
+        let config = DiskConfig { shelf, ..DiskConfig::new(path, membership.cluster, membership.node, uuid) };
         let at = path.display().to_string();
         let open = move || {
             let store = DiskStore::open(&env, config, move |path| platform.open_kv(path))?;

@@ -1,6 +1,7 @@
 //! Goal: a cluster that is rebuilt from its archive is the cluster of that second (I-CUT), with later restrictions in
 //! force (I-ERASE). Method: full nodes that share a directory, and a new world for each restore.
 
+mod crew;
 mod cuts;
 mod window;
 

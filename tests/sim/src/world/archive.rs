@@ -15,7 +15,7 @@ const KEY: &str = "/data/keys/cluster.key";
 impl World {
     /// Mounts a share on all machines, from their next start on.
     pub fn mount(&mut self, share: &Share) {
-        self.nodes.iter_mut().for_each(|node| node.share = Some(share.clone()));
+        self.nodes.iter_mut().zip(1..).for_each(|(node, id)| node.share = Some(share.used_by(NodeId(id))));
     }
 
     /// The copy of the unlock key that an operator keeps.

@@ -1,5 +1,6 @@
 //! A directory that every machine has mounted, and that outlives them all.
 
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -9,6 +10,7 @@ use std::time::Duration;
 
 use env::disk::SimDisk;
 use env::{Disk, File, Metadata, OpenMode, Space};
+use types::NodeId;
 
 /// Where it is mounted.
 pub const ARCHIVE: &str = "/archive";
@@ -23,12 +25,34 @@ pub struct Share {
     pub disk: SimDisk,
     down: Arc<Mutex<Option<PathBuf>>>,
     is_full: Arc<AtomicBool>,
+    /// Who uses this handle.
+    user: NodeId,
+    /// The files that each node has created.
+    created: Arc<Mutex<BTreeSet<(NodeId, PathBuf)>>>,
+    cut_off: Arc<Mutex<Option<NodeId>>>,
 }
 
 impl Share {
     /// An empty one.
     pub fn new(seed: u64) -> Self {
-        Self { disk: SimDisk::new(seed), down: Arc::default(), is_full: Arc::default() }
+        let (down, is_full, created, cut_off) = Default::default();
+        Self { disk: SimDisk::new(seed), down, is_full, user: NodeId(0), created, cut_off }
+    }
+
+    /// A node's handle.
+    pub fn used_by(&self, user: NodeId) -> Self {
+        Self { user, ..self.clone() }
+    }
+
+    /// How many files a node has created below a directory.
+    pub fn created_count(&self, node: NodeId, dir: &str) -> usize {
+        let created = self.created.lock().expect("lock poisoned");
+        created.iter().filter(|(user, path)| *user == node && path.starts_with(dir)).count()
+    }
+
+    /// Makes it fail for one node, or for none.
+    pub fn cut_off(&self, node: Option<NodeId>) {
+        *self.cut_off.lock().expect("lock poisoned") = node;
     }
 
     /// Makes it refuse new files, or take them again.
@@ -64,6 +88,9 @@ impl Mounted {
         if self.1.down.lock().expect("lock poisoned").as_ref().is_some_and(|down| path.starts_with(down)) {
             return Err(io::ErrorKind::TimedOut.into());
         }
+        if path.starts_with(ARCHIVE) && *self.1.cut_off.lock().expect("lock poisoned") == Some(self.1.user) {
+            return Err(io::ErrorKind::TimedOut.into());
+        }
         Ok(if path.starts_with(ARCHIVE) || path.starts_with(OFFSITE) { &self.1.disk } else { &self.0 })
     }
 }
@@ -90,7 +117,11 @@ impl Disk for Mounted {
     }
 
     fn rename(&self, source: &Path, target: &Path) -> io::Result<()> {
-        self.at(source)?.rename(source, target)
+        self.at(source)?.rename(source, target)?;
+        if target.starts_with(ARCHIVE) {
+            self.1.created.lock().expect("lock poisoned").insert((self.1.user, target.to_owned()));
+        }
+        Ok(())
     }
 
     fn remove_file(&self, path: &Path) -> io::Result<()> {

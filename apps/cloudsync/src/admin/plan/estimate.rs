@@ -3,12 +3,15 @@
 //! Owns: the formulas. Knows nothing of: any cluster, the output.
 
 use commands::args::PlanArgs;
-use node::growth::{PG_COUNT_DEFAULT, REVOCATION_COUNT_MAX, is_short_of_partitions, is_short_of_slots};
+use node::growth::{
+    PARTITION_SIZE_MAX, PG_COUNT_DEFAULT, REVOCATION_COUNT_MAX, are_too_large, is_short_of_partitions,
+    is_short_of_slots,
+};
 use proto::growth::PLACED_SLOT_COUNT_MAX;
 use proto::regions::REGION_COUNT_MAX;
 use types::limits::{
-    FILE_SIZE_MAX, GC_PARTITIONS_IN_FLIGHT, GC_PERIOD_DEFAULT, GC_ROW_COUNT, NODE_COUNT_MAX,
-    NODE_DEVICE_COUNT_MAX, NODE_DISK_COUNT_MAX, PARTITION_COUNT_MAX, PG_COUNT_MAX,
+    FILE_SIZE_MAX, GC_PERIOD_DEFAULT, NODE_COUNT_MAX, NODE_DEVICE_COUNT_MAX, NODE_DISK_COUNT_MAX,
+    PARTITION_COUNT_MAX, PG_COUNT_MAX,
 };
 use types::{Error, Result};
 
@@ -22,6 +25,7 @@ const MONTH_SECONDS: f64 = 30.0 * DAY_SECONDS;
 /// A cluster that meets a demand. Counts cover all regions unless they say otherwise.
 #[derive(Debug)]
 pub struct Estimate {
+    pub settings: Settings,
     pub machines: f64,
     /// The machines that each resource alone would take, the most first.
     pub needs: Vec<(&'static str, f64)>,
@@ -38,6 +42,22 @@ pub struct Estimate {
     pub exceeded: Vec<Excess>,
 }
 
+/// The settings that spare hard disks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Settings {
+    /// `gc.stripe_after = 0`.
+    pub keeps_copies: bool,
+    /// `disk_index = "data"`.
+    pub has_indexes_apart: bool,
+}
+
+impl Settings {
+    /// For reading a shard. A disk's index is larger than the cache.
+    fn seek_count(self) -> f64 {
+        if self.has_indexes_apart { 1.0 } else { 2.0 }
+    }
+}
+
 /// What is stored, in bytes and with all copies.
 #[derive(Debug)]
 pub struct Space {
@@ -47,6 +67,8 @@ pub struct Space {
     pub trees: f64,
     pub indexes: f64,
     pub search: f64,
+    /// The indexes of the disks, if they are on the SSDs.
+    pub disk_indexes: f64,
     /// Rows of the indexes of all regions.
     pub chunk_count: f64,
     pub shard_count: f64,
@@ -94,6 +116,8 @@ pub struct Excess {
     pub limit: f64,
 }
 
+/// The cheapest cluster, with default settings where others save nothing.
+///
 /// `Invalid` if the demand contradicts itself or the machine is too small for a node.
 pub fn estimate(args: &PlanArgs) -> Result<Estimate> {
     let file_size = args.bytes as f64 / args.files as f64;
@@ -106,12 +130,26 @@ pub fn estimate(args: &PlanArgs) -> Result<Estimate> {
         return Err(Error::invalid("a plan needs machines with at least 7 GB of memory: raise --memory"));
     }
     let mix = Mix::log_normal(file_size / args.versions_per_file, args.size_spread);
-    let cold = if args.keep_copies { mix } else { mix.cold() };
-    let (space, load) = (space(args, &cold), load(args, &mix, &cold));
-    if load.byte_rate * MONTH_SECONDS >= u64::MAX as f64 {
+    let plans = [(false, false), (false, true), (true, false), (true, true)].map(
+        |(keeps_copies, has_indexes_apart)| {
+            estimate_with(
+                args,
+                &mix,
+                Settings { keeps_copies: keeps_copies || args.keep_copies, has_indexes_apart },
+            )
+        },
+    );
+    let cost = |plan: &Estimate| plan.costs.iter().map(|(_, cost)| cost).sum::<f64>();
+    let cheapest = plans.into_iter().min_by(|a, b| cost(a).total_cmp(&cost(b))).expect("there are four");
+    if cheapest.load.byte_rate * MONTH_SECONDS >= u64::MAX as f64 {
         return Err(Error::invalid("that is over 18 EB of traffic a month: check --operations and --files"));
     }
+    Ok(cheapest)
+}
 
+fn estimate_with(args: &PlanArgs, mix: &Mix, settings: Settings) -> Estimate {
+    let cold = if settings.keeps_copies { *mix } else { mix.cold() };
+    let (space, load) = (space(args, &cold, settings), load(args, (mix, &cold), settings));
     let (regions, shards) = (f64::from(args.regions), args.profile.n() as f64);
     let in_each_region = |total: f64| (total / regions).ceil() * regions;
     let for_space = space.on_disks / (args.disk_size as f64 * DISK_FILL);
@@ -124,15 +162,17 @@ pub fn estimate(args: &PlanArgs) -> Result<Estimate> {
     let for_uploads = upload_disks(args) + (upload_disks(args) / (machines / regions - 1.0)).ceil();
     let disks = in_each_region(for_space.max(for_operations).max(shards.max(for_uploads) * regions));
 
-    let tree_partitions = grown_partitions(machines / regions, 1, load.commit_rate);
+    let (nodes, copies) = (machines / regions, args.regions as usize);
+    let tree_partitions = grown_partitions(nodes, 1, load.commit_rate, space.trees / tree_voters(args));
     let mut estimate = Estimate {
+        settings,
         machines,
         needs,
         disks,
         tree_partitions,
-        index_partitions: grown_partitions(machines / regions, args.regions as usize, load.chunk_rate),
+        index_partitions: grown_partitions(nodes, copies, load.chunk_rate, space.indexes / VOTER_COUNT),
         placement_groups: placement_groups(args, disks),
-        upkeep: upkeep(args, (&space, &load), disks, tree_partitions),
+        upkeep: upkeep(args, (&space, &load), settings, (nodes, disks, tree_partitions)),
         costs: [
             ("machines", machines * args.machine_price),
             ("disks", disks * args.disk_size as f64 / 1e12 * args.disk_price),
@@ -144,15 +184,16 @@ pub fn estimate(args: &PlanArgs) -> Result<Estimate> {
         exceeded: Vec::new(),
     };
     estimate.exceeded = exceeded(args, &estimate);
-    Ok(estimate)
+    estimate
 }
 
-fn space(args: &PlanArgs, mix: &Mix) -> Space {
+fn space(args: &PlanArgs, mix: &Mix, settings: Settings) -> Space {
     let (files, versions, copies) = (args.files as f64, versions(args), region_copies(args));
     let (replicas, shards) = (args.profile.replicas() as f64, args.profile.n() as f64);
     let coded = shards / f64::from(args.profile.k);
     let content = mix.small_size * replicas + mix.striped_size * coded;
     let chunk_count = versions * mix.chunk_count() * copies;
+    let all_shards = versions * copies * shard_count(args, mix);
     let rows = files * FILE_ROW_SIZE + (versions - files) * VERSION_ROW_SIZE;
     let inline = mix.inline_size + mix.inline_count * INLINE_OVERHEAD_SIZE;
     Space {
@@ -161,15 +202,16 @@ fn space(args: &PlanArgs, mix: &Mix) -> Space {
         trees: (rows + versions * inline) * tree_voters(args),
         indexes: chunk_count * CHUNK_ROW_SIZE * VOTER_COUNT,
         search: files * NAME_INDEX_SIZE,
+        disk_indexes: if settings.has_indexes_apart { all_shards * SHARD_ROW_SIZE } else { 0.0 },
         chunk_count,
-        shard_count: versions * copies * shard_count(args, mix),
+        shard_count: all_shards,
         repair_read_count: versions
             * copies
             * (mix.small_count * replicas + mix.striped_count * shards * f64::from(args.profile.k)),
     }
 }
 
-fn load(args: &PlanArgs, mix: &Mix, cold: &Mix) -> Load {
+fn load(args: &PlanArgs, (mix, cold): (&Mix, &Mix), settings: Settings) -> Load {
     let devices = Devices::of(args);
     let (copies, version_size) = (region_copies(args), args.bytes as f64 / versions(args));
     // Averages per second.
@@ -185,7 +227,7 @@ fn load(args: &PlanArgs, mix: &Mix, cold: &Mix) -> Load {
     let reads_of = |mix: &Mix| mix.small_count + mix.striped_count * f64::from(args.profile.k);
     let shard_reads = reads_of(mix) * (1.0 - COLD_READ_SHARE) + reads_of(cold) * COLD_READ_SHARE;
     // The archiver reads each new version once.
-    let seeks = (downloaded / version_size * shard_reads + writes * reads_of(mix)) * READ_SEEK_COUNT;
+    let seeks = (downloaded / version_size * shard_reads + writes * reads_of(mix)) * settings.seek_count();
     let disk_operations = writes * shard_count(args, mix) * copies + seeks;
     let recoded = writes * (mix.small_count - cold.small_count) * copies;
     let cores = writes * COMMIT_SECONDS * tree_voters(args) / VOTER_COUNT
@@ -204,10 +246,11 @@ fn load(args: &PlanArgs, mix: &Mix, cold: &Mix) -> Load {
         commit_rate: writes * args.peak,
         chunk_rate: chunks * args.peak,
         disk_operation_rate: disk_operations * args.peak
-            + recoded * (READ_SEEK_COUNT + args.profile.n() as f64),
+            + recoded * (settings.seek_count() + args.profile.n() as f64),
         cores: cores * args.peak
             + recoded * CHUNK_SECONDS
-            + versions(args) / RETENTION_SECONDS / MARK_RATE
+            + (versions(args) / RETENTION_SECONDS / MARK_RATE)
+                .min(SCAN_SHARE * f64::from(PARTITION_COUNT_MAX))
             + devices.cores(revocations * args.peak * devices_per_user),
         byte_rate: moved * args.peak + keep_alive,
         to_clients: (downloaded + keep_alive) * MONTH_SECONDS,
@@ -232,7 +275,11 @@ fn needs(
         ("redundancy", for_shards.ceil().max(VOTER_COUNT) * f64::from(args.regions)),
         ("disk space", disks_for_space / bays),
         ("disk operations", disks_for_operations / bays),
-        ("metadata", (space.trees + space.indexes + space.search) / (args.ssd_size as f64 * SSD_FILL)),
+        (
+            "metadata",
+            (space.trees + space.indexes + space.search + space.disk_indexes)
+                / (args.ssd_size as f64 * SSD_FILL),
+        ),
         (
             "connections",
             failover * args.connections.map_or(devices.machines(), |count| devices.count / count as f64),
@@ -250,7 +297,7 @@ fn exceeded(args: &PlanArgs, estimate: &Estimate) -> Vec<Excess> {
     let connections = load.devices * failover(args) / estimate.machines;
     let (tree_size, index_size) = (space.trees / tree_voters(args), space.indexes / VOTER_COUNT);
     let for_polls = Devices::of(args).partitions(tree_voters(args));
-    let needed = |size: f64, rate: f64| (size / PARTITION_SIZE).max(rate / PARTITION_RATE);
+    let needed = |size: f64, rate: f64| (size / PARTITION_SIZE_MAX as f64).max(rate / PARTITION_RATE);
     let metadata = tree_size + index_size;
     let inventory = space.chunk_count / region_copies(args) * INVENTORY_SIZE;
     let limits = [
@@ -260,9 +307,6 @@ fn exceeded(args: &PlanArgs, estimate: &Estimate) -> Vec<Excess> {
         ("connections per node", connections, NODE_DEVICE_COUNT_MAX as f64),
         ("tree partitions", needed(tree_size, load.commit_rate).max(for_polls), partitions),
         ("index partitions", needed(index_size, load.chunk_rate), partitions),
-        // Growth does not split by size.
-        ("GB in a tree partition", tree_size / estimate.tree_partitions / 1e9, PARTITION_SIZE / 1e9),
-        ("GB in an index partition", index_size / estimate.index_partitions / 1e9, PARTITION_SIZE / 1e9),
         ("revocations in an hour", load.revocation_rate * 3600.0, REVOCATION_COUNT_MAX as f64),
         ("placement groups", estimate.placement_groups, f64::from(PG_COUNT_MAX)),
         (
@@ -276,7 +320,7 @@ fn exceeded(args: &PlanArgs, estimate: &Estimate) -> Vec<Excess> {
         (
             "chunks a second through the archiver",
             load.chunk_rate / region_copies(args),
-            ARCHIVE_COPY_COUNT / ARCHIVE_PUT_SECONDS,
+            estimate.machines / failover(args) * ARCHIVE_COPY_COUNT / ARCHIVE_PUT_SECONDS,
         ),
         ("GB that a restore loads onto one machine", metadata / 1e9, args.ssd_size as f64 / 1e9),
         ("hours to restore the metadata", metadata / RESTORE_BYTE_RATE / 3600.0, RESTORE_HOUR_COUNT_MAX),
@@ -322,11 +366,15 @@ fn spare_memory(args: &PlanArgs) -> f64 {
     args.memory as f64 * PEAK_FILL - NODE_MEMORY_SIZE
 }
 
-/// The partitions that a cluster gives itself, of a kind that it has `copies` sets of, for `rate` commands a second.
-fn grown_partitions(nodes_per_region: f64, copies: usize, rate: f64) -> f64 {
+/// The partitions that a cluster gives itself, of a kind that it has `copies` sets of, for `rate` commands a second and `size` bytes.
+fn grown_partitions(nodes_per_region: f64, copies: usize, rate: f64, size: f64) -> f64 {
     let (mut count, count_max) = (FIRST_PARTITION_COUNT, PARTITION_COUNT_MAX as usize / copies);
     let is_busy = |count: usize| rate > PARTITION_RATE * (count * copies) as f64;
-    while count < count_max && is_short_of_partitions(count, nodes_per_region as usize, is_busy(count)) {
+    let is_due = |count| {
+        is_short_of_partitions(count, nodes_per_region as usize, is_busy(count))
+            || are_too_large(count * copies, size as u64)
+    };
+    while count < count_max && is_due(count) {
         count = count_max.min(2 * count);
     }
     (count * copies) as f64
@@ -346,18 +394,25 @@ fn placement_groups(args: &PlanArgs, disks: f64) -> f64 {
     count as f64
 }
 
-fn upkeep(args: &PlanArgs, (space, load): (&Space, &Load), disks: f64, tree_partitions: f64) -> Upkeep {
+/// All leaders may be on the `nodes` of one region.
+fn upkeep(
+    args: &PlanArgs,
+    (space, load): (&Space, &Load),
+    settings: Settings,
+    (nodes, disks, tree_partitions): (f64, f64, f64),
+) -> Upkeep {
     let (regions, disk_content) = (f64::from(args.regions), space.on_disks / disks);
-    // Each page of rows waits for every region's index.
-    let mark_rate = if args.regions == 1 { MARK_RATE } else { GC_ROW_COUNT as f64 / FAR_ROUND_TRIP_SECONDS };
+    // Each batch waits for every region's index.
+    let round_trip = if args.regions == 1 { 0.0 } else { FAR_ROUND_TRIP_SECONDS };
+    let row_seconds = 1.0 / SSD_MARK_RATE + round_trip / MARK_BATCH_COUNT;
     // The disks that share a lost one's groups rebuild it, with the operations that users leave them.
     let helpers =
         (placement_groups(args, disks) * args.profile.n() as f64 * regions / disks).min(disks / regions);
-    let seeks = (space.repair_read_count * READ_SEEK_COUNT + space.shard_count) / disks;
+    let seeks = (space.repair_read_count * settings.seek_count() + space.shard_count) / disks;
     let base_size = space.trees / tree_voters(args) + space.indexes / VOTER_COUNT;
     Upkeep {
-        mark_seconds: versions(args) / (mark_rate * tree_partitions.min(GC_PARTITIONS_IN_FLIGHT as f64)),
-        backup_seconds: args.files as f64 / BACKUP_RATE,
+        mark_seconds: versions(args) * row_seconds / tree_partitions.min(nodes * NODE_TASK_COUNT),
+        backup_seconds: args.files as f64 / (BACKUP_RATE * tree_partitions.min(nodes)),
         repair_seconds: (disk_content / REPAIR_BYTE_RATE)
             .max(seeks / (helpers * args.disk_iops as f64 * (1.0 - PEAK_FILL))),
         scrub_byte_rate: disk_content / (SCRUB_DAY_COUNT * DAY_SECONDS),

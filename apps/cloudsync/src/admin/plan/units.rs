@@ -40,7 +40,7 @@ pub const DEVICE_BYTE_RATE: f64 = 2300.0 / 60.0;
 
 /// Version rows a second that garbage collection marks in one partition, without disk or network (`space`).
 pub const MARK_RATE: f64 = 320_000.0;
-/// Files a second that a backup writes and verifies (the acceptance test `backup`).
+/// Files a second that one node's backup writes and verifies (the acceptance test `backup`).
 pub const BACKUP_RATE: f64 = 50_000.0;
 /// Bytes a second at which a lost disk is rebuilt under load (`block`).
 pub const REPAIR_BYTE_RATE: f64 = 145e6;
@@ -71,9 +71,17 @@ pub const FIRST_PARTITION_COUNT: usize = 4;
 pub const RENEWAL_SECONDS: f64 = 0.85 * 3600.0;
 /// Seconds between the maps that a client of an earlier release fetches during a repair.
 pub const MAP_POLL_SECONDS: f64 = 480.0;
-/// Seconds in which retention reads every version.
+/// Seconds in which retention reads every version, unless that would exceed its share.
 pub const RETENTION_SECONDS: f64 = 3600.0;
-/// Chunks that the archiver copies at once.
+/// That share of a core, for each partition.
+pub const SCAN_SHARE: f64 = 0.1;
+/// References that a partition marks in one round trip.
+pub const MARK_BATCH_COUNT: f64 = 65_536.0;
+/// Partitions that a node marks at once.
+pub const NODE_TASK_COUNT: f64 = 2.0;
+/// Bytes of a shard's row in its disk's index.
+pub const SHARD_ROW_SIZE: f64 = 78.0;
+/// Chunks that a node archives at once.
 pub const ARCHIVE_COPY_COUNT: f64 = 12.0;
 /// Bases that the archive keeps by default.
 pub const ARCHIVE_BASE_COUNT: f64 = 120.0;
@@ -90,12 +98,10 @@ pub const SSD_FILL: f64 = 0.5;
 pub const PEAK_FILL: f64 = 0.7;
 /// The share of downloads whose files are old enough for their small chunks to be erasure coded.
 pub const COLD_READ_SHARE: f64 = 0.25;
-/// Bytes of a partition that can still be copied to a new voter within an hour or so.
-pub const PARTITION_SIZE: f64 = 200e9;
 /// Commands a second per partition: a fifth of what two cores commit.
 pub const PARTITION_RATE: f64 = 1000.0;
-/// Seeks for reading a shard: one for the disk's index, which is larger than the cache, and one for the shard.
-pub const READ_SEEK_COUNT: f64 = 2.0;
+/// Version rows a second that a partition reads for marking when they come from its SSD.
+pub const SSD_MARK_RATE: f64 = 100_000.0;
 /// Core-seconds of a handshake.
 pub const HANDSHAKE_SECONDS: f64 = 1e-3;
 /// Reads of metadata for a sign-in: the device, the account and its groups.
@@ -104,7 +110,7 @@ pub const SIGN_IN_READ_COUNT: f64 = 3.0;
 pub const REVOCATION_DAY_COUNT: f64 = 10.0;
 /// Seconds of a round trip to the farthest region.
 pub const FAR_ROUND_TRIP_SECONDS: f64 = 0.14;
-/// Seconds in which the archive's store takes an object.
-pub const ARCHIVE_PUT_SECONDS: f64 = 0.1;
+/// Seconds in which the archive's store says that it lacks an object, and then takes it.
+pub const ARCHIVE_PUT_SECONDS: f64 = 0.2;
 /// Hours that a restore may take.
 pub const RESTORE_HOUR_COUNT_MAX: f64 = 12.0;

@@ -1,9 +1,9 @@
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { fetchMaintenance } from '../../api/administration';
-import type { GcState } from '../../api/schema';
+import type { GcState, RunningJob } from '../../api/schema';
 import { keys } from '../../state/keys';
-import { formatSize, formatTime } from '../../text/text';
+import { formatDuration, formatSize, formatTime } from '../../text/text';
 import { language, t, type Words } from '../../words/words';
 
 /** Poll rarely, because listing backups may query another provider's bucket. */
@@ -16,8 +16,27 @@ const GC_STATES = {
   stuck: 'Needs attention',
 } as const satisfies Record<GcState, Words>;
 
-/** Repair, garbage collection and backups. */
-export function Jobs({ inPlace }: { inPlace: number }) {
+const JOB_NAMES: Partial<Record<string, Words>> = {
+  backup: 'Backup',
+  'archive base': 'Full copy for the archive',
+  'region audit': 'Copies between regions',
+  refill: 'Restoring content',
+};
+
+/** Describes the current phase of a job. */
+function progress({ done, tasks, left_ms, problem }: RunningJob): string {
+  if (problem) return t('Trying again after: {problem}', { problem });
+  const counts = { done: String(done), tasks: String(tasks) };
+  return left_ms === null
+    ? t('This phase: {done} of {tasks} done', counts)
+    : t('This phase: {done} of {tasks} done, about {time} left', {
+        ...counts,
+        time: formatDuration(left_ms / 1000),
+      });
+}
+
+/** Repair, garbage collection, backups, and whatever else is running. */
+export function Jobs({ inPlace, running }: { inPlace: number; running: RunningJob[] }) {
   const { data, isError } = useQuery({
     queryKey: keys.maintenance,
     queryFn: fetchMaintenance,
@@ -25,13 +44,17 @@ export function Jobs({ inPlace }: { inPlace: number }) {
   });
   const unknown = isError ? t('Unknown') : '…';
   const percent = inPlace.toLocaleString(language(), { style: 'percent', roundingMode: 'floor' });
+  const collection = running.find((job) => job.name === 'garbage collection');
+  const gc = collection ? 'running' : data?.gc;
   return (
     <dl className="jobs">
       <Job name={t('Repair')} state={inPlace < 1 ? t('Not finished') : t('Nothing to repair')}>
         {t('{percent} of the data is in place', { percent })}
       </Job>
-      <Job name={t('Garbage collection')} state={data ? t(GC_STATES[data.gc]) : unknown}>
-        {data?.gc === 'stuck' ? (
+      <Job name={t('Garbage collection')} state={gc ? t(GC_STATES[gc]) : unknown}>
+        {collection ? (
+          progress(collection)
+        ) : gc === 'stuck' ? (
           <code>cloudsync admin gc status</code>
         ) : (
           data?.last_gc &&
@@ -47,6 +70,16 @@ export function Jobs({ inPlace }: { inPlace: number }) {
       >
         {data?.last_backup && t('{size} of metadata', { size: formatSize(data.last_backup.bytes) })}
       </Job>
+      {running
+        .filter((job) => job !== collection)
+        .map((job) => {
+          const name = JOB_NAMES[job.name];
+          return (
+            <Job key={job.name} name={name ? t(name) : job.name} state={t('Running')}>
+              {progress(job)}
+            </Job>
+          );
+        })}
     </dl>
   );
 }

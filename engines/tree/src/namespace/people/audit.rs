@@ -2,10 +2,12 @@
 
 use kv::{Order, Read};
 use proto::audit::{AuditEvent, AuditPage};
-use proto::audit_chain::{AUDIT_EVENT_COUNT_MAX, ChainEnds, ChainPage, chained};
-use proto::command::LEVEL_REWIND;
-use types::Result;
+use proto::audit_chain::{
+    AUDIT_EVENT_COUNT_MAX, AUDIT_KEEP_TIME, AUDIT_YOUNG_COUNT_MAX, ChainEnds, ChainPage, chained,
+};
+use proto::command::{LEVEL_KEEP, LEVEL_REWIND};
 use types::limits::AUDIT_PAGE_COUNT_MAX;
+use types::{Millis, Result};
 
 use super::key;
 use super::row::{AuditHashRow, AuditRangeRow, DeliveredRow};
@@ -22,29 +24,45 @@ fn hash_key(number: u64) -> Vec<u8> {
     [&PARTITION[..], &[Table::AuditHash.tag()], &number.to_be_bytes()].concat()
 }
 
-/// Appends to the audit log, evicting the oldest event when it is full.
+/// Appends to the audit log, and evicts the oldest events if they have expired.
 pub fn append_audit_event(draft: &mut Draft<'_>, event: AuditEvent) -> Result<(), Halt> {
     let mut events: AuditRangeRow = load(draft, &key::of_audit_range())?.unwrap_or_default();
-    let is_full = events.next - events.first >= AUDIT_EVENT_COUNT_MAX;
+    let expired = events.first..events.first + count_expired(draft, &events, event.time)?;
     if draft.at.level >= LEVEL_REWIND {
         let mut ends =
             load(draft, &CHAIN)?.unwrap_or(ChainEnds { start: events.next, ..ChainEnds::default() });
         ends.head = chained(&ends.head, events.next, &event);
         draft.put(hash_key(events.next), &AuditHashRow(ends.head));
-        if is_full && let Some(AuditHashRow(base)) = load(draft, &hash_key(events.first))? {
-            (ends.start, ends.base) = (events.first + 1, base);
-            draft.delete(hash_key(events.first));
+        for number in expired.clone() {
+            if let Some(AuditHashRow(base)) = load(draft, &hash_key(number))? {
+                (ends.start, ends.base) = (number + 1, base);
+                draft.delete(hash_key(number));
+            }
         }
         draft.put(CHAIN, &ends);
     }
     draft.put(key::of_audit_event(events.next), &event);
-    events.next += 1;
-    if is_full {
-        draft.delete(key::of_audit_event(events.first));
-        events.first += 1;
-    }
+    (events.first, events.next) = (expired.end, events.next + 1);
+    expired.for_each(|number| draft.delete(key::of_audit_event(number)));
     draft.put(key::of_audit_range(), &events);
     Ok(())
+}
+
+/// How many events make way for a new one: at most two, so that the log shrinks again after a busy year.
+fn count_expired(draft: &Draft<'_>, events: &AuditRangeRow, now: Millis) -> Result<u64, Halt> {
+    let count = events.next - events.first + 1;
+    let surplus = count.saturating_sub(AUDIT_EVENT_COUNT_MAX);
+    if draft.at.level < LEVEL_KEEP {
+        return Ok(surplus.min(1));
+    }
+    for expired in 0..surplus.min(2) {
+        let oldest: Option<AuditEvent> = load(draft, &key::of_audit_event(events.first + expired))?;
+        let is_young = oldest.is_some_and(|it| u128::from(now.since(it.time)) < AUDIT_KEEP_TIME.as_millis());
+        if is_young && count - expired <= AUDIT_YOUNG_COUNT_MAX {
+            return Ok(expired);
+        }
+    }
+    Ok(surplus.min(2))
 }
 
 /// Appends an event of the root partition, unless it has arrived before.

@@ -393,3 +393,43 @@ proptest! {
         golden::check_corruption::<NamespaceMachine>(&rows(), &damage);
     }
 }
+
+#[test]
+fn the_audit_log_keeps_what_is_young_and_shrinks_again() {
+    use proto::audit_chain::{AUDIT_EVENT_COUNT_MAX, AUDIT_KEEP_TIME, AUDIT_YOUNG_COUNT_MAX};
+
+    let old = AUDIT_KEEP_TIME.as_millis() as u64 + 1000;
+    for (level, count, time, evicted) in [
+        (16, AUDIT_EVENT_COUNT_MAX - 1, old, 0),
+        (16, AUDIT_EVENT_COUNT_MAX, old, 1),
+        (16, AUDIT_EVENT_COUNT_MAX + 5, old - 2000, 0),
+        (16, AUDIT_EVENT_COUNT_MAX + 5, old, 2),
+        (16, AUDIT_YOUNG_COUNT_MAX, 1000, 1),
+        (15, AUDIT_EVENT_COUNT_MAX, 1000, 1),
+    ] {
+        let mut bench = Bench::at_level(level);
+        let home = bench.create("ann").unwrap().home.unwrap();
+        let grant = |name: &str| PeopleChange::ChangeAccess {
+            namespace: home,
+            changes: vec![(Principal::parse(name).unwrap(), Some(AccessRole::Viewer))],
+            until: None,
+            partly: false,
+        };
+        bench.at(1, grant("bob")).unwrap();
+        bench.at(1, grant("carol")).unwrap();
+        let hashes = fetch_audit_chain(&bench.kv, 0).unwrap().events;
+        // The events between the third and the newest do not matter.
+        let mut batch = kv::Batch::new();
+        let range = AuditRangeRow { first: 0, next: count };
+        batch.put(&key::of_audit_range(), &crate::row::encode(&range, FeatureLevel(level)));
+        bench.kv.write(batch, Durability::Buffered).unwrap();
+        bench.at(time, grant("dave")).unwrap();
+
+        let page = fetch_audit_chain(&bench.kv, 0).unwrap();
+        assert_eq!((page.range, page.events[0].0), ((evicted, count + 1), evicted), "{level} {count} {time}");
+        let base =
+            evicted.checked_sub(1).map_or_else(Default::default, |last| hashes[last as usize].2.unwrap());
+        assert_eq!(page.ends.map(|ends| (ends.start, ends.base)), Some((evicted, base)));
+        proto::audit_chain::ChainCheck::begin(&page, None).unwrap();
+    }
+}

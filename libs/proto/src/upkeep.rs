@@ -1,0 +1,159 @@
+//! The cluster's own jobs, and the work that the root leader hands to other meta nodes (decision 0075).
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+use types::{ChunkKey, NodeId, PartitionId, Result};
+
+use crate::archive::{ArchivePlace, ReferencePage};
+use crate::block::ChunkKind;
+use crate::tail::MessageTail;
+
+/// A job that visits all partitions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum JobKind {
+    /// A cycle of garbage collection.
+    Collection,
+    /// A backup of the metadata.
+    Backup,
+    /// The archive's full copy of the metadata.
+    Base,
+    /// Copying content between regions after they have changed.
+    CopyAudit,
+    /// Fetching a restored cluster's content from its archive.
+    Refill,
+}
+
+impl JobKind {
+    /// Its name in reports.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Collection => "garbage collection",
+            Self::Backup => "backup",
+            Self::Base => "archive base",
+            Self::CopyAudit => "region audit",
+            Self::Refill => "refill",
+        }
+    }
+}
+
+/// Asks the root leader for its running jobs. Administrators only.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ListUpkeep(pub MessageTail);
+
+/// How far a job has come.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct JobProgress {
+    /// See [`JobKind::name`].
+    pub name: String,
+    /// What it is doing.
+    pub phase: String,
+    /// The tasks of this phase that are done, usually one for each partition.
+    pub done_count: u32,
+    /// All of them.
+    pub task_count: u32,
+    /// The job's age.
+    pub running_ms: u64,
+    /// An estimate for this phase, if there is one.
+    pub left_ms: Option<u64>,
+    /// Why a task is being tried again.
+    pub problem: Option<String>,
+    /// Later fields.
+    pub tail: MessageTail,
+}
+
+/// Where the files of a backup go.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum BackupTarget {
+    /// The bucket of the automatic backups. A node refuses any other than its own.
+    Bucket(String),
+    /// The bases of an archive.
+    Bases(ArchivePlace),
+}
+
+/// One file of a partition in a backup.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BackupPart {
+    /// The backup's name.
+    pub name: String,
+    /// Its id, as in [`crate::backup::BackUp`].
+    pub backup: u64,
+    /// The partition.
+    pub partition: PartitionId,
+    /// The node that has its snapshot.
+    pub holder: NodeId,
+    /// How many files come before this one.
+    pub number: u32,
+    /// The last key in those.
+    pub after: Bytes,
+}
+
+/// Has a meta node write a file of a backup, and read it back. Meta nodes only.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WriteBackupPart(pub BackupTarget, pub BackupPart, pub MessageTail);
+
+/// Response to [`WriteBackupPart`].
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PartWritten {
+    /// The file's size.
+    pub size: u64,
+    /// Its last key; `None` if no rows remain.
+    pub last: Option<Bytes>,
+    /// The number of its rows.
+    pub row_count: u64,
+    /// Their contribution to the partition's digest.
+    pub digest: [u8; 32],
+    /// Later fields.
+    pub tail: MessageTail,
+}
+
+/// A chunk that an archive is to have.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ChunkToArchive {
+    /// The chunk.
+    pub chunk: ChunkKey,
+    /// What it holds.
+    pub kind: ChunkKind,
+    /// The archive's object is damaged, and is written again.
+    pub is_damaged: bool,
+}
+
+/// Has a meta node copy the chunks that an archive lacks. Meta nodes only.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ArchiveChunks(pub ArchivePlace, pub Vec<ChunkToArchive>, pub MessageTail);
+
+/// Response to [`ArchiveChunks`]: for each chunk, that it is in the archive, or why the cluster could not read it.
+pub type ChunksArchived = Vec<Result<()>>;
+
+/// Has a meta node fetch some of the content that a restored partition refers to. Meta nodes only.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RefillPartition {
+    /// A tree partition.
+    pub partition: PartitionId,
+    /// What the last step has left, and where the rows go on.
+    pub backlog: ReferencePage,
+    /// Later fields.
+    pub tail: MessageTail,
+}
+
+/// Response to [`RefillPartition`].
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PartitionRefilled {
+    /// Chunks that were fetched.
+    pub fetched_count: u64,
+    /// Chunks that the archive lacks.
+    pub missing_count: u64,
+    /// For the next step; `None` at the end.
+    pub backlog: Option<ReferencePage>,
+    /// Later fields.
+    pub tail: MessageTail,
+}
+
+/// Asks a meta node about how large its replicas are. Meta nodes only.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MeasurePartitions(pub MessageTail);
+
+/// Response to [`MeasurePartitions`]: about how many bytes each takes on its disk.
+pub type PartitionSizes = BTreeMap<PartitionId, u64>;

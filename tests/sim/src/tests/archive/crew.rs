@@ -1,0 +1,64 @@
+//! All meta nodes write the archive, and it needs none but the root leader.
+
+use futures::future::join_all;
+use proto::map::ROOT;
+use types::NodeId;
+
+use super::*;
+
+const NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
+
+async fn put_many(session: &Session, prefix: &str, count: usize) -> Files {
+    let names = Vec::from_iter((0..count).map(|number| format!("{prefix}{number}")));
+    join_all(names.iter().map(async |name| put(session, &format!("/{name}"), name).await)).await;
+    files(&Vec::from_iter(names.iter().map(|name| (&name[..], &name[..]))))
+}
+
+async fn root_leader(site: &Site) -> NodeId {
+    let status = site.admin.fetch_status().await.unwrap();
+    let leads = |id: &NodeId| {
+        let reports = status.nodes[id].last.iter().flat_map(|last| &last.partitions);
+        reports.into_iter().any(|report| report.id == ROOT && report.leading)
+    };
+    NODES.into_iter().find(leads).unwrap()
+}
+
+#[test]
+fn each_node_copies_its_share_of_the_content() {
+    scenario(|mut site| async move {
+        let want = put_many(&site.home().await, "a", 108).await;
+        site.catch_up().await;
+        let counts = NODES.map(|node| site.share.created_count(node, "/archive/content"));
+        assert_eq!(counts.iter().sum::<usize>(), want.len(), "{counts:?}");
+        assert!(counts.iter().all(|count| *count >= want.len() / 6), "{counts:?}");
+        site.burn();
+        assert_eq!(read_all(&site.restored_at(None).await.home().await, "/").await.unwrap(), want);
+    });
+}
+
+#[test]
+fn each_leader_writes_its_partitions_of_a_base() {
+    env::task::run_simulated(1, async {
+        let site = Site::new(1, Duration::from_secs(20)).await;
+        let have_written = || NODES.iter().all(|node| site.share.created_count(*node, "/archive/base") > 0);
+        until("the leaders have spread", async || have_written().then_some(())).await;
+        assert_eq!(site.drill().await.problem, None);
+    });
+}
+
+#[test]
+fn the_archive_goes_on_without_a_node_that_cannot_reach_it_or_has_died() {
+    scenario(|mut site| async move {
+        let (home, root) = (site.home().await, root_leader(&site).await);
+        let others = Vec::from_iter(NODES.into_iter().filter(|node| *node != root));
+        site.share.cut_off(Some(others[0]));
+        let mut want = put_many(&home, "a", 40).await;
+        site.catch_up().await;
+        site.share.cut_off(None);
+        want.extend(put_many(&home, "b", 40).await);
+        site.world.crash(others[1]);
+        site.catch_up().await;
+        site.burn();
+        assert_eq!(read_all(&site.restored_at(None).await.home().await, "/").await.unwrap(), want);
+    });
+}
