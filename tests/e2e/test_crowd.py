@@ -125,5 +125,6 @@ def test_the_root_elects_a_leader_under_full_load(cluster, sandbox):
     assert "acknowledged" not in flood.out.read_text(), "the flood was over before the election"
     flood.wait_for("acknowledged")
     found = json.loads(flood.out.read_text().splitlines()[-1])
-    assert found["phases"][0]["after"]["seconds"] and not found["phases"][0]["after"]["errors"]
+    assert found["phases"][0]["after"]["seconds"]
+    assert not found["phases"][0]["after"]["errors"]
     assert set(found["acknowledged"]) <= {line.rstrip("/") for line in quiet("ls", "/").text.split()}

@@ -30,45 +30,41 @@ fn plan(base: &str, more: &str) -> Estimate {
 fn the_scenario_is_described() {
     let args = parse(SCENARIO, "");
     expect![[r#"
-        machines          390, decided by disk operations
-        disks             4,650 of 16 TB
-        content           15 PB on disks, with 4+2
-        small chunks      0.7% of that, beyond what erasure coding would take
+        machines          192, decided by disk operations
+        disks             2,286 of 16 TB
+        settings          disk_index = "data", gc.stripe_after = 0
+        content           18 PB on disks, with 4+2
+        small chunks      14.4% of that, beyond what erasure coding would take
         metadata          232 TB, and 8.7 TB for search
-        partitions        256 tree, 255 index
-        placement groups  32,768 per region
+        partitions        256 tree, 192 index
+        placement groups  8,192 per region
         peak              45,000,000 devices, 6,944 commits a second, 137.6 Gbit/s
         monthly traffic   7.7 PB to clients, 600 TB between regions
-        daily upkeep      475 h to mark what is in use, 278 h for a backup
+        daily upkeep      79 min to mark what is in use, 5 h for a backup
         archive           11 PB, and 4,749,045,852 objects a month
-        each disk         40 h to rebuild, 1.3 MB/s to scrub
+        each disk         49 h to rebuild, 3.0 MB/s to scrub
 
         resource         machines
-        disk operations       390
+        disk operations       192
         connections           135
-        disk space             99
-        metadata               63
+        disk space            117
+        metadata               69
         memory                 48
         processor              45
         network                15
         redundancy              9
 
         cost       a month
-        machines  $117,000
-        disks     $111,600
-        ssds       $31,200
+        machines   $57,600
+        disks      $54,864
+        ssds       $15,360
         traffic    $83,027
-        total     $342,827
+        total     $210,851
 
-        limit exceeded                               needed    limit
-        placement groups                             32,768   16,384
-        placement slots                             589,824  262,144
-        hours to mark for daily garbage collection      475       24
-        hours for the daily backup                      278       24
-        chunks a second through the archiver          5,497      120
-        GB that a restore loads onto one machine     50,617    8,000
-        hours to restore the metadata                   761       12
-        GB of memory for the archiver                 1,267      128
+        limit exceeded                            needed  limit
+        GB that a restore loads onto one machine  50,617  8,000
+        hours to restore the metadata                761     12
+        GB of memory for the archiver              1,267    128
     "#]]
     .assert_eq(&as_text(&args, &estimate(&args).unwrap()));
 }
@@ -78,6 +74,22 @@ fn connections_decide_only_while_most_clients_are_old() {
     assert_eq!(plan(SCENARIO, "").needs[0].0, "disk operations");
     let old = plan(SCENARIO, "--old-client-percent 100");
     assert_eq!((old.needs[0].0, whole(old.machines)), ("connections", 4122));
+}
+
+#[test]
+fn hard_disks_are_spared_only_where_that_saves_money() {
+    let settings = |base, more| plan(base, more).settings;
+    assert_eq!(settings(SCENARIO, ""), Settings { keeps_copies: true, has_indexes_apart: true });
+    for defaults in [settings(SCENARIO, "--disk-iops 1M"), settings(OFFICE, "")] {
+        assert_eq!(defaults, Settings { keeps_copies: false, has_indexes_apart: false });
+    }
+}
+
+#[test]
+fn partitions_follow_the_size_of_the_metadata() {
+    let counts = ["--files 1B", "--files 5B"]
+        .map(|more| plan(OFFICE, &format!("{more} --ssd-size 1PB")).tree_partitions);
+    assert_eq!(counts.map(whole), [8, 32]);
 }
 
 #[test]
@@ -151,15 +163,14 @@ fn each_limit_can_be_exceeded() {
         ("--bytes 10PB --disks 500", "disks per node"),
         ("--users 10M --connections 1M --memory 1TB --cores 256", "connections per node"),
         ("--users 50M --old-client-percent 100", "tree partitions"),
-        ("--files 20B", "GB in a tree partition"),
         ("--users 200M", "revocations in an hour"),
-        ("--operations 10M", "chunks a second through the archiver"),
+        ("--operations 20M --disk-iops 1M", "chunks a second through the archiver"),
         ("--files 20B", "GB that a restore loads onto one machine"),
         ("--files 5B", "hours to restore the metadata"),
         ("--bytes 100PB --files 100B", "index partitions"),
         ("--bytes 20PB", "placement groups"),
-        ("--files 200B", "hours to mark for daily garbage collection"),
-        ("--files 5B", "hours for the daily backup"),
+        ("--files 200B --ssd-size 1PB", "hours to mark for daily garbage collection"),
+        ("--files 20B --ssd-size 1PB", "hours for the daily backup"),
         ("--operations 10B", "commits a second through the archiver"),
         ("--bytes 5PB --files 1B", "GB of memory for the archiver"),
     ] {
