@@ -4,6 +4,7 @@
 //! Knows nothing of: what a task does, or how it reaches its node.
 
 mod board;
+mod limits;
 mod runner;
 #[cfg(test)]
 mod tests;
@@ -11,10 +12,8 @@ mod tests;
 use env::time::{Instant, sleep};
 
 pub use board::{Job, JobBoard};
-pub use runner::{NODE_TASK_COUNT_MAX, Step};
-
-/// A scan of everything takes one part in this many of a core's or a disk's time.
-pub const SCAN_SHARE_DIVISOR: u32 = 10;
+pub use limits::SCAN_SHARE_DIVISOR;
+pub use runner::Advance;
 
 /// Keeps a scan to its share, after a page that it `began` to read then.
 pub async fn rest(began: Instant) {

@@ -2,24 +2,17 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use env::time::{Duration, Instant, now, sleep};
+use env::time::{Instant, now, sleep};
 use futures::stream::{FuturesUnordered, StreamExt};
 use tracing::warn;
 use types::{Error, NodeId, Result};
 
 use crate::Job;
-
-/// Tasks of one job that a node has at once. While one waits for the network, the other can work.
-pub const NODE_TASK_COUNT_MAX: usize = 2;
-/// A job younger than this fails with its first task, since it can as well begin again, and its caller hears why.
-const YOUNG_AGE_MAX: Duration = Duration::from_secs(90);
-/// A task that has failed for this long fails its job. A node restarts in less.
-const PATIENCE_MAX: Duration = Duration::from_secs(600);
-const RETRY_PAUSE: Duration = Duration::from_millis(500);
+use crate::limits::{NODE_TASK_COUNT_MAX, PATIENCE_MAX, RETRY_PAUSE, YOUNG_AGE_MAX};
 
 /// Where a step has brought its task.
 #[derive(Debug)]
-pub enum Step<S, T> {
+pub enum Advance<S, T> {
     /// The next step goes on from here.
     Next(S),
     /// The task's result.
@@ -30,7 +23,7 @@ impl Job {
     /// Takes each task from its first state through its steps, and returns the results in the order of the tasks.
     ///
     /// A step must be idempotent: after a transient error it is repeated, while the other tasks go on.
-    pub async fn run<S: Clone, T, F: Future<Output = Result<Step<S, T>>>>(
+    pub async fn run<S: Clone, T, F: Future<Output = Result<Advance<S, T>>>>(
         &self,
         phase: &'static str,
         tasks: Vec<(NodeId, S)>,
@@ -58,7 +51,7 @@ impl Job {
         Ok(results.into_values().collect())
     }
 
-    async fn carry_out<S: Clone, T, F: Future<Output = Result<Step<S, T>>>>(
+    async fn carry_out<S: Clone, T, F: Future<Output = Result<Advance<S, T>>>>(
         &self,
         node: NodeId,
         (number, mut state): (usize, S),
@@ -72,8 +65,8 @@ impl Job {
                         self.update(|entry| entry.failures.remove(&number));
                     }
                     match step {
-                        Step::Next(next) => state = next,
-                        Step::Done(result) => return Ok((node, number, result)),
+                        Advance::Next(next) => state = next,
+                        Advance::Done(result) => return Ok((node, number, result)),
                     }
                     continue;
                 }

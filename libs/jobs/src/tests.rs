@@ -16,9 +16,9 @@ fn tasks(count: u64) -> Vec<(NodeId, (u64, u32))> {
     (0..count).map(|number| (NodeId(number / 4), (number, 0))).collect()
 }
 
-async fn step((number, done): (u64, u32)) -> Result<Step<(u64, u32), u64>> {
+async fn step((number, done): (u64, u32)) -> Result<Advance<(u64, u32), u64>> {
     sleep(MINUTE).await;
-    Ok(if done == 4 { Step::Done(number) } else { Step::Next((number, done + 1)) })
+    Ok(if done == 4 { Advance::Done(number) } else { Advance::Next((number, done + 1)) })
 }
 
 #[tokio::test(start_paused = true)]
@@ -53,7 +53,7 @@ async fn a_job_waits_for_a_task_as_long_as_it_is_worth() {
         let job = JobBoard::default().begin(JobKind::Backup);
         sleep(age * MINUTE).await;
         let began = now();
-        let fail = |_| async { Err::<Step<_, ()>, _>(error.clone()) };
+        let fail = |_| async { Err::<Advance<_, ()>, _>(error.clone()) };
         assert_eq!(job.run("copying", tasks(1), fail).await.as_ref(), Err(error));
         assert_eq!(began.elapsed().as_secs() / 60, minutes, "{age} {error}");
     }

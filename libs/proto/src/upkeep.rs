@@ -80,7 +80,7 @@ pub struct BackupPart {
     pub name: String,
     /// Its id, as in [`crate::backup::BackUp`].
     pub backup: u64,
-    /// The partition.
+    /// Whose rows it has.
     pub partition: PartitionId,
     /// The node that has its snapshot.
     pub holder: NodeId,
@@ -112,7 +112,7 @@ pub struct PartWritten {
 /// A chunk that an archive is to have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChunkToArchive {
-    /// The chunk.
+    /// Its id and scope.
     pub chunk: ChunkKey,
     /// What it holds.
     pub kind: ChunkKind,

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use access::{Action, acting_node, authorize};
 use bytes::Bytes;
 use env::mutant::Mutant;
-use jobs::Step;
+use jobs::Advance;
 use net::{Caller, Request};
 use proto::command::MapChange;
 use proto::map::{ClusterMap, PartitionKind};
@@ -161,14 +161,16 @@ impl Regions {
     }
 
     /// Audits the next page of a range of slots, following any that move.
-    async fn audit_page(&self, range: AuditedRange) -> Result<Step<AuditedRange, u64>> {
+    async fn audit_page(&self, range: AuditedRange) -> Result<Advance<AuditedRange, u64>> {
         let (AuditedRange { from, last, missing }, map) = (range, self.server.map());
         let partition = map.tree_partition(from.0);
         let request = Request::of(&AuditCopies { epoch: map.epoch, from, last }, Bytes::new());
         let reply = self.server.links.ask(partition, request, GC_STEP_TIMEOUT).await;
         let page = reply.map_err(|e| e.context(format!("partition {partition}")))?.answer::<AuditCopies>()?;
         let missing = missing + page.missing;
-        Ok(page.next.map_or(Step::Done(missing), |from| Step::Next(AuditedRange { from, last, missing })))
+        Ok(page
+            .next
+            .map_or(Advance::Done(missing), |from| Advance::Next(AuditedRange { from, last, missing })))
     }
 
     /// Fails if an audit that began with this map must not continue.

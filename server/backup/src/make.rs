@@ -11,7 +11,7 @@ use bytes::Bytes;
 use client::Cluster;
 use env::task::boxed;
 use futures::future::{FutureExt, join_all, select_ok, try_join_all};
-use jobs::{Job, JobBoard, Step};
+use jobs::{Advance, Job, JobBoard};
 use net::Request;
 use proto::backup::{BackUp, BackupInfo, BackupStep, BackupStepDone, Captured};
 use proto::map::{ClusterMap, Partition};
@@ -243,7 +243,7 @@ impl BackupJob<'_> {
     }
 
     /// Adds the next file to a partition's copy.
-    async fn copy_part(&self, (part, mut copied): Copying) -> Result<Step<Copying, CopiedPartition>> {
+    async fn copy_part(&self, (part, mut copied): Copying) -> Result<Advance<Copying, CopiedPartition>> {
         let order = |target: &BackupTarget| WriteBackupPart(target.clone(), part.clone(), Default::default());
         let order = self.target.map(|target| (part.holder, order(target)));
         let written =
@@ -253,11 +253,11 @@ impl BackupJob<'_> {
         copied.row_count += written.row_count;
         copied.files.push(written.size);
         if let Some(after) = written.last {
-            return Ok(Step::Next((BackupPart { number: part.number + 1, after, ..part }, copied)));
+            return Ok(Advance::Next((BackupPart { number: part.number + 1, after, ..part }, copied)));
         }
         // A snapshot keeps deleted rows on disk. If this fails, it goes at the end.
         let _ = self.tell_holder(&part, BackupStep::Release).await;
-        Ok(Step::Done(copied))
+        Ok(Advance::Done(copied))
     }
 
     /// Keeps snapshots alive while they wait to be read, since partitions drop idle ones.

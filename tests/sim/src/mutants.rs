@@ -38,7 +38,7 @@ const KEEPING: [Mutant; 4] =
 
 /// Bugs that random runs are too short or too gentle to expose, each with its scenario test: crate, target
 /// and name.
-const SCENARIOS: [(Mutant, [&str; 4]); 64] = [
+const SCENARIOS: [(Mutant, [&str; 4]); 66] = [
     (
         Mutant::FencesLeftBehind,
         ["sim", "--lib", "--", "a_new_partition_refuses_receipts_that_its_parent_would"],

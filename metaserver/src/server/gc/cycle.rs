@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use bytes::Bytes;
 use env::mutant::Mutant;
 use futures::future::join_all;
-use jobs::{Job, Step};
+use jobs::{Advance, Job};
 use net::Request;
 use proto::command::{LEVEL_GROWTH, LEVEL_KEEP};
 use proto::gc::{Collect, GcStep, GcStepDone, GcTally, Judgement, Mark, MarksId};
@@ -156,19 +156,19 @@ impl<'a> Cycle<'a> {
         &self,
         partition: PartitionId,
         step: Option<GcStep>,
-    ) -> Result<Step<PartitionId, Option<(PartitionId, GcStepDone)>>> {
+    ) -> Result<Advance<PartitionId, Option<(PartitionId, GcStepDone)>>> {
         self.server.require_root_leader().map_err(|e| Error::conflict(e.message()))?;
-        let Some(step) = step else { return Ok(Step::Done(None)) };
+        let Some(step) = step else { return Ok(Advance::Done(None)) };
         let count = self.marks().len();
         let request = Request::of(&Collect { partition, cycle: self.epoch, step }, Bytes::new());
         let answer = self.server.links.ask(partition, request, GC_STEP_TIMEOUT).await;
         match answer.and_then(|reply| reply.answer::<Collect>()) {
-            Ok(done) if done.is_done => Ok(Step::Done(Some((partition, done)))),
-            Ok(_) => Ok(Step::Next(partition)),
+            Ok(done) if done.is_done => Ok(Advance::Done(Some((partition, done)))),
+            Ok(_) => Ok(Advance::Next(partition)),
             Err(e) => {
                 let may_go_on = e.kind() == ErrorKind::Conflict && self.absent_count_max > 0;
                 match may_go_on && self.check_marks().await.is_ok() && self.marks().len() < count {
-                    true => Ok(Step::Next(partition)),
+                    true => Ok(Advance::Next(partition)),
                     false => Err(e.context(format!("partition {partition}"))),
                 }
             }

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use chunk::manifest::parse_node;
 use client::Cluster;
 use futures::stream::{self, BoxStream, StreamExt, TryStreamExt};
-use jobs::Step;
+use jobs::Advance;
 use proto::archive::{ListReferences, ReferencePage};
 use proto::block::ChunkKind;
 use proto::map::PartitionKind;
@@ -33,8 +33,8 @@ pub async fn refill(site: &ArchiverSite, count: &AtomicU64) -> Result<u64> {
         let done = crew.take(cluster, Some((node, order.clone())), here).await?;
         count.fetch_add(done.fetched_count, Ordering::Relaxed);
         let missing = missing + done.missing_count;
-        let next = |backlog| Step::Next((node, RefillPartition { backlog, ..order }, missing));
-        Ok(done.backlog.map_or(Step::Done(missing), next))
+        let next = |backlog| Advance::Next((node, RefillPartition { backlog, ..order }, missing));
+        Ok(done.backlog.map_or(Advance::Done(missing), next))
     };
     loop {
         let (map, before, job) =
