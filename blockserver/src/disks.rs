@@ -208,6 +208,10 @@ pub fn report_of(disk: &DiskStore, path: String) -> DiskReport {
 fn state_of(stats: &segments::DiskStats) -> (DiskState, String) {
     use segments::DiskCondition;
     match &stats.state {
+        DiskCondition::Healthy if stats.is_index_full => (
+            DiskState::Healthy,
+            "takes no new content: free space in the data directory, which has its index".to_owned(),
+        ),
         DiskCondition::Healthy if stats.is_rebuilding => {
             (DiskState::Healthy, "its index is being rebuilt".to_owned())
         }

@@ -196,3 +196,10 @@ def test_a_restore_passes_over_a_damaged_newer_backup(cluster, work):
     cluster.up()
     assert eventually(lambda: admin("ls", "/")).text.split() == ["older/"], "the older backup is used"
     assert "a newer backup is damaged" in restored, "the restore says what it passed over"
+
+
+def test_the_jobs_are_shown_without_search(cluster):
+    cluster.up("--no-search")
+    found = cluster.report("jobs")
+    assert (found["nodes"], type(found["upkeep"])) == ([], list)
+    assert "no node is indexing" in cluster.admin.refusal("admin", "jobs", "--retry")

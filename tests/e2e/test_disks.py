@@ -109,7 +109,7 @@ def test_indexes_move_to_the_data_directory_and_back(cluster, eight):
     for place in ("data", "disk", "data"):
         restart(place)
         assert "rebuilding" not in cluster.server.output, "the rows are copied"
-    shutil.rmtree(next(cluster.data.glob("indexes/*")))
+    next(cluster.data.glob("indexes/*")).rename(cluster.data / "indexes" / ("0" * 32))
     restart("data")
 
 
@@ -412,3 +412,24 @@ def test_files_beyond_the_tolerance_are_reported_lost_and_uploaded_again(cluster
     assert twelve.baseline.is_intact(), "all files are intact"
     for disk in (9, 10, 11):
         assert admin("admin", "disk", "adopt", disks[disk]), f"new disk {disk} is adopted"
+
+
+@slow
+@pytest.mark.root
+def test_disks_keep_their_shards_while_the_device_with_their_indexes_is_full(cluster, eight, sandbox):
+    eight.stop()
+    image = FileSystem(sandbox, "ext4")
+    (cluster.data / "indexes").symlink_to(image.path)
+    sandbox.env["CLOUDSYNC_DISK_INDEX"] = "data"
+    cluster.up()
+    eight.heals()
+    usage = shutil.disk_usage(image.path)
+    with (image.path / "filler").open("wb") as filler:
+        os.posix_fallocate(filler.fileno(), 0, usage.free - usage.total * 3 // 100)
+    assert cluster.wait_for_problem("takes no new content: free space in the data directory")
+    assert not eight.admin.attempt("put", "-", "/refused", stdin="new" * 10_000)
+    assert eight.disks.wait_for_count("healthy", 8), "no state takes the disks out of the placement table"
+    assert eight.baseline.is_intact()
+    (image.path / "filler").unlink()
+    eight.heals()
+    eight.serves()

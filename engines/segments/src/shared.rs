@@ -203,7 +203,6 @@ impl Shared {
             DiskCondition::ReadOnly(reason.clone())
         } else if status.out_of_space.is_some_and(|at| at.elapsed() < DISK_FULL_HOLD)
             || !space::has_space(space, 0, Purpose::Store)
-            || !status.index_has_space(Purpose::Store)
         {
             DiskCondition::Full
         } else if space::is_backfill_full(space) {

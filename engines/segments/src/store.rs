@@ -51,6 +51,9 @@ pub struct DiskStats {
     pub lost: u64,
     /// The index is being rebuilt, so the counts above are incomplete.
     pub is_rebuilding: bool,
+    /// The device with the index is full, so new shards are refused. The state does not show it, since that would make the
+    /// cluster empty a disk that has room.
+    pub is_index_full: bool,
     /// Moving average of read latency, including queueing, in microseconds; 0 before the first read.
     pub read_micros: u64,
     /// Moving average of durable write latency.
@@ -313,6 +316,7 @@ impl DiskStore {
     /// The statistics with the free space as last queried. It never blocks, so async code may call it.
     pub fn cached_stats(&self) -> DiskStats {
         let space = self.shared.cached_space();
+        let is_index_full = !self.shared.status().index_has_space(Purpose::Store);
         let state = self.shared.state(space);
         let Status { totals, damage, .. } = self.shared.status().clone();
         let (Totals { records, bytes, garbage }, Damage { quarantined, lost }) = (totals, damage);
@@ -328,6 +332,7 @@ impl DiskStore {
             quarantined,
             lost,
             is_rebuilding: self.shared.index.mode() != Mode::Ready,
+            is_index_full,
             read_micros,
             sync_micros,
             failures: self.shared.health.failures(),

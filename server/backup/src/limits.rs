@@ -20,8 +20,10 @@ pub const WORKER_REST_FACTOR: u32 = 10;
 pub const ARCHIVE_BATCH_COUNT_MAX: usize = 8 * OBJECTS_IN_FLIGHT;
 /// A step of a refill begins no further batch after this time.
 pub const REFILL_STEP_TIME: Duration = Duration::from_secs(2);
-/// Chunks in such a batch; a gigabyte at most.
-pub const REFILL_BATCH_COUNT: usize = 256;
+/// Chunks in such a batch, which doubles from the first until it has this many: a gigabyte at most.
+pub const REFILL_BATCH_COUNT_MAX: usize = 256;
+/// Shortest pause before pruning is tried again, if the archive was out of reach.
+pub const PRUNE_PAUSE_MIN: Duration = Duration::from_secs(30);
 /// Maximum number of attempts to pause all partitions; a leader change forces a new attempt.
 pub const BACKUP_TRY_COUNT_MAX: usize = 10;
 /// Delay between attempts: about one election.

@@ -14,7 +14,7 @@ use futures::future::{FutureExt, join_all, select_ok, try_join_all};
 use jobs::{Advance, Job, JobBoard};
 use net::Request;
 use proto::backup::{BackUp, BackupInfo, BackupStep, BackupStepDone, Captured};
-use proto::map::{ClusterMap, Partition};
+use proto::map::{ClusterMap, Partition, ROOT};
 use proto::upkeep::{BackupPart, BackupTarget, JobKind, WriteBackupPart};
 use tracing::{info, warn};
 use tree::Digest;
@@ -239,13 +239,17 @@ impl BackupJob<'_> {
             let copied = CopiedPartition { id, kind, level, commands, row_count: 0, digest, files };
             tasks.push((part.holder, (part.clone(), copied)));
         }
-        self.progress.run("copying the partitions", tasks, |task| self.copy_part(task)).await
+        // Others know by the root's files that they see the same place.
+        let others = tasks.split_off(1);
+        let root = self.progress.run("copying the root", tasks, |task| self.copy_part(task)).await?;
+        Ok([root, self.progress.run("copying the partitions", others, |task| self.copy_part(task)).await?]
+            .concat())
     }
 
     /// Adds the next file to a partition's copy.
     async fn copy_part(&self, (part, mut copied): Copying) -> Result<Advance<Copying, CopiedPartition>> {
         let order = |target: &BackupTarget| WriteBackupPart(target.clone(), part.clone(), Default::default());
-        let order = self.target.map(|target| (part.holder, order(target)));
+        let order = self.target.filter(|_| part.partition != ROOT).map(|target| (part.holder, order(target)));
         let written =
             self.crew.take(self.cluster, order, write_part(self.cluster, self.location, &part)).await?;
         copied.digest =

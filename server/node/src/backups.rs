@@ -64,7 +64,13 @@ impl OwnBackups {
         if self.bucket().await?.as_deref() != Some(bucket) {
             return Err(Error::invalid(format!("this node's `gc.backups` is not {bucket}")));
         }
-        backup::write_part(&self.cluster, &*self.open().await?, part).await
+        let place = self.open().await?;
+        if part.number == 0 && place.sizes(&part.name).await?.is_empty() {
+            return Err(Error::invalid(format!(
+                "this node finds another {bucket} than the root leader: check its endpoint"
+            )));
+        }
+        backup::write_part(&self.cluster, &*place, part).await
     }
 
     async fn open(&self) -> Result<Arc<dyn BackupLocation>> {

@@ -6,13 +6,19 @@ use device::Session;
 use proto::search::{ClusterJobs, FailedJob, NodeJobs};
 use proto::upkeep::{JobProgress, ListUpkeep};
 use serde_json::{Value, json};
-use types::{NodeId, Result, counted};
+use types::{ErrorKind, NodeId, Result, counted};
 
 /// Reports each node's work. With `retry`, failed jobs are queued again first.
 pub async fn run(session: &Session, retry: bool) -> Result<Outcome> {
-    let mut outcome = report(&session.cluster.control_jobs(retry).await?);
     // A root leader of an earlier release does not say.
     let upkeep = session.cluster.ask_root(&ListUpkeep::default()).await.ok();
+    let mut outcome = match session.cluster.control_jobs(retry).await {
+        // Search may be off.
+        Err(e) if e.kind() == ErrorKind::Unavailable && upkeep.is_some() && !retry => {
+            Outcome::ok(format!("{}\n", e.message()), json!({ "nodes": [], "indexing_problem": e.message() }))
+        }
+        indexing => report(&indexing?),
+    };
     outcome.json["upkeep"] = json!(upkeep.as_ref().map(|jobs| Vec::from_iter(jobs.iter().map(upkeep_json))));
     if let Some(jobs) = upkeep.filter(|jobs| !jobs.is_empty()) {
         outcome.text = format!("{}\n{}", outcome.text, upkeep_table(&jobs));
@@ -38,7 +44,7 @@ fn upkeep_table(jobs: &[JobProgress]) -> String {
 
 fn upkeep_json(job: &JobProgress) -> Value {
     json!({
-        "job": job.name,
+        "name": job.name,
         "phase": job.phase,
         "done": job.done_count,
         "tasks": job.task_count,

@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
-use env::{Disk, Space};
+use env::Disk;
 
 use super::*;
+use crate::IndexShelf;
 use crate::index::Tables;
-use crate::{DiskCondition, IndexShelf};
 
 #[derive(Clone)]
 struct Machine {
@@ -128,15 +128,4 @@ fn an_index_that_does_not_fit_its_disk_is_rebuilt() {
     drop(engine);
     earlier.copy_to(&tables).unwrap();
     assert!(machine.check(APART, 10..16).1);
-}
-
-#[test]
-fn a_disk_whose_index_has_no_room_is_full() {
-    let machine = Machine::filled(APART);
-    let engine = machine.open(APART).unwrap();
-    let space = engine.shared.query_space().unwrap();
-    assert_eq!(engine.shared.state(space), DiskCondition::Healthy);
-    engine.shared.status().index_space = Some(Space { free: 3, total: 100 });
-    assert_eq!(engine.shared.state(space), DiskCondition::Full);
-    assert!(engine.shared.status().index_has_space(Purpose::Repair));
 }

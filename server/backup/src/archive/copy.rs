@@ -98,8 +98,9 @@ impl Session {
 impl Archive {
     /// Copies those of the chunks that it lacks. Fails if the archive does; the cluster's failures are in the answer.
     pub async fn fill(&self, cluster: &Cluster, chunks: &[ChunkToArchive]) -> Result<ChunksArchived> {
-        let copy = |(at, order)| async move { Ok::<_, Error>((at, self.copy_chunk(cluster, order).await?)) };
-        let copies = stream::iter(chunks.to_vec().into_iter().enumerate()).map(copy);
+        let copy =
+            |at: usize| async move { Ok::<_, Error>((at, self.copy_chunk(cluster, chunks[at]).await?)) };
+        let copies = stream::iter(0..chunks.len()).map(copy);
         let outcomes: BTreeMap<usize, _> = copies.buffer_unordered(OBJECTS_IN_FLIGHT).try_collect().await?;
         Ok(outcomes.into_values().collect())
     }

@@ -18,7 +18,7 @@ use types::{ChunkId, ChunkKey, NodeId, PartitionId, Result, Scope};
 use super::chunks::{import, read_stored};
 use super::site::ArchiverSite;
 use crate::crew::Crew;
-use crate::limits::{OBJECTS_IN_FLIGHT, REFILL_BATCH_COUNT, REFILL_STEP_TIME};
+use crate::limits::{OBJECTS_IN_FLIGHT, REFILL_BATCH_COUNT_MAX, REFILL_STEP_TIME};
 
 /// Imports all referenced content, and counts the chunks. A file that moves meanwhile can evade a pass, so it ends only
 /// with a pass that finds nothing to do. Returns the number of chunks that the archive lacks.
@@ -80,10 +80,12 @@ struct Pass<'a> {
 impl Pass<'_> {
     async fn step(&self, order: RefillPartition) -> Result<PartitionRefilled> {
         let RefillPartition { partition, mut backlog, .. } = order;
-        let (began, mut done) = (env::time::now(), PartitionRefilled::default());
+        let (began, mut done, mut count) =
+            (env::time::now(), PartitionRefilled::default(), 2 * OBJECTS_IN_FLIGHT);
         while began.elapsed() < REFILL_STEP_TIME {
             if !backlog.chunks.is_empty() || !backlog.nodes.is_empty() {
-                done.missing_count += self.fill_some(&mut backlog).await? as u64;
+                done.missing_count += self.fill_some(&mut backlog, count).await? as u64;
+                count = REFILL_BATCH_COUNT_MAX.min(2 * count);
                 continue;
             }
             let Some(from) = backlog.next else { return Ok(done) };
@@ -93,12 +95,12 @@ impl Pass<'_> {
     }
 
     /// Imports a batch, and returns how many of its chunks the archive lacks.
-    async fn fill_some(&self, backlog: &mut ReferencePage) -> Result<usize> {
+    async fn fill_some(&self, backlog: &mut ReferencePage, count: usize) -> Result<usize> {
         let ReferencePage { tenants, chunks, nodes, .. } = backlog;
         let scopes = Vec::from_iter(tenants.iter().copied().map(Scope::of));
         // Data first, which keeps the backlog of a large file small.
         let (ids, kind) = match chunks.is_empty() {
-            false => (chunks.split_off(chunks.len().saturating_sub(REFILL_BATCH_COUNT)), ChunkKind::Data),
+            false => (chunks.split_off(chunks.len().saturating_sub(count)), ChunkKind::Data),
             true => (nodes.split_off(nodes.len().saturating_sub(OBJECTS_IN_FLIGHT)), ChunkKind::ManifestNode),
         };
         let ids = BTreeSet::from_iter(ids);

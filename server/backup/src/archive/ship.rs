@@ -2,6 +2,8 @@
 
 use bytes::Bytes;
 use env::time::Instant;
+use proto::command::{Logged, NamespaceCommand, Stamped};
+use proto::map::ROOT;
 use types::{Error, ErrorKind, Millis, Result};
 
 use super::segment::{LogItem, LogSegment, heartbeat_period, segment_name};
@@ -30,6 +32,7 @@ impl Session {
                     return e;
                 }
                 fenced = self.now();
+                self.note_backlog(&segment);
                 (written, end.catalog_at) = (ends_in_point.then(env::time::now), Some(segment.catalog_at));
                 self.state.send_modify(|state| {
                     if segment.chunks().next().is_some() {
@@ -54,6 +57,24 @@ impl Session {
                 state.metadata_time = point.map(|point| point.from).or(state.metadata_time)
             });
         }
+    }
+
+    /// A new writer learns how far the last one was behind from the age of the changes that it has left.
+    fn note_backlog(&self, segment: &LogSegment) {
+        if self.state.borrow().metadata_time.is_some() {
+            return;
+        }
+        let time_of = |item: &LogItem| match item {
+            LogItem::Commands(partition, _, commands) if *partition != ROOT => {
+                let Logged::Command { body, .. } = Logged::read(commands.first()?).ok()? else { return None };
+                Some(proto::decode::<Stamped<NamespaceCommand>>(body).ok()?.time)
+            }
+            _ => None,
+        };
+        let age = segment.items.iter().filter_map(time_of).min().map_or(0, |oldest| self.now().since(oldest));
+        self.state.send_modify(|state| {
+            state.worst_lags = (state.worst_lags.0.max(age), state.worst_lags.1.max(age))
+        });
     }
 
     fn take_segment(&self, end: &mut LogEnd) -> (u64, LogSegment) {

@@ -9,7 +9,7 @@ use jobs::JobBoard;
 use proto::archive::ArchivePlace;
 use proto::keys::UnlockKey;
 use tracing::{info, warn};
-use types::{Error, Result};
+use types::{Error, ErrorKind, Result};
 
 use super::objects::{Archive, ArchiveKey};
 use super::scratch::ScratchSpace;
@@ -60,6 +60,11 @@ impl Problems {
 
     pub fn first(&self) -> Option<String> {
         self.0.lock().expect("lock poisoned").values().next().map(|e| e.message().to_owned())
+    }
+
+    /// Whether a job has failed because the archive could not be reached.
+    pub fn is_unreachable(&self, job: &str) -> bool {
+        self.0.lock().expect("lock poisoned").get(job).is_some_and(|e| e.kind() == ErrorKind::Unavailable)
     }
 
     /// Whether one of these jobs has failed because the archive is full.

@@ -13,7 +13,7 @@ use super::inventory::Inventory;
 use super::objects::is_damage;
 use super::segment::ArchiveBase;
 use super::session::{Session, SessionState};
-use crate::limits::{ARCHIVE_BASE_PAUSE, ARCHIVE_BASE_TRY_COUNT, ARCHIVE_POINT_PERIOD};
+use crate::limits::{ARCHIVE_BASE_PAUSE, ARCHIVE_BASE_TRY_COUNT, ARCHIVE_POINT_PERIOD, PRUNE_PAUSE_MIN};
 use crate::location::BackupLocation;
 use crate::locations::load_record;
 use crate::make::{Indexes, back_up};
@@ -25,7 +25,15 @@ impl Session {
         let mut full = None::<(Instant, Option<u64>)>;
         let is_blocked = || self.problems.lack_room(&["log", "content"]);
         let pause = ARCHIVE_POINT_PERIOD.min(self.site.day);
+        let mut prune_at = None::<Instant>;
         loop {
+            if !self.problems.is_unreachable("pruning") || self.problems.of("log").is_some() {
+                prune_at = None;
+            } else if *prune_at.get_or_insert(env::time::now() + PRUNE_PAUSE_MIN) <= env::time::now() {
+                let began = env::time::now();
+                self.note_pruning(self.prune(None).await);
+                prune_at = Some(env::time::now() + PRUNE_PAUSE_MIN.max(began.elapsed()));
+            }
             if is_blocked() || self.problems.lack_room(&["base"]) {
                 let (since, done) = full.get_or_insert((env::time::now(), None));
                 let days = Some(since.elapsed().as_millis() as u64 / self.site.day_ms());

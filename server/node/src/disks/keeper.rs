@@ -102,8 +102,9 @@ impl DiskKeeper {
         for path in &mut context.configured {
             *path = std::path::absolute(&path)?;
         }
-        let home = context.home.clone();
-        let record = env::task::blocking(move || Record::load(&home)).await?;
+        let (home, disk) = (context.home.clone(), context.env.disk.clone());
+        let load = move || Record::load(&home).inspect(|record| remove_stray_indexes(&*disk, &home, record));
+        let record = env::task::blocking(load).await?;
         let state = Mutex::new(State { record, ..State::default() });
         let (disks, saving, wanted, is_registering, is_claiming) = Default::default();
         Ok(Arc::new(Self { context, disks, state, saving, wanted, is_registering, is_claiming }))
@@ -268,11 +269,6 @@ impl DiskKeeper {
         let Some((id, _)) = known.id else { return };
         if !self.context.cluster.map().epoch.is_restored() {
             info!(disk = %id, "the cluster has removed this disk, or given it to another node: forgetting it");
-            let (disk, index) =
-                (self.context.env.disk.clone(), self.context.home.join(INDEXES).join(uuid.to_string()));
-            if self.context.has_indexes_apart {
-                env::task::spawn(env::task::blocking(move || Ok(disk.remove_dir_all(&index)?)));
-            }
         } else if !self.context.configured.contains(&known.path) {
             // Keep looking there: the restored cluster may take the disk in.
             self.state().record.directories.insert(known.path);
@@ -406,6 +402,19 @@ impl Judgement {
     /// Whether there is no work to do.
     fn is_idle(&self) -> bool {
         self.open.is_empty() && self.format.is_empty() && self.take.is_empty() && self.close.is_empty()
+    }
+}
+
+/// Removes the indexes of disks that the node no longer has.
+fn remove_stray_indexes(disk: &dyn env::Disk, home: &Home, record: &Record) {
+    let dir = home.join(INDEXES);
+    for name in disk.read_dir(&dir).unwrap_or_default() {
+        let is_uuid =
+            name.to_str().is_some_and(|name| name.chars().all(|c| c.is_ascii_hexdigit() || c == '-'));
+        if is_uuid && !record.disks.keys().any(|uuid| name == *uuid.to_string()) {
+            // The next start tries again.
+            let _ = disk.remove_dir_all(&dir.join(name));
+        }
     }
 }
 

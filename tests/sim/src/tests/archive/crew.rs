@@ -62,3 +62,39 @@ fn the_archive_goes_on_without_a_node_that_cannot_reach_it_or_has_died() {
         assert_eq!(read_all(&site.restored_at(None).await.home().await, "/").await.unwrap(), want);
     });
 }
+
+#[test]
+fn a_drill_reports_an_outage_that_began_under_another_leader() {
+    scenario(|mut site| async move {
+        let (home, root) = (site.home().await, root_leader(&site).await);
+        site.drill().await;
+        site.share.fail(Some(ARCHIVE));
+        put(&home, "/a", "first").await;
+        pause(20_000).await;
+        site.world.crash(root);
+        site.world.start(root).await.unwrap();
+        pause(5000).await;
+        site.share.fail(None);
+        site.catch_up().await;
+        let report = site.drill().await;
+        assert!((25_000..40_000).contains(&report.metadata_rpo_ms), "{report:?}");
+    });
+}
+
+#[test]
+fn pruning_does_not_wait_a_day_after_an_outage() {
+    env::task::run_simulated(1, async {
+        let site = Site::new(1, Duration::from_secs(100)).await;
+        let stray = std::path::Path::new("/archive/base/2000-01-01T00-00-00-000");
+        site.share.disk.create_dir_durably(stray).unwrap();
+        site.share.fail(stray.to_str());
+        let is_stuck = |status: &ArchiveStatus| {
+            status.progress.problem.as_ref().is_some_and(|it| it.contains("old objects"))
+        };
+        until_status(&site.admin, "pruning fails", is_stuck).await;
+        site.share.fail(None);
+        pause(40_000).await;
+        assert_eq!(site.admin.control_archive(ControlArchive::Show).await.unwrap().progress.problem, None);
+        assert!(!site.share.disk.exists(stray));
+    });
+}
