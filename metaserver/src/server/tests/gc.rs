@@ -246,16 +246,17 @@ async fn an_index_that_misses_marks_sits_out_the_cycle() {
                 && is_held(&proto::decode::<Collect>(&request.header).unwrap().step)
         });
     };
+    lead(&world, index, 2).await;
     stall(|step| matches!(step, GcStep::Mark(_)));
     control(&world, Some(GcCommand::Start(NO_HASTE))).await;
     env::time::sleep(GC_STEP_TIME).await;
-    lead(&world, index, 2).await;
+    lead(&world, index, 1).await;
     stall(|step| matches!(step, GcStep::Weigh(_)));
     eventually("the marks", async || control(&world, None).await.step.contains("weighing").then_some(()))
         .await;
     let jobs = world.ask(1, &admin(), &proto::upkeep::ListUpkeep::default()).await.unwrap();
     assert_eq!((&jobs[0].name[..], jobs[0].task_count), ("garbage collection", 8));
-    lead(&world, index, 1).await;
+    lead(&world, index, 2).await;
     stall(|_| false);
     let status = eventually("its end", async || {
         Some(control(&world, None).await).filter(|it| it.ledger.cycles.len() == 2)
@@ -263,6 +264,7 @@ async fn an_index_that_misses_marks_sits_out_the_cycle() {
     .await;
     let tally = status.ledger.cycles[1].tally;
     assert_eq!((tally.chunks, tally.condemned.chunks), (1, 1), "the others went on");
+    lead(&world, index, 1).await;
     assert_eq!(state(&world, id(1)).await, Some(ChunkState::Live));
     assert_eq!(cycle(&world, NO_HASTE).await.chunks, 2, "it takes part in the next");
 }
