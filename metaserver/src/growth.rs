@@ -104,7 +104,8 @@ mod tests {
 
     #[test]
     fn partitions_that_have_grown_too_large_double() {
-        let map = crate::balancer::tests::map_of(&[[1, 2, 3]; 4]);
+        let mut map = crate::balancer::tests::map_of(&[[1, 2, 3]; 4]);
+        map.nodes.retain(|id, _| id.0 <= 3);
         let due = |size| {
             let sizes = map.of_kind(PartitionKind::Tree).map(|id| (id, size)).collect();
             due_changes(&map, &Growth::default(), false, &sizes)

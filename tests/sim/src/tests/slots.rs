@@ -306,10 +306,19 @@ fn commits_per_node_hold_from_three_nodes_to_nine() {
         }
         let three = rate_per_node(&admin, &namespaces, 20).await;
         grow(4, 9).await;
+        // The balancer skips its turn whenever it finds a split's move under way.
+        let splits = async || super::growth::control(&admin, None).await.unwrap().growth.splits;
+        while admin.map().of_kind(PartitionKind::Index).count() < 16 || !splits().await.is_empty() {
+            settle(&admin, 9).await;
+        }
+        let moves_before = admin.ask_root(&ControlSlots::Show).await.unwrap().ledger.count;
         let unbalanced = rate_per_node(&admin, &namespaces, 20).await;
         admin.ask_root(&ControlSlots::Balance(Some(1))).await.unwrap();
         write_all(&namespaces, 400, 120_000).await;
-        println!("{} moves", admin.ask_root(&ControlSlots::Balance(None)).await.unwrap().ledger.count);
+        println!(
+            "{} moves",
+            admin.ask_root(&ControlSlots::Balance(None)).await.unwrap().ledger.count - moves_before
+        );
         let nine = rate_per_node(&admin, &namespaces, 20).await;
         assert!(unbalanced * 100 < three * 85, "new nodes alone are not enough");
         assert!(nine * 100 >= three * 85);

@@ -144,13 +144,13 @@ fn a_former_member_learns_nothing_from_waiting() {
         let (ann, bob) = (Person::new(&world, 2, "ann").await, Person::new(&world, 3, "bob").await);
         let (id, node, second) = (ann.signed.home, NodeId(4), Duration::from_secs(1));
         set_role(&ann.cluster, id, "user/bob", Some(AccessRole::Viewer)).await;
-        let (bob, folder) = (bob.sign_in_again(&world, 3).await, question(id, head(&ann.home()).await));
+        let (member, folder) = (bob.sign_in_again(&world, 3).await, question(id, head(&ann.home()).await));
         let revoke = async {
             pause(1_000).await;
             set_role(&ann.cluster, id, "user/bob", None).await;
             change(&ann.home(), note("/secret")).await;
         };
-        let (state, ()) = tokio::join!(wait_at(&bob, node, (folder, 0), WAIT), revoke);
+        let (state, ()) = tokio::join!(wait_at(&member, node, (folder, 0), WAIT), revoke);
         // Whether the voter or the node hears of the revocation first, the device gets no news.
         let state = state.map_err(|e| e.code());
         assert!(
