@@ -9,6 +9,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+import archive_rate
 import browser
 import builds
 import devices
@@ -41,6 +42,7 @@ DRIVERS = {
     "idle": office.run_idle,
     "drive": drive.run,
     "recovery": recovery.run,
+    "archive-rate": archive_rate.run,
     "rewind": recovery.run_rewind,
     "find": find.run,
     "relevance": relevance.run,

@@ -5,6 +5,7 @@ import os
 import re
 import socket
 from contextlib import ExitStack
+from dataclasses import replace
 from urllib.parse import urlsplit
 
 import pytest
@@ -13,7 +14,7 @@ from harness import binary, eventually
 from harness.devices import Device
 from harness.released import released_binary
 from harness.s3 import announced_gateway, new_bucket
-from harness.web_api import new_user
+from harness.web_api import PASSWORD, new_user
 
 STATUS = ("admin", "cluster", "status")
 SHARED = ("one", "two", "three")
@@ -55,6 +56,7 @@ def test_a_waiting_device_gets_the_edits_of_all_its_folders_also_after_a_restart
 def test_a_browser_hears_of_no_change_after_its_grant_has_expired(cluster):
     cluster.up("--no-search")
     ann, live = cluster.user("ann"), new_user(cluster, "bob").live()
+    cluster.accounts["bob"] = replace(cluster.accounts["bob"], password=PASSWORD)
     bob = cluster.sign_in("bob")
     ann("mkdir", "/team")
     namespace = ann.json("share", "/team", "bob", "--valid", "8s")["namespace"]

@@ -16,6 +16,8 @@ from harness.network import new_namespace
 from harness.office import connection
 from harness.released import released_binary
 from harness.repeating import Repeating
+from harness.trees import write_random
+from test_archive import archived
 
 pytestmark = pytest.mark.slow
 
@@ -67,6 +69,27 @@ def test_a_release_is_upgraded_while_clients_of_both_builds_write(cluster, sandb
     assert eventually(lambda: new("admin", "meta", "compare")), "all replicas are equal"
     assert eventually(lambda: " old" in new.attempt("admin", "cluster", "status")), "the cluster has a backup"
     assert new_dev("down"), "all nodes stop when asked"
+
+
+def test_an_archive_goes_on_through_a_rolling_upgrade(cluster, sandbox, work):
+    """Whichever build leads the root partition, it has nodes of the other beside it."""
+    new_build, cluster.cloudsync = cluster.cloudsync, sandbox.program(released_binary())
+    nodes = cluster.up_nodes("--nodes", 3, "--zones", 3, "--profile", "2+1")
+    assert cluster.wait_until_healed()
+    cluster.admin("admin", "archive", "set", work / "archive")
+    archived(cluster)
+    for node in (2, 1, 3):
+        new_build("dev", "cluster", "--dir", nodes.directory, "restart", node)
+        assert cluster.wait_until_healed()
+        (work / f"files/{node}").mkdir(parents=True)
+        for number in range(40):
+            write_random(work / f"files/{node}/{number}", 10_000)
+        cluster.admin("put", f"files/{node}", f"/{node}")
+        archived(cluster)
+    assert cluster.admin("admin", "archive", "drill")
+    offline = (work / "archive", "--key", nodes.data(1) / "keys/cluster.key")
+    assert len(new_build.json("admin", "archive", "points", *offline)) == 1, "no second is missing"
+    assert new_build("admin", "archive", "verify", *offline)
 
 
 @contextlib.contextmanager

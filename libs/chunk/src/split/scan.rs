@@ -94,10 +94,10 @@ impl Scan {
             *hash = before.iter().fold(0, |hash, byte| self.next(hash, *byte));
         }
         let [a, b, c, d] = lanes else { unreachable!("the block is as long as its lanes") };
-        for (((a, b), c), d) in a.iter().zip(b).zip(c).zip(d) {
-            for (hash, byte) in hashes.iter_mut().zip([a, b, c, d]) {
-                *hash = self.next(*hash, *byte);
-            }
+        // Without `zip`, which only a build with one codegen unit is sure to inline.
+        for at in 0..LANE_SIZE {
+            let [w, x, y, z] = hashes;
+            hashes = [self.next(w, a[at]), self.next(x, b[at]), self.next(y, c[at]), self.next(z, d[at])];
             if hashes.iter().any(|hash| hash & mask == 0) {
                 return None;
             }
