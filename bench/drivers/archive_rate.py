@@ -24,7 +24,8 @@ def rate(node_count: int, file_count: int) -> float:
         if node_count == 1:
             cluster.up("--no-search")
         else:
-            cluster.up_nodes("--nodes", node_count, "--profile", "2+1")
+            # It has a meta node for each zone.
+            cluster.up_nodes("--nodes", node_count, "--zones", node_count, "--profile", "2+1")
             cluster.wait_until_healed()
         random_files(sandbox.directory / "files", [8000] * file_count)
         cluster.admin("put", "files", "/files")
