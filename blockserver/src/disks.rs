@@ -223,7 +223,11 @@ fn state_of(stats: &segments::DiskStats) -> (DiskState, String) {
         DiskCondition::BackfillFull => {
             (DiskState::BackfillFull, "nearly full: add disks or free space".to_owned())
         }
-        DiskCondition::Full => (DiskState::Full, "full: add disks or free space".to_owned()),
+        DiskCondition::Full => {
+            let risk =
+                "Until then its new shards go to other disks, so losing one machine can lose new files";
+            (DiskState::Full, format!("full: add disks or free space. {risk}"))
+        }
         DiskCondition::ReadOnly(why) => (DiskState::ReadOnly, why.clone()),
         DiskCondition::Failed(why) => (DiskState::Failed, why.clone()),
     }

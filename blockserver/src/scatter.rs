@@ -233,6 +233,7 @@ fn candidates(map: &ClusterMap) -> Vec<Candidate> {
         rack: map.location(disk.node).rack.to_owned(),
         weight: disk.capacity,
         usable: disk.state < DiskState::BackfillFull,
+        is_full: disk.state.is_nearly_full(),
         down: !map.is_live(*id),
     };
     map.disks.iter().map(candidate).collect()

@@ -18,6 +18,8 @@ pub fn build(profile: Profile, pg_count: u16, disks: &[Candidate]) -> Result<Tab
             "{pg_count} placement groups: use a power of two up to {PG_COUNT_MAX}"
         )));
     }
+    // A full disk has no slots to keep yet.
+    let disks = &Vec::from_iter(disks.iter().filter(|disk| !disk.is_full).cloned());
     let map = Topology::new(profile, disks);
     let live = map.live().count();
     if live < profile.n() {

@@ -78,7 +78,7 @@ fn check_group(table: &Table, group: usize, map: &Topology<'_>) -> Vec<Violation
         if slots[..index].iter().any(|other| other.disk == slot.disk) {
             found.push(Violation::DiskShared { pg, disk: slot.disk });
         }
-        match map.index(slot.disk).filter(|&disk| map.is_live(disk)) {
+        match map.index(slot.disk).filter(|&disk| map.may_keep(disk)) {
             Some(_) if slot.state == SlotState::Offline => {
                 found.push(Violation::NeedlesslyOffline { pg, index })
             }

@@ -43,6 +43,8 @@ pub struct Candidate {
     pub weight: u64,
     /// May hold slots: it is in the map, and neither drained nor removed.
     pub usable: bool,
+    /// Gets no further slots, and gives up those that another disk can take without breaking a rule.
+    pub is_full: bool,
     /// Unreachable for long enough that its slots must move.
     pub down: bool,
 }

@@ -24,20 +24,22 @@ pub fn rebalance(table: &Table, coding: impl Into<Coding>, disks: &[Candidate], 
 
 fn empty_lost_disks(solver: &mut Solver<'_>) {
     for position in solver.positions() {
-        if solver.holder(position).is_none_or(|disk| !solver.map.is_live(disk)) {
+        if solver.holder(position).is_none_or(|disk| !solver.map.may_keep(disk)) {
             solver.replace(position);
         }
     }
 }
 
-/// If the limits allow a better placement, a better disk always exists, because the limits nest (zone, node,
-/// disk).
+/// Also relieves full disks. If the limits allow a better placement, a better disk always exists unless it is full,
+/// because the limits nest (zone, node, disk).
 fn repair_groups(solver: &mut Solver<'_>) {
     // Start from the last slot, since moving slot 0 discards the coordinator's warm state.
     for position in solver.positions().into_iter().rev() {
-        let Some(holder) = solver.holder(position).filter(|&disk| solver.map.is_live(disk)) else { continue };
+        let Some(holder) = solver.holder(position).filter(|&disk| solver.map.may_keep(disk)) else {
+            continue;
+        };
         // `None`: two slots on one disk, which `build` never produces; any other disk is better.
-        if solver.violations(position, holder) != Some(NO_VIOLATIONS)
+        if (!solver.map.is_live(holder) || solver.violations(position, holder) != Some(NO_VIOLATIONS))
             && let Some((NO_VIOLATIONS, disk)) = solver.best_disk(position)
         {
             solver.move_slot(position, disk);

@@ -106,8 +106,8 @@ impl<'a> Solver<'a> {
         self.holders[pg][index]
     }
 
-    /// The rules broken by moving the slot to `disk`. Counts only the group's slots on live disks, since the
-    /// rest will move. `None` if the group already uses that disk.
+    /// The rules broken by moving the slot to `disk`. Counts only the group's slots that can stay where they
+    /// are. `None` if the group already uses that disk.
     pub(crate) fn violations(&self, position: Position, disk: CandidateIndex) -> Option<RuleViolations> {
         let all = self.violations_within(position, disk, (self.map.profile.n(), self.map.limits))?;
         let former = self.former.filter(|(width, _)| position.1 < *width);
@@ -130,7 +130,7 @@ impl<'a> Solver<'a> {
             if holder == disk {
                 return None;
             }
-            if self.map.is_live(holder) {
+            if self.map.may_keep(holder) {
                 on_node += usize::from(self.map.node_of[holder] == node);
                 in_zone += usize::from(self.map.zone_of[holder] == zone);
                 in_rack += usize::from(self.map.rack_of[holder] == self.map.rack_of[disk]);
@@ -281,6 +281,7 @@ mod tests {
             rack: String::new(),
             weight: 1,
             usable: true,
+            is_full: false,
             down: id == down,
         };
         (1..=4).map(disk).collect()

@@ -91,6 +91,7 @@ mod tests {
             rack: String::new(),
             weight: 1,
             usable: true,
+            is_full: false,
             down: down.contains(&id),
         };
         SpareSelector::new(Profile { k: 4, m: 2 }, &(1..=8).map(disk).collect::<Vec<_>>())

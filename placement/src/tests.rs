@@ -32,6 +32,7 @@ fn cluster(zones: &[&[u32]]) -> Vec<Candidate> {
         rack: String::new(),
         weight: 1 << 40,
         usable: true,
+        is_full: false,
         down: false,
     };
     disks.into_iter().enumerate().map(disk).collect()
@@ -69,6 +70,28 @@ fn with(disks: &[Candidate], change: impl Fn(&mut Candidate)) -> Vec<Candidate> 
     let mut disks = disks.to_vec();
     disks.iter_mut().for_each(change);
     disks
+}
+
+#[test]
+fn a_full_disk_gives_up_only_the_slots_that_can_go_without_crowding_a_machine_or_a_zone() {
+    for (zones, full_count, kept) in [
+        (&[&[2, 2, 2][..]][..], 1, 0),
+        (&[&[2, 2, 2]], 2, 64),
+        (&[&[1, 1, 1, 1]], 1, 0),
+        (&[&[1], &[1, 1], &[1, 1]], 1, 64),
+        (&[&[2, 2, 2]], 6, 192),
+    ] {
+        let (disks, profile) = (cluster(zones), profile("2+1"));
+        let full = with(&disks, |disk| disk.is_full = disk.id.0 <= full_count);
+        let before = build(profile, 64, &disks).unwrap();
+        assert_eq!(substitute(&before, profile, &full).moved, 0);
+        let after = rebalance(&before, profile, &full);
+        assert_eq!((after.relaxed, check(&after.table, profile, &full)), (0, Vec::new()), "{zones:?}");
+        let on_full = |table| (1..=full_count).map(move |id| held(table, DiskId(id), None));
+        assert!(on_full(&after.table).zip(on_full(&before)).all(|(now, then)| now <= then), "{zones:?}");
+        assert_eq!(on_full(&after.table).sum::<usize>(), kept, "{zones:?}");
+        assert_eq!(rebalance(&all_synced(after.table.clone()), profile, &full).moved, 0, "{zones:?}");
+    }
 }
 
 #[track_caller]
@@ -335,6 +358,7 @@ fn any_disks() -> impl Strategy<Value = Vec<Candidate>> {
                 rack: if node % 3 == 0 { String::new() } else { format!("r{}", node % 2) },
                 weight,
                 usable,
+                is_full: false,
                 down,
             };
         disks.into_iter().enumerate().map(disk).collect()

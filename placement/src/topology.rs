@@ -27,7 +27,7 @@ pub(crate) struct Topology<'a> {
     pub(crate) node_of: Vec<usize>,
     pub(crate) rack_of: Vec<usize>,
     pub(crate) zone_of: Vec<usize>,
-    /// The per-group limits achievable with the live disks.
+    /// The per-group limits achievable with the disks that may keep slots.
     pub(crate) limits: Limits,
     index: BTreeMap<DiskId, CandidateIndex>,
     is_live: Vec<bool>,
@@ -46,7 +46,7 @@ impl<'a> Topology<'a> {
         let zone_of = number(disks.iter().map(|disk| &disk.zone));
         let index = disks.iter().enumerate().map(|(index, disk)| (disk.id, index)).collect();
         let limits = Limits { node: profile.n(), rack: profile.n(), zone: profile.n() };
-        let is_live = disks.iter().map(|disk| disk.usable && !disk.down).collect();
+        let is_live = disks.iter().map(|disk| disk.usable && !disk.down && !disk.is_full).collect();
         let mut map = Self { profile, disks, node_of, rack_of, zone_of, limits, index, is_live };
         map.limits = map.tightest_limits();
         map
@@ -59,6 +59,11 @@ impl<'a> Topology<'a> {
     /// May be given slots now.
     pub(crate) fn is_live(&self, index: CandidateIndex) -> bool {
         self.is_live[index]
+    }
+
+    /// Counts towards the spread of its groups: it is live, or only full.
+    pub(crate) fn may_keep(&self, index: CandidateIndex) -> bool {
+        self.disks[index].usable && !self.disks[index].down
     }
 
     pub(crate) fn live(&self) -> impl Iterator<Item = CandidateIndex> + '_ {
@@ -84,34 +89,34 @@ impl<'a> Topology<'a> {
         let all = all.flat_map(|(node, zone)| {
             (zone_min..=zone).map(move |rack| Limits { node, rack: rack.max(node), zone })
         });
-        let domains = self.domains();
+        let domains = self.domains((0..self.disks.len()).filter(|&disk| self.may_keep(disk)));
         all.into_iter()
             .find(|&limits| domains.iter().map(|racks| zone_capacity(racks, limits)).sum::<usize>() >= n)
             .unwrap_or(Limits { node: n, rack: n, zone: n })
     }
 
-    /// Live disks by zone, rack and node.
-    fn domains(&self) -> Vec<Vec<Rack>> {
-        let mut live = Vec::from_iter(self.live());
-        live.sort_by_key(|&disk| (self.zone_of[disk], self.rack_of[disk], self.node_of[disk]));
+    /// These disks by zone, rack and node.
+    fn domains(&self, disks: impl Iterator<Item = CandidateIndex>) -> Vec<Vec<Rack>> {
+        let mut all = Vec::from_iter(disks);
+        all.sort_by_key(|&disk| (self.zone_of[disk], self.rack_of[disk], self.node_of[disk]));
         let split = |disks: &[CandidateIndex], domain: &[usize]| {
             Vec::from_iter(disks.chunk_by(|&a, &b| domain[a] == domain[b]).map(<[_]>::to_vec))
         };
         let racks = |zone: &Vec<CandidateIndex>| {
             split(zone, &self.rack_of).iter().map(|rack| split(rack, &self.node_of)).collect()
         };
-        split(&live, &self.zone_of).iter().map(racks).collect()
+        split(&all, &self.zone_of).iter().map(racks).collect()
     }
 
     /// The live disks, ordered so that those of one node, and those of one zone, are adjacent.
     pub(crate) fn live_by_domain(&self) -> Vec<CandidateIndex> {
-        self.domains().into_iter().flatten().flatten().flatten().collect()
+        self.domains(self.live()).into_iter().flatten().flatten().flatten().collect()
     }
 
     /// How many slots each disk should hold, by weight within what the limits allow. Where rounding leaves a
     /// choice, a disk that holds more now keeps the extra slot, so rounding never causes a move.
     pub(crate) fn targets(&self, pg_count: usize, held: &[usize]) -> Vec<usize> {
-        let zones = self.domains();
+        let zones = self.domains(self.live());
         let claim = |disks: &[CandidateIndex], cap: usize| Claim {
             weight: disks.iter().map(|&d| u128::from(self.disks[d].weight.max(1))).sum(),
             cap: cap * pg_count,

@@ -137,9 +137,10 @@ fn disks(map: &ClusterMap, terms: Terms<'_>) -> Vec<placement::Candidate> {
                 rack: location.rack.to_owned(),
                 weight: disk.capacity,
                 // The first table omits unreachable disks; later ones wait for them.
-                usable: disk.state < DiskState::BackfillFull
+                usable: disk.state <= DiskState::Full
                     && !terms.excluded.contains(*id, disk.node)
                     && (map.table.is_some() || map.is_live(*id)),
+                is_full: disk.state.is_nearly_full(),
                 down: disk.is_out,
             }
         })
