@@ -81,6 +81,26 @@ def full_disk(context: Context) -> None:
         context.hold()
 
 
+@step("volumes")
+def frozen_disk(context: Context) -> None:
+    """Every write of a node hangs in the kernel, also those of RocksDB"""
+    volume = context.pick().volume
+    assert volume, "it is this step's need"
+    with volume.frozen():
+        context.hold()
+
+
+@step("volumes")
+def dead_disk(context: Context) -> None:
+    """A running node's file system answers only with errors, also to RocksDB, until the machine restarts"""
+    node = context.pick()
+    assert node.volume, "it is this step's need"
+    node.volume.cut_power()
+    context.hold()
+    with node.stopped(signal.SIGKILL):
+        node.volume.recover()
+
+
 @step()
 def read_errors(context: Context) -> None:
     """A disk's reads fail, or return wrong bits"""

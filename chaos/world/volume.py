@@ -52,6 +52,17 @@ class Volume:
         return synced.read_bytes() == b"data" and not (unsynced.exists() and unsynced.read_bytes())
 
     @contextlib.contextmanager
+    def frozen(self) -> Iterator[None]:
+        """Every write blocks in the kernel."""
+        # Otherwise the path would name the file system around it.
+        assert self.path.is_mount()
+        self._sandbox.run("fsfreeze", "--freeze", self.path)
+        try:
+            yield
+        finally:
+            self._sandbox.run("fsfreeze", "--unfreeze", self.path)
+
+    @contextlib.contextmanager
     def filled(self) -> Iterator[None]:
         with tempfile.TemporaryFile(dir=self.path) as filler:
             # A failed allocation keeps all that it got.
