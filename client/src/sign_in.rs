@@ -317,3 +317,22 @@ impl Dial for SignedDial {
         self.client.stall_count()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[test]
+    fn devices_that_sign_in_together_renew_apart_and_in_time() {
+        env::task::run_simulated(1, async {
+            let env = Env::simulated(1);
+            let minute =
+                |_| (renewal_time(&env, env.clock.wall().plus(3_600_000)) - env.clock.wall().0) / 60_000;
+            assert_eq!(BTreeSet::from_iter((0..1000).map(minute)), BTreeSet::from_iter(45..57));
+            let soon = env.clock.wall().plus(RENEWAL_LEAD_MS_MIN - 1);
+            assert_eq!(renewal_time(&env, soon), soon.0, "a short token is used to its end");
+        });
+    }
+}

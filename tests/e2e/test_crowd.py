@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import signal
 import socket
 from contextlib import ExitStack
 from dataclasses import replace
@@ -12,8 +13,10 @@ import pytest
 
 from harness import binary, eventually
 from harness.devices import Device
+from harness.ransomware import contents
 from harness.released import released_binary
 from harness.s3 import announced_gateway, new_bucket
+from harness.trees import write_random
 from harness.web_api import PASSWORD, new_user
 
 STATUS = ("admin", "cluster", "status")
@@ -130,3 +133,21 @@ def test_the_root_elects_a_leader_under_full_load(cluster, sandbox):
     assert found["phases"][0]["after"]["seconds"]
     assert not found["phases"][0]["after"]["errors"]
     assert set(found["acknowledged"]) <= {line.rstrip("/") for line in quiet("ls", "/").text.split()}
+
+
+@pytest.mark.slow
+def test_a_device_that_reads_nothing_holds_up_nobody_and_misses_nothing(cluster, work):
+    cluster.up("--no-search")
+    device, ann = follow_shared_folders(cluster, cluster.cloudsync), cluster.acting_as("ann")
+    (work / "news").mkdir()
+    write_random(work / "news/large", 30_000_000)
+    for number in range(200):
+        write_random(work / "news" / str(number), 10_000)
+    device.daemon.send(signal.SIGSTOP)
+    for name in SHARED:
+        ann("put", "news", f"/{name}/more")
+    assert cluster.acting_as("bob")("cat", "/box/one/more/large").stdout == (work / "news/large").read_bytes()
+    assert cluster.admin(*STATUS)
+    device.daemon.send(signal.SIGCONT)
+    for name in SHARED:
+        eventually(lambda name=name: contents(device.folder / name / "more") == contents(work / "news"))

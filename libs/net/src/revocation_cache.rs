@@ -358,7 +358,7 @@ mod tests {
 
     #[test]
     fn a_revocation_visits_only_the_connections_that_it_ends() {
-        for count in [5_000, 50_000] {
+        for count in [5_000, if std::env::var_os("ALL_WAITERS").is_some() { 2_000_000 } else { 50_000 }] {
             let (mut guests, mut revocations) = (Guests::default(), Revocations::default());
             let account = |number: u64| About::Account(Login::parse(&format!("user{number}")).unwrap());
             for number in 0..count {
