@@ -12,7 +12,8 @@ use proto::backup::BackupList;
 use proto::map::ClusterMap;
 use proto::seal::Ticket;
 use proto::upkeep::{
-    ArchiveChunks, ChunksArchived, PartWritten, PartitionRefilled, RefillPartition, WriteBackupPart,
+    ArchiveChunks, ChunksArchived, PartWritten, PartitionRefilled, PruneArchive, PruneStepDone,
+    RefillPartition, WriteBackupPart,
 };
 use types::{ChunkId, ChunkKey, Millis, NodeId, PartitionId, Result, Slot};
 
@@ -91,4 +92,7 @@ pub trait Archives: Send + Sync + std::fmt::Debug + 'static {
 
     /// Fetches some of a restored partition's content.
     async fn refill(&self, request: RefillPartition) -> Result<PartitionRefilled>;
+
+    /// Takes a step of finding the chunks that an archive no longer needs.
+    async fn prune(&self, request: PruneArchive) -> Result<PruneStepDone>;
 }

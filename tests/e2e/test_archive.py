@@ -250,3 +250,40 @@ def test_several_nodes_archive_through_failover_and_are_rebuilt(cluster, work):
     cluster.admin("admin", "archive", "off", "--yes")
     cluster.admin("get", "/files", "back")
     assert contents(work / "back") == contents(work / "files")
+
+
+@pytest.mark.slow
+def test_backups_that_go_to_the_archive_are_its_daily_copies(cluster, work):
+    cluster.up("--no-search")
+    cluster.admin("admin", "archive", "set", "archive")
+    archived(cluster)
+    cluster.stop()
+    settings = ("[gc]", f'backups = "{work / "archive"}"', "period = 5")
+    cluster.serve(*settings)
+    write(work / "files/large", os.urandom(3_000_000))
+    cluster.admin("put", "files", "/files")
+    archived(cluster)
+    names = {backup["name"] for backup in cluster.wait_for("backup list", lambda backups: len(backups) > 2)}
+    assert names <= {base.name for base in (work / "archive/base").iterdir()}
+    assert "is an archive" in cluster.cloudsync.refusal("admin", "backup", "verify", "archive")
+    cluster.stop()
+    shutil.rmtree(cluster.data / "meta")
+    cluster.cloudsync("admin", "backup", "restore", "archive", "--config", "node.toml")
+    cluster.serve(*settings)
+    cluster.admin("get", "/files", "back")
+    assert contents(work / "back") == contents(work / "files")
+
+
+@pytest.mark.slow
+def test_the_audit_log_of_a_past_point_is_read_without_a_cluster(cluster):
+    cluster.up("--no-search")
+    cluster.admin("admin", "archive", "set", "archive")
+    cluster.create_account("ann")
+    second, then = archived(cluster), cluster.admin.json("admin", "audit")
+    cluster.create_account("bob")
+    archived(cluster)
+    last = cluster.admin.json("admin", "audit")
+    burn(cluster)
+    assert len(last) > len(then) > 0
+    assert cluster.cloudsync.json("admin", "archive", "audit", *ARCHIVE, "--to", f"@{second}") == then
+    assert cluster.cloudsync.json("admin", "archive", "audit", *ARCHIVE) == last

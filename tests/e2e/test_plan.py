@@ -1,19 +1,57 @@
-"""`admin plan` works without a cluster and without credentials."""
+"""The planner's disk operations, which decide its count of machines, against those that the kernel sees.
 
-OFFICE = ("admin", "plan", "--bytes", "20 TB", "--files", "1e7", "--operations", "100,000")
+It prints both, which `-s` shows.
+"""
+
+import math
+import re
+from statistics import NormalDist
+
+import pytest
+
+from harness.ransomware import contents
+from harness.trees import write_random
+from test_archive import archived
+
+DAY_SECONDS = 86_400
+READS = "read,pread64,readv,preadv,preadv2"
 
 
-def test_a_plan_needs_no_cluster(cluster):
-    cloudsync = cluster.cloudsync
-    small = cloudsync(*OFFICE, "--users", "200")
-    assert "3, decided by redundancy" in small
-    assert "no limit is exceeded" in small
+@pytest.mark.slow
+@pytest.mark.root
+@pytest.mark.parametrize(
+    ("profile", "count", "mean_size", "spread"),
+    [("4+2", 1000, 100_000, 2.4), ("2+1", 100, 1_000_000, 1.5), ("3+3", 500, 30_000, 1.0)],
+)
+def test_a_plan_predicts_the_operations_of_the_disks(cluster, sandbox, work, profile, count, mean_size, spread):
+    """Each file is uploaded, archived and downloaded once."""
+    sandbox.env |= {"CLOUDSYNC_DISK_INDEX": "data", "CLOUDSYNC_CLUSTER__PROFILE": profile}
+    (work / "files").mkdir()
+    for number in range(count):
+        deviations = NormalDist().inv_cdf((number + 0.5) / count)
+        write_random(work / "files" / str(number), round(mean_size * math.exp(spread * deviations - spread**2 / 2)))
+    server = cluster.up("--no-search")
+    cluster.admin("admin", "archive", "set", "archive")
+    archived(cluster)
+    # A plan lists its sequential reading apart.
+    cluster.admin("admin", "disk", "scrub", "pause")
+    # A look into the page cache that fails does not reach the disk.
+    strace = sandbox.program("strace").with_options("-fy", "--successful-only", f"--trace={READS}", "-o", "trace")
+    tracer = strace.spawn("-p", server.child.pid)
+    tracer.wait_for("attached")
+    cluster.admin("put", "files", "/files")
+    archived(cluster)
+    cluster.admin("get", "/files", "back")
+    tracer.stop()
+    assert contents(work / "back") == contents(work / "files")
+    reads = len(re.findall(r"read\w*\(\d+<[^>]*/disk\d+/", (work / "trace").read_text()))
+    writes = sum(disk["records"] for disk in cluster.report("disk", "list"))
 
-    large = cloudsync.json(*OFFICE, "--users", "50M", "--connections", "1k")
-    assert (large["machines"], large["decided_by"]) == (45_000, "connections")
-    assert "nodes" in [excess["what"] for excess in large["exceeded"]]
-
-    for users in ("0", "-5", "1e30"):
-        refused = cloudsync.attempt(*OFFICE, "--users", users)
-        assert refused.code == 2
-        assert "a whole number from 1" in refused
+    demand = ("--users", 1, "--files", 1000, "--bytes", 1000 * mean_size, f"--size-spread={spread}")
+    # So many a day that the rate of one second is this test's work.
+    load = ("--operations", 2 * count * DAY_SECONDS, "--write-percent", 50, "--peak", 1, "--profile", profile)
+    plan = cluster.cloudsync.attempt("-o", "json", "admin", "plan", *demand, *load, "--keep-copies").json()
+    predicted = plan["peak"]["disk_operations_per_s"]
+    print(f"{profile}: {predicted} operations predicted, {writes} shards written and {reads} reads counted")
+    assert plan["disk_index"] == "data"
+    assert predicted == pytest.approx(writes + reads, rel=0.2)

@@ -25,7 +25,7 @@ use types::{Error, hex};
 
 use ask::{ask, prompt_hidden};
 
-pub use accounts::{audit, break_glass, tenant, user};
+pub use accounts::{audit, audit_listing, break_glass, tenant, user};
 pub use login::login;
 
 use crate::args::{CodesCommand, Command, PasswordArgs};

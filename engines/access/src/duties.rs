@@ -112,7 +112,7 @@ duties! {
         AnnounceChunks FollowJournal ListAnnounced ListLocks StampFolders ListOwnChanges ListHolds
         FindObstacles MeasureHistory FetchRestores CheckUnlockKey FetchScopes FetchForwards ListHandouts CheckPlaces
         TraceFolder WatchFolder WatchPartition FindGroupsOf ReportSlowdowns ListSlowdowns ListUpkeep
-        WriteBackupPart ArchiveChunks RefillPartition MeasurePartitions;
+        WriteBackupPart ArchiveChunks RefillPartition MeasurePartitions PruneArchive;
     Elsewhere, Harmless: FetchMap AdoptDisk PutChunk GetChunk PutShard GetShard ListShards DeleteShard
         DistrustShard ControlScrub FetchHealing VerifyChunk AskFor PutLocal GetLocal ImportChunk
         RenewEdgeLease ExchangeTickets ContinuePlan ClosePlan FetchChallenge GetEdgeChunk SignChunk PatchChunk

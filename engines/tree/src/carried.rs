@@ -1,6 +1,7 @@
 //! What a restore needs to know in order to keep later restrictions, and what it reports about them.
 
 use proto::objects::Fields;
+use serde::{Deserialize, Serialize};
 
 /// Combines a bucket setting of this name as it was then and later.
 pub type NarrowSetting = fn(&str, Option<&[u8]>, Option<&[u8]>) -> Option<Vec<u8>>;
@@ -19,7 +20,7 @@ pub struct BucketNarrowing {
 }
 
 /// Something about access or protection that was not the same at the restored time, in the last state and now.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct AccessDifference {
     /// What it concerns.
     pub what: String,

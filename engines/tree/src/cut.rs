@@ -13,29 +13,45 @@ use proto::documents::SaveStep;
 use proto::growth::SplitCommand;
 use proto::slot_moves::SlotStep;
 use proto::slots::SlotMap;
-use types::{ChunkKey, Error, FeatureLevel, Login, Millis, NamespaceId, PartitionId, Result, Slot};
+use serde::{Deserialize, Serialize};
+use types::{ChunkKey, Error, FeatureLevel, Millis, PartitionId, Result, Slot, TenantId};
 
 pub use crate::carried::{AccessDifference, BucketNarrowing};
 use crate::draft::{At, Draft};
 use crate::failure::Halt;
 use crate::moving::Slotted;
 use crate::moving::custody::{self, Custody, CustodyRow, table};
-pub use crate::namespace::Trees;
 use crate::namespace::table::{OnRestore, Table};
-use crate::namespace::{References, TreeRows, append_audit_event, carry};
+pub use crate::namespace::{Erased, Hindsight, Trees, erased};
+use crate::namespace::{References, TreeRows, append_audit_event, carry, erase_person_again};
 use crate::restore::{Rewrites, rewrites_of};
 use crate::row::{PARTITION, scan_page};
 
-/// The owner of each slot. `earlier` is from any map up to that point, and decides for slots that have never moved.
-pub fn slot_owners(earlier: &SlotMap, states: &BTreeMap<PartitionId, &dyn Read>) -> Result<SlotMap> {
-    let mut moved = BTreeMap::<Slot, BTreeMap<PartitionId, CustodyRow>>::new();
-    for (partition, state) in states {
-        for (slot, row) in custody::all(*state).map_err(Halt::into_error)? {
-            moved.entry(slot).or_default().insert(*partition, row);
+/// What some partitions say about the slots that have moved.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Custodies(BTreeMap<Slot, BTreeMap<PartitionId, CustodyRow>>);
+
+impl Custodies {
+    /// Reads the custody rows.
+    pub fn of(states: &BTreeMap<PartitionId, &dyn Read>) -> Result<Self> {
+        let mut found = Self::default();
+        for (partition, state) in states {
+            for (slot, row) in custody::all(*state).map_err(Halt::into_error)? {
+                found.0.entry(slot).or_default().insert(*partition, row);
+            }
         }
+        Ok(found)
     }
-    let mut owners = earlier.clone();
-    for (slot, mut rows) in moved {
+
+    /// Adds what other partitions say.
+    pub fn merge(&mut self, other: Self) {
+        other.0.into_iter().for_each(|(slot, rows)| self.0.entry(slot).or_default().extend(rows));
+    }
+
+    /// The owner of a slot, if it is among the partitions that were read. Those must include its owner in `earlier`, which is
+    /// from any map up to that point.
+    pub fn owner(&self, slot: Slot, earlier: &SlotMap) -> Option<PartitionId> {
+        let mut rows = self.0.get(&slot).cloned().unwrap_or_default();
         rows.entry(earlier.partition(slot)).or_default();
         let rank = |(partition, row): (PartitionId, CustodyRow)| match row.custody {
             Custody::Importing | Custody::Gone => None,
@@ -43,12 +59,18 @@ pub fn slot_owners(earlier: &SlotMap, states: &BTreeMap<PartitionId, &dyn Read>)
             Custody::Exporting | Custody::Frozen => Some((row.id, 1, partition)),
             Custody::Serving => Some((row.id, 2, partition)),
         };
-        let best = rows.into_iter().filter_map(rank).max();
-        let (.., owner) =
-            best.ok_or_else(|| Error::corrupt(format!("no partition has all of slot {slot}")))?;
-        owners.assign(slot, owner);
+        rows.into_iter().filter_map(rank).max().map(|(.., owner)| owner)
     }
-    Ok(owners)
+
+    /// The owner of each slot, once all partitions have been read.
+    pub fn owners(&self, earlier: &SlotMap) -> Result<SlotMap> {
+        let mut owners = earlier.clone();
+        for slot in self.0.keys() {
+            let none = || Error::corrupt(format!("no partition has all of slot {slot}"));
+            owners.assign(*slot, self.owner(*slot, earlier).ok_or_else(none)?);
+        }
+        Ok(owners)
+    }
 }
 
 /// Ends any move: drops the rows of slots that a partition does not own, and its record of moves.
@@ -77,28 +99,31 @@ pub fn settle(state: &dyn Read, partition: PartitionId, owners: &SlotMap) -> Res
 /// The changes that keep later restrictions and holds in force in one partition, and the differences that no row shows.
 pub fn carry_forward(
     partition: PartitionId,
-    (then, later): (&Trees<'_>, &Trees<'_>),
+    (then, later, hindsight): (&Trees<'_>, &Trees<'_>, &Hindsight),
     now: Millis,
     narrowing: BucketNarrowing,
 ) -> Result<(Changes, Vec<AccessDifference>)> {
     let mut noted = Vec::new();
     let changes = changing(then.states[&partition], |draft| {
         draft.at.time = now;
-        carry(draft, (partition, then), later, narrowing).map(|found| noted = found)
+        carry(draft, (partition, then), (later, hindsight), narrowing).map(|found| noted = found)
     })?;
     Ok((changes, noted))
 }
 
-/// The changes that erase these people from one partition; see [`Trees::erased`].
+/// The changes that erase these people from one partition; see [`Trees::unerased`].
 pub fn erase_again(
     partition: PartitionId,
     trees: &Trees<'_>,
-    people: &BTreeSet<(Login, NamespaceId)>,
+    people: &BTreeMap<Erased, TenantId>,
     now: Millis,
 ) -> Result<Changes> {
     changing(trees.states[&partition], |draft| {
         draft.at.time = now;
-        people.iter().try_for_each(|person| trees.erase(draft, partition, person))
+        let has_slot = |slot| trees.owners.partition(slot) == partition;
+        people
+            .iter()
+            .try_for_each(|((login, _), tenant)| erase_person_again(draft, login, *tenant, &has_slot))
     })
 }
 

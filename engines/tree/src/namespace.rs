@@ -87,8 +87,10 @@ pub use people::{
     remaining_quota, shared_link, standing,
 };
 pub use people::{
-    Trees, account_scopes, erasure_steps, fetch_audit_chain, is_erased, list_handouts, session_scope,
+    Erased, Hindsight, Trees, account_scopes, erased, erasure_steps, fetch_audit_chain, is_erased,
+    list_handouts, session_scope,
 };
+pub(crate) use protection::restored::erase_again as erase_person_again;
 pub use protection::{
     HiddenPage, HistoryContent, alarms_about, correct_held_people, expired_alarms, find_obstacles,
     held_people, history_content, is_home, list_alarms, list_holds, partition_rules, releases, scan_hidden,

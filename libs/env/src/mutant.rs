@@ -101,6 +101,10 @@ pub enum Mutant {
     SweptUnmarked,
     /// A disk's index on another device is trusted although it does not fit the segments.
     StaleIndexTrusted,
+    /// A machine that restores some partitions ignores what the others have found in theirs.
+    RestoredAlone,
+    /// The archive is pruned by the list of a node that has missed some marks.
+    PrunedUnmarked,
     /// A listing of all partitions is trusted although a slot moved during it.
     ListingAcrossMove,
     /// A new partition serves slots without the fences of the one that it split from.
@@ -191,7 +195,7 @@ pub enum Mutant {
 
 impl Mutant {
     /// All planted bugs.
-    pub const ALL: [Mutant; 91] = [
+    pub const ALL: [Mutant; 93] = [
         Mutant::SkippedSync,
         Mutant::AckAtK,
         Mutant::LostException,
@@ -240,6 +244,8 @@ impl Mutant {
         Mutant::MarksAcrossMove,
         Mutant::SweptUnmarked,
         Mutant::StaleIndexTrusted,
+        Mutant::RestoredAlone,
+        Mutant::PrunedUnmarked,
         Mutant::ListingAcrossMove,
         Mutant::FencesLeftBehind,
         Mutant::RecodingSkipped,
@@ -336,6 +342,8 @@ impl Mutant {
             Mutant::MarksAcrossMove => "marks-across-move",
             Mutant::SweptUnmarked => "swept-unmarked",
             Mutant::StaleIndexTrusted => "stale-index-trusted",
+            Mutant::RestoredAlone => "restored-alone",
+            Mutant::PrunedUnmarked => "pruned-unmarked",
             Mutant::ListingAcrossMove => "listing-across-move",
             Mutant::FencesLeftBehind => "fences-left-behind",
             Mutant::RecodingSkipped => "recoding-skipped",

@@ -398,6 +398,7 @@ calls! {
     ArchiveChunks = 452, META => upkeep::ArchiveChunks => upkeep::ChunksArchived;
     RefillPartition = 453, META => upkeep::RefillPartition => upkeep::PartitionRefilled;
     MeasurePartitions = 454, META => upkeep::MeasurePartitions => upkeep::PartitionSizes;
+    PruneArchive = 455, META => upkeep::PruneArchive => upkeep::PruneStepDone;
 }
 
 const META: Option<Role> = Some(Role::Meta);

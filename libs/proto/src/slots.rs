@@ -116,6 +116,18 @@ impl SlotMap {
         ranges.skip_while(move |(_, last)| *last < slot)
     }
 
+    /// The partitions that have a partition's slots in another map, some of them more than once.
+    pub fn heirs<'a>(
+        &self,
+        partition: PartitionId,
+        later: &'a Self,
+    ) -> impl Iterator<Item = PartitionId> + use<'a> {
+        self.of(partition).into_iter().flat_map(|(first, last)| {
+            let inside = later.ranges.iter().filter(move |range| (first..=last).contains(&range.first));
+            inside.map(|range| range.partition).chain([later.partition(first)])
+        })
+    }
+
     /// A partition's slots as inclusive ranges.
     pub fn of(&self, partition: PartitionId) -> Vec<(Slot, Slot)> {
         let ends = self.ranges.iter().skip(1).map(|next| next.first.number()).chain([Slot::COUNT]);

@@ -1,13 +1,15 @@
 //! The cluster's own jobs, and the work that the root leader hands to other meta nodes (decision 0075).
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use types::{ChunkKey, NodeId, PartitionId, Result};
+use types::{ChunkKey, FeatureLevel, NodeId, PartitionId, Result, Scope};
 
 use crate::archive::{ArchivePlace, ReferencePage};
 use crate::block::ChunkKind;
+use crate::map::PartitionKind;
 use crate::tail::MessageTail;
 
 /// A job that visits all partitions.
@@ -24,6 +26,8 @@ pub enum JobKind {
     CopyAudit,
     /// Fetching a restored cluster's content from its archive.
     Refill,
+    /// Deleting the content that an archive no longer keeps.
+    Pruning,
 }
 
 impl JobKind {
@@ -35,6 +39,7 @@ impl JobKind {
             Self::Base => "archive base",
             Self::CopyAudit => "region audit",
             Self::Refill => "refill",
+            Self::Pruning => "archive pruning",
         }
     }
 }
@@ -157,3 +162,91 @@ pub struct MeasurePartitions(pub MessageTail);
 
 /// Response to [`MeasurePartitions`]: about how many bytes each takes on its disk.
 pub type PartitionSizes = BTreeMap<PartitionId, u64>;
+
+/// The chunks of an archive whose tags begin with one of some prefixes.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TagRange {
+    /// The length of a prefix, in hexadecimal digits.
+    pub digit_count: u8,
+    /// Their values.
+    pub prefixes: Range<u32>,
+}
+
+impl TagRange {
+    /// The digits of a tag that count.
+    pub fn prefix_of(&self, tag: u128) -> u32 {
+        ((tag >> 96) as u32).checked_shr(32u32.saturating_sub(4 * u32::from(self.digit_count))).unwrap_or(0)
+    }
+
+    /// Whether a tag is in it.
+    pub fn contains(&self, tag: u128) -> bool {
+        self.prefixes.contains(&self.prefix_of(tag))
+    }
+}
+
+/// A node that holds the names of some archived chunks, and which of them are needed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MarkHolder {
+    /// Where they are.
+    pub node: NodeId,
+    /// Identifies that list, which a restart loses.
+    pub token: u64,
+    /// What it covers.
+    pub range: TagRange,
+}
+
+/// Something that needs archived chunks.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum MarkSource {
+    /// Segments of the log.
+    Log(Range<u64>),
+    /// The files of a partition in a base.
+    Base {
+        /// The base's name.
+        name: String,
+        /// Whose rows they have.
+        partition: (PartitionId, PartitionKind, FeatureLevel),
+        /// The numbers of the files.
+        files: Range<u32>,
+        /// How many manifest nodes of the first have been followed.
+        followed_count: u32,
+        /// No later base exists, so a manifest node that cannot be read is an error.
+        is_newest: bool,
+    },
+    /// The rows of a running tree partition, from a key on.
+    Rows(PartitionId, Bytes),
+}
+
+/// A step of finding what an archive no longer needs.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum PruneStep {
+    /// Lists the start of a range, and adds it to the list with this token, or else begins a new list.
+    List(Option<u64>, TagRange),
+    /// Reads the start of a source, and tells the holders what it needs.
+    Scan(Vec<MarkHolder>, MarkSource),
+    /// Marks tags in a list, each in one scope or in all.
+    Mark(u64, Vec<(u128, Option<Scope>)>),
+    /// Returns the unmarked names of a list, from a position on.
+    Collect(u64, u64),
+    /// Forgets a list.
+    Release(u64),
+}
+
+/// Has a meta node take a step of pruning. Meta nodes only.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PruneArchive(pub ArchivePlace, pub PruneStep, pub MessageTail);
+
+/// Response to [`PruneArchive`].
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PruneStepDone {
+    /// The step that goes on where this one has stopped.
+    pub next: Option<PruneStep>,
+    /// The token of the list that a [`PruneStep::List`] has added to.
+    pub token: u64,
+    /// The holders that may have missed a mark of a [`PruneStep::Scan`].
+    pub missed: Vec<NodeId>,
+    /// The result of a [`PruneStep::Collect`].
+    pub garbage: Vec<(u128, Scope)>,
+    /// Later fields.
+    pub tail: MessageTail,
+}

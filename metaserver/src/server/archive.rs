@@ -15,7 +15,8 @@ use proto::archive::{
 use proto::command::{LEVEL_REWIND, RootCommand};
 use proto::map::{ROOT, Role};
 use proto::upkeep::{
-    ArchiveChunks, ChunksArchived, PartWritten, PartitionRefilled, RefillPartition, WriteBackupPart,
+    ArchiveChunks, ChunksArchived, PartWritten, PartitionRefilled, PruneArchive, PruneStepDone,
+    RefillPartition, WriteBackupPart,
 };
 use raft::{CommandRun, LogPosition};
 use tree::{namespace, root};
@@ -292,6 +293,15 @@ impl ArchiveKeeper {
     ) -> Result<PartitionRefilled> {
         self.server.require_meta_node(acting_node(&caller.identity)?)?;
         self.archives()?.refill(request).await
+    }
+
+    pub(super) async fn prune_archive(
+        &self,
+        caller: &Caller,
+        request: PruneArchive,
+    ) -> Result<PruneStepDone> {
+        self.server.require_meta_node(acting_node(&caller.identity)?)?;
+        self.archives()?.prune(request).await
     }
 
     fn archives(&self) -> Result<&dyn Archives> {

@@ -3,6 +3,7 @@
 //! [`Archiver`] writes it on the root leader. [`Timeline`] reads it, and needs no cluster.
 
 mod archiver;
+mod audit;
 mod chunks;
 mod copy;
 mod damage;
@@ -12,8 +13,11 @@ mod follow;
 mod garbage;
 mod inventory;
 mod locks;
+mod marks;
+mod meeting;
 mod notes;
 mod objects;
+mod outlook;
 mod prune;
 mod recover;
 mod recovery;
@@ -21,10 +25,13 @@ mod refill;
 mod replay;
 mod restored;
 mod retention;
+mod scan;
 mod scratch;
 mod segment;
+mod selection;
 mod session;
 mod settings;
+mod shares;
 mod ship;
 mod site;
 #[cfg(test)]
@@ -34,13 +41,16 @@ mod upkeep;
 mod verify;
 
 pub use archiver::Archiver;
+pub use audit::read_audit_log;
 pub use files::{ArchivedEntry, ArchivedFiles};
+pub use marks::PruneWorker;
+pub use meeting::{Meeting, MeetingPlace, MeetingSeat};
 pub use objects::{Archive, ArchiveHeader, ArchiveKey, is_damage};
 pub use recovery::{Recovery, RecoveryGoal};
 pub use refill::refill_partition;
 pub use replay::PastState;
 pub use restored::RestoreTerms;
-pub use scratch::{OpenKv, ScratchSpace};
+pub use scratch::{OpenKv, ScratchBudget, ScratchSpace};
 pub use settings::retention_of;
 pub use site::ArchiverSite;
 pub use timeline::{ArchiveSpan, Timeline};

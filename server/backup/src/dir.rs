@@ -170,10 +170,19 @@ impl ObjectStore for Directory {
     }
 
     async fn list(&self, folder: &str) -> Result<Folder> {
+        self.list_some(folder, "").await
+    }
+
+    async fn list_some(&self, folder: &str, start: &str) -> Result<Folder> {
+        // An abandoned temporary file is removed by whichever listing meets it.
+        let start = start.to_owned();
+        let is_wanted = move |name: &String| name.starts_with(&start) || is_temporary(name);
         let (now, is_writer) = (self.env.clock.wall(), self.is_writer.load(Ordering::Relaxed));
         let list = move |disk: &dyn Disk, path: &Path| {
             let mut found = Folder::default();
-            for name in disk.read_dir(path)?.into_iter().filter_map(|name| name.into_string().ok()) {
+            for name in
+                disk.read_dir(path)?.into_iter().filter_map(|name| name.into_string().ok()).filter(&is_wanted)
+            {
                 match disk.metadata(&path.join(&name)) {
                     Ok(entry) if is_temporary(&name) => {
                         if is_writer && now.since(entry.modified.millis()) > UNFINISHED_BACKUP_GRACE_MS {

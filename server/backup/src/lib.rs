@@ -25,5 +25,5 @@ pub use location::BackupLocation;
 pub use locations::{Contents, Pruning, find, make_room, open_location, remove_old};
 pub use make::{make, make_on_leaders};
 pub use part::write_part;
-pub use record::{BackupRecord, CopiedPartition};
+pub use record::{BackupRecord, CopiedPartition, creation_time};
 pub use verify::{Rows, read_map, read_root, verify};

@@ -24,6 +24,8 @@ pub const REFILL_STEP_TIME: Duration = Duration::from_secs(2);
 pub const REFILL_BATCH_COUNT_MAX: usize = 256;
 /// Shortest pause before pruning is tried again, if the archive was out of reach.
 pub const PRUNE_PAUSE_MIN: Duration = Duration::from_secs(30);
+/// Pruning rests this many times as long as it has taken. What takes two days then runs about once a week.
+pub const PRUNE_REST_FACTOR: u32 = 2;
 /// Maximum number of attempts to pause all partitions; a leader change forces a new attempt.
 pub const BACKUP_TRY_COUNT_MAX: usize = 10;
 /// Delay between attempts: about one election.
@@ -107,3 +109,23 @@ pub const RECOVERED_PAGE_COUNT: u32 = 1000;
 pub const DRILL_CONTENT_WAIT: Duration = Duration::from_secs(10);
 /// An upper bound on what one file adds to a commit: its inline content, or the receipts of its chunks.
 pub const COMMIT_WEIGHT_MAX: u64 = 32 * 1024;
+/// A drill or the recovery of some files replays all partitions if their rows are no larger: about one full partition.
+pub const REPLAY_SIZE_MAX: u64 = 200_000_000_000;
+/// Names of archived chunks that a job keeps in memory, unless its node has more to spare: half a gigabyte.
+pub const INVENTORY_COUNT_DEFAULT: u64 = 16_000_000;
+/// About as many are listed by one prefix: a hundred requests in a row.
+pub const PREFIX_NAME_COUNT_MAX: u64 = 100_000;
+/// The number of archived chunks is estimated from at least this many, which is within a third.
+pub const ESTIMATE_NAME_COUNT_MIN: u64 = 100;
+/// A step of pruning begins no further listing, file or segment after this time.
+pub const PRUNE_STEP_TIME: Duration = Duration::from_secs(10);
+/// Marks or names in one message of pruning: about a megabyte.
+pub const PRUNE_BATCH_COUNT_MAX: usize = 50_000;
+/// A holder that takes longer for them has missed them, which the reader must be in time to say.
+pub const MARK_TIMEOUT: Duration = Duration::from_secs(15);
+/// Marks that a node gathers for all holders before it sends them.
+pub const PENDING_MARK_COUNT_MAX: usize = 500_000;
+/// Manifest nodes that a node remembers having followed, in 50 MB. Most are in every base.
+pub const FOLLOWED_COUNT_MAX: usize = 1_000_000;
+/// How often a machine of a restore looks for what the others have written.
+pub const MEETING_POLL_PERIOD: Duration = Duration::from_secs(1);

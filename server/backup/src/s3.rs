@@ -123,13 +123,17 @@ impl ObjectStore for S3Location {
     }
 
     async fn list(&self, folder: &str) -> Result<Folder> {
+        self.list_some(folder, "").await
+    }
+
+    async fn list_some(&self, folder: &str, start: &str) -> Result<Folder> {
         let (prefix, mut found, mut page) =
             (self.client.key(folder), Folder::default(), answers::Parameters::new());
         loop {
             let query = vec![
                 ("list-type", "2".to_owned()),
                 ("delimiter", "/".to_owned()),
-                ("prefix", prefix.clone()),
+                ("prefix", format!("{prefix}{start}")),
             ];
             let response = self.client.send(&BucketRequest::bucket(query).with_query(page.clone())).await?;
             let next = answers::add_objects(&mut found, &prefix, response.body())?;

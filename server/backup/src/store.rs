@@ -38,6 +38,14 @@ pub trait ObjectStore: Send + Sync + std::fmt::Debug {
     /// Deletes a folder that holds only objects.
     async fn delete_folder(&self, folder: &str) -> Result<()>;
 
+    /// Like [`ObjectStore::list`], for the names that begin with `start`.
+    async fn list_some(&self, folder: &str, start: &str) -> Result<Folder> {
+        let mut found = self.list(folder).await?;
+        found.folders.retain(|name| name.starts_with(start));
+        found.objects.retain(|name, _| name.starts_with(start));
+        Ok(found)
+    }
+
     /// Probes the store by writing to it. `Invalid` if [`ObjectStore::create`] cannot keep two writers apart.
     async fn check_fence(&self) -> Result<()> {
         Ok(())

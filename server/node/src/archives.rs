@@ -12,14 +12,15 @@ use proto::archive::{
 };
 use proto::keys::{Derivation, Unlock};
 use proto::upkeep::{
-    ArchiveChunks, BackupTarget, ChunksArchived, PartWritten, PartitionRefilled, RefillPartition,
-    WriteBackupPart,
+    ArchiveChunks, BackupTarget, ChunksArchived, PartWritten, PartitionRefilled, PruneArchive, PruneStepDone,
+    RefillPartition, WriteBackupPart,
 };
 use types::{ChunkKey, Error, Millis, Result};
 
 use crate::backups::OwnBackups;
 use crate::config::NodeConfig;
 use crate::home::Home;
+use crate::limits::ARCHIVED_NAME_COUNT_PER_MIB;
 use crate::meta::MetaKeeper;
 use crate::platform::Platform;
 
@@ -64,11 +65,16 @@ pub struct OwnArchives {
 
 impl OwnArchives {
     pub fn new(keeper: &MetaKeeper, backups: Arc<OwnBackups>, jobs: JobBoard) -> Self {
+        let mut scratch = scratch_space(&keeper.env, keeper.platform.clone(), keeper.home.join(SCRATCH));
+        let name_count = u64::from(keeper.config.memory_mib) * ARCHIVED_NAME_COUNT_PER_MIB;
+        scratch.budget.name_count = scratch.budget.name_count.max(name_count);
         let site = ArchiverSite {
             cluster: keeper.cluster.clone(),
+            node: keeper.membership.node,
+            pruner: Arc::default(),
             jobs,
             unlock: keeper.unlocking.current().key,
-            scratch: scratch_space(&keeper.env, keeper.platform.clone(), keeper.home.join(SCRATCH)),
+            scratch,
             day: keeper.config.meta_expiry_day,
             variables: node_variables(&keeper.config),
         };
@@ -111,6 +117,21 @@ impl OwnArchives {
         // An archive that cannot be opened may still have a chunk.
         let opened = self.site().open(place).await.map_err(|e| Error::unavailable(e.message()))?;
         Ok(last.insert((place.clone(), opened)).1.clone())
+    }
+
+    /// The archive that the cluster writes to, if that is at this location.
+    pub async fn open_if_at(&self, location: &str) -> Result<Option<Archive>> {
+        let is_at = |(place, is_on): &(ArchivePlace, bool)| {
+            *is_on && Path::new(&place.location) == Path::new(location)
+        };
+        let Some((place, _)) = self.last.lock().await.clone().filter(is_at) else { return Ok(None) };
+        self.open(&self.target, &place).await.map(Some)
+    }
+
+    /// Has the archiver make a base.
+    pub async fn make_base(&self) -> Result<()> {
+        let made = self.archiver().as_ref().map(Archiver::make_base);
+        made.ok_or_else(|| Error::unavailable("the archiver is starting"))?.await
     }
 
     fn check_apart(&self, location: &str) -> Result<()> {
@@ -222,5 +243,10 @@ impl metaserver::Archives for OwnArchives {
 
     async fn refill(&self, request: RefillPartition) -> Result<PartitionRefilled> {
         backup::archive::refill_partition(&self.site.cluster, request).await
+    }
+
+    async fn prune(&self, request: PruneArchive) -> Result<PruneStepDone> {
+        let archive = self.open(&self.target, &request.0).await?;
+        self.site.pruner.take(&self.site.cluster, &archive, request).await
     }
 }

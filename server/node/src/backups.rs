@@ -46,7 +46,8 @@ impl OwnBackups {
         }
     }
 
-    async fn place(&self) -> Result<&str> {
+    /// Where they go.
+    pub async fn place(&self) -> Result<&str> {
         Ok(if self.place != self.own_place && self.cluster.is_rehearsal().await? {
             &self.own_place
         } else {
@@ -71,6 +72,13 @@ impl OwnBackups {
             )));
         }
         backup::write_part(&self.cluster, &*place, part).await
+    }
+
+    /// The time and the map of this cluster's newest backup in a place.
+    pub async fn newest_in(&self, place: &dyn BackupLocation) -> Result<Option<(Millis, ClusterMap)>> {
+        let found = Contents::checked(place).await?;
+        let Some((name, record)) = found.newest(self.cluster.map().cluster) else { return Ok(None) };
+        Ok(Some((record.made, backup::read_map(place, name, record).await?)))
     }
 
     async fn open(&self) -> Result<Arc<dyn BackupLocation>> {
@@ -101,10 +109,7 @@ impl metaserver::Backups for OwnBackups {
     }
 
     async fn newest(&self) -> Result<Option<(Millis, ClusterMap)>> {
-        let place = self.open().await?;
-        let found = Contents::checked(&*place).await?;
-        let Some((name, record)) = found.newest(self.cluster.map().cluster) else { return Ok(None) };
-        Ok(Some((record.made, backup::read_map(&*place, name, record).await?)))
+        self.newest_in(&*self.open().await?).await
     }
 
     async fn list(&self) -> Result<BackupList> {

@@ -141,3 +141,5 @@ pub const DESCRIPTOR_RESERVE_DIVISOR: usize = 5;
 /// Clients' requests of each kind that run at once on a core, however slowly they finish. With more, requests that take
 /// over 50 ms of a core would begin faster than they end.
 pub const RUNNING_COUNT_PER_CORE: usize = 8;
+/// Names of archived chunks that a node holds for each MiB of its memory, while it prunes or drills: an eighth of it.
+pub const ARCHIVED_NAME_COUNT_PER_MIB: u64 = 4096;

@@ -28,6 +28,7 @@ use types::{Epoch, Error, ErrorKind, Result, StoreUuid};
 use crate::archives::OwnArchives;
 use crate::backups::OwnBackups;
 use crate::config::NodeConfig;
+use crate::daily_copies::DailyCopies;
 use crate::home::{Home, Membership};
 use crate::limits::{STORE_MARK_PERIOD, STORE_REOPEN_PAUSE};
 use crate::links::{MetaLinks, RaftLinks};
@@ -381,6 +382,7 @@ impl MetaKeeper {
     async fn serve(&self, host: Host) -> Result<Arc<MetaService>> {
         let (signer, jobs) = (self.platform.clone(), jobs::JobBoard::default());
         let backups = Arc::new(OwnBackups::new(self.cluster.clone(), &self.config, jobs.clone()));
+        let archives = Arc::new(OwnArchives::new(self, backups.clone(), jobs.clone()));
         let config = metaserver::Config {
             host,
             secret: self.membership.secret.clone(),
@@ -397,8 +399,8 @@ impl MetaKeeper {
             level: LEVEL_NEWEST,
             revocation_cache: self.service.revocation_cache.clone(),
             links: Arc::new(MetaLinks::new(self.cluster.clone())),
-            backups: backups.clone(),
-            archives: Some(Arc::new(OwnArchives::new(self, backups, jobs.clone()))),
+            backups: Arc::new(DailyCopies { backups, archives: archives.clone() }),
+            archives: Some(archives),
             jobs,
             first_window: self.config.cluster.protection_window,
             provider: self.provider.clone(),

@@ -1,18 +1,21 @@
-//! Rebuilds a cluster from its archive and its unlock key, beginning with one node on an empty machine.
+//! Rebuilds a cluster from its archive and its unlock key, beginning with one node or several, on empty machines.
 //!
-//! Owns: the new node's identity and store. `backup` replays the archive, and `tree` rewrites the rows.
+//! Owns: a new node's identity and store. `backup` replays the archive, and `tree` rewrites the rows.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
 use backup::archive::{
-    Archive, ArchiveHeader, ArchiveKey, Recovery, RecoveryGoal, Timeline, is_damage, retention_of,
+    Archive, ArchiveHeader, ArchiveKey, Meeting, MeetingPlace, MeetingSeat, Recovery, RecoveryGoal, Timeline,
+    is_damage, retention_of,
 };
 use env::Env;
 use env::task::boxed;
 use kv::Overlay;
 use metaserver::Unlocking;
-use proto::command::LEVEL_KEEP;
+use proto::audit::AuditEvent;
+use proto::command::{LEVEL_KEEP, LEVEL_NEWEST};
 use proto::map::Role;
 use tree::restore::rewrite;
 use tree::root::{self, NewSite};
@@ -24,11 +27,12 @@ use crate::config::NodeConfig;
 use crate::home::Home;
 use crate::platform::Platform;
 use crate::restore::{FromArchive, Restored, Restoring, SameSite, new_membership, own_backup};
-pub use crate::restored_store::REPORT_FILE;
-use crate::restored_store::{RowSources, open_new_store, restore_event, save_report};
+pub use crate::restored_store::{REPORT_FILE, bucket_narrowing, restore_event};
+use crate::restored_store::{RowSources, open_new_store, save_report};
 use crate::setup::new_node;
 use crate::store::StoreRecord;
 use crate::unlock;
+pub use crate::unlock::KEY_FILE;
 pub use tree::cut::AccessDifference;
 
 /// The file that names the store of an unfinished rebuild.
@@ -60,7 +64,7 @@ impl ArchiveAccess<'_> {
 /// The result of a rebuild.
 #[derive(Debug)]
 pub struct Rebuilt {
-    /// The cluster's first node.
+    /// The node on this machine.
     pub node: NodeId,
     /// It has everything that was acknowledged before this time.
     pub time: Millis,
@@ -72,28 +76,49 @@ pub struct Rebuilt {
     pub differences: Vec<AccessDifference>,
     /// The other meta nodes, whose metadata must be discarded.
     pub others: Vec<NodeId>,
+    /// The cluster of which this is a shared rehearsal has archived further changes since that began.
+    pub is_outdated: bool,
 }
 
-/// Prepares the first node of the rebuilt cluster. It can be run again after an interruption. `Exists` unless the data
-/// directory is empty. Without `is_archiving`, the new cluster only reads the archive.
+/// Prepares a first node of the rebuilt cluster, with the others at the `place` if there is one. It can be run again after
+/// an interruption. `Exists` unless the data directory is empty. Without `is_archiving`, the new cluster only reads the archive.
 #[boxed]
 pub async fn rebuild(
     env: &Env,
     (platform, config): (Arc<dyn Platform>, &NodeConfig),
     access: &ArchiveAccess<'_>,
     (goal, is_archiving): (RecoveryGoal, bool),
+    place: Option<&MeetingPlace>,
 ) -> Result<Rebuilt> {
     if !config.roles.contains(&Role::Meta) {
         return Err(Error::invalid("a node without the role \"meta\" holds no metadata: choose another one"));
     }
+    place.iter().try_for_each(|place| check_apart(place, access))?;
     let (archive, key, unlocking) = access.open(env, config).await?;
     let timeline = Timeline::open(&archive).await?;
     let home = Home::lock(env, &config.data)?;
     let uuid = claim(env, &home)?;
-    let recovery = Recovery::of(&timeline, &scratch_space(env, platform.clone(), home.join(SCRATCH)), goal)
-        .await
-        .map_err(advised)?;
-    let (newest, now) = (recovery.newest.root(), env.clock.wall());
+    let scratch = scratch_space(env, platform.clone(), home.join(SCRATCH));
+    let own = MeetingSeat {
+        node: new_node(config, Some(&StoreRecord::first(uuid))),
+        free: scratch.free()?,
+        terms: shared_terms(config, access, (goal, is_archiving)),
+        start: (env.clock.wall(), env.random.u64()),
+    };
+    let meeting = match place {
+        Some(place) => Some(Meeting::join(env, place, &key, own.clone()).await?),
+        None => None,
+    };
+    let replayed = match &meeting {
+        Some(meeting) => Recovery::shared(meeting, &archive, &scratch, goal).await,
+        None => {
+            Recovery::of(&timeline, &scratch, goal).await.map(|all| (all, timeline, vec![BTreeSet::new()]))
+        }
+    };
+    let (recovery, timeline, shares) = replayed.map_err(advised)?;
+    let (seats, position) =
+        meeting.as_ref().map_or((vec![own], 0), |meeting| (meeting.seats.clone(), meeting.own));
+    let (newest, (now, chance)) = (recovery.newest.root(), seats[0].start);
     let old = recovery.newest.map()?;
     // If a note says otherwise, the archiver takes that.
     let retention = root::archive_ledger(newest)?
@@ -102,8 +127,8 @@ pub async fn rebuild(
         .or(retention_of(&archive).await?)
         .unwrap_or_default();
     let site = NewSite {
-        node: new_node(config, Some(&StoreRecord::first(uuid))),
-        epoch: root::restored_epoch(old.epoch.max(timeline.newest_epoch()), now, env.random.u64()),
+        nodes: seats.into_iter().map(|seat| seat.node).zip(shares).collect(),
+        epoch: root::restored_epoch(old.epoch.max(timeline.newest_epoch()), now, chance),
         profile: config.cluster.profile,
         pg_count: config.cluster.pg_count,
         tree: recovery.then.owners.clone(),
@@ -116,25 +141,34 @@ pub async fn rebuild(
         rewrite(&mut rows, root::with_ring(newest, &recovery.key_ring(&unlocking.key)?)?);
         root::rebuilt_root(&rows, site)?
     };
-    let node = *map.nodes.keys().next().expect("a rebuilt cluster has a node");
+    let node = *map.nodes.keys().nth(position).expect("each machine has a node");
     let number = map.replica(node).map(|replica| replica.store());
     let store = StoreRecord { number, founded: true, ..StoreRecord::first(uuid) };
     // A node that is too old to know that it is in a rehearsal must not join one.
-    let level = if is_archiving { recovery.level()? } else { recovery.level()?.max(LEVEL_KEEP) };
-    let event = restore_event(env, "archive.restore", access.location, recovery.then.time);
+    let level = if is_archiving { recovery.level() } else { recovery.level().max(LEVEL_KEEP) };
+    let event = AuditEvent {
+        time: now,
+        ..restore_event(env, "archive.restore", access.location, recovery.then.time)
+    };
+    let partitions =
+        Vec::from_iter(map.partitions.iter().filter(|partition| partition.voters == [node]).cloned());
     let new = open_new_store(env, &*platform, &home, (&store, node))?;
     let differences = RowSources { backup: None, recovery: Some(&recovery), level, event }
-        .fill(&new, &map, changes)
+        .fill(&new, (&map, &partitions), changes)
         .await?;
     new.finish(&[])?;
+    let (differences, is_outdated) = match &meeting {
+        Some(meeting) => end_together(meeting, &timeline, differences, is_archiving).await?,
+        None => (differences, false),
+    };
     let membership =
         new_membership(env, &*platform, (config, &home), (newest, &unlocking), (map.cluster, node))?;
+    save_report(env, &home, &differences)?;
     home.prepare(&membership, &map, |home| {
         unlock::save(env, home, &unlocking.how)?;
         store.save(home)
     })?;
     home.remove(REBUILDING)?;
-    save_report(env, &home, &differences)?;
     Ok(Rebuilt {
         node,
         time: recovery.then.time,
@@ -142,6 +176,7 @@ pub async fn rebuild(
         damage: recovery.damage,
         differences,
         others: Vec::new(),
+        is_outdated,
     })
 }
 
@@ -177,7 +212,54 @@ pub async fn rebuild_metadata(
     };
     let Restored { node, differences, others, .. } =
         site.restore(Some(&later), restore_event(env, "archive.restore", access.location, time)).await?;
-    Ok(Rebuilt { node, time, newest, damage: later.recovery.damage, differences, others })
+    Ok(Rebuilt { node, time, newest, damage: later.recovery.damage, differences, others, is_outdated: false })
+}
+
+fn check_apart(MeetingPlace { location, .. }: &MeetingPlace, access: &ArchiveAccess<'_>) -> Result<()> {
+    match Path::new(location).starts_with(access.location) {
+        true => Err(Error::invalid(format!("{location} is in the archive: choose another place to meet"))),
+        false => Ok(()),
+    }
+}
+
+/// Waits until all machines have loaded. Returns the differences of all, and whether the archive has gone on meanwhile.
+async fn end_together(
+    meeting: &Meeting,
+    timeline: &Timeline,
+    differences: Vec<AccessDifference>,
+    is_archiving: bool,
+) -> Result<(Vec<AccessDifference>, bool)> {
+    // Another attempt would not catch up, as it does on one machine.
+    let is_outdated = timeline.is_outdated().await?;
+    if is_outdated && is_archiving {
+        return Err(Error::conflict(
+            "the old cluster has archived further changes since this restore began, perhaps revocations: stop it, and \
+             begin again on all machines with an empty place to meet",
+        ));
+    }
+    let all = BTreeSet::from_iter(meeting.exchange("loaded", differences).await?.concat());
+    Ok((all.into_iter().collect(), is_outdated))
+}
+
+/// The settings that decide what cluster a machine takes itself to be a part of.
+fn shared_terms(
+    config: &NodeConfig,
+    access: &ArchiveAccess<'_>,
+    (goal, is_archiving): (RecoveryGoal, bool),
+) -> Vec<(String, String)> {
+    let flag = |is_set| if is_set { "set" } else { "not set" }.to_owned();
+    let terms = [
+        ("the program's feature level", LEVEL_NEWEST.to_string()),
+        ("the archive", access.location.to_owned()),
+        ("--to", goal.time.map_or(flag(false), |time| format!("@{}", time.0 / 1000))),
+        ("--accept-missing-content", flag(goal.accepts_missing_content)),
+        ("--accept-damage", flag(goal.accepts_damage)),
+        ("--read-only", flag(!is_archiving)),
+        ("`region`", format!("{:?}", config.location().region)),
+        ("`cluster.profile`", config.cluster.profile.to_string()),
+        ("`cluster.pg_count`", config.cluster.pg_count.to_string()),
+    ];
+    terms.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
 }
 
 /// Adds what to do to an error about a damaged object.
@@ -186,17 +268,26 @@ pub fn advised(error: Error) -> Error {
     if is_damage(&error) { error.reworded(advice) } else { error }
 }
 
-/// Chooses the new store, and removes that of an interrupted attempt.
+/// Chooses the new store. After an interruption that is the same one, by which other machines know this one, but emptied.
 fn claim(env: &Env, home: &Home) -> Result<StoreUuid> {
     if home.is_prepared() {
-        let data = home.join("");
+        let advice =
+            match home.has(REPORT_FILE) && StoreRecord::load(home).is_ok_and(|store| store.starts == 0) {
+                true => "its restore has ended, so start it. Only a new restore needs an empty directory",
+                false => "choose an empty directory, or add --keep-disks if only the metadata is lost",
+            };
         return Err(Error::exists(format!(
-            "{} already belongs to a node: choose an empty directory, or add --keep-disks if only the metadata is lost",
-            data.display()
+            "{} already belongs to a node: {advice}",
+            home.join("").display()
         )));
     }
     if home.has(REBUILDING) {
-        let _ = env.disk.remove_dir_all(&home.join(format!("meta/{}", home.load::<StoreUuid>(REBUILDING)?)));
+        let uuid: StoreUuid = home.load(REBUILDING)?;
+        let dir = home.join(format!("meta/{uuid}"));
+        if env.disk.exists(&dir) {
+            env.disk.remove_dir_all(&dir)?;
+        }
+        return Ok(uuid);
     }
     let uuid = StoreUuid(env.random.bytes());
     home.save(REBUILDING, &uuid).map(|()| uuid)

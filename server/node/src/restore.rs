@@ -216,10 +216,10 @@ impl<'a> SameSite<'a> {
                 open_new_store(env, self.platform, home, (&store, node))?,
                 later.map(|later| &later.recovery),
             );
-            let level = recovery.map_or(Ok(FeatureLevel::FIRST), Recovery::level)?;
+            let level = recovery.map_or(FeatureLevel::FIRST, Recovery::level);
             let sources =
                 RowSources { backup: Some((self.place, &self.name, &self.record)), recovery, level, event };
-            let differences = sources.fill(&new, &map, root).await?;
+            let differences = sources.fill(&new, (&map, &map.partitions), root).await?;
             new.finish(&Vec::from_iter(others.iter().filter_map(|id| map.replica(*id)))).map(|()| differences)
         };
         // Nothing references the new store yet.

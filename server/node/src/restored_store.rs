@@ -51,15 +51,15 @@ pub fn restore_event(env: &Env, action: &str, source: &str, then: Millis) -> Aud
 }
 
 impl RowSources<'_> {
-    /// Writes all partitions of the restored `map`, with these changes to the root. Returns the differences in access.
+    /// Writes some partitions of the restored `map`, with these changes to the root. Returns the differences in access.
     pub async fn fill(
         &self,
         new: &NewStore,
-        map: &ClusterMap,
+        (map, partitions): (&ClusterMap, &[Partition]),
         mut root: Rewrites,
     ) -> Result<Vec<AccessDifference>> {
         let mut copies = BTreeMap::new();
-        for partition in &map.partitions {
+        for partition in partitions {
             let (mut changes, commands) = self.beginning(partition, map).await?;
             if partition.id == ROOT {
                 changes.append(&mut root);
@@ -70,14 +70,16 @@ impl RowSources<'_> {
             let (copy, changes, _) = copies.get_mut(&id).expect("the map has every restored partition");
             copy.write(&rewritten(rows, changes))
         };
-        for partition in &map.partitions {
+        for partition in partitions {
             if let Some((copied, (place, name, _))) = self.in_backup(partition).zip(self.backup) {
                 copied.read(place, name, |rows| write(partition.id, rows).map(ControlFlow::Continue)).await?;
             }
         }
         let mut differences = Vec::new();
         if let Some(recovery) = self.recovery {
-            recovery.read_root(|rows| write(ROOT, rows))?;
+            if partitions.iter().any(|partition| partition.id == ROOT) {
+                recovery.read_root(|rows| write(ROOT, rows))?;
+            }
             let is_tree = |id| map.partition(id).is_ok_and(|partition| partition.kind == PartitionKind::Tree);
             let terms =
                 RestoreTerms { epoch: map.epoch, event: self.event.clone(), narrowing: bucket_narrowing() };
@@ -135,7 +137,8 @@ impl RowSources<'_> {
     }
 }
 
-fn bucket_narrowing() -> BucketNarrowing {
+/// The gateway's rules for what a restore keeps of S3's documents.
+pub fn bucket_narrowing() -> BucketNarrowing {
     let mut rules = BucketNarrowing {
         setting: narrowing::setting,
         fields: narrowing::fields,

@@ -19,8 +19,8 @@ use crate::limits::{
 
 /// Directory below the data directory.
 const DIR: &str = "keys";
-/// The key, as 64 hexadecimal digits and a newline.
-const KEY_FILE: &str = "keys/cluster.key";
+/// Where a data directory has the key, as 64 hexadecimal digits and a newline.
+pub const KEY_FILE: &str = "keys/cluster.key";
 /// File with the key derivation parameters.
 pub(crate) const DERIVATION: &str = "keys/passphrase";
 

@@ -23,6 +23,7 @@ pub mod plan;
 pub mod platform;
 mod replicas;
 pub mod report;
+mod restores;
 pub mod run;
 mod slots;
 pub mod trace;

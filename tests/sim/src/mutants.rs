@@ -38,7 +38,9 @@ const KEEPING: [Mutant; 4] =
 
 /// Bugs that random runs are too short or too gentle to expose, each with its scenario test: crate, target
 /// and name.
-const SCENARIOS: [(Mutant, [&str; 4]); 66] = [
+const SCENARIOS: [(Mutant, [&str; 4]); 68] = [
+    (Mutant::RestoredAlone, ["sim", "--lib", "--", "machines_restore_the_same_rows_as_one"]),
+    (Mutant::PrunedUnmarked, ["sim", "--lib", "--", "a_node_that_misses_marks_has_nothing_pruned"]),
     (
         Mutant::FencesLeftBehind,
         ["sim", "--lib", "--", "a_new_partition_refuses_receipts_that_its_parent_would"],

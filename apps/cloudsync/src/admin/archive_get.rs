@@ -3,11 +3,13 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use backup::archive::{ArchivedEntry, ArchivedFiles};
+use backup::archive::{ArchivedEntry, ArchivedFiles, RecoveryGoal, ScratchSpace, Timeline};
 use commands::exit::Exit;
 use commands::output::{Outcome, size, time};
 use device::NamespaceRef;
 use env::Env;
+use node::rebuild::advised;
+use proto::keys::UnlockKey;
 use proto::namespace::Entry;
 use serde_json::json;
 use types::{Error, InodeId, Result, counted, printable};
@@ -17,15 +19,25 @@ use crate::limits::ARCHIVE_FILES_IN_FLIGHT;
 /// Downloads a file into `dest`, or a folder's contents.
 pub async fn get(
     env: &Env,
-    files: &Arc<ArchivedFiles>,
-    (namespace, path): (&NamespaceRef, &types::Path),
+    (timeline, scratch, unlock): (&Timeline, &ScratchSpace, &UnlockKey),
+    (namespace, path, goal): (&NamespaceRef, &types::Path, RecoveryGoal),
     dest: &Path,
 ) -> Result<Outcome> {
-    let id = match namespace {
-        NamespaceRef::Name(name) => files.namespace(name)?,
-        NamespaceRef::Home(login) => files.home(login)?,
-        NamespaceRef::Id(id) => *id,
+    let (namespace, top) = (namespace.clone(), path.clone());
+    let find = move |files: &Arc<ArchivedFiles>| {
+        let id = match &namespace {
+            NamespaceRef::Name(name) => files.namespace(name)?,
+            NamespaceRef::Home(login) => files.home(login)?,
+            NamespaceRef::Id(id) => *id,
+        };
+        // The way may lead through further partitions. The download reports what cannot be read.
+        files.walk(id, &top)?.for_each(drop);
+        Ok(id)
     };
+    // What was not there at that time is no damage, so that error stays apart from those of the replay.
+    let find = move |files: &Arc<ArchivedFiles>| Ok::<Result<_>, _>(find(files));
+    let (files, id) = ArchivedFiles::open((timeline, scratch), goal, unlock, find).await.map_err(advised)?;
+    let id = id?;
     let with_content = |found: ArchivedEntry| {
         let (content, entry) = (files.read(&found), Entry::new(&found.path, InodeId(0), found.kind));
         (Entry { size: found.size, target: found.target, attributes: found.attributes, ..entry }, content)

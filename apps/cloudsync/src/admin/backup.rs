@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use backup::BackupLocation;
+use backup::archive::{Archive, ArchiveHeader};
 use commands::args::{AdminBackup, RestoreRequest};
 use commands::exit::{self, Exit, Failure};
 use commands::output::{Outcome, Table, size, time};
@@ -26,6 +27,14 @@ pub async fn run(
     command: AdminBackup,
     session: impl AsyncFn() -> Result<Session>,
 ) -> exit::Result<Outcome> {
+    if let AdminBackup::List { place: Some(place) } | AdminBackup::Verify { place, name: None } = &command
+        && is_in_archive(env, place, None).await?
+    {
+        let advice = "use `cloudsync admin archive points` or `cloudsync admin archive verify`, with the key";
+        return Err(
+            Error::invalid(format!("{place} is an archive, whose copies are encrypted: {advice}")).into()
+        );
+    }
     match command {
         AdminBackup::Create { place } => {
             let cluster = session().await?.cluster;
@@ -60,6 +69,18 @@ pub async fn run(
 
 fn open(env: &Env, place: &str) -> Result<Arc<dyn BackupLocation>> {
     backup::open_location(env, place, &variables())
+}
+
+/// Whether the place is an archive, and the named or newest backup there is one of its bases.
+async fn is_in_archive(env: &Env, place: &str, name: Option<&str>) -> Result<bool> {
+    if ArchiveHeader::read(env, place, &variables()).await.is_err() {
+        return Ok(false);
+    }
+    let plain = open(env, place)?.names().await?;
+    Ok(match name {
+        Some(name) => !plain.iter().any(|other| other == name),
+        None => plain.iter().max() < Archive::base_names(env, place, &variables()).await?.iter().max(),
+    })
 }
 
 /// A warning for each region whose index is not of the backup's time.
@@ -144,13 +165,17 @@ fn as_json(place: &str, info: &BackupInfo) -> Value {
 }
 
 async fn run_restore(env: &Env, request: RestoreRequest) -> exit::Result<Outcome> {
-    let RestoreRequest { place, name, config, data, node, key } = request;
-    let config = match config {
-        Some(path) => load(env, &path)?,
-        None => {
-            NodeConfig { data: std::path::absolute(&data).map_err(Error::from)?, ..NodeConfig::default() }
-        }
+    let config = match &request.config {
+        Some(path) => load(env, path)?,
+        None => NodeConfig {
+            data: std::path::absolute(&request.data).map_err(Error::from)?,
+            ..NodeConfig::default()
+        },
     };
+    if is_in_archive(env, &request.place, request.name.as_deref()).await? {
+        return super::offline::restore_as_backup(env, &request, &config).await;
+    }
+    let RestoreRequest { place, name, node, key, .. } = request;
     let at = open(env, &place)?;
     let damaged = damaged_candidates(&*at, name.as_deref()).await?;
     let from = Restoring { place: &*at, name: name.as_deref(), node: node.map(NodeId), key: key.as_deref() };

@@ -15,7 +15,12 @@ pub async fn run(session: &Session, retry: bool) -> Result<Outcome> {
     let mut outcome = match session.cluster.control_jobs(retry).await {
         // Search may be off.
         Err(e) if e.kind() == ErrorKind::Unavailable && upkeep.is_some() && !retry => {
-            Outcome::ok(format!("{}\n", e.message()), json!({ "nodes": [], "indexing_problem": e.message() }))
+            let others =
+                if upkeep.as_ref().is_some_and(Vec::is_empty) { "No other job is running.\n" } else { "" };
+            Outcome::ok(
+                format!("Nothing is known about indexing: {}\n{others}", e.message()),
+                json!({ "nodes": [], "indexing_problem": e.message() }),
+            )
         }
         indexing => report(&indexing?),
     };

@@ -4,16 +4,17 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use backup::archive::{
-    ArchivedFiles, Recovery, RecoveryGoal, ScratchSpace, Timeline, is_damage, verify_archive,
+    MeetingPlace, RecoveryGoal, ScratchSpace, Timeline, is_damage, read_audit_log, verify_archive,
 };
-use commands::args::{ArchiveArgs, OfflineArchive, PointArgs};
+use commands::args::{ArchiveArgs, OfflineArchive, PointArgs, RestoreRequest};
 use commands::exit::{self, Exit, Failure};
 use commands::output::{Outcome, Table, time};
+use commands::people::audit_listing;
 use device::NamespaceRef;
 use env::Env;
 use node::RealPlatform;
 use node::config::{NodeConfig, UpFlags, variables};
-use node::rebuild::{ArchiveAccess, Rebuilt, advised, rebuild, rebuild_metadata, scratch_space};
+use node::rebuild::{ArchiveAccess, KEY_FILE, Rebuilt, rebuild, rebuild_metadata, scratch_space};
 use serde_json::json;
 use types::{Error, ErrorKind, Millis, NodeId, Result, counted};
 
@@ -25,27 +26,23 @@ use super::restored::{advice_to_forget, with_differences};
 pub async fn run(env: &Env, namespace: &NamespaceRef, command: OfflineArchive) -> exit::Result<Outcome> {
     let (OfflineArchive::Restore { archive: args, .. }
     | OfflineArchive::Get { archive: args, .. }
+    | OfflineArchive::Audit { archive: args, .. }
     | OfflineArchive::Points { archive: args }
     | OfflineArchive::Verify { archive: args }) = &command;
     let (location, variables) = access(&args.place)?;
     let access = ArchiveAccess { location: &location, variables: &variables, key: args.key.as_deref() };
-    if let OfflineArchive::Restore { point, data, read_only, keep_disks, node, .. } = &command {
+    if let OfflineArchive::Restore { point, data, read_only, keep_disks, node, machines, meet, .. } = &command
+    {
         let (config, goal) = (configuration(env, args, data)?, goal(env, point)?);
         let platform = Arc::new(RealPlatform::new(env.clone()));
+        let place = meet.as_deref().zip(*machines).map(meeting_place).transpose()?;
         let done = match keep_disks {
             true => rebuild_metadata(env, (platform, &config), &access, (goal, node.map(NodeId))).await,
-            false => rebuild(env, (platform, &config), &access, (goal, !read_only)).await,
+            false => rebuild(env, (platform, &config), &access, (goal, !read_only), place.as_ref()).await,
         };
-        let refusal = |error: Error| {
-            if error.kind() == ErrorKind::Exists || (*keep_disks && error.kind() == ErrorKind::Conflict) {
-                Failure { exit: Exit::Unsafe, error }
-            } else {
-                error.into()
-            }
-        };
-        let done = done.map_err(refusal)?;
-        let next =
-            next_steps(&done, (args, data), &config, *keep_disks) + if *read_only { REHEARSAL } else { "" };
+        let done = done.map_err(|error| refusal(error, *keep_disks))?;
+        let next = next_steps(&done, (args.config.as_deref(), data), &config, (*keep_disks, place.as_ref()))
+            + if *read_only { REHEARSAL } else { "" };
         return Ok(with_differences(restored(&done, goal, &next), &done.differences, &config));
     }
     let (archive, _, unlocking) = access.open(env, &configuration(env, args, Path::new("."))?).await?;
@@ -53,10 +50,17 @@ pub async fn run(env: &Env, namespace: &NamespaceRef, command: OfflineArchive) -
     let scratch = Scratch::new(env);
     Ok(match &command {
         OfflineArchive::Get { path, dest, point, .. } => {
-            let recovery =
-                Recovery::of(&timeline, &scratch.space, goal(env, point)?).await.map_err(advised)?;
-            get(env, &ArchivedFiles::new(&archive, recovery, &unlocking.key)?, (namespace, &path.path), dest)
-                .await?
+            let source = (&timeline, &scratch.space, &unlocking.key);
+            get(env, source, (namespace, &path.path, goal(env, point)?), dest).await?
+        }
+        &OfflineArchive::Audit { moment, .. } => {
+            let point = PointArgs { moment, accept_missing_content: false, accept_damage: false };
+            let (at, events) = read_audit_log(&timeline, &scratch.space, goal(env, &point)?).await?;
+            let listing = audit_listing(&events);
+            Outcome {
+                text: format!("{}\nThat is the log of {}.", listing.text.trim_end(), time(at)),
+                ..listing
+            }
         }
         OfflineArchive::Verify { .. } => {
             match verify_archive(env, &timeline, &scratch.space, &unlocking.key, true).await {
@@ -75,6 +79,40 @@ pub async fn run(env: &Env, namespace: &NamespaceRef, command: OfflineArchive) -
         }
         _ => points(&timeline).await?,
     })
+}
+
+/// `admin backup restore`, for an archive: restores its newest point, or that of the named base.
+pub async fn restore_as_backup(
+    env: &Env,
+    request: &RestoreRequest,
+    config: &NodeConfig,
+) -> exit::Result<Outcome> {
+    let ((location, variables), own_key) = (access(&request.place)?, config.data.join(KEY_FILE));
+    let key = request.key.as_deref().or(Some(own_key.as_path()).filter(|path| env.disk.exists(path)));
+    let access = ArchiveAccess { location: &location, variables: &variables, key };
+    if let Some(name) = &request.name {
+        backup::find(&access.open(env, config).await?.0.as_backups(), Some(name)).await?;
+    }
+    let goal =
+        RecoveryGoal { time: request.name.as_deref().map(backup::creation_time), ..RecoveryGoal::default() };
+    let platform = Arc::new(RealPlatform::new(env.clone()));
+    let done = rebuild_metadata(env, (platform, config), &access, (goal, request.node.map(NodeId))).await;
+    let done = done.map_err(|error| refusal(error, true))?;
+    let next = next_steps(&done, (request.config.as_deref(), &request.data), config, (true, None));
+    Ok(with_differences(restored(&done, goal, &next), &done.differences, config))
+}
+
+fn refusal(error: Error, has_disks: bool) -> Failure {
+    if error.kind() == ErrorKind::Exists || (has_disks && error.kind() == ErrorKind::Conflict) {
+        Failure { exit: Exit::Unsafe, error }
+    } else {
+        error.into()
+    }
+}
+
+fn meeting_place((place, machine_count): (&str, u16)) -> Result<MeetingPlace> {
+    let ((location, variables), report) = (access(place)?, Arc::new(|text: &str| eprintln!("{text}")));
+    Ok(MeetingPlace { location, variables, machine_count: machine_count.into(), report })
 }
 
 fn configuration(env: &Env, args: &ArchiveArgs, data: &Path) -> Result<NodeConfig> {
@@ -140,24 +178,40 @@ fn restored(rebuilt: &Rebuilt, goal: RecoveryGoal, next: &str) -> Outcome {
     }
     text += next;
     let json = json!({ "node": node.0, "time_ms": at.0, "newest_ms": newest.0 });
-    Outcome { warnings: damage.iter().map(|e| e.message().to_owned()).collect(), ..Outcome::ok(text, json) }
+    let later = format!(
+        "the archive has gone on since {}: later revocations, holds and erasures are not in force",
+        time(*newest)
+    );
+    let warnings = damage.iter().map(|e| e.message().to_owned()).chain(rebuilt.is_outdated.then_some(later));
+    Outcome { warnings: warnings.collect(), ..Outcome::ok(text, json) }
 }
 
 fn next_steps(
     done: &Rebuilt,
-    (args, data): (&ArchiveArgs, &Path),
+    (file, data): (Option<&Path>, &Path),
     config: &NodeConfig,
-    has_disks: bool,
+    (has_disks, place): (bool, Option<&MeetingPlace>),
 ) -> String {
-    let rest = if has_disks { "then all other nodes" } else { "and add the other nodes with join tokens" };
-    let start = match &args.config {
+    let rest = match place {
+        Some(MeetingPlace { location, machine_count, .. }) => &format!(
+            "and the same on the others: each of the {machine_count} has the only copy of its share until the cluster \
+             is healthy. Then delete {location}, and add further nodes with join tokens"
+        ),
+        None if has_disks => "then all other nodes",
+        None => "and add the other nodes with join tokens",
+    };
+    let start = match file {
         Some(path) => format!("Start it with `cloudsync node --config {}`, {rest}.\n", path.display()),
         None => format!("Start it with `cloudsync up --data {}`.\n", data.display()),
     };
     let (profile, count) = (config.cluster.profile, config.disks.len());
     let state = match has_disks {
         true => "It takes in what the disks hold, and fetches only the rest from the archive".to_owned(),
-        false if args.config.is_some() && count < profile.n() => format!(
+        false if place.is_some() => format!(
+            "With {} disks among them, they serve all files, and fetch content from the archive",
+            profile.n()
+        ),
+        false if file.is_some() && count < profile.n() => format!(
             "It has {}, and the profile {profile} needs {}. It serves larger files and fetches content only once those have joined",
             counted(count as u64, "disk"),
             profile.n()

@@ -75,6 +75,7 @@ fn summary(args: &PlanArgs, estimate: &Estimate) -> String {
                 grouped(upkeep.archive_put_count)
             ),
         ),
+        ("restore", format!("{} for the metadata, on one region's machines", time(upkeep.restore_seconds))),
         ("each disk", format!("{repair} to rebuild, {scrub}/s to scrub")),
     ])
 }
@@ -110,11 +111,13 @@ fn as_json(estimate: &Estimate) -> Value {
             "devices": whole(load.devices),
             "commits_per_s": whole(load.commit_rate),
             "bytes_per_s": whole(load.byte_rate),
+            "disk_operations_per_s": whole(load.disk_operation_rate),
         },
         "monthly_bytes": { "to_clients": whole(load.to_clients), "between_regions": whole(load.between_regions) },
         "upkeep": {
             "mark_s": whole(upkeep.mark_seconds),
             "backup_s": whole(upkeep.backup_seconds),
+            "restore_s": whole(upkeep.restore_seconds),
             "repair_s": whole(upkeep.repair_seconds),
             "scrub_bytes_per_s": whole(upkeep.scrub_byte_rate),
         },

@@ -168,6 +168,13 @@ pub enum OfflineArchive {
         /// Which node this was, if its data directory is lost too; defaults to the first meta node
         #[arg(long, value_name = "ID", requires = "keep_disks")]
         node: Option<u64>,
+        /// Share the work and the metadata among this many machines, at least 3, each of which runs the same command
+        #[arg(long, value_name = "COUNT", requires_all = ["meet", "config"], conflicts_with_all = ["keep_disks", "ago"],
+            value_parser = clap::value_parser!(u16).range(3..=types::limits::NODE_COUNT_MAX as i64))]
+        machines: Option<u16>,
+        /// An empty directory or s3://BUCKET/PREFIX that all those machines can write to, for this restore alone
+        #[arg(long, value_name = "PLACE", requires = "machines")]
+        meet: Option<String>,
     },
     /// Read files out of the archive, from the namespace given with --namespace
     Get {
@@ -182,6 +189,15 @@ pub enum OfflineArchive {
         /// Which second to take.
         #[command(flatten)]
         point: PointArgs,
+    },
+    /// Show the audit log as it was at a time, with the entries that have expired since, and check its chain
+    Audit {
+        /// Where it is, and what opens it.
+        #[command(flatten)]
+        archive: ArchiveArgs,
+        /// Which second to take.
+        #[command(flatten)]
+        moment: MomentArgs,
     },
     /// List the times that can be restored
     Points {

@@ -284,8 +284,13 @@ pub async fn audit(session: &Session, request: AuditRequest) -> exit::Result<Out
     };
     let events: Vec<AuditEvent> =
         session.cluster.list_audit_events().await?.into_iter().filter(is_selected).collect();
+    Ok(audit_listing(&events))
+}
+
+/// A row for each event.
+pub fn audit_listing(events: &[AuditEvent]) -> Outcome {
     let mut table = Table::new(&["time", "who", "from", "what", "to", "detail"]);
-    for event in &events {
+    for event in events {
         let from = event.actor.from.map(|from| from.to_string()).unwrap_or_default();
         table.row([
             time(event.time),
@@ -296,7 +301,7 @@ pub async fn audit(session: &Session, request: AuditRequest) -> exit::Result<Out
             event.detail.clone(),
         ]);
     }
-    Ok(Outcome::ok(table.render(), events.iter().map(audit_event_json).collect()))
+    Outcome::ok(table.render(), events.iter().map(audit_event_json).collect())
 }
 
 /// Gives the administrator temporary read access to the session's namespace.

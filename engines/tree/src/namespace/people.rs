@@ -46,7 +46,7 @@ pub(super) use access::{copy_access, move_reach};
 pub use access::{grants, list_access, list_reach, quota, remaining_quota};
 pub use account::{Account, account, find_tenant, list_accounts};
 pub use audit::{append_audit_event, deliver_audit_event, fetch_audit_chain, list_audit_events};
-pub use carry::{Trees, carry};
+pub use carry::{Erased, Hindsight, Trees, carry, erased};
 pub use device::{Device, device, list_devices};
 pub(super) use device_id::next_device;
 pub use directory::{find_people, standing};

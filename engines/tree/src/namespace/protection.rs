@@ -12,7 +12,7 @@ mod hidden_row;
 mod history;
 pub(super) mod legal_hold;
 mod obstacles;
-pub(super) mod restored;
+pub(crate) mod restored;
 mod rules;
 pub(super) mod tops;
 

@@ -24,8 +24,8 @@ use crate::row::load;
 /// What the rebuilt cluster begins with.
 #[derive(Clone, Debug)]
 pub struct NewSite {
-    /// Its first node.
-    pub node: NewNode,
+    /// Its first nodes, each with the tree partitions that it has loaded. The first has the root, and all other trees.
+    pub nodes: Vec<(NewNode, BTreeSet<PartitionId>)>,
     /// See [`super::restored_epoch`].
     pub epoch: Epoch,
     /// Redundancy of every chunk. All content is stored anew, so it may differ from before.
@@ -56,10 +56,11 @@ fn rewrite(draft: &mut Draft<'_>, site: NewSite) -> Result<ClusterMap, Failure> 
     for node in old.map.nodes.keys() {
         certificates::revoke_all_of(draft, &Identity::Node(*node))?;
     }
-    let node = NodeId(old.node_count + RESTORE_ID_GAP + 1);
-    let map = new_map(&old.map, node, &site);
+    let first = old.node_count + RESTORE_ID_GAP + 1;
+    let nodes = Vec::from_iter((first..).map(NodeId).take(site.nodes.len()));
+    let map = new_map(&old.map, &nodes, &site);
     draft.put(row::MAP, &map);
-    draft.put(row::NODE_COUNT, &node.0);
+    draft.put(row::NODE_COUNT, &(first + nodes.len() as u64 - 1));
     draft.put(row::DISK_COUNT, &(old.disk_count + RESTORE_ID_GAP));
     [row::UNCLAIMED, row::LAYOUT, row::GC_LEDGER].into_iter().for_each(|key| draft.delete(key));
     let growth = Growth { splits: growth::adopt_empty(&map), ..Growth::default() };
@@ -83,7 +84,7 @@ fn rewrite(draft: &mut Draft<'_>, site: NewSite) -> Result<ClusterMap, Failure> 
 }
 
 /// The root and the tree partitions keep their ids. The index has those in between, and at least as many as one region had.
-fn new_map(old: &ClusterMap, node: NodeId, site: &NewSite) -> ClusterMap {
+fn new_map(old: &ClusterMap, nodes: &[NodeId], site: &NewSite) -> ClusterMap {
     let owners = site.tree.ranges.iter().map(|range| range.partition);
     let trees = BTreeSet::from_iter(old.of_kind(PartitionKind::Tree).chain(owners));
     let index_count = old.stores().next().map_or(1, |store| store.partitions().len());
@@ -94,16 +95,21 @@ fn new_map(old: &ClusterMap, node: NodeId, site: &NewSite) -> ClusterMap {
             id if trees.contains(&id) => PartitionKind::Tree,
             _ => PartitionKind::Index,
         };
-        Partition { id, kind, voters: vec![node] }
+        let at = match kind {
+            PartitionKind::Index => id.0 as usize % nodes.len(),
+            _ => site.nodes.iter().position(|(_, loaded)| loaded.contains(&id)).unwrap_or(0),
+        };
+        Partition { id, kind, voters: vec![nodes[at]] }
     };
     let partitions = Vec::from_iter((0..=last).map(PartitionId).map(partition));
     let index = partitions.iter().filter(|partition| partition.kind == PartitionKind::Index);
     let index = Vec::from_iter(index.map(|partition| partition.id));
+    let info = |(node, _): &(NewNode, _)| NodeInfo { up: true, confirmed: true, ..change::node(node) };
     ClusterMap {
         epoch: site.epoch,
         profile: site.profile,
         pg_count: site.pg_count,
-        nodes: BTreeMap::from([(node, NodeInfo { up: true, confirmed: true, ..change::node(&site.node) })]),
+        nodes: nodes.iter().copied().zip(site.nodes.iter().map(info)).collect(),
         disks: BTreeMap::new(),
         table: None,
         relaxed_count: 0,

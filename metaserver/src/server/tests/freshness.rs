@@ -169,6 +169,7 @@ fn check_history_responses(table: &str) {
         ArchiveChunks NotFound
         RefillPartition NotFound
         MeasurePartitions ok
+        PruneArchive NotFound
         ChangeHold Denied
         ListHolds Denied
         RelayHolds StaleEpoch

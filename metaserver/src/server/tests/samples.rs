@@ -409,9 +409,10 @@ fn history_requests() -> Vec<Request> {
             Default::default(),
             Default::default(),
         )),
-        of(proto::upkeep::ArchiveChunks(place, Vec::new(), Default::default())),
+        of(proto::upkeep::ArchiveChunks(place.clone(), Vec::new(), Default::default())),
         of(proto::upkeep::RefillPartition::default()),
         of(proto::upkeep::MeasurePartitions::default()),
+        of(proto::upkeep::PruneArchive(place, proto::upkeep::PruneStep::Release(0), Default::default())),
     ]
 }
 

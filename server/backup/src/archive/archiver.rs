@@ -102,6 +102,24 @@ impl Archiver {
         }
     }
 
+    /// Makes a base that serves as a backup.
+    pub fn make_base(&self) -> impl Future<Output = Result<()>> + Send + use<> {
+        let (shared, writers) = (Arc::downgrade(&self.shared), self.shared.session.subscribe());
+        async move {
+            let stopped = || {
+                let why = shared.upgrade().and_then(|shared| shared.problems.first());
+                Error::unavailable(why.unwrap_or_else(|| "the archiver is starting".to_owned()))
+            };
+            let session = writers.borrow().clone().ok_or_else(stopped)?;
+            let mut writers = writers;
+            tokio::select! {
+                biased;
+                made = session.make_base() => made,
+                _ = writers.changed() => Err(stopped()),
+            }
+        }
+    }
+
     /// Starts a task; false if it has been started before. `Busy` during another.
     pub fn start_task(&mut self, id: u64, task: ArchiveTask) -> Result<bool> {
         let no_archive =
@@ -145,6 +163,7 @@ impl Shared {
                 never = session.copy() => match never {},
                 never = session.keep_locked() => match never {},
                 never = session.keep_up() => match never {},
+                never = session.keep_pruned() => match never {},
             };
             self.session.send_replace(None);
             info!("the archiver starts again: {why}");

@@ -55,7 +55,9 @@ impl Session {
         if workers.is_empty() {
             workers.push(None);
         }
-        let count = orders.len().div_ceil(workers.len()).clamp(OBJECTS_IN_FLIGHT, ARCHIVE_BATCH_COUNT_MAX);
+        // Equal batches, so that all nodes end together.
+        let share = orders.len().div_ceil(workers.len()).max(OBJECTS_IN_FLIGHT);
+        let count = share.div_ceil(share.div_ceil(ARCHIVE_BATCH_COUNT_MAX));
         let batches = &Mutex::new(orders.chunks(count));
         let next = || batches.lock().expect("lock poisoned").next();
         let work = |worker: Option<NodeId>| async move {

@@ -63,6 +63,7 @@ impl Session {
             scratch,
             unlock,
             is_full,
+            turn: self.now().0 / self.site.day_ms(),
             live,
             report,
             damage: &mut damage,

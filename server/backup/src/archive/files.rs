@@ -1,19 +1,26 @@
 //! Reads files and objects out of a past state, with their content from the archive.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
 use chunk::manifest::{Content, Manifest, parse_node};
 use futures::stream::{self, BoxStream, StreamExt, TryStreamExt};
+use proto::accounts::login_slot;
 use proto::buckets::{ListObjects, Listed, ObjectEntry, ObjectMark, OpenObject, Span};
 use proto::keys::{Keys, UnlockKey};
 use proto::namespace::{Attributes, DirRef, Entry, Freshness, Kind, ListDir, OrderBy, PageToken, View};
 use tree::namespace;
-use types::{ChunkId, Error, Login, Name, NamespaceId, NamespaceName, Path, Principal, Result, Scope, Seq};
+use types::{
+    ChunkId, Error, Login, Name, NamespaceId, NamespaceName, Path, Principal, Result, Scope, Seq, Slot,
+};
 
 use super::objects::Archive;
-use super::recovery::Recovery;
+use super::recovery::{Recovery, RecoveryGoal};
+use super::replay::PastState;
+use super::scratch::ScratchSpace;
+use super::selection::Selection;
+use super::timeline::Timeline;
 use crate::limits::{RECOVERED_CHUNKS_IN_FLIGHT, RECOVERED_PAGE_COUNT};
 use crate::store::if_found;
 
@@ -22,6 +29,8 @@ pub struct ArchivedFiles {
     archive: Archive,
     recovery: Recovery,
     keys: Keys,
+    /// The partitions that a read has needed in vain.
+    wanted: Mutex<Selection>,
 }
 
 /// A folder, file, link or object.
@@ -51,10 +60,35 @@ enum Todo {
 }
 
 impl ArchivedFiles {
-    /// What any history has destroyed or erased stays unreadable.
-    pub fn new(archive: &Archive, recovery: Recovery, unlock: &UnlockKey) -> Result<Arc<Self>> {
-        let keys = tree::root::open_ring(&recovery.key_ring(unlock)?, unlock)?;
-        Ok(Arc::new(Self { archive: archive.clone(), recovery, keys }))
+    /// Replays the partitions that `read` needs, which is called again after each that it has lacked, and may block. A small
+    /// cluster is replayed whole. What any history has destroyed or erased stays unreadable.
+    pub async fn open<T: Send + 'static>(
+        (timeline, scratch): (&Timeline, &ScratchSpace),
+        goal: RecoveryGoal,
+        unlock: &UnlockKey,
+        read: impl Fn(&Arc<Self>) -> Result<T> + Clone + Send + Sync + 'static,
+    ) -> Result<(Arc<Self>, T)> {
+        let is_small = timeline.batches(scratch).await?.len() == 1;
+        let first = if is_small { Selection::all() } else { Selection::default() };
+        let mut recovery = Recovery::of_some(timeline, scratch, goal, first).await?;
+        loop {
+            let keys = tree::root::open_ring(&recovery.key_ring(unlock)?, unlock)?;
+            let files = Arc::new(Self {
+                archive: timeline.archive.clone(),
+                recovery,
+                keys,
+                wanted: Mutex::default(),
+            });
+            let read = read.clone();
+            let (found, files) = env::task::blocking(move || Ok((read(&files), files))).await?;
+            let wanted = std::mem::take(&mut *files.wanted.lock().expect("lock poisoned"));
+            if wanted.is_empty() {
+                return Ok((files, found?));
+            }
+            drop(found);
+            recovery = Arc::into_inner(files).expect("a read keeps no reference outside its result").recovery;
+            recovery.widen(timeline, scratch, wanted).await?;
+        }
     }
 
     /// The state that the files are from.
@@ -64,14 +98,12 @@ impl ArchivedFiles {
 
     /// The namespace that had this name.
     pub fn namespace(&self, name: &NamespaceName) -> Result<NamespaceId> {
-        namespace::find_namespace(self.recovery.then.of_slot(proto::catalog::name_slot(name))?, name)
+        namespace::find_namespace(self.of_slot(&self.recovery.then, proto::catalog::name_slot(name))?, name)
     }
 
     /// A person's home.
     pub fn home(&self, login: &Login) -> Result<NamespaceId> {
-        Ok(namespace::account(self.recovery.then.of_slot(proto::accounts::login_slot(login))?, login)?
-            .info
-            .home)
+        Ok(namespace::account(self.of_slot(&self.recovery.then, login_slot(login))?, login)?.info.home)
     }
 
     /// Whether a namespace held objects instead of files.
@@ -148,7 +180,22 @@ impl ArchivedFiles {
     }
 
     fn rows(&self, id: NamespaceId) -> Result<&dyn kv::Read> {
-        self.recovery.then.of_slot(id.slot())
+        self.of_slot(&self.recovery.then, id.slot())
+    }
+
+    fn of_slot<'a>(&self, state: &'a PastState, slot: Slot) -> Result<&'a dyn kv::Read> {
+        state.find(slot)?.map_err(|more| {
+            self.wanted.lock().expect("lock poisoned").add(more);
+            Error::internal(format!("the partition of slot {slot} has not been loaded"))
+        })
+    }
+
+    /// Only the partitions that have the login at the end of each history know.
+    fn is_erased(&self, login: &Login, home: NamespaceId) -> Result<bool> {
+        for end in self.recovery.ends.iter().chain(&self.recovery.earlier_ends) {
+            self.of_slot(end, login_slot(login))?;
+        }
+        Ok(self.recovery.legacy.erased.contains(&(login.clone(), home)))
     }
 
     /// `Denied` if the owner has been erased since (I-ERASE).
@@ -157,7 +204,7 @@ impl ArchivedFiles {
         self.keys.current(head.tenant)?;
         if let Ok(Principal::User(login)) = Principal::parse(&head.owner)
             && let Some(home) = if_found(self.home(&login))?
-            && self.recovery.legacy.erased.contains(&(login.clone(), home))
+            && self.is_erased(&login, home)?
         {
             return Err(Error::denied(format!(
                 "{login} has been erased, so their files cannot be recovered"

@@ -1,136 +1,262 @@
-//! Finds the archived chunks that pruning may delete.
+//! Finds and deletes the archived chunks that nothing needs, with all meta nodes (decision 0078).
 //!
 //! An index says what the disks held, which can be less than files need: a restore may be incomplete, or a region gone.
 //! The archive then has the only copy. So a chunk stays if an index or the log lists it, or if any file refers to it.
 
-use std::collections::BTreeSet;
-use std::ops::RangeInclusive;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Mutex, MutexGuard};
 
-use client::Cluster;
-use futures::TryStreamExt;
-use proto::archive::ReferencePage;
-use proto::block::ChunkKind;
+use bytes::Bytes;
+use env::mutant::Mutant;
+use futures::future::{join_all, try_join_all};
+use jobs::{Advance, Job};
 use proto::map::PartitionKind;
-use tree::namespace::References;
-use types::{ChunkId, ChunkKey, Error, Result};
+use proto::upkeep::{JobKind, MarkHolder, MarkSource, PruneArchive, PruneStep, PruneStepDone, TagRange};
+use types::{Error, NodeId, Result, Scope};
 
-use super::inventory::Inventory;
-use super::objects::{Archive, ContentName, is_damage};
-use super::refill::live_references;
-use super::segment::ArchiveBase;
+use super::objects::ContentName;
+use super::scan::ask;
+use super::segment::Catalog;
+use super::session::Session;
+use crate::crew::Crew;
+use crate::limits::{OBJECTS_IN_FLIGHT, SEGMENT_FOLDER_COUNT};
 use crate::locations::load_record;
-use crate::verify::Rows;
 
-/// What says which chunks are needed since the last base.
-pub enum Since<'a> {
-    /// These segments.
-    Log(RangeInclusive<u64>),
-    /// The files that the cluster has now, when all of the log has expired.
-    Files(&'a Cluster),
+/// The search in as many ranges as there are nodes to hold them.
+struct Pass<'a> {
+    session: &'a Session,
+    kept: &'a Catalog,
+    job: &'a Job,
+    crew: &'a Crew,
+    /// Those that have had every mark, and still have unmarked names.
+    holders: Mutex<BTreeMap<NodeId, MarkHolder>>,
+    /// Those whose range is left for another pass, each with the reason.
+    failed: Mutex<Vec<(NodeId, TagRange, Error)>>,
 }
 
-/// What none of these bases needs, nor anything since.
-pub async fn find_garbage(
-    archive: &Archive,
-    bases: &[ArchiveBase],
-    inventory: Inventory,
-    since: Since<'_>,
-) -> Result<Vec<ContentName>> {
-    let is_marked = vec![false; inventory.0.len()];
-    let mut marks = ArchiveMarks { archive, inventory, is_marked, followed: BTreeSet::new() };
-    match since {
-        Since::Log(log) => {
-            let mut segments = archive.segments(log);
-            while let Some((_, segment, _)) = segments.try_next().await? {
-                segment.chunks().for_each(|(chunk, _)| marks.mark(chunk));
-            }
-        }
-        Since::Files(cluster) => marks.mark_files(cluster).await?,
+/// Notes the chunks that are copied, for as long as it lives.
+pub struct Sparing<'a>(&'a Session);
+
+impl Drop for Sparing<'_> {
+    fn drop(&mut self) {
+        *self.0.spared() = None;
     }
-    for kind in [PartitionKind::Index, PartitionKind::Tree] {
-        for (age, base) in bases.iter().rev().enumerate() {
-            if marks.is_marked.contains(&false) {
-                marks.mark_base(base, kind, age == 0).await?;
-            }
-        }
-    }
-    let all = marks.inventory.0.into_iter().zip(marks.is_marked);
-    Ok(all.filter(|(_, is_marked)| !is_marked).map(|(name, _)| name).collect())
 }
 
-/// The chunks that rows of an index list.
-pub fn chunks_in(pages: &[Rows]) -> Result<Vec<(ChunkKey, ChunkKind)>> {
-    pages
-        .iter()
-        .flatten()
-        .filter_map(|(key, value)| tree::index::chunk_in_row(key, value).transpose())
-        .collect()
-}
-
-struct ArchiveMarks<'a> {
-    archive: &'a Archive,
-    inventory: Inventory,
-    /// By position in the inventory.
-    is_marked: Vec<bool>,
-    /// The manifest nodes that have been read. Most are in every base.
-    followed: BTreeSet<ChunkId>,
-}
-
-impl ArchiveMarks<'_> {
-    fn mark(&mut self, chunk: ChunkKey) {
-        if let Ok(at) = self.inventory.0.binary_search(&self.archive.name_of(chunk)) {
-            self.is_marked[at] = true;
-        }
+impl Session {
+    pub fn begin_sparing(&self) -> Sparing<'_> {
+        *self.spared() = Some(BTreeSet::new());
+        Sparing(self)
     }
 
-    async fn mark_files(&mut self, cluster: &Cluster) -> Result<()> {
-        let (slots, mut pages) = (cluster.map().tree.clone(), live_references(cluster));
-        while let Some(ReferencePage { chunks, mut nodes, .. }) = pages.try_next().await? {
-            // One that has not been archived has no child that only the archive holds.
-            nodes.retain(|id| !self.inventory.copies_of(self.archive, id).is_empty());
-            self.mark_content(References { chunks, nodes, ..References::default() }, true).await?;
-        }
-        if slots == cluster.map().tree {
-            Ok(())
-        } else {
-            Err(Error::unavailable("slots have moved meanwhile"))
-        }
+    /// Ends a sweep, for a base whose chunks the log does not account for.
+    pub async fn end_sweep(&self) {
+        let _no_deletion = self.content.read().await;
+        *self.spared() = None;
     }
 
-    async fn mark_base(&mut self, base: &ArchiveBase, kind: PartitionKind, is_newest: bool) -> Result<()> {
-        let bases = self.archive.bases();
-        for partition in
-            load_record(&bases, &base.name).await?.partitions.iter().filter(|one| one.kind == kind)
-        {
-            let mut reader = partition.reader(&bases, &base.name);
-            while let Some(pages) = reader.next().await? {
-                if kind == PartitionKind::Index {
-                    chunks_in(&pages)?.into_iter().for_each(|(chunk, _)| self.mark(chunk));
-                } else {
-                    let mut content = References::default();
-                    pages.iter().flatten().try_for_each(|(key, value)| content.add_row(key, value))?;
-                    self.mark_content(content, is_newest).await?;
+    fn spared(&self) -> MutexGuard<'_, Option<BTreeSet<u128>>> {
+        self.spared.lock().expect("lock poisoned")
+    }
+
+    /// Deletes the chunks that no base and no segment needs. False if it was ended before that.
+    pub async fn sweep(&self, kept: &Catalog, _sparing: Sparing<'_>) -> Result<bool> {
+        let (site, crew, job) = (&*self.site, &Crew::new(1), &self.site.jobs.begin(JobKind::Pruning));
+        // Its own node is the last resort: the others may be down, or of an earlier release.
+        let mut nodes = crew.workers(&site.cluster.map());
+        nodes.retain(|node| *node != site.node);
+        nodes.insert(0, site.node);
+        let mut ranges = self.archive.tag_ranges(site.scratch.budget.name_count, nodes.len()).await?;
+        while !ranges.is_empty() && self.spared().is_some() {
+            let shares =
+                nodes.iter().copied().zip(ranges.split_off(ranges.len().saturating_sub(nodes.len())));
+            let pass =
+                Pass { session: self, kept, job, crew, holders: Mutex::default(), failed: Mutex::default() };
+            pass.run(shares.collect()).await?;
+            for (node, range, why) in pass.failed.into_inner().expect("lock poisoned") {
+                if node == site.node {
+                    return Err(why);
                 }
+                tracing::info!(%node, "other nodes take over a part of pruning: {why}");
+                nodes.retain(|other| *other != node);
+                ranges.push(range);
             }
+        }
+        Ok(self.spared().is_some())
+    }
+
+    async fn delete_unless_spared(&self, garbage: &[(u128, Scope)]) -> Result<()> {
+        let _no_drill = self.reading.lock().await;
+        for batch in garbage.chunks(OBJECTS_IN_FLIGHT) {
+            let _no_copy = self.content.write().await;
+            let is_spared = |tag| self.spared().as_ref().is_none_or(|tags| tags.contains(&tag));
+            let doomed = batch.iter().filter(|(tag, _)| !is_spared(*tag));
+            let names = Vec::from_iter(doomed.map(|&(tag, scope)| ContentName { tag, scope }.to_string()));
+            try_join_all(names.iter().map(|name| self.archive.store.delete(name))).await?;
         }
         Ok(())
     }
+}
 
-    /// A row does not name its tenant, so this marks every tenant's copy.
-    async fn mark_content(&mut self, mut todo: References, is_live: bool) -> Result<()> {
-        loop {
-            for id in todo.chunks.drain(..) {
-                self.is_marked[self.inventory.copies_of(self.archive, &id)].fill(true);
+impl Pass<'_> {
+    async fn run(&self, shares: Vec<(NodeId, TagRange)>) -> Result<()> {
+        let list =
+            |(node, range): (NodeId, TagRange)| (node, (node, range.clone(), PruneStep::List(None, range)));
+        self.job
+            .run("listing the content", shares.into_iter().map(list).collect(), |it| self.list(it))
+            .await?;
+        let all = self.present_holders();
+        let swept = self.mark_and_delete().await;
+        join_all(all.iter().map(|holder| self.ask(holder.node, PruneStep::Release(holder.token)))).await;
+        swept
+    }
+
+    async fn list(&self, (node, range, step): Listing) -> Result<Advance<Listing, ()>> {
+        match self.ask(node, step).await {
+            Ok(PruneStepDone { next: Some(next), .. }) => return Ok(Advance::Next((node, range, next))),
+            Ok(PruneStepDone { token, .. }) => {
+                self.holders().insert(node, MarkHolder { node, token, range });
             }
-            let Some(id) = todo.nodes.pop() else { return Ok(()) };
-            if self.followed.insert(id) {
-                todo.chunks.push(id);
-                match self.inventory.read(self.archive, id).await {
-                    // Any chunk may be its child. That stops pruning for as long as the file exists, but not for years.
-                    Err(e) if is_damage(&e) && !is_live => {}
-                    read => todo.add_node(&read?)?,
-                }
+            Err(e) => self.failed.lock().expect("lock poisoned").push((node, range, e)),
+        }
+        Ok(Advance::Done(()))
+    }
+
+    /// The cheapest sources come first, and usually leave nothing for the others.
+    async fn mark_and_delete(&self) -> Result<()> {
+        let (cluster, newest) = (&self.session.site.cluster, self.kept.bases.len().saturating_sub(1));
+        let map = cluster.map();
+        if self.kept.first == u64::MAX {
+            // All of the log has expired.
+            let rows =
+                map.of_kind(PartitionKind::Tree).map(|id| (id.0.into(), MarkSource::Rows(id, Bytes::new())));
+            self.mark("reading the files", rows.collect()).await?;
+            if map.tree != cluster.map().tree {
+                return Err(Error::unavailable("slots have moved meanwhile"));
+            }
+        } else {
+            self.mark("reading the log", self.log()).await?;
+        }
+        for (phase, kind, bases) in [
+            ("reading the newest index", PartitionKind::Index, newest..usize::MAX),
+            ("reading the older indexes", PartitionKind::Index, 0..newest),
+            ("reading the files of each day", PartitionKind::Tree, 0..usize::MAX),
+        ] {
+            if !self.holders().is_empty() {
+                self.mark(phase, self.partitions(kind, bases).await?).await?;
             }
         }
+        // One after the other, since each batch of deletions holds up the copying of new content.
+        let own = self.session.site.node;
+        let tasks =
+            self.present_holders().into_iter().map(|it| (own, (it.node, PruneStep::Collect(it.token, 0))));
+        self.job.run("deleting", tasks.collect(), |it| self.delete(it)).await.map(drop)
+    }
+
+    /// To be called after the listing: a chunk is in the log before it is copied.
+    fn log(&self) -> Vec<(u64, MarkSource)> {
+        let state = self.session.state.borrow();
+        let (first, end) = (state.catalog.first, state.next.0);
+        let part = |start: u64| {
+            (start / SEGMENT_FOLDER_COUNT, MarkSource::Log(start..end.min(start + SEGMENT_FOLDER_COUNT)))
+        };
+        (first..end).step_by(SEGMENT_FOLDER_COUNT as usize).map(part).collect()
+    }
+
+    /// The partitions of one kind in the bases at some positions, the newest first.
+    async fn partitions(
+        &self,
+        kind: PartitionKind,
+        positions: std::ops::Range<usize>,
+    ) -> Result<Vec<(u64, MarkSource)>> {
+        let (all, bases, mut sources) = (&self.kept.bases, self.session.archive.bases(), Vec::new());
+        for at in (positions.start..positions.end.min(all.len())).rev() {
+            let record = load_record(&bases, &all[at].name).await?;
+            for copied in record.partitions.iter().filter(|copied| copied.kind == kind) {
+                let source = MarkSource::Base {
+                    name: all[at].name.clone(),
+                    partition: (copied.id, kind, copied.level),
+                    files: 0..copied.files.len() as u32,
+                    followed_count: 0,
+                    is_newest: at + 1 == all.len(),
+                };
+                sources.push((copied.id.0.into(), source));
+            }
+        }
+        Ok(sources)
+    }
+
+    /// Reads sources, those with the same number on the same node. Then lets the holders go that have no garbage left.
+    async fn mark(&self, phase: &'static str, sources: Vec<(u64, MarkSource)>) -> Result<()> {
+        let site = &self.session.site;
+        let mut workers = self.crew.workers(&site.cluster.map());
+        workers.retain(|node| *node != site.node);
+        let task = |(number, source): (u64, MarkSource)| {
+            let node = number.checked_rem(workers.len() as u64).map_or(site.node, |at| workers[at as usize]);
+            (node, (node, source))
+        };
+        self.job.run(phase, sources.into_iter().map(task).collect(), |it| self.scan(it)).await?;
+        let look = |MarkHolder { node, token, .. }: MarkHolder| async move {
+            match self.ask(node, PruneStep::Collect(token, 0)).await {
+                Ok(done) if done.garbage.is_empty() => _ = self.holders().remove(&node),
+                Ok(_) => {}
+                Err(e) => self.fail(node, e),
+            }
+        };
+        join_all(self.present_holders().into_iter().map(look)).await;
+        Ok(())
+    }
+
+    async fn scan(&self, (node, source): (NodeId, MarkSource)) -> Result<Advance<(NodeId, MarkSource), ()>> {
+        let (Session { site, archive, place, .. }, holders) = (self.session, self.present_holders());
+        if holders.is_empty() || self.session.spared().is_none() {
+            return Ok(Advance::Done(()));
+        }
+        let order = PruneArchive(place.clone(), PruneStep::Scan(holders, source), Default::default());
+        let here = site.pruner.take(&site.cluster, archive, order.clone());
+        let done = self.crew.take(&site.cluster, Some((node, order)), here).await?;
+        for node in done.missed.into_iter().filter(|_| !Mutant::PrunedUnmarked.is_planted()) {
+            self.fail(node, Error::unavailable(format!("node {node} has missed some marks")));
+        }
+        Ok(match done.next {
+            Some(PruneStep::Scan(_, rest)) => Advance::Next((node, rest)),
+            _ => Advance::Done(()),
+        })
+    }
+
+    async fn delete(&self, (node, step): (NodeId, PruneStep)) -> Result<Advance<(NodeId, PruneStep), ()>> {
+        let Ok(done) = self.ask(node, step).await.map_err(|e| self.fail(node, e)) else {
+            return Ok(Advance::Done(()));
+        };
+        self.session.delete_unless_spared(&done.garbage).await?;
+        Ok(done.next.map_or(Advance::Done(()), |next| Advance::Next((node, next))))
+    }
+
+    async fn ask(&self, node: NodeId, step: PruneStep) -> Result<PruneStepDone> {
+        let Session { site, archive, place, .. } = self.session;
+        match node == site.node {
+            true => {
+                site.pruner
+                    .take(&site.cluster, archive, PruneArchive(place.clone(), step, Default::default()))
+                    .await
+            }
+            false => ask(&site.cluster, (node, place), step).await,
+        }
+    }
+
+    fn fail(&self, node: NodeId, why: Error) {
+        let lost = self.holders().remove(&node);
+        self.failed.lock().expect("lock poisoned").extend(lost.map(|holder| (node, holder.range, why)));
+    }
+
+    fn present_holders(&self) -> Vec<MarkHolder> {
+        self.holders().values().cloned().collect()
+    }
+
+    fn holders(&self) -> MutexGuard<'_, BTreeMap<NodeId, MarkHolder>> {
+        self.holders.lock().expect("lock poisoned")
     }
 }
+
+/// A node, its range, and its next step.
+type Listing = (NodeId, TagRange, PruneStep);

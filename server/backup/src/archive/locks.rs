@@ -6,6 +6,8 @@ use env::time::{sleep, timeout};
 use futures::stream::{self, StreamExt, TryStreamExt};
 use types::Result;
 
+use super::inventory::Inventory;
+use super::objects::ContentName;
 use super::session::{Session, SessionState};
 use crate::limits::{ARCHIVE_BASE_PAUSE, ARCHIVE_LOCK_CHECK_PERIOD, OBJECTS_IN_FLIGHT};
 
@@ -36,12 +38,17 @@ impl Session {
         }
         let until = now.plus(2 * period_ms);
         store.extend_lock("archive", until).await?;
-        let mut folders = ["base/", "content/", "log/", "notes/"].map(String::from).to_vec();
+        let extend = |name: String| async move { store.extend_lock(&name, until).await };
+        for range in self.archive.tag_ranges(self.site.scratch.budget.name_count, 1).await? {
+            let names = Inventory::list(&self.archive, range).await?.names.into_iter();
+            let extend = |name: ContentName| extend(name.to_string());
+            stream::iter(names).map(extend).buffer_unordered(OBJECTS_IN_FLIGHT).try_collect::<()>().await?;
+        }
+        let mut folders = ["base/", "log/", "notes/"].map(String::from).to_vec();
         while let Some(folder) = folders.pop() {
             let found = store.list(&folder).await?;
             folders.extend(found.folders.iter().map(|name| format!("{folder}{name}/")));
             let names = Vec::from_iter(found.objects.keys().map(|name| format!("{folder}{name}")));
-            let extend = |name: String| async move { store.extend_lock(&name, until).await };
             stream::iter(names).map(extend).buffer_unordered(OBJECTS_IN_FLIGHT).try_collect::<()>().await?;
         }
         self.archive.change_notes(|notes| notes.locked = (now, period_ms)).await

@@ -178,6 +178,15 @@ impl Archive {
         Self::open(env, location, variables, key).await
     }
 
+    /// The names of the bases at a location, which takes no key.
+    pub async fn base_names(
+        env: &Env,
+        location: &str,
+        variables: &[(String, String)],
+    ) -> Result<Vec<String>> {
+        Ok(open_store(env, location, variables, None)?.list(&in_bases("")).await?.folders)
+    }
+
     /// `Corrupt` if the object that identifies it is no longer intact.
     pub(super) async fn check_header(&self) -> Result<()> {
         let header = read_intact(&*self.store, HEADER, |bytes| ArchiveHeader::decode(&bytes)).await?;

@@ -1,26 +1,54 @@
 //! Deletes what an archive no longer keeps, which needs no space in it.
 
-use std::collections::BTreeSet;
+use std::convert::Infallible;
 
-use futures::future::try_join_all;
+use env::time::sleep;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use types::{Error, Result};
 
-use super::garbage::{Since, find_garbage};
-use super::inventory::Inventory;
+use super::notes::Legacy;
 use super::recovery::{RecoveryGoal, Search};
 use super::retention::pruned;
 use super::segment::{Catalog, segment_folder, segment_name};
 use super::session::Session;
 use super::timeline::Timeline;
-use crate::limits::{OBJECTS_IN_FLIGHT, SEGMENT_FOLDER_COUNT};
+use crate::limits::{OBJECTS_IN_FLIGHT, PRUNE_PAUSE_MIN, PRUNE_REST_FACTOR, SEGMENT_FOLDER_COUNT};
 use crate::location::BackupLocation;
 
 impl Session {
+    /// Prunes after each daily round. With much content that outlasts the next ones, and then it rests.
+    pub async fn keep_pruned(&self) -> Infallible {
+        let mut round_count = 0;
+        loop {
+            self.until(|state| state.round_count > round_count).await;
+            let (began, count) = (env::time::now(), self.state.borrow().round_count);
+            tokio::select! {
+                biased;
+                pruned = self.prune(None) => {
+                    self.note_pruning(pruned);
+                }
+                () = self.until_blocked() => {}
+            }
+            if self.problems.is_unreachable("pruning") {
+                sleep(PRUNE_PAUSE_MIN.max(began.elapsed())).await;
+            } else {
+                round_count = count;
+                sleep(began.elapsed() * PRUNE_REST_FACTOR).await;
+            }
+        }
+    }
+
+    pub fn note_pruning(&self, outcome: Result<()>) -> bool {
+        self.problems
+            .note("pruning", outcome.map_err(|e| e.context("old objects cannot be deleted")))
+            .is_some()
+    }
+
     /// Takes things out of the catalog first, so that an interruption leaves only garbage. An archive that has been full for
     /// `full_days` has no room for a catalog, so there it lists expired points until their space is free.
     pub async fn prune(&self, full_days: Option<u64>) -> Result<()> {
-        let _alone = self.reading.lock().await;
+        let _alone = self.pruning.lock().await;
+        let deciding = (self.basing.lock().await, self.reading.lock().await);
         let before = self.state.borrow().catalog.clone();
         // The cluster's own content may be in the archive only.
         let Some(newest) = before.bases.last().filter(|_| !self.terms.is_refilling) else { return Ok(()) };
@@ -51,7 +79,12 @@ impl Session {
         dropped.retain(|name| !is_listed(name));
         self.trim_log(first).await?;
         if !dropped.is_empty() || full_days.is_some() {
-            self.sweep(&kept).await?;
+            // From here on, whatever a later base needs is kept or copied.
+            let sparing = self.begin_sparing();
+            drop(deciding);
+            if !self.sweep(&kept, sparing).await? {
+                return Ok(());
+            }
         }
         // Last, since their presence is what makes the next round sweep again.
         for name in dropped {
@@ -70,7 +103,12 @@ impl Session {
             Timeline::open(&self.archive).await?,
             RecoveryGoal { accepts_damage: true, ..RecoveryGoal::default() },
         );
-        let (_, legacy) = Search::new(&timeline, &self.site.scratch, goal)?.ends(usize::MAX, None).await?;
+        let (scratch, mut legacy) = (&self.site.scratch, Legacy::default());
+        for batch in timeline.batches(scratch).await? {
+            let (_, mut found) = Search::new(&timeline, scratch, goal, batch)?.ends(usize::MAX, None).await?;
+            found.erased.append(&mut legacy.erased);
+            legacy = found;
+        }
         self.archive.change_notes(|notes| notes.legacy = legacy.clone()).await
     }
 
@@ -93,35 +131,5 @@ impl Session {
             .filter(|number| *number < first);
         let delete = |number| async move { store.delete(&segment_name(number)).await };
         stream::iter(old).map(delete).buffer_unordered(OBJECTS_IN_FLIGHT).try_collect().await
-    }
-
-    /// Deletes the chunks that no base and no segment needs.
-    async fn sweep(&self, kept: &Catalog) -> Result<()> {
-        *self.spared.lock().expect("lock poisoned") = Some(BTreeSet::new());
-        let swept = self.sweep_sparing(kept).await;
-        *self.spared.lock().expect("lock poisoned") = None;
-        swept
-    }
-
-    async fn sweep_sparing(&self, kept: &Catalog) -> Result<()> {
-        let archive = &self.archive;
-        // In this order: a chunk is in the log before it is copied.
-        let inventory = Inventory::list(archive).await?;
-        let log = {
-            let state = self.state.borrow();
-            state.catalog.first..=state.next.0 - 1
-        };
-        let since = if kept.first == u64::MAX { Since::Files(&self.site.cluster) } else { Since::Log(log) };
-        let garbage = find_garbage(archive, &kept.bases, inventory, since).await?;
-        for batch in garbage.chunks(OBJECTS_IN_FLIGHT) {
-            let _no_copy = self.content.write().await;
-            let is_spared = |tag| {
-                self.spared.lock().expect("lock poisoned").as_ref().is_some_and(|tags| tags.contains(&tag))
-            };
-            let names =
-                Vec::from_iter(batch.iter().filter(|name| !is_spared(name.tag)).map(ToString::to_string));
-            try_join_all(names.iter().map(|name| archive.store.delete(name))).await?;
-        }
-        Ok(())
     }
 }

@@ -11,7 +11,7 @@ use types::{Error, Millis, Name, NamespaceId, Path, Result};
 
 use super::files::{ArchivedEntry, ArchivedFiles};
 use super::objects::Archive;
-use super::recovery::{Recovery, RecoveryGoal};
+use super::recovery::RecoveryGoal;
 use super::site::ArchiverSite;
 use super::timeline::Timeline;
 use crate::limits::{COMMIT_WEIGHT_MAX, RECOVERED_FILES_IN_FLIGHT};
@@ -24,16 +24,19 @@ pub async fn recover(
 ) -> Result<ArchiveTaskDone> {
     let target = Arc::new(Namespace::of(site.cluster.clone(), id));
     let goal = RecoveryGoal { time: Some(time), ..RecoveryGoal::default() };
-    let recovery = Recovery::of(&Timeline::open(archive).await?, &site.scratch, goal).await?;
-    let (time, files) = (recovery.then.time, ArchivedFiles::new(archive, recovery, &site.unlock)?);
-    if files.is_bucket(id)? {
-        return Err(Error::invalid(
-            "this is a bucket: read its objects out with `cloudsync admin archive get`",
-        ));
-    }
-    let (entries, measured) = (files.walk(id, path)?, files.walk(id, path)?);
-    let wanted =
-        env::task::blocking(move || measured.map(|entry| entry.map(|entry| entry.size)).sum()).await?;
+    let top = path.clone();
+    let measure = move |files: &Arc<ArchivedFiles>| {
+        if files.is_bucket(id)? {
+            return Err(Error::invalid(
+                "this is a bucket: read its objects out with `cloudsync admin archive get`",
+            ));
+        }
+        files.walk(id, &top)?.map(|entry| entry.map(|entry| entry.size)).sum()
+    };
+    let timeline = Timeline::open(archive).await?;
+    let (files, wanted) =
+        ArchivedFiles::open((&timeline, &site.scratch), goal, &site.unlock, measure).await?;
+    let (time, entries) = (files.recovery().then.time, files.walk(id, path)?);
     if let Some(left) = site
         .cluster
         .ask(id.slot(), &FetchQuota { namespace: id, wanted })

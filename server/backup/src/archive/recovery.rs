@@ -6,22 +6,25 @@ use std::sync::Arc;
 use env::mutant::Mutant;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use proto::keys::{KeyRing, UnlockKey};
-use tree::cut::{self, Trees};
+use serde::{Deserialize, Serialize};
+use tree::cut;
 use tree::root;
 use types::{ChunkId, Error, FeatureLevel, Millis, Result, Scope};
 
 use super::notes::Legacy;
 use super::objects::{Archive, is_damage};
+use super::outlook::Outlook;
 use super::replay::{PastState, Replay, Step, Steps};
 use super::scratch::ScratchSpace;
 use super::segment::ArchiveBase;
+use super::selection::Selection;
 use super::timeline::Timeline;
 use crate::limits::OBJECTS_IN_FLIGHT;
 use crate::location::BackupLocation;
 use crate::record::BackupRecord;
 
 /// What to restore.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecoveryGoal {
     /// The second; `None` for the newest.
     pub time: Option<Millis>,
@@ -29,6 +32,17 @@ pub struct RecoveryGoal {
     pub accepts_missing_content: bool,
     /// Takes what can be read of a damaged archive.
     pub accepts_damage: bool,
+}
+
+/// Where a replay has ended, so that one of other partitions can end there too.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct ReplayMark {
+    goal: RecoveryGoal,
+    /// The steps from the base to the state to restore, and its time.
+    step_count: u64,
+    time: Millis,
+    /// See [`PastState::progress`], for that state and each end.
+    progress: Vec<(u64, u64)>,
 }
 
 /// A past state, and what has been restricted since.
@@ -45,17 +59,88 @@ pub struct Recovery {
     pub base: String,
     /// The damage that was accepted.
     pub damage: Vec<Error>,
+    /// The partitions that it is for.
+    pub(super) selection: Selection,
+    /// Unless those are all: the last states of earlier histories, whose erasures count too.
+    pub(super) earlier_ends: Vec<Arc<PastState>>,
+    pub(super) mark: ReplayMark,
+    /// What the machines that restore the other partitions have told.
+    pub(super) outlook: Option<Outlook>,
 }
 
 impl Recovery {
     /// Replays the archive. `NotFound` or `Corrupt` names a damaged object.
     pub async fn of(timeline: &Timeline, scratch: &ScratchSpace, goal: RecoveryGoal) -> Result<Self> {
-        let mut search = Search::new(timeline, scratch, goal)?;
+        Self::of_some(timeline, scratch, goal, Selection::all()).await
+    }
+
+    pub(super) async fn of_some(
+        timeline: &Timeline,
+        scratch: &ScratchSpace,
+        goal: RecoveryGoal,
+        selection: Selection,
+    ) -> Result<Self> {
+        Self::search(Search::new(timeline, scratch, goal, selection)?).await
+    }
+
+    /// Replays some partitions to where another replay of this timeline has ended, though more content may have arrived.
+    pub(super) async fn at(
+        timeline: &Timeline,
+        scratch: &ScratchSpace,
+        mark: &ReplayMark,
+        selection: Selection,
+    ) -> Result<Self> {
+        let goal = RecoveryGoal { accepts_missing_content: true, ..mark.goal };
+        let search =
+            Search { step_count_max: mark.step_count, ..Search::new(timeline, scratch, goal, selection)? };
+        let mut found = Self::search(search).await?;
+        if found.mark.progress != mark.progress {
+            let why = found.damage.first().map_or("the archive has changed meanwhile", Error::message);
+            return Err(Error::conflict(format!(
+                "not all partitions can be restored to the same point, since {why}: begin again with an earlier time"
+            )));
+        }
+        Arc::make_mut(&mut found.then).time = mark.time;
+        Ok(Self { mark: mark.clone(), ..found })
+    }
+
+    /// Loads further partitions.
+    pub(super) async fn widen(
+        &mut self,
+        timeline: &Timeline,
+        scratch: &ScratchSpace,
+        more: Selection,
+    ) -> Result<()> {
+        let other = Self::at(timeline, scratch, &self.mark, more).await?;
+        if other.selection.is_all() {
+            *self = other;
+            return Ok(());
+        }
+        if other.earlier_ends.len() != self.earlier_ends.len() {
+            return Err(Error::conflict("the archive has changed meanwhile: try again"));
+        }
+        let pairs = self
+            .ends
+            .iter_mut()
+            .zip(&other.ends)
+            .chain(self.earlier_ends.iter_mut().zip(&other.earlier_ends));
+        pairs.chain([(&mut self.then, &other.then)]).for_each(|(own, more)| *own = own.with(more));
+        self.newest = self.ends.last().unwrap_or(&self.then).clone();
+        self.legacy.erased.extend(other.legacy.erased);
+        self.selection.add(other.selection);
+        Ok(())
+    }
+
+    async fn search(mut search: Search<'_>) -> Result<Self> {
+        let (timeline, goal) = (search.timeline, search.goal);
         let (replay, steps, base) = search.reach().await?;
-        let then = replay.freeze()?;
+        let (then, step_count) = (replay.freeze()?, replay.step_count);
         let first = timeline.catalog.bases.iter().position(|other| other == base).unwrap_or_default();
         let (ends, legacy) = search.ends(first, Some((replay, steps))).await?;
-        Ok(Self::new((then, &base.name), ends, legacy, search.damage))
+        let progress = [&then].into_iter().chain(ends.iter().map(|end| &**end)).map(PastState::progress);
+        let mark =
+            ReplayMark { goal, step_count, time: then.time, progress: progress.collect::<Result<_>>()? };
+        Ok(Self { mark, ..Self::new((then, &base.name), ends, legacy, search) })
     }
 
     /// A backup, with what the archive knows of the time after it.
@@ -64,21 +149,21 @@ impl Recovery {
         scratch: &ScratchSpace,
         backup: (&dyn BackupLocation, &str, &BackupRecord),
     ) -> Result<Self> {
-        let mut search =
-            Search::new(timeline, scratch, RecoveryGoal { accepts_damage: true, ..RecoveryGoal::default() })?;
-        let then = Replay::of_backup(backup, scratch).await?.freeze()?;
+        let goal = RecoveryGoal { accepts_damage: true, ..RecoveryGoal::default() };
+        let mut search = Search::new(timeline, scratch, goal, Selection::all())?;
+        let then = Replay::of_backup(backup, scratch, &search.selection).await?.freeze()?;
         let first =
             timeline.catalog.bases.iter().rposition(|base| base.made <= then.time).unwrap_or_default();
         let ((mut ends, legacy), progress) = (search.ends(first, None).await?, then.progress()?);
         ends.retain(|end| end.progress().is_ok_and(|other| other > progress));
-        Ok(Self::new((then, backup.1), ends, legacy, search.damage))
+        Ok(Self::new((then, backup.1), ends, legacy, search))
     }
 
     fn new(
         (then, base): (PastState, &str),
         ends: Vec<Arc<PastState>>,
         legacy: Legacy,
-        damage: Vec<Error>,
+        Search { damage, selection, earlier_ends, .. }: Search<'_>,
     ) -> Self {
         let then = Arc::new(then);
         Self {
@@ -88,12 +173,16 @@ impl Recovery {
             legacy,
             base: base.to_owned(),
             damage,
+            selection,
+            earlier_ends,
+            mark: ReplayMark::default(),
+            outlook: None,
         }
     }
 
     /// The feature level that the restored rows need.
-    pub fn level(&self) -> Result<FeatureLevel> {
-        self.ends.iter().try_fold(self.then.level()?, |most, end| Ok(most.max(end.level()?)))
+    pub fn level(&self) -> FeatureLevel {
+        self.ends.iter().map(|end| end.level).fold(self.then.level, Ord::max)
     }
 
     /// The keys of all histories, less those that any has destroyed.
@@ -114,7 +203,9 @@ impl Legacy {
         if Mutant::NewestHistoryOnly.is_planted() {
             self.erased.clear();
         }
-        self.erased.extend(Trees { owners: &end.owners, states: end.trees() }.erased()?);
+        for rows in end.trees().into_values() {
+            self.erased.extend(cut::erased(rows)?);
+        }
         let ring = root::key_ring(end.root())?;
         if !self.rings.contains(&ring) {
             self.rings.push(ring);
@@ -128,13 +219,32 @@ pub(super) struct Search<'a> {
     pub timeline: &'a Timeline,
     pub scratch: &'a ScratchSpace,
     pub goal: RecoveryGoal,
-    pub damage: Vec<Error>,
+    selection: Selection,
+    step_count_max: u64,
+    damage: Vec<Error>,
+    earlier_ends: Vec<Arc<PastState>>,
 }
 
 impl<'a> Search<'a> {
-    pub fn new(timeline: &'a Timeline, scratch: &'a ScratchSpace, goal: RecoveryGoal) -> Result<Self> {
-        let mut search = Self { timeline, scratch, goal, damage: Vec::new() };
+    pub fn new(
+        timeline: &'a Timeline,
+        scratch: &'a ScratchSpace,
+        goal: RecoveryGoal,
+        selection: Selection,
+    ) -> Result<Self> {
+        let mut search = Self::past_damage(timeline, scratch, goal, selection);
         timeline.damage.iter().try_for_each(|e| search.meet(e.clone())).map(|()| search)
+    }
+
+    /// For a caller that has dealt with the damage at the end of the log.
+    pub fn past_damage(
+        timeline: &'a Timeline,
+        scratch: &'a ScratchSpace,
+        goal: RecoveryGoal,
+        selection: Selection,
+    ) -> Self {
+        let (damage, earlier_ends) = Default::default();
+        Self { timeline, scratch, goal, selection, step_count_max: u64::MAX, damage, earlier_ends }
     }
 
     /// The last state of each history from the base at `first` on, and the legacy of all. Each restore has begun a history,
@@ -145,6 +255,7 @@ impl<'a> Search<'a> {
         mut begun: Option<(Replay, Steps)>,
     ) -> Result<(Vec<Arc<PastState>>, Legacy)> {
         self.goal = RecoveryGoal { time: None, accepts_missing_content: true, ..self.goal };
+        self.step_count_max = u64::MAX;
         let (bases, mut ends) = (&self.timeline.catalog.bases, Vec::new());
         let mut legacy = self
             .timeline
@@ -173,7 +284,11 @@ impl<'a> Search<'a> {
             };
             let state = end.clone();
             legacy = env::task::blocking(move || legacy.add(&state).map(|()| legacy)).await?;
-            ends.extend((at >= first).then_some(end));
+            if at >= first {
+                ends.push(end);
+            } else if !self.selection.is_all() {
+                self.earlier_ends.push(end);
+            }
         }
         legacy.covered = bases.iter().map(|base| base.copied).fold(legacy.covered, Ord::max);
         Ok((ends, legacy))
@@ -187,7 +302,7 @@ impl<'a> Search<'a> {
     async fn reach_from(&mut self, bases: &'a [ArchiveBase]) -> Result<(Replay, Steps, &'a ArchiveBase)> {
         let (timeline, goal) = (self.timeline, self.goal);
         for base in bases.iter().rev().filter(|base| goal.includes(base.made)) {
-            match Replay::load(timeline, base, self.scratch).await {
+            match Replay::load(timeline, base, self.scratch, &self.selection).await {
                 Ok(mut replay) => {
                     let mut steps = Steps::after(timeline, base);
                     self.advance(&mut replay, &mut steps, base).await?;
@@ -220,7 +335,8 @@ impl<'a> Search<'a> {
                 }
             };
             let is_unsure = step.segment >= copied && !self.goal.accepts_missing_content;
-            if !self.goal.includes(step.point.until) || (is_unsure && !recent.covers(&step).await?) {
+            let is_beyond = !self.goal.includes(step.point.until) || replay.step_count >= self.step_count_max;
+            if is_beyond || (is_unsure && !recent.covers(&step).await?) {
                 if let Some(goal) = self.goal.time.filter(|_| step.runs.is_empty()) {
                     replay.time = replay.time.max(Millis(goal.0 / 1000 * 1000));
                 }

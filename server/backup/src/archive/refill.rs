@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use bytes::Bytes;
 use chunk::manifest::parse_node;
 use client::Cluster;
-use futures::stream::{self, BoxStream, StreamExt, TryStreamExt};
+use futures::stream::{self, StreamExt, TryStreamExt};
 use jobs::Advance;
 use proto::archive::{ListReferences, ReferencePage};
 use proto::block::ChunkKind;
@@ -57,19 +57,6 @@ pub async fn refill_partition(cluster: &Cluster, order: RefillPartition) -> Resu
     let count = AtomicU64::new(0);
     let done = Pass { cluster, count: &count }.step(order).await?;
     Ok(PartitionRefilled { fetched_count: count.into_inner(), ..done })
-}
-
-/// The chunks that the cluster's files refer to.
-pub fn live_references(cluster: &Cluster) -> BoxStream<'_, Result<ReferencePage>> {
-    let pages = move |partition| {
-        stream::try_unfold(Some(Bytes::new()), move |next| async move {
-            let Some(from) = next else { return Ok(None) };
-            let mut page = cluster.ask(partition, &ListReferences { partition, from }).await?;
-            let next = page.next.take();
-            Ok(Some((page, next)))
-        })
-    };
-    stream::iter(Vec::from_iter(cluster.map().of_kind(PartitionKind::Tree))).flat_map(pages).boxed()
 }
 
 struct Pass<'a> {

@@ -1,6 +1,6 @@
 //! Loads a base into scratch space, and applies the log to it point by point.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -8,14 +8,16 @@ use env::task::blocking;
 use futures::stream::{BoxStream, StreamExt};
 use kv::{Batch, Durability, Keyspace, Kv, Overlay, Read, Snapshot};
 use proto::map::{ClusterMap, PartitionKind, ROOT};
-use proto::slots::SlotMap;
+use proto::slots::{SlotMap, SlotSpan};
+use tree::cut::Custodies;
 use tree::namespace::NamespaceMachine;
 use tree::root::RootMachine;
 use tree::{Halt, Replica};
-use types::{ChunkKey, Error, FeatureLevel, Millis, PartitionId, Result};
+use types::{ChunkKey, Error, FeatureLevel, Millis, PartitionId, Result, Slot};
 
 use super::scratch::{ScratchLease, ScratchSpace};
 use super::segment::{ArchiveBase, LogItem, LogPoint, LogSegment, SegmentHash, segment_name};
+use super::selection::Selection;
 use super::timeline::Timeline;
 use crate::location::BackupLocation;
 use crate::locations::load_record;
@@ -90,14 +92,16 @@ impl Steps {
     }
 }
 
-/// The root and tree partitions of a base, on their way through the log.
+/// The root and some tree partitions of a base, on their way through the log.
 pub struct Replay {
     kv: Arc<dyn Kv>,
     lease: Arc<ScratchLease>,
     /// The owners of the slots at the time of the base.
     earlier: SlotMap,
-    /// The number of commands that each partition has applied.
+    selection: Selection,
+    /// The number of commands that each partition has applied, or would have if it were selected.
     pub applied: BTreeMap<PartitionId, u64>,
+    pub step_count: u64,
     /// See [`PastState::time`].
     pub time: Millis,
 }
@@ -105,15 +109,25 @@ pub struct Replay {
 /// The rows of one partition.
 pub type PastRows = Keyspace<Arc<dyn Snapshot>>;
 
-/// The root and tree partitions at one time. A slot that was moving may be in two of them.
+/// The root and some tree partitions at one time. A slot that was moving may be in two of them.
+#[derive(Clone)]
 pub struct PastState {
     /// The rows of each, and the number of commands that it had applied.
     pub partitions: BTreeMap<PartitionId, (PastRows, u64)>,
-    /// The owner of each slot.
+    /// The owner of each slot. Without all partitions, that is at first only what the root says.
     pub owners: SlotMap,
     /// It has everything that was acknowledged before this time.
     pub time: Millis,
-    _lease: Arc<ScratchLease>,
+    /// The highest feature level of its partitions.
+    pub level: FeatureLevel,
+    /// See [`Replay::applied`].
+    pub(super) applied: BTreeMap<PartitionId, u64>,
+    /// The owners of the slots at the time of the base.
+    pub(super) earlier: SlotMap,
+    pub(super) custodies: Custodies,
+    /// The slots that the root is moving, with their source and target.
+    moving: Option<(SlotSpan, [PartitionId; 2])>,
+    leases: Vec<Arc<ScratchLease>>,
 }
 
 fn prefix(partition: PartitionId) -> Vec<u8> {
@@ -121,17 +135,31 @@ fn prefix(partition: PartitionId) -> Vec<u8> {
 }
 
 impl Replay {
-    pub async fn load(timeline: &Timeline, base: &ArchiveBase, scratch: &ScratchSpace) -> Result<Self> {
+    pub async fn load(
+        timeline: &Timeline,
+        base: &ArchiveBase,
+        scratch: &ScratchSpace,
+        selection: &Selection,
+    ) -> Result<Self> {
         let bases = timeline.archive.bases();
-        Self::of_backup((&bases, &base.name, &load_record(&bases, &base.name).await?), scratch).await
+        Self::of_backup((&bases, &base.name, &load_record(&bases, &base.name).await?), scratch, selection)
+            .await
     }
 
     pub async fn of_backup(
         (place, name, record): (&dyn BackupLocation, &str, &BackupRecord),
         scratch: &ScratchSpace,
+        selection: &Selection,
     ) -> Result<Self> {
-        let ((kv, lease), mut applied) = (scratch.create().await?, BTreeMap::new());
-        for partition in record.partitions.iter().filter(|partition| partition.kind != PartitionKind::Index) {
+        let mut partitions =
+            Vec::from_iter(record.partitions.iter().filter(|one| one.kind != PartitionKind::Index));
+        let applied = partitions.iter().map(|partition| (partition.id, partition.commands)).collect();
+        let mut selection = selection.clone();
+        selection.add(Selection::from_iter([ROOT]));
+        partitions.retain(|partition| selection.has(partition.id));
+        let (kv, lease) =
+            scratch.create(partitions.iter().flat_map(|partition| &partition.files).sum()).await?;
+        for partition in partitions {
             let mut reader = partition.reader(place, name);
             while let Some(pages) = reader.next().await? {
                 let (kv, lease, prefix) = (kv.clone(), lease.clone(), prefix(partition.id));
@@ -147,11 +175,10 @@ impl Replay {
                 };
                 blocking(write).await?;
             }
-            applied.insert(partition.id, partition.commands);
         }
         let map = tree::root::map(&Keyspace::new(&*kv, prefix(ROOT)))?;
         let earlier = map.ok_or_else(|| Error::corrupt(format!("backup {name} has no cluster map")))?.tree;
-        Ok(Self { kv, lease, earlier, applied, time: record.made })
+        Ok(Self { kv, lease, earlier, selection, applied, step_count: 0, time: record.made })
     }
 
     /// Applies the commands that the partitions lack, but none beyond their `limits`.
@@ -169,8 +196,11 @@ impl Replay {
             let commands =
                 Vec::from_iter((first..).zip(commands).filter(|(index, _)| wanted.contains(index)));
             *applied += commands.len() as u64;
-            work.extend((!commands.is_empty()).then_some((partition, commands)));
+            work.extend(
+                (!commands.is_empty() && self.selection.has(partition)).then_some((partition, commands)),
+            );
         }
+        self.step_count += 1;
         self.time = self.time.max(step.point.from);
         if work.is_empty() {
             return Ok(());
@@ -188,14 +218,29 @@ impl Replay {
         let rows = |(id, applied): (&PartitionId, &u64)| {
             (*id, (Keyspace::new(snapshot.clone(), prefix(*id)), *applied))
         };
-        let partitions = BTreeMap::from_iter(self.applied.iter().map(rows));
+        let selected = self.applied.iter().filter(|(id, _)| self.selection.has(**id));
+        let partitions = BTreeMap::from_iter(selected.map(rows));
+        let (root, levels) = (&partitions[&ROOT].0, partitions.values().map(|(rows, _)| tree::level(rows)));
+        let level = levels.collect::<Result<Vec<_>>>()?.into_iter().fold(FeatureLevel::FIRST, Ord::max);
+        let span = tree::root::growth(root)?.span;
+        let moving = tree::root::slot_ledger(root)?.current.map(|current| {
+            let last = span.filter(|(id, _)| *id == current.id).map_or(current.slot, |(_, last)| last);
+            (SlotSpan { first: current.slot, last }, [current.source, current.target])
+        });
         let mut state = PastState {
             partitions,
-            owners: self.earlier.clone(),
+            owners: SlotMap::default(),
             time: self.time,
-            _lease: self.lease.clone(),
+            level,
+            applied: self.applied.clone(),
+            earlier: self.earlier.clone(),
+            custodies: Custodies::default(),
+            moving,
+            leases: vec![self.lease.clone()],
         };
-        state.owners = tree::cut::slot_owners(&self.earlier, &state.trees())?;
+        state.custodies = Custodies::of(&state.trees())?;
+        state.owners =
+            if state.is_whole() { state.custodies.owners(&self.earlier)? } else { state.map()?.tree };
         Ok(state)
     }
 }
@@ -229,16 +274,9 @@ impl PastState {
         tree::root::map(self.root())?.ok_or_else(|| Error::corrupt("the archive has no cluster map"))
     }
 
-    /// The highest feature level of its partitions.
-    pub fn level(&self) -> Result<FeatureLevel> {
-        self.partitions
-            .values()
-            .try_fold(FeatureLevel::FIRST, |most, (rows, _)| Ok(most.max(tree::level(rows)?)))
-    }
-
     /// Orders states without a clock: by history, then by commands.
     pub(super) fn progress(&self) -> Result<(u64, u64)> {
-        Ok((self.map()?.epoch.history(), self.partitions.values().map(|(_, commands)| commands).sum()))
+        Ok((self.map()?.epoch.history(), self.applied.values().sum()))
     }
 
     /// The tree partitions.
@@ -247,9 +285,32 @@ impl PastState {
         trees.map(|(id, (rows, _))| (*id, rows as &dyn Read)).collect()
     }
 
-    /// The partition that owns a slot.
-    pub fn of_slot(&self, slot: types::Slot) -> Result<&dyn Read> {
-        let found = self.partitions.get(&self.owners.partition(slot)).map(|(rows, _)| rows as &dyn Read);
-        found.ok_or_else(|| Error::corrupt(format!("the archive lacks the partition of slot {slot}")))
+    fn is_whole(&self) -> bool {
+        self.partitions.len() == self.applied.len()
+    }
+
+    /// This state with the partitions of another replay of it.
+    pub(super) fn with(&self, other: &Self) -> Arc<Self> {
+        let (mut state, other) = (self.clone(), other.clone());
+        state.partitions.extend(other.partitions);
+        state.custodies.merge(other.custodies);
+        state.leases.extend(other.leases);
+        Arc::new(state)
+    }
+
+    /// The rows of the partition that owns a slot, or else the partitions that it takes to tell.
+    pub(super) fn find(&self, slot: Slot) -> Result<Result<&dyn Read, Selection>> {
+        let mut holders = BTreeSet::from([self.earlier.partition(slot), self.owners.partition(slot)]);
+        holders.extend(self.moving.iter().filter(|(span, _)| span.contains(slot)).flat_map(|(_, both)| both));
+        holders.retain(|id| self.applied.contains_key(id) && !self.partitions.contains_key(id));
+        if !holders.is_empty() {
+            return Ok(Err(holders.into_iter().collect()));
+        }
+        match self.custodies.owner(slot, &self.earlier).and_then(|owner| self.partitions.get(&owner)) {
+            Some((rows, _)) => Ok(Ok(rows)),
+            // The root is read last for a point, and a whole move can lie in between.
+            None if !self.is_whole() => Ok(Err(Selection::all())),
+            None => Err(Error::corrupt(format!("the archive lacks the partition of slot {slot}"))),
+        }
     }
 }

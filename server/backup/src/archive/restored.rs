@@ -1,5 +1,6 @@
 //! The rows that a restored cluster begins with: those of a past state, with later restrictions in force (I-ERASE).
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
@@ -8,10 +9,11 @@ use env::mutant::Mutant;
 use kv::{Order, Overlay, Read};
 use proto::audit::AuditEvent;
 use proto::map::PartitionKind;
-use tree::cut::{self, AccessDifference, BucketNarrowing, Trees};
+use tree::cut::{self, AccessDifference, BucketNarrowing, Hindsight, Trees};
 use tree::restore::{rewrite, rewrites};
 use types::{Epoch, PartitionId, Result, Slot};
 
+use super::outlook::Outlook;
 use super::recovery::Recovery;
 use super::replay::PastState;
 use crate::limits::RESTORED_PAGE_COUNT;
@@ -31,7 +33,7 @@ pub struct RestoreTerms {
 type Partitions<'a> = BTreeMap<PartitionId, Overlay<'a>>;
 
 impl Recovery {
-    /// Yields the rows of each tree partition, in pages and in key order. Returns the differences in access. Blocks.
+    /// Yields the rows of each tree partition that it is for, in pages and in key order. Returns the differences in access. Blocks.
     pub fn read_trees(
         &self,
         terms: &RestoreTerms,
@@ -39,11 +41,13 @@ impl Recovery {
     ) -> Result<BTreeSet<AccessDifference>> {
         let ((restored, differences), newest) = (self.carried(terms)?, self.newest.trees());
         // A partition from a later split has only its audit log, and one whose split a restore has undone keeps its own.
-        for id in BTreeSet::from_iter(restored.keys().chain(newest.keys()).copied()) {
+        for id in BTreeSet::from_iter(
+            restored.keys().chain(newest.keys()).copied().filter(|id| self.selection.has(*id)),
+        ) {
             let carried = restored.get(&id).map(|rows| rows as &dyn Read);
             let mut log = Overlay::new(newest.get(&id).copied().or(carried).expect("one of them has it"));
             if id == self.then.owners.partition(Slot::default()) {
-                let noted = cut::audit(&log, self.newest.level()?, terms.event.clone())?;
+                let noted = cut::audit(&log, self.newest.level, terms.event.clone())?;
                 rewrite(&mut log, noted);
             }
             let (mut start, mut on_page) = (Vec::new(), |rows| on_page(id, rows));
@@ -62,35 +66,48 @@ impl Recovery {
         read_range(self.newest.root(), b"", b"", &mut on_page)
     }
 
+    /// What its own partitions tell the others. Blocks.
+    pub(super) fn own_outlook(&self) -> Result<Outlook> {
+        let then = self.then.settled()?;
+        let then = trees(&self.then, &then);
+        let mut outlook = Outlook { unerased: then.unerased(&self.legacy.erased)?, ..Outlook::default() };
+        for (at, end) in self.ends.iter().enumerate() {
+            if end.progress()? != self.then.progress()? {
+                outlook.hindsights.insert(at, Hindsight::of(&then, &trees(end, &end.settled()?))?);
+            }
+        }
+        Ok(outlook)
+    }
+
     fn carried(&self, terms: &RestoreTerms) -> Result<(Partitions<'_>, BTreeSet<AccessDifference>)> {
         let (mut restored, mut differences, now) = (self.then.settled()?, BTreeSet::new(), terms.event.time);
-        let (ids, mut has_changed) = (Vec::from_iter(restored.keys().copied()), false);
+        let ids = Vec::from_iter(restored.keys().copied());
         if Mutant::RevocationsForgotten.is_planted() {
             return Ok((restored, differences));
         }
-        for end in &self.ends {
-            if end.progress()? == self.then.progress()? {
-                continue;
-            }
+        let outlook = match &self.outlook {
+            Some(told) => Cow::Borrowed(told),
+            None => Cow::Owned(self.own_outlook()?),
+        };
+        for (at, hindsight) in &outlook.hindsights {
+            let end = &self.ends[*at];
             let later = end.settled()?;
             for id in &ids {
                 // Later rows need their level, and a folder that is closed again needs an id that is new.
                 let rows = restored.get_mut(id).expect("it is one of the keys");
-                let level = tree::level(rows)?.max(end.level()?);
+                let level = tree::level(rows)?.max(end.level);
                 rewrite(rows, rewrites(PartitionKind::Tree, level, terms.epoch));
-                let states = (&trees(&self.then, &restored), &trees(end, &later));
+                let states = (&trees(&self.then, &restored), &trees(end, &later), hindsight);
                 let (changes, noted) = cut::carry_forward(*id, states, now, terms.narrowing)?;
                 restored.entry(*id).and_modify(|rows| rows.absorb(changes));
                 differences.extend(noted);
             }
-            has_changed = true;
         }
-        // All at once, since a person who is erased in one partition would be passed over in the others.
         let erase =
-            |id: &PartitionId| cut::erase_again(*id, &trees(&self.then, &restored), &self.legacy.erased, now);
+            |id: &PartitionId| cut::erase_again(*id, &trees(&self.then, &restored), &outlook.unerased, now);
         let erasures = ids.iter().map(erase).collect::<Result<Vec<_>>>()?;
         restored.values_mut().zip(erasures).for_each(|(rows, changes)| rows.absorb(changes));
-        if has_changed || !self.legacy.erased.is_empty() {
+        if !outlook.hindsights.is_empty() || !self.legacy.erased.is_empty() {
             let (then, last) = (self.then.settled()?, self.newest.settled()?);
             let (then, last) = (trees(&self.then, &then), trees(&self.newest, &last));
             differences.extend(trees(&self.then, &restored).differences(&then, &last, terms.narrowing)?);

@@ -7,17 +7,31 @@ use env::Env;
 use env::task::{blocking, spawn};
 use kv::Kv;
 use tokio::sync::oneshot;
-use types::Result;
+use types::{Error, Result};
+
+use super::selection::megabytes;
+use crate::limits::{INVENTORY_COUNT_DEFAULT, REPLAY_SIZE_MAX};
 
 /// Opens a store in a directory.
 pub type OpenKv = Arc<dyn Fn(&Path) -> Result<Arc<dyn Kv>> + Send + Sync>;
 
-/// A directory for temporary stores. Each takes as much space as the cluster's metadata.
+/// A directory for temporary stores. Each takes as much space as the partitions in it.
 #[derive(Clone)]
 pub struct ScratchSpace {
     env: Env,
     dir: PathBuf,
     open: OpenKv,
+    /// How much a job takes at once, if it can work in parts.
+    pub budget: ScratchBudget,
+}
+
+/// What a job on an archive may hold.
+#[derive(Clone, Copy, Debug)]
+pub struct ScratchBudget {
+    /// Bytes of rows, on the disk.
+    pub row_size: u64,
+    /// Names of chunks, in memory.
+    pub name_count: u64,
 }
 
 /// Keeps a store in existence. Drop it after all other references to the store.
@@ -32,15 +46,39 @@ impl ScratchSpace {
     /// Uses a directory that is the caller's alone, and removes what a killed process has left there.
     pub fn new(env: &Env, dir: PathBuf, open: OpenKv) -> Self {
         let _ = env.disk.remove_dir_all(&dir);
-        Self { env: env.clone(), dir, open }
+        let budget = ScratchBudget { row_size: REPLAY_SIZE_MAX, name_count: INVENTORY_COUNT_DEFAULT };
+        Self { env: env.clone(), dir, open, budget }
     }
 
-    pub(super) async fn create(&self) -> Result<(Arc<dyn Kv>, Arc<ScratchLease>)> {
+    /// The free space there.
+    pub fn free(&self) -> Result<u64> {
+        self.env.disk.create_dir_all(&self.dir)?;
+        Ok(self.env.disk.space(&self.dir)?.free)
+    }
+
+    /// The bytes of rows to load at once. A job may need two copies, and must leave a node its room.
+    pub(super) async fn batch_size(&self) -> Result<u64> {
+        let space = self.clone();
+        blocking(move || Ok(space.budget.row_size.min(space.free()? / 4))).await
+    }
+
+    /// A store for about `size` bytes. `Invalid` if they do not fit.
+    pub(super) async fn create(&self, size: u64) -> Result<(Arc<dyn Kv>, Arc<ScratchLease>)> {
         let dir = ScratchDir(self.env.clone(), self.dir.join(format!("{:016x}", self.env.random.u64())));
-        let open = self.open.clone();
+        let space = self.clone();
         let store = blocking(move || {
+            let free = space.free()?;
+            if free < size {
+                return Err(Error::invalid(format!(
+                    "the metadata needs {} in {}, which has {} free: make room there, or share a restore among \
+                     several machines with --machines",
+                    megabytes(size),
+                    space.dir.display(),
+                    megabytes(free)
+                )));
+            }
             dir.0.disk.create_dir_all(&dir.1)?;
-            Ok((open(&dir.1)?, dir))
+            Ok(((space.open)(&dir.1)?, dir))
         });
         let (store, (_release, released)) = (store.await?, oneshot::channel());
         let kv = store.0.clone();
@@ -80,7 +118,7 @@ mod tests {
         env::task::run_simulated(1, async {
             let (env, dir) = (Env::simulated(1), PathBuf::from("/scratch"));
             let space = ScratchSpace::new(&env, dir.clone(), Arc::new(|_| Ok(Arc::new(kv::MemKv::new(1)))));
-            let (kv, lease) = space.create().await.unwrap();
+            let (kv, lease) = space.create(0).await.unwrap();
             let store = Arc::downgrade(&kv);
             let left = || (store.strong_count(), env.disk.read_dir(&dir).unwrap().len());
             drop((kv, lease));

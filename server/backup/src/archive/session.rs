@@ -13,7 +13,8 @@ use super::site::{ArchiverSite, Problems};
 use super::timeline::Timeline;
 use crate::crew::Crew;
 
-/// The jobs of a writer: [`Session::follow`], [`Session::ship`], [`Session::copy`] and [`Session::keep_up`].
+/// The jobs of a writer: [`Session::follow`], [`Session::ship`], [`Session::copy`], [`Session::keep_up`] and
+/// [`Session::keep_pruned`].
 #[derive(Debug)]
 pub struct Session {
     pub site: Arc<ArchiverSite>,
@@ -26,10 +27,14 @@ pub struct Session {
     pub state: watch::Sender<SessionState>,
     /// Held for reading while a chunk is copied, and for writing while some are deleted.
     pub content: RwLock<()>,
-    /// During a sweep: the tags of the chunks that were copied since it began.
+    /// During a sweep: the tags of the chunks that were copied since it began. Taking them away ends it.
     pub spared: Mutex<Option<BTreeSet<u128>>>,
-    /// Held by a drill and by pruning, which would take objects from under it.
+    /// Held by a drill, and by pruning while it would take objects from under one.
     pub reading: tokio::sync::Mutex<()>,
+    /// Held while a base is made, and while pruning decides which to keep.
+    pub basing: tokio::sync::Mutex<()>,
+    /// Held throughout pruning.
+    pub pruning: tokio::sync::Mutex<()>,
 }
 
 /// What the ledger asks of a writer.
@@ -78,6 +83,12 @@ pub struct SessionState {
     pub note: Option<u64>,
     /// What is left of the catalog of a full archive, once its expired newest base has a successor.
     pub lapsed: Option<Catalog>,
+    /// The daily rounds that have ended, each of which calls for pruning.
+    pub round_count: u64,
+    /// How often a base has been asked for as a backup.
+    pub asked_count: u64,
+    /// That count when the last base was begun, and what has come of it.
+    pub answered: Option<(u64, Result<()>)>,
     /// When the newest point could last be restored.
     pub restorable_at: Option<env::time::Instant>,
 }
@@ -151,7 +162,7 @@ impl Session {
                 state.copied = last + 1;
             }
         }
-        let (content, spared, reading) = Default::default();
+        let (content, spared, reading, basing, pruning) = Default::default();
         let session = Self {
             site,
             archive,
@@ -163,6 +174,8 @@ impl Session {
             content,
             spared,
             reading,
+            basing,
+            pruning,
         };
         Ok((Arc::new(session), end))
     }

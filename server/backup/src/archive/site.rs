@@ -9,8 +9,9 @@ use jobs::JobBoard;
 use proto::archive::ArchivePlace;
 use proto::keys::UnlockKey;
 use tracing::{info, warn};
-use types::{Error, ErrorKind, Result};
+use types::{Error, ErrorKind, NodeId, Result};
 
+use super::marks::PruneWorker;
 use super::objects::{Archive, ArchiveKey};
 use super::scratch::ScratchSpace;
 
@@ -19,6 +20,10 @@ use super::scratch::ScratchSpace;
 pub struct ArchiverSite {
     /// The node's own connections.
     pub cluster: Arc<Cluster>,
+    /// Where other nodes send the marks for its share of pruning.
+    pub node: NodeId,
+    /// What it holds while the archive is pruned.
+    pub pruner: Arc<PruneWorker>,
     /// Where its jobs report their progress.
     pub jobs: JobBoard,
     /// The cluster's unlock key.

@@ -197,3 +197,32 @@ fn notes_are_frozen_and_outlast_a_damaged_one() {
             .assert_eq(&types::hex(archive.read("notes/000000002").await.unwrap()));
     });
 }
+
+#[test]
+fn the_names_of_1_10_and_100_times_the_chunks_are_listed_in_ranges_of_the_same_size() {
+    for count in [50u32, 500, 5000] {
+        env::task::run_simulated(1, async {
+            let (archive, mut names) = (archive(&Env::simulated(1)).await, Vec::new());
+            for number in 0..count {
+                names.push(archive.name_of(chunk::chunk_id(&number.to_le_bytes()).within(Scope(1))));
+                archive.store.write(&names[number as usize].to_string(), Bytes::new()).await.unwrap();
+            }
+            let mut listed = Vec::new();
+            for range in archive.tag_ranges(50, 1).await.unwrap() {
+                let found = super::inventory::Inventory::list(&archive, range.clone()).await.unwrap().names;
+                assert!(found.len() <= 100 && found.iter().all(|name| range.contains(name.tag)), "{range:?}");
+                listed.extend(found);
+            }
+            names.sort();
+            assert_eq!(listed, names);
+        });
+    }
+}
+
+proptest! {
+    #[test]
+    fn each_tag_is_in_exactly_one_range(count in 0u64..1 << 40, node_count in 0usize..300, tag: u128) {
+        let ranges = super::inventory::tag_ranges(count, 1 << 28, node_count);
+        prop_assert_eq!(ranges.iter().filter(|range| range.contains(tag)).count(), 1);
+    }
+}

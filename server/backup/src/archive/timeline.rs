@@ -3,8 +3,11 @@
 use types::{Epoch, Error, Millis, Result};
 
 use super::objects::{Archive, is_damage};
+use super::scratch::ScratchSpace;
 use super::segment::{ArchiveBase, Catalog, LogSegment, SegmentHash};
+use super::selection::{Selection, tree_sizes};
 use crate::limits::SEGMENT_SKIP_COUNT_MAX;
+use crate::locations::load_record;
 
 /// An archive at the time when it was opened.
 #[derive(Clone, Debug)]
@@ -45,6 +48,11 @@ impl Timeline {
     /// `None` if the log is empty.
     pub(super) async fn find(archive: &Archive) -> Result<Option<Self>> {
         let Some(last) = archive.last_segment().await? else { return Ok(None) };
+        Self::ending_at(archive, last).await.map(Some)
+    }
+
+    /// The archive as it was when a segment was its newest.
+    pub(super) async fn ending_at(archive: &Archive, last: u64) -> Result<Self> {
         let (mut number, mut head, mut damage) = (last, None, Vec::new());
         loop {
             match archive.read_segment(number).await {
@@ -52,7 +60,7 @@ impl Timeline {
                     let (catalog, at) = (segment.catalog.clone(), segment.catalog_at);
                     let head = head.get_or_insert((number, segment, hash)).clone();
                     if let Some(catalog) = catalog {
-                        return Ok(Some(Self { archive: archive.clone(), head, last, catalog, damage }));
+                        return Ok(Self { archive: archive.clone(), head, last, catalog, damage });
                     }
                     number = at.min(number.saturating_sub(1));
                 }
@@ -68,6 +76,25 @@ impl Timeline {
     /// An epoch of the last cluster that wrote here, which may have left nothing to restore.
     pub fn newest_epoch(&self) -> Epoch {
         Epoch(self.head.1.history.saturating_mul(Epoch::HISTORY_SPAN))
+    }
+
+    /// The partitions in batches that fit the scratch space. Without a readable base to go by, there is one.
+    pub(super) async fn batches(&self, scratch: &ScratchSpace) -> Result<Vec<Selection>> {
+        let bases = self.archive.bases();
+        for base in self.catalog.bases.iter().rev() {
+            match load_record(&bases, &base.name).await {
+                Err(e) if is_damage(&e) => {}
+                record => return Ok(Selection::batches(&tree_sizes(&record?), scratch.batch_size().await?)),
+            }
+        }
+        Ok(vec![Selection::all()])
+    }
+
+    /// Whether the same cluster has archived further changes since.
+    pub async fn is_outdated(&self) -> Result<bool> {
+        let (now, then) = (&Self::open(&self.archive).await?.head.1, &self.head.1);
+        let counts = |head: &LogSegment| Vec::from_iter(head.cursors.values().map(|cursor| cursor.commands));
+        Ok(now.history == then.history && counts(now) != counts(then))
     }
 
     /// Whether the log after a base is still kept.

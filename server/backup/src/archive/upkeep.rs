@@ -1,4 +1,4 @@
-//! The archiver's daily round: a new base, a drill, and pruning.
+//! The archiver's daily round: a new base and a drill, after which it prunes.
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -6,14 +6,14 @@ use std::time::Duration;
 use env::time::Instant;
 use proto::map::PartitionKind;
 use proto::upkeep::BackupTarget;
-use types::Result;
+use types::{Error, Result};
 
-use super::garbage::chunks_in;
 use super::inventory::Inventory;
 use super::objects::is_damage;
+use super::scan::chunks_in;
 use super::segment::ArchiveBase;
 use super::session::{Session, SessionState};
-use crate::limits::{ARCHIVE_BASE_PAUSE, ARCHIVE_BASE_TRY_COUNT, ARCHIVE_POINT_PERIOD, PRUNE_PAUSE_MIN};
+use crate::limits::{ARCHIVE_BASE_PAUSE, ARCHIVE_BASE_TRY_COUNT, ARCHIVE_POINT_PERIOD};
 use crate::location::BackupLocation;
 use crate::locations::load_record;
 use crate::make::{Indexes, back_up};
@@ -23,70 +23,93 @@ impl Session {
         self.until(|state| state.stretch.is_some() && !self.terms.awaits_content).await;
         // Since when the archive has been full, by a clock that cannot jump, and the last of those days that was pruned.
         let mut full = None::<(Instant, Option<u64>)>;
-        let is_blocked = || self.problems.lack_room(&["log", "content"]);
         let pause = ARCHIVE_POINT_PERIOD.min(self.site.day);
-        let mut prune_at = None::<Instant>;
+        let mut drilled_at = None;
         loop {
-            if !self.problems.is_unreachable("pruning") || self.problems.of("log").is_some() {
-                prune_at = None;
-            } else if *prune_at.get_or_insert(env::time::now() + PRUNE_PAUSE_MIN) <= env::time::now() {
-                let began = env::time::now();
-                self.note_pruning(self.prune(None).await);
-                prune_at = Some(env::time::now() + PRUNE_PAUSE_MIN.max(began.elapsed()));
-            }
-            if is_blocked() || self.problems.lack_room(&["base"]) {
+            if self.is_blocked() || self.problems.lack_room(&["base"]) {
                 let (since, done) = full.get_or_insert((env::time::now(), None));
                 let days = Some(since.elapsed().as_millis() as u64 / self.site.day_ms());
                 if *done != days && self.note_pruning(self.prune(days).await) {
                     *done = days;
                 }
             }
-            if !self.is_base_due(&self.state.borrow()) || is_blocked() {
-                full = full.filter(|_| is_blocked());
+            if !self.is_base_due(&self.state.borrow()) || self.is_blocked() {
+                full = full.filter(|_| self.is_blocked());
                 env::time::sleep(pause).await;
                 continue;
             }
-            let blocked = async {
-                while !is_blocked() {
-                    env::time::sleep(pause).await;
-                }
-            };
             tokio::select! {
-                            biased;
-                            is_done = self.make_round() => full = full.filter(|_| !is_done),
-                            () = blocked => {}
+                biased;
+                is_done = self.make_round(&mut drilled_at) => full = full.filter(|_| !is_done),
+                () = self.until_blocked() => {}
             }
+        }
+    }
+
+    fn is_blocked(&self) -> bool {
+        self.problems.lack_room(&["log", "content"])
+    }
+
+    /// Returns once the archive is full, when waiting for a new catalog would keep pruning from making room.
+    pub async fn until_blocked(&self) {
+        while !self.is_blocked() {
+            env::time::sleep(ARCHIVE_POINT_PERIOD.min(self.site.day)).await;
         }
     }
 
     /// False if it has made no base.
-    async fn make_round(&self) -> bool {
-        let was_suspect = self.state.borrow().is_suspect;
-        if self.problems.note("base", self.add_base().await).is_none() {
+    async fn make_round(&self, drilled_at: &mut Option<Instant>) -> bool {
+        let (was_suspect, asked_count) = {
+            let state = self.state.borrow();
+            (state.is_suspect, state.asked_count)
+        };
+        let added = self.add_base().await;
+        self.state.send_modify(|state| state.answered = Some((asked_count, added.clone())));
+        if self.problems.note("base", added).is_none() {
             env::time::sleep(ARCHIVE_BASE_PAUSE).await;
             return false;
         }
+        // Backups follow every change of the layout too.
+        if asked_count > 0 && drilled_at.is_some_and(|at| at.elapsed() < self.site.day / 2) {
+            return true;
+        }
         // Damage that stays must not cause one base after another.
         if !was_suspect {
+            *drilled_at = Some(env::time::now());
             self.drill(false).await;
         }
-        self.note_pruning(self.prune(None).await);
+        self.state.send_modify(|state| state.round_count += 1);
         true
     }
 
-    fn note_pruning(&self, outcome: Result<()>) -> bool {
-        self.problems
-            .note("pruning", outcome.map_err(|e| e.context("old objects cannot be deleted")))
-            .is_some()
+    /// Has a base made that begins after this call. Fails as soon as the archive does.
+    pub async fn make_base(&self) -> Result<()> {
+        self.state.send_modify(|state| state.asked_count += 1);
+        let wanted = self.state.borrow().asked_count;
+        loop {
+            if let Some((_, outcome)) =
+                self.state.borrow().answered.clone().filter(|(count, _)| *count >= wanted)
+            {
+                return outcome;
+            }
+            if let Some(why) = self.problems.of("log").or(self.problems.of("content")) {
+                return Err(Error::unavailable(why));
+            }
+            env::time::sleep(ARCHIVE_POINT_PERIOD).await;
+        }
     }
 
     fn is_base_due(&self, state: &SessionState) -> bool {
         let Some(newest) = state.published.bases.last().filter(|_| state.has_base()) else { return true };
         let age = Duration::from_millis(self.now().0.abs_diff(newest.made.0));
-        age >= self.site.day || state.is_suspect || (newest.is_partial && !self.terms.is_refilling)
+        // Once the backups ask for bases, their schedule counts.
+        let period = if state.asked_count > 0 { 2 * self.site.day } else { self.site.day };
+        let is_asked = state.asked_count > state.answered.as_ref().map_or(0, |(count, _)| *count);
+        age >= period || is_asked || state.is_suspect || (newest.is_partial && !self.terms.is_refilling)
     }
 
     async fn add_base(&self) -> Result<()> {
+        let _alone = self.basing.lock().await;
         self.archive.change_notes(|notes| notes.retention = Some(self.terms.retention)).await?;
         let note = self.archive.note_numbers().await?.pop();
         self.state.send_modify(|state| state.note = note);
@@ -149,9 +172,12 @@ impl Session {
 
     /// Copies the chunks of a base that the log does not account for. False if the cluster no longer has them all.
     async fn fill(&self, base: &ArchiveBase) -> Result<bool> {
-        let (mut inventory, mut is_whole) = (Inventory::list(&self.archive).await?, true);
+        self.end_sweep().await;
+        // The list only saves requests: a node looks for each chunk that it is to copy.
+        let range = self.archive.tag_ranges(self.site.scratch.budget.name_count, 1).await?.swap_remove(0);
+        let (mut inventory, mut is_whole) = (Inventory::list(&self.archive, range).await?, true);
         let damaged = self.state.borrow().damaged.clone();
-        inventory.0.retain(|name| !damaged.contains(name));
+        inventory.names.retain(|name| !damaged.contains(name));
         let bases = self.archive.bases();
         let mut unread = None;
         for partition in load_record(&bases, &base.name)

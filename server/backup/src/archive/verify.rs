@@ -24,6 +24,7 @@ use super::recovery::{RecoveryGoal, Search};
 use super::replay::{PastState, Replay, Steps};
 use super::scratch::ScratchSpace;
 use super::segment::{ArchiveBase, LogItem, segment_name};
+use super::selection::Selection;
 use super::timeline::Timeline;
 use crate::limits::{
     DRILL_BASE_SIZE_MAX, DRILL_CHUNK_COUNT, DRILL_SEGMENT_COUNT, OBJECTS_IN_FLIGHT, SEGMENT_FOLDER_COUNT,
@@ -35,7 +36,10 @@ use crate::store::if_found;
 /// The digest of each partition after some number of commands.
 pub(super) type Digests = BTreeMap<PartitionId, (u64, [u8; 32])>;
 
-/// Restores a random second, and checks all objects or a sample. The error has a line for each damaged object.
+/// The chunks and the partitions that a check has at hand.
+type Part<'a> = (&'a Inventory, &'a Selection);
+
+/// Restores a random second, and checks all partitions and objects or a sample. The error has a line for each damaged object.
 pub async fn verify_archive(
     env: &Env,
     timeline: &Timeline,
@@ -45,9 +49,19 @@ pub async fn verify_archive(
 ) -> Result<DrillReport> {
     let (mut report, mut damage) =
         (DrillReport { started: env.clock.agreed(), ..DrillReport::default() }, ArchiveDamage::default());
-    Check { env, timeline, scratch, unlock, is_full, live: None, report: &mut report, damage: &mut damage }
-        .run()
-        .await?;
+    Check {
+        env,
+        timeline,
+        scratch,
+        unlock,
+        is_full,
+        turn: env.random.u64(),
+        live: None,
+        report: &mut report,
+        damage: &mut damage,
+    }
+    .run()
+    .await?;
     damage.verdict().map(|()| report)
 }
 
@@ -56,6 +70,8 @@ pub(super) struct Check<'a> {
     pub timeline: &'a Timeline,
     pub scratch: &'a ScratchSpace,
     pub is_full: bool,
+    /// Otherwise it chooses the partitions and chunks of an archive that is beyond the budget. The next one has the next.
+    pub turn: u64,
     /// The digests of the running cluster, at a state that the log has reached.
     pub live: Option<Digests>,
     pub unlock: &'a UnlockKey,
@@ -70,21 +86,35 @@ impl Check<'_> {
         self.damage.note(archive.check_header().await)?;
         self.damage.note(archive.notes().await)?;
         damage.iter().for_each(|e| self.damage.add(e, None));
-        let inventory = Inventory::list(archive).await?;
+        let mut ranges = archive.tag_ranges(self.scratch.budget.name_count, 1).await?;
+        let mut batches = self.timeline.batches(self.scratch).await?;
+        let (own_range, own_batch) = (self.turn % ranges.len() as u64, self.turn % batches.len() as u64);
+        let range = ranges.remove(own_range as usize);
+        if self.is_full {
+            for other in ranges {
+                self.read_chunks(&Inventory::list(archive, other).await?).await?;
+            }
+        } else {
+            batches = vec![batches.swap_remove(own_batch as usize)];
+        }
+        let inventory = Inventory::list(archive, range).await?;
         self.read_chunks(&inventory).await?;
         self.check_log(&inventory).await?;
-        let restored = self.restore(&inventory).await;
-        self.damage.note(restored)?;
-        self.check_bases(&inventory).await?;
-        if self.is_full || !self.damage.is_empty() {
-            let newest = self.check_newest().await;
-            self.damage.note(newest)?;
+        let chance = self.env.random.u64();
+        for batch in &batches {
+            let restored = self.restore((&inventory, batch), chance).await;
+            self.damage.note(restored)?;
+            self.check_bases((&inventory, batch)).await?;
+            if self.is_full || !self.damage.is_empty() {
+                let newest = self.check_newest((&inventory, batch)).await;
+                self.damage.note(newest)?;
+            }
         }
         Ok(())
     }
 
     async fn read_chunks(&mut self, inventory: &Inventory) -> Result<()> {
-        let (archive, all) = (&self.timeline.archive, &inventory.0);
+        let (archive, all) = (&self.timeline.archive, &inventory.names);
         let count = if self.is_full { all.len() } else { all.len().min(DRILL_CHUNK_COUNT) };
         // Names are hashes, so any run of them is a random sample.
         let start = self.env.random.below(all.len().max(1) as u64) as usize;
@@ -103,10 +133,15 @@ impl Check<'_> {
     }
 
     /// The files of the newest point, whose content may have arrived since the first listing.
-    async fn check_newest(&mut self) -> Result<()> {
+    async fn check_newest(&mut self, (inventory, batch): Part<'_>) -> Result<()> {
         let goal = RecoveryGoal { accepts_damage: true, ..RecoveryGoal::default() };
-        let state = Search::new(self.timeline, self.scratch, goal)?.reach().await?.0.freeze()?;
-        self.check_files(&Inventory::list(&self.timeline.archive).await?, Arc::new(state)).await
+        let state =
+            Search::new(self.timeline, self.scratch, goal, batch.clone())?.reach().await?.0.freeze()?;
+        self.check_files(
+            &Inventory::list(&self.timeline.archive, inventory.range.clone()).await?,
+            Arc::new(state),
+        )
+        .await
     }
 
     /// Earlier drills have read these segments, so it only looks that they are there.
@@ -149,7 +184,7 @@ impl Check<'_> {
                 let LogItem::Commands(partition, _, commands) = item else { continue };
                 for command in commands.iter().filter(|_| *partition != ROOT) {
                     let (count, faults) = inventory
-                        .check(archive, cut::added_content(command), &mut self.damage.altered)
+                        .check(archive, (cut::added_content(command), self.is_full), &mut self.damage.altered)
                         .await?;
                     faults.iter().for_each(|fault| self.damage.add(fault, None));
                     self.report.chunks += count;
@@ -160,29 +195,31 @@ impl Check<'_> {
     }
 
     /// Restores a random second, and replays on to the next state whose digests are known.
-    async fn restore(&mut self, inventory: &Inventory) -> Result<()> {
+    async fn restore(&mut self, (inventory, batch): Part<'_>, chance: u64) -> Result<()> {
         let (timeline, started) = (self.timeline, env::time::now());
         let spans = timeline.spans().await?;
         let span = spans.last().expect("a timeline has a base");
-        let time = Some(Millis(span.from.0 + self.env.random.below(span.until.since(span.from) + 1)));
+        let time = Some(Millis(span.from.0 + chance % (span.until.since(span.from) + 1)));
         let goal = RecoveryGoal { time, ..RecoveryGoal::default() };
         let (replay, _, base) =
-            Search { timeline, scratch: self.scratch, goal, damage: Vec::new() }.reach().await?;
+            Search::past_damage(timeline, self.scratch, goal, batch.clone()).reach().await?;
         let state = Arc::new(replay.freeze()?);
-        (self.report.target, self.report.rto_ms) =
-            (state.time, (env::time::now() - started).as_millis() as u64);
+        drop(replay);
+        self.report.target = state.time;
+        self.report.rto_ms += started.elapsed().as_millis() as u64;
         let counted = state.clone();
-        self.report.files =
-            blocking(move || counted.settled()?.values().map(|rows| namespace::count_files(rows)).sum())
-                .await?;
+        self.report.files += blocking(move || {
+            counted.settled()?.values().map(|rows| namespace::count_files(rows)).sum::<Result<u64>>()
+        })
+        .await?;
         // Content that arrived after the listing is not in it.
         let copied = base.copied.unwrap_or(timeline.head.1.copied);
-        let later = Inventory::list(&timeline.archive);
+        let later = Inventory::list(&timeline.archive, inventory.range.clone());
         let later = if copied <= timeline.head.0 { Some(later.await?) } else { None };
         self.check_files(later.as_ref().unwrap_or(inventory), state).await?;
         if let Some(digests) = self.digests_after(base).await? {
-            self.compare(base, &digests).await?;
-            self.report.digests = digests.len() as u64;
+            self.compare((base, batch), &digests).await?;
+            self.report.digests += digests.keys().filter(|id| batch.has(**id)).count() as u64;
         }
         Ok(())
     }
@@ -203,9 +240,11 @@ impl Check<'_> {
     }
 
     /// The restored second may be past the digests, so this starts from the base again.
-    async fn compare(&self, base: &ArchiveBase, digests: &Digests) -> Result<()> {
-        let (mut replay, mut steps) =
-            (Replay::load(self.timeline, base, self.scratch).await?, Steps::after(self.timeline, base));
+    async fn compare(&self, (base, batch): (&ArchiveBase, &Selection), digests: &Digests) -> Result<()> {
+        let (mut replay, mut steps) = (
+            Replay::load(self.timeline, base, self.scratch, batch).await?,
+            Steps::after(self.timeline, base),
+        );
         let limits = BTreeMap::from_iter(digests.iter().map(|(id, (commands, _))| (*id, *commands)));
         while limits.iter().any(|(id, limit)| replay.applied.get(id).unwrap_or(&0) != limit) {
             let short = || Error::corrupt(format!("the log after base {} ends too early", base.name));
@@ -229,12 +268,12 @@ impl Check<'_> {
     }
 
     /// Reads bases, from a random one on, while the budget lasts. Of the others, it checks that no object is missing.
-    async fn check_bases(&mut self, inventory: &Inventory) -> Result<()> {
+    async fn check_bases(&mut self, part: Part<'_>) -> Result<()> {
         let all = &self.timeline.catalog.bases;
         let mut budget = if self.is_full { u64::MAX } else { DRILL_BASE_SIZE_MAX };
         for base in all.iter().cycle().skip(self.env.random.below(all.len() as u64) as usize).take(all.len())
         {
-            let checked = self.check_base(base, inventory, &mut budget).await;
+            let checked = self.check_base(base, part, &mut budget).await;
             self.damage.note(checked)?;
         }
         Ok(())
@@ -243,7 +282,7 @@ impl Check<'_> {
     async fn check_base(
         &mut self,
         base: &ArchiveBase,
-        inventory: &Inventory,
+        (inventory, batch): Part<'_>,
         budget: &mut u64,
     ) -> Result<()> {
         let bases = self.timeline.archive.bases();
@@ -253,14 +292,15 @@ impl Check<'_> {
             .map_err(|e| e.context(format!("the archive's folder base/{}", base.name)))?;
         let Some(left) = budget.checked_sub(record.size()) else { return Ok(()) };
         *budget = left;
-        for partition in record.partitions.iter().filter(|partition| partition.kind == PartitionKind::Index) {
+        let own = Vec::from_iter(record.partitions.iter().filter(|partition| batch.has(partition.id)));
+        for partition in own.iter().filter(|partition| partition.kind == PartitionKind::Index) {
             let mut reader = partition.reader(&bases, &base.name);
             while reader.next().await?.is_some() {}
         }
-        let state = Replay::load(self.timeline, base, self.scratch).await?.freeze()?;
+        let state = Replay::load(self.timeline, base, self.scratch, batch).await?.freeze()?;
         self.check_files(inventory, Arc::new(state)).await?;
-        self.report.objects +=
-            1 + record.partitions.iter().map(|partition| partition.files.len() as u64).sum::<u64>();
+        self.report.objects += u64::from(batch.has(ROOT))
+            + own.iter().map(|partition| partition.files.len() as u64).sum::<u64>();
         Ok(())
     }
 
@@ -286,7 +326,13 @@ impl Check<'_> {
                 for (key, content) in page {
                     let (count, faults) = match content {
                         Ok(content) => {
-                            inventory.check(&self.timeline.archive, content, &mut self.damage.altered).await?
+                            inventory
+                                .check(
+                                    &self.timeline.archive,
+                                    (content, self.is_full),
+                                    &mut self.damage.altered,
+                                )
+                                .await?
                         }
                         Err(e) => (0, vec![e]),
                     };

@@ -2,11 +2,10 @@
 
 use std::sync::Arc;
 
-use backup::archive::{ArchivedFiles, Recovery, RecoveryGoal, ScratchSpace};
+use backup::archive::{ArchivedFiles, RecoveryGoal};
 use client::health::Health;
 use client::{Blocks, Namespace};
 use futures::TryStreamExt;
-use kv::MemKv;
 use proto::archive::{ArchiveTask, ArchiveTaskDone, ControlArchive};
 use proto::keys::DestroyKeys;
 use proto::namespace::Kind;
@@ -15,6 +14,7 @@ use types::{Login, Millis, NamespaceId, NamespaceName, Path, Result, TenantId};
 use super::everyday::{BUCKET, folder};
 use super::state::{Home, Homes, Keeper, ensure};
 use crate::plan::chores::Door;
+use crate::restores::scratch;
 
 impl Keeper<'_> {
     pub async fn check(&self) -> Result<()> {
@@ -125,18 +125,18 @@ impl Keeper<'_> {
     }
 
     async fn check_point(&self, time: Millis, homes: Option<&Homes>) -> Result<()> {
-        let ((archive, timeline, unlock), place) =
-            (self.archive().await?, format!("in the archive at {time}"));
-        let scratch =
-            ScratchSpace::new(&self.desk, "/scratch".into(), Arc::new(|_| Ok(Arc::new(MemKv::new(0)))));
-        let recovery =
-            Recovery::of(&timeline, &scratch, RecoveryGoal { time: Some(time), ..RecoveryGoal::default() })
-                .await;
-        let files = ArchivedFiles::new(
-            &archive,
-            recovery.map_err(|e| e.context(format!("I-CUT: {place}")))?,
-            &unlock,
-        )?;
+        let ((_, timeline, unlock), place) = (self.archive().await?, format!("in the archive at {time}"));
+        let (mut scratch, goal) =
+            (scratch(&self.desk), RecoveryGoal { time: Some(time), ..RecoveryGoal::default() });
+        // Every other second is read as in a cluster that is too large to load.
+        scratch.budget.row_size *= time.0 / 1000 % 2;
+        let ids = Vec::from_iter(self.people.values().map(|(_, home)| *home));
+        let visit = move |files: &Arc<ArchivedFiles>| {
+            ids.iter().flat_map(|home| files.walk(*home, &Path::root())).flatten().for_each(drop);
+            Ok(())
+        };
+        let opened = ArchivedFiles::open((&timeline, &scratch), goal, &unlock, visit).await;
+        let (files, ()) = opened.map_err(|e| e.context(format!("I-CUT: {place}")))?;
         for (name, (_, home)) in &self.people {
             let found = read_archived(&files, *home).await;
             let any = found.clone().unwrap_or_default();

@@ -11,6 +11,7 @@ use crate::life::operator::Operator;
 use crate::limits::KEEPER_DAY;
 use crate::plan::MetadataDamage;
 use crate::plan::life::FOUNDER;
+use crate::restores::compare_restores;
 use crate::world::World;
 
 impl Keeper<'_> {
@@ -58,6 +59,7 @@ impl Keeper<'_> {
         self.world.ids().into_iter().for_each(|id| self.world.crash(id));
         let ((goal, homes), disk, is_partly_away) =
             (self.choose_goal().await?, self.share.disk.clone(), self.chance(2));
+        compare_restores(&self.desk, goal, 2).await?;
         let mut away = self.share.objects("/archive/content".as_ref());
         away.retain(|_| is_partly_away && self.chance(2));
         away.iter().try_for_each(|path| disk.rename(path, &path.with_extension("away")))?;

@@ -10,7 +10,6 @@ use env::Env;
 use env::disk::SimDisk;
 use env::time::sleep;
 use net::Transport;
-use node::rebuild::ArchiveAccess;
 use oracle::Session;
 use proto::accounts::Proof;
 use proto::archive::ControlArchive;
@@ -23,7 +22,7 @@ use crate::limits::{KEEPER_DAY, KEEPER_MARGIN};
 use crate::plan::chores::Door;
 use crate::trace::Trace;
 use crate::world::World;
-use crate::world::share::{ARCHIVE, Mounted, Share};
+use crate::world::share::{Mounted, Share};
 
 /// Where the automatic backups go. Every site has it mounted.
 pub const BACKUPS: &str = "/offsite/backups";
@@ -111,8 +110,8 @@ impl<'a> Keeper<'a> {
     }
 
     pub async fn archive(&self) -> Result<(Archive, Timeline, UnlockKey)> {
-        let access = ArchiveAccess { location: ARCHIVE, variables: &[], key: Some("/key".as_ref()) };
-        let (archive, _, unlocking) = access.open(&self.desk, &Default::default()).await?;
+        let (archive, _, unlocking) =
+            crate::restores::archive_access().open(&self.desk, &Default::default()).await?;
         Ok((archive.clone(), Timeline::open(&archive).await?, unlocking.key))
     }
 

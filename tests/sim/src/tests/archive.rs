@@ -3,6 +3,7 @@
 
 mod crew;
 mod cuts;
+mod shares;
 mod window;
 
 use std::collections::BTreeMap;
@@ -20,7 +21,8 @@ use types::{Millis, NamespaceId, TenantId};
 
 use super::sharing::{Person, change, p, set_role};
 use super::*;
-use crate::world::share::{ARCHIVE, Share};
+use crate::restores::compare_restores;
+use crate::world::share::{ARCHIVE, Mounted, Share};
 
 const SMALL: Shape = Shape { nodes: 3, meta: 3, profile: Profile { k: 2, m: 1 }, pg_count: 8 };
 
@@ -66,10 +68,14 @@ fn is_current(status: &ArchiveStatus) -> bool {
 
 impl Site {
     async fn new(seed: u64, day: Duration) -> Self {
+        Self::with_trees(seed, day, 2).await
+    }
+
+    async fn with_trees(seed: u64, day: Duration, tree_count: u32) -> Self {
         let (mut world, share) = (World::new(seed, SMALL, &Trace::new(false)), Share::new(seed));
         world.mount(&share);
         world.configure(|config| {
-            (config.cluster.tree_partitions, config.cluster.index_partitions) = (2, 1);
+            (config.cluster.tree_partitions, config.cluster.index_partitions) = (tree_count as _, 1);
             (config.meta_expiry_day, config.log_tail_count) = (day, 50);
         });
         world.bootstrap().await.unwrap();
@@ -129,6 +135,13 @@ impl Site {
 
     async fn restored_at(&self, time: Option<Millis>) -> Self {
         self.restored(RecoveryGoal { time, ..RecoveryGoal::default() }, false).await.unwrap().0
+    }
+
+    /// An operator's machine, with the archive and the key.
+    fn desk(&self) -> env::Env {
+        let disk = Arc::new(Mounted(env::disk::SimDisk::new(0), self.share.clone()));
+        disk.write_atomic("/key".as_ref(), &self.world.unlock_key().unwrap()).unwrap();
+        env::Env { disk, ..env::Env::simulated(self.world.random.u64()) }
     }
 
     async fn home(&self) -> Session {
@@ -468,6 +481,9 @@ fn a_second_restore_keeps_the_revocations_of_an_abandoned_history() {
         first.catch_up().await;
         first.burn();
 
+        compare_restores(&first.desk(), RecoveryGoal { time: Some(late), ..Default::default() }, 2)
+            .await
+            .unwrap();
         let second = first.restored_at(Some(late)).await;
         let reached = second.admin.list_reach(&types::Principal::User(bob.signed.login)).await.unwrap();
         assert_eq!(Vec::from_iter(reached.iter().map(|namespace| namespace.id)), [bob.signed.home]);
@@ -503,6 +519,7 @@ fn any_second_before_or_after_a_split_is_restored() {
         site.burn();
         let both = [("a", "first"), ("b", "second")];
         for (time, want) in [(Some(before), &both[..1]), (None, &both)] {
+            compare_restores(&site.desk(), RecoveryGoal { time, ..Default::default() }, 4).await.unwrap();
             let new = site.restored_at(time).await;
             let map = until("all partitions have slots", async || is_settled(&new.admin).await).await;
             assert_eq!(Vec::from_iter(map.of_kind(Tree).map(|id| map.slot_count(id))), [4096; 4]);

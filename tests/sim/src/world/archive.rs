@@ -1,11 +1,14 @@
 //! Gives a world an archive, and rebuilds one from it.
 
 use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
 
-use backup::archive::RecoveryGoal;
+use backup::archive::{MeetingPlace, RecoveryGoal};
 use env::Disk;
+use futures::future::join_all;
 use node::rebuild::{ArchiveAccess, Rebuilt, rebuild};
-use types::{NodeId, Result};
+use types::{Error, NodeId, Result};
 
 use super::World;
 use super::share::{ARCHIVE, Share};
@@ -48,10 +51,31 @@ impl World {
         let step = move |env: env::Env, platform, config| async move {
             env.disk.write_atomic(Path::new("/key"), &key)?;
             let access = ArchiveAccess { location: ARCHIVE, variables: &[], key: Some(Path::new("/key")) };
-            rebuild(&env, (platform, &config), &access, options).await
+            rebuild(&env, (platform, &config), &access, options, None).await
         };
         let rebuilt = self.nodes[0].run_setup_step(step).await?;
         self.nodes[0].member = rebuilt.node;
         self.start(NodeId(1)).await.map(|()| rebuilt)
+    }
+
+    /// Runs `admin archive restore --machines` on all machines. Each is killed after its time.
+    pub async fn rebuild_together(&mut self, key: &[u8], times: &[Duration]) -> Vec<Result<Rebuilt>> {
+        let (location, machine_count) = ("/offsite/meet".to_owned(), self.nodes.len());
+        let place = MeetingPlace { location, variables: Vec::new(), machine_count, report: Arc::new(|_| {}) };
+        let restores = self.nodes.iter_mut().zip(times.iter().copied()).map(|(node, time)| {
+            let (key, place) = (key.to_vec(), place.clone());
+            let step = move |env: env::Env, platform, config| async move {
+                env.disk.write_atomic(Path::new("/key"), &key)?;
+                let (access, options) = (crate::restores::archive_access(), (RecoveryGoal::default(), true));
+                let restored = rebuild(&env, (platform, &config), &access, options, Some(&place));
+                env::time::timeout(time, restored).await.map_err(|_| Error::unavailable("it was killed"))?
+            };
+            async move {
+                let rebuilt = node.run_setup_step(step).await?;
+                node.member = rebuilt.node;
+                Ok(rebuilt)
+            }
+        });
+        join_all(restores).await
     }
 }

@@ -98,6 +98,10 @@ pub struct Load {
 pub struct Upkeep {
     pub mark_seconds: f64,
     pub backup_seconds: f64,
+    /// On the machines of one region.
+    pub restore_seconds: f64,
+    /// The bytes of metadata that each of them loads.
+    pub restored_size: f64,
     /// For one lost disk.
     pub repair_seconds: f64,
     /// For each disk.
@@ -298,8 +302,11 @@ fn exceeded(args: &PlanArgs, estimate: &Estimate) -> Vec<Excess> {
     let (tree_size, index_size) = (space.trees / tree_voters(args), space.indexes / VOTER_COUNT);
     let for_polls = Devices::of(args).partitions(tree_voters(args));
     let needed = |size: f64, rate: f64| (size / PARTITION_SIZE_MAX as f64).max(rate / PARTITION_RATE);
-    let metadata = tree_size + index_size;
+    // Pruning reads every base, once for each time that it fills an eighth of all memory with the names of chunks.
     let inventory = space.chunk_count / region_copies(args) * INVENTORY_SIZE;
+    let pass_count = (inventory / (estimate.machines * args.memory as f64 / 8.0)).ceil().max(1.0);
+    let read_seconds = args.files as f64 / (BACKUP_READ_RATE * estimate.machines * NODE_TASK_COUNT);
+    let prune_seconds = pass_count * ARCHIVE_BASE_COUNT * read_seconds;
     let limits = [
         ("regions", regions, f64::from(REGION_COUNT_MAX)),
         ("nodes", estimate.machines, NODE_COUNT_MAX as f64),
@@ -322,9 +329,13 @@ fn exceeded(args: &PlanArgs, estimate: &Estimate) -> Vec<Excess> {
             load.chunk_rate / region_copies(args),
             estimate.machines / failover(args) * ARCHIVE_COPY_COUNT / ARCHIVE_PUT_SECONDS,
         ),
-        ("GB that a restore loads onto one machine", metadata / 1e9, args.ssd_size as f64 / 1e9),
-        ("hours to restore the metadata", metadata / RESTORE_BYTE_RATE / 3600.0, RESTORE_HOUR_COUNT_MAX),
-        ("GB of memory for the archiver", inventory / 1e9, args.memory as f64 / 1e9),
+        (
+            "GB that a restore loads onto one machine",
+            RESTORE_COPY_COUNT * upkeep.restored_size / 1e9,
+            args.ssd_size as f64 / 1e9,
+        ),
+        ("hours to restore the metadata", upkeep.restore_seconds / 3600.0, RESTORE_HOUR_COUNT_MAX),
+        ("hours to prune the archive", prune_seconds / 3600.0, PRUNE_HOUR_COUNT_MAX),
     ];
     let over = limits.into_iter().filter(|(_, needed, limit)| needed > limit);
     over.map(|(what, needed, limit)| Excess { what, needed: needed.ceil(), limit: limit.floor() }).collect()
@@ -410,7 +421,10 @@ fn upkeep(
         (placement_groups(args, disks) * args.profile.n() as f64 * regions / disks).min(disks / regions);
     let seeks = (space.repair_read_count * settings.seek_count() + space.shard_count) / disks;
     let base_size = space.trees / tree_voters(args) + space.indexes / VOTER_COUNT;
+    let restored_size = base_size / tree_partitions * (tree_partitions / nodes).ceil();
     Upkeep {
+        restore_seconds: restored_size / RESTORE_BYTE_RATE,
+        restored_size,
         mark_seconds: versions(args) * row_seconds / tree_partitions.min(nodes * NODE_TASK_COUNT),
         backup_seconds: args.files as f64 / (BACKUP_RATE * tree_partitions.min(nodes)),
         repair_seconds: (disk_content / REPAIR_BYTE_RATE)

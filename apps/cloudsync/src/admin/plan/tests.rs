@@ -42,6 +42,7 @@ fn the_scenario_is_described() {
         monthly traffic   7.7 PB to clients, 600 TB between regions
         daily upkeep      79 min to mark what is in use, 5 h for a backup
         archive           11 PB, and 4,749,045,852 objects a month
+        restore           12 h for the metadata, on one region's machines
         each disk         49 h to rebuild, 3.0 MB/s to scrub
 
         resource         machines
@@ -61,10 +62,7 @@ fn the_scenario_is_described() {
         traffic    $83,027
         total     $210,851
 
-        limit exceeded                            needed  limit
-        GB that a restore loads onto one machine  50,617  8,000
-        hours to restore the metadata                761     12
-        GB of memory for the archiver              1,267    128
+        no limit is exceeded
     "#]]
     .assert_eq(&as_text(&args, &estimate(&args).unwrap()));
 }
@@ -165,14 +163,14 @@ fn each_limit_can_be_exceeded() {
         ("--users 50M --old-client-percent 100", "tree partitions"),
         ("--users 200M", "revocations in an hour"),
         ("--operations 20M --disk-iops 1M", "chunks a second through the archiver"),
-        ("--files 20B", "GB that a restore loads onto one machine"),
-        ("--files 5B", "hours to restore the metadata"),
+        ("--files 20B --regions 15 --ssd-size 1TB", "GB that a restore loads onto one machine"),
+        ("--files 20B", "hours to restore the metadata"),
         ("--bytes 100PB --files 100B", "index partitions"),
         ("--bytes 20PB", "placement groups"),
         ("--files 200B --ssd-size 1PB", "hours to mark for daily garbage collection"),
         ("--files 20B --ssd-size 1PB", "hours for the daily backup"),
         ("--operations 10B", "commits a second through the archiver"),
-        ("--bytes 5PB --files 1B", "GB of memory for the archiver"),
+        ("--files 200B --ssd-size 1PB", "hours to prune the archive"),
     ] {
         assert!(plan(OFFICE, more).exceeded.iter().any(|excess| excess.what == what), "{more}");
     }

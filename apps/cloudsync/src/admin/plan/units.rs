@@ -42,6 +42,8 @@ pub const DEVICE_BYTE_RATE: f64 = 2300.0 / 60.0;
 pub const MARK_RATE: f64 = 320_000.0;
 /// Files a second that one node's backup writes and verifies (the acceptance test `backup`).
 pub const BACKUP_RATE: f64 = 50_000.0;
+/// Files a second that one node restores from a backup (the same test), and so can at least read.
+pub const BACKUP_READ_RATE: f64 = 100_000.0;
 /// Bytes a second at which a lost disk is rebuilt under load (`block`).
 pub const REPAIR_BYTE_RATE: f64 = 145e6;
 /// Bytes of metadata a second that a restore loads (`scenario`).
@@ -63,8 +65,10 @@ pub const NODE_MEMORY_SIZE: f64 = (4_u64 << 30) as f64;
 pub const FILTER_SIZE: f64 = 2.4;
 /// Bytes of garbage collection's marks per chunk.
 pub const MARK_SIZE: f64 = 4.1;
-/// Bytes of memory per chunk in the archiver's inventory.
-pub const INVENTORY_SIZE: f64 = 32.0;
+/// Bytes of memory per archived chunk while it is pruned.
+pub const INVENTORY_SIZE: f64 = 33.0;
+/// Copies of its share that a machine of a restore has at once: the restored time, the newest one, and its store.
+pub const RESTORE_COPY_COUNT: f64 = 3.0;
 /// Partitions of each kind in a new cluster.
 pub const FIRST_PARTITION_COUNT: usize = 4;
 /// Seconds after which a device renews its session token, and has its folders checked again.
@@ -112,5 +116,7 @@ pub const REVOCATION_DAY_COUNT: f64 = 10.0;
 pub const FAR_ROUND_TRIP_SECONDS: f64 = 0.14;
 /// Seconds in which the archive's store says that it lacks an object, and then takes it.
 pub const ARCHIVE_PUT_SECONDS: f64 = 0.2;
+/// Hours that pruning may take, to run once a week with its rests.
+pub const PRUNE_HOUR_COUNT_MAX: f64 = 56.0;
 /// Hours that a restore may take.
 pub const RESTORE_HOUR_COUNT_MAX: f64 = 12.0;

@@ -7,15 +7,17 @@ mod buckets;
 mod copies;
 mod departures;
 mod folders;
+mod hindsight;
 mod moves;
 mod persons;
 mod reach;
 mod report;
 mod trees;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use proto::protection::PartitionRules;
+use kv::Read;
+use proto::accounts::login_slot;
 use types::{Login, NamespaceId, PartitionId, TenantId};
 
 use super::row::AccountRow;
@@ -27,7 +29,9 @@ use crate::namespace::protection::{self, restored};
 use crate::namespace::read::each_in_table;
 use crate::namespace::row::{Pointer, bad_key};
 use crate::namespace::table::{OnRestore, Table};
+use crate::row::load;
 
+pub use hindsight::Hindsight;
 pub use trees::Trees;
 
 /// Applies a rule to one row, given its key and value.
@@ -37,10 +41,15 @@ type Rule<'a> = &'a dyn Fn(&mut Draft<'_>, &Trees<'_>, &[u8], &[u8]) -> Result<(
 pub fn carry(
     draft: &mut Draft<'_>,
     (partition, then): (PartitionId, &Trees<'_>),
-    later: &Trees<'_>,
+    (later, hindsight): (&Trees<'_>, &Hindsight),
     narrowing: BucketNarrowing,
 ) -> Result<Vec<AccessDifference>, Halt> {
     let (state, mut noted) = (then.states[&partition], Vec::new());
+    // The others may be on other machines, so no rule gets to see them.
+    let then = &Trees { owners: then.owners, states: BTreeMap::from([(partition, state)]) };
+    let owners = BTreeSet::from_iter(then.owners.heirs(partition, later.owners));
+    let states = later.states.iter().filter(|(id, _)| owners.contains(id)).map(|(id, rows)| (*id, *rows));
+    let later = &Trees { owners: later.owners, states: states.collect() };
     let has_slot = |slot| then.owners.partition(slot) == partition;
     // A refusal means that there is nothing to restrict, as in a deleted group.
     let each = |draft: &mut Draft<'_>, table, rule: Rule<'_>| {
@@ -60,7 +69,7 @@ pub fn carry(
                     folders::close(draft, rows, key, value)
                 })?;
 
-                noted.extend(moves::move_out(draft, (state, then), later)?);
+                noted.extend(moves::move_out(draft, (state, then), later, hindsight)?);
             }
             OnRestore::Departures => later
                 .each(Table::Withdrawn, has_slot, |_, key, value| folders::keep_out(draft, key, value))?,
@@ -93,53 +102,43 @@ pub fn carry(
                 })?;
             }
             OnRestore::Holds => {
-                let changed =
-                    restored::carry_holds(draft, &Vec::from_iter(later.states.values().copied()), &has_slot)?;
+                let states = Vec::from_iter(later.states.values().copied());
+                let changed = restored::carry_holds(draft, (&states, &hindsight.held), &has_slot)?;
                 noted.extend(changed.into_iter().map(|(what, how)| AccessDifference { what, how }));
             }
-            // Those of every history count, so [`Trees::erase`] follows the last one.
+            // Those of every history count, so [`crate::cut::erase_again`] follows the last one.
             OnRestore::Erasures => {}
-            OnRestore::Rules => {
-                for rows in later.states.values() {
-                    let rules: PartitionRules = protection::partition_rules(*rows).map_err(Halt::new)?;
-                    drop(split_refusal(protection::set_rules(draft, rules))?);
-                }
-            }
+            OnRestore::Rules => drop(split_refusal(protection::set_rules(draft, hindsight.rules))?),
         }
     }
     Ok(noted)
 }
 
-impl Trees<'_> {
-    /// The people who have been erased. Another history may have given a login to somebody else, but no home.
-    pub fn erased(&self) -> types::Result<BTreeSet<(Login, NamespaceId)>> {
-        let mut found = BTreeSet::new();
-        let read = self.each(
-            Table::Erased,
-            |_| true,
-            |_, key, _| {
-                let login = trees::login_in(key).ok_or_else(bad_key::<AccountRow>)?;
-                found.extend(self.load::<AccountRow>(&key::of_account(&login))?.map(|row| (login, row.home)));
-                Ok(())
-            },
-        );
-        read.map(|()| found).map_err(Halt::into_error)
-    }
+/// A person, with their home. Another history may have given their login to somebody else, but no home.
+pub type Erased = (Login, NamespaceId);
 
-    /// Erases a person from the `draft` of one of these partitions.
-    pub(crate) fn erase(
-        &self,
-        draft: &mut Draft<'_>,
-        partition: PartitionId,
-        (login, home): &(Login, NamespaceId),
-    ) -> Result<(), Halt> {
-        let account = self.load::<AccountRow>(&key::of_account(login))?;
-        if self.load::<Pointer>(&erasure::of_erased(login))?.is_some()
-            || account.as_ref().is_some_and(|row| row.home != *home)
-        {
-            return Ok(());
+/// The people whom a partition has erased.
+pub fn erased(state: &dyn Read) -> types::Result<BTreeSet<Erased>> {
+    let mut found = BTreeSet::new();
+    let read = each_in_table(state, Table::Erased, |key, _| {
+        let login = trees::login_in(key).ok_or_else(bad_key::<AccountRow>)?;
+        found.extend(load::<AccountRow>(state, &key::of_account(&login))?.map(|row| (login, row.home)));
+        Ok(())
+    });
+    read.map(|()| found).map_err(Halt::into_error)
+}
+
+impl Trees<'_> {
+    /// Those of these people who belong in these partitions and are not erased there yet, each with their tenant.
+    pub fn unerased(&self, people: &BTreeSet<Erased>) -> types::Result<BTreeMap<Erased, TenantId>> {
+        let mut found = BTreeMap::new();
+        for person @ (login, home) in people.iter().filter(|(login, _)| self.has(login_slot(login))) {
+            let account = self.load::<AccountRow>(&key::of_account(login)).map_err(Halt::into_error)?;
+            let mark = self.load::<Pointer>(&erasure::of_erased(login)).map_err(Halt::into_error)?;
+            if mark.is_none() && account.as_ref().is_none_or(|row| row.home == *home) {
+                found.insert(person.clone(), account.map_or(TenantId::FIRST, |row| row.tenant));
+            }
         }
-        let tenant = account.map_or(TenantId::FIRST, |row| row.tenant);
-        restored::erase_again(draft, login, tenant, &|slot| self.owners.partition(slot) == partition)
+        Ok(found)
     }
 }

@@ -18,17 +18,21 @@ use crate::namespace::people::erasure::{self, Occasion};
 use crate::namespace::row::NamespaceRow;
 use crate::row::load;
 
-/// Makes a partition's holds those of the later ones, each of which shows only the slots that it owns. Returns what
-/// has changed, and how.
+/// The people whose homes a partition holds.
+pub(in crate::namespace) fn held_people(state: &dyn Read) -> Result<Vec<Login>, Halt> {
+    legal_hold::all(state)?.iter().filter_map(|hold| hold.person(state).transpose()).collect()
+}
+
+/// Makes a partition's holds those of the later ones, each of which shows only the slots that it owns. `logins` are the
+/// held people of all. Returns what has changed, and how.
 pub(in crate::namespace) fn carry_holds(
     draft: &mut Draft<'_>,
-    later: &[&dyn Read],
+    (later, logins): (&[&dyn Read], &BTreeSet<Login>),
     has_slot: &dyn Fn(Slot) -> bool,
 ) -> Result<Vec<(String, String)>, Halt> {
-    let (mut wanted, mut logins) = (BTreeMap::<Vec<u8>, HoldRow>::new(), BTreeSet::new());
+    let mut wanted = BTreeMap::<Vec<u8>, HoldRow>::new();
     for state in later {
         for hold in legal_hold::all(*state)? {
-            logins.extend(hold.person(*state)?);
             if !has_slot(hold.id.slot()) {
                 continue;
             }
@@ -65,13 +69,13 @@ pub(in crate::namespace) fn carry_holds(
         && (!logins.is_empty() || load::<HeldPeople>(draft, &HELD_PEOPLE)?.is_some())
     {
         // Whichever version the restored root has, its next list replaces this one.
-        draft.put(HELD_PEOPLE, &HeldPeople { version: 0, logins });
+        draft.put(HELD_PEOPLE, &HeldPeople { version: 0, logins: logins.clone() });
     }
     Ok(changes)
 }
 
 /// Repeats an erasure. It was allowed, so no hold or lock of the restored state stops it.
-pub(in crate::namespace) fn erase_again(
+pub fn erase_again(
     draft: &mut Draft<'_>,
     login: &Login,
     tenant: TenantId,

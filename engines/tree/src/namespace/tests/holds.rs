@@ -331,7 +331,10 @@ fn a_restore_gets_exactly_the_later_holds() {
         let folder = later.share("/d");
         later.place(folder, "B");
         let mut draft = Draft::new(&then.0.kv, At { index: 0, time: Millis(9), level });
-        assert_eq!(carry_holds(&mut draft, &[&later.0.kv], &|_| true).unwrap().len(), 2);
+        assert_eq!(
+            carry_holds(&mut draft, (&[&later.0.kv], &Default::default()), &|_| true).unwrap().len(),
+            2
+        );
         let found = list_holds(&draft).unwrap().into_iter().map(|hold| (hold.placed_on, hold.name));
         assert_eq!(Vec::from_iter(found), [(NS, "B".to_owned())]);
     }

@@ -87,10 +87,11 @@ async fn cut(seed: u64) -> u64 {
     assert_eq!(site.drill().await.problem, None, "seed {seed}");
     assert!(site.admin.control_gc(None).await.unwrap().ledger.cycles.len() > 1, "garbage was collected");
     site.burn();
-    let mut exact = 0;
+    let (mut exact, desk) = (0, site.desk());
     for _ in 0..CUTS_PER_SEED {
         let second = (start.0 + random.below(RUN_MS)) / 1000 * 1000;
         let goal = RecoveryGoal { time: Some(Millis(second)), ..RecoveryGoal::default() };
+        compare_restores(&desk, goal, 2).await.unwrap();
         let (mut new, time) = site.restored(goal, false).await.unwrap();
         exact += u64::from(time.0 >= second);
         for (id, history) in &histories {

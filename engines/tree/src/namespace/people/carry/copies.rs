@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kv::{Order, Read};
+use serde::{Deserialize, Serialize};
 use types::{ChunkId, InodeId, Millis, Slot};
 
-use super::reach::Removal;
-use super::reach::{Openings, Ways};
+use super::reach::{Removal, Ways};
 use super::trees::Trees;
 use crate::failure::Halt;
 use crate::namespace::key::{file_of, inode_in, of_inode, table_range, versions};
@@ -14,18 +14,19 @@ use crate::namespace::row::{VersionContent, VersionRow};
 use crate::namespace::table::Table;
 use crate::row::{decode, scan_page};
 
-/// The first time that somebody stored some content in a new file, and the openings above each such file.
-type Stored = (Millis, BTreeSet<BTreeSet<InodeId>>);
+/// The first time that somebody stored some content in a new file, and the way up from each such file.
+type Stored = (Millis, Vec<Vec<InodeId>>);
 
 /// The files that were made later, by content and author.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct LaterCopies(BTreeMap<ChunkId, BTreeMap<String, Stored>>);
 
 impl LaterCopies {
-    pub fn of(then: &Trees<'_>, later: &Trees<'_>, openings: &Openings) -> Result<Self, Halt> {
+    pub fn of(then: &Trees<'_>, later: &Trees<'_>) -> Result<Self, Halt> {
         let (mut found, mut slot_ways) = (Self(BTreeMap::new()), None::<(Slot, Ways<'_>)>);
         later.each(
             Table::Version,
-            |_| true,
+            |slot| then.has(slot),
             |_, key, value| {
                 if let Some((file, rows)) = file_of(key).zip(later.around(key))
                     && then.get(&of_inode(file))?.is_none()
@@ -35,18 +36,25 @@ impl LaterCopies {
                         Some((slot, ways)) if slot == file.slot() => ways,
                         _ => Ways::with_trash(rows, file.slot())?,
                     };
-                    let authors = found.0.entry(content.root()).or_default();
-                    let (first, reach) = authors.entry(author).or_insert((committed, BTreeSet::new()));
-                    *first = committed.min(*first);
-                    reach.insert(
-                        ways.up(file, false)?.into_iter().filter(|at| openings.all.contains(at)).collect(),
-                    );
+                    found.add(content.root(), author, (committed, vec![ways.up(file, false)?]));
                     slot_ways = Some((file.slot(), ways));
                 }
                 Ok(())
             },
         )?;
         Ok(found)
+    }
+
+    pub fn merge(&mut self, other: Self) {
+        for (content, authors) in other.0 {
+            authors.into_iter().for_each(|(author, stored)| self.add(content, author, stored));
+        }
+    }
+
+    fn add(&mut self, content: ChunkId, author: String, (time, ways): Stored) {
+        let (first, all) = self.0.entry(content).or_default().entry(author).or_insert((time, Vec::new()));
+        *first = time.min(*first);
+        all.extend(ways);
     }
 
     /// Whether whoever deleted some content had also stored it beyond an opening.
@@ -57,7 +65,7 @@ impl LaterCopies {
         })
     }
 
-    /// The files of a slot that were moved so, each with the openings above its copies. Whoever deleted it had copied it
+    /// The files of a slot that were moved so, each with the folders above its copies. Whoever deleted it had copied it
     /// before, along with all others that went with it. Of a purged file, only the content is known.
     pub fn moved(
         &self,

@@ -8,9 +8,10 @@ use proto::drive::Leaving;
 use proto::namespace::{Attributes, DirRef, Expect, Kind, Op};
 use types::{Error, InodeId, Name, NamespaceId, Path};
 
-use super::copies::{LaterCopies, newest};
+use super::copies::newest;
 use super::departures;
 use super::folders::{change, seal_off, shut};
+use super::hindsight::Hindsight;
 use super::reach::{Openings, Ways};
 use super::trees::Trees;
 use crate::carried::AccessDifference;
@@ -36,23 +37,20 @@ enum Fate {
     Withdrawn,
 }
 
-/// Changes the `draft` over `state`, which is one partition of `then`.
+/// Changes the `draft` over `state`, which is the only partition of `then`.
 pub fn move_out(
     draft: &mut Draft<'_>,
     (state, then): (&dyn Read, &Trees<'_>),
     later: &Trees<'_>,
+    Hindsight { linked, copies, .. }: &Hindsight,
 ) -> Result<Vec<AccessDifference>, Halt> {
-    let (openings, mut noted) = (Openings::of(then)?, Vec::new());
-    if openings.all.is_empty() {
-        return Ok(noted);
-    }
-    let copies = LaterCopies::of(then, later, &openings)?;
+    let (openings, mut noted) = (Openings::of(then, linked)?, Vec::new());
     for slot in BTreeSet::from_iter(openings.all.iter().map(|inode| inode.slot())) {
         let (start, end) = table_range(slot, Table::Inode);
         let Some(later) = later.around(&start) else { continue };
         let (ways, mut returned, mut withdrawn) = (Ways::with_trash(later, slot)?, Vec::new(), Vec::new());
         if draft.at.level >= LEVEL_KEEP {
-            departures::keep_out(draft, (&ways, slot), &openings, &copies)?;
+            departures::keep_out(draft, (&ways, slot), &openings, copies)?;
         }
         let copied = copies.moved(state, &ways, slot)?;
         scan_page(state, (&start, &end, Order::Forward), usize::MAX, |key, value| {
@@ -117,7 +115,7 @@ impl Place {
     }
 }
 
-/// `copied` has the openings above its copies, if it was moved as one.
+/// `copied` has the folders above its copies, if it was moved as one.
 fn fate_of(
     state: &dyn Read,
     later: &Ways<'_>,

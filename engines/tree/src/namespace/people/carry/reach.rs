@@ -25,7 +25,8 @@ pub struct Openings {
 }
 
 impl Openings {
-    pub fn of(trees: &Trees<'_>) -> Result<Self, Halt> {
+    /// Those in one partition. `linked` has the targets of the other partitions' links.
+    pub fn of(trees: &Trees<'_>, linked: &BTreeSet<InodeId>) -> Result<Self, Halt> {
         let mut found = Self::default();
         let root_of = |key: &[u8]| {
             Ok::<_, Halt>(
@@ -48,7 +49,8 @@ impl Openings {
                 },
             )?;
         }
-        found.all.extend(&found.by_path);
+        found.all.retain(|inode| trees.has(inode.slot()));
+        found.all.extend(found.by_path.iter().chain(linked.iter().filter(|inode| trees.has(inode.slot()))));
         Ok(found)
     }
 

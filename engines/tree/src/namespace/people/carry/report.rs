@@ -86,7 +86,7 @@ impl Trees<'_> {
             for trees in states {
                 let read = trees.each(
                     table,
-                    |_| true,
+                    |slot| self.has(slot),
                     |_, key, _| {
                         found.extend(compare(states, key, describe, absent)?);
                         Ok(())

@@ -16,7 +16,7 @@ use crate::namespace::row::NamespaceRow;
 use crate::namespace::table::Table;
 use crate::row::{Row, decode};
 
-/// The tree partitions of a cluster at one time. Each holds only the slots that it owns.
+/// All or some tree partitions of a cluster at one time. Each holds only the slots that it owns.
 pub struct Trees<'a> {
     /// The owner of each slot.
     pub owners: &'a SlotMap,
@@ -25,6 +25,11 @@ pub struct Trees<'a> {
 }
 
 impl Trees<'_> {
+    /// Whether the partition of a slot is among these.
+    pub(super) fn has(&self, slot: Slot) -> bool {
+        self.states.contains_key(&self.owners.partition(slot))
+    }
+
     /// The partition that a key belongs in.
     pub(super) fn around(&self, key: &[u8]) -> Option<&dyn Read> {
         Some(*self.states.get(&self.owners.partition(head_of(key)?.0))?)
