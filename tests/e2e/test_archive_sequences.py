@@ -458,6 +458,21 @@ def test_what_has_left_as_a_copy_stays_out_of_reach(cluster, way):
         assert "hold" in apart.refusal("trash", "empty", "--yes")
 
 
+def test_the_report_does_not_take_what_a_restore_has_closed_for_deleted(cluster):
+    cluster.up("--no-search")
+    ann, bob = cluster.user("ann"), cluster.user("bob")
+    cluster.create_account("eve")
+    ann("mkdir", "-p", "/team/pay")
+    ann("put", "-", "/team/pay/list", stdin="text")
+    team = ann.json("share", "/team", "bob")["namespace"]
+    cluster.admin("admin", "archive", "set", "archive")
+    second = archived(cluster)
+    ann("share", "/team/pay", "eve", "--only")
+    go_back(cluster, archived(cluster))
+    assert [one for one in go_back(cluster, second) if "was deleted" in one["how"]] == []
+    assert bob.refusal("--namespace", f"id:{team}", "cat", "/pay/list")
+
+
 def test_the_report_names_each_deleted_file_that_others_can_read_again(cluster):
     cluster.up("--no-search")
     ann, folders = cluster.user("ann"), {}

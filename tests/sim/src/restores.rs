@@ -62,10 +62,14 @@ pub async fn compare_restores(desk: &Env, goal: RecoveryGoal, machine_count: u8)
         )
     };
     let shares = try_join_all((0..machine_count).map(restore)).await?;
-    let whole = Recovery::of(&Timeline::open(archive).await?, scratch, goal).await?;
+    let timeline = Timeline::open(archive).await?;
+    let whole = Recovery::of(&timeline, scratch, goal).await?;
     let event = restore_event(desk, "archive.restore", ARCHIVE, whole.then.time);
-    let terms =
-        RestoreTerms { epoch: Epoch(Epoch::HISTORY_SPAN * 1000), event, narrowing: bucket_narrowing() };
+    let terms = RestoreTerms {
+        epoch: Epoch(timeline.newest_epoch().0 + 1000 * Epoch::HISTORY_SPAN),
+        event,
+        narrowing: bucket_narrowing(),
+    };
     let (mut alone, mut together) = (RestoredRows::default(), RestoredRows::default());
     alone.add(&whole, &terms)?;
     shares.iter().try_for_each(|share| together.add(share, &terms))?;

@@ -19,6 +19,7 @@ use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse, split_refusal};
 use crate::namespace::key::{inode_in, of_dirent, of_inode, table_range};
 use crate::namespace::names::{label_of, namespace_at};
+use crate::namespace::new::id_floor;
 use crate::namespace::row::{InodeRow, bad_key};
 use crate::namespace::sharing::nesting::position;
 use crate::namespace::table::Table;
@@ -83,7 +84,9 @@ pub fn move_out(
             Ok(())
         })?;
         noted.extend(set_apart(draft, &withdrawn)?);
-        for (inode, how) in returned {
+        // No later state knows what this restore has made for an earlier history.
+        let last_old = InodeId::new(slot, id_floor(state)?);
+        for (inode, how) in returned.into_iter().filter(|(inode, _)| *inode <= last_old) {
             if let Some(place) = Place::of(draft, inode)?
                 && !openings.above(draft, inode)?.is_empty()
             {
