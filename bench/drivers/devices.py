@@ -46,6 +46,7 @@ class Fleet:
         load = cluster.sandbox.program(binary("device-load"), "--each", each, *options)
         # Each socket has a buffer of 13 MB that it hardly touches. Memory that is used again would be zeroed whole.
         load = load.with_env(MIMALLOC_DISALLOW_ARENA_ALLOC=1)
+        self.device_count = len(members) * each
         self.generators: list[Process] = []
         self.hosts: list[Host] = []
         for number, start in enumerate(range(0, len(members), share), first_host):
@@ -60,7 +61,8 @@ class Fleet:
         def is_over(generator: Process) -> bool:
             return not generator.is_running or line in generator.out.read_text().splitlines()
 
-        until(lambda: all(map(is_over, self.generators)), 0.02)
+        # A single device is quicker than the period that spares the processor with thousands.
+        until(lambda: all(map(is_over, self.generators)), 0.002 if self.device_count == 1 else 0.02)
         for generator in self.generators:
             assert generator.is_running, generator.log.read_text()[-2000:]
 

@@ -266,9 +266,14 @@ def test_backups_that_go_to_the_archive_are_its_daily_copies(cluster, work):
     names = {backup["name"] for backup in cluster.wait_for("backup list", lambda backups: len(backups) > 2)}
     assert names <= {base.name for base in (work / "archive/base").iterdir()}
     assert "is an archive" in cluster.cloudsync.refusal("admin", "backup", "verify", "archive")
+    folders = set((work / "archive").iterdir())
+    cluster.admin("admin", "archive", "off", "--yes")
+    eventually(lambda: max(backup.name for backup in (cluster.data / "backups").iterdir()) > max(names))
+    assert set((work / "archive").iterdir()) == folders, "nothing unencrypted is put there"
     cluster.stop()
     shutil.rmtree(cluster.data / "meta")
-    cluster.cloudsync("admin", "backup", "restore", "archive", "--config", "node.toml")
+    restored = cluster.cloudsync("admin", "backup", "restore", "archive", "--config", "node.toml")
+    assert "was turned off" in restored.output
     cluster.serve(*settings)
     cluster.admin("get", "/files", "back")
     assert contents(work / "back") == contents(work / "files")

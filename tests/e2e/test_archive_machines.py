@@ -50,6 +50,7 @@ def test_three_machines_restore_nine_nodes_from_minio(cluster, sandbox, work):
     restore = restore.with_options("--machines", 3)
     assert "is in the archive" in restore.refusal(*configs[0], "--meet", f"{PLACE}/meet")
     assert "choose an empty place" in restore.refusal(*configs[0], "--meet", f"s3://{BUCKET}")
+    assert "a directory of this node" in restore.refusal(*configs[0], "--meet", "new1/meta")
     restore = restore.with_options("--meet", f"s3://{BUCKET}/restore-1")
     first = restore.spawn(*configs[0])
     first.wait_for("waiting for 2 more machines")

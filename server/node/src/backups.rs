@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use backup::archive::ArchiveHeader;
 use backup::{BackupLocation, Contents, Pruning};
 use client::Cluster;
 use jobs::JobBoard;
@@ -46,13 +47,27 @@ impl OwnBackups {
         }
     }
 
-    /// Where they go.
-    pub async fn place(&self) -> Result<&str> {
+    /// Where they are meant to go.
+    pub async fn named_place(&self) -> Result<&str> {
         Ok(if self.place != self.own_place && self.cluster.is_rehearsal().await? {
             &self.own_place
         } else {
             &self.place
         })
+    }
+
+    /// Where they go, which is never into an archive: they are not encrypted.
+    async fn place(&self) -> Result<&str> {
+        let named = self.named_place().await?;
+        let is_archive = named != self.own_place
+            && ArchiveHeader::read(&self.cluster.env, named, &self.variables()).await.is_ok();
+        Ok(if is_archive { &self.own_place } else { named })
+    }
+
+    fn variables(&self) -> Vec<(String, String)> {
+        let mut variables = variables();
+        variables.extend(self.ca_file.clone().map(|path| ("AWS_CA_BUNDLE".to_owned(), path)));
+        variables
     }
 
     /// The place, if it is one that other nodes can reach by the same name.
@@ -82,9 +97,7 @@ impl OwnBackups {
     }
 
     async fn open(&self) -> Result<Arc<dyn BackupLocation>> {
-        let mut variables = variables();
-        variables.extend(self.ca_file.clone().map(|path| ("AWS_CA_BUNDLE".to_owned(), path)));
-        backup::open_location(&self.cluster.env, self.place().await?, &variables)
+        backup::open_location(&self.cluster.env, self.place().await?, &self.variables())
     }
 }
 

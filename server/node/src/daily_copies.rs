@@ -24,7 +24,7 @@ pub struct DailyCopies {
 impl DailyCopies {
     /// The archive, if it is on and is where the backups go.
     async fn archive(&self) -> Result<Option<Archive>> {
-        self.archives.open_if_at(self.backups.place().await?).await
+        self.archives.open_if_at(self.backups.named_place().await?).await
     }
 }
 
@@ -49,10 +49,8 @@ impl Backups for DailyCopies {
     }
 
     async fn list(&self) -> Result<BackupList> {
-        let mut list = self.backups.list().await?;
-        if let Some(archive) = self.archive().await? {
-            list.backups.extend(Contents::checked(&archive.as_backups()).await?.infos());
-        }
-        Ok(list)
+        let Some(archive) = self.archive().await? else { return self.backups.list().await };
+        let backups = Contents::checked(&archive.as_backups()).await?.infos();
+        Ok(BackupList { place: self.backups.named_place().await?.to_owned(), backups })
     }
 }

@@ -21,8 +21,8 @@ use tree::restore::rewrite;
 use tree::root::{self, NewSite};
 use types::{Error, Millis, NodeId, Result, StoreUuid};
 
-use crate::archives::SCRATCH;
 pub use crate::archives::scratch_space;
+use crate::archives::{SCRATCH, last_archive};
 use crate::config::NodeConfig;
 use crate::home::Home;
 use crate::platform::Platform;
@@ -70,7 +70,7 @@ pub struct Rebuilt {
     pub time: Millis,
     /// The newest point of the archive.
     pub newest: Millis,
-    /// The damage that was accepted.
+    /// The damage that was accepted, and what else the archive may lack.
     pub damage: Vec<Error>,
     /// How access differs from that at the restored time, and from the last that the archive knew.
     pub differences: Vec<AccessDifference>,
@@ -93,7 +93,9 @@ pub async fn rebuild(
     if !config.roles.contains(&Role::Meta) {
         return Err(Error::invalid("a node without the role \"meta\" holds no metadata: choose another one"));
     }
-    place.iter().try_for_each(|place| check_apart(place, access))?;
+    if let Some(place) = place {
+        check_apart(env, place, (access, config)).await?;
+    }
     let (archive, key, unlocking) = access.open(env, config).await?;
     let timeline = Timeline::open(&archive).await?;
     let home = Home::lock(env, &config.data)?;
@@ -212,14 +214,43 @@ pub async fn rebuild_metadata(
     };
     let Restored { node, differences, others, .. } =
         site.restore(Some(&later), restore_event(env, "archive.restore", access.location, time)).await?;
-    Ok(Rebuilt { node, time, newest, damage: later.recovery.damage, differences, others, is_outdated: false })
+    let mut damage = later.recovery.damage;
+    if let Some((last, _)) =
+        last_archive(&home).filter(|(last, is_on)| !is_on || last.location != access.location)
+    {
+        let what = if last.location == access.location {
+            "was turned off".to_owned()
+        } else {
+            format!("was last at {}", last.location)
+        };
+        let doubt = format!(
+            "revocations, holds and erasures since its newest point may be undone: the archive {what}"
+        );
+        damage.push(Error::not_found(doubt));
+    }
+    Ok(Rebuilt { node, time, newest, damage, differences, others, is_outdated: false })
 }
 
-fn check_apart(MeetingPlace { location, .. }: &MeetingPlace, access: &ArchiveAccess<'_>) -> Result<()> {
-    match Path::new(location).starts_with(access.location) {
-        true => Err(Error::invalid(format!("{location} is in the archive: choose another place to meet"))),
-        false => Ok(()),
+/// The operator is told to delete the place afterwards.
+async fn check_apart(
+    env: &Env,
+    place: &MeetingPlace,
+    (access, config): (&ArchiveAccess<'_>, &NodeConfig),
+) -> Result<()> {
+    let path = Path::new(&place.location);
+    let refusal =
+        |what| Err(Error::invalid(format!("{} is in {what}: choose another place to meet", path.display())));
+    let mut own = config.disks.iter().chain([&config.data]).filter_map(|dir| std::path::absolute(dir).ok());
+    if own.any(|dir| path.starts_with(dir)) {
+        return refusal("a directory of this node");
     }
+    // A link may lead there too.
+    for dir in path.ancestors().filter(|_| path.is_absolute()) {
+        if ArchiveHeader::read(env, &dir.display().to_string(), &[]).await.is_ok() {
+            return refusal("an archive");
+        }
+    }
+    if path.starts_with(access.location) { refusal("the archive") } else { Ok(()) }
 }
 
 /// Waits until all machines have loaded. Returns the differences of all, and whether the archive has gone on meanwhile.
