@@ -4,6 +4,7 @@
 //! back, sending only missing chunks, the credential file, and health evaluation.
 //! Knows nothing of: server internals, terminals, HTTP.
 
+mod audit_search;
 mod batch;
 mod blocks;
 mod browser;
@@ -38,6 +39,7 @@ mod moves;
 mod named_file;
 mod names;
 mod namespace;
+mod organisation;
 mod past;
 mod people;
 mod plan_source;
@@ -49,6 +51,7 @@ mod restore;
 mod restores;
 mod retention;
 mod retry;
+pub mod roster;
 mod route;
 mod scopes;
 mod search;
@@ -66,6 +69,7 @@ mod usage;
 mod user_session;
 pub mod verify;
 
+pub use audit_search::AuditCursor;
 pub use batch::{BatchLimits, Batcher};
 pub use blocks::{Blocks, Wanted};
 pub use browser::BrowserSignIn;
@@ -91,6 +95,7 @@ pub use moves::{LeavingShares, SharingLoss};
 pub use named_file::read_named_file;
 pub use names::{NameRules, cluster_name, local_name, loose_key};
 pub use namespace::Namespace;
+pub use organisation::{Belongings, NewTeam, RulePreview};
 pub use past::Past;
 pub use plan_source::PlanSource;
 pub use route::Route;

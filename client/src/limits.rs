@@ -284,3 +284,18 @@ pub const NAMED_FILE_MIB_MAX: u64 = 256;
 
 /// With less of a quota left than this, what was typed in a live document may not fit into its file.
 pub const TYPING_ROOM_SIZE: u64 = 1 << 20;
+
+/// Numbered logins that are tried for a name whose own is taken.
+pub const DERIVED_NAME_TRY_COUNT_MAX: u32 = 100;
+/// People that the reconciler changes at once. Their commands share the partitions' syncs.
+pub const ROSTER_IN_FLIGHT_MAX: usize = 32;
+/// The same for an account list, each of whose passwords takes a node some time to hash.
+pub const LIST_IN_FLIGHT_MAX: usize = 2;
+/// Entries in one read of a directory or one account list.
+pub const ROSTER_ENTRY_COUNT_MAX: usize = 1_000_000;
+/// From this many on, losing half of a directory's people is a mass removal.
+pub const MASS_PEOPLE_COUNT_MIN: usize = 3;
+/// From this many on, losing half of its memberships is.
+pub const MASS_MEMBER_COUNT_MIN: usize = 10;
+/// People whose groups the preview of a rule looks up at once.
+pub const PREVIEW_IN_FLIGHT_MAX: usize = 16;

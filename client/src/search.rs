@@ -21,6 +21,21 @@ use crate::limits::{SEARCH_NODE_COUNT_MAX, SEARCH_TIMEOUT, THUMBNAIL_TIMEOUT};
 use crate::namespace::Namespace;
 use crate::sharing::SharedWithMe;
 
+impl crate::cluster::Cluster {
+    /// Whether a file matches, in the session of the link that shares it with one person.
+    pub async fn search_shared_file(
+        &self,
+        hint: types::NamespaceId,
+        inode: types::InodeId,
+        query: SearchQuery,
+    ) -> Result<Option<SearchHit>> {
+        let namespace = self.ask(inode.slot(), &proto::files::FindFile { inode, hint }).await?.namespace;
+        let search = Search { query, namespace, folder: None, others: Vec::new() };
+        let reply = self.call_any(Request::of(&search, bytes::Bytes::new()), SEARCH_TIMEOUT).await?;
+        Ok(reply.answer::<Search>()?.hits.into_iter().find(|hit| hit.entry.inode == inode))
+    }
+}
+
 impl Namespace {
     /// Searches below `folder`, including the shared folders mounted there. With `everywhere`, also searches the
     /// caller's shared folders that are not mounted in this namespace.

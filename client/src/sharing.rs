@@ -33,7 +33,7 @@ pub struct NewLink {
     pub namespace: NamespaceId,
     /// The file or folder. A folder becomes a shared one.
     pub inode: InodeId,
-    /// The link holder's role: viewer, uploader or editor. File links are read-only.
+    /// The link holder's role: viewer, uploader or editor. File links are read-only, unless they are for one person.
     pub role: AccessRole,
     /// An optional password.
     pub password: Option<String>,
@@ -102,6 +102,9 @@ impl Cluster {
     ) -> Result<DeviceToken> {
         let NewLink { namespace, inode, role, password, valid_ms, name, download_limit } = new;
         let target = self.link_target(namespace, inode, role).await?;
+        if target.is_file && role != AccessRole::Viewer && terms.recipient.is_none() {
+            return Err(Error::invalid("a link to a file is read-only: create a link to its folder instead"));
+        }
         // Fail early: a link created by a non-manager would grant nothing.
         self.list_access(target.namespace).await?;
         let (slot, question) =
@@ -173,9 +176,6 @@ impl Cluster {
             // Link holders must not see anything above the folder.
             let namespace = namespace.share(DirRef::Inode(inode)).await?;
             return Ok(LinkTarget { namespace, inode, is_file: false, role });
-        }
-        if role != AccessRole::Viewer {
-            return Err(Error::invalid("a link to a file is read-only: create a link to its folder instead"));
         }
         Ok(LinkTarget { namespace: id, inode, is_file: true, role })
     }

@@ -40,7 +40,7 @@ pub use encoded_map::EncodedMap;
 pub use growth::{are_too_large, is_short_of_partitions, is_short_of_slots};
 pub use keychain::{UnlockKeys, Unlocking};
 pub use limits::PARTITION_SIZE_MAX;
-pub use links::{Archives, Backups, Links};
+pub use links::{Archives, Backups, Connected, Directory, Links, Post};
 pub use liveness::Liveness;
 pub use provider::ProviderConfig;
 pub use push::PushConfig;

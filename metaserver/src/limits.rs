@@ -211,6 +211,26 @@ pub const PUSH_URL_SIZE_MAX: usize = 2_000;
 pub const PUSH_LOOKUP_COUNT_MAX: usize = 200;
 /// How often a partition leader checks for events to announce.
 pub const PUSH_PERIOD: Duration = Duration::from_secs(1);
+/// A person gets no second email about the same thing within this time, such as for each file of one upload.
+pub const MAIL_QUIET_TIME: Duration = Duration::from_secs(600);
+/// How many recent emails a node remembers for that.
+pub const MAIL_MEMORY_COUNT_MAX: usize = 100_000;
+/// Emails that a node hands to the mail server at once.
+pub const MAIL_IN_FLIGHT_MAX: usize = 4;
+/// Announcements by email that a node has waiting. Further ones are only in the inbox.
+pub const MAIL_WAITING_COUNT_MAX: usize = 10_000;
+/// How often digests are looked for, as a part of a day.
+pub const DIGEST_CHECK_COUNT: u32 = 24;
+/// Numbered names that are tried for a folder that is put in a home.
+pub const PLACE_TRY_COUNT_MAX: u64 = 100;
+/// Homes in which a node puts folders at once.
+pub const PLACING_COUNT_MAX: usize = 16;
+/// How long after a sign-in its device can set up a required second factor.
+pub const ENROLMENT_MS_MAX: u64 = 3600 * 1000;
+/// Size of what a directory may store with a person or a group.
+pub const DIRECTORY_DETAILS_SIZE_MAX: usize = 16 * 1024;
+/// Groups that one rule names.
+pub const RULE_GROUP_COUNT_MAX: usize = 100;
 /// Minimum time between two change notifications for the same folder.
 pub const PUSH_QUIET_PERIOD: Duration = Duration::from_secs(300);
 /// How far back to look in the journal of a folder that has been idle. Covers a leader election.

@@ -1,5 +1,6 @@
 //! A metaserver's dependencies on other nodes, apart from Raft.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -34,6 +35,38 @@ pub trait Links: Send + Sync + std::fmt::Debug + 'static {
 
     /// Reads up to `size` bytes from the start of a chunk of data.
     async fn read_head(&self, id: ChunkId, ticket: Ticket, size: u32) -> Result<Bytes>;
+}
+
+/// The services outside the cluster that an organisation has connected.
+#[derive(Clone, Debug, Default)]
+pub struct Connected {
+    /// `None` unless a mail server and the web app's address are configured.
+    pub post: Option<Arc<dyn Post>>,
+    /// `None` unless an LDAP server is configured.
+    pub directory: Option<Arc<dyn Directory>>,
+}
+
+/// Sends emails.
+#[async_trait]
+pub trait Post: Send + Sync + std::fmt::Debug + 'static {
+    /// The web app's address, without a slash at the end.
+    fn web_address(&self) -> &str;
+
+    /// Returns once the mail server has accepted it.
+    async fn send(&self, to: &str, subject: &str, text: String) -> Result<()>;
+}
+
+/// An LDAP server, which feeds the first tenant.
+#[async_trait]
+pub trait Directory: Send + Sync + std::fmt::Debug + 'static {
+    /// Its address, and how often it is read.
+    fn describe(&self) -> (String, Duration);
+
+    /// Whether it accepts this password for the person with this id. The password is never empty.
+    async fn check_password(&self, id: &str, password: &str) -> Result<bool>;
+
+    /// Reads all of it and applies the differences. Returns a summary, and the entries that were left out.
+    async fn reconcile(&self) -> Result<(String, Vec<String>)>;
 }
 
 /// The root leader's destination for metadata backups.

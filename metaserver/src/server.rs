@@ -8,6 +8,7 @@
 
 mod accounts;
 mod addresses;
+mod administrators;
 mod alarms;
 mod approvals;
 mod archive;
@@ -50,8 +51,10 @@ mod indexing;
 mod keys;
 mod lapsed_locks;
 mod layout;
+mod ldap;
 mod level;
 mod load;
+mod mail;
 mod marks;
 mod mover;
 mod namespace;
@@ -70,7 +73,9 @@ mod restore;
 mod retention;
 mod revocations;
 mod rewinds;
+mod roster;
 mod routes;
+mod rules;
 mod scopes;
 mod served;
 mod service;
@@ -81,6 +86,7 @@ mod slots;
 mod slowdowns;
 mod status;
 mod streaming;
+mod teams;
 mod tenure;
 mod traffic;
 mod typing;
@@ -158,6 +164,8 @@ pub struct Config {
     pub web: Arc<dyn Web>,
     /// The push services that notifications may be sent to.
     pub push: PushConfig,
+    /// The mail server and the directory.
+    pub connected: crate::links::Connected,
 }
 
 type Sign = dyn Fn(&str, &str, &Terms) -> Result<String> + Send + Sync;

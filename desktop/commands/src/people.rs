@@ -15,7 +15,6 @@ mod link;
 mod login;
 mod report;
 mod share;
-mod table;
 mod webhook;
 
 use device::Session;

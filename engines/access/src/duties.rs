@@ -51,9 +51,10 @@ macro_rules! duties {
 }
 
 duties! {
-    Entries("access."), Harmless: ChangeAccess BreakGlass CloseFolder;
+    Entries("access."), Harmless: ChangeAccess ChangeAccessWith BreakGlass CloseFolder;
     Entries("account. device. group. sign-in."), Harmless: SignIn;
-    Entries("account."), Harmless: CreateAccount Invite FindSubject ProveAddress PromoteGuest;
+    Entries("account."), Harmless: CreateAccount Invite FindSubject ProveAddress PromoteGuest CreateOwner GatherHome;
+    Entries("account. group. directory."), Harmless: Provision;
     Entries("account."), Refused: ChangeAccount ErasePerson;
     Entries("alarm. protection."), Skips: ReleaseHidden;
     Entries("alarm."), Harmless: DismissAlarm;
@@ -62,7 +63,8 @@ duties! {
     Entries("bucket."), Harmless: ChangeBucket;
     Entries("certificate."), Harmless: RenewCertificate IssueCertificate RevokeCertificates;
     Entries("cluster."), Harmless: ControlGrowth;
-    Entries("device."), Harmless: CreateDevice RemoveDevice CreateKey ExpireDevice AddDevice CreateAppPassword;
+    Entries("device."), Harmless: CreateDevice RemoveDevice CreateKey ExpireDevice AddDevice CreateAppPassword
+        CreateServiceKey;
     Entries("disk."), Harmless: RemoveDisk;
     Entries("gc."), Harmless: ControlGc;
     Entries("group."), Harmless: ChangeGroup FollowProvider;
@@ -72,7 +74,7 @@ duties! {
     Entries("keys."), Refused: DestroyKeys;
     Entries("layout."), Harmless: ControlLayout;
     Entries("link."), Harmless: CreateLink CreateLinkWith ChangeLink;
-    Entries("namespace."), Follows: CreateNamespace SetOwner;
+    Entries("namespace."), Follows: CreateNamespace SetOwner GiveFolder;
     Entries("namespace."), Harmless: UndeleteNamespace;
     Entries("namespace."), Refused: DeleteNamespace;
     Entries("node."), Harmless: Join RemoveNode;
@@ -82,6 +84,7 @@ duties! {
     Entries("retention."), Harmless: SetRetention SetClusterRetention;
     Entries("retention."), Refused: Purge;
     Entries("rewind."), Harmless: StartRewind;
+    Entries("rules."), Harmless: SetRules;
     Entries("slot."), Harmless: ControlSlots;
     Entries("tenant."), Harmless: CreateTenant;
     Entries("token."), Harmless: CreateToken RevokeToken;
@@ -95,7 +98,7 @@ duties! {
         ListChunks Amend Refer Readmit ShareQuota ReturnQuota FetchQuota Collect Mark ChangePush PinLocal
         LocateChunks AuditCopies PinCopies ReportTraffic TransferSlot OpenCheckpoints ChangeMarks
         ChangeMentions FollowProtection ChangeArchive FoundPartition AdvanceSplit Recode RelayHolds PreviewRewind ForwardItems
-        NoteHandouts FollowFolder KeepOut;
+        NoteHandouts FollowFolder KeepOut OfferFolder ChangeInbox Notify;
     Nothing, Harmless: FetchStatus FindNamespace FollowRevocations FetchDigest ListTokens ListCertificates
         Stat ListDir ListVersions PullJournal FetchNamespace ListTrash RenewTickets InspectVersion
         ListNamespaces ListObjects ListUploads ListParts FetchBucket FetchIndexStats LookUp ListLost
@@ -112,7 +115,8 @@ duties! {
         AnnounceChunks FollowJournal ListAnnounced ListLocks StampFolders ListOwnChanges ListHolds
         FindObstacles MeasureHistory FetchRestores CheckUnlockKey FetchScopes FetchForwards ListHandouts CheckPlaces
         TraceFolder WatchFolder WatchPartition FindGroupsOf ReportSlowdowns ListSlowdowns ListUpkeep
-        WriteBackupPart ArchiveChunks RefillPartition MeasurePartitions PruneArchive;
+        WriteBackupPart ArchiveChunks RefillPartition MeasurePartitions PruneArchive FetchRules MayPublish FindNamed
+        ListPeople ListGroupProfiles ControlDirectory ListAllLinks SearchAudit FetchInbox;
     Elsewhere, Harmless: FetchMap AdoptDisk PutChunk GetChunk PutShard GetShard ListShards DeleteShard
         DistrustShard ControlScrub FetchHealing VerifyChunk AskFor PutLocal GetLocal ImportChunk
         RenewEdgeLease ExchangeTickets ContinuePlan ClosePlan FetchChallenge GetEdgeChunk SignChunk PatchChunk

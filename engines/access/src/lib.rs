@@ -10,12 +10,14 @@ mod explain;
 mod links;
 mod policy;
 mod roles;
+mod rules;
 mod scopes;
 mod subject;
 #[cfg(test)]
 mod tests;
 
 use proto::Method;
+use proto::roster::DirectoryFeed;
 use types::{Error, Identity, InodeId, Login, NodeId, Principal, Result, Scope, TenantId};
 
 pub use acl::{Acl, Grantee, Permission};
@@ -23,8 +25,13 @@ pub use duties::{AuditDuty, HoldDuty, duties_of};
 pub use explain::explain;
 pub use policy::{Facts, LOGGING_SERVICE, Policy, PolicyDecision, PolicyRequest, Requester};
 pub use roles::{NamespaceFacts, Privilege};
+pub use rules::{LinkFacts, Ruling};
 pub use scopes::may_know_of;
 pub use subject::AuthSubject;
+
+/// What somebody is told who lacks a required second factor.
+pub const NEEDS_CODES: &str = "your organisation requires two-factor authentication: sign in with your password and set it \
+                               up, in the browser or with `cloudsync codes on`";
 
 /// An action to authorize.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,6 +50,8 @@ pub enum Action<'a> {
     ViewTenant(TenantId),
     /// Changes the cluster: tokens, namespaces, accounts.
     AdministerCluster,
+    /// Reads a tenant's accounts and groups, and changes those that this directory feeds.
+    Provision(TenantId, DirectoryFeed),
     /// Views or changes an account and its devices.
     ActForAccount(&'a Login),
     /// Calls this metaserver method. Restricts only link sessions, app passwords, guests and edges.
@@ -65,6 +74,11 @@ pub fn authorize<'a>(who: impl Into<AuthSubject<'a>>, action: Action<'_>) -> Res
         (_, Action::Ask(method)) => links::may_call(who, method) && scopes::may_call(who, method),
         (_, Action::NameFile(file)) => links::may_address(who, file),
         (Identity::Anonymous, _) => false,
+        (Identity::Node(_), Action::Provision(_, feed)) => feed == DirectoryFeed::Ldap,
+        (Identity::User(_), Action::Provision(tenant, feed)) => {
+            who.is_administrator()
+                || (who.is_provisioner() && feed == DirectoryFeed::Scim && tenant == who.tenant())
+        }
         (Identity::Node(id), Action::ActFor(node)) => *id == node,
         (
             Identity::Node(_),
@@ -136,6 +150,7 @@ fn refusal(who: AuthSubject<'_>, action: Action<'_>) -> String {
         return format!("this link may not {} this folder: ask its sender", privilege.verb());
     }
     match (action, who.scope()) {
+        (_, scope) if scope.needs_codes => return NEEDS_CODES.to_owned(),
         (Action::Ask(_) | Action::AdministerCluster, scope) if scope.is_app => {
             return "an app password opens only files: sign in to do that".to_owned();
         }
@@ -172,7 +187,7 @@ fn refusal(who: AuthSubject<'_>, action: Action<'_>) -> String {
         Action::CreateBucket => "create a bucket: sign in, without a limited token".to_owned(),
         Action::ViewCluster => "view the cluster: sign in, or present a cluster certificate".to_owned(),
         Action::ViewTenant(tenant) => format!("see the groups of tenant {tenant}: only its users may"),
-        Action::AdministerCluster => {
+        Action::AdministerCluster | Action::Provision(..) => {
             "administer the cluster: use the credentials of an administrator".to_owned()
         }
         Action::ActForAccount(login) => {

@@ -44,6 +44,21 @@ const FILE_LINK_METHODS: [Method; 7] = [
     Method::SignIn,
 ];
 
+/// Further methods for the person whom a file is shared with. A write must concern that file.
+const RECIPIENT_METHODS: [Method; 11] = [
+    Method::ListComments,
+    Method::ChangeComment,
+    Method::Search,
+    Method::WriteNamespace,
+    Method::FetchNamespace,
+    Method::Pin,
+    Method::PinLocal,
+    Method::FetchContentPolicy,
+    Method::Refer,
+    Method::FetchIndexStats,
+    Method::FetchQuota,
+];
+
 pub(crate) fn link_target(who: AuthSubject<'_>) -> Option<&LinkTarget> {
     who.pass.and_then(|pass| pass.bounds.opened.as_ref())
 }
@@ -51,7 +66,10 @@ pub(crate) fn link_target(who: AuthSubject<'_>) -> Option<&LinkTarget> {
 /// Whether this kind of session may call the method at all.
 pub fn may_call(who: AuthSubject<'_>, method: Method) -> bool {
     link_target(who).is_none_or(|target| match target.is_file {
-        true => FILE_LINK_METHODS.contains(&method),
+        true => {
+            let has_recipient = who.pass.is_some_and(|pass| pass.recipient.is_some());
+            FILE_LINK_METHODS.contains(&method) || (has_recipient && RECIPIENT_METHODS.contains(&method))
+        }
         false => FOLDER_LINK_METHODS.contains(&method),
     })
 }

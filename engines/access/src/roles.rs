@@ -97,10 +97,16 @@ pub fn may(who: AuthSubject<'_>, privilege: Privilege, facts: &NamespaceFacts<'_
     let is_for_one_folder = who.scope().is_app && bounds.is_some_and(|bounds| !bounds.namespaces.is_empty());
     let is_within_scope =
         !(who.scope().is_guest || is_for_one_folder) || allows(AccessRole::Editor, privilege);
-    sees_all || (is_within_bounds && is_within_scope && is_link_valid && has(privilege))
+    sees_all
+        || (!who.scope().needs_codes
+            && is_within_bounds
+            && is_within_scope
+            && is_link_valid
+            && has(privilege))
 }
 
 /// False for a read-only token.
 pub fn may_store(who: AuthSubject<'_>) -> bool {
-    who.pass.and_then(|pass| pass.bounds.role).is_none_or(|role| allows(role, Privilege::Add))
+    !who.scope().needs_codes
+        && who.pass.and_then(|pass| pass.bounds.role).is_none_or(|role| allows(role, Privilege::Add))
 }

@@ -23,7 +23,7 @@ const FILES: &[Method] = methods! {
 /// What a drive shows around its files. An app password for one folder sees none of it.
 const DRIVE: &[Method] = methods! {
     FetchAccount FetchMarks ChangeMarks ListShared ListReach ListNamespaces FindLinks ListLinks FindPeople ListAccess
-    ChangeAccess
+    ChangeAccess ChangeAccessWith
 };
 
 /// Phone apps share files by link.
@@ -33,13 +33,19 @@ const LINKS: &[Method] = methods!(CreateLink CreateLinkWith ChangeLink);
 const PERSON: &[Method] = methods! {
     BeginSignIn ChangeAccount PrepareCodes ProveAddress ListDevices AddDevice CreateAppPassword FetchScopes ChangePush
     FetchPush ListMentions ChangeMentions ListAlarms MeasureHistory CountChanges ListRewinds PreviewRewind
-    StartRewind ControlProtection ListManifests LookUp ExportFiles ListHandouts
+    StartRewind ControlProtection ListManifests LookUp ExportFiles ListHandouts FetchInbox ChangeInbox
+};
+
+/// Setting up a required second factor.
+const ENROLMENT: &[Method] = methods! {
+    SignIn FetchMap FetchRestores FetchAccount FindPeople PrepareCodes ChangeAccount RemoveDevice
 };
 
 pub fn may_call(who: AuthSubject<'_>, method: Method) -> bool {
     let (scope, is_in) = (who.scope(), |list: &[Method]| list.contains(&method));
     let has_drive = who.pass.is_none_or(|pass| pass.bounds.namespaces.is_empty());
-    (!scope.is_app || is_in(FILES) || (has_drive && (is_in(DRIVE) || is_in(LINKS))))
+    (!scope.needs_codes || is_in(ENROLMENT))
+        && (!scope.is_app || is_in(FILES) || (has_drive && (is_in(DRIVE) || is_in(LINKS))))
         && (!scope.is_guest || is_in(FILES) || is_in(DRIVE) || is_in(PERSON))
 }
 

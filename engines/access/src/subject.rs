@@ -38,6 +38,10 @@ impl AuthSubject<'_> {
         self.pass.is_none_or(|pass| pass.bounds == Default::default())
     }
 
+    pub(crate) fn is_provisioner(&self) -> bool {
+        self.pass.is_some_and(SessionToken::is_provisioner)
+    }
+
     /// Whether the caller administers accounts through group membership.
     pub(crate) fn is_administrator(&self) -> bool {
         self.pass.is_some_and(SessionToken::is_administrator)

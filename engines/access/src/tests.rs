@@ -15,6 +15,7 @@ const HERE: NamespaceId = NamespaceId(7);
 fn pass(name: &str, tenant: u32, bounds: DeviceBounds) -> (Identity, Option<SessionToken>) {
     let pass = SessionToken {
         scope: Default::default(),
+        recipient: None,
         login: Login::parse(name).unwrap(),
         tenant: TenantId(tenant),
         device: DeviceId(1),

@@ -112,6 +112,22 @@ pub const VOLUME_PAGE_SIZE_MAX: usize = 2 << 20;
 pub const ACCOUNT_PAGE_COUNT_MAX: usize = 500;
 /// Entries per page of groups, or of members.
 pub const GROUP_PAGE_COUNT_MAX: usize = 1_000;
+/// Links per page of an administrator's list. Each is checked at the slot of its target.
+pub const LINK_PAGE_COUNT_MAX: usize = 200;
+/// Accounts that one request looks at to find those of a kind.
+pub const PEOPLE_SCAN_COUNT_MAX: usize = 5_000;
+/// Accounts of one partition that an administrator's search reads for a word: more than a partition has.
+pub const PEOPLE_MATCH_COUNT_MAX: usize = 1_000_000;
+/// Audit events that one request looks at.
+pub const AUDIT_SCAN_COUNT_MAX: usize = 20_000;
+/// Team folders that are put in one home. Further ones are listed among its shares.
+pub const OFFER_COUNT_MAX: usize = 500;
+/// Notices in a digest. The inbox has the rest.
+pub const DIGEST_COUNT_MAX: usize = 50;
+/// People whom directories may disable per period, unless the tenant's rules say otherwise.
+pub const REMOVAL_COUNT_DEFAULT: u32 = 20;
+/// That period, and how long an administrator's consent to more lasts.
+pub const REMOVAL_PERIOD_MS: u64 = 3600 * 1000;
 /// Entries per page of a user's accessible namespaces.
 pub const REACH_PAGE_COUNT_MAX: usize = 1_000;
 /// Maximum number of revocations retained: an hour of 500 a second. Beyond it, session tokens must be renewed early.

@@ -48,7 +48,9 @@ mod withdrawn;
 pub mod tests;
 
 pub use crate::limits::REWIND_SKIP_COUNT;
-pub use catalog::{count_files, find_namespace, last_owner, list_heads, list_namespaces};
+pub use catalog::{
+    count_files, find_namespace, given_bytes, is_bucket, last_owner, list_heads, list_namespaces,
+};
 pub use comments::{list_comments, list_mentions};
 pub use content::{ContentPage, audit_page, content_page, path_of_row};
 pub use documents::{
@@ -89,6 +91,10 @@ pub use people::{
 pub use people::{
     Erased, Hindsight, Trees, account_scopes, erased, erasure_steps, fetch_audit_chain, is_erased,
     list_handouts, session_scope,
+};
+pub use people::{
+    affiliation, due_digests, fetch_inbox, fetch_rules, list_all_links, list_group_profiles, list_people,
+    person, search_audit,
 };
 pub(crate) use protection::restored::erase_again as erase_person_again;
 pub use protection::{

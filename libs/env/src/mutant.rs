@@ -61,6 +61,8 @@ pub enum Mutant {
     AboveUnasked,
     /// A link holder keeps access after the link is revoked.
     LinkOutlived,
+    /// An organisation's rule for links is checked only when one is made.
+    RuleOnlyWhenMade,
     /// Mounting a shared folder grants access to it.
     MountAsRight,
     /// A cross-namespace move removes the source before the copy exists.
@@ -195,7 +197,7 @@ pub enum Mutant {
 
 impl Mutant {
     /// All planted bugs.
-    pub const ALL: [Mutant; 93] = [
+    pub const ALL: [Mutant; 94] = [
         Mutant::SkippedSync,
         Mutant::AckAtK,
         Mutant::LostException,
@@ -224,6 +226,7 @@ impl Mutant {
         Mutant::LeaseUnawaited,
         Mutant::AboveUnasked,
         Mutant::LinkOutlived,
+        Mutant::RuleOnlyWhenMade,
         Mutant::MountAsRight,
         Mutant::MoveRemovesFirst,
         Mutant::UploaderReads,
@@ -322,6 +325,7 @@ impl Mutant {
             Mutant::LeaseUnawaited => "lease-unawaited",
             Mutant::AboveUnasked => "above-unasked",
             Mutant::LinkOutlived => "link-outlived",
+            Mutant::RuleOnlyWhenMade => "rule-only-when-made",
             Mutant::MountAsRight => "mount-as-right",
             Mutant::MoveRemovesFirst => "move-removes-first",
             Mutant::UploaderReads => "uploader-reads",

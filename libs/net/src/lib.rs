@@ -1,7 +1,7 @@
 //! Carries requests and replies between processes: over QUIC, TLS on TCP, and gRPC, between certified peers.
 //!
 //! Owns: frames, connections and pools, certificates, wire deadlines, load shedding, connection error
-//! messages, and the client for external web servers.
+//! messages, and the clients for external web and LDAP servers.
 //! Knows nothing of: request semantics, authorization, node addresses.
 //!
 //! A serving crate implements [`Service`] and starts a [`Server`]. A calling crate holds an `Arc<dyn Dial>`,
@@ -29,6 +29,7 @@ mod http;
 mod http_certificate;
 mod identity;
 mod lane;
+mod ldap;
 mod limits;
 mod line;
 mod local;
@@ -84,6 +85,7 @@ pub use explain::is_certificate_rejection;
 pub use http::{HttpBody, HttpCounters, HttpLimits, HttpPeer, HttpServer, HttpService};
 pub use http_certificate::HttpCertificate;
 pub use lane::Lane;
+pub use ldap::{LdapAnswer, LdapConnection, LdapEntry, LdapServer};
 pub use limits::{CROWD_COUNT_MIN, QUIC_CLIENT_COUNT_MAX};
 pub use line::HttpConnection;
 pub use local::LocalPort;

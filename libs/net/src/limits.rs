@@ -236,3 +236,10 @@ const _: () = assert!(
 /// Clients take that delay for a full disk.
 const _: () = assert!(OVERLOAD_RETRY_MS != LOG_FULL_RETRY_MS);
 const _: () = assert!(ms(HANDSHAKE_LINE_TIME_MAX) < ROAMING_CONNECT_MS_MAX);
+
+/// How long an LDAP server may be silent while an answer is due.
+pub const LDAP_ANSWER_TIMEOUT: Duration = Duration::from_secs(30);
+/// Entries per page of an LDAP search. OpenLDAP allows 500 by default, and Active Directory 1,000.
+pub const LDAP_PAGE_ENTRY_COUNT: i32 = 500;
+/// The values of one LDAP search, which are held in memory: some million memberships.
+pub const LDAP_SEARCH_SIZE_MAX: usize = 512 << 20;

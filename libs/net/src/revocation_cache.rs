@@ -269,6 +269,7 @@ mod tests {
     fn pass(name: &str, noticed: u64) -> Arc<SessionToken> {
         Arc::new(SessionToken {
             scope: Default::default(),
+            recipient: None,
             login: Login::parse(name).unwrap(),
             tenant: TenantId::FIRST,
             device: DeviceId(1),

@@ -50,6 +50,54 @@ pub struct AuditPage {
     pub more: bool,
 }
 
+/// Which audit events are wanted. The default is all.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct AuditFilter {
+    /// Words that must all occur in the event, in any case.
+    pub text: String,
+    /// The earliest time.
+    pub since: Option<Millis>,
+    /// The latest time.
+    pub until: Option<Millis>,
+    tail: MessageTail,
+}
+
+impl AuditFilter {
+    /// Whether an event is wanted.
+    pub fn matches(&self, event: &AuditEvent) -> bool {
+        let AuditEvent { time, actor, action, target, detail } = event;
+        let has_words = || {
+            let from = actor.from.map(|from| from.to_string()).unwrap_or_default();
+            let all =
+                [&actor.who, &from, action, target, detail].map(String::as_str).join("\n").to_lowercase();
+            self.text.to_lowercase().split_whitespace().all(|word| all.contains(word))
+        };
+        self.since.is_none_or(|since| since <= *time)
+            && self.until.is_none_or(|until| *time <= until)
+            && (self.text.is_empty() || has_words())
+    }
+}
+
+/// Searches a part of a partition's audit log, newest first. Administrators only.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SearchAudit {
+    /// The target partition.
+    pub partition: PartitionId,
+    /// Only events with a lower number.
+    pub before: u64,
+    /// What to look for.
+    pub filter: AuditFilter,
+    /// How many are wanted.
+    pub limit: u32,
+    /// For later fields.
+    pub tail: MessageTail,
+}
+
+/// Response to [`SearchAudit`]: the events with their numbers, and the `before` that continues unless the log has ended.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AuditMatches(pub Vec<(u64, AuditEvent)>, pub Option<u64>, pub MessageTail);
+
 /// An audit event before it has a time. A command carries it from level 16 on; before, a node sends it ahead.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Remember {

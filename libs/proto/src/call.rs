@@ -7,10 +7,10 @@ use crate::map::Role;
 use crate::{
     accounts, approvals, archive, audit, audit_chain, backup, block, buckets, catalog, certificates, cluster,
     comments, directory, disks, distance, documents, drive, edge, export, feed, files, forwards, gc, groups,
-    growth, handouts, history, holds, hooks, index, indexing, keys, layout, links, locks, marks, namespace,
-    notices, overload, pictures, protection, provider, push, quotas, regions, replication, restore,
-    retention, revocations, rewind, scopes, search, shares, slot_moves, stamps, streaming, transfer, upkeep,
-    usage, verify, waiting,
+    growth, handouts, history, holds, hooks, inbox, index, indexing, keys, layout, links, locks, marks,
+    namespace, notices, organisation, overload, pictures, protection, provider, push, quotas, regions,
+    replication, restore, retention, revocations, rewind, roster, scopes, search, shares, slot_moves, stamps,
+    streaming, transfer, upkeep, usage, verify, waiting,
 };
 
 /// A request from one process to another.
@@ -389,7 +389,7 @@ calls! {
 
     WatchFolders = 440, None => waiting::WatchFolders => waiting::FoldersWatched;
     WatchPartition = 441, META => waiting::WatchPartition => waiting::PartitionNews;
-    FindGroupsOf = 442, META => groups::FindGroupsOf => Vec<types::Result<Vec<types::GroupName>>>;
+    FindGroupsOf = 442, META => groups::FindGroupsOf => Vec<types::Result<organisation::Affiliation>>;
     ReportSlowdowns = 443, META => overload::ReportSlowdowns => ();
     ListSlowdowns = 444, META => overload::ListSlowdowns => overload::SlowdownList;
 
@@ -399,6 +399,26 @@ calls! {
     RefillPartition = 453, META => upkeep::RefillPartition => upkeep::PartitionRefilled;
     MeasurePartitions = 454, META => upkeep::MeasurePartitions => upkeep::PartitionSizes;
     PruneArchive = 455, META => upkeep::PruneArchive => upkeep::PruneStepDone;
+
+    FetchRules = 460, META => organisation::FetchRules => (organisation::OrganisationRules, organisation::RemovalCount);
+    SetRules = 461, META => organisation::SetRules => ();
+    MayPublish = 462, META => organisation::MayPublish => bool;
+    OfferFolder = 463, META => organisation::OfferFolder => ();
+    FindNamed = 464, META => roster::FindNamed => Option<types::Login>;
+    ListPeople = 465, META => roster::ListPeople => roster::PersonPage;
+    ListGroupProfiles = 466, META => roster::ListGroupProfiles => roster::GroupProfilePage;
+    Provision = 467, META => roster::Provision => roster::Provisioned;
+    ControlDirectory = 468, META => roster::ControlDirectory => roster::DirectoryStatus;
+    CreateOwner = 469, META => roster::CreateOwner => Option<types::NamespaceId>;
+    CreateServiceKey = 470, META => roster::CreateServiceKey => accounts::KeyCreated;
+    GatherHome = 471, META => roster::GatherHome => Option<types::NamespaceId>;
+    GiveFolder = 472, META => roster::GiveFolder => ();
+    ListAllLinks = 473, META => roster::ListAllLinks => Vec<links::LinkDetails>;
+    SearchAudit = 474, META => audit::SearchAudit => audit::AuditMatches;
+    FetchInbox = 475, META => inbox::FetchInbox => inbox::InboxState;
+    ChangeInbox = 476, META => inbox::ChangeInbox => ();
+    Notify = 477, META => inbox::Notify => ();
+    ChangeAccessWith = 478, META => inbox::ChangeAccessWith => shares::AccessChanged;
 }
 
 const META: Option<Role> = Some(Role::Meta);

@@ -21,7 +21,7 @@ use crate::archive::ArchiveChange;
 use crate::audit::{AuditEvent, Remember};
 use crate::certificates::{Grant, Issued, Which};
 use crate::cluster::FilledSlot;
-use crate::comments::{ChangeMentions, CommentCommand};
+use crate::comments::{ChangeMentions, CommentCommand, MentionChange};
 use crate::documents::{Append, SaveDocument};
 use crate::encode;
 use crate::gc::{GcChange, Verdict};
@@ -464,6 +464,8 @@ pub enum NamespaceCommand {
     Forward(NamespaceId, Vec<(types::InodeId, types::InodeId)>),
     /// Gives the copy of a shared folder the marks of its original. Level 16.
     KeepOut(NamespaceId, Vec<crate::forwards::WithdrawalMark>),
+    /// Transfers a namespace together with its owner's shared folders inside it. Level 16.
+    GiveFolder(NamespaceId, String),
     /// A no-op that requires the next feature level.
     #[cfg(feature = "next-level")]
     Mark {
@@ -577,10 +579,12 @@ impl Command for NamespaceCommand {
             | Self::HoldPeople(_)
             | Self::EndLocks(_)
             | Self::Forward(..)
+            | Self::GiveFolder(..)
             | Self::KeepOut(..) => LEVEL_KEEP,
             Self::Retention(_) => LEVEL_GC,
             Self::Replication(..) | Self::Transfer(_) => LEVEL_REGIONS,
             Self::Deposit { .. } | Self::WriteTogether { .. } => LEVEL_TEAMS,
+            Self::Mentions(ChangeMentions { change: MentionChange::Answer(_), .. }) => LEVEL_KEEP,
             Self::Append(_) | Self::SaveDocument(_) | Self::Comment(_) | Self::Mentions(_) => LEVEL_DOCUMENTS,
             Self::Split(_) => LEVEL_GROWTH,
             #[cfg(feature = "next-level")]

@@ -183,4 +183,6 @@ pub enum MentionChange {
     Add(Mention, Login),
     /// Removes those about a file, or all. For the account's owner.
     Clear(Option<InodeId>),
+    /// Adds the notice of an answer in a thread that the account takes part in. For nodes. Level 16.
+    Answer(Mention),
 }

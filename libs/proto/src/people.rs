@@ -19,6 +19,7 @@ use crate::level::{
 };
 use crate::links::{LinkEdit, LinkTerms, UseLink};
 use crate::marks::ChangeMarks;
+use crate::organisation::OrganisationChange;
 use crate::protection::{AlarmChange, ErasureStep, SetLegalHold};
 use crate::provider::ProviderChange;
 use crate::push::ChangePush;
@@ -205,6 +206,8 @@ pub enum PeopleChange {
     AddApp(Login, NewDevice),
     /// Records what a credential gives out. Level 16.
     NoteHandouts(NoteHandouts),
+    /// Changes an organisation's rules, directory, teams or inboxes. Level 16.
+    Organise(OrganisationChange),
 }
 
 impl PeopleChange {
@@ -213,7 +216,7 @@ impl PeopleChange {
         match self {
             Self::Allot { .. } | Self::Provider(_) => LEVEL_PROVIDERS,
             Self::ChangePush(_) => LEVEL_PUSH,
-            Self::ChangeHold(_) | Self::AddApp(..) | Self::NoteHandouts(_) => LEVEL_KEEP,
+            Self::ChangeHold(_) | Self::AddApp(..) | Self::NoteHandouts(_) | Self::Organise(_) => LEVEL_KEEP,
             Self::EditAccount { edits, .. } if edits.contains(&AccountEdit::Promote) => LEVEL_KEEP,
             Self::SetLegalHold(_) | Self::ChangeAlarm { .. } | Self::Erase(..) | Self::NoteReads(..) => {
                 LEVEL_REWIND

@@ -25,6 +25,12 @@ impl About {
     /// must be able to decode it.
     pub const SLOT_MOVE: Self = Self::Device(DeviceId(0));
 
+    /// All sessions of a tenant's links, or all its others. They are encoded as groups, for the same reason.
+    pub fn sessions_of(tenant: TenantId, are_links: bool) -> Self {
+        let name = if are_links { "cloudsync-links" } else { "cloudsync-people" };
+        Self::Group(tenant, GroupName::parse(name).expect("both are valid names"))
+    }
+
     /// The subject of a change for `who`; `None` for an administrator, who is authorized by certificate
     /// alone.
     pub fn of(tenant: TenantId, who: &Principal) -> Option<Self> {

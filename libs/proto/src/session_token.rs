@@ -40,6 +40,9 @@ pub struct SessionToken {
     /// What narrows it beyond its bounds. Serialized only at the end of a sealed token.
     #[serde(skip)]
     pub scope: SessionScope,
+    /// The person who uses a link to a file that was shared with them. Serialized like the scope.
+    #[serde(skip)]
+    pub recipient: Option<Login>,
 }
 
 /// What keeps a session from the rest of the cluster (I-SCOPE). Level 16.
@@ -49,6 +52,8 @@ pub struct SessionScope {
     pub is_app: bool,
     /// Its account is a guest's.
     pub is_guest: bool,
+    /// It can only set up the second factor that its account is required to have.
+    pub needs_codes: bool,
 }
 
 /// Restricts a device to a subset of its owner's permissions.
@@ -94,6 +99,11 @@ impl SessionToken {
             && self.groups.iter().any(|group| group.as_str() == ADMINISTRATORS)
     }
 
+    /// Whether it feeds its tenant's people and groups.
+    pub fn is_provisioner(&self) -> bool {
+        self.is_whole() && self.groups.iter().any(|group| group.as_str() == crate::roster::PROVISIONERS)
+    }
+
     /// Whether it has all the powers of a full member's account.
     pub fn is_whole(&self) -> bool {
         self.bounds == DeviceBounds::default() && self.scope == SessionScope::default()
@@ -112,7 +122,12 @@ impl SessionToken {
     /// The revocation subjects that invalidate this token.
     pub fn subjects(&self) -> impl Iterator<Item = About> {
         let groups = self.groups.iter().map(|group| About::Group(self.tenant, group.clone()));
-        [About::Account(self.login.clone()), About::Device(self.device)].into_iter().chain(groups)
+        let rules = About::sessions_of(self.tenant, self.bounds.opened.is_some());
+        let recipient = self.recipient.clone().map(About::Account);
+        [About::Account(self.login.clone()), About::Device(self.device), rules]
+            .into_iter()
+            .chain(groups)
+            .chain(recipient)
     }
 }
 
@@ -122,6 +137,7 @@ impl ClusterSecret {
         let mut sealed = crate::encode_plain(pass);
         if let Some(opened) = &pass.bounds.opened {
             sealed.extend(crate::encode_plain(opened));
+            sealed.extend(pass.recipient.iter().flat_map(crate::encode_plain));
         } else if pass.scope != SessionScope::default() {
             sealed.extend(crate::encode_plain(&pass.scope));
         }
@@ -148,7 +164,10 @@ impl ClusterSecret {
         if rest.len() == size_of::<SessionScope>() {
             pass.scope = crate::decode_plain(rest).map_err(|_| unknown())?;
         } else if !rest.is_empty() {
-            pass.bounds.opened = Some(crate::decode_plain(rest).map_err(|_| unknown())?);
+            let (opened, rest) = postcard::take_from_bytes(rest).map_err(|_| unknown())?;
+            let recipient = (!rest.is_empty()).then(|| crate::decode_plain(rest));
+            (pass.bounds.opened, pass.recipient) =
+                (Some(opened), recipient.transpose().map_err(|_| unknown())?);
         }
         Ok(pass)
     }
@@ -163,6 +182,7 @@ mod tests {
     fn pass() -> SessionToken {
         SessionToken {
             scope: Default::default(),
+            recipient: None,
             login: Login::parse("ann").unwrap(),
             tenant: TenantId(2),
             device: DeviceId(3),

@@ -26,6 +26,8 @@ causes! {
     UnknownMethod = 100,
     /// The directory or bucket of a backup or archive has no room.
     StoreIsFull = 101,
+    /// A rule of the organisation forbids it.
+    AgainstRules = 102,
 }
 
 impl ErrorCause {

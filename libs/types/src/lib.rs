@@ -40,6 +40,6 @@ pub use profile::Profile;
 pub use saved::decode_text_file;
 pub use slot::Slot;
 pub use stamp::{Stamp, Start};
-pub use text::{counted, escape_control_chars, hex, printable};
+pub use text::{counted, escape_control_chars, hex, parse_size, printable};
 pub use text_gap::TextGap;
 pub use time::{Millis, Nanos};

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
+use unicode_normalization::UnicodeNormalization;
 
 use crate::limits::IDENTITY_NAME_SIZE_MAX;
 use crate::{Error, Result};
@@ -18,6 +19,11 @@ macro_rules! principal_names {
             /// Parses and lowercases a name. The `Invalid` error describes the syntax.
             pub fn parse(text: &str) -> Result<Self> {
                 parse(text, $what).map(Self)
+            }
+
+            /// A name that resembles any text, such as `obrien` for `O'Brien`. Later attempts get a number.
+            pub fn derived(text: &str, attempt: u32) -> Self {
+                Self(derive(text, attempt))
             }
 
             /// The name, which is ASCII.
@@ -59,6 +65,25 @@ principal_names! {
     /// The name of a group of users and other groups. Has the syntax of a [`Login`] and is never reassigned
     /// either.
     GroupName = "group name",
+}
+
+fn derive(text: &str, attempt: u32) -> String {
+    let spelled =
+        text.to_lowercase().replace('ä', "ae").replace('ö', "oe").replace('ü', "ue").replace('ß', "ss");
+    let is_kept = |c: &char| c.is_ascii_alphanumeric() || "-_.@+".contains(*c);
+    let words = spelled.split_whitespace().map(|word| String::from_iter(word.nfd().filter(is_kept)));
+    let name = Vec::from_iter(words.filter(|word| !word.is_empty())).join("-");
+    let name = name.trim_start_matches(|c: char| !c.is_ascii_alphanumeric());
+    let mut name = match name.is_empty() {
+        // Such as a name in another script.
+        true => {
+            format!("n{:08x}", text.bytes().fold(0_u32, |sum, b| sum.wrapping_mul(31).wrapping_add(b.into())))
+        }
+        false => name.to_owned(),
+    };
+    let number = if attempt == 0 { String::new() } else { format!("-{}", attempt + 1) };
+    name.truncate(IDENTITY_NAME_SIZE_MAX - number.len());
+    name + &number
 }
 
 fn parse(text: &str, what: &str) -> Result<String> {

@@ -39,6 +39,28 @@ pub fn escape_control_chars(line: &str) -> String {
     line.chars().map(|c| if is_harmless(c) { c.to_string() } else { printable(c.to_string()) }).collect()
 }
 
+/// Reads a size such as `10GB`, `1.5 GB` or `1,5 GB` as bytes.
+pub fn parse_size(text: &str) -> crate::Result<u64> {
+    let bad = || crate::Error::invalid("a size is a number and one of B kB MB GB TB, such as 10GB");
+    let (number, unit) =
+        text.split_at(text.find(|c: char| !c.is_ascii_digit() && !".,".contains(c)).unwrap_or(text.len()));
+    let digits: usize = match unit.trim().to_ascii_lowercase().as_str() {
+        "" | "b" => 0,
+        "k" | "kb" => 3,
+        "m" | "mb" => 6,
+        "g" | "gb" => 9,
+        "t" | "tb" => 12,
+        _ => return Err(bad()),
+    };
+    // Three digits after the mark could as well be thousands.
+    match number.split_once(['.', ',']).unwrap_or((number, "")) {
+        (whole, part) if !whole.is_empty() && part.len() <= digits.min(2) => {
+            format!("{whole}{part:0<digits$}").parse().map_err(|_| bad())
+        }
+        _ => Err(bad()),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use std::os::unix::ffi::OsStrExt;

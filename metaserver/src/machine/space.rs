@@ -61,6 +61,7 @@ impl SpaceUse for NamespaceCommand {
             | Self::Transfer(_)
             | Self::Split(_) => true,
             Self::SetOwner { .. }
+            | Self::GiveFolder(..)
             | Self::Delete { .. }
             | Self::ChangeBucket { .. }
             | Self::Retention(_)

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use access::{Action, authorize};
+use access::{Action, Ruling, authorize};
 use chunk::sealed::seal_secret;
 use net::Caller;
 use proto::Method;
@@ -18,13 +18,15 @@ use proto::command::LEVEL_KEEP;
 use proto::command::LEVEL_TEAMS;
 use proto::people::{AccountEdit, CodeUsed, Codes, NewAccount, NewDevice, PeopleChange};
 use proto::revocations::About;
+use proto::roster::{AccountKind, CreateServiceKey, DirectoryFeed};
 use proto::scopes::CreateAppPassword;
 use proto::session_token::DeviceBounds;
 use raft::State;
 use tree::namespace::{self, Account};
 use types::limits::ACCESS_CHANGE_COUNT_MAX;
-use types::{DeviceId, Error, ErrorCode, ErrorKind, Login, PartitionId, Result};
+use types::{DeviceId, Error, ErrorCode, ErrorKind, Login, PartitionId, Principal, Result};
 
+use super::administrators::{self, Departure};
 use super::audit::actor;
 use super::core::Metaserver;
 use super::keys::ClusterKeys;
@@ -100,6 +102,8 @@ impl Accounts {
         let Invite { login, by } = request;
         let tenant = people::tenant_of(&self.server, &by).await?;
         let tenant = tenant.ok_or_else(|| Error::not_found(format!("there is no account {by}")))?;
+        let found = people::affiliation_of(&self.server, tenant, &Principal::User(by.clone())).await?;
+        Ruling::of(&found.rules, &found.groups).invite()?;
         let (name, email) = (String::new(), login.to_string());
         let request = CreateAccount { login, tenant, name, email, password: None, quota: None };
         self.add_account(Actor { who: format!("user/{by}"), from: None }, request, Some(by)).await
@@ -152,14 +156,65 @@ impl Accounts {
         let action = change.name().to_owned();
         let device = caller.pass.as_ref().map(|pass| pass.device);
         let is_quota = matches!(change, AccountChange::SetQuota(Some(_)));
+        self.check_change(caller, &login, &change, is_admin).await?;
+        let is_enrolment = matches!(change, AccountChange::UseCodes { .. })
+            && caller.pass.as_ref().is_some_and(|pass| pass.scope.needs_codes);
         let (edits, secrets) = self.edits(partition, &login, change, is_admin, device).await?;
         let edit = PeopleChange::EditAccount { login: login.clone(), action, edits };
-        let changed = self.server.change_people(partition, actor(caller), edit).await?;
+        let mut changed = self.server.change_people(partition, actor(caller), edit).await?;
+        changed.about.extend(is_enrolment.then(|| About::Account(login.clone())));
         if is_quota {
             // Reclaim unused quota from the other slots.
             self.quotas.collect_quota(&login, None).await?;
         }
         Ok(AccountChanged { secrets, told: self.revoker.publish_revocations(partition, &changed).await? })
+    }
+
+    /// Refuses what the kind of account, the rules or the need for an administrator forbid.
+    async fn check_change(
+        &self,
+        caller: &Caller,
+        login: &Login,
+        change: &AccountChange,
+        is_admin: bool,
+    ) -> Result<()> {
+        let (server, name) = (&*self.server, login.clone());
+        let group = server.group(server.login_partition(login))?;
+        let person = server.read_newest(&group, move |state| namespace::person(state, &name)).await?;
+        let feed = person
+            .profile
+            .source
+            .as_ref()
+            .map(|source| source.feed)
+            .filter(|feed| *feed != DirectoryFeed::List);
+        match (change, feed) {
+            (AccountChange::Disable | AccountChange::Delete, _) if is_admin => {
+                administrators::keep_one(server, caller, person.info.tenant, Departure::Account(login)).await
+            }
+            (AccountChange::Reset, _) if person.profile.kind != AccountKind::Person => {
+                Err(Error::conflict(format!("nobody signs in as {login}, so it has no password")))
+            }
+            (AccountChange::Describe { name, email }, Some(feed))
+                if name.as_ref().is_some_and(|it| *it != person.info.name)
+                    || email.as_ref().is_some_and(|it| *it != person.info.email) =>
+            {
+                Err(Error::conflict(format!(
+                    "the name and address of {login} come from {feed}: change them there"
+                )))
+            }
+            (AccountChange::DropCodes { .. }, _) => {
+                let found =
+                    people::affiliation_of(server, person.info.tenant, &Principal::User(login.clone()))
+                        .await?;
+                match Ruling::of(&found.rules, &found.groups).needs_codes(&person) {
+                    true => Err(Error::denied(
+                        "your organisation requires two-factor authentication, so it stays on",
+                    )),
+                    false => Ok(()),
+                }
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Translates a change into edits, and returns any secrets to show once.
@@ -327,6 +382,32 @@ impl Accounts {
         let device = CreateDevice { name, bounds, valid_ms };
         let id = self.make_token(caller, &pass.login, (DeviceKind::Key, false), secret, device);
         Ok(KeyCreated { key: AccessKey { device: id.await?, salt }, secret })
+    }
+
+    pub(super) async fn create_service_key(
+        &self,
+        caller: &Caller,
+        request: CreateServiceKey,
+    ) -> Result<KeyCreated> {
+        authorize(caller.who(), Action::AdministerCluster)?;
+        let CreateServiceKey { login, new, is_token, .. } = request;
+        if people::record_of(&self.server, &login)
+            .await?
+            .is_none_or(|it| it.profile.kind != AccountKind::Service)
+        {
+            return Err(Error::not_found(format!(
+                "there is no service account {login}: see `cloudsync admin service list`"
+            )));
+        }
+        let (random, salt) = (self.server.env.random.bytes(), self.server.env.random.u64());
+        let (kind, secret) = match is_token {
+            true => (DeviceKind::Token, random),
+            false => (DeviceKind::Key, self.server.secret.key_secret(salt)),
+        };
+        // It does not end with the administrator's device.
+        let maker = Caller { pass: None, ..caller.clone() };
+        let device = self.make_token(&maker, &login, (kind, false), secret, new).await?;
+        Ok(KeyCreated { key: AccessKey { device, salt }, secret })
     }
 
     /// Creates a device for somebody who is signed in.

@@ -16,16 +16,22 @@ use types::{DeviceId, Error, Identity, Millis, NamespaceId, Path, Result, Scope,
 
 use super::audit::{actor, author};
 use super::core::Metaserver;
+use super::mail::{Announcement, Postman};
+use super::people;
 use super::push::Notifier;
 use crate::bursts::scramble::is_scrambled;
 use crate::bursts::{Act, Bursts, Check, Effect, Sample, Suspicion};
 use crate::limits::SAMPLE_SIZE;
+use proto::shares::{AccessRole, ListAccess};
+use std::collections::BTreeSet;
+use types::Principal;
 
 /// Watches the writes that this node leads. A new leader starts counting anew.
 #[derive(Debug)]
 pub(super) struct Alarms {
     server: Arc<Metaserver>,
     notifier: Arc<Notifier>,
+    postman: Arc<Postman>,
     bursts: Mutex<Bursts>,
 }
 
@@ -39,8 +45,8 @@ pub(super) struct Observed {
 }
 
 impl Alarms {
-    pub(super) fn new(server: Arc<Metaserver>, notifier: Arc<Notifier>) -> Self {
-        Self { server, notifier, bursts: Mutex::default() }
+    pub(super) fn new(server: Arc<Metaserver>, notifier: Arc<Notifier>, postman: Arc<Postman>) -> Self {
+        Self { server, notifier, postman, bursts: Mutex::default() }
     }
 
     /// Counts a write. Whatever has to be checked happens in the background.
@@ -121,7 +127,37 @@ impl Alarms {
         }
         done?;
         warn!(owner, %device, author = alarm.author, ?kind, count, "a device is destroying files: see `cloudsync alarm list`");
-        self.notifier.announce_alarm(&owner, &alarm).await
+        let pushed = self.notifier.announce_alarm(&owner, &alarm).await;
+        self.mail(&owner, &alarm).await.and(pushed)
+    }
+
+    /// Mails the owner, or a team's managers.
+    async fn mail(&self, owner: &str, alarm: &Alarm) -> Result<()> {
+        let (server, postman) = (&*self.server, &self.postman);
+        if !postman.is_configured() {
+            return Ok(());
+        }
+        let mut to = BTreeSet::from_iter(Principal::parse(owner));
+        if let Some(namespace) = people::team_of(server, owner).await?.and_then(|team| team.profile.folder) {
+            let grants = server.ask_slot(namespace.slot(), &ListAccess { namespace }).await?.grants;
+            to.extend(
+                grants.into_iter().filter(|grant| grant.role == AccessRole::Manager).map(|grant| grant.who),
+            );
+        }
+        let (tenant, name) =
+            (server.newest_head(alarm.namespace).await?.tenant, people::name_of(server, &alarm.author).await);
+        let sentence = format!("A device of {name} has overwritten or deleted {} files at once", alarm.count);
+        let message = "If that was not meant, you can undo it.".to_owned();
+        postman.announce(Announcement {
+            tenant,
+            to,
+            by: None,
+            sentence,
+            path: "/inbox".to_owned(),
+            message,
+            is_urgent: true,
+        });
+        Ok(())
     }
 
     /// Whether three quarters are. A chunk that cannot be read counts as harmless.
@@ -170,9 +206,9 @@ impl Alarms {
     }
 
     async fn authorize(&self, caller: &Caller, id: NamespaceId) -> Result<Head> {
-        let is_administrator = authorize(caller.who(), Action::AdministerCluster).is_ok();
-        self.server
-            .authorize_newest(caller, id, if is_administrator { Privilege::See } else { Privilege::Own })
-            .await
+        match authorize(caller.who(), Action::AdministerCluster) {
+            Ok(()) => self.server.administer(caller, id).await,
+            Err(_) => self.server.authorize_steward(caller, id, Privilege::Own).await,
+        }
     }
 }

@@ -46,8 +46,10 @@ use super::index::Indexes;
 use super::indexing::Indexing;
 use super::keys::ClusterKeys;
 use super::layout::Layouts;
+use super::ldap::DirectoryReader;
 use super::level::ClusterLevel;
 use super::load::LoadMeter;
+use super::mail::Postman;
 use super::mover::SlotMover;
 use super::namespace::Files;
 use super::objects::Buckets;
@@ -60,12 +62,14 @@ use super::replicator::Replicator;
 use super::retention::Pruner;
 use super::revocations::{Announcer, Revoker};
 use super::rewinds::Rewinder;
+use super::roster::Provisioning;
 use super::shares::Shares;
 use super::sharing::ShareLinks;
 use super::sign_in::SignIns;
 use super::slots::{Balancer, SlotControl};
 use super::slowdowns::SlowdownReports;
 use super::streaming::Streaming;
+use super::teams::Teams;
 use super::traffic::Traffic;
 use super::upkeep::NodeWatcher;
 use super::voters::VoterKeeper;
@@ -75,7 +79,7 @@ use crate::captures::Captures;
 use crate::copier::Copier;
 use crate::gc::Gc;
 use crate::keychain::{Keychain, UnlockKeys};
-use crate::links::{Archives, Backups};
+use crate::links::{Archives, Backups, Connected};
 use crate::passwords::Passwords;
 use crate::provider::Provider;
 use crate::push::{Backlog, PushSender};
@@ -108,8 +112,9 @@ impl Services {
         };
         let base = Base::new(Arc::new(Metaserver::new(env, core, map)), config.unlocking);
         let cluster = Cluster::new(&base, config.signer, config.down_out, config.leader_stay);
-        let people = People::new(&base, provider, push_sender, config.web);
-        let data = Data::new(&base, &people.notifier, config.down_out);
+        let people =
+            People::new(&base, (provider, config.connected), push_sender, config.web, config.expiry_day);
+        let data = Data::new(&base, &people, config.down_out);
         let gc = Arc::new(Gc::new(config.gc_period, config.gc_grace));
         let space = Space::new(
             &base,
@@ -161,6 +166,12 @@ impl Services {
         spawn(space.grower.clone().run());
         spawn(base.audit_log.clone().run());
         spawn(keep_held_people(base.server.clone()));
+        if people.postman.is_configured() {
+            spawn(people.postman.clone().send_digests());
+        }
+        if people.directory_reader.is_configured() {
+            spawn(people.directory_reader.clone().run());
+        }
     }
 }
 
@@ -284,13 +295,13 @@ pub(super) struct Data {
 }
 
 impl Data {
-    fn new(base: &Base, notifier: &Arc<Notifier>, down_out: Duration) -> Self {
+    fn new(base: &Base, people: &People, down_out: Duration) -> Self {
         let Base { server, audit_log, keys, map_changes, feeds, indexes, quotas, revoker, copier, .. } = base;
         let catalog =
             Arc::new(Catalog::new(server.clone(), audit_log.clone(), quotas.clone(), revoker.clone()));
         let load = Arc::new(LoadMeter::new(server.clone()));
         let copies = Arc::new(RegionCopies::new(server.clone(), indexes.clone(), copier.clone()));
-        let alarms = Arc::new(Alarms::new(server.clone(), notifier.clone()));
+        let alarms = Arc::new(Alarms::new(server.clone(), people.notifier.clone(), people.postman.clone()));
         let writer = Arc::new(Writer::new(
             server.clone(),
             keys.clone(),
@@ -334,19 +345,32 @@ pub(super) struct People {
     pub webhooks: Arc<Webhooks>,
     pub notifier: Arc<Notifier>,
     pub comments: Comments,
+    pub postman: Arc<Postman>,
+    pub teams: Arc<Teams>,
+    pub provisioning: Provisioning,
+    pub directory_reader: Arc<DirectoryReader>,
 }
 
 impl People {
-    fn new(base: &Base, provider: Option<Provider>, push_sender: PushSender, web: Arc<dyn Web>) -> Self {
+    fn new(
+        base: &Base,
+        (provider, connected): (Option<Provider>, Connected),
+        push_sender: PushSender,
+        web: Arc<dyn Web>,
+        day: Duration,
+    ) -> Self {
         let Base { server, level, audit_log, keys, feeds, quotas, revoker, .. } = base;
         let passwords = Arc::new(Passwords::default());
         let push_backlog = Arc::new(Backlog::default());
+        let postman = Arc::new(Postman::new(server.clone(), connected.post, day));
+        let teams = Arc::new(Teams::new(server.clone(), keys.clone(), revoker.clone()));
         let sign_ins = Arc::new(SignIns::new(
             server.clone(),
             keys.clone(),
             revoker.clone(),
             passwords.clone(),
-            provider,
+            (provider, connected.directory.clone()),
+            (quotas.clone(), teams.clone()),
         ));
         let notifier = Arc::new(Notifier::new(
             server.clone(),
@@ -366,13 +390,23 @@ impl People {
             ),
             addresses: Addresses::new(server.clone(), revoker.clone(), passwords.clone()),
             approvals: Approvals::new(server.clone()),
-            share_links: ShareLinks::new(server.clone(), revoker.clone(), passwords),
-            shares: Shares::new(server.clone(), revoker.clone(), push_backlog),
+            share_links: ShareLinks::new(server.clone(), revoker.clone(), passwords.clone(), postman.clone()),
+            shares: Shares::new(server.clone(), revoker.clone(), push_backlog, postman.clone()),
             announcer: Announcer::new(server.clone()),
             webhooks: Arc::new(Webhooks::new(server.clone(), web)),
             comments: Comments::new(server.clone(), audit_log.clone(), keys.clone(), notifier.clone()),
+            provisioning: Provisioning {
+                server: server.clone(),
+                keys: keys.clone(),
+                quotas: quotas.clone(),
+                revoker: revoker.clone(),
+                passwords,
+            },
+            directory_reader: Arc::new(DirectoryReader::new(server.clone(), connected.directory)),
             notifier,
             sign_ins,
+            postman,
+            teams,
         }
     }
 }

@@ -9,7 +9,9 @@ use bytes::Bytes;
 use env::time::Instant;
 use net::{Caller, Request};
 use proto::MessageTail;
-use proto::audit::{Actor, AuditPage, DeliverAudit, ListAuditEvents, NoteReads, Remember};
+use proto::audit::{
+    Actor, AuditMatches, AuditPage, DeliverAudit, ListAuditEvents, NoteReads, Remember, SearchAudit,
+};
 use proto::audit_chain::{ChainPage, FetchAuditChain};
 use proto::command::{LEVEL_KEEP, LEVEL_PEOPLE, NamespaceCommand, RootCommand};
 use proto::map::ROOT;
@@ -259,6 +261,12 @@ impl AuditLog {
         self.server.read_newest(&group, move |state| namespace::fetch_audit_chain(state, request.from)).await
     }
 
+    pub(super) async fn search(&self, caller: &Caller, request: SearchAudit) -> Result<AuditMatches> {
+        authorize(caller.who(), Action::AdministerCluster)?;
+        let group = self.server.tree_group(request.partition)?;
+        self.server.read_newest(&group, move |state| namespace::search_audit(state, &request)).await
+    }
+
     pub(super) async fn list_audit_events(
         &self,
         caller: &Caller,
@@ -273,13 +281,19 @@ impl AuditLog {
 
 /// The caller as recorded in the audit log.
 pub(super) fn actor(caller: &Caller) -> Actor {
-    Actor { who: caller.identity.to_string(), from: Some(caller.address.ip()) }
+    let has_recipient = caller.pass.as_ref().is_some_and(|pass| pass.recipient.is_some());
+    Actor {
+        who: if has_recipient { author(caller) } else { caller.identity.to_string() },
+        from: Some(caller.address.ip()),
+    }
 }
 
 /// The author to record in audit logs and journals. For a link, this is not its creator.
 pub(super) fn author(caller: &Caller) -> String {
     match caller.pass.as_ref().filter(|pass| pass.bounds.opened.is_some()) {
-        Some(pass) => format!("link/{}", pass.device),
+        Some(pass) => {
+            pass.recipient.as_ref().map_or(format!("link/{}", pass.device), |login| format!("user/{login}"))
+        }
         None => caller.identity.to_string(),
     }
 }

@@ -5,11 +5,15 @@ use std::sync::Arc;
 
 use access::{Action, Privilege, authorize};
 use net::Caller;
+use proto::accounts::AccountState;
 use proto::catalog::{
     CreateNamespace, DeleteNamespace, FindNamespace, ListNamespaces, NamespaceFound, NamespacePage, SetOwner,
     name_slot,
 };
 use proto::command::NamespaceCommand;
+use proto::groups::group_slot;
+use proto::organisation::OfferFolder;
+use proto::roster::{AccountKind, GiveFolder};
 use raft::State;
 use tree::namespace::{self, Head};
 use types::{Error, NamespaceId, NamespaceName, Principal, Result, TenantId};
@@ -48,6 +52,11 @@ impl Catalog {
         authorize(&caller.identity, Action::AdministerCluster)?;
         let CreateNamespace { name, owner } = request;
         let owner = owner.unwrap_or_else(|| caller.identity.to_string());
+        if owner.starts_with("group/") {
+            return Err(Error::invalid(
+                "its members would get no access: create a team folder with `cloudsync admin team create`",
+            ));
+        }
         let (slot, what) = (name_slot(&name), ("namespace.create", name.to_string()));
         let command = NamespaceCommand::Create { name, owner: owner.clone(), tenant: TenantId::FIRST };
         let command = self.audit_log.audited(caller, what, slot, command).await?;
@@ -107,6 +116,39 @@ impl Catalog {
         let command = self.audit_log.audited(caller, what, namespace.slot(), command).await?;
         let () = self.quotas.propose_with_quota(namespace.slot(), &owner, bytes, command).await?;
         self.revoker.revoke_former_access(partition, head.tenant, &former_users).await.map(drop)
+    }
+
+    pub(super) async fn give_folder(
+        &self,
+        caller: &Caller,
+        GiveFolder(id, heir, tail): GiveFolder,
+    ) -> Result<()> {
+        let (server, head) = (&*self.server, self.server.administer(caller, id).await?);
+        let found = people::record_of(server, &heir).await?.filter(|found| found.info.tenant == head.tenant);
+        let Some(found) = found.filter(|found| found.info.state == AccountState::Active && !found.is_guest)
+        else {
+            return Err(Error::invalid(format!(
+                "{heir} is not a member who can sign in: choose another successor"
+            )));
+        };
+        let read = move |state: &State| {
+            let is_bucket = namespace::is_bucket(state, id)?;
+            Ok((namespace::given_bytes(state, id)?, namespace::inherited_principals(state, id)?, is_bucket))
+        };
+        let (partition, who) = (server.partition_of(id), Principal::User(heir));
+        let (bytes, mut former_users, is_bucket) =
+            server.read_newest(&server.group(partition)?, read).await?;
+        former_users.extend(Principal::parse(&head.owner));
+        let (owner, what) = (who.to_string(), ("namespace.owner", format!("id:{id} to {who}")));
+        let command = NamespaceCommand::GiveFolder(id, owner.clone());
+        let command = self.audit_log.audited(caller, what, id.slot(), command).await?;
+        let () = self.quotas.propose_with_quota(id.slot(), &owner, bytes, command).await?;
+        self.revoker.revoke_former_access(partition, head.tenant, &former_users).await?;
+        if is_bucket || found.profile.kind != AccountKind::Person {
+            return Ok(());
+        }
+        let offer = OfferFolder { tenant: head.tenant, folder: id, changes: vec![(who, true)], tail };
+        server.ask_slot(group_slot(head.tenant), &offer).await
     }
 
     pub(super) async fn delete_namespace(&self, caller: &Caller, request: DeleteNamespace) -> Result<()> {

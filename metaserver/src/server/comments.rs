@@ -142,7 +142,7 @@ impl Comments {
         request: ChangeMentions,
     ) -> Result<Option<String>> {
         let ChangeMentions { login, change } = request.clone();
-        let is_addition = matches!(change, MentionChange::Add(..));
+        let is_addition = matches!(change, MentionChange::Add(..) | MentionChange::Answer(_));
         authorize(caller.who(), if is_addition { Action::ActAsNode } else { Action::ActForAccount(&login) })?;
         let partition = self.server.login_partition(&login);
         if let MentionChange::Clear(Some(file)) = change {
@@ -153,16 +153,22 @@ impl Comments {
             return Ok(None);
         }
         self.server.propose::<_, ()>(partition, NamespaceCommand::Mentions(request)).await?;
-        let MentionChange::Add(mention, by) = change else { return Ok(None) };
+        if !is_addition {
+            return Ok(None);
+        }
         let read = move |state: &State| {
             let account = namespace::account(state, &login)?.info;
             let is_proved =
                 namespace::standing(state, &login)?.is_some_and(|row| row.has_proved(&account.email));
-            let address = (is_proved && account.state == AccountState::Active).then_some(account.email);
+            let is_wanted = namespace::fetch_inbox(state, &login)?.mail == proto::inbox::MailChoice::Each;
+            let address =
+                (is_proved && is_wanted && account.state == AccountState::Active).then_some(account.email);
             Ok((address, namespace::find_subscribers(state, &[login])?))
         };
         let (address, subscribers) = self.server.read_newest(&self.server.group(partition)?, read).await?;
-        self.notifier.announce_mention(subscribers, mention, by);
+        if let MentionChange::Add(mention, by) = change {
+            self.notifier.announce_mention(subscribers, mention, by);
+        }
         Ok(address)
     }
 }

@@ -34,8 +34,8 @@ use types::DeviceId;
 use types::RevocationId;
 use types::limits::{COMMAND_SIZE_MAX, LEADER_ATTEMPT_TIMEOUT};
 use types::{
-    Error, FeatureLevel, GroupName, Login, Millis, NamespaceId, NamespaceName, NodeId, PartitionId,
-    Principal, Result, Slot, TenantId,
+    Error, FeatureLevel, Login, Millis, NamespaceId, NamespaceName, NodeId, PartitionId, Principal, Result,
+    Slot, TenantId,
 };
 
 use super::duty;
@@ -46,7 +46,7 @@ use crate::limits::NODE_WATCH_PERIOD;
 use crate::links::Links;
 use crate::readers::Readers;
 
-type GroupLookups = Batches<Principal, Vec<GroupName>>;
+type GroupLookups = Batches<Principal, proto::organisation::Affiliation>;
 
 /// What the core takes from a metaserver's configuration.
 pub(super) struct CoreConfig {

@@ -18,8 +18,15 @@ pub(super) async fn erase_person(
     caller: &Caller,
     request: ErasePerson,
 ) -> Result<Erasure> {
-    authorize(&caller.identity, Action::AdministerCluster)?;
+    authorize(caller.who(), Action::AdministerCluster)?;
     let ErasePerson { partition, login, tenant, dry_run, from } = request;
+    super::administrators::keep_one(
+        server,
+        caller,
+        tenant,
+        super::administrators::Departure::Account(&login),
+    )
+    .await?;
     let (map, who, now) = (server.map(), login.clone(), server.env.clock.wall());
     let read = move |state: &raft::State| {
         namespace::erasure_steps(state, (&who, tenant), (&from[..], now), |slot| {

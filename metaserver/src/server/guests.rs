@@ -4,7 +4,7 @@ use net::Caller;
 use proto::drive::Leaving;
 use proto::files::FileRef;
 use proto::links::LinkTarget;
-use proto::namespace::{DirRef, HIDDEN_DIR, ListDir, Listing, Op};
+use proto::namespace::{DirRef, Expect, HIDDEN_DIR, ListDir, Listing, NewContent, Op};
 use proto::objects::ObjectOp;
 use raft::State;
 use tree::namespace;
@@ -52,7 +52,22 @@ pub(super) fn list_dir(state: &State, request: &ListDir) -> Result<Listing> {
 }
 
 /// Refuses a guest's change that would reach an old version, the trash or a hidden file.
-pub(super) fn check_change(state: &State, id: NamespaceId, op: &Op) -> Result<()> {
+pub(super) fn check_change(state: &State, (link, id): (LinkTarget, NamespaceId), op: &Op) -> Result<()> {
+    if link.is_file {
+        // With this condition the commit fails if another file has taken the path meanwhile.
+        let is_new_version = match op {
+            Op::CommitVersion { path, expect, content, .. }
+                if !matches!(content, NewContent::Symlink { .. }) =>
+            {
+                namespace::stat(state, id, path).is_ok_and(|(entry, _)| entry.inode == link.inode)
+                    && !matches!(expect, Expect::Any | Expect::Absent)
+            }
+            _ => false,
+        };
+        return is_new_version
+            .then_some(())
+            .ok_or_else(|| Error::denied("you may only save new versions of this file"));
+    }
     let past = || Err(Error::denied("a link gives no access to old versions or deleted files"));
     let paths = match op {
         Op::RestoreVersion { .. }

@@ -44,6 +44,7 @@ pub(super) async fn read_file<T: Send + 'static>(
         let (id, entry) = namespace::find_file(state, file)?;
         permit(state, &caller, id, &namespace::head(state, id)?, Privilege::Read, now)?.allowed?;
         let is_guest = link_of(&caller).is_some();
+        let has_recipient = caller.pass.as_ref().is_some_and(|pass| pass.recipient.is_some());
         if is_guest {
             check_file(state, id, &FileRef::Inode(file.inode))?;
         }
@@ -56,7 +57,7 @@ pub(super) async fn read_file<T: Send + 'static>(
             entry,
             can_edit: may(Privilege::Edit)?
                 && !namespace::is_locked_against(state, file.inode, &author(&caller), now)?,
-            can_comment: !is_guest && may(Privilege::Comment)?,
+            can_comment: (!is_guest || has_recipient) && may(Privilege::Comment)?,
             can_manage: may(Privilege::Manage)?,
         };
         more(state, &access).map(|more| (access, more))

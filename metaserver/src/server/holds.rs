@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use access::{Action, Privilege, acting_node, authorize};
+use access::{Action, acting_node, authorize};
 use bytes::Bytes;
 use env::mutant::Mutant;
 use futures::future::join_all;
@@ -58,7 +58,7 @@ pub(super) async fn change_hold(server: &Metaserver, caller: &Caller, request: C
 }
 
 async fn change(server: &Metaserver, caller: &Caller, id: NamespaceId, change: PeopleChange) -> Result<()> {
-    server.authorize_newest(caller, id, Privilege::See).await?;
+    server.administer(caller, id).await?;
     let group = server.group(server.partition_of(id))?;
     server.change_people(group.id(), actor(caller), change).await?;
     if server.has_level(group.id(), LEVEL_KEEP)?

@@ -3,8 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use proto::accounts::FindAccounts;
+use proto::accounts::{AccountState, FindAccounts};
+use proto::directory::{FindPeople, PeopleQuery};
 use proto::groups::{FindGroups, FindGroupsOf, FindMemberships, ListMembers, group_slot};
+use proto::map::PartitionKind;
+use proto::organisation::Affiliation;
+use proto::provider::FindSubject;
+use proto::roster::{AccountKind, ListPeople, PeopleSelection, PersonRecord, name_subject};
 use raft::State;
 use tree::namespace::{self, Account};
 use types::{Error, ErrorKind, GroupName, Login, PartitionId, Principal, Result, TenantId};
@@ -29,12 +34,83 @@ pub(super) async fn tenant_of(server: &Metaserver, login: &Login) -> Result<Opti
     Ok(net::rerouted(server.watch_map(), find).await?.tenants.pop().flatten())
 }
 
-/// A user's direct and indirect groups. All sign-ins of a tenant need one leader, so a node asks it once at a time.
+/// An account in any partition; `None` also while its leader is of an earlier release.
+pub(super) async fn record_of(server: &Metaserver, login: &Login) -> Result<Option<PersonRecord>> {
+    let find = || async {
+        let (partition, selection) =
+            (server.login_partition(login), PeopleSelection::Logins(vec![login.clone()]));
+        server.ask_partition(partition, &ListPeople { partition, selection, tail: Default::default() }).await
+    };
+    match net::rerouted(server.watch_map(), find).await {
+        Err(e) if e.is_unknown_method() => Ok(None),
+        page => Ok(page?.0.pop()),
+    }
+}
+
+/// The team that an owner is, if it is one.
+pub(super) async fn team_of(server: &Metaserver, owner: &str) -> Result<Option<PersonRecord>> {
+    let Ok(Principal::User(login)) = Principal::parse(owner) else { return Ok(None) };
+    Ok(record_of(server, &login).await?.filter(|record| record.profile.kind == AccountKind::Team))
+}
+
+/// What people call an identity: its display name, or else its login.
+pub(super) async fn name_of(server: &Metaserver, who: &str) -> String {
+    let Ok(Principal::User(login)) = Principal::parse(who) else { return "An administrator".to_owned() };
+    let name = record_of(server, &login).await.ok().flatten().map(|record| record.info.name);
+    name.filter(|name| !name.is_empty()).unwrap_or_else(|| login.to_string())
+}
+
+/// The account that a user name stands for. A login stands for its account as long as nobody else has taken it as their name.
+pub(super) async fn find_by_name(server: &Metaserver, name: &str) -> Result<Option<Login>> {
+    let login = Login::parse(name.trim()).ok();
+    let own = match &login {
+        Some(login) => record_of(server, login).await?,
+        None => None,
+    };
+    if own.as_ref().is_some_and(|own| own.is_called(name) && own.info.state == AccountState::Active) {
+        return Ok(login);
+    }
+    let subject = name_subject(name);
+    let noted = server.ask_slot(subject.slot(), &FindSubject { subject, login: None }).await?.login;
+    if let Some(noted) = noted
+        && record_of(server, &noted).await?.is_some_and(|record| record.is_called(name))
+    {
+        return Ok(Some(noted));
+    }
+    Ok(own.map(|own| own.info.login))
+}
+
+/// Like [`find_by_name`], or else the one account that has proved this address.
+pub(super) async fn find_named(server: &Metaserver, name: &str) -> Result<Option<Login>> {
+    let found = find_by_name(server, name).await?;
+    if found.is_some() || !name.contains('@') {
+        return Ok(found);
+    }
+    let ask = async |partition| {
+        let query = PeopleQuery::Address(name.trim().to_owned());
+        server.ask_partition(partition, &FindPeople { partition, tenant: None, query }).await
+    };
+    let partitions = Vec::from_iter(server.map().of_kind(PartitionKind::Tree));
+    let cards = futures::future::try_join_all(partitions.into_iter().map(ask)).await?;
+    let mut logins = BTreeSet::from_iter(cards.into_iter().flatten().map(|card| card.login));
+    Ok(logins.pop_first().filter(|_| logins.is_empty()))
+}
+
+/// A user's direct and indirect groups.
 pub(super) async fn groups_of(
     server: &Metaserver,
     tenant: TenantId,
     who: &Principal,
 ) -> Result<Vec<GroupName>> {
+    Ok(affiliation_of(server, tenant, who).await?.groups)
+}
+
+/// All sign-ins of a tenant need one leader, so a node asks it once at a time.
+pub(super) async fn affiliation_of(
+    server: &Metaserver,
+    tenant: TenantId,
+    who: &Principal,
+) -> Result<Affiliation> {
     let new = || Arc::new(Batches::new(GROUP_LOOKUP_COUNT_MAX));
     let batches =
         server.group_lookups.lock().expect("lock poisoned").entry(tenant).or_insert_with(new).clone();
@@ -48,7 +124,8 @@ pub(super) async fn groups_of(
     }
     let question = FindMemberships { tenant, who: who.clone() };
     let found = server.ask_slot(group_slot(tenant), &question).await?;
-    Ok(found.memberships.into_iter().map(|membership| membership.group).collect())
+    let groups = found.memberships.into_iter().map(|membership| membership.group).collect();
+    Ok(Affiliation { groups, ..Affiliation::default() })
 }
 
 /// `NotFound` unless the text names an identity in the tenant. Data given to a nonexistent owner would be
@@ -116,7 +193,17 @@ async fn find_unknown(
 pub(super) async fn expand_groups(
     server: &Metaserver,
     tenant: TenantId,
+    named: BTreeSet<Principal>,
+) -> Result<Vec<Login>> {
+    expand_groups_where(server, tenant, named, |_, _| true).await
+}
+
+/// Like [`expand_groups`], following only some memberships.
+pub(super) async fn expand_groups_where(
+    server: &Metaserver,
+    tenant: TenantId,
     mut seen: BTreeSet<Principal>,
+    counts: impl Fn(&GroupName, &Principal) -> bool,
 ) -> Result<Vec<Login>> {
     let mut queue: Vec<_> = seen.iter().map(|who| (who.clone(), None)).collect();
     let mut logins = Vec::new();
@@ -131,8 +218,9 @@ pub(super) async fn expand_groups(
                     Err(e) if e.kind() == ErrorKind::NotFound => continue,
                     page => page?,
                 };
-                queue.extend(page.next.map(|next| (Principal::Group(group), Some(next))));
-                let unseen = page.members.into_iter().filter(|member| seen.insert(member.who.clone()));
+                queue.extend(page.next.map(|next| (Principal::Group(group.clone()), Some(next))));
+                let members = page.members.into_iter().filter(|member| counts(&group, &member.who));
+                let unseen = members.filter(|member| seen.insert(member.who.clone()));
                 queue.extend(unseen.map(|member| (member.who, None)));
             }
         }

@@ -116,7 +116,7 @@ impl Rewinder {
             Err(e) if e.is_transient() || authorize(caller.who(), Action::AdministerCluster).is_err() => {
                 return Err(e);
             }
-            Err(_) => (self.server.authorize_newest(caller, id, Privilege::See).await?.owner, true),
+            Err(_) => (self.server.administer(caller, id).await?.owner, true),
         };
         lapsed_locks::end(&self.server, id).await;
         typing::flush(&self.server, id).await?;

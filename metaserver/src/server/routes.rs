@@ -3,13 +3,14 @@
 use futures::FutureExt;
 use net::Routes;
 use proto::Method;
+use proto::inbox::ChangeAccessWith;
 use proto::replication::PinLocal;
 
 use super::assembly::Services;
 use super::usage::list_manifests;
 use super::verify::list_stored;
 use super::{directory, drives, erasure, handouts, holder, holds, marks, tenure};
-use super::{forwards, remount, scopes};
+use super::{forwards, remount, roster, rules, scopes};
 
 /// All methods that a metaserver serves.
 pub(super) fn routes() -> Routes<Services> {
@@ -18,6 +19,7 @@ pub(super) fn routes() -> Routes<Services> {
         cluster_routes,
         data_routes,
         people_routes,
+        organisation_routes,
         space_routes,
         document_routes,
         history_routes,
@@ -199,6 +201,12 @@ fn people_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.people.shares.find_groups_of(caller, request).boxed())
         .on(|s, caller, request| s.people.shares.find_groups(caller, request).boxed())
         .on(|s, caller, request| s.people.shares.change_access(caller, request).boxed())
+        .on(|s, caller, request| {
+            s.people
+                .shares
+                .change_access(caller, ChangeAccessWith(request, String::new(), Default::default()))
+                .boxed()
+        })
         .on(|s, caller, request| s.people.shares.list_access(caller, request).boxed())
         .on(|s, caller, request| s.people.shares.explain_access(caller, request).boxed())
         .on(|s, caller, request| s.people.shares.list_reach(caller, request).boxed())
@@ -212,6 +220,31 @@ fn people_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.people.webhooks.create_hook(caller, request).boxed())
         .on(|s, caller, request| s.people.webhooks.list_hooks(caller, request).boxed())
         .on(|s, caller, request| s.people.webhooks.remove_hook(caller, request).boxed())
+}
+
+fn organisation_routes(routes: Routes<Services>) -> Routes<Services> {
+    routes
+        .on(|s, caller, request| rules::fetch(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| {
+            rules::set((&s.base.server, &s.base.revoker, s.people.sign_ins.has_provider()), caller, request)
+                .boxed()
+        })
+        .on(|s, caller, request| rules::may_publish(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| roster::find_named(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| roster::list_people(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| roster::list_groups(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| s.people.provisioning.provision(caller, request).boxed())
+        .on(|s, caller, request| s.people.directory_reader.control(caller, request).boxed())
+        .on(|s, caller, request| s.people.teams.create_owner(caller, request).boxed())
+        .on(|s, caller, request| s.people.teams.gather_home(caller, request).boxed())
+        .on(|s, caller, request| s.people.teams.offer_folder(caller, request).boxed())
+        .on(|s, caller, request| s.data.catalog.give_folder(caller, request).boxed())
+        .on(|s, caller, request| s.people.accounts.create_service_key(caller, request).boxed())
+        .on(|s, caller, request| s.people.share_links.list_all(caller, request).boxed())
+        .on(|s, caller, request| s.base.audit_log.search(caller, request).boxed())
+        .on(|s, caller, request| s.people.postman.fetch(caller, request).boxed())
+        .on(|s, caller, request| s.people.postman.change(caller, request).boxed())
+        .on(|s, caller, request| s.people.postman.notify(caller, request).boxed())
 }
 
 fn space_routes(routes: Routes<Services>) -> Routes<Services> {

@@ -12,19 +12,24 @@ use proto::groups::{
     GroupsFound, ListGroups, ListMembers, MemberPage, MembershipsFound, group_slot,
 };
 use proto::handouts::Handout;
+use proto::inbox::ChangeAccessWith;
+use proto::organisation::{Affiliation, OfferFolder};
 use proto::people::PeopleChange;
 use proto::revocations::About;
+use proto::roster::DirectoryFeed;
 use proto::shares::{
     AccessChanged, AccessExplained, AccessGrant, AccessList, AccessRole, ChangeAccess, CloseFolder,
     ExplainAccess, ListAccess, ListReach, ReachPage, SetQuota, Told,
 };
 use raft::State;
-use tree::namespace;
+use tree::namespace::{self, Head};
 use types::limits::{ACCESS_CHANGE_COUNT_MAX, LABEL_SIZE_MAX};
-use types::{Error, GroupName, PartitionId, Principal, Result, TenantId};
+use types::{Error, GroupName, NamespaceId, PartitionId, Principal, Result, TenantId};
 
+use super::administrators::{self, Departure};
 use super::audit::actor;
 use super::core::Metaserver;
+use super::mail::{Announcement, Postman};
 use super::revocations::Revoker;
 use super::{handouts, idle_uploads, people};
 use crate::limits::BREAK_GLASS_MS_MAX;
@@ -36,34 +41,38 @@ pub(super) struct Shares {
     server: Arc<Metaserver>,
     revoker: Arc<Revoker>,
     push_backlog: Arc<Backlog>,
+    postman: Arc<Postman>,
 }
 
 impl Shares {
-    pub(super) fn new(server: Arc<Metaserver>, revoker: Arc<Revoker>, push_backlog: Arc<Backlog>) -> Self {
-        Self { server, revoker, push_backlog }
+    pub(super) fn new(
+        server: Arc<Metaserver>,
+        revoker: Arc<Revoker>,
+        push_backlog: Arc<Backlog>,
+        postman: Arc<Postman>,
+    ) -> Self {
+        Self { server, revoker, push_backlog, postman }
     }
 
     pub(super) async fn change_access(
         &self,
         caller: &Caller,
-        request: ChangeAccess,
+        ChangeAccessWith(request, message, _): ChangeAccessWith,
     ) -> Result<AccessChanged> {
         let ChangeAccess { namespace, changes, valid_ms, partly } = request;
         check_count(changes.len())?;
-        let tenant = match &changes[..] {
+        super::sharing::check_message(&message)?;
+        let head = match &changes[..] {
             // Any member may leave, regardless of role.
             [(who @ Principal::User(login), None)]
                 if principals(caller.who()).first() == Some(who)
                     && authorize(caller.who(), Action::ActForAccount(login)).is_ok() =>
             {
-                let head = move |state: &State| namespace::head(state, namespace);
-                self.server
-                    .read_newest(&self.server.group(self.server.partition_of(namespace))?, head)
-                    .await?
-                    .tenant
+                self.server.newest_head(namespace).await?
             }
-            _ => self.server.authorize_newest(caller, namespace, Privilege::Manage).await?.tenant,
+            _ => self.server.authorize_steward(caller, namespace, Privilege::Manage).await?,
         };
+        let tenant = head.tenant;
         if changes.iter().any(|(who, _)| matches!(who, Principal::Admin(_))) {
             return Err(Error::invalid("an administrator gets access with `cloudsync admin break-glass`"));
         }
@@ -105,8 +114,6 @@ impl Shares {
         handouts::declare(&self.server, caller, given.collect()).await?;
         let change = PeopleChange::ChangeAccess { namespace, changes: known, until, partly };
         let changed = self.server.change_people(partition, actor(caller), change).await?;
-        let added = changes.iter().filter(|(who, role)| role.is_some() && !members.contains(who));
-        self.push_backlog.add_grants(namespace, added.map(|(who, _)| who.clone()));
         let told = self.revoker.publish_revocations(partition, &changed).await?;
         if !changed.about.is_empty() {
             idle_uploads::end_lapsed(&self.server, namespace).await;
@@ -116,8 +123,42 @@ impl Shares {
             Some(error) => Err(error.clone()),
             None => done.next().unwrap_or(Ok(())),
         };
-        let results = changes.iter().map(result).collect();
+        let results = Vec::from_iter(changes.iter().map(result));
+        if partly || results.iter().all(Result::is_ok) {
+            let done = changes.into_iter().zip(&results).filter(|(_, result)| result.is_ok());
+            let done = Vec::from_iter(done.map(|((who, role), _)| (who, role.is_some())));
+            self.announce(caller, (namespace, &head), (done, &members), message).await?;
+        }
         Ok(AccessChanged { results, told })
+    }
+
+    /// Tells the new members of a folder, and offers a team's folder to all of them.
+    async fn announce(
+        &self,
+        caller: &Caller,
+        (folder, head): (NamespaceId, &Head),
+        (changes, members): (Vec<(Principal, bool)>, &BTreeSet<Principal>),
+        message: String,
+    ) -> Result<()> {
+        let (server, tenant, by) = (&*self.server, head.tenant, caller.identity.to_string());
+        let added = changes.iter().filter(|(who, is_member)| *is_member && !members.contains(who));
+        let to = BTreeSet::from_iter(added.map(|(who, _)| who.clone()));
+        self.push_backlog.add_grants(folder, to.iter().cloned());
+        if !to.is_empty() && self.postman.is_configured() {
+            let group = server.group(server.partition_of(folder))?;
+            let name = server.read(&group, move |state| namespace::folder_name(state, folder)).await?;
+            let sentence = format!("shared {} with you", name.as_deref().unwrap_or("a folder"));
+            let (by, path) = (Some(by.clone()), format!("/shared/{folder}"));
+            self.postman.announce(Announcement { tenant, to, by, sentence, path, message, is_urgent: false });
+        }
+        if head.owner == by
+            || people::team_of(server, &head.owner).await?.is_none_or(|it| it.profile.folder != Some(folder))
+        {
+            return Ok(());
+        }
+        server
+            .ask_slot(group_slot(tenant), &OfferFolder { tenant, folder, changes, tail: Default::default() })
+            .await
     }
 
     pub(super) async fn list_access(&self, caller: &Caller, request: ListAccess) -> Result<AccessList> {
@@ -132,7 +173,17 @@ impl Shares {
     /// When closing a folder, returns only once inherited access is revoked.
     pub(super) async fn close_folder(&self, caller: &Caller, request: CloseFolder) -> Result<Told> {
         let (namespace, partition) = (request.namespace, self.server.partition_of(request.namespace));
-        let head = self.server.authorize_newest(caller, namespace, Privilege::Own).await?;
+        let head = self.server.authorize_steward(caller, namespace, Privilege::Own).await?;
+        if let Some(pass) =
+            caller.pass.as_ref().filter(|_| request.is_closed && head.owner != caller.identity.to_string())
+            && self.server.authorize_newest(caller, namespace, Privilege::Manage).await.is_ok()
+            && people::team_of(&self.server, &head.owner).await?.is_some()
+        {
+            // Or a team's manager would lock everybody out, themselves included.
+            let changes = vec![(Principal::User(pass.login.clone()), Some(AccessRole::Manager))];
+            let keep = PeopleChange::ChangeAccess { namespace, changes, until: None, partly: false };
+            self.server.change_people(partition, actor(caller), keep).await?;
+        }
         let former_users = move |state: &State| namespace::inherited_principals(state, namespace);
         let former_users = self.server.read_newest(&self.server.group(partition)?, former_users).await?;
         self.server.change_people(partition, actor(caller), PeopleChange::CloseFolder(request)).await?;
@@ -247,6 +298,14 @@ impl Shares {
                 return Ok(GroupChanged { results, told: Told::default() });
             }
         }
+        let departure = match &change {
+            GroupChange::Delete => Some(Departure::Group(&group)),
+            GroupChange::Remove(members) => Some(Departure::Members(&group, members)),
+            GroupChange::Create | GroupChange::Add { .. } => None,
+        };
+        if let Some(departure) = departure {
+            administrators::keep_one(&self.server, caller, tenant, departure).await?;
+        }
         if let GroupChange::Add { members, .. } = &change {
             let given = members.iter().map(|who| Handout::Membership(tenant, group.clone(), who.clone()));
             handouts::declare(&self.server, caller, given.collect()).await?;
@@ -299,7 +358,7 @@ impl Shares {
         let ListMembers { tenant, group: name, after } = request;
         let is_member = principals(caller.who()).contains(&Principal::Group(name.clone()));
         if !is_member && authorize(caller.who(), Action::ActAsNode).is_err() {
-            authorize(caller.who(), Action::AdministerCluster)?;
+            authorize(caller.who(), Action::Provision(tenant, DirectoryFeed::Scim))?;
         }
         authorize(caller.who(), Action::ViewTenant(tenant))?;
         let group = self.server.group(self.server.tenant_partition(tenant))?;
@@ -323,13 +382,13 @@ impl Shares {
         &self,
         caller: &Caller,
         FindGroupsOf { tenant, who, .. }: FindGroupsOf,
-    ) -> Result<Vec<Result<Vec<types::GroupName>>>> {
+    ) -> Result<Vec<Result<Affiliation>>> {
         authorize(caller.who(), Action::ActAsNode)?;
         super::index::check_count(who.len(), crate::limits::GROUP_LOOKUP_COUNT_MAX)?;
         let group = self.server.group(self.server.tenant_partition(tenant))?;
         let find = move |state: &State| {
-            let groups = |who| match namespace::memberships(state, tenant, who) {
-                Ok(found) => Ok(Ok(found.into_iter().map(|membership| membership.group).collect())),
+            let groups = |who| match namespace::affiliation(state, tenant, who) {
+                Ok(found) => Ok(Ok(found)),
                 // Such as a slot that has moved, which concerns them all.
                 Err(e) if e.is_transient() || e.kind() == types::ErrorKind::Corrupt => Err(e),
                 Err(e) => Ok(Err(e)),

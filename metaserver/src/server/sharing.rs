@@ -3,24 +3,28 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use access::{Action, Privilege, authorize};
+use access::{Action, LinkFacts, Privilege, Ruling, authorize};
 use net::Caller;
 use proto::accounts::{DeviceToken, login_slot};
-use proto::command::LEVEL_TEAMS;
+use proto::command::{LEVEL_KEEP, LEVEL_TEAMS};
 use proto::links::{
-    ChangeLink, CollectLinks, CreateLink, CreateLinkWith, FindLinks, LinkCreated, LinkDetails, LinkInfo,
-    LinkList, LinkScope, LinkTarget, LinkTerms, LinkUses, ListLinkUses, ListLinks, UseLink,
+    ChangeLink, CollectLinks, CreateLink, CreateLinkWith, FindLinks, LinkAction, LinkCreated, LinkDetails,
+    LinkInfo, LinkList, LinkScope, LinkTarget, LinkTerms, LinkUses, ListLinkUses, ListLinks, UseLink,
 };
 use proto::map::PartitionKind;
 use proto::people::{NewSharedLink, PeopleChange};
+use proto::roster::ListAllLinks;
 use proto::shares::AccessRole;
 use raft::State;
 use tree::namespace::{self, LinkTermsRow};
 use types::limits::LINK_MESSAGE_SIZE_MAX;
-use types::{DeviceId, Error, ErrorKind, Login, Millis, NamespaceId, PartitionId, Principal, Result};
+use types::{
+    DeviceId, Error, ErrorKind, Login, Millis, NamespaceId, PartitionId, Principal, Result, TenantId,
+};
 
 use super::audit::actor;
 use super::core::Metaserver;
+use super::mail::{Announcement, Postman};
 use super::revocations::Revoker;
 use super::sign_in::check_label;
 use super::tenure::{holder, tenure, tenures};
@@ -34,11 +38,17 @@ pub(super) struct ShareLinks {
     server: Arc<Metaserver>,
     revoker: Arc<Revoker>,
     passwords: Arc<Passwords>,
+    postman: Arc<Postman>,
 }
 
 impl ShareLinks {
-    pub(super) fn new(server: Arc<Metaserver>, revoker: Arc<Revoker>, passwords: Arc<Passwords>) -> Self {
-        Self { server, revoker, passwords }
+    pub(super) fn new(
+        server: Arc<Metaserver>,
+        revoker: Arc<Revoker>,
+        passwords: Arc<Passwords>,
+        postman: Arc<Postman>,
+    ) -> Self {
+        Self { server, revoker, passwords, postman }
     }
 
     pub(super) async fn create_link(&self, caller: &Caller, request: CreateLink) -> Result<LinkCreated> {
@@ -57,7 +67,7 @@ impl ShareLinks {
         authorize(caller.who(), Action::ActForAccount(&pass.login))?;
         let CreateLinkWith(CreateLink { target, password, valid_ms, name, download_limit }, terms) = request;
         check_label(&name)?;
-        check_role(target.role)?;
+        self.check_role(target.role, terms.recipient.is_some(), &pass.login)?;
         check_message(&terms.message)?;
         if let Some(recipient) = &terms.recipient {
             if !target.is_file {
@@ -72,7 +82,21 @@ impl ShareLinks {
         let (password, salt) = (self.hash(password).await?, self.new_salt());
         let secret = self.server.secret.link_secret(salt);
         let hash = *blake3::hash(&secret).as_bytes();
-        let expires = valid_ms.map(|ms| self.server.env.clock.wall().plus(ms));
+        let created = self.server.env.clock.wall();
+        let mut expires = valid_ms.map(|ms| created.plus(ms));
+        if terms.recipient.is_none() {
+            let facts = LinkFacts { created, expires, has_password: password.is_some() };
+            expires = self.link_end(&pass.login, facts).await?;
+        }
+        let announcement = terms.recipient.clone().map(|to| Announcement {
+            tenant: pass.tenant,
+            to: [Principal::User(to)].into(),
+            by: Some(caller.identity.to_string()),
+            sentence: format!("shared {name} with you"),
+            path: format!("/item/{}", target.inode),
+            message: terms.message.clone(),
+            is_urgent: false,
+        });
         let (login, partition) = (pass.login.clone(), self.server.login_partition(&pass.login));
         let link = NewSharedLink { hash, target, password, name, expires, download_limit };
         let change = if self.server.has_level(partition, LEVEL_TEAMS)? {
@@ -84,7 +108,48 @@ impl ShareLinks {
             return Err(Error::invalid("messages and shared files work once all nodes are updated"));
         };
         let id = self.server.add_credential(caller, actor(caller), &pass.login, change).await?;
+        announcement.into_iter().for_each(|it| self.postman.announce(it));
         Ok(LinkCreated { token: DeviceToken { id, secret } })
+    }
+
+    /// The end of a public link with settings that were just chosen, if its creator's rules allow them.
+    async fn link_end(&self, creator: &Login, facts: LinkFacts) -> Result<Option<Millis>> {
+        let tenant =
+            people::account(&self.server, self.server.login_partition(creator), creator).await?.info.tenant;
+        let found = people::affiliation_of(&self.server, tenant, &Principal::User(creator.clone())).await?;
+        Ruling::of(&found.rules, &found.groups).new_link_end(facts, self.server.env.clock.wall())
+    }
+
+    /// A person whom a file is shared with may comment on it or edit it.
+    fn check_role(&self, role: AccessRole, has_recipient: bool, creator: &Login) -> Result<()> {
+        match (role, has_recipient) {
+            (AccessRole::Viewer, _) | (AccessRole::Uploader | AccessRole::Editor, false) => Ok(()),
+            (AccessRole::Commenter | AccessRole::Editor, true) => {
+                match self.server.has_level(self.server.login_partition(creator), LEVEL_KEEP)? {
+                    true => Ok(()),
+                    false => Err(Error::invalid("a file is shared read-only until all nodes are updated")),
+                }
+            }
+            (_, true) => Err(Error::invalid("a file is shared with a viewer, a commenter or an editor")),
+            (_, false) => Err(Error::invalid("a link's role must be viewer, uploader or editor")),
+        }
+    }
+
+    pub(super) async fn list_all(
+        &self,
+        caller: &Caller,
+        ListAllLinks(partition, after, _): ListAllLinks,
+    ) -> Result<Vec<LinkDetails>> {
+        authorize(caller.who(), Action::AdministerCluster)?;
+        let (server, group) = (&*self.server, self.server.tree_group(partition)?);
+        let ids = server.read_newest(&group, move |state| namespace::list_all_links(state, after)).await?;
+        let mut links = collect(server, partition, ids.into_iter().map(LinkScope::Id).collect()).await?;
+        let since =
+            tenures(server, links.iter().map(|link| (link.by.clone(), link.info.target())).collect()).await?;
+        for (link, since) in links.iter_mut().zip(since) {
+            (link.is_lapsed, link.token) = (has_lapsed(link.granted, since), None);
+        }
+        Ok(links)
     }
 
     pub(super) async fn change_link(&self, caller: &Caller, request: ChangeLink) -> Result<DeviceToken> {
@@ -104,9 +169,17 @@ impl ShareLinks {
                 return Err(Error::conflict("this link has ended: create a new one"));
             }
         }
-        edit.role.map_or(Ok(()), check_role)?;
+        let has_recipient = link.terms.recipient.is_some();
+        edit.role.map_or(Ok(()), |role| self.check_role(role, has_recipient, &link.by))?;
+        if !has_recipient && edit.target.is_none() {
+            let has_password = edit.password.as_ref().map_or(link.info.has_password, Option::is_some);
+            let facts =
+                LinkFacts { created: link.info.created, expires: edit.expires.flatten(), has_password };
+            let end = self.link_end(&link.by, facts).await?;
+            edit.expires = edit.expires.map(|_| end);
+        }
         edit.message.as_deref().map_or(Ok(()), check_message)?;
-        if link.info.is_file && edit.role.is_some_and(|role| role != AccessRole::Viewer) {
+        if link.info.is_file && !has_recipient && edit.role.is_some_and(|role| role != AccessRole::Viewer) {
             return Err(Error::invalid("a link to a file is read-only: create a link to its folder instead"));
         }
         let mut granted = Millis(0);
@@ -240,8 +313,26 @@ impl ShareLinks {
     /// Records or rejects an imminent link access.
     pub(super) async fn use_link(&self, caller: &Caller, request: UseLink) -> Result<()> {
         authorize(caller.who(), Action::ActAsNode)?;
-        let partition = self.server.map().tree_partition(request.link.slot());
-        self.server.change_people(partition, actor(caller), PeopleChange::UseLink(request)).await.map(drop)
+        let (id, action) = (request.link, request.action);
+        let partition = self.server.map().tree_partition(id.slot());
+        self.server.change_people(partition, actor(caller), PeopleChange::UseLink(request)).await?;
+        if action == LinkAction::Upload
+            && self.postman.is_configured()
+            && let Ok(link) = load(&self.server, id).await
+            && link.info.role == AccessRole::Uploader
+        {
+            self.postman.announce(Announcement {
+                // No group is named.
+                tenant: TenantId::FIRST,
+                to: [Principal::User(link.by)].into(),
+                by: None,
+                sentence: format!("Files that you have requested are arriving in {}", link.info.name),
+                path: format!("/item/{}", link.info.inode),
+                message: String::new(),
+                is_urgent: false,
+            });
+        }
+        Ok(())
     }
 
     pub(super) async fn list_link_uses(&self, caller: &Caller, request: ListLinkUses) -> Result<LinkUses> {
@@ -333,18 +424,9 @@ fn no_link(id: DeviceId) -> Error {
     Error::not_found(format!("there is no link {id}"))
 }
 
-fn check_role(role: AccessRole) -> Result<()> {
-    match role {
-        AccessRole::Viewer | AccessRole::Uploader | AccessRole::Editor => Ok(()),
-        _ => Err(Error::invalid("a link's role must be viewer, uploader or editor")),
-    }
-}
-
-fn check_message(message: &str) -> Result<()> {
+pub(super) fn check_message(message: &str) -> Result<()> {
     match message.len() <= LINK_MESSAGE_SIZE_MAX {
         true => Ok(()),
-        false => {
-            Err(Error::invalid(format!("a link's message must have at most {LINK_MESSAGE_SIZE_MAX} bytes")))
-        }
+        false => Err(Error::invalid(format!("a message must have at most {LINK_MESSAGE_SIZE_MAX} bytes"))),
     }
 }

@@ -4,18 +4,21 @@
 
 mod link;
 mod provider;
+mod ruled;
 
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use access::acting_node;
+use access::{LinkFacts, acting_node};
 use bytes::Bytes;
 use chunk::sealed::{open_secret, sealed_by};
 use net::{Caller, Request};
 use proto::accounts::{AccountState, DeviceKind, DeviceToken, Proof, SignIn, SignedIn, login_slot};
 use proto::audit::Actor;
+use proto::command::LEVEL_KEEP;
 use proto::people::{AccountEdit, CodeUsed, NewDevice, PeopleChange};
 use proto::provider::Vouched;
+use proto::roster::DirectoryFeed;
 use proto::session_token::{DeviceBounds, SessionToken};
 use raft::State;
 use tree::namespace::{self, Account, Device};
@@ -27,8 +30,10 @@ use types::{
 use super::core::Metaserver;
 use super::keys::ClusterKeys;
 use super::people;
+use super::quotas::Quotas;
 use super::revocations::Revoker;
-use super::served::served;
+use super::teams::Teams;
+use crate::links::Directory;
 use crate::passwords::{Failures, Passwords, code_used};
 use crate::provider::Provider;
 
@@ -39,6 +44,18 @@ pub(super) struct Authenticated {
     pub bounds: DeviceBounds,
     pub expires: Option<Millis>,
     pub token: Option<DeviceToken>,
+    pub means: Means,
+}
+
+/// What a caller has signed in with, as far as the rules ask.
+pub(super) enum Means {
+    Password,
+    Provider,
+    /// With the time of its sign-in, unless it is a token or a key.
+    Device(Option<Millis>),
+    PublicLink(LinkFacts),
+    /// A file that was shared with this person.
+    SharedFile(Login),
 }
 
 /// Verifies passwords, tokens, links and provider logins, and issues session tokens.
@@ -49,6 +66,9 @@ pub(super) struct SignIns {
     revoker: Arc<Revoker>,
     passwords: Arc<Passwords>,
     provider: Option<Provider>,
+    directory: Option<Arc<dyn Directory>>,
+    quotas: Arc<Quotas>,
+    teams: Arc<Teams>,
 }
 
 impl SignIns {
@@ -57,9 +77,14 @@ impl SignIns {
         keys: Arc<ClusterKeys>,
         revoker: Arc<Revoker>,
         passwords: Arc<Passwords>,
-        provider: Option<Provider>,
+        (provider, directory): (Option<Provider>, Option<Arc<dyn Directory>>),
+        (quotas, teams): (Arc<Quotas>, Arc<Teams>),
     ) -> Self {
-        Self { server, keys, revoker, passwords, provider }
+        Self { server, keys, revoker, passwords, provider, directory, quotas, teams }
+    }
+
+    pub(super) fn has_provider(&self) -> bool {
+        self.provider.is_some()
     }
 
     /// Any metaserver accepts the request and forwards it to the leader of the account's slot.
@@ -68,6 +93,13 @@ impl SignIns {
             *is_counted &= caller.identity.is_node();
         }
         let from = if caller.identity.is_node() { request.from } else { Some(caller.address.ip()) };
+        if let Proof::Password { login, .. } = &mut request.proof
+            && !caller.identity.is_node()
+        {
+            self.passwords.admit(from)?;
+            *login =
+                Box::pin(people::find_named(&self.server, login.as_str())).await?.unwrap_or(login.clone());
+        }
         let slot = match &request.proof {
             Proof::Password { login, .. } => login_slot(login),
             Proof::Token(token) | Proof::Link { token, .. } => token.id.slot(),
@@ -124,39 +156,48 @@ impl SignIns {
                 self.check_link(partition, token, password, is_counted, from).await?
             }
             Proof::Vouched(Vouched { login, device, .. }) => {
-                self.add_device(partition, login, device, None, from).await?
+                let added = self.add_device(partition, login, device, None, from).await?;
+                Authenticated { means: Means::Provider, ..added }
             }
             Proof::Returned(_) => {
                 return Err(Error::invalid("the code must be exchanged before sign-in"));
             }
         };
-        let Authenticated { login, device, bounds, expires, token } = authenticated;
+        let Authenticated { login, device, bounds, expires, token, means } = authenticated;
         let opened = bounds.opened;
-        let Account { info, is_temporary, password, .. } =
-            people::account(&self.server, partition, &login).await?;
+        let name = login.clone();
+        let read = move |state: &State| {
+            let scope = namespace::session_scope(state, &name, device)?;
+            Ok((namespace::person(state, &name)?, namespace::account(state, &name)?.is_temporary, scope))
+        };
+        let (person, is_temporary, mut scope) =
+            self.server.read_newest(&self.server.group(partition)?, read).await?;
+        let info = &person.info;
         if info.state != AccountState::Active {
             return Err(Error::denied(format!("the account {login} is disabled: ask an administrator")));
         }
         let tenant = info.tenant;
-        let groups = people::groups_of(&self.server, tenant, &Principal::User(login.clone())).await?;
+        let found = people::affiliation_of(&self.server, tenant, &Principal::User(login.clone())).await?;
+        let expires = Box::pin(self.obey((&person, &found), &means, &mut scope)).await?.or(expires);
         let end = self.server.env.clock.agreed().plus(SESSION_TOKEN_MS_MAX);
         let expires = expires.map_or(end, |expires| expires.min(end));
-        // The account was just read from the newest state.
-        let scope = self
-            .server
-            .group(partition)?
-            .read(|state| namespace::session_scope(&served(state), &login, device))?;
+        // Nodes of earlier releases cannot read a recipient.
+        let recipient = match means {
+            Means::SharedFile(recipient) if self.server.has_level(partition, LEVEL_KEEP)? => Some(recipient),
+            _ => None,
+        };
         let top = match bounds.namespaces[..] {
             [folder] if scope.is_app => folder,
             _ => info.home,
         };
         let mut pass = SessionToken {
             scope,
+            recipient,
             login: login.clone(),
             tenant,
             device,
             bounds,
-            groups,
+            groups: found.groups,
             noticed,
             changed: RevocationId(0),
             expires,
@@ -168,7 +209,7 @@ impl SignIns {
             pass: self.server.secret.seal_session_token(&pass),
             expires,
             token,
-            is_temporary: is_temporary && !password.is_empty(),
+            is_temporary: is_temporary && person.has_password,
             link: opened.filter(|_| has_link),
         })
     }
@@ -196,12 +237,14 @@ impl SignIns {
         let actor = Actor { who: format!("user/{login}"), from };
         // Single sign-on accounts have no password.
         let hash = account.as_ref().map(|account| account.password.clone()).filter(|hash| !hash.is_empty());
-        let is_right = self.passwords.check(hash, password).await?;
+        let is_right = self.passwords.check(hash, password.clone()).await?
+            || (account.is_some() && self.ask_directory(partition, &login, &password).await?);
         let Some(account) = account.filter(|_| is_right) else {
             self.passwords.count_guess(from);
             self.count_failure(partition, &actor, login).await?;
             return Err(Error::denied("wrong name or password").with_code(ErrorCode::WrongPassword));
         };
+        self.check_password_rule(&login).await?;
         let code = match self.check_code(&account, code)? {
             Ok(code) => code,
             Err(refused) => {
@@ -211,6 +254,21 @@ impl SignIns {
             }
         };
         self.add_device(partition, login, device, code, from).await
+    }
+
+    /// Whether the person comes from LDAP, and that accepts the password. Some servers take an empty one as a wish to be anonymous.
+    async fn ask_directory(&self, partition: PartitionId, login: &Login, password: &str) -> Result<bool> {
+        let profile = self.server.group(partition)?.read(|state| namespace::person(state, login))?.profile;
+        let source = profile.source.filter(|source| source.feed == DirectoryFeed::Ldap && source.is_active());
+        let Some((source, directory)) = source.zip(self.directory.as_ref()).filter(|_| !password.is_empty())
+        else {
+            return Ok(false);
+        };
+        // Not as a transient error, which clients would repeat against the directory.
+        let unknown = |e: Error| {
+            Error::conflict(format!("your password cannot be checked now: try again later ({})", e.message()))
+        };
+        directory.check_password(&source.id, password).await.map_err(unknown)
     }
 
     async fn add_device(
@@ -236,7 +294,14 @@ impl SignIns {
         let changed = self.server.change_people(partition, actor, add).await?;
         let id = changed.device.ok_or_else(|| Error::internal("a device was added without an id"))?;
         let token = Some(DeviceToken { id, secret });
-        Ok(Authenticated { login, device: id, bounds: DeviceBounds::default(), expires: None, token })
+        Ok(Authenticated {
+            login,
+            device: id,
+            bounds: DeviceBounds::default(),
+            expires: None,
+            token,
+            means: Means::Password,
+        })
     }
 
     async fn count_failure(&self, partition: PartitionId, actor: &Actor, login: Login) -> Result<()> {
@@ -316,7 +381,15 @@ impl SignIns {
             let actor = Actor { who: format!("user/{login}"), from };
             self.server.change_people(partition, actor, PeopleChange::UseDevice(id)).await?;
         }
-        Ok(Authenticated { login, device: id, bounds: info.bounds, expires: info.expires, token: None })
+        let means = Means::Device((info.kind == DeviceKind::Device).then_some(info.created));
+        Ok(Authenticated {
+            login,
+            device: id,
+            bounds: info.bounds,
+            expires: info.expires,
+            token: None,
+            means,
+        })
     }
 }
 

@@ -123,6 +123,44 @@ impl Metaserver {
         self.read_newest(&group, read).await
     }
 
+    /// The head of a namespace that an administrator acts on. It shows them nothing inside.
+    pub(super) async fn administer(&self, caller: &Caller, namespace: NamespaceId) -> Result<Head> {
+        authorize(caller.who(), Action::AdministerCluster)?;
+        self.newest_head(namespace).await
+    }
+
+    pub(super) async fn newest_head(&self, namespace: NamespaceId) -> Result<Head> {
+        self.read_newest(&self.group(self.partition_of(namespace))?, move |state| {
+            namespace::head(state, namespace)
+        })
+        .await
+    }
+
+    /// Authorizes what an owner or a manager does. Nobody signs in as a team, so its managers and the administrators act for it.
+    pub(super) async fn authorize_steward(
+        &self,
+        caller: &Caller,
+        id: NamespaceId,
+        privilege: Privilege,
+    ) -> Result<Head> {
+        let denied = match self.authorize_newest(caller, id, privilege).await {
+            Err(e) if e.kind() == ErrorKind::Denied => e,
+            head => return head,
+        };
+        let head = match authorize(caller.who(), Action::AdministerCluster) {
+            Ok(()) => self.newest_head(id).await,
+            Err(_) if privilege == Privilege::Own => {
+                self.authorize_newest(caller, id, Privilege::Manage).await
+            }
+            Err(_) => return Err(denied),
+        };
+        match head {
+            Ok(head) if super::people::team_of(self, &head.owner).await?.is_some() => Ok(head),
+            Err(e) if e.kind() != ErrorKind::Denied => Err(e),
+            _ => Err(denied),
+        }
+    }
+
     /// Index of the partition's last command that changed a signed-in caller's permissions.
     pub(super) fn rights_index(&self, caller: &Caller, partition: PartitionId) -> u64 {
         caller.pass.as_ref().map_or(0, |pass| self.revocation_cache.index_of(pass, partition))

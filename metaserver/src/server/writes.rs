@@ -262,7 +262,7 @@ impl Writer {
             }
             let mut is_shared = permit.is_shared;
             for op in &write.ops {
-                link_of(caller).map_or(Ok(()), |_| guests::check_change(state, namespace, op))?;
+                link_of(caller).map_or(Ok(()), |link| guests::check_change(state, (link, namespace), op))?;
                 if let Op::Remove { path, .. } = op
                     && (permit.is_shared || link_of(caller).is_some())
                 {

@@ -102,3 +102,17 @@ pub const PACKAGE_COUNT_MAX: usize = 100;
 pub const PACKAGE_PIECE_SIZE: usize = 256 * 1024;
 /// How long a new tunnel waits for its turn when there are many.
 pub const TUNNEL_LINE_TIME_MAX: Duration = Duration::from_secs(2);
+/// Accounts per page of the organisation's list. Each needs a lookup for its size.
+pub const PEOPLE_PAGE_COUNT: u32 = 50;
+/// Links per page of the organisation's list.
+pub const LINK_PAGE_COUNT: usize = 200;
+/// People in a list that is imported with one request, which takes about a minute for each thousand.
+pub const WEB_IMPORT_COUNT_MAX: usize = 5_000;
+/// Welcomes that are handed to the mail server at once.
+pub const WELCOME_IN_FLIGHT_MAX: usize = 4;
+/// How long an administrator may read somebody's files for an export.
+pub const EXPORT_OPEN_TIME: Duration = Duration::from_secs(3600);
+/// Items in an inbox.
+pub const INBOX_COUNT_MAX: usize = 100;
+/// The newest files that were shared one by one, of which a search looks through each.
+pub const SEARCHED_FILE_COUNT_MAX: usize = 100;

@@ -103,13 +103,25 @@ pub struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     retry_after_ms: Option<u64>,
+    /// For a file that is shared with you by itself, the token of the link that opens it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    link: Option<String>,
 }
 
 impl Problem {
     /// The detail says what happened and what to do.
     pub fn new(code: Reason, detail: impl Into<String>) -> Self {
         let (title, status) = (code.title(), code.status().as_u16());
-        Self { kind: "about:blank", title, status, code, detail: detail.into(), retry_after_ms: None }
+        Self {
+            kind: "about:blank",
+            title,
+            status,
+            code,
+            detail: detail.into(),
+            retry_after_ms: None,
+            link: None,
+        }
     }
 
     /// For a request that can never succeed.
@@ -135,6 +147,11 @@ impl Problem {
             _ => return None,
         };
         Some(Self::new(code, detail))
+    }
+
+    /// Names the link that leads to what was asked for.
+    pub fn with_link(self, token: String) -> Self {
+        Self { link: Some(token), ..self }
     }
 
     /// Uses a more specific status than the code's own.

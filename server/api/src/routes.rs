@@ -12,7 +12,9 @@ use utoipa::openapi::{ContentBuilder, Ref, RefOr, Response, ResponseBuilder, Ser
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use crate::admin::{accounts, jobs, maintenance, overview};
+use crate::admin::{
+    self, accounts, audit, directory, import, jobs, maintenance, overview, person, rules, teams,
+};
 use crate::app::App;
 use crate::brand;
 use crate::discovery::{photos, previews, search, thumbnails};
@@ -24,7 +26,7 @@ use crate::identity::{
     account, addresses, approvals, devices, groups, invitations, keys, people, provider, session,
 };
 use crate::native::{desktop, tunnel};
-use crate::notices::{hooks, live, push};
+use crate::notices::{hooks, inbox, live, push};
 use crate::problem::Problem;
 use crate::recovery::{history, past, rewinds, trash};
 use crate::request::link_key::BASE;
@@ -79,6 +81,22 @@ fn lists() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(whole::list))
         .routes(routes!(photos::list));
     lists.layer(CompressionLayer::new().quality(CompressionLevel::Fastest))
+}
+
+fn organisation() -> OpenApiRouter<Arc<App>> {
+    OpenApiRouter::new()
+        .routes(routes!(audit::audit))
+        .routes(routes!(admin::people::list))
+        .routes(routes!(person::show, person::act))
+        .routes(routes!(import::import))
+        .routes(routes!(teams::create_team))
+        .routes(routes!(teams::create_service))
+        .routes(routes!(teams::create_key))
+        .routes(routes!(rules::show, rules::set))
+        .routes(routes!(rules::preview))
+        .routes(routes!(admin::links::list))
+        .routes(routes!(directory::show, directory::act))
+        .routes(routes!(inbox::list, inbox::change))
 }
 
 fn api() -> OpenApiRouter<Arc<App>> {
@@ -157,7 +175,6 @@ fn api() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(groups::members, groups::change, groups::remove))
         .routes(routes!(accounts::list, accounts::create))
         .routes(routes!(accounts::change))
-        .routes(routes!(accounts::audit))
         .routes(routes!(overview::show))
         .routes(routes!(maintenance::show))
         .routes(routes!(maintenance::protection))
@@ -172,6 +189,7 @@ fn api() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(comments::change, comments::remove))
         .routes(routes!(mentions::people))
         .routes(routes!(mentions::list, mentions::clear))
+        .merge(organisation())
         .merge(lists());
     let mut router = OpenApiRouter::with_openapi(Document::openapi()).nest(BASE, routes);
     let document = router.get_openapi_mut();

@@ -7,6 +7,7 @@
 mod authorities;
 mod embedded;
 mod keys;
+mod ldap;
 mod mail;
 mod s3;
 mod search;
@@ -29,11 +30,13 @@ use types::{Error, Result};
 pub use embedded::UpFlags;
 pub use keys::role_name;
 use keys::{KEYS, Key, RawValue};
+use ldap::LDAP_KEYS;
 use mail::MAIL_KEYS;
 use s3::S3_KEYS;
 use search::SEARCH_KEYS;
 pub use settings::{
-    ClusterConfig, MailConfig, NATIVE_PORT, NodeConfig, S3Config, SearchConfig, SignInConfig, WebConfig,
+    ClusterConfig, LdapConfig, MailConfig, NATIVE_PORT, NodeConfig, S3Config, SearchConfig, SignInConfig,
+    WebConfig,
 };
 use sign_in::SIGN_IN_KEYS;
 use web::WEB_KEYS;
@@ -163,7 +166,8 @@ impl NodeConfig {
             self.gc_backups = dir.join(&self.gc_backups).display().to_string();
         }
         let listeners = self.s3.paths().chain(self.web.paths());
-        let files = self.sign_in.paths().chain(listeners).chain(self.mail.paths()).chain(&mut self.ca_file);
+        let services = self.sign_in.paths().chain(self.ldap.paths()).chain(self.mail.paths());
+        let files = services.chain(listeners).chain(&mut self.ca_file);
         for path in self.disks.iter_mut().chain(&mut self.cluster.passphrase_file).chain(files) {
             *path = dir.join(&*path);
         }
@@ -193,6 +197,7 @@ impl NodeConfig {
             )));
         }
         self.sign_in.check()?;
+        self.ldap.check()?;
         self.s3.check()?;
         self.web.check()?;
         self.mail.check()?;
@@ -209,7 +214,7 @@ impl NodeConfig {
 }
 
 fn keys() -> impl Iterator<Item = &'static Key> + Clone {
-    KEYS.iter().chain(SIGN_IN_KEYS).chain(S3_KEYS).chain(WEB_KEYS).chain(MAIL_KEYS).chain(SEARCH_KEYS)
+    [KEYS, SIGN_IN_KEYS, LDAP_KEYS, S3_KEYS, WEB_KEYS, MAIL_KEYS, SEARCH_KEYS].into_iter().flatten()
 }
 
 /// Names of set variables that would override a key.

@@ -11,6 +11,7 @@ mod archives;
 mod backups;
 mod certificate;
 pub mod config;
+mod connected;
 mod daily_copies;
 pub mod dev;
 mod disks;

@@ -143,3 +143,14 @@ pub const DESCRIPTOR_RESERVE_DIVISOR: usize = 5;
 pub const RUNNING_COUNT_PER_CORE: usize = 8;
 /// Names of archived chunks that a node holds for each MiB of its memory, while it prunes or drills: an eighth of it.
 pub const ARCHIVED_NAME_COUNT_PER_MIB: u64 = 4096;
+
+/// How often an LDAP directory is read, and so how long a leaver may keep access.
+pub const LDAP_PERIOD_DEFAULT: Duration = Duration::from_secs(300);
+/// The seconds that key `ldap.period` accepts.
+pub const LDAP_PERIOD_RANGE: std::ops::RangeInclusive<u32> = 1..=86_400;
+/// One read of a directory. It ends a server's endless pages.
+pub const LDAP_READ_TIMEOUT: Duration = Duration::from_secs(600);
+/// Checking a password there, while somebody waits.
+pub const LDAP_SIGN_IN_TIMEOUT: Duration = Duration::from_secs(5);
+/// Problems that the status of a directory lists. All of them might not fit into a reply.
+pub const LDAP_PROBLEM_COUNT_MAX: usize = 100;

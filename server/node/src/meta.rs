@@ -404,6 +404,7 @@ impl MetaKeeper {
             jobs,
             first_window: self.config.cluster.protection_window,
             provider: self.provider.clone(),
+            connected: crate::connected::open(&self.env, &self.config, &self.cluster)?,
             web: outbound(&self.cluster, self.web.clone()),
             push: metaserver::PushConfig {
                 web: outbound(&self.cluster, self.push.web.clone()),

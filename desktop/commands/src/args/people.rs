@@ -471,18 +471,7 @@ fn device(text: &str) -> Result<DeviceSelector, String> {
 
 /// Parses a size with a unit, such as `10GB`.
 pub fn bytes(text: &str) -> Result<u64, String> {
-    let bad = || "a size is a number and one of B kB MB GB TB, such as 10GB".to_owned();
-    let digits = text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len());
-    let unit: u64 = match text[digits..].trim().to_ascii_lowercase().as_str() {
-        "" | "b" => 1,
-        "k" | "kb" => 1_000,
-        "m" | "mb" => 1_000_000,
-        "g" | "gb" => 1_000_000_000,
-        "t" | "tb" => 1_000_000_000_000,
-        _ => return Err(bad()),
-    };
-    let count: u64 = text[..digits].parse().map_err(|_| bad())?;
-    count.checked_mul(unit).ok_or_else(bad)
+    types::parse_size(text).map_err(|e| e.message().to_owned())
 }
 
 /// Parses a size or `none`.

@@ -42,6 +42,7 @@ fn slot_of(command: &NamespaceCommand) -> Option<Slot> {
         | C::Replication(namespace, _)
         | C::Forward(namespace, _)
         | C::KeepOut(namespace, _)
+        | C::GiveFolder(namespace, _)
         | C::Retention(R::Set { namespace, .. } | R::Purge { namespace, .. })
         | C::Retention(R::PurgeDeleted(namespace) | R::CutJournal { namespace, .. }) => namespace.slot(),
         C::Retention(R::Erase { slot, .. } | R::Release { slot, .. }) => *slot,
@@ -84,6 +85,7 @@ fn slot_of_people(change: &PeopleChange) -> Option<Slot> {
         C::NoteHandouts(request) => login_slot(&request.login),
         C::ChangeMarks(request) => login_slot(&request.login),
         C::UseDevice(device) | C::EditLink { link: device, .. } => device.slot(),
+        C::Organise(change) => change.slot(),
         C::UseLink(used) => used.link.slot(),
         C::Provider(P::Remember { subject, .. }) => subject.slot(),
         C::ChangeGroup { tenant, .. } | C::Provider(P::Follow { tenant, .. }) => group_slot(*tenant),

@@ -5,7 +5,7 @@ use proto::catalog::{NamespaceInfo, NamespacePage, name_slot};
 use proto::command::LEVEL_KEEP;
 use proto::indexing::HeadPage;
 use types::limits::NAMESPACE_PAGE_COUNT_MAX;
-use types::{Error, NamespaceId, NamespaceName, Result, Slot, TenantId};
+use types::{Error, NamespaceId, NamespaceName, Path, Result, Slot, TenantId};
 
 use super::new::add_namespace;
 use super::people::quota_lease;
@@ -15,6 +15,7 @@ use super::read::{below, client_read, each_in_table, first_in_table, namespace_r
 use super::retention::key::{PendingErase, of_pending_erase, of_retention};
 use super::retention::queue_erase;
 use super::row::{NamespaceRow, Pointer};
+use super::sharing::nesting;
 use super::sharing::trashed::counted_bytes;
 use super::{key, people, sharing};
 use crate::draft::Draft;
@@ -57,12 +58,53 @@ pub fn create(
 
 /// Transfers ownership of a namespace.
 pub fn set_owner(draft: &mut Draft<'_>, id: NamespaceId, owner: String) -> Result<(), Failure> {
+    transfer(draft, id, owner, true)
+}
+
+/// Transfers a namespace and its owner's shared folders inside it, which keep their places and what they inherit there.
+pub fn give_folder(draft: &mut Draft<'_>, id: NamespaceId, owner: &str) -> Result<(), Failure> {
+    if namespace_row(draft, id)?.name.starts_with('~') {
+        return refuse(Error::invalid("a home stays with its account: name a shared folder"));
+    }
+    let mut attempt = draft.attempt();
+    for inner in owned_within(&attempt, id)? {
+        transfer(&mut attempt, inner, owner.to_owned(), inner == id)?;
+    }
+    let changes = attempt.into_changes();
+    draft.absorb(changes);
+    Ok(())
+}
+
+/// The shared folders of a namespace's owner inside it, innermost first, and then itself.
+fn owned_within(state: &dyn Read, id: NamespaceId) -> Result<Vec<NamespaceId>, Failure> {
+    let row = namespace_row(state, id)?;
+    let mounts =
+        nesting::mounts_below(state, (id, row.root), &Path::root(), &nesting::origins(state, id, row.root)?)?;
+    let owned =
+        mounts.into_iter().filter(|mount| mount.nested.as_ref().is_some_and(|it| it.row.owner == row.owner));
+    Ok(owned.rev().map(|mount| mount.target).chain([id]).collect())
+}
+
+/// The bytes that would change their owner with a namespace.
+pub fn given_bytes(state: &dyn Read, id: NamespaceId) -> Result<u64> {
+    let bytes = |id| Ok(counted_bytes(state, id, &namespace_row(state, id)?)?);
+    client_read(|| owned_within(state, id)?.into_iter().map(bytes).sum())
+}
+
+fn transfer(
+    draft: &mut Draft<'_>,
+    id: NamespaceId,
+    owner: String,
+    leaves_place: bool,
+) -> Result<(), Failure> {
     let row = namespace_row(draft, id)?;
     if row.owner != owner {
         let bytes = counted_bytes(draft, id, &row)?;
         quota_lease::charge(draft, id.slot(), &owner, bytes)?;
         quota_lease::credit(draft, id.slot(), &row.owner, bytes)?;
-        sharing::detach(draft, id, row.root)?;
+        if leaves_place {
+            sharing::detach(draft, id, row.root)?;
+        }
         legal_hold::outlast_owner(draft, id, &row)?;
     }
     people::move_reach(draft, &row.owner, &owner, id);
@@ -212,4 +254,9 @@ pub(super) fn next_after(state: &dyn Read, after: Option<NamespaceId>) -> Result
         None => key::start_of(Slot::default(), Table::Namespace),
     };
     Ok(first_in_table(state, start, Table::Namespace)?.and_then(|key| key::namespace_of(&key)))
+}
+
+/// Whether a namespace holds objects rather than files.
+pub fn is_bucket(state: &dyn Read, id: NamespaceId) -> Result<bool> {
+    client_read(|| Ok(super::objects::bucket_of(state, id)?.is_some()))
 }

@@ -121,7 +121,7 @@ pub fn change_mentions(
     AccountRow::find(draft, &login)?;
     let MentionsRow(mut mentions) = load(draft, &of_mentions(&login))?.unwrap_or_default();
     match change {
-        MentionChange::Add(mention, _) => {
+        MentionChange::Add(mention, _) | MentionChange::Answer(mention) => {
             mentions.retain(|other| *other != mention);
             mentions.insert(0, mention);
             mentions.truncate(NOTICE_COUNT_MAX);

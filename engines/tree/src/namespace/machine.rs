@@ -176,6 +176,7 @@ impl NamespaceMachine {
             NamespaceCommand::SetOwner { namespace, owner } => {
                 answer::of(catalog::set_owner(draft, namespace, owner))
             }
+            NamespaceCommand::GiveFolder(id, owner) => answer::of(catalog::give_folder(draft, id, &owner)),
             NamespaceCommand::Delete { namespace, force } => {
                 answer::of(catalog::delete(draft, namespace, force))
             }

@@ -15,16 +15,20 @@ pub(super) mod erasure;
 mod group;
 mod handouts;
 mod hook;
+mod inbox;
 pub(super) mod key;
 mod link;
 mod marks;
+mod organisation;
 mod origins;
 mod provider;
 mod push;
 pub(super) mod quota_lease;
+mod roster;
 pub(super) mod row;
 mod scopes;
 mod shared_link;
+mod tenant;
 #[cfg(test)]
 mod tests;
 
@@ -45,7 +49,9 @@ use crate::failure::Failure;
 pub(super) use access::{copy_access, move_reach};
 pub use access::{grants, list_access, list_reach, quota, remaining_quota};
 pub use account::{Account, account, find_tenant, list_accounts};
-pub use audit::{append_audit_event, deliver_audit_event, fetch_audit_chain, list_audit_events};
+pub use audit::{
+    append_audit_event, deliver_audit_event, fetch_audit_chain, list_audit_events, search_audit,
+};
 pub use carry::{Erased, Hindsight, Trees, carry, erased};
 pub use device::{Device, device, list_devices};
 pub(super) use device_id::next_device;
@@ -56,14 +62,17 @@ pub use group::{
 };
 pub use handouts::list_handouts;
 pub use hook::{DueHook, HookId, due_hooks, list_hooks};
+pub use inbox::{due_digests, fetch_inbox};
 pub use link::LinkRow;
 pub use marks::marks;
 pub use provider::{find_subject, link};
 pub use push::{find_subscribers, push_subscription};
 pub use quota_lease::{allotted, allotted_to, quota_lease};
+pub use roster::{list_group_profiles, list_people, person};
 pub use row::{LinkTermsRow, QuotaLeaseRow, SharedLinkRow, StandingRow};
 pub use scopes::{account_scopes, session_scope};
-pub use shared_link::{collect_links, link_terms, list_link_uses, list_links, shared_link};
+pub use shared_link::{collect_links, link_terms, list_all_links, list_link_uses, list_links, shared_link};
+pub use tenant::{affiliation, fetch_rules};
 
 /// Applies a command and audits it. Rejected commands are not audited.
 pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<PeopleChanged, Failure> {
@@ -99,6 +108,7 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
         | PeopleChange::ChangeAlarm { .. }
         | PeopleChange::Erase(..)
         | PeopleChange::NoteReads(..)) => return apply_control(draft, &actor, change),
+        PeopleChange::Organise(change) => return organisation::apply(draft, actor, change),
         PeopleChange::CloseFolder(request) => {
             let action = if request.is_closed { "access.close" } else { "access.open" };
             sharing::close(&mut attempt, request)?;

@@ -62,6 +62,7 @@ pub enum OnRestore {
     Holds,
     Erasures,
     Rules,
+    Tenants,
 }
 
 /// Whether a rewind may write to a table (I-REWIND). It changes files and objects, but nobody's access.
@@ -244,6 +245,11 @@ tables! {
     Guest = b'}':          Ignored,  InSlot,      Past,      Spared,  Free, WithLogin;
     Forward = b'|':        Ignored,  InSlot,      Past,      Spared,  Free, Remains;
     Handout = b'`':        Ignored,  InSlot,      Past,      Spared,  Free, ByRule;
+    Profile = b'"':        Ignored,  InSlot,      Past,      Spared,  Free, WithLogin;
+    GroupProfile = b'\'':  Ignored,  InSlot,      Past,      Spared,  Free, Remains;
+    Tenant = 0x1f:         Ignored,  InSlot,      Tenants,   Spared,  Free, Remains;
+    Offer = b'\\':         Ignored,  InSlot,      Past,      Spared,  Free, Remains;
+    Inbox = b' ':          Ignored,  InSlot,      Past,      Spared,  Free, WithLogin;
 }
 
 impl Table {

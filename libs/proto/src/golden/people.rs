@@ -53,6 +53,7 @@ fn account_commands_are_frozen() {
     let revocation = Revocation { about: About::Device(DeviceId(9)), partition: PartitionId(2), index: 300 };
     let pass = SessionToken {
         scope: Default::default(),
+        recipient: None,
         login: login.clone(),
         tenant,
         device: DeviceId(9),

@@ -2,6 +2,7 @@
 
 use std::net::IpAddr;
 
+use access::LinkFacts;
 use env::mutant::Mutant;
 use proto::accounts::DeviceToken;
 use proto::links::LinkTarget;
@@ -11,7 +12,7 @@ use raft::State;
 use tree::namespace::{self, LinkTermsRow, SharedLinkRow};
 use types::{DeviceId, Error, ErrorKind, PartitionId, Result};
 
-use super::{Authenticated, SignIns};
+use super::{Authenticated, Means, SignIns};
 use crate::server::sharing::has_lapsed;
 use crate::server::tenure::tenure;
 
@@ -50,9 +51,12 @@ impl SignIns {
         if link.download_limit.is_some() && !is_counted {
             return Err(Error::denied("downloads of this link are counted: open it in a browser"));
         }
-        if more.is_some_and(|more| more.terms.recipient.is_some()) && !is_counted {
+        let recipient = more.and_then(|more| more.terms.recipient);
+        if recipient.is_some() && !is_counted {
             return Err(Error::denied("this file is shared with one person: open it in a browser"));
         }
+        let facts =
+            LinkFacts { created: link.created, expires: link.expires, has_password: link.password.is_some() };
         if let Some(hash) = link.password {
             self.check_link_password(id, hash, password, from).await?;
         }
@@ -60,7 +64,8 @@ impl SignIns {
         let is_bound = role != AccessRole::Uploader || !Mutant::UploaderReads.is_planted();
         let role = Some(role).filter(|_| is_bound);
         let bounds = DeviceBounds { role, namespaces: vec![namespace], opened: Some(link.target) };
-        Ok(Authenticated { login: link.login, device: id, bounds, expires: link.expires, token: None })
+        let means = recipient.map_or(Means::PublicLink(facts), Means::SharedFile);
+        Ok(Authenticated { login: link.login, device: id, bounds, expires: link.expires, token: None, means })
     }
 
     /// Throttled like an account password. Failures are counted in the leader's memory and reset on a leader

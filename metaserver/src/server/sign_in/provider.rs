@@ -91,7 +91,8 @@ impl SignIns {
                 answer => return answer,
             }
         }
-        let login = login?;
+        let named = login?;
+        let login = people::find_by_name(&self.server, named.as_str()).await?.unwrap_or(named);
         let claim = match config.create {
             true => Claim::New { tenant: config.tenant, name, email },
             false => Claim::Named,

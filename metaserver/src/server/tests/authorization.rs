@@ -20,6 +20,7 @@ use super::world::World;
 pub fn guest(name: &str, tenant: TenantId, role: Option<AccessRole>) -> Caller {
     let pass = SessionToken {
         scope: Default::default(),
+        recipient: None,
         login: Login::parse(name).unwrap(),
         tenant,
         device: DeviceId(1),

@@ -249,6 +249,7 @@ impl World {
             archives: None,
             jobs: Default::default(),
             first_window: Duration::ZERO,
+            connected: Default::default(),
             provider: self.provider.clone(),
             web: self.webhook_receiver.clone(),
             push: crate::PushConfig { services: vec!["push.test".into()], web: self.push_service.clone() },

@@ -19,7 +19,6 @@ use crate::app::App;
 use crate::identity::people::Cards;
 use crate::limits::WEB_LOOKUP_IN_FLIGHT_MAX;
 use crate::problem::{Problem, Result};
-use crate::recovery::history::login_of;
 use crate::request::input::{JsonBody, QueryParams};
 use crate::request::origin::public_url_of;
 use crate::request::visitor::Visitor;
@@ -34,6 +33,16 @@ pub enum Condition {
     Disabled,
     /// Sign-in is blocked and the account is marked as deleted.
     Deleted,
+}
+
+impl From<AccountState> for Condition {
+    fn from(state: AccountState) -> Self {
+        match state {
+            AccountState::Active => Self::Active,
+            AccountState::Disabled => Self::Disabled,
+            AccountState::Deleted(_) => Self::Deleted,
+        }
+    }
 }
 
 /// An account as shown to administrators.
@@ -82,11 +91,7 @@ impl AccountLine {
             login: info.login.to_string(),
             name: info.name,
             email: info.email,
-            state: match info.state {
-                AccountState::Active => Condition::Active,
-                AccountState::Disabled => Condition::Disabled,
-                AccountState::Deleted(_) => Condition::Deleted,
-            },
+            state: info.state.into(),
             created: info.created.0,
             quota: info.quota,
             has_codes: info.has_codes,
@@ -266,42 +271,4 @@ pub async fn change(
     let changed = visitor.cluster.change_account(&Login::parse(&login)?, change).await?;
     let password = changed.secrets.into_iter().next();
     Ok(Json(AccountStepDone { password, sessions: changed.told.connections }))
-}
-
-/// An audit event.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct AuditLine {
-    /// Event time, in milliseconds since 1970.
-    time: u64,
-    who: String,
-    /// The actor's address.
-    #[schema(required = true)]
-    from: Option<String>,
-    /// The action, such as `access.grant`.
-    action: String,
-    /// The affected object.
-    target: String,
-    detail: String,
-}
-
-/// A page of the audit log.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct Audit {
-    /// Up to 1,000 events, newest first.
-    lines: Vec<AuditLine>,
-}
-
-/// Lists recent account and permission changes. Administrators only.
-#[utoipa::path(get, path = "/audit", tag = "administration", responses((status = 200, body = Audit), Problem))]
-pub async fn audit(visitor: Visitor) -> Result<Json<Audit>> {
-    let line = |event: proto::audit::AuditEvent| AuditLine {
-        time: event.time.0,
-        who: login_of(&event.actor.who),
-        from: event.actor.from.map(|from| from.to_string()),
-        action: event.action,
-        target: event.target,
-        detail: event.detail,
-    };
-    let events = visitor.cluster.list_newest_audit_events().await?;
-    Ok(Json(Audit { lines: events.into_iter().map(line).collect() }))
 }

@@ -1,7 +1,9 @@
 //! Search by name and text.
 
+use crate::limits::{SEARCHED_FILE_COUNT_MAX, WEB_LOOKUP_IN_FLIGHT_MAX};
 use axum::Json;
 use client::drive::TrashMatch;
+use futures::StreamExt;
 use proto::search::{FileCategory, SearchFields, SearchFilter, SearchHit, SearchQuery};
 use query::{Calendar, TypedSearch};
 use serde::{Deserialize, Serialize};
@@ -96,6 +98,8 @@ pub struct Matches {
     partial: Vec<FileMatch>,
     /// With `in:trash`, what matches there instead, most recently deleted first.
     trash: Vec<DeletedMatch>,
+    /// Among the files that are shared with you one by one, in a search of everything.
+    shared_files: Vec<SharedFileMatch>,
     /// If there are no hits, the number of searched files that could be read only in part or not at all.
     incomplete_files: u64,
     /// A higher `limit` may find more.
@@ -195,6 +199,7 @@ pub async fn find(
         let trash = found.matches.into_iter().map(DeletedMatch::from).collect();
         return Ok(Json(Matches { trash, more: found.has_more, ..Matches::default() }));
     }
+    let shared_files = if everywhere { find_in_shared_files(&visitor, &query).await? } else { Vec::new() };
     let (results, notes) =
         visitor.space(start).namespace.search_with_notes(&folder, query, everywhere).await?;
     let start = (start != visitor.home).then(|| start.to_string());
@@ -203,6 +208,7 @@ pub async fn find(
         hits: results.hits.iter().map(describe).collect(),
         partial: notes.partial.iter().map(describe).collect(),
         trash: Vec::new(),
+        shared_files,
         incomplete_files: notes.incomplete_count,
         more: results.has_more,
         indexing: results.progress.percent(),
@@ -221,4 +227,34 @@ pub async fn coverage(
     let found = visitor.describe_file(&space, path).await?;
     let entry = found.ok_or_else(|| Problem::not_found("the file does not exist"))?.entry;
     Ok(Json(visitor.cluster.fetch_text_gap(space.namespace.id(), entry.inode).await?.into()))
+}
+
+/// A file that is shared with you by itself.
+#[derive(Serialize, ToSchema)]
+pub struct SharedFileMatch {
+    /// The file's id.
+    item: String,
+    name: String,
+    /// Who shared it.
+    owner: String,
+    /// The token of the link that opens it.
+    link: String,
+}
+
+/// Each file is searched in its own session, which the index shows nothing else.
+async fn find_in_shared_files(visitor: &Visitor, query: &SearchQuery) -> Result<Vec<SharedFileMatch>> {
+    let one = |link: proto::links::LinkDetails| async move {
+        let (session, token) = (visitor.session_of(&link).await.ok()??, link.token?);
+        let hit = session
+            .cluster
+            .search_shared_file(link.info.namespace, link.info.inode, query.clone())
+            .await
+            .ok()??;
+        let (item, owner) = (link.info.inode.to_string(), link.by.to_string());
+        Some(SharedFileMatch { item, name: hit.entry.name, owner, link: client::line::to_line("", &token) })
+    };
+    let links = visitor.shared_files().await?.into_iter().rev().take(SEARCHED_FILE_COUNT_MAX);
+    let found = futures::stream::iter(Vec::from_iter(links.map(one)));
+    let found: Vec<_> = found.buffered(WEB_LOOKUP_IN_FLIGHT_MAX).collect().await;
+    Ok(found.into_iter().flatten().collect())
 }

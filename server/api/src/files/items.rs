@@ -149,7 +149,18 @@ pub async fn show(
         Err(e) if e.is_unknown_method() => id,
         moved => moved?.pop().map_or(id, |(_, present)| present),
     };
-    ItemFinder::new(&visitor).item(id).await?.map(Json).ok_or_else(missing)
+    if let Some(item) = ItemFinder::new(&visitor).item(id).await? {
+        return Ok(Json(item));
+    }
+    let share = visitor
+        .shared_files()
+        .await?
+        .into_iter()
+        .filter(|link| link.info.inode == id)
+        .max_by_key(|link| link.info.role);
+    let token = share.and_then(|link| link.token).ok_or_else(missing)?;
+    Err(Problem::not_found("it is shared with you by itself: open it under Shared")
+        .with_link(client::line::to_line("", &token)))
 }
 
 /// Some subfolders of a folder.

@@ -58,10 +58,15 @@ pub struct Devices {
 /// Lists your devices, tokens and access keys.
 #[utoipa::path(get, path = "/devices", tag = "session", responses((status = 200, body = Devices), Problem))]
 pub async fn list(visitor: Visitor) -> Result<Json<Devices>> {
-    let devices = visitor.cluster.list_devices(&visitor.login).await?;
-    let scopes = visitor.cluster.fetch_scopes(&visitor.login).await?;
+    Ok(Json(Devices { devices: of(&visitor, &visitor.login).await? }))
+}
+
+/// An account's devices, for its owner or an administrator.
+pub async fn of(visitor: &Visitor, login: &types::Login) -> Result<Vec<Device>> {
+    let devices = visitor.cluster.list_devices(login).await?;
+    let scopes = visitor.cluster.fetch_scopes(login).await?;
     let ids = Vec::from_iter(devices.iter().map(|device| device.id).filter(|id| *id != visitor.device));
-    let mut given = visitor.cluster.list_handouts(&visitor.login, &ids).await?;
+    let mut given = visitor.cluster.list_handouts(login, &ids).await?;
     given.retain(|noted| noted.makers.last() != Some(&visitor.device));
     let is_app = |id| scopes.find(id).is_some_and(|scope| scope.is_app);
     let device = |device: proto::accounts::DeviceInfo| Device {
@@ -87,7 +92,7 @@ pub async fn list(visitor: Visitor) -> Result<Json<Devices>> {
         used: device.used.0,
         expires: device.expires.map(|expires| expires.0),
     };
-    Ok(Json(Devices { devices: devices.into_iter().map(device).collect() }))
+    Ok(devices.into_iter().map(device).collect())
 }
 
 /// What ends with a device.

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use types::GroupName;
 use utoipa::ToSchema;
 
+use crate::admin::people::SourceName;
 use crate::problem::{Problem, Result};
 use crate::recovery::history::login_of;
 use crate::request::input::JsonBody;
@@ -17,7 +18,13 @@ use crate::shares::sharing::{AccessOutcome, read_principal};
 /// A group of users.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Group {
+    /// It never changes.
     name: String,
+    /// What people call it.
+    label: String,
+    /// The directory that keeps its members.
+    #[schema(required = true)]
+    source: Option<SourceName>,
     /// Creation time, in milliseconds since 1970.
     created: u64,
     /// Number of direct members.
@@ -33,8 +40,10 @@ pub struct Groups {
 /// Lists all groups.
 #[utoipa::path(get, path = "/groups", tag = "sharing", responses((status = 200, body = Groups), Problem))]
 pub async fn list(visitor: Visitor) -> Result<Json<Groups>> {
-    let groups = visitor.cluster.list_groups(visitor.tenant()).await?;
-    let group = |group: proto::groups::GroupInfo| Group {
+    let groups = visitor.cluster.list_group_profiles(visitor.tenant()).await?;
+    let group = |(group, profile): (proto::groups::GroupInfo, proto::roster::GroupProfile)| Group {
+        label: if profile.label.is_empty() { group.name.to_string() } else { profile.label },
+        source: profile.source.map(|source| source.feed.into()),
         name: group.name.to_string(),
         created: group.created.0,
         members: group.member_count,
@@ -45,6 +54,7 @@ pub async fn list(visitor: Visitor) -> Result<Json<Groups>> {
 /// Parameters for a new group.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 pub struct GroupParameters {
+    /// Any text. If it cannot be a permanent name, one is derived from it.
     name: String,
 }
 
@@ -57,8 +67,7 @@ pub async fn create(
     visitor: Visitor,
     JsonBody(GroupParameters { name }): JsonBody<GroupParameters>,
 ) -> Result<StatusCode> {
-    let name = GroupName::parse(&name)?;
-    visitor.cluster.change_group(visitor.tenant(), &name, GroupChange::Create).await?;
+    visitor.cluster.create_group(visitor.tenant(), &name).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -116,6 +125,8 @@ pub struct MemberChanges {
     as_managers: bool,
     #[serde(default)]
     remove: Vec<String>,
+    /// What people call it from now on. Administrators only.
+    label: Option<String>,
 }
 
 /// The results of a membership change.
@@ -137,6 +148,9 @@ pub async fn change(
     JsonBody(payload): JsonBody<MemberChanges>,
 ) -> Result<Json<MembersChanged>> {
     let (name, tenant) = (GroupName::parse(&name)?, visitor.tenant());
+    if let Some(label) = &payload.label {
+        visitor.cluster.name_group(tenant, Some(&name), label).await?;
+    }
     let read = |who: &Vec<String>| who.iter().map(|who| read_principal(who)).collect::<Result<Vec<_>>>();
     let (members, removed, as_managers) = (read(&payload.add)?, read(&payload.remove)?, payload.as_managers);
     let (members, mut results) = (visitor.accept_all(members, false).await?, Vec::new());

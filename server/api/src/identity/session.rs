@@ -27,6 +27,7 @@ use crate::request::visitor::Visitor;
 /// Sign-in credentials.
 #[derive(Deserialize, ToSchema)]
 pub struct Credentials {
+    /// A login, a user name or a confirmed email address.
     login: String,
     password: String,
     /// An authenticator or recovery code, if the account requires one.
@@ -59,6 +60,8 @@ pub struct Session {
     is_guest: bool,
     /// Two-factor authentication is enabled.
     has_codes: bool,
+    /// The organisation requires it, and nothing else works until you have set it up.
+    needs_codes: bool,
     /// Number of unused recovery codes.
     recovery_count: u32,
 }
@@ -74,13 +77,25 @@ pub async fn sign_in(
     headers: HeaderMap,
     JsonBody(payload): JsonBody<Credentials>,
 ) -> Result<Response> {
-    let login = Login::parse(&payload.login).map_err(|_| wrong_password("wrong name or password"))?;
+    let found = match app.config.cluster.find_named(&payload.login).await {
+        Err(e) if e.is_transient() => return Err(e.into()),
+        found => found.unwrap_or_default(),
+    };
+    // An unknown name is refused like a wrong password, and as slowly.
+    let unknown = || {
+        Login::parse(&payload.login).unwrap_or_else(|_| {
+            Login::derived(&types::hex(blake3::hash(payload.login.as_bytes()).as_bytes()), 0)
+        })
+    };
+    let login = found.unwrap_or_else(unknown);
     let agent = headers.get(header::USER_AGENT).and_then(|agent| agent.to_str().ok()).unwrap_or_default();
     let code = payload.code.filter(|code| !code.trim().is_empty());
     let proof = Proof::Password { login, password: payload.password, code, device: device_name(agent) };
     let (token, person) =
         app.sessions.sign_in(proof, peer.address.ip()).await.map_err(|e| match e.kind() {
-            ErrorKind::Denied => wrong_password(e.message()),
+            ErrorKind::Denied if e.finer_cause() != Some(types::ErrorCause::AgainstRules) => {
+                wrong_password(e.message())
+            }
             _ => e.into(),
         })?;
     let cookie = cookie::set(&app.cookie_name(), &line::token_line(&token), is_secure(peer, &headers));
@@ -139,7 +154,9 @@ impl Person {
         let drive = Drive::new(self.space(self.home).namespace.clone(), self.blocks().clone());
         let stored =
             async || Ok::<_, Problem>(drive.contents(&Path::root()).await?.unwrap_or_default().totals.bytes);
+        let needs_codes = app.session_claims(self).is_some_and(|claims| claims.scope.needs_codes);
         let used = match account.quota {
+            _ if needs_codes => 0,
             None => stored().await?,
             Some(quota) => {
                 let request = FetchQuota { namespace: self.home, wanted: 0 };
@@ -164,6 +181,7 @@ impl Person {
             is_admin: app.session_claims(self).is_some_and(|claims| claims.is_administrator()),
             is_guest: app.session_claims(self).is_some_and(|claims| claims.scope.is_guest),
             has_codes: account.has_codes,
+            needs_codes,
             recovery_count: account.recovery_count,
         })
     }

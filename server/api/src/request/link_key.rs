@@ -50,7 +50,7 @@ pub fn extract_key(head: &mut Parts) {
         return;
     };
     if !LINK_ENDPOINTS.contains(&rest)
-        && !["uploads/", "collab/"].iter().any(|prefix| rest.starts_with(prefix))
+        && !["uploads/", "collab/", "comments/"].iter().any(|prefix| rest.starts_with(prefix))
     {
         return;
     }
@@ -86,20 +86,19 @@ pub async fn authenticate(
     let password = value.and_then(|value| String::from_utf8(value).ok());
     let has_password = password.is_some();
     let (proof, from) = (Proof::Link { token, password, is_counted: true }, peer.address.ip());
-    // The link may have been given another role, target or password.
-    let is_outdated = |guest: &Person| {
-        app.session_claims(guest).is_none_or(|claims| {
-            app.config.revocation_cache.check(&claims).is_err() || claims.bounds.opened != guest.link_target
-        })
-    };
-    app.config.revocation_cache.freshen(Default::default()).await?;
-    app.sessions.forget_if(&proof, is_outdated);
-    let guest = app.sessions.find(proof, from).await.map_err(|e| link_problem(e, has_password))?;
+    let guest = open_link(app, proof, from).await.map_err(|e| link_problem(e, has_password))?;
     if let Some(recipient) = recipient_of(app, &guest).await? {
         let person = signed_in(app, peer, headers).await?;
         // The session may be cached although it has ended.
         person.cluster.fetch_account(&person.login).await?;
-        if person.login != *recipient && person.login != guest.login {
+        let claims = app.session_claims(&person).ok_or_else(Problem::sign_in)?;
+        // Whatever is written through it bears the recipient's name, and needs all their rights.
+        let is_read_only =
+            guest.link_target.is_some_and(|target| target.role == proto::shares::AccessRole::Viewer);
+        let is_narrow = claims.scope.is_app || claims.bounds != Default::default();
+        let is_meant = (person.login == *recipient && !is_narrow)
+            || (is_read_only && [recipient, &guest.login].contains(&&person.login));
+        if !is_meant || claims.scope.needs_codes {
             return Err(Problem::new(
                 Reason::Denied,
                 "this file is shared with somebody else: ask the sender for access",
@@ -107,6 +106,18 @@ pub async fn authenticate(
         }
     }
     Ok(guest)
+}
+
+/// A link's session. The link may have been given another role, target or password since it was cached.
+pub async fn open_link(app: &App, proof: Proof, from: std::net::IpAddr) -> types::Result<Arc<Person>> {
+    let is_outdated = |guest: &Person| {
+        app.session_claims(guest).is_none_or(|claims| {
+            app.config.revocation_cache.check(&claims).is_err() || claims.bounds.opened != guest.link_target
+        })
+    };
+    app.config.revocation_cache.freshen(Default::default()).await?;
+    app.sessions.forget_if(&proof, is_outdated);
+    app.sessions.find(proof, from).await
 }
 
 async fn recipient_of<'a>(app: &App, guest: &'a Person) -> Result<Option<&'a Login>> {
@@ -138,6 +149,9 @@ pub async fn signed_in(app: &App, peer: HttpPeer, headers: &HeaderMap) -> Result
 /// revoked.
 pub fn link_problem(error: types::Error, has_password: bool) -> Problem {
     match error.kind() {
+        _ if error.finer_cause() == Some(types::ErrorCause::AgainstRules) => {
+            Problem::not_found("the sender's organisation no longer allows this link: ask them for a new one")
+        }
         ErrorKind::Conflict => Problem::new(Reason::WrongPassword, error.message()),
         ErrorKind::Denied if has_password => Problem::new(Reason::WrongPassword, error.message()),
         ErrorKind::Denied => {

@@ -110,3 +110,10 @@ pub async fn name_of(app: &App, namespace: NamespaceId, inode: InodeId) -> Optio
     // It has entered a shared folder, which may be in the trash as a whole.
     if found.namespace == namespace { Some(found.name) } else { Some(locate(found.namespace).await?.name) }
 }
+
+/// Like [`name_of`], for a shared folder as a whole.
+pub async fn folder_name(app: &App, namespace: NamespaceId) -> Option<String> {
+    let root =
+        client::Namespace::of(app.config.cluster.clone(), namespace).fetch_namespace().await.ok()?.root;
+    name_of(app, namespace, root).await
+}

@@ -8,15 +8,19 @@ use axum::extract::FromRequestParts;
 use front::{LimitKey, Permit};
 use http::request::Parts;
 use net::HttpPeer;
-use proto::links::{LinkAction, UseLink};
+use proto::accounts::Proof;
+use proto::comments::{CommentList, ListComments};
+use proto::files::{FileAccess, FindFile};
+use proto::links::{LinkAction, LinkDetails, LinkScope, UseLink};
 use proto::session_token::SessionScope;
-use types::TenantId;
+use proto::shares::AccessRole;
+use types::{ErrorKind, Login, TenantId};
 
 use crate::app::App;
 use crate::limits::LINK_USE_PATH_SIZE_MAX;
 use crate::problem::{Problem, Reason, Result};
 use crate::request::followed::Followed;
-use crate::request::link_key::{LinkKey, signed_in};
+use crate::request::link_key::{LinkKey, open_link, signed_in};
 use crate::request::person::Person;
 
 /// The caller of a request in progress.
@@ -63,13 +67,106 @@ impl Visitor {
 
     /// What narrows the caller's session.
     pub fn scope(&self) -> SessionScope {
-        let narrowest = SessionScope { is_app: true, is_guest: true };
+        let narrowest = SessionScope { is_app: true, is_guest: true, needs_codes: true };
         self.app.session_claims(&self.person).map_or(narrowest, |claims| claims.scope)
     }
 
     /// Whether the caller administers accounts through group membership.
     pub fn is_administrator(&self) -> bool {
         self.app.session_claims(&self.person).is_some_and(|claims| claims.is_administrator())
+    }
+
+    /// For the pages that use the node's own rights too.
+    pub fn require_administrator(&self) -> Result<()> {
+        match self.is_administrator() {
+            true => Ok(()),
+            false => Err(Problem::new(Reason::Denied, "only an administrator may do this")),
+        }
+    }
+
+    /// The person who acts: through a shared file's link, that is not its creator.
+    pub fn acting(&self) -> Login {
+        self.app
+            .session_claims(&self.person)
+            .and_then(|claims| claims.recipient)
+            .unwrap_or_else(|| self.login.clone())
+    }
+
+    /// The single files that are shared with the caller now, oldest first. A limited token sees none.
+    pub async fn shared_files(&self) -> Result<Vec<LinkDetails>> {
+        let mut links = match self.cluster.find_links(LinkScope::Recipient(self.login.clone())).await {
+            Err(e) if e.kind() == ErrorKind::Denied => Vec::new(),
+            links => links?,
+        };
+        let now = self.cluster.env.clock.wall();
+        links.retain(|link| !link.is_lapsed && link.info.expires.is_none_or(|expires| now <= expires));
+        Ok(links)
+    }
+
+    /// The session in which the caller uses one of those; `None` if it has ended, or asks for a password.
+    pub async fn session_of(&self, link: &LinkDetails) -> Result<Option<Arc<Person>>> {
+        let Some(token) = link.token else { return Ok(None) };
+        match open_link(&self.app, Proof::Link { token, password: None, is_counted: true }, self.from).await {
+            Err(e) if e.is_transient() => Err(e.into()),
+            session => Ok(session.ok()),
+        }
+    }
+
+    /// That session for a file, unless the caller's own rights are as good or their credential is narrow.
+    pub async fn share_of(&self, file: FindFile, own: Option<&FileAccess>) -> Result<Option<Arc<Person>>> {
+        let is_full = self
+            .app
+            .session_claims(&self.person)
+            .is_some_and(|it| !it.scope.is_app && it.bounds == Default::default());
+        let needed = match own {
+            _ if !is_full => return Ok(None),
+            Some(own) if own.can_edit || own.can_manage => return Ok(None),
+            Some(own) if own.can_comment => AccessRole::Editor,
+            Some(_) => AccessRole::Commenter,
+            None => AccessRole::Viewer,
+        };
+        let links = self
+            .shared_files()
+            .await?
+            .into_iter()
+            .filter(|link| link.info.inode == file.inode && link.info.role >= needed);
+        match links.max_by_key(|link| link.info.role) {
+            Some(link) => self.session_of(&link).await,
+            None => Ok(None),
+        }
+    }
+
+    /// Finds a file, and goes on in its share's session if that allows more.
+    pub async fn open_file(&mut self, file: FindFile) -> Result<FileAccess> {
+        let own = self.find_file(file).await;
+        if !own.as_ref().is_err_and(|e| e.kind() != ErrorKind::Denied)
+            && let Some(person) = self.share_of(file, own.as_ref().ok()).await?
+        {
+            self.person = person;
+            return Ok(self.find_file(file).await?);
+        }
+        Ok(own?)
+    }
+
+    /// Like [`Self::open_file`], for its comments.
+    pub async fn open_comments(&mut self, file: FindFile) -> Result<CommentList> {
+        let (session, list) = self.read_comments(file).await?;
+        self.person = session;
+        Ok(list)
+    }
+
+    /// A file's comments, with the session that has read them.
+    pub async fn read_comments(&self, file: FindFile) -> Result<(Arc<Person>, CommentList)> {
+        let own = self.cluster.ask(file.inode.slot(), &ListComments(file)).await;
+        let may_gain =
+            own.as_ref().map_or_else(|e| e.kind() == ErrorKind::Denied, |own| !own.access.can_comment);
+        if may_gain
+            && let Some(person) = self.share_of(file, own.as_ref().ok().map(|own| &own.access)).await?
+        {
+            let list = person.cluster.ask(file.inode.slot(), &ListComments(file)).await?;
+            return Ok((person, list));
+        }
+        Ok((self.person.clone(), own?))
     }
 
     /// Counts a link download, rejecting it over the limit. Players and download managers fetch a file in ranges, so a

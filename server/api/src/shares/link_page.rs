@@ -38,6 +38,8 @@ pub struct Opened {
     /// `null` without a limit.
     #[schema(required = true)]
     downloads_left: Option<u32>,
+    /// It is a file that is shared with you, so you see its comments.
+    is_personal: bool,
 }
 
 /// Describes a link's target. Fails with `wrong_password` until any password has been supplied. The endpoints
@@ -68,10 +70,11 @@ pub async fn show(
     let downloads_left = link
         .as_ref()
         .and_then(|link| Some(link.info.download_limit?.saturating_sub(link.info.download_count)));
+    let is_personal = link.as_ref().is_some_and(|link| link.terms.recipient.is_some());
     let (owner, message) =
         (person.login.to_string(), link.map(|link| link.terms.message).unwrap_or_default());
     let owner_name = Cards::load(&app, vec![owner.clone()]).await?.name(&owner);
-    Ok(Json(Opened { name, kind, role, owner, owner_name, message, downloads_left }))
+    Ok(Json(Opened { name, kind, role, owner, owner_name, message, downloads_left, is_personal }))
 }
 
 /// A link's password.

@@ -30,7 +30,7 @@ pub struct LinkParameters {
     ns: Option<String>,
     /// The file or folder.
     path: String,
-    /// `viewer`, `uploader` or `editor`; only `viewer` for a file.
+    /// `viewer`, `uploader` or `editor`. For a file only `viewer`, or `with` a person also `commenter` or `editor`.
     role: Role,
     /// An optional password.
     password: Option<String>,

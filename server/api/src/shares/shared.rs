@@ -9,7 +9,7 @@ use client::SharedWithMe;
 use futures::stream::{self, StreamExt};
 use http::{HeaderMap, StatusCode};
 use net::HttpPeer;
-use proto::links::{LinkDetails, LinkScope};
+use proto::links::LinkDetails;
 use proto::marks::{MarkChange, Noticed};
 use proto::shares::ChangeAccess;
 use serde::Serialize;
@@ -58,6 +58,8 @@ pub struct SharedFile {
     owner_name: String,
     /// Opens only for you.
     url: String,
+    /// Your role there.
+    role: Role,
     /// It was shared since you last called `shared/seen`.
     is_new: bool,
 }
@@ -78,7 +80,7 @@ pub async fn list(
     visitor: Visitor,
 ) -> Result<Json<Shared>> {
     let (own, folders, links) =
-        (format!("user/{}", visitor.login), folders(&visitor).await?, files(&visitor).await?);
+        (format!("user/{}", visitor.login), folders(&visitor).await?, visitor.shared_files().await?);
     let noticed = unless_limited(visitor.cluster.fetch_marks(&visitor.login).await)?.noticed;
     let owners = folders.iter().map(|shared| shared.folder.owner.clone());
     let cards =
@@ -108,6 +110,7 @@ pub async fn list(
             owner: link.by.to_string(),
             owner_name: cards.name(link.by.as_str()),
             url: link_url(&base, &link.token?),
+            role: link.info.role.into(),
             is_new: !noticed.files.contains(&link.info.id),
         })
     };
@@ -129,14 +132,6 @@ async fn folders(visitor: &Visitor) -> Result<Vec<SharedWithMe>> {
     Ok(found)
 }
 
-async fn files(visitor: &Visitor) -> Result<Vec<LinkDetails>> {
-    let mut links =
-        unless_limited(visitor.cluster.find_links(LinkScope::Recipient(visitor.login.clone())).await)?;
-    let now = visitor.cluster.env.clock.wall();
-    links.retain(|link| !link.is_lapsed && link.info.expires.is_none_or(|expires| now <= expires));
-    Ok(links)
-}
-
 /// A limited token sees nothing of its account.
 fn unless_limited<T: Default>(found: types::Result<T>) -> Result<T> {
     found.or_else(|e| if e.kind() == ErrorKind::Denied { Ok(T::default()) } else { Err(e.into()) })
@@ -146,7 +141,7 @@ fn unless_limited<T: Default>(found: types::Result<T>) -> Result<T> {
 #[utoipa::path(post, path = "/shared/seen", tag = "sharing", responses((status = 204, description = "Updated"), Problem))]
 pub async fn notice(visitor: Visitor) -> Result<StatusCode> {
     let folders = folders(&visitor).await?.iter().map(|shared| shared.folder.id).collect();
-    let files = files(&visitor).await?.iter().map(|link| link.info.id).collect();
+    let files = visitor.shared_files().await?.iter().map(|link| link.info.id).collect();
     visitor.cluster.change_marks(&visitor.login, MarkChange::Notice(Noticed { folders, files })).await?;
     Ok(StatusCode::NO_CONTENT)
 }

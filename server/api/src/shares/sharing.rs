@@ -58,7 +58,7 @@ pub struct NamespaceParameter {
 pub struct AccessLine {
     /// `bob`, or `group/design`.
     who: String,
-    /// A person's display name; may be empty.
+    /// A person's or a group's display name; may be empty.
     name: String,
     /// The inviter's name, while the person has not confirmed the address that is their login.
     #[schema(required = true)]
@@ -95,8 +95,15 @@ pub async fn access(
     let list = visitor.cluster.list_access(visitor.namespace(params.ns.as_deref())?).await?;
     let people = list.grants.iter().map(|grant| grant.who.to_string()).chain([list.owner.clone()]);
     let cards = Cards::load(&app, people.collect()).await?;
+    let has_groups = list.grants.iter().any(|grant| matches!(grant.who, Principal::Group(_)));
+    let groups =
+        if has_groups { app.config.cluster.list_group_profiles(visitor.tenant()).await? } else { Vec::new() };
     let grant = |grant: proto::shares::AccessGrant| {
         let NamedPerson { login: who, name, invited_by } = cards.person(&grant.who.to_string());
+        let group = groups
+            .iter()
+            .find(|(info, _)| matches!(&grant.who, Principal::Group(group) if *group == info.name));
+        let name = group.map_or(name, |(_, profile)| profile.label.clone());
         let (since, until) = (grant.since.0, grant.until.map(|until| until.0));
         AccessLine { who, name, invited_by, role: grant.role.into(), since, until }
     };
@@ -131,6 +138,8 @@ pub struct AccessChanges {
     /// Also grants to people whom somebody else has invited, and who have not confirmed their address.
     #[serde(default)]
     allow_unconfirmed: bool,
+    /// Goes into the new members' emails; at most 1,000 bytes.
+    message: Option<String>,
 }
 
 /// The result of one change.
@@ -194,7 +203,8 @@ pub async fn change_access(
         sessions += visitor.cluster.close_folder(namespace, is_closed).await?.connections;
     }
     let request = ChangeAccess { namespace, changes, valid_ms: payload.valid_ms, partly: true };
-    let changed = visitor.cluster.change_access(request).await?;
+    let changed =
+        visitor.cluster.change_access_with(request, payload.message.unwrap_or_default().trim()).await?;
     sessions += changed.told.connections;
     for (index, done) in indexes.into_iter().zip(changed.results) {
         results[index] = done.into();

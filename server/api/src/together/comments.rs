@@ -81,10 +81,10 @@ pub struct Discussion {
 )]
 pub async fn list(
     State(app): State<Arc<App>>,
-    visitor: Visitor,
+    mut visitor: Visitor,
     Address(id): Address<String>,
 ) -> Result<Json<Discussion>> {
-    let CommentList { access, comments, .. } = fetch(&visitor, visitor.file(&id)?).await?;
+    let CommentList { access, comments, .. } = visitor.open_comments(visitor.file(&id)?).await?;
     let mut people = std::collections::BTreeSet::new();
     for (comment, _) in &comments {
         people
@@ -146,11 +146,11 @@ pub struct CommentAdded {
 )]
 pub async fn add(
     State(app): State<Arc<App>>,
-    visitor: Visitor,
+    mut visitor: Visitor,
     Address(id): Address<String>,
     JsonBody(NewComment { text, thread, passage, mentions }): JsonBody<NewComment>,
 ) -> Result<Json<CommentAdded>> {
-    let access = visitor.find_file(visitor.file(&id)?).await?;
+    let access = visitor.open_file(visitor.file(&id)?).await?;
     let file = FindFile { inode: access.entry.inode, hint: access.namespace };
     let readers = find_mentioned(&app, &access, &mentions).await?;
     let id = app.config.env.random.u64();
@@ -158,7 +158,20 @@ pub async fn add(
     let passage = passage.map(|CommentPassage { quote, start, end }| Passage { quote, start, end });
     let body = CommentBody { text, passage, mentions: readers.clone() };
     apply(&visitor, ChangeComment { file, id, change: CommentChange::Add(thread, body.clone()) }).await?;
-    notify(&app, &visitor.login, (&access.entry.name, Mention { file, thread, comment: id }), body).await;
+    let mut earlier = Vec::new();
+    if thread != id {
+        let all = visitor.open_comments(file).await.map(|list| list.comments).unwrap_or_default();
+        let authors = all
+            .into_iter()
+            .filter(|(comment, _)| comment.thread == thread)
+            .map(|(comment, _)| login_of(&comment.author));
+        let authors =
+            authors.filter_map(|login| Login::parse(&login).ok()).filter(|login| !readers.contains(login));
+        earlier =
+            find_readers(&app, &access, Vec::from_iter(authors).into_iter(), false).await.unwrap_or_default();
+    }
+    let mention = Mention { file, thread, comment: id };
+    notify(&app, &visitor.acting(), (&access.entry.name, mention), body, earlier).await;
     let is_reader = |login: &String| Login::parse(login).is_ok_and(|login| readers.contains(&login));
     let without_access = mentions.into_iter().filter(|login| !is_reader(login)).collect();
     Ok(Json(CommentAdded { id: id.to_string(), without_access }))
@@ -190,11 +203,12 @@ pub struct CommentEdit {
 )]
 pub async fn change(
     State(app): State<Arc<App>>,
-    visitor: Visitor,
+    mut visitor: Visitor,
     Address((file, id)): Address<(String, String)>,
     JsonBody(CommentEdit { text, mentions, is_resolved }): JsonBody<CommentEdit>,
 ) -> Result<StatusCode> {
     let (file, id) = (visitor.file(&file)?, read_id(&id)?);
+    let CommentList { access, comments, .. } = visitor.open_comments(file).await?;
     let text = match (text, is_resolved) {
         (Some(text), None) => text,
         (None, Some(is_resolved)) => {
@@ -203,7 +217,6 @@ pub async fn change(
         }
         _ => return Err(Problem::invalid("send either `text` or `is_resolved`")),
     };
-    let CommentList { access, comments, .. } = fetch(&visitor, file).await?;
     let (old, _) = comments.into_iter().find(|(comment, _)| comment.id == id).ok_or_else(missing)?;
     let mentions = match mentions {
         Some(mentions) => find_mentioned(&app, &access, &mentions).await?,
@@ -215,7 +228,7 @@ pub async fn change(
     body.mentions.retain(|login| !old.body.mentions.contains(login));
     let mention =
         Mention { file: FindFile { hint: access.namespace, ..file }, thread: old.thread, comment: id };
-    notify(&app, &visitor.login, (&access.entry.name, mention), body).await;
+    notify(&app, &visitor.acting(), (&access.entry.name, mention), body, Vec::new()).await;
     Ok(status)
 }
 
@@ -228,11 +241,8 @@ pub async fn change(
 pub async fn remove(visitor: Visitor, Address((file, id)): Address<(String, String)>) -> Result<StatusCode> {
     let change =
         ChangeComment { file: visitor.file(&file)?, id: read_id(&id)?, change: CommentChange::Remove };
+    visitor.open_comments(change.file).await?;
     apply(&visitor, change).await
-}
-
-async fn fetch(visitor: &Visitor, file: FindFile) -> Result<CommentList> {
-    Ok(visitor.cluster.ask(file.inode.slot(), &ListComments(file)).await?)
 }
 
 async fn apply(visitor: &Visitor, change: ChangeComment) -> Result<StatusCode> {

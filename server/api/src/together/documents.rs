@@ -54,12 +54,14 @@ pub struct DocumentRights {
 )]
 pub async fn connect(
     State(app): State<Arc<App>>,
-    visitor: Visitor,
+    mut visitor: Visitor,
     Address(id): Address<String>,
     QueryParams(params): QueryParams<DocumentParameters>,
     upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>,
 ) -> Result<Response> {
-    let (person, file) = (visitor.person.clone(), visitor.file(&id)?);
+    let file = visitor.file(&id)?;
+    visitor.open_file(file).await?;
+    let person = visitor.person.clone();
     // First, so that no revocation falls between the check and the registration.
     let registration = register(&app, &person).ok_or_else(Problem::sign_in)?;
     let FileAccess { namespace, entry, can_edit, can_comment, .. } = person.find_file(file).await?;
@@ -72,7 +74,8 @@ pub async fn connect(
     let permit = app.live.clone().try_acquire_owned();
     let permit = permit.map_err(|_| Problem::new(Reason::Busy, "this node has too many live connections"))?;
     visitor.begin_preview(&format!("/{}", entry.name)).await?;
-    let (author, is_guest) = (author_of(&person), person.link_target.is_some());
+    let author = author_of(&app, &person);
+    let is_guest = author.starts_with("link/");
     let name = match is_guest {
         true => "Guest".to_owned(),
         false => Cards::load(&app, vec![author.clone()]).await?.person(&author).name,
@@ -103,10 +106,11 @@ pub async fn connect(
 }
 
 /// The identity that versions record. For a link, this is not its creator.
-fn author_of(person: &Person) -> String {
-    match person.link_target {
-        Some(_) => format!("link/{}", person.device),
-        None => format!("user/{}", person.login),
+fn author_of(app: &App, person: &Person) -> String {
+    match (app.session_claims(person).and_then(|claims| claims.recipient), person.link_target) {
+        (Some(recipient), _) => format!("user/{recipient}"),
+        (None, Some(_)) => format!("link/{}", person.device),
+        (None, None) => format!("user/{}", person.login),
     }
 }
 

@@ -10,19 +10,21 @@ use axum::extract::{Path as Address, State};
 use http::StatusCode;
 use proto::accounts::login_slot;
 use proto::comments::{
-    ChangeMentions, CommentBody, FindReaders, ListComments, ListMentions, Mention, MentionChange,
+    ChangeMentions, Comment, CommentBody, FindReaders, ListMentions, Mention, MentionChange,
 };
-use proto::directory::{has_beginnings, words};
+use proto::directory::{PeopleQuery, has_beginnings, words};
 use proto::files::FileAccess;
+use proto::inbox::{InboxChange, MailNotice};
+use proto::links::LinkScope;
 use serde::{Deserialize, Serialize};
 use tracing::warn;
+use types::Login;
 use types::limits::{MENTION_COUNT_MAX, SUGGESTION_COUNT_MAX};
-use types::{ErrorKind, Login};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::app::App;
 use crate::identity::people::{Cards, NamedPerson, People, can_browse, suggest};
-use crate::problem::{Problem, Result};
+use crate::problem::{Problem, Reason, Result};
 use crate::request::input::QueryParams;
 use crate::request::visitor::Visitor;
 
@@ -38,20 +40,40 @@ pub async fn find_readers(
         return Ok(Vec::new());
     }
     let namespace = access.namespace;
-    Ok(app.config.cluster.ask(namespace.slot(), &FindReaders { namespace, logins, with_members }).await?)
+    let (cluster, now) = (&app.config.cluster, app.config.env.clock.wall());
+    let mut readers = cluster
+        .ask(namespace.slot(), &FindReaders { namespace, logins: logins.clone(), with_members })
+        .await?;
+    if with_members || readers.len() < logins.len() {
+        let mut links = cluster.find_links(LinkScope::Item(namespace, access.entry.inode)).await?;
+        links.retain(|link| !link.is_lapsed && link.info.expires.is_none_or(|end| now <= end));
+        let recipients = links.into_iter().filter_map(|link| link.terms.recipient);
+        readers.extend(recipients.filter(|login| with_members || logins.contains(login)));
+    }
+    Ok(Vec::from_iter(BTreeSet::from_iter(readers)))
 }
 
-/// Leaves a notice for each mentioned person, and mails them in the background. The comment stands even if that fails.
-pub async fn notify(app: &Arc<App>, by: &Login, (name, mention): (&str, Mention), body: CommentBody) {
-    let mut addresses = Vec::new();
-    for login in body.mentions.into_iter().filter(|login| login != by) {
-        let change = ChangeMentions { login, change: MentionChange::Add(mention, by.clone()) };
+/// Leaves a notice for each mentioned person and for those who have written in the thread before, and mails them in the
+/// background. The comment stands even if that fails.
+pub async fn notify(
+    app: &Arc<App>,
+    by: &Login,
+    (name, mention): (&str, Mention),
+    body: CommentBody,
+    earlier: Vec<Login>,
+) {
+    let mentioned = body.mentions.into_iter().map(|login| (login, MentionChange::Add(mention, by.clone())));
+    let all = mentioned.chain(earlier.into_iter().map(|login| (login, MentionChange::Answer(mention))));
+    let mut told = Vec::new();
+    for (login, change) in all.filter(|(login, _)| login != by) {
+        let verb = if matches!(change, MentionChange::Add(..)) { "mentioned" } else { "answered" };
+        let change = ChangeMentions { login, change };
         match app.config.cluster.ask(login_slot(&change.login), &change).await {
-            Ok(address) => addresses.extend(address),
-            Err(e) => warn!(login = %change.login, "a mention leaves no notice: {e}"),
+            Ok(address) => told.push((change.login, address, verb)),
+            Err(e) => warn!(login = %change.login, "a comment leaves no notice: {e}"),
         }
     }
-    if addresses.is_empty() {
+    if told.is_empty() || app.mail().is_none() {
         return;
     }
     let (app, by, name) = (app.clone(), by.clone(), name.to_owned());
@@ -59,15 +81,18 @@ pub async fn notify(app: &Arc<App>, by: &Login, (name, mention): (&str, Mention)
         let Some((mailer, url)) = app.mail() else { return };
         let cards = Cards::load(&app, vec![by.to_string()]).await;
         let author = cards.map_or_else(|_| by.to_string(), |cards| cards.name(by.as_str()));
-        let (subject, item, thread) =
-            (format!("{author} mentioned you in {name}"), mention.file.inode, mention.thread);
-        let text = format!(
-            "{subject}:\n\n{}\n\nTo answer, open this link:\n\n  {url}/item/{item}?comment={thread}\n",
-            body.text
-        );
-        for address in addresses.into_iter().filter(|_| app.mentions.admit(&by)) {
-            if let Err(e) = mailer.send(&address, &subject, text.clone()).await {
-                warn!("a mention was not mailed: {e}");
+        let path = format!("/item/{}?comment={}", mention.file.inode, mention.thread);
+        for (login, address, verb) in told.into_iter().filter(|_| app.mentions.admit(&by)) {
+            let subject = format!("{author} {verb} you in {name}");
+            let text =
+                format!("{subject}:\n\n{}\n\nTo answer, open this link:\n\n  {url}{path}\n", body.text);
+            let notice = MailNotice::new(app.config.env.clock.wall(), subject.clone(), path.clone());
+            let done = match address {
+                Some(address) => mailer.send(&address, &subject, text).await,
+                None => app.config.cluster.change_inbox(&login, InboxChange::Keep(notice)).await,
+            };
+            if let Err(e) = done {
+                warn!("a comment was not mailed: {e}");
             }
         }
     });
@@ -90,15 +115,25 @@ pub struct MentionQuery {
 )]
 pub async fn people(
     State(app): State<Arc<App>>,
-    visitor: Visitor,
+    mut visitor: Visitor,
     Address(id): Address<String>,
     QueryParams(MentionQuery { q }): QueryParams<MentionQuery>,
 ) -> Result<Json<People>> {
-    let access = visitor.find_file(visitor.file(&id)?).await?;
-    let found = suggest(&app, &visitor, visitor.tenant(), q.trim()).await?;
+    // Through a link the caller finds only its creator, and whole logins.
+    let (is_own, mut found, mut may_browse) = (visitor.link_target.is_none(), Vec::new(), false);
+    if is_own {
+        (found, may_browse) =
+            (suggest(&app, &visitor, visitor.tenant(), q.trim()).await?, can_browse(&app, &visitor).await?);
+    } else {
+        let logins = Login::parse(q.trim()).into_iter().chain([visitor.login.clone()]).collect();
+        found.extend(
+            app.config.cluster.find_people(Some(visitor.tenant()), PeopleQuery::Logins(logins)).await?,
+        );
+    }
+    let access = visitor.open_file(visitor.file(&id)?).await?;
     let found = Vec::from_iter(found.into_iter().map(|card| card.login));
     // The directory's first suggestions may all be namesakes without access.
-    let with_members = access.can_manage || can_browse(&app, &visitor).await?;
+    let with_members = access.can_manage || may_browse;
     let readers = find_readers(&app, &access, found.iter().cloned(), with_members).await?;
     let (cards, wanted) =
         (Cards::load(&app, readers.iter().map(Login::to_string).collect()).await?, words(&q));
@@ -132,6 +167,23 @@ pub struct MentionNotices {
 /// Lists the comments that mention you, as far as you can still read them.
 #[utoipa::path(get, path = "/mentions", tag = "together", responses((status = 200, body = MentionNotices), Problem))]
 pub async fn list(State(app): State<Arc<App>>, visitor: Visitor) -> Result<Json<MentionNotices>> {
+    let mut found = noticed(&visitor).await?;
+    found.retain(|(_, comment, _)| comment.body.mentions.contains(&visitor.login));
+    let cards =
+        Cards::load(&app, found.iter().map(|(_, comment, _)| comment.author.clone()).collect()).await?;
+    let describe = |(Mention { file, thread, comment }, found, _): Noticed| {
+        let (item, thread, comment) = (file.inode.to_string(), thread.to_string(), comment.to_string());
+        let (author, text, created) = (cards.person(&found.author), found.body.text, found.created.0);
+        MentionNotice { item, thread, comment, author, text, created }
+    };
+    Ok(Json(MentionNotices { mentions: found.into_iter().map(describe).collect() }))
+}
+
+/// A notice, with its comment and the name of its file.
+pub type Noticed = (Mention, Comment<CommentBody>, String);
+
+/// The mentions and answers that the caller can still read, newest first.
+pub async fn noticed(visitor: &Visitor) -> Result<Vec<Noticed>> {
     let login = visitor.login.clone();
     let notices = match visitor.cluster.ask(login_slot(&login), &ListMentions { login }).await {
         Err(e) if e.is_unknown_method() => Vec::new(),
@@ -141,28 +193,20 @@ pub async fn list(State(app): State<Arc<App>>, visitor: Visitor) -> Result<Json<
     for file in
         BTreeMap::from_iter(notices.iter().map(|notice| (notice.file.inode, notice.file))).into_values()
     {
-        match visitor.cluster.ask(file.inode.slot(), &ListComments(file)).await {
-            Ok(list) => {
-                let is_wanted = |id| notices.iter().any(|notice| notice.comment == id);
-                let wanted = list
-                    .comments
-                    .into_iter()
-                    .map(|(comment, _)| comment)
-                    .filter(|comment| is_wanted(comment.id));
-                comments.extend(wanted.map(|comment| ((file.inode, comment.id), comment)));
-            }
-            Err(e) if [ErrorKind::Denied, ErrorKind::NotFound].contains(&e.kind()) => {}
-            Err(e) => return Err(e.into()),
-        }
+        let list = match visitor.read_comments(file).await {
+            Err(e) if [Reason::Denied, Reason::NotFound].contains(&e.code()) => continue,
+            read => read?.1,
+        };
+        let wanted =
+            list.comments.into_iter().filter(|(it, _)| notices.iter().any(|notice| notice.comment == it.id));
+        comments.extend(
+            wanted.map(|(comment, _)| ((file.inode, comment.id), (comment, list.access.entry.name.clone()))),
+        );
     }
-    let cards = Cards::load(&app, comments.values().map(|comment| comment.author.clone()).collect()).await?;
-    let describe = |Mention { file, thread, comment }| {
-        let found = comments.remove(&(file.inode, comment))?;
-        let (item, thread, comment) = (file.inode.to_string(), thread.to_string(), comment.to_string());
-        let (author, text, created) = (cards.person(&found.author), found.body.text, found.created.0);
-        Some(MentionNotice { item, thread, comment, author, text, created })
+    let join = |notice: Mention| {
+        comments.remove(&(notice.file.inode, notice.comment)).map(|(comment, name)| (notice, comment, name))
     };
-    Ok(Json(MentionNotices { mentions: notices.into_iter().filter_map(describe).collect() }))
+    Ok(notices.into_iter().filter_map(join).collect())
 }
 
 /// Which notices to clear.

@@ -51,6 +51,7 @@ fn session(number: u64) -> SessionToken {
         changed: RevocationId(0),
         expires: Millis(u64::MAX),
         scope: Default::default(),
+        recipient: None,
     }
 }
 

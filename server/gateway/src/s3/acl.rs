@@ -176,7 +176,7 @@ pub async fn for_new_object<T>(
     let goes_to_bucket_owner = canned == Some("bucket-owner-full-control") && prefers_bucket_owner(rules);
     let owner = if goes_to_bucket_owner { bucket_owner } else { who };
     let acl = from_headers(headers, owner, bucket_owner)?.unwrap_or_else(|| Acl::private(owner.cloned()));
-    rules.check_acl(&acl)?;
+    rules.check_acl(app.sessions.gateway(), &acl).await?;
     check_grantees_exist(app, &acl, [who, bucket_owner]).await?;
     Ok((acl != Acl::private(bucket_owner.cloned())).then(|| acl.to_string()))
 }
@@ -218,7 +218,7 @@ async fn requested_acl(
         }
         (Some(_), Some(_)) => return Err(s3_error!(UnexpectedContent)),
     };
-    rules.check_acl(&acl)?;
+    rules.check_acl(app.sessions.gateway(), &acl).await?;
     check_grantees_exist(app, &acl, [owner, rules.owner.as_ref()]).await?;
     Ok(acl)
 }

@@ -164,13 +164,10 @@ impl AppState {
         {
             return Ok(caller.clone());
         }
-        let is_restricted = rules.block.restrict_public_buckets == Some(true)
-            && rules.policy.as_ref().is_some_and(access::Policy::is_public);
-        let is_admitted = (verdict == PolicyDecision::Allowed
-            && !is_restricted
-            && !self.is_withheld(&rules, access).await?)
-            || (access.version.is_none() && has_grant(&rules, who, access.action))
-            || self.has_object_grant(&rules, auth, access).await?;
+        let mut is_admitted = self.is_admitted(&rules, verdict, auth, access).await?;
+        if is_admitted && !rules.may_publish(self.sessions.gateway()).await? {
+            is_admitted = self.is_admitted(&rules.without_public(), verdict, auth, access).await?;
+        }
         match &auth.caller {
             Some(caller) if is_admitted => caller.confirm().await.map_err(to_s3_error)?,
             Some(caller) => return Ok(caller.clone()),
@@ -178,6 +175,21 @@ impl AppState {
             None => return Err(s3_error!(AccessDenied)),
         }
         Ok(self.sessions.gateway().clone())
+    }
+
+    /// Whether the bucket's policy or an ACL lets the caller in.
+    async fn is_admitted(
+        &self,
+        rules: &Rules,
+        verdict: PolicyDecision,
+        auth: &RequestAuth,
+        access: &AccessRequest<'_>,
+    ) -> S3Result<bool> {
+        let is_restricted = rules.block.restrict_public_buckets == Some(true)
+            && rules.policy.as_ref().is_some_and(access::Policy::is_public);
+        Ok((verdict == PolicyDecision::Allowed && !is_restricted && !self.is_withheld(rules, access).await?)
+            || (access.version.is_none() && has_grant(rules, auth.login(), access.action))
+            || self.has_object_grant(rules, auth, access).await?)
     }
 
     /// Whether the request would read or open an object that a restore keeps from the bucket's policy.

@@ -41,6 +41,9 @@ pub async fn set(
     if rules.block.block_public_policy == Some(true) && policy.is_public() {
         return Err(s3_error!(AccessDenied, "the bucket blocks public policies (BlockPublicPolicy)"));
     }
+    if policy.is_public() {
+        rules.check_publishing(app.sessions.gateway()).await?;
+    }
     settings::set(app, &request, bucket, name::POLICY, Some(text.clone().into())).await?;
     Ok(S3Response::new(PutBucketPolicyOutput {}))
 }

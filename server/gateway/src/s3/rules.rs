@@ -5,10 +5,13 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use access::{Acl, Policy};
 use env::time::{Instant, now};
+use proto::accounts::login_slot;
 use proto::buckets::{BucketInfo, ObjectBucket};
 use proto::expiry::{EXPIRY, ExpiryRule, decode_rules};
+use proto::organisation::MayPublish;
 use s3s::dto::*;
 use s3s::{S3Result, s3_error};
+use tokio::sync::OnceCell;
 use types::{Login, NamespaceName};
 
 use super::documents::{self, name};
@@ -18,7 +21,7 @@ use crate::limits::{GATEWAY_BUCKET_COUNT_MAX, GATEWAY_CACHE_AGE_MAX};
 use crate::session_cache::Session;
 
 /// A bucket's parsed access and lifecycle settings.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Rules {
     /// The bucket's name.
     pub name: String,
@@ -38,6 +41,8 @@ pub struct Rules {
     pub has_acls: bool,
     /// The access log target, if any.
     pub logging: Option<LoggingEnabled>,
+    /// Whether the owner's organisation allows public buckets, once that has mattered.
+    may_publish: OnceCell<bool>,
 }
 
 /// The settings cache.
@@ -66,7 +71,18 @@ impl Rules {
         let expiry = expiry.transpose().map_err(to_s3_error)?.unwrap_or_default();
         let logging: Option<BucketLoggingStatus> = documents::read(&objects, name::LOGGING)?;
         let (name, logging) = (name.to_string(), logging.and_then(|status| status.logging_enabled));
-        Ok(Self { name, owner, objects, policy, acl, block, expiry, has_acls, logging })
+        Ok(Self {
+            name,
+            owner,
+            objects,
+            policy,
+            acl,
+            block,
+            expiry,
+            has_acls,
+            logging,
+            may_publish: OnceCell::new(),
+        })
     }
 
     /// Removes the grants that this bucket ignores.
@@ -74,8 +90,40 @@ impl Rules {
         if self.block.ignore_public_acls == Some(true) { acl.without_public() } else { acl }
     }
 
+    /// Whether the owner's organisation allows public buckets (I-RULES).
+    pub async fn may_publish(&self, gateway: &Session) -> S3Result<bool> {
+        let Some(owner) = &self.owner else { return Ok(true) };
+        let ask = async || match gateway
+            .cluster
+            .ask(login_slot(owner), &MayPublish(owner.clone(), Default::default()))
+            .await
+        {
+            Err(e) if e.is_unknown_method() => Ok(true),
+            answer => answer.map_err(to_s3_error),
+        };
+        self.may_publish.get_or_try_init(ask).await.copied()
+    }
+
+    /// Rejects a public setting that would have no effect.
+    pub async fn check_publishing(&self, gateway: &Session) -> S3Result<()> {
+        match self.may_publish(gateway).await? {
+            true => Ok(()),
+            false => Err(s3_error!(AccessDenied, "your organisation does not allow public buckets")),
+        }
+    }
+
+    /// The same rules, with whatever is public ignored.
+    pub fn without_public(&self) -> Self {
+        let mut rules = self.clone();
+        (rules.block.ignore_public_acls, rules.block.restrict_public_buckets) = (Some(true), Some(true));
+        rules
+    }
+
     /// Rejects public grants if they are blocked.
-    pub fn check_acl(&self, acl: &Acl) -> S3Result<()> {
+    pub async fn check_acl(&self, gateway: &Session, acl: &Acl) -> S3Result<()> {
+        if acl.is_public() {
+            self.check_publishing(gateway).await?;
+        }
         if self.block.block_public_acls == Some(true) && acl.is_public() {
             return Err(s3_error!(AccessDenied, "the bucket blocks public ACLs (BlockPublicAcls)"));
         }

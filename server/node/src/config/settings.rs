@@ -12,7 +12,7 @@ use types::{Error, Profile, Result, TenantId};
 
 use crate::limits::{
     ACCESS_LOG_PERIOD_DEFAULT, BACKUP_KEPT_COUNT_DEFAULT, DOWNLOAD_MBPS_DEFAULT, GC_GRACE_DEFAULT,
-    PG_COUNT_DEFAULT, STRIPE_AFTER_DEFAULT,
+    LDAP_PERIOD_DEFAULT, PG_COUNT_DEFAULT, STRIPE_AFTER_DEFAULT,
 };
 
 /// Directory below `data` for automatic backups.
@@ -51,6 +51,8 @@ pub struct NodeConfig {
     pub cluster: ClusterConfig,
     /// The identity provider; must match on all meta nodes.
     pub sign_in: SignInConfig,
+    /// The directory of people and groups; must match on all meta nodes.
+    pub ldap: LdapConfig,
     /// Settings for the S3 endpoint.
     pub s3: S3Config,
     /// Settings for the web application and its API.
@@ -208,6 +210,27 @@ impl Default for SearchConfig {
     }
 }
 
+/// Settings for an LDAP server or Active Directory.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct LdapConfig {
+    /// Its URL; empty for none.
+    pub server: String,
+    /// The account that reads it; empty for none.
+    pub bind_dn: String,
+    /// File with that account's password.
+    pub password_file: Option<PathBuf>,
+    /// The entry below which people and groups are.
+    pub base: String,
+    /// A filter that people must pass; empty for all.
+    pub people: String,
+    /// The same for groups.
+    pub groups: String,
+    /// The time between reads.
+    pub period: Duration,
+    /// File with further certificate authorities.
+    pub ca_file: Option<PathBuf>,
+}
+
 /// Settings for the outgoing mail server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MailConfig {
@@ -275,6 +298,7 @@ impl Default for NodeConfig {
             s3: S3Config::default(),
             web: WebConfig::default(),
             mail: MailConfig::default(),
+            ldap: LdapConfig { period: LDAP_PERIOD_DEFAULT, ..LdapConfig::default() },
             search: SearchConfig::default(),
             meta_down_out: META_DOWN_OUT_DEFAULT,
             meta_expiry_day: EXPIRY_DAY_DEFAULT,

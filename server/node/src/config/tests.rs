@@ -194,6 +194,29 @@ fn the_mail_server_is_read() {
 }
 
 #[test]
+fn the_directory_is_read() {
+    let text = "[ldap]\nserver = 'ldaps://dc.example.org'\nbind_dn = 'cn=files'\npassword_file = 'ldap.secret'\n\
+                base = 'dc=org'\npeople = '(ou=a)'\ngroups = '(ou=b)'\nperiod = 60\nca_file = 'ca.pem'";
+    let config = load(text, &[]).unwrap();
+    let want = LdapConfig {
+        server: "ldaps://dc.example.org".into(),
+        bind_dn: "cn=files".into(),
+        password_file: Some(PathBuf::from("/etc/ldap.secret")),
+        base: "dc=org".into(),
+        people: "(ou=a)".into(),
+        groups: "(ou=b)".into(),
+        period: Duration::from_secs(60),
+        ca_file: Some(PathBuf::from("/etc/ca.pem")),
+    };
+    assert_eq!(config.ldap, want);
+    assert_eq!(load(&config.to_toml(), &[]), Ok(config));
+    check_refused("[ldap]\nserver = 'ldap://a'", &[], "`ldap.base` is missing");
+    check_refused("[ldap]\nserver = 'dc.example.org'", &[], "`ldap.server` cannot be");
+    check_refused("[ldap]\nbind_dn = 'cn=files'", &[], "must be set together");
+    check_refused("[ldap]\npeople = '(ou=a))(|(ou=*)'", &[], "`ldap.people` cannot be");
+}
+
+#[test]
 fn variables_win() {
     let variables = [
         ("CLOUDSYNC_ZONE", "b"),

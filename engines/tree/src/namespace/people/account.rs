@@ -6,6 +6,7 @@ use proto::command::LEVEL_KEEP;
 use proto::command::{LEVEL_PROVIDERS, LEVEL_TEAMS};
 use proto::people::{AccountEdit, NewAccount, PeopleChanged};
 use proto::revocations::About;
+use proto::roster::AccountProfile;
 use types::{Error, Login, Millis, NamespaceId, Result, TenantId};
 
 use super::access::quota;
@@ -72,7 +73,7 @@ pub fn list_accounts(state: &dyn Read, after: Option<&Login>) -> Result<AccountP
     })
 }
 
-fn describe(state: &dyn Read, login: &Login, row: AccountRow) -> Result<AccountInfo, Halt> {
+pub(super) fn describe(state: &dyn Read, login: &Login, row: AccountRow) -> Result<AccountInfo, Halt> {
     let AccountRow { tenant, name, email, state: condition, created, home, codes, signed_in, .. } = row;
     Ok(AccountInfo {
         login: login.clone(),
@@ -164,7 +165,7 @@ pub(super) fn index(
 
 /// Sets the quota across everything the account owns. Below the required feature level it covers only the
 /// home.
-fn set_quota(
+pub(super) fn set_quota(
     draft: &mut Draft<'_>,
     login: &Login,
     home: NamespaceId,
@@ -187,6 +188,20 @@ fn promote(draft: &mut Draft<'_>, login: &Login, row: &AccountRow) -> Result<(),
         set_quota(draft, login, row.home, None)?;
     }
     draft.delete(key::of_guest(login));
+    Ok(())
+}
+
+fn change_profile(
+    draft: &mut Draft<'_>,
+    login: &Login,
+    change: impl FnOnce(&mut AccountProfile),
+) -> Result<(), Halt> {
+    let old: AccountProfile = load(draft, &key::of_profile(login))?.unwrap_or_default();
+    let mut new = old.clone();
+    change(&mut new);
+    if new != old && draft.at.level >= LEVEL_KEEP {
+        draft.put(key::of_profile(login), &new);
+    }
     Ok(())
 }
 
@@ -215,7 +230,10 @@ pub(super) fn edit(
                 (row.password, row.is_temporary, row.failures) = (hash, is_temporary, 0);
             }
             AccountEdit::SignOut { keep } => changed.about.extend(device::remove_others(draft, login, keep)?),
-            AccountEdit::SetQuota(limit) => set_quota(draft, login, row.home, limit)?,
+            AccountEdit::SetQuota(limit) => {
+                set_quota(draft, login, row.home, limit)?;
+                change_profile(draft, login, |profile| profile.has_own_quota = true)?;
+            }
             AccountEdit::SetState(state) => {
                 if let AccountState::Deleted(until) = row.state
                     && until < draft.at.time
@@ -228,6 +246,7 @@ pub(super) fn edit(
                     gate::clear(draft, Loss::Account(login))?;
                 }
                 row.state = state;
+                change_profile(draft, login, |profile| profile.is_disabled_by_source = false)?;
                 if state != AccountState::Active {
                     changed.about.push(About::Account(login.clone()));
                 }

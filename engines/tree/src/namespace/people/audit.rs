@@ -1,7 +1,7 @@
 //! A partition's audit log, chained by hash from level 13 on (I-AUDIT).
 
 use kv::{Order, Read};
-use proto::audit::{AuditEvent, AuditPage};
+use proto::audit::{AuditEvent, AuditMatches, AuditPage, SearchAudit};
 use proto::audit_chain::{
     AUDIT_EVENT_COUNT_MAX, AUDIT_KEEP_TIME, AUDIT_YOUNG_COUNT_MAX, ChainEnds, ChainPage, chained,
 };
@@ -13,6 +13,7 @@ use super::key;
 use super::row::{AuditHashRow, AuditRangeRow, DeliveredRow};
 use crate::draft::Draft;
 use crate::failure::Halt;
+use crate::limits::AUDIT_SCAN_COUNT_MAX;
 use crate::namespace::read::client_read;
 use crate::namespace::row::bad_key;
 use crate::namespace::table::Table;
@@ -106,5 +107,33 @@ pub fn fetch_audit_chain(state: &dyn Read, from: u64) -> Result<ChainPage> {
         };
         let events = events.into_iter().map(with_hash).collect::<Result<_, Halt>>()?;
         Ok(ChainPage { range: (first, next), ends: load(state, &CHAIN)?, events, more })
+    })
+}
+
+/// Looks through a bounded part of the log, newest first.
+pub fn search_audit(state: &dyn Read, request: &SearchAudit) -> Result<AuditMatches> {
+    client_read(|| {
+        let (limit, mut found) =
+            ((request.limit as usize).clamp(1, AUDIT_PAGE_COUNT_MAX), AuditMatches::default());
+        let mut before = request.before;
+        for _ in 0..AUDIT_SCAN_COUNT_MAX / AUDIT_PAGE_COUNT_MAX {
+            let (start, end) = (key::of_audit_event(0), key::of_audit_event(before));
+            let mut is_full = false;
+            let more =
+                scan_page(state, (&start, &end, Order::Backward), AUDIT_PAGE_COUNT_MAX, |key, value| {
+                    is_full = found.0.len() == limit;
+                    if !is_full {
+                        before = key::last_number(key).ok_or_else(bad_key::<AuditEvent>)?;
+                        let event = decode(value)?;
+                        found.0.extend(request.filter.matches(&event).then_some((before, event)));
+                    }
+                    Ok(())
+                })?;
+            found.1 = (more || is_full).then_some(before);
+            if !more || is_full {
+                break;
+            }
+        }
+        Ok(found)
     })
 }

@@ -108,6 +108,9 @@ pub fn carry(
             }
             // Those of every history count, so [`crate::cut::erase_again`] follows the last one.
             OnRestore::Erasures => {}
+            OnRestore::Tenants => later.each(Table::Tenant, has_slot, |_, key, value| {
+                Ok(super::tenant::carry(draft, key, value)?)
+            })?,
             OnRestore::Rules => drop(split_refusal(protection::set_rules(draft, hindsight.rules))?),
         }
     }

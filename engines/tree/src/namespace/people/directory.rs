@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use kv::{Order, Read};
 use proto::accounts::AccountState;
 use proto::directory::{PeopleQuery, PersonCard, has_beginnings, words};
+use proto::roster::{AccountKind, AccountProfile};
 use types::limits::SUGGESTION_COUNT_MAX;
 use types::{Login, Result, TenantId};
 
@@ -12,10 +13,10 @@ use super::key;
 use super::row::{AccountRow, StandingRow};
 use crate::draft::Draft;
 use crate::failure::Halt;
-use crate::limits::DIRECTORY_SCAN_COUNT_MAX;
+use crate::limits::{DIRECTORY_SCAN_COUNT_MAX, PEOPLE_MATCH_COUNT_MAX};
 use crate::namespace::read::client_read;
 use crate::namespace::row::{Pointer, bad_key};
-use crate::row::{load, scan_page};
+use crate::row::{first_key, load, scan_page};
 
 fn words_of(login: &Login, account: &AccountRow) -> Vec<String> {
     words(&format!("{} {login}", account.name))
@@ -59,6 +60,10 @@ pub(super) fn leave(draft: &mut Draft<'_>, login: &Login, old: (&AccountRow, &St
     entries(login, old).into_iter().chain([key::of_standing(login)]).for_each(|key| draft.delete(key));
 }
 
+fn is_team(state: &dyn Read, login: &Login) -> Result<bool, Halt> {
+    Ok(load::<AccountProfile>(state, &key::of_profile(login))?.is_some_and(|it| it.kind == AccountKind::Team))
+}
+
 /// Finds people in this partition. A search finds only those who can sign in.
 pub fn find_people(
     state: &dyn Read,
@@ -91,6 +96,7 @@ pub fn find_people(
             if tenant.is_none_or(|tenant| tenant == account.tenant)
                 && (account.state == AccountState::Active || matches!(query, PeopleQuery::Logins(_)))
                 && has_beginnings(&has, &wanted)
+                && (matches!(query, PeopleQuery::Logins(_)) || !is_team(state, &login)?)
             {
                 cards.push(card(state, login, account)?);
             }
@@ -100,6 +106,35 @@ pub fn find_people(
         }
         Ok(cards)
     })
+}
+
+/// The accounts of any tenant that this text may stand for: by its longest word, or as the beginning of an address.
+pub(super) fn candidates(state: &dyn Read, text: &str) -> Result<BTreeSet<Login>, Halt> {
+    let word = words(text).into_iter().max_by_key(String::len).unwrap_or_default();
+    let mut prefixes = vec![key::address_prefix(&text.trim().to_ascii_lowercase())];
+    let (mut start, end) = (key::word_prefix(TenantId(0), ""), key::word_prefix(TenantId(u32::MAX), ""));
+    while let Some(found) = first_key(state, &start, &end)? {
+        let tenant = &found[..end.len()];
+        prefixes.push([tenant, word.as_bytes()].concat());
+        start = kv::prefix_end(tenant);
+    }
+    let mut logins = BTreeSet::new();
+    for prefix in prefixes {
+        scan_page(
+            state,
+            (&prefix, &kv::prefix_end(&prefix), Order::Forward),
+            PEOPLE_MATCH_COUNT_MAX,
+            |key, _| {
+                logins.insert(
+                    key::last_name(key)
+                        .and_then(|name| Login::parse(name).ok())
+                        .ok_or_else(bad_key::<Pointer>)?,
+                );
+                Ok(())
+            },
+        )?;
+    }
+    Ok(logins)
 }
 
 fn card(state: &dyn Read, login: Login, account: AccountRow) -> Result<PersonCard, Halt> {

@@ -312,3 +312,29 @@ pub fn handouts_of(login: &Login) -> (Vec<u8>, Vec<u8>) {
     let end = kv::prefix_end(&start);
     (start, end)
 }
+
+/// Key of an account's profile.
+pub fn of_profile(login: &Login) -> Vec<u8> {
+    key(login_slot(login), Table::Profile, &[login.as_str().as_bytes()])
+}
+
+/// Key of the stored part of an account's inbox.
+pub fn of_inbox(login: &Login) -> Vec<u8> {
+    key(login_slot(login), Table::Inbox, &[login.as_str().as_bytes()])
+}
+
+/// Key of a group's profile.
+pub fn of_group_profile(tenant: TenantId, group: &GroupName) -> Vec<u8> {
+    of_tenant(tenant, Table::GroupProfile, &[group.as_str().as_bytes()])
+}
+
+/// Key of a [`TenantRow`](super::row::TenantRow).
+pub fn of_tenant_row(tenant: TenantId) -> Vec<u8> {
+    of_tenant(tenant, Table::Tenant, &[])
+}
+
+/// Key prefix of the folders that are offered to a principal, or to anybody. A namespace's id follows the former.
+pub fn offers(tenant: TenantId, who: Option<&Principal>) -> Vec<u8> {
+    let who = who.map(|who| [who.to_string().as_bytes(), END].concat());
+    of_tenant(tenant, Table::Offer, &[&who.unwrap_or_default()])
+}

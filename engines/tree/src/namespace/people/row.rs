@@ -4,11 +4,14 @@ use kv::Read;
 use proto::accounts::{AccountState, DeviceKind};
 use proto::audit::AuditEvent;
 use proto::handouts::NotedHandout;
+use proto::inbox::InboxState;
 use proto::links::{LinkTerms, LinkUse};
 use proto::marks::Marks;
+use proto::organisation::{OrganisationRules, RemovalCount};
 use proto::people::{CodeUsed, Codes};
 use proto::push::PushSubscription;
 use proto::quotas::QuotaLease;
+use proto::roster::{AccountProfile, GroupProfile};
 use proto::session_token::DeviceBounds;
 use proto::shares::{AccessGrant, AccessRole, LinkTarget};
 use serde::{Deserialize, Serialize};
@@ -241,7 +244,20 @@ pub struct AuditRangeRow {
     pub next: u64,
 }
 
+/// A tenant's rules, and what its directories have done lately.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TenantRow {
+    /// As an administrator has set them.
+    pub rules: OrganisationRules,
+    /// The guard against a mass removal.
+    pub removals: RemovalCount,
+}
+
 rows! {
+    "tenants" = TenantRow;
+    "profiles" = AccountProfile;
+    "profiles of groups" = GroupProfile;
+    "inboxes" = InboxState;
     "accounts" = AccountRow;
     "standing" = StandingRow;
     "marks" = Marks;
@@ -264,6 +280,10 @@ rows! {
 /// The canonical encoding of a row at this feature level; `None` for other tables.
 pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Option<Result<Vec<u8>, Halt>> {
     let canonical = match table_of(key)? {
+        Table::Tenant => canonical::<TenantRow>,
+        Table::Profile => canonical::<AccountProfile>,
+        Table::GroupProfile => canonical::<GroupProfile>,
+        Table::Inbox => canonical::<InboxState>,
         Table::Account => canonical::<AccountRow>,
         Table::Standing => canonical::<StandingRow>,
         Table::Marks => canonical::<Marks>,
@@ -284,6 +304,7 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Option<Res
         | Table::Linked
         | Table::Erased
         | Table::Guest
+        | Table::Offer
         | Table::Hooked => canonical::<Pointer>,
         Table::QuotaLease => canonical::<QuotaLeaseRow>,
         Table::Allotted => canonical::<QuotaLease>,

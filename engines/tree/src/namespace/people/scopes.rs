@@ -17,7 +17,11 @@ use crate::namespace::read::client_read;
 /// What narrows a session of one of an account's devices.
 pub fn session_scope(state: &dyn Read, login: &Login, device: DeviceId) -> Result<SessionScope> {
     client_read(|| {
-        Ok(SessionScope { is_app: origins::of(state, device)?.is_app, is_guest: is_guest(state, login)? })
+        Ok(SessionScope {
+            is_app: origins::of(state, device)?.is_app,
+            is_guest: is_guest(state, login)?,
+            needs_codes: false,
+        })
     })
 }
 

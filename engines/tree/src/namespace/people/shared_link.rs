@@ -6,16 +6,20 @@ use proto::command::LEVEL_TEAMS;
 use proto::links::{LinkAction, LinkEdit, LinkInfo, LinkScope, LinkTarget, LinkUse, UseLink};
 use proto::people::{NewSharedLink, PeopleChanged};
 use proto::revocations::About;
-use types::{DeviceId, Error, Login, Millis, Result};
+use types::{DeviceId, Error, Login, Millis, Result, Slot};
 
 use super::device_id::next_device;
 use super::key;
 use super::row::{AccountRow, LinkTermsRow, SharedLinkRow};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
-use crate::limits::{COLLECTED_LINK_COUNT_MAX, LINK_USE_COUNT_MAX, SHARED_LINK_COUNT_MAX};
-use crate::namespace::read::client_read;
+use crate::limits::{
+    COLLECTED_LINK_COUNT_MAX, LINK_PAGE_COUNT_MAX, LINK_USE_COUNT_MAX, SHARED_LINK_COUNT_MAX,
+};
+use crate::namespace::key::{owner_of, start_of};
+use crate::namespace::read::{client_read, first_in_table};
 use crate::namespace::row::{Pointer, bad_key};
+use crate::namespace::table::Table;
 use crate::row::{load, scan_page};
 
 /// Loads a link; `NotFound` if it is unknown or revoked.
@@ -64,6 +68,22 @@ pub fn collect_links(
             links.push((describe(id, row), login, load(state, &key::of_link_terms(id))?));
         }
         Ok(links)
+    })
+}
+
+/// The ids of a page of this partition's links.
+pub fn list_all_links(state: &dyn Read, after: Option<DeviceId>) -> Result<Vec<DeviceId>> {
+    client_read(|| {
+        let (mut ids, table) = (Vec::new(), Table::SharedLink);
+        let mut start = after
+            .map_or(start_of(Slot::default(), table), |id| [&key::of_shared_link(id)[..], &[0]].concat());
+        while ids.len() < LINK_PAGE_COUNT_MAX
+            && let Some(found) = first_in_table(state, start, table)?
+        {
+            ids.push(DeviceId(owner_of(&found).ok_or_else(bad_key::<SharedLinkRow>)?.0));
+            start = [&found[..], &[0]].concat();
+        }
+        Ok(ids)
     })
 }
 

@@ -7,18 +7,32 @@ use types::{Principal, Result};
 
 use super::ZipStream;
 use crate::problem::{self, Problem};
+use crate::request::input::QueryParams;
 use crate::request::visitor::Visitor;
+use types::Login;
+
+/// Whose data to export.
+#[derive(serde::Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct ExportParameters {
+    /// Another login, for administrators. They get only the files that they may read.
+    user: Option<String>,
+}
 
 /// Downloads all that you own as a ZIP archive: account data, files, older versions, the trash and comments.
 #[utoipa::path(
-    get, path = "/export", tag = "session",
+    get, path = "/export", tag = "session", params(ExportParameters),
     responses((status = 200, description = "The archive", content_type = "application/zip", body = Vec<u8>), Problem)
 )]
-pub async fn download(visitor: Visitor) -> problem::Result<Response> {
-    let (account, export) = (account(&visitor).await?, Export::of(&visitor.cluster, &visitor.login).await?);
+pub async fn download(
+    visitor: Visitor,
+    QueryParams(params): QueryParams<ExportParameters>,
+) -> problem::Result<Response> {
+    let login = params.user.map_or(Ok(visitor.login.clone()), |login| Login::parse(&login))?;
+    let (account, export) = (account(&visitor, &login).await?, Export::of(&visitor.cluster, &login).await?);
     let now = (visitor.cluster.env.clock.wall().0 / 1000) as i64;
     let (mut archive, response) =
-        ZipStream::begin(&visitor, visitor.drive(None)?, &format!("cloudsync-{}.zip", visitor.login));
+        ZipStream::begin(&visitor, visitor.drive(None)?, &format!("cloudsync-{login}.zip"));
     env::task::spawn(async move {
         let added = archive.add_export(export, &account, now).await;
         archive.finish(added).await;
@@ -26,8 +40,8 @@ pub async fn download(visitor: Visitor) -> problem::Result<Response> {
     Ok(response)
 }
 
-async fn account(visitor: &Visitor) -> Result<Value> {
-    let (cluster, login) = (&visitor.cluster, &visitor.login);
+async fn account(visitor: &Visitor, login: &Login) -> Result<Value> {
+    let cluster = &visitor.cluster;
     let account = cluster.fetch_account(login).await?;
     let devices = cluster.list_devices(login).await?.into_iter();
     let reached = cluster.list_reach(&Principal::User(login.clone())).await?.into_iter();

@@ -46,6 +46,7 @@ impl Trees<'_> {
                 | OnRestore::Newest
                 | OnRestore::Derived
                 | OnRestore::Rules
+                | OnRestore::Tenants
                 | OnRestore::Departures => continue,
                 // Their rule reports them.
                 OnRestore::Holds => continue,

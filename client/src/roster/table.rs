@@ -2,12 +2,15 @@
 //!
 //! Owns: round-tripping names and preventing formula injection. Pure.
 
-use csv::{ReaderBuilder, StringRecord, WriterBuilder};
-use proto::accounts::{AccountInfo, CreateAccount};
-use types::{Error, Login, Result, TenantId};
+use std::collections::BTreeMap;
 
-use super::report::state_word;
-use crate::args::bytes;
+use csv::{ReaderBuilder, StringRecord, WriterBuilder};
+use proto::accounts::{AccountInfo, AccountState};
+use proto::roster::{DirectoryFeed, folded};
+use types::{Error, Login, Result, TenantId, parse_size};
+
+use super::plan::check;
+use super::{Roster, RosterPerson, RosterScope};
 
 /// Columns in output order. Input can use any order.
 const COLUMNS: [&str; 6] = ["login", "name", "email", "tenant", "quota", "state"];
@@ -47,7 +50,12 @@ pub fn to_csv(accounts: &[AccountInfo]) -> Result<String> {
     writer.write_record(COLUMNS).map_err(failed)?;
     for account in accounts {
         let quota = account.quota.map(|quota| quota.to_string()).unwrap_or_default();
-        let (tenant, state) = (account.tenant.to_string(), state_word(account.state).to_owned());
+        let state = match account.state {
+            AccountState::Active => "active",
+            AccountState::Disabled => "disabled",
+            AccountState::Deleted(_) => "deleted",
+        };
+        let (tenant, state) = (account.tenant.to_string(), state.to_owned());
         let texts = [account.login.as_str(), &account.name, &account.email].map(as_text);
         writer.write_record(texts.into_iter().chain([tenant, quota, state])).map_err(failed)?;
     }
@@ -55,9 +63,10 @@ pub fn to_csv(accounts: &[AccountInfo]) -> Result<String> {
     String::from_utf8(bytes).map_err(|e| Error::internal(format!("writing CSV: {e}")))
 }
 
-/// Parses the active accounts and reports every invalid line.
-pub fn from_csv(text: &str) -> Result<Vec<CreateAccount>> {
-    let (mut header, mut accounts, mut errors): (Option<Header>, _, _) = (None, Vec::new(), Vec::new());
+/// Parses an account list into a roster for each tenant, and reports every invalid line.
+pub fn from_csv(text: &str, scope: RosterScope) -> Result<Vec<Roster>> {
+    let (mut header, mut errors): (Option<Header>, _) = (None, Vec::new());
+    let (mut rosters, mut lines) = (BTreeMap::new(), BTreeMap::new());
     for record in records(text) {
         let record = record.map_err(|e| Error::invalid(format!("invalid CSV: {e}")))?;
         let line = record.position().map_or(0, |position| position.line());
@@ -69,7 +78,14 @@ pub fn from_csv(text: &str) -> Result<Vec<CreateAccount>> {
             continue;
         };
         match columns.account(&record) {
-            Ok(account) => accounts.extend(account),
+            Ok((tenant, person)) => {
+                if let Some(first) = lines.insert(folded(&person.user_name), line) {
+                    errors.push(format!("line {line}: {} is also in line {first}", person.user_name));
+                }
+                let roster =
+                    rosters.entry(tenant).or_insert_with(|| Roster::new(DirectoryFeed::List, tenant, scope));
+                roster.people.push(RosterPerson { place: format!("line {line}"), ..person });
+            }
             Err(e) => errors.push(format!("line {line}: {}", e.message())),
         }
     }
@@ -77,7 +93,11 @@ pub fn from_csv(text: &str) -> Result<Vec<CreateAccount>> {
         let text = format!("the first line must name the columns: {}", COLUMNS.join(","));
         return Err(Error::invalid(text));
     }
-    if errors.is_empty() { Ok(accounts) } else { Err(Error::invalid(errors.join("; "))) }
+    if errors.is_empty() {
+        Ok(rosters.into_values().collect())
+    } else {
+        Err(Error::invalid(errors.join("; ")))
+    }
 }
 
 /// Splits rows with the header's delimiter.
@@ -142,7 +162,7 @@ impl Header {
     }
 
     /// Missing trailing cells count as empty, because some spreadsheets omit them.
-    fn account(&self, record: &StringRecord) -> Result<Option<CreateAccount>> {
+    fn account(&self, record: &StringRecord) -> Result<(TenantId, RosterPerson)> {
         let mut cells = [""; COLUMNS.len()];
         for (index, cell) in record.iter().map(str::trim).enumerate() {
             match self.0.get(index).copied().flatten() {
@@ -158,29 +178,40 @@ impl Header {
                  state active"
             )));
         }
-        let account = CreateAccount {
-            login: Login::parse(login)?,
-            tenant: match tenant {
-                "" => TenantId::FIRST,
-                text => TenantId(
-                    text.parse().map_err(|_| Error::invalid(format!("tenant {text:?} is not a number")))?,
-                ),
-            },
+        // Anything else is more likely a remark than somebody's name.
+        if !login.starts_with(char::is_alphanumeric)
+            || !login.chars().all(|c| c.is_alphanumeric() || "-_.@+'’".contains(c))
+            || login.len() > types::limits::IDENTITY_NAME_SIZE_MAX
+        {
+            Login::parse(login)?;
+        }
+        let tenant = match tenant {
+            "" => TenantId::FIRST,
+            text => TenantId(
+                text.parse().map_err(|_| Error::invalid(format!("tenant {text:?} is not a number")))?,
+            ),
+        };
+        let size = |text| {
+            parse_size(text)
+                .map_err(|e| Error::invalid(format!("quota {text:?} is not a size: {}", e.message())))
+        };
+        let person = RosterPerson {
+            user_name: login.to_owned(),
             name: from_text(name),
             email: from_text(email),
-            password: None,
-            quota: match quota {
-                "" => None,
-                text => Some(
-                    bytes(text).map_err(|e| Error::invalid(format!("quota {text:?} is not a size: {e}")))?,
-                ),
+            quota: Some(quota).filter(|text| !text.is_empty()).map(size).transpose()?,
+            is_disabled: match state.to_lowercase().as_str() {
+                "active" | "" => false,
+                "disabled" | "deleted" => true,
+                other => {
+                    return Err(Error::invalid(format!(
+                        "state {other:?} must be active, disabled or deleted"
+                    )));
+                }
             },
+            ..RosterPerson::default()
         };
-        match state.to_lowercase().as_str() {
-            "active" | "" => Ok(Some(account)),
-            "disabled" | "deleted" => Ok(None),
-            other => Err(Error::invalid(format!("state {other:?} must be active, disabled or deleted"))),
-        }
+        check(&person).map(|()| (tenant, person))
     }
 }
 
@@ -211,9 +242,27 @@ mod tests {
 
     /// Each account's login, name, email, tenant and quota.
     fn read(text: &str) -> Vec<(String, String, String, u32, Option<u64>)> {
-        let accounts = from_csv(text).unwrap();
-        let cells = |a: CreateAccount| (a.login.as_str().to_owned(), a.name, a.email, a.tenant.0, a.quota);
-        accounts.into_iter().map(cells).collect()
+        let of = |Roster { tenant, people, .. }| {
+            let active = people.into_iter().filter(|person| !person.is_disabled);
+            active.map(move |a| (a.user_name, a.name, a.email, tenant.0, a.quota))
+        };
+        from_csv(text).unwrap().into_iter().flat_map(of).collect()
+    }
+
+    fn from_csv(text: &str) -> Result<Vec<Roster>> {
+        super::from_csv(text, RosterScope::Additions)
+    }
+
+    #[test]
+    fn what_the_cluster_would_refuse_is_refused_with_its_line() {
+        let text =
+            "login,name,email,quota\nann,,,1.5GB\nANN,,,\nbob,\"two\nlines\",,\ncy,,n/a,\ndee,,,\"1,000 GB\"";
+        let error = from_csv(text).unwrap_err();
+        let named = Vec::from_iter(error.message().split("; ").map(|line| &line[..7]));
+        assert_eq!(named, ["line 3:", "line 4:", "line 6:", "line 7:"], "{error}");
+        let quotas =
+            Vec::from_iter(read("login;quota\no'brien;1.5GB\njürgen;0,25 tb").into_iter().map(|row| row.4));
+        assert_eq!(quotas, [Some(1_500_000_000), Some(250_000_000_000)]);
     }
 
     #[test]
@@ -273,12 +322,11 @@ mod tests {
             "O'Hara",
             "'",
             "a;b",
-            "two\nlines",
             " x ",
             "a, \" b\", c",
         ];
-        let account = |name: &&str| AccountInfo {
-            login: Login::parse("ann").unwrap(),
+        let account = |(number, name): (usize, &&str)| AccountInfo {
+            login: Login::derived("ann", number as u32),
             tenant: TenantId::FIRST,
             home: NamespaceId(1),
             name: (*name).to_owned(),
@@ -290,7 +338,7 @@ mod tests {
             created: Millis(0),
             signed_in: None,
         };
-        let text = to_csv(&names.iter().map(account).collect::<Vec<_>>()).unwrap();
+        let text = to_csv(&names.iter().enumerate().map(account).collect::<Vec<_>>()).unwrap();
         let cells: Vec<&str> = text.lines().filter_map(|line| line.split(',').nth(1)).collect();
         assert!(cells.iter().all(|cell| !cell.starts_with(['=', '+', '-', '@'])), "{text}");
         let back: Vec<String> = read(&text).into_iter().map(|(_, name, ..)| name).collect();

@@ -1,0 +1,350 @@
+//! The differences between what a directory says and what the cluster has. Pure, and linear in both.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use proto::accounts::AccountState;
+use proto::roster::{
+    DirectoryFeed, DirectorySource, GroupEntry, GroupProfile, PersonEntry, PersonRecord, folded,
+};
+use types::limits::LABEL_SIZE_MAX;
+use types::{Error, GroupName, Login, Principal, Result, TenantId};
+
+use super::{KnownRoster, Roster, RosterGroup, RosterPerson, RosterReport, RosterScope};
+use crate::limits::{MASS_MEMBER_COUNT_MIN, MASS_PEOPLE_COUNT_MIN, ROSTER_ENTRY_COUNT_MAX};
+
+/// The steps that make the cluster agree with a directory. None deletes anything.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RosterPlan {
+    pub(super) feed: DirectoryFeed,
+    pub(super) tenant: TenantId,
+    /// The people to be disabled; `u32::MAX` for a loss that is too large whatever the limit.
+    pub(super) removal_count: u32,
+    pub(super) people: Vec<PersonStep>,
+    pub(super) groups: Vec<GroupStep>,
+    /// Whom the directory's ids stand for, as far as they exist.
+    pub(super) principals: BTreeMap<String, Principal>,
+    pub(super) problems: Vec<Error>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct PersonStep {
+    pub entry: PersonEntry,
+    pub place: String,
+    pub disables: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct GroupStep {
+    pub id: String,
+    pub entry: GroupEntry,
+    /// The ids of new members, who may not exist yet.
+    pub add: Vec<String>,
+}
+
+impl RosterPlan {
+    /// `Invalid` for a roster that is too large, or in which an id stands for two entries.
+    pub fn new(roster: &Roster, known: &KnownRoster) -> Result<Self> {
+        if roster.people.len() + roster.groups.len() > ROSTER_ENTRY_COUNT_MAX {
+            return Err(Error::invalid(format!(
+                "a directory can have {ROSTER_ENTRY_COUNT_MAX} people and groups"
+            )));
+        }
+        let mut ids = BTreeSet::new();
+        let all =
+            roster.people.iter().map(|person| &person.id).chain(roster.groups.iter().map(|group| &group.id));
+        if let Some(id) =
+            all.filter(|_| roster.feed != DirectoryFeed::List).find(|id| id.is_empty() || !ids.insert(*id))
+        {
+            return Err(Error::invalid(format!(
+                "the id {id:?} does not stand for exactly one entry, so nothing was changed"
+            )));
+        }
+        let (feed, tenant, (people, groups, principals, problems)) =
+            (roster.feed, roster.tenant, Default::default());
+        let mut plan = Self { feed, tenant, removal_count: 0, people, groups, principals, problems };
+        let enabled = plan.add_people(roster, known);
+        let (members, removed) = plan.add_groups(roster, known);
+        let disabled = plan.people.iter().filter(|step| step.disables).count();
+        let is_mass = (disabled >= MASS_PEOPLE_COUNT_MIN && disabled * 2 > enabled)
+            || (removed >= MASS_MEMBER_COUNT_MIN && removed * 2 > members && !known.people.is_empty());
+        plan.removal_count =
+            if is_mass && roster.scope == RosterScope::Complete { u32::MAX } else { disabled as u32 };
+        Ok(plan)
+    }
+
+    /// What applying it would report, if every derived login is free.
+    pub fn preview(&self) -> RosterReport {
+        let logins = |is_in: fn(&PersonStep) -> bool| {
+            Vec::from_iter(self.people.iter().filter(|step| is_in(step)).map(|step| step.entry.login.clone()))
+        };
+        RosterReport {
+            created: logins(|step| step.entry.is_new).into_iter().map(|login| (login, None)).collect(),
+            changed: logins(|step| !step.entry.is_new && !step.disables),
+            disabled: logins(|step| step.disables),
+            groups: self.groups.iter().map(|step| step.entry.group.clone()).collect(),
+            problems: self.problems.clone(),
+        }
+    }
+
+    fn source<'a>(&self, record: &'a PersonRecord) -> Option<&'a DirectorySource> {
+        record
+            .profile
+            .source
+            .as_ref()
+            .filter(|source| source.feed == self.feed && record.info.tenant == self.tenant)
+    }
+
+    /// Returns how many of the directory's people are enabled now.
+    fn add_people(&mut self, roster: &Roster, known: &KnownRoster) -> usize {
+        let own = BTreeMap::from_iter(
+            known.people.iter().filter_map(|record| Some((&self.source(record)?.id, record))),
+        );
+        let is_there = |record: &&PersonRecord| !matches!(record.info.state, AccountState::Deleted(_));
+        let principal = |record: &PersonRecord| Principal::User(record.info.login.clone());
+        self.principals
+            .extend(own.iter().filter(|(_, it)| is_there(it)).map(|(id, it)| ((*id).clone(), principal(it))));
+        let mut by_name = BTreeMap::new();
+        if self.feed == DirectoryFeed::List {
+            by_name.extend(known.people.iter().map(|record| (record.info.login.to_string(), record)));
+        }
+        let named =
+            known.people.iter().filter(is_there).filter(|record| record.is_called(record.user_name()));
+        by_name.extend(named.map(|record| (folded(record.user_name()), record)));
+        let wanted =
+            BTreeMap::from_iter(roster.people.iter().map(|person| (&person.id, folded(&person.user_name))));
+        // Whoever has a name keeps it against a namesake.
+        let mut people = Vec::from_iter(&roster.people);
+        people.sort_by_cached_key(|person| {
+            own.get(&person.id).is_none_or(|record| !record.is_called(&person.user_name))
+        });
+        let (mut names, mut present) = (BTreeSet::new(), BTreeSet::new());
+        for person in people {
+            let (name, record) = (folded(&person.user_name), own.get(&person.id).copied());
+            let record = record.filter(|_| self.feed != DirectoryFeed::List);
+            let gives_name_up = |holder: &&PersonRecord| {
+                let source = self.source(holder).filter(|_| self.feed != DirectoryFeed::List);
+                source.is_some_and(|source| {
+                    wanted.get(&source.id).map_or(roster.scope == RosterScope::Complete, |it| *it != name)
+                })
+            };
+            let holder = by_name
+                .get(&name)
+                .copied()
+                .filter(|holder| Some(*holder) != record && !gives_name_up(holder));
+            let found = match check(person) {
+                Ok(()) if !names.insert(name) => {
+                    Err(Error::exists(format!("the name {} is there twice", person.user_name)))
+                }
+                checked => checked.and_then(|()| self.account_for(roster.scope, person, record, holder)),
+            };
+            present.extend(
+                record.or(holder.filter(|_| self.feed == DirectoryFeed::List)).map(|it| &it.info.login),
+            );
+            match (found, record) {
+                (Ok(record), _) => self.add_person(person, record),
+                (Err(e), record) => {
+                    self.problems.push(e.context(&person.place));
+                    // A flaw in an entry must not keep a leaver in.
+                    record
+                        .filter(|_| person.is_disabled)
+                        .into_iter()
+                        .for_each(|it| self.add_leaver(it, false));
+                }
+            }
+        }
+        if roster.scope == RosterScope::Complete {
+            own.values()
+                .filter(|it| !present.contains(&it.info.login))
+                .for_each(|it| self.add_leaver(it, true));
+        }
+        own.values().filter(|record| record.info.state == AccountState::Active).count()
+    }
+
+    /// The account that a person has or takes over, given who else has their name.
+    fn account_for<'a>(
+        &self,
+        scope: RosterScope,
+        person: &RosterPerson,
+        own: Option<&'a PersonRecord>,
+        holder: Option<&'a PersonRecord>,
+    ) -> Result<Option<&'a PersonRecord>> {
+        let Some(holder) = holder else { return Ok(own) };
+        let (login, is_free) = (&holder.info.login, own.is_none() && holder.info.tenant == self.tenant);
+        match (scope, &holder.profile.source) {
+            (RosterScope::Additions, _) if person.is_disabled => Ok(None),
+            (RosterScope::Additions, _) => Err(Error::exists(format!(
+                "the name {login} has already been used, and names are never given twice: choose another"
+            ))),
+            _ if is_free && holder.may_be_adopted(self.feed, &person.email) => Ok(Some(holder)),
+            (_, Some(source)) if source.feed != DirectoryFeed::List => Err(Error::exists(format!(
+                "{login}, who comes from {}, has this name: rename one of them",
+                source.feed
+            ))),
+            _ => Err(Error::exists(format!(
+                "the account {login} has this name, but not this address: if it is the same person, give the account that \
+                 address, and otherwise rename it"
+            ))),
+        }
+    }
+
+    fn add_person(&mut self, person: &RosterPerson, record: Option<&PersonRecord>) {
+        let is_list = self.feed == DirectoryFeed::List;
+        let RosterPerson { id, mut user_name, name, email, is_disabled, quota, details, place } =
+            person.clone();
+        let mut source = DirectorySource::new(self.feed, if is_list { folded(&user_name) } else { id });
+        (source.is_disabled, source.details) = (is_disabled, details);
+        let Some(record) = record else {
+            let login = Login::derived(&user_name, 0);
+            if is_list && folded(&user_name) == login.as_str() {
+                user_name = login.to_string();
+            }
+            let entry = PersonEntry { login, is_new: true, user_name, name, email, quota, source };
+            let is_wanted = !is_disabled || self.feed == DirectoryFeed::Scim;
+            return self.people.extend(is_wanted.then_some(PersonStep { entry, place, disables: false }));
+        };
+        let (info, old) = (&record.info, self.source(record));
+        // An empty cell leaves the value as it is.
+        let kept = |new: String, old: &str| if is_list && new.is_empty() { old.to_owned() } else { new };
+        let (name, email, quota) =
+            (kept(name, &info.name), kept(email, &info.email), quota.filter(|_| quota != info.quota));
+        if is_list {
+            (user_name, source.id) =
+                (record.user_name().to_owned(), old.map_or(info.login.to_string(), |old| old.id.clone()));
+        }
+        let is_same =
+            (user_name.as_str(), &name, &email, quota) == (record.user_name(), &info.name, &info.email, None);
+        if (is_same && old == Some(&source)) || matches!(info.state, AccountState::Deleted(_)) {
+            return;
+        }
+        let disables =
+            is_disabled && info.state == AccountState::Active && old.is_none_or(DirectorySource::is_active);
+        let entry =
+            PersonEntry { login: info.login.clone(), is_new: false, user_name, name, email, quota, source };
+        self.people.push(PersonStep { entry, place, disables });
+    }
+
+    fn add_leaver(&mut self, record: &PersonRecord, is_gone: bool) {
+        let Some(old) = self.source(record) else { return };
+        let (info, mut source) = (record.info.clone(), old.clone());
+        (source.is_gone, source.is_disabled) = (is_gone, source.is_disabled || !is_gone);
+        if source == *old || matches!(info.state, AccountState::Deleted(_)) {
+            return;
+        }
+        let (user_name, disables) =
+            (record.user_name().to_owned(), old.is_active() && info.state == AccountState::Active);
+        let (place, login, name, email) = (user_name.clone(), info.login, info.name, info.email);
+        let entry = PersonEntry { login, is_new: false, user_name, name, email, quota: None, source };
+        self.people.push(PersonStep { entry, place, disables });
+    }
+
+    /// Returns how many memberships the directory has granted, and how many of them end.
+    fn add_groups(&mut self, roster: &Roster, known: &KnownRoster) -> (usize, usize) {
+        let own = BTreeMap::from_iter(
+            known.groups.iter().filter_map(|group| Some((&group.1.source.as_ref()?.id, group))),
+        );
+        self.principals
+            .extend(own.iter().map(|(id, (name, ..))| ((*id).clone(), Principal::Group(name.clone()))));
+        let coming = self.people.iter().map(|step| step.entry.source.id.clone());
+        let coming = BTreeSet::from_iter(coming.chain(roster.groups.iter().map(|group| group.id.clone())));
+        let (listed, cyclic) =
+            (BTreeSet::from_iter(roster.groups.iter().map(|group| &group.id)), closing_edges(&roster.groups));
+        let gone =
+            own.iter().filter(|(id, _)| roster.scope == RosterScope::Complete && !listed.contains(*id));
+        let gone = Vec::from_iter(gone.map(|(id, (_, profile, _))| RosterGroup {
+            id: (*id).clone(),
+            label: profile.label.clone(),
+            ..Default::default()
+        }));
+        let (mut granted, mut removed) = (0, 0);
+        for group in roster.groups.iter().chain(&gone) {
+            let (old, mut source) = (own.get(&group.id), DirectorySource::new(self.feed, group.id.clone()));
+            (source.details, source.is_gone) = (group.details.clone(), !listed.contains(&group.id));
+            let mut wanted = BTreeSet::from_iter(&group.members);
+            if wanted.extract_if(.., |id| cyclic.contains(&(group.id.as_str(), id.as_str()))).count() > 0 {
+                let text = format!(
+                    "group {}: it is in a circle of groups, so the membership that closes that is left out",
+                    group.label
+                );
+                self.problems.push(Error::invalid(text));
+            }
+            let members = old.map_or(&[][..], |(.., members)| members);
+            let has = BTreeSet::from_iter(members.iter().map(|member| &member.who));
+            let stay = BTreeSet::from_iter(wanted.iter().filter_map(|id| self.principals.get(*id)));
+            let theirs = Vec::from_iter(members.iter().filter(|member| member.by == self.feed.grantor()));
+            let remove = Vec::from_iter(
+                theirs.iter().map(|member| &member.who).filter(|who| !stay.contains(who)).cloned(),
+            );
+            let is_missing = |id: &&String| {
+                self.principals.get(*id).map_or(coming.contains(*id), |who| !has.contains(who))
+            };
+            let add = Vec::from_iter(wanted.into_iter().filter(is_missing).cloned());
+            (granted, removed) = (granted + theirs.len(), removed + remove.len());
+            let profile = GroupProfile::new(readable(&group.label), Some(source));
+            if add.is_empty() && remove.is_empty() && old.is_some_and(|(_, old, _)| *old == profile) {
+                continue;
+            }
+            let name = old.map_or_else(|| GroupName::derived(&profile.label, 0), |(name, ..)| name.clone());
+            let entry = GroupEntry { group: name, is_new: old.is_none(), profile, add: Vec::new(), remove };
+            self.groups.push(GroupStep { id: group.id.clone(), entry, add });
+        }
+        (granted, removed)
+    }
+}
+
+/// A group's members must be kept up even if its name is unfit.
+fn readable(label: &str) -> String {
+    let label = label.replace(char::is_control, " ");
+    label[..label.floor_char_boundary(LABEL_SIZE_MAX)].trim().to_owned()
+}
+
+pub(super) fn check(person: &RosterPerson) -> Result<()> {
+    let texts = [("user name", &person.user_name), ("name", &person.name), ("address", &person.email)];
+    if let Some((what, _)) =
+        texts.iter().find(|(_, text)| text.len() > LABEL_SIZE_MAX || text.contains(char::is_control))
+    {
+        return Err(Error::invalid(format!(
+            "the {what} must have at most {LABEL_SIZE_MAX} bytes, on one line"
+        )));
+    }
+    let is_address = |(user, host): (&str, &str)| {
+        !user.is_empty()
+            && !host.is_empty()
+            && !host.contains([' ', ',', ';', '>'])
+            && !user.contains(['@', '<'])
+    };
+    if !person.email.is_empty() && !person.email.rsplit_once('@').is_some_and(is_address) {
+        return Err(Error::invalid(format!(
+            "{:?} is not an email address: correct it, or leave it empty",
+            person.email
+        )));
+    }
+    match person.user_name.trim().is_empty() {
+        true => Err(Error::invalid("it has no user name")),
+        false => Ok(()),
+    }
+}
+
+/// The memberships without which no group is in itself. The same groups always give the same ones.
+fn closing_edges(groups: &[RosterGroup]) -> BTreeSet<(&str, &str)> {
+    let below = BTreeMap::from_iter(groups.iter().map(|group| (group.id.as_str(), &group.members)));
+    let members = |id: &str| {
+        Vec::from_iter(BTreeSet::from_iter(
+            below[id].iter().map(String::as_str).filter(|id| below.contains_key(id)),
+        ))
+    };
+    let (mut closing, mut is_open) = (BTreeSet::new(), BTreeMap::new());
+    for top in below.keys().copied() {
+        let mut path = Vec::from_iter((!is_open.contains_key(top)).then(|| (top, members(top))));
+        while let Some((group, waiting)) = path.last_mut() {
+            let (group, next) = (*group, waiting.pop());
+            is_open.insert(group, next.is_some());
+            match next.map(|next| (next, is_open.get(next))) {
+                None => drop(path.pop()),
+                Some((next, None)) => path.push((next, members(next))),
+                Some((next, Some(true))) => drop(closing.insert((group, next))),
+                Some((_, Some(false))) => {}
+            }
+        }
+    }
+    closing
+}

@@ -1,0 +1,252 @@
+//! Team folders and hand-overs: creating an owner that nobody signs in to, and putting folders in homes (decision 0079).
+
+use std::sync::Arc;
+
+use access::{Action, authorize};
+use net::Caller;
+use proto::accounts::AccountState;
+use proto::audit::Actor;
+use proto::drive::Locate;
+use proto::namespace::{
+    Attributes, DirRef, Done, Expect, FetchNamespace, Freshness, HIDDEN_DIR, ListDir, Mode, NewContent, Op,
+    Stat, View, WriteNamespace, mount_target,
+};
+use proto::organisation::{OfferFolder, OrganisationChange, ProfileEdit};
+use proto::people::{NewAccount, PeopleChange};
+use proto::roster::{AccountKind, CreateOwner, GatherHome, PersonRecord};
+use proto::shares::ListMounts;
+use tokio::sync::Mutex;
+use tracing::warn;
+use tree::namespace;
+use types::limits::BATCH_OP_COUNT_MAX;
+use types::{Error, ErrorKind, Login, Name, NamespaceId, Path, RequestId, Result, numbered};
+
+use super::audit::actor;
+use super::core::Metaserver;
+use super::keys::ClusterKeys;
+use super::revocations::Revoker;
+use crate::limits::{PLACE_TRY_COUNT_MAX, PLACING_COUNT_MAX};
+
+/// Makes and places the folders that no person has made.
+#[derive(Debug)]
+pub(super) struct Teams {
+    server: Arc<Metaserver>,
+    keys: Arc<ClusterKeys>,
+    revoker: Arc<Revoker>,
+    /// Held for a home, so that two devices do not both put a folder there.
+    placing: [Mutex<()>; PLACING_COUNT_MAX],
+}
+
+fn newest(namespace: NamespaceId) -> View {
+    View { namespace, freshness: Freshness::Linearizable }
+}
+
+impl Teams {
+    pub(super) fn new(server: Arc<Metaserver>, keys: Arc<ClusterKeys>, revoker: Arc<Revoker>) -> Self {
+        Self { server, keys, revoker, placing: Default::default() }
+    }
+
+    /// Returns a team's folder.
+    pub(super) async fn create_owner(
+        &self,
+        caller: &Caller,
+        request: CreateOwner,
+    ) -> Result<Option<NamespaceId>> {
+        authorize(caller.who(), Action::AdministerCluster)?;
+        let CreateOwner { login, tenant, kind, name, quota, folder, .. } = request;
+        if kind == AccountKind::Person || name.contains(char::is_control) || name == HIDDEN_DIR {
+            return Err(Error::invalid(
+                "name a team folder or a service account, without control characters",
+            ));
+        }
+        let path = Path::root().join(Name::parse(&name)?)?;
+        self.keys.wait_for_key(tenant).await?;
+        let (email, password) = Default::default();
+        let new = NewAccount { login: login.clone(), tenant, name, email, password, quota };
+        self.commit(actor(caller), OrganisationChange::CreateOwner(new, kind)).await?;
+        let PersonRecord { info, profile, .. } = self.person(&login).await?;
+        let folder = match (profile.folder, folder) {
+            _ if kind != AccountKind::Team => return Ok(None),
+            (Some(own), Some(given)) if own != given => {
+                return Err(Error::exists(format!("{login} has another folder")));
+            }
+            (Some(folder), _) | (None, Some(folder)) => folder,
+            (None, None) => self.make_shared(info.home, path).await?,
+        };
+        self.commit(actor(caller), OrganisationChange::Profile(login, ProfileEdit::Folder(folder))).await?;
+        Ok(Some(folder))
+    }
+
+    async fn person(&self, login: &Login) -> Result<PersonRecord> {
+        let (group, login) = (self.server.group(self.server.login_partition(login))?, login.clone());
+        self.server.read_newest(&group, move |state| namespace::person(state, &login)).await
+    }
+
+    async fn commit(&self, by: Actor, change: OrganisationChange) -> Result<()> {
+        let partition = self.server.map().tree_partition(change.slot());
+        let changed = self.server.change_people(partition, by, PeopleChange::Organise(change)).await?;
+        self.revoker.publish_revocations(partition, &changed).await.map(drop)
+    }
+
+    async fn write(&self, namespace: NamespaceId, ops: Vec<Op>) -> Result<Option<Done>> {
+        let request = RequestId(self.server.env.random.bytes());
+        let write = WriteNamespace { namespace, request, mode: Mode::Atomic, ops };
+        let mut results = self.server.ask_slot(namespace.slot(), &write).await?.results;
+        // The others of an atomic write only report that one has failed.
+        results.sort_by_key(|result| result.as_ref().is_err_and(|e| e.kind() != ErrorKind::Conflict));
+        results.pop().transpose()
+    }
+
+    fn attributes(&self) -> Attributes {
+        Attributes::at(self.server.env.clock.wall().into())
+    }
+
+    /// Makes a folder of a home a shared one, after creating it if it is missing.
+    async fn make_shared(&self, home: NamespaceId, path: Path) -> Result<NamespaceId> {
+        if self.find(home, &path).await?.is_none() {
+            self.write(
+                home,
+                vec![Op::Mkdir { path: path.clone(), parents: true, attributes: self.attributes() }],
+            )
+            .await?;
+        }
+        let done = self.write(home, vec![Op::Share { dir: DirRef::Path(path) }]).await?;
+        done.and_then(|done| done.namespace)
+            .ok_or_else(|| Error::internal("a folder was shared without an id"))
+    }
+
+    async fn find(&self, home: NamespaceId, path: &Path) -> Result<Option<proto::namespace::Entry>> {
+        match self.server.ask_slot(home.slot(), &Stat { view: newest(home), path: path.clone() }).await {
+            Err(e) if e.kind() == ErrorKind::NotFound => Ok(None),
+            found => Ok(Some(found?.entry)),
+        }
+    }
+
+    /// Whatever the person has received from others stays at the top of their home.
+    pub(super) async fn gather_home(
+        &self,
+        caller: &Caller,
+        GatherHome(login, _): GatherHome,
+    ) -> Result<Option<NamespaceId>> {
+        authorize(caller.who(), Action::AdministerCluster)?;
+        let PersonRecord { info, .. } = self.person(&login).await?;
+        if info.state == AccountState::Active {
+            return Err(Error::conflict(format!("{login} can still sign in: disable the account first")));
+        }
+        let (home, owner, mut target) = (info.home, format!("user/{login}"), None);
+        let group = self.server.group(self.server.partition_of(home))?;
+        let is_own = |id: NamespaceId| {
+            id.slot() == home.slot()
+                && group.read(|state| namespace::head(state, id)).is_ok_and(|head| head.owner == owner)
+        };
+        let (mut names, mut after) = (Vec::new(), None);
+        loop {
+            let (dir, limit) = (DirRef::Path(Path::root()), BATCH_OP_COUNT_MAX as u32);
+            let list = ListDir {
+                view: newest(home),
+                dir,
+                order: Default::default(),
+                descending: false,
+                after,
+                limit,
+            };
+            let page = self.server.ask_slot(home.slot(), &list).await?;
+            let own =
+                page.entries.into_iter().filter(|it| it.name != HIDDEN_DIR && it.mount().is_none_or(is_own));
+            names.extend(own.map(|entry| entry.name));
+            after = page.next;
+            if after.is_none() {
+                break;
+            }
+        }
+        // An earlier attempt may have made the folder, and an earlier hand-over may have left its mount.
+        for number in 1..=PLACE_TRY_COUNT_MAX {
+            let path = numbered_path(&format!("Files of {login}"), number)?;
+            match self.find(home, &path).await? {
+                Some(entry) if !entry.is_dir() && entry.mount().is_some_and(is_own) && names.len() == 1 => {
+                    return Ok(entry.mount());
+                }
+                Some(entry) if !entry.is_dir() => {}
+                _ => drop(target.get_or_insert(path)),
+            }
+            if target.is_some() {
+                break;
+            }
+        }
+        let Some(target) = target.filter(|_| !names.is_empty()) else { return Ok(None) };
+        let note = PeopleChange::Note {
+            action: "account.hand-over".to_owned(),
+            target: login.to_string(),
+            detail: String::new(),
+        };
+        self.server.change_people(group.id(), actor(caller), note).await?;
+        let mut ops = vec![Op::Mkdir { path: target.clone(), parents: true, attributes: self.attributes() }];
+        for name in names {
+            let (name, expect, replace) = (Name::parse(&name)?, Expect::Any, Expect::Absent);
+            let (source, moved) = (Path::root().join(name.clone())?, target.join(name)?);
+            ops.extend((source != target).then_some(Op::Rename { source, expect, target: moved, replace }));
+        }
+        for ops in ops.chunks(BATCH_OP_COUNT_MAX) {
+            self.write(home, ops.to_vec()).await?;
+        }
+        self.make_shared(home, target).await.map(Some)
+    }
+
+    pub(super) async fn offer_folder(&self, caller: &Caller, request: OfferFolder) -> Result<()> {
+        authorize(caller.who(), Action::ActAsNode)?;
+        self.commit(actor(caller), OrganisationChange::Offer(request)).await
+    }
+
+    /// Puts the offered folders in a home that has never had them. A sign-in goes on if that fails, and the next one tries again.
+    pub(super) async fn place(&self, person: &PersonRecord, offers: &[NamespaceId]) {
+        if offers.iter().all(|folder| person.profile.placed.contains(folder)) {
+            return;
+        }
+        let (login, home) = (&person.info.login, person.info.home);
+        let _alone = self.placing[usize::from(home.slot().number()) % PLACING_COUNT_MAX].lock().await;
+        let Ok(PersonRecord { profile, .. }) = self.person(login).await else { return };
+        for folder in offers.iter().filter(|folder| !profile.placed.contains(folder)) {
+            if let Err(e) = self.place_one(login, home, *folder).await {
+                warn!(%login, %folder, "a team folder is not in a member's home yet: {e}");
+            }
+        }
+    }
+
+    async fn place_one(&self, login: &Login, home: NamespaceId, folder: NamespaceId) -> Result<()> {
+        let mounts = self.server.ask_slot(home.slot(), &ListMounts { view: newest(home) }).await?.mounts;
+        if mounts.iter().all(|(target, _)| *target != folder) {
+            match self.mount(home, folder).await {
+                // It was deleted.
+                Err(e) if e.kind() == ErrorKind::NotFound => {}
+                done => done?,
+            }
+        }
+        let by = Actor { who: format!("user/{login}"), from: None };
+        self.commit(by, OrganisationChange::Profile(login.clone(), ProfileEdit::Placed(folder))).await
+    }
+
+    async fn mount(&self, home: NamespaceId, folder: NamespaceId) -> Result<()> {
+        let (slot, view) = (folder.slot(), newest(folder));
+        let inode = self.server.ask_slot(slot, &FetchNamespace { view }).await?.root;
+        let name = self.server.ask_slot(slot, &Locate { view, inode }).await?.name;
+        let name = if name.is_empty() { format!("Folder {folder}") } else { name };
+        for number in 1..=PLACE_TRY_COUNT_MAX {
+            let path = numbered_path(&name, number)?;
+            if self.find(home, &path).await?.is_none() {
+                let content = NewContent::Symlink { target: mount_target(folder) };
+                let commit = Op::CommitVersion {
+                    path,
+                    expect: Expect::Absent,
+                    content,
+                    attributes: self.attributes(),
+                };
+                return self.write(home, vec![commit]).await.map(drop);
+            }
+        }
+        Err(Error::exists(format!("{name} is taken, also with a number")))
+    }
+}
+
+fn numbered_path(name: &str, number: u64) -> Result<Path> {
+    Path::root().join(Name::parse(&if number == 1 { name.to_owned() } else { numbered(name, number) })?)
+}

@@ -1,0 +1,48 @@
+//! Connects a metaserver to the organisation's mail server and directory.
+
+mod ldap;
+
+use std::sync::Arc;
+
+use api::Mailer;
+use async_trait::async_trait;
+use client::Cluster;
+use env::Env;
+use metaserver::{Connected, Directory, Post};
+use types::Result;
+
+use crate::config::NodeConfig;
+use ldap::OwnDirectory;
+
+#[derive(Debug)]
+struct OwnPost {
+    mailer: Mailer,
+    web_address: String,
+}
+
+#[async_trait]
+impl Post for OwnPost {
+    fn web_address(&self) -> &str {
+        &self.web_address
+    }
+
+    async fn send(&self, to: &str, subject: &str, text: String) -> Result<()> {
+        self.mailer.send(to, subject, text).await
+    }
+}
+
+/// Reads the files that the configuration names, but makes no connection.
+pub fn open(env: &Env, config: &NodeConfig, cluster: &Arc<Cluster>) -> Result<Connected> {
+    let web_address = config.web.address.trim_end_matches('/').to_owned();
+    let mailer = match config.mail.server.is_empty() || web_address.is_empty() {
+        true => None,
+        false => config.mail.open(env, &config.authorities(env)?)?,
+    };
+    let post = mailer
+        .map(|mailer| Arc::new(OwnPost { mailer: mailer.of(cluster.clone()), web_address }) as Arc<dyn Post>);
+    let directory = config.ldap.open(env, &config.authorities(env)?)?.map(|(server, password)| {
+        let (config, cluster) = (config.ldap.clone(), cluster.clone());
+        Arc::new(OwnDirectory { config, server, password, cluster }) as Arc<dyn Directory>
+    });
+    Ok(Connected { post, directory })
+}
