@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { beforeEach, expect, test } from 'vitest';
-import type { Access } from '../src/api/schema';
+import type { Access, AccessChanges } from '../src/api/schema';
 import { expectAccessible, screenshot, signIn } from './support/browser';
 import type { Person } from './support/cluster';
 import { logRequests } from './support/routes';
@@ -33,7 +33,7 @@ test('a name is never split into accounts, and nothing is granted before it is c
   const { login } = await cluster.addAccount('lee');
   const requests = logRequests(page);
   await openDialog();
-  expect(await button('Share').isDisabled()).toBe(true);
+  expect(await button('Share').count()).toBe(0);
   await page.getByLabel('Names').fill(`${login} miller`);
   await page.keyboard.press('Enter');
   await button('Choose').click();
@@ -115,7 +115,7 @@ test('a new share is announced on an open page, and counted until it has been se
   await page.getByRole('link', { name: 'Shared', exact: true }).waitFor();
 });
 
-test('the title and the links stay in view beside a long list of people', async () => {
+test('the title and the links stay in view with a long list of people', async () => {
   const logins = Array.from({ length: 12 }, (_, number) => cluster.unique(`p${number}`));
   await cluster.importAccounts(logins);
   await ann.home.share('/Plans', Object.fromEntries(logins.map((login) => [login, 'editor'] as const)));
@@ -133,6 +133,64 @@ test('the title and the links stay in view beside a long list of people', async 
   await button('Create link').scrollIntoViewIfNeeded();
   expect((await button('Close').boundingBox())?.y).toBeGreaterThan(0);
   await screenshot(page, 'share-scrolled');
+});
+
+test('the members stay in view after an invitation, which carries the message', async () => {
+  const logins = ['bob', 'cy'].map((name) => cluster.unique(name));
+  await cluster.importAccounts(logins);
+  await ann.home.share('/Plans', Object.fromEntries(logins.map((login) => [login, 'editor'] as const)));
+  const email = `${cluster.unique('dee')}@example.org`;
+  const messages: unknown[] = [];
+  page.on('request', (request) => {
+    if (request.method() === 'POST' && request.url().endsWith('/access'))
+      messages.push((request.postDataJSON() as AccessChanges).message);
+  });
+  await openDialog();
+  await page.getByLabel('Names').fill(email);
+  await page.keyboard.press('Enter');
+  await page.getByLabel('Message (optional)').fill('ä'.repeat(501));
+  await button('Share').click();
+  await page.getByLabel('Message (optional)').fill(' Have a <b>look</b> ');
+  await screenshot(page, 'share-message');
+  await expectAccessible(page);
+  await button('Share').click();
+  await button('Invite').click();
+  await page.getByLabel(`Send this to ${email}`).waitFor();
+  expect(messages).toEqual(['Have a <b>look</b>', 'Have a <b>look</b>']);
+  const members = page.getByRole('list', { name: 'People with access' });
+  expect(await members.getByRole('listitem').count()).toBe(4);
+  for (const size of [{ width: 1240, height: 760 }, PHONE]) {
+    await page.setViewportSize(size);
+    await screenshot(page, `share-invited-${size.width}`);
+    expect(await members.evaluate((list) => list.scrollHeight - list.clientHeight)).toBe(0);
+    const box = await members.boundingBox();
+    expect((box?.y ?? Infinity) + (box?.height ?? 0)).toBeLessThan(size.height - 24);
+  }
+});
+
+test('a single file is shared for commenting or editing, and the role is changed', async () => {
+  const [bob, cy] = [await cluster.addAccount('bob'), await cluster.addAccount('cy')];
+  const roles = async () =>
+    Object.fromEntries(
+      (await ann.home.links('/Plans/roof.txt')).map((link) => [link.with?.login ?? '', link.role] as const),
+    );
+  await ann.api.lendTo(page);
+  await page.goto('/files/Plans');
+  await page.getByRole('row', { name: /roof/ }).click();
+  await button('Share').click();
+  for (const [{ login }, role] of [
+    [bob, 'commenter'],
+    [cy, 'editor'],
+  ] as const) {
+    await page.getByLabel('Names').fill(login);
+    await page.keyboard.press('Enter');
+    await page.getByLabel('Permission').selectOption(role);
+    await dialog().getByRole('button', { name: 'Share', exact: true }).click();
+    await page.getByLabel(`Access level for ${login}`).waitFor();
+  }
+  expect(await roles()).toEqual({ [bob.login]: 'commenter', [cy.login]: 'editor' });
+  await page.getByLabel(`Access level for ${cy.login}`).selectOption('viewer');
+  await expect.poll(roles).toEqual({ [bob.login]: 'commenter', [cy.login]: 'viewer' });
 });
 
 test('inherited access is offered only below a shared folder', async () => {
@@ -232,6 +290,11 @@ test('the dialog fits a phone in German', async () => {
   await button('Diesen Ordner teilen').click();
   await page.getByLabel('Berechtigung für').waitFor();
   await screenshot(page, 'german-phone-share');
+  await page.getByLabel('Namen').fill('cy@example.org');
+  await page.keyboard.press('Enter');
+  await page.getByText('Sie steht in der E-Mail').waitFor();
+  await screenshot(page, 'german-phone-message');
+  expect(await dialog().evaluate((shown) => shown.scrollWidth - shown.clientWidth)).toBe(0);
   await button('Link erstellen').click();
   await screenshot(page, 'german-phone-link');
   expect(await dialog().evaluate((shown) => shown.scrollWidth - shown.clientWidth)).toBe(0);

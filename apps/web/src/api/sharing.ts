@@ -3,6 +3,7 @@ import { callApi } from './request';
 import type {
   Access,
   AccessChanged,
+  AccessChanges,
   AccessReason,
   Invited,
   Link,
@@ -46,11 +47,9 @@ export function fetchAccess(ns: string): Promise<Access> {
 export function changeAccess(
   ns: string,
   changes: readonly RoleChange[],
-  allowUnconfirmed: boolean,
+  terms: Pick<AccessChanges, 'allow_unconfirmed' | 'message'>,
 ): Promise<AccessChanged> {
-  return callApi('post', '/access', {
-    body: { ns, changes: [...changes], allow_unconfirmed: allowUnconfirmed },
-  });
+  return callApi('post', '/access', { body: { ns, changes: [...changes], ...terms } });
 }
 
 /** Disables or re-enables access inherited from parent folders. */

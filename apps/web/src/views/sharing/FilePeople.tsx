@@ -2,48 +2,61 @@ import { useQuery, useQueryClient } from '@tanstack/react-query';
 import { UserMinus } from 'lucide-react';
 import { toProblem, type Problem } from '../../api/problem';
 import type * as schema from '../../api/schema';
-import { createLink, fetchLinks } from '../../api/sharing';
+import { changeLink, createLink, fetchLinks } from '../../api/sharing';
 import type { Place } from '../../places/place';
 import { ROLES } from '../../places/rights';
 import { keys } from '../../state/keys';
 import { IconButton } from '../../ui/Button';
+import { Choice } from '../../ui/Field';
 import { Name } from '../../ui/Name';
 import { ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
 import { Avatar, GROUP } from './Avatar';
 import { Invite } from './Invite';
 import { useRemoveLink } from './LinkRow';
-import { useGrants } from './useGrants';
+import { FILE_ROLES } from './roles';
+import { useGrants, type Grants, type RoleChange } from './useGrants';
 import { nameOfPerson, notesOn } from './useNames';
 
 /** The people who were given a single file. Each has a link that works only for them. */
 export function FilePeople({ file }: { file: Place }) {
   const client = useQueryClient();
   const links = useQuery({ queryKey: keys.links(file), queryFn: () => fetchLinks(file) }).data ?? [];
-  const grants = useGrants(async (changes, allowUnconfirmed) => {
+  const grants = useGrants(async (changes, terms) => {
     const problems: (Problem | undefined)[] = [];
-    const shareWith = async (who: string) => {
+    const shareWith = async ({ who, role }: RoleChange) => {
       if (GROUP.test(who)) throw new Error(t('Groups can be given folders, but not single files.'));
-      if (links.some((link) => link.with?.login === who)) return;
-      await createLink(file, { role: 'viewer', with: who, allow_unconfirmed: allowUnconfirmed });
+      const link = links.find((each) => each.with?.login === who);
+      if (link === undefined) await createLink(file, { role: role ?? 'viewer', with: who, ...terms });
+      else await changeLink(link.id, { role, message: terms.message });
     };
-    for (const { who } of changes) problems.push(await shareWith(who).then(() => undefined, toProblem));
+    for (const change of changes) problems.push(await shareWith(change).then(() => undefined, toProblem));
     await client.invalidateQueries({ queryKey: keys.allLinks });
     return problems;
   });
   return (
     <section className="sharing" aria-labelledby="people-title">
-      <h3 id="people-title">{t('People')}</h3>
+      <h3 id="people-title" className="unseen">
+        {t('People')}
+      </h3>
       <Invite place={file} isFolder={false} grants={grants} />
       <ul className="rows sharing-list" aria-label={t('People with access')}>
-        {links.map((link) => link.with && <Recipient key={link.id} link={link} person={link.with} />)}
+        {links.map(
+          (link) => link.with && <Recipient key={link.id} link={link} person={link.with} grants={grants} />,
+        )}
       </ul>
       <p className="soft sharing-note">{t('Everyone with access to its folder can open it too.')}</p>
     </section>
   );
 }
 
-function Recipient({ link, person }: { link: schema.Link; person: schema.NamedPerson }) {
+interface RecipientProps {
+  link: schema.Link;
+  person: schema.NamedPerson;
+  grants: Grants;
+}
+
+function Recipient({ link, person, grants }: RecipientProps) {
   const remove = useRemoveLink(link);
   const who = nameOfPerson(person);
   return (
@@ -54,14 +67,23 @@ function Recipient({ link, person }: { link: schema.Link; person: schema.NamedPe
         <span className="soft">{notesOn(person.login, person.name, person.invited_by).join(' · ')}</span>
         <ProblemLine error={remove.error} />
       </div>
-      <span className="soft">{ROLES.viewer}</span>
-      <IconButton
-        label={t('Remove {who}', { who })}
-        disabled={remove.isPending}
-        onClick={() => remove.mutate()}
-      >
-        <UserMinus />
-      </IconButton>
+      <span className="person-actions">
+        <Choice
+          label={t('Access level for {who}', { who })}
+          isLabelVisible={false}
+          value={link.role}
+          choices={FILE_ROLES.map((each) => [each, ROLES[each]] as const)}
+          onChoose={(role) => void grants.apply([{ who: person.login, role }]).catch(() => undefined)}
+          disabled={grants.isBusy}
+        />
+        <IconButton
+          label={t('Remove {who}', { who })}
+          disabled={remove.isPending}
+          onClick={() => remove.mutate()}
+        >
+          <UserMinus />
+        </IconButton>
+      </span>
     </li>
   );
 }

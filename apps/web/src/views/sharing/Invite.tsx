@@ -7,52 +7,64 @@ import { Button } from '../../ui/Button';
 import { Choice } from '../../ui/Field';
 import { ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
+import { MessageField } from './MessageField';
 import { RecipientField } from './RecipientField';
 import { takeList } from './recipients';
 import { Refusals } from './Refusals';
-import { GRANTABLE_ROLES, ROLE_DESCRIPTIONS } from './roles';
+import { FILE_ROLE_DESCRIPTIONS, FILE_ROLES, GRANTABLE_ROLES, ROLE_DESCRIPTIONS } from './roles';
 import { useDraft } from './useDraft';
 import { remedyFor, type Grants } from './useGrants';
 
 /** Grants access to the recipients on display, and to no one else. Rejected names stay in the field. */
 export function Invite({ place, isFolder, grants }: { place: Place; isFolder: boolean; grants: Grants }) {
-  const [picking, setPicking] = useDraft(`${useSession().login} ${place.ns ?? ''} ${place.path}`);
+  const [draft, setDraft] = useDraft(`${useSession().login} ${place.ns ?? ''} ${place.path}`);
   const [role, setRole] = useState<Role>(isFolder ? 'editor' : 'viewer');
-  const isTyping = picking.text.trim() !== '';
+  const isTyping = draft.text.trim() !== '';
+  const hasRecipients = draft.chosen.length > 0;
   const send = async (event: SubmitEvent) => {
     event.preventDefault();
-    if (isTyping) {
-      setPicking(takeList(picking));
+    if (grants.isBusy) return;
+    if (isTyping || !hasRecipients) {
+      setDraft(takeList(draft));
       return;
     }
     try {
-      const refused = await grants.apply(picking.chosen.map(({ who }) => ({ who, role })));
+      const message = draft.message.trim();
+      const changes = draft.chosen.map(({ who }) => ({ who, role }));
+      const refused = await grants.apply(changes, message === '' ? {} : { message });
       const mistyped = refused.filter((each) => !remedyFor(each)).map(({ who }) => who);
-      setPicking({ chosen: [], text: mistyped.join(', ') });
+      setDraft({ chosen: [], text: mistyped.join(', '), message: mistyped.length > 0 ? message : '' });
     } catch {
       // The error appears below, and the field keeps its value.
     }
   };
-  const isEmpty = !isTyping && picking.chosen.length === 0;
   return (
     <>
       <form className="invite" onSubmit={(event) => void send(event)}>
-        <RecipientField label={t('Names')} value={picking} onChange={setPicking} hasGroups={isFolder} />
-        {isFolder ? (
-          <Choice
-            label={t('Permission')}
-            isLabelVisible={false}
-            value={role}
-            choices={GRANTABLE_ROLES.map((each) => [each, ROLES[each]] as const)}
-            onChoose={setRole}
+        <RecipientField label={t('Names')} value={draft} onChange={setDraft} hasGroups={isFolder} />
+        {hasRecipients && (
+          <MessageField
+            value={draft.message}
+            note={isFolder ? t('It goes into the email that they get.') : t('They see it with the file.')}
+            onChange={(message) => setDraft({ message })}
           />
-        ) : (
-          <p className="soft invite-file">{t('They sign in to open and download this file.')}</p>
         )}
-        <Button type="submit" variant="main" disabled={grants.isBusy || isEmpty}>
-          {isTyping ? t('Choose') : t('Share')}
-        </Button>
-        {isFolder && <p className="soft invite-meaning">{ROLE_DESCRIPTIONS[role]}</p>}
+        {/* Until somebody is named, the room belongs to the list of members. */}
+        {(hasRecipients || isTyping) && (
+          <div className="invite-send">
+            <Choice
+              label={t('Permission')}
+              isLabelVisible={false}
+              value={role}
+              choices={(isFolder ? GRANTABLE_ROLES : FILE_ROLES).map((each) => [each, ROLES[each]] as const)}
+              onChoose={setRole}
+            />
+            <p className="soft">{(isFolder ? ROLE_DESCRIPTIONS : FILE_ROLE_DESCRIPTIONS)[role]}</p>
+            <Button type="submit" variant="main" disabled={grants.isBusy}>
+              {isTyping ? t('Choose') : t('Share')}
+            </Button>
+          </div>
+        )}
       </form>
       <ProblemLine error={grants.error} />
       <Refusals grants={grants} />

@@ -1,5 +1,5 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query';
-import { useEffect, useId, useRef, useState, type SubmitEvent } from 'react';
+import { useEffect, useRef, useState, type SubmitEvent } from 'react';
 import type { Link, LinkChanges, Role } from '../../api/schema';
 import { changeLink } from '../../api/sharing';
 import { ROLES } from '../../places/rights';
@@ -9,10 +9,10 @@ import { Choice, Field } from '../../ui/Field';
 import { ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
 import { toField } from '../history/moment';
+import { MessageField } from './MessageField';
 import { ROLE_DESCRIPTIONS } from './roles';
 
 const DAY = 24 * 60 * 60 * 1000;
-const MESSAGE_SIZE_MAX = 1000;
 const EXPIRY_CHOICES = [
   ['', t('Never')],
   [String(DAY), t('In a day')],
@@ -128,7 +128,11 @@ export function LinkForm({ isFolder, start, submit, error, isBusy, onCancel, onS
           {t('Remove the password')}
         </label>
       )}
-      <MessageField value={message} isRequest={role === 'uploader'} onChange={setMessage} />
+      <MessageField
+        value={message}
+        placeholder={role === 'uploader' ? t('Say which files you need') : undefined}
+        onChange={setMessage}
+      />
       <ProblemLine error={error} />
       <div className="dialog-footer">
         <Button onClick={onCancel}>{t('Cancel')}</Button>
@@ -137,32 +141,6 @@ export function LinkForm({ isFolder, start, submit, error, isBusy, onCancel, onS
         </Button>
       </div>
     </form>
-  );
-}
-
-interface MessageProps {
-  value: string;
-  isRequest: boolean;
-  onChange: (value: string) => void;
-}
-
-function MessageField({ value, isRequest, onChange }: MessageProps) {
-  const id = useId();
-  return (
-    <div className="field link-message">
-      <label htmlFor={id}>{t('Message (optional)')}</label>
-      <textarea
-        id={id}
-        rows={2}
-        value={value}
-        placeholder={isRequest ? t('Say which files you need') : undefined}
-        onChange={({ target }) => {
-          const isLong = new Blob([target.value.trim()]).size > MESSAGE_SIZE_MAX;
-          target.setCustomValidity(isLong ? t('This message is too long. Shorten it.') : '');
-          onChange(target.value);
-        }}
-      />
-    </div>
   );
 }
 

@@ -37,7 +37,7 @@ export function Links({ place, isFolder }: { place: Place; isFolder: boolean }) 
   };
   const shown = links.data?.filter((link) => link.with === null).toSorted((a, b) => b.created - a.created);
   return (
-    <section className="sharing" aria-labelledby="links-title">
+    <section className="sharing links" aria-labelledby="links-title">
       <h3 id="links-title">{form && 'link' in form ? t('Edit link') : t('Links')}</h3>
       {form && 'link' in form && <EditLink link={form.link} onClose={close} />}
       {form && 'role' in form && (

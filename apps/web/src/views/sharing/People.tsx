@@ -22,7 +22,9 @@ export function People({ folder, initialNs }: { folder: Place; initialNs: string
   };
   return (
     <section className="sharing" aria-labelledby="people-title">
-      <h3 id="people-title">{t('People and groups')}</h3>
+      <h3 id="people-title" className="unseen">
+        {t('People and groups')}
+      </h3>
       <Invite place={folder} isFolder grants={grants} />
       {access.error && <Failed error={access.error} onRetry={access.refetch} />}
       {access.isLoading && <Loading />}

@@ -8,10 +8,12 @@ import { useAccountsOf } from './useNames';
 export function Refusals({ grants }: { grants: Grants }) {
   if (grants.refused.length === 0) return null;
   const describe = (refused: Refused) => {
-    const { who, role, problem } = refused;
+    const { who, role, problem, terms } = refused;
     switch (remedyFor(refused)) {
       case 'invite':
-        return <Invitee email={who} onInvited={(login) => grants.applyToInvited({ who: login, role })} />;
+        return (
+          <Invitee email={who} onInvited={(login) => grants.applyToInvited({ who: login, role }, terms)} />
+        );
       case 'confirm':
         return <Unconfirmed refused={refused} grants={grants} />;
       case undefined:
@@ -31,7 +33,7 @@ export function Refusals({ grants }: { grants: Grants }) {
   );
 }
 
-function Unconfirmed({ refused: { who, role }, grants }: { refused: Refused; grants: Grants }) {
+function Unconfirmed({ refused: { who, role, terms }, grants }: { refused: Refused; grants: Grants }) {
   const inviter = useAccountsOf([who])[0]?.invited_by ?? t('Someone');
   return (
     <div className="stranger">
@@ -45,7 +47,9 @@ function Unconfirmed({ refused: { who, role }, grants }: { refused: Refused; gra
       <Button
         variant="danger"
         disabled={grants.isBusy}
-        onClick={() => void grants.apply([{ who, role }], true).catch(() => undefined)}
+        onClick={() =>
+          void grants.apply([{ who, role }], { ...terms, allow_unconfirmed: true }).catch(() => undefined)
+        }
       >
         {t('Share anyway')}
       </Button>

@@ -22,7 +22,7 @@ export function ShareDialog({ place, entry, onClose }: Props) {
   const id = useDetails(place).data?.id;
   return (
     <Dialog title={t('Share {name}', { name: quoted(entry.name) })} onClose={onClose} isWide>
-      <div className="share-columns">
+      <div className="share-parts">
         {isFolder ? <People folder={place} initialNs={entry.ns} /> : <FilePeople file={place} />}
         <Links place={place} isFolder={isFolder} />
       </div>

@@ -5,6 +5,15 @@ import { t } from '../../words/words';
 /** The grantable roles, from least to most privileged. */
 export const GRANTABLE_ROLES: readonly Role[] = ['viewer', 'commenter', 'uploader', 'editor', 'manager'];
 
+/** The roles that a single file can be shared with. */
+export const FILE_ROLES: readonly Role[] = ['viewer', 'commenter', 'editor'];
+
+export const FILE_ROLE_DESCRIPTIONS: Partial<Record<Role, string>> = {
+  viewer: t('They sign in to open and download this file.'),
+  commenter: t('They sign in to open this file and comment on it.'),
+  editor: t('They sign in to open and change this file.'),
+};
+
 /** A short description of each role. */
 export const ROLE_DESCRIPTIONS: Record<Role, string> = {
   viewer: t('Can open and download files, but not change them.'),

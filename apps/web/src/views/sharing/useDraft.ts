@@ -1,15 +1,18 @@
 import { useState } from 'react';
 import { NOBODY, type Picking } from './recipients';
 
-/** Unsent input, keyed by its target. Survives reauthentication. */
-const drafts = new Map<string, Picking>();
+type Draft = Picking & { message: string };
 
-export function useDraft(key: string): [Picking, (picking: Picking) => void] {
-  const [picking, setPicking] = useState(drafts.get(key) ?? NOBODY);
-  const change = (changed: Picking) => {
+/** Unsent input, keyed by its target. Survives reauthentication. */
+const drafts = new Map<string, Draft>();
+
+export function useDraft(key: string): [Draft, (change: Partial<Draft>) => void] {
+  const [draft, setDraft] = useState(drafts.get(key) ?? { ...NOBODY, message: '' });
+  const update = (change: Partial<Draft>) => {
+    const changed = { ...draft, ...change };
     if (changed.text === '' && changed.chosen.length === 0) drafts.delete(key);
     else drafts.set(key, changed);
-    setPicking(changed);
+    setDraft(changed);
   };
-  return [picking, change];
+  return [draft, update];
 }

@@ -6,15 +6,17 @@ import type * as schema from '../../api/schema';
 /** A `null` role revokes access. */
 export type RoleChange = Required<schema.RoleChange>;
 
+/** What applies to all the changes of a request. */
+export type Terms = Pick<schema.AccessChanges, 'allow_unconfirmed' | 'message'>;
+
 export interface Refused extends RoleChange {
   problem: Problem;
+  /** A second attempt carries the same message. */
+  terms: Terms;
 }
 
 /** Applies changes and returns each one's error, if any. Throws if none could be submitted. */
-export type SendChanges = (
-  changes: readonly RoleChange[],
-  allowUnconfirmed: boolean,
-) => Promise<(Problem | undefined)[]>;
+export type SendChanges = (changes: readonly RoleChange[], terms: Terms) => Promise<(Problem | undefined)[]>;
 
 export type Grants = ReturnType<typeof useGrants>;
 
@@ -28,16 +30,16 @@ export function remedyFor({ who, problem }: Refused): 'invite' | 'confirm' | und
 export function useGrants(send: SendChanges) {
   const [refused, setRefused] = useState<Refused[]>([]);
   const mutation = useMutation({
-    mutationFn: async (asked: { changes: readonly RoleChange[]; allowUnconfirmed: boolean }) => {
-      const problems = await send(asked.changes, asked.allowUnconfirmed);
+    mutationFn: async (asked: { changes: readonly RoleChange[]; terms: Terms }) => {
+      const problems = await send(asked.changes, asked.terms);
       return asked.changes.flatMap((change, index): Refused[] => {
         const problem = problems[index];
-        return problem === undefined ? [] : [{ ...change, problem }];
+        return problem === undefined ? [] : [{ ...change, problem, terms: asked.terms }];
       });
     },
   });
-  const apply = async (changes: readonly RoleChange[], allowUnconfirmed = false) => {
-    const fresh = await mutation.mutateAsync({ changes, allowUnconfirmed });
+  const apply = async (changes: readonly RoleChange[], terms: Terms = {}) => {
+    const fresh = await mutation.mutateAsync({ changes, terms });
     const requested = new Set(changes.map(({ who }) => who));
     setRefused((before) => [
       ...before.filter((each) => remedyFor(each) && !requested.has(each.who)),
@@ -46,8 +48,8 @@ export function useGrants(send: SendChanges) {
     return fresh;
   };
   /** Leaves the refusals as they are, since one of them now shows the invitation. */
-  const applyToInvited = async (change: RoleChange) => {
-    const [problem] = await send([change], false);
+  const applyToInvited = async (change: RoleChange, terms: Terms) => {
+    const [problem] = await send([change], terms);
     if (problem !== undefined) throw problem;
   };
   const dismiss = (who: string) => setRefused((before) => before.filter((each) => each.who !== who));

@@ -16,10 +16,10 @@ export function usePeople(folder: Place, initialNs: string | undefined) {
     queryFn: () => fetchAccess(ns ?? ''),
     enabled: ns !== undefined,
   });
-  const grants = useGrants(async (changes, allowUnconfirmed) => {
+  const grants = useGrants(async (changes, terms) => {
     const shared = ns ?? (await makeShareable(folder));
     // Order matters: an earlier request would not see the change.
-    const { results } = await changeAccess(shared, changes, allowUnconfirmed).finally(() => setNs(shared));
+    const { results } = await changeAccess(shared, changes, terms).finally(() => setNs(shared));
     await client.invalidateQueries({ queryKey: keys.access(shared) });
     void client.invalidateQueries({ queryKey: keys.allReasons(shared) });
     void refreshFolders(client);

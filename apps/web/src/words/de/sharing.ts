@@ -151,4 +151,9 @@ export default {
   'No links yet': 'Noch keine Links',
   'Share a file or folder to create a link that works without an account.':
     'Teile eine Datei oder einen Ordner, um einen Link zu erstellen, der ohne Konto funktioniert.',
+  'It goes into the email that they get.': 'Sie steht in der E-Mail an die Empfänger.',
+  'They see it with the file.': 'Die Empfänger sehen sie bei der Datei.',
+  'They sign in to open this file and comment on it.':
+    'Nach der Anmeldung können sie die Datei öffnen und kommentieren.',
+  'They sign in to open and change this file.': 'Nach der Anmeldung können sie die Datei öffnen und ändern.',
 };
