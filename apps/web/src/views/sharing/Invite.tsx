@@ -21,9 +21,11 @@ export function Invite({ place, isFolder, grants }: { place: Place; isFolder: bo
   const [role, setRole] = useState<Role>(isFolder ? 'editor' : 'viewer');
   const isTyping = draft.text.trim() !== '';
   const hasRecipients = draft.chosen.length > 0;
-  const send = async (event: SubmitEvent) => {
+  const send = async (event: SubmitEvent<HTMLFormElement>) => {
     event.preventDefault();
     if (grants.isBusy) return;
+    // The button is about to go, and would take the focus along.
+    event.currentTarget.querySelector('input')?.focus();
     if (isTyping || !hasRecipients) {
       setDraft(takeList(draft));
       return;
