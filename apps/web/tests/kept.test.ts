@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { expectAccessible, pageErrors, screenshot, signIn } from './support/browser';
 import { pdf } from './support/pdf';
 import { openInstalled, PHONE } from './support/phone';
-import { heic, png, wav } from './support/samples';
+import { heic, office, png, wav } from './support/samples';
 import { cluster, files, page, setUpStage, startOwnCluster } from './support/stage';
 
 setUpStage(PHONE);
@@ -60,6 +60,20 @@ test('a kept folder opens without the server, with files of every kind that were
   });
   await link('Tickets & maps').tap();
   await open('train.pdf', () => page.getByText('Platform nine').waitFor());
+  expect(pageErrors.splice(0).filter((each) => !each.includes('Failed to fetch'))).toEqual([]);
+});
+
+test('a kept Office file has its preview without the server', async () => {
+  const server = await startOwnCluster();
+  const { api, home } = await cluster.addPerson('ann');
+  await home.write('/plan.docx', office('docx', 'The lighthouse', files));
+  await openInstalled(page, api);
+  await keepOffline('plan.docx');
+  await page.getByText('Available offline: “plan.docx”').waitFor();
+  await server.stop();
+  await page.goto('/offline');
+  await link(/plan.docx/).tap();
+  await page.getByText('The lighthouse').waitFor();
   expect(pageErrors.splice(0).filter((each) => !each.includes('Failed to fetch'))).toEqual([]);
 });
 

@@ -25,7 +25,12 @@ export function thumbnailAddress(place: Place, { etag }: Entry, size: 256 | 1024
 
 /** The URL of an Office document as a PDF. Through a link, it counts as a download. */
 export function previewAddress(place: Place, { etag }: Entry): string {
-  return withQuery(`${apiBaseOf(place)}/preview`, { ns: place.ns, path: place.path, etag });
+  return withQuery(`${apiBaseOf(place)}/preview`, {
+    ns: place.ns,
+    path: place.path,
+    etag,
+    ...keptMark(place),
+  });
 }
 
 /** The URL of a picture for the viewer: the file itself, or else a rendering that fills the window. */
@@ -41,6 +46,12 @@ export function pictureAddress(place: Place, entry: Entry): string {
 export function needsRendering({ name }: Entry): boolean {
   const format = fileTypeOf(name)?.format;
   return format === 'rendered' || format === 'raw';
+}
+
+/** Whether this is a document that is shown as a PDF. */
+export function needsConversion({ name }: Entry): boolean {
+  const format = fileTypeOf(name)?.format;
+  return format === 'office' || format === 'rtf';
 }
 
 export async function fetchImage(address: string, signal: AbortSignal): Promise<Blob> {

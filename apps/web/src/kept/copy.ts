@@ -25,6 +25,8 @@ export interface KeptIndex<Entry extends KeptEntry = KeptEntry> {
   path: string;
   entry: Entry;
   role: string;
+  /** Absent from the copies of earlier releases, which lack the PDFs of Office files. */
+  hasPreviews?: true;
   /** The entries of each folder, by its path. */
   folders: Record<string, Entry[]>;
   /** The journal positions of the folder and of the shared folders in it. */
@@ -35,8 +37,11 @@ export function indexKey(id: string): string {
   return INDEX_PREFIX + encodeURIComponent(id);
 }
 
-/** `rendering` is the picture that stands in for a format which browsers cannot show. */
-export function contentKey({ etag, media_type }: KeptEntry, what: 'file' | 'rendering'): string {
+/** What is kept of a file, by the endpoint that serves it. A picture or a PDF stands in for what browsers cannot show. */
+export const PARTS = { content: 'file', thumbnail: 'rendering', preview: 'preview' } as const;
+export type Part = (typeof PARTS)[keyof typeof PARTS];
+
+export function contentKey({ etag, media_type }: KeptEntry, what: Part): string {
   return `/kept/${what}/${etag}/${encodeURIComponent(media_type)}`;
 }
 

@@ -2,12 +2,12 @@
 import { contentAddress, isFolder } from '../api/files';
 import { placeOf } from '../api/items';
 import type { Details, Entry } from '../api/schema';
-import { needsRendering, thumbnailAddress } from '../api/thumbnails';
+import { needsConversion, needsRendering, previewAddress, thumbnailAddress } from '../api/thumbnails';
 import { childOf, type Place } from '../places/place';
 import { TaskLimiter } from '../state/limiter';
 import { formatSize } from '../text/text';
 import { counted, t } from '../words/words';
-import { contentKey, indexKey, readIndex, type KeptIndex } from './copy';
+import { contentKey, indexKey, readIndex, type KeptIndex, type Part } from './copy';
 import type { KeptItem } from './items';
 import { fetchContent, fetchPage, findEntry, findItem, ignoreMissing } from './requests';
 
@@ -38,7 +38,7 @@ export async function locate(
 /** Stores what has changed, and then the new index. Until then, the old copy stays usable. */
 export async function download(id: string, place: Place, details: Details, job: Job): Promise<Index> {
   const old = await readIndex<Entry>(job.cache, indexKey(id));
-  if (old && (await isCurrent(old, place, details, job.signal))) return old;
+  if (old?.hasPreviews && (await isCurrent(old, place, details, job.signal))) return old;
   if ((details.files ?? 0) > FILE_COUNT_MAX)
     throw new Error(
       t('A folder that is kept offline can have {files}. Choose its subfolders instead.', {
@@ -46,7 +46,15 @@ export async function download(id: string, place: Place, details: Details, job: 
       }),
     );
   const { role, ...entry } = details;
-  const index: Index = { ns: place.ns, path: place.path, entry, role, folders: {}, positions: [] };
+  const index: Index = {
+    ns: place.ns,
+    path: place.path,
+    entry,
+    role,
+    hasPreviews: true,
+    folders: {},
+    positions: [],
+  };
   if (isFolder(entry)) await list(index, place, true, job.signal);
   await storeContents(index, job);
   await job.cache.put(indexKey(id), Response.json(index));
@@ -114,8 +122,12 @@ export function filesOf({ ns, path, entry, folders }: Index): [Place, Entry][] {
 async function storeContents(index: Index, { cache, signal, onProgress }: Job) {
   const stored = new Set((await cache.keys()).map(({ url }) => new URL(url).pathname));
   const byKey = new Map(filesOf(index).map((file) => [contentKey(file[1], 'file'), file]));
-  const missing = [...byKey].filter(([key]) => !stored.has(key)).map(([, file]) => file);
-  const total = missing.reduce((sum, [, { size }]) => sum + size, 0);
+  const lacks = (entry: Entry, part: Part) => !stored.has(contentKey(entry, part));
+  const missing = [...byKey.values()].filter((file) =>
+    partsOf(...file).some(([part]) => lacks(file[1], part)),
+  );
+  const sizeToFetch = (entry: Entry) => (lacks(entry, 'file') ? entry.size : 0);
+  const total = missing.reduce((sum, [, entry]) => sum + sizeToFetch(entry), 0);
   const { quota = Infinity, usage = 0 } = await navigator.storage.estimate();
   if (total > quota - usage)
     throw new Error(
@@ -127,18 +139,26 @@ async function storeContents(index: Index, { cache, signal, onProgress }: Job) {
 
   const failed = new AbortController();
   const either = AbortSignal.any([signal, failed.signal]);
-  const fetchFresh = (address: string) => fetchContent(address, either);
   const limiter = new TaskLimiter(3);
   let done = 0;
   const store = async ([place, entry]: [Place, Entry]) => {
-    const rendering =
-      needsRendering(entry) && (await fetchFresh(thumbnailAddress(place, entry, 2048)).catch(ignoreMissing));
-    if (rendering) await cache.put(contentKey(entry, 'rendering'), rendering);
-    await cache.put(contentKey(entry, 'file'), await fetchFresh(contentAddress(place, false, entry.version)));
-    onProgress((done += entry.size), total);
+    for (const [part, address] of partsOf(place, entry).filter(([part]) => lacks(entry, part))) {
+      const fetching = fetchContent(address, either);
+      // The server cannot render or convert every file.
+      const response = await (part === 'file' ? fetching : fetching.catch(ignoreMissing));
+      if (response) await cache.put(contentKey(entry, part), response);
+    }
+    if (total > 0) onProgress((done += sizeToFetch(entry)), total);
   };
-  if (missing.length > 0) onProgress(0, total);
+  if (total > 0) onProgress(0, total);
   await Promise.all(missing.map((file) => limiter.take(() => store(file), either))).finally(() =>
     failed.abort(),
   );
+}
+
+/** All that the viewer asks for when it shows a file, with the addresses. */
+function partsOf(place: Place, entry: Entry): [Part, string][] {
+  const file: [Part, string] = ['file', contentAddress(place, false, entry.version)];
+  if (needsRendering(entry)) return [['rendering', thumbnailAddress(place, entry, 2048)], file];
+  return needsConversion(entry) ? [['preview', previewAddress(place, entry)], file] : [file];
 }

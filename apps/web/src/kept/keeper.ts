@@ -5,7 +5,7 @@ import { BASE } from '../places/base';
 import { nameOf, type Place } from '../places/place';
 import { Store } from '../state/store';
 import { t } from '../words/words';
-import { contentKey, indexKey, KEPT_CACHE, LIST_KEY, readIndex, type KeptPlace } from './copy';
+import { contentKey, indexKey, KEPT_CACHE, LIST_KEY, PARTS, readIndex, type KeptPlace } from './copy';
 import { download, dropClosed, filesOf, locate } from './download';
 import { changeItem, changeItems, keptItems, type KeptItem } from './items';
 import { fetchHistory } from './requests';
@@ -143,7 +143,7 @@ async function sweep(cache: Cache) {
     if (index === undefined && copy) changeItem(id, { copy: undefined });
     needed.add(indexKey(id));
     for (const [, entry] of index ? filesOf(index) : [])
-      needed.add(contentKey(entry, 'file')).add(contentKey(entry, 'rendering'));
+      for (const part of Object.values(PARTS)) needed.add(contentKey(entry, part));
   }
   await writeList(cache);
   for (const request of await cache.keys()) {

@@ -5,6 +5,7 @@ import {
   KEPT_CACHE,
   KEPT_PARAMETER,
   LIST_KEY,
+  PARTS,
   PATIENCE_MS,
   readIndex,
   type KeptPlace,
@@ -62,9 +63,8 @@ async function findKept(request: Request, endpoint: string): Promise<Response | 
       return entries && Response.json({ seq: 0, count: entries.length, entries, next: null });
     }
     if (Number(query.get('version') ?? entry.version) !== entry.version) continue;
-    const stored = await cache.match(contentKey(entry, endpoint === 'content' ? 'file' : 'rendering'), {
-      ignoreVary: true,
-    });
+    const part = Object.entries(PARTS).find(([name]) => name === endpoint)?.[1];
+    const stored = part && (await cache.match(contentKey(entry, part), { ignoreVary: true }));
     if (stored) return inRange(stored, request.headers.get('Range'));
   }
   return undefined;
