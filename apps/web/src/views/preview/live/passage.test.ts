@@ -22,20 +22,46 @@ test('a passage follows edits, and is not mistaken for the same words elsewhere'
   expect(find(passage)).toBe('14: the last ferry');
 });
 
-test('the quote finds a passage that was moved, or is in another generation', () => {
-  const { text, find } = textOf('one two');
-  const passage = passageAt(text, 4, 7);
-  text.delete(3, 4);
+const RULES = 'The door is not open. The door is not shut. Ask at the harbour office.';
+
+test('a deleted passage is gone, although its words occur elsewhere', () => {
+  const { text, find } = textOf(RULES);
+  const passage = passageAt(text, 12, 15);
+  text.delete(12, 3);
   expect(find(passage)).toBeUndefined();
-  text.insert(0, 'two ');
-  expect(find(passage)).toBe('0: two');
-  expect(textOf('and two').find(passage)).toBe('4: two');
-  expect(find({ quote: 'one', start: '?', end: '' })).toBe('4: one');
+  expect(textOf(text.toJSON()).find(passage)).toBeUndefined();
+  text.insert(0, 'Do not run. ');
+  expect(find(passage)).toBeUndefined();
 });
 
-test('in another generation, the nearest of several equal passages is chosen', () => {
-  const passage = passageAt(textOf('two, one, two, one, two').text, 10, 13);
-  expect(textOf('a two, one, two, one, two').find(passage)).toBe('12: two');
+test('one of two equal sentences is gone when it is deleted', () => {
+  const sentence = 'Ask at the harbour office.';
+  const { text, find } = textOf(`${sentence}\n${sentence}`);
+  const passage = passageAt(text, 0, sentence.length);
+  text.delete(0, sentence.length + 1);
+  expect(find(passage)).toBeUndefined();
+});
+
+test('a passage is found again when it is put back, or moved', () => {
+  const { text, find } = textOf(RULES);
+  const [word, sentence] = [passageAt(text, 12, 15), passageAt(text, 44, 70)];
+  text.delete(44, 26);
+  text.delete(12, 3);
+  text.insert(12, 'not');
+  expect(find(word)).toBe('12: not');
+  text.insert(0, 'Ask at the harbour office. ');
+  expect(find(sentence)).toBe('0: Ask at the harbour office.');
+});
+
+test('in another generation, the surroundings tell equal passages apart', () => {
+  const passage = passageAt(textOf(RULES).text, 34, 37);
+  expect(textOf(`Here are all the rules. ${RULES}`).find(passage)).toBe('58: not');
+});
+
+test('without surroundings, only a long quote that occurs once is found', () => {
+  const find = (quote: string) => textOf(RULES).find({ quote, start: '?', end: '' });
+  expect(find('Ask at the harbour office')).toBe('44: Ask at the harbour office');
+  expect(find('shut')).toBeUndefined();
 });
 
 test('a long quote is cut between characters', () => {
