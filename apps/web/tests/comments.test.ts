@@ -84,6 +84,25 @@ test('a comment on a file that nobody has edited stays on its passage', async ()
   await expect.poll(() => markedLines(forAnn)).toEqual(['All of us meet at [the pier]']);
 });
 
+test('a comment says that its passage is gone, and marks no other', async () => {
+  await ann.home.write(FILE, TEXT.replace('times', 'times on the pier'));
+  const forAnn = await openAsAnn();
+  await selectPassage(forAnn);
+  await post(forAnn, 'Delete this');
+  await press(forAnn, 'Control+Home', 'ArrowDown', 'End', ...Array<string>(8).fill('Backspace'));
+  const note = forAnn.getByText('A commented passage is no longer in the text: “the pier”');
+  await note.waitFor();
+  await screenshot(forAnn, 'comments-gone');
+  await waitUntilSaved(forAnn);
+  const forBob = await openAs(bob);
+  await button(forBob, 'Comments').click();
+  await forBob.getByText('no longer in the text').waitFor();
+  expect(await markedLines(forBob)).toEqual([]);
+  await forAnn.keyboard.type('the pier');
+  await note.waitFor({ state: 'detached' });
+  await expect.poll(() => markedLines(forBob)).toEqual(['We meet at [the pier]']);
+});
+
 test('a thread is answered, edited, resolved and deleted', async () => {
   const [forAnn, forBob] = [await openAsAnn(), await openAs(bob)];
   await selectPassage(forAnn);
@@ -152,13 +171,17 @@ test('a commenter comments but does not edit, and a viewer only reads', async ()
   const mira = await cluster.addPerson('mira');
   await ann.home.share('/Club', { [bob.login]: 'commenter', [mira.login]: 'viewer' });
   const [forBob, forMira] = [await openAs(bob), await openAs(mira)];
-  await button(forBob, 'Comment on the selection').waitFor();
-  await press(forBob, 'x');
-  await selectPassage(forBob);
+  await forBob.getByText('Can comment').waitFor();
+  expect(await button(forBob, 'Comment on the selection').count()).toBe(0);
+  await press(forBob, 'x', 'Control+Home', 'ArrowDown', 'End', 'Shift+Home');
+  await screenshot(forBob, 'comments-selection');
+  await button(forBob, 'Comment on the selection').click();
+  await field(forBob).waitFor();
   await post(forBob, 'Which one?');
   await expectShown(forBob, TEXT);
   await editorIn(forMira).locator('mark').click();
   await thread(forMira).getByText('Which one?').waitFor();
+  await press(forMira, 'Control+a');
   const offers = forMira.getByRole('button', { name: /Reply|resolved|selection|Post| comment$/ });
   expect(await offers.count()).toBe(0);
   expect(await ann.home.versions(FILE)).toHaveLength(1);

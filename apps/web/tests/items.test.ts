@@ -86,6 +86,9 @@ test('an open file is shared, renamed and deleted without leaving the preview', 
     await page.getByRole('dialog', { name: title }).waitFor();
     await page.keyboard.press('Escape');
   }
+  await page.locator('.preview').getByRole('button', { name: 'Share' }).click();
+  await page.getByRole('dialog', { name: 'Share “roof.txt”' }).waitFor();
+  await page.keyboard.press('Escape');
   await choose('More file options', 'Rename');
   await enterName('attic.txt');
   await page.getByRole('dialog', { name: 'attic.txt' }).getByText('tiles').waitFor();

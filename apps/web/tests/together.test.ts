@@ -220,11 +220,14 @@ test('Markdown is written on a phone, with the toolbar', async () => {
   await forAnn.locator('.formats input').setInputFiles(image);
   await expect
     .poll(() => ann.home.text('/Club/plan.md'))
-    .toBe('# Plan\n\n- [x] Rope\n\n**Soon**\n![boat](boat.png)');
+    .toBe(
+      `# Plan\n\n- [x] Rope\n\n**Soon**\n![boat](data:image/png;base64,${image.buffer.toString('base64')})`,
+    );
   const shown = editorIn(forBob).getByRole('img', { name: 'boat' });
   await expect.poll(() => shown.evaluate((each: HTMLImageElement) => each.naturalWidth)).toBe(300);
   expect(await shownText(forBob)).toContain('\nSoon\n');
   await screenshot(forAnn, 'together-phone');
+  expect((await forAnn.locator('.preview-bar').boundingBox())?.height).toBeLessThan(72);
   await expectAccessible(forAnn);
   expect(await forAnn.locator('.preview').evaluate(({ scrollWidth }) => scrollWidth)).toBe(390);
   expect((await forAnn.getByRole('heading', { name: 'plan.md' }).boundingBox())?.width).toBeGreaterThan(100);

@@ -17,29 +17,47 @@ export interface Action {
   isDangerous?: boolean;
   /** Set for one of several alternatives. */
   isChosen?: boolean;
+  /** A line separates it from a neighbour of another group. */
+  group?: string;
+  /** How far it is indented. */
+  depth?: number;
+  /** It gets no button of its own in a crowded toolbar. */
+  isMinor?: boolean;
+}
+
+interface MenuProps {
+  actions: readonly Action[];
+  /** For actions that are costly to work out. */
+  onOpen?: () => void;
+  children: ReactNode;
 }
 
 /** A button that opens a menu; `children` is the button. */
-export function Menu({ actions, children }: { actions: readonly Action[]; children: ReactNode }) {
+export function Menu({ actions, onOpen, children }: MenuProps) {
   const [trigger, setTrigger] = useState<HTMLElement | null>(null);
   const [isOpen, setOpen] = useState(false);
+  const toggle = (opens: boolean) => {
+    if (opens) onOpen?.();
+    setOpen(opens);
+  };
   return (
-    <DropdownMenu.Root modal={false} open={isOpen} onOpenChange={setOpen}>
+    <DropdownMenu.Root modal={false} open={isOpen} onOpenChange={toggle}>
       <DropdownMenu.Trigger
         asChild
         ref={setTrigger}
         onPointerDown={ignoreForSheet}
-        onClick={() => isPhone.get() && setOpen(true)}
+        onClick={() => isPhone.get() && toggle(true)}
       >
         {children}
       </DropdownMenu.Trigger>
       {/* Everything outside an open dialog is inert. */}
       <DropdownMenu.Portal container={trigger?.closest('dialog')}>
         <DropdownMenu.Content className="menu" align="end" sideOffset={6} collisionPadding={8}>
-          {actions.map((action) => (
+          {actions.map((action, index) => (
             <DropdownMenu.Item
-              key={action.label}
-              className={classOf(action)}
+              key={index}
+              className={classOf(action, actions[index - 1])}
+              data-depth={action.depth}
               {...(action.isChosen !== undefined && {
                 role: 'menuitemradio',
                 'aria-checked': action.isChosen,
@@ -63,10 +81,10 @@ export function ContextMenuArea({ actions, children }: { actions: readonly Actio
       <ContextMenu.Trigger asChild>{children}</ContextMenu.Trigger>
       <ContextMenu.Portal>
         <ContextMenu.Content className="menu" collisionPadding={8} hidden={actions.length === 0}>
-          {actions.map((action) => (
+          {actions.map((action, index) => (
             <ContextMenu.Item
               key={action.label}
-              className={classOf(action)}
+              className={classOf(action, actions[index - 1])}
               onPointerUp={ignoreForSheet}
               onSelect={() => void action.run()}
             >
@@ -99,8 +117,9 @@ function ignoreForSheet(event: MouseEvent) {
   if (isPhone.get()) event.preventDefault();
 }
 
-function classOf({ isDangerous }: Action): string {
-  return isDangerous ? 'menu-item menu-danger' : 'menu-item';
+function classOf({ isDangerous, group }: Action, previous: Action | undefined): string {
+  const startsGroup = previous !== undefined && previous.group !== group;
+  return `menu-item${isDangerous ? ' menu-danger' : ''}${startsGroup ? ' menu-first' : ''}`;
 }
 
 function ActionText({ icon: Icon, label, keys }: Action) {

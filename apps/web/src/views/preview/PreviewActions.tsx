@@ -5,7 +5,7 @@ import { childOf, parentOf, type Place } from '../../places/place';
 import type { Rights } from '../../places/rights';
 import { goTo, replaceView } from '../../places/router';
 import { useChanges } from '../../state/changes';
-import { IconButton } from '../../ui/Button';
+import { Button, IconButton } from '../../ui/Button';
 import { Menu, type Action } from '../../ui/Menu';
 import { t } from '../../words/words';
 import { FolderDialogs, type FolderDialogRequest } from '../files/FolderDialogs';
@@ -32,11 +32,10 @@ export function PreviewActions({ place, entry, rights, siblings }: Props) {
     const neighbour = siblings.next ?? siblings.previous;
     replaceView(neighbour ? siblings.viewOf(neighbour.place) : siblings.origin);
   };
+  const canShare = isMember && rights.canShare;
+  const share = () => openDialog({ what: 'share', place, entry });
   const offers: [boolean, Action][] = [
-    [
-      isMember && rights.canShare,
-      { label: t('Share'), icon: Share2, run: () => openDialog({ what: 'share', place, entry }) },
-    ],
+    [canShare, { label: t('Share'), icon: Share2, run: share }],
     [
       siblings.origin.view === 'photos',
       { label: t('Open its folder'), icon: FolderOpen, run: () => goTo({ view: 'folder', place: folder }) },
@@ -54,6 +53,12 @@ export function PreviewActions({ place, entry, rights, siblings }: Props) {
   if (actions.length === 0) return null;
   return (
     <>
+      {canShare && (
+        <Button variant="main" className="preview-share" onClick={share}>
+          <Share2 aria-hidden />
+          {t('Share')}
+        </Button>
+      )}
       <Menu actions={actions}>
         <IconButton label={t('More file options')}>
           <EllipsisVertical />

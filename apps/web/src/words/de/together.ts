@@ -72,4 +72,12 @@ export default {
   'Sign out and lose unsaved changes?': 'Abmelden und ungespeicherte Änderungen verlieren?',
   'Your changes to {files} have not reached the server. Signing out removes them from this browser.':
     'Deine Änderungen ({files}) sind noch nicht beim Server. Beim Abmelden werden sie aus diesem Browser entfernt.',
+  'A commented passage is no longer in the text: {quotes}':
+    'Eine kommentierte Stelle steht nicht mehr im Text: {quotes}',
+  'Commented passages are no longer in the text: {quotes}':
+    'Kommentierte Stellen stehen nicht mehr im Text: {quotes}',
+  Outline: 'Gliederung',
+  'No headings yet': 'Noch keine Überschriften',
+  '{name} does not fit into the text, and was stored beside it. Move or share the two together.':
+    '{name} passt nicht in den Text und liegt nun daneben. Beide müssen zusammen verschoben oder geteilt werden.',
 };

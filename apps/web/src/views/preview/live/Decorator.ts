@@ -120,6 +120,8 @@ export class Decorator {
     const [open, close] = node.getChildren('LinkMark');
     const url = node.getChildren('URL').find(({ from }) => from >= (close?.to ?? 0));
     if (!open || !close || !url) return true;
+    // An embedded picture has a decoration of its own.
+    if (this.state.sliceDoc(url.from, url.from + 5) === 'data:') return false;
     const label = { from: open.to, to: close.from };
     const isShown = this.#isTouched(node) || this.state.doc.lineAt(node.from).to < node.to;
     const image = node.name === 'Image' ? this.addresses.image(this.#addressOf(url)) : undefined;

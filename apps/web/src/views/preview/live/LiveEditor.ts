@@ -16,6 +16,7 @@ import { createEditor, languageOf } from '../text/editor';
 import { sharedCursors } from './cursors';
 import { applyFormat, asDocument } from './document';
 import type { Format } from './formatting';
+import { goToHeading } from './headings';
 import { highlights, scrollToPassage, showHighlights, type Highlight } from './highlights';
 import { acceptImages, addImages } from './images';
 import { guardInput, type Excess } from './input';
@@ -30,6 +31,7 @@ export interface Settings {
 export interface Listener {
   onChooseThread: (thread: string) => void;
   onComment: () => void;
+  onSelect: (hasSelection: boolean) => void;
 }
 
 const EXCESSES: Record<Excess, string> = {
@@ -63,6 +65,7 @@ export class LiveEditor {
       }),
       [this.#binding, this.#look, this.#access].map((part) => part.of([])),
       highlightSpecialChars(),
+      EditorView.updateListener.of(({ state }) => listener.onSelect(!state.selection.main.empty)),
       // Tab is not bound, and so leaves the editor.
       keymap.of([{ key: 'Mod-Alt-m', run: comment }, ...searchKeymap, ...defaultKeymap]),
     ]);
@@ -139,6 +142,10 @@ export class LiveEditor {
 
   scrollTo(passage: CommentPassage) {
     if (this.#bound) scrollToPassage(this.#view, this.#bound.generation.replica.doc, passage);
+  }
+
+  goToHeading(anchor: string) {
+    goToHeading(this.#view, anchor);
   }
 
   close() {

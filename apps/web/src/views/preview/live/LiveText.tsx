@@ -9,6 +9,7 @@ import {
   useState,
   useSyncExternalStore,
   type ReactNode,
+  type Ref,
 } from 'react';
 import type { Entry } from '../../../api/schema';
 import type { Ending } from '../../../collab/closing';
@@ -26,12 +27,16 @@ import { t } from '../../../words/words';
 import { DiscussionContext } from '../../comments/discussion';
 import { ShownTextContext } from '../download';
 import { ConflictNote } from '../text/ConflictNote';
-import { MarkdownPane } from '../text/MarkdownPane';
+import { MarkdownPane, type Headings } from '../text/MarkdownPane';
+import { usePrinting } from '../text/usePrinting';
 import { Tools } from '../Tools';
 import { useKeys, useSaveKey } from '../useKeys';
 import { LiveEditor } from './LiveEditor';
+import { LostPassages } from './LostPassages';
+import { Outline } from './Outline';
 import { Presence, SaveState, Trouble } from './Status';
 import { Toolbar } from './Toolbar';
+import { usePlainText } from './usePlainText';
 import '../text/code.css';
 import '../text/edit.css';
 import './live.css';
@@ -84,7 +89,9 @@ function Pane(props: Props & { state: LiveState; shown: Generation }) {
   const { place, isMarkdown, takesFocus, onDone, state, shown } = props;
   const host = useRef<HTMLDivElement>(null);
   const editor = useRef<LiveEditor>(undefined);
+  const reading = useRef<Headings>(null);
   const [isReading, setReading] = useState(false);
+  const [hasSelection, setHasSelection] = useState(false);
   const isReadOnly = !state.canEdit || state.isLocked;
   const { link, ns, path } = place;
   const lock = useObstacle(props.entry.id, !state.canEdit && link === undefined);
@@ -101,6 +108,7 @@ function Pane(props: Props & { state: LiveState; shown: Generation }) {
     if (host.current === null) return undefined;
     const opened = new LiveEditor(host.current, {
       onComment: () => onComment(),
+      onSelect: setHasSelection,
       onChooseThread: (thread) => onChooseThread(thread),
     });
     editor.current = opened;
@@ -128,12 +136,21 @@ function Pane(props: Props & { state: LiveState; shown: Generation }) {
   useEffect(() => {
     if (current) editor.current?.scrollTo(current);
   }, [current]);
+  usePrinting(place, isMarkdown, () => shown.replica.text.toJSON());
   useKeys(isReadOnly || isReading ? {} : { e: () => editor.current?.focus() });
   return (
     <div className="edit">
       <Tools>
-        <SaveState state={state} lock={lock} canComment={comments?.can_comment === true} />
-        <Presence awareness={shown.awareness} />
+        <div className="live-status">
+          <SaveState state={state} lock={lock} canComment={comments?.can_comment === true} />
+          <Presence awareness={shown.awareness} />
+        </div>
+        {isMarkdown && (
+          <Outline
+            text={shown.replica.text}
+            onChoose={(anchor) => (reading.current ?? editor.current)?.goToHeading(anchor)}
+          />
+        )}
         {isMarkdown && (
           <IconButton
             label={t('Reading view')}
@@ -143,33 +160,36 @@ function Pane(props: Props & { state: LiveState; shown: Generation }) {
             <BookOpen />
           </IconButton>
         )}
-        {comments?.can_comment && !isReading && (
-          <IconButton
-            label={t('Comment on the selection')}
-            onMouseDown={(event) => event.preventDefault()}
-            onClick={comment}
-          >
-            <MessageSquarePlus />
-          </IconButton>
-        )}
         {onDone && <Button onClick={onDone}>{t('Done')}</Button>}
       </Tools>
       {isMarkdown && state.canEdit && !isReading && <Toolbar editor={editor} />}
       <Trouble state={state} />
       {state.canEdit && link === undefined && <ConflictNote file={props.entry.id} />}
+      {topic && comments && <LostPassages replica={shown.replica} threads={comments.threads} />}
       <div ref={host} className="code" data-moves hidden={isReading} />
-      {isReading && <Reading place={place} shown={shown} />}
+      {comments?.can_comment && hasSelection && !isReading && !isCommenting && (
+        <Button
+          className="comment-selection"
+          onMouseDown={(event) => event.preventDefault()}
+          onClick={comment}
+        >
+          <MessageSquarePlus aria-hidden />
+          {t('Comment on the selection')}
+        </Button>
+      )}
+      {isReading && <Reading ref={reading} place={place} shown={shown} />}
     </div>
   );
 }
 
-function Reading({ place, shown: { replica } }: { place: Place; shown: Generation }) {
-  const text = useSyncExternalStore(
-    (listener) => {
-      replica.text.observe(listener);
-      return () => replica.text.unobserve(listener);
-    },
-    () => replica.text.toJSON(),
-  );
-  return <MarkdownPane place={place} text={text} />;
+function Reading({
+  place,
+  shown: { replica },
+  ref,
+}: {
+  place: Place;
+  shown: Generation;
+  ref: Ref<Headings>;
+}) {
+  return <MarkdownPane ref={ref} place={place} text={usePlainText(replica.text)} />;
 }

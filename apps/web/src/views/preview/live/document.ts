@@ -7,10 +7,13 @@ import { Decoration, EditorView, keymap, ViewPlugin } from '@codemirror/view';
 import { contentAddress } from '../../../api/files';
 import { addressOf } from '../../../places/address';
 import type { Place } from '../../../places/place';
+import { anchorIn } from '../text/anchors';
 import { resolve } from '../text/markdown';
 import { Decorator, type Addresses } from './Decorator';
 import { documentTheme } from './documentTheme';
+import { embeddedPictures } from './embedded';
 import { bold, italic, newLine, type Format } from './formatting';
+import { goToHeading } from './headings';
 
 /** Applies a format; returns whether it did. */
 export function applyFormat(view: EditorView, format: Format): boolean {
@@ -27,6 +30,7 @@ export function asDocument(folder: () => Place): Extension {
     markdown({ base: markdownLanguage, codeLanguages: languages }).language,
     Prec.high(keymap.of(keys.map(([key, format]) => ({ key, run: (view) => applyFormat(view, format) })))),
     decorations(addressesIn(folder)),
+    embeddedPictures,
     openLinks,
     Prec.high(documentTheme),
     EditorView.contentAttributes.of({ spellcheck: 'true', autocorrect: 'on', autocapitalize: 'sentences' }),
@@ -36,9 +40,9 @@ export function asDocument(folder: () => Place): Extension {
 function addressesIn(folder: () => Place): Addresses {
   return {
     link(written) {
-      if (/^(https?|mailto):/i.test(written)) return written;
+      if (/^(#|https?:|mailto:)/i.test(written)) return written;
       if (/^www\./i.test(written)) return `https://${written}`;
-      const place = /^#|^[^/]+@/.test(written) ? undefined : resolve(folder(), written);
+      const place = /^[^/]+@/.test(written) ? undefined : resolve(folder(), written);
       return place && addressOf({ view: 'preview', place });
     },
     image(written) {
@@ -76,7 +80,11 @@ const openLinks = EditorView.domEventHandlers({
   mousedown({ target, button, ctrlKey, metaKey }, view) {
     const link = (target as Element).closest('a');
     if (link === null || button !== 0 || !(ctrlKey || metaKey || view.state.readOnly)) return false;
-    window.open(link.href, '_blank', 'noopener,noreferrer');
+    const address = link.getAttribute('href') ?? '';
+    if (address.startsWith('#')) goToHeading(view, anchorIn(address));
+    else window.open(link.href, '_blank', 'noopener,noreferrer');
     return true;
   },
+  // The browser would open a heading of this note in another tab.
+  click: ({ target }) => (target as Element).closest('a[href^="#"]') !== null,
 });

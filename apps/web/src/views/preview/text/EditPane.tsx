@@ -13,6 +13,7 @@ import { quoted } from '../../../text/text';
 import { Button } from '../../../ui/Button';
 import { ProblemLine } from '../../../ui/States';
 import { t } from '../../../words/words';
+import { viewerOf } from '../kind';
 import { useLeaveGuard } from '../leaving';
 import { Tools } from '../Tools';
 import { useSaveKey } from '../useKeys';
@@ -21,6 +22,7 @@ import { storeCopy } from './copy';
 import type { Draft } from './drafts';
 import { decode, type Decoded } from './encoding';
 import { EditSession } from './EditSession';
+import { usePrinting } from './usePrinting';
 import { saveBytes } from './save';
 import { Unsaved } from './Unsaved';
 import './edit.css';
@@ -40,6 +42,7 @@ export function EditPane({ place, entry, original, draftKey, draft, onEnd }: Pro
   const client = useQueryClient();
   const host = useRef<HTMLDivElement>(null);
   const editSession = useRef<EditSession>(undefined);
+  usePrinting(place, viewerOf(entry) === 'markdown', () => editSession.current?.read().doc.toString() ?? '');
   const [isChanged, setChanged] = useState(draft !== undefined);
   const [isRecovered, setRecovered] = useState(draft !== undefined);
   /** The navigation that is waiting on the unsaved-changes prompt. */

@@ -14,11 +14,14 @@ import { CodePane } from './CodePane';
 import { readDraft, useDraftKey } from './drafts';
 import { EditPane } from './EditPane';
 import { MarkdownPane } from './MarkdownPane';
+import { EMBEDDED_PICTURES } from './pictures';
 import { TablePane } from './TablePane';
+import { usePrinting } from './usePrinting';
 import { useText } from './useText';
 
 /** Larger files slow the browser down. */
 export const SIZE_MAX = 5_000_000;
+/** Without its pictures, which are cheap to render. */
 const MARKDOWN_SIZE_MAX = 500_000;
 
 interface Props {
@@ -83,8 +86,9 @@ function ReadOnlyPane({
   text: string;
   viewer: ViewerKind;
 }) {
-  if (viewer === 'markdown' && text.length <= MARKDOWN_SIZE_MAX)
-    return <MarkdownPane place={place} text={text} />;
+  const isRendered = viewer === 'markdown' && text.replace(EMBEDDED_PICTURES, '').length <= MARKDOWN_SIZE_MAX;
+  usePrinting(place, isRendered, () => text);
+  if (isRendered) return <MarkdownPane place={place} text={text} />;
   if (viewer === 'table') return <TablePane name={name} text={text} />;
   return <CodePane name={name} text={text} />;
 }

@@ -3,6 +3,7 @@ import { marked } from 'marked';
 import { contentAddress } from '../../../api/files';
 import { addressOf } from '../../../places/address';
 import { withPath, namesOf, type Place } from '../../../places/place';
+import { anchorIn, anchorsOf } from './anchors';
 
 /** Sanitizer rules: no active content, no imitation of the app's UI, no external resources. */
 const RULES = {
@@ -23,8 +24,11 @@ const RULES = {
   FORBID_ATTR: ['style', 'class', 'id', 'name', 'srcset', 'background', 'usemap', 'popover', 'tabindex'],
 };
 
-/** Renders Markdown to DOM nodes. Images resolve to stored files, and links open in a new tab. */
-export function render(text: string, folder: Place): DocumentFragment {
+/**
+ * Renders Markdown to DOM nodes. Images are embedded or resolve to stored files, and links to anything but a heading
+ * open in a new tab. A heading's id is its anchor after `idPrefix`, so that a text cannot take an id of the app's.
+ */
+export function render(text: string, folder: Place, idPrefix: string): DocumentFragment {
   const fragment =
     DOMPurify.sanitize(withoutActiveContent(marked.parse(text, { async: false, gfm: true })), {
       ...RULES,
@@ -35,15 +39,23 @@ export function render(text: string, folder: Place): DocumentFragment {
     else box.remove();
   }
   for (const image of fragment.querySelectorAll('img')) {
-    const place = resolve(folder, image.getAttribute('src') ?? '');
+    const source = image.getAttribute('src') ?? '';
+    if (source.startsWith('data:image/')) continue;
+    const place = resolve(folder, source);
     if (place === undefined) image.replaceWith(image.alt);
     else image.src = contentAddress(place, false);
   }
+  const headings = [...fragment.querySelectorAll('h1, h2, h3, h4, h5, h6')];
+  const anchors = anchorsOf(headings.map(({ textContent }) => textContent));
+  for (const [index, heading] of headings.entries()) heading.id = idPrefix + (anchors[index] ?? '');
   for (const link of fragment.querySelectorAll<HTMLAnchorElement>('a[href]')) {
     const href = link.getAttribute('href') ?? '';
+    if (href.startsWith('#')) {
+      link.setAttribute('href', `#${idPrefix}${anchorIn(href)}`);
+      continue;
+    }
     const place = resolve(folder, href);
-    if (href.startsWith('#')) link.removeAttribute('href');
-    else if (place !== undefined) link.href = addressOf({ view: 'preview', place });
+    if (place !== undefined) link.href = addressOf({ view: 'preview', place });
     link.target = '_blank';
     link.rel = 'noopener noreferrer';
   }
