@@ -191,7 +191,7 @@ test('favourites, recent files and everything else are reachable from the comman
 test('files can be copied, including into their own folder', async () => {
   await open();
   await row(/notes/).click({ button: 'right' });
-  await page.getByRole('menuitem', { name: 'Copy' }).click();
+  await page.getByRole('menuitem', { name: 'Copy', exact: true }).click();
   await page.getByRole('button', { name: 'Copy here' }).click();
   await row(/notes \(2\).md/).waitFor();
   await row(/notes \(2\).md/).click({ modifiers: ['Control'] });

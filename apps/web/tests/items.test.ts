@@ -5,6 +5,7 @@ import { dropPaths, expectAccessible, screenshot } from './support/browser';
 import type { Person } from './support/cluster';
 import { LiveLine } from './support/live';
 import { png } from './support/samples';
+import { copyWith } from './support/sharing';
 import { cluster, files, page, setUpStage } from './support/stage';
 import type { Tree } from './support/tree';
 
@@ -68,6 +69,25 @@ test('the details show size, inherited access, versions and activity', async () 
   );
   expect(columns).toEqual([columns[0], columns[0]]);
   await screenshot(page, 'versions-aligned');
+});
+
+test('documents differ in their icons, and the grouped menu copies a link', async () => {
+  const names = ['a.docx', 'b.pdf', 'c.md', 'd.pptx', 'e.xlsx', 'roof.txt'];
+  for (const name of names) await home.write(`/Plans/${name}`, '');
+  await page.goto('/files/Plans');
+  const icons = page.getByRole('grid').locator('.file-icon');
+  await expect.poll(() => icons.count()).toBe(names.length);
+  const looks = await icons.evaluateAll((all) =>
+    all.map((icon) => [icon.innerHTML, getComputedStyle(icon).color]),
+  );
+  for (const aspect of [0, 1]) expect(new Set(looks.map((look) => look[aspect])).size).toBe(names.length);
+  await row(/roof/).click({ button: 'right' });
+  await expect
+    .poll(() => page.locator('.menu-first span').allTextContents())
+    .toEqual(['Rename', 'Favourite', 'Details', 'Delete']);
+  await screenshot(page, 'list-menu');
+  const address = await copyWith(page.getByRole('menuitem', { name: 'Copy link' }));
+  expect(address).toBe(`${cluster.address}/item/${(await home.entry('/Plans/roof.txt')).id}`);
 });
 
 test('an open file is shared, renamed and deleted without leaving the preview', async () => {

@@ -11,7 +11,7 @@ import {
   Presentation,
   type LucideIcon,
 } from 'lucide-react';
-import { fileTypeOf, type FileCategory } from '../api/file-types';
+import { fileTypeOf, type FileCategory, type FileFormat } from '../api/file-types';
 import type { Entry } from '../api/schema';
 import './icons.css';
 
@@ -44,7 +44,10 @@ function FolderIcon({ isShared }: { isShared: boolean }) {
   );
 }
 
-const ICONS: Record<FileCategory, [LucideIcon, string]> = {
+/** An icon, the name of its colour, and a sign to draw on it. */
+type Look = [LucideIcon, string, string?];
+
+const ICONS: Record<FileCategory, Look> = {
   image: [FileImage, 'image'],
   video: [FileVideo, 'video'],
   audio: [FileAudio, 'audio'],
@@ -52,14 +55,33 @@ const ICONS: Record<FileCategory, [LucideIcon, string]> = {
   spreadsheet: [FileSpreadsheet, 'sheet'],
   code: [FileCode, 'code'],
   document: [FileText, 'text'],
-  presentation: [Presentation, 'text'],
-  pdf: [FileText, 'text'],
+  presentation: [Presentation, 'slides'],
+  pdf: [File, 'pdf', 'M8 18.5c2-1.5 4.2-6.3 3.5-8.5-1.5 2.5 2 6.7 5 6.7-2-1.7-6.5 0-8.5 1.8z'],
   other: [File, 'other'],
 };
+
+const WORD: Look = [File, 'word', 'M7.5 12l2 6 2.5-5 2.5 5 2-6'];
+
+/** The documents that people tell apart at a glance. */
+const DOCUMENT_ICONS: Partial<Record<FileFormat, Look>> = {
+  office: WORD,
+  rtf: WORD,
+  markdown: [File, 'note', 'M8.5 18v-6l3.5 4 3.5-4v6'],
+};
+
+function lookOf(name: string): Look {
+  const type = fileTypeOf(name);
+  if (type === undefined) return ICONS.other;
+  return (type.category === 'document' ? DOCUMENT_ICONS[type.format] : undefined) ?? ICONS[type.category];
+}
 
 /** An entry's icon, by kind and name. */
 export function EntryIcon({ kind, name = '', shared }: Pick<Entry, 'kind'> & Partial<Entry>) {
   if (kind === 'dir') return <FolderIcon isShared={shared ?? false} />;
-  const [Icon, style] = kind === 'link' ? [Link2, 'other'] : ICONS[fileTypeOf(name)?.category ?? 'other'];
-  return <Icon className={`file-icon file-${style}`} aria-hidden />;
+  const [Icon, style, sign]: Look = kind === 'link' ? [Link2, 'other'] : lookOf(name);
+  return (
+    <Icon className={`file-icon file-${style}`} aria-hidden>
+      {sign && <path d={sign} />}
+    </Icon>
+  );
 }

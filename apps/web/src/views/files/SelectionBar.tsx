@@ -18,7 +18,11 @@ export function SelectionBar({
 }) {
   const isLong = actions.length > SHOWN_MAX;
   // The last action deletes or undoes, so always keep it visible.
-  const shown = isLong ? [...actions.slice(0, SHOWN_MAX - 2), ...actions.slice(-1)] : actions;
+  const first = actions
+    .slice(0, -1)
+    .filter(({ isMinor }) => !isMinor)
+    .slice(0, SHOWN_MAX - 2);
+  const shown = isLong ? [...first, ...actions.slice(-1)] : actions;
   return (
     <div className="pane-bar pane-chosen" role="toolbar" aria-label={t('Selection')}>
       <IconButton label={t('Clear selection')} onClick={onClear}>
@@ -32,7 +36,7 @@ export function SelectionBar({
         </Button>
       ))}
       {isLong && (
-        <Menu actions={actions.slice(SHOWN_MAX - 2, -1)}>
+        <Menu actions={actions.filter((action) => !shown.includes(action))}>
           <IconButton label={t('More')}>
             <EllipsisVertical />
           </IconButton>

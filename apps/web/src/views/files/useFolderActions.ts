@@ -5,6 +5,7 @@ import {
   FolderInput,
   History,
   Info,
+  Link,
   Lock,
   LockOpen,
   Pencil,
@@ -15,6 +16,7 @@ import {
   Trash2,
 } from 'lucide-react';
 import type { Entry } from '../../api/schema';
+import { addressOf } from '../../places/address';
 import { childOf, nameOf, type Place } from '../../places/place';
 import type { Rights } from '../../places/rights';
 import { goTo } from '../../places/router';
@@ -22,8 +24,10 @@ import { downloadArchive, downloadFile } from '../../state/downloads';
 import { useChanges } from '../../state/changes';
 import { useLocks } from '../../state/locks';
 import { useFavourites } from '../../state/marks';
+import { notify } from '../../state/notices';
 import type { Action } from '../../ui/Menu';
 import { useKeepAction } from '../kept/useKeepAction';
+import { copyText } from '../sharing/copy';
 import type { FolderDialogRequest } from './FolderDialogs';
 import { t } from '../../words/words';
 
@@ -48,7 +52,7 @@ export function useFolderActions(
     const canLock =
       isOne && !isGuest && (locks.isForeign(entry.name) ? rights.canShare : isLocked || rights.canChange);
     const action = (isOffered: boolean, offered: Action) => (isOffered ? [offered] : []);
-    return [
+    const pass = [
       ...action(rights.canSee, {
         label: t('Download'),
         icon: Download,
@@ -59,6 +63,14 @@ export function useFolderActions(
         icon: Share2,
         run: () => openDialog({ what: 'share', place: childOf(folder, entry.name), entry }),
       }),
+      ...action(isOne && !isGuest && rights.canSee, {
+        label: t('Copy link'),
+        icon: Link,
+        isMinor: true,
+        run: () => copyAddress(entry),
+      }),
+    ];
+    const arrange = [
       ...action(isOne && rights.canChange, {
         label: t('Rename'),
         icon: Pencil,
@@ -75,6 +87,8 @@ export function useFolderActions(
         icon: Copy,
         run: () => openDialog({ what: 'copy', entries }),
       }),
+    ];
+    const mark = [
       ...action(isOne && !isGuest, {
         label: isFavourite ? t('Unfavourite') : t('Favourite'),
         icon: isFavourite ? StarOff : Star,
@@ -86,6 +100,8 @@ export function useFolderActions(
         icon: isLocked ? LockOpen : Lock,
         run: () => (isLocked ? locks.unlock(entry.name) : locks.lock(entry.name)),
       }),
+    ];
+    const inspect = [
       ...action(isOne && !isGuest && rights.canSee, {
         label: t('Details'),
         icon: Info,
@@ -106,15 +122,28 @@ export function useFolderActions(
         icon: CalendarClock,
         run: () => goTo({ view: 'past', place, time: Date.now() }),
       }),
-      ...action(rights.canChange, {
-        label: t('Delete'),
-        icon: Trash2,
-        keys: 'Del',
-        isDangerous: true,
-        run: () => changes.remove(folder, entries),
-      }),
     ];
+    const remove = action(rights.canChange, {
+      label: t('Delete'),
+      icon: Trash2,
+      keys: 'Del',
+      isDangerous: true,
+      run: () => changes.remove(folder, entries),
+    });
+    return Object.entries({ pass, arrange, mark, inspect, remove }).flatMap(([group, actions]) =>
+      actions.map((each) => ({ ...each, group })),
+    );
   };
+}
+
+async function copyAddress({ id }: Entry) {
+  const address = location.origin + addressOf({ view: 'item', id });
+  const isCopied = await copyText(address);
+  notify(
+    isCopied
+      ? t('Link copied. It works for people who have access.')
+      : `${t('Copy this address')}: ${address}`,
+  );
 }
 
 /** Downloads a single file directly, and any other selection as an archive. */

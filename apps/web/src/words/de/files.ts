@@ -137,4 +137,7 @@ export default {
   'Locked by {who} until {time}': 'Von {who} gesperrt bis {time}',
   'Changes that have not been saved yet may then be lost or end in a conflict.':
     'Noch nicht gespeicherte Änderungen können dann verloren gehen oder zu einem Konflikt führen.',
+  'Link copied. It works for people who have access.':
+    'Link kopiert. Er funktioniert für alle, die Zugriff haben.',
+  'Copy link': 'Link kopieren',
 };
