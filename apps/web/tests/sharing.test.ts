@@ -115,6 +115,31 @@ test('a new share is announced on an open page, and counted until it has been se
   await page.getByRole('link', { name: 'Shared', exact: true }).waitFor();
 });
 
+test('what others share is sorted and filtered, with the new first', async () => {
+  const bob = await cluster.addPerson('bob', { name: 'Bob Ray' });
+  const zoe = await cluster.addPerson('zoe', { name: 'Zoë Fox' });
+  const share = async ({ home }: Person, name: string) => {
+    await home.mkdir(`/${name}`);
+    await home.share(`/${name}`, { [ann.login]: 'viewer' });
+  };
+  await share(bob, 'Trip 10');
+  await share(zoe, 'Choir');
+  await share(bob, 'Trip 9');
+  await ann.api.post('/shared/seen');
+  await share(zoe, 'Zoo');
+  await ann.api.lendTo(page);
+  await page.goto('/shared');
+  const names = () => page.locator('.shared .rows-text > :first-child .name').allTextContents();
+  await expect.poll(names).toEqual(['Zoo', 'Choir', 'Trip 9', 'Trip 10']);
+  await screenshot(page, 'shared-sorted');
+  await expectAccessible(page);
+  await button('Sort').click();
+  await page.getByRole('menuitemradio', { name: 'Owner' }).click();
+  await expect.poll(names).toEqual(['Zoo', 'Trip 9', 'Trip 10', 'Choir']);
+  await page.getByLabel('Find by name or owner').fill('zoe ch');
+  await expect.poll(names).toEqual(['Choir']);
+});
+
 test('the title and the links stay in view with a long list of people', async () => {
   const logins = Array.from({ length: 12 }, (_, number) => cluster.unique(`p${number}`));
   await cluster.importAccounts(logins);

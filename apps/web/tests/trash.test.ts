@@ -126,3 +126,19 @@ test('a selection that is too long for a URL is downloaded, with the shared fold
   const archive = await readFile(await (await download).path(), 'latin1');
   expect([...names, 'Team/plan.txt'].filter((name) => !archive.includes(name))).toEqual([]);
 });
+
+test('the trash is filtered by name and folder', async () => {
+  await ann.home.write('/Work/Résumé.txt', 'me');
+  for (const path of ['/Work/Résumé.txt', '/Work/Team/plan.txt']) await ann.home.remove(path);
+  await open('/trash');
+  await row(/plan/).waitFor();
+  const [filter, names] = [page.getByLabel('Find in the trash'), page.locator('.entry-text > .name')];
+  await filter.fill('resume');
+  await expect.poll(() => names.allTextContents()).toEqual(['Résumé.txt']);
+  await filter.fill('txt team');
+  await expect.poll(() => names.allTextContents()).toEqual(['plan.txt']);
+  await screenshot(page, 'trash-filter');
+  await expectAccessible(page);
+  await filter.fill('nothing');
+  await page.getByText('No matches found.').waitFor();
+});

@@ -2,10 +2,16 @@ import { Search, X } from 'lucide-react';
 import { useEffect, useRef } from 'react';
 import { t } from '../../words/words';
 
+interface Props {
+  label?: string;
+  text: string;
+  onText: (text: string) => void;
+}
+
 /**
- * Filters a folder by name. Takes over the browser's find shortcut, which would search only rendered rows.
+ * Filters a list by name. Takes over the browser's find shortcut, which would search only rendered rows.
  */
-export function FilterField({ text, onText }: { text: string; onText: (text: string) => void }) {
+export function FilterField({ label = t('Find in this folder'), text, onText }: Props) {
   const field = useRef<HTMLInputElement>(null);
   useEffect(() => {
     const find = (event: KeyboardEvent) => {
@@ -25,8 +31,8 @@ export function FilterField({ text, onText }: { text: string; onText: (text: str
         ref={field}
         type="text"
         value={text}
-        placeholder={t('Find in this folder')}
-        aria-label={t('Find in this folder')}
+        placeholder={label}
+        aria-label={label}
         autoComplete="off"
         spellCheck={false}
         onChange={(event) => onText(event.target.value)}

@@ -1,5 +1,5 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query';
-import { FolderInput, RotateCcw, Trash2 } from 'lucide-react';
+import { FolderInput, RotateCcw, SearchX, Trash2 } from 'lucide-react';
 import { useMemo, useState } from 'react';
 import { emptyTrash, fetchEntry, makeChanges } from '../../api/files';
 import { Problem } from '../../api/problem';
@@ -13,6 +13,7 @@ import { protectionWindowQuery } from '../../state/protection';
 import { confirm } from '../../state/questions';
 import { keep, NO_SELECTION } from '../../state/selection';
 import { useTitle } from '../../state/site';
+import { filterByWords } from '../../text/filter';
 import { formatFullTime, formatSize, formatSpan, formatTime, quoted } from '../../text/text';
 import { Button } from '../../ui/Button';
 import { Grid, type Column } from '../../ui/grid/Grid';
@@ -20,6 +21,7 @@ import { EntryIcon } from '../../ui/Icons';
 import { Name } from '../../ui/Name';
 import { Empty, Failed, Loading } from '../../ui/States';
 import { counted, t } from '../../words/words';
+import { FilterField } from '../files/FilterField';
 import { FolderChooser } from '../files/FolderChooser';
 import { SelectionBar } from '../files/SelectionBar';
 import { useName } from '../history/useName';
@@ -54,8 +56,13 @@ export function TrashView({ tree }: { tree: Place }) {
     ? t('Deleted items are kept for {days}.', { days: counted(Math.ceil(keptMs / DAY), 'day') })
     : t('Deleted items are kept until the trash is emptied.');
   useTitle(t('Trash'));
-  const selection = useMemo(() => keep(picked, all, idOf), [picked, all]);
-  const chosen = all.filter((removed) => selection.chosen.has(idOf(removed)));
+  const [text, setText] = useState('');
+  const shown = useMemo(
+    () => filterByWords(all, text, ({ source, path }) => `${source.name ?? ''}${path}`),
+    [all, text],
+  );
+  const selection = useMemo(() => keep(picked, shown, idOf), [picked, shown]);
+  const chosen = shown.filter((removed) => selection.chosen.has(idOf(removed)));
 
   const restore = async (some: readonly TrashRow[]) => {
     for (const removed of some) {
@@ -124,7 +131,12 @@ export function TrashView({ tree }: { tree: Place }) {
       {chosen.length > 0 ? (
         <SelectionBar count={chosen.length} actions={actions} onClear={() => select(NO_SELECTION)} />
       ) : (
-        <p className="pane-bar soft">{all.length > 0 && `${t('Select items to restore.')} ${kept}`}</p>
+        <div className="pane-bar">
+          <p className="summary soft trash-summary">
+            {all.length > 0 && `${t('Select items to restore.')} ${kept}`}
+          </p>
+          {all.length > 0 && <FilterField label={t('Find in the trash')} text={text} onText={setText} />}
+        </div>
       )}
       {trash.isLoading && all.length === 0 && <Loading />}
       {trash.error && <Failed error={trash.error} onRetry={refetch} />}
@@ -133,11 +145,14 @@ export function TrashView({ tree }: { tree: Place }) {
           {kept}
         </Empty>
       )}
-      {all.length > 0 && (
+      {all.length > 0 && shown.length === 0 && !trash.hasMore && (
+        <Empty icon={<SearchX />} title={t('No matches found.')} />
+      )}
+      {shown.length > 0 && (
         <Grid
           label={t('Trash')}
           className="trash"
-          rows={all}
+          rows={shown}
           columns={COLUMNS}
           idOf={idOf}
           textOf={({ path }) => nameOf({ path })}
@@ -146,6 +161,9 @@ export function TrashView({ tree }: { tree: Place }) {
           onOpen={(removed) => void restore([removed])}
           actions={chosen.length > 0 ? actions : []}
         />
+      )}
+      {trash.hasMore && shown !== all && (
+        <p className="pane-cut">{t('Earlier deletions have not been searched yet.')}</p>
       )}
       {trash.hasMore && (
         <Button disabled={trash.isLoadingMore} onClick={() => void trash.loadMore()}>

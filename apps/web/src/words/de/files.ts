@@ -140,4 +140,6 @@ export default {
   'Link copied. It works for people who have access.':
     'Link kopiert. Er funktioniert für alle, die Zugriff haben.',
   'Copy link': 'Link kopieren',
+  'Find in the trash': 'Im Papierkorb suchen',
+  'Earlier deletions have not been searched yet.': 'Früher Gelöschtes wurde noch nicht durchsucht.',
 };

@@ -156,4 +156,5 @@ export default {
   'They sign in to open this file and comment on it.':
     'Nach der Anmeldung können sie die Datei öffnen und kommentieren.',
   'They sign in to open and change this file.': 'Nach der Anmeldung können sie die Datei öffnen und ändern.',
+  'Find by name or owner': 'Name oder Eigentümer',
 };
