@@ -284,3 +284,26 @@ test('typing does not go on in a file that is moved over the open one', async ()
   await forBob.getByRole('button', { name: 'Open the new file' }).click();
   await expectShown(forBob, 'other');
 });
+
+test('a burst of typing is one row among the versions', async () => {
+  const forAnn = await openText(ann.api, `/look/files${FILE}`);
+  const forBob = await openText(bob.api, `/look/shared/${ns}${FILE.slice('/Club'.length)}`);
+  for (const [each, key] of [
+    [forAnn, '1'],
+    [forBob, '2'],
+    [forAnn, '3'],
+  ] as const) {
+    await press(each, 'Control+End', key);
+    await expect.poll(() => ann.home.text(FILE)).toContain(key);
+  }
+  await forAnn.getByRole('button', { name: 'More file options' }).click();
+  await forAnn.getByRole('menuitem', { name: 'Versions' }).click();
+  const burst = forAnn.getByRole('button', { name: '2 versions just before, by Bob Ray, Ann Lee' });
+  await burst.waitFor();
+  const rows = forAnn.getByRole('button', { name: 'Download this version' });
+  expect(await rows.count()).toBe(2);
+  await screenshot(forAnn, 'versions-burst');
+  await expectAccessible(forAnn);
+  await burst.click();
+  await expect.poll(() => rows.count()).toBe(4);
+});

@@ -1,5 +1,5 @@
 import { useInfiniteQuery, useMutation, useQueryClient } from '@tanstack/react-query';
-import { useState } from 'react';
+import { Fragment, useState } from 'react';
 import { fetchVersions, makeChange } from '../../api/files';
 import type { FileVersion } from '../../api/schema';
 import { nameOf, type Place } from '../../places/place';
@@ -12,6 +12,8 @@ import { Button } from '../../ui/Button';
 import { Dialog } from '../../ui/Dialog';
 import { Failed, Loading, ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
+import { Burst } from '../history/Burst';
+import { burstsOf } from '../history/bursts';
 import { CompareDialog } from '../history/CompareDialog';
 import { VersionRow } from '../history/VersionRow';
 
@@ -52,24 +54,30 @@ export function VersionsDialog({ file, onClose }: { file: Place; onClose: () => 
       />
     );
   }
+  const rowOf = (version: FileVersion) => (
+    <VersionRow
+      key={version.version}
+      file={file}
+      version={version}
+      isNewest={version === all[0]}
+      canChange={canChange}
+      isBusy={restore.isPending || pin.isPending}
+      onRestore={() => restore.mutate(version.version)}
+      onPin={(name) => pin.mutateAsync({ version: version.version, name })}
+      onCompare={all.length > 1 ? () => compare(version) : undefined}
+    />
+  );
   return (
     <Dialog title={t('Versions of {name}', { name: quoted(nameOf(file)) })} onClose={onClose} isWide>
       {versions.isPending && <Loading />}
       {versions.error && <Failed error={versions.error} onRetry={versions.refetch} />}
       <ProblemLine error={restore.error ?? pin.error} />
       <ul className="rows versions" aria-label={t('Versions')}>
-        {all.map((version, index) => (
-          <VersionRow
-            key={version.version}
-            file={file}
-            version={version}
-            isNewest={index === 0}
-            canChange={canChange}
-            isBusy={restore.isPending || pin.isPending}
-            onRestore={() => restore.mutate(version.version)}
-            onPin={(name) => pin.mutateAsync({ version: version.version, name })}
-            onCompare={all.length > 1 ? () => compare(version) : undefined}
-          />
+        {burstsOf(all).map(([last, ...earlier]) => (
+          <Fragment key={last.version}>
+            {rowOf(last)}
+            {earlier.length > 0 && <Burst versions={earlier}>{earlier.map(rowOf)}</Burst>}
+          </Fragment>
         ))}
       </ul>
       {versions.hasNextPage && (

@@ -91,4 +91,5 @@ export default {
   Restore: 'Wiederherstellen',
   'Versions of {name}': 'Versionen von {name}',
   'A guest': 'Ein Gast',
+  '{versions} just before, by {names}': '{versions} kurz davor, von {names}',
 };
