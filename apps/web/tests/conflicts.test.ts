@@ -46,6 +46,9 @@ test('each conflict is resolved with the version that was shown', async () => {
       choices.push(request.postDataJSON());
   });
   await openConflicts();
+  await expect
+    .poll(() => page.getByRole('group', { name: 'Current version' }).getByText('Ann Lee').count())
+    .toBe(2);
   await expectAccessible(page);
   await screenshot(page, 'sync-conflicts');
   await page.getByRole('link', { name: 'Conflicts 3' }).waitFor();

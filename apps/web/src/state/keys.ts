@@ -31,6 +31,7 @@ export const keys = {
   comments: (file: string | undefined) => ['comments', file],
   mentionable: (file: string, text: string | undefined) => ['mentionable', file, text],
   mentions: ['mentions'],
+  sideVersion: (side: object | null | undefined) => ['side-version', side],
   conflicts: ['conflicts'],
   fileConflict: (file: string) => ['file-conflict', file],
   item: (id: string, guess: Place | undefined) => ['item', id, guess],

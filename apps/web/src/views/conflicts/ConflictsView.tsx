@@ -1,7 +1,8 @@
-import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
+import { skipToken, useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
 import { Columns2, Download, GitMerge } from 'lucide-react';
 import { useState, type ReactNode } from 'react';
 import { fetchConflicts, resolveConflict, type ListedConflict } from '../../api/conflicts';
+import { fetchVersions } from '../../api/files';
 import type { ConflictSide, KeptSide } from '../../api/schema';
 import { nameOf } from '../../places/place';
 import { downloadFile } from '../../state/downloads';
@@ -15,6 +16,7 @@ import { Name } from '../../ui/Name';
 import { Empty, Failed, Loading } from '../../ui/States';
 import { t } from '../../words/words';
 import { formatDayAndClock } from '../history/moment';
+import { useNames } from '../sharing/useNames';
 import { ConflictComparison } from './ConflictComparison';
 import './conflicts.css';
 
@@ -55,6 +57,7 @@ function ConflictCard({ conflict }: { conflict: ListedConflict }) {
   });
   const [isComparing, setComparing] = useState(false);
   const { path, device, mine, theirs } = conflict;
+  const authors = useAuthors(theirs);
   const keep = (side: KeptSide, label: string) => (
     <Button disabled={isPending} onClick={() => mutate(side)}>
       {label}
@@ -66,7 +69,7 @@ function ConflictCard({ conflict }: { conflict: ListedConflict }) {
         <Name>{path}</Name>
       </h2>
       <div className="sync-conflict-sides">
-        <Side title={t('Current version')} side={theirs} name={nameOf(conflict)}>
+        <Side title={t('Current version')} side={theirs} authors={authors} name={nameOf(conflict)}>
           {keep('theirs', theirs ? t('Keep this version') : t('Leave it deleted'))}
         </Side>
         <Side title={t('Version from {device}', { device })} side={mine} name={nameOf(conflict)}>
@@ -89,22 +92,37 @@ function ConflictCard({ conflict }: { conflict: ListedConflict }) {
   );
 }
 
+/** Who wrote a side; empty until that is known. */
+function useAuthors(side: ConflictSide | null | undefined): string {
+  const { data } = useQuery({
+    queryKey: keys.sideVersion(side),
+    queryFn: side ? () => fetchVersions(side, side.version + 1) : skipToken,
+    staleTime: Infinity,
+  });
+  const version = data?.versions.find((each) => each.version === side?.version);
+  const logins = version === undefined ? [] : [version.author, ...version.contributors];
+  return [...new Set(logins.map(useNames(logins)))].join(', ');
+}
+
 interface SideProps {
   title: string;
   /** Absent if the file was deleted. */
   side: ConflictSide | null | undefined;
+  authors?: string;
   name: string;
   children: ReactNode;
 }
 
-function Side({ title, side, name, children }: SideProps) {
+function Side({ title, side, authors, name, children }: SideProps) {
   return (
     <div role="group" aria-label={title}>
       <h3>
         <Name>{title}</Name>
       </h3>
       <p className="soft">
-        {side ? `${formatDayAndClock(side.modified)} · ${formatSize(side.size)}` : t('Deleted')}
+        {side
+          ? [authors, formatDayAndClock(side.modified), formatSize(side.size)].filter(Boolean).join(' · ')
+          : t('Deleted')}
       </p>
       <div className="sync-conflict-choices">
         {children}

@@ -32,6 +32,7 @@ export function PhotoViewer({ folder, place, count, position, onPosition }: Prop
   }, [index, onPosition]);
   const siblings: Siblings = {
     entry: near[at]?.entry,
+    taken: at < 0 ? undefined : photoAt(index)?.taken,
     index,
     count,
     previous: at < 0 ? undefined : near[at - 1],

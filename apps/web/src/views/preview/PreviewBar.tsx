@@ -9,6 +9,12 @@ import { t } from '../../words/words';
 import type { Sibling, Siblings } from './useSiblings';
 import './bar.css';
 
+const TAKEN = new Intl.DateTimeFormat(undefined, {
+  dateStyle: 'medium',
+  timeStyle: 'short',
+  timeZone: 'UTC',
+});
+
 interface Props {
   place: Place;
   entry: Entry | undefined;
@@ -23,7 +29,7 @@ interface Props {
 
 /** The file's name, its position in the folder, and the actions common to all files. */
 export function PreviewBar({ place, entry, siblings, onShow, onLeave, onDownload, ref, children }: Props) {
-  const { index, count, previous, next } = siblings;
+  const { index, count, previous, next, taken } = siblings;
   const position = index < 0 || count === 1 ? '' : t('{index} of {count}', { index: index + 1, count });
   const size = entry && formatSize(entry.size);
   return (
@@ -38,7 +44,9 @@ export function PreviewBar({ place, entry, siblings, onShow, onLeave, onDownload
         <h1>
           <Name>{nameOf(place)}</Name>
         </h1>
-        <p className="soft">{[position, size].filter(Boolean).join(' · ')}</p>
+        <p className="soft">
+          {[taken !== undefined && TAKEN.format(taken), position, size].filter(Boolean).join(' · ')}
+        </p>
       </div>
       <div ref={ref} className="preview-tools" />
       <IconButton label={t('Download this file')} onClick={onDownload}>

@@ -18,6 +18,8 @@ export interface Sibling {
 /** The files that a preview steps through. */
 export interface Siblings {
   entry: Entry | undefined;
+  /** When the open photo was taken: the camera's time, as if it were UTC. */
+  taken?: number | undefined;
   /** The open file's position among them; -1 until known. */
   index: number;
   count: number;

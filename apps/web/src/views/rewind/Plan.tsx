@@ -64,7 +64,7 @@ export function Plan({ place, time: proposed, suspect, isStarting, error, onStar
           )
         }
       />
-      <WhoseChoice value={whose} suspect={suspect} onChoose={setWhose} />
+      <WhoseChoice place={place} value={whose} suspect={suspect} onChoose={setWhose} />
       <section className="rewind-part" aria-label={t('What would change')}>
         <h3>{t('What would change')}</h3>
         <p className="soft" role="status">

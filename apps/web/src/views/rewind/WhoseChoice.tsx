@@ -1,19 +1,23 @@
 import { useQuery } from '@tanstack/react-query';
 import { fetchDevices } from '../../api/account';
 import type { Device, RewindOrder } from '../../api/schema';
+import type { Place } from '../../places/place';
 import { keys } from '../../state/keys';
 import { formatTime, quoted } from '../../text/text';
 import { Choice } from '../../ui/Field';
 import { t } from '../../words/words';
+import { useColleagues } from './useColleagues';
 
-export type Whose = 'own' | 'everyone' | `device:${string}`;
+export type Whose = 'own' | 'everyone' | `device:${string}` | `by:${string}`;
 
 export function orderOf(whose: Whose): RewindOrder {
   if (whose === 'own') return {};
+  if (whose.startsWith('by:')) return { by: whose.slice('by:'.length) };
   return whose === 'everyone' ? { everyone: true } : { device: whose.slice('device:'.length) };
 }
 
 interface Props {
+  place: Place;
   value: Whose;
   /** The device of an alarm, which may be signed out or someone else's. */
   suspect: string | undefined;
@@ -21,11 +25,16 @@ interface Props {
 }
 
 /** Chooses whose changes a rewind undoes. */
-export function WhoseChoice({ value, suspect, onChoose }: Props) {
+export function WhoseChoice({ place, value, suspect, onChoose }: Props) {
   const { data: devices = [] } = useQuery({ queryKey: keys.devices, queryFn: fetchDevices });
+  const colleagues = useColleagues(place);
   const choices: [Whose, string][] = [
     ['own', t('My changes and anyone’s deletions')],
     ['everyone', t('Everyone’s changes')],
+    ...colleagues.map(({ login, name }): [Whose, string] => [
+      `by:${login}`,
+      t('Only the changes by {who}', { who: name ? `${name} (${login})` : login }),
+    ]),
     ...devices.map((device): [Whose, string] => [`device:${device.id}`, describe(device)]),
   ];
   if (suspect !== undefined && !devices.some(({ id }) => id === suspect))
@@ -36,6 +45,7 @@ export function WhoseChoice({ value, suspect, onChoose }: Props) {
       <p className="field-note">
         {value === 'own' && t('Other people’s edits stay.')}
         {value === 'everyone' && t('Other people’s edits are undone too.')}
+        {value.startsWith('by:') && t('Everyone else’s changes stay.')}
         {value.startsWith('device:') && t('Changes from other devices stay.')}
       </p>
     </div>

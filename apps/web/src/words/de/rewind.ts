@@ -84,4 +84,6 @@ export default {
   'A device of {who} seems to have encrypted or deleted at least {count} files':
     'Ein Gerät von {who} hat anscheinend mindestens {count} Dateien verschlüsselt oder gelöscht',
   'an unknown person': 'einer unbekannten Person',
+  'Only the changes by {who}': 'Nur die Änderungen von {who}',
+  'Everyone else’s changes stay.': 'Die Änderungen aller anderen bleiben.',
 };
