@@ -71,6 +71,21 @@ test('the details show size, inherited access, versions and activity', async () 
   await screenshot(page, 'versions-aligned');
 });
 
+test('the details stand beside the list, follow its selection, and go with their item', async () => {
+  await page.goto('/files/Plans');
+  await choose('More folder options', 'Details');
+  await page.getByRole('dialog', { name: 'Plans' }).waitFor();
+  await row(/roof/).getByText('5 B').click();
+  const panel = page.getByRole('dialog', { name: 'roof.txt' });
+  await panel.getByText('All versions').waitFor();
+  const [list, side] = [await page.getByRole('main').boundingBox(), await panel.boundingBox()];
+  expect((list?.x ?? 0) + (list?.width ?? Infinity)).toBeLessThan(side?.x ?? 0);
+  await screenshot(page, 'details-beside');
+  await expectAccessible(page);
+  await page.keyboard.press('Delete');
+  await page.getByRole('dialog').waitFor({ state: 'detached' });
+});
+
 test('documents differ in their icons, and the grouped menu copies a link', async () => {
   const names = ['a.docx', 'b.pdf', 'c.md', 'd.pptx', 'e.xlsx', 'roof.txt'];
   for (const name of names) await home.write(`/Plans/${name}`, '');

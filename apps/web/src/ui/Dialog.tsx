@@ -8,19 +8,23 @@ interface Props {
   title: ReactNode;
   onClose: () => void;
   isWide?: boolean;
-  /** Shown as a panel at the edge of the window. */
+  /** Shown at the edge of the window. In a wide one, the page makes room for it and stays in use. */
   isPanel?: boolean;
   children: ReactNode;
 }
 
-/** A native modal dialog: traps focus, closes on Escape and restores focus. */
+/** Leaves a list enough room beside a panel. */
+const WIDE = '(min-width: 1200px)';
+
+/** A native dialog, which closes on Escape and restores focus. Unless it stands beside the page, it traps focus. */
 export function Dialog({ title, onClose, isWide = false, isPanel = false, children }: Props) {
   const dialog = useRef<HTMLDialogElement>(null);
   const id = useId();
   useEffect(() => {
     const shown = dialog.current;
     const before = document.activeElement;
-    shown?.showModal();
+    if (isPanel && matchMedia(WIDE).matches && document.querySelector('dialog:modal') === null) shown?.show();
+    else shown?.showModal();
     const first = shown?.querySelector<HTMLElement>('[data-first]');
     first?.focus();
     if (first instanceof HTMLInputElement) selectStem(first);
@@ -29,13 +33,13 @@ export function Dialog({ title, onClose, isWide = false, isPanel = false, childr
       // The previously focused element, such as a menu item, may be gone.
       const canRefocus = before instanceof HTMLElement && before.isConnected && before !== document.body;
       const beneath =
-        document.querySelector<HTMLElement>('dialog[open]') ??
+        document.querySelector<HTMLElement>('dialog:modal') ??
         document.querySelector<HTMLElement>('[role=grid]');
       (canRefocus ? before : beneath)?.focus();
     };
-  }, []);
+  }, [isPanel]);
   const closeOutside = (event: MouseEvent) => {
-    if (event.target === dialog.current) onClose();
+    if (event.target === dialog.current && dialog.current.matches(':modal')) onClose();
   };
   return (
     <dialog
@@ -43,6 +47,10 @@ export function Dialog({ title, onClose, isWide = false, isPanel = false, childr
       className={isPanel ? 'dialog dialog-side' : isWide ? 'dialog dialog-wide' : 'dialog'}
       aria-labelledby={id}
       onMouseDown={closeOutside}
+      onKeyDown={({ key, defaultPrevented, currentTarget }) => {
+        // Only a modal dialog is cancelled by the browser.
+        if (key === 'Escape' && !defaultPrevented && !currentTarget.matches(':modal')) onClose();
+      }}
       onCancel={(event) => {
         event.preventDefault();
         onClose();

@@ -65,7 +65,7 @@ export function DetailsPanel({ place, entry, onOpen }: Props) {
           )}
           {entry.kind === 'file' && (
             <Section title={t('Comments')}>
-              <Comments topic={{ file: data.id }} />
+              <Comments key={data.id} topic={{ file: data.id }} />
             </Section>
           )}
           <Section title={t('Activity')}>

@@ -16,7 +16,7 @@ export function FilterField({ label = t('Find in this folder'), text, onText }: 
   useEffect(() => {
     const find = (event: KeyboardEvent) => {
       const isFind = (event.ctrlKey || event.metaKey) && event.key === 'f';
-      if (!isFind || document.querySelector('dialog[open]') !== null) return;
+      if (!isFind || document.querySelector('dialog:modal') !== null) return;
       event.preventDefault();
       field.current?.focus();
       field.current?.select();

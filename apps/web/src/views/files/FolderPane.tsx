@@ -45,10 +45,12 @@ interface Props {
   start: readonly Crumb[];
   /** Extra toolbar buttons, shown next to the add buttons. */
   tools?: (hasSelection: boolean) => ReactNode;
+  /** The open dialog, if the tools open dialogs too. */
+  dialogState?: [FolderDialogRequest | undefined, (dialog: FolderDialogRequest | undefined) => void];
 }
 
 /** A folder's listing, toolbar and actions. */
-export function FolderPane({ place, role, start, tools }: Props) {
+export function FolderPane({ place, role, start, tools, dialogState }: Props) {
   const rights = rightsOf(role);
   const folder = useFolder(place, true);
   const client = useQueryClient();
@@ -56,7 +58,8 @@ export function FolderPane({ place, role, start, tools }: Props) {
   const addUploads = useAddUploads();
   const [order, orderBy, setOrder] = useOrder();
   const [picked, select] = useState(NO_SELECTION);
-  const [dialog, openDialog] = useState<FolderDialogRequest>();
+  const ownDialogState = useState<FolderDialogRequest>();
+  const [dialog, openDialog] = dialogState ?? ownDialogState;
 
   const isAccessible = !isInaccessible(folder.error);
   const known = useSizedEntries(place, isAccessible ? folder.data?.entries : undefined, order.by === 'size');
@@ -102,13 +105,24 @@ export function FolderPane({ place, role, start, tools }: Props) {
     };
   };
 
+  const isAboutNothing =
+    dialog?.what === 'details' &&
+    !isSame(dialog.place, place) &&
+    !entries.some(({ name }) => name === dialog.entry.name);
+
   const list = {
     label: t('Files'),
     rows: shown,
     idOf,
     textOf: ({ name }: Entry) => name,
     selection,
-    onSelect: select,
+    onSelect: (changed: typeof picked) => {
+      select(changed);
+      // The details stand beside the list, and follow its selection.
+      if (dialog?.what !== 'details' || changed.chosen.size !== 1) return;
+      const entry = shown.find(({ id }) => changed.chosen.has(id));
+      if (entry) openDialog({ what: 'details', place: childOf(place, entry.name), entry });
+    },
     onOpen: open,
     onKey,
     actions: actionsOf(chosen),
@@ -191,7 +205,7 @@ export function FolderPane({ place, role, start, tools }: Props) {
       )}
       <FolderDialogs
         folder={place}
-        dialog={dialog}
+        dialog={isAboutNothing ? undefined : dialog}
         onOpen={openDialog}
         onCreated={(id) => select(only(id))}
       />

@@ -14,12 +14,16 @@ import { Button, IconButton } from '../../ui/Button';
 import { Menu } from '../../ui/Menu';
 import { useKeepAction } from '../kept/useKeepAction';
 import type { Crumb } from './Crumbs';
-import { FolderDialogs, type FolderDialogRequest } from './FolderDialogs';
+import type { FolderDialogRequest } from './FolderDialogs';
 import { FolderPane } from './FolderPane';
 import { t } from '../../words/words';
 
 /** A folder that the user owns or that is shared with them. */
 export function FolderView({ place }: { place: Place }) {
+  return <Folder key={`${place.ns ?? ''}:${place.path}`} place={place} />;
+}
+
+function Folder({ place }: { place: Place }) {
   const isOwn = place.ns === undefined;
   const isTop = place.path === '/';
   const shared = useQuery({ queryKey: keys.shared, queryFn: fetchShared, enabled: !isOwn });
@@ -66,31 +70,28 @@ export function FolderView({ place }: { place: Place }) {
   };
   usePaletteActions(name || t('My files'), canShare ? [shareIt, ...more] : more);
   return (
-    <>
-      <FolderPane
-        key={`${place.ns ?? ''}:${place.path}`}
-        place={place}
-        role={role}
-        start={crumbsTo(place, top?.name ?? '…')}
-        tools={(hasSelection) => (
-          <>
-            <Menu actions={canShare && hasSelection ? [shareIt, ...more] : more}>
-              <IconButton label={t('More folder options')}>
-                <EllipsisVertical />
-              </IconButton>
-            </Menu>
-            {/* A selection has its own Share button. */}
-            {canShare && !hasSelection && (
-              <Button onClick={shareIt.run} aria-label={shareIt.label}>
-                <Share2 aria-hidden />
-                <span className="wide-only">{t('Share')}</span>
-              </Button>
-            )}
-          </>
-        )}
-      />
-      <FolderDialogs folder={place} dialog={dialog} onOpen={openDialog} />
-    </>
+    <FolderPane
+      dialogState={[dialog, openDialog]}
+      place={place}
+      role={role}
+      start={crumbsTo(place, top?.name ?? '…')}
+      tools={(hasSelection) => (
+        <>
+          <Menu actions={canShare && hasSelection ? [shareIt, ...more] : more}>
+            <IconButton label={t('More folder options')}>
+              <EllipsisVertical />
+            </IconButton>
+          </Menu>
+          {/* A selection has its own Share button. */}
+          {canShare && !hasSelection && (
+            <Button onClick={shareIt.run} aria-label={shareIt.label}>
+              <Share2 aria-hidden />
+              <span className="wide-only">{t('Share')}</span>
+            </Button>
+          )}
+        </>
+      )}
+    />
   );
 }
 

@@ -63,7 +63,7 @@ export function PaletteKey() {
     const open = (event: globalThis.KeyboardEvent) => {
       if (!(event.ctrlKey || event.metaKey) || event.key.toLowerCase() !== 'k') return;
       event.preventDefault();
-      if (document.querySelector('dialog[open]') === null) setOpen(true);
+      if (document.querySelector('dialog:modal') === null) setOpen(true);
     };
     window.addEventListener('keydown', open);
     return () => window.removeEventListener('keydown', open);

@@ -6,7 +6,7 @@ import { goTo } from '../../places/router';
 export function useSearchKey(view: View) {
   const onKey = useEffectEvent((event: KeyboardEvent) => {
     if (event.key !== '/' || event.ctrlKey || event.metaKey) return;
-    if (document.querySelector('dialog[open], :focus:read-write') !== null) return;
+    if (document.querySelector('dialog:modal, :focus:read-write') !== null) return;
     event.preventDefault();
     goTo(searchFrom(view));
     document.querySelector<HTMLElement>('.finder-box input')?.focus();

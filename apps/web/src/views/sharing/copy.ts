@@ -7,7 +7,7 @@ export async function copyText(text: string): Promise<boolean> {
     const focused = document.activeElement;
     const field = Object.assign(document.createElement('textarea'), { className: 'unseen', value: text });
     // Everything outside the topmost dialog is inert.
-    ([...document.querySelectorAll('dialog[open]')].at(-1) ?? document.body).append(field);
+    ([...document.querySelectorAll('dialog:modal')].at(-1) ?? document.body).append(field);
     field.select();
     // eslint-disable-next-line @typescript-eslint/no-deprecated -- plain HTTP has no other clipboard API
     const isCopied = document.execCommand('copy');
