@@ -75,7 +75,7 @@ test('the details stand beside the list, follow its selection, and go with their
   await page.goto('/files/Plans');
   await choose('More folder options', 'Details');
   await page.getByRole('dialog', { name: 'Plans' }).waitFor();
-  await row(/roof/).getByText('5 B').click();
+  await row(/roof/).click();
   const panel = page.getByRole('dialog', { name: 'roof.txt' });
   await panel.getByText('All versions').waitFor();
   const [list, side] = [await page.getByRole('main').boundingBox(), await panel.boundingBox()];

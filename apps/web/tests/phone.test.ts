@@ -56,6 +56,22 @@ test('a tap opens, a long press selects, and then taps select more', async () =>
   await page.waitForURL(/\/files\/Three/);
 });
 
+test('a notice leaves the actions of a sheet free', async () => {
+  const { api, home } = await cluster.addPerson('ann');
+  await home.mkdir('/One', '/Two');
+  await openInstalled(page, api);
+  await row('One').getByRole('button', { name: 'More' }).tap();
+  await page.getByRole('menuitem', { name: 'Delete' }).tap();
+  await page.locator('.notice').waitFor();
+  await row('Two').getByRole('button', { name: 'More' }).tap();
+  const [sheet, notice] = [
+    await page.getByRole('menu').boundingBox(),
+    await page.locator('.notice').boundingBox(),
+  ];
+  expect((notice?.y ?? Infinity) + (notice?.height ?? 0)).toBeLessThan(sheet?.y ?? 0);
+  await screenshot(page, 'sheet-notice');
+});
+
 test('a start shows the last files before the server answers, and none once the device is signed out', async () => {
   const { api, home } = await cluster.addPerson('ann');
   await home.mkdir('/Known');

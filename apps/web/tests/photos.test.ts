@@ -44,7 +44,8 @@ test('the timeline is ordered by date taken, and is moved through by month, pinc
   await page.getByRole('img', { name: 'newest.png' }).waitFor();
   await swipe(page.locator('.preview-stage'), -200);
   await page.getByRole('img', { name: 'second.png' }).waitFor();
-  await page.getByText('2 of 303').waitFor();
+  await page.getByText('10 Mar 2025 · 2 of 303').waitFor();
+  await screenshot(page, 'photo-date');
   await pinch(page.locator('.picture'), [30, 60, 90]);
   await page.locator('.picture[data-moves]').waitFor();
   await page.goBack();

@@ -126,6 +126,25 @@ test('the chart picks a moment by mouse and keyboard, and the result offers to u
   expect(await ann.home.text('/New/a.txt')).toBe('a');
 });
 
+test('a rewind undoes the changes of one colleague', async () => {
+  const bob = await cluster.addPerson('bob', { name: 'Bob Ray' });
+  await ann.home.mkdir('/Team');
+  for (const name of ['plan', 'minutes']) await ann.home.write(`/Team/${name}.txt`, 'good');
+  const team = new Tree(bob.api, await ann.home.share('/Team', { [bob.login]: 'editor' }));
+  const time = await markSecond();
+  await ann.home.write('/Team/plan.txt', 'better');
+  await team.write('/minutes.txt', 'spoilt');
+  await open('/files/Team');
+  await openDialog();
+  await page.getByLabel('Go back to').fill(time);
+  await page.getByLabel('Changes to undo').selectOption(`Only the changes by Bob Ray (${bob.login})`);
+  await text('/Team/minutes.txt');
+  await screenshot(page, 'rewind-person');
+  await button('Rewind').click();
+  await text('The rewind is finished with 1 change.');
+  expect([await team.text('/plan.txt'), await team.text('/minutes.txt')]).toEqual(['better', 'good']);
+});
+
 test('the folder history leads to a rewind, which goes on when its dialog is closed', async () => {
   await ann.home.write('/a.txt', 'good');
   const time = await markTime();

@@ -57,12 +57,12 @@ export function Dialog({ title, onClose, isWide = false, isPanel = false, childr
       }}
     >
       <div className="dialog-page">
-        <header className="dialog-head">
+        <div className="dialog-head">
           <h2 id={id}>{title}</h2>
           <IconButton label={t('Close')} onClick={onClose}>
             <X />
           </IconButton>
-        </header>
+        </div>
         {children}
       </div>
     </dialog>

@@ -11,7 +11,6 @@ import './bar.css';
 
 const TAKEN = new Intl.DateTimeFormat(undefined, {
   dateStyle: 'medium',
-  timeStyle: 'short',
   timeZone: 'UTC',
 });
 
