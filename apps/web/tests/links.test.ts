@@ -103,7 +103,10 @@ test('a single file is shared with one person, who signs in to open it', async (
   await page.getByRole('row', { name: /roof/ }).click();
   await button('Share').click();
   await shareWith(page, bob.login);
-  await page.getByRole('list', { name: 'People with access' }).getByText('Bob Ray').waitFor();
+  await page
+    .getByRole('list', { name: 'People with access' })
+    .getByText('Bob Ray', { exact: true })
+    .waitFor();
   await screenshot(page, 'share-file');
   await expectAccessible(page);
   const item = await copyWith(button('Copy link for people with access'));
