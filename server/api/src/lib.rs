@@ -19,6 +19,7 @@ mod problem;
 mod recovery;
 mod request;
 mod routes;
+mod scim;
 mod shares;
 mod site;
 mod together;

@@ -116,3 +116,15 @@ pub const EXPORT_OPEN_TIME: Duration = Duration::from_secs(3600);
 pub const INBOX_COUNT_MAX: usize = 100;
 /// The newest files that were shared one by one, of which a search looks through each.
 pub const SEARCHED_FILE_COUNT_MAX: usize = 100;
+/// Resources per page of a SCIM list, and accounts that it fetches at once: at 16 KiB each, they fit into one frame.
+pub const SCIM_PAGE_COUNT_MAX: usize = 500;
+/// A SCIM filter or path, which is tried on every resource.
+pub const SCIM_FILTER_SIZE_MAX: usize = 4096;
+/// Brackets within brackets there. The parser recurses.
+pub const SCIM_FILTER_DEPTH_MAX: usize = 16;
+/// Changes in one PATCH. Entra sends one for each member.
+pub const SCIM_OPERATION_COUNT_MAX: usize = 10_000;
+/// Values of an attribute other than members, and attributes that a request selects.
+pub const SCIM_VALUE_COUNT_MAX: usize = 100;
+/// The locks among which SCIM resources are spread. Two resources that share one are changed in turn.
+pub const SCIM_LOCK_COUNT: usize = 256;

@@ -18,7 +18,7 @@ use crate::files::uploads;
 use crate::problem::{Problem, Reason};
 use crate::request::sub_path::SubPath;
 use crate::request::{cookie, link_key, origin};
-use crate::{pages, routes};
+use crate::{pages, routes, scim};
 
 /// Further protocols on the same address. Their requests pass the same checks as those of the API.
 #[derive(Clone, Copy, Debug)]
@@ -48,7 +48,7 @@ impl Site {
             sub_path: sub_path.clone(),
             describe: extension.describe,
         });
-        let apps = (extension.routes)(&app).with_state(app.clone());
+        let apps = (extension.routes)(&app).with_state(app.clone()).merge(scim::router(app.clone()));
         let router = routes::router(app.clone(), &sub_path).merge(apps).fallback_service(pages);
         Self { app, router, sub_path, is_cookieless: extension.is_cookieless }
     }

@@ -1,0 +1,105 @@
+//! SCIM's users, as people of a roster.
+
+use client::roster::{KnownRoster, RosterPerson, RosterScope};
+use proto::roster::{DirectorySource, PeopleFilter, PersonRecord};
+use serde_json::Value;
+use types::limits::LABEL_SIZE_MAX;
+use types::{Error, Principal};
+
+use super::feed::{Feed, id_of, missing, principal_of, stored};
+use super::filter::Filter;
+use super::patch::Edit;
+use super::refusal::Result;
+use super::schema::ResourceKind::User;
+use super::schema::values;
+
+/// The provider's users among whom are all that pass a filter, by login. An id or a user name is looked up.
+pub async fn candidates(feed: &Feed, filter: Option<&Filter>) -> Result<Vec<PersonRecord>> {
+    let required = |name| filter.and_then(|filter| filter.required(name));
+    let mut found = match (required("id"), required("username")) {
+        (Some(id), _) => Vec::from_iter(fetch(feed, id).await?),
+        (_, Some(name)) => holders(feed, name).await?,
+        _ => feed.visitor.cluster.list_people(&PeopleFilter::default()).await?,
+    };
+    found.retain(|record| feed.source_of(record).is_some());
+    Ok(found)
+}
+
+/// One of the provider's users.
+pub async fn fetch(feed: &Feed, id: &str) -> Result<Option<PersonRecord>> {
+    let Some(Principal::User(login)) = principal_of(id) else { return Ok(None) };
+    Ok(feed.fetch_users(&[login]).await?.pop())
+}
+
+/// Whoever may have this name, from any source.
+async fn holders(feed: &Feed, name: &str) -> Result<Vec<PersonRecord>> {
+    if name.len() > LABEL_SIZE_MAX || name.contains(char::is_control) {
+        return Ok(Vec::new());
+    }
+    let cluster = &feed.visitor.cluster;
+    Ok(cluster.fetch_people(cluster.find_named(name).await?.as_slice()).await?)
+}
+
+/// A user as the provider reads it.
+pub fn resource(feed: &Feed, record: &PersonRecord) -> Value {
+    let id = id_of(&Principal::User(record.info.login.clone()));
+    feed.resource(User, &id, feed.source_of(record).map(attributes).unwrap_or_default(), record.info.created)
+}
+
+/// A leaver is disabled even if the rest of their request is refused.
+fn attributes(source: &DirectorySource) -> Value {
+    let mut attributes = stored(source);
+    if source.is_disabled && attributes["active"] == true {
+        attributes["active"] = false.into();
+    }
+    attributes
+}
+
+/// Creates a user or changes one, and returns the id.
+pub async fn change(feed: &Feed, id: Option<&str>, edit: &Edit) -> Result<String> {
+    let old = match id {
+        Some(id) => Some(fetch(feed, id).await?.ok_or_else(|| missing(User))?),
+        None => None,
+    };
+    let source = old.as_ref().and_then(|record| feed.source_of(record));
+    let mut person = person(&edit.apply(User, source.map(attributes).unwrap_or_default())?, source);
+    person.id = source.map_or_else(|| feed.new_source_id(), |source| source.id.clone());
+    let (mut roster, mut known) = (feed.roster(RosterScope::Changes), KnownRoster::default());
+    if old.as_ref().is_none_or(|record| !record.is_called(&person.user_name)) {
+        known.people = holders(feed, &person.user_name).await?;
+    }
+    known.people.extend(old);
+    roster.people.push(person);
+    let report = feed.reconcile(&roster, &known).await?;
+    // An account that was taken over counts as changed.
+    let logins =
+        report.created.into_iter().map(|(login, _)| login).chain(report.changed).chain(report.disabled);
+    let new = logins.map(|login| id_of(&Principal::User(login))).next();
+    Ok(id.map(str::to_owned).or(new).ok_or_else(|| Error::internal("the user was not created"))?)
+}
+
+/// What an account takes from a user's attributes. Without `active`, it stays as it is.
+fn person(user: &Value, old: Option<&DirectorySource>) -> RosterPerson {
+    fn text(value: &Value) -> Option<&str> {
+        value.as_str().map(str::trim).filter(|text| !text.is_empty())
+    }
+    let (mut person, name) = (RosterPerson::default(), &user["name"]);
+    let parts =
+        Vec::from_iter([&name["givenName"], &name["familyName"]].into_iter().filter_map(text)).join(" ");
+    let emails = values(&user["emails"]).iter().filter(|email| text(&email["value"]).is_some());
+    let email = emails.min_by_key(|email| (email["primary"] != true, email["type"] != "work"));
+    person.user_name = text(&user["userName"]).unwrap_or_default().to_owned();
+    person.name = text(&user["displayName"]).or(text(&name["formatted"])).unwrap_or(&parts).to_owned();
+    person.email = email.and_then(|email| text(&email["value"])).unwrap_or_default().to_owned();
+    person.is_disabled =
+        user["active"].as_bool().map_or(old.is_some_and(|old| old.is_disabled), |is_active| !is_active);
+    (person.details, person.place) = (user.to_string(), "the user".to_owned());
+    person
+}
+
+/// Disables the account and frees its user name. Its files stay.
+pub async fn remove(feed: &Feed, id: &str) -> Result<()> {
+    let mut known = KnownRoster::default();
+    known.people.push(fetch(feed, id).await?.ok_or_else(|| missing(User))?);
+    feed.reconcile(&feed.roster(RosterScope::Complete), &known).await.map(drop)
+}
