@@ -80,6 +80,18 @@ pub struct RosterPerson {
     pub place: String,
 }
 
+impl RosterPerson {
+    /// Empties a name or an address that could not be stored, so that it keeps nobody out, and says why.
+    pub fn drop_unfit_details(&mut self) -> Vec<Error> {
+        let blank = || Self { user_name: "any".to_owned(), ..Self::default() };
+        let name =
+            plan::check(&Self { name: self.name.clone(), ..blank() }).inspect_err(|_| self.name.clear());
+        let email =
+            plan::check(&Self { email: self.email.clone(), ..blank() }).inspect_err(|_| self.email.clear());
+        [name, email].into_iter().filter_map(Result::err).map(|e| e.context(&self.place)).collect()
+    }
+}
+
 /// A group in a directory.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]

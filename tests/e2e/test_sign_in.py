@@ -9,6 +9,8 @@ import requests
 
 from harness import ROOT, eventually
 from harness.provider import Provider
+from harness.scim import Scim
+from harness.web_api import expect
 
 pytestmark = pytest.mark.slow
 
@@ -130,3 +132,29 @@ def test_the_web_app_signs_in_through_the_provider(cluster, provider):
     assert destination("//example.org") == f"{cluster.web}/", "redirects stay within the application"
     stray = new_browser().get(f"{api}/sign-in/return?code=x&state=y")
     assert "begin again" in stray.text, "a callback without a pending sign-in is refused"
+
+
+def test_a_directorys_former_names_lead_nowhere(cluster, sandbox, work):
+    provider = Provider(sandbox)
+    settings = f'[sign_in]\nissuer = "{provider.issuer}"\nclient_id = "cloudsync"\nlogin_claim = "upn"\n'
+    (work / "sign-in.toml").write_text(settings)
+    cluster.up("--sign-in", "sign-in.toml")
+    cluster.create_account("bob")
+    scim = Scim(cluster)
+    renaming = {"op": "replace", "path": "userName", "value": "o'brien"}
+    expect(scim.patch(f"/Users/{scim.add_user('ann')}", renaming), 200)
+    scim.add_group("board")
+    provider.claims = {"sub": "8", "upn": "ann"}
+    assert "somebody else's name" in sign_in_with_browser(cluster, "namesake")[1]
+    provider.claims = {"sub": "7", "upn": "O'Brien", "groups": ["board"]}
+    assert sign_in_with_browser(cluster, "ann")[0] == 0
+    assert cluster.acting_as("ann").json("whoami")["login"] == "ann"
+    assert cluster.admin.json("group", "members", "board") == [], "only the directory fills its groups"
+
+    rules = cluster.admin.with_options("admin", "rules", "set")
+    bob = cluster.sign_in("bob")
+    assert "lock out every administrator" in rules.refusal("--single-sign-on", "required", "--yes")
+    cluster.admin("group", "add", "cloudsync-administrators", "ann")
+    assert rules.json("--single-sign-on", "required", "--yes")["without_provider"].count("bob") == 1
+    assert "only single sign-on" in bob.refusal("ls", "/")
+    assert cluster.acting_as("ann")("ls", "/")

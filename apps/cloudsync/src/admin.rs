@@ -128,6 +128,11 @@ pub async fn run(session: &Session, command: Admin, format: Format) -> exit::Res
             Ok(protection::verify_audit(session, anchor.as_deref()).await?)
         }
         Admin::User(command) => people::user(session, command, format).await,
+        Admin::Team(command) => people::team(session, command).await,
+        Admin::Service(command) => people::service(session, command).await,
+        Admin::Rules(command) => people::rules(session, command).await,
+        Admin::Link(command) => people::links(session, command).await,
+        Admin::Directory(command) => people::directory(session, command).await,
         Admin::Tenant(command) => people::tenant(session, command).await,
         Admin::Audit(request) => people::audit(session, request).await,
         Admin::BreakGlass(request) => people::break_glass(session, request).await,

@@ -11,6 +11,7 @@ mod lan;
 mod locks;
 mod moment;
 mod mount;
+mod organisation;
 mod people;
 mod plan;
 mod preview;
@@ -51,10 +52,11 @@ pub use lan::LanArgs;
 pub use locks::LockCommand;
 pub use moment::MomentArgs;
 pub use mount::MountArgs;
+pub use organisation::{AdminDirectory, AdminLink, AdminRules, AdminService, AdminTeam, RuleChanges};
 pub use people::{
     AccessCommand, AdminTenant, AdminUser, AuditCommand, AuditRequest, BreakGlassRequest, CodesCommand,
-    DeviceCommand, DeviceSelector, GroupCommand, LoginRequest, LoginTarget, PasswordArgs, Quota,
-    TokenCommand, bytes,
+    DeviceCommand, DeviceSelector, GroupCommand, ImportRequest, LoginRequest, LoginTarget, PasswordArgs,
+    Quota, TokenCommand, bytes,
 };
 pub use plan::PlanArgs;
 pub use preview::ExtractArgs;

@@ -10,10 +10,13 @@ mod browser;
 mod devices;
 mod export;
 mod group;
+mod import;
 mod key;
 mod link;
 mod login;
+mod organisation;
 mod report;
+mod rules;
 mod share;
 mod webhook;
 
@@ -24,8 +27,10 @@ use types::{Error, hex};
 
 use ask::{ask, prompt_hidden};
 
+pub use self::rules::rules;
 pub use accounts::{audit, audit_listing, break_glass, tenant, user};
 pub use login::login;
+pub use organisation::{directory, links, service, team};
 
 use crate::args::{CodesCommand, Command, PasswordArgs};
 use crate::exit::{self, Failure};
@@ -67,7 +72,7 @@ async fn whoami(session: &Session) -> exit::Result<Outcome> {
         return Ok(Outcome::ok(identity.clone(), json!({ "identity": identity })));
     };
     let account = session.cluster.fetch_account(login).await?;
-    let used = accounts::used(session).await.get(login).copied();
+    let used = report::used(session).await.get(login).copied();
     let (text, json) = accounts::describe(session, &account, used).await;
     Ok(Outcome::ok(text, json))
 }

@@ -124,9 +124,7 @@ pub const AUDIT_SCAN_COUNT_MAX: usize = 20_000;
 pub const OFFER_COUNT_MAX: usize = 500;
 /// Notices in a digest. The inbox has the rest.
 pub const DIGEST_COUNT_MAX: usize = 50;
-/// People whom directories may disable per period, unless the tenant's rules say otherwise.
-pub const REMOVAL_COUNT_DEFAULT: u32 = 20;
-/// That period, and how long an administrator's consent to more lasts.
+/// The period in which a directory's removals are counted, and how long an administrator's consent to more lasts.
 pub const REMOVAL_PERIOD_MS: u64 = 3600 * 1000;
 /// Entries per page of a user's accessible namespaces.
 pub const REACH_PAGE_COUNT_MAX: usize = 1_000;

@@ -7,6 +7,7 @@ mod growth;
 mod holds;
 mod locks;
 mod objects;
+mod organisation;
 mod people;
 mod provider;
 mod push;

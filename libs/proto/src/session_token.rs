@@ -232,7 +232,8 @@ mod tests {
     #[test]
     fn a_session_token_is_revoked_through_its_holder_and_groups() {
         let group = About::Group(TenantId(2), GroupName::parse("design").unwrap());
-        let want = [About::Account(Login::parse("ann").unwrap()), About::Device(DeviceId(3)), group];
+        let rules = About::sessions_of(TenantId(2), false);
+        let want = [About::Account(Login::parse("ann").unwrap()), About::Device(DeviceId(3)), rules, group];
         assert_eq!(pass().subjects().collect::<Vec<_>>(), want);
         assert_eq!(pass().identity().to_string(), "user/ann");
     }

@@ -15,6 +15,8 @@ pub struct Person {
     pub subject: Subject,
     /// The login name, or why the claim is not a valid one.
     pub login: Result<Login>,
+    /// The claim that names them, as it was sent; empty if it does not count.
+    pub user_name: String,
     /// Full name; may be empty.
     pub name: String,
     /// Email address; may be empty.
@@ -70,9 +72,11 @@ pub(super) fn person(claims: &Value, config: &ProviderConfig) -> Result<Person> 
         ))),
         name => Login::parse(name).map_err(|e| e.context(source(claim))),
     };
+    let is_usable = (claim != EMAIL || is_verified) && label(text(claim)) == text(claim);
+    let user_name = if is_usable { text(claim).to_owned() } else { String::new() };
     let groups = groups(claims, &config.groups_claim);
     let subject = Subject { issuer: config.issuer.clone(), id: id.to_owned() };
-    Ok(Person { subject, login, name: label(text("name")), email: label(text(EMAIL)), groups })
+    Ok(Person { subject, login, user_name, name: label(text("name")), email: label(text(EMAIL)), groups })
 }
 
 /// Describes the source of a name, for error messages.

@@ -196,7 +196,8 @@ impl Files {
         self.audit_log.note_reads(caller, (id, "file.read"), reads).await
     }
 
-    /// Opens a page of all versions in a folder, or in a trash entry. That is for those who could restore it.
+    /// Opens a page of all versions in a folder, or in a trash entry. That is for those who could restore it, and for
+    /// an administrator who may read it.
     pub(super) async fn export_files(
         &self,
         caller: &Caller,
@@ -207,8 +208,9 @@ impl Files {
             let scope = Scope::of(namespace::head(state, view.namespace)?.tenant);
             Ok((seq, scope, namespace::list_versions_below(state, &request)?))
         };
-        let (seq, scope, (found, next)) =
-            self.server.ask_namespace(caller, Privilege::Edit, view, list).await?;
+        let is_administrator = authorize(caller.who(), Action::AdministerCluster).is_ok();
+        let privilege = if is_administrator { Privilege::Read } else { Privilege::Edit };
+        let (seq, scope, (found, next)) = self.server.ask_namespace(caller, privilege, view, list).await?;
         let top = match top {
             Top::Path(path) if path.is_root() => String::new(),
             Top::Path(path) => path.to_string(),

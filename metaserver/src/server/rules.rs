@@ -8,6 +8,7 @@ use proto::organisation::{
 use proto::people::PeopleChange;
 use proto::roster::PersonRecord;
 use tree::namespace;
+use types::limits::GATEWAY_CACHE_AGE_MAX;
 use types::{Error, Principal, Result, TenantId};
 
 use super::audit::actor;
@@ -47,10 +48,18 @@ pub(super) async fn set(
     if rules.is_provider_only {
         check_way_in(server, (tenant, &rules), has_provider).await?;
     }
+    let group = server.group(server.tenant_partition(tenant))?;
+    let old = server.read_newest(&group, move |state| namespace::fetch_rules(state, tenant)).await?.0;
+    let concerns_buckets = old.forbids_public_buckets || rules.forbids_public_buckets;
     let (partition, change) =
         (server.tenant_partition(tenant), OrganisationChange::SetRules(tenant, Box::new(rules)));
     let changed = server.change_people(partition, actor(caller), PeopleChange::Organise(change)).await?;
-    revoker.publish_revocations(partition, &changed).await.map(drop)
+    revoker.publish_revocations(partition, &changed).await?;
+    if concerns_buckets {
+        // Anonymous readers have no session to end.
+        net::without_permit(env::time::sleep(GATEWAY_CACHE_AGE_MAX)).await?;
+    }
+    Ok(())
 }
 
 async fn check_way_in(

@@ -26,6 +26,7 @@ mod level;
 mod links;
 mod malformed;
 mod objects;
+mod organisation;
 mod people;
 mod provider;
 mod push;

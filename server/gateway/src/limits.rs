@@ -12,9 +12,6 @@ pub const GATEWAY_SESSION_COUNT_MAX: usize = 256;
 pub const GATEWAY_BUCKET_COUNT_MAX: usize = 1024;
 /// How long a gateway caches a rejected access key, since clients retry persistently.
 pub const GATEWAY_REJECTION_CACHE_TIME: Duration = Duration::from_secs(10);
-/// How long a gateway caches the bucket and key data that it uses for authorization. A new policy takes up to
-/// this long to reach other gateways.
-pub const GATEWAY_CACHE_AGE_MAX: Duration = Duration::from_secs(1);
 /// Maximum number of event notifications awaiting delivery.
 pub const EVENT_QUEUE_COUNT_MAX: usize = 10_000;
 /// Maximum number of delivery attempts per event.

@@ -15,14 +15,13 @@ use proto::cluster::FetchMap;
 use proto::map::{ROOT, Role};
 use proto::namespace::Done;
 use proto::objects::ObjectOp;
+use types::limits::GATEWAY_CACHE_AGE_MAX;
 use types::limits::GATEWAY_DEADLINE;
 use types::{Error, ErrorCode, ErrorKind, Login, NamespaceName, Result};
 
 use crate::config::Config;
 use crate::limits::BUCKET_COUNT_MAX;
-use crate::limits::{
-    GATEWAY_BUCKET_COUNT_MAX, GATEWAY_CACHE_AGE_MAX, GATEWAY_REJECTION_CACHE_TIME, GATEWAY_SESSION_COUNT_MAX,
-};
+use crate::limits::{GATEWAY_BUCKET_COUNT_MAX, GATEWAY_REJECTION_CACHE_TIME, GATEWAY_SESSION_COUNT_MAX};
 
 /// Runs an idempotent operation on a bucket: `with_bucket!(session, &name, bucket => future)`. If the cached
 /// bucket is gone, looks it up once more, since the name may have been reused.

@@ -38,7 +38,7 @@ const KEEPING: [Mutant; 4] =
 
 /// Bugs that random runs are too short or too gentle to expose, each with its scenario test: crate, target
 /// and name.
-const SCENARIOS: [(Mutant, [&str; 4]); 68] = [
+const SCENARIOS: [(Mutant, [&str; 4]); 69] = [
     (Mutant::RuleOnlyWhenMade, ["metaserver", "--lib", "--", "a_tighter_rule_stops_an_old_link"]),
     (Mutant::RestoredAlone, ["sim", "--lib", "--", "machines_restore_the_same_rows_as_one"]),
     (Mutant::PrunedUnmarked, ["sim", "--lib", "--", "a_node_that_misses_marks_has_nothing_pruned"]),

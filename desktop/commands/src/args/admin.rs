@@ -9,6 +9,7 @@ use proto::certificates::Which;
 use types::{ChunkId, Identity, NamespaceName, TokenId};
 
 use super::backup::AdminBackup;
+use super::organisation::{AdminDirectory, AdminLink, AdminRules, AdminService, AdminTeam};
 use super::people::{AdminTenant, AdminUser, AuditRequest, BreakGlassRequest};
 use super::plan::PlanArgs;
 use super::protection::{AdminArchive, AdminHold, AdminProtection};
@@ -86,6 +87,21 @@ pub enum Admin {
     /// Manage user accounts
     #[command(subcommand)]
     User(AdminUser),
+    /// Manage folders that the organisation owns
+    #[command(subcommand)]
+    Team(AdminTeam),
+    /// Manage accounts for applications
+    #[command(subcommand)]
+    Service(AdminService),
+    /// Set what people may do
+    #[command(subcommand)]
+    Rules(AdminRules),
+    /// List and revoke everybody's links
+    #[command(subcommand)]
+    Link(AdminLink),
+    /// Feed people and groups from LDAP or SCIM
+    #[command(subcommand)]
+    Directory(AdminDirectory),
     /// Manage tenants: sets of accounts with their own encryption keys
     #[command(subcommand)]
     Tenant(AdminTenant),

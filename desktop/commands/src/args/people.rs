@@ -66,6 +66,8 @@ pub enum LoginTarget {
 fn login_target(text: &str) -> Result<LoginTarget, String> {
     match login(text) {
         Err(_) if text.contains([':', '/']) => Ok(LoginTarget::Address(text.to_owned())),
+        // A directory's name, such as o'brien.
+        Err(_) if text.contains(char::is_alphanumeric) => Ok(LoginTarget::Login(Login::derived(text, 0))),
         parsed => parsed.map(LoginTarget::Login),
     }
 }
@@ -157,9 +159,18 @@ pub enum GroupCommand {
     List,
     /// Create a group
     Create {
+        /// What people call it; commands use a short form, such as domain-users for "Domain Users"
+        #[arg(value_parser = label)]
+        group: String,
+    },
+    /// Change what people call a group; its short name stays
+    Rename {
         /// Name of the group
         #[arg(value_parser = group)]
         group: GroupName,
+        /// What people call it from now on
+        #[arg(value_parser = label)]
+        label: String,
     },
     /// Delete a group; its members lose the access it gave them
     Delete {
@@ -311,6 +322,8 @@ pub enum AdminUser {
     },
     /// List accounts
     List,
+    /// List guests, and who has invited them
+    Guests,
     /// Show an account and the namespaces it can access
     Show {
         /// Login name
@@ -322,6 +335,26 @@ pub enum AdminUser {
         /// Login name
         #[arg(value_parser = login)]
         login: Login,
+    },
+    /// Disable an account, and give all that it owns to a successor; its links end
+    HandOver {
+        /// Login name
+        #[arg(value_parser = login)]
+        login: Login,
+        /// Login name of the successor
+        #[arg(long, value_name = "LOGIN", value_parser = login)]
+        to: Login,
+        /// Apply the change; by default, only preview it
+        #[arg(long)]
+        yes: bool,
+    },
+    /// Give a person another name to sign in with; commands keep using the login
+    Rename {
+        /// Login name
+        #[arg(value_parser = login)]
+        login: Login,
+        /// Any text, such as o'brien
+        name: String,
     },
     /// Make a guest a full member, who has storage and can share
     Promote {
@@ -389,10 +422,23 @@ pub enum AdminUser {
     /// Write all accounts as CSV: login,name,email,tenant,quota,state
     Export,
     /// Create accounts from CSV with the columns of `export`; nothing is imported if any line is invalid
-    Import {
-        /// CSV file, or `-` for standard input
-        file: PathBuf,
-    },
+    Import(ImportRequest),
+}
+
+/// Arguments of `admin user import`.
+#[derive(Clone, Debug, Args)]
+pub struct ImportRequest {
+    /// CSV file, or `-` for standard input
+    pub file: PathBuf,
+    /// Also change the accounts that exist; an empty cell keeps its value
+    #[arg(long)]
+    pub update: bool,
+    /// Like --update, and disable whoever came from an earlier list and is missing
+    #[arg(long)]
+    pub complete: bool,
+    /// Only show what would change
+    #[arg(long)]
+    pub dry_run: bool,
 }
 
 /// A limit, or none.
@@ -421,6 +467,9 @@ pub struct AuditRequest {
     /// Show only actions by this identity, such as user/ann
     #[arg(long, value_name = "WHO")]
     pub actor: Option<String>,
+    /// Show only entries that contain all these words, in any case
+    #[arg(long, value_name = "WORDS")]
+    pub search: Option<String>,
 }
 
 /// Commands of `admin audit`.
@@ -450,7 +499,13 @@ pub fn login(text: &str) -> Result<Login, String> {
     Login::parse(text).map_err(message)
 }
 
-fn group(text: &str) -> Result<GroupName, String> {
+fn label(text: &str) -> Result<String, String> {
+    let text = text.strip_prefix("group/").unwrap_or(text).trim();
+    if text.is_empty() { Err("it cannot be empty".to_owned()) } else { Ok(text.to_owned()) }
+}
+
+/// Parses a group's short name.
+pub fn group(text: &str) -> Result<GroupName, String> {
     GroupName::parse(text.strip_prefix("group/").unwrap_or(text)).map_err(message)
 }
 
@@ -485,12 +540,17 @@ mod tests {
 
     #[test]
     fn sizes_parse_in_their_printed_form() {
-        for (text, want) in
-            [("0", 0), ("512", 512), ("10GB", 10_000_000_000), ("1 kB", 1000), ("2t", 2_000_000_000_000)]
-        {
+        for (text, want) in [
+            ("0", 0),
+            ("1.5GB", 1_500_000_000),
+            ("512", 512),
+            ("10GB", 10_000_000_000),
+            ("1 kB", 1000),
+            ("2t", 2_000_000_000_000),
+        ] {
             assert_eq!(bytes(text), Ok(want), "{text}");
         }
-        for bad in ["", "GB", "-1", "1.5GB", "10XB", "99999999999TB"] {
+        for bad in ["", "GB", "-1", "1.500GB", "1.5", "10XB", "99999999999TB"] {
             assert!(bytes(bad).is_err(), "{bad}");
         }
         assert_eq!(quota("none"), Ok(Quota(None)));

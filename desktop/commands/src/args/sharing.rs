@@ -14,7 +14,7 @@ use super::values::{Remote, RemoteOrLocal, duration, namespace_ref, remote, remo
 /// Arguments of `share`.
 #[derive(Clone, Debug, Args)]
 pub struct ShareRequest {
-    /// Folder to share, in the cluster or in a synced folder
+    /// Folder or file to share, in the cluster or in a synced folder
     #[arg(value_parser = remote_or_local())]
     pub path: RemoteOrLocal,
     /// Login names, confirmed email addresses, or group/NAME
@@ -32,6 +32,9 @@ pub struct ShareRequest {
     /// Do not inherit access from parent folders
     #[arg(long)]
     pub only: bool,
+    /// A message for the new members' emails
+    #[arg(long, default_value = "", hide_default_value = true)]
+    pub message: String,
 }
 
 /// Arguments of `unshare`.

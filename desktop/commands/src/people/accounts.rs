@@ -1,22 +1,22 @@
 //! Administration of accounts, tenants and the audit log.
 
-use std::collections::BTreeMap;
-use std::io::Read;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
-use client::read_named_file;
+use client::roster::to_csv;
 use device::Session;
 use proto::accounts::{AccountChange, AccountInfo, CreateAccount, login_slot};
-use proto::audit::{AuditEvent, BreakGlass};
+use proto::audit::{AuditEvent, AuditFilter, BreakGlass};
 use proto::keys::{CreateTenant, ListKeys};
 use proto::provider::{FindSubject, Subject};
 use serde_json::{Value, json};
 use types::limits::LEADER_ATTEMPT_TIMEOUT;
-use types::{Error, Login, Principal, Result, TenantId, counted, decode_text_file};
+use types::{Error, Login, Millis, Principal, Result, TenantId, printable};
 
 use super::ask::read_password;
-use super::report::{account_json, account_text, audit_event_json, enforcement_json, quota_text, state_word};
-use super::table::{from_csv, to_csv};
+use super::report::{
+    account_json, account_text, audit_event_json, enforcement_json, quota_text, state_word, used,
+};
+use super::{import, organisation};
 use crate::args::{AdminTenant, AdminUser, AuditRequest, BreakGlassRequest, Quota};
 use crate::exit::{self, Failure};
 use crate::output::{Format, Outcome, Table, size, time, write_out};
@@ -42,15 +42,13 @@ pub async fn user(session: &Session, command: AdminUser, format: Format) -> exit
             create(session, CreateAccount { login, tenant, name, email, password, quota }, out).await
         }
         AdminUser::List => list(session).await,
-        AdminUser::Show { login } => {
-            let account = cluster.fetch_account(&login).await?;
-            let used = used(session).await.get(&login).copied();
-            let reached = cluster.list_reach(&Principal::User(login)).await?;
-            let names: Vec<String> =
-                reached.iter().map(|found| format!("{} (id:{})", found.name, found.id)).collect();
-            let (text, mut json) = describe(session, &account, used).await;
-            json["reach"] = reached.iter().map(|found| found.id.0).collect();
-            Ok(Outcome::ok(format!("{text}\n  can use    {}", names.join(", ")), json))
+        AdminUser::Guests => organisation::guests(session).await,
+        AdminUser::Show { login } => show(session, login).await,
+        AdminUser::HandOver { login, to, yes } => organisation::hand_over(session, &login, &to, yes).await,
+        AdminUser::Rename { login, name } => {
+            cluster.rename_person(&login, &name).await?;
+            let text = format!("{login} signs in as {}", printable(&name));
+            Ok(Outcome::ok(text, json!({ "login": login.as_str(), "user_name": name })))
         }
         AdminUser::Disable { login } => {
             change(&login, AccountChange::Disable, format!("{login} cannot sign in any more")).await
@@ -112,8 +110,31 @@ pub async fn user(session: &Session, command: AdminUser, format: Format) -> exit
             }
             Ok(Outcome::ok("", accounts.iter().map(|account| account_json(account, None)).collect()))
         }
-        AdminUser::Import { file } => import(session, &file).await,
+        AdminUser::Import(request) => import::import(session, request).await,
     }
+}
+
+async fn show(session: &Session, login: Login) -> exit::Result<Outcome> {
+    let cluster = &session.cluster;
+    let (account, used) = (cluster.fetch_account(&login).await?, used(session).await.get(&login).copied());
+    let (mut text, mut json) = describe(session, &account, used).await;
+    match cluster.fetch_person(&login).await {
+        Err(e) if e.is_unknown_method() => {}
+        person => {
+            let person = person?;
+            let source = person.profile.source.as_ref().map(|source| source.feed.to_string());
+            if person.user_name() != login.as_str() {
+                text += &format!("\n  user name  {}", printable(person.user_name()));
+            }
+            text.extend(source.iter().map(|source| format!("\n  from       {source}")));
+            (json["user_name"], json["source"]) = (person.user_name().into(), source.into());
+        }
+    }
+    let reached = cluster.list_reach(&Principal::User(login)).await?;
+    let names: Vec<String> =
+        reached.iter().map(|found| format!("{} (id:{})", found.name, found.id)).collect();
+    json["reach"] = reached.iter().map(|found| found.id.0).collect();
+    Ok(Outcome::ok(format!("{text}\n  can use    {}", names.join(", ")), json))
 }
 
 /// Links an account to a provider subject, regardless of its name there.
@@ -146,18 +167,6 @@ async fn list(session: &Session) -> exit::Result<Outcome> {
     }
     let json = accounts.iter().map(|account| account_json(account, used(account)));
     Ok(Outcome::ok(table.render(), json.collect()))
-}
-
-/// Bytes owned by each user, as far as the caller can see.
-pub async fn used(session: &Session) -> BTreeMap<Login, u64> {
-    let mut used = BTreeMap::new();
-    // Accounts are still listed if usage is unavailable.
-    for namespace in session.cluster.list_namespaces().await.unwrap_or_default() {
-        if let Ok(Principal::User(login)) = Principal::parse(&namespace.owner) {
-            *used.entry(login).or_default() += namespace.bytes;
-        }
-    }
-    used
 }
 
 /// An account as text and JSON. Where a quota bounds its history, that is shown too, if it is quickly measured.
@@ -214,43 +223,6 @@ async fn create(session: &Session, new: CreateAccount, out: Option<PathBuf>) -> 
     Ok(outcome)
 }
 
-async fn import(session: &Session, file: &Path) -> exit::Result<Outcome> {
-    let bytes = if file == Path::new("-") {
-        let mut bytes = Vec::new();
-        std::io::stdin().read_to_end(&mut bytes).map_err(|e| Error::from(e).context("standard input"))?;
-        bytes
-    } else {
-        read_named_file(&*session.env.disk, file).map_err(|e| Error::from(e).context(file.display()))?
-    };
-    let accounts = decode_text_file(&bytes).and_then(|text| from_csv(&text));
-    let accounts = accounts.map_err(|e| Failure::usage(e.context(file.display())))?;
-    let (mut created, mut warnings) = (Vec::new(), Vec::new());
-    for new in accounts {
-        let login = new.login.clone();
-        match session.cluster.create_account(new).await {
-            Ok(done) => created.push((login, done.password.unwrap_or_default())),
-            Err(e) if e.is_transient() => {
-                return Err(e
-                    .context(format!("{login}: run the import again; existing accounts are kept"))
-                    .into());
-            }
-            Err(e) => warnings.push(format!("{login}: {}", e.message())),
-        }
-    }
-    let lines: Vec<String> = created.iter().map(|(login, password)| format!("{login} {password}")).collect();
-    let json = json!({
-        "created": created.iter().map(|(login, password)| json!({ "login": login.as_str(), "password": password })).collect::<Vec<_>>(),
-        "failures": warnings,
-    });
-    let text = format!("created {}\n{}", counted(created.len() as u64, "account"), lines.join("\n"));
-    let mut outcome = Outcome::ok(text, json);
-    if !warnings.is_empty() {
-        outcome.exit = exit::Exit::Error;
-    }
-    outcome.warnings = warnings;
-    Ok(outcome)
-}
-
 /// Runs an `admin tenant` subcommand.
 pub async fn tenant(session: &Session, command: AdminTenant) -> exit::Result<Outcome> {
     match command {
@@ -277,10 +249,11 @@ pub async fn tenant(session: &Session, command: AdminTenant) -> exit::Result<Out
 
 /// Shows the audit log.
 pub async fn audit(session: &Session, request: AuditRequest) -> exit::Result<Outcome> {
-    let now = session.env.clock.wall();
+    let (now, mut filter) = (session.env.clock.wall(), AuditFilter::default());
+    filter.text = request.search.unwrap_or_default();
+    filter.since = request.since.map(|since| Millis(now.0.saturating_sub(since.as_millis() as u64)));
     let is_selected = |event: &AuditEvent| {
-        request.since.is_none_or(|since| now.since(event.time) <= since.as_millis() as u64)
-            && request.actor.as_ref().is_none_or(|actor| event.actor.who == *actor)
+        filter.matches(event) && request.actor.as_ref().is_none_or(|actor| event.actor.who == *actor)
     };
     let events: Vec<AuditEvent> =
         session.cluster.list_audit_events().await?.into_iter().filter(is_selected).collect();

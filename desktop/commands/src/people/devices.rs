@@ -23,7 +23,7 @@ pub async fn device(session: &Session, command: DeviceCommand) -> exit::Result<O
     match command {
         DeviceCommand::List { user } => {
             let login = user.map_or_else(|| session.login().cloned(), Ok)?;
-            devices(session, &login, DeviceKind::Device).await
+            devices(session, &login, &[DeviceKind::Device]).await
         }
         DeviceCommand::Remove { device, with_made, user } => {
             let login = user.map_or_else(|| session.login().cloned(), Ok)?;
@@ -41,7 +41,7 @@ pub async fn device(session: &Session, command: DeviceCommand) -> exit::Result<O
 pub async fn token(session: &Session, command: TokenCommand) -> exit::Result<Outcome> {
     let login: Login = session.login()?.clone();
     let (name, role, namespaces, valid, out) = match command {
-        TokenCommand::List => return devices(session, &login, DeviceKind::Token).await,
+        TokenCommand::List => return devices(session, &login, &[DeviceKind::Token]).await,
         TokenCommand::Revoke { id } => return remove(session, &login, Some(DeviceId(id))).await,
         TokenCommand::Create { name, role, namespaces, valid, out } => (name, role, namespaces, valid, out),
     };
@@ -63,18 +63,18 @@ pub async fn token(session: &Session, command: TokenCommand) -> exit::Result<Out
 }
 
 /// Lists a user's devices, tokens or keys.
-pub async fn devices(session: &Session, login: &Login, kind: DeviceKind) -> exit::Result<Outcome> {
+pub async fn devices(session: &Session, login: &Login, kinds: &[DeviceKind]) -> exit::Result<Outcome> {
     let (all, scopes) =
         (session.cluster.list_devices(login).await?, session.cluster.fetch_scopes(login).await?);
     let is_app = |device: &DeviceInfo| scopes.find(device.id).is_some_and(|scope| scope.is_app);
     let maker = |device: &DeviceInfo| scopes.find(device.id)?.makers.last().map(|id| id.0);
-    let opens = |device: &DeviceInfo| match (&device.bounds, kind) {
+    let opens = |device: &DeviceInfo| match (&device.bounds, device.kind) {
         (bounds, _) if !bounds.namespaces.is_empty() => "chosen folders",
         (_, DeviceKind::Key) => "all buckets",
         (bounds, _) if bounds.role.is_some() || is_app(device) => "files",
         _ => "whole account",
     };
-    let devices: Vec<DeviceInfo> = all.into_iter().filter(|device| device.kind == kind).collect();
+    let devices: Vec<DeviceInfo> = all.into_iter().filter(|device| kinds.contains(&device.kind)).collect();
     let mut table = Table::new(&["id", "name", "since", "last used", "ends", "at most", "opens", "made by"]);
     for device in &devices {
         table.row([

@@ -14,8 +14,8 @@ use proto::shares::ReachedNamespace;
 use serde_json::{Value, json};
 use types::{Error, ErrorKind, GroupName, Login, Path, Principal, Result, TenantId, counted};
 
-use super::accounts::used;
 use super::link::link_json;
+use super::report::used;
 use super::report::{account_json, audit_event_json, device_json, reached_json};
 use crate::exit;
 use crate::files::download_outcome;

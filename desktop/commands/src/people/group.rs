@@ -2,8 +2,9 @@
 
 use device::Session;
 use proto::groups::{GroupChange, GroupChanged};
+use proto::roster::GroupProfile;
 use serde_json::json;
-use types::{Principal, TenantId, counted};
+use types::{Principal, TenantId, counted, printable};
 
 use super::report::enforcement_json;
 use crate::args::GroupCommand;
@@ -19,16 +20,26 @@ pub async fn group(session: &Session, command: GroupCommand) -> exit::Result<Out
     };
     match command {
         GroupCommand::List => {
-            let groups = cluster.list_groups(tenant).await?;
-            let mut table = Table::new(&["name", ">members", "created"]);
-            for group in &groups {
-                table.row([group.name.to_string(), group.member_count.to_string(), time(group.created)]);
+            let groups = cluster.list_group_profiles(tenant).await?;
+            let mut table = Table::new(&["name", ">members", "created", "called", "from"]);
+            let source =
+                |profile: &GroupProfile| profile.source.as_ref().map(|source| source.feed.to_string());
+            for (group, profile) in &groups {
+                let (label, source) = (profile.label.clone(), source(profile).unwrap_or_default());
+                table.row([
+                    group.name.to_string(),
+                    group.member_count.to_string(),
+                    time(group.created),
+                    label,
+                    source,
+                ]);
             }
-            let json = groups.iter().map(|group| {
+            let json = groups.iter().map(|(group, profile)| {
+                let label = if profile.label.is_empty() { group.name.as_str() } else { &profile.label };
                 let (name, members) = (group.name.as_str(), group.member_count);
-                json!({ "name": name, "members": members, "created_ms": group.created.0 })
+                json!({ "name": name, "members": members, "created_ms": group.created.0, "label": label, "source": source(profile) })
             });
-            Ok(Outcome::ok(table.render(), json.collect()))
+            Ok(Outcome::ok(table.without_empty(&["called", "from"]).render(), json.collect()))
         }
         GroupCommand::Members { group } => {
             let members = cluster.list_members(tenant, &group).await?;
@@ -49,8 +60,13 @@ pub async fn group(session: &Session, command: GroupCommand) -> exit::Result<Out
             Ok(Outcome::ok(table.render(), json.collect()))
         }
         GroupCommand::Create { group } => {
-            cluster.change_group(tenant, &group, GroupChange::Create).await?;
+            let group = cluster.create_group(tenant, &group).await?;
             Ok(Outcome::ok(format!("created group {group}"), json!({ "group": group.as_str() })))
+        }
+        GroupCommand::Rename { group, label } => {
+            cluster.name_group(tenant, Some(&group), &label).await?;
+            let text = format!("group/{group} is called {}", printable(&label));
+            Ok(Outcome::ok(text, json!({ "group": group.as_str(), "label": label })))
         }
         GroupCommand::Delete { group, yes: false } => {
             let count = cluster.list_members(tenant, &group).await?.len() as u64;

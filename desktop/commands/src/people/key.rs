@@ -28,7 +28,7 @@ pub async fn key(session: &Session, command: KeyCommand) -> exit::Result<Outcome
             let created = session.cluster.create_key(&login, CreateKey { name, bounds, valid_ms }).await?;
             Ok(key_outcome(&created))
         }
-        KeyCommand::List => devices(session, &login, DeviceKind::Key).await,
+        KeyCommand::List => devices(session, &login, &[DeviceKind::Key]).await,
         KeyCommand::Expire { id, after: None } => remove(session, &login, Some(DeviceId(id))).await,
         KeyCommand::Expire { id, after: Some(after) } => expire(session, &login, DeviceId(id), after).await,
         KeyCommand::Rotate { id, after } => {
@@ -47,7 +47,7 @@ pub async fn key(session: &Session, command: KeyCommand) -> exit::Result<Outcome
 }
 
 /// Formats a key as the standard AWS shell variables.
-fn key_outcome(created: &KeyCreated) -> Outcome {
+pub fn key_outcome(created: &KeyCreated) -> Outcome {
     let (key, secret) = (created.key.to_string(), secret_text(&created.secret));
     Outcome::ok(
         format!("export AWS_ACCESS_KEY_ID={key}\nexport AWS_SECRET_ACCESS_KEY={secret}"),

@@ -20,7 +20,7 @@ pub async fn link(session: &Session, command: LinkCommand) -> exit::Result<Outco
     let (path, role, valid, name, out, password, download_limit) = match command {
         LinkCommand::List => {
             let home = session.find(&NamespaceRef::Home(login.clone())).await?;
-            return Ok(listing(&session.cluster.find_own_links(&login, home).await?, &login));
+            return Ok(listing(&session.cluster.find_own_links(&login, home).await?, Some(&login)));
         }
         LinkCommand::Log { id } => {
             let creator = session.cluster.link_creator(DeviceId(id), &login).await?;
@@ -66,7 +66,8 @@ pub async fn link(session: &Session, command: LinkCommand) -> exit::Result<Outco
     Ok(Outcome::ok(format!("wrote {shown}"), json!({ "credentials": shown, "link": id.0 })))
 }
 
-fn listing(links: &[LinkDetails], own: &Login) -> Outcome {
+/// A row for each link. `own` is not named as their creator.
+pub fn listing(links: &[LinkDetails], own: Option<&Login>) -> Outcome {
     let mut table =
         Table::new(&["id", "name", "opens", "as", "password", "downloads", "since", "ends", "by", "for"]);
     for LinkDetails { info: link, by, terms, is_lapsed, .. } in links {
@@ -83,7 +84,7 @@ fn listing(links: &[LinkDetails], own: &Login) -> Outcome {
             },
             time(link.created),
             if *is_lapsed { "ended".to_owned() } else { link.expires.map(time).unwrap_or_default() },
-            if by == own { String::new() } else { by.to_string() },
+            if Some(by) == own { String::new() } else { by.to_string() },
             terms.recipient.as_ref().map(Login::to_string).unwrap_or_default(),
         ]);
     }

@@ -1,13 +1,28 @@
 //! Formats accounts and permissions as text and JSON.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
+use device::Session;
 use proto::accounts::{AccountInfo, AccountState, DeviceInfo, DeviceKind};
 use proto::audit::AuditEvent;
 use proto::shares::{AccessRole, ReachedNamespace, Told};
 use serde_json::{Value, json};
-use types::{Error, Principal, Result};
+use types::{Error, Login, Principal, Result};
 
 use crate::output::{size, time};
+
+/// Bytes owned by each user, as far as the caller can see.
+pub async fn used(session: &Session) -> BTreeMap<Login, u64> {
+    let mut used = BTreeMap::new();
+    // Accounts are still listed if usage is unavailable.
+    for namespace in session.cluster.list_namespaces().await.unwrap_or_default() {
+        if let Ok(Principal::User(login)) = Principal::parse(&namespace.owner) {
+            *used.entry(login).or_default() += namespace.bytes;
+        }
+    }
+    used
+}
 
 pub fn state_word(state: AccountState) -> &'static str {
     match state {

@@ -1,9 +1,9 @@
 //! `share`, `unshare` and `shared`: shared folders.
 
-use client::SharedWithMe;
+use client::{NewLink, SharedWithMe};
 use device::Session;
-use proto::links::LinkScope;
-use proto::namespace::{Attributes, DirRef, Expect, NewContent, Op, mount_target};
+use proto::links::{LinkScope, LinkTerms};
+use proto::namespace::{Attributes, DirRef, Expect, Kind, NewContent, Op, mount_target};
 use proto::shares::{AccessRole, ChangeAccess};
 use serde_json::{Value, json};
 use types::{Error, NamespaceId, Nanos, Path, Principal, counted, printable};
@@ -17,19 +17,35 @@ use crate::sync::at_path;
 /// Maximum number of revoked users who are individually checked for remaining access.
 const ACCESS_CHECK_COUNT_MAX: usize = 20;
 
-/// Shares a folder in place.
+/// Shares a folder in place, or one file.
 pub async fn share(session: &Session, request: ShareRequest) -> exit::Result<Outcome> {
-    let ShareRequest { path, who, role, valid, partly, only } = request;
+    let ShareRequest { path, who, role, valid, partly, only, message } = request;
     let who = session.grantees(who).await?;
+    let (role, valid_ms) = (AccessRole::from(role), valid.map(|valid| valid.as_millis() as u64));
+    let file = at_path(session, &path, async |session, path| {
+        let (namespace, at) = session.namespace().await?.follow(path).await?;
+        let file = namespace.stat(&at).await?.filter(|entry| entry.kind == Kind::File);
+        let (namespace, name) = (namespace.id(), path.to_string());
+        Ok(file.map(|file| NewLink {
+            namespace,
+            inode: file.inode,
+            role,
+            password: None,
+            valid_ms,
+            name,
+            download_limit: None,
+        }))
+    });
+    if let Some(new) = file.await? {
+        return share_file(session, new, &who, message, partly).await;
+    }
     let shared = at_path(session, &path, async |session, path| {
         Ok((session.namespace().await?.share(DirRef::Path(path.clone())).await?, path.clone()))
     });
     let (namespace, path) = shared.await?;
-    let role = AccessRole::from(role);
     let changes = who.iter().map(|who| (who.clone(), Some(role))).collect();
-    let valid_ms = valid.map(|valid| valid.as_millis() as u64);
     let change = ChangeAccess { namespace, changes, valid_ms, partly };
-    let changed = session.cluster.change_access(change).await?;
+    let changed = session.cluster.change_access_with(change, &message).await?;
     if only && (partly || changed.results.iter().all(|result| result.is_ok())) {
         session.cluster.close_folder(namespace, true).await?;
     }
@@ -37,6 +53,29 @@ pub async fn share(session: &Session, request: ShareRequest) -> exit::Result<Out
     let mut outcome = report_results(&who, &changed.results, changed.told, &what, partly)?;
     outcome.json["namespace"] = namespace.0.into();
     Ok(outcome)
+}
+
+/// Each person gets a link that opens only for them.
+async fn share_file(
+    session: &Session,
+    new: NewLink,
+    who: &[Principal],
+    message: String,
+    partly: bool,
+) -> exit::Result<Outcome> {
+    let mut results = Vec::new();
+    for who in who {
+        let Principal::User(login) = who else {
+            results
+                .push(Err(Error::invalid("one file is shared with people: for a group, share its folder")));
+            continue;
+        };
+        let terms = LinkTerms { recipient: Some(login.clone()), message: message.clone() };
+        results.push(session.cluster.create_link_with(session.login()?, new.clone(), terms).await.map(drop));
+    }
+    let what =
+        format!("can use {} as {}, until `cloudsync link remove` ends that", printable(&new.name), new.role);
+    report_results(who, &results, Default::default(), &what, partly)
 }
 
 /// Revokes access for the named principals, or for everyone but the owner.

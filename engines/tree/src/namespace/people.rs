@@ -12,6 +12,7 @@ mod device;
 mod device_id;
 mod directory;
 pub(super) mod erasure;
+mod golden;
 mod group;
 mod handouts;
 mod hook;

@@ -5,6 +5,10 @@ use std::time::Duration;
 /// Milliseconds per day.
 pub const DAY_MS: u64 = 24 * 3600 * 1000;
 
+/// How long a gateway caches the bucket and key data that it uses for authorization. A new policy takes up to
+/// this long to reach other gateways.
+pub const GATEWAY_CACHE_AGE_MAX: Duration = Duration::from_secs(1);
+
 /// Maximum length of a display name or device name.
 pub const LABEL_SIZE_MAX: usize = 255;
 
@@ -21,6 +25,8 @@ pub const SESSION_TOKEN_MS_MAX: u64 = 3600 * 1000;
 pub const MOUNT_DEPTH_MAX: usize = 16;
 /// Maximum number of access or group changes per request.
 pub const ACCESS_CHANGE_COUNT_MAX: usize = 2_000;
+/// People whom directories may disable within an hour, unless the tenant's rules say otherwise.
+pub const REMOVAL_COUNT_DEFAULT: u32 = 20;
 
 /// Audit events per page.
 pub const AUDIT_PAGE_COUNT_MAX: usize = 1_000;

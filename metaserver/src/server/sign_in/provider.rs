@@ -78,7 +78,7 @@ impl SignIns {
         config: &ProviderConfig,
         from: Option<IpAddr>,
     ) -> Result<SignedIn> {
-        let Person { subject, login, name, email, groups } = person;
+        let Person { subject, login, user_name, name, email, groups } = person;
         let vouch = |login: &Login, claim| {
             let (subject, login, device) = (subject.clone(), login.clone(), device.to_owned());
             Proof::Vouched(Vouched { subject, login, claim, groups: groups.clone(), device })
@@ -91,8 +91,7 @@ impl SignIns {
                 answer => return answer,
             }
         }
-        let named = login?;
-        let login = people::find_by_name(&self.server, named.as_str()).await?.unwrap_or(named);
+        let login = self.find_claimed(&user_name).await?.map_or(login, Ok)?;
         let claim = match config.create {
             true => Claim::New { tenant: config.tenant, name, email },
             false => Claim::Named,
@@ -100,6 +99,18 @@ impl SignIns {
         // Record the mapping first, so that the user is found even after a rename. It grants no access.
         self.server.ask_slot(subject.slot(), &FindSubject { login: Some(login.clone()), ..find }).await?;
         self.forward_sign_in(&login, vouch(&login, claim), from).await
+    }
+
+    /// The account that has this name. A directory may have given a former name, which is still the login, to somebody else.
+    async fn find_claimed(&self, name: &str) -> Result<Option<Login>> {
+        let found = if name.is_empty() { None } else { people::find_by_name(&self.server, name).await? };
+        let Some(login) = found else { return Ok(None) };
+        match people::record_of(&self.server, &login).await?.is_none_or(|record| record.is_called(name)) {
+            true => Ok(Some(login)),
+            false => Err(Error::denied(format!(
+                "{name} was somebody else's name, and you have no account yet: try again later, or ask an administrator"
+            ))),
+        }
     }
 
     /// Forwards a sign-in to the leader of the account's slot.

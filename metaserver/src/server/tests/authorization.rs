@@ -341,6 +341,31 @@ fn check_drive_permissions(table: &str) {
     .assert_eq(table);
 }
 
+fn check_organisation_permissions(table: &str) {
+    expect![[r#"
+        FetchRules 12Aousrv.. Nothing Harmless
+        SetRules ..A....... Entries("rules.") Harmless
+        MayPublish 12........ Nothing Harmless
+        OfferFolder 12........ Upkeep Harmless
+        FindNamed 12A....... Nothing Harmless
+        ListPeople 12A....... Nothing Harmless
+        ListGroupProfiles 12Aousrv.. Nothing Harmless
+        Provision ..A....... Entries("account. group. directory.") Harmless
+        ControlDirectory ..A....... Nothing Harmless
+        CreateOwner ..A....... Entries("account.") Harmless
+        CreateServiceKey ..A....... Entries("device.") Harmless
+        GatherHome ..A....... Entries("account.") Harmless
+        GiveFolder ..A....... Entries("namespace.") Follows
+        ListAllLinks ..A....... Nothing Harmless
+        SearchAudit ..A....... Nothing Harmless
+        FetchInbox ..Ao.s.... Nothing Harmless
+        ChangeInbox ..Ao.s.... Upkeep Harmless
+        Notify 1......... Upkeep Harmless
+        ChangeAccessWith 12.o.s.... Entries("access.") Harmless
+    "#]]
+    .assert_eq(table);
+}
+
 #[tokio::test(start_paused = true)]
 async fn each_method_admits_the_expected_callers() {
     let table = permission_table().await;
@@ -350,7 +375,9 @@ async fn each_method_admits_the_expected_callers() {
     let (data, drive) = data.split_at(data.find("StatFile").unwrap());
     check_data_permissions(data);
     check_drive_permissions(drive);
+    let (history, organisation) = history.split_at(history.find("FetchRules").unwrap());
     check_history_permissions(history);
+    check_organisation_permissions(organisation);
 }
 
 #[tokio::test(start_paused = true)]

@@ -181,6 +181,31 @@ fn check_history_responses(table: &str) {
     .assert_eq(table);
 }
 
+fn check_organisation_responses(table: &str) {
+    expect![[r#"
+        FetchRules StaleEpoch
+        SetRules Denied
+        MayPublish ok
+        OfferFolder Invalid
+        FindNamed ok
+        ListPeople StaleEpoch
+        ListGroupProfiles StaleEpoch
+        Provision Denied
+        ControlDirectory Denied
+        CreateOwner Denied
+        CreateServiceKey Denied
+        GatherHome Denied
+        GiveFolder Denied
+        ListAllLinks Denied
+        SearchAudit Denied
+        FetchInbox Denied
+        ChangeInbox Denied
+        Notify StaleEpoch
+        ChangeAccessWith StaleEpoch
+    "#]]
+    .assert_eq(table);
+}
+
 fn check_data_responses(table: &str) {
     expect![[r#"
         CreateBucket Denied
@@ -319,7 +344,9 @@ async fn a_follower_serves_known_positions_and_redirects_the_rest() {
     let (data, drive) = data.split_at(data.find("StatFile").unwrap());
     check_data_responses(data);
     check_drive_responses(drive);
+    let (history, organisation) = history.split_at(history.find("FetchRules").unwrap());
     check_history_responses(history);
+    check_organisation_responses(organisation);
     assert_eq!(stat(&world, 2, at_least(Seq(2)), "/a").await, Ok(Seq(2)), "the samples add one file");
 }
 

@@ -167,6 +167,7 @@ pub async fn sample_requests(world: &World) -> Vec<Request> {
     .chain(document_requests(world).await)
     .chain(history_requests())
     .chain(hold_requests())
+    .chain(super::organisation::organisation_requests())
     .collect()
 }
 

@@ -71,7 +71,7 @@ pub async fn import(
     headers: HeaderMap,
     body: Body,
 ) -> Result<Json<Imported>> {
-    visitor.require_administrator()?;
+    visitor.require_administrator().await?;
     // No form can send this type, so no other site can forge the request.
     if !headers.get(header::CONTENT_TYPE).is_some_and(|kind| kind.as_bytes().starts_with(b"text/csv")) {
         return Err(Problem::invalid("the request needs the header 'Content-Type: text/csv'"));

@@ -157,7 +157,7 @@ pub async fn list(
     visitor: Visitor,
     QueryParams(question): QueryParams<PeopleQuestion>,
 ) -> Result<Json<PersonLines>> {
-    visitor.require_administrator()?;
+    visitor.require_administrator().await?;
     let mut filter = PeopleFilter::default();
     (filter.text, filter.only_guests, filter.limit) =
         (question.q.unwrap_or_default(), question.guests, PEOPLE_PAGE_COUNT + 1);

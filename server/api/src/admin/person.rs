@@ -92,7 +92,7 @@ pub async fn show(
     visitor: Visitor,
     Path(login): Path<String>,
 ) -> Result<Json<PersonDetails>> {
-    visitor.require_administrator()?;
+    visitor.require_administrator().await?;
     let (cluster, login) = (&visitor.cluster, Login::parse(&login)?);
     let (record, belongings) = (cluster.fetch_person(&login).await?, cluster.list_belongings(&login).await?);
     let (tenant, who) = (record.info.tenant, Principal::User(login.clone()));
@@ -191,7 +191,7 @@ pub async fn act(
     Path(login): Path<String>,
     JsonBody(action): JsonBody<PersonAction>,
 ) -> Result<Json<ActionDone>> {
-    visitor.require_administrator()?;
+    visitor.require_administrator().await?;
     let (cluster, login, mut done) = (&visitor.cluster, Login::parse(&login)?, ActionDone::default());
     let record = cluster.fetch_person(&login).await?;
     let (home, top) = (record.info.home, record.profile.folder.unwrap_or(record.info.home));

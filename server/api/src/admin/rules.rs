@@ -123,7 +123,7 @@ pub async fn preview(
     visitor: Visitor,
     JsonBody(rules): JsonBody<RuleSet>,
 ) -> Result<Json<RuleEffects>> {
-    visitor.require_administrator()?;
+    visitor.require_administrator().await?;
     let found = visitor.cluster.preview_rules(TenantId::FIRST, &rules.read()?).await?;
     let texts = |logins: Vec<Login>| Vec::from_iter(logins.iter().map(Login::to_string));
     let buckets = visitor.cluster.list_public_buckets(&app.config.cluster, &found.former_publishers).await?;

@@ -53,7 +53,7 @@ pub async fn create_team(
     visitor: Visitor,
     JsonBody(params): JsonBody<TeamParameters>,
 ) -> Result<Json<TeamCreated>> {
-    visitor.require_administrator()?;
+    visitor.require_administrator().await?;
     let named = params.members.iter().map(|member| read_principal(&member.who)).collect::<Result<_>>()?;
     let (members, mut new) = (visitor.accept_all(named, false).await?, NewTeam::default());
     new.members = members.into_iter().zip(params.members.iter().map(|member| member.role.into())).collect();

@@ -230,7 +230,7 @@ pub async fn coverage(
 }
 
 /// A file that is shared with you by itself.
-#[derive(Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct SharedFileMatch {
     /// The file's id.
     item: String,

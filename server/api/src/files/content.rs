@@ -235,7 +235,7 @@ pub struct Target {
     responses((status = 200, body = Entry), Problem)
 )]
 pub async fn write(
-    axum::extract::State(app): axum::extract::State<std::sync::Arc<crate::app::App>>,
+    State(app): State<Arc<App>>,
     visitor: Visitor,
     QueryParams(target): QueryParams<Target>,
     headers: HeaderMap,
@@ -246,7 +246,7 @@ pub async fn write(
         return Err(Problem::invalid("this takes the whole file: to send it in parts, use /uploads"));
     }
     if let Some(link) = visitor.link_target.filter(|link| link.is_file) {
-        return write_shared_file(&app, &visitor, link.inode, (target.modified, &headers), body).await;
+        return write_shared_file(&app, &visitor, link.inode, (&target, &headers), body).await;
     }
     let (space, path) = visitor.find(target.ns.as_deref(), Some(&target.path)).await?;
     let existing = check_target(&space, &path, &headers).await?;
@@ -312,13 +312,12 @@ struct UploadMetadata<'a> {
     size: Option<u64>,
 }
 
-/// Stores bytes as the newest version of a file. `existing` is the existing entry, if any.
 /// Saves a new version of a file that is shared by itself. The node finds its path, which the caller is never told.
 async fn write_shared_file(
-    app: &crate::app::App,
+    app: &App,
     visitor: &Visitor,
     inode: InodeId,
-    (modified, headers): (Option<i64>, &HeaderMap),
+    (target, headers): (&Target, &HeaderMap),
     body: Body,
 ) -> Result<Json<Entry>> {
     let file = proto::files::FindFile { inode, hint: visitor.home };
@@ -326,15 +325,24 @@ async fn write_shared_file(
     let view = proto::namespace::View { namespace, freshness: proto::namespace::Freshness::Linearizable };
     let located = app.config.cluster.ask(inode.slot(), &proto::drive::Locate { view, inode }).await?;
     let (path, shown) = (located.path.unwrap_or_else(Path::root), Path::parse(&format!("/{}", entry.name))?);
+    if ![&Path::root(), &shown].contains(&&Path::parse(&target.path)?) {
+        return Err(Problem::new(
+            Reason::Denied,
+            format!("you may only save new versions of {}", entry.name),
+        ));
+    }
     check_conditions(headers, &shown, Some(&entry))?;
     visitor.followed.note(&path, shown.clone());
-    let (space, attributes) =
-        (visitor.space(namespace), attributes(visitor, Some(&entry), modified, declared_type(headers)));
+    let (space, attributes) = (
+        visitor.space(namespace),
+        attributes(visitor, Some(&entry), target.modified, declared_type(headers)),
+    );
     space.uploader.upload_stream(upload_bytes(body), &path, &FileState::Present(entry), attributes).await?;
     visitor.record_upload(&shown.to_string()).await;
     Ok(Json(visitor.find_file(file).await?.entry.into()))
 }
 
+/// Stores bytes as the newest version of a file. `existing` is the existing entry, if any.
 async fn put_bytes(
     visitor: &Visitor,
     (space, path): (&Space, &Path),

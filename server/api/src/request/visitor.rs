@@ -77,7 +77,9 @@ impl Visitor {
     }
 
     /// For the pages that use the node's own rights too.
-    pub fn require_administrator(&self) -> Result<()> {
+    pub async fn require_administrator(&self) -> Result<()> {
+        // Any request renews a session whose groups have changed.
+        self.cluster.fetch_account(&self.login).await?;
         match self.is_administrator() {
             true => Ok(()),
             false => Err(Problem::new(Reason::Denied, "only an administrator may do this")),

@@ -5,9 +5,7 @@ use std::sync::Arc;
 use axum::Json;
 use axum::extract::{Path as Address, State};
 use http::StatusCode;
-use proto::comments::{
-    ChangeComment, Comment, CommentBody, CommentChange, CommentList, ListComments, Mention, Passage,
-};
+use proto::comments::{ChangeComment, Comment, CommentBody, CommentChange, CommentList, Mention, Passage};
 use proto::files::{FileAccess, FindFile};
 use serde::{Deserialize, Serialize};
 use types::Login;
@@ -238,7 +236,10 @@ pub async fn change(
     params(("id" = String, Path, description = "The file's id"), ("comment" = String, Path, description = "The comment's id")),
     responses((status = 204), Problem)
 )]
-pub async fn remove(visitor: Visitor, Address((file, id)): Address<(String, String)>) -> Result<StatusCode> {
+pub async fn remove(
+    mut visitor: Visitor,
+    Address((file, id)): Address<(String, String)>,
+) -> Result<StatusCode> {
     let change =
         ChangeComment { file: visitor.file(&file)?, id: read_id(&id)?, change: CommentChange::Remove };
     visitor.open_comments(change.file).await?;

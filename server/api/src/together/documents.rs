@@ -211,18 +211,18 @@ pub enum MergeOutcome {
 )]
 pub async fn merge(
     State(app): State<Arc<App>>,
-    visitor: Visitor,
+    mut visitor: Visitor,
     Address(id): Address<String>,
     JsonBody(UnsentText { base, text }): JsonBody<UnsentText>,
 ) -> Result<Json<MergeOutcome>> {
-    let access = visitor.find_file(visitor.file(&id)?).await?;
+    let access = visitor.open_file(visitor.file(&id)?).await?;
     if !access.can_edit {
         return Err(Problem::new(
             Reason::Denied,
             "you may only read this file, or it is locked: ask its owner",
         ));
     }
-    let (space, author) = (visitor.space(access.namespace), author_of(&visitor));
+    let (space, author) = (visitor.space(access.namespace), author_of(&app, &visitor));
     let rescue = collab::rescue(&app.rooms, (&space.namespace, &author), access.entry.inode, (&base, &text));
     Ok(Json(match Box::pin(rescue).await? {
         Rescued::Merged => MergeOutcome::Merged,

@@ -12,12 +12,13 @@ use proto::organisation::MayPublish;
 use s3s::dto::*;
 use s3s::{S3Result, s3_error};
 use tokio::sync::OnceCell;
+use types::limits::GATEWAY_CACHE_AGE_MAX;
 use types::{Login, NamespaceName};
 
 use super::documents::{self, name};
 use super::error::to_s3_error;
 use super::facts::is_condition_key;
-use crate::limits::{GATEWAY_BUCKET_COUNT_MAX, GATEWAY_CACHE_AGE_MAX};
+use crate::limits::GATEWAY_BUCKET_COUNT_MAX;
 use crate::session_cache::Session;
 
 /// A bucket's parsed access and lifecycle settings.

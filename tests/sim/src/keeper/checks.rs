@@ -74,7 +74,13 @@ impl Keeper<'_> {
             namespace.stat(&at).await
         };
         let settings = ann.cluster.fetch_bucket(&NamespaceName::parse(BUCKET)?).await?.objects.settings;
+        let (link, staff) = self.outlets.as_ref().expect("they are made first");
         let doors = [
+            (Door::Link, self.session_with(link, folder(&ann, "/public").await?).await.is_ok()),
+            (
+                Door::Team,
+                Namespace::of(bob.cluster.clone(), *staff).list_whole_dir(&Path::root()).await.is_ok(),
+            ),
             (Door::Share, team.list_whole_dir(&Path::root()).await.is_ok()),
             (Door::Subfolder, sees_secret.await.is_ok_and(|found| found.is_some())),
             (Door::Policy, settings.contains_key("policy")),

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use client::{Blocks, Bucket, Drive, sign_in};
+use client::{Blocks, Bucket, Drive, NewLink, NewTeam, sign_in};
 use env::time::{Duration, sleep};
 use net::Transport;
 use oracle::Session;
@@ -96,7 +96,9 @@ impl Keeper<'_> {
             )
             .await?;
         ann.cluster.create_bucket(&NamespaceName::parse(BUCKET)?, vec![BucketChange::Lockable]).await?;
-        self.open.insert(Door::Subfolder);
+        self.open.extend([Door::Subfolder, Door::Link]);
+        self.make_outlets(&ann).await?;
+        self.toggle(Door::Team).await?;
         self.toggle(Door::Share).await?;
         self.toggle(Door::Policy).await?;
         self.work().await?;
@@ -108,6 +110,28 @@ impl Keeper<'_> {
         until("the archive is set", async || admin.ask_root(&set).await.map(drop)).await?;
         self.mark().await?;
         self.back_up().await
+    }
+
+    async fn make_outlets(&mut self, ann: &Session) -> Result<()> {
+        let mkdir =
+            Op::Mkdir { path: Path::parse("/public")?, parents: false, attributes: Default::default() };
+        let (namespace, inode, role) =
+            (ann.namespace.id(), ann.namespace.apply(mkdir, 0).await?.inode, AccessRole::Viewer);
+        let new = NewLink {
+            namespace,
+            inode,
+            role,
+            password: None,
+            valid_ms: None,
+            name: "l".into(),
+            download_limit: None,
+        };
+        let (token, mut team) =
+            (ann.cluster.create_link(&Login::parse("ann")?, new).await?, NewTeam::default());
+        team.name = "staff".to_owned();
+        let folder = self.admin().create_team(TenantId::FIRST, team).await?.1;
+        self.outlets = Some((Proof::Link { token, password: None, is_counted: false }, folder));
+        Ok(())
     }
 
     /// Everybody but Bob saves a file that is inline, and replaces one that is a chunk.
@@ -149,6 +173,19 @@ impl Keeper<'_> {
                         valid_ms: None,
                         partly: false,
                     })
+                    .await
+                    .map(drop)
+            }
+            Door::Link => {
+                let mut rules = self.admin().fetch_rules(TenantId::FIRST).await?.0;
+                rules.link_makers = (!opens).then(Vec::new);
+                self.admin().set_rules(TenantId::FIRST, rules).await
+            }
+            Door::Team => {
+                let changes = vec![(Principal::parse("user/bob")?, opens.then_some(AccessRole::Viewer))];
+                let namespace = self.outlets.as_ref().expect("they are made first").1;
+                self.admin()
+                    .change_access(ChangeAccess { namespace, changes, valid_ms: None, partly: false })
                     .await
                     .map(drop)
             }

@@ -49,6 +49,8 @@ pub struct Keeper<'a> {
     pub backed_up: Homes,
     /// The doors that may be open.
     pub open: BTreeSet<Door>,
+    /// Ann's public link, and the team folder.
+    pub outlets: Option<(Proof, NamespaceId)>,
     /// The names of the holds on Ann.
     pub holds: BTreeSet<String>,
 }
@@ -79,7 +81,20 @@ impl<'a> Keeper<'a> {
         world.set_clock(&operator.admin.env.clock);
         desk.disk.write_atomic("/key".as_ref(), &world.unlock_key()?)?;
         let (people, homes, marks, backed_up, open, holds) = Default::default();
-        Ok(Self { world, trace, operator, share, desk, people, homes, marks, backed_up, open, holds })
+        Ok(Self {
+            world,
+            trace,
+            operator,
+            share,
+            desk,
+            people,
+            homes,
+            marks,
+            backed_up,
+            open,
+            outlets: None,
+            holds,
+        })
     }
 
     pub fn admin(&self) -> Arc<Cluster> {
@@ -98,7 +113,13 @@ impl<'a> Keeper<'a> {
 
     /// A person's home, freshly signed in.
     pub async fn session(&self, name: &str) -> Result<Session> {
-        let ((proof, home), dialers) = (&self.people[name], self.world.dialers(1));
+        let (proof, home) = &self.people[name];
+        self.session_with(proof, *home).await
+    }
+
+    /// A namespace, freshly signed in.
+    pub async fn session_with(&self, proof: &Proof, home: NamespaceId) -> Result<Session> {
+        let dialers = self.world.dialers(1);
         let addresses = Vec::from_iter(self.world.ids().into_iter().map(|id| self.world.address(id)));
         let pass = sign_in(&*dialers(None), &addresses, Transport::Quic, proof).await?.pass;
         let (env, endpoints) = (
@@ -106,7 +127,7 @@ impl<'a> Keeper<'a> {
             Endpoints { addresses, transport: Transport::Quic },
         );
         let cluster = Cluster::connect(env, dialers(Some(pass)), endpoints, SIM_CONNECT_TIMEOUT).await?;
-        Ok(Session::of(cluster.clone(), Arc::new(Namespace::of(cluster, *home))))
+        Ok(Session::of(cluster.clone(), Arc::new(Namespace::of(cluster, home))))
     }
 
     pub async fn archive(&self) -> Result<(Archive, Timeline, UnlockKey)> {

@@ -16,6 +16,10 @@ pub enum Door {
     Subfolder,
     /// Her bucket has a public policy.
     Policy,
+    /// The rules allow her public link.
+    Link,
+    /// He is a member of a team folder.
+    Team,
 }
 
 /// A step. Its details are drawn when it is taken.
@@ -56,7 +60,7 @@ pub enum Chore {
 }
 
 /// Each with its name in the coverage counts. Those that need another step before them come up twice.
-pub const CHORES: [(Chore, &str); 21] = [
+pub const CHORES: [(Chore, &str); 23] = [
     (Chore::Toggle(Door::Share), "changed shares"),
     (Chore::Toggle(Door::Subfolder), "changed subfolders"),
     (Chore::Toggle(Door::Policy), "changed policies"),
@@ -78,6 +82,8 @@ pub const CHORES: [(Chore, &str); 21] = [
     (Chore::Fill, "full archives"),
     (Chore::Grow, "growth steps"),
     (Chore::Fault, "faults"),
+    (Chore::Toggle(Door::Link), "changed rules"),
+    (Chore::Toggle(Door::Team), "changed teams"),
 ];
 
 /// The steps, except those at the indexes `without`.

@@ -11,6 +11,7 @@ use proto::groups::GroupChange;
 use proto::people::{NewAccount, PeopleChanged};
 use proto::provider::{ProviderChange, Subject};
 use proto::revocations::About;
+use proto::roster::GroupProfile;
 use types::{Error, GroupName, Login, Millis, Principal, Result, TenantId};
 
 use super::link::{LinkRow, SubjectRow, of_link, of_subject};
@@ -97,7 +98,10 @@ fn follow(
         }
     }
     for name in named {
-        if member(draft, &name)?.is_some() || group::find_group(draft, tenant, &name)?.is_none() {
+        // A directory's group may have the name of another one by now.
+        let profile = load::<GroupProfile>(draft, &key::of_group_profile(tenant, &name))?;
+        let is_fed = profile.is_some_and(|profile| profile.source.is_some());
+        if is_fed || member(draft, &name)?.is_some() || group::find_group(draft, tenant, &name)?.is_none() {
             continue;
         }
         let add = GroupChange::Add { members: vec![who.clone()], as_managers: false };

@@ -6,13 +6,14 @@ use kv::{Order, Read};
 use proto::organisation::{Affiliation, OfferFolder, OrganisationRules, RemovalCount};
 use proto::people::PeopleChanged;
 use proto::revocations::About;
+use types::limits::REMOVAL_COUNT_DEFAULT;
 use types::{Error, Millis, Principal, Result, TenantId};
 
 use super::row::TenantRow;
 use super::{group, key};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
-use crate::limits::{OFFER_COUNT_MAX, REMOVAL_COUNT_DEFAULT, REMOVAL_PERIOD_MS};
+use crate::limits::{OFFER_COUNT_MAX, REMOVAL_PERIOD_MS};
 use crate::namespace::read::client_read;
 use crate::namespace::row::{Pointer, bad_key};
 use crate::row::{decode, first_key, load, scan_page};

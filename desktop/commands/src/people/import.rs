@@ -1,0 +1,68 @@
+//! `admin user import`: feeds the reconciler from an account list.
+
+use std::io::Read;
+use std::path::Path;
+
+use client::read_named_file;
+use client::roster::{RosterScope, from_csv};
+use device::Session;
+use serde_json::json;
+use types::{Error, Login, counted, decode_text_file};
+
+use crate::args::ImportRequest;
+use crate::exit::{self, Exit, Failure};
+use crate::output::Outcome;
+
+/// Applies a list, or says what that would do.
+pub async fn import(session: &Session, request: ImportRequest) -> exit::Result<Outcome> {
+    let ImportRequest { file, update, complete, dry_run } = request;
+    let bytes = if file == Path::new("-") {
+        let mut bytes = Vec::new();
+        std::io::stdin().read_to_end(&mut bytes).map_err(|e| Error::from(e).context("standard input"))?;
+        bytes
+    } else {
+        read_named_file(&*session.env.disk, &file).map_err(|e| Error::from(e).context(file.display()))?
+    };
+    let scope = match (complete, update) {
+        (true, _) => RosterScope::Complete,
+        (false, true) => RosterScope::Changes,
+        (false, false) => RosterScope::Additions,
+    };
+    let rosters = decode_text_file(&bytes).and_then(|text| from_csv(&text, scope));
+    let rosters = rosters.map_err(|e| Failure::usage(e.context(file.display())))?;
+    let report = session.cluster.import_accounts(&rosters, !dry_run).await?;
+    let mut lines = vec![format!(
+        "{} {}",
+        if dry_run { "would create" } else { "created" },
+        counted(report.created.len() as u64, "account")
+    )];
+    lines.extend(report.created.iter().map(|(login, password)| match password {
+        Some(password) => format!("{login} {password}"),
+        None => login.to_string(),
+    }));
+    let names = |logins: &[Login]| Vec::from_iter(logins.iter().map(Login::to_string));
+    let (changed, disabled) = (names(&report.changed), names(&report.disabled));
+    for (verb, logins) in
+        [("change", &changed), ("disable", &disabled)].into_iter().filter(|(_, all)| !all.is_empty())
+    {
+        let verb = if dry_run { format!("would {verb}") } else { format!("{verb}d") };
+        lines.push(format!("{verb} {}", logins.join(", ")));
+    }
+    let created = report
+        .created
+        .iter()
+        .map(|(login, password)| json!({ "login": login.as_str(), "password": password }));
+    let failures = Vec::from_iter(report.problems.iter().map(|e| e.message().to_owned()));
+    let json = json!({ "created": Vec::from_iter(created), "changed": changed, "disabled": disabled, "failures": failures });
+    let mut outcome = Outcome::ok(lines.join("\n"), json);
+    outcome.warnings = failures;
+    match report.problems.iter().find(|e| e.is_transient()) {
+        Some(e) => {
+            outcome.warnings.push("run the import again; existing accounts are kept".to_owned());
+            outcome.exit = Failure::from(e.clone()).exit;
+        }
+        None if !report.problems.is_empty() => outcome.exit = Exit::Error,
+        None => {}
+    }
+    Ok(outcome)
+}
