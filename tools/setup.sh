@@ -28,6 +28,9 @@ if [ "${1:-}" = slow ] || [ "${1:-}" = acceptance ]; then
         dbus-daemon:dbus-daemon dbus-monitor:dbus-bin gdbus:libglib2.0-bin sqlite3:sqlite3 tinyproxy:tinyproxy-bin vim:vim; do
         PATH=$PATH:/usr/sbin:/sbin command -v "${pair%:*}" >/dev/null || missing+=("${pair#*:}")
     done
+    command -v ldapmodify >/dev/null || missing+=(ldap-utils)
+    PATH=$PATH:/usr/sbin command -v slapd >/dev/null || missing+=(slapd)
+    [ -d /usr/share/samba/setup ] || missing+=(samba samba-ad-provision samba-dsdb-modules samba-vfs-modules)
     /usr/bin/python3 -c 'import uno' 2>/dev/null || missing+=(python3-uno)
     command -v firefox-esr >/dev/null || command -v firefox >/dev/null || missing+=(firefox-esr)
     command -v wine >/dev/null || missing+=(wine wine64)
@@ -77,6 +80,14 @@ if [ ${#missing[@]} -gt 0 ]; then
     fi
     say "installing ${missing[*]}"
     export DEBIAN_FRONTEND=noninteractive
+    # The tests start their own servers. Debian would start its own at once, and at every boot, on all addresses.
+    for pair in slapd:slapd samba:smbd samba:nmbd samba:samba-ad-dc; do
+        if [[ " ${missing[*]} " == *" ${pair%:*} "* ]] && ! dpkg -s "${pair%:*}" &>/dev/null; then
+            say "masking the service ${pair#*:}"
+            "${as_root[@]}" mkdir -p /etc/systemd/system
+            "${as_root[@]}" ln -sf /dev/null "/etc/systemd/system/${pair#*:}.service"
+        fi
+    done
     "${as_root[@]}" apt-get update -qq
     "${as_root[@]}" apt-get install -y -qq --no-install-recommends "${missing[@]}" >&2
 fi

@@ -13,6 +13,7 @@ import archive_rate
 import browser
 import builds
 import devices
+import directory
 import distance
 import drive
 import files
@@ -51,6 +52,7 @@ DRIVERS = {
     "together-traces": together.run_traces,
     "s3": s3.run,
     "webdav": webdav.run,
+    "directory": directory.run,
     "browser": browser.run,
     "phone": lambda: browser.run("phone"),
     "builds": builds.run,

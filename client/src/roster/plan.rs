@@ -1,4 +1,5 @@
-//! The differences between what a directory says and what the cluster has. Pure, and linear in both.
+//! The differences between what a directory says and what the cluster has. Pure, and linear in both, except that
+//! a new membership of a group is checked against the groups below it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -246,8 +247,12 @@ impl RosterPlan {
             .extend(own.iter().map(|(id, (name, ..))| ((*id).clone(), Principal::Group(name.clone()))));
         let coming = self.people.iter().map(|step| step.entry.source.id.clone());
         let coming = BTreeSet::from_iter(coming.chain(roster.groups.iter().map(|group| group.id.clone())));
-        let (listed, cyclic) =
-            (BTreeSet::from_iter(roster.groups.iter().map(|group| &group.id)), closing_edges(&roster.groups));
+        let nested = own.iter().flat_map(|(id, (.., members))| members.iter().map(move |it| (*id, &it.who)));
+        let nested = BTreeSet::from_iter(nested.filter(|(_, who)| matches!(who, Principal::Group(_))));
+        let cyclic = closing_edges(&roster.groups, |group, member| {
+            self.principals.get(member).is_some_and(|who| nested.contains(&(group, who)))
+        });
+        let listed = BTreeSet::from_iter(roster.groups.iter().map(|group| &group.id));
         let gone =
             own.iter().filter(|(id, _)| roster.scope == RosterScope::Complete && !listed.contains(*id));
         let gone = Vec::from_iter(gone.map(|(id, (_, profile, _))| RosterGroup {
@@ -259,8 +264,9 @@ impl RosterPlan {
         for group in roster.groups.iter().chain(&gone) {
             let (old, mut source) = (own.get(&group.id), DirectorySource::new(self.feed, group.id.clone()));
             (source.details, source.is_gone) = (group.details.clone(), !listed.contains(&group.id));
-            let mut wanted = BTreeSet::from_iter(&group.members);
-            if wanted.extract_if(.., |id| cyclic.contains(&(group.id.as_str(), id.as_str()))).count() > 0 {
+            let (closing, wanted): (BTreeSet<_>, BTreeSet<_>) =
+                group.members.iter().partition(|id| cyclic.contains(&(&group.id, *id)));
+            if !closing.is_empty() {
                 let text = format!(
                     "group {}: it is in a circle of groups, so the membership that closes that is left out",
                     group.label
@@ -294,7 +300,8 @@ impl RosterPlan {
 /// A group's members must be kept up even if its name is unfit.
 fn readable(label: &str) -> String {
     let label = label.replace(char::is_control, " ");
-    label[..label.floor_char_boundary(LABEL_SIZE_MAX)].trim().to_owned()
+    let fitting = label.char_indices().take_while(|(at, c)| at + c.len_utf8() <= LABEL_SIZE_MAX);
+    String::from_iter(fitting.map(|(_, c)| c)).trim().to_owned()
 }
 
 pub(super) fn check(person: &RosterPerson) -> Result<()> {
@@ -324,27 +331,31 @@ pub(super) fn check(person: &RosterPerson) -> Result<()> {
     }
 }
 
-/// The memberships without which no group is in itself. The same groups always give the same ones.
-fn closing_edges(groups: &[RosterGroup]) -> BTreeSet<(&str, &str)> {
-    let below = BTreeMap::from_iter(groups.iter().map(|group| (group.id.as_str(), &group.members)));
-    let members = |id: &str| {
-        Vec::from_iter(BTreeSet::from_iter(
-            below[id].iter().map(String::as_str).filter(|id| below.contains_key(id)),
-        ))
-    };
-    let (mut closing, mut is_open) = (BTreeSet::new(), BTreeMap::new());
-    for top in below.keys().copied() {
-        let mut path = Vec::from_iter((!is_open.contains_key(top)).then(|| (top, members(top))));
-        while let Some((group, waiting)) = path.last_mut() {
-            let (group, next) = (*group, waiting.pop());
-            is_open.insert(group, next.is_some());
-            match next.map(|next| (next, is_open.get(next))) {
-                None => drop(path.pop()),
-                Some((next, None)) => path.push((next, members(next))),
-                Some((next, Some(true))) => drop(closing.insert((group, next))),
-                Some((_, Some(false))) => {}
+/// The new memberships that would put a group in itself. Those that stand are kept, so a circle costs nobody their access.
+fn closing_edges(
+    groups: &[RosterGroup],
+    stands: impl Fn(&String, &String) -> bool,
+) -> BTreeSet<(&String, &String)> {
+    let mut below = BTreeMap::from_iter(groups.iter().map(|group| (&group.id, Vec::<&String>::new())));
+    let edges = groups.iter().flat_map(|group| group.members.iter().map(|member| (&group.id, member)));
+    let mut edges = Vec::from_iter(edges.filter(|(_, member)| below.contains_key(member)));
+    edges.sort_by_cached_key(|&(group, member)| (!stands(group, member), group, member));
+    let mut closing = BTreeSet::new();
+    for (group, member) in edges {
+        let (mut seen, mut waiting) =
+            (BTreeSet::new(), Vec::from_iter((!stands(group, member)).then_some(member)));
+        while let Some(next) = waiting.pop() {
+            if seen.insert(next) {
+                waiting.extend(&below[next]);
             }
+        }
+        match seen.contains(group) {
+            true => drop(closing.insert((group, member))),
+            false => below.entry(group).or_default().push(member),
         }
     }
     closing
 }
+
+#[cfg(test)]
+mod tests;

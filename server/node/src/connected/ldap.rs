@@ -54,13 +54,14 @@ impl Directory for OwnDirectory {
                 _ => Ok(false),
             }
         };
-        within(LDAP_SIGN_IN_TIMEOUT, check).await
+        within(LDAP_SIGN_IN_TIMEOUT, Box::pin(check)).await
     }
 
     async fn reconcile(&self) -> Result<(String, Vec<String>)> {
         self.cluster.may_send().await?;
-        let reading =
-            within(LDAP_READ_TIMEOUT, self.read()).await.map_err(|e| e.context(&self.config.server))?;
+        let reading = within(LDAP_READ_TIMEOUT, Box::pin(self.read()))
+            .await
+            .map_err(|e| e.context(&self.config.server))?;
         let now = self.cluster.env.clock.wall();
         let (roster, flaws) = env::task::blocking(move || reading.roster(now)).await?;
         let report = self.cluster.reconcile(&roster).await?;
