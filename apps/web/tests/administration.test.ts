@@ -191,7 +191,7 @@ test('people show their used space, and pending invitations and addresses can be
   expect(both).toMatchObject(Array(2).fill({ invited_by: null, is_email_confirmed: true }));
 });
 
-test('people are found by any part of their names, and several are changed at once', async () => {
+test('people are found by the start of any word of their names, and several are changed at once', async () => {
   await startOffice();
   await cluster.importAccounts(Array.from({ length: 99 }, (_, number) => `guest-${number}`));
   await open('people');
@@ -292,17 +292,21 @@ test('the audit log can be searched and exported as CSV', async () => {
   await ann.api.post('/tokens', { name: '=cmd' });
   // Only a later version of the server writes an unknown action, and only an old cluster has an old line.
   const line = { who: 'ann', from: null, action: 'later.invention', target: 'x'.repeat(300), detail: '' };
-  await patchAnswers<Audit>(page, /^GET \/audit/, ({ lines }) => ({
-    lines: [...lines, { ...line, time: Date.now() - 40 * DAY }],
+  await patchAnswers<Audit>(page, /^GET \/audit/, ({ lines, next }) => ({
+    // The searches below find a single line.
+    lines: lines.length > 1 ? [...lines, { ...line, time: Date.now() - 40 * DAY }] : lines,
+    next,
   }));
   await open('audit');
   await row(/Disabled an account noor/).waitFor();
   await screenshot(page, 'audit');
   await expectAccessible(page);
-  const text = await saveOnlyMatch('folder bob');
+  await page.getByLabel('What').selectOption('Changed folder permissions');
+  const text = await saveOnlyMatch('plans bob');
   expect(await row('bob: Can edit').textContent()).not.toContain(ns);
   expect(text).toMatch(new RegExp(`ann,127.0.0.1,access.change,.*\\(id:${ns}\\),user/bob=editor`));
   expect(text.trimEnd().split('\n').length).toBe(2);
+  await page.getByLabel('What').selectOption('Anything');
   // A spreadsheet must not take a name for a formula.
   expect(await saveOnlyMatch('=cmd')).toContain(",'=cmd");
   await page.setViewportSize({ width: 390, height: 844 });
@@ -332,5 +336,5 @@ test('a user who is not an administrator sees a notice', async () => {
   await page.getByText('Administrators only').waitFor();
   await screenshot(page, 'no-administrator');
   expect(await page.getByRole('link', { name: 'Administration' }).count()).toBe(0);
-  expect(requests.some((line) => line.includes('/accounts'))).toBe(false);
+  expect(requests.some((line) => /\/(accounts|organisation)/.test(line))).toBe(false);
 });

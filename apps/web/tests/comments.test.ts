@@ -143,7 +143,7 @@ test('a mention is offered for, and reaches, only people with access', async () 
 
   await bob.api.lendTo(page);
   await page.goto('/files');
-  const notice = page.locator('.notice', { hasText: 'Ann Lee mentioned you in a comment' });
+  const notice = page.locator('.notice', { hasText: 'Ann Lee mentioned you in “notes.txt”.' });
   await notice.getByRole('button', { name: 'Show' }).click();
   await thread(page).getByText(`@Bob Ray and @${outsider.login}`).waitFor();
   expect(await thread(page).getAttribute('aria-current')).toBe('true');

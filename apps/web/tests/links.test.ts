@@ -123,10 +123,10 @@ test('a single file is shared with one person, who signs in to open it', async (
   await expectAccessible(other);
   await other.goto(item);
   await other.getByText('tiles').waitFor();
-  await other.getByRole('link', { name: 'Shared with me' }).click();
+  await button('Shared with me', other).click();
   await other.getByRole('link', { name: /roof.txt.*Ann Lee/ }).click();
   const download = other.waitForEvent('download');
-  await button('Download', other).click();
+  await button('Download this file', other).click();
   expect(readFileSync(await (await download).path(), 'utf8')).toBe('tiles');
 
   await button('Remove Bob Ray').click();

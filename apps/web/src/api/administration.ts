@@ -1,10 +1,8 @@
 import { callApi } from './request';
 import type {
   AccountParameters,
-  Accounts,
   AccountStep,
   AccountStepDone,
-  AuditLine,
   Group,
   JobReport,
   Maintenance,
@@ -36,11 +34,6 @@ export function retryJobs(): Promise<JobReport> {
   return callApi('post', '/cluster/jobs/retry');
 }
 
-/** A page of accounts: the one after `after`, or the first. */
-export function fetchAccounts(after: string | undefined): Promise<Accounts> {
-  return callApi('get', '/accounts', { params: { query: { after } } });
-}
-
 export function createAccount(params: AccountParameters): Promise<NewAccount> {
   return callApi('post', '/accounts', { body: params });
 }
@@ -67,9 +60,4 @@ export async function fetchMembers(group: string): Promise<Member[]> {
 
 export function changeMembers(group: string, changes: MemberChanges): Promise<MembersChanged> {
   return callApi('post', '/groups/{name}', { params: { path: { name: group } }, body: changes });
-}
-
-/** The audit log, newest first. */
-export async function fetchAudit(): Promise<AuditLine[]> {
-  return (await callApi('get', '/audit')).lines;
 }

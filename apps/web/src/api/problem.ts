@@ -15,6 +15,8 @@ export class Problem extends Error {
   readonly detail: string;
   /** The server's retry delay. */
   readonly retryAfter: number | undefined;
+  /** The token of the link through which the user can open what was asked for. */
+  readonly link: string | undefined;
 
   /** `text` is the localized message. */
   constructor(document: ProblemDocument, text = explain(document)) {
@@ -23,6 +25,7 @@ export class Problem extends Error {
     this.code = document.code;
     this.status = document.status;
     this.detail = document.detail;
+    this.link = document.link;
     this.retryAfter = document.retry_after_ms;
   }
 

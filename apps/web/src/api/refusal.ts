@@ -5,6 +5,8 @@ import type { Reason } from './schema';
 
 export const USED_UP = 'This link has reached its download limit. Contact the sender.';
 
+export const NEEDS_CODES = /^your organisation requires two-factor authentication: /;
+
 /**
  * Errors that are more specific than their code. `name` captures a path, `who` a login and `…Size` a number of
  * bytes. The first match wins, and paths come first because they may contain any words.
@@ -67,6 +69,77 @@ const DETAILS: [RegExp, Words][] = [
   [
     / cannot be restored to .* in another shared folder/s,
     'This cannot be restored there. Restore it to another folder, then move it.',
+  ],
+  [
+    /this would remove the last administrator/,
+    'This would remove the last administrator. Appoint another one first.',
+  ],
+  [
+    /^you would be signed out before the end/,
+    'You cannot do this to your own account. Ask another administrator.',
+  ],
+  [
+    /^(?<who>\S+) (cannot take over|is not a member who can sign in)/,
+    '{who} cannot take over. Choose a member who can sign in.',
+  ],
+  [
+    / cannot be erased while data is held/,
+    'This account cannot be erased while its data is held. Lift the hold, or wait until its retention ends.',
+  ],
+  [/^somebody else signs in as /, 'Somebody else signs in with this name. Choose another.'],
+  [
+    / comes? from \S+.*: (change|rename) (it|them) there$/,
+    'This comes from your directory. Change it there.',
+  ],
+  [
+    /^the team folder stands, but lacks a member/,
+    'The team folder was created, but not everybody could be added. Open it and check its members.',
+  ],
+  [
+    /^the account has no confirmed email address/,
+    'This account has no confirmed email address. Add or confirm one first.',
+  ],
+  [
+    /^somebody has changed the rules meanwhile/,
+    'Somebody else has changed the rules meanwhile. Close this to see them, and make your change again.',
+  ],
+  [
+    /^nobody could sign in, since single sign-on/,
+    'Single sign-on is not set up, so nobody could sign in. Set it up first.',
+  ],
+  [
+    /^this would lock out every administrator/,
+    'This would lock out every administrator. Let one of them use single sign-on first, or exempt their group.',
+  ],
+  [
+    /^the list has more than (?<most>\d+) people/,
+    'This list has more than {most} people. Split it, or import it with the command line.',
+  ],
+  [/^this service sends no digests/, 'This server cannot send a daily email. Ask an administrator.'],
+  [
+    /^your organisation does not allow you public links/,
+    'Your organisation does not allow you to make public links. Share with people instead.',
+  ],
+  [
+    /^your organisation requires a password for public/,
+    'Your organisation requires a password for public links. Set one.',
+  ],
+  [
+    /^your organisation lets a public link last (?<days>\d+)/,
+    'Your organisation limits how many days a public link lasts: {days}. Choose an earlier end, or make a new link.',
+  ],
+  [
+    /^your organisation does not allow you to invite/,
+    'Your organisation does not allow you to invite guests. Ask an administrator.',
+  ],
+  [
+    /^your organisation allows only single sign-on/,
+    'Your organisation allows only single sign-on. Choose “Sign in with your organisation”.',
+  ],
+  [NEEDS_CODES, 'Your organisation requires two-factor authentication. Set it up first.'],
+  [
+    /^your organisation requires two-factor authentication, so/,
+    'Your organisation requires two-factor authentication, so it stays on.',
   ],
   [/^wrong name or password/, 'Incorrect username or password.'],
   [/^the old password is wrong/, 'Your current password is incorrect.'],

@@ -35,7 +35,7 @@ const claimed = new Set<string>();
 export const running = new Set<{ keep: () => Promise<void>; close: () => void }>();
 
 export function ownerOf(login: string | undefined, link: string | undefined): string {
-  return link === undefined ? (login ?? '') : `link/${link}`;
+  return login ?? (link === undefined ? '' : `link/${link}`);
 }
 
 /** The records of one replica. */

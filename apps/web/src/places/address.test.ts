@@ -47,6 +47,8 @@ test('the other views have URLs too', () => {
     '/s/token',
     '/recent',
     '/administration/people',
+    '/administration/people/carol%40example.org',
+    '/inbox',
   ]) {
     expect(addressOf(viewOf(address))).toBe(address);
   }

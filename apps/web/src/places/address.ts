@@ -3,7 +3,18 @@ import { BASE } from './base';
 import { withPath, HOME, isSame, namesOf, type Place } from './place';
 import { NO_TERMS, readTerms, writeTerms, type Terms } from './terms';
 
-export const ADMINISTRATION_PAGES = ['cluster', 'jobs', 'people', 'groups', 'audit'] as const;
+export const ADMINISTRATION_PAGES = [
+  'people',
+  'groups',
+  'teams',
+  'services',
+  'links',
+  'rules',
+  'directory',
+  'audit',
+  'cluster',
+  'jobs',
+] as const;
 export type AdministrationPage = (typeof ADMINISTRATION_PAGES)[number];
 
 /** A folder, or a file in its folder. */
@@ -26,6 +37,7 @@ export type View =
   | { view: 'favourites' }
   | { view: 'recent' }
   | { view: 'shared' }
+  | { view: 'inbox' }
   | { view: 'links' }
   | { view: 'trash'; place: Place }
   | { view: 'conflicts' }
@@ -33,7 +45,8 @@ export type View =
   | { view: 'desktop' }
   /** The approval of a device's sign-in. An empty `code` asks for one. */
   | { view: 'device'; code: string }
-  | { view: 'administration'; page: AdministrationPage }
+  /** With `login`, the page of that account. */
+  | { view: 'administration'; page: AdministrationPage; login?: string }
   | { view: 'join' }
   | { view: 'reset' }
   | { view: 'confirm' }
@@ -77,7 +90,7 @@ export function addressOf(view: View): string {
         (view.shown === undefined ? '' : `?show=${encodeURIComponent(view.shown)}`)
       );
     case 'administration':
-      return join(['administration', view.page]);
+      return join(['administration', view.page, ...(view.login === undefined ? [] : [view.login])]);
     case 'trash':
       return join(view.place.ns === undefined ? ['trash'] : ['trash', view.place.ns]);
     case 'nothing':
@@ -148,14 +161,18 @@ function viewOfPath(pathname: string, query: string): View {
     case 'trash':
       return { view: 'trash', place: first === undefined ? { path: '/' } : { ns: first, path: '/' } };
     case 'administration': {
-      const page = ADMINISTRATION_PAGES.find((each) => each === (first ?? 'cluster'));
-      return page === undefined ? { view: 'nothing' } : { view: 'administration', page };
+      const page = ADMINISTRATION_PAGES.find((each) => each === (first ?? 'people'));
+      const [login] = rest;
+      return page === undefined
+        ? { view: 'nothing' }
+        : { view: 'administration', page, ...(login && { login }) };
     }
     case 'account':
     case 'confirm':
     case 'conflicts':
     case 'desktop':
     case 'favourites':
+    case 'inbox':
     case 'join':
     case 'links':
     case 'offline':

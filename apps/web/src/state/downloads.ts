@@ -3,7 +3,7 @@ import { EXPORT_ADDRESS } from '../api/account';
 import { contentAddress, fetchEntry, zipRequest, type Source } from '../api/files';
 import { Problem } from '../api/problem';
 import { USED_UP } from '../api/refusal';
-import { send } from '../api/request';
+import { send, withQuery } from '../api/request';
 import type { Entry } from '../api/schema';
 import { fetchLinkTarget } from '../api/sharing';
 import { isKept } from '../kept/items';
@@ -26,8 +26,9 @@ export function downloadArchive(folder: Place, name: string, entries?: readonly 
   return deliver(folder, zipRequest(folder, paths, name)).catch(notifyProblem);
 }
 
-export function downloadExport(): Promise<void> {
-  return deliver(HOME, { address: EXPORT_ADDRESS }).catch(notifyProblem);
+/** All the user's data, or for an administrator that of another `user`. */
+export function downloadExport(user?: string): Promise<void> {
+  return deliver(HOME, { address: withQuery(EXPORT_ADDRESS, { user }) }).catch(notifyProblem);
 }
 
 /** Throws the reason why the server refuses to send this content, if it does. */

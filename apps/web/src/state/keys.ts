@@ -1,5 +1,6 @@
+import type { AccountFilter, AuditFilter } from '../api/organisation';
 import type { Periods } from '../api/rewinds';
-import type { RewindOrder } from '../api/schema';
+import type { RewindOrder, RuleSet } from '../api/schema';
 import type { Place } from '../places/place';
 
 /** The keys of the query cache. Keys match by prefix, so each `all…` key covers the one after it. */
@@ -31,6 +32,7 @@ export const keys = {
   comments: (file: string | undefined) => ['comments', file],
   mentionable: (file: string, text: string | undefined) => ['mentionable', file, text],
   mentions: ['mentions'],
+  inbox: ['inbox'],
   sideVersion: (side: object | null | undefined) => ['side-version', side],
   conflicts: ['conflicts'],
   fileConflict: (file: string) => ['file-conflict', file],
@@ -67,16 +69,25 @@ export const keys = {
   allLinks: ['links'],
   links: ({ ns, path }: Place) => ['links', ns, path],
   linksAbove: ({ ns, path }: Place) => ['links', ns, path, 'above'],
+  organisationLinks: (words: string) => ['links', { words }],
   link: (token: string | undefined) => ['link', token],
   linkLog: (id: string, downloads: number) => ['link-log', id, downloads],
 
-  accounts: ['accounts'],
+  allAccounts: ['accounts'],
+  accountLists: ['accounts', 'list'],
+  accounts: (filter: AccountFilter) => ['accounts', 'list', filter],
+  account: (login: string) => ['accounts', 'one', login],
+  firstAccounts: ['accounts', 'first'],
+  erasure: (login: string) => ['erasure', login],
+  rules: ['rules'],
+  ruleEffects: (rules: RuleSet) => ['rule-effects', rules],
+  directory: ['directory'],
   groups: ['groups'],
   /** Invalidated along with `groups`. */
   groupNames: ['groups', 'names'],
   groupChoices: ['groups', 'choices'],
   members: (group: string) => ['members', group],
-  audit: ['audit'],
+  audit: (filter: AuditFilter) => ['audit', filter],
   cluster: ['cluster'],
   jobs: ['jobs'],
   maintenance: ['maintenance'],

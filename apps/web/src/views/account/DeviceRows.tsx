@@ -14,12 +14,19 @@ import { EndMade } from './EndMade';
 const ICONS = { device: Monitor, token: Terminal, key: KeyRound };
 const KINDS = { device: '', token: t('API token'), key: t('S3 key') };
 
+interface Props {
+  devices: Device[];
+  label: string;
+  /** For another account's credentials. */
+  onRemove?: (id: string, withMade: boolean) => Promise<unknown>;
+}
+
 /** A list of credentials, each with a revoke button. */
-export function DeviceRows({ devices, label }: { devices: Device[]; label: string }) {
+export function DeviceRows({ devices, label, onRemove = removeDevice }: Props) {
   const client = useQueryClient();
   const [asked, ask] = useState<Device>();
   const remove = useMutation({
-    mutationFn: ({ id, withMade }: { id: string; withMade: boolean }) => removeDevice(id, withMade),
+    mutationFn: ({ id, withMade }: { id: string; withMade: boolean }) => onRemove(id, withMade),
     onSuccess: () => ask(undefined),
     onSettled: () => client.invalidateQueries({ queryKey: keys.devices }),
   });

@@ -77,7 +77,8 @@ export function NewAppPassword({ password, onClose }: { password: string; onClos
   );
 }
 
-function SecretDialog({
+/** Shows a secret that cannot be displayed again. */
+export function SecretDialog({
   title,
   onClose,
   children,

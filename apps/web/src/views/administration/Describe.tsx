@@ -1,12 +1,12 @@
 import { useState } from 'react';
-import type { AccountLine } from '../../api/schema';
-import { quoted } from '../../text/text';
+import type { PersonLine } from '../../api/schema';
 import { Field } from '../../ui/Field';
 import { t } from '../../words/words';
 import { ConfirmDialog } from '../account/ConfirmDialog';
+import { describeAccounts } from './accountText';
 import { useStep } from './useStep';
 
-export function Describe({ account, onClose }: { account: AccountLine; onClose: () => void }) {
+export function Describe({ account, onClose }: { account: PersonLine; onClose: () => void }) {
   const [name, setName] = useState(account.name);
   const [email, setEmail] = useState(account.email);
   const change = useStep([account], onClose);
@@ -18,7 +18,7 @@ export function Describe({ account, onClose }: { account: AccountLine; onClose: 
   };
   return (
     <ConfirmDialog
-      title={t('Name and email for {who}', { who: quoted(account.login) })}
+      title={t('Name and email for {who}', { who: describeAccounts([account]) })}
       submit={t('Save')}
       isBusy={change.isPending}
       error={change.error}

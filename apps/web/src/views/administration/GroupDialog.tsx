@@ -1,5 +1,5 @@
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
-import { Trash2 } from 'lucide-react';
+import { Pencil, Trash2 } from 'lucide-react';
 import { useState } from 'react';
 import { changeMembers, fetchMembers, removeGroup } from '../../api/administration';
 import { Problem, toProblem } from '../../api/problem';
@@ -10,9 +10,12 @@ import { Button } from '../../ui/Button';
 import { Dialog } from '../../ui/Dialog';
 import { ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
+import { useGroupLabels, useGroups } from '../sharing/useGroups';
+import { SOURCES } from './accountText';
 import { AddMembers } from './AddMembers';
 import { QueryResult } from './QueryResult';
 import { Members } from './Members';
+import { RenameGroup } from './RenameGroup';
 import { ConfirmDialog } from '../account/ConfirmDialog';
 
 export interface MemberChange {
@@ -38,12 +41,18 @@ export function GroupDialog({ group, onClose }: { group: string; onClose: () => 
       Promise.all([
         client.invalidateQueries({ queryKey }),
         client.invalidateQueries({ queryKey: keys.groups }),
+        client.invalidateQueries({ queryKey: keys.allAccounts }),
       ]),
   });
-  const [isDeleting, setDeleting] = useState(false);
-  if (isDeleting) return <DeleteGroup group={group} onBack={() => setDeleting(false)} onClose={onClose} />;
+  const label = useGroupLabels()(group);
+  const source = useGroups().data?.find(({ name }) => name === group)?.source;
+  const [step, setStep] = useState<'rename' | 'delete'>();
+  const back = () => setStep(undefined);
+  if (step === 'rename') return <RenameGroup group={group} label={label} onClose={back} />;
+  if (step === 'delete') return <DeleteGroup group={group} label={label} onBack={back} onClose={onClose} />;
   return (
-    <Dialog title={t('Group {name}', { name: quoted(group) })} onClose={onClose} isWide>
+    <Dialog title={t('Group {name}', { name: quoted(label) })} onClose={onClose} isWide>
+      {source && <p className="soft">{SOURCES[source]}</p>}
       <AddMembers isBusy={change.isPending} onAdd={change.mutateAsync} />
       <ProblemLine error={change.error} />
       <QueryResult query={members}>
@@ -51,27 +60,40 @@ export function GroupDialog({ group, onClose }: { group: string; onClose: () => 
           <Members members={all} isBusy={change.isPending} onChange={(update) => change.mutate(update)} />
         )}
       </QueryResult>
-      <Button variant="quiet" className="group-end" onClick={() => setDeleting(true)}>
-        <Trash2 aria-hidden />
-        {t('Delete this group')}
-      </Button>
+      <div className="group-foot">
+        <Button variant="quiet" onClick={() => setStep('rename')}>
+          <Pencil aria-hidden />
+          {t('Rename')}
+        </Button>
+        <Button variant="quiet" className="group-end" onClick={() => setStep('delete')}>
+          <Trash2 aria-hidden />
+          {t('Delete this group')}
+        </Button>
+      </div>
     </Dialog>
   );
 }
 
-function DeleteGroup({ group, onBack, onClose }: { group: string; onBack: () => void; onClose: () => void }) {
+interface DeleteProps {
+  group: string;
+  label: string;
+  onBack: () => void;
+  onClose: () => void;
+}
+
+function DeleteGroup({ group, label, onBack, onClose }: DeleteProps) {
   const client = useQueryClient();
   const remove = useMutation({
     mutationFn: () => removeGroup(group),
     onSuccess: () => {
       void client.invalidateQueries({ queryKey: keys.groups });
-      notify(t('Deleted the group {name}.', { name: quoted(group) }));
+      notify(t('Deleted the group {name}.', { name: quoted(label) }));
       onClose();
     },
   });
   return (
     <ConfirmDialog
-      title={t('Delete {who}?', { who: quoted(group) })}
+      title={t('Delete {who}?', { who: quoted(label) })}
       submit={t('Delete')}
       isDangerous
       isBusy={remove.isPending}

@@ -6,6 +6,7 @@ import type { Group } from '../../api/schema';
 import { keys } from '../../state/keys';
 import { formatTime } from '../../text/text';
 import { Button } from '../../ui/Button';
+import { Name } from '../../ui/Name';
 import { Empty } from '../../ui/States';
 import { counted, t } from '../../words/words';
 import { QueryResult } from './QueryResult';
@@ -34,7 +35,12 @@ export function GroupsPage() {
         </Button>
       </div>
       <QueryResult query={groups}>
-        {(all) => <Groups groups={all.filter(({ name }) => matchesSearch(search, [name]))} onOpen={open} />}
+        {(all) => (
+          <Groups
+            groups={all.filter(({ name, label }) => matchesSearch(search, [name, label]))}
+            onOpen={open}
+          />
+        )}
       </QueryResult>
       {isCreating && <NewGroup onClose={() => setCreating(false)} onCreated={open} />}
       {opened !== undefined && <GroupDialog group={opened} onClose={() => open(undefined)} />}
@@ -52,14 +58,16 @@ function Groups({ groups, onOpen }: { groups: Group[]; onOpen: (name: string) =>
   }
   return (
     <ul className="groups" aria-label={t('Groups')}>
-      {groups.map(({ name, members, created }) => (
+      {groups.map(({ name, label, members, created }) => (
         <li key={name}>
           <button type="button" onClick={() => onOpen(name)}>
             <span className="avatar" aria-hidden>
               <UsersRound />
             </span>
             <span className="rows-text">
-              <strong>{name}</strong>
+              <strong>
+                <Name>{label}</Name>
+              </strong>
               <span className="soft">
                 {counted(members, 'member')} ·{' '}
                 {name === ADMINISTRATORS

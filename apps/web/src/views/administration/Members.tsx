@@ -4,7 +4,11 @@ import type { Member } from '../../api/schema';
 import { initialOf } from '../../text/text';
 import { Button } from '../../ui/Button';
 import { Choice } from '../../ui/Field';
+import { Name } from '../../ui/Name';
 import { counted, t } from '../../words/words';
+import { GROUP } from '../sharing/Avatar';
+import { useGroupLabels } from '../sharing/useGroups';
+import { useNames } from '../sharing/useNames';
 import { MEMBER_ROLES } from './AddMembers';
 import type { MemberChange } from './GroupDialog';
 
@@ -16,6 +20,7 @@ interface Props {
 
 export function Members({ members, isBusy, onChange }: Props) {
   const [ticked, setTicked] = useState<ReadonlySet<string>>(new Set());
+  const [labelOf, nameOf] = [useGroupLabels(), useNames(members.map(({ who }) => who))];
   const chosen = members.filter(({ who }) => ticked.has(who)).map(({ who }) => who);
   const tick = (who: string, isTicked: boolean) => {
     const changed = new Set(ticked);
@@ -38,7 +43,8 @@ export function Members({ members, isBusy, onChange }: Props) {
       </header>
       <ul className="rows">
         {members.map(({ who, is_manager }) => {
-          const name = who.replace(/^group\//, '');
+          const isGroup = GROUP.test(who);
+          const name = isGroup ? labelOf(who) : nameOf(who);
           return (
             <li key={who}>
               <label>
@@ -48,11 +54,11 @@ export function Members({ members, isBusy, onChange }: Props) {
                   onChange={(event) => tick(who, event.target.checked)}
                 />
                 <span className="avatar" aria-hidden>
-                  {name === who ? initialOf(who) : <UsersRound />}
+                  {isGroup ? <UsersRound /> : initialOf(name)}
                 </span>
                 <span className="rows-text">
-                  <span>{name}</span>
-                  {name !== who && <span className="soft">{t('Group')}</span>}
+                  <Name>{name}</Name>
+                  {name !== who && <span className="soft">{isGroup ? t('Group') : who}</span>}
                 </span>
               </label>
               <Choice

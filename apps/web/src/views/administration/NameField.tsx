@@ -7,12 +7,12 @@ interface Props {
   onChange: (value: string) => void;
 }
 
-/** The input for a permanent account or group name. */
+/** The input for a permanent account name. */
 export function NameField({ label, value, onChange }: Props) {
   return (
     <Field
       label={label}
-      note={t('Lowercase letters, digits and - _ . @ +. Cannot be changed later.')}
+      note={t('Lowercase letters, digits and - _ . @ +.')}
       value={value}
       onChange={(event) => onChange(event.target.value)}
       first="all"

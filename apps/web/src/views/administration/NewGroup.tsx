@@ -1,10 +1,10 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
-import { createGroup } from '../../api/administration';
+import { createGroup, fetchGroups } from '../../api/administration';
 import { keys } from '../../state/keys';
+import { Field } from '../../ui/Field';
 import { t } from '../../words/words';
 import { ConfirmDialog } from '../account/ConfirmDialog';
-import { NameField } from './NameField';
 
 interface Props {
   onClose: () => void;
@@ -16,11 +16,13 @@ export function NewGroup({ onClose, onCreated }: Props) {
   const [name, setName] = useState('');
   const create = useMutation({
     mutationFn: () => createGroup(name.trim()),
-    onSuccess: () => {
+    onSuccess: async () => {
       void client.invalidateQueries({ queryKey: keys.groups });
+      // The server chooses its permanent name.
+      const groups = await fetchGroups().catch(() => []);
+      const created = groups.find(({ label }) => label.toLowerCase() === name.trim().toLowerCase());
       onClose();
-      // Normalize it as the server does.
-      onCreated(name.trim().toLowerCase());
+      if (created) onCreated(created.name);
     },
   });
   return (
@@ -32,7 +34,14 @@ export function NewGroup({ onClose, onCreated }: Props) {
       onSubmit={() => create.mutate()}
       onClose={onClose}
     >
-      <NameField label={t('Name')} value={name} onChange={setName} />
+      <Field
+        label={t('Name')}
+        value={name}
+        onChange={({ target }) => setName(target.value)}
+        first="all"
+        autoComplete="off"
+        required
+      />
     </ConfirmDialog>
   );
 }

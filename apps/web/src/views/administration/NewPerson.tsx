@@ -9,24 +9,24 @@ import { FirstPassword } from './FirstPassword';
 import { ConfirmDialog } from '../account/ConfirmDialog';
 import { NameField } from './NameField';
 import { bytesOf, QuotaField } from './QuotaField';
-import { usePatchAccounts } from './useAccounts';
+import { useRefreshAccounts } from './useAccounts';
 
 /** Creates an account and shows its initial credentials. */
 export function NewPerson({ onClose }: { onClose: () => void }) {
-  const patch = usePatchAccounts();
+  const refresh = useRefreshAccounts();
   const [login, setLogin] = useState('');
   const [name, setName] = useState('');
   const [email, setEmail] = useState('');
   const [gigabytes, setGigabytes] = useState('');
   const create = useMutation({
-    mutationFn: async () => {
-      const params = { name: name.trim(), email: email.trim(), quota: bytesOf(gigabytes) };
-      const created = await createAccount({ login: login.trim(), ...params });
-      const account = { login: created.login, ...params, created: Date.now(), has_codes: false };
-      const standing = { invited_by: null, is_guest: false, is_email_confirmed: params.email !== '' };
-      patch.add({ ...account, ...standing, state: 'active', signed_in: null, used: 0 });
-      return created;
-    },
+    mutationFn: () =>
+      createAccount({
+        login: login.trim(),
+        name: name.trim(),
+        email: email.trim(),
+        quota: bytesOf(gigabytes),
+      }),
+    onSuccess: () => void refresh(),
   });
   if (create.data !== undefined) {
     const { login, password, url, alike } = create.data;

@@ -1,6 +1,7 @@
-import { UserPlus, Users } from 'lucide-react';
-import { useDeferredValue, useMemo, useState } from 'react';
-import type { AccountLine } from '../../api/schema';
+import { FileUp, UserPlus, Users } from 'lucide-react';
+import { useMemo, useState } from 'react';
+import type { PersonLine } from '../../api/schema';
+import { goTo } from '../../places/router';
 import { NO_SELECTION, type Selection } from '../../state/selection';
 import { Button } from '../../ui/Button';
 import { Choice } from '../../ui/Field';
@@ -10,18 +11,26 @@ import { counted, t } from '../../words/words';
 import { SelectionBar } from '../files/SelectionBar';
 import { accountColumns } from './accountColumns';
 import { AccountDialog, type AccountDialogRequest } from './AccountDialog';
+import { viewOfAccounts } from './accountViews';
+import { ImportDialog } from './import/ImportDialog';
 import { QueryResult } from './QueryResult';
 import { NewPerson } from './NewPerson';
 import { isPending, sortAccounts, type AccountOrder } from './order';
 import { Search } from './Search';
-import { matchesSearch } from './search';
-import { LOAD_COUNT, useAccounts } from './useAccounts';
+import { useAccounts } from './useAccounts';
 import { useAccountActions } from './useAccountActions';
+import { useSettled } from './useSettled';
 import './people.css';
+
+/** So many accounts are loaded without a request for more. */
+const LOAD_COUNT = 250;
+/** The server filters by no state and has one order. For any other, the page needs all the accounts. */
+const WHOLE_LOAD_COUNT = 5000;
 
 const STATES = [
   ['present', t('All except deleted')],
   ['active', t('Active')],
+  ['guests', t('Guests')],
   ['pending', t('Invitation pending')],
   ['disabled', t('Disabled')],
   ['deleted', t('Deleted')],
@@ -31,21 +40,24 @@ type StateFilter = (typeof STATES)[number][0];
 /** The account list page. */
 export function PeoplePage() {
   const [wanted, setWanted] = useState(LOAD_COUNT);
-  const { accounts, isLoadingMore, isComplete, query } = useAccounts(wanted);
   const [search, setSearch] = useState('');
   const [stateFilter, setStateFilter] = useState<StateFilter>('present');
   const [order, setOrder] = useState<AccountOrder>({ by: 'person', isDescending: false });
   const [selection, select] = useState<Selection>(NO_SELECTION);
   const [dialog, openDialog] = useState<AccountDialogRequest>();
-  const [isCreating, setCreating] = useState(false);
+  const [adding, setAdding] = useState<'one' | 'list'>();
   const actionsOf = useAccountActions(openDialog);
 
-  const searchText = useDeferredValue(search);
-  const rows = useMemo(() => {
-    const isShown = (account: AccountLine) =>
-      isIn(stateFilter, account) && matchesSearch(searchText, [account.login, account.name, account.email]);
-    return sortAccounts((accounts ?? []).filter(isShown), order);
-  }, [accounts, searchText, stateFilter, order]);
+  const guests = stateFilter === 'guests';
+  const isAsSent = (guests || stateFilter === 'present') && order.by === 'person' && !order.isDescending;
+  const { accounts, isLoadingMore, isComplete, query } = useAccounts(
+    { kind: 'person', q: useSettled(search), guests },
+    isAsSent ? wanted : Math.max(wanted, WHOLE_LOAD_COUNT),
+  );
+  const rows = useMemo(
+    () => sortAccounts(accounts?.filter((account) => isIn(stateFilter, account)) ?? [], order),
+    [accounts, stateFilter, order],
+  );
   const chosen = rows.filter(({ login }) => selection.chosen.has(login));
   const orderBy = (by: string) =>
     setOrder((last) => ({ by, isDescending: last.by === by && !last.isDescending }));
@@ -67,7 +79,11 @@ export function PeoplePage() {
           choices={STATES}
           onChoose={setStateFilter}
         />
-        <Button variant="main" onClick={() => setCreating(true)}>
+        <Button onClick={() => setAdding('list')}>
+          <FileUp aria-hidden />
+          {t('Import')}
+        </Button>
+        <Button variant="main" onClick={() => setAdding('one')}>
           <UserPlus aria-hidden />
           {t('New user')}
         </Button>
@@ -94,7 +110,9 @@ export function PeoplePage() {
             )}
             {rows.length === 0 ? (
               <Empty icon={<Users />} title={t('No people found')}>
-                {isComplete ? t('Try a shorter search.') : t('Some accounts have not been loaded yet.')}
+                {isComplete
+                  ? t('Search for the start of a name, a username or an address.')
+                  : t('Some accounts have not been loaded yet.')}
               </Empty>
             ) : (
               <Grid
@@ -108,7 +126,7 @@ export function PeoplePage() {
                 onOrder={orderBy}
                 selection={selection}
                 onSelect={select}
-                onOpen={(account) => openDialog({ what: 'describe', account })}
+                onOpen={({ login }) => goTo(viewOfAccounts('person', login))}
                 actions={actionsOf(chosen)}
                 scrollKey="people"
               />
@@ -116,17 +134,18 @@ export function PeoplePage() {
           </>
         )}
       </QueryResult>
-      {isCreating && <NewPerson onClose={() => setCreating(false)} />}
+      {adding === 'one' && <NewPerson onClose={() => setAdding(undefined)} />}
+      {adding === 'list' && <ImportDialog onClose={() => setAdding(undefined)} />}
       {dialog && <AccountDialog dialog={dialog} onClose={() => openDialog(undefined)} />}
     </div>
   );
 }
 
-function isIn(filter: StateFilter, account: AccountLine): boolean {
-  if (filter === 'present') return account.state !== 'deleted';
+function isIn(filter: StateFilter, account: PersonLine): boolean {
+  if (filter === 'present' || filter === 'guests') return account.state !== 'deleted';
   return filter === (isPending(account) ? 'pending' : account.state);
 }
 
-function loginOf({ login }: AccountLine): string {
+function loginOf({ login }: PersonLine): string {
   return login;
 }

@@ -1,14 +1,14 @@
 import { useState } from 'react';
-import type { AccountLine } from '../../api/schema';
+import type { PersonLine } from '../../api/schema';
 import { notify } from '../../state/notices';
 import { t } from '../../words/words';
 import { bytesOf, gigabytesOf, QuotaField } from './QuotaField';
 import { ConfirmDialog } from '../account/ConfirmDialog';
-import { describeAccounts } from './SetState';
+import { describeAccounts } from './accountText';
 import { useStep } from './useStep';
 
 /** Sets the quota of one or more accounts. */
-export function Quota({ accounts, onClose }: { accounts: AccountLine[]; onClose: () => void }) {
+export function Quota({ accounts, onClose }: { accounts: PersonLine[]; onClose: () => void }) {
   const [gigabytes, setGigabytes] = useState(gigabytesOf(accounts[0]?.quota));
   const change = useStep(accounts, () => {
     notify(t('Storage limit updated.'));

@@ -1,22 +1,23 @@
 import { useMutation } from '@tanstack/react-query';
 import { BASE } from '../../places/base';
 import { changeAccount } from '../../api/administration';
-import type { AccountLine } from '../../api/schema';
-import { quoted } from '../../text/text';
+import type { PersonLine } from '../../api/schema';
 import { Dialog } from '../../ui/Dialog';
 import { t } from '../../words/words';
+import { describeAccounts } from './accountText';
 import { FirstPassword } from './FirstPassword';
 import { ConfirmDialog } from '../account/ConfirmDialog';
-import { usePatchAccounts } from './useAccounts';
+import { usePatchAccount } from './useAccounts';
 
 /** Resets the account of a locked-out user. */
-export function Reset({ account: { login }, onClose }: { account: AccountLine; onClose: () => void }) {
-  const patch = usePatchAccounts();
+export function Reset({ account, onClose }: { account: PersonLine; onClose: () => void }) {
+  const { login } = account;
+  const patch = usePatchAccount();
   const reset = useMutation({
     mutationFn: () => changeAccount(login, { change: 'reset' }),
-    onSuccess: () => patch.change([login], { has_codes: false }),
+    onSuccess: () => patch(login, { has_codes: false }),
   });
-  const who = quoted(login);
+  const who = describeAccounts([account]);
   if (reset.data?.password) {
     const url = `${location.origin}${BASE}/join#${login}:${reset.data.password}`;
     return (

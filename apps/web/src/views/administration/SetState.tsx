@@ -1,14 +1,14 @@
-import type { AccountLine } from '../../api/schema';
+import type { PersonLine } from '../../api/schema';
 import { notify } from '../../state/notices';
-import { quoted } from '../../text/text';
-import { counted, t, type Words } from '../../words/words';
+import { t, type Words } from '../../words/words';
 import { ConfirmDialog } from '../account/ConfirmDialog';
+import { describeAccounts } from './accountText';
 import { useStep } from './useStep';
 
 export type StateStep = 'confirm' | 'promote' | 'disable' | 'enable' | 'delete';
 
 interface Step {
-  changed: Partial<AccountLine>;
+  changed: Partial<PersonLine>;
   title: Words;
   what: string;
   submit: string;
@@ -17,7 +17,7 @@ interface Step {
 
 const STEPS: Record<StateStep, Step> = {
   confirm: {
-    changed: { invited_by: null, is_email_confirmed: true },
+    changed: { is_pending: false, is_email_confirmed: true },
     title: 'Confirm {who}?',
     what: t(
       'Whatever is shared with their address will go to this account. Confirm only if you know that the owner of the address uses it: whoever sent an invitation could have accepted it too.',
@@ -36,7 +36,7 @@ const STEPS: Record<StateStep, Step> = {
     changed: { state: 'disabled' },
     title: 'Disable {who}?',
     what: t(
-      'They will be signed out everywhere immediately and cannot sign back in. Their files and shares are kept.',
+      'They will be signed out everywhere immediately and cannot sign back in. Their links and file requests stop working. Their files stay, and you can hand them over later.',
     ),
     submit: t('Disable'),
     done: 'Disabled {who}.',
@@ -66,7 +66,7 @@ export function SetState({
   onClose,
 }: {
   step: StateStep;
-  accounts: AccountLine[];
+  accounts: PersonLine[];
   onClose: () => void;
 }) {
   const { changed, title, what, submit, done } = STEPS[step];
@@ -88,9 +88,4 @@ export function SetState({
       <p>{what}</p>
     </ConfirmDialog>
   );
-}
-
-export function describeAccounts(accounts: readonly AccountLine[]): string {
-  const [first] = accounts;
-  return accounts.length === 1 && first ? quoted(first.login) : counted(accounts.length, 'account');
 }

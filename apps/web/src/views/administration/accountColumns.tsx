@@ -1,30 +1,32 @@
 import { EllipsisVertical } from 'lucide-react';
-import type { AccountLine } from '../../api/schema';
-import { formatFullTime, formatSize, formatTime, initialOf } from '../../text/text';
+import type { PersonLine } from '../../api/schema';
+import { ViewLink } from '../../places/router';
+import { formatFullTime, formatSize, formatTime } from '../../text/text';
 import { IconButton } from '../../ui/Button';
 import type { Column } from '../../ui/grid/Grid';
 import { Menu, type Action } from '../../ui/Menu';
 import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
+import { AccountAvatar } from './AccountAvatar';
+import { AccountState } from './AccountState';
+import { nameOfAccount, notesOnAccount } from './accountText';
+import { viewOfAccounts } from './accountViews';
 import { isPending } from './order';
 
-const STATES: Record<AccountLine['state'] | 'new' | 'pending', string> = {
-  pending: t('Invitation pending'),
-  new: t('Not signed in yet'),
-  active: t('Active'),
-  disabled: t('Disabled'),
-  deleted: t('Deleted'),
-};
-
-export function accountColumns(actionsOf: (accounts: AccountLine[]) => Action[]): Column<AccountLine>[] {
+export function accountColumns(actionsOf: (accounts: PersonLine[]) => Action[]): Column<PersonLine>[] {
   return [
     {
       key: 'person',
       title: t('Person'),
       isSortable: true,
-      cell: (account) => <Person {...account} />,
+      cell: (account) => <Person account={account} />,
     },
-    { key: 'state', title: t('Status'), isSortable: true, cell: (account) => <State {...account} /> },
+    {
+      key: 'state',
+      title: t('Status'),
+      isSortable: true,
+      cell: (account) => <AccountState account={account} />,
+    },
     {
       key: 'used',
       title: t('Used'),
@@ -50,7 +52,7 @@ export function accountColumns(actionsOf: (accounts: AccountLine[]) => Action[])
       isTitleHidden: true,
       cell: (account) => (
         <Menu actions={actionsOf([account])}>
-          <IconButton label={t('More options for {login}', { login: account.login })} tabIndex={-1}>
+          <IconButton label={t('More options for {login}', { login: account.user_name })} tabIndex={-1}>
             <EllipsisVertical />
           </IconButton>
         </Menu>
@@ -59,29 +61,18 @@ export function accountColumns(actionsOf: (accounts: AccountLine[]) => Action[])
   ];
 }
 
-function State(account: AccountLine) {
-  const { state, signed_in } = account;
-  const shown = isPending(account) ? 'pending' : state === 'active' && !signed_in ? 'new' : state;
-  return <span className={`account-state account-${shown}`}>{STATES[shown]}</span>;
-}
-
-function Person(account: AccountLine) {
-  const { login, name, email, is_email_confirmed, invited_by, state } = account;
-  const address = is_email_confirmed ? email : t('{email} (not confirmed)', { email });
-  const inviter = invited_by && t('invited by {inviter}', { inviter: invited_by });
-  const more = [name && login, email && email !== login && address, inviter, account.is_guest && t('guest')]
-    .filter(Boolean)
-    .join(' · ');
+function Person({ account }: { account: PersonLine }) {
+  const notes = notesOnAccount(account);
   return (
     <span className="person">
-      <span className="avatar" aria-hidden>
-        {initialOf(name || login)}
-      </span>
+      <AccountAvatar account={account} />
       <span className="person-text">
-        <Name>{name || login}</Name>
-        {more && <span className="soft">{more}</span>}
+        <ViewLink to={viewOfAccounts('person', account.login)} tabIndex={-1}>
+          <Name>{nameOfAccount(account)}</Name>
+        </ViewLink>
+        {notes && <span className="soft">{notes}</span>}
       </span>
-      {(state !== 'active' || isPending(account)) && <State {...account} />}
+      {(account.state !== 'active' || isPending(account)) && <AccountState account={account} />}
     </span>
   );
 }

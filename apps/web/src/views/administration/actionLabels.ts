@@ -1,4 +1,4 @@
-import { t } from '../../words/words';
+import { language, t } from '../../words/words';
 
 /** Labels of audit actions. */
 const ACTION_LABELS: Record<string, string> = {
@@ -16,10 +16,12 @@ const ACTION_LABELS: Record<string, string> = {
   'account.disable': t('Disabled an account'),
   'account.enable': t('Enabled an account'),
   'account.erase': t('Erased an account and its data'),
+  'account.hand-over': t('Handed over a person’s files'),
   'account.link': t('Allowed single sign-on for an account'),
   'account.linked': t('Used single sign-on for the first time'),
   'account.password': t('Changed their password'),
   'account.quota': t('Changed a storage limit'),
+  'account.rename': t('Changed a username'),
   'account.reset': t('Reset a password'),
   'alarm.dismiss': t('Dismissed an alarm'),
   'alarm.end': t('Ended an alarm'),
@@ -41,8 +43,11 @@ const ACTION_LABELS: Record<string, string> = {
   'device.add': t('Signed in'),
   'device.expire': t('Set an expiry date for a key'),
   'device.remove': t('Signed out'),
+  'directory.allow-removals': t('Allowed removals by a directory'),
+  'directory.pause': t('Paused removals by a directory'),
   'disk.remove': t('Removed a disk'),
   'group.add': t('Added to a group'),
+  'group.change': t('Changed a group'),
   'group.create': t('Created a group'),
   'group.delete': t('Deleted a group'),
   'group.follow': t('Synced groups from the organisation'),
@@ -54,6 +59,7 @@ const ACTION_LABELS: Record<string, string> = {
   'keys.change-unlock': t('Changed the unlock key'),
   'keys.destroy': t('Destroyed keys'),
   'keys.rotate': t('Rotated keys'),
+  'link.change': t('Changed a link'),
   'link.create': t('Created a link'),
   'lock.break': t('Ended a lock of somebody else'),
   'namespace.create': t('Created a shared folder'),
@@ -69,9 +75,15 @@ const ACTION_LABELS: Record<string, string> = {
   'quota.set': t('Changed a folder limit'),
   'retention.set': t('Changed retention settings'),
   'rewind.start': t('Started a rewind'),
+  'rules.set': t('Changed the rules'),
   'token.create': t('Invited a new node'),
   'token.revoke': t('Revoked a node invitation'),
 };
+
+/** The actions with their labels, in the order of those. */
+export const ACTION_CHOICES = Object.entries(ACTION_LABELS).toSorted(([, one], [, other]) =>
+  one.localeCompare(other, language()),
+);
 
 /** Handles unknown actions from newer servers too. */
 export function actionLabel(action: string): string {

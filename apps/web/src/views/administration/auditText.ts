@@ -6,6 +6,7 @@ import { t } from '../../words/words';
 const GRANTS: Record<string, string> = { ...ROLES, none: t('Access removed') };
 
 export function describeTarget(target: string): string {
+  if (/^tenant \d+$/.test(target)) return '';
   return withoutIds(target) || (target && t('Folder'));
 }
 

@@ -1,8 +1,8 @@
-import type { AccountLine } from '../../api/schema';
+import type { PersonLine } from '../../api/schema';
 
 export type AccountOrder = { by: string; isDescending: boolean };
 
-const VALUES: Record<string, (account: AccountLine) => number> = {
+const VALUES: Record<string, (account: PersonLine) => number> = {
   quota: ({ quota }) => quota ?? Infinity,
   used: ({ used }) => used ?? 0,
   signedIn: ({ signed_in }) => signed_in ?? 0,
@@ -10,15 +10,15 @@ const VALUES: Record<string, (account: AccountLine) => number> = {
 };
 
 /** Whether the person was invited, and has not proved that the address is theirs. */
-export function isPending({ state, invited_by }: AccountLine): boolean {
-  return state === 'active' && Boolean(invited_by);
+export function isPending({ state, is_pending }: PersonLine): boolean {
+  return state === 'active' && is_pending;
 }
 
 /** Sorts by the chosen column, then by login. */
 export function sortAccounts(
-  accounts: readonly AccountLine[],
+  accounts: readonly PersonLine[],
   { by, isDescending }: AccountOrder,
-): AccountLine[] {
+): PersonLine[] {
   const valueOf = VALUES[by] ?? (() => 0);
   const sign = isDescending ? -1 : 1;
   return accounts.toSorted((one, other) => {

@@ -1,67 +1,87 @@
-import { BadgeCheck, Database, KeyRound, Pencil, Trash2, UserCheck, UserPlus, UserX } from 'lucide-react';
-import type { AccountLine } from '../../api/schema';
+import {
+  AtSign,
+  BadgeCheck,
+  Database,
+  FolderOutput,
+  KeyRound,
+  Mail,
+  Pencil,
+  Trash2,
+  UserCheck,
+  UserPlus,
+  UserX,
+  type LucideIcon,
+} from 'lucide-react';
+import type { PersonLine } from '../../api/schema';
 import { useSession } from '../../state/session';
+import { useSite } from '../../state/site';
 import type { Action } from '../../ui/Menu';
 import { t } from '../../words/words';
-import type { AccountDialogRequest } from './AccountDialog';
+import type { AccountDialogRequest, SingleStep } from './AccountDialog';
+import type { StateStep } from './SetState';
 
 /** The actions available for accounts. Administrators cannot lock themselves out. */
 export function useAccountActions(
   openDialog: (dialog: AccountDialogRequest) => void,
-): (accounts: AccountLine[]) => Action[] {
+): (accounts: PersonLine[]) => Action[] {
   const { login } = useSession();
+  const { can_send_mail } = useSite();
+  const forOne = (what: SingleStep, label: string, icon: LucideIcon, [account]: PersonLine[]): Action[] =>
+    account ? [{ label, icon, isMinor: what !== 'leave', run: () => openDialog({ what, account }) }] : [];
+  const forAll = (
+    what: StateStep | 'quota',
+    label: string,
+    icon: LucideIcon,
+    accounts: PersonLine[],
+  ): Action[] =>
+    accounts.length > 0
+      ? [{ label, icon, isDangerous: what === 'delete', run: () => openDialog({ what, accounts }) }]
+      : [];
   return (accounts) => {
-    const [account] = accounts;
-    if (account === undefined) return [];
-    const others = accounts.filter((each) => each.login !== login);
-    const unconfirmed = accounts.filter(isUnconfirmed);
-    const guests = accounts.filter(({ is_guest }) => is_guest);
-    const actions: (Action | false)[] = [
-      guests.length > 0 && {
-        label: t('Make a member'),
-        icon: UserPlus,
-        run: () => openDialog({ what: 'promote', accounts: guests }),
-      },
-      unconfirmed.length > 0 && {
-        label: t('Confirm'),
-        icon: BadgeCheck,
-        run: () => openDialog({ what: 'confirm', accounts: unconfirmed }),
-      },
-      accounts.length === 1 && {
-        label: t('Name and email'),
-        icon: Pencil,
-        run: () => openDialog({ what: 'describe', account }),
-      },
-      { label: t('Storage limit'), icon: Database, run: () => openDialog({ what: 'quota', accounts }) },
-      accounts.length === 1 &&
-        others.length === 1 && {
-          label: t('Reset password'),
-          icon: KeyRound,
-          run: () => openDialog({ what: 'reset', account }),
-        },
-      others.some(({ state }) => state !== 'active') && {
-        label: t('Enable'),
-        icon: UserCheck,
-        run: () => openDialog({ what: 'enable', accounts: others.filter(({ state }) => state !== 'active') }),
-      },
-      others.some(({ state }) => state === 'active') && {
-        label: t('Disable'),
-        icon: UserX,
-        run: () =>
-          openDialog({ what: 'disable', accounts: others.filter(({ state }) => state === 'active') }),
-      },
-      others.some(({ state }) => state !== 'deleted') && {
-        label: t('Delete'),
-        icon: Trash2,
-        isDangerous: true,
-        run: () =>
-          openDialog({ what: 'delete', accounts: others.filter(({ state }) => state !== 'deleted') }),
-      },
+    // A team folder has no state of its own that its members would notice.
+    const others = accounts.filter((each) => each.login !== login && each.kind !== 'team');
+    const person = accounts.filter(({ kind }) => kind === 'person' && accounts.length === 1);
+    const other = person.filter((each) => others.includes(each));
+    const active = others.filter(isActive);
+    const welcome = person.filter((each) => can_send_mail && isActive(each) && each.is_email_confirmed);
+    const leaver = other.filter((each) => each.state === 'disabled' && !each.is_guest);
+    return [
+      ...forAll(
+        'promote',
+        t('Make a member'),
+        UserPlus,
+        accounts.filter(({ is_guest }) => is_guest),
+      ),
+      ...forAll('confirm', t('Confirm'), BadgeCheck, accounts.filter(isUnconfirmed)),
+      ...forOne('describe', t('Name and email'), Pencil, person),
+      ...forOne('rename', t('Change username'), AtSign, person),
+      ...forAll('quota', t('Storage limit'), Database, accounts),
+      ...forOne('welcome', t('Send a welcome email'), Mail, welcome),
+      ...forOne('reset', t('Reset password'), KeyRound, other),
+      ...forAll(
+        'enable',
+        t('Enable'),
+        UserCheck,
+        others.filter((each) => !isActive(each)),
+      ),
+      ...(other.length === 1
+        ? forOne('leave', t('Disable'), UserX, active)
+        : forAll('disable', t('Disable'), UserX, active)),
+      ...forOne('leave', t('Hand over files'), FolderOutput, leaver),
+      ...forAll(
+        'delete',
+        t('Delete'),
+        Trash2,
+        others.filter(({ state }) => state !== 'deleted'),
+      ),
     ];
-    return actions.filter((action) => action !== false);
   };
 }
 
-function isUnconfirmed({ state, invited_by, email, is_email_confirmed }: AccountLine): boolean {
-  return state === 'active' && (Boolean(invited_by) || (email !== '' && !is_email_confirmed));
+function isActive({ state }: PersonLine): boolean {
+  return state === 'active';
+}
+
+function isUnconfirmed({ state, is_pending, email, is_email_confirmed }: PersonLine): boolean {
+  return state === 'active' && (is_pending || (email !== '' && !is_email_confirmed));
 }

@@ -1,25 +1,15 @@
-import { useInfiniteQuery, useQueryClient, type InfiniteData } from '@tanstack/react-query';
+import { useQuery, useQueryClient, type InfiniteData } from '@tanstack/react-query';
 import { useEffect, useMemo } from 'react';
-import { fetchAccounts } from '../../api/administration';
-import type { AccountLine } from '../../api/schema';
+import { fetchAccount, fetchAccounts, type AccountFilter } from '../../api/organisation';
+import type { PersonLine, PersonLines } from '../../api/schema';
 import { keys } from '../../state/keys';
+import { usePages } from './usePages';
 
-/** More accounts are loaded on request. */
-export const LOAD_COUNT = 5000;
-
-type Pages = InfiniteData<{ accounts: AccountLine[] }>;
-
-/** Loads pages of accounts until there are `wanted`. */
-export function useAccounts(wanted: number) {
-  const query = useInfiniteQuery({
-    queryKey: keys.accounts,
-    queryFn: ({ pageParam }) => fetchAccounts(pageParam),
-    initialPageParam: undefined as string | undefined,
-    getNextPageParam: ({ next }) => next ?? undefined,
-    staleTime: 60_000,
-  });
+/** Loads pages of matching accounts until there are `wanted`. */
+export function useAccounts(filter: AccountFilter, wanted: number) {
+  const query = usePages(keys.accounts(filter), (after) => fetchAccounts(filter, after));
   const { data, error, isFetching, hasNextPage, fetchNextPage } = query;
-  const accounts = useMemo(() => data?.pages.flatMap((page) => page.accounts), [data]);
+  const accounts = useMemo(() => data?.pages.flatMap((page) => page.people), [data]);
   const isLoadingMore = hasNextPage && !error && (accounts?.length ?? 0) < wanted;
   useEffect(() => {
     if (isLoadingMore && !isFetching) void fetchNextPage();
@@ -27,26 +17,29 @@ export function useAccounts(wanted: number) {
   return { accounts, isLoadingMore, isComplete: data !== undefined && !hasNextPage, query };
 }
 
-/** Patches cached accounts without refetching. */
-export function usePatchAccounts() {
+/** All about one account. It is never shown from an earlier visit, since decisions rest on it. */
+export function useAccount(login: string) {
+  return useQuery({ queryKey: keys.account(login), queryFn: () => fetchAccount(login), gcTime: 0 });
+}
+
+/** Returns a function that fetches the lists and pages of accounts again. */
+export function useRefreshAccounts(): () => Promise<void> {
   const client = useQueryClient();
-  return useMemo(() => {
-    const patch = (change: (accounts: AccountLine[], index: number) => AccountLine[]) =>
-      client.setQueryData<Pages>(keys.accounts, (known) => {
-        if (known === undefined) return known;
-        const pages = known.pages.map((page, index) => ({
-          ...page,
-          accounts: change(page.accounts, index),
-        }));
-        return { ...known, pages };
-      });
-    return {
-      add: (account: AccountLine) =>
-        patch((accounts, index) => (index === 0 ? [account, ...accounts] : accounts)),
-      change: (logins: readonly string[], changed: Partial<AccountLine>) =>
-        patch((accounts) =>
-          accounts.map((each) => (logins.includes(each.login) ? { ...each, ...changed } : each)),
-        ),
-    };
-  }, [client]);
+  return () => client.invalidateQueries({ queryKey: keys.allAccounts });
+}
+
+/** Returns a function that shows a change at once, without fetching every page of a long list again. */
+export function usePatchAccount(): (login: string, changed: Partial<PersonLine>) => void {
+  const client = useQueryClient();
+  return (login, changed) => {
+    const patch = (page: PersonLines) => ({
+      ...page,
+      people: page.people.map((each) => (each.login === login ? { ...each, ...changed } : each)),
+    });
+    client.setQueriesData<InfiniteData<PersonLines>>(
+      { queryKey: keys.accountLists },
+      (known) => known && { ...known, pages: known.pages.map(patch) },
+    );
+    void client.invalidateQueries({ queryKey: keys.account(login) });
+  };
 }

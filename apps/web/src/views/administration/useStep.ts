@@ -1,16 +1,16 @@
 import { useMutation } from '@tanstack/react-query';
 import { changeAccount } from '../../api/administration';
-import type { AccountLine, AccountStep } from '../../api/schema';
-import { usePatchAccounts } from './useAccounts';
+import type { PersonLine, AccountStep } from '../../api/schema';
+import { usePatchAccount } from './useAccounts';
 
 /** Applies a change to each account in turn and shows the results. Stops at the first error. */
-export function useStep(accounts: readonly AccountLine[], onDone: () => void) {
-  const patch = usePatchAccounts();
+export function useStep(accounts: readonly PersonLine[], onDone: () => void) {
+  const patch = usePatchAccount();
   return useMutation({
-    mutationFn: async ({ step, changed }: { step: AccountStep; changed: Partial<AccountLine> }) => {
+    mutationFn: async ({ step, changed }: { step: AccountStep; changed: Partial<PersonLine> }) => {
       for (const { login } of accounts) {
         await changeAccount(login, step);
-        patch.change([login], changed);
+        patch(login, changed);
       }
     },
     onSuccess: onDone,

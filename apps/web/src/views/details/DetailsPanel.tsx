@@ -151,7 +151,7 @@ function AccessLines({ place, folder, role }: { place: Place; folder: Place; rol
         {shown.map(([who, grants]) => (
           <Line key={who} note={[...new Set(grants.map((grant) => ROLES[grant.role]))].join(', ')}>
             {GROUP.test(who) ? (
-              t('Group {name}', { name: who.replace(GROUP, '') })
+              t('Group {name}', { name: grants[0]?.name || who.replace(GROUP, '') })
             ) : (
               <Name>{grants[0]?.name || who}</Name>
             )}

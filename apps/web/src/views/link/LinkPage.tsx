@@ -1,6 +1,6 @@
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
 import { Download } from 'lucide-react';
-import { useEffect, useState } from 'react';
+import { use, useEffect, useState } from 'react';
 import { apiBaseOf } from '../../api/files';
 import { toProblem } from '../../api/problem';
 import { fetchLinkTarget, openLink } from '../../api/sharing';
@@ -10,7 +10,7 @@ import { LiveContext, useLiveConnection } from '../../live/useWatch';
 import { parentOf, withPath, type Place } from '../../places/place';
 import { downloadArchive } from '../../state/downloads';
 import { keys } from '../../state/keys';
-import { useSignOut } from '../../state/session';
+import { SessionContext, useSignOut } from '../../state/session';
 import { useTitle } from '../../state/site';
 import { Brand } from '../../ui/Brand';
 import { Button } from '../../ui/Button';
@@ -30,6 +30,7 @@ import { ClosedGate, Gate } from '../sign-in/Gate';
 import { UploadPanel } from '../uploads/UploadPanel';
 import { FilePage } from './FilePage';
 import { LinkNotes, senderOf } from './LinkNotes';
+import { PersonalFile } from './PersonalFile';
 import { RequestPage } from './RequestPage';
 import './link.css';
 
@@ -59,9 +60,11 @@ function Target({ token, place, isOpen, onPersonal }: Props & { onPersonal: (isP
     queryFn: () => fetchLinkTarget(token),
   });
   const code = error && toProblem(error).code;
+  const isPersonal = code === 'sign_in_needed' || code === 'denied' || data?.is_personal === true;
+  const isSignedIn = use(SessionContext) !== undefined;
   useEffect(() => {
-    if (code === 'sign_in_needed' || code === 'denied') onPersonal(true);
-  }, [code, onPersonal]);
+    if (isPersonal) onPersonal(true);
+  }, [isPersonal, onPersonal]);
   if (error && code === 'wrong_password') return <Password token={token} reason={error.message} />;
   if (code === 'denied') return <SomebodyElse />;
   if (code === 'not_found') {
@@ -72,13 +75,18 @@ function Target({ token, place, isOpen, onPersonal }: Props & { onPersonal: (isP
     );
   }
   // A page that has loaded must outlast a lost connection, or its uploads would end.
-  if (error && (data === undefined || !toProblem(error).isTransient))
-    return <Failed error={error} onRetry={refetch} />;
-  return data === undefined ? <Loading /> : <Opening place={place} target={data} isOpen={isOpen} />;
+  // So must an editor outlast the end of its session.
+  const isPassing = error && (toProblem(error).isTransient || code === 'sign_in_needed');
+  if (error && (data === undefined || !isPassing)) return <Failed error={error} onRetry={refetch} />;
+  if (data === undefined || (data.is_personal && !isSignedIn)) return <Loading />;
+  return <Opening place={place} target={data} isOpen={isOpen} />;
 }
 
 function Opening({ place, target, isOpen }: { place: Place; target: Opened; isOpen: boolean }) {
   useTitle(target.name);
+  // Showing a file counts as a download.
+  if (target.is_personal && target.kind !== 'dir' && target.downloads_left === null)
+    return <PersonalFile place={withPath(place, [])} target={target} />;
   if (target.kind !== 'dir') return <FilePage place={withPath(place, [])} target={target} />;
   if (target.role === 'uploader') return <RequestPage place={withPath(place, [])} target={target} />;
   return (

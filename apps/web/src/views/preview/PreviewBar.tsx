@@ -1,7 +1,7 @@
 import { ChevronLeft, ChevronRight, Download, X } from 'lucide-react';
 import type { ReactNode, Ref } from 'react';
 import type { Entry } from '../../api/schema';
-import { nameOf, type Place } from '../../places/place';
+import type { View } from '../../places/address';
 import { formatSize } from '../../text/text';
 import { IconButton } from '../../ui/Button';
 import { Name } from '../../ui/Name';
@@ -14,8 +14,15 @@ const TAKEN = new Intl.DateTimeFormat(undefined, {
   timeZone: 'UTC',
 });
 
+const BACK: Partial<Record<View['view'], string>> = {
+  photos: t('Back to photos'),
+  shared: t('Shared with me'),
+};
+
 interface Props {
-  place: Place;
+  name: string;
+  /** Goes before the other facts. */
+  note: string | undefined;
   entry: Entry | undefined;
   siblings: Siblings;
   onShow: (file: Sibling | undefined) => void;
@@ -27,24 +34,31 @@ interface Props {
 }
 
 /** The file's name, its position in the folder, and the actions common to all files. */
-export function PreviewBar({ place, entry, siblings, onShow, onLeave, onDownload, ref, children }: Props) {
+export function PreviewBar({
+  name,
+  note,
+  entry,
+  siblings,
+  onShow,
+  onLeave,
+  onDownload,
+  ref,
+  children,
+}: Props) {
   const { index, count, previous, next, taken } = siblings;
   const position = index < 0 || count === 1 ? '' : t('{index} of {count}', { index: index + 1, count });
   const size = entry && formatSize(entry.size);
   return (
     <header className="preview-bar">
-      <IconButton
-        label={siblings.origin.view === 'photos' ? t('Back to photos') : t('Back to folder')}
-        onClick={onLeave}
-      >
+      <IconButton label={BACK[siblings.origin.view] ?? t('Back to folder')} onClick={onLeave}>
         <X />
       </IconButton>
       <div className="preview-name">
         <h1>
-          <Name>{nameOf(place)}</Name>
+          <Name>{name}</Name>
         </h1>
         <p className="soft">
-          {[taken !== undefined && TAKEN.format(taken), position, size].filter(Boolean).join(' · ')}
+          {[note, taken !== undefined && TAKEN.format(taken), position, size].filter(Boolean).join(' · ')}
         </p>
       </div>
       <div ref={ref} className="preview-tools" />

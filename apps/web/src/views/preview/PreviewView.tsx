@@ -1,7 +1,7 @@
 import { FileX, MessageSquare } from 'lucide-react';
 import { useRef, useState, type ReactNode } from 'react';
 import { Problem } from '../../api/problem';
-import type { Role } from '../../api/schema';
+import type { Opened, Role } from '../../api/schema';
 import type { View } from '../../places/address';
 import { nameOf, type Place } from '../../places/place';
 import { rightsOf } from '../../places/rights';
@@ -13,6 +13,7 @@ import { Empty, Failed, Loading } from '../../ui/States';
 import { t } from '../../words/words';
 import { Comments } from '../comments/Comments';
 import { DiscussionContext, useDiscussion } from '../comments/discussion';
+import { senderOf } from '../link/LinkNotes';
 import { downloadShown, ShownTextContext } from './download';
 import { Frame } from './Frame';
 import { LeaveGuardContext, type LeaveGuard } from './leaving';
@@ -32,6 +33,8 @@ interface Props {
   role?: Role;
   /** Defaults to the other files in the folder. */
   siblings?: Siblings;
+  /** Set for a file that is shared with the user by itself. Its place has no name and no folder. */
+  share?: Opened;
 }
 
 /** A file preview, overlaid on the list that it was opened from. */
@@ -43,7 +46,7 @@ function FolderPreview(props: Props) {
   return <Preview {...props} siblings={useSiblings(props.place)} />;
 }
 
-function Preview({ place, role, siblings }: Props & { siblings: Siblings }) {
+function Preview({ place, role, siblings, share }: Props & { siblings: Siblings }) {
   usePreloadPicture(siblings.next);
   usePreloadPicture(siblings.previous);
   const details = useDetails(place);
@@ -55,7 +58,7 @@ function Preview({ place, role, siblings }: Props & { siblings: Siblings }) {
   const { entry, key, isFollowing } = useFollowedFile(place, siblings.entry ?? details.data, isMissing);
   const viewer = entry && viewerOf(entry);
   const rights = rightsOf(role ?? details.data?.role ?? 'viewer');
-  const discussion = useDiscussion(place.link === undefined ? entry?.id : undefined);
+  const discussion = useDiscussion(place.link === undefined || share ? entry?.id : undefined);
   const { file, topic, setTopic } = discussion;
 
   const go = (view: View) => {
@@ -71,33 +74,42 @@ function Preview({ place, role, siblings }: Props & { siblings: Siblings }) {
   };
   useKeys({ ArrowLeft: () => show(siblings.previous), ArrowRight: () => show(siblings.next) });
   const swipeProps = useSwipe((step) => show(step < 0 ? siblings.previous : siblings.next));
-  useTitle(nameOf(place));
+  const name = share?.name ?? nameOf(place);
+  useTitle(name);
 
   return (
-    <Frame label={nameOf(place)} isDark={viewer === 'picture' || viewer === 'video'} onLeave={leave}>
-      <PreviewBar
-        place={place}
-        entry={entry}
-        siblings={siblings}
-        onShow={show}
-        onLeave={leave}
-        onDownload={() => downloadShown(place, entry, shownText.current?.toJSON())}
-        ref={setSlot}
-      >
-        {file !== undefined && (
-          <IconButton
-            label={t('Comments')}
-            aria-expanded={topic !== undefined}
-            onClick={() => setTopic(topic ? undefined : { file })}
-          >
-            <MessageSquare />
-          </IconButton>
+    <Frame label={name} isDark={viewer === 'picture' || viewer === 'video'} onLeave={leave}>
+      <div>
+        <PreviewBar
+          name={name}
+          note={share && t('{who} shared this with you', { who: senderOf(share) })}
+          entry={entry}
+          siblings={siblings}
+          onShow={show}
+          onLeave={leave}
+          onDownload={() => downloadShown(place, entry, shownText.current?.toJSON())}
+          ref={setSlot}
+        >
+          {file !== undefined && (
+            <IconButton
+              label={t('Comments')}
+              aria-expanded={topic !== undefined}
+              onClick={() => setTopic(topic ? undefined : { file })}
+            >
+              <MessageSquare />
+            </IconButton>
+          )}
+          {/* The editor would lose its file to a rename or a deletion. */}
+          {entry && !guard && !share && (
+            <PreviewActions place={place} entry={entry} rights={rights} siblings={siblings} />
+          )}
+        </PreviewBar>
+        {share?.message && (
+          <p className="preview-message" dir="auto">
+            {share.message}
+          </p>
         )}
-        {/* The editor would lose its file to a rename or a deletion. */}
-        {entry && !guard && (
-          <PreviewActions place={place} entry={entry} rights={rights} siblings={siblings} />
-        )}
-      </PreviewBar>
+      </div>
       <div className="preview-body">
         <div className="preview-stage" {...swipeProps}>
           <LeaveGuardContext value={setGuard}>

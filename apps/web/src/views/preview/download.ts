@@ -13,7 +13,7 @@ export const ShownTextContext = createContext<RefObject<{ toJSON(): string } | u
 );
 
 export async function downloadShown(place: Place, entry: Entry | undefined, text: string | undefined) {
-  if (entry === undefined || text === undefined) return downloadFile(place, nameOf(place));
+  if (entry === undefined || text === undefined) return downloadFile(place, entry?.name ?? nameOf(place));
   // Without the file's encoding and line endings, the text is still worth having.
   const bytes = await fetchBytes(place, entry.version, AbortSignal.timeout(10_000)).catch(() => undefined);
   const stored = bytes && decode(bytes);

@@ -15,6 +15,7 @@ import { counted, t } from '../../words/words';
 import { DeletedHit } from './DeletedHit';
 import { Filters } from './Filters';
 import { Hit } from './Hit';
+import { SharedFileHit } from './SharedFileHit';
 import './search.css';
 
 /** A pause in typing of this many milliseconds starts a search. */
@@ -43,7 +44,8 @@ export function SearchView({ terms, folder }: { terms: Terms; folder: Place }) {
   const { matches, showMore } = useMatches(terms, folder);
   const found = matches.error ? undefined : matches.data;
   const isInTrash = IN_TRASH.test(terms.q);
-  const isEmpty = found && found.hits.length + found.partial.length + found.trash.length === 0;
+  const isEmpty =
+    found && found.hits.length + found.partial.length + found.trash.length + found.shared_files.length === 0;
   return (
     <div className="page finder" onKeyDown={moveFocus}>
       <h1>{t('Search')}</h1>
@@ -93,6 +95,9 @@ export function SearchView({ terms, folder }: { terms: Terms; folder: Place }) {
         {found?.hits.map((hit) => (
           <Hit key={`${hit.ns ?? ''}:${hit.path}`} hit={hit} />
         ))}
+        {found?.shared_files.map((match) => (
+          <SharedFileHit key={match.link} match={match} />
+        ))}
         {found?.trash.map((match) => (
           <DeletedHit
             key={`${match.entry.id}:${match.time}`}
@@ -136,10 +141,11 @@ function useMatches(terms: Terms, folder: Place) {
   return { matches, showMore: limit < HIT_COUNT_MAX ? showMore : undefined };
 }
 
-function summaryOf({ hits, partial, trash, more }: Matches, terms: Terms): string {
+function summaryOf({ hits, partial, trash, shared_files, more }: Matches, terms: Terms): string {
   if (terms.q.trim() === '' && !hasFilter(terms)) return t('Recently changed');
-  if (hits.length === 0 && partial.length > 0) return t('Nothing has all the words');
-  const results = counted(hits.length + trash.length, 'result');
+  const count = hits.length + shared_files.length + trash.length;
+  if (count === 0 && partial.length > 0) return t('Nothing has all the words');
+  const results = counted(count, 'result');
   return more ? t('The first {results}', { results }) : results;
 }
 

@@ -12,7 +12,7 @@ import { t } from '../../words/words';
 /** Confirms leaving a shared folder or file, which the user cannot undo. */
 export function LeaveDialog({ item, onClose }: { item: SharedFolder | SharedFile; onClose: () => void }) {
   const client = useQueryClient();
-  const isFolder = 'role' in item;
+  const isFolder = 'ns' in item;
   const [name, owner] = [quoted(item.name), item.owner_name || item.owner];
   const leave = useMutation({
     mutationFn: async () => {

@@ -24,7 +24,7 @@ interface Props {
 export function Person({ ns, grant, isBusy, onRole }: Props) {
   const { role, until } = grant;
   const isGroup = GROUP.test(grant.who);
-  const who = isGroup ? grant.who.replace(GROUP, '') : grant.name || grant.who;
+  const who = grant.name || grant.who.replace(GROUP, '');
   const [isOpen, setOpen] = useState(false);
   const roles = GRANTABLE_ROLES.includes(role) ? GRANTABLE_ROLES : [...GRANTABLE_ROLES, role];
   const more = [

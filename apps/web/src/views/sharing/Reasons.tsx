@@ -11,6 +11,7 @@ import { Loading, ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
 import { GROUP } from './Avatar';
 import { roleInSentence } from './roles';
+import { useGroupLabels } from './useGroups';
 import { nameOfPerson, useNames } from './useNames';
 
 const MATCH_COUNT_MAX = 3;
@@ -19,6 +20,7 @@ const MATCH_COUNT_MAX = 3;
 export function Reasons({ ns, who }: { ns: string; who: string }) {
   const reasons = useQuery({ queryKey: keys.reasons(ns, who), queryFn: () => fetchReasons(ns, who) });
   const nameOf = useNames([who, ...(reasons.data ?? []).map(({ by }) => by)]);
+  const labelOf = useGroupLabels();
   if (reasons.isPending) return <Loading />;
   return (
     <div className="reasons">
@@ -27,7 +29,7 @@ export function Reasons({ ns, who }: { ns: string; who: string }) {
       <ul>
         {reasons.data?.map((reason) => (
           <li key={`${reason.who} ${reason.role}`}>
-            {describeReason({ ...reason, by: nameOf(reason.by) }, who)}
+            {describeReason({ ...reason, by: nameOf(reason.by) }, who, labelOf)}
           </li>
         ))}
       </ul>
@@ -35,11 +37,13 @@ export function Reasons({ ns, who }: { ns: string; who: string }) {
   );
 }
 
-function describeReason({ who, role, through, by, until }: AccessReason, subject: string): string {
+function describeReason(
+  { who, role, through, by, until }: AccessReason,
+  subject: string,
+  labelOf: (group: string) => string,
+): string {
   const may = roleInSentence(role);
-  const groups = [...through, ...(GROUP.test(who) && who !== subject ? [who] : [])].map((group) =>
-    group.replace(GROUP, ''),
-  );
+  const groups = [...through, ...(GROUP.test(who) && who !== subject ? [who] : [])].map(labelOf);
   const reason =
     groups.length === 0
       ? t('Added by {by}: {may}', { by, may })

@@ -127,7 +127,7 @@ function Face({ item, isNew }: { item: Item; isNew: boolean }) {
         </span>
         <span className="soft">
           <Name>{ownerOf(item)}</Name>
-          {isFolder && ` · ${roleInSentence(item.role)}`}
+          {` · ${roleInSentence(item.role)}`}
         </span>
       </span>
     </>

@@ -23,9 +23,14 @@ test.each([
   ['bob', ['bobby', 'bob'], ['bob', 'bobby']],
   ['club', [], ['group/boat-club']],
   ['group/d', [], ['group/design']],
+  ['offent', [], ['group/design']],
+  ['Form und', [], ['group/design']],
   ['gro', [], []],
 ])('%j with the people %j suggests %j', (text, logins, suggested) => {
   const people = logins.map((login) => ({ login, name: '', invited_by: null }));
-  const groups = [{ name: 'boat-club' }, { name: 'design' }];
+  const groups = [
+    { name: 'boat-club', label: 'boat-club' },
+    { name: 'design', label: 'Form und Öffentlichkeit' },
+  ];
   expect(rankRecipients(people, groups, text).map(({ who }) => who)).toEqual(suggested);
 });

@@ -48,15 +48,17 @@ export function withRecipients(list: readonly Recipient[], more: readonly Recipi
 /** The people that the server found, then the groups with a word that starts with the text. An exact name is first. */
 export function rankRecipients(
   people: readonly NamedPerson[],
-  groups: readonly Pick<Group, 'name'>[],
+  groups: readonly Pick<Group, 'name' | 'label'>[],
   text: string,
 ): Recipient[] {
   const typed = foldForSearch(text);
   const start = typed.replace(/^group\//, '');
-  const isMatch = (name: string) => [name, ...name.split(/[-_.]/)].some((word) => word.startsWith(start));
+  const isMatch = (name: string) => [name, ...name.split(/[-_.\s]/)].some((word) => word.startsWith(start));
   const all = [
     ...people.map(({ login, ...person }) => ({ who: login, ...person })),
-    ...groups.filter(({ name }) => isMatch(name)).map(({ name }) => ({ who: `group/${name}` })),
+    ...groups
+      .filter(({ name, label }) => isMatch(name) || isMatch(foldForSearch(label)))
+      .map(({ name, label }) => ({ who: `group/${name}`, name: label })),
   ];
   return all.toSorted((a, b) => Number(b.who === typed) - Number(a.who === typed));
 }

@@ -7,7 +7,7 @@ import type * as schema from '../../api/schema';
 export type RoleChange = Required<schema.RoleChange>;
 
 /** What applies to all the changes of a request. */
-export type Terms = Pick<schema.AccessChanges, 'allow_unconfirmed' | 'message'>;
+export type Terms = Pick<schema.LinkParameters, 'allow_unconfirmed' | 'message'>;
 
 export interface Refused extends RoleChange {
   problem: Problem;

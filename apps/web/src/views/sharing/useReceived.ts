@@ -41,7 +41,9 @@ export function useShareNotices(isListShown: boolean): number {
     else localStorage.setItem(key, unseen.map(({ id }) => id).join('\n'));
     const fresh = unseen.filter(({ id }) => !announced.includes(id));
     const [first] = fresh;
-    if (first === undefined || isListShown) return;
+    if (first === undefined) return;
+    void client.invalidateQueries({ queryKey: keys.inbox }, { cancelRefetch: false });
+    if (isListShown) return;
     void client.invalidateQueries({ queryKey: keys.shared, exact: true });
     notify(
       fresh.length === 1

@@ -1,8 +1,8 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
-import { fetchGroups } from '../../api/administration';
 import { findPeople } from '../../api/people';
 import { keys } from '../../state/keys';
 import { exactRecipient, rankRecipients, takeList, type Picking, type Recipient } from './recipients';
+import { useGroups } from './useGroups';
 
 const SUGGESTION_COUNT_MAX = 6;
 /** Anything longer is a list, not a name. */
@@ -27,12 +27,7 @@ export function useSuggestions({ chosen, text }: Picking, hasGroups: boolean): S
     placeholderData: keepPreviousData,
     gcTime: 0,
   });
-  const groups = useQuery({
-    queryKey: keys.groupChoices,
-    queryFn: fetchGroups,
-    enabled: hasGroups && isWanted,
-    staleTime: 60_000,
-  });
+  const groups = useGroups(hasGroups && isWanted);
   const all = isWanted ? rankRecipients(people.data ?? [], (hasGroups && groups.data) || [], typed) : [];
   const taken = new Set(chosen.map(({ who }) => who));
   const isOutdated = people.isPlaceholderData || people.isPending || groups.isLoading;

@@ -4,8 +4,7 @@ import { useEffect } from 'react';
 import { fetchEntry } from '../../api/files';
 import { fetchItem, placeOf } from '../../api/items';
 import { toProblem } from '../../api/problem';
-import { fetchReceived } from '../../api/sharing';
-import { viewOf, viewOfItem, type PlaceView, type View } from '../../places/address';
+import { viewOfItem, type PlaceView, type View } from '../../places/address';
 import { HOME } from '../../places/place';
 import { replaceView, ViewLink } from '../../places/router';
 import { keys } from '../../state/keys';
@@ -68,8 +67,8 @@ async function findView(id: string): Promise<View | undefined> {
     const item = await fetchItem(id);
     return viewOfItem(placeOf(item), item.kind);
   } catch (error) {
-    if (!['not_found', 'invalid'].includes(toProblem(error).code)) throw error;
+    const { code, link } = toProblem(error);
+    if (!['not_found', 'invalid'].includes(code)) throw error;
+    return link === undefined ? undefined : { view: 'folder', place: { link, path: '/' } };
   }
-  const file = (await fetchReceived()).files.find(({ item }) => item === id);
-  return file && viewOf(new URL(file.url).pathname);
 }

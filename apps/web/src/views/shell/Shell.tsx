@@ -2,7 +2,7 @@ import { useQueryClient } from '@tanstack/react-query';
 import { lazy, Suspense, useEffect } from 'react';
 import { API } from '../../api/request';
 import { LiveContext, useLiveConnection } from '../../live/useWatch';
-import { parentOf } from '../../places/place';
+import { HOME, isSame, parentOf } from '../../places/place';
 import { useView } from '../../places/router';
 import type { View } from '../../places/address';
 import { keys } from '../../state/keys';
@@ -14,6 +14,7 @@ import { Loading } from '../../ui/States';
 import { UploadsContext, useNewUploads } from '../../upload/useUploads';
 import { useMentionNotices } from '../comments/useMentionNotices';
 import { FolderView } from '../files/FolderView';
+import { useChecklist } from '../first-start/useChecklist';
 import { KeptUpdates } from '../kept/KeptUpdates';
 import { useInterruptedBackup } from '../photos/useInterruptedBackup';
 import { PreviewView } from '../preview/lazy';
@@ -32,8 +33,10 @@ import { laterView } from '../later';
 import './shell.css';
 
 const AccountView = laterView('AccountView');
+const Checklist = laterView('Checklist', null);
 const ConflictsView = laterView('ConflictsView');
 const DesktopView = laterView('DesktopView');
+const InboxView = laterView('InboxView');
 const KeptView = laterView('KeptView');
 const LinksView = laterView('LinksView');
 const MarksView = laterView('MarksView');
@@ -59,6 +62,8 @@ export function Shell() {
   useMentionNotices();
   useInterruptedBackup();
   useSearchKey(view);
+  const [hasChecklist, dismissChecklist] = useChecklist();
+  const isAtHome = view.view === 'folder' && isSame(view.place, HOME);
   return (
     <LiveContext value={live}>
       <UploadsContext value={useNewUploads()}>
@@ -67,6 +72,7 @@ export function Shell() {
           <main className="shell-main">
             <OfflineBanner />
             <Alarms />
+            {hasChecklist && isAtHome && <Checklist onDismiss={dismissChecklist} />}
             <Suspense fallback={<Loading />}>
               <CurrentView view={view} />
             </Suspense>
@@ -98,7 +104,7 @@ function CurrentView({ view }: { view: View }) {
     case 'past':
       return <PastView place={view.place} time={view.time} />;
     case 'administration':
-      return <AdministrationView page={view.page} />;
+      return <AdministrationView page={view.page} login={view.login} />;
     case 'search':
       return <SearchView terms={view.terms} folder={view.folder} />;
     case 'photos':
@@ -116,6 +122,8 @@ function CurrentView({ view }: { view: View }) {
       return <MarksView key={view.view} kind={view.view} />;
     case 'shared':
       return <SharedView />;
+    case 'inbox':
+      return <InboxView />;
     case 'links':
       return <LinksView />;
     case 'trash':

@@ -6,6 +6,7 @@ import {
   Folder,
   GitMerge,
   Images,
+  Inbox,
   Link2,
   LogOut,
   MonitorDown,
@@ -28,6 +29,7 @@ import { Brand } from '../../ui/Brand';
 import { Menu } from '../../ui/Menu';
 import { formatSize, initialOf } from '../../text/text';
 import { t } from '../../words/words';
+import { useUnreadCount } from '../inbox/useInbox';
 import { useShareNotices } from '../sharing/useReceived';
 import './sidebar.css';
 
@@ -96,6 +98,13 @@ const WIDE_LINKS: Link[] = [
   },
 ];
 
+const INBOX: Link = {
+  to: { view: 'inbox' },
+  label: t('Inbox'),
+  icon: Inbox,
+  isCurrent: (view) => view.view === 'inbox',
+};
+
 const MY_LINKS: Link = {
   to: { view: 'links' },
   label: t('My links'),
@@ -114,7 +123,7 @@ const CONFLICTS: Link = {
 };
 
 const ADMINISTRATION: Link = {
-  to: { view: 'administration', page: 'cluster' },
+  to: { view: 'administration', page: 'people' },
   label: t('Administration'),
   icon: ShieldCheck,
   isCurrent: (view) => view.view === 'administration',
@@ -141,7 +150,8 @@ export function Sidebar({ view }: { view: View }) {
   ];
   const unseen = useShareNotices(view.view === 'shared');
   const main = LINKS.map((link) => (link.to.view === 'shared' ? { ...link, count: unseen } : link));
-  const links = [search, ...main, ...WIDE_LINKS, ...others];
+  const wide = [{ ...INBOX, count: useUnreadCount() }, ...WIDE_LINKS];
+  const links = [search, ...main, ...wide, ...others];
   const hasBar = useStore(isPhone);
   return (
     <aside className="sidebar">
@@ -166,7 +176,7 @@ export function Sidebar({ view }: { view: View }) {
         {t('Get the desktop app')}
       </ViewLink>
       <Quota />
-      <UserMenu links={hasBar ? [...WIDE_LINKS, ...others] : others} />
+      <UserMenu links={hasBar ? [...wide, ...others] : others} />
     </aside>
   );
 }

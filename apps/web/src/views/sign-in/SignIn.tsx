@@ -79,7 +79,7 @@ export function SignIn({ expected = '', note, onSignedIn }: Props) {
       }
     >
       <Field
-        label={t('Username')}
+        label={t('Username or email')}
         value={login}
         onChange={(event) => setLogin(event.target.value)}
         autoComplete="username"

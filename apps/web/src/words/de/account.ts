@@ -212,4 +212,8 @@ export default {
   'In the Nextcloud app on your phone, scan this code to sign in.':
     'Scanne diesen Code mit der Nextcloud-App auf deinem Telefon, um dich anzumelden.',
   'Sign-in code for the Nextcloud app': 'Anmeldecode für die Nextcloud-App',
+  'Set up two-factor authentication': 'Anmeldung mit Codes einrichten',
+  'Your organisation requires a code from your phone as well as your password. Your files are waiting until you have set that up.':
+    'Deine Organisation verlangt neben dem Passwort einen Code von deinem Telefon. Deine Dateien warten, bis du das eingerichtet hast.',
+  'Set up an authenticator': 'Authenticator einrichten',
 };

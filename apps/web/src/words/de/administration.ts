@@ -58,7 +58,6 @@ export default {
   '{count} loaded so far': '{count} bisher gelesen',
   'Load more': 'Weitere lesen',
   'No people found': 'Niemand gefunden',
-  'Try a shorter search.': 'Versuche es mit weniger Buchstaben.',
   'Some accounts have not been loaded yet.': 'Es sind noch nicht alle gelesen.',
   Person: 'Person',
   Status: 'Zustand',
@@ -69,8 +68,6 @@ export default {
 
   'New user': 'Neue Person',
   Username: 'Benutzername',
-  'Lowercase letters, digits and - _ . @ +. Cannot be changed later.':
-    'Kleine Buchstaben, Ziffern und - _ . @ +. Er bleibt für immer.',
   'Create account': 'Konto erstellen',
   'Account created for {who}': '{who} hat ein Konto',
   'Easily confused with: {names}': 'Leicht zu verwechseln mit: {names}',
@@ -100,8 +97,6 @@ export default {
   'Made a guest a member': 'Gast zum Mitglied gemacht',
   guest: 'Gast',
   'Disable {who}?': '{who} deaktivieren?',
-  'They will be signed out everywhere immediately and cannot sign back in. Their files and shares are kept.':
-    'Wer deaktiviert ist, wird sofort überall abgemeldet und kommt nicht mehr hinein. Dateien und geteilte Ordner bleiben.',
   'Disabled {who}.': 'Deaktiviert: {who}.',
   Enable: 'Aktivieren',
   'Enable {who}?': '{who} aktivieren?',
@@ -140,8 +135,6 @@ export default {
   'Search audit log': 'Im Protokoll suchen',
   'Save as CSV': 'Als CSV speichern',
   'No results': 'Nichts gefunden',
-  'Changes to accounts, groups and permissions appear here.':
-    'Änderungen an Konten, Gruppen und Rechten erscheinen hier.',
   When: 'Wann',
   What: 'Was',
   Details: 'Details',

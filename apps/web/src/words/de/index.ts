@@ -2,6 +2,8 @@ import administration from './administration';
 import account from './account';
 import desktop from './desktop';
 import files from './files';
+import inbox from './inbox';
+import organisation from './organisation';
 import phone from './phone';
 import preview from './preview';
 import history from './history';
@@ -26,5 +28,7 @@ export default {
   ...account,
   ...desktop,
   ...administration,
+  ...organisation,
+  ...inbox,
   ...refusals,
 };

@@ -122,4 +122,43 @@ export default {
   'The latest changes to {name} are not in the file yet. Free up space, and try again.':
     'Die letzten Änderungen an {name} sind noch nicht in der Datei. Schaffe Platz und versuch es noch einmal.',
   'Somebody has locked this. Try again later.': 'Jemand hat dies gesperrt. Versuch es später noch einmal.',
+  'This would remove the last administrator. Appoint another one first.':
+    'Danach gäbe es niemanden mehr in der Verwaltung. Ernenne zuerst eine weitere Person.',
+  'You cannot do this to your own account. Ask another administrator.':
+    'Mit deinem eigenen Konto geht das nicht. Bitte jemand anderen aus der Verwaltung.',
+  '{who} cannot take over. Choose a member who can sign in.':
+    '{who} kann nicht übernehmen. Wähle ein Mitglied, das sich anmelden kann.',
+  'This account cannot be erased while its data is held. Lift the hold, or wait until its retention ends.':
+    'Dieses Konto kann nicht getilgt werden, solange seine Daten aufbewahrt werden müssen. Hebe die Sperre auf oder warte das Ende der Frist ab.',
+  'Somebody else signs in with this name. Choose another.':
+    'Mit diesem Namen meldet sich schon jemand an. Wähle einen anderen.',
+  'This comes from your directory. Change it there.': 'Das kommt aus deinem Verzeichnis. Ändere es dort.',
+  'The team folder was created, but not everybody could be added. Open it and check its members.':
+    'Der Teamordner wurde erstellt, aber nicht alle konnten hinzugefügt werden. Öffne ihn und prüfe seine Mitglieder.',
+  'This account has no confirmed email address. Add or confirm one first.':
+    'Dieses Konto hat keine bestätigte E-Mail-Adresse. Trage zuerst eine ein oder bestätige sie.',
+  'Somebody else has changed the rules meanwhile. Close this to see them, and make your change again.':
+    'Jemand anderes hat die Regeln inzwischen geändert. Schließe dieses Fenster, um sie zu sehen, und wiederhole deine Änderung.',
+  'Single sign-on is not set up, so nobody could sign in. Set it up first.':
+    'Single Sign-on ist nicht eingerichtet, also könnte sich niemand anmelden. Richte es zuerst ein.',
+  'This would lock out every administrator. Let one of them use single sign-on first, or exempt their group.':
+    'Das würde die ganze Verwaltung aussperren. Lass zuerst jemanden daraus Single Sign-on nutzen, oder nimm ihre Gruppe aus.',
+  'This list has more than {most} people. Split it, or import it with the command line.':
+    'Diese Liste hat mehr als {most} Personen. Teile sie auf oder importiere sie über die Kommandozeile.',
+  'This server cannot send a daily email. Ask an administrator.':
+    'Dieser Server kann keine tägliche E-Mail senden. Frage die Verwaltung.',
+  'Your organisation does not allow you to make public links. Share with people instead.':
+    'Deine Organisation erlaubt dir keine öffentlichen Links. Teile stattdessen mit Personen.',
+  'Your organisation requires a password for public links. Set one.':
+    'Deine Organisation verlangt für öffentliche Links ein Passwort. Lege eines fest.',
+  'Your organisation limits how many days a public link lasts: {days}. Choose an earlier end, or make a new link.':
+    'Deine Organisation begrenzt, wie viele Tage ein öffentlicher Link gilt: {days}. Wähle ein früheres Ende oder erstelle einen neuen Link.',
+  'Your organisation does not allow you to invite guests. Ask an administrator.':
+    'Deine Organisation erlaubt dir nicht, Gäste einzuladen. Frage die Verwaltung.',
+  'Your organisation allows only single sign-on. Choose “Sign in with your organisation”.':
+    'Deine Organisation erlaubt nur Single Sign-on. Melde dich über deine Organisation an.',
+  'Your organisation requires two-factor authentication. Set it up first.':
+    'Deine Organisation verlangt die Anmeldung mit Codes. Richte sie zuerst ein.',
+  'Your organisation requires two-factor authentication, so it stays on.':
+    'Deine Organisation verlangt die Anmeldung mit Codes, daher bleibt sie eingeschaltet.',
 };

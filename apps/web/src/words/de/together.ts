@@ -80,4 +80,6 @@ export default {
   'No headings yet': 'Noch keine Überschriften',
   '{name} does not fit into the text, and was stored beside it. Move or share the two together.':
     '{name} passt nicht in den Text und liegt nun daneben. Beide müssen zusammen verschoben oder geteilt werden.',
+  'This picture does not fit into the text. Choose a smaller one.':
+    'Dieses Bild passt nicht in den Text. Wähle ein kleineres.',
 };

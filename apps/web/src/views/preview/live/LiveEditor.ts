@@ -8,7 +8,7 @@ import * as Y from 'yjs';
 import type { CommentPassage } from '../../../api/schema';
 import type { Generation } from '../../../collab/Generation';
 import { UNSENT_SIZE_MAX } from '../../../collab/limits';
-import { parentOf, nameOf, type Place } from '../../../places/place';
+import { parentOf, type Place } from '../../../places/place';
 import { notifyProblem } from '../../../state/notices';
 import { formatSize } from '../../../text/text';
 import { t } from '../../../words/words';
@@ -24,6 +24,7 @@ import { passageAt } from './passage';
 
 export interface Settings {
   place: Place;
+  name: string;
   isMarkdown: boolean;
   isReadOnly: boolean;
 }
@@ -91,9 +92,8 @@ export class LiveEditor {
   }
 
   configure(settings: Settings) {
-    const { place, isMarkdown, isReadOnly } = settings;
-    const name = nameOf(place);
-    const isRenamed = this.#settings === undefined || nameOf(this.#settings.place) !== name;
+    const { place, name, isMarkdown, isReadOnly } = settings;
+    const isRenamed = this.#settings === undefined || this.#settings.name !== name;
     this.#settings = settings;
     // Read-only text stays editable to the browser, so that it can be selected with the keyboard.
     const access = [

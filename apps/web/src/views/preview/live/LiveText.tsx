@@ -17,7 +17,7 @@ import type { Generation } from '../../../collab/Generation';
 import { LiveDocument, type LiveState } from '../../../collab/LiveDocument';
 import { ownerOf } from '../../../collab/unsent';
 import { PATIENCE_MS } from '../../../kept/copy';
-import type { Place } from '../../../places/place';
+import { nameOf, type Place } from '../../../places/place';
 import { keys } from '../../../state/keys';
 import { useObstacle } from '../../../state/locks';
 import { SessionContext } from '../../../state/session';
@@ -94,6 +94,8 @@ function Pane(props: Props & { state: LiveState; shown: Generation }) {
   const [hasSelection, setHasSelection] = useState(false);
   const isReadOnly = !state.canEdit || state.isLocked;
   const { link, ns, path } = place;
+  // A file that is shared by itself has no path.
+  const name = nameOf(place) || props.entry.name;
   const lock = useObstacle(props.entry.id, !state.canEdit && link === undefined);
   const { file, comments, topic, setTopic } = use(DiscussionContext) ?? {};
   const comment = () => {
@@ -117,8 +119,8 @@ function Pane(props: Props & { state: LiveState; shown: Generation }) {
   useEffect(() => editor.current?.bind(shown), [shown]);
   useImperativeHandle(use(ShownTextContext), () => shown.replica.text, [shown]);
   useEffect(() => {
-    editor.current?.configure({ place: { link, ns, path }, isMarkdown, isReadOnly });
-  }, [link, ns, path, isMarkdown, isReadOnly]);
+    editor.current?.configure({ place: { link, ns, path }, name, isMarkdown, isReadOnly });
+  }, [link, ns, path, name, isMarkdown, isReadOnly]);
   useEffect(() => {
     if (takesFocus) editor.current?.focus();
   }, [takesFocus]);

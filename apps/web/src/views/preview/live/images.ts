@@ -46,6 +46,9 @@ export async function addImages(view: EditorView, text: Y.Text, file: Place, ima
       const embedded = await embeddedAddressOf(image);
       const fits = embedded !== undefined && text.length + embedded.length <= LENGTH_WITH_PICTURES_MAX;
       if (fits && insert(image.name, embedded)) continue;
+      // A file that is shared by itself has no folder.
+      if (file.path === '/')
+        throw new Error(t('This picture does not fit into the text. Choose a smaller one.'));
       const name = await storeBeside(file, image);
       const address = encodeURIComponent(name).replaceAll('(', '%28').replaceAll(')', '%29');
       const values = { name: quoted(name) };

@@ -25,12 +25,14 @@ export function Conflict({ place, isBusy, onCompare, onCopy, onReplace, onClose 
         [Copy, t('Save mine as a copy'), t('Both versions are kept as separate files.'), onCopy],
         [Replace, t('Replace theirs'), t('Theirs is kept in the version history.'), onReplace],
       ];
+  // A file that is shared by itself has no folder for a copy.
+  const offered = choices.filter(([, , , run]) => run !== onCopy || place.path !== '/');
   const title = isGone ? t('This file is no longer here') : t('Someone else has changed this file');
   return (
     <Dialog title={title} onClose={onClose}>
       <p>{t('Your changes are safe. What would you like to do?')}</p>
       <ul className="choices">
-        {choices.map(([Icon, label, note, run]) => (
+        {offered.map(([Icon, label, note, run]) => (
           <li key={label}>
             <button type="button" disabled={isBusy} onClick={run}>
               <Icon aria-hidden />

@@ -1,6 +1,6 @@
 import { useQueryClient } from '@tanstack/react-query';
 import { FileX } from 'lucide-react';
-import { lazy, useEffect, useState } from 'react';
+import { lazy, use, useEffect, useState } from 'react';
 import type { Entry } from '../../../api/schema';
 import type { Ending } from '../../../collab/closing';
 import { isKept } from '../../../kept/items';
@@ -9,6 +9,7 @@ import { refreshFolders } from '../../../state/folder';
 import { Button } from '../../../ui/Button';
 import { Empty } from '../../../ui/States';
 import { t } from '../../../words/words';
+import { DiscussionContext } from '../../comments/discussion';
 import type { ViewerKind } from '../kind';
 import { ConflictNote } from './ConflictNote';
 import { isNew, markNew, readDraft, useDraftKey } from './drafts';
@@ -45,7 +46,10 @@ export default function TextView(props: Props) {
   const [ended, setEnded] = useState<{ ending: Ending; etag: string }>();
   // Another version may be smaller, or be text again.
   const ending = ended?.ending === 'unavailable' || ended?.etag === entry.etag ? ended.ending : undefined;
-  const canBeLive = !staysStored && ending === undefined && (place.link === undefined || canChange);
+  // Comments mark passages of the live document.
+  const hasComments = use(DiscussionContext)?.file !== undefined;
+  const canBeLive =
+    !staysStored && ending === undefined && (place.link === undefined || canChange || hasComments);
   const [opened, setOpened] = useState(entry.id);
   // The user may be typing, and must not go on in another file.
   if (

@@ -1,0 +1,10 @@
+import { callApi } from './request';
+import type { Inbox, InboxUpdate } from './schema';
+
+export function fetchInbox(): Promise<Inbox> {
+  return callApi('get', '/inbox');
+}
+
+export function changeInbox(body: InboxUpdate): Promise<void> {
+  return callApi('post', '/inbox', { body });
+}

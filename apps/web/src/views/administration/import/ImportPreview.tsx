@@ -1,0 +1,51 @@
+import type { Imported } from '../../../api/schema';
+import { Button } from '../../../ui/Button';
+import { ProblemLine } from '../../../ui/States';
+import { counted, t } from '../../../words/words';
+import { NameList } from '../NameList';
+
+interface Props {
+  plan: Imported;
+  isWelcoming: boolean;
+  isBusy: boolean;
+  error: unknown;
+  onApply: () => void;
+  onBack: () => void;
+}
+
+/** What an import would do. */
+export function ImportPreview({ plan, isWelcoming, isBusy, error, onApply, onBack }: Props) {
+  const { created, changed, disabled, problems } = plan;
+  const count = ({ length }: readonly unknown[]) => ({ accounts: counted(length, 'account') });
+  const isIdle = created.length + changed.length + disabled.length === 0;
+  return (
+    <>
+      {isIdle && <p>{t('This list changes nothing.')}</p>}
+      <NameList
+        title={
+          isWelcoming
+            ? t('To create and welcome by email: {accounts}', count(created))
+            : t('To create: {accounts}', count(created))
+        }
+        names={created.map(({ login }) => login)}
+      />
+      <NameList title={t('To update: {accounts}', count(changed))} names={changed} />
+      <NameList title={t('To disable and sign out: {accounts}', count(disabled))} names={disabled} />
+      <NameList title={t('These will be left out:')} names={problems} />
+      {isBusy && <p role="status">{t('Importing… Keep this page open.')}</p>}
+      <ProblemLine error={error} />
+      <div className="dialog-footer">
+        <Button disabled={isBusy} onClick={onBack} autoFocus>
+          {t('Back')}
+        </Button>
+        <Button
+          variant={disabled.length > 0 ? 'danger' : 'main'}
+          disabled={isBusy || isIdle}
+          onClick={onApply}
+        >
+          {t('Import')}
+        </Button>
+      </div>
+    </>
+  );
+}
