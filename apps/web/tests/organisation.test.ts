@@ -90,7 +90,7 @@ test('the first steps lead to the import of 200 people, who are welcomed by emai
   await page.getByRole('link', { name: 'Create accounts or import a list' }).click();
   await button(page, 'Import').click();
   // As a spreadsheet saves it on Windows.
-  const buffer = Buffer.from(['Login;Name;E-Mail', ...PEOPLE].join('\r\n'), 'latin1');
+  const buffer = Buffer.from(['\ufeffLogin;Name;E-Mail', ...PEOPLE].join('\r\n'));
   await page
     .locator('dialog input[type=file]')
     .setInputFiles({ name: 'staff.csv', mimeType: 'text/csv', buffer });

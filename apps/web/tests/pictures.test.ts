@@ -52,9 +52,13 @@ async function enterHousehold({ isChanging, hasMail }: Screen): Promise<Househol
 for (const screen of SCREENS) test(screen.name, () => visit(screen));
 
 async function visit(screen: Screen) {
-  const { name, address, isPublic, near, prepare, show } = screen;
+  const { name, address, isPublic, near, hasChecklist, prepare, show } = screen;
   const scene = await enterHousehold(screen);
   if (isPublic === undefined) await scene.ann.api.lendTo(page);
+  if (hasChecklist === undefined) {
+    const { home } = await scene.ann.api.session();
+    await page.addInitScript((key) => localStorage.setItem(key, 'dismissed'), `cloudsync.checklist.${home}`);
+  }
   await prepare?.(page, scene);
   await page.goto(typeof address === 'string' ? address : address(scene));
   await show(page, { ...scene, files });

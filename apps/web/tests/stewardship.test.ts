@@ -84,7 +84,7 @@ test('a rewind is counted before it starts', async () => {
   await expect.poll(() => bob.home.names('/')).toEqual([]);
 });
 
-test('a person is exported for a reason, and erased only without a hold and with their name typed', async () => {
+test('a person is exported for a reason', async () => {
   await bob.home.write('/diary.txt', 'dear');
   await open(`people/${bob.login}`);
   await button('Export…').click();
@@ -92,7 +92,10 @@ test('a person is exported for a reason, and erased only without a hold and with
   expect((await download('Download')).toString('latin1')).toContain('diary.txt');
   const { lines } = await cluster.admin.get<Audit>('/audit', { q: `break-glass ${bob.login}` });
   expect(lines[0]?.detail).toContain('Request of');
+});
 
+test('a person is erased only without a hold, and with their name typed', async () => {
+  await open(`people/${bob.login}`);
   await button('Place a hold…').click();
   await page.getByLabel('Reason').fill('Case <7>');
   await button('Place the hold').click();
@@ -122,7 +125,7 @@ test('a successor who is only typed is not passed over, and one who cannot sign 
   await cluster.admin.post(`/accounts/${cy.login}`, { change: 'disable' });
   await open(`people/${bob.login}`);
   await manage('Disable');
-  await page.getByLabel('Successor').fill(cy.login);
+  await page.getByRole('combobox', { name: 'Successor' }).fill(cy.login);
   await button('Choose').click();
   await button('Disable and hand over').click();
   await text(`“${cy.login}” cannot take over.`);
@@ -219,7 +222,7 @@ test('a bad list names its lines, and without email the first passwords are a do
   await page.getByRole('dialog').waitFor({ state: 'detached' });
 });
 
-test('a complete list pauses at a mass removal until that is allowed, and SCIM gets a token', async () => {
+test('a mass removal by a complete list is refused or paused until it is allowed, and SCIM gets a token', async () => {
   await startOwnCluster();
   await saveRules({ removal_count_max: 1 });
   await cluster.admin.send('POST', '/organisation/import?apply=true', 'login\na1\na2\na3\na4', {
@@ -227,19 +230,20 @@ test('a complete list pauses at a mass removal until that is allowed, and SCIM g
   });
   const countDisabled = async () =>
     (await cluster.accounts()).filter(({ state }) => state === 'disabled').length;
-  const importRest = async () => {
+  const importComplete = async (logins: string[], outcome: string) => {
     await button('Import').click();
     await page.getByLabel('The list is complete').check();
-    await preview(['login', 'a1']);
+    await preview(['login', ...logins]);
     await text(/To disable and sign out: \d/);
     await button('Import').click();
-    await page.getByRole('dialog', { name: 'Import finished' }).or(page.getByRole('alert')).waitFor();
-    await screenshot(page, 'import-complete');
+    await text(outcome);
     await page.keyboard.press('Escape');
   };
   await open('people');
-  await importRest();
-  expect(await countDisabled()).toBeLessThan(2);
+  await importComplete(['a1'], 'This would disable so many people that nothing was changed.');
+  expect(await countDisabled()).toBe(0);
+  await importComplete(['a1', 'a2', 'a3'], 'Disabled: 1.');
+  await importComplete(['a1', 'a2'], 'allow removals under “Directory”');
   await page.getByRole('link', { name: 'Directory' }).click();
   await text('Removals are paused');
   await screenshot(page, 'directory-paused');
@@ -252,7 +256,7 @@ test('a complete list pauses at a mass removal until that is allowed, and SCIM g
   await button('Done').click();
   expect((await fetch(`${await shown('SCIM address')}/Users`, { headers })).status).toBe(200);
   await page.getByRole('link', { name: 'People' }).click();
-  await importRest();
+  await importComplete(['a1'], 'Disabled: 2.');
   expect(await countDisabled()).toBe(3);
 });
 

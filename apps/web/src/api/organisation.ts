@@ -40,7 +40,7 @@ export function actOnAccount(login: string, action: PersonAction): Promise<Actio
 
 export type ImportOptions = Record<'apply' | 'complete' | 'welcome', boolean>;
 
-/** The list goes as it is, since the server recognises the encodings that spreadsheets write. */
+/** The list goes as it is, since the server checks its encoding. */
 export async function importAccounts(list: Blob, options: ImportOptions): Promise<Imported> {
   const address = withQuery(`${API}/organisation/import`, options);
   const request = new Request(address, {

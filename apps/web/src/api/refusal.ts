@@ -115,6 +115,10 @@ const DETAILS: [RegExp, Words][] = [
     /^the list has more than (?<most>\d+) people/,
     'This list has more than {most} people. Split it, or import it with the command line.',
   ],
+  [
+    /^this looks like a mass removal/,
+    'This would disable so many people that nothing was changed. If that is right, allow removals under “Directory”.',
+  ],
   [/^this service sends no digests/, 'This server cannot send a daily email. Ask an administrator.'],
   [
     /^your organisation does not allow you public links/,

@@ -1,4 +1,4 @@
-import type { Invited } from '../../src/api/schema';
+import type { Discussion, Invited } from '../../src/api/schema';
 import { waitForFailedFiles, waitForHits } from './background';
 import { DAY, markTime } from './clock';
 import { ADMINISTRATORS, type Cluster, type Person } from './cluster';
@@ -97,10 +97,20 @@ export async function fillHousehold(cluster: Cluster): Promise<Household> {
   await mira.home.write('/Finish line.png', png(1080, 720, 40));
   const fileLink = await mira.home.link('/Finish line.png', 'viewer', { with: 'ann' });
   await ann.api.post('/shared/seen');
+  await ann.api.post('/inbox', { read: Date.now() });
   for (const path of ['/Photos', '/Plans/garden.md']) await ann.api.post('/marks', { op: 'favourite', path });
   await waitForHits(ann.api, 'harbour', 2);
   await waitForFailedFiles(cluster.admin, 1);
   return { ann, homeForMira, invitation: url, photosLink, requestLink, fileLink, earlier };
+}
+
+/** Mira answers Ann, and mentions her. */
+export async function fillInbox({ ann, homeForMira }: Household) {
+  const comments = `/comments/${(await ann.home.entry('/Plans/garden.md')).id}`;
+  await ann.api.post(comments, { text: 'Where do the beans go?' });
+  const thread = (await ann.api.get<Discussion>(comments)).threads[0]?.id;
+  await homeForMira.api.post(comments, { text: 'Along the south wall, as last year.', thread });
+  await homeForMira.api.post(comments, { text: '@ann can you order the mint?', mentions: ['ann'] });
 }
 
 async function fillAdministration(cluster: Cluster) {
@@ -111,6 +121,12 @@ async function fillAdministration(cluster: Cluster) {
   await cluster.addGroup('boat-club', 'ann', 'noor');
   await cluster.addMembers('boat-club', ['mira'], true);
   await cluster.addGroup('design', 'bob', 'mira');
+  const members = [
+    { who: 'group/design', role: 'editor' },
+    { who: 'mira', role: 'manager' },
+    { who: 'yuki', role: 'viewer' },
+  ];
+  await cluster.admin.post('/organisation/teams', { name: 'Committee', quota: 100e9, members });
   await cluster.admin.post('/accounts/noor', { change: 'disable' });
 }
 

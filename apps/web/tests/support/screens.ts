@@ -4,7 +4,7 @@ import type { Page } from 'playwright-core';
 import { dropPaths } from './browser';
 import { DAY, lookBackOn } from './clock';
 import { blockLiveEditing } from './editing';
-import type { Household } from './household';
+import { fillInbox, type Household } from './household';
 import { showThreeNodes, takeFirstNodeDown } from './overview';
 import { REGATTA, writeTogether } from './regatta';
 import type { Server } from './server';
@@ -28,6 +28,8 @@ export interface Screen {
   isChanging?: true;
   /** It needs a cluster of its own that has a name and sends mail. */
   hasMail?: true;
+  /** Ann has not hidden the first steps. */
+  hasChecklist?: true;
   /** Runs before the page loads. */
   prepare?: (page: Page, household: Household) => Promise<unknown>;
   /** Navigates to the screen and waits for its content. */
@@ -333,6 +335,19 @@ export const SCREENS: Screen[] = [
     show: (page) => text(page, 'Choir'),
   },
   {
+    name: 'inbox',
+    caption: 'The inbox',
+    address: '/inbox',
+    hasMail: true,
+    prepare: (_, household) => fillInbox(household),
+    show: async (page) => {
+      await text(page, 'mentioned you');
+      await page.getByRole('link', { name: 'Inbox', exact: true }).waitFor();
+      await page.locator('.notice').getByText('mentioned you').waitFor();
+      await page.locator('.notice button').last().click();
+    },
+  },
+  {
     name: 'account',
     caption: 'Account and storage use',
     address: '/account',
@@ -349,10 +364,76 @@ export const SCREENS: Screen[] = [
     },
   },
   {
+    name: 'first-steps',
+    caption: "An administrator's first steps",
+    address: '/',
+    hasChecklist: true,
+    show: (page) => text(page, /^Done$/),
+  },
+  {
     name: 'people',
     caption: 'Administration: people',
     address: '/administration/people',
     show: (page) => row(page, /Jörg/).waitFor(),
+  },
+  {
+    name: 'person',
+    caption: 'Administration: one person',
+    address: '/administration/people/mira',
+    show: (page) => text(page, 'Owner: Ann Lee'),
+  },
+  {
+    name: 'leaver',
+    caption: 'Administration: a person leaves',
+    address: '/administration/people/mira',
+    show: async (page) => {
+      await button(page, 'Manage').click();
+      await page.getByRole('menuitem', { name: 'Disable' }).click();
+      await page.getByRole('combobox', { name: 'Successor' }).fill('Yuki');
+      await page.getByRole('option', { name: 'Yuki' }).click();
+    },
+  },
+  {
+    name: 'import',
+    caption: 'Administration: importing people',
+    address: '/administration/people',
+    show: async (page) => {
+      await button(page, 'Import').click();
+      await page
+        .getByLabel('Paste a list')
+        .fill("login,name,email\no'brien,Síle O'Brien,sile@example.org\nravi,Ravi Rao,ravi@example.org");
+    },
+  },
+  {
+    name: 'team',
+    caption: 'Administration: a team folder',
+    address: '/administration/teams',
+    show: async (page) => {
+      await page.getByRole('link', { name: 'Committee' }).click();
+      await text(page, 'Mira Okafor');
+    },
+  },
+  {
+    name: 'all-links',
+    caption: "Administration: everybody's links",
+    address: '/administration/links',
+    show: (page) => text(page, 'made by Mira Okafor'),
+  },
+  {
+    name: 'rules',
+    caption: 'Administration: what a new rule would stop',
+    address: '/administration/rules',
+    show: async (page) => {
+      await page.getByLabel('Require a password for links').check();
+      await button(page, 'Review and save').click();
+      await text(page, 'Links that stop working');
+    },
+  },
+  {
+    name: 'directory',
+    caption: 'Administration: directories',
+    address: '/administration/directory',
+    show: (page) => text(page, '/scim/v2'),
   },
   {
     name: 'group',

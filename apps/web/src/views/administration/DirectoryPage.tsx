@@ -27,9 +27,10 @@ export function DirectoryPage() {
       <QueryResult query={directory}>
         {(state) => (
           <>
-            {state.is_paused && <Paused />}
+            {state.is_paused && <Removals isPaused />}
             <Ldap {...state} />
             <Scim />
+            {!state.is_paused && <Removals isPaused={false} />}
           </>
         )}
       </QueryResult>
@@ -37,17 +38,21 @@ export function DirectoryPage() {
   );
 }
 
-function useDirectoryAction(action: DirectoryAction['action']) {
+function useDirectoryAction(action: DirectoryAction['action'], onSuccess?: () => void) {
   const client = useQueryClient();
   return useMutation({
     mutationFn: () => actOnDirectory({ action }),
+    onSuccess,
     onSettled: () => client.invalidateQueries({ queryKey: keys.directory }),
     gcTime: 0,
   });
 }
 
-function Paused() {
-  const allow = useDirectoryAction('allow_removals');
+/** One removal that is too large is refused without a pause, so they can be allowed at any time. */
+function Removals({ isPaused }: { isPaused: boolean }) {
+  const allow = useDirectoryAction('allow_removals', () =>
+    notify(t('Removals are allowed for an hour. Import the list or read the directory again.')),
+  );
   const ask = async () => {
     const question = {
       title: t('Allow removals for an hour?'),
@@ -56,22 +61,22 @@ function Paused() {
       ),
       submit: t('Allow removals'),
     };
-    if (!(await confirm(question))) return;
-    // The section below shows a failure.
-    const isAllowed = await allow.mutateAsync().then(
-      () => true,
-      () => false,
-    );
-    if (isAllowed)
-      notify(t('Removals are allowed for an hour. Import the list or read the directory again.'));
+    if (await confirm(question)) allow.mutate();
   };
   return (
-    <Section title={t('Removals are paused')}>
-      <p className="alike">
-        {t(
-          'A directory or list wanted to disable more people than the rules allow in an hour. Those people can still sign in.',
-        )}
-      </p>
+    <Section
+      title={isPaused ? t('Removals are paused') : t('Mass removals')}
+      note={t(
+        'A directory or list that would disable many people at once is refused. The limit is under “Rules”.',
+      )}
+    >
+      {isPaused && (
+        <p className="alike">
+          {t(
+            'A directory or list wanted to disable more people than the rules allow in an hour. Those people can still sign in.',
+          )}
+        </p>
+      )}
       <ProblemLine error={allow.error} />
       <Button disabled={allow.isPending} onClick={() => void ask()}>
         {t('Allow removals')}

@@ -13,6 +13,9 @@ export default {
   'Allow removals': 'Deaktivierungen erlauben',
   'Removals are allowed for an hour. Import the list or read the directory again.':
     'Deaktivierungen sind für eine Stunde erlaubt. Importiere die Liste oder lies das Verzeichnis noch einmal.',
+  'Mass removals': 'Massenhafte Deaktivierung',
+  'A directory or list that would disable many people at once is refused. The limit is under “Rules”.':
+    'Ein Verzeichnis oder eine Liste, die viele Personen auf einmal deaktivieren würde, wird abgewiesen. Die Grenze steht unter „Regeln“.',
   'Removals are paused': 'Deaktivierungen sind angehalten',
   'A directory or list wanted to disable more people than the rules allow in an hour. Those people can still sign in.':
     'Ein Verzeichnis oder eine Liste wollte mehr Personen deaktivieren, als die Regeln in einer Stunde erlauben. Diese können sich weiter anmelden.',

@@ -145,6 +145,8 @@ export default {
     'Das würde die ganze Verwaltung aussperren. Lass zuerst jemanden daraus Single Sign-on nutzen, oder nimm ihre Gruppe aus.',
   'This list has more than {most} people. Split it, or import it with the command line.':
     'Diese Liste hat mehr als {most} Personen. Teile sie auf oder importiere sie über die Kommandozeile.',
+  'This would disable so many people that nothing was changed. If that is right, allow removals under “Directory”.':
+    'Das würde so viele Personen deaktivieren, dass nichts geändert wurde. Wenn es stimmt, erlaube Deaktivierungen unter „Verzeichnis“.',
   'This server cannot send a daily email. Ask an administrator.':
     'Dieser Server kann keine tägliche E-Mail senden. Frage die Verwaltung.',
   'Your organisation does not allow you to make public links. Share with people instead.':
