@@ -299,3 +299,5 @@ pub const MASS_PEOPLE_COUNT_MIN: usize = 3;
 pub const MASS_MEMBER_COUNT_MIN: usize = 10;
 /// People whose groups the preview of a rule looks up at once.
 pub const PREVIEW_IN_FLIGHT_MAX: usize = 16;
+/// Welcomes that are handed to the mail server at once.
+pub const WELCOME_IN_FLIGHT_MAX: usize = 4;

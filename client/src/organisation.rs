@@ -7,7 +7,7 @@ use futures::stream::{self, StreamExt, TryStreamExt};
 use proto::MessageTail;
 use proto::accounts::{AccountState, CreateDevice, DeviceToken, KeyCreated, login_slot};
 use proto::groups::{GroupChange, GroupInfo, group_slot};
-use proto::inbox::{ChangeAccessWith, ChangeInbox, FetchInbox, InboxChange, InboxState};
+use proto::inbox::{ChangeAccessWith, ChangeInbox, FetchInbox, InboxChange, InboxState, SendWelcome};
 use proto::keys::ListKeys;
 use proto::links::LinkDetails;
 use proto::map::ROOT;
@@ -25,7 +25,7 @@ use types::{
 };
 
 use crate::cluster::Cluster;
-use crate::limits::{DERIVED_NAME_TRY_COUNT_MAX, PREVIEW_IN_FLIGHT_MAX};
+use crate::limits::{DERIVED_NAME_TRY_COUNT_MAX, PREVIEW_IN_FLIGHT_MAX, WELCOME_IN_FLIGHT_MAX};
 use crate::roster::{Roster, RosterPlan, RosterReport};
 
 /// Parameters for a new team folder.
@@ -545,6 +545,25 @@ impl Cluster {
             all.problems.extend(report.problems);
         }
         Ok(all)
+    }
+
+    /// Mails somebody how to sign in. Administrators only.
+    pub async fn welcome(&self, login: &Login) -> Result<()> {
+        self.ask_slowly(login_slot(login), &SendWelcome(login.clone(), MessageTail::default())).await
+    }
+
+    /// Welcomes the people whom an import has created. The report keeps the passwords only of those who got no email.
+    pub async fn welcome_created(&self, report: &mut RosterReport) {
+        let asked = Vec::from_iter(report.created.iter().map(|(login, _)| self.welcome(login)));
+        let results: Vec<_> = stream::iter(asked).buffered(WELCOME_IN_FLIGHT_MAX).collect().await;
+        for ((login, password), result) in report.created.iter_mut().zip(results) {
+            match result {
+                Ok(()) => *password = None,
+                Err(e) => report
+                    .problems
+                    .push(Error::conflict(format!("{login} was not welcomed: {}", e.message()))),
+            }
+        }
     }
 
     /// Lets a tenant's directories disable any number of people for an hour. Administrators only.

@@ -393,3 +393,6 @@ pub const LEASE_TRANSFER_COUNT_MAX: usize = 32;
 
 /// How long such a transfer waits for its turn. It is half of an attempt, or the queue would fill with abandoned ones.
 pub const LEASE_TRANSFER_WAIT_MAX: Duration = Duration::from_millis(750);
+
+/// How long the link in a welcome can set a password.
+pub const WELCOME_LETTER_TIME: Duration = Duration::from_secs(30 * 24 * 3600);

@@ -52,6 +52,9 @@ pub trait Post: Send + Sync + std::fmt::Debug + 'static {
     /// The web app's address, without a slash at the end.
     fn web_address(&self) -> &str;
 
+    /// What the organisation calls the service.
+    fn site_name(&self) -> &str;
+
     /// Returns once the mail server has accepted it.
     async fn send(&self, to: &str, subject: &str, text: String) -> Result<()>;
 }

@@ -98,3 +98,11 @@ def test_a_digest_and_a_welcome_are_mailed(cluster):
     done = ann.web.request("POST", "/organisation/import?apply=true&welcome=true", rows, content_type="text/csv")
     assert expect(done, 200).json()["created"] == [{"login": "cyd", "password": None}]
     assert mailbox.next_link("cyd@example.org")[0] == "cyd"
+
+    listed = "login,email\ndee,dee@example.org\neli,\n"
+    partly = cluster.admin.attempt("admin", "user", "import", "-", "--welcome", stdin=listed)
+    assert "eli was not welcomed: the account has no confirmed email address" in partly.stderr
+    assert [len(line.split()) for line in partly.stdout.splitlines()[1:]] == [1, 2], "only Eli's password is printed"
+    assert mailbox.next_link("dee@example.org")[0] == "dee"
+    cluster.admin("admin", "user", "welcome", "cyd")
+    assert mailbox.next_link("cyd@example.org")[0] == "cyd"

@@ -419,6 +419,7 @@ calls! {
     ChangeInbox = 476, META => inbox::ChangeInbox => ();
     Notify = 477, META => inbox::Notify => ();
     ChangeAccessWith = 478, META => inbox::ChangeAccessWith => shares::AccessChanged;
+    SendWelcome = 479, META => inbox::SendWelcome => ();
 }
 
 const META: Option<Role> = Some(Role::Meta);

@@ -91,3 +91,7 @@ pub struct Notify {
 /// A [`ChangeAccess`] with a message for the new members' emails.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChangeAccessWith(pub ChangeAccess, pub String, pub MessageTail);
+
+/// Mails somebody how to sign in, and returns once the mail server has accepted it. Administrators only.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SendWelcome(pub Login, pub MessageTail);

@@ -10,7 +10,7 @@ use proto::directory::{Letter, LetterClaim, LetterPurpose, ProofStep, ProveAddre
 use proto::people::{AccountEdit, PeopleChange};
 use raft::State;
 use tree::namespace::{self, Account, StandingRow};
-use types::{DeviceId, Error, Result};
+use types::{DeviceId, Error, Login, Result};
 
 use super::audit::actor;
 use super::core::Metaserver;
@@ -38,11 +38,8 @@ impl Addresses {
             ProofStep::Vouch => Action::AdministerCluster,
         };
         authorize(caller.who(), permission)?;
-        let (partition, name) = (self.server.login_partition(&login), login.clone());
-        let read = move |state: &State| {
-            Ok((namespace::account(state, &name)?, namespace::standing(state, &name)?.unwrap_or_default()))
-        };
-        let (account, standing) = self.server.read_newest(&self.server.group(partition)?, read).await?;
+        let partition = self.server.login_partition(&login);
+        let (account, standing) = read(&self.server, &login).await?;
         let (secret, now) = (&self.server.secret, self.server.env.clock.agreed());
         let redeem = |purpose, token: &str| {
             let unfit =
@@ -54,10 +51,7 @@ impl Addresses {
         };
         let (by, action, edits) = match step {
             ProofStep::Issue(purpose, valid_ms) => {
-                return Ok(claim(&account, &standing, purpose).map(|claim| Letter {
-                    address: claim.address.to_owned(),
-                    token: secret.letter_token(claim, now.plus(valid_ms)),
-                }));
+                return issue(&self.server, &login, purpose, valid_ms).await;
             }
             ProofStep::Confirm(token) => {
                 (actor(caller), "account.confirm", vec![redeem(LetterPurpose::Confirm, &token)?])
@@ -83,6 +77,28 @@ impl Addresses {
         let changed = self.server.change_people(partition, by, edit).await?;
         self.revoker.publish_revocations(partition, &changed).await.map(|_| None)
     }
+}
+
+/// A token to mail to an account; `None` if it can get none.
+pub(super) async fn issue(
+    server: &Metaserver,
+    login: &Login,
+    purpose: LetterPurpose,
+    valid_ms: u64,
+) -> Result<Option<Letter>> {
+    let (account, standing) = read(server, login).await?;
+    Ok(claim(&account, &standing, purpose).map(|claim| Letter {
+        address: claim.address.to_owned(),
+        token: server.secret.letter_token(claim, server.env.clock.agreed().plus(valid_ms)),
+    }))
+}
+
+async fn read(server: &Metaserver, login: &Login) -> Result<(Account, StandingRow)> {
+    let name = login.clone();
+    let read = move |state: &State| {
+        Ok((namespace::account(state, &name)?, namespace::standing(state, &name)?.unwrap_or_default()))
+    };
+    server.read_newest(&server.group(server.login_partition(login))?, read).await
 }
 
 /// What a token for this account is bound to; `None` if it can get none.

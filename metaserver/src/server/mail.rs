@@ -12,7 +12,10 @@ use net::Caller;
 use proto::accounts::{AccountState, login_slot};
 use proto::audit::Actor;
 use proto::command::LEVEL_KEEP;
-use proto::inbox::{ChangeInbox, FetchInbox, InboxChange, InboxState, MailChoice, MailNotice, Notify};
+use proto::directory::{Letter, LetterPurpose};
+use proto::inbox::{
+    ChangeInbox, FetchInbox, InboxChange, InboxState, MailChoice, MailNotice, Notify, SendWelcome,
+};
 use proto::organisation::OrganisationChange;
 use proto::people::PeopleChange;
 use tokio::sync::Semaphore;
@@ -22,10 +25,10 @@ use types::{Error, Login, Millis, Principal, Result, TenantId};
 
 use super::audit::actor;
 use super::core::Metaserver;
-use super::people;
+use super::{addresses, people};
 use crate::limits::{
     DIGEST_CHECK_COUNT, MAIL_IN_FLIGHT_MAX, MAIL_MEMORY_COUNT_MAX, MAIL_QUIET_TIME, MAIL_WAITING_COUNT_MAX,
-    NODE_WATCH_PERIOD,
+    NODE_WATCH_PERIOD, WELCOME_LETTER_TIME,
 };
 use crate::links::Post;
 
@@ -63,6 +66,41 @@ impl Postman {
 
     pub(super) fn is_configured(&self) -> bool {
         self.post.is_some()
+    }
+
+    /// Unlike a notice, a welcome is awaited: without it, its reader cannot sign in.
+    pub(super) async fn welcome(&self, caller: &Caller, SendWelcome(login, _): SendWelcome) -> Result<()> {
+        authorize(caller.who(), Action::AdministerCluster)?;
+        let (group, name) = (self.server.group(self.server.login_partition(&login))?, login.clone());
+        let person = self.server.read_newest(&group, move |state| namespace::person(state, &name)).await?;
+        let none = || {
+            Error::conflict("this service sends no email: set up [mail] and `web.address` on its meta nodes")
+        };
+        let post = self.post.as_ref().ok_or_else(none)?;
+        if person.info.state != AccountState::Active {
+            return Err(Error::conflict("the account is disabled: enable it first"));
+        }
+        if !person.is_email_proved {
+            return Err(Error::invalid("the account has no confirmed email address"));
+        }
+        let (url, site, valid_ms) =
+            (post.web_address(), post.site_name(), WELCOME_LETTER_TIME.as_millis() as u64);
+        let how = match addresses::issue(&self.server, &login, LetterPurpose::Reset, valid_ms).await? {
+            Some(Letter { token, .. }) => {
+                format!(
+                    "Open this link within 30 days and choose a password:\n\n  {url}/reset#{login}:{token}"
+                )
+            }
+            None => format!("Sign in as you do elsewhere in your organisation:\n\n  {url}"),
+        };
+        let text = format!(
+            "You have an account on {site}, for your files and those of your team.\n\n{how}\n\nYour name there is {}. Your email address works too.\n",
+            person.user_name()
+        );
+        let sent =
+            net::without_permit(post.send(&person.info.email, &format!("Welcome to {site}"), text)).await?;
+        // The caller must not repeat it by itself: the mail server may have taken it.
+        sent.map_err(|e| Error::conflict(e.message()))
     }
 
     pub(super) async fn fetch(

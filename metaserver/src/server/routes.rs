@@ -245,6 +245,7 @@ fn organisation_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.people.postman.fetch(caller, request).boxed())
         .on(|s, caller, request| s.people.postman.change(caller, request).boxed())
         .on(|s, caller, request| s.people.postman.notify(caller, request).boxed())
+        .on(|s, caller, request| s.people.postman.welcome(caller, request).boxed())
 }
 
 fn space_routes(routes: Routes<Services>) -> Routes<Services> {

@@ -108,8 +108,6 @@ pub const PEOPLE_PAGE_COUNT: u32 = 50;
 pub const LINK_PAGE_COUNT: usize = 200;
 /// People in a list that is imported with one request, which takes about a minute for each thousand.
 pub const WEB_IMPORT_COUNT_MAX: usize = 5_000;
-/// Welcomes that are handed to the mail server at once.
-pub const WELCOME_IN_FLIGHT_MAX: usize = 4;
 /// How long an administrator may read somebody's files for an export.
 pub const EXPORT_OPEN_TIME: Duration = Duration::from_secs(3600);
 /// Items in an inbox.

@@ -18,12 +18,17 @@ use ldap::OwnDirectory;
 struct OwnPost {
     mailer: Mailer,
     web_address: String,
+    site_name: String,
 }
 
 #[async_trait]
 impl Post for OwnPost {
     fn web_address(&self) -> &str {
         &self.web_address
+    }
+
+    fn site_name(&self) -> &str {
+        &self.site_name
     }
 
     async fn send(&self, to: &str, subject: &str, text: String) -> Result<()> {
@@ -38,8 +43,10 @@ pub fn open(env: &Env, config: &NodeConfig, cluster: &Arc<Cluster>) -> Result<Co
         true => None,
         false => config.mail.open(env, &config.authorities(env)?)?,
     };
-    let post = mailer
-        .map(|mailer| Arc::new(OwnPost { mailer: mailer.of(cluster.clone()), web_address }) as Arc<dyn Post>);
+    let post = mailer.map(|mailer| {
+        let (mailer, site_name) = (mailer.of(cluster.clone()), config.web.name.clone());
+        Arc::new(OwnPost { mailer, web_address, site_name }) as Arc<dyn Post>
+    });
     let directory = config.ldap.open(env, &config.authorities(env)?)?.map(|(server, password)| {
         let (config, cluster) = (config.ldap.clone(), cluster.clone());
         Arc::new(OwnDirectory { config, server, password, cluster }) as Arc<dyn Directory>

@@ -356,6 +356,12 @@ pub enum AdminUser {
         /// Any text, such as o'brien
         name: String,
     },
+    /// Mail a person how to sign in, with a link for choosing a password
+    Welcome {
+        /// Login name
+        #[arg(value_parser = login)]
+        login: Login,
+    },
     /// Make a guest a full member, who has storage and can share
     Promote {
         /// Login name
@@ -436,6 +442,9 @@ pub struct ImportRequest {
     /// Like --update, and disable whoever came from an earlier list and is missing
     #[arg(long)]
     pub complete: bool,
+    /// Mail each new person a link for choosing a password, instead of printing one
+    #[arg(long)]
+    pub welcome: bool,
     /// Only show what would change
     #[arg(long)]
     pub dry_run: bool,

@@ -50,6 +50,10 @@ pub async fn user(session: &Session, command: AdminUser, format: Format) -> exit
             let text = format!("{login} signs in as {}", printable(&name));
             Ok(Outcome::ok(text, json!({ "login": login.as_str(), "user_name": name })))
         }
+        AdminUser::Welcome { login } => {
+            cluster.welcome(&login).await?;
+            Ok(Outcome::ok(format!("mailed {login} a welcome"), json!({ "login": login.as_str() })))
+        }
         AdminUser::Disable { login } => {
             change(&login, AccountChange::Disable, format!("{login} cannot sign in any more")).await
         }

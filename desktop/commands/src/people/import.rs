@@ -15,7 +15,7 @@ use crate::output::Outcome;
 
 /// Applies a list, or says what that would do.
 pub async fn import(session: &Session, request: ImportRequest) -> exit::Result<Outcome> {
-    let ImportRequest { file, update, complete, dry_run } = request;
+    let ImportRequest { file, update, complete, welcome, dry_run } = request;
     let bytes = if file == Path::new("-") {
         let mut bytes = Vec::new();
         std::io::stdin().read_to_end(&mut bytes).map_err(|e| Error::from(e).context("standard input"))?;
@@ -30,7 +30,10 @@ pub async fn import(session: &Session, request: ImportRequest) -> exit::Result<O
     };
     let rosters = decode_text_file(&bytes).and_then(|text| from_csv(&text, scope));
     let rosters = rosters.map_err(|e| Failure::usage(e.context(file.display())))?;
-    let report = session.cluster.import_accounts(&rosters, !dry_run).await?;
+    let mut report = session.cluster.import_accounts(&rosters, !dry_run).await?;
+    if welcome && !dry_run {
+        session.cluster.welcome_created(&mut report).await;
+    }
     let mut lines = vec![format!(
         "{} {}",
         if dry_run { "would create" } else { "created" },

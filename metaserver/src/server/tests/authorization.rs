@@ -362,6 +362,7 @@ fn check_organisation_permissions(table: &str) {
         ChangeInbox ..Ao.s.... Upkeep Harmless
         Notify 1......... Upkeep Harmless
         ChangeAccessWith 12.o.s.... Entries("access.") Harmless
+        SendWelcome ..A....... Nothing Harmless
     "#]]
     .assert_eq(table);
 }

@@ -202,6 +202,7 @@ fn check_organisation_responses(table: &str) {
         ChangeInbox Denied
         Notify StaleEpoch
         ChangeAccessWith StaleEpoch
+        SendWelcome Denied
     "#]]
     .assert_eq(table);
 }

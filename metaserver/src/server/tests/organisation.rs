@@ -6,7 +6,7 @@ use proto::accounts::{AccountChange, ChangeAccount, CreateDevice, Proof};
 use proto::audit::SearchAudit;
 use proto::command::LEVEL_KEEP;
 use proto::groups::{ADMINISTRATORS, ChangeGroup, GroupChange};
-use proto::inbox::{ChangeAccessWith, ChangeInbox, FetchInbox, InboxChange, MailNotice, Notify};
+use proto::inbox::{ChangeAccessWith, ChangeInbox, FetchInbox, InboxChange, MailNotice, Notify, SendWelcome};
 use proto::links::{CreateLink, LinkTarget};
 use proto::map::PartitionKind;
 use proto::namespace::{DirRef, Op, Stat};
@@ -63,6 +63,7 @@ pub fn organisation_requests() -> Vec<Request> {
         of(ChangeInbox(ann(), InboxChange::Read(Millis(1)), tail())),
         of(Notify { login: ann(), notice, message, is_urgent: false, tail: tail() }),
         of(ChangeAccessWith(change, "hello".into(), tail())),
+        of(SendWelcome(ann(), tail())),
     ]
 }
 

@@ -6,18 +6,13 @@ use axum::Json;
 use axum::body::Body;
 use axum::extract::State;
 use client::roster::{RosterScope, from_csv};
-use futures::stream::{self, StreamExt};
 use http::{HeaderMap, header};
-use proto::directory::{LetterPurpose, ProofStep};
-use proto::roster::PersonRecord;
 use serde::{Deserialize, Serialize};
 use types::{Login, decode_text_file};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::app::App;
-use crate::limits::{
-    CONFIRMATION_LETTER_TIME, WEB_IMPORT_COUNT_MAX, WEB_JSON_SIZE_MAX, WELCOME_IN_FLIGHT_MAX,
-};
+use crate::limits::{WEB_IMPORT_COUNT_MAX, WEB_JSON_SIZE_MAX};
 use crate::problem::{Problem, Reason, Result};
 use crate::request::input::{QueryParams, read_body};
 use crate::request::visitor::Visitor;
@@ -77,7 +72,10 @@ pub async fn import(
         return Err(Problem::invalid("the request needs the header 'Content-Type: text/csv'"));
     }
     if params.welcome && app.mail().is_none() {
-        return Err(no_mail());
+        return Err(Problem::new(
+            Reason::Denied,
+            "this service sends no email: set up [mail] and `web.address` first",
+        ));
     }
     let scope = if params.complete { RosterScope::Complete } else { RosterScope::Changes };
     let rosters = from_csv(&decode_text_file(&read_body(body, WEB_JSON_SIZE_MAX).await?)?, scope)?;
@@ -89,15 +87,15 @@ pub async fn import(
     }
     // It goes on if the browser leaves, so that nobody is created without their welcome.
     let task = env::task::spawn(async move {
-        let report = visitor.cluster.import_accounts(&rosters, params.apply).await?;
+        let mut report = visitor.cluster.import_accounts(&rosters, params.apply).await?;
+        if params.apply && params.welcome {
+            visitor.cluster.welcome_created(&mut report).await;
+        }
         let texts = |logins: Vec<Login>| Vec::from_iter(logins.iter().map(Login::to_string));
-        let mut problems = Vec::from_iter(report.problems.iter().map(|e| e.message().to_owned()));
-        let is_mailed = params.apply && params.welcome;
-        let greet = |(login, password): (Login, Option<String>)| greet(&app, login, password, is_mailed);
-        let greeted: Vec<_> =
-            stream::iter(report.created).map(greet).buffered(WELCOME_IN_FLIGHT_MAX).collect().await;
-        let (created, failures): (Vec<_>, Vec<_>) = greeted.into_iter().unzip();
-        problems.extend(failures.into_iter().flatten());
+        let problems = Vec::from_iter(report.problems.iter().map(|e| e.message().to_owned()));
+        let created = report.created.into_iter();
+        let created =
+            created.map(|(login, password)| ImportedPerson { login: login.to_string(), password }).collect();
         Ok(Json(Imported {
             created,
             changed: texts(report.changed),
@@ -106,44 +104,4 @@ pub async fn import(
         }))
     });
     task.await.map_err(|_| Problem::new(Reason::Unavailable, "the import was interrupted: repeat it"))?
-}
-
-async fn greet(
-    app: &App,
-    login: Login,
-    password: Option<String>,
-    is_mailed: bool,
-) -> (ImportedPerson, Option<String>) {
-    let send = async { welcome(app, &app.config.cluster.fetch_person(&login).await?).await };
-    let failure = if is_mailed { send.await.err() } else { None };
-    let person = ImportedPerson {
-        login: login.to_string(),
-        password: password.filter(|_| !is_mailed || failure.is_some()),
-    };
-    (person, failure.map(|problem| format!("{login} was not welcomed: {}", problem.detail())))
-}
-
-fn no_mail() -> Problem {
-    Problem::new(Reason::Denied, "this service sends no email: set up [mail] and `web.address` first")
-}
-
-/// Mails somebody how to sign in.
-pub async fn welcome(app: &App, person: &PersonRecord) -> Result<()> {
-    let ((mailer, url), site) = (app.mail().ok_or_else(no_mail)?, &app.config.brand.name);
-    let (login, name) = (&person.info.login, person.user_name());
-    if !person.is_email_proved {
-        return Err(Problem::invalid("the account has no confirmed email address"));
-    }
-    let issue = ProofStep::Issue(LetterPurpose::Reset, CONFIRMATION_LETTER_TIME.as_millis() as u64);
-    let how = match app.config.cluster.prove_address(login, issue).await? {
-        Some(letter) => format!(
-            "Open this link within 30 days and choose a password:\n\n  {url}/reset#{login}:{}",
-            letter.token
-        ),
-        None => format!("Sign in as you do elsewhere in your organisation:\n\n  {url}"),
-    };
-    let text = format!(
-        "You have an account on {site}, for your files and those of your team.\n\n{how}\n\nYour name there is {name}. Your email address works too.\n"
-    );
-    Ok(mailer.send(&person.info.email, &format!("Welcome to {site}"), text).await?)
 }

@@ -17,7 +17,6 @@ use serde::{Deserialize, Serialize};
 use types::{DeviceId, Login, Millis, Principal, RequestId};
 use utoipa::ToSchema;
 
-use crate::admin::import::welcome;
 use crate::admin::links::{self, LinkLine};
 use crate::admin::people::PersonLine;
 use crate::app::App;
@@ -221,7 +220,7 @@ pub async fn act(
                 false => drop(cluster.remove_device(&login, Some(id)).await?),
             }
         }
-        PersonAction::Welcome => welcome(&app, &record).await?,
+        PersonAction::Welcome => cluster.welcome(&login).await?,
         PersonAction::Hold { reason } => cluster.place_hold(home, None, &reason).await?,
         PersonAction::LiftHold { name } => drop(cluster.lift_hold(home, Some(&name)).await?),
         PersonAction::Rewind { time, apply } => {
