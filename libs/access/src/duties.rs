@@ -122,5 +122,6 @@ duties! {
         RenewEdgeLease ExchangeTickets ContinuePlan ClosePlan FetchChallenge GetEdgeChunk SignChunk PatchChunk
         GetDelta IssueTickets ScheduleDownload Search FetchThumbnail FetchPlaceholders ControlJobs QueryIndex
         RenderThumbnail ReadPlaceholders ReportJobs AnnounceTunnel PutHashed GetCached ListPictures FindCopies
-        QueryPictures QueryCopies FetchPreview FetchTextGap RenderPreview ReadTextGap WatchFolders;
+        QueryPictures QueryCopies FetchPreview FetchTextGap RenderPreview ReadTextGap WatchFolders
+        FetchVideo RenderVideo;
 }

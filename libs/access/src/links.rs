@@ -8,7 +8,7 @@ use crate::subject::AuthSubject;
 
 /// Methods for folder links. Excludes the journal, trash and old versions, which reveal authors and deleted
 /// data.
-const FOLDER_LINK_METHODS: [Method; 22] = [
+const FOLDER_LINK_METHODS: [Method; 23] = [
     Method::WriteNamespace,
     Method::WriteTogether,
     Method::Stat,
@@ -29,17 +29,19 @@ const FOLDER_LINK_METHODS: [Method; 22] = [
     Method::FetchQuota,
     Method::FetchThumbnail,
     Method::FetchPreview,
+    Method::FetchVideo,
     Method::FetchPlaceholders,
     Method::SignIn,
 ];
 
 /// Methods for file links.
-const FILE_LINK_METHODS: [Method; 7] = [
+const FILE_LINK_METHODS: [Method; 8] = [
     Method::StatFile,
     Method::FindFile,
     Method::OpenFile,
     Method::FetchThumbnail,
     Method::FetchPreview,
+    Method::FetchVideo,
     Method::RenewTickets,
     Method::SignIn,
 ];

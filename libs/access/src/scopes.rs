@@ -16,7 +16,7 @@ const FILES: &[Method] = methods! {
     OpenVersion OpenFile OpenFiles CheckFiles RenewTickets ListVersions ListFileVersions ListPins FetchRetention
     ListTrash ListRemoved ListDiscarded Purge PullJournal FollowJournal ListOwnChanges ListLocks
     Pin PinLocal Refer FetchFilter AnnounceChunks ListAnnounced OpenObject ListUploads ListParts
-    Search ListPictures FindCopies FetchThumbnail FetchPreview FetchPlaceholders FetchTextGap ListComments ChangeComment
+    Search ListPictures FindCopies FetchThumbnail FetchPreview FetchVideo FetchPlaceholders FetchTextGap ListComments ChangeComment
     ExplainAccess RemoveDevice ForwardItems FollowFolder CheckPlaces WatchFolder WatchFolders
 };
 
