@@ -48,8 +48,21 @@ pub fn load(env: &Env, options: &SessionOptions, path: &Path) -> Result<StoredCr
     stored
 }
 
+/// `Exists` if a sign-in would overwrite a certificate, whose private key is nowhere else.
+pub fn check_replaceable(env: &Env, path: &Path) -> Result<()> {
+    match StoredCredentials::load(&*env.disk, path) {
+        Ok(old) if old.file.token.is_none() && old.file.credentials().is_ok() => Err(Error::exists(format!(
+            "{} holds a certificate, which signing in would overwrite: unset CLOUDSYNC_CREDENTIALS, or name another file \
+             with --credentials",
+            printable(path)
+        ))),
+        _ => Ok(()),
+    }
+}
+
 /// Saves this user's own sign-in, creating the file's directory.
 pub fn save(env: &Env, stored: &StoredCredentials, path: &Path) -> Result<()> {
+    check_replaceable(env, path)?;
     if let Some(dir) = path.parent() {
         env.disk.create_dir_all(dir).map_err(|e| Error::from(e).context(printable(dir)))?;
     }

@@ -24,6 +24,7 @@ pub async fn login(env: &Env, options: &SessionOptions, request: LoginRequest) -
     let usage = |text: &str| Failure::usage(Error::invalid(text));
     let path = options.credentials.clone().or_else(credentials::login_path);
     let path = path.ok_or_else(|| usage("no home directory: choose a credential file with --credentials"))?;
+    credentials::check_replaceable(env, &path)?;
     let (entrance, login) = find_cluster(env, options, &request).await?;
     let device = request.device.clone().unwrap_or_else(env::process::host_name);
     if entrance.web().is_some_and(|web| is_unprotected(web.address())) {
