@@ -97,11 +97,20 @@ impl Clause {
 }
 
 fn join_numbers(clauses: &mut [Clause]) {
-    let is_group = |clause: &Clause| {
-        !clause.is_filter()
-            && matches!(&clause.terms[..], [term] if !term.is_exact && words::has_digit(&term.text))
+    fn plain(clause: &Clause) -> &str {
+        match &clause.terms[..] {
+            [term] if !clause.is_filter() && !term.is_exact => &term.text,
+            _ => "",
+        }
+    }
+    let mut is_in_number = false;
+    let are_groups = |a: &Clause, b: &Clause| {
+        let (a, b) = (plain(a), plain(b));
+        is_in_number =
+            (is_in_number || words::has_digit(a)) && (words::has_digit(b) || words::is_bank_code(a, b));
+        is_in_number
     };
-    for groups in clauses.chunk_by_mut(|a, b| is_group(a) && is_group(b)).filter(|groups| groups.len() > 1) {
+    for groups in clauses.chunk_by_mut(are_groups).filter(|groups| groups.len() > 1) {
         let number =
             words::fold(&groups.iter().flat_map(|it| words::of_text(&it.terms[0].text)).collect::<String>());
         groups.iter_mut().for_each(|group| group.terms[0].number = Some(number.clone()));

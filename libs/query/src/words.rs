@@ -6,7 +6,7 @@ use std::ops::Range;
 use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::is_combining_mark;
 
-use crate::limits::WORD_SIZE_MAX;
+use crate::limits::{CODE_PART_COUNT_MAX, WORD_SIZE_MAX};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Class {
@@ -14,8 +14,8 @@ enum Class {
     Lower,
     Upper,
     Digit,
-    /// A character from a script that has no spaces or attaches particles. Each counts as a word, and a run is searched
-    /// as a phrase.
+    /// An emoji, or a character from a script that has no spaces or attaches particles. Each counts as a word, and a run is
+    /// searched as a phrase.
     Syllable,
     Mark,
 }
@@ -29,7 +29,18 @@ fn class(c: char) -> Class {
         // Half-width voicing marks, and the vowels and finals of decomposed Hangul.
         '\u{ff9e}' | '\u{ff9f}' | '\u{1160}'..='\u{11ff}' => Class::Mark,
         _ if is_combining_mark(c) => Class::Mark,
+        '\u{1f3fb}'..='\u{1f3ff}' => Class::Mark,
+        '\u{231a}'..='\u{23fa}'
+        | '\u{2600}'..='\u{27bf}'
+        | '\u{2b50}'
+        | '\u{2b55}'
+        | '\u{1f000}'..='\u{1faff}'
+            if !c.is_alphanumeric() =>
+        {
+            Class::Syllable
+        }
         _ if !c.is_alphanumeric() => Class::Separator,
+        _ if digit(c).is_some() => Class::Digit,
         // Thai and Lao, Burmese, Hangul, Khmer, kana and Han.
         '\u{e00}'..='\u{eff}'
         | '\u{1000}'..='\u{109f}'
@@ -44,6 +55,19 @@ fn class(c: char) -> Class {
         _ if c.is_uppercase() => Class::Upper,
         _ => Class::Lower,
     }
+}
+
+/// The zeros of the scripts that have digits of their own. The other nine follow each.
+const ZEROS: [u32; 38] = [
+    0x660, 0x6f0, 0x7c0, 0x966, 0x9e6, 0xa66, 0xae6, 0xb66, 0xbe6, 0xc66, 0xce6, 0xd66, 0xde6, 0xe50, 0xed0,
+    0xf20, 0x1040, 0x1090, 0x17e0, 0x1810, 0x1946, 0x19d0, 0x1a80, 0x1a90, 0x1b50, 0x1bb0, 0x1c40, 0x1c50,
+    0xa620, 0xa8d0, 0xa900, 0xa9d0, 0xa9f0, 0xaa50, 0xabf0, 0x104a0, 0x11066, 0x1e950,
+];
+
+/// The ASCII form of another script's digit.
+fn digit(c: char) -> Option<char> {
+    let zero = ZEROS[ZEROS.partition_point(|zero| *zero <= u32::from(c)).checked_sub(1)?];
+    char::from_digit(u32::from(c) - zero, 10)
 }
 
 /// The byte range of each word in a text.
@@ -76,24 +100,69 @@ pub fn has_digit(word: &str) -> bool {
     word.contains(char::is_numeric)
 }
 
-/// The folded words that others write without separators: `e-mail`, `1,234.56` and `DE89 3704 0044`.
+/// Whether a group of four letters continues an IBAN, as in `GB29 NWBK`.
+pub(crate) fn is_bank_code(before: &str, word: &str) -> bool {
+    let is_start = matches!(before.as_bytes(), [a, b, b'0'..=b'9', b'0'..=b'9'] if a.is_ascii_alphabetic() && b.is_ascii_alphabetic());
+    is_start && word.len() == 4
+}
+
+/// A number without its leading zeros, or any other word as it is.
+pub fn without_zeros(word: &str) -> &str {
+    let rest = word.trim_start_matches('0');
+    if word.bytes().all(|byte| byte.is_ascii_digit()) {
+        &word[word.len() - rest.len().max(1).min(word.len())..]
+    } else {
+        word
+    }
+}
+
+/// One form for the ways to pad a code or a date: `inv.4711` for `INV0004711`, and `7.3.2024` for `07.03.2024`.
+pub fn unpadded(text: &str) -> String {
+    fold(&Vec::from_iter(of_name(&text.to_lowercase()).iter().map(|part| without_zeros(part))).join("."))
+}
+
+/// Whether a text has this word only with other accents, as `Ol` has `Öl`.
+pub fn differs_in_accents(text: &str, word: &str) -> bool {
+    let (folded, spelling) =
+        (fold(word), |word: &str| String::from_iter(word.nfkc().flat_map(char::to_lowercase)));
+    let mut alike = spans(text).map(|span| &text[span]).filter(|own| fold(own) == folded).peekable();
+    alike.peek().is_some() && alike.all(|own| spelling(own) != spelling(word))
+}
+
+/// The folded words that others write without separators: `e-mail`, `1,234.56` and `DE89 3704 0044`. For a code or a date also
+/// [`unpadded`], and the parts of a code such as `PO4711`.
 pub fn joined(text: &str) -> BTreeSet<String> {
     let (spans, mut found) = (Vec::from_iter(spans(text)), BTreeSet::new());
     let is_tight = |a: &Range<usize>, b: &Range<usize>| {
         let mut gap = text[a.end..b.start].chars();
         gap.next().is_some_and(|c| "-‐‑./,'’_&\u{200c}".contains(c)) && gap.next().is_none()
     };
+    let has_code = |pair: &&[Range<usize>]| is_bank_code(&text[pair[0].clone()], &text[pair[1].clone()]);
+    let codes = BTreeSet::from_iter(spans.windows(2).filter(has_code).map(|pair| pair[1].start));
+    let is_group = |span: &Range<usize>| has_digit(&text[span.clone()]) || codes.contains(&span.start);
     let is_grouped = |a: &Range<usize>, b: &Range<usize>| {
         let gap = &text[a.end..b.start];
         gap.len() <= 3
-            && gap.chars().all(|c| " \u{202f}()-./".contains(c))
-            && has_digit(&text[a.clone()])
-            && has_digit(&text[b.clone()])
+            && (gap == "," || gap.chars().all(|c| " \u{a0}\u{202f}()-./".contains(c)))
+            && is_group(a)
+            && is_group(b)
     };
     for run in spans.chunk_by(is_tight).chain(spans.chunk_by(is_grouped)).filter(|run| run.len() > 1) {
         found.insert(fold(
             &run.iter().take(WORD_SIZE_MAX).map(|span| &text[span.clone()]).collect::<String>(),
         ));
+    }
+    for run in spans.chunk_by(is_tight).filter(|run| run.iter().any(|span| has_digit(&text[span.clone()]))) {
+        let whole = prefix(&text[run[0].start..run[run.len() - 1].end], WORD_SIZE_MAX);
+        let mut is_padded = false;
+        for word in run.iter().map(|span| fold(&text[span.clone()])) {
+            let parts = of_name(&word);
+            is_padded |= parts.iter().any(|part| without_zeros(part) != part);
+            let parts =
+                parts.iter().filter(|_| parts.len() <= CODE_PART_COUNT_MAX).map(|part| without_zeros(part));
+            found.extend(parts.filter(|part| part.len() > 1 && *part != word).map(str::to_owned));
+        }
+        found.extend(is_padded.then(|| unpadded(whole)));
     }
     found
 }
@@ -151,13 +220,14 @@ pub fn fold(word: &str) -> String {
                     'đ' => folded.push('d'),
                     'ı' => folded.push('i'),
                     'ς' => folded.push('σ'),
-                    // Arabic and Persian keyboards differ in these letters and digits.
+                    // Arabic and Persian keyboards differ in these letters.
                     'ك' | 'ڪ' => folded.push('ک'),
                     'ي' | 'ى' | 'ې' => folded.push('ی'),
                     'ة' | 'ە' | 'ہ' | 'ھ' => folded.push('ه'),
                     'ٱ' => folded.push('ا'),
-                    '٠'..='٩' | '۰'..='۹' => folded.push(char::from(b'0' + (c as u32 & 0xF) as u8)),
-                    _ => folded.push(c),
+                    // An emoji's presentation and skin tone.
+                    '\u{fe0e}' | '\u{fe0f}' | '\u{1f3fb}'..='\u{1f3ff}' => {}
+                    _ => folded.push(digit(c).unwrap_or(c)),
                 }
             }
             // PDFs often give the two letters of this ligature in the wrong order.
@@ -223,7 +293,33 @@ mod tests {
     fn symbols_and_separators() {
         assert_eq!(of_text("C++11, C# and a#b count++"), ["c++", "11", "c#", "and", "a", "b", "count"]);
         let text = "e-mail: DE89 3704 00, 1,234.56 or\n7\n8 +49 (30) 12";
-        assert_eq!(Vec::from_iter(joined(text)), ["123456", "23456", "493012", "de89370400", "email"]);
+        assert_eq!(
+            Vec::from_iter(joined(text)),
+            ["0", "123456", "493012", "89", "de", "de89370400", "email"]
+        );
+    }
+
+    #[test]
+    fn codes_and_dates_have_one_form_however_they_are_padded() {
+        let forms = |text| Vec::from_iter(joined(text)).join(" ");
+        assert_eq!(
+            ["INV0004711", "07.03.2024", "a1b2c3d4"].map(forms),
+            ["4711 inv inv.4711", "07032024 7.3.2024", ""]
+        );
+        assert_eq!(["inv4711", "7/3/2024", "00"].map(unpadded), ["inv.4711", "7.3.2024", "0"]);
+        assert!(joined("IBAN GB29 NWBK 6016").contains("gb29nwbk6016"));
+    }
+
+    #[test]
+    fn digits_of_every_script_and_emoji_are_words() {
+        assert_eq!(of_text("ปี๒๕๖๗ २०२४ ၁၂ ௯"), ["ปี", "2567", "2024", "12", "9"]);
+        assert_eq!(of_name("party🎉👍🏽❤️.jpg"), ["party", "🎉", "👍", "❤", "jpg"]);
+    }
+
+    #[test]
+    fn accents_differ_only_if_no_word_has_the_typed_ones() {
+        let differs = |text| differs_in_accents(text, "Öl");
+        assert_eq!(["Ol.txt", "o\u{308}l.txt", "ol ÖL", "other"].map(differs), [true, false, false, false]);
     }
 
     #[test]

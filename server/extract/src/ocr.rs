@@ -1,5 +1,7 @@
 //! Reads scans and photographed documents with Tesseract.
 
+mod page;
+
 use env::converter::{INPUT_PATH, MemoryFile};
 use image::{DynamicImage, GrayImage, RgbaImage};
 
@@ -9,6 +11,7 @@ use crate::limits::{
     PAPER_PERCENT_MIN, TEXT_SIZE_MAX,
 };
 use crate::tools::{self, PDFTOPPM, TESSERACT};
+use page::{Ink, levelled};
 
 /// Reads the pages and pictures of one file, including those of the files inside it.
 pub(crate) struct Ocr {
@@ -30,18 +33,27 @@ impl Ocr {
 
     pub fn read_picture(&mut self, picture: RgbaImage) -> Result<String, ExtractError> {
         self.page_count += 1;
-        if may_have_print(&picture) { self.read(&as_pgm(&on_white(picture))) } else { Ok(String::new()) }
+        let (has_room, has_paper) =
+            (has_room_for_words(picture.width(), picture.height()), has_paper(&picture));
+        let page = on_white(picture);
+        if has_room && (has_paper || Ink::of(&page).is_print()) {
+            self.read(&page)
+        } else {
+            Ok(String::new())
+        }
     }
 
     pub fn read_pdf_page(&mut self, file: &MemoryFile, index: usize) -> Result<String, ExtractError> {
         self.page_count += 1;
         let (page, side) = ((index + 1).to_string(), OCR_SIDE.to_string());
         let args = ["-f", &page, "-l", &page, "-gray", "-cropbox", "-scale-to", &side, INPUT_PATH];
-        self.read(&PDFTOPPM.run(&args, file, DECODED_SIZE_MAX)?.output)
+        let converted = PDFTOPPM.run(&args, file, DECODED_SIZE_MAX)?;
+        self.read(&from_pgm(&converted.output).ok_or_else(|| tools::refusal("PDF", &converted))?)
     }
 
-    fn read(&mut self, picture: &[u8]) -> Result<String, ExtractError> {
-        let text = read_page(picture, &self.languages);
+    fn read(&mut self, page: &GrayImage) -> Result<String, ExtractError> {
+        let level = Ink::of(page).tilt().map(|tilt| levelled(page, tilt));
+        let text = read_page(&as_pgm(level.as_ref().unwrap_or(page)), &self.languages);
         if let Err(missing @ ExtractError::MissingTool(_)) = &text {
             self.missing_language = Some(missing.clone());
         }
@@ -65,7 +77,7 @@ fn read_page(picture: &[u8], languages: &str) -> Result<String, ExtractError> {
             TESSERACT.run_at(&TESSERACT.find()?, (&args, &variables), &file, TEXT_SIZE_MAX as u64)?;
         match converted.complaints.split_once("Failed loading language '") {
             Some((_, rest)) if !rest.starts_with("osd") => {
-                let language = rest.split('\'').next().unwrap_or_default();
+                let language = rest.split('\'').next().unwrap_or_default().replace('_', "-");
                 Err(ExtractError::MissingTool(format!(
                     "Tesseract lacks a language of `search.ocr_languages`: install the package tesseract-ocr-{language}"
                 )))
@@ -116,15 +128,14 @@ impl Reading {
 }
 
 /// Whether enough of a picture is as pale or as even as paper or a screen. Most photos are spared the seconds of OCR.
-fn may_have_print(picture: &RgbaImage) -> bool {
+fn has_paper(picture: &RgbaImage) -> bool {
     let sample = Vec::from_iter(picture.as_chunks::<4>().0.windows(2).step_by(97));
     let is_paper = |pair: &&&[[u8; 4]]| {
         let [r, g, b, _] = pair[0];
         let (lightest, darkest) = (r.max(g).max(b), r.min(g).min(b));
         pair[0] == pair[1] || (lightest >= 110 && lightest - darkest <= lightest / 4)
     };
-    has_room_for_words(picture.width(), picture.height())
-        && sample.iter().filter(is_paper).count() * 100 >= sample.len() * PAPER_PERCENT_MIN
+    sample.iter().filter(is_paper).count() * 100 >= sample.len() * PAPER_PERCENT_MIN
 }
 
 fn on_white(mut picture: RgbaImage) -> GrayImage {
@@ -134,4 +145,11 @@ fn on_white(mut picture: RgbaImage) -> GrayImage {
 
 fn as_pgm(picture: &GrayImage) -> Vec<u8> {
     [format!("P5\n{} {}\n255\n", picture.width(), picture.height()).as_bytes(), picture.as_raw()].concat()
+}
+
+fn from_pgm(file: &[u8]) -> Option<GrayImage> {
+    let mut fields = file.splitn(5, u8::is_ascii_whitespace).skip(1);
+    let mut number = || str::from_utf8(fields.next()?).ok()?.parse().ok();
+    let (width, height, _) = (number()?, number()?, number()?);
+    GrayImage::from_raw(width, height, fields.next()?.to_vec())
 }

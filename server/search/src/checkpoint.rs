@@ -98,7 +98,7 @@ impl Checkpoints {
             let (disk, local) = (directory.storage.disk.clone(), directory.path.clone());
             let create = move || {
                 Ok(disk
-                    .create_dir_all(&local)
+                    .create_dir_durably(&local)
                     .and_then(|()| disk.open(&local.join(entry.name), OpenMode::CreateNew))?)
             };
             let (file, mut offset) = (blocking(create).await?, 0);
@@ -108,6 +108,7 @@ impl Checkpoints {
                 offset += part.len() as u64;
                 blocking(move || Ok(file.write_at(&[&part], at)?)).await?;
             }
+            blocking(move || Ok(file.sync_data()?)).await?;
         }
         Ok(true)
     }

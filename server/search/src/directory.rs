@@ -1,6 +1,6 @@
 //! Tantivy's files on the node's disk, encrypted.
 //!
-//! Nothing is synced: the index is derived, and checksums reveal what a power failure has damaged.
+//! A commit is durable, so a power cut costs no rebuild. Checksums reveal other damage.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufWriter, Write};
@@ -71,6 +71,11 @@ impl Storage {
     }
 }
 
+/// Tantivy rewrites this list of its files for each new one. It is not synced, since `Shard` deletes unlisted files itself.
+const FILE_LIST: &str = ".managed.json";
+/// Exists once a merge has copied damaged bytes, which now have a right checksum.
+const DAMAGE_MARK: &str = "damaged.json";
+
 /// The directory of one index. Clones share state.
 #[derive(Clone, Debug)]
 pub struct SealedDirectory {
@@ -109,6 +114,14 @@ impl SealedDirectory {
             checksum.update(&file.source.read(start..body.len().min(start + FILE_READ_SIZE))?);
         }
         Ok(checksum.finalize() == footer.crc)
+    }
+
+    /// `Corrupt` if the index has to be rebuilt, although its checksums may be right.
+    pub fn check_merges(&self) -> types::Result<()> {
+        match self.storage.disk.exists(&self.path.join(DAMAGE_MARK)) {
+            true => Err(Error::corrupt("a damaged file of the search index was merged")),
+            false => Ok(()),
+        }
     }
 
     fn open_file(&self, name: &Path) -> io::Result<SealedFile> {
@@ -153,7 +166,12 @@ impl Directory for SealedDirectory {
     }
 
     fn delete(&self, name: &Path) -> Result<(), DeleteError> {
-        self.open.lock().expect("lock poisoned").remove(name);
+        // A merge does not check what it copies, so this is the last chance.
+        let was_read = self.open.lock().expect("lock poisoned").remove(name).is_some();
+        if was_read && self.is_intact(name).is_ok_and(|is_intact| !is_intact) {
+            let marked = self.storage.disk.write_atomic(&self.path.join(DAMAGE_MARK), b"");
+            marked.map_err(|e| DeleteError::IoError { io_error: Arc::new(e), filepath: name.to_owned() })?;
+        }
         self.storage.disk.remove_file(&self.path.join(name)).map_err(|e| match e.kind() {
             io::ErrorKind::NotFound => DeleteError::FileDoesNotExist(name.to_owned()),
             _ => DeleteError::IoError { io_error: Arc::new(e), filepath: name.to_owned() },
@@ -180,15 +198,24 @@ impl Directory for SealedDirectory {
 
     fn atomic_read(&self, name: &Path) -> Result<Vec<u8>, OpenReadError> {
         let file = self.storage.disk.read(&self.path.join(name));
-        file.and_then(|file| self.storage.vault.decrypt(self.tenant, file)).map_err(|e| read_error(e, name))
+        let plain = file.and_then(|file| self.storage.vault.decrypt(self.tenant, file));
+        let is_list = |plain: &Vec<u8>| serde_json::from_slice::<Vec<PathBuf>>(plain).is_ok();
+        if name == Path::new(FILE_LIST) && !plain.as_ref().is_ok_and(is_list) {
+            return Err(OpenReadError::FileDoesNotExist(name.to_owned()));
+        }
+        plain.map_err(|e| read_error(e, name))
     }
 
     fn atomic_write(&self, name: &Path, data: &[u8]) -> io::Result<()> {
-        self.storage.replace(&self.path.join(name), &self.storage.vault.encrypt(self.tenant, data.to_vec())?)
+        let (path, bytes) = (self.path.join(name), self.storage.vault.encrypt(self.tenant, data.to_vec())?);
+        match name == Path::new(FILE_LIST) {
+            true => self.storage.replace(&path, &bytes),
+            false => self.storage.disk.write_atomic(&path, &bytes),
+        }
     }
 
     fn sync_directory(&self) -> io::Result<()> {
-        Ok(())
+        self.storage.disk.sync_dir(&self.path)
     }
 
     /// Locks live in memory: the node has locked its data directory, and a lock file would outlive a crash.
@@ -334,6 +361,6 @@ impl Write for SealedWriter {
 
 impl TerminatingWrite for SealedWriter {
     fn terminate_ref(&mut self, _: AntiCallToken) -> io::Result<()> {
-        Ok(())
+        self.file.sync_data()
     }
 }

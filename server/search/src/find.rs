@@ -99,13 +99,16 @@ fn rerank(views: &[BucketView], clauses: &[Evidence], found: Vec<Candidate>) -> 
             }
         }
     }
-    let typed = words.iter().flat_map(|(it, _)| &it.clause.terms).flat_map(|term| words::of_name(&term.text));
-    let (typed, mut ranked) = (Vec::from_iter(typed), Vec::new());
+    let spelled = Vec::from_iter(words.iter().flat_map(|(it, _)| &it.clause.terms).map(|term| &*term.text));
+    let (typed, mut ranked) =
+        (Vec::from_iter(spelled.iter().flat_map(|text| words::of_name(text))), Vec::new());
     for (rank, candidate) in found.into_iter().enumerate() {
         let file = NameRecord::load(&views[candidate.view].names, candidate.name)?;
         let places = candidate.text.and_then(|text| places.get(&(candidate.view, text)));
         let bonus = places.map_or(0.0, |places| placement(places))
-            + worth::NAME_SHARE * name_share(&file.name, &typed);
+            + worth::NAME_SHARE * name_share(&file.name, &typed)
+            - worth::OTHER_ACCENTS
+                * f32::from(spelled.iter().any(|word| words::differs_in_accents(&file.name, word)));
         let relevance = candidate.relevance() + if rank < RERANKED_COUNT { bonus } else { 0.0 };
         ranked.push((score(relevance, file.modified), candidate, file));
     }

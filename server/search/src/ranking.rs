@@ -29,6 +29,8 @@ pub mod worth {
     pub const WHOLE_NAME: f32 = 1.0;
     /// The query's words make up the name.
     pub const NAME_SHARE: f32 = 0.3;
+    /// The name has it with other accents. This is taken off, and only breaks ties.
+    pub const OTHER_ACCENTS: f32 = 0.02;
     /// It opens the text, as a title does.
     pub const LEAD: f32 = 0.6;
     /// It follows the query's previous word.

@@ -54,7 +54,8 @@ pub struct ShardSnapshot {
 impl Shard {
     /// Opens or creates an index; an error if any file is damaged or the schema differs by more than new columns.
     pub fn open(directory: SealedDirectory, schema: Schema) -> Result<Self> {
-        directory.storage.disk.create_dir_all(&directory.path)?;
+        directory.storage.disk.create_dir_durably(&directory.path)?;
+        directory.check_merges()?;
         append_columns(&directory, &schema).map_err(failed)?;
         let settings = IndexSettings {
             docstore_blocksize: STORE_BLOCK_SIZE,
@@ -90,6 +91,7 @@ impl Shard {
 
     /// Applies all of `change` and makes it searchable, or none of it.
     pub fn commit(&self, change: impl FnOnce(&IndexWriter) -> tantivy::Result<()>) -> Result<()> {
+        self.directory.check_merges()?;
         let mut slot = self.writer();
         let options =
             IndexWriterOptions::builder().memory_budget_per_thread(WRITER_MEMORY_SIZE).num_merge_threads(2);
@@ -138,6 +140,7 @@ impl Shard {
         let SealedDirectory { storage, tenant, path, .. } = &self.directory;
         // Holds off the deletion of merged segments.
         let _lock = self.directory.acquire_lock(&META_LOCK).map_err(failed)?;
+        self.directory.check_merges()?;
         let meta = self.index.load_metas().map_err(failed)?;
         let names = files_of(&meta, &self.directory);
         let open = |name: &PathBuf| {

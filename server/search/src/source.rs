@@ -4,7 +4,7 @@ use proto::namespace::{Entry, Kind};
 use types::{ChunkId, InodeId, NamespaceId, TenantId, VersionId};
 
 /// Raise it when decoders or the splitting of words improve. Files that an earlier one has indexed are then read again.
-pub const REVISION: u64 = 3;
+pub const REVISION: u64 = 4;
 
 /// One version of a file.
 #[derive(Clone, Debug, PartialEq, Eq)]

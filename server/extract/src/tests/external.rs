@@ -248,6 +248,45 @@ fn a_pdfs_comments_and_tilted_words_are_read_and_its_attachments_admitted() {
 }
 
 #[test]
+fn a_text_layer_that_hides_the_words_is_not_trusted() {
+    let spaced = pdf_of(1, "BT /F 9 Tf 5 50 Td (T E N A N C Y of a flat) Tj ET");
+    assert!(text("a.pdf", spaced).contains("TENANCY"));
+    let codes = "/Encoding<</Differences[72/uniE048 101/uniE065 108/uniE06C]>>/BaseFont";
+    let unmapped = pdf_of(1, "BT /F 9 Tf 5 50 Td (Hello on a street) Tj ET").replace("/BaseFont", codes);
+    assert_eq!(read(Task::Text, "a.pdf", unmapped).gap, Some(TextGap::ScannedPages));
+    let gap = |leading: u32| {
+        let picture = format!("BI /W 512 /H 64 /BPC 1 /CS /G /F /AHx ID {}> EI", "F0".repeat(4096));
+        let lines = format!("({}) ' ", "registered office ".repeat(7)).repeat(7);
+        let content = format!(
+            "BT /F 2 Tf {leading} TL 5 {} Td {lines}ET q 648 0 0 648 0 0 cm {picture} Q",
+            8 * leading
+        );
+        read(Task::Text, "a.pdf", pdf_of(1, &content)).gap
+    };
+    assert_eq!([2, 12].map(gap), [Some(TextGap::ScannedPages), None], "a footer, and a whole page");
+}
+
+#[test]
+fn ocr_reads_tilted_paper_in_warm_light() {
+    let line = "(Please quote the number RE-2024-00173 of this invoice) ' ";
+    let pdf = pdf_of(1, &format!("BT /F 6 Tf 9 TL 0.98 0.2 -0.2 0.98 15 65 Tm {}ET", line.repeat(6)));
+    let Ok(Extracted::Thumbnail(page)) = run(Task::Thumbnail(1024), "a.pdf", pdf.as_bytes()) else {
+        panic!()
+    };
+    let mut jpeg = mozjpeg::Decompress::new_mem(&page.bytes).unwrap().rgba().unwrap();
+    let mut photo = RgbaImage::from_raw(1024, 512, jpeg.read_scanlines().unwrap()).unwrap();
+    for (at, pixel) in photo.pixels_mut().enumerate() {
+        let [r, g, b] =
+            [225, 190, 135].map(|paper| (paper * usize::from(pixel[0]) / 255 + at * 5 % 13) as u8);
+        pixel.0 = [r, g, b, 255];
+    }
+    let found = read(Task::Recognize, "a.png", encoded(&photo, image::ImageFormat::Png)).text;
+    assert!(found.matches("number RE-2024-00173").count() >= 5, "{found}");
+    let lying = encoded(&image::imageops::rotate90(&photo), image::ImageFormat::Png);
+    assert!(read(Task::Recognize, "a.png", lying).text.contains("RE-2024-00173"));
+}
+
+#[test]
 fn a_scan_with_a_stamp_still_has_a_scanned_page() {
     let stamp = "(Digitally signed by Ann Lee on 7 March 2024) ' ".repeat(4);
     let page = |size: u32| {

@@ -342,3 +342,11 @@ fn the_last_part_of_a_mail_that_was_cut_off_is_decoded() {
                 --b\r\nContent-Type: text/html\r\nContent-Transfer-Encoding: base64\r\n\r\nPHA+ZW5k";
     assert_eq!(text("a.eml", mail), "body\nend");
 }
+
+#[test]
+fn a_contact_in_quoted_printable_has_its_names() {
+    let card = "BEGIN:VCARD\r\nFN;CHARSET=UTF-8;ENCODING=QUOTED-PRINTABLE:J=C3=BCrgen M=C3=\r\n=BCller\r\n\
+                ORG;CHARSET=windows-1251;quoted-printable:=CC=E8=F0\r\nNOTE:a=41\r\n";
+    let found = text("a.vcf", card);
+    assert!([":Jürgen Müller\n", ":Мир\n", ":a=41"].iter().all(|value| found.contains(value)), "{found}");
+}

@@ -15,12 +15,47 @@ pub(crate) fn unescape<'a>(name: &str, text: &'a str) -> Cow<'a, str> {
         }
         // Long lines are folded anywhere, even inside a word (RFC 5545, section 3.1).
         "ics" | "vcf" => {
-            let unfolded = text.replace("\r\n", "\n").replace("\n ", "").replace("\n\t", "");
+            let unfolded =
+                without_quoting(&text.replace("\r\n", "\n")).replace("\n ", "").replace("\n\t", "");
             replace(&unfolded, '\\', backslash).into()
         }
         extension if extension == "xml" || text.starts_with("<?xml") => replace(text, '&', entity).into(),
         _ => text.into(),
     }
+}
+
+/// Decodes the values that vCard 2.1 and vCalendar have in quoted-printable, each in its own character set.
+fn without_quoting(text: &str) -> String {
+    let (mut lines, mut plain) = (text.split_inclusive('\n'), String::with_capacity(text.len()));
+    while let Some(line) = lines.next() {
+        let (key, value) = line.split_once(':').unwrap_or_default();
+        let options = key.to_ascii_uppercase();
+        if !options.contains("QUOTED-PRINTABLE") {
+            plain += line;
+            continue;
+        }
+        let mut value = value.to_owned();
+        while value.ends_with("=\n") {
+            value.truncate(value.len() - 2);
+            value += lines.next().unwrap_or_default();
+        }
+        let mut pieces = value.split('=');
+        let mut bytes = Vec::from(pieces.next().unwrap_or_default());
+        for piece in pieces {
+            match piece.get(..2).and_then(|digits| u8::from_str_radix(digits, 16).ok()) {
+                Some(byte) => bytes.extend([byte].into_iter().chain(piece.bytes().skip(2))),
+                None => bytes.extend([b'='].into_iter().chain(piece.bytes())),
+            }
+        }
+        let label = options.split(';').find_map(|option| option.strip_prefix("CHARSET="));
+        let guess =
+            if str::from_utf8(&bytes).is_ok() { encoding_rs::UTF_8 } else { encoding_rs::WINDOWS_1252 };
+        let encoding =
+            label.and_then(|label| encoding_rs::Encoding::for_label(label.as_bytes())).unwrap_or(guess);
+        let decoded = encoding.decode_without_bom_handling(&bytes).0;
+        plain.extend([key, ":", if decoded.len() <= value.len() { &decoded } else { &value }]);
+    }
+    plain
 }
 
 /// `read` gets what follows a `start`, and returns the character and the rest if that is an escape.

@@ -10,8 +10,8 @@ use types::TextGap;
 use super::sink::Sink;
 use crate::job::ExtractError;
 use crate::limits::{
-    PDF_PAGE_COUNT_MAX, SCAN_AREA_MIN, SCAN_LETTER_COUNT_MAX, SCAN_SIDE_MIN, STAMP_LETTER_COUNT_MAX,
-    TEXT_SIZE_MAX,
+    FILE_SIZE_MAX, PDF_PAGE_COUNT_MAX, SCAN_AREA_MIN, SCAN_LETTER_COUNT_MAX, SCAN_SIDE_MIN,
+    SPACED_LETTER_COUNT_MIN, STAMP_BAND_COUNT_MAX, STAMP_LETTER_COUNT_MAX, TEXT_SIZE_MAX,
 };
 use crate::ocr::has_room_for_words;
 use crate::tools::{self, PDFIMAGES, PDFTOTEXT};
@@ -82,7 +82,7 @@ impl PdfText {
         let pages = text
             .split_terminator('\x0C')
             .zip(raw_pages)
-            .map(|(page, raw)| with_tilted_words(with_hyphens(page, raw), raw));
+            .map(|(page, raw)| with_spaced_words(with_tilted_words(with_hyphens(page, raw), raw)));
         let mut pages = Vec::from_iter(pages);
 
         let is_cut = pages.len() > PDF_PAGE_COUNT_MAX as usize || text.len() >= TEXT_SIZE_MAX;
@@ -118,6 +118,7 @@ fn pictured_pages(
     }
     let list = PDFIMAGES.run(&["-list", "-l", last, INPUT_PATH], file, TEXT_SIZE_MAX as u64)?.output;
     let (letter_counts, mut seen) = (Vec::from_iter(pages.iter().map(letters)), BTreeSet::new());
+    let sparse = std::cell::LazyCell::new(|| sparse_pages(file, last));
     let page_of = |line: &str| {
         let numbers = Vec::from_iter(line.split_whitespace().map(|field| field.parse::<u32>().ok()));
         let [page, _, _, width, height, .., object, _, across, down, _, _] = numbers[..] else { return None };
@@ -127,7 +128,9 @@ fn pictured_pages(
         };
         let fills_page = inches(width, across) * inches(height, down) >= SCAN_AREA_MIN;
         let letter_count_max = if fills_page { STAMP_LETTER_COUNT_MAX } else { SCAN_LETTER_COUNT_MAX };
-        if *letter_counts.get(index)? <= letter_count_max && width.max(height) >= SCAN_SIDE_MIN {
+        let has_little_text =
+            *letter_counts.get(index)? <= letter_count_max || (fills_page && sparse.contains(&index));
+        if has_little_text && width.max(height) >= SCAN_SIDE_MIN {
             return Some((index, TextGap::ScannedPages));
         }
         // A logo is read on its first page only. A full page under much text is a scan that was read when it was made.
@@ -135,8 +138,54 @@ fn pictured_pages(
         (is_new && !fills_page && has_room_for_words(width, height)).then_some((index, TextGap::Embedded))
     };
     // In ascending order, so that each page keeps its most serious gap.
-    let sorted = BTreeSet::from_iter(String::from_utf8_lossy(&list).lines().filter_map(page_of));
+    let mut sorted = BTreeSet::from_iter(String::from_utf8_lossy(&list).lines().filter_map(page_of));
+    let unmapped = pages.iter().enumerate().filter(|(_, page)| has_unmapped_word(page));
+    sorted.extend(unmapped.map(|(index, _)| (index, TextGap::ScannedPages)));
     Ok(sorted.into_iter().collect())
+}
+
+/// Whether a font does not say which letters it shows. Bullets and boxes have such codes too, but form no words.
+fn has_unmapped_word(page: &str) -> bool {
+    let is_unmapped = |c: char| matches!(c, '\u{e000}'..='\u{f8ff}' | '\u{f0000}'..);
+    page.split(|c| !is_unmapped(c)).any(|word| word.len() > 3 && BTreeSet::from_iter(word.chars()).len() >= 3)
+}
+
+/// The pages whose words stand in only a few of their ten bands, as a header and a footer do.
+fn sparse_pages(file: &MemoryFile, last: &str) -> BTreeSet<usize> {
+    let boxes =
+        PDFTOTEXT.run(&["-bbox", "-l", last, INPUT_PATH, "-"], file, FILE_SIZE_MAX).map(|it| it.output);
+    let value = |tag: &str, name| tag.split_once(name)?.1.split('"').next()?.parse::<f64>().ok();
+    let is_sparse = |page: &str| {
+        let height = value(page, "height=\"").unwrap_or(f64::MAX);
+        let bands = page
+            .split("<word ")
+            .skip(1)
+            .filter_map(|word| Some((value(word, "yMin=\"")? / height * 10.0) as u8));
+        BTreeSet::from_iter(bands).len() <= STAMP_BAND_COUNT_MAX
+    };
+    let boxes = String::from_utf8_lossy(boxes.as_deref().unwrap_or_default());
+    boxes
+        .split("<page ")
+        .skip(1)
+        .enumerate()
+        .filter(|(_, page)| is_sparse(page))
+        .map(|(index, _)| index)
+        .collect()
+}
+
+/// Adds the words whose letters stand apart, as in `T E N A N C Y`.
+fn with_spaced_words(mut page: String) -> String {
+    let is_letter = |piece: &str| {
+        piece.chars().count() == 1
+            && piece.chars().all(|c| c.is_lowercase() || c.is_uppercase() || c.is_ascii_digit())
+    };
+    let pieces = Vec::from_iter(page.split([' ', '\n']));
+    let runs = pieces
+        .chunk_by(|a, b| is_letter(a) && is_letter(b))
+        .filter(|run| run.len() >= SPACED_LETTER_COUNT_MIN);
+    let words = String::from_iter(runs.map(|run| run.concat() + "\n"));
+    page += &words;
+    page
 }
 
 /// Restores the hyphens at line ends that do not stand between syllables. Only the raw text still has them.

@@ -41,6 +41,21 @@ pub fn text_queries(
                 found.push((word.clone(), closeness::FORM));
                 joined_words.push((format!("{JOINED_TAG}{word}"), closeness::FORM));
             }
+            if term.allows(Leniency::TextPart) && words::has_digit(joined) {
+                let plain = Vec::from_iter(term.words.iter().map(|word| words::without_zeros(word)));
+                if plain != term.words {
+                    add(closeness::FORM / plain.len() as f32, sequence(CONTENTS.words, plain));
+                }
+                let parts = words::of_name(&term.typed.text);
+                if parts.len() > term.words.len() {
+                    add(closeness::FORM / parts.len() as f32, sequence(CONTENTS.words, parts));
+                }
+                let unpadded = words::unpadded(&term.typed.text);
+                found.extend((term.words.len() == 1).then(|| (unpadded.replace('.', ""), closeness::FORM)));
+                joined_words.extend(
+                    (unpadded != *joined).then(|| (format!("{JOINED_TAG}{unpadded}"), closeness::FORM)),
+                );
+            }
             if !term.is_excluded {
                 found.extend(plain.forms(&term.stems)?.into_iter().map(|form| (form, closeness::ANY_FORM)));
             }
@@ -49,6 +64,9 @@ pub fn text_queries(
         Leniency::TextPart if term.length() < START_LETTER_COUNT_MIN || words::is_syllable(joined) => {}
         Leniency::TextPart => {
             found.extend(plain.completions(joined)?.into_iter().map(|word| (word, closeness::START)));
+            if let Some(number) = &term.typed.number {
+                found.extend(plain.completions(number)?.into_iter().map(|word| (word, closeness::START)));
+            }
             // `data` is found in `data-base` anyway.
             if term.words.len() > 1 || words::has_digit(joined) {
                 let longer = tagged.completions(&format!("{JOINED_TAG}{joined}"))?;

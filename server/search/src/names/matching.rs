@@ -29,6 +29,9 @@ pub fn name_queries(searcher: &Searcher, term: &SearchTerm, leniency: Leniency) 
                     add(closeness::UNORDERED, each(parts, |word| sequence(NAMES.words, [word])));
                 }
             }
+            for parts in paddings(&splits[0]).into_iter().filter(|_| term.allows(Leniency::NamePart)) {
+                add(closeness::FORM, sequence(NAMES.words, parts));
+            }
             add(closeness::EXACT, whole_name(&term.typed.text));
             let stems = if term.is_excluded { &term.stems[..term.stems.len().min(1)] } else { &term.stems };
             for form in vocabulary.forms(stems)? {
@@ -57,6 +60,16 @@ pub fn name_queries(searcher: &Searcher, term: &SearchTerm, leniency: Leniency) 
 /// The query for names that consist of this text, with or without their extension.
 pub fn whole_name(text: &str) -> Box<dyn Query> {
     sequence(NAMES.whole, [words::of_name(text).concat()])
+}
+
+/// The other ways to write these parts: without leading zeros, and with two digits as in a date.
+fn paddings(parts: &[String]) -> Vec<Vec<String>> {
+    let pad = |width: usize| {
+        let padded =
+            |part: &str| if words::has_digit(part) { format!("{part:0>width$}") } else { part.to_owned() };
+        Vec::from_iter(parts.iter().map(|part| padded(words::without_zeros(part))))
+    };
+    [1, 2].map(pad).into_iter().filter(|other| other != parts).collect()
 }
 
 /// All parts in any order, except that a run of Chinese or Japanese characters is a phrase.

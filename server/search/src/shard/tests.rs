@@ -66,6 +66,36 @@ fn an_index_that_lacks_a_file_of_a_segment_is_not_opened() {
 }
 
 #[test]
+fn a_power_cut_keeps_every_commit() {
+    for seed in env::testing::seeds(0..20) {
+        let disk = SimDisk::new(seed);
+        let open = |disk| Shard::open(directory(disk, "/search/index"), CONTENTS.schema.clone()).unwrap();
+        let shard = open(&disk);
+        (0..=seed).for_each(|key| add(&shard, doc!(CONTENTS.content => key)));
+        shard.close_writer().unwrap();
+        let restarted = disk.after_crash(&env::Random::seeded(seed));
+        let shard = open(&restarted);
+        add(&shard, doc!(CONTENTS.content => 99u64));
+        assert_eq!(shard.searcher().num_docs(), seed + 2);
+    }
+}
+
+#[test]
+fn a_merge_does_not_hide_damage() {
+    let disk = SimDisk::new(1);
+    let open = || Shard::open(directory(&disk, "/index"), CONTENTS.schema.clone());
+    let shard = open().unwrap();
+    add(&shard, doc!(CONTENTS.stored => &b"a record"[..]));
+    let (name, _) =
+        shard.snapshot().unwrap().files.into_iter().find(|(name, _)| name.ends_with(".store")).unwrap();
+    disk.flip_bit(&shard.directory.path.join(name), crate::vault::HEADER_SIZE as u64 + 6, 0);
+    (1..MERGE_FACTOR as u64).for_each(|key| add(&shard, doc!(CONTENTS.content => key)));
+    shard.close_writer().unwrap();
+    assert_eq!(shard.searcher().segment_readers().len(), 1);
+    assert!(shard.commit(|_| Ok(())).is_err() && shard.snapshot().is_err() && open().is_err());
+}
+
+#[test]
 fn an_earlier_index_keeps_its_text_and_names_what_to_read_again() {
     let disk = SimDisk::new(1);
     let open = |name: &str, schema: &Schema| Shard::open(directory(&disk, name), schema.clone());

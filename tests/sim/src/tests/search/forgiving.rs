@@ -25,6 +25,36 @@ const FILES: [(&str, &str); 17] = [
 ];
 
 #[test]
+fn numbers_are_found_however_they_are_padded_or_grouped_and_typed_accents_lead() {
+    with_search(11, |_world, admin, ann| async move {
+        let files = [
+            ("/Öl.bin", "x"),
+            ("/Ol.bin", "x"),
+            ("/padded.txt", "INV0004711 of 07.03.2024"),
+            ("/bare.txt", "PO815 of 9.4.2021, to GB29NWBK60161331926819"),
+            ("/thai.txt", "ปี ๒๕๖๗, RE 4755 for 45 678,90"),
+            ("/party 🎉 05-06-2019.bin", "x"),
+        ];
+        for (second, (path, text)) in (1..).zip(files) {
+            put_at(&ann, path, text, second).await;
+        }
+        settle(&admin).await;
+        for (queries, expected) in [
+            (&["Öl"][..], &["/Öl.bin", "/Ol.bin"][..]),
+            (&["4711", "inv4711", "7.3.2024"], &["/padded.txt"]),
+            (&["PO 815", "po0815", "09.04.2021", "GB29 NWBK 6016 1331 9268 19", "GB29 NWBK"], &["/bare.txt"]),
+            (&["2567", "RE4755", "45678,90"], &["/thai.txt"]),
+            (&["🎉", "5.6.2019"], &["/party 🎉 05-06-2019.bin"]),
+            (&["\"4711\"", "3.7.2024"], &[]),
+        ] {
+            for query in queries {
+                assert_eq!(find(&ann, query).await, expected, "{query}");
+            }
+        }
+    });
+}
+
+#[test]
 fn each_word_may_be_in_the_name_the_folders_or_the_text_however_it_is_written() {
     with_search(11, |_world, admin, ann| async move {
         for (second, (path, text)) in (1..).zip(FILES) {
