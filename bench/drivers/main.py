@@ -55,6 +55,7 @@ DRIVERS = {
     "directory": directory.run,
     "browser": browser.run,
     "phone": lambda: browser.run("phone"),
+    "video": lambda: browser.run("video"),
     "builds": builds.run,
     "units": units.run,
     "devices": devices.run,

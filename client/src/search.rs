@@ -13,6 +13,7 @@ use proto::search::{
     PLACEHOLDER_COUNT_MAX, Placeholder, SEARCH_NAMESPACE_COUNT_MAX, Search, SearchFields, SearchFilter,
     SearchHit, SearchNotes, SearchQuery, SearchResults, ThumbnailInfo,
 };
+use proto::video::{FetchVideo, VideoInfo};
 use query::Clause;
 use types::{ChunkId, Error, InodeId, NamespaceId, Path, Result, TextGap};
 
@@ -156,6 +157,20 @@ impl Cluster {
         let request = Request::of(&FetchPreview { namespace, inode }, Bytes::new());
         let reply = self.call_any(request, THUMBNAIL_TIMEOUT).await?;
         Ok((reply.answer::<FetchPreview>()?, reply.body))
+    }
+
+    /// Describes a video's newest version, and returns a segment of it if a size's `side` and a number are given.
+    /// `NotFound` says why it cannot be converted.
+    pub async fn fetch_video(
+        &self,
+        namespace: NamespaceId,
+        inode: InodeId,
+        segment: Option<(u32, u32)>,
+    ) -> Result<(VideoInfo, Bytes)> {
+        let request =
+            Request::of(&FetchVideo { namespace, inode, segment, tail: Default::default() }, Bytes::new());
+        let reply = self.call_any(request, THUMBNAIL_TIMEOUT).await?;
+        Ok((reply.answer::<FetchVideo>()?, reply.body))
     }
 
     /// What search misses in a file; `None` also if the file has not been read yet.

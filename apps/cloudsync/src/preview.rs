@@ -69,6 +69,7 @@ async fn extract_file(
             let text = format!("{name}: application/pdf, {} bytes", pdf.len());
             Ok((text, json!({ "media_type": "application/pdf", "size": pdf.len() }), None))
         }
+        Extracted::Video(_) | Extracted::Segment(_) => Err("the decoder has done another task".into()),
         Extracted::Thumbnail(thumbnail) => {
             let (media_type, size) = (&thumbnail.media_type, thumbnail.bytes.len());
             let (width, height) = (thumbnail.width, thumbnail.height);

@@ -11,13 +11,14 @@ use hyper_util::client::legacy::Client;
 use hyper_util::rt::TokioIo;
 use types::{Error, Result};
 
+use crate::http::HttpBody;
 use crate::web::{Reach, WebClient};
 use crate::web_connector::{Connector, host_and_port};
 
 /// Forwards requests to one fixed server, whatever host they name.
 pub struct Upstream {
     url: Uri,
-    client: Client<Connector, Incoming>,
+    client: Client<Connector, HttpBody>,
 }
 
 impl fmt::Debug for Upstream {
@@ -43,7 +44,7 @@ impl Upstream {
 
     /// Returns the response, whatever its status; `Unavailable` if there is none. After `101 Switching Protocols`,
     /// relays both directions until they end.
-    pub async fn forward(&self, mut request: Request<Incoming>) -> Result<Response<Incoming>> {
+    pub async fn forward(&self, mut request: Request<HttpBody>) -> Result<Response<Incoming>> {
         let mut target = self.url.clone().into_parts();
         target.path_and_query = request.uri().path_and_query().cloned();
         *request.uri_mut() =

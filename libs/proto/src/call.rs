@@ -10,7 +10,7 @@ use crate::{
     growth, handouts, history, holds, hooks, inbox, index, indexing, keys, layout, links, locks, marks,
     namespace, notices, organisation, overload, pictures, protection, provider, push, quotas, regions,
     replication, restore, retention, revocations, rewind, roster, scopes, search, shares, slot_moves, stamps,
-    streaming, transfer, upkeep, usage, verify, waiting,
+    streaming, transfer, upkeep, usage, verify, video, waiting,
 };
 
 /// A request from one process to another.
@@ -420,6 +420,8 @@ calls! {
     Notify = 477, META => inbox::Notify => ();
     ChangeAccessWith = 478, META => inbox::ChangeAccessWith => shares::AccessChanged;
     SendWelcome = 479, META => inbox::SendWelcome => ();
+    FetchVideo = 480, None => video::FetchVideo => video::VideoInfo;
+    RenderVideo = 481, None => video::RenderVideo => video::VideoInfo;
 }
 
 const META: Option<Role> = Some(Role::Meta);

@@ -44,6 +44,7 @@ pub mod holds;
 pub mod hooks;
 pub mod inbox;
 pub mod index;
+mod index_command;
 pub mod indexing;
 mod journal;
 pub mod keys;
@@ -93,6 +94,7 @@ mod trash;
 pub mod upkeep;
 pub mod usage;
 pub mod verify;
+pub mod video;
 pub mod waiting;
 
 pub use call::{Call, Method};

@@ -4,3 +4,4 @@ pub mod photos;
 pub mod previews;
 pub mod search;
 pub mod thumbnails;
+pub mod videos;

@@ -17,7 +17,7 @@ use crate::admin::{
 };
 use crate::app::App;
 use crate::brand;
-use crate::discovery::{photos, previews, search, thumbnails};
+use crate::discovery::{photos, previews, search, thumbnails, videos};
 use crate::files::{
     archive, changes, conflicts, content, entries, items, locks, marks, moves, unfinished, uploads, usage,
     whole,
@@ -79,8 +79,17 @@ fn lists() -> OpenApiRouter<Arc<App>> {
     let lists = OpenApiRouter::new()
         .routes(routes!(entries::list))
         .routes(routes!(whole::list))
+        .routes(routes!(videos::playlist))
         .routes(routes!(photos::list));
     lists.layer(CompressionLayer::new().quality(CompressionLevel::Fastest))
+}
+
+fn renderings() -> OpenApiRouter<Arc<App>> {
+    OpenApiRouter::new()
+        .routes(routes!(thumbnails::read))
+        .routes(routes!(previews::read))
+        .routes(routes!(videos::show))
+        .routes(routes!(videos::segment))
 }
 
 fn organisation() -> OpenApiRouter<Arc<App>> {
@@ -139,8 +148,6 @@ fn api() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(search::find))
         .routes(routes!(search::coverage))
         .routes(routes!(trash::bring_back))
-        .routes(routes!(thumbnails::read))
-        .routes(routes!(previews::read))
         .routes(routes!(photos::check))
         .routes(routes!(usage::show))
         .routes(routes!(unfinished::list, unfinished::drop_all))
@@ -189,6 +196,7 @@ fn api() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(comments::change, comments::remove))
         .routes(routes!(mentions::people))
         .routes(routes!(mentions::list, mentions::clear))
+        .merge(renderings())
         .merge(organisation())
         .merge(lists());
     let mut router = OpenApiRouter::with_openapi(Document::openapi()).nest(BASE, routes);

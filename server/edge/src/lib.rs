@@ -5,6 +5,7 @@
 
 mod body;
 mod cache;
+mod digest;
 mod limits;
 mod metrics;
 mod native;
@@ -13,5 +14,6 @@ mod proxy;
 mod server;
 mod uplink;
 
+pub use digest::name_by_digest;
 pub use origin::{EdgeOrigin, PLAN_HEADER};
 pub use server::{Edge, EdgeConfig};

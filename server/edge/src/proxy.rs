@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use futures::TryStreamExt;
+use futures::{FutureExt, TryStreamExt};
 use http::request::Parts;
 use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode, header};
 use http_body_util::{BodyExt, Full, Limited, StreamBody};
@@ -14,13 +14,14 @@ use tracing::{debug, warn};
 use types::{Error, Result};
 
 use crate::body::assemble;
+use crate::digest::{self, DIGEST_HEADER};
 use crate::limits::PLAN_SIZE_MAX;
 use crate::origin::{PLAN_HEADER, TOKEN_HEADER, token_text};
 use crate::uplink::Uplink;
 
 pub struct Proxy {
     pub uplink: Arc<Uplink>,
-    pub upstream: Upstream,
+    pub upstream: Arc<Upstream>,
 }
 
 impl Proxy {
@@ -28,11 +29,24 @@ impl Proxy {
         let (lease, requested_at) = (self.uplink.lease()?, self.uplink.now());
         let (mut head, body) = request.into_parts();
         prepare(&mut head, from);
-        if head.method == Method::GET {
+        let again = (head.method == Method::GET).then(|| head.clone());
+        if again.is_some() {
+            head.headers.insert(DIGEST_HEADER, HeaderValue::from_static("1"));
             head.headers.insert(TOKEN_HEADER, token_text(&lease.token));
         }
+        let body = body.map_err(Into::into).boxed_unsync();
         let response = self.upstream.forward(Request::from_parts(head, body)).await;
         let (mut head, body) = response.inspect_err(|e| warn!("cannot forward a request: {e}"))?.into_parts();
+        if let Some((named, again)) = head.headers.remove(DIGEST_HEADER).zip(again) {
+            let key = digest::parse(&named)?;
+            let fetch = digest::fetch(self.upstream.clone(), again, key).boxed();
+            let bytes = self.uplink.cache.read(key, 0..u32::MAX, fetch).await?;
+            head.headers.insert(header::CONTENT_LENGTH, bytes.len().into());
+            return Ok(Response::from_parts(
+                head,
+                Full::new(bytes).map_err(|never| match never {}).boxed_unsync(),
+            ));
+        }
         if head.headers.remove(PLAN_HEADER).is_none() {
             return Ok(Response::from_parts(head, body.map_err(Into::into).boxed_unsync()));
         }
@@ -89,7 +103,9 @@ fn prepare(head: &mut Parts, from: HttpPeer) {
     }
     let authorization = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
     let signed = authorization.unwrap_or_default().to_owned();
-    for name in ["connection", "expect", "keep-alive", "proxy-authorization", "te", TOKEN_HEADER] {
+    for name in
+        ["connection", "expect", "keep-alive", "proxy-authorization", "te", TOKEN_HEADER, DIGEST_HEADER]
+    {
         let is_upgrade = name == "connection" && headers.contains_key(header::UPGRADE);
         if !is_upgrade && !signed.split(['=', ';', ',']).any(|word| word == name) {
             headers.remove(name);

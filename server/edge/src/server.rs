@@ -71,7 +71,7 @@ impl Edge {
             edge.addresses.push(("native", edge.native.insert(server).native_address()));
         }
         for (name, address, upstream) in config.proxies {
-            let proxy = Arc::new(Proxy { uplink: uplink.clone(), upstream });
+            let proxy = Arc::new(Proxy { uplink: uplink.clone(), upstream: Arc::new(upstream) });
             let server = HttpServer::start(address, certificate, proxy).await?;
             edge.addresses.push((name, server.address()));
             edge.proxies.push(server);

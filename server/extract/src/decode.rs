@@ -5,7 +5,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use crate::job::{ExtractError, Extracted, Input, Task};
 use crate::limits::PREVIEW_SIZE_MAX;
 use crate::ocr::Ocr;
-use crate::{formats, office, picture, text};
+use crate::{formats, office, picture, text, video};
 
 /// Runs `task` without a sandbox, and blocks. This is what a worker does; call it directly only for trusted files.
 pub fn extract_in_process(task: Task, input: &Input) -> Result<Extracted, ExtractError> {
@@ -19,6 +19,8 @@ pub fn extract_in_process(task: Task, input: &Input) -> Result<Extracted, Extrac
         Task::Thumbnail(side) => picture::thumbnail(input, side).map(Extracted::Thumbnail),
         Task::Recognize => text::extract(input, Some(Ocr::new(&input.languages)?)).map(Extracted::Text),
         Task::Preview => preview(input).map(Extracted::Preview),
+        Task::Video => video::plan(input).map(Extracted::Video),
+        Task::Segment(segment) => video::convert(input, segment).map(Extracted::Segment),
     };
     // libjpeg reports errors by unwinding, and other decoders panic on some damaged files.
     catch_unwind(AssertUnwindSafe(decode)).unwrap_or_else(|panic| {

@@ -73,6 +73,11 @@ pub fn has_thumbnail(name: &str) -> bool {
     FileFormat::of_file(name).has_thumbnail()
 }
 
+/// Whether a file with this name can be converted for a player.
+pub fn is_video(name: &str) -> bool {
+    FileFormat::of_file(name) == FileFormat::Video
+}
+
 /// Whether the file needs an external program that may take seconds.
 pub fn is_slow(name: &str) -> bool {
     matches!(FileFormat::of_file(name), FileFormat::Video | FileFormat::Pdf)
@@ -91,6 +96,9 @@ pub fn ranges(task: Task, name: &str, size: u64) -> Result<Vec<Range<u64>>, Extr
         (Task::Preview, _) if !has_preview(name) => refuse("files of this type have no preview".into()),
         (Task::Thumbnail(_), _) if !has_thumbnail(name) => {
             refuse("files of this type have no thumbnail".into())
+        }
+        (Task::Video | Task::Segment(_), _) if !is_video(name) => {
+            refuse("files of this type are not converted".into())
         }
         _ if size == 0 => refuse("the file is empty".into()),
         (_, FileFormat::Plain | FileFormat::Table | FileFormat::Markdown) => head(TEXT_SIZE_MAX as u64),

@@ -8,6 +8,8 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use types::TextGap;
 
+use crate::video::{VideoPlan, VideoSegment};
+
 /// What to derive from a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Task {
@@ -19,6 +21,10 @@ pub enum Task {
     Recognize,
     /// An Office document as a PDF.
     Preview,
+    /// How a video is converted.
+    Video,
+    /// A few seconds of that. Its input is what [`VideoPlan::segment`] names.
+    Segment(VideoSegment),
 }
 
 /// A file, or the parts of it that [`ranges`](crate::ranges) names.
@@ -81,6 +87,10 @@ pub enum Extracted {
     Thumbnail(Thumbnail),
     /// The bytes of a PDF with the first 500 pages.
     Preview(#[serde(with = "serde_bytes")] Vec<u8>),
+    /// `None` if the video has no index, so that its whole file is needed.
+    Video(Option<VideoPlan>),
+    /// An MPEG transport stream.
+    Segment(#[serde(with = "serde_bytes")] Vec<u8>),
 }
 
 /// The words of a file.

@@ -46,6 +46,10 @@ pub const SCAN_LETTER_COUNT_MAX: usize = 80;
 pub const STAMP_LETTER_COUNT_MAX: usize = 600;
 /// if the picture has this many square inches: most of a sheet of A4.
 pub const SCAN_AREA_MIN: f64 = 70.0;
+/// More letters are still a stamp if they stand in at most this many tenths of the page's height.
+pub const STAMP_BAND_COUNT_MAX: usize = 3;
+/// From this many on, single letters in a row are also read as a word.
+pub const SPACED_LETTER_COUNT_MIN: usize = 4;
 /// A scanned page has a picture with at least this many pixels a side.
 pub const SCAN_SIDE_MIN: u32 = 500;
 /// The languages that OCR expects unless it is told others.
@@ -62,6 +66,10 @@ pub const OCR_THICKNESS_MIN: u32 = 12;
 pub const OCR_CONFIDENCE_MIN: f32 = 60.0;
 /// OCR skips a photo in which less than this looks like paper.
 pub const PAPER_PERCENT_MIN: usize = 15;
+/// It still reads one in which this many pixels of a thousand look like ink, on paper of any colour.
+pub const INK_PERMILLE_MIN: usize = 4;
+/// A page is levelled if it is tilted by this many degrees. Tesseract copes with less, and tries quarter turns itself.
+pub const TILT_DEGREES: std::ops::RangeInclusive<f32> = 2.0..=30.0;
 /// Wall-clock time limit for OCR, which runs a program for each page.
 pub const OCR_WALL_TIME_MAX: Duration = Duration::from_secs(3600);
 
@@ -69,6 +77,23 @@ pub const OCR_WALL_TIME_MAX: Duration = Duration::from_secs(3600);
 pub const PREVIEW_PAGE_COUNT_MAX: u32 = 500;
 /// Maximum size of a preview, which travels in one frame.
 pub const PREVIEW_SIZE_MAX: usize = 15 << 20;
+
+/// The length of a video's segments: short enough for a quick start, and a whole number of AAC frames.
+pub const SEGMENT_MS: u32 = 2048;
+/// The shorter sides and the bit rates of converted videos. The first leaves room on a link of 1 Mbit/s.
+pub const RENDITIONS: [(u32, u32); 2] = [(360, 600_000), (720, 2_500_000)];
+/// The bit rate of their sound. It is the same in both, so that a switch is not heard.
+pub const AUDIO_BIT_RATE: u32 = 96_000;
+/// Their highest frame rate.
+pub const FRAME_RATE_MAX: f64 = 30.0;
+/// Their lowest, so that each segment has a frame.
+pub const FRAME_RATE_MIN: f64 = 5.0;
+/// Maximum size of a segment: four times what the highest rate gives. An edge caches it like a chunk.
+pub const SEGMENT_SIZE_MAX: usize = 4 << 20;
+/// Maximum length of a video that is converted. Its playlist has 21,000 segments.
+pub const VIDEO_MS_MAX: u32 = 12 * 3_600_000;
+/// A video whose packets end this much earlier than it says is cut off.
+pub const VIDEO_CUT_OFF_MS_MAX: u32 = 5000;
 
 /// A tile shows only a part of a picture that is more than this many times as long as it is wide.
 pub const TILE_RATIO_MAX: u32 = 3;

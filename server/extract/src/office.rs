@@ -35,6 +35,7 @@ pub(crate) fn is_needed(task: Task, input: &Input) -> bool {
         (Task::Preview | Task::Thumbnail(_), _) => formats::has_preview(&input.name),
         (Task::Text | Task::Recognize, FileFormat::Mail) => true,
         (Task::Text | Task::Recognize, _) => input.head().starts_with(COMPOUND_FILE),
+        (Task::Video | Task::Segment(_), _) => false,
     };
     is_needed && LIBREOFFICE.find().is_ok()
 }

@@ -7,7 +7,8 @@ use env::fork_server::ForkServer;
 
 use crate::job::{ExtractError, Extracted, Extractor, Input, Task, Thumbnail};
 use crate::limits::{
-    OCR_WALL_TIME_MAX, PREVIEW_SIZE_MAX, REASON_SIZE_MAX, REPLY_SIZE_MAX, TEXT_SIZE_MAX, WALL_TIME_MAX,
+    OCR_WALL_TIME_MAX, PREVIEW_SIZE_MAX, REASON_SIZE_MAX, REPLY_SIZE_MAX, SEGMENT_SIZE_MAX, TEXT_SIZE_MAX,
+    WALL_TIME_MAX,
 };
 use crate::worker::{WORKER_COMMAND, encode_request};
 use crate::{formats, text, tools};
@@ -43,7 +44,7 @@ impl Extractor for Sandbox {
         let crashed = ExtractError::Crashed;
         let mut worker =
             self.take_worker().map_err(|e| crashed(format!("no worker could be started: {e}")))?;
-        let request = encode_request(task, input);
+        let (size, request) = (input.size, encode_request(task, input));
         let time_max = if task == Task::Recognize { OCR_WALL_TIME_MAX } else { WALL_TIME_MAX };
         let (status, reply) = env::time::timeout(time_max, worker.run(&request, REPLY_SIZE_MAX))
             .await
@@ -54,7 +55,7 @@ impl Extractor for Sandbox {
             return Err(tools::crash("the decoder", status));
         }
         match postcard::from_bytes(&reply) {
-            Ok(Ok(extracted)) if is_valid(task, &extracted) => Ok(extracted),
+            Ok(Ok(extracted)) if is_valid(task, size, &extracted) => Ok(extracted),
             Ok(Err(ExtractError::Refused(reason))) => Err(ExtractError::Refused(one_line(&reason))),
             Ok(Err(ExtractError::MissingTool(reason))) => Err(ExtractError::MissingTool(one_line(&reason))),
             Ok(Err(ExtractError::Crashed(reason))) => Err(crashed(one_line(&reason))),
@@ -68,7 +69,7 @@ impl Extractor for Sandbox {
 }
 
 /// A subverted decoder must not choose the media type that browsers are sent.
-fn is_valid(task: Task, extracted: &Extracted) -> bool {
+fn is_valid(task: Task, size: u64, extracted: &Extracted) -> bool {
     match (task, extracted) {
         (Task::Text | Task::Recognize, Extracted::Text(found)) => found.text.len() <= TEXT_SIZE_MAX,
         (Task::Preview, Extracted::Preview(pdf)) => {
@@ -77,6 +78,8 @@ fn is_valid(task: Task, extracted: &Extracted) -> bool {
         (Task::Thumbnail(_), Extracted::Thumbnail(Thumbnail { media_type, placeholder, .. })) => {
             matches!(media_type.as_str(), "image/jpeg" | "image/png") && placeholder.len() <= REASON_SIZE_MAX
         }
+        (Task::Video, Extracted::Video(plan)) => plan.as_ref().is_none_or(|plan| plan.is_valid(size)),
+        (Task::Segment(_), Extracted::Segment(stream)) => stream.len() <= SEGMENT_SIZE_MAX,
         _ => false,
     }
 }

@@ -5,6 +5,7 @@
 mod external;
 mod pictures;
 mod texts;
+mod videos;
 
 use image::RgbaImage;
 

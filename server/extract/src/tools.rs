@@ -30,7 +30,8 @@ pub(crate) const HEIF_CONVERT: ExternalTool = ExternalTool {
     purpose: "HEIC and AVIF thumbnails",
 };
 pub(crate) const FFMPEG: ExternalTool =
-    ExternalTool { program: "ffmpeg", package: "ffmpeg", purpose: "video thumbnails" };
+    ExternalTool { program: "ffmpeg", package: "ffmpeg", purpose: "playing videos and their thumbnails" };
+pub(crate) const FFPROBE: ExternalTool = ExternalTool { program: "ffprobe", ..FFMPEG };
 pub(crate) const PDFIMAGES: ExternalTool = ExternalTool { program: "pdfimages", ..PDFTOTEXT };
 pub(crate) const TIFF2RGBA: ExternalTool = ExternalTool {
     program: "tiff2rgba",

@@ -1,4 +1,4 @@
-//! Thumbnails, previews and extracted text on the node's disk: encrypted, named by content, and bounded. Every call blocks.
+//! Thumbnails, previews, videos and extracted text on the node's disk: encrypted, named by content, and bounded. Every call blocks.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
 use env::{Clock, Metadata};
-use extract::{FileText, Task, Thumbnail};
+use extract::{FileText, Task, Thumbnail, VideoPlan};
 use serde::{Deserialize, Serialize};
 use types::{Nanos, Result, TenantId};
 
@@ -23,6 +23,8 @@ pub enum Derived {
     /// The reason. Kept so that a poisoned file is not tried again and again.
     Failed(String),
     Preview(Bytes),
+    Video(VideoPlan),
+    Segment(Bytes),
 }
 
 /// The cache of one node.
@@ -81,6 +83,11 @@ impl DerivedCache {
         Some(derived)
     }
 
+    /// Whether it has a file, which may yet be damaged.
+    pub fn has(&self, content: ContentId, task: Task) -> bool {
+        self.storage.disk.exists(&self.path_of(content, task))
+    }
+
     /// The fullest text that is cached.
     pub fn text(&self, tenant: TenantId, content: ContentId) -> Option<String> {
         [Task::Recognize, Task::Text].into_iter().find_map(|task| match self.get(tenant, content, task)? {
@@ -112,6 +119,7 @@ impl DerivedCache {
             Task::Text,
             Task::Recognize,
             Task::Preview,
+            Task::Video,
         ]) {
             if matches!(self.get(tenant, content, task), Some(Derived::Failed(_))) {
                 // If it stays, the job fails again at once and is listed again.
@@ -121,7 +129,7 @@ impl DerivedCache {
     }
 
     /// Deletes the files of all content that is not `needed` ([`ContentId::short`]), then the least recently used
-    /// until a tenth of the space is free.
+    /// until a tenth of the space is free. Videos go first while they take more than half of it.
     pub fn sweep(&self, needed: Option<&BTreeSet<u64>>) {
         let Ok(_guard) = self.sweeping.try_lock() else { return };
         let (disk, now) = (&self.storage.disk, self.clock.wall());
@@ -142,7 +150,15 @@ impl DerivedCache {
         }
         files.sort();
         let mut total: u64 = files.iter().map(|(_, size, _)| size).sum();
-        for (_, size, path) in files {
+        let is_video =
+            |path: &Path| path.file_stem().is_some_and(|stem| stem.as_encoded_bytes().ends_with(b".ts"));
+        let mut videos: u64 = files.iter().filter(|(.., path)| is_video(path)).map(|(_, size, _)| size).sum();
+        let (surplus, others): (Vec<_>, Vec<_>) = files.into_iter().partition(|(_, size, path)| {
+            let is_surplus = is_video(path) && videos > self.size_max / 2;
+            videos -= if is_surplus { *size } else { 0 };
+            is_surplus
+        });
+        for (_, size, path) in surplus.into_iter().chain(others) {
             if total > self.size_max / 10 * 9 && disk.remove_file(&path).is_ok() {
                 total -= size;
             }
@@ -163,6 +179,8 @@ impl DerivedCache {
             Task::Thumbnail(size) => size.to_string(),
             Task::Recognize => format!("ocr-{:x}", crc32fast::hash(self.ocr_languages.as_bytes())),
             Task::Preview => "pdf".to_owned(),
+            Task::Video => "video".to_owned(),
+            Task::Segment(segment) => format!("{}-{}.ts", segment.rendition.side, segment.number),
         };
         self.path.join(&name[..2]).join(format!("{name}.{kind}.r{REVISION}"))
     }

@@ -1,11 +1,11 @@
-//! Gets a file's text, thumbnail or preview: from the cache, or by reading the file and running a decoder.
+//! Gets a file's text, thumbnail, preview or video: from the cache, or by reading the file and running a decoder.
 
 use std::ops::Range;
 use std::sync::Arc;
 
 use client::{Blocks, Cluster, Download, Namespace};
 use env::task::blocking;
-use extract::{ExtractError, Extracted, Extractor, FileText, Input, PREAMBLE_SIZE_MAX, Task};
+use extract::{ExtractError, Extracted, Extractor, FILE_SIZE_MAX, FileText, Input, PREAMBLE_SIZE_MAX, Task};
 use futures::TryStreamExt;
 use proto::files::FileRef;
 use tracing::debug;
@@ -53,6 +53,11 @@ impl Deriver {
         blocking(move || Ok(cache.get(tenant, content, task))).await
     }
 
+    pub async fn is_cached(&self, file: &SourceFile, task: Task) -> Result<bool> {
+        let (cache, content) = (self.cache.clone(), file.content());
+        blocking(move || Ok(cache.has(content, task))).await
+    }
+
     /// With `is_last_attempt`, a crash is the final outcome.
     pub async fn derive(
         &self,
@@ -60,12 +65,23 @@ impl Deriver {
         task: Task,
         is_last_attempt: bool,
     ) -> Result<Derived, DeriveError> {
+        self.derive_from(file, (task, None), is_last_attempt).await
+    }
+
+    /// The same from these bytes of the file, if they are given.
+    pub async fn derive_from(
+        &self,
+        file: &SourceFile,
+        (task, given): (Task, Option<Vec<Range<u64>>>),
+        is_last_attempt: bool,
+    ) -> Result<Derived, DeriveError> {
         let lock = &self.conversions[file.content().short() as usize % CONVERSION_LOCK_COUNT];
         let _turn = if task == Task::Preview { Some(lock.lock().await) } else { None };
         if let Some(derived) = self.cached(file, task).await? {
             return Ok(derived);
         }
-        let extracted = match extract::ranges(task, &file.name, file.size) {
+        let is_given = given.is_some();
+        let extracted = match given.map_or_else(|| extract::ranges(task, &file.name, file.size), Ok) {
             Ok(_) if matches!(task, Task::Thumbnail(_)) && extract::has_preview(&file.name) => {
                 match Box::pin(self.derive(file, Task::Preview, is_last_attempt)).await? {
                     Derived::Preview(pdf) => self.extractor.extract(task, Input::whole(".pdf", pdf)).await,
@@ -87,6 +103,16 @@ impl Deriver {
             Ok(Extracted::Text(text)) => Derived::Text(text),
             Ok(Extracted::Thumbnail(picture)) => Derived::Picture(picture),
             Ok(Extracted::Preview(pdf)) => Derived::Preview(pdf.into()),
+            Ok(Extracted::Video(Some(plan))) => Derived::Video(plan),
+            Ok(Extracted::Video(None)) if !is_given && file.size <= FILE_SIZE_MAX => {
+                let whole = Some(std::iter::once(0..file.size).collect());
+                return Box::pin(self.derive_from(file, (task, whole), is_last_attempt)).await;
+            }
+            Ok(Extracted::Video(None)) => Derived::Failed(format!(
+                "a video of more than {} MiB is converted only if it has an index, as MP4, MOV and Matroska files do",
+                FILE_SIZE_MAX >> 20
+            )),
+            Ok(Extracted::Segment(stream)) => Derived::Segment(stream.into()),
             // Not cached: the program may be installed at any time.
             Err(missing @ ExtractError::MissingTool(_)) => return Ok(Derived::Failed(missing.to_string())),
             Err(ExtractError::Crashed(_)) if !is_last_attempt => return Err(DeriveError::Crashed),

@@ -26,6 +26,7 @@ use crate::follower::{BucketFollower, FollowerContext};
 use crate::jobs::Jobs;
 use crate::limits::{COMMIT_COUNT_MAX, FAILURE_PAUSE, QUERY_COUNT_PER_JOB, TAIL_COUNT_MAX};
 use crate::vault::Vault;
+use crate::video::Videos;
 
 /// File that holds the [`types::Epoch::history`] of the index; absent until the first restore.
 const HISTORY_FILE: &str = "history";
@@ -68,6 +69,7 @@ pub struct Indexer {
     followers: Mutex<JoinSet<()>>,
     /// A permit per query in progress.
     queries: Arc<Semaphore>,
+    videos: Videos,
 }
 
 impl Indexer {
@@ -90,12 +92,13 @@ impl Indexer {
             extractor,
             conversions: Default::default(),
         }));
+        let videos = Videos::new(jobs.clone(), config.job_count);
         let commits = Arc::new(Semaphore::new(COMMIT_COUNT_MAX));
         let context =
             FollowerContext { cluster, storage, jobs, checkpoints, commits, path: config.path.join("index") };
         let (owned, has_unplaced, files, followers) = Default::default();
         let queries = Arc::new(Semaphore::new(config.job_count * QUERY_COUNT_PER_JOB));
-        Self { node, config, context, owned, has_unplaced, files, followers, queries }
+        Self { node, config, context, owned, has_unplaced, files, followers, queries, videos }
     }
 
     /// Does this node's share of the indexing work. Never returns.

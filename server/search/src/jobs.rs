@@ -153,6 +153,16 @@ impl Jobs {
         }
     }
 
+    /// Counts work that has not waited in the queue among the jobs.
+    pub async fn count<T>(&self, work: impl Future<Output = T>) -> T {
+        self.state().running += 1;
+        let outcome = work.await;
+        let mut state = self.state();
+        state.running -= 1;
+        state.done += 1;
+        outcome
+    }
+
     /// Fills in the fields that describe jobs.
     pub fn report(&self, report: &mut NodeJobs) {
         let state = self.state();
@@ -245,7 +255,7 @@ impl Jobs {
                         findings.text.gap.max((task == Task::Text).then_some(TextGap::Unreadable));
                     findings.failure.get_or_insert(reason);
                 }
-                Derived::Preview(_) => {}
+                Derived::Preview(_) | Derived::Video(_) | Derived::Segment(_) => {}
             }
         }
         findings.date = DateColumn::new(taken.or_else(|| extract::date_in_name(name)));

@@ -28,6 +28,7 @@ mod snippet;
 mod source;
 mod term;
 mod vault;
+mod video;
 mod view;
 mod vocabulary;
 

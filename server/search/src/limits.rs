@@ -192,3 +192,6 @@ pub const FILE_READ_SIZE: usize = 4 * MIB;
 
 /// The longest pause between sweeps for unneeded data.
 pub const SWEEP_PERIOD_MAX: Duration = Duration::from_secs(3600);
+
+/// How many segments of a video are converted before its player asks for them.
+pub const SEGMENT_AHEAD_COUNT: u32 = 3;

@@ -28,6 +28,7 @@ use proto::search::{
     NodeJobs, PLACEHOLDER_COUNT_MAX, Placeholder, Search, SearchNotes, SearchQuery, SearchResults,
     THUMBNAIL_SIZES, ThumbnailInfo,
 };
+use proto::video::{FetchVideo, RenderVideo, VideoInfo};
 use proto::{Call, Method};
 use query::Clause;
 use tracing::debug;
@@ -85,6 +86,10 @@ impl SearchService {
         let routes = Routes::<Self>::new()
             .on_with_body(|s, caller, request, body| s.search(caller, request, body).boxed())
             .on_with_body(|s, caller, request, _| s.fetch_preview(caller, request).boxed())
+            .on_with_body(|s, caller, request, _| s.fetch_video(caller, request).boxed())
+            .on_with_body(|s, caller, request: RenderVideo, _| {
+                async { s.indexer(caller)?.render_video(request).await }.boxed()
+            })
             .on(|s, caller, request| s.fetch_text_gap(caller, request).boxed())
             .on_with_body(|s, caller, request, _| s.fetch_thumbnail(caller, request).boxed())
             .on(|s, caller, request| s.fetch_placeholders(caller, request).boxed())
@@ -123,6 +128,7 @@ impl SearchService {
             || matches!(method, QueryIndex | RenderThumbnail | ReadPlaceholders | ReportJobs)
             || matches!(method, ListPictures | FindCopies | QueryPictures | QueryCopies)
             || matches!(method, FetchPreview | FetchTextGap | RenderPreview | ReadTextGap)
+            || matches!(method, FetchVideo | RenderVideo)
     }
 
     /// This node's progress, without the statistics that need disk access; `None` if it does not index.
@@ -227,6 +233,16 @@ impl SearchService {
         }
         let (content_root, render) = (entry.content_root, RenderPreview { namespace, tenant, entry });
         Ok((content_root, self.ask(caller, node, render, RENDER_TIMEOUT + PEER_TIMEOUT).await?.1))
+    }
+
+    async fn fetch_video(&self, caller: &Caller, request: FetchVideo) -> Result<(VideoInfo, Bytes)> {
+        let FetchVideo { namespace, inode, segment, tail } = request;
+        let (VisibleFile { tenant, entry, .. }, node) = self.readable(caller, namespace, inode).await?;
+        if entry.kind != Kind::File || !extract::is_video(&entry.name) {
+            return Err(Error::not_found("files of this kind are not converted"));
+        }
+        let render = RenderVideo { namespace, tenant, entry, segment, tail };
+        self.ask(caller, node, render, RENDER_TIMEOUT + PEER_TIMEOUT).await
     }
 
     async fn fetch_text_gap(

@@ -41,6 +41,9 @@ impl Extractor for SimDecoders {
                 Extracted::Text(FileText { text: String::from_utf8_lossy(&bytes).into_owned(), gap: None })
             }
             Task::Preview => Extracted::Preview(bytes),
+            Task::Video | Task::Segment(_) => {
+                return Err(ExtractError::MissingTool("ffmpeg is missing".to_owned()));
+            }
             Task::Thumbnail(size) => Extracted::Thumbnail(Thumbnail {
                 media_type: "image/jpeg".to_owned(),
                 placeholder: bytes.iter().copied().take(8).collect(),

@@ -197,3 +197,24 @@ fn notes_and_previews() {
     "#]]
     .assert_eq(&lines.concat());
 }
+
+#[test]
+fn videos() {
+    use crate::video::{FetchVideo, RenderVideo, VideoInfo, VideoSize};
+    let (namespace, segment, tail) = (NAMESPACE, Some((360, 7)), crate::MessageTail::default);
+    let (mut info, entry) = (VideoInfo::default(), entry());
+    (info.content_root, info.tenant, info.media_type) = (entry.content_root, TENANT, "v".to_owned());
+    (info.duration_ms, info.segment_ms, info.segment_count) = (1, 2, 3);
+    info.sizes = vec![VideoSize::new(4, (5, 6), 7)];
+    let lines = [
+        hex("fetch_video", &FetchVideo { namespace, inode: INODE, segment, tail: tail() }),
+        hex("render_video", &RenderVideo { namespace, tenant: TENANT, entry, segment, tail: tail() }),
+        hex("video_info", &info),
+    ];
+    expect![[r#"
+        fetch_video 0100010201e8020700
+        render_video 01000103016e0601ac02070220(chunk)000901a0030103612f620106757365722e7801790001e8020700
+        video_info 010020(chunk)030176010203010405060700
+    "#]]
+    .assert_eq(&lines.concat());
+}

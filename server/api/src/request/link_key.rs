@@ -24,7 +24,7 @@ pub const BASE: &str = "/api/v1";
 /// The path prefix of link requests.
 pub const LINK_PREFIX: &str = "/api/v1/link/";
 /// The endpoints available through a link.
-const LINK_ENDPOINTS: [&str; 12] = [
+const LINK_ENDPOINTS: [&str; 15] = [
     "entry",
     "entries",
     "content",
@@ -32,6 +32,9 @@ const LINK_ENDPOINTS: [&str; 12] = [
     "content/batch",
     "thumbnail",
     "preview",
+    "video",
+    "video/playlist.m3u8",
+    "video/segment.ts",
     "sizes",
     "zip",
     "changes",
@@ -41,7 +44,11 @@ const LINK_ENDPOINTS: [&str; 12] = [
 
 /// A link key taken from a request's URL.
 #[derive(Clone)]
-pub struct LinkKey(String);
+pub struct LinkKey {
+    token: String,
+    /// The endpoint exists only for the person whom a file is shared with.
+    is_for_recipients: bool,
+}
 
 /// Strips the link prefix from the URL, so that the ordinary routes handle the rest.
 pub fn extract_key(head: &mut Parts) {
@@ -49,13 +56,16 @@ pub fn extract_key(head: &mut Parts) {
     let Some((token, rest)) = path.strip_prefix(LINK_PREFIX).and_then(|rest| rest.split_once('/')) else {
         return;
     };
+    let is_for_recipients = rest.starts_with("comments/");
     if !LINK_ENDPOINTS.contains(&rest)
-        && !["uploads/", "collab/", "comments/"].iter().any(|prefix| rest.starts_with(prefix))
+        && !is_for_recipients
+        && !rest.starts_with("uploads/")
+        && !rest.starts_with("collab/")
     {
         return;
     }
     let query = head.uri.query().map(|query| format!("?{query}")).unwrap_or_default();
-    let key = LinkKey(token.to_owned());
+    let key = LinkKey { token: token.to_owned(), is_for_recipients };
     if let Ok(uri) = format!("/api/v1/{rest}{query}").parse::<Uri>() {
         head.uri = uri;
         head.extensions.insert(key);
@@ -65,12 +75,16 @@ pub fn extract_key(head: &mut Parts) {
 impl LinkKey {
     /// The URL of an API path as accessed through this link.
     pub fn address(&self, rest: &str) -> String {
-        format!("{LINK_PREFIX}{}/{rest}", self.0)
+        format!("{LINK_PREFIX}{}/{rest}", self.token)
     }
 
     /// The link holder's session.
     pub async fn session(&self, app: &App, peer: HttpPeer, headers: &HeaderMap) -> Result<Arc<Person>> {
-        authenticate(app, peer, headers, &self.0).await
+        let guest = authenticate(app, peer, headers, &self.token).await?;
+        match self.is_for_recipients && recipient_of(app, &guest).await?.is_none() {
+            true => Err(Problem::not_found("a public link has no comments")),
+            false => Ok(guest),
+        }
     }
 }
 
@@ -183,7 +197,7 @@ mod tests {
         let (mut head, ()) = Request::builder().uri(uri).body(()).unwrap().into_parts();
         extract_key(&mut head);
         assert_eq!(head.uri, want);
-        assert_eq!(head.extensions.get::<LinkKey>().map(|key| &key.0[..]), token);
+        assert_eq!(head.extensions.get::<LinkKey>().map(|key| &key.token[..]), token);
     }
 
     #[test]

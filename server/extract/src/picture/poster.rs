@@ -5,11 +5,10 @@ use env::converter::{Converted, INPUT_PATH, MemoryFile};
 use super::bitmap::Bitmap;
 use super::converted::parse_ppm;
 use crate::job::{ExtractError, Input};
-use crate::limits::{DECODED_SIZE_MAX, FRAME_PIXEL_COUNT_MAX};
+use crate::limits::DECODED_SIZE_MAX;
 use crate::tools::{self, FFMPEG, refusal};
+use crate::video::{TONE_MAP, confined};
 
-/// Containers that hold all their data. Playlists and scripts, which name other files, are left out.
-const CONTAINERS: &str = "mov,matroska,avi,mpeg,mpegts,mpegvideo,asf,flv,ogg";
 const FIRST_KEYFRAME: &str = "-skip_frame nokey -flags low_delay";
 /// Where else to look if a video starts with a blank frame. Keyframes are cheap, but a short video has only one.
 const LATER_FRAMES: [&str; 5] = [
@@ -20,18 +19,15 @@ const LATER_FRAMES: [&str; 5] = [
     "-xerror -ss 0.4",
 ];
 const SQUARE_PIXELS: &str = "scale=iw*sar:ih";
-/// Puts the reference white of HDR, 203 cd/m² (ITU-R BT.2408), just below that of sRGB.
-const TONE_MAP: &str = "zscale=t=linear:npl=203,format=gbrpf32le,zscale=p=bt709,tonemap=mobius:desat=0,\
-                        zscale=t=iec61966-2-1,scale=iw*sar:ih";
 
 /// The first keyframe, or a later frame if the video fades in.
 pub(super) fn decode(input: &Input) -> Result<Bitmap, ExtractError> {
     let file = tools::sparse(input)?;
     let (mut first, is_hdr) = frame(&file, FIRST_KEYFRAME, SQUARE_PIXELS)?;
-    let mut filter = SQUARE_PIXELS;
+    let (mut filter, tone_map) = (SQUARE_PIXELS, format!("{TONE_MAP},zscale=t=iec61966-2-1,{SQUARE_PIXELS}"));
     // Not every build of ffmpeg has these filters.
-    if is_hdr && let Ok((mapped, _)) = frame(&file, FIRST_KEYFRAME, TONE_MAP) {
-        (first, filter) = (mapped, TONE_MAP);
+    if is_hdr && let Ok((mapped, _)) = frame(&file, FIRST_KEYFRAME, &tone_map) {
+        (first, filter) = (mapped, &tone_map);
     }
     if !is_blank(&first) {
         return Ok(first);
@@ -46,9 +42,9 @@ fn frame(file: &MemoryFile, seek: &str, filter: &str) -> Result<(Bitmap, bool), 
     let run = |timing: &str| {
         // ffmpeg applies the rotation.
         let args = format!(
-            "-nostdin -hide_banner -nostats -v level+info -threads 1 -filter_threads 1 -protocol_whitelist file \
-             -format_whitelist {CONTAINERS} -max_pixels {FRAME_PIXEL_COUNT_MAX} {seek} -i {INPUT_PATH} -map 0:v:0 \
-             -frames:v 1 {timing} passthrough -vf {filter} -threads 1 -pix_fmt rgb24 -c:v ppm -f image2pipe pipe:1"
+            "-nostdin -hide_banner -nostats -v level+info -filter_threads 1 {} {seek} -i {INPUT_PATH} -map 0:v:0 \
+             -frames:v 1 {timing} passthrough -vf {filter} -threads 1 -pix_fmt rgb24 -c:v ppm -f image2pipe pipe:1",
+            confined()
         );
         FFMPEG.run(&Vec::from_iter(args.split(' ')), file, DECODED_SIZE_MAX)
     };

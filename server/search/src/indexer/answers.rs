@@ -11,6 +11,7 @@ use proto::indexing::{
 };
 use proto::pictures::{IndexedFile, PictureTimeline, QueryCopies, QueryPictures};
 use proto::search::{FailedJob, IndexProgress, NodeJobs, Placeholder};
+use proto::video::{RenderVideo, VideoInfo};
 use types::{Error, NamespaceId, Result, Seq, TextGap};
 
 use super::Indexer;
@@ -139,6 +140,11 @@ impl Indexer {
             Derived::Failed(reason) => Err(Error::not_found(format!("the file has no preview: {reason}"))),
             _ => Err(Error::internal("the cache has something else in place of a preview")),
         }
+    }
+
+    pub async fn render_video(&self, request: RenderVideo) -> Result<(VideoInfo, Bytes)> {
+        let RenderVideo { namespace, tenant, entry, segment, .. } = request;
+        self.videos.render(SourceFile::new(tenant, namespace, entry), segment).await
     }
 
     pub async fn read_text_gap(

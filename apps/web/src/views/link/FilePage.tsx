@@ -80,7 +80,7 @@ export function FilePage({ place, target }: { place: Place; target: Opened }) {
 
 /** A player or the file itself. Showing a file counts as a download, so a limited link shows a thumbnail. */
 function FileFace({ place, entry, isLimited }: { place: Place; entry: Entry; isLimited: boolean }) {
-  const [isUnreadable, setUnreadable] = useState(false);
+  const [note, setNote] = useState<string>();
   const viewer = viewerOf(entry);
   if (viewer !== 'video' && viewer !== 'audio') {
     if (isLimited || viewer === 'other') return <Thumbnail place={place} entry={entry} isLarge />;
@@ -92,10 +92,10 @@ function FileFace({ place, entry, isLimited }: { place: Place; entry: Entry; isL
       </div>
     );
   }
-  if (isUnreadable) {
+  if (note !== undefined) {
     return (
-      <Unreadable place={place} onRetry={() => setUnreadable(false)}>
-        <p role="alert">{t('Your browser cannot show this kind of file.')}</p>
+      <Unreadable place={place} onRetry={() => setNote(undefined)}>
+        <p role="alert">{note}</p>
       </Unreadable>
     );
   }
@@ -104,7 +104,7 @@ function FileFace({ place, entry, isLimited }: { place: Place; entry: Entry; isL
       place={place}
       entry={entry}
       isVideo={viewer === 'video'}
-      onUnreadable={() => setUnreadable(true)}
+      onUnreadable={(reason = t('Your browser cannot show this kind of file.')) => setNote(reason)}
     />
   );
 }

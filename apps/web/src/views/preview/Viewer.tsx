@@ -23,13 +23,14 @@ interface Props {
 
 /** Picks a viewer by file kind. Falls back to the name if the browser cannot render the file. */
 export function Viewer({ place, entry, canChange }: Props) {
-  const [isUnreadable, setUnreadable] = useState(false);
+  const [note, setNote] = useState<string>();
   const viewer = viewerOf(entry);
-  const onUnreadable = () => setUnreadable(true);
-  if (isUnreadable) {
+  const explain = (reason = t('Your browser cannot show this kind of file.')) => setNote(reason);
+  const onUnreadable = () => explain();
+  if (note !== undefined) {
     return (
-      <Unreadable place={place} onRetry={() => setUnreadable(false)}>
-        <PlainFile place={place} entry={entry} note={t('Your browser cannot show this kind of file.')} />
+      <Unreadable place={place} onRetry={() => setNote(undefined)}>
+        <PlainFile place={place} entry={entry} note={note} />
       </Unreadable>
     );
   }
@@ -38,9 +39,7 @@ export function Viewer({ place, entry, canChange }: Props) {
       return <PictureView place={place} entry={entry} onUnreadable={onUnreadable} />;
     case 'video':
     case 'audio':
-      return (
-        <MediaView place={place} entry={entry} isVideo={viewer === 'video'} onUnreadable={onUnreadable} />
-      );
+      return <MediaView place={place} entry={entry} isVideo={viewer === 'video'} onUnreadable={explain} />;
     case 'markdown':
     case 'table':
     case 'text':

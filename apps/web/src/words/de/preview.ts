@@ -7,6 +7,13 @@ export default {
   'Previous file': 'Vorherige Datei',
   'Next file': 'Nächste Datei',
   'Your browser cannot show this kind of file.': 'Dein Browser kann diese Art von Datei nicht anzeigen.',
+  'This video cannot be shown here: {reason}.': 'Dieses Video lässt sich hier nicht zeigen: {reason}.',
+  Quality: 'Qualität',
+  Automatic: 'Automatisch',
+  Original: 'Original',
+  '{name} is ready.': '{name} ist bereit.',
+  'This is too large for the installed app. Download it in Safari.':
+    'Das ist zu groß für die installierte App. Lade es in Safari herunter.',
   'Zoom out': 'Kleiner',
   'Zoom in': 'Größer',
   'Text files over {size} cannot be previewed.': 'Texte über {size} werden hier nicht angezeigt.',
