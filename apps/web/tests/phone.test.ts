@@ -16,7 +16,7 @@ test('the bar has five items, whose labels fit in German too, and the last opens
   await openInstalled(page, (await cluster.addPerson('ann', { name: 'Ann Lee' })).api);
   await page.getByText('Dieser Ordner ist leer').waitFor();
   const items = page.locator('.sidebar').locator('a:visible, button:visible');
-  expect(await items.count()).toBe(5);
+  await expect.poll(() => items.count()).toBe(5);
   expect(
     await items.evaluateAll(
       (all) =>

@@ -88,7 +88,7 @@ impl PushSender {
         let origin = allowed_origin(&self.config.services, &to.endpoint)?;
         let expires = Duration::from_millis(self.env.clock.wall().0) + PUSH_TOKEN_LIFETIME;
         let mut claims = json!({ "aud": origin, "exp": expires.as_secs() });
-        if let Some(contact) = &to.contact {
+        if let Some(contact) = contact_for(&origin, to.contact.as_deref()) {
             claims["sub"] = json!(contact);
         }
         let ephemeral = crypto::secret_key(self.env.random.bytes());
@@ -131,9 +131,39 @@ fn allowed_origin(services: &[String], endpoint: &str) -> Result<String> {
     Ok(format!("https://{host}"))
 }
 
+/// Apple refuses a message without a contact, or with one on a local host. It then gets a name that is reserved for examples.
+fn contact_for<'a>(service: &str, contact: Option<&'a str>) -> Option<&'a str> {
+    let is_public = |contact: &&str| {
+        let host = contact.trim_start_matches("https://").split(':').next().unwrap_or_default();
+        let is_local = |top: &str| {
+            ["local", "localhost", "internal", "lan", "arpa"].contains(&top) || top.parse::<u8>().is_ok()
+        };
+        host.rsplit_once('.').is_some_and(|(_, top)| !is_local(top))
+    };
+    match service.ends_with(".push.apple.com") {
+        true => contact.filter(is_public).or(Some("https://example.org")),
+        false => contact,
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn apple_gets_no_local_contact() {
+        let (apple, public) = ("https://web.push.apple.com", Some("https://files.acme.com:8443"));
+        for local in
+            ["https://localhost:7490", "https://nas.local", "https://10.0.0.1", "https://[::1]"].map(Some)
+        {
+            assert_eq!(contact_for(apple, local), Some("https://example.org"));
+            assert_eq!(contact_for("https://one.test", local), local);
+        }
+        assert_eq!(
+            [contact_for(apple, public), contact_for(apple, None)],
+            [public, Some("https://example.org")]
+        );
+    }
 
     #[test]
     fn only_listed_services_are_allowed() {

@@ -8,8 +8,12 @@ import type { Entry } from '../api/schema';
 import { fetchLinkTarget } from '../api/sharing';
 import { isKept } from '../kept/items';
 import { childOf, HOME, type Place } from '../places/place';
+import { quoted } from '../text/text';
 import { t } from '../words/words';
-import { notifyProblem } from './notices';
+import { notify, notifyProblem } from './notices';
+
+/** The installed app on an iPhone has to hold a download in memory. */
+const SHARED_SIZE_MAX = 500_000_000;
 
 /** `name` is the name to save the file under. */
 export function downloadFile(file: Place, name: string, version?: number): Promise<void> {
@@ -44,6 +48,13 @@ export async function checkContent(address: string, form?: URLSearchParams): Pro
 }
 
 export function saveBlob(name: string, blob: Blob) {
+  if (needsShareSheet()) {
+    const files = [new File([blob], name, { type: blob.type })];
+    // The sheet opens only after a fresh tap. Closing it rejects the promise.
+    const run = () => navigator.share({ files }).catch(() => undefined);
+    notify(t('{name} is ready.', { name: quoted(name) }), { label: t('Save'), run });
+    return;
+  }
   const address = URL.createObjectURL(blob);
   save(address, name);
   // Browsers read the URL asynchronously, after the click.
@@ -58,7 +69,29 @@ async function deliver(place: Place, source: Source) {
     if ((await fetchLinkTarget(place.link)).downloads_left === 0) throw new Error(t(USED_UP));
     await fetchEntry(place);
   }
-  start(source);
+  if (needsShareSheet()) await saveResponse(await send(requestOf(source, {})));
+  else start(source);
+}
+
+/** In the installed app on an iPhone, a download link opens a preview that has no way back. */
+function needsShareSheet(): boolean {
+  return 'standalone' in navigator && navigator.standalone === true && navigator.maxTouchPoints > 0;
+}
+
+async function saveResponse({ headers, body }: Response) {
+  const name = /filename\*=UTF-8''([^;]+)/.exec(headers.get('Content-Disposition') ?? '')?.[1];
+  let size = 0;
+  const isTooLarge = () => Math.max(size, Number(headers.get('Content-Length'))) > SHARED_SIZE_MAX;
+  const bounded = new TransformStream<Uint8Array, Uint8Array>({
+    transform(bytes, next) {
+      size += bytes.length;
+      if (isTooLarge()) next.terminate();
+      else next.enqueue(bytes);
+    },
+  });
+  const blob = await new Response(body?.pipeThrough(bounded)).blob();
+  if (isTooLarge()) throw new Error(t('This is too large for the installed app. Download it in Safari.'));
+  saveBlob(decodeURIComponent(name ?? 'download'), blob);
 }
 
 function requestOf({ address, form }: Source, headers: HeadersInit): Request {

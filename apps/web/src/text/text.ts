@@ -2,9 +2,15 @@ import { language } from '../words/words';
 
 const UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'];
 
-/** Cached number formats, by fraction digits; they are slow to create. */
-const NUMBERS = [0, 1].map(
-  (maximumFractionDigits) => new Intl.NumberFormat(language(), { maximumFractionDigits, useGrouping: false }),
+/** Formats are slow to create, so each is made when it is first needed. */
+export function once<T>(create: () => T): () => T {
+  let made: T | undefined;
+  return () => (made ??= create());
+}
+
+/** By fraction digits. */
+const NUMBERS = [0, 1].map((maximumFractionDigits) =>
+  once(() => new Intl.NumberFormat(language(), { maximumFractionDigits, useGrouping: false })),
 );
 
 /** Formats a size such as `1.2 MB`, in decimal units like disk vendors and the CLI. */
@@ -12,23 +18,25 @@ export function formatSize(bytes: number): string {
   let [value, unit] = [bytes, 0];
   while (value >= 999.5 && unit < UNITS.length - 1) [value, unit] = [value / 1000, unit + 1];
   const digits = unit === 0 || value >= 99.95 ? 0 : 1;
-  return `${NUMBERS[digits]?.format(value) ?? ''} ${UNITS[unit] ?? ''}`;
+  return `${NUMBERS[digits]?.().format(value) ?? ''} ${UNITS[unit] ?? ''}`;
 }
 
-const TIME = new Intl.DateTimeFormat(undefined, { hour: '2-digit', minute: '2-digit' });
-const DAY = new Intl.DateTimeFormat(undefined, { day: 'numeric', month: 'short' });
-const DATE = new Intl.DateTimeFormat(undefined, { day: 'numeric', month: 'short', year: 'numeric' });
-const FULL = new Intl.DateTimeFormat(undefined, { dateStyle: 'full', timeStyle: 'medium' });
+const dates = (options: Intl.DateTimeFormatOptions) =>
+  once(() => new Intl.DateTimeFormat(undefined, options));
+const TIME = dates({ hour: '2-digit', minute: '2-digit' });
+const DAY = dates({ day: 'numeric', month: 'short' });
+const DATE = dates({ day: 'numeric', month: 'short', year: 'numeric' });
+const FULL = dates({ dateStyle: 'full', timeStyle: 'medium' });
 
 /** The shortest clear form: a time for today, a day for this year, or else the full date. */
 export function formatTime(time: number, now = new Date()): string {
   const date = new Date(time);
-  if (date.toDateString() === now.toDateString()) return TIME.format(date);
-  return date.getFullYear() === now.getFullYear() ? DAY.format(date) : DATE.format(date);
+  if (date.toDateString() === now.toDateString()) return TIME().format(date);
+  return date.getFullYear() === now.getFullYear() ? DAY().format(date) : DATE().format(date);
 }
 
 export function formatFullTime(time: number): string {
-  return FULL.format(new Date(time));
+  return FULL().format(new Date(time));
 }
 
 /** Formats a remaining time: `40 s`, `12 min`, `3 h`. */

@@ -1,6 +1,7 @@
 import { useVirtualizer } from '@tanstack/react-virtual';
 import { ArrowDown, ArrowUp, Check } from 'lucide-react';
 import { useId, useMemo, useRef, type HTMLAttributes, type KeyboardEvent, type ReactNode } from 'react';
+import { useIsDrawn } from '../../state/drawn';
 import { all, extend, NO_SELECTION, only, toggle, type Selection } from '../../state/selection';
 import { ContextMenuArea, type Action } from '../Menu';
 import { stepOf, useTypeAhead } from './keys';
@@ -59,9 +60,11 @@ export function Grid<Row>(props: GridProps<Row>) {
   const id = useId();
   const ids = useMemo(() => rows.map(idOf), [rows, idOf]);
   const activeIndex = selection.active === undefined ? -1 : ids.indexOf(selection.active);
+  const isDrawn = useIsDrawn();
   const virtual = useVirtualizer({
     count: rows.length,
-    getScrollElement: () => box.current,
+    // Measuring it would force a layout in the middle of the start.
+    getScrollElement: () => (isDrawn ? box.current : null),
     estimateSize: () => ROW_HEIGHT,
     overscan: OVERSCAN_COUNT,
     scrollMargin: HEAD_HEIGHT,

@@ -8,6 +8,7 @@ import { rightsOf } from '../../places/rights';
 import { goTo, ViewLink } from '../../places/router';
 import { NO_TERMS } from '../../places/terms';
 import { useChanges } from '../../state/changes';
+import { useIsDrawn } from '../../state/drawn';
 import { saveFirstScreen } from '../../state/first-screen';
 import { loadWhole, useFolder } from '../../state/folder';
 import { notifyProblem } from '../../state/notices';
@@ -58,6 +59,7 @@ export function FolderPane({ place, role, start, tools, dialogState }: Props) {
   const addUploads = useAddUploads();
   const [order, orderBy, setOrder] = useOrder();
   const [picked, select] = useState(NO_SELECTION);
+  const isDrawn = useIsDrawn();
   const ownDialogState = useState<FolderDialogRequest>();
   const [dialog, openDialog] = dialogState ?? ownDialogState;
 
@@ -110,6 +112,7 @@ export function FolderPane({ place, role, start, tools, dialogState }: Props) {
     !isSame(dialog.place, place) &&
     !entries.some(({ name }) => name === dialog.entry.name);
 
+  const hasControls = isDrawn && entries.length > 0;
   const list = {
     label: t('Files'),
     rows: shown,
@@ -136,8 +139,8 @@ export function FolderPane({ place, role, start, tools, dialogState }: Props) {
         <Crumbs place={place} start={start} linkProps={dropProps} />
         {(isAccessible || !rights.canSee) && (
           <div className="pane-tools">
-            {tools?.(chosen.length > 0)}
-            {rights.canAdd && <AddButtons add={add} canCreate={rights.canChange} />}
+            {isDrawn && tools?.(chosen.length > 0)}
+            {isDrawn && rights.canAdd && <AddButtons add={add} canCreate={rights.canChange} />}
           </div>
         )}
       </header>
@@ -159,8 +162,8 @@ export function FolderPane({ place, role, start, tools, dialogState }: Props) {
             <div className="pane-bar">
               <Summary folder={folder.data} />
               {entries.length > 0 && <FilterField text={text} onText={setText} />}
-              {entries.length > 0 && <SortMenu order={order} onOrder={setOrder} />}
-              {entries.length > 0 && <LayoutButtons layout={layout} onChoose={setLayout} />}
+              {hasControls && <SortMenu order={order} onOrder={setOrder} />}
+              {hasControls && <LayoutButtons layout={layout} onChoose={setLayout} />}
             </div>
           )}
           {folder.data?.isCut && isAccessible && (

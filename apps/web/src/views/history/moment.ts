@@ -1,3 +1,4 @@
+import { once } from '../../text/text';
 import { language, t } from '../../words/words';
 import { startOfDay } from './activity';
 
@@ -7,25 +8,25 @@ const DAY = 24 * HOUR;
 
 /** The user's date locale for the UI language. */
 const locale = navigator.languages.find((each) => each.startsWith(language())) ?? language();
-const DAYS = new Intl.DateTimeFormat(locale, { dateStyle: 'full' });
-const MOMENTS = new Intl.DateTimeFormat(locale, { dateStyle: 'full', timeStyle: 'short' });
-const CLOCK = new Intl.DateTimeFormat(locale, { timeStyle: 'short' });
-const AGO = new Intl.RelativeTimeFormat(locale, { numeric: 'auto' });
+const DAYS = once(() => new Intl.DateTimeFormat(locale, { dateStyle: 'full' }));
+const MOMENTS = once(() => new Intl.DateTimeFormat(locale, { dateStyle: 'full', timeStyle: 'short' }));
+const CLOCK = once(() => new Intl.DateTimeFormat(locale, { timeStyle: 'short' }));
+const AGO = once(() => new Intl.RelativeTimeFormat(locale, { numeric: 'auto' }));
 
 /** `Friday, 3 October 2026 at 14:05`. */
 export function formatMoment(time: number): string {
-  return MOMENTS.format(time);
+  return MOMENTS().format(time);
 }
 
 export function formatClock(time: number): string {
-  return CLOCK.format(time);
+  return CLOCK().format(time);
 }
 
 /** `Today`, `Yesterday`, or the day. */
 export function formatDay(time: number, now = Date.now()): string {
   const days = Math.round((startOfDay(now) - startOfDay(time)) / DAY);
   if (days === 0) return t('Today');
-  return days === 1 ? t('Yesterday') : DAYS.format(time);
+  return days === 1 ? t('Yesterday') : DAYS().format(time);
 }
 
 /** `Yesterday, 14:05`. */
@@ -36,12 +37,12 @@ export function formatDayAndClock(time: number): string {
 /** `3 days ago`. */
 export function formatAgo(time: number, now = Date.now()): string {
   const past = Math.max(now - time, 0);
-  if (past < HOUR) return AGO.format(-Math.round(past / MINUTE), 'minute');
-  if (past < DAY) return AGO.format(-Math.round(past / HOUR), 'hour');
-  if (past < 60 * DAY) return AGO.format(-Math.round(past / DAY), 'day');
+  if (past < HOUR) return AGO().format(-Math.round(past / MINUTE), 'minute');
+  if (past < DAY) return AGO().format(-Math.round(past / HOUR), 'hour');
+  if (past < 60 * DAY) return AGO().format(-Math.round(past / DAY), 'day');
   return past < 700 * DAY
-    ? AGO.format(-Math.round(past / (30.44 * DAY)), 'month')
-    : AGO.format(-Math.round(past / (365.25 * DAY)), 'year');
+    ? AGO().format(-Math.round(past / (30.44 * DAY)), 'month')
+    : AGO().format(-Math.round(past / (365.25 * DAY)), 'year');
 }
 
 /** Preset times. "A day ago" keeps the time of day across daylight saving changes. */

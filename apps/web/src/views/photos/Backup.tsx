@@ -12,8 +12,14 @@ import { ProblemLine } from '../../ui/States';
 import { useUploads } from '../../upload/useUploads';
 import { counted, t } from '../../words/words';
 
-/** Without the extensions, an iPhone converts its photos to JPEG, and a desktop hides them. */
-const ACCEPTED = 'image/*,video/*,image/heic,.heic,.heif,.dng';
+/**
+ * Without the extensions, an iPhone converts its photos to JPEG, and a desktop hides them. Safari on a Mac
+ * converts every picture whose own type is not listed, so it gets no list.
+ */
+const ACCEPTED =
+  /Macintosh/.test(navigator.userAgent) && navigator.maxTouchPoints === 0
+    ? undefined
+    : 'image/jpeg,image/png,image/gif,image/heic,image/*,video/*,.heic,.heif,.dng';
 
 export function BackupButton({ folder }: { folder: Place }) {
   const { queue } = useUploads();

@@ -5,6 +5,7 @@ import { LiveContext, useLiveConnection } from '../../live/useWatch';
 import { HOME, isSame, parentOf } from '../../places/place';
 import { useView } from '../../places/router';
 import type { View } from '../../places/address';
+import { useIsDrawn } from '../../state/drawn';
 import { keys } from '../../state/keys';
 import { useStoredMarks } from '../../state/marks';
 import { useSession } from '../../state/session';
@@ -54,13 +55,10 @@ const AdministrationView = lazy(() => import('../administration/AdministrationVi
 export function Shell() {
   const client = useQueryClient();
   const live = useLiveConnection(API, () => void client.invalidateQueries({ queryKey: keys.session }));
-  const { login } = useSession();
+  const isDrawn = useIsDrawn();
   useStrayDrops();
   const view = useView();
   useVisits(view);
-  useStoredMarks();
-  useMentionNotices();
-  useInterruptedBackup();
   useSearchKey(view);
   const [hasChecklist, dismissChecklist] = useChecklist();
   const isAtHome = view.view === 'folder' && isSame(view.place, HOME);
@@ -68,26 +66,39 @@ export function Shell() {
     <LiveContext value={live}>
       <UploadsContext value={useNewUploads()}>
         <div className="shell">
-          <Sidebar view={view} />
+          {isDrawn ? <Sidebar view={view} /> : <aside className="sidebar" />}
           <main className="shell-main">
             <OfflineBanner />
-            <Alarms />
+            {isDrawn && <Alarms />}
             {hasChecklist && isAtHome && <Checklist onDismiss={dismissChecklist} />}
             <Suspense fallback={<Loading />}>
               <CurrentView view={view} />
             </Suspense>
           </main>
           {view.view === 'preview' && <PreviewView place={view.place} />}
-          <UploadPanel />
           <PaletteKey />
-          <Incoming />
-          <KeptUpdates />
-          <UnsentEdits owner={login} />
+          {isDrawn && <Background />}
           <Confirmation />
           <Notices />
         </div>
       </UploadsContext>
     </LiveContext>
+  );
+}
+
+/** What goes on whichever view is shown. */
+function Background() {
+  const { login } = useSession();
+  useStoredMarks();
+  useMentionNotices();
+  useInterruptedBackup();
+  return (
+    <>
+      <UploadPanel />
+      <Incoming />
+      <KeptUpdates />
+      <UnsentEdits owner={login} />
+    </>
   );
 }
 
