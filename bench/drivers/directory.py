@@ -12,7 +12,7 @@ from shutil import which
 
 from harness import Cluster
 from harness.directories import Employee, OpenLdap, applied, read_now, signed_in
-from harness.scim import Scim
+from harness.scim import USERS, Scim
 from harness.web_api import PASSWORD, Browser, expect, new_user
 from measuring import TIMEOUT_SECONDS, print_load, private_network, running_seconds, scratch, setting, timed, until
 
@@ -78,7 +78,7 @@ def measure_scim(cluster: Cluster) -> None:
     new_user(cluster, "ann", "--email", "ann@example.test")
     ann, employee = scim.add_user("ann"), Employee.start(cluster, "ann", PASSWORD)
     assert employee.open_ways() == Employee.WAYS
-    seconds = timed(scim.patch, f"/Users/{ann}", {"op": "replace", "path": "active", "value": False})
+    seconds = timed(scim.patch, f"{USERS}/{ann}", {"op": "replace", "path": "active", "value": False})
     assert employee.open_ways() == (), "all have ended with the reply"
     print(f"  SCIM, a leaver's {', '.join(Employee.WAYS)} end: {1000 * seconds:.0f} ms")
 

@@ -93,7 +93,7 @@ impl Cluster {
         self.create_link_with(login, new, LinkTerms::default()).await
     }
 
-    /// Like [`Cluster::create_link`], with a message or for one person.
+    /// Like [`Cluster::create_link`], with a message or for one person. Like a grant, it replaces that person's earlier one.
     pub async fn create_link_with(
         self: &Arc<Self>,
         login: &Login,
@@ -107,6 +107,15 @@ impl Cluster {
         }
         // Fail early: a link created by a non-manager would grant nothing.
         self.list_access(target.namespace).await?;
+        let earlier = match &terms.recipient {
+            Some(recipient) if recipient == login => {
+                return Err(Error::invalid("you have this file already"));
+            }
+            Some(_) => self.find_links(LinkScope::Item(target.namespace, inode)).await?,
+            None => Vec::new(),
+        };
+        let earlier =
+            Vec::from_iter(earlier.into_iter().filter(|link| link.terms.recipient == terms.recipient));
         let (slot, question) =
             (login_slot(login), CreateLink { target, password, valid_ms, name, download_limit });
         // An older cluster knows only the plain request.
@@ -114,6 +123,9 @@ impl Cluster {
             true => self.change(slot, &question).await?,
             false => self.change(slot, &CreateLinkWith(question, terms)).await?,
         };
+        for link in earlier {
+            self.remove_device(&link.by, Some(link.info.id)).await?;
+        }
         Ok(created.token)
     }
 

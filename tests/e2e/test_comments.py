@@ -13,7 +13,7 @@ from harness.web_api import Browser, expect
 
 @pytest.fixture(scope="module")
 def mailbox(module_cluster):
-    return Mailbox(module_cluster.sandbox)
+    return Mailbox(module_cluster.sandbox, skips=" shared .* with you$| answered you ")
 
 
 @pytest.fixture(scope="module")

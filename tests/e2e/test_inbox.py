@@ -75,6 +75,8 @@ def test_a_shared_file_counts_as_access_everywhere(module_cluster, mailbox):
     expect(cyd.web.request("DELETE", f"/links/{made['id']}"), 204)
     expect(eli.web.request("GET", address), 403)
     assert (items(eli), texts(cyd, address)) == ([], [["@dee @eli"], ["Fine"]])
+    cyd.cli("unshare", "/note.md", "dee")
+    expect(dee.web.request("GET", address), 403)
 
 
 @pytest.mark.slow
@@ -101,8 +103,8 @@ def test_a_digest_and_a_welcome_are_mailed(cluster):
 
     listed = "login,email\ndee,dee@example.org\neli,\n"
     partly = cluster.admin.attempt("admin", "user", "import", "-", "--welcome", stdin=listed)
-    assert "eli was not welcomed: the account has no confirmed email address" in partly.stderr
-    assert [len(line.split()) for line in partly.stdout.splitlines()[1:]] == [1, 2], "only Eli's password is printed"
+    assert "eli was not welcomed: the account has no confirmed email address" in partly.output
+    assert [len(line.split()) for line in partly.text.splitlines()[1:]] == [1, 2], "only Eli's password is printed"
     assert mailbox.next_link("dee@example.org")[0] == "dee"
     cluster.admin("admin", "user", "welcome", "cyd")
     assert mailbox.next_link("cyd@example.org")[0] == "cyd"

@@ -9,6 +9,7 @@ from harness import eventually
 from harness.dav import Dav
 from harness.devices import Device
 from harness.s3 import Gateway, Key, new_bucket, read
+from harness.scim import Scim
 from harness.twins import Person, link, share
 from harness.web_api import PASSWORD, Browser, expect
 from test_archive import archived
@@ -86,6 +87,61 @@ def test_a_leaver_is_handed_over_in_one_step(module_cluster, boss, admin):
     assert eli.web.get("/Files of dee/project/inner/plan").text == "/project/inner/plan"
 
 
+def test_creating_something_twice_opens_nothing(module_cluster, boss, admin):
+    ida, jon = (Person.join(module_cluster, login) for login in ("ida", "jon"))
+    assert "typo" in admin.refusal("admin", "team", "create", "Legal", "--viewer", "typo")
+    admin("admin", "team", "create", "Legal", "--manager", "ida")
+    assert "already" in admin.refusal("admin", "team", "create", "legal", "--viewer", "jon")
+    admin("admin", "service", "create", "robot")
+    assert "already" in admin.refusal("admin", "service", "create", "robot")
+    expect(ida.web.put("/file", b"1"), 200)
+    for role in ("editor", "viewer"):
+        ida.cli("share", "/file", "jon", "--role", role)
+    assert (jon.web.names("/"), [each["role"] for each in jon.web.query("/shared")["files"]]) == ([], ["viewer"])
+    assert "the file /file of ida" in admin("admin", "user", "show", "jon")
+
+    def imported(line, *options):
+        return admin.json("admin", "user", "import", "-", *options, stdin=f"login,email\n{line}\n")
+
+    (first,) = imported("Eva Möller,a@example.org")["created"]
+    admin("admin", "user", "rename", first["login"], "Eva Berg")
+    assert imported("Eva Möller,a@example.org", "--update")["created"] == []
+    assert imported("Eva Möller,b@example.org")["created"][0]["login"] == first["login"] + "-2"
+    assert "somebody else" in admin.refusal("admin", "user", "rename", "jon", "a@example.org")
+    imported("later,a@example.org")
+    assert Browser(ida.web.url).open_session("a@example.org", first["password"]).status == 200
+    Scim(module_cluster).add_user("provided")
+    admin("admin", "user", "disable", "later")
+    exported = admin("admin", "user", "export").text
+    assert admin.json("admin", "user", "import", "-", "--update", "--dry-run", stdin=exported)["changed"] == []
+
+
+def test_nobody_loses_access_when_a_folder_changes_hands(module_cluster, boss, admin):
+    kim, lou, max_, ned = (Person.join(module_cluster, login) for login in ("kim", "lou", "max", "ned"))
+    kim.web.mkdir("/plans/pay")
+    for path in ("/plans/pay/list", "/notes"):
+        expect(kim.web.put(path, b"kept"), 200)
+    work, public = share(kim, "/plans", "lou"), link(kim, "/plans")
+    kim.cli("share", "/plans/pay", "max", "--only")
+    kim.cli("access", "grant", "viewer", "ned")
+    assert "plans (id:" in admin.refusal("admin", "user", "hand-over", "kim", "--to", "lou")
+    admin("admin", "team", "create", "plans", "--from", f"id:{work}")
+    assert (kim.web.get("/plans/pay/list").text, Browser(kim.web.url).request("GET", public).status) == ("kept", 200)
+    assert lou.cli.refusal("--namespace", f"id:{work}", "cat", "/pay/list")
+    assert ned.cli("--namespace", f"id:{work}", "ls", "/")
+
+    kim.web.mkdir("/own")
+    share(kim, "/own", "ned")
+    admin("admin", "user", "hand-over", "kim", "--to", "lou", "--yes")
+    (files,) = (each["ns"] for each in boss.web.query("/organisation/people/lou")["owned"] if "kim" in each["name"])
+    assert ned.cli("--namespace", f"id:{files}", "cat", "/notes").text == "kept"
+    admin("admin", "user", "enable", "kim")
+    assert kim.cli.refusal("ls", "/"), "her devices have ended for good"
+    admin("admin", "user", "hand-over", "lou", "--to", "max", "--yes")
+    assert (max_.web.names("/Files of kim"), "own" in max_.web.names("/")) == (["notes", "own"], False)
+    assert "to max" in admin("admin", "audit", "--search", "hand-over")
+
+
 def test_a_service_account_owns_its_buckets(module_cluster, boss, admin):
     admin("admin", "service", "create", "backup")
     key = admin.json("admin", "service", "key", "backup", "nightly")
@@ -114,6 +170,7 @@ def test_people_sign_in_by_name_and_address(module_cluster, boss, admin):
     for name in ("O'Brien", "ob@example.org"):
         login = module_cluster.acting_as("ob").with_options("login", name, "--password-stdin")
         assert login("--cluster", module_cluster.accounts["boss"].cluster, stdin=made["password"])
+    assert "holds a certificate" in admin.refusal("login", "o'brien", "--password-stdin", stdin=made["password"])
     admin("admin", "user", "rename", made["login"], "Ó Briain")
     assert [status(name) for name in ("o'brien", "ó briain")] == [401, 200]
     assert "somebody else" in admin.refusal("admin", "user", "rename", made["login"], "boss")

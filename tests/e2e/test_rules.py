@@ -75,6 +75,10 @@ def test_only_some_invite_and_publish(module_cluster, boss, rules):
     assert refusal(s3.put_bucket_policy, Bucket=by_object, Policy=public(by_object))[1] == 403
     assert "does not allow you" in expect(bob.web.post("/invitations", {"email": "x@example.org"}), 403).text
     assert "nobody could sign in" in rules.refusal("--single-sign-on", "required", "--yes")
+    module_cluster.admin("group", "create", "gone")
+    rules("--exempt", "gone", "--yes")
+    module_cluster.admin("group", "delete", "gone", "--yes")
+    assert rules("--link-days", "9", "--yes"), "a deleted group blocks no other rule"
     assert "no group" in rules.refusal("--links", "typo", "--yes")
     expect(bob.web.request_json("PUT", "/organisation/rules", {}), 403)
 

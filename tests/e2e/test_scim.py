@@ -8,7 +8,7 @@ import pytest
 from harness import environments, eventually
 from harness.directories import Employee, members, states
 from harness.provider import Provider
-from harness.scim import Scim, refusal
+from harness.scim import USERS, Scim, refusal
 from harness.trees import write
 from harness.web_api import PASSWORD, Browser, expect, new_user, token_in
 
@@ -33,18 +33,18 @@ def test_a_person_joins_is_renamed_and_leaves(cluster, scim):
     assert members(cluster, "domain-users") == ["user/ann"], "her account is the provider's user"
     expect(browser.put("/note", b"mine"), 200)
 
-    expect(scim.patch(f"/Users/{ann}", {"op": "replace", "value": {"userName": "o'brien"}}), 200)
+    expect(scim.patch(f"{USERS}/{ann}", {"op": "replace", "value": {"userName": "o'brien"}}), 200)
     assert (scim.find("/Users", 'userName eq "O\'Brien"'), scim.find("/Users", 'userName eq "ann"')) == ([ann], [])
     expect(Browser(cluster.web).open_session("o'brien", PASSWORD), 200)
 
-    assert expect(scim.patch(f"/Users/{ann}", LEAVE), 200).json()["active"] is False
+    assert expect(scim.patch(f"{USERS}/{ann}", LEAVE), 200).json()["active"] is False
     assert browser.get("/note").status == 401, "her session ends before the reply"
-    expect(scim.patch(f"/Users/{ann}", {"op": "replace", "value": {"active": True}}), 200)
+    expect(scim.patch(f"{USERS}/{ann}", {"op": "replace", "value": {"active": True}}), 200)
     expect(browser.open_session("o'brien", PASSWORD), 200)
     assert browser.get("/note").body == b"mine", "her files were kept"
 
-    expect(scim.send("DELETE", f"/Users/{ann}"), 204)
-    assert refusal(scim.send("GET", f"/Users/{ann}")) == (404, None)
+    expect(scim.send("DELETE", f"{USERS}/{ann}"), 204)
+    assert refusal(scim.send("GET", f"{USERS}/{ann}")) == (404, None)
     assert (states(cluster)["ann"], scim.members(group)) == ("disabled", [])
     assert scim.add_user("ann") != ann, "whoever gets her name has an account of their own"
     assert states(cluster)["ann"] == "disabled"
@@ -56,7 +56,7 @@ def test_a_leaver_is_out_everywhere_when_the_provider_has_its_reply(cluster, sci
     _, ann = take_over(cluster, scim, "ann")
     employee = Employee.start(cluster, "ann", PASSWORD)
     assert employee.open_ways() == Employee.WAYS
-    reply = scim.send("DELETE", f"/Users/{ann}") if is_deleted else scim.patch(f"/Users/{ann}", LEAVE)
+    reply = scim.send("DELETE", f"{USERS}/{ann}") if is_deleted else scim.patch(f"{USERS}/{ann}", LEAVE)
     assert (reply.status, employee.open_ways()) == (204 if is_deleted else 200, ())
     assert (employee.device.folder / "report.txt").read_text() == "figures"
 
@@ -77,7 +77,7 @@ def test_a_user_signs_in_through_the_provider(cluster, sandbox, work):
 
     first = scim.add_user("Ann@example.test", emails=[])
     assert login_of("1", "ann@example.test") == "ann@example.test"
-    expect(scim.send("DELETE", f"/Users/{first}"), 204)
+    expect(scim.send("DELETE", f"{USERS}/{first}"), 204)
     scim.add_user("Ann@example.test", emails=[])
     assert (login_of("1", "ann@example.test"), login_of("2", "ann@example.test")) == (None, "ann@example.test-2")
 
@@ -119,7 +119,7 @@ def test_a_provider_reaches_only_what_it_has_made(cluster, scim):
     for token, status in [("", 401), (token_in(cluster.work / "bob.cred"), 403)]:
         assert refusal(Scim(cluster, token).send("GET", "/Groups")) == (status, None)
     assert refusal(scim.send("POST", "/Users", {"userName": "bob"})) == (409, "uniqueness")
-    for path in ("/Users/user-bob", "/Groups/group-board", "/Users/user-cloudsync-scim-1"):
+    for path in (f"{USERS}/user-bob", "/Groups/group-board", f"{USERS}/user-cloudsync-scim-1"):
         assert {scim.send(method, path, {}).status for method in ("GET", "DELETE")} == {404}
     assert scim.get("/Users")["totalResults"] == scim.get("/Groups")["totalResults"] == 0
 
@@ -128,7 +128,7 @@ def test_a_provider_reaches_only_what_it_has_made(cluster, scim):
         assert scim.members(scim.add_group(name, ann, "user-bob")) == [ann]
         assert members(cluster, f"{name}-2") == ["user/ann"], "it takes over no group"
     cluster.admin("admin", "user", "disable", "ann")
-    expect(scim.send("PUT", f"/Users/{ann}", {"userName": "ann", "active": True, "title": "Dr"}), 200)
+    expect(scim.send("PUT", f"{USERS}/{ann}", {"userName": "ann", "active": True, "title": "Dr"}), 200)
     assert states(cluster)["ann"] == "disabled", "it does not undo what an administrator did"
 
     (key,) = cluster.admin.json("admin", "service", "keys", "cloudsync-scim-1")
@@ -153,9 +153,9 @@ def test_odd_names_are_only_names(cluster, scim):
         assert refusal(scim.send("POST", "/Users", bad)) == (400, "invalidValue")
 
     flaw = {"op": "add", "path": 'emails[type eq "work"].value', "value": "no address"}
-    assert refusal(scim.patch(f"/Users/{ids[0]}", flaw, LEAVE)) == (400, "invalidValue")
+    assert refusal(scim.patch(f"{USERS}/{ids[0]}", flaw, LEAVE)) == (400, "invalidValue")
     assert states(cluster)["obrien"] == "disabled", "a flaw in the same request keeps no leaver in"
-    assert scim.get(f"/Users/{ids[0]}")["active"] is False
+    assert scim.get(f"{USERS}/{ids[0]}")["active"] is False
 
 
 @pytest.mark.slow
@@ -164,19 +164,19 @@ def test_requests_at_once_neither_duplicate_a_user_nor_bring_one_back(cluster, s
         created = pool.map(lambda _: scim.send("POST", "/Users", {"userName": "ann", "active": True}).status, range(8))
         assert sorted(created) == [201] + [409] * 7
         titles = [{"op": "replace", "path": "title", "value": str(number)} for number in range(7)]
-        assert set(pool.map(lambda change: scim.patch("/Users/user-ann", change).status, [LEAVE, *titles])) == {200}
+        assert set(pool.map(lambda change: scim.patch(f"{USERS}/user-ann", change).status, [LEAVE, *titles])) == {200}
     assert states(cluster)["ann"] == "disabled"
 
 
 @pytest.mark.slow
 def test_a_mass_removal_pauses_until_an_administrator_allows_it(cluster, scim):
     users = [scim.add_user(f"person{number}") for number in range(22)]
-    assert [scim.patch(f"/Users/{user}", LEAVE).status for user in users] == [200] * 20 + [429] * 2
-    assert "allow-removals" in scim.send("DELETE", f"/Users/{users[-1]}").json()["detail"]
+    assert [scim.patch(f"{USERS}/{user}", LEAVE).status for user in users] == [200] * 20 + [429] * 2
+    assert "allow-removals" in scim.send("DELETE", f"{USERS}/{users[-1]}").json()["detail"]
     assert cluster.report("directory", "status")["is_paused"]
     assert scim.add_user("newcomer"), "other changes go on"
     cluster.admin("admin", "directory", "allow-removals")
-    assert [scim.patch(f"/Users/{user}", LEAVE).status for user in users[20:]] == [200] * 2
+    assert [scim.patch(f"{USERS}/{user}", LEAVE).status for user in users[20:]] == [200] * 2
 
 
 @pytest.mark.slow

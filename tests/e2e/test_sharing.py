@@ -73,7 +73,7 @@ def test_a_subfolder_is_shared_and_revoked_separately(cluster, work, ann, bob):
     assert "2024" in carl("shared"), "carl sees the subfolder"
     assert "may not" in carl.refusal("--namespace", photos, "ls", "/"), "carl cannot see its parent"
     assert bob("cat", "/from ann/2024/one").text == "one\n", "while bob still sees it where it was"
-    assert "is not a directory" in ann.refusal("share", "/my/photos/large", "carl"), "a file cannot be shared"
+    assert "share its folder" in ann.refusal("share", "/my/photos/large", "group/any"), "a group gets no single file"
     assert "an entire home" in ann.refusal("share", "/", "carl"), "an entire home cannot be shared"
 
     assert "use -r" in ann.refusal("rm", "/my/photos"), "it is a folder like any other"

@@ -9,7 +9,7 @@ import requests
 
 from harness import ROOT, eventually
 from harness.provider import Provider
-from harness.scim import Scim
+from harness.scim import USERS, Scim
 from harness.web_api import expect
 
 pytestmark = pytest.mark.slow
@@ -142,7 +142,7 @@ def test_a_directorys_former_names_lead_nowhere(cluster, sandbox, work):
     cluster.create_account("bob")
     scim = Scim(cluster)
     renaming = {"op": "replace", "path": "userName", "value": "o'brien"}
-    expect(scim.patch(f"/Users/{scim.add_user('ann')}", renaming), 200)
+    expect(scim.patch(f"{USERS}/{scim.add_user('ann')}", renaming), 200)
     scim.add_group("board")
     provider.claims = {"sub": "8", "upn": "ann"}
     assert "somebody else's name" in sign_in_with_browser(cluster, "namesake")[1]

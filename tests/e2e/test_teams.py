@@ -17,7 +17,7 @@ LEVEL_TEAMS = 11
 
 @pytest.fixture(scope="module")
 def mailbox(module_cluster):
-    return Mailbox(module_cluster.sandbox)
+    return Mailbox(module_cluster.sandbox, skips=" shared .* with you$")
 
 
 @pytest.fixture(scope="module")

@@ -10,8 +10,11 @@ use proto::roster::{
 use types::limits::LABEL_SIZE_MAX;
 use types::{Error, GroupName, Login, Principal, Result, TenantId};
 
-use super::{KnownRoster, Roster, RosterGroup, RosterPerson, RosterReport, RosterScope};
+use super::entries::{KnownRoster, Roster, RosterGroup, RosterPerson, RosterReport, RosterScope, check};
 use crate::limits::{MASS_MEMBER_COUNT_MIN, MASS_PEOPLE_COUNT_MIN, ROSTER_ENTRY_COUNT_MAX};
+
+/// In an account list, a person's id is their first user name, this mark, and a random part that no namesake has.
+pub(super) const LIST_ID_MARK: char = '\n';
 
 /// The steps that make the cluster agree with a directory. None deletes anything.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -32,6 +35,8 @@ pub(super) struct PersonStep {
     pub entry: PersonEntry,
     pub place: String,
     pub disables: bool,
+    /// It only notes what an account list says of the account.
+    pub is_silent: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -80,7 +85,7 @@ impl RosterPlan {
         };
         RosterReport {
             created: logins(|step| step.entry.is_new).into_iter().map(|login| (login, None)).collect(),
-            changed: logins(|step| !step.entry.is_new && !step.disables),
+            changed: logins(|step| !step.entry.is_new && !step.disables && !step.is_silent),
             disabled: logins(|step| step.disables),
             groups: self.groups.iter().map(|step| step.entry.group.clone()).collect(),
             problems: self.problems.clone(),
@@ -104,8 +109,14 @@ impl RosterPlan {
         let principal = |record: &PersonRecord| Principal::User(record.info.login.clone());
         self.principals
             .extend(own.iter().filter(|(_, it)| is_there(it)).map(|(id, it)| ((*id).clone(), principal(it))));
-        let mut by_name = BTreeMap::new();
+        let (mut by_name, mut listed) = (BTreeMap::new(), BTreeMap::<_, Vec<_>>::new());
         if self.feed == DirectoryFeed::List {
+            for (id, record) in own.iter().filter(|(_, it)| is_there(it)) {
+                let first_name = id.rsplit_once(LIST_ID_MARK).map_or(id.as_str(), |(name, _)| name);
+                for name in [first_name.to_owned(), folded(record.user_name())] {
+                    listed.entry(name).or_default().push(*record);
+                }
+            }
             by_name.extend(known.people.iter().map(|record| (record.info.login.to_string(), record)));
         }
         let named =
@@ -128,10 +139,21 @@ impl RosterPlan {
                     wanted.get(&source.id).map_or(roster.scope == RosterScope::Complete, |it| *it != name)
                 })
             };
+            // Somebody who was renamed here, or who returns.
+            let mut former = listed.get(&name).into_iter().flatten().filter(|it| has_address(it, person));
             let holder = by_name
                 .get(&name)
+                .or_else(|| former.next())
                 .copied()
                 .filter(|holder| Some(*holder) != record && !gives_name_up(holder));
+            // A list may repeat what it cannot change, as an export does.
+            let is_foreign =
+                |it: &&PersonRecord| self.feed == DirectoryFeed::List && !it.may_be_adopted(self.feed, "");
+            if roster.scope != RosterScope::Additions
+                && holder.filter(is_foreign).is_some_and(|it| is_described(it, person))
+            {
+                continue;
+            }
             let found = match check(person) {
                 Ok(()) if !names.insert(name) => {
                     Err(Error::exists(format!("the name {} is there twice", person.user_name)))
@@ -176,6 +198,14 @@ impl RosterPlan {
             (RosterScope::Additions, _) => Err(Error::exists(format!(
                 "the name {login} has already been used, and names are never given twice: choose another"
             ))),
+            (_, source) if self.feed == DirectoryFeed::List && is_namesake(holder, person) => {
+                Err(Error::exists(format!(
+                    "{login} {}, and has the address {}: if it is the same person, give the account the new address first, and \
+                 otherwise choose another name",
+                    if source.is_some() { "has left" } else { "has another name" },
+                    holder.info.email
+                )))
+            }
             _ if is_free && holder.may_be_adopted(self.feed, &person.email) => Ok(Some(holder)),
             (_, Some(source)) if source.feed != DirectoryFeed::List => Err(Error::exists(format!(
                 "{login}, who comes from {}, has this name: rename one of them",
@@ -201,7 +231,12 @@ impl RosterPlan {
             }
             let entry = PersonEntry { login, is_new: true, user_name, name, email, quota, source };
             let is_wanted = !is_disabled || self.feed == DirectoryFeed::Scim;
-            return self.people.extend(is_wanted.then_some(PersonStep { entry, place, disables: false }));
+            return self.people.extend(is_wanted.then_some(PersonStep {
+                entry,
+                place,
+                disables: false,
+                is_silent: false,
+            }));
         };
         let (info, old) = (&record.info, self.source(record));
         // An empty cell leaves the value as it is.
@@ -214,28 +249,32 @@ impl RosterPlan {
         }
         let is_same =
             (user_name.as_str(), &name, &email, quota) == (record.user_name(), &info.name, &info.email, None);
-        if (is_same && old == Some(&source)) || matches!(info.state, AccountState::Deleted(_)) {
+        let disables = is_disabled && info.state == AccountState::Active;
+        if (is_same && old == Some(&source) && !disables) || matches!(info.state, AccountState::Deleted(_)) {
             return;
         }
-        let disables =
-            is_disabled && info.state == AccountState::Active && old.is_none_or(DirectorySource::is_active);
+        let is_silent =
+            is_list && is_same && !disables && (is_disabled || info.state == AccountState::Active);
         let entry =
             PersonEntry { login: info.login.clone(), is_new: false, user_name, name, email, quota, source };
-        self.people.push(PersonStep { entry, place, disables });
+        self.people.push(PersonStep { entry, place, disables, is_silent });
     }
 
     fn add_leaver(&mut self, record: &PersonRecord, is_gone: bool) {
         let Some(old) = self.source(record) else { return };
         let (info, mut source) = (record.info.clone(), old.clone());
+        if is_gone {
+            self.principals.remove(&old.id);
+        }
         (source.is_gone, source.is_disabled) = (is_gone, source.is_disabled || !is_gone);
-        if source == *old || matches!(info.state, AccountState::Deleted(_)) {
+        let disables = info.state == AccountState::Active;
+        if (source == *old && !disables) || matches!(info.state, AccountState::Deleted(_)) {
             return;
         }
-        let (user_name, disables) =
-            (record.user_name().to_owned(), old.is_active() && info.state == AccountState::Active);
+        let user_name = record.user_name().to_owned();
         let (place, login, name, email) = (user_name.clone(), info.login, info.name, info.email);
         let entry = PersonEntry { login, is_new: false, user_name, name, email, quota: None, source };
-        self.people.push(PersonStep { entry, place, disables });
+        self.people.push(PersonStep { entry, place, disables, is_silent: false });
     }
 
     /// Returns how many memberships the directory has granted, and how many of them end.
@@ -245,7 +284,12 @@ impl RosterPlan {
         );
         self.principals
             .extend(own.iter().map(|(id, (name, ..))| ((*id).clone(), Principal::Group(name.clone()))));
-        let coming = self.people.iter().map(|step| step.entry.source.id.clone());
+        let coming = self
+            .people
+            .iter()
+            .map(|step| &step.entry.source)
+            .filter(|it| !it.is_gone)
+            .map(|it| it.id.clone());
         let coming = BTreeSet::from_iter(coming.chain(roster.groups.iter().map(|group| group.id.clone())));
         let nested = own.iter().flat_map(|(id, (.., members))| members.iter().map(move |it| (*id, &it.who)));
         let nested = BTreeSet::from_iter(nested.filter(|(_, who)| matches!(who, Principal::Group(_))));
@@ -297,38 +341,33 @@ impl RosterPlan {
     }
 }
 
+/// An empty cell keeps the address.
+fn has_address(record: &PersonRecord, person: &RosterPerson) -> bool {
+    person.email.is_empty() || record.info.email.eq_ignore_ascii_case(&person.email)
+}
+
+fn is_described(record: &PersonRecord, person: &RosterPerson) -> bool {
+    has_address(record, person)
+        && (person.name.is_empty() || person.name == record.info.name)
+        && person.quota.is_none_or(|quota| Some(quota) == record.info.quota)
+        && person.is_disabled == (record.info.state != AccountState::Active)
+}
+
+/// Whether a line of an account list seems to mean somebody else. Its address would get them the account.
+fn is_namesake(record: &PersonRecord, person: &RosterPerson) -> bool {
+    let is_other =
+        |own: &str, listed: &str| !own.is_empty() && !listed.is_empty() && folded(own) != folded(listed);
+    match &record.profile.source {
+        Some(source) => source.is_gone && !has_address(record, person),
+        None => is_other(&record.info.email, &person.email) && is_other(&record.info.name, &person.name),
+    }
+}
+
 /// A group's members must be kept up even if its name is unfit.
 fn readable(label: &str) -> String {
     let label = label.replace(char::is_control, " ");
     let fitting = label.char_indices().take_while(|(at, c)| at + c.len_utf8() <= LABEL_SIZE_MAX);
     String::from_iter(fitting.map(|(_, c)| c)).trim().to_owned()
-}
-
-pub(super) fn check(person: &RosterPerson) -> Result<()> {
-    let texts = [("user name", &person.user_name), ("name", &person.name), ("address", &person.email)];
-    if let Some((what, _)) =
-        texts.iter().find(|(_, text)| text.len() > LABEL_SIZE_MAX || text.contains(char::is_control))
-    {
-        return Err(Error::invalid(format!(
-            "the {what} must have at most {LABEL_SIZE_MAX} bytes, on one line"
-        )));
-    }
-    let is_address = |(user, host): (&str, &str)| {
-        !user.is_empty()
-            && !host.is_empty()
-            && !host.contains([' ', ',', ';', '>'])
-            && !user.contains(['@', '<'])
-    };
-    if !person.email.is_empty() && !person.email.rsplit_once('@').is_some_and(is_address) {
-        return Err(Error::invalid(format!(
-            "{:?} is not an email address: correct it, or leave it empty",
-            person.email
-        )));
-    }
-    match person.user_name.trim().is_empty() {
-        true => Err(Error::invalid("it has no user name")),
-        false => Ok(()),
-    }
 }
 
 /// The new memberships that would put a group in itself. Those that stand are kept, so a circle costs nobody their access.

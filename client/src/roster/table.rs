@@ -9,8 +9,7 @@ use proto::accounts::{AccountInfo, AccountState};
 use proto::roster::{DirectoryFeed, folded};
 use types::{Error, Login, Result, TenantId, parse_size};
 
-use super::plan::check;
-use super::{Roster, RosterPerson, RosterScope};
+use super::entries::{Roster, RosterPerson, RosterScope, check};
 
 /// Columns in output order. Input can use any order.
 const COLUMNS: [&str; 6] = ["login", "name", "email", "tenant", "quota", "state"];
@@ -93,7 +92,9 @@ pub fn from_csv(text: &str, scope: RosterScope) -> Result<Vec<Roster>> {
         let text = format!("the first line must name the columns: {}", COLUMNS.join(","));
         return Err(Error::invalid(text));
     }
-    if errors.is_empty() {
+    if errors.is_empty() && rosters.is_empty() && scope == RosterScope::Complete {
+        Err(Error::invalid("the list names nobody, so it cannot be complete"))
+    } else if errors.is_empty() {
         Ok(rosters.into_values().collect())
     } else {
         Err(Error::invalid(errors.join("; ")))
@@ -178,12 +179,13 @@ impl Header {
                  state active"
             )));
         }
-        // Anything else is more likely a remark than somebody's name.
-        if !login.starts_with(char::is_alphanumeric)
-            || !login.chars().all(|c| c.is_alphanumeric() || "-_.@+'’".contains(c))
-            || login.len() > types::limits::IDENTITY_NAME_SIZE_MAX
-        {
-            Login::parse(login)?;
+        let is_word = login.starts_with(char::is_alphanumeric)
+            && login.chars().all(|c| c.is_alphanumeric() || "-_.@+'’".contains(c))
+            && login.len() <= types::limits::IDENTITY_NAME_SIZE_MAX;
+        if !is_word && !email.contains('@') && Login::parse(login).is_err() {
+            return Err(Error::invalid(format!(
+                "{login:?} looks like a remark rather than a user name: remove it, or give it an email address"
+            )));
         }
         let tenant = match tenant {
             "" => TenantId::FIRST,

@@ -12,9 +12,9 @@ use placement::Table;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use types::{
-    ChunkKey, ClusterId, DeviceId, DiskId, DiskUuid, Epoch, Error, FeatureLevel, GcEpoch, Generation,
-    Identity, Millis, NamespaceId, NamespaceName, NodeId, PartitionId, Possession, Profile, RegionId, Result,
-    Serial, StoreUuid, TenantId, TokenId,
+    ClusterId, DeviceId, DiskId, DiskUuid, Epoch, Error, FeatureLevel, GcEpoch, Identity, Millis,
+    NamespaceId, NamespaceName, NodeId, PartitionId, Profile, RegionId, Result, Serial, StoreUuid, TenantId,
+    TokenId,
 };
 
 use crate::archive::ArchiveChange;
@@ -24,10 +24,10 @@ use crate::cluster::FilledSlot;
 use crate::comments::{ChangeMentions, CommentCommand, MentionChange};
 use crate::documents::{Append, SaveDocument};
 use crate::encode;
-use crate::gc::{GcChange, Verdict};
+use crate::gc::GcChange;
 use crate::growth::{GrowthChange, SplitCommand};
 use crate::holds::HeldPeople;
-use crate::index::{Amendment, Exception, StoredChunk};
+pub use crate::index_command::IndexCommand;
 use crate::keys::KeyRing;
 use crate::layout::LayoutChange;
 pub use crate::level::{
@@ -464,51 +464,13 @@ pub enum NamespaceCommand {
     Forward(NamespaceId, Vec<(types::InodeId, types::InodeId)>),
     /// Gives the copy of a shared folder the marks of its original. Level 16.
     KeepOut(NamespaceId, Vec<crate::forwards::WithdrawalMark>),
-    /// Transfers a namespace together with its owner's shared folders inside it. Level 16.
-    GiveFolder(NamespaceId, String),
+    /// Transfers a namespace together with its owner's shared folders inside it. If true, that owner stays as a manager. Level 16.
+    GiveFolder(NamespaceId, String, bool),
     /// A no-op that requires the next feature level.
     #[cfg(feature = "next-level")]
     Mark {
         /// The target namespace.
         namespace: NamespaceId,
-    },
-}
-
-/// Commands of an index partition.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum IndexCommand {
-    /// Registers durable chunks.
-    Register {
-        /// Epoch of the map against which the exceptions were determined.
-        epoch: Epoch,
-        /// The chunks, each with its exceptions.
-        chunks: Vec<(StoredChunk, Vec<Exception>)>,
-    },
-    /// Chunks that are about to be referenced.
-    Pin(Vec<(ChunkKey, Possession)>),
-    /// Rejects further registrations based on older maps.
-    Fence(Epoch),
-    /// Applies corrections that nodes report about chunks.
-    Amend(Vec<Amendment>),
-    /// Starts this GC epoch, in which chunks are touched from now on. Level 5.
-    Advance(GcEpoch),
-    /// Applies a GC cycle's verdicts on chunks. Level 5.
-    Judge {
-        /// The cycle id.
-        cycle: GcEpoch,
-        /// At most `BATCH_OP_COUNT_MAX`.
-        verdicts: Vec<Verdict>,
-    },
-    /// A step of a split. Level 15.
-    Split(SplitCommand),
-    /// Gives a chunk the shards of another profile. Level 15.
-    Recode {
-        /// Epoch of the map against which the exceptions were determined.
-        epoch: Epoch,
-        /// The generation to replace.
-        from: Generation,
-        /// The new shards, and their exceptions.
-        to: (StoredChunk, Vec<Exception>),
     },
 }
 

@@ -67,19 +67,19 @@ impl OrganisationRules {
             ..later.clone()
         }
     }
+}
 
-    /// The sessions that these rules concern differently from `other`.
-    pub fn concerned(&self, other: &Self, tenant: TenantId) -> Vec<About> {
-        let of_links =
-            |rules: &Self| (rules.link_makers.clone(), rules.needs_link_password, rules.link_days_max);
-        let of_people =
-            |rules: &Self| (rules.needs_second_factor, rules.is_provider_only, rules.default_quota);
-        let is_exempted = self.exempt != other.exempt;
-        let differences =
-            [(true, of_links(self) != of_links(other)), (false, of_people(self) != of_people(other))];
-        let changed = differences.into_iter().filter(|(_, differs)| *differs || is_exempted);
-        changed.map(|(are_links, _)| About::sessions_of(tenant, are_links)).collect()
-    }
+/// The sessions that one set of rules treats differently from another.
+pub fn concerned(one: &OrganisationRules, other: &OrganisationRules, tenant: TenantId) -> Vec<About> {
+    let of_links = |rules: &OrganisationRules| {
+        (rules.link_makers.clone(), rules.needs_link_password, rules.link_days_max)
+    };
+    let of_people =
+        |rules: &OrganisationRules| (rules.needs_second_factor, rules.is_provider_only, rules.default_quota);
+    let is_exempted = one.exempt != other.exempt;
+    let differences = [(true, of_links(one) != of_links(other)), (false, of_people(one) != of_people(other))];
+    let changed = differences.into_iter().filter(|(_, differs)| *differs || is_exempted);
+    changed.map(|(are_links, _)| About::sessions_of(tenant, are_links)).collect()
 }
 
 /// How many people the tenant's directories have disabled lately.

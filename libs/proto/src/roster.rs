@@ -67,7 +67,7 @@ impl fmt::Display for DirectoryFeed {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct DirectorySource {
-    /// The directory.
+    /// The kind of directory that feeds it.
     pub feed: DirectoryFeed,
     /// What it knows them by. Unlike a name, this is never reused.
     pub id: String,
@@ -130,7 +130,7 @@ impl AccountProfile {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct PersonRecord {
-    /// Its details.
+    /// What releases before level 16 know of the account.
     pub info: AccountInfo,
     /// Its kind, name and directory.
     pub profile: AccountProfile,
@@ -404,9 +404,9 @@ pub struct CreateServiceKey {
 }
 
 /// Moves all files of somebody who can no longer sign in into one shared folder of their home, and returns that, unless there
-/// are none. Administrators only.
+/// are none. The second login is their successor, for the audit log. Administrators only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct GatherHome(pub Login, pub MessageTail);
+pub struct GatherHome(pub Login, pub Login, pub MessageTail);
 
 /// Gives a namespace, with its owner's shared folders inside it, to an account, in whose home it then appears.
 /// Administrators only.

@@ -140,7 +140,16 @@ impl Catalog {
             server.read_newest(&server.group(partition)?, read).await?;
         former_users.extend(Principal::parse(&head.owner));
         let (owner, what) = (who.to_string(), ("namespace.owner", format!("id:{id} to {who}")));
-        let command = NamespaceCommand::GiveFolder(id, owner.clone());
+        let former = match Principal::parse(&head.owner) {
+            Ok(Principal::User(login)) if found.profile.kind == AccountKind::Team => {
+                people::record_of(server, &login).await?
+            }
+            _ => None,
+        };
+        let stays = former.is_some_and(|it| {
+            it.info.state == AccountState::Active && it.profile.kind == AccountKind::Person
+        });
+        let command = NamespaceCommand::GiveFolder(id, owner.clone(), stays);
         let command = self.audit_log.audited(caller, what, id.slot(), command).await?;
         let () = self.quotas.propose_with_quota(id.slot(), &owner, bytes, command).await?;
         self.revoker.revoke_former_access(partition, head.tenant, &former_users).await?;

@@ -80,7 +80,7 @@ pub(super) async fn find_by_name(server: &Metaserver, name: &str) -> Result<Opti
     Ok(own.map(|own| own.info.login))
 }
 
-/// Like [`find_by_name`], or else the one account that has proved this address.
+/// Like [`find_by_name`], or else the oldest enabled account that has proved this address.
 pub(super) async fn find_named(server: &Metaserver, name: &str) -> Result<Option<Login>> {
     let found = find_by_name(server, name).await?;
     if found.is_some() || !name.contains('@') {
@@ -92,8 +92,11 @@ pub(super) async fn find_named(server: &Metaserver, name: &str) -> Result<Option
     };
     let partitions = Vec::from_iter(server.map().of_kind(PartitionKind::Tree));
     let cards = futures::future::try_join_all(partitions.into_iter().map(ask)).await?;
-    let mut logins = BTreeSet::from_iter(cards.into_iter().flatten().map(|card| card.login));
-    Ok(logins.pop_first().filter(|_| logins.is_empty()))
+    let mut holders = Vec::new();
+    for card in cards.into_iter().flatten() {
+        holders.extend(record_of(server, &card.login).await?.map(|record| record.info));
+    }
+    Ok(holders.into_iter().min_by_key(|it| (it.state != AccountState::Active, it.created)).map(|it| it.login))
 }
 
 /// A user's direct and indirect groups.

@@ -169,7 +169,11 @@ impl Provisioning {
         if name.trim().is_empty() {
             return Err(Error::invalid("a name cannot be empty"));
         }
-        if let Some(holder) = people::find_by_name(&self.server, name).await?.filter(|holder| holder != login)
+        let holder = match directory {
+            Some(_) => people::find_by_name(&self.server, name).await?,
+            None => people::find_named(&self.server, name).await?,
+        };
+        if let Some(holder) = holder.filter(|holder| holder != login)
             && (directory.is_none()
                 || people::tenant_of(&self.server, &holder).await?.is_some_and(|it| Some(it) != directory))
         {

@@ -1,5 +1,7 @@
 //! Requests about an organisation's rules. `access` decides what they allow (I-RULES).
 
+use std::collections::BTreeSet;
+
 use access::{Action, Ruling, authorize};
 use net::Caller;
 use proto::organisation::{
@@ -34,8 +36,7 @@ pub(super) async fn set(
     SetRules(tenant, rules, _): SetRules,
 ) -> Result<()> {
     authorize(caller.who(), Action::AdministerCluster)?;
-    let groups = rules.link_makers.iter().chain(&rules.inviters).flatten().chain(&rules.exempt);
-    let groups = Vec::from_iter(groups.cloned().map(Principal::Group));
+    let groups = named(&rules);
     if groups.len() > RULE_GROUP_COUNT_MAX {
         return Err(Error::invalid(format!(
             "the rules can name {RULE_GROUP_COUNT_MAX} groups: nest them in one"
@@ -44,12 +45,14 @@ pub(super) async fn set(
     if rules.link_days_max == Some(0) {
         return Err(Error::invalid("links must last at least one day: to forbid them, allow them to nobody"));
     }
-    people::unknown(server, tenant, &groups).await?.into_values().next().map_or(Ok(()), Err)?;
+    let group = server.group(server.tenant_partition(tenant))?;
+    let old = server.read_newest(&group, move |state| namespace::fetch_rules(state, tenant)).await?.0;
+    // A group that was deleted since must not block other changes.
+    let new = Vec::from_iter(groups.difference(&named(&old)).cloned());
+    people::unknown(server, tenant, &new).await?.into_values().next().map_or(Ok(()), Err)?;
     if rules.is_provider_only {
         check_way_in(server, (tenant, &rules), has_provider).await?;
     }
-    let group = server.group(server.tenant_partition(tenant))?;
-    let old = server.read_newest(&group, move |state| namespace::fetch_rules(state, tenant)).await?.0;
     let concerns_buckets = old.forbids_public_buckets || rules.forbids_public_buckets;
     let (partition, change) =
         (server.tenant_partition(tenant), OrganisationChange::SetRules(tenant, Box::new(rules)));
@@ -60,6 +63,11 @@ pub(super) async fn set(
         net::without_permit(env::time::sleep(GATEWAY_CACHE_AGE_MAX)).await?;
     }
     Ok(())
+}
+
+fn named(rules: &OrganisationRules) -> BTreeSet<Principal> {
+    let groups = rules.link_makers.iter().chain(&rules.inviters).flatten().chain(&rules.exempt);
+    groups.cloned().map(Principal::Group).collect()
 }
 
 async fn check_way_in(

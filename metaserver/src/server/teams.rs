@@ -126,7 +126,7 @@ impl Teams {
     pub(super) async fn gather_home(
         &self,
         caller: &Caller,
-        GatherHome(login, _): GatherHome,
+        GatherHome(login, heir, _): GatherHome,
     ) -> Result<Option<NamespaceId>> {
         authorize(caller.who(), Action::AdministerCluster)?;
         let PersonRecord { info, .. } = self.person(&login).await?;
@@ -135,6 +135,12 @@ impl Teams {
         }
         let (home, owner, mut target) = (info.home, format!("user/{login}"), None);
         let group = self.server.group(self.server.partition_of(home))?;
+        let note = PeopleChange::Note {
+            action: "account.hand-over".to_owned(),
+            target: login.to_string(),
+            detail: format!("to {heir}"),
+        };
+        self.server.change_people(group.id(), actor(caller), note).await?;
         let is_own = |id: NamespaceId| {
             id.slot() == home.slot()
                 && group.read(|state| namespace::head(state, id)).is_ok_and(|head| head.owner == owner)
@@ -174,12 +180,6 @@ impl Teams {
             }
         }
         let Some(target) = target.filter(|_| !names.is_empty()) else { return Ok(None) };
-        let note = PeopleChange::Note {
-            action: "account.hand-over".to_owned(),
-            target: login.to_string(),
-            detail: String::new(),
-        };
-        self.server.change_people(group.id(), actor(caller), note).await?;
         let mut ops = vec![Op::Mkdir { path: target.clone(), parents: true, attributes: self.attributes() }];
         for name in names {
             let (name, expect, replace) = (Name::parse(&name)?, Expect::Any, Expect::Absent);

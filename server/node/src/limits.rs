@@ -154,3 +154,6 @@ pub const LDAP_READ_TIMEOUT: Duration = Duration::from_secs(600);
 pub const LDAP_SIGN_IN_TIMEOUT: Duration = Duration::from_secs(5);
 /// Problems that the status of a directory lists. All of them might not fit into a reply.
 pub const LDAP_PROBLEM_COUNT_MAX: usize = 100;
+
+/// From 1601, where Active Directory starts to count its tenths of microseconds, to 1970.
+pub const WINDOWS_EPOCH_MS: u64 = 11_644_473_600_000;

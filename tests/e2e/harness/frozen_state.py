@@ -192,6 +192,9 @@ def differences(want: object, now: object, where: str = "") -> Iterator[str]:
                 yield from differences(value, now[key], f"{where}/{key}")
             else:
                 yield f"{where}/{key} is missing"
+    elif isinstance(want, list) and isinstance(now, list) and len(want) == len(now):
+        for index, pair in enumerate(zip(want, now, strict=True)):
+            yield from differences(pair[0], pair[1], f"{where}/{index}")
     elif want != now:
         yield f"{where} is {now!r} instead of {want!r}"
 

@@ -12,7 +12,9 @@ from harness.waiting import DEADLINE_SECONDS
 
 
 class Mailbox:
-    def __init__(self, sandbox: Sandbox) -> None:
+    def __init__(self, sandbox: Sandbox, skips: str = "^$") -> None:
+        """`skips` matches the subjects of notices that are sent in the background, and so in no certain order."""
+        self._skips = skips
         self._received: queue.Queue[bytes] = queue.Queue()
         received = self._received
 
@@ -38,6 +40,8 @@ class Mailbox:
     def next_text(self, to: str) -> str:
         """The text of the next email, which must be to this address."""
         message = email.message_from_bytes(self._received.get(timeout=DEADLINE_SECONDS), policy=email.policy.default)
+        if re.search(self._skips, message["subject"]):
+            return self.next_text(to)
         assert message["to"] == to, message
         return str(message.get_content())
 

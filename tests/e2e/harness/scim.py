@@ -8,6 +8,7 @@ from harness.cluster import Cluster
 from harness.web_api import Browser, Json, Response, expect
 
 CORE = "urn:ietf:params:scim:schemas:core:2.0:"
+USERS = "/Users"
 
 
 class Scim:

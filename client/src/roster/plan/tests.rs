@@ -161,6 +161,31 @@ fn a_directory_leaves_alone_what_others_have_made() {
 }
 
 #[test]
+fn a_list_tells_somebody_who_returns_from_their_namesake() {
+    let list = |text| Roster { feed: DirectoryFeed::List, ..directory(text) };
+    for (name, returned, namesake) in
+        [("Götz", "change goetz", "create goetz-2"), ("ann", "change ann", "skip 3")]
+    {
+        for (line, want) in [(format!("1={name}"), returned), (format!("3={name}"), namesake)] {
+            let mut known = KnownRoster::default();
+            sync(&mut known, &list(format!("1={name} 2=bob").leak()));
+            sync(&mut known, &list("2=bob"));
+            assert_eq!(sync(&mut known, &list(format!("{line} 2=bob").leak())), want);
+        }
+    }
+}
+
+#[test]
+fn a_leaver_whom_an_administrator_enables_is_disabled_again() {
+    for after in ["1=ann! 2=bob", "2=bob"] {
+        let mut known = cluster("1=ann 2=bob");
+        sync(&mut known, &directory(after));
+        known.people[0].info.state = AccountState::Active;
+        assert_eq!(sync(&mut known, &directory(after)), "disable ann");
+    }
+}
+
+#[test]
 fn a_flaw_neither_disables_anybody_nor_keeps_a_leaver_in() {
     check("1=ann g:1", "1= g:1", "skip 1");
     check("1=ann", "1=!", "disable ann; skip 1");

@@ -40,7 +40,7 @@ pub struct ShareRequest {
 /// Arguments of `unshare`.
 #[derive(Clone, Debug, Args)]
 pub struct UnshareRequest {
-    /// Shared folder
+    /// Shared folder or file
     #[arg(value_parser = remote())]
     pub path: Remote,
     /// Login names, or group/NAME; defaults to everyone

@@ -1,5 +1,6 @@
 //! Administration of accounts, tenants and the audit log.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use client::roster::to_csv;
@@ -7,7 +8,9 @@ use device::Session;
 use proto::accounts::{AccountChange, AccountInfo, CreateAccount, login_slot};
 use proto::audit::{AuditEvent, AuditFilter, BreakGlass};
 use proto::keys::{CreateTenant, ListKeys};
+use proto::links::LinkScope;
 use proto::provider::{FindSubject, Subject};
+use proto::roster::{AccountKind, PeopleFilter};
 use serde_json::{Value, json};
 use types::limits::LEADER_ATTEMPT_TIMEOUT;
 use types::{Error, Login, Millis, Principal, Result, TenantId, printable};
@@ -105,17 +108,25 @@ pub async fn user(session: &Session, command: AdminUser, format: Format) -> exit
             let shown = limit.map_or("unlimited".to_owned(), size);
             change(&login, AccountChange::SetQuota(limit), format!("the quota of {login} is {shown}")).await
         }
-        AdminUser::Export => {
-            let accounts = cluster.list_accounts().await?;
-            if format == Format::Table {
-                // Write it raw: terminal escaping would change the names.
-                write_out(to_csv(&accounts)?.as_bytes())?;
-                return Ok(Outcome::default());
-            }
-            Ok(Outcome::ok("", accounts.iter().map(|account| account_json(account, None)).collect()))
-        }
+        AdminUser::Export => export(session, format).await,
         AdminUser::Import(request) => import::import(session, request).await,
     }
+}
+
+async fn export(session: &Session, format: Format) -> exit::Result<Outcome> {
+    let mut accounts = session.cluster.list_accounts().await?;
+    if format == Format::Table {
+        // An import would make people of team folders and service accounts.
+        let all = session.cluster.list_people(&PeopleFilter::default()).await;
+        let all = all.or_else(|e| if e.is_unknown_method() { Ok(Vec::new()) } else { Err(e) })?;
+        let others = all.into_iter().filter(|it| it.profile.kind != AccountKind::Person);
+        let others = BTreeSet::from_iter(others.map(|it| it.info.login));
+        accounts.retain(|account| !others.contains(&account.login));
+        // Write it raw: terminal escaping would change the names.
+        write_out(to_csv(&accounts)?.as_bytes())?;
+        return Ok(Outcome::default());
+    }
+    Ok(Outcome::ok("", accounts.iter().map(|account| account_json(account, None)).collect()))
 }
 
 async fn show(session: &Session, login: Login) -> exit::Result<Outcome> {
@@ -134,9 +145,15 @@ async fn show(session: &Session, login: Login) -> exit::Result<Outcome> {
             (json["user_name"], json["source"]) = (person.user_name().into(), source.into());
         }
     }
-    let reached = cluster.list_reach(&Principal::User(login)).await?;
-    let names: Vec<String> =
-        reached.iter().map(|found| format!("{} (id:{})", found.name, found.id)).collect();
+    let reached = cluster.list_reach(&Principal::User(login.clone())).await?;
+    let (mut names, mut files) = (
+        organisation::named(session, &reached).await,
+        cluster.find_links(LinkScope::Recipient(login)).await?,
+    );
+    files.retain(|link| !link.is_lapsed);
+    names.extend(files.iter().map(|link| format!("the file {} of {}", printable(&link.info.name), link.by)));
+    json["shared_files"] =
+        files.iter().map(|link| json!({ "name": link.info.name, "by": link.by.as_str() })).collect();
     json["reach"] = reached.iter().map(|found| found.id.0).collect();
     Ok(Outcome::ok(format!("{text}\n  can use    {}", names.join(", ")), json))
 }

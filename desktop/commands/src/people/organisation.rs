@@ -6,7 +6,7 @@ use device::Session;
 use proto::accounts::{AccountChange, AccountState, CreateDevice, DeviceKind, DeviceToken};
 use proto::links::LinkScope;
 use proto::roster::{AccountKind, PeopleFilter};
-use proto::shares::AccessRole;
+use proto::shares::{AccessRole, ReachedNamespace};
 use serde_json::json;
 use types::{DeviceId, Error, Login, TenantId, counted, printable};
 
@@ -112,10 +112,10 @@ pub async fn hand_over(session: &Session, login: &Login, heir: &Login, yes: bool
     if !yes {
         let links =
             counted(cluster.find_links(LinkScope::Creator(login.clone())).await?.len() as u64, "link");
-        let names: String =
-            owned.iter().map(|found| format!(", {} (id:{})", printable(&found.name), found.id)).collect();
+        let names: String = named(session, &owned).await.iter().map(|name| format!(", {name}")).collect();
         return Err(Failure::refused(format!(
-            "this would disable {login}, end their {links}, and give {heir} their files{names}: add --yes to do it"
+            "this would disable {login}, end their {links}, devices and keys, and give {heir} their files{names}. Files in \
+             their trash may stay behind: add --yes to do it"
         )));
     }
     if cluster.fetch_account(login).await?.state == AccountState::Active {
@@ -131,6 +131,16 @@ pub async fn hand_over(session: &Session, login: &Login, heir: &Login, yes: bool
         text,
         json!({ "login": login.as_str(), "to": heir.as_str(), "given": count, "owned": owned }),
     ))
+}
+
+/// Each namespace with its name, for people.
+pub async fn named(session: &Session, all: &[ReachedNamespace]) -> Vec<String> {
+    let mut names = Vec::new();
+    for found in all {
+        let name = session.cluster.name_of_folder(found).await.unwrap_or_default();
+        names.push(format!("{} (id:{})", printable(name), found.id));
+    }
+    names
 }
 
 /// Runs an `admin link` subcommand.

@@ -37,7 +37,7 @@ pub async fn share(session: &Session, request: ShareRequest) -> exit::Result<Out
         }))
     });
     if let Some(new) = file.await? {
-        return share_file(session, new, &who, message, partly).await;
+        return share_file(session, new, &who, message).await;
     }
     let shared = at_path(session, &path, async |session, path| {
         Ok((session.namespace().await?.share(DirRef::Path(path.clone())).await?, path.clone()))
@@ -55,13 +55,12 @@ pub async fn share(session: &Session, request: ShareRequest) -> exit::Result<Out
     Ok(outcome)
 }
 
-/// Each person gets a link that opens only for them.
+/// Each person gets a link that opens only for them, whether or not another is refused.
 async fn share_file(
     session: &Session,
     new: NewLink,
     who: &[Principal],
     message: String,
-    partly: bool,
 ) -> exit::Result<Outcome> {
     let mut results = Vec::new();
     for who in who {
@@ -73,9 +72,31 @@ async fn share_file(
         let terms = LinkTerms { recipient: Some(login.clone()), message: message.clone() };
         results.push(session.cluster.create_link_with(session.login()?, new.clone(), terms).await.map(drop));
     }
-    let what =
-        format!("can use {} as {}, until `cloudsync link remove` ends that", printable(&new.name), new.role);
-    report_results(who, &results, Default::default(), &what, partly)
+    let what = format!("can use {} as {}", printable(&new.name), new.role);
+    report_results(who, &results, Default::default(), &what, true)
+}
+
+/// Ends the links that open for these people, or for anybody in particular.
+async fn unshare_file(
+    session: &Session,
+    file: LinkScope,
+    who: Vec<Principal>,
+    shown: &str,
+) -> exit::Result<Outcome> {
+    let (mut ended, mut results) = (Vec::new(), Vec::new());
+    for link in session.cluster.find_links(file).await? {
+        let recipient = link.terms.recipient.map(Principal::User);
+        if let Some(recipient) = recipient.filter(|it| who.is_empty() || who.contains(it)) {
+            results.push(session.cluster.remove_device(&link.by, Some(link.info.id)).await.map(drop));
+            ended.push(recipient);
+        }
+    }
+    if ended.is_empty() {
+        return Err(
+            Error::not_found(format!("{shown} is not shared that way: see `cloudsync link list`")).into()
+        );
+    }
+    report_results(&ended, &results, Default::default(), &format!("no longer has a share of {shown}"), true)
 }
 
 /// Revokes access for the named principals, or for everyone but the owner.
@@ -84,6 +105,9 @@ pub async fn unshare(session: &Session, request: UnshareRequest) -> exit::Result
     let mut who = session.members(who).await?;
     let (path, shown) = (path.path.clone(), printable(path.path.to_string()));
     let (namespace, at) = session.namespace().await?.follow(&path).await?;
+    if let Some(file) = namespace.stat(&at).await.ok().flatten().filter(|entry| entry.kind == Kind::File) {
+        return unshare_file(session, LinkScope::Item(namespace.id(), file.inode), who, &shown).await;
+    }
     if !at.is_root() || path.is_root() {
         return Err(Error::not_found(format!("{shown} is not shared: see `cloudsync shared`")).into());
     }

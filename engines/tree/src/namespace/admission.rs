@@ -42,7 +42,7 @@ fn slot_of(command: &NamespaceCommand) -> Option<Slot> {
         | C::Replication(namespace, _)
         | C::Forward(namespace, _)
         | C::KeepOut(namespace, _)
-        | C::GiveFolder(namespace, _)
+        | C::GiveFolder(namespace, ..)
         | C::Retention(R::Set { namespace, .. } | R::Purge { namespace, .. })
         | C::Retention(R::PurgeDeleted(namespace) | R::CutJournal { namespace, .. }) => namespace.slot(),
         C::Retention(R::Erase { slot, .. } | R::Release { slot, .. }) => *slot,

@@ -4,8 +4,9 @@ use kv::Read;
 use proto::catalog::{NamespaceInfo, NamespacePage, name_slot};
 use proto::command::LEVEL_KEEP;
 use proto::indexing::HeadPage;
+use proto::shares::{AccessGrant, AccessRole};
 use types::limits::NAMESPACE_PAGE_COUNT_MAX;
-use types::{Error, NamespaceId, NamespaceName, Path, Result, Slot, TenantId};
+use types::{Error, InodeId, Millis, NamespaceId, NamespaceName, Path, Principal, Result, Slot, TenantId};
 
 use super::new::add_namespace;
 use super::people::quota_lease;
@@ -61,14 +62,34 @@ pub fn set_owner(draft: &mut Draft<'_>, id: NamespaceId, owner: String) -> Resul
     transfer(draft, id, owner, true)
 }
 
-/// Transfers a namespace and its owner's shared folders inside it, which keep their places and what they inherit there.
-pub fn give_folder(draft: &mut Draft<'_>, id: NamespaceId, owner: &str) -> Result<(), Failure> {
-    if namespace_row(draft, id)?.name.starts_with('~') {
+/// Transfers a namespace and its owner's shared folders inside it, which keep their places. No member loses access. With
+/// `owner_stays`, the former owner goes on as a manager, and so do their links.
+pub fn give_folder(
+    draft: &mut Draft<'_>,
+    id: NamespaceId,
+    owner: &str,
+    owner_stays: bool,
+) -> Result<(), Failure> {
+    let row = namespace_row(draft, id)?;
+    if row.name.starts_with('~') {
         return refuse(Error::invalid("a home stays with its account: name a shared folder"));
     }
     let mut attempt = draft.attempt();
+    let above = sharing::above(&attempt, id)?;
+    let manager = |who| AccessGrant {
+        who,
+        role: AccessRole::Manager,
+        by: owner.to_owned(),
+        since: Millis(0),
+        until: None,
+    };
+    let former = Principal::parse(&row.owner).ok().filter(|_| owner_stays).map(manager);
     for inner in owned_within(&attempt, id)? {
         transfer(&mut attempt, inner, owner.to_owned(), inner == id)?;
+        if inner == id || sharing::above(&attempt, inner)?.is_empty() {
+            let above = if inner == id { &above[..] } else { &[] };
+            people::keep_access(&mut attempt, inner, above, former.iter().cloned().collect())?;
+        }
     }
     let changes = attempt.into_changes();
     draft.absorb(changes);
@@ -91,6 +112,17 @@ pub fn given_bytes(state: &dyn Read, id: NamespaceId) -> Result<u64> {
     client_read(|| owned_within(state, id)?.into_iter().map(bytes).sum())
 }
 
+/// The mounts in a shared folder may be indexed by the namespaces around it, where nobody looks once it has left them.
+fn index_mounts(draft: &mut Draft<'_>, id: NamespaceId, root: InodeId) -> Result<(), Failure> {
+    let origins = nesting::origins(draft, id, root)?;
+    if draft.at.level >= LEVEL_KEEP && origins.len() > 1 {
+        for mount in nesting::mounts_below(draft, (id, root), &Path::root(), &origins)? {
+            draft.put(sharing::key::of_mount(mount.holder, mount.target, mount.inode), &Pointer);
+        }
+    }
+    Ok(())
+}
+
 fn transfer(
     draft: &mut Draft<'_>,
     id: NamespaceId,
@@ -103,6 +135,7 @@ fn transfer(
         quota_lease::charge(draft, id.slot(), &owner, bytes)?;
         quota_lease::credit(draft, id.slot(), &row.owner, bytes)?;
         if leaves_place {
+            index_mounts(draft, id, row.root)?;
             sharing::detach(draft, id, row.root)?;
         }
         legal_hold::outlast_owner(draft, id, &row)?;

@@ -176,7 +176,9 @@ impl NamespaceMachine {
             NamespaceCommand::SetOwner { namespace, owner } => {
                 answer::of(catalog::set_owner(draft, namespace, owner))
             }
-            NamespaceCommand::GiveFolder(id, owner) => answer::of(catalog::give_folder(draft, id, &owner)),
+            NamespaceCommand::GiveFolder(id, owner, stays) => {
+                answer::of(catalog::give_folder(draft, id, &owner, stays))
+            }
             NamespaceCommand::Delete { namespace, force } => {
                 answer::of(catalog::delete(draft, namespace, force))
             }

@@ -47,7 +47,7 @@ use super::read::namespace_row;
 use super::sharing;
 use crate::draft::Draft;
 use crate::failure::Failure;
-pub(super) use access::{copy_access, move_reach};
+pub(super) use access::{copy_access, keep_access, move_reach};
 pub use access::{grants, list_access, list_reach, quota, remaining_quota};
 pub use account::{Account, account, find_tenant, list_accounts};
 pub use audit::{
@@ -92,8 +92,7 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
             (account::create(&mut attempt, account, Some(by))?, event)
         }
         PeopleChange::EditAccount { login, action, edits } => {
-            let changed = account::edit(&mut attempt, &login, edits)?;
-            (changed, (action, login.to_string(), String::new()))
+            (account::edit(&mut attempt, &login, edits)?, (action, login.to_string(), String::new()))
         }
         PeopleChange::AddDevice { login, device, code } => add_device(&mut attempt, &login, device, code)?,
         PeopleChange::AddApp(login, device) => add_device(&mut attempt, &login, device, None)?,

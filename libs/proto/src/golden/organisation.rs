@@ -73,7 +73,7 @@ fn organisation_commands_are_frozen() {
         choose 010110000000010001040177001d0803616e6e0102
         keep 010110000000010001040177001d0803616e6e020801730170
         mailed 010110000000010001040177001d0803616e6e0308
-        give 0101100000000100011b03016f
+        give 0101100000000100011b03016f01
     "#]]
-    .assert_eq(&(lines.concat() + &command("give", NamespaceCommand::GiveFolder(folder, "o".into()))));
+    .assert_eq(&(lines.concat() + &command("give", NamespaceCommand::GiveFolder(folder, "o".into(), true))));
 }

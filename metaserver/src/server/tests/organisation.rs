@@ -55,7 +55,7 @@ pub fn organisation_requests() -> Vec<Request> {
         of(ControlDirectory(false, tail())),
         of(owner("backup", AccountKind::Service)),
         of(CreateServiceKey { login: login("backup"), new, is_token: true, tail: tail() }),
-        of(GatherHome(ann(), tail())),
+        of(GatherHome(ann(), login("bob"), tail())),
         of(GiveFolder(namespace, login("nobody"), tail())),
         of(ListAllLinks(partition, None, tail())),
         of(SearchAudit { partition, before: u64::MAX, filter: Default::default(), limit: 1, tail: tail() }),

@@ -45,9 +45,9 @@ pub struct ImportedPerson {
 #[derive(Serialize, ToSchema)]
 pub struct Imported {
     created: Vec<ImportedPerson>,
-    /// Logins.
+    /// The logins of those who have other details, or are enabled again.
     changed: Vec<String>,
-    /// Logins.
+    /// The logins of those who can no longer sign in.
     disabled: Vec<String>,
     /// The lines that were left out and the welcomes that were not sent, each with the reason.
     problems: Vec<String>,

@@ -26,7 +26,7 @@ pub enum OwnerKind {
     Person,
     /// Nobody: it owns a team folder.
     Team,
-    /// An application.
+    /// Nobody: it owns the keys and buckets of an application.
     Service,
 }
 

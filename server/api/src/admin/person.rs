@@ -60,6 +60,8 @@ pub struct PersonDetails {
     /// Besides its home.
     owned: Vec<Belonging>,
     reached: Vec<Belonging>,
+    /// The files that others have shared with it one by one.
+    shared_files: Vec<LinkLine>,
     /// They stop working when it is disabled.
     links: Vec<LinkLine>,
     holds: Vec<PersonHold>,
@@ -108,6 +110,8 @@ pub async fn show(
         groups: groups.into_iter().map(|found| found.group.to_string()).collect(),
         owned: describe(&app, belongings.owned).await,
         reached: describe(&app, belongings.reached).await,
+        shared_files: links::describe(&app, cluster.find_links(LinkScope::Recipient(login.clone())).await?)
+            .await?,
         links: links::describe(&app, cluster.find_links(LinkScope::Creator(login)).await?).await?,
         holds: holds.map(hold).collect(),
         person: PersonLine::of(&app, record).await,
@@ -130,7 +134,7 @@ pub enum PersonAction {
     },
     /// Signs one device out.
     SignOut {
-        /// Its id.
+        /// The `id` of one of the person's `devices`.
         device: String,
         /// Also ends the credentials and links that it has made.
         #[serde(default)]

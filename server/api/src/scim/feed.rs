@@ -15,7 +15,7 @@ use crate::request::visitor::Visitor;
 
 /// The provider that a request comes from.
 pub struct Feed {
-    /// Its session.
+    /// The service account that its token belongs to.
     pub visitor: Visitor,
     /// Whose directory it is.
     pub tenant: TenantId,

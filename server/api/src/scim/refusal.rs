@@ -15,7 +15,7 @@ pub type Result<T> = std::result::Result<T, Refusal>;
 pub struct Refusal {
     /// The problem, as the API would state it.
     pub problem: Box<Problem>,
-    /// The `scimType`.
+    /// The `scimType`, where RFC 7644 has one for this error.
     pub keyword: Option<&'static str>,
 }
 

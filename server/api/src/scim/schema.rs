@@ -81,7 +81,7 @@ pub enum ResourceKind {
 }
 
 impl ResourceKind {
-    /// Both.
+    /// In the order in which the service lists them.
     pub const ALL: [Self; 2] = [Self::User, Self::Group];
 
     /// The one that an endpoint serves.

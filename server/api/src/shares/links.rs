@@ -97,17 +97,8 @@ pub async fn create(
         Some(Principal::User(login)) => Some(login),
         _ => None,
     };
-    let earlier = match &recipient {
-        Some(login) if *login == visitor.login => return Err(Problem::invalid("you have this file already")),
-        Some(_) => visitor.cluster.find_links(LinkScope::Item(new.namespace, new.inode)).await?,
-        None => Vec::new(),
-    };
     let terms = LinkTerms { message: params.message, recipient };
-    let token = visitor.cluster.create_link_with(&visitor.login, new, terms.clone()).await?;
-    // Like a grant, it replaces the person's earlier one.
-    for link in earlier.iter().filter(|link| link.terms.recipient == terms.recipient) {
-        visitor.cluster.remove_device(&link.by, Some(link.info.id)).await?;
-    }
+    let token = visitor.cluster.create_link_with(&visitor.login, new, terms).await?;
     let url = link_url(&public_url_of(app.config.address.as_deref(), peer, &headers), &token);
     Ok(Json(NewAddress { id: token.id.to_string(), url }))
 }

@@ -28,7 +28,7 @@ export function useMentionNotices() {
 
 /** The inbox has the names of the files, and its count has changed anyway. */
 async function announce(client: QueryClient, mentions: readonly MentionNotice[]) {
-  const inbox = await client.fetchQuery(INBOX).catch(() => undefined);
+  const inbox = await client.query(INBOX).catch(() => undefined);
   for (const { item, thread, author } of mentions) {
     const who = author.name || author.login;
     const name = inbox?.items.find(({ path }) => path.startsWith(`/item/${item}?`))?.name;

@@ -180,8 +180,10 @@ export default {
   Successor: 'Nachfolge',
   'Their own files': 'Die eigenen Dateien',
   'Their own files ({size})': 'Die eigenen Dateien ({size})',
-  'The successor becomes the owner of these. Members keep their access.':
-    'Das geht an die Nachfolge über. Mitglieder behalten ihren Zugriff.',
+  'The successor becomes the owner of these, but not of all that is in the trash. Members keep their access.':
+    'Das geht an die Nachfolge über, aber nicht alles im Papierkorb. Mitglieder behalten ihren Zugriff.',
+  'Single files': 'Einzelne Dateien',
+  'Others have shared them with this person alone.': 'Andere haben sie nur mit dieser Person geteilt.',
   'Without a successor, these stay with the disabled account. Members keep their access.':
     'Ohne Nachfolge bleibt das beim deaktivierten Konto. Mitglieder behalten ihren Zugriff.',
   'Their links, file requests and shares of single files stop working:':

@@ -206,6 +206,30 @@ pub(in crate::namespace) fn move_reach(draft: &mut Draft<'_>, from: &str, to: &s
     }
 }
 
+/// Makes direct grants of what a shared folder inherits, and of these others, unless their holder has as much already.
+pub(in crate::namespace) fn keep_access(
+    draft: &mut Draft<'_>,
+    namespace: NamespaceId,
+    above: &[NamespaceId],
+    mut kept: Vec<AccessGrant>,
+) -> Result<(), Failure> {
+    let (owner, count_key) = (namespace_row(draft, namespace)?.owner, key::of_access_count(namespace));
+    let mut count: u64 = load(draft, &count_key)?.unwrap_or(0);
+    for outer in above {
+        kept.extend(all(draft, *outer)?);
+    }
+    for AccessGrant { who, role, by, since, until } in kept {
+        let old: Option<AccessRow> = load(draft, &key::of_access(namespace, &who))?;
+        if who.to_string() != owner
+            && old.is_none_or(|old| old.role < role && (until.is_none() || old.until.is_some()))
+        {
+            grant(draft, namespace, &who, AccessRow { role, by, since, until }, &mut count)?;
+            draft.put(count_key.clone(), &count);
+        }
+    }
+    Ok(())
+}
+
 /// Copies a namespace's grants to one split from it.
 pub(in crate::namespace) fn copy_access(
     draft: &mut Draft<'_>,

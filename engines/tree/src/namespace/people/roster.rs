@@ -125,7 +125,7 @@ fn is_same(one: Option<&DirectorySource>, other: Option<&DirectorySource>) -> bo
     one.map(|it| (it.feed, &it.id)) == other.map(|it| (it.feed, &it.id))
 }
 
-/// A directory enables only whom it has disabled itself.
+/// A directory enables only whom it has disabled itself, and disables again whom an administrator has enabled.
 pub(super) fn provision(
     draft: &mut Draft<'_>,
     tenant: TenantId,
@@ -153,9 +153,8 @@ pub(super) fn provision(
     if known.info.tenant != tenant || !(is_own || known.may_be_adopted(source.feed, &email)) {
         return refuse(Error::exists(format!("the account {login} does not belong to {}", source.feed)));
     }
-    let was_active = !is_own || known.profile.source.as_ref().is_none_or(DirectorySource::is_active);
     let state = match (known.info.state, source.is_active()) {
-        (AccountState::Active, false) if was_active => Some(AccountState::Disabled),
+        (AccountState::Active, false) => Some(AccountState::Disabled),
         (AccountState::Disabled, true) if known.profile.is_disabled_by_source => Some(AccountState::Active),
         _ => None,
     };

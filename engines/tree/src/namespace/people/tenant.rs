@@ -60,14 +60,14 @@ pub(super) fn set_rules(
     let old = row(draft, tenant)?;
     let base = std::mem::replace(&mut rules.changed, old.rules.changed);
     if rules == old.rules {
-        let about = rules.concerned(&OrganisationRules::default(), tenant);
+        let about = proto::organisation::concerned(&rules, &OrganisationRules::default(), tenant);
         return Ok(PeopleChanged { about, ..PeopleChanged::default() });
     }
     if base != old.rules.changed {
         return refuse(Error::conflict("somebody has changed the rules meanwhile: look at them again"));
     }
     rules.changed = draft.at.time.max(base.plus(1));
-    let about = rules.concerned(&old.rules, tenant);
+    let about = proto::organisation::concerned(&rules, &old.rules, tenant);
     draft.put(key::of_tenant_row(tenant), &TenantRow { rules, ..old });
     Ok(PeopleChanged { about, ..PeopleChanged::default() })
 }

@@ -7,6 +7,8 @@ use net::LdapEntry;
 use proto::roster::DirectoryFeed;
 use types::{Error, Millis, Result, TenantId, hex};
 
+use crate::limits::WINDOWS_EPOCH_MS;
+
 /// How a kind of server describes people and groups. Attributes are in lower case.
 #[derive(Debug)]
 pub(super) struct Dialect {
@@ -107,7 +109,7 @@ impl Reading {
         }
         let (dialect, by_place) = (self.dialect, self.ids_by_place()?);
         let mut roster = Roster::new(DirectoryFeed::Ldap, TenantId::FIRST, RosterScope::Complete);
-        let (mut flaws, mut by_name, mut by_primary) = (Vec::new(), Index::new(), Index::new());
+        let (mut flaws, mut by_name, mut by_primary) = (Vec::new(), IdsByKey::new(), IdsByKey::new());
         for entry in &self.people {
             if dialect.is_active_directory && entry.bytes("useraccountcontrol").is_none() {
                 return Err(hidden(entry, "userAccountControl"));
@@ -166,7 +168,7 @@ impl Reading {
 }
 
 /// The ids of people, by something that groups name them by.
-type Index = BTreeMap<String, Vec<String>>;
+type IdsByKey = BTreeMap<String, Vec<String>>;
 
 fn hidden(entry: &LdapEntry, attribute: &str) -> Error {
     Error::conflict(format!(
@@ -177,8 +179,6 @@ fn hidden(entry: &LdapEntry, attribute: &str) -> Error {
 
 /// Disabled or expired. A lockout after wrong passwords does not count, since anybody can cause one.
 pub(super) fn is_disabled(entry: &LdapEntry, now: Millis) -> bool {
-    /// Windows counts tenths of microseconds from 1601.
-    const WINDOWS_EPOCH_MS: u64 = 11_644_473_600_000;
     let number = |name| entry.texts(name).next().and_then(|text| text.parse::<i64>().ok());
     let has_passed = |end: i64| end > 0 && end.unsigned_abs() / 10_000 <= now.0 + WINDOWS_EPOCH_MS;
     number("useraccountcontrol").is_some_and(|flags| flags & 2 != 0)

@@ -29,7 +29,7 @@ export function AccountPage({ login }: { login: string }) {
   );
 }
 
-function Account({ person, devices, groups, owned, reached, links, holds }: PersonDetails) {
+function Account({ person, devices, groups, owned, reached, shared_files, links, holds }: PersonDetails) {
   const [dialog, openDialog] = useState<AccountDialogRequest>();
   const actions = useAccountActions(openDialog)([person]);
   useTitle(nameOfAccount(person));
@@ -48,6 +48,11 @@ function Account({ person, devices, groups, owned, reached, links, holds }: Pers
           <Credentials account={person} devices={devices} />
           <Memberships groups={groups} />
           <Belongings account={person} owned={owned} reached={reached} />
+          {shared_files.length > 0 && (
+            <Section title={t('Single files')} note={t('Others have shared them with this person alone.')}>
+              <LinkRows links={shared_files} />
+            </Section>
+          )}
           <Section title={t('Links')} note={t('They stop working while the account is disabled.')}>
             {links.length > 0 ? <LinkRows links={links} /> : <p className="soft">{t('None')}</p>}
           </Section>

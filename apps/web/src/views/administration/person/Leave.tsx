@@ -73,7 +73,9 @@ function Estate({ person, owned, links, hasHeir }: PersonDetails & { hasHeir: bo
         <NameList
           title={
             hasHeir
-              ? t('The successor becomes the owner of these. Members keep their access.')
+              ? t(
+                  'The successor becomes the owner of these, but not of all that is in the trash. Members keep their access.',
+                )
               : t('Without a successor, these stay with the disabled account. Members keep their access.')
           }
           names={[home, ...owned.map(({ name }) => name)]}
