@@ -50,7 +50,7 @@ fn converted(file: &[u8], plan: &VideoPlan, numbers: Range<u32>) -> Vec<u8> {
 fn frames(file: &[u8], filter: &str) -> Vec<u8> {
     program(
         "ffmpeg",
-        &format!("-i {INPUT_PATH} -vf {filter},scale=20:12 -vsync passthrough -pix_fmt rgb24 -f rawvideo -"),
+        &format!("-i {INPUT_PATH} -vf {filter},format=rgb24,scale=20:12 -vsync passthrough -f rawvideo -"),
         file,
     )
 }
