@@ -51,7 +51,7 @@ fn a_missing_program_is_reported_without_failing() {
     assert!(outcome.text.contains("tesseract does not work for searching inside scans and photos: it hangs"));
     assert_eq!(outcome.exit, Exit::Ok);
     assert!(
-        outcome.text.contains("ffmpeg is missing: a node needs it for video thumbnails"),
+        outcome.text.contains("ffmpeg is missing: a node needs it for playing videos"),
         "{}",
         outcome.text
     );
