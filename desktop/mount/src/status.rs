@@ -69,7 +69,7 @@ pub struct MountStatus {
     /// Number of files that are not uploaded because they are ignored. They do not count as changes.
     #[serde(default)]
     pub ignored: u64,
-    /// The cluster does not answer. Known only while the mount runs, like the next three.
+    /// The cluster does not answer. Known only while the mount runs, like the next four.
     #[serde(default)]
     pub is_offline: bool,
     /// The cluster refuses this computer, or access to the whole mount has ended.
@@ -81,6 +81,9 @@ pub struct MountStatus {
     /// The first locks in the directories that have been listed.
     #[serde(default)]
     pub locks: Vec<ShownLock>,
+    /// The first files that show an older version than the cluster's, until a program has finished with them.
+    #[serde(default)]
+    pub outdated: Vec<String>,
 }
 
 /// One entry's change.
@@ -214,6 +217,7 @@ pub(crate) fn summarize(overlay: &Overlay, only: &[String]) -> MountStatus {
         is_denied: overlay.is_signed_out(),
         alarms: overlay.alarms(),
         locks: overlay.shown_locks(),
+        outdated: overlay.outdated_paths().take(SHOWN_CHANGE_COUNT_MAX).collect(),
         ..MountStatus::default()
     };
     changes.truncate(SHOWN_CHANGE_COUNT_MAX);

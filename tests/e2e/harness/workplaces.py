@@ -105,9 +105,14 @@ class MountedPlace(Workplace):
         now = uuid.uuid4().hex
         self.cloudsync("put", "-", f"{REMOTE}/clock", stdin=now)
         eventually(lambda: (self.folder / "clock").read_text() == now)
+        # A ref stays as it is for a moment after Git has written the index.
+        eventually(lambda: self._is_git_running() or not any("/.git/" in path for path in self.status()["outdated"]))
         # That fills the cache, for work offline.
         eventually(lambda: snapshot(self.folder))
         return bool(self.cloudsync.attempt("mount", "status", "--state", self.mount.state, "--strict"))
+
+    def _is_git_running(self) -> bool:
+        return any(path.name in ("index.lock", "rebase-merge", "MERGE_HEAD") for path in self.folder.glob("*/.git/*"))
 
     def _has_sent(self) -> bool:
         """What has a `detail` waits for a program, and may hold the rest back."""

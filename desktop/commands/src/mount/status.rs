@@ -182,6 +182,8 @@ fn describe(
     lines.extend((unlisted > 0).then(|| format!("and {unlisted} more; --only narrows the list")));
     lines.extend(advice(status, state, is_running));
     lines.extend(status.locks.iter().map(|lock| printable(format!("{}: {}", lock.path, lock.text()))));
+    let outdated = |path| format!("{}: in use here, so its newer version is not shown yet", printable(path));
+    lines.extend(status.outdated.iter().map(outdated));
     if status.ignored > 0 {
         lines.push(format!("{} ignored, and only on this computer", counted(status.ignored, "file")));
     }

@@ -10,7 +10,7 @@ use env::task::JoinSet;
 use env::time::sleep;
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use proto::namespace::{DirRef, JournalPage, OrderBy, Record};
+use proto::namespace::{Change, DirRef, JournalPage, OrderBy, Record};
 use types::limits::LIST_PAGE_COUNT_MAX;
 use types::{Error, ErrorKind, InodeId, Path, Result, Seq};
 
@@ -70,7 +70,15 @@ impl MountedDrive {
         let (mut failures, mut uploads) = (0, Vec::new());
         while let Some(cursor) = self.with(|overlay| overlay.cursor(volume)) {
             let wait = if failures == 0 { JOURNAL_WAIT } else { Duration::ZERO };
-            let watched = self.watch_volume(volume, cursor, wait, &mut uploads).await;
+            let page = async {
+                let page = self.watch_volume(volume, cursor, wait, &mut uploads).await?;
+                // A repository that Git has just read would count as having work, and survive its deletion.
+                if page.records.iter().any(|record| matches!(record.change, Change::Removed { .. })) {
+                    self.examine_repositories(true).await;
+                }
+                Ok(page)
+            };
+            let watched = self.apply_page(volume, cursor, page.boxed()).await;
             let is_offline = watched.as_ref().is_err_and(Error::is_transient);
             if volume == TOP && self.is_offline.swap(is_offline, Ordering::Relaxed) != is_offline {
                 self.changes.send_replace(());
@@ -92,32 +100,30 @@ impl MountedDrive {
         volume
     }
 
-    /// Applies the next records and notices. `uploads` are the running ones, which end the wait if they are not named.
+    /// Applies the next notices, and returns the next records. `uploads` are the running ones, which end the wait if they
+    /// are not named.
     async fn watch_volume(
         &self,
         volume: Ino,
         after: Seq,
         wait: Duration,
         uploads: &mut Vec<u64>,
-    ) -> Result<()> {
+    ) -> Result<JournalPage> {
         let (namespace, seen) =
             (self.namespace(volume).await?, self.with(|overlay| overlay.notices_seen(volume)));
-        let watch = async {
-            let (news, update) = namespace.watch_folder((after, wait, uploads.clone()), None, seen).await?;
-            *uploads = news.uploads.iter().map(|upload| upload.id).collect();
-            let is_new = update.changed.is_some();
-            let answered = self.with(|overlay| overlay.note_notices(volume, seen, update));
-            if is_new {
-                self.changes.send_replace(());
-                self.remote_changes.send_replace(());
-            }
-            if let Some(device) = answered {
-                // If that fails, the status shows the alarm.
-                _ = self.origin.connection().await?.0.cluster.dismiss_alarm(namespace.id(), device).await;
-            }
-            Ok(news.page)
-        };
-        self.apply_page(volume, after, watch.boxed()).await.map(drop)
+        let (news, update) = namespace.watch_folder((after, wait, uploads.clone()), None, seen).await?;
+        *uploads = news.uploads.iter().map(|upload| upload.id).collect();
+        let is_new = update.changed.is_some();
+        let answered = self.with(|overlay| overlay.note_notices(volume, seen, update));
+        if is_new {
+            self.changes.send_replace(());
+            self.remote_changes.send_replace(());
+        }
+        if let Some(device) = answered {
+            // If that fails, the status shows the alarm.
+            _ = self.origin.connection().await?.0.cluster.dismiss_alarm(namespace.id(), device).await;
+        }
+        Ok(news.page)
     }
 
     async fn pull(&self, volume: Ino, after: Seq) -> Result<Option<Vec<Record>>> {
@@ -214,7 +220,8 @@ impl MountedDrive {
             // The entries must look read-only from their first listing on.
             tokio::join!(self.enter(volume, None), self.examine(volume)).0?;
             let Some(cursor) = self.with(|overlay| overlay.cursor(volume)) else { return Ok(()) };
-            return self.watch_volume(volume, cursor, Duration::ZERO, &mut Vec::new()).await;
+            let page = async { self.watch_volume(volume, cursor, Duration::ZERO, &mut Vec::new()).await };
+            return self.apply_page(volume, cursor, page.boxed()).await.map(drop);
         };
         let (mut snapshot, newest) = match self.read_listing(volume, id).await {
             Err(e) if e.kind() == ErrorKind::NotFound => {

@@ -28,7 +28,7 @@ impl Overlay {
     }
 
     pub fn examined(&mut self, dir: Ino, has_own_work: bool) {
-        if !has_own_work && !self.local.unexamined.contains(&dir) {
+        if !has_own_work && !self.local.unexamined.contains(&dir) && !self.is_index_locked(dir) {
             self.local.saved.own_work.remove(&dir);
         }
     }

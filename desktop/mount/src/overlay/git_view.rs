@@ -37,15 +37,19 @@ impl Overlay {
         self.local.steady_until.insert(dir, self.now + GIT_FINISH_TIME);
     }
 
-    /// Whether a file is a ref that must not be replaced for the moment.
+    /// Whether a file is a ref that must not be replaced for the moment. One that was removed elsewhere goes at once,
+    /// since it would be sent as new.
     pub(super) fn is_steady(&self, ino: Ino) -> bool {
         self.git_place(ino).is_some_and(|(dir, path)| {
-            let is_locked = self
-                .find(&Dentry { dir, name: format!("{INDEX}.lock") })
-                .is_some_and(|lock| self.remote(lock).is_none());
-            path.role.is_tip()
-                && (is_locked || self.local.steady_until.get(&dir).is_some_and(|end| self.now < *end))
+            let is_recent = self.local.steady_until.get(&dir).is_some_and(|end| self.now < *end);
+            path.role.is_tip() && self.remote(ino).is_some() && (is_recent || self.is_index_locked(dir))
         })
+    }
+
+    /// Whether a command on this computer holds the lock of the index in a Git directory.
+    pub(super) fn is_index_locked(&self, dir: Ino) -> bool {
+        self.find(&Dentry { dir, name: format!("{INDEX}.lock") })
+            .is_some_and(|lock| self.remote(lock).is_none())
     }
 
     /// How long until some refs may be replaced again.

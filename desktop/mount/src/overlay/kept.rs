@@ -168,6 +168,11 @@ impl Overlay {
         self.local.in_use.len()
     }
 
+    /// Their paths.
+    pub fn outdated_paths(&self) -> impl Iterator<Item = String> {
+        self.local.in_use.iter().filter(|ino| self.get(**ino).is_some()).map(|ino| self.shown_path(*ino))
+    }
+
     /// Lets the files that were in use catch up.
     pub(super) fn settle_used(&mut self) {
         std::mem::take(&mut self.local.in_use).into_iter().for_each(|ino| self.settle(ino));
