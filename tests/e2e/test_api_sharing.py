@@ -187,6 +187,22 @@ def test_large_thumbnails_count_against_a_link(ann, guest):
     expect(guest.request("GET", f"{drop}/thumbnail?path=/sky.png"), 403, "denied")
 
 
+@pytest.mark.slow
+def test_what_a_used_up_link_refuses_is_not_logged_as_read(request, module_cluster, ann, guest):
+    admin = module_cluster.admin.with_options("admin")
+    admin("protection", "audit-reads", "on")
+    request.addfinalizer(lambda: admin("protection", "audit-reads", "off"))
+    ann.mkdir("/once")
+    for name in ("taken", "refused"):
+        expect(ann.put(f"/once/{name}.png", png(600, 1200)), 200)
+    link = create_link(ann, path="/once", role="viewer", download_limit=1)
+    expect(guest.request("GET", f"{link}/content?path=/taken.png"), 200)
+    for route in ("content?", "thumbnail?size=1024&", "preview?", "video/segment.ts?side=360&number=0&"):
+        expect(guest.request("GET", f"{link}/{route}path=/refused.png"), 403, "denied")
+    read = {event["target"] for event in admin.json("audit") if event["action"] in ("file.read", "file.preview")}
+    assert [name for name in ("taken", "refused") if f"{name}.png" in str(read)] == ["taken"]
+
+
 def save_whole(browser, ns, tag):
     return browser.request("PUT", f"/content?ns={ns}&path=/notes", b"new", if_match=tag)
 

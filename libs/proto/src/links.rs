@@ -91,6 +91,16 @@ pub enum LinkAction {
     Upload,
 }
 
+/// `Denied` if a link with this limit allows no more downloads.
+pub fn check_download_limit(limit: Option<u32>, count: u32) -> types::Result<()> {
+    match limit.is_some_and(|limit| count >= limit) {
+        true => Err(types::Error::denied(
+            "this link has reached its download limit: ask the sender for a new one",
+        )),
+        false => Ok(()),
+    }
+}
+
 /// A recorded link access.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkUse {

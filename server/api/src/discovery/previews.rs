@@ -36,12 +36,8 @@ pub async fn read(
     if Conditions::of(&headers).is_cached(&tag(&entry.content_root)) {
         return Ok((StatusCode::NOT_MODIFIED, caching(&entry.content_root)).into_response());
     }
-    let (content, pdf) = visitor.cluster.fetch_preview(space.namespace.id(), entry.inode).await?;
-    if method != Method::HEAD {
-        let is_file_link = visitor.link_target.is_some_and(|target| target.is_file);
-        visitor
-            .begin_preview(&if is_file_link { format!("/{}", entry.name) } else { path.to_string() })
-            .await?;
-    }
+    let counted = (method != Method::HEAD).then(|| visitor.logged_path(&path, &entry.name));
+    let fetch = async { Ok(visitor.cluster.fetch_preview(space.namespace.id(), entry.inode).await?) };
+    let (content, pdf) = visitor.view(counted.as_deref(), fetch).await?;
     Ok((caching(&content), [(header::CONTENT_TYPE, "application/pdf")], pdf).into_response())
 }

@@ -65,12 +65,10 @@ pub async fn read(
     if Conditions::of(&headers).is_cached(&tag(&entry.content_root)) {
         return Ok((StatusCode::NOT_MODIFIED, caching(&entry.content_root)).into_response());
     }
-    let (info, image) = visitor.cluster.fetch_thumbnail(space.namespace.id(), entry.inode, size).await?;
-    if size > TILE_SIZE && method != Method::HEAD {
-        let is_file_link = visitor.link_target.is_some_and(|target| target.is_file);
-        let path = if is_file_link { format!("/{}", entry.name) } else { path.to_string() };
-        visitor.begin_preview(&path).await?;
-    }
+    let counted =
+        (size > TILE_SIZE && method != Method::HEAD).then(|| visitor.logged_path(&path, &entry.name));
+    let fetch = async { Ok(visitor.cluster.fetch_thumbnail(space.namespace.id(), entry.inode, size).await?) };
+    let (info, image) = visitor.view(counted.as_deref(), fetch).await?;
     // The file may have changed since it was looked up, so derive the headers from the content actually
     // rendered.
     Ok((caching(&info.content_root), [(header::CONTENT_TYPE, passive_type(&info))], image).into_response())

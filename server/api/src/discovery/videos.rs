@@ -52,7 +52,7 @@ pub async fn show(
     visitor: Visitor,
     QueryParams(params): QueryParams<VideoParameters>,
 ) -> Result<Json<Video>> {
-    let VideoInfo { media_type, duration_ms, sizes, .. } = fetch(&visitor, &params, None).await?.0;
+    let VideoInfo { media_type, duration_ms, sizes, .. } = fetch(&visitor, &params, None, false).await?.0;
     Ok(Json(Video { media_type, duration_ms, sides: sizes.iter().map(|size| size.side).collect() }))
 }
 
@@ -66,7 +66,7 @@ pub async fn playlist(
     QueryParams(params): QueryParams<VideoParameters>,
     RawQuery(query): RawQuery,
 ) -> Result<Response> {
-    let (info, mut query) = (fetch(&visitor, &params, None).await?.0, query.unwrap_or_default());
+    let (info, mut query) = (fetch(&visitor, &params, None, false).await?.0, query.unwrap_or_default());
     if params.etag.is_none() {
         query += &format!("&etag={}", etag(&info.content_root));
     }
@@ -92,37 +92,37 @@ pub async fn segment(
 ) -> Result<Response> {
     let part =
         params.side.zip(params.number).ok_or_else(|| Problem::invalid("give a `side` and a `number`"))?;
-    let (info, bytes, path) = fetch(&visitor, &params, Some(part)).await?;
+    let is_sent = method != Method::HEAD;
+    let (info, bytes) = fetch(&visitor, &params, Some(part), is_sent).await?;
     let mut response = ([(header::CONTENT_TYPE, "video/mp2t"), UNCACHED], bytes.clone()).into_response();
-    if method != Method::HEAD {
-        visitor.begin_preview(&path).await?;
-        if edge::name_by_digest(&headers, Scope::of(info.tenant), &bytes, response.headers_mut()) {
-            *response.body_mut() = Default::default();
-        }
+    if is_sent && edge::name_by_digest(&headers, Scope::of(info.tenant), &bytes, response.headers_mut()) {
+        *response.body_mut() = Default::default();
     }
     Ok(response)
 }
 
-/// Also returns the path for a link's log.
 async fn fetch(
     visitor: &Visitor,
     params: &VideoParameters,
     part: Option<(u32, u32)>,
-) -> Result<(VideoInfo, Bytes, String)> {
+    is_counted: bool,
+) -> Result<(VideoInfo, Bytes)> {
     let (space, path) = visitor.find(params.ns.as_deref(), Some(&params.path)).await?;
     let found = visitor.describe_file(&space, path.clone()).await?;
     let entry = found.ok_or_else(|| Problem::not_found("the file does not exist"))?.entry;
-    let (info, bytes) = match visitor.cluster.fetch_video(space.namespace.id(), entry.inode, part).await {
-        Err(e) if e.is_unknown_method() => {
-            return Err(Problem::not_found("videos are converted once all nodes are upgraded"));
+    let counted = is_counted.then(|| visitor.logged_path(&path, &entry.name));
+    let fetch = async {
+        match visitor.cluster.fetch_video(space.namespace.id(), entry.inode, part).await {
+            Err(e) if e.is_unknown_method() => {
+                Err(Problem::not_found("videos are converted once all nodes are upgraded"))
+            }
+            Ok((info, _)) if params.etag.as_ref().is_some_and(|tag| *tag != etag(&info.content_root)) => {
+                Err(Problem::new(Reason::Changed, format!("{} has changed: reload it", entry.name)))
+            }
+            fetched => Ok(fetched?),
         }
-        fetched => fetched?,
     };
-    if params.etag.as_ref().is_some_and(|tag| *tag != etag(&info.content_root)) {
-        return Err(Problem::new(Reason::Changed, format!("{} has changed: reload it", entry.name)));
-    }
-    let is_file_link = visitor.link_target.is_some_and(|target| target.is_file);
-    Ok((info, bytes, if is_file_link { format!("/{}", entry.name) } else { path.to_string() }))
+    visitor.view(counted.as_deref(), fetch).await
 }
 
 fn list_sizes(info: &VideoInfo, query: &str) -> String {

@@ -69,14 +69,16 @@ pub async fn read(
 ) -> Result<Response> {
     let (space, path) = visitor.find(params.ns.as_deref(), Some(&params.path)).await?;
     let mut name = path.split_last().map(|(_, name)| name.to_string()).unwrap_or_default();
-    let version = params.version.map(VersionId);
-    let opened = open(&visitor, &space, &path, version).await?;
-    let is_file_link = visitor.link_target.is_some_and(|target| target.is_file);
-    if is_file_link {
+    if visitor.link_target.is_some_and(|target| target.is_file) {
         name = visitor.describe_file(&space, path.clone()).await?.map_or(name, |found| found.entry.name);
     }
-    // A file link serves its file under any path.
-    let logged = if is_file_link { format!("/{name}") } else { path.to_string() };
+    let logged = visitor.logged_path(&path, &name);
+    if method != Method::HEAD {
+        let may_continue =
+            [header::RANGE, header::IF_NONE_MATCH].iter().any(|name| headers.contains_key(name));
+        visitor.check_download(&logged, may_continue).await?;
+    }
+    let opened = open(&visitor, &space, &path, params.version.map(VersionId)).await?;
     if let Some(requested) = &params.name {
         name = Name::parse(requested)?.into();
     }

@@ -11,10 +11,10 @@ use net::HttpPeer;
 use proto::accounts::Proof;
 use proto::comments::{CommentList, ListComments};
 use proto::files::{FileAccess, FindFile};
-use proto::links::{LinkAction, LinkDetails, LinkScope, UseLink};
+use proto::links::{LinkAction, LinkDetails, LinkScope, UseLink, check_download_limit};
 use proto::session_token::SessionScope;
 use proto::shares::AccessRole;
-use types::{ErrorKind, Login, TenantId};
+use types::{ErrorKind, Login, Path, TenantId};
 
 use crate::app::App;
 use crate::limits::LINK_USE_PATH_SIZE_MAX;
@@ -171,24 +171,50 @@ impl Visitor {
         Ok((self.person.clone(), own?))
     }
 
+    /// What a link's log calls a file. A file link serves its file under any path.
+    pub fn logged_path(&self, path: &Path, name: &str) -> String {
+        if self.link_target.is_some_and(|target| target.is_file) {
+            format!("/{name}")
+        } else {
+            path.to_string()
+        }
+    }
+
+    /// Fetches a large rendering, which counts as a link download unless this visitor has just downloaded or viewed the
+    /// file. Without a `path` it is not counted.
+    pub async fn view<T>(&self, path: Option<&str>, fetch: impl Future<Output = Result<T>>) -> Result<T> {
+        let Some(path) = path else { return fetch.await };
+        self.check_download(path, true).await?;
+        let rendering = fetch.await?;
+        self.begin_download(path, true).await.map(|()| rendering)
+    }
+
+    /// Refuses what [`Self::begin_download`] would, before the file is opened and the audit log says that it was read.
+    pub async fn check_download(&self, path: &str, may_continue: bool) -> Result<()> {
+        if self.is_free(path, may_continue) {
+            return Ok(());
+        }
+        // If that fails, counting decides.
+        let links = self.app.config.cluster.find_links(LinkScope::Id(self.device)).await.unwrap_or_default();
+        Ok(links
+            .iter()
+            .try_for_each(|link| check_download_limit(link.info.download_limit, link.info.download_count))?)
+    }
+
+    fn is_free(&self, path: &str, may_continue: bool) -> bool {
+        self.link_target.is_none()
+            || (may_continue
+                && self.app.recent_downloads.has_started(&(self.device, self.from, path.to_owned())))
+    }
+
     /// Counts a link download, rejecting it over the limit. Players and download managers fetch a file in ranges, so a
-    /// range continues this visitor's recent download.
-    pub async fn begin_download(&self, path: &str, is_range: bool) -> Result<()> {
-        self.count_download(path, is_range).await
-    }
-
-    /// Counts a large rendering as a link download, unless this visitor has just downloaded or viewed the file.
-    pub async fn begin_preview(&self, path: &str) -> Result<()> {
-        self.count_download(path, true).await
-    }
-
-    async fn count_download(&self, path: &str, may_continue: bool) -> Result<()> {
-        let download = (self.device, self.from, path.to_owned());
-        if self.link_target.is_none() || (may_continue && self.app.recent_downloads.has_started(&download)) {
+    /// range may continue this visitor's recent download.
+    pub async fn begin_download(&self, path: &str, may_continue: bool) -> Result<()> {
+        if self.is_free(path, may_continue) {
             return Ok(());
         }
         self.use_link(LinkAction::Download, path).await?;
-        self.app.recent_downloads.record(download);
+        self.app.recent_downloads.record((self.device, self.from, path.to_owned()));
         Ok(())
     }
 

@@ -221,11 +221,7 @@ pub(super) fn note_use(draft: &mut Draft<'_>, used: UseLink) -> Result<(), Failu
         return refuse(Error::not_found(format!("there is no link {link}")));
     };
     if action == LinkAction::Download {
-        if row.download_limit.is_some_and(|limit| row.download_count >= limit) {
-            return refuse(Error::denied(
-                "this link has reached its download limit: ask the sender for a new one",
-            ));
-        }
+        proto::links::check_download_limit(row.download_limit, row.download_count).or_else(refuse)?;
         row.download_count = row.download_count.saturating_add(1);
         draft.put(key::of_shared_link(link), &row);
     }
