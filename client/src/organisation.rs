@@ -235,6 +235,7 @@ impl Cluster {
             all.changed.extend(report.changed);
             all.disabled.extend(report.disabled);
             all.problems.extend(report.problems);
+            all.warnings.extend(report.warnings);
         }
         Ok(all)
     }

@@ -9,6 +9,7 @@ use proto::accounts::{
     FindAccounts, Invite, KeyCreated, ListAccounts, ListDevices, PrepareCodes, RemoveDevice, login_slot,
 };
 use proto::audit::{AuditEvent, BreakGlass, ListAuditEvents};
+use proto::directory::PeopleQuery;
 use proto::groups::{
     ChangeGroup, GroupChange, GroupChanged, GroupInfo, GroupMember, ListGroups, ListMembers, group_slot,
 };
@@ -43,9 +44,18 @@ impl Cluster {
         self.change(login_slot(login), &question).await
     }
 
-    /// Creates an account with a home. Administrators only.
+    /// Creates an account with a home. Those with the same address count as alike. Administrators only.
     pub async fn create_account(&self, new: CreateAccount) -> Result<AccountCreated> {
-        self.change(login_slot(&new.login), &new).await
+        let mut created = self.change(login_slot(&new.login), &new).await?;
+        if !new.email.is_empty() {
+            // The password must be returned in any case.
+            let holders = self.find_people(None, PeopleQuery::Address(new.email)).await.unwrap_or_default();
+            created.alike.retain(|login| holders.iter().all(|card| card.login != *login));
+            created
+                .alike
+                .extend(holders.into_iter().map(|card| card.login).filter(|login| *login != new.login));
+        }
+        Ok(created)
     }
 
     /// Creates an account invited by `by` and returns its initial password. Nodes only.

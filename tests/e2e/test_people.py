@@ -32,6 +32,8 @@ def test_accounts_sign_in_and_out(cluster, admin):
     assert account, "accounts are created"
     assert cluster.create_account("bob"), "a second account is created"
     assert "looks like bob" in admin.attempt("admin", "user", "create", "b0b"), "a lookalike name is reported"
+    admin("admin", "user", "create", "cat", "--email", "cat@example.org")
+    assert "looks like cat" in admin.attempt("admin", "user", "create", "dog", "--email", "Cat@example.org")
     assert "never given twice" in admin.refusal("admin", "user", "create", "ann"), "a name cannot be reused"
     assert (ann := cluster.sign_in("ann")), "ann signs in"
     assert (bob := cluster.sign_in("bob")), "and so does bob"

@@ -44,12 +44,13 @@ impl Cluster {
     /// `Conflict`, with nothing changed, for a mass removal. An entry that is refused does not stop the others, and neither
     /// does a failure: the next plan has what is left.
     pub async fn apply_roster(&self, plan: RosterPlan) -> Result<RosterReport> {
-        let RosterPlan { feed, tenant, removal_count, people, groups, mut principals, problems } = plan;
+        let RosterPlan { feed, tenant, removal_count, people, groups, mut principals, problems, warnings } =
+            plan;
         if removal_count > 0 {
             let counted = self.provision(tenant, RosterStep::CountRemovals(removal_count)).await?;
             counted.results.into_iter().collect::<Result<()>>()?;
         }
-        let mut report = RosterReport { problems, ..RosterReport::default() };
+        let mut report = RosterReport { problems, warnings, ..RosterReport::default() };
         let width = if feed == DirectoryFeed::List { LIST_IN_FLIGHT_MAX } else { ROSTER_IN_FLIGHT_MAX };
         // Those who leave or are renamed give up their names first.
         let (new, old): (Vec<_>, Vec<_>) = people.into_iter().partition(|step| step.entry.is_new);

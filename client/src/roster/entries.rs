@@ -110,6 +110,8 @@ pub struct RosterReport {
     pub groups: Vec<GroupName>,
     /// Why entries were left out. Each names its own.
     pub problems: Vec<Error>,
+    /// What was done as it was asked for, but may be a mistake.
+    pub warnings: Vec<String>,
 }
 
 impl RosterReport {

@@ -10,6 +10,7 @@ use proto::roster::{
 use types::limits::LABEL_SIZE_MAX;
 use types::{Error, GroupName, Login, Principal, Result, TenantId};
 
+use super::addresses::doubtful_addresses;
 use super::entries::{KnownRoster, Roster, RosterGroup, RosterPerson, RosterReport, RosterScope, check};
 use crate::limits::{MASS_MEMBER_COUNT_MIN, MASS_PEOPLE_COUNT_MIN, ROSTER_ENTRY_COUNT_MAX};
 
@@ -28,6 +29,7 @@ pub struct RosterPlan {
     /// Whom the directory's ids stand for, as far as they exist.
     pub(super) principals: BTreeMap<String, Principal>,
     pub(super) problems: Vec<Error>,
+    pub(super) warnings: Vec<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -65,10 +67,12 @@ impl RosterPlan {
                 "the id {id:?} does not stand for exactly one entry, so nothing was changed"
             )));
         }
-        let (feed, tenant, (people, groups, principals, problems)) =
+        let (feed, tenant, (people, groups, principals, problems, warnings)) =
             (roster.feed, roster.tenant, Default::default());
-        let mut plan = Self { feed, tenant, removal_count: 0, people, groups, principals, problems };
+        let mut plan =
+            Self { feed, tenant, removal_count: 0, people, groups, principals, problems, warnings };
         let enabled = plan.add_people(roster, known);
+        plan.warnings = doubtful_addresses(&plan.people, known);
         let (members, removed) = plan.add_groups(roster, known);
         let disabled = plan.people.iter().filter(|step| step.disables).count();
         let is_mass = (disabled >= MASS_PEOPLE_COUNT_MIN && disabled * 2 > enabled)
@@ -89,6 +93,7 @@ impl RosterPlan {
             disabled: logins(|step| step.disables),
             groups: self.groups.iter().map(|step| step.entry.group.clone()).collect(),
             problems: self.problems.clone(),
+            warnings: self.warnings.clone(),
         }
     }
 
@@ -200,10 +205,13 @@ impl RosterPlan {
             ))),
             (_, source) if self.feed == DirectoryFeed::List && is_namesake(holder, person) => {
                 Err(Error::exists(format!(
-                    "{login} {}, and has the address {}: if it is the same person, give the account the new address first, and \
+                    "{login} {}, and has {}: if it is the same person, give the account the new address first, and \
                  otherwise choose another name",
                     if source.is_some() { "has left" } else { "has another name" },
-                    holder.info.email
+                    match holder.info.email.as_str() {
+                        "" => "no address".to_owned(),
+                        address => format!("the address {address}"),
+                    }
                 )))
             }
             _ if is_free && holder.may_be_adopted(self.feed, &person.email) => Ok(Some(holder)),
@@ -359,7 +367,7 @@ fn is_namesake(record: &PersonRecord, person: &RosterPerson) -> bool {
         |own: &str, listed: &str| !own.is_empty() && !listed.is_empty() && folded(own) != folded(listed);
     match &record.profile.source {
         Some(source) => source.is_gone && !has_address(record, person),
-        None => is_other(&record.info.email, &person.email) && is_other(&record.info.name, &person.name),
+        None => !has_address(record, person) && is_other(&record.info.name, &person.name),
     }
 }
 

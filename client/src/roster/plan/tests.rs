@@ -176,6 +176,29 @@ fn a_list_tells_somebody_who_returns_from_their_namesake() {
 }
 
 #[test]
+fn an_address_that_could_be_a_mistake_is_named() {
+    let plan = |name: &str, accounts: &[(&str, &str, &str)]| {
+        let mut list = Roster { feed: DirectoryFeed::List, ..directory("1=ann") };
+        list.people[0].name = name.to_owned();
+        let record = |&(login, name, email): &(&str, &str, &str)| {
+            let mut record = account(Login::parse(login).unwrap(), email);
+            record.info.name = name.to_owned();
+            record
+        };
+        let known = KnownRoster { people: accounts.iter().map(record).collect(), ..Default::default() };
+        let RosterReport { problems, warnings, .. } = RosterPlan::new(&list, &known).unwrap().preview();
+        Vec::from_iter(problems.iter().map(|e| e.message().to_owned()).chain(warnings)).join("; ")
+    };
+    assert_eq!(plan("Ann", &[("bob", "", "")]), "");
+    assert_eq!(plan("Ann", &[("ann", "A. Lee", "1@X.org")]), "");
+    assert!(plan("Ann", &[("bob", "", "1@X.org")]).starts_with("1: bob has the address 1@x.org too"));
+    assert!(
+        plan("Ann", &[("ann", "", "")]).starts_with("1: the existing account ann gets the address 1@x.org")
+    );
+    assert!(plan("Ann Smith", &[("ann", "Ann Lee", "")]).contains("has another name, and has no address"));
+}
+
+#[test]
 fn a_leaver_whom_an_administrator_enables_is_disabled_again() {
     for after in ["1=ann! 2=bob", "2=bob"] {
         let mut known = cluster("1=ann 2=bob");

@@ -239,7 +239,10 @@ async fn create(session: &Session, new: CreateAccount, out: Option<PathBuf>) -> 
     });
     let mut outcome = Outcome::ok(text, json);
     if !alike.is_empty() {
-        outcome.warnings.push(format!("{login} looks like {}: users may confuse them", alike.join(", ")));
+        outcome.warnings.push(format!(
+            "{login} looks like {}, by name or address: users may confuse them",
+            alike.join(", ")
+        ));
     }
     Ok(outcome)
 }

@@ -58,7 +58,7 @@ pub async fn import(session: &Session, request: ImportRequest) -> exit::Result<O
     let failures = Vec::from_iter(report.problems.iter().map(|e| e.message().to_owned()));
     let json = json!({ "created": Vec::from_iter(created), "changed": changed, "disabled": disabled, "failures": failures });
     let mut outcome = Outcome::ok(lines.join("\n"), json);
-    outcome.warnings = failures;
+    outcome.warnings = [failures, report.warnings].concat();
     match report.problems.iter().find(|e| e.is_transient()) {
         Some(e) => {
             outcome.warnings.push("run the import again; existing accounts are kept".to_owned());

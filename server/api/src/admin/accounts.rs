@@ -171,7 +171,7 @@ pub struct NewAccount {
     /// A URL for choosing a password. Until it is used, anyone who has it can sign in as this user.
     #[schema(required = true)]
     url: Option<String>,
-    /// Existing accounts with confusable names.
+    /// Existing accounts with confusable names, or with the same address.
     alike: Vec<String>,
 }
 

@@ -51,6 +51,8 @@ pub struct Imported {
     disabled: Vec<String>,
     /// The lines that were left out and the welcomes that were not sent, each with the reason.
     problems: Vec<String>,
+    /// What was done as the list says, but may be a mistake.
+    warnings: Vec<String>,
 }
 
 /// Creates and updates accounts from CSV with a header row, as `admin user import --update` does. If any line is invalid,
@@ -101,6 +103,7 @@ pub async fn import(
             changed: texts(report.changed),
             disabled: texts(report.disabled),
             problems,
+            warnings: report.warnings,
         }))
     });
     task.await.map_err(|_| Problem::new(Reason::Unavailable, "the import was interrupted: repeat it"))?

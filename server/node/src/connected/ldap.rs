@@ -70,6 +70,7 @@ impl Directory for OwnDirectory {
         }
         let mut problems =
             Vec::from_iter(report.problems.iter().chain(&flaws).map(|it| it.message().to_owned()));
+        problems.extend_from_slice(&report.warnings);
         if let Some(more) = problems.len().checked_sub(LDAP_PROBLEM_COUNT_MAX).filter(|more| *more > 0) {
             problems.truncate(LDAP_PROBLEM_COUNT_MAX);
             problems.push(format!("and {more} more"));

@@ -92,6 +92,7 @@ export default {
   'To create: {accounts}': 'Zu erstellen: {accounts}',
   'To update: {accounts}': 'Zu aktualisieren: {accounts}',
   'To disable and sign out: {accounts}': 'Zu deaktivieren und abzumelden: {accounts}',
+  'Check these first:': 'Das sollte zuerst geprüft werden:',
   'These will be left out:': 'Das wird ausgelassen:',
   'Importing… Keep this page open.': 'Der Import läuft … Lass diese Seite geöffnet.',
   Back: 'Zurück',

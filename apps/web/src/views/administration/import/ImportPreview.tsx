@@ -15,7 +15,7 @@ interface Props {
 
 /** What an import would do. */
 export function ImportPreview({ plan, isWelcoming, isBusy, error, onApply, onBack }: Props) {
-  const { created, changed, disabled, problems } = plan;
+  const { created, changed, disabled, problems, warnings } = plan;
   const count = ({ length }: readonly unknown[]) => ({ accounts: counted(length, 'account') });
   const isIdle = created.length + changed.length + disabled.length === 0;
   return (
@@ -32,6 +32,7 @@ export function ImportPreview({ plan, isWelcoming, isBusy, error, onApply, onBac
       <NameList title={t('To update: {accounts}', count(changed))} names={changed} />
       <NameList title={t('To disable and sign out: {accounts}', count(disabled))} names={disabled} />
       <NameList title={t('These will be left out:')} names={problems} />
+      <NameList title={t('Check these first:')} names={warnings} />
       {isBusy && <p role="status">{t('Importing… Keep this page open.')}</p>}
       <ProblemLine error={error} />
       <div className="dialog-footer">
