@@ -1,6 +1,8 @@
 //! The differences between what a directory says and what the cluster has. Pure, and linear in both, except that
 //! a new membership of a group is checked against the groups below it.
 
+mod addresses;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use proto::accounts::AccountState;
@@ -10,7 +12,7 @@ use proto::roster::{
 use types::limits::LABEL_SIZE_MAX;
 use types::{Error, GroupName, Login, Principal, Result, TenantId};
 
-use super::addresses::doubtful_addresses;
+use self::addresses::doubtful_addresses;
 use super::entries::{KnownRoster, Roster, RosterGroup, RosterPerson, RosterReport, RosterScope, check};
 use crate::limits::{MASS_MEMBER_COUNT_MIN, MASS_PEOPLE_COUNT_MIN, ROSTER_ENTRY_COUNT_MAX};
 
