@@ -44,7 +44,7 @@ use layout::FileLayout;
 pub(crate) use layout::ReadStep;
 
 pub use file::download_file;
-pub(crate) use hole::{is_zeros, write_sparse, write_whole};
+pub(crate) use hole::{is_zeros, write_piece};
 pub use partial::is_partial;
 pub use pieces::Pieces;
 pub use tree::Downloader;

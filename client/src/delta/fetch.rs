@@ -28,7 +28,7 @@ use super::outline::Outline;
 use super::pace::Pace;
 use super::reading::{count_present, is_blank, read_chunk, read_exact};
 use super::remote::RemoteContent;
-use crate::download::{Download, copy_all, is_zeros, write_sparse, write_whole};
+use crate::download::{Download, copy_all, is_zeros, write_piece};
 use crate::limits::{BASIS_EXCESS_SIZE_MAX, PATCH_SIZE_MIN};
 use crate::local::local;
 use crate::upload::{Cutter, unreadable};
@@ -58,7 +58,7 @@ pub(super) async fn fetch(
         return Box::pin(fetch_chunked(context, opened, basis, target, done)).await;
     };
     context.download_throttle.take(bytes.len()).await;
-    let write = move || write_whole(&*target, &bytes, 0).and_then(|()| set_len(&*target, bytes.len() as u64));
+    let write = move || target.write_at(&[&bytes], 0).and_then(|()| set_len(&*target, bytes.len() as u64));
     env::task::blocking(move || write().map_err(local)).await?;
     Ok(Outline::default())
 }
@@ -342,8 +342,5 @@ fn copy_locally(
 }
 
 fn write(target: &dyn File, bytes: &[u8], Position { offset, is_dirty }: Position) -> io::Result<()> {
-    let write = if is_dirty { write_whole } else { write_sparse };
-    write(target, bytes, offset)?;
-    target.start_writeback(offset..offset + bytes.len() as u64);
-    Ok(())
+    write_piece(target, bytes, offset, is_dirty)
 }

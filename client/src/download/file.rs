@@ -23,7 +23,7 @@ use types::{ChunkId, Error, Result, printable};
 use super::attributes::{Xattrs, set_attributes};
 use super::durable::{self, Written};
 use super::error::DownloadError;
-use super::hole::{write_sparse, write_whole};
+use super::hole::write_piece;
 use super::layout::ReadStep;
 use super::partial::Partial;
 use super::target::{check_destination, file_mode, modified};
@@ -138,7 +138,7 @@ impl Writer {
             let (bytes, target, at) =
                 (bytes.map_err(DownloadError::from_remote)?, partial.file().clone(), offset);
             offset += bytes.len() as u64;
-            self.submit(move |_| write_sparse(&*target, &bytes, at)).await?;
+            self.submit(move |_| write_piece(&*target, &bytes, at, false)).await?;
         }
         if offset != size {
             return Err(DownloadError::Entry(Error::corrupt(format!(
@@ -243,9 +243,7 @@ impl Writer {
                     None => download.perform(step).await.map_err(DownloadError::from_remote)?,
                 };
                 let file = partial.file().clone();
-                // A resumed file may hold garbage, so zeros must be written too.
-                let write = if is_resumed { write_whole } else { write_sparse };
-                self.submit(move |_| write(&*file, &bytes, offset)).await?;
+                self.submit(move |_| write_piece(&*file, &bytes, offset, is_resumed)).await?;
             }
         }
         progress.bytes_done.fetch_add(size as u64, Ordering::Relaxed);

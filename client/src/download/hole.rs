@@ -24,13 +24,16 @@ pub(crate) fn is_zeros(id: &ChunkId, size: usize) -> bool {
     CUT.get_or_init(|| sizes.map(|size| chunk::chunk_id(&vec![0; size])))[index] == *id
 }
 
-/// Writes all bytes, including zeros.
-pub(crate) fn write_whole(file: &dyn File, bytes: &[u8], offset: u64) -> io::Result<()> {
-    file.write_at(&[bytes], offset)
+/// Writes a part of a download, and starts it on its way to the disk, so that the final sync has little to wait for.
+/// Zeros are written too if the file `is_dirty`: it may hold other bytes there.
+pub(crate) fn write_piece(file: &dyn File, bytes: &[u8], offset: u64, is_dirty: bool) -> io::Result<()> {
+    if is_dirty { file.write_at(&[bytes], offset) } else { write_sparse(file, bytes, offset) }?;
+    file.start_writeback(offset..offset + bytes.len() as u64);
+    Ok(())
 }
 
 /// Writes to a file that is still empty from `offset` on, skipping long runs of zeros.
-pub(crate) fn write_sparse(file: &dyn File, bytes: &[u8], offset: u64) -> io::Result<()> {
+fn write_sparse(file: &dyn File, bytes: &[u8], offset: u64) -> io::Result<()> {
     data(bytes, offset).into_iter().try_for_each(|run| {
         let at = offset + run.start as u64;
         file.write_at(&[&bytes[run]], at)
