@@ -4,6 +4,7 @@
 //! Knows nothing of: request contents, routing, retries.
 
 mod attempt;
+mod bulk;
 mod dialer;
 mod distance;
 mod grpc;
@@ -22,14 +23,17 @@ use std::sync::{Arc, Mutex};
 use async_trait::async_trait;
 use env::Env;
 use env::time::{self, Duration};
-use proto::Capabilities;
+use proto::{Capabilities, Method};
 use tokio_rustls::TlsConnector;
 use types::{Error, NodeId, Result};
 
 use crate::frame::check_size;
-use crate::limits::SHARED_WAIT_BODY_SIZE_MAX;
+use crate::limits::{
+    SHARED_REQUEST_COUNT, SHARED_WAIT_BODY_SIZE_MAX, SHARED_WAIT_CHUNK_COUNT, SHARED_WAIT_REQUEST_COUNT,
+};
 use crate::quic::{End, transport_config};
 use crate::{ClientIdentity, Counters, Dial, LocalPort, Reply, Request, Target, Transport, Trust, tls};
+use bulk::Bulk;
 use dialer::Dialer;
 pub use distance::DELAYS_VARIABLE;
 use pool::Pool;
@@ -55,6 +59,7 @@ pub struct Client {
     config: ClientConfig,
     dialer: Arc<Dialer>,
     pools: Mutex<BTreeMap<Target, Arc<Pool>>>,
+    bulk: Mutex<BTreeMap<Target, Arc<Bulk>>>,
 }
 
 impl Client {
@@ -84,7 +89,11 @@ impl Client {
             roaming: None,
             local: None,
         };
-        Ok(Self { config, dialer: Arc::new(dialer), pools: Mutex::default() })
+        Ok(Self::with_dialer(config, dialer))
+    }
+
+    fn with_dialer(config: ClientConfig, dialer: Dialer) -> Self {
+        Self { config, dialer: Arc::new(dialer), pools: Mutex::default(), bulk: Mutex::default() }
     }
 
     /// Suits the client to a user's device. A QUIC target is then reached by the best path that works, idle connections
@@ -93,14 +102,14 @@ impl Client {
     pub fn roaming(self, roaming: Roaming) -> Self {
         let mut dialer = Dialer { roaming: Some(roaming), ..Dialer::clone(&self.dialer) };
         dialer.quic.transport_config(transport_config(End::Roaming, 0));
-        Self { config: self.config, dialer: Arc::new(dialer), pools: Mutex::default() }
+        Self::with_dialer(self.config, dialer)
     }
 
     /// Calls the node that this process is through `port`.
     #[must_use]
     pub fn with_local(self, port: LocalPort) -> Self {
         let dialer = Dialer { local: Some(port), ..Dialer::clone(&self.dialer) };
-        Self { config: self.config, dialer: Arc::new(dialer), pools: Mutex::default() }
+        Self::with_dialer(self.config, dialer)
     }
 
     /// A client without credentials that reaches the cluster in the same way.
@@ -125,9 +134,26 @@ impl Client {
         if self.dialer.roaming.is_none() || target.transport != Transport::Quic || !is_small {
             return None;
         }
+        let count = if Method::carries_chunk(request.method) {
+            SHARED_WAIT_CHUNK_COUNT
+        } else {
+            SHARED_WAIT_REQUEST_COUNT
+        };
         let pools = self.pools.lock().expect("lock poisoned");
         let waiting = pools.get(&Target { transport: Transport::Tcp, ..*target })?;
-        (waiting.has_room() && !pools.get(target).is_some_and(|own| own.is_open())).then(|| waiting.clone())
+        (waiting.has_room(count) && !pools.get(target).is_some_and(|own| own.is_open()))
+            .then(|| waiting.clone())
+    }
+
+    /// The connections for a device's chunks, if a request holds one and they are open.
+    fn bulk(&self, target: &Target, request: &Request) -> Option<Arc<Bulk>> {
+        let is_from_device = self.dialer.roaming.is_some() && target.transport == Transport::Quic;
+        if !is_from_device || !Method::carries_chunk(request.method) {
+            return None;
+        }
+        let new = || Arc::new(Bulk::new(*target, self.config.tcp_connections, self.dialer.clone()));
+        let bulk = self.bulk.lock().expect("lock poisoned").entry(*target).or_insert_with(new).clone();
+        bulk.is_ready(|| self.pool(target).is_local_bulk()).then_some(bulk)
     }
 
     fn pool(&self, target: &Target) -> Arc<Pool> {
@@ -136,9 +162,10 @@ impl Client {
             return pool.clone();
         }
         let connections = match target.transport {
-            Transport::Quic => self.config.quic_connections,
-            Transport::Tcp => self.config.tcp_connections,
-            Transport::Grpc => 1,
+            Transport::Quic => (self.config.quic_connections, SHARED_REQUEST_COUNT),
+            Transport::Tcp if self.dialer.roaming.is_some() => (1, 1),
+            Transport::Tcp => (self.config.tcp_connections, 1),
+            Transport::Grpc => (1, 1),
         };
         let pool = Arc::new(Pool::new(*target, connections, self.dialer.clone()));
         pools.insert(*target, pool.clone());
@@ -154,10 +181,13 @@ impl Dial for Client {
         let deadline = time::now() + timeout;
         distance::delay(target.address).await;
         let result = match check_size(request.header.len(), request.body.len()) {
-            Ok(()) => {
-                let pool = self.waiting_pool(target, &request).unwrap_or_else(|| self.pool(target));
-                pool.call(request, deadline).await
-            }
+            Ok(()) => match self.bulk(target, &request) {
+                Some(bulk) => Box::pin(bulk.call(request, deadline)).await,
+                None => {
+                    let pool = self.waiting_pool(target, &request).unwrap_or_else(|| self.pool(target));
+                    pool.call(request, deadline).await
+                }
+            },
             Err(e) => Err(e),
         };
         distance::delay(target.address).await;

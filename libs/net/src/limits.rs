@@ -106,9 +106,9 @@ pub const TUNNEL_MESSAGE_SIZE: usize = 16 * KIB;
 pub const TUNNEL_BUFFER_SIZE: usize = 64 * KIB;
 /// Number of announced tunnels that a node remembers. Each is needed only until its hello.
 pub const ANNOUNCED_TUNNEL_COUNT_MAX: usize = 1024;
-/// Number of requests that share a QUIC connection before the next is used, so that a long poll and a few calls need
+/// Number of requests that share a device's connection before the next is used, so that a long poll and a few calls need
 /// only one.
-pub const QUIC_SHARED_REQUEST_COUNT: usize = 4;
+pub const SHARED_REQUEST_COUNT: usize = 4;
 /// Retry delay after load shedding. By then some requests have finished, unless the node is overloaded.
 pub const REQUEST_RETRY_MS: u32 = 50;
 /// QUIC resends a lost first packet after three times this value. The default would use up the connect
@@ -172,8 +172,17 @@ pub const TIGHT_READ_COUNT_MAX: usize = 2;
 pub const DEVICE_QUEUE_COUNT_MAX: usize = 8;
 /// A device's calls share the TCP connection on which it waits, up to this many. Further ones open their own.
 pub const SHARED_WAIT_REQUEST_COUNT: usize = 32;
+/// The same for calls that fetch chunks. A large download needs QUIC, which copes with a long and lossy link.
+pub const SHARED_WAIT_CHUNK_COUNT: usize = 9;
 /// The largest body that does so. A lost packet on TCP holds up everything behind it.
 pub const SHARED_WAIT_BODY_SIZE_MAX: usize = 16 * KIB;
+
+/// A node whose shortest round trip is no longer than this is on the local network, where a lost packet costs TCP little.
+pub const LOCAL_ROUND_TRIP_MAX: Duration = Duration::from_millis(1);
+/// Chunks go to such a node by TCP once QUIC has carried this many bytes, so that a small transfer needs no handshake.
+pub const BULK_SIZE_MIN: u64 = 4 * MIB as u64;
+/// How long that connection may take to open.
+pub const BULK_OPEN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Fewer devices than this are served at once: any node gets through their work before it times out.
 pub const CROWD_COUNT_MIN: usize = 64;

@@ -439,6 +439,13 @@ impl Method {
             .iter()
             .any(|poll| *poll as u16 == number)
     }
+
+    /// Whether a device's request or its answer usually holds a whole chunk.
+    pub fn carries_chunk(number: u16) -> bool {
+        [Self::PutChunk, Self::PutLocal, Self::GetChunk, Self::GetDelta, Self::GetEdgeChunk]
+            .iter()
+            .any(|method| *method as u16 == number)
+    }
 }
 
 #[cfg(test)]

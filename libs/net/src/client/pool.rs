@@ -13,9 +13,7 @@ use types::{Error, Result};
 use super::dialer::Dialer;
 use super::link::Link;
 use super::roaming::Roaming;
-use crate::limits::{
-    QUIC_REDIAL_PAUSE, QUIC_SHARED_REQUEST_COUNT, QUICK_REDIAL_COUNT, SHARED_WAIT_REQUEST_COUNT,
-};
+use crate::limits::{QUIC_REDIAL_PAUSE, QUICK_REDIAL_COUNT};
 use crate::{Reply, Request, Target, Transport};
 
 /// A connection that is open or opening. All waiters share the result.
@@ -25,6 +23,8 @@ pub(super) struct Pool {
     target: Target,
     dialer: Arc<Dialer>,
     slots: Vec<PoolSlot>,
+    /// How many calls a connection carries before the next one is used.
+    share: usize,
 }
 
 #[derive(Default)]
@@ -52,18 +52,14 @@ impl Redials {
 }
 
 impl Pool {
-    pub(super) fn new(target: Target, connections: usize, dialer: Arc<Dialer>) -> Self {
-        Self { target, dialer, slots: std::iter::repeat_with(PoolSlot::default).take(connections).collect() }
+    pub(super) fn new(target: Target, (connections, share): (usize, usize), dialer: Arc<Dialer>) -> Self {
+        let slots = std::iter::repeat_with(PoolSlot::default).take(connections).collect();
+        Self { target, dialer, slots, share }
     }
 
     /// Calls over the least busy connection. A request that was provably not sent is tried once more, over a new one.
     pub(super) async fn call(&self, request: Request, mut deadline: Instant) -> Result<Reply> {
-        let share = match (self.target.transport, &self.dialer.roaming) {
-            (Transport::Quic, _) => QUIC_SHARED_REQUEST_COUNT,
-            (_, Some(_)) => usize::MAX,
-            (_, None) => 1,
-        };
-        let load = |slot: &&PoolSlot| slot.in_flight.load(Relaxed) / share;
+        let load = |slot: &&PoolSlot| slot.in_flight.load(Relaxed) / self.share;
         let slot = self.slots.iter().min_by_key(load).expect("a pool has a connection");
         slot.in_flight.fetch_add(1, Relaxed);
         let _in_flight = InFlightGuard(slot);
@@ -104,14 +100,23 @@ impl Pool {
 
     /// Whether a call would need no new connection.
     pub(super) fn is_open(&self) -> bool {
-        let dialing = self.slots[0].dialing.lock().expect("lock poisoned");
-        let link = dialing.as_ref().and_then(|(dialing, _)| dialing.peek()?.as_ref().ok());
-        link.is_some_and(|link| link.is_usable())
+        self.is_first(Link::is_usable)
     }
 
-    /// Whether its connection is open, and carries so little that other calls may share it.
-    pub(super) fn has_room(&self) -> bool {
-        self.is_open() && self.slots[0].in_flight.load(Relaxed) < SHARED_WAIT_REQUEST_COUNT
+    /// See [`super::quic::QuicLink::is_local_bulk`].
+    pub(super) fn is_local_bulk(&self) -> bool {
+        self.is_first(|link| matches!(link, Link::Quic(link) if link.is_alive() && link.is_local_bulk()))
+    }
+
+    /// Whether its connection is open, and carries fewer calls than this.
+    pub(super) fn has_room(&self, count: usize) -> bool {
+        self.is_open() && self.slots[0].in_flight.load(Relaxed) < count
+    }
+
+    /// Whether the first connection has opened and passes a test.
+    fn is_first(&self, test: impl FnOnce(&Link) -> bool) -> bool {
+        let dialing = self.slots[0].dialing.lock().expect("lock poisoned");
+        dialing.as_ref().and_then(|(dialing, _)| dialing.peek()?.as_ref().ok()).is_some_and(|link| test(link))
     }
 
     async fn link(&self, slot: &PoolSlot, deadline: Instant) -> Result<Arc<Link>> {

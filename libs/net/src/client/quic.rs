@@ -17,6 +17,7 @@ use super::roaming::{NetworkPath, Roaming};
 use super::unreachable_watcher::UnreachableWatcher;
 use super::usage::Usage;
 use crate::frame::{Frame, Hello};
+use crate::limits::{BULK_SIZE_MIN, LOCAL_ROUND_TRIP_MAX};
 use crate::pki::NODE_DNS_NAME;
 use crate::quic::{ABANDONED, End, GONE, UNUSED, read_frame, transport_config, write_frame};
 use crate::{Counters, Request, explain, hello, quic};
@@ -106,6 +107,12 @@ impl QuicLink {
 
     pub(super) fn is_alive(&self) -> bool {
         self.connection.close_reason().is_none()
+    }
+
+    /// Whether it has carried much, to a node on the local network.
+    pub(super) fn is_local_bulk(&self) -> bool {
+        let stats = self.connection.stats();
+        stats.path.min_rtt <= LOCAL_ROUND_TRIP_MAX && stats.udp_rx.bytes + stats.udp_tx.bytes >= BULK_SIZE_MIN
     }
 
     fn end_reason(&self) -> Option<Error> {
