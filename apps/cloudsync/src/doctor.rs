@@ -3,6 +3,7 @@
 //! Owns: the checks and their suggested fixes.
 //! Knows nothing of: applying fixes; it is read-only.
 
+mod kernels;
 mod policies;
 #[cfg(test)]
 mod tests;
@@ -42,7 +43,7 @@ pub async fn doctor(env: &Env, options: &SessionOptions, config: Option<&Path>) 
 /// Runs all checks in display order.
 pub async fn run_checks(env: &Env, options: &SessionOptions, config: Option<&Path>) -> Vec<Finding> {
     let now = env.clock.wall();
-    let mut findings = vec![descriptors(env::process::descriptor_limits().ok())];
+    let mut findings = vec![descriptors(env::process::descriptor_limits().ok()), kernels::check()];
     let session = Session::open(env, options, true).await;
     let own = session.as_ref().ok().and_then(|session| session.credentials.credentials().ok());
     findings.extend(own.map(|own| match expiry_warning(&own, now) {
