@@ -18,6 +18,7 @@ import distance
 import drive
 import files
 import find
+import large_file
 import many_files
 import office
 import recovery
@@ -35,6 +36,7 @@ from measuring import install, require_postgres
 
 DRIVERS = {
     "files": files.run,
+    "large-file": large_file.run,
     "sync": sync.run,
     "sync-scale": sync.run_at_scale,
     "sync-rescan": sync.run_rescan,

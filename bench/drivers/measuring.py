@@ -97,7 +97,8 @@ def memory_bytes(process: Process | int, field: str) -> int:
     return int(Path(f"/proc/{pid}/status").read_text().split(f"{field}:")[1].split()[0]) * 1024
 
 
-def running_seconds(process: Process) -> float:
+def running_seconds(process: Process | int) -> float:
     """CPU time of all threads, also of those that have ended, in finer steps than /proc has."""
     # This is how the C library's clock_getcpuclockid names another process's clock.
-    return time.clock_gettime((~process.pid << 3) | 2)
+    pid = process if isinstance(process, int) else process.pid
+    return time.clock_gettime((~pid << 3) | 2)
