@@ -77,8 +77,9 @@ def run() -> None:
         with scratch() as sandbox, ExitStack() as stack:
             systems = {build: stack.enter_context(start(program, count)) for build, program in programs.items()}
             costs = compare(sandbox, systems)
-        medians = {row: [statistics.median(column) for column in zip(*runs, strict=True)] for row, runs in costs.items()}
-        print(f"| Nodes: {count} | Seconds | Times the copy | Client, core-s/GB | Nodes, core-s/GB |\n|---|--:|--:|--:|--:|")
+        medians = {row: [statistics.median(each) for each in zip(*runs, strict=True)] for row, runs in costs.items()}
+        print(f"| Nodes: {count} | Seconds | Times the copy | Client, core-s/GB | Nodes, core-s/GB |")
+        print("|---|--:|--:|--:|--:|")
         for row, (seconds, client, nodes) in sorted(medians.items()):
             ratio = seconds / medians["cp and sync"][0]
             print(f"| {row} | {seconds:.2f} | {ratio:.2f} | {client:.2f} | {nodes:.2f} |", flush=True)

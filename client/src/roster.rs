@@ -3,9 +3,11 @@
 //! Owns: reading what the cluster has, and applying a plan. SCIM, LDAP and the account list all come through here.
 //! Knows nothing of: how a directory is read.
 
+mod addresses;
 mod apply;
 mod entries;
 mod plan;
+mod steps;
 mod table;
 
 pub use entries::{KnownRoster, Roster, RosterGroup, RosterPerson, RosterReport, RosterScope};

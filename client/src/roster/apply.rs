@@ -9,7 +9,8 @@ use types::limits::ACCESS_CHANGE_COUNT_MAX;
 use types::{Error, ErrorKind, Login, Principal, Result, TenantId};
 
 use super::entries::{KnownRoster, Roster, RosterReport};
-use super::plan::{GroupStep, LIST_ID_MARK, PersonStep, RosterPlan};
+use super::plan::{LIST_ID_MARK, RosterPlan};
+use super::steps::{GroupStep, PersonStep};
 use crate::cluster::Cluster;
 use crate::limits::{DERIVED_NAME_TRY_COUNT_MAX, LIST_IN_FLIGHT_MAX, ROSTER_IN_FLIGHT_MAX};
 

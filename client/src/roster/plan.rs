@@ -1,8 +1,6 @@
 //! The differences between what a directory says and what the cluster has. Pure, and linear in both, except that
 //! a new membership of a group is checked against the groups below it.
 
-mod addresses;
-
 use std::collections::{BTreeMap, BTreeSet};
 
 use proto::accounts::AccountState;
@@ -12,8 +10,9 @@ use proto::roster::{
 use types::limits::LABEL_SIZE_MAX;
 use types::{Error, GroupName, Login, Principal, Result, TenantId};
 
-use self::addresses::doubtful_addresses;
+use super::addresses::doubtful_addresses;
 use super::entries::{KnownRoster, Roster, RosterGroup, RosterPerson, RosterReport, RosterScope, check};
+use super::steps::{GroupStep, PersonStep};
 use crate::limits::{MASS_MEMBER_COUNT_MIN, MASS_PEOPLE_COUNT_MIN, ROSTER_ENTRY_COUNT_MAX};
 
 /// In an account list, a person's id is their first user name, this mark, and a random part that no namesake has.
@@ -32,23 +31,6 @@ pub struct RosterPlan {
     pub(super) principals: BTreeMap<String, Principal>,
     pub(super) problems: Vec<Error>,
     pub(super) warnings: Vec<String>,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct PersonStep {
-    pub entry: PersonEntry,
-    pub place: String,
-    pub disables: bool,
-    /// It only notes what an account list says of the account.
-    pub is_silent: bool,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct GroupStep {
-    pub id: String,
-    pub entry: GroupEntry,
-    /// The ids of new members, who may not exist yet.
-    pub add: Vec<String>,
 }
 
 impl RosterPlan {

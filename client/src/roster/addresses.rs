@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use proto::accounts::AccountState;
 use proto::roster::DirectoryFeed;
 
-use super::PersonStep;
-use crate::roster::KnownRoster;
+use super::entries::KnownRoster;
+use super::steps::PersonStep;
 
 /// One line for each step that gives an address twice, or gives one to an account that was made by hand.
 pub(super) fn doubtful_addresses(steps: &[PersonStep], known: &KnownRoster) -> Vec<String> {
