@@ -1,6 +1,7 @@
 # Three nodes on this machine, each with six directories as disks:
 #
 #   make deb && docker compose -f deploy/compose.yaml up --build
+#   docker compose -f deploy/compose.yaml logs node1 | grep 'Sign in'    # then open http://localhost:7490
 #   docker compose -f deploy/compose.yaml exec node1 cloudsync admin cluster status
 #
 # The addresses are fixed so that nodes find each other after a full restart.
@@ -23,6 +24,8 @@ services:
   node1:
     <<: *node
     hostname: node1
+    # The web app and S3, in plain HTTP and so only for this machine.
+    ports: ["127.0.0.1:7490:7490", "127.0.0.1:7480:7480"]
     volumes: ["data1:/var/lib/cloudsync", "join:/join:ro"]
     networks: { cluster: { ipv4_address: 172.30.74.11 } }
 

@@ -29,6 +29,7 @@ put deploy/debian/cloudsync.service usr/lib/systemd/system/cloudsync.service
 put deploy/debian/cloudsync-sync.service usr/lib/systemd/user/cloudsync-sync.service
 put deploy/debian/node.toml etc/cloudsync/node.toml
 put deploy/container/start.sh usr/lib/cloudsync/start-container 0755
+put deploy/container/found.sh usr/lib/cloudsync/found-cluster 0755
 put deploy/debian/lintian-overrides usr/share/lintian/overrides/cloudsync
 put deploy/debian/copyright usr/share/doc/cloudsync/copyright
 find ./*.md docs bench/README.md client/examples deploy/{grafana,prometheus} -type f | while read -r page; do

@@ -5,7 +5,7 @@ cd "$(dirname "$0")/.." || exit
 
 code=0
 run() { tools/python.sh "$@" || code=1; }
-mapfile -t shell < <(find tools bench tests -name '*.sh')
+mapfile -t shell < <(find tools bench tests deploy/container -name '*.sh')
 mapfile -t typed < <(find tools bench chaos tests -name '*.py' -not -name 'test_*')
 
 run ruff format --check --quiet --no-cache

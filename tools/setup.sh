@@ -22,7 +22,7 @@ if [ "${1:-}" = acceptance ]; then
     done
 fi
 if [ "${1:-}" = slow ] || [ "${1:-}" = acceptance ]; then
-    for pair in bindfs:bindfs cadaver:cadaver git:git lowriter:libreoffice-writer mkfs.exfat:exfatprogs mkfs.ext4:e2fsprogs \
+    for pair in bindfs:bindfs cadaver:cadaver git:git jq:jq lowriter:libreoffice-writer mkfs.exfat:exfatprogs mkfs.ext4:e2fsprogs \
         mkfs.xfs:xfsprogs mount.exfat-fuse:exfat-fuse nft:nftables ntfs-3g:ntfs-3g qemu-aarch64:qemu-user strace:strace \
         localc:libreoffice-calc loimpress:libreoffice-impress mount.davfs:davfs2 nextcloudcmd:nextcloud-desktop-cmd \
         dbus-daemon:dbus-daemon dbus-monitor:dbus-bin gdbus:libglib2.0-bin sqlite3:sqlite3 tinyproxy:tinyproxy-bin vim:vim \

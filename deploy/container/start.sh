@@ -1,14 +1,15 @@
 #!/bin/sh
-# Runs the container's node, initialising it first if necessary. The host named by FIRST_HOST creates the cluster, and
-# other hosts join once TOKEN_FILE contains a token.
-#
-# All other settings come from the node's configuration and variables, such as CLOUDSYNC_ZONE.
+# Runs the container's node, initialising it first if necessary (docs/operations/containers.md).
 set -eu
 
 config=${CONFIG:-/etc/cloudsync/node.toml}
 data=${CLOUDSYNC_DATA:-/var/lib/cloudsync}
 token=${TOKEN_FILE:-/join/token}
+join=$(dirname "$token")
 host=$(hostname)
+
+# A container that is told of no other is a cluster by itself.
+[ -n "${FIRST_HOST:-}${TOKEN_FILE:-}" ] || [ -e "$join" ] || FIRST_HOST=$host
 
 # A container's address changes on every start, so advertise the current one.
 if [ -z "${CLOUDSYNC_ADVERTISE:-}" ]; then
@@ -23,19 +24,25 @@ trap '[ -z "$child" ] || kill "$child" 2>/dev/null; exit 0' TERM INT
 run() {
     "$@" &
     child=$!
-    wait "$child"
+    wait "$child" && code=0 || code=$?
     child=
+    return "$code"
 }
 
 until [ -e "$data/identity" ]; do
     if [ -s "$token" ]; then
-        # The first host also joins if its volume was lost but the cluster survives.
-        run cloudsync join --config "$config" --token "$(cat "$token")"
-    elif [ "$host" = "${FIRST_HOST:-}" ]; then
+        # The first host also joins if its volume was lost but the cluster survives. A token may have been used up
+        # by another node, or may have expired, until a new one replaces it.
+        run cloudsync join --config "$config" --token "$(cat "$token")" || run sleep 10
+    elif [ "$host" = "${FIRST_HOST:-}" ] && [ ! -e "$join/founded" ]; then
         run cloudsync init --config "$config"
+        touch "$data/first-account-due"
     else
         echo "waiting for a join token in $token"
         run sleep 2
     fi
 done
+if [ -e "$data/admin.cred" ] && { [ -e "$data/first-account-due" ] || [ -n "${CLUSTER_SECRET:-}" ]; }; then
+    CLOUDSYNC_CREDENTIALS=$data/admin.cred "$(dirname "$0")/found-cluster" "$data" "$join" $$ &
+fi
 exec cloudsync node --config "$config"

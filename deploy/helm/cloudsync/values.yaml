@@ -6,6 +6,10 @@ image:
 
 # Number of nodes. A cluster of three survives the loss of one.
 replicas: 3
+# `required` puts each node on a machine of its own. With `preferred`, one machine's loss may take several nodes.
+antiAffinity: required
+# The first administrator of the web app.
+firstLogin: me
 # Used when the cluster is created; `cloudsync admin cluster grow` widens it later.
 profile: "4+2"
 
@@ -18,6 +22,19 @@ disks:
   size: 100Gi
   storageClass: ""
 
+# There is an Ingress, with HTTPS, if either host is set.
+ingress:
+  host: ""  # the web app and WebDAV, such as files.example.org
+  s3Host: ""
+  className: ""
+  tlsSecret: ""  # the release's name with -tls
+  annotations: {}
+  # The controller's addresses, from which visitors' addresses are accepted.
+  proxies: []
+
+# Settings that name a file, each with the secret that holds it:
+#   CLOUDSYNC_MAIL__PASSWORD_FILE: { name: mail, key: password }
+secretFiles: {}
 # Extra environment variables, such as CLOUDSYNC_META__DOWN_OUT: "300".
 env: {}
 resources:

@@ -10,6 +10,8 @@ spec:
     - { name: native, port: 7400, protocol: TCP }
     - { name: native-udp, port: 7400, protocol: UDP }
     - { name: control, port: 7401, protocol: TCP }
+    - { name: s3, port: 7480, protocol: TCP }
+    - { name: web, port: 7490, protocol: TCP }
 {{- range $number := until (int .Values.replicas) }}
 ---
 apiVersion: v1

@@ -16,6 +16,8 @@ spec:
     metadata:
       labels: {{- include "cloudsync.labels" . | nindent 8 }}
     spec:
+      serviceAccountName: {{ .Release.Name }}
+      enableServiceLinks: false
       terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true
@@ -26,12 +28,21 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       affinity:
         podAntiAffinity:
+          {{- if eq .Values.antiAffinity "required" }}
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {{- include "cloudsync.labels" . | nindent 18 }}
+          {{- else if eq .Values.antiAffinity "preferred" }}
           preferredDuringSchedulingIgnoredDuringExecution:
             - weight: 100
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels: {{- include "cloudsync.labels" . | nindent 20 }}
+          {{- else }}
+          {{- fail "antiAffinity is either required or preferred" }}
+          {{- end }}
       {{- with .Values.nodeSelector }}
       nodeSelector: {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -57,6 +68,20 @@ spec:
             - { name: CLOUDSYNC_DISKS, value: "{{ range $number := until (int .Values.disks.count) }}/disks/{{ $number }}/disk,{{ end }}" }
             - { name: CLOUDSYNC_CLUSTER__PROFILE, value: {{ .Values.profile | quote }} }
             - { name: FIRST_HOST, value: "{{ .Release.Name }}-0" }
+            - { name: FIRST_LOGIN, value: {{ .Values.firstLogin | quote }} }
+            - { name: CLUSTER_SECRET, value: "{{ .Release.Name }}-cluster" }
+            {{- with .Values.ingress }}
+            {{- if and .host (not $.Values.env.CLOUDSYNC_WEB__ADDRESS) }}
+            - { name: CLOUDSYNC_WEB__ADDRESS, value: "https://{{ .host }}" }
+            {{- end }}
+            {{- with .proxies }}
+            - { name: CLOUDSYNC_WEB__PROXIES, value: {{ join "," . | quote }} }
+            - { name: CLOUDSYNC_S3__PROXIES, value: {{ join "," . | quote }} }
+            {{- end }}
+            {{- end }}
+            {{- range $name, $_ := .Values.secretFiles }}
+            - { name: {{ $name }}, value: /secrets/{{ $name }} }
+            {{- end }}
             {{- range $name, $value := .Values.env }}
             - { name: {{ $name }}, value: {{ $value | quote }} }
             {{- end }}
@@ -65,6 +90,8 @@ spec:
             - { name: native-udp, containerPort: 7400, protocol: UDP }
             - { name: control, containerPort: 7401 }
             - { name: admin, containerPort: 7402 }
+            - { name: s3, containerPort: 7480 }
+            - { name: web, containerPort: 7490 }
           # A node that waits for its token serves no health endpoints yet.
           startupProbe:
             httpGet: { path: /healthz, port: admin }
@@ -81,12 +108,34 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /var/lib/cloudsync }
             - { name: join, mountPath: /join, readOnly: true }
+            - { name: tmp, mountPath: /tmp }
+            {{- if .Values.secretFiles }}
+            - { name: secrets, mountPath: /secrets, readOnly: true }
+            {{- end }}
             {{- range $number := until (int .Values.disks.count) }}
             - { name: disk{{ $number }}, mountPath: /disks/{{ $number }} }
             {{- end }}
       volumes:
         - name: join
-          secret: { secretName: {{ .Release.Name }}-join, optional: true }
+          projected:
+            sources:
+              - configMap: { name: {{ .Release.Name }}-cluster }
+              - secret:
+                  name: {{ .Release.Name }}-cluster
+                  optional: true
+                  items: [{ key: founded, path: founded }, { key: token, path: token }]
+        - { name: tmp, emptyDir: {} }
+        {{- with .Values.secretFiles }}
+        - name: secrets
+          projected:
+            defaultMode: 0440
+            sources:
+              {{- range $name, $secret := . }}
+              - secret:
+                  name: {{ required "each of secretFiles needs a name" $secret.name | quote }}
+                  items: [{ key: {{ required "each of secretFiles needs a key" $secret.key | quote }}, path: {{ $name }} }]
+              {{- end }}
+        {{- end }}
   volumeClaimTemplates:
     - metadata: { name: data }
       spec: {{- include "cloudsync.claim" .Values.data | nindent 8 }}
