@@ -33,9 +33,9 @@ until [ -e "$data/identity" ]; do
     if [ -s "$token" ]; then
         # The first host also joins if its volume was lost but the cluster survives. A token may have been used up
         # by another node, or may have expired, until a new one replaces it.
-        run cloudsync join --config "$config" --token "$(cat "$token")" || run sleep 10
+        run cloudsync join --config "$config" --token "$(cat "$token")" >/dev/null || run sleep 10
     elif [ "$host" = "${FIRST_HOST:-}" ] && [ ! -e "$join/founded" ]; then
-        run cloudsync init --config "$config"
+        run cloudsync init --config "$config" >/dev/null
         touch "$data/first-account-due"
     else
         echo "waiting for a join token in $token"
