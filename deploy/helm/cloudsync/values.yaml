@@ -29,7 +29,7 @@ ingress:
   className: ""
   tlsSecret: ""  # the release's name with -tls
   annotations: {}
-  # The controller's addresses, from which visitors' addresses are accepted.
+  # The controller's addresses or network, such as 10.244.0.0/16. Whoever is in it may name any visitor's address.
   proxies: []
 
 # Settings that name a file, each with the secret that holds it:

@@ -34,7 +34,7 @@ use crate::limits::{
 };
 use crate::server::bind_error;
 use crate::stall::StallGuard;
-use crate::{Counters, Slowdowns};
+use crate::{Counters, Slowdowns, Subnet};
 
 /// A response body.
 pub type HttpBody = UnsyncBoxBody<Bytes, Box<dyn std::error::Error + Send + Sync>>;
@@ -90,8 +90,8 @@ impl HttpPeer {
     /// The client behind trusted proxies: the last forwarded address that is not itself a trusted proxy.
     /// Headers from other peers are ignored.
     #[must_use]
-    pub fn behind(self, proxies: &[IpAddr], headers: &HeaderMap) -> Self {
-        let is_ours = |ip: IpAddr| proxies.contains(&ip.to_canonical());
+    pub fn behind(self, proxies: &[Subnet], headers: &HeaderMap) -> Self {
+        let is_ours = |ip: IpAddr| proxies.iter().any(|network| network.contains(ip));
         if !is_ours(self.address.ip()) {
             return self;
         }

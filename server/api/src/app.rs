@@ -1,6 +1,6 @@
 //! State shared by all requests: the cluster, sessions and change subscriptions.
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::sync::Arc;
 
 use client::{Cluster, Keeper};
@@ -64,7 +64,7 @@ pub struct Config {
     /// The public URL, such as `https://files.example.org`; `None` to derive it from each request.
     pub address: Option<String>,
     /// Trusted reverse proxies.
-    pub proxies: Vec<IpAddr>,
+    pub proxies: Vec<net::Subnet>,
     /// Allows any user to invite others.
     pub can_invite: bool,
     /// The origins whose pages may use WebDAV.

@@ -144,6 +144,6 @@ mod tests {
         assert_eq!(values, ["edge.example.org", "100-continue", "a=1; b=2"]);
         assert!(!head.headers.contains_key("connection"));
         let edge = HttpPeer { address: ([192, 0, 2, 9], 1).into(), ..client };
-        assert_eq!(edge.behind(&[edge.address.ip()], &head.headers), client);
+        assert_eq!(edge.behind(&[edge.address.ip().to_string().parse().unwrap()], &head.headers), client);
     }
 }

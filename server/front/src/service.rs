@@ -1,6 +1,5 @@
 //! The steps around every request, whatever its protocol.
 
-use std::net::IpAddr;
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -34,7 +33,7 @@ pub struct Front<P> {
     /// Answers the requests.
     pub protocol: P,
     /// Trusted reverse proxies.
-    pub proxies: Vec<IpAddr>,
+    pub proxies: Vec<net::Subnet>,
     /// Counts the responses.
     pub counters: Arc<HttpCounters>,
 }
@@ -55,10 +54,7 @@ impl<P: Protocol> HttpService for Front<P> {
         let id = P::REQUEST_ID.and_then(|name| response.headers().get(name)?.to_str().ok());
         let micros = time.as_micros() as u64;
         debug!(id, %method, path, status = status.as_u16(), from = %from.address, micros, "{} request", P::NAME);
-        if status == StatusCode::SERVICE_UNAVAILABLE {
-            response.headers_mut().entry(header::RETRY_AFTER).or_insert(HeaderValue::from_static("1"));
-            env::time::sleep_until(started + REFUSAL_TIME_MIN).await;
-        }
+        response = paced(response, started).await;
         let is_reusable = match unread.try_recv() {
             Err(_) => true,
             // A client waiting for 100 Continue gets the final response instead and sends no body.
@@ -71,6 +67,15 @@ impl<P: Protocol> HttpService for Front<P> {
         }
         Some(response)
     }
+}
+
+/// Holds a 503 back, and says when to return.
+async fn paced<B>(mut response: Response<B>, started: env::time::Instant) -> Response<B> {
+    if response.status() == StatusCode::SERVICE_UNAVAILABLE {
+        response.headers_mut().entry(header::RETRY_AFTER).or_insert(HeaderValue::from_static("1"));
+        env::time::sleep_until(started + REFUSAL_TIME_MIN).await;
+    }
+    response
 }
 
 /// Drains a small remainder and returns true. A large one is drained while the response is sent, since many clients
@@ -131,6 +136,16 @@ mod tests {
 
     fn head(path: &str, size: usize, more: &str) -> Vec<u8> {
         format!("PUT {path} HTTP/1.1\r\nhost: x\r\ncontent-length: {size}\r\n{more}\r\n").into()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_a_503_is_held_back() {
+        for (status, is_held) in [(200, false), (403, false), (503, true)] {
+            let started = env::time::now();
+            let response = paced(Response::builder().status(status).body(()).unwrap(), started).await;
+            assert_eq!(started.elapsed() >= REFUSAL_TIME_MIN, is_held, "{status}");
+            assert_eq!(response.headers().contains_key(header::RETRY_AFTER), is_held, "{status}");
+        }
     }
 
     /// s3cmd #778: the client saw a broken pipe instead of the error.

@@ -1,6 +1,5 @@
 //! Gateway configuration.
 
-use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -35,7 +34,7 @@ pub struct Config {
     /// The event webhook and its HTTP client.
     pub webhook: Option<(String, Arc<dyn Web>)>,
     /// Trusted reverse proxies.
-    pub proxies: Vec<IpAddr>,
+    pub proxies: Vec<net::Subnet>,
     /// Response counters.
     pub counters: Arc<HttpCounters>,
     /// Flush interval of bucket access logs.

@@ -76,7 +76,7 @@ async fn a_stopping_server_accepts_no_new_requests() {
 
 #[track_caller]
 fn check_behind(from: &str, forwarded: &[&str], want: &str) {
-    let (proxies, address) = (["10.0.0.2", "10.0.0.3"].map(|ip| ip.parse().unwrap()), from.parse().unwrap());
+    let (proxies, address) = (["10.0.0.2/31"].map(|ip| ip.parse().unwrap()), from.parse().unwrap());
     let line = |text: &&str| (http::HeaderName::from_static("x-forwarded-for"), text.parse().unwrap());
     let mut headers = HeaderMap::new();
     headers.extend(forwarded.iter().map(line));

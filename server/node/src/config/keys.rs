@@ -268,7 +268,7 @@ impl RawValue<'_> {
         }
     }
 
-    pub(super) fn addresses(&self) -> Option<Vec<IpAddr>> {
+    pub(super) fn networks(&self) -> Option<Vec<net::Subnet>> {
         self.list()?.into_iter().map(|text| text.parse().ok()).collect()
     }
 
@@ -368,6 +368,15 @@ pub(super) fn list(values: impl Iterator<Item = impl fmt::Display>) -> toml::Val
     toml::Value::Array(values.map(text).collect())
 }
 
+/// A network of one address is shown as that address.
+pub(super) fn addresses(networks: &[net::Subnet]) -> toml::Value {
+    list(networks.iter().map(|network| {
+        let whole = network.to_string();
+        let address = whole.split('/').next().filter(|address| address.parse().as_ref() == Ok(network));
+        address.unwrap_or(&whole).to_owned()
+    }))
+}
+
 pub(super) fn number(value: impl Into<i64>) -> toml::Value {
     toml::Value::Integer(value.into())
 }
@@ -385,4 +394,15 @@ fn distance(a: &str, b: &str) -> usize {
         }
     }
     row[b.len()]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn addresses_are_shown_as_they_are_written() {
+        let written = ["10.0.0.2", "10.0.0.0/8", "fd00::2", "fd00::/32"];
+        assert_eq!(addresses(&written.map(|text| text.parse().unwrap())), list(written.iter()));
+    }
 }

@@ -8,7 +8,7 @@ use net::{Reach, Web, WebClient};
 use types::{Error, Result};
 
 use super::authorities::Authorities;
-use super::keys::{Key, list, number, path_text, store, text};
+use super::keys::{Key, addresses, number, path_text, store, text};
 use super::settings::S3Config;
 use super::sign_in::is_local;
 use crate::limits::ACCESS_LOG_PERIOD_RANGE;
@@ -67,9 +67,9 @@ pub(super) const S3_KEYS: &[Key] = &[
     },
     Key {
         name: "s3.proxies",
-        allowed: "a list of proxy IP addresses, such as \"10.0.0.2\"",
-        set: |config, raw| store(&mut config.s3.proxies, raw.addresses()),
-        show: |config| list(config.s3.proxies.iter()),
+        allowed: "a list of proxy IP addresses or networks, such as \"10.0.0.2\" or \"10.244.0.0/16\"",
+        set: |config, raw| store(&mut config.s3.proxies, raw.networks()),
+        show: |config| addresses(&config.s3.proxies),
     },
 ];
 

@@ -140,7 +140,7 @@ pub struct S3Config {
     /// Flush interval for bucket access logs.
     pub log_period: Duration,
     /// Trusted reverse proxies, whose forwarded client addresses are accepted.
-    pub proxies: Vec<IpAddr>,
+    pub proxies: Vec<net::Subnet>,
     /// The TLS certificate file. Without one, the endpoint serves plain HTTP.
     pub certificate_file: Option<PathBuf>,
     /// The certificate's private key file.
@@ -175,7 +175,7 @@ pub struct WebConfig {
     /// The organisation's logo.
     pub logo_file: Option<PathBuf>,
     /// Trusted reverse proxies, whose forwarded client addresses are accepted.
-    pub proxies: Vec<IpAddr>,
+    pub proxies: Vec<net::Subnet>,
     /// Lets native clients reach the nodes through the web port.
     pub tunnel: bool,
     /// The directory with the desktop client's packages.

@@ -11,7 +11,7 @@ use net::{Reach, Web, WebClient};
 use types::{Error, Result};
 
 use super::authorities::Authorities;
-use super::keys::{Key, list, path_text, store, text};
+use super::keys::{Key, addresses, list, path_text, store, text};
 use super::settings::WebConfig;
 
 /// The push services of Chrome, Chromium and Chrome's other channels, Firefox, Safari and Edge.
@@ -62,12 +62,7 @@ pub(super) const WEB_KEYS: &[Key] = &[
     Key {
         name: "web.hook_networks",
         allowed: "a list of private networks that webhooks may go to, such as \"10.1.0.0/16\" or \"10.0.0.7\"",
-        set: |config, raw| {
-            store(
-                &mut config.web.hook_networks,
-                raw.list()?.into_iter().map(|text| text.parse().ok()).collect(),
-            )
-        },
+        set: |config, raw| store(&mut config.web.hook_networks, raw.networks()),
         show: |config| list(config.web.hook_networks.iter()),
     },
     Key {
@@ -108,9 +103,9 @@ pub(super) const WEB_KEYS: &[Key] = &[
     },
     Key {
         name: "web.proxies",
-        allowed: "a list of proxy IP addresses, such as \"10.0.0.2\"",
-        set: |config, raw| store(&mut config.web.proxies, raw.addresses()),
-        show: |config| list(config.web.proxies.iter()),
+        allowed: "a list of proxy IP addresses or networks, such as \"10.0.0.2\" or \"10.244.0.0/16\"",
+        set: |config, raw| store(&mut config.web.proxies, raw.networks()),
+        show: |config| addresses(&config.web.proxies),
     },
     Key {
         name: "web.dav_origins",
