@@ -20,10 +20,10 @@ use env::time::Instant;
 use futures::TryFutureExt;
 use futures::stream::{FuturesUnordered, StreamExt};
 use net::{Dial, Reply, Request, Target, Transport};
-use proto::Call;
 use proto::cluster::{ClusterStatus, FetchMap, FetchStatus};
 use proto::map::{ClusterMap, ROOT};
 use proto::regions::FIRST_REGION;
+use proto::{Call, Method};
 use tokio::sync::watch;
 use types::limits::{LEADER_ATTEMPT_TIMEOUT, LEADER_WAIT_TIMEOUT};
 use types::{Epoch, Error, ErrorKind, NodeId, PartitionId, RegionId, Result, Slot};
@@ -420,6 +420,7 @@ impl Cluster {
         attempt: Duration,
         deadline: Instant,
     ) -> Result<Reply> {
+        let _turn = if Method::is_poll(request.method) { None } else { self.retries.admit(deadline).await? };
         if self.map().has_regions() {
             return Box::pin(self.call_regional_voter(node, request, attempt, deadline)).await;
         }

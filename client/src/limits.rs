@@ -65,6 +65,10 @@ pub const RETRY_BUDGET_PER_SUCCESS: f64 = 0.1;
 pub const RETRY_PAUSE_SLOW: Duration = Duration::from_secs(1);
 /// How often it doubles while a node stays busy.
 pub const BUSY_PAUSE_DOUBLING_COUNT: usize = 2;
+/// Requests that a client sends at once to an overloaded cluster: fewer than the streams that a node leaves it.
+pub const OVERLOAD_CALL_COUNT_MAX: usize = 24;
+/// How long after the last refusal that holds.
+pub const OVERLOAD_TIME: Duration = Duration::from_secs(3);
 /// Folders that begin to wait within this time of each other do so in one request.
 pub const WAIT_GATHER_TIME: Duration = Duration::from_millis(5);
 /// A wait that ends this close to its time is over.

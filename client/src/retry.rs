@@ -1,18 +1,19 @@
 //! The one policy for repeating a request (decision 0074).
 //!
-//! Owns: how long to pause, and when to give up.
+//! Owns: how long to pause, how many requests an overloaded cluster gets, and when to give up.
 //! Knows nothing of: which errors are worth another attempt, or where that goes.
 
 use std::sync::Mutex;
 
 use env::Random;
-use env::time::{Duration, Instant, now};
+use env::time::{Duration, Instant, now, timeout};
+use tokio::sync::{Semaphore, SemaphorePermit};
 use types::limits::LOG_FULL_RETRY_MS;
-use types::{Advice, Error, ErrorKind};
+use types::{Advice, Error, ErrorKind, Result};
 
 use crate::limits::{
-    BUSY_PAUSE_DOUBLING_COUNT, CLIENT_BACKOFF_MS, ELECTION_RETRY_COUNT, RETRY_BUDGET_MAX,
-    RETRY_BUDGET_PER_SUCCESS, RETRY_PAUSE_SLOW,
+    BUSY_PAUSE_DOUBLING_COUNT, CLIENT_BACKOFF_MS, ELECTION_RETRY_COUNT, OVERLOAD_CALL_COUNT_MAX,
+    OVERLOAD_TIME, RETRY_BUDGET_MAX, RETRY_BUDGET_PER_SUCCESS, RETRY_PAUSE_SLOW,
 };
 
 /// Retries are quick while an election may be under way, and after that while they have a budget. Successes refill it,
@@ -21,6 +22,10 @@ use crate::limits::{
 pub(crate) struct RetryPolicy {
     /// `None` for a node's own work, which clients must not be able to slow down.
     budget: Option<Mutex<Budget>>,
+    /// When a request last found both the cluster busy and the budget spent.
+    overloaded: Mutex<Option<Instant>>,
+    /// Limits the requests that are sent at once for a while after that.
+    calls: Semaphore,
 }
 
 #[derive(Debug)]
@@ -41,11 +46,25 @@ impl Budget {
 
 impl RetryPolicy {
     pub(crate) fn of_node() -> Self {
-        Self { budget: None }
+        Self { budget: None, overloaded: Mutex::default(), calls: Semaphore::new(OVERLOAD_CALL_COUNT_MAX) }
     }
 
     pub(crate) fn of_client() -> Self {
-        Self { budget: Some(Mutex::new(Budget { left: RETRY_BUDGET_MAX, filled: now() })) }
+        Self { budget: Some(Mutex::new(Budget { left: RETRY_BUDGET_MAX, filled: now() })), ..Self::of_node() }
+    }
+
+    /// Waits until an attempt may be sent. `Busy` if that takes half of its time: a refusal here costs the node nothing.
+    pub(crate) async fn admit(&self, deadline: Instant) -> Result<Option<SemaphorePermit<'_>>> {
+        if !self.overloaded.lock().expect("lock poisoned").is_some_and(|at| at.elapsed() < OVERLOAD_TIME) {
+            return Ok(None);
+        }
+        let turn = Box::pin(timeout(deadline.saturating_duration_since(now()) / 2, self.calls.acquire()));
+        turn.await.map(|turn| turn.ok()).map_err(|_| {
+            Error::busy(
+                "earlier requests are still waiting; try again shortly",
+                RETRY_PAUSE_SLOW.as_millis() as u32,
+            )
+        })
     }
 
     pub(crate) fn note_success(&self) {
@@ -73,6 +92,7 @@ impl RetryPolicy {
             true => with_jitter(least, random),
             false if told.is_none() => with_jitter(least.max(RETRY_PAUSE_SLOW), random),
             false => {
+                *self.overloaded.lock().expect("lock poisoned") = Some(now());
                 let grown = RETRY_PAUSE_SLOW * (1 << attempt.min(BUSY_PAUSE_DOUBLING_COUNT));
                 with_jitter(least.max(grown), random)
             }
@@ -155,5 +175,23 @@ mod tests {
         assert_eq!((0..100).filter(|_| is_quick()).count(), RETRY_BUDGET_MAX as usize);
         (0..25).for_each(|_| policy.note_success());
         assert_eq!([is_quick(), is_quick(), is_quick()], [true, true, false]);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_overloaded_cluster_gets_few_requests_at_once() {
+        let (policy, error) = (RetryPolicy::of_client(), Error::busy("overloaded", 700));
+        let deadline = || now() + Duration::from_secs(4);
+        let admitted = async || {
+            let turns = futures::future::join_all((0..100).map(|_| policy.admit(deadline()))).await;
+            turns.iter().flatten().count()
+        };
+        for (refusal_count, want) in [(20, 100), (1, OVERLOAD_CALL_COUNT_MAX)] {
+            for _ in 0..refusal_count {
+                policy.pause(&error, 0, deadline(), &Random::seeded(1));
+            }
+            assert_eq!(admitted().await, want);
+        }
+        env::time::sleep(OVERLOAD_TIME).await;
+        assert_eq!(admitted().await, 100);
     }
 }

@@ -7,7 +7,9 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use env::time::{self, Duration};
+use env::time::{self, Duration, Instant};
+use futures::FutureExt;
+use futures::future::BoxFuture;
 use proto::Method;
 use proto::map::Role;
 use proto::overload::Shortage;
@@ -23,7 +25,8 @@ use crate::limits::{
     CONNECTION_READ_COUNT_MAX, CONNECTION_REQUEST_COUNT_MAX, CONSENSUS_REQUEST_BYTES_MAX,
     CONSENSUS_REQUEST_COUNT_MAX, CONTENT_PACE, CONTROL_REQUEST_BYTES_MAX, CONTROL_REQUEST_COUNT_MAX,
     HELD_REFUSAL_COUNT_MAX, METADATA_PACE, NODE_REQUEST_BYTES_MAX, QUIC_CLIENT_COUNT_DEFAULT,
-    REFUSAL_HOLD_MAX, REQUEST_RETRY_MS, RUNNING_COUNT_MIN, TCP_CLIENT_COUNT_DEFAULT, TIGHT_READ_COUNT_MAX,
+    REFUSAL_HOLD_MAX, REFUSED_TIME, REQUEST_RETRY_MS, RUNNING_COUNT_MIN, TCP_CLIENT_COUNT_DEFAULT,
+    TIGHT_READ_COUNT_MAX,
 };
 
 /// A number of in-flight requests and their total size.
@@ -114,6 +117,8 @@ struct ConnectionState {
     requests: AtomicUsize,
     /// See [`Permit::read_turn`].
     reads: Arc<Semaphore>,
+    /// When a refusal was last held back. Each that still is has a clone.
+    refused: Mutex<Option<(Instant, Arc<()>)>>,
 }
 
 /// A request's connection, lane and size, whether or not it is currently admitted.
@@ -142,22 +147,6 @@ impl Admission {
         })
     }
 
-    /// While requests are waiting for their turn, the pause before a client hears that one was refused. It has `left`
-    /// of its `timeout`.
-    pub(crate) fn hold_refusal(
-        &self,
-        timeout: Duration,
-        left: Duration,
-    ) -> Option<impl Future<Output = ()> + use<>> {
-        let pause = (timeout * 3 / 4).min(REFUSAL_HOLD_MAX).checked_sub(timeout.saturating_sub(left))?;
-        let has_room = Arc::strong_count(&self.held_refusals) <= HELD_REFUSAL_COUNT_MAX;
-        let place = (has_room && self.metadata.has_line()).then(|| self.held_refusals.clone())?;
-        Some(async move {
-            time::sleep(pause).await;
-            drop(place);
-        })
-    }
-
     /// Admits a connection. `Busy` if there are too many client connections; the remaining slots are for
     /// nodes.
     pub(crate) fn connect(
@@ -179,11 +168,25 @@ impl Admission {
         }
         let (admission, identity) = (self.clone(), identity.clone());
         let (requests, reads) = (AtomicUsize::new(0), Arc::new(Semaphore::new(CONNECTION_READ_COUNT_MAX)));
-        Ok(ConnectionQuota(Arc::new(ConnectionState { admission, identity, transport, requests, reads })))
+        let refused = Mutex::default();
+        Ok(ConnectionQuota(Arc::new(ConnectionState {
+            admission,
+            identity,
+            transport,
+            requests,
+            reads,
+            refused,
+        })))
     }
 
     fn lock(&self) -> MutexGuard<'_, InFlight> {
         self.held.lock().expect("lock poisoned")
+    }
+}
+
+impl ConnectionState {
+    fn refused(&self) -> MutexGuard<'_, Option<(Instant, Arc<()>)>> {
+        self.refused.lock().expect("lock poisoned")
     }
 }
 
@@ -196,6 +199,37 @@ impl Drop for ConnectionState {
 }
 
 impl ConnectionQuota {
+    /// While requests are waiting for their turn, the pause before a client hears that one was refused. It has `left`
+    /// of its `timeout`. One that has given up by then has far too many requests, and its stream stays taken a while longer.
+    pub(crate) fn hold_refusal(
+        &self,
+        timeout: Duration,
+        left: Duration,
+        abandonment: Option<BoxFuture<'static, ()>>,
+    ) -> Option<impl Future<Output = ()> + use<>> {
+        let Admission { metadata, held_refusals, .. } = &*self.0.admission;
+        let pause = (timeout * 3 / 4).min(REFUSAL_HOLD_MAX).checked_sub(timeout.saturating_sub(left))?;
+        let has_room = Arc::strong_count(held_refusals) <= HELD_REFUSAL_COUNT_MAX;
+        let place = (has_room && metadata.has_line()).then(|| held_refusals.clone())?;
+        let mut refused = self.0.refused();
+        let own_place = refused.take().map(|(_, held)| held).unwrap_or_default();
+        *refused = Some((time::now(), own_place.clone()));
+        Some(async move {
+            time::sleep(pause).await;
+            if abandonment.is_some_and(|gone| gone.now_or_never().is_some()) {
+                time::sleep(REFUSED_TIME).await;
+            }
+            drop((place, own_place));
+        })
+    }
+
+    /// If a refusal was lately held back: how many of the connection's requests are running, in line or being refused.
+    pub(crate) fn demand_if_refused(&self) -> Option<usize> {
+        let refused = self.0.refused();
+        let (last, held_count) = refused.as_ref().map(|(last, held)| (last, Arc::strong_count(held) - 1))?;
+        (held_count > 0 || last.elapsed() < REFUSED_TIME).then(|| self.0.requests.load(Relaxed) + held_count)
+    }
+
     /// Admits a request of `bytes` before it is read, or reports the limit reached.
     pub(crate) fn admit(&self, method: u16, bytes: usize) -> Result<Permit> {
         Claim { quota: self.clone(), lane: Lane::of(&self.0.identity, method), bytes }.take()
@@ -275,6 +309,10 @@ impl Allowance {
 impl Permit {
     pub(crate) fn lane(&self) -> Lane {
         self.0.lane
+    }
+
+    pub(crate) fn quota(&self) -> ConnectionQuota {
+        self.0.quota.clone()
     }
 
     /// A request's size says nothing about its answer's. So a client's chunk reads take turns, each until its answer has

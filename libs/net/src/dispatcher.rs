@@ -26,6 +26,11 @@ use crate::{Caller, Counters, Guest, Lane, Pacer, Request, Service, hello};
 /// Delivers a response, dropping it if the caller is gone.
 pub(crate) trait ResponseSink: Send {
     fn deliver(self, answer: Frame) -> impl Future<Output = ()> + Send;
+
+    /// Completes once the caller has given up, if the transport tells.
+    fn abandonment(&self) -> Option<BoxFuture<'static, ()>> {
+        None
+    }
 }
 
 /// The request dispatcher of one server.
@@ -168,7 +173,7 @@ impl Dispatcher {
         let permit = quota.admit(prefix.method, prefix.payload_size()).map_err(|e| {
             tally.count_error();
             let is_client = Lane::of(&caller.identity, prefix.method) == Lane::Clients;
-            let hold = if is_client { self.admission.hold_refusal(timeout, timeout) } else { None };
+            let hold = if is_client { quota.hold_refusal(timeout, timeout, None) } else { None };
             Refusal { frame: Frame::error(prefix.id, &e), hold: hold.map(FutureExt::boxed) }
         })?;
         self.counters.count_admitted(permit.lane(), prefix.payload_size());
@@ -185,10 +190,11 @@ impl Dispatcher {
         sink: impl ResponseSink,
     ) {
         let Admitted { id, deadline, permit, timeout } = admitted;
-        let lane = permit.lane();
+        let (lane, quota) = (permit.lane(), permit.quota());
         // The transfers of a node's own front ends share a connection, and borrow their memory from the pool.
         let _turn = if caller.is_in_process { None } else { permit.read_turn(request.method).await };
-        let permit_slot = Arc::new(PermitSlot::new(permit));
+        let permit_slot =
+            Arc::new(PermitSlot::new(permit, (lane == Lane::Clients).then(|| sink.abandonment()).flatten()));
         let call = permit_slot.clone().hold(match request.method == Method::AnnounceTunnel as u16 {
             true => std::future::ready(self.tunnels.announce(caller, &request)).boxed(),
             false => self.service.call(caller, request, deadline),
@@ -211,18 +217,17 @@ impl Dispatcher {
         let is_refused = lane == Lane::Clients && result.as_ref().is_err_and(|e| e.kind() == ErrorKind::Busy);
         let answer = Frame::answer(id, result);
         self.counters.count_answer(lane, answer.prefix.payload_size(), is_error);
-        let deliver = sink.deliver(answer);
         if late {
-            if let ((), Err(_)) = futures::join!(deliver, work) {
+            if let ((), Err(_)) = futures::join!(sink.deliver(answer), work) {
                 report_panic(caller);
             }
         } else {
             permit_slot.release();
             let left = deadline.saturating_duration_since(time::now());
-            if is_refused && let Some(hold) = self.admission.hold_refusal(timeout, left) {
+            if is_refused && let Some(hold) = quota.hold_refusal(timeout, left, sink.abandonment()) {
                 Box::pin(hold).await;
             }
-            deliver.await;
+            sink.deliver(answer).await;
         }
     }
 }

@@ -219,6 +219,10 @@ pub const CROWDED_PEOPLE_COUNT_MIN: usize = 8;
 pub const OVERLOAD_RETRY_MS: u32 = 700;
 /// An overloaded node holds a refusal back for up to this long, which slows down a client that ignores delays.
 pub const REFUSAL_HOLD_MAX: Duration = Duration::from_millis(1200);
+/// A connection counts as refused for this long: two of its client's attempts.
+pub const REFUSED_TIME: Duration = Duration::from_secs(3);
+/// Streams of a refused connection, beside its long waits. Its other requests then wait in the client, and cost the node nothing.
+pub const REFUSED_STREAM_COUNT: usize = 32;
 /// Maximum number of refusals that are held back. Each takes about a kilobyte.
 pub const HELD_REFUSAL_COUNT_MAX: usize = 16 * 1024;
 /// How long a new connection waits for its handshake before it is dropped. Its client gives up soon afterwards.

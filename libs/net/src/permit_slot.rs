@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
 use env::time::{self, Instant};
+use futures::FutureExt;
 use futures::future::BoxFuture;
 use proto::overload::namespace_of;
 use types::{Error, Result};
@@ -51,6 +52,11 @@ pub async fn in_turn<'a>(
             let until = queue.latest_start(deadline);
             let entered =
                 Box::pin(queue.enter(Party::of(caller), namespace_of(method, &header), until)).await;
+            // A request that has waited for a stream may have little of its time left, whatever it says.
+            let abandonment = permit_slot.lock().abandonment.take();
+            let is_abandoned = abandonment.is_some_and(|gone| gone.now_or_never().is_some());
+            let entered =
+                entered.and_then(|turn| if is_abandoned { Err(Party::of(caller).1) } else { Ok(turn) });
             entered.map_err(|who| {
                 counters.slowdowns().count(shortage, who);
                 Error::busy(format!("the node {}; try again shortly", shortage.describe()), OVERLOAD_RETRY_MS)
@@ -67,18 +73,19 @@ pub async fn in_turn<'a>(
 }
 
 /// Holds the permit and the turn of a request that is being answered.
-#[derive(Debug)]
 pub(crate) struct PermitSlot(Mutex<Held>);
 
-#[derive(Debug, Default)]
+#[derive(Default)]
 struct Held {
     permit: Option<Permit>,
     turn: Option<Turn>,
+    /// Completes once the caller has given up.
+    abandonment: Option<BoxFuture<'static, ()>>,
 }
 
 impl PermitSlot {
-    pub(crate) fn new(permit: Permit) -> Self {
-        Self(Mutex::new(Held { permit: Some(permit), turn: None }))
+    pub(crate) fn new(permit: Permit, abandonment: Option<BoxFuture<'static, ()>>) -> Self {
+        Self(Mutex::new(Held { permit: Some(permit), turn: None, abandonment }))
     }
 
     /// Runs a handler, which may call [`without_permit`] and [`in_turn`].
@@ -99,5 +106,40 @@ impl PermitSlot {
 
     fn lock(&self) -> MutexGuard<'_, Held> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::future::{pending, ready};
+
+    use proto::{Capabilities, Method};
+    use types::{ErrorKind, Identity};
+
+    use super::*;
+    use crate::Transport;
+    use crate::admission::{Admission, Load};
+
+    #[tokio::test(start_paused = true)]
+    async fn a_request_that_was_abandoned_in_the_line_is_not_begun() {
+        let admission = Admission::new(Load { running_requests: 1, ..Load::default() }, Arc::default());
+        let caller = Caller {
+            identity: Identity::User("ann".into()),
+            pass: None,
+            address: ([127, 0, 0, 1], 1).into(),
+            transport: Transport::Quic,
+            is_in_process: false,
+            capabilities: Capabilities::NONE,
+        };
+        let (quota, method) =
+            (admission.connect(&caller.identity, caller.transport).unwrap(), Method::Stat as u16);
+        let ask = async |abandonment| {
+            let slot = Arc::new(PermitSlot::new(quota.admit(method, 0).unwrap(), Some(abandonment)));
+            let work = time::sleep(time::Duration::from_millis(10)).map(|()| Ok(Reply::default())).boxed();
+            let deadline = time::now() + time::Duration::from_secs(5);
+            slot.hold(in_turn(&caller, (method, Bytes::new()), deadline, work)).await.err().map(|e| e.kind())
+        };
+        let errors = futures::join!(ask(pending().boxed()), ask(ready(()).boxed()), ask(pending().boxed()));
+        assert_eq!(errors, (None, Some(ErrorKind::Busy), None));
     }
 }

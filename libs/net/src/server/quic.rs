@@ -5,6 +5,8 @@ use std::sync::Arc;
 
 use env::task::JoinSet;
 use env::time::{self, Duration};
+use futures::FutureExt;
+use futures::future::BoxFuture;
 use proto::Capabilities;
 use quinn::crypto::rustls::QuicServerConfig;
 use quinn::{Connection, Endpoint, RecvStream, SendStream, TokioRuntime};
@@ -18,8 +20,8 @@ use crate::admission::ConnectionQuota;
 use crate::dispatcher::{ConnectionPeer, Dispatcher, ResponseSink};
 use crate::frame::{Frame, Kind};
 use crate::limits::{
-    CONNECTION_REQUEST_COUNT_MAX, FINAL_FLUSH_TIMEOUT, LATCH_COUNT, ROAMING_SILENCE_MAX,
-    SLOW_HANDSHAKE_MS_MAX, TRANSFER_TIME_MAX,
+    CONNECTION_REQUEST_COUNT_MAX, FINAL_FLUSH_TIMEOUT, LATCH_COUNT, REFUSED_STREAM_COUNT, REFUSED_TIME,
+    ROAMING_SILENCE_MAX, SLOW_HANDSHAKE_MS_MAX, TRANSFER_TIME_MAX,
 };
 use crate::quic::{
     ABANDONED, End, REJECTED, STOPPING, read_frame, read_payload, read_prefix, transport_config, write_frame,
@@ -120,21 +122,26 @@ async fn connection(connection: Connection, caller: Caller, dispatcher: Arc<Disp
     };
     // Every request holds a sender, so the channel closes once all responses are delivered.
     let (busy, mut all_answered) = mpsc::channel::<()>(LATCH_COUNT);
-    let mut is_limit_raised = false;
+    let (mut limit, mut is_refused) = (INITIAL_STREAM_COUNT as usize, false);
     loop {
         let stream = tokio::select! {
             () = stop.wait() => break,
             () = peer.dismissed() => return connection.close(REJECTED, b"your permissions have changed"),
             // QUIC has acknowledged it, which is all that a ping asks for.
             Ok(_ping) = connection.accept_uni() => continue,
-            stream = connection.accept_bi() => stream,
+            stream = connection.accept_bi() => Some(stream),
+            // Its long waits may have taken all streams.
+            () = time::sleep(REFUSED_TIME), if is_refused => None,
         };
-        let Ok((send, receive)) = stream else { break };
-        if !is_limit_raised && busy.strong_count() >= INITIAL_STREAM_COUNT as usize / 4 {
-            is_limit_raised = true;
-            // Allow more streams than requests, so that excess requests get `Busy` instead of silence.
-            connection.set_max_concurrent_bi_streams((2 * CONNECTION_REQUEST_COUNT_MAX).into());
+        let is_node = peer.caller.identity.is_node();
+        let demand = peer.quota.demand_if_refused().filter(|_| !is_node);
+        let next = stream_limit(limit, busy.strong_count(), demand);
+        is_refused = demand.is_some();
+        if std::mem::replace(&mut limit, next) != next {
+            connection.set_max_concurrent_bi_streams((next as u32).into());
         }
+        let Some(stream) = stream else { continue };
+        let Ok((send, receive)) = stream else { break };
         let (dispatcher, busy) = (dispatcher.clone(), busy.clone());
         let (caller, quota) = (peer.caller.clone(), peer.quota.clone());
         let roaming = peer.is_roaming.then(|| connection.clone());
@@ -148,6 +155,18 @@ async fn connection(connection: Connection, caller: Caller, dispatcher: Arc<Disp
         let _ = all_answered.recv().await;
         connection.close(STOPPING, b"the node is stopping");
     }
+}
+
+/// The streams that a connection may have, while some are `open`. A client that is being refused has a `demand`, and the others
+/// are long waits.
+fn stream_limit(present: usize, open: usize, demand: Option<usize>) -> usize {
+    let wanted = match demand {
+        Some(demand) => open.saturating_sub(demand) + REFUSED_STREAM_COUNT,
+        // As many again are on their way, or not yet known to be free.
+        None => (3 * open).next_power_of_two().max(present).max(INITIAL_STREAM_COUNT as usize),
+    };
+    // More streams than requests, so that excess requests get `Busy` instead of silence.
+    wanted.min(2 * CONNECTION_REQUEST_COUNT_MAX as usize)
 }
 
 /// Reads the hello from the first stream. A refusal is delivered before the connection closes.
@@ -254,6 +273,30 @@ impl ResponseSink for ReplyStream<'_> {
     async fn deliver(mut self, answer: Frame) {
         if write_frame(&mut self.stream, answer, self.counters).await.is_ok_and(|wanted| wanted) {
             let _ = time::timeout(FINAL_FLUSH_TIMEOUT, self.stream.stopped()).await;
+        }
+    }
+
+    fn abandonment(&self) -> Option<BoxFuture<'static, ()>> {
+        Some(self.stream.stopped().map(drop).boxed())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn streams_grow_with_their_use_and_shrink_only_for_refusals() {
+        for (present, open, demand, want) in [
+            (64, 21, None, 64),
+            (64, 22, None, 128),
+            (512, 2, None, 512),
+            (2048, 2000, None, 2048),
+            (512, 300, Some(300), 32),
+            (512, 300, Some(100), 232),
+            (32, 1, None, 64),
+        ] {
+            assert_eq!(stream_limit(present, open, demand), want, "{present} {open} {demand:?}");
         }
     }
 }
