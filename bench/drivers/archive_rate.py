@@ -1,6 +1,6 @@
 """Measures how fast clusters of several sizes copy chunks into a bucket that is 100 ms away.
 
-Variables, with their defaults: ARCHIVE_NODES="1 3 6", and ARCHIVE_FILES=800 of 8 kB for each node.
+Variables, with their defaults: ARCHIVE_WORKERS="1 3 6", and ARCHIVE_FILES=800 of 8 kB for each worker.
 """
 
 import os
@@ -16,17 +16,14 @@ from measuring import print_load, scratch, setting, until
 ROUND_TRIP_SECONDS = 0.1
 
 
-def rate(node_count: int, file_count: int) -> float:
+def rate(worker_count: int, file_count: int) -> float:
     """Chunks a second in the first full copy, from the first that arrives to the last."""
     with scratch() as sandbox:
         cluster, bucket, port = Cluster(sandbox), StandIn(sandbox), free_port()
         DelayingRelay(sandbox, ROUND_TRIP_SECONDS).listen(port, bucket.port)
-        if node_count == 1:
-            cluster.up("--no-search")
-        else:
-            # It has a meta node for each zone.
-            cluster.up_nodes("--nodes", node_count, "--zones", node_count, "--profile", "2+1")
-            cluster.wait_until_healed()
+        # It has a meta node for each zone, and the root leader copies nothing.
+        cluster.up_nodes("--nodes", worker_count + 1, "--zones", worker_count + 1, "--profile", "1+1")
+        cluster.wait_until_healed()
         random_files(sandbox.directory / "files", [8000] * file_count)
         cluster.admin("put", "files", "/files")
 
@@ -44,7 +41,7 @@ def rate(node_count: int, file_count: int) -> float:
 def run() -> None:
     print_load()
     first = None
-    for count in map(int, os.environ.get("ARCHIVE_NODES", "1 3 6").split()):
+    for count in map(int, os.environ.get("ARCHIVE_WORKERS", "1 3 6").split()):
         each = rate(count, count * setting("ARCHIVE_FILES", 800)) / count
         first = first or each
-        print(f"meta nodes: {count}; {each * count:.0f} chunks a second; {each / first:.0%} per node", flush=True)
+        print(f"workers: {count}; {each * count:.0f} chunks a second; {each / first:.0%} per worker", flush=True)

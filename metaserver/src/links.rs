@@ -13,8 +13,8 @@ use proto::backup::BackupList;
 use proto::map::ClusterMap;
 use proto::seal::Ticket;
 use proto::upkeep::{
-    ArchiveChunks, ChunksArchived, PartWritten, PartitionRefilled, PruneArchive, PruneStepDone,
-    RefillPartition, WriteBackupPart,
+    ArchiveChunks, ChunksArchived, DelegateTask, PartWritten, PartitionRefilled, PruneArchive, PruneStepDone,
+    RefillPartition, TaskOutcome, WriteBackupPart,
 };
 use types::{ChunkId, ChunkKey, Millis, NodeId, PartitionId, Result, Slot};
 
@@ -131,4 +131,7 @@ pub trait Archives: Send + Sync + std::fmt::Debug + 'static {
 
     /// Takes a step of finding the chunks that an archive no longer needs.
     async fn prune(&self, request: PruneArchive) -> Result<PruneStepDone>;
+
+    /// Accepts a long task, or waits a while for its outcome.
+    async fn take_task(&self, request: DelegateTask) -> Result<Option<Result<TaskOutcome>>>;
 }

@@ -10,6 +10,7 @@ from datetime import timedelta
 import pytest
 
 from harness import ROOT, Cluster, binary, eventually
+from harness.baseline import random_files
 from harness.certificates import issue_certificate
 from harness.connect_proxy import ConnectProxy
 from harness.file_systems import FileSystem
@@ -104,17 +105,36 @@ def test_a_directory_needs_no_hard_links(cluster, sandbox):
 
 
 @pytest.mark.root
+def is_extended(s3, key):
+    head = s3.head_object(Bucket=BUCKET, Key=key)
+    return head["ObjectLockRetainUntilDate"] - head["LastModified"] > timedelta(hours=36)
+
+
+def lasting_keys(s3):
+    return [key for key in all_keys(s3, BUCKET) if key.split("/")[1] in ("archive", "base", "content")]
+
+
+def test_other_nodes_than_the_root_leader_extend_locks(cluster, sandbox, work):
+    minio = start_minio(sandbox)
+    s3 = minio.client()
+    cluster.up_nodes("--nodes", 3, "--profile", "2+1")
+    cluster.wait_until_healed()
+    random_files(work / "files", [8000] * 40)
+    cluster.admin("put", "files", "/files")
+    cluster.admin.with_env(**access_to(minio.url))("admin", "archive", "set", PLACE)
+    archived(cluster)
+    lasting = lasting_keys(s3)
+    assert len(lasting) > 40
+    assert eventually(lambda: all(is_extended(s3, key) for key in lasting))
+    assert all("do this one's work" not in cluster.nodes.log(node) for node in (1, 2, 3))
+
+
 def test_locks_are_extended_and_outlast_an_overwrite(cluster, sandbox, work):
     minio = start_minio(sandbox)
     s3, variables = minio.client(), access_to(minio.url)
     ann = start_archiving(cluster, variables)
-
-    def is_extended(key):
-        head = s3.head_object(Bucket=BUCKET, Key=key)
-        return head["ObjectLockRetainUntilDate"] - head["LastModified"] > timedelta(hours=36)
-
-    lasting = [key for key in all_keys(s3, BUCKET) if key.split("/")[1] in ("archive", "base", "content")]
-    assert eventually(lambda: all(map(is_extended, lasting)))
+    lasting = lasting_keys(s3)
+    assert eventually(lambda: all(is_extended(s3, key) for key in lasting))
     burn(cluster)
     for key in all_keys(s3, BUCKET):
         s3.put_object(Bucket=BUCKET, Key=key, Body=os.urandom(100))

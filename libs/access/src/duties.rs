@@ -116,7 +116,7 @@ duties! {
         FindObstacles MeasureHistory FetchRestores CheckUnlockKey FetchScopes FetchForwards ListHandouts CheckPlaces
         TraceFolder WatchFolder WatchPartition FindGroupsOf ReportSlowdowns ListSlowdowns ListUpkeep
         WriteBackupPart ArchiveChunks RefillPartition MeasurePartitions PruneArchive FetchRules MayPublish FindNamed
-        ListPeople ListGroupProfiles ControlDirectory ListAllLinks SearchAudit FetchInbox SendWelcome;
+        ListPeople ListGroupProfiles ControlDirectory ListAllLinks SearchAudit FetchInbox SendWelcome DelegateTask;
     Elsewhere, Harmless: FetchMap AdoptDisk PutChunk GetChunk PutShard GetShard ListShards DeleteShard
         DistrustShard ControlScrub FetchHealing VerifyChunk AskFor PutLocal GetLocal ImportChunk
         RenewEdgeLease ExchangeTickets ContinuePlan ClosePlan FetchChallenge GetEdgeChunk SignChunk PatchChunk

@@ -399,6 +399,7 @@ calls! {
     RefillPartition = 453, META => upkeep::RefillPartition => upkeep::PartitionRefilled;
     MeasurePartitions = 454, META => upkeep::MeasurePartitions => upkeep::PartitionSizes;
     PruneArchive = 455, META => upkeep::PruneArchive => upkeep::PruneStepDone;
+    DelegateTask = 456, META => upkeep::DelegateTask => Option<types::Result<upkeep::TaskOutcome>>;
 
     FetchRules = 460, META => organisation::FetchRules => (organisation::OrganisationRules, organisation::RemovalCount);
     SetRules = 461, META => organisation::SetRules => ();

@@ -5,9 +5,9 @@ use std::ops::Range;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use types::{ChunkKey, FeatureLevel, NodeId, PartitionId, Result, Scope};
+use types::{ChunkKey, Error, FeatureLevel, Millis, NamespaceId, NodeId, PartitionId, Path, Result, Scope};
 
-use crate::archive::{ArchivePlace, ReferencePage};
+use crate::archive::{ArchivePlace, ArchiveTaskDone, ReferencePage};
 use crate::block::ChunkKind;
 use crate::map::PartitionKind;
 use crate::tail::MessageTail;
@@ -28,6 +28,8 @@ pub enum JobKind {
     Refill,
     /// Deleting the content that an archive no longer keeps.
     Pruning,
+    /// Extending the Object Locks of an archive.
+    Locks,
 }
 
 impl JobKind {
@@ -40,6 +42,7 @@ impl JobKind {
             Self::CopyAudit => "region audit",
             Self::Refill => "refill",
             Self::Pruning => "archive pruning",
+            Self::Locks => "archive locks",
         }
     }
 }
@@ -217,7 +220,7 @@ pub enum MarkSource {
     Rows(PartitionId, Bytes),
 }
 
-/// A step of finding what an archive no longer needs.
+/// A step of finding and deleting what an archive no longer needs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum PruneStep {
     /// Lists the start of a range, and adds it to the list with this token, or else begins a new list.
@@ -230,6 +233,8 @@ pub enum PruneStep {
     Collect(u64, u64),
     /// Forgets a list.
     Release(u64),
+    /// Deletes chunks, all at once and not after a time.
+    Delete(Vec<(u128, Scope)>, Millis),
 }
 
 /// Has a meta node take a step of pruning. Meta nodes only.
@@ -247,6 +252,75 @@ pub struct PruneStepDone {
     pub missed: Vec<NodeId>,
     /// The result of a [`PruneStep::Collect`].
     pub garbage: Vec<(u128, Scope)>,
+    /// Later fields.
+    pub tail: MessageTail,
+}
+
+/// Some of the chunks that one file of a base's index lists.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IndexStripe {
+    /// The base's name.
+    pub base: String,
+    /// The partition, its level, and the number of its file.
+    pub file: (PartitionId, FeatureLevel, u32),
+    /// The position of the first chunk in the file.
+    pub first: u32,
+    /// From one chunk to the next.
+    pub stride: u32,
+}
+
+/// Some objects of an archive.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ArchiveObjects {
+    /// The chunks in a range.
+    Content(TagRange),
+    /// All below a folder, whose name ends in `/`.
+    Folder(String),
+}
+
+/// The digest of each partition after some number of commands.
+pub type PartitionDigests = BTreeMap<PartitionId, (u64, [u8; 32])>;
+
+/// Work with an archive that can take hours.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum LongTask {
+    /// Copies the chunks that the archive lacks, and those whose objects are named as damaged.
+    Fill(IndexStripe, Vec<(u128, Scope)>),
+    /// Locks objects at least until a time.
+    ExtendLocks(ArchiveObjects, Millis),
+    /// Restores a random second, and checks it.
+    Drill {
+        /// Reads every object instead of a sample.
+        is_full: bool,
+        /// Those of the running cluster, at a state that the log has reached.
+        digests: PartitionDigests,
+    },
+    /// See [`crate::archive::ArchiveTask::Recover`].
+    Recover(NamespaceId, Path, Millis),
+}
+
+/// Hands a meta node a task, or waits a while for its outcome. Meta nodes only.
+///
+/// The task begins at the first wait, and is dropped soon after the last.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DelegateTask {
+    /// The caller's choice.
+    pub id: u64,
+    /// `None` to wait.
+    pub task: Option<(ArchivePlace, LongTask)>,
+    /// Later fields.
+    pub tail: MessageTail,
+}
+
+/// What has come of a [`LongTask`].
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TaskOutcome {
+    /// Why a fill could not read some chunks: one error for those that are lost, and one for the others.
+    pub unread: Vec<Error>,
+    /// The result of a drill or a recovery. A drill's problem is the damage that it has found.
+    pub done: Option<ArchiveTaskDone>,
+    /// Chunks that a drill has found not to decrypt.
+    pub altered: Vec<(u128, Scope)>,
     /// Later fields.
     pub tail: MessageTail,
 }

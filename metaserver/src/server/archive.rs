@@ -15,8 +15,8 @@ use proto::archive::{
 use proto::command::{LEVEL_REWIND, RootCommand};
 use proto::map::{ROOT, Role};
 use proto::upkeep::{
-    ArchiveChunks, ChunksArchived, PartWritten, PartitionRefilled, PruneArchive, PruneStepDone,
-    RefillPartition, WriteBackupPart,
+    ArchiveChunks, ChunksArchived, DelegateTask, PartWritten, PartitionRefilled, PruneArchive, PruneStepDone,
+    RefillPartition, TaskOutcome, WriteBackupPart,
 };
 use raft::{CommandRun, LogPosition};
 use tree::{namespace, root};
@@ -302,6 +302,15 @@ impl ArchiveKeeper {
     ) -> Result<PruneStepDone> {
         self.server.require_meta_node(acting_node(&caller.identity)?)?;
         self.archives()?.prune(request).await
+    }
+
+    pub(super) async fn delegate_task(
+        &self,
+        caller: &Caller,
+        request: DelegateTask,
+    ) -> Result<Option<Result<TaskOutcome>>> {
+        self.server.require_meta_node(acting_node(&caller.identity)?)?;
+        self.archives()?.take_task(request).await
     }
 
     fn archives(&self) -> Result<&dyn Archives> {

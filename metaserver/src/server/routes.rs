@@ -313,6 +313,7 @@ fn history_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.space.archive.archive_chunks(caller, request).boxed())
         .on(|s, caller, request| s.space.archive.refill_partition(caller, request).boxed())
         .on(|s, caller, request| s.space.archive.prune_archive(caller, request).boxed())
+        .on(|s, caller, request| s.space.archive.delegate_task(caller, request).boxed())
         .on(|s, caller, request| super::status::list_upkeep(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| s.data.load.measure_partitions(caller, request).boxed())
         .on(|s, caller, request| s.space.protector.control(caller, request).boxed())

@@ -7,8 +7,10 @@ mod audit;
 mod chunks;
 mod copy;
 mod damage;
+mod delegation;
 mod drill;
 mod files;
+mod fill;
 mod follow;
 mod garbage;
 mod inventory;
@@ -42,6 +44,7 @@ mod verify;
 
 pub use archiver::Archiver;
 pub use audit::read_audit_log;
+pub use delegation::TaskWorker;
 pub use files::{ArchivedEntry, ArchivedFiles};
 pub use marks::PruneWorker;
 pub use meeting::{Meeting, MeetingPlace, MeetingSeat};

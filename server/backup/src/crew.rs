@@ -40,6 +40,11 @@ impl Crew {
         able.map(|(id, _)| **id).collect()
     }
 
+    /// The workers other than the caller's node.
+    pub(crate) fn others(&self, map: &ClusterMap, own: NodeId) -> Vec<NodeId> {
+        Vec::from_iter(self.workers(map).into_iter().filter(|node| *node != own))
+    }
+
     /// Has a node take a step, or else takes it `here`. Both may take effect.
     pub(crate) async fn take<Q: Call>(
         &self,
@@ -52,13 +57,22 @@ impl Crew {
             let reply = call_while_up(cluster, node, Request::of(&step, Bytes::new()), WORKER_TIMEOUT).await;
             match reply.and_then(|reply| reply.answer::<Q>()) {
                 Ok(answer) => return Ok(answer),
-                Err(e) => info!(%node, method = ?Q::METHOD, "this node does another's work for a while: {e}"),
+                Err(e) => self.pass_over(node, began.elapsed(), &e),
             }
-            self.resting()
-                .insert(node, now() + (began.elapsed() * WORKER_REST_FACTOR).max(WORKER_REST_TIME_MIN));
         }
+        self.stand_in(here).await
+    }
+
+    /// Gives a node no work for a while, after the job has `waited` for it in vain.
+    pub(crate) fn pass_over(&self, node: NodeId, waited: Duration, why: &Error) {
+        info!(%node, "other nodes do this one's work for a while: {why}");
+        self.resting().insert(node, now() + (waited * WORKER_REST_FACTOR).max(WORKER_REST_TIME_MIN));
+    }
+
+    /// Does work on the caller's node, when it is its turn.
+    pub(crate) async fn stand_in<T>(&self, work: impl Future<Output = T>) -> T {
         let _turn = self.own_steps.acquire().await.expect("it is never closed");
-        here.await
+        work.await
     }
 
     fn resting(&self) -> MutexGuard<'_, BTreeMap<NodeId, Instant>> {

@@ -129,3 +129,19 @@ pub const PENDING_MARK_COUNT_MAX: usize = 500_000;
 pub const FOLLOWED_COUNT_MAX: usize = 1_000_000;
 /// How often a machine of a restore looks for what the others have written.
 pub const MEETING_POLL_PERIOD: Duration = Duration::from_secs(1);
+/// How long a node holds a question for the outcome of a long task.
+pub const TASK_POLL_TIME: Duration = Duration::from_secs(5);
+/// How long the root leader waits for the answer.
+pub const TASK_CALL_TIMEOUT: Duration = Duration::from_secs(15);
+/// A task that the root leader has not asked about for this long is dropped.
+pub const TASK_LEASE: Duration = Duration::from_secs(30);
+/// A job has about this many long tasks for each node, or more, so that all nodes end together.
+pub const NODE_TASK_COUNT_MIN: usize = 8;
+/// A task with fewer chunks looks for each in the archive, without listing that first.
+pub const LISTED_CHUNK_COUNT_MIN: usize = 1000;
+/// It lists an archive of up to this many names for each of its chunks. That takes a quarter of the requests.
+pub const LISTED_NAME_FACTOR: u64 = 250;
+/// Chunks whose locks one task extends: a few hours of work.
+pub const LOCK_TASK_COUNT_MAX: u64 = 1_000_000;
+/// Time that another node has for its deletions. If it fails, new content waits this long to be archived.
+pub const DELETE_TIME_MAX: Duration = Duration::from_secs(5);

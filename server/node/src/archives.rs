@@ -4,7 +4,7 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use async_trait::async_trait;
-use backup::archive::{Archive, Archiver, ArchiverSite, ScratchSpace};
+use backup::archive::{Archive, Archiver, ArchiverSite, ScratchSpace, TaskWorker};
 use bytes::Bytes;
 use jobs::JobBoard;
 use proto::archive::{
@@ -12,8 +12,8 @@ use proto::archive::{
 };
 use proto::keys::{Derivation, Unlock};
 use proto::upkeep::{
-    ArchiveChunks, BackupTarget, ChunksArchived, PartWritten, PartitionRefilled, PruneArchive, PruneStepDone,
-    RefillPartition, WriteBackupPart,
+    ArchiveChunks, BackupTarget, ChunksArchived, DelegateTask, PartWritten, PartitionRefilled, PruneArchive,
+    PruneStepDone, RefillPartition, TaskOutcome, WriteBackupPart,
 };
 use types::{ChunkKey, Error, Millis, Result};
 
@@ -61,6 +61,7 @@ pub struct OwnArchives {
     source: LastOpened,
     target: LastOpened,
     backups: Arc<OwnBackups>,
+    tasks: TaskWorker,
 }
 
 impl OwnArchives {
@@ -101,6 +102,7 @@ impl OwnArchives {
             source: Default::default(),
             target: Default::default(),
             backups,
+            tasks: TaskWorker::default(),
         }
     }
 
@@ -248,5 +250,11 @@ impl metaserver::Archives for OwnArchives {
     async fn prune(&self, request: PruneArchive) -> Result<PruneStepDone> {
         let archive = self.open(&self.target, &request.0).await?;
         self.site.pruner.take(&self.site.cluster, &archive, request).await
+    }
+
+    async fn take_task(&self, request: DelegateTask) -> Result<Option<Result<TaskOutcome>>> {
+        let Some((place, task)) = request.task else { return self.tasks.wait(request.id).await };
+        let archive = self.open(&self.target, &place).await?;
+        self.tasks.accept(request.id, (self.site(), archive), task).await.map(|()| None)
     }
 }

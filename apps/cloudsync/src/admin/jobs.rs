@@ -10,8 +10,8 @@ use types::{ErrorKind, NodeId, Result, counted};
 
 /// Reports each node's work. With `retry`, failed jobs are queued again first.
 pub async fn run(session: &Session, retry: bool) -> Result<Outcome> {
-    // A root leader of an earlier release does not say.
-    let upkeep = session.cluster.ask_root(&ListUpkeep::default()).await.ok();
+    let listed = session.cluster.ask_root(&ListUpkeep::default()).await;
+    let upkeep = listed.clone().ok();
     let mut outcome = match session.cluster.control_jobs(retry).await {
         // Search may be off.
         Err(e) if e.kind() == ErrorKind::Unavailable && upkeep.is_some() && !retry => {
@@ -27,6 +27,10 @@ pub async fn run(session: &Session, retry: bool) -> Result<Outcome> {
     outcome.json["upkeep"] = json!(upkeep.as_ref().map(|jobs| Vec::from_iter(jobs.iter().map(upkeep_json))));
     if let Some(jobs) = upkeep.filter(|jobs| !jobs.is_empty()) {
         outcome.text = format!("{}\n{}", outcome.text, upkeep_table(&jobs));
+    }
+    // A root leader of an earlier release does not say.
+    if let Some(e) = listed.err().filter(|e| !e.is_unknown_method()) {
+        outcome.text += &format!("Nothing is known about the other jobs: {}\n", e.message());
     }
     Ok(outcome)
 }

@@ -204,6 +204,7 @@ fn check_history_permissions(table: &str) {
         RefillPartition 1......... Nothing Harmless
         MeasurePartitions 1......... Nothing Harmless
         PruneArchive 1......... Nothing Harmless
+        DelegateTask 1......... Nothing Harmless
         ChangeHold ..A....... Entries("hold.") Changes
         ListHolds ..A....... Nothing Harmless
         RelayHolds 1......... Upkeep Harmless

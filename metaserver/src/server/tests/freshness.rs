@@ -170,6 +170,7 @@ fn check_history_responses(table: &str) {
         RefillPartition NotFound
         MeasurePartitions ok
         PruneArchive NotFound
+        DelegateTask NotFound
         ChangeHold Denied
         ListHolds Denied
         RelayHolds StaleEpoch

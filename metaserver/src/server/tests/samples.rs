@@ -414,6 +414,7 @@ fn history_requests() -> Vec<Request> {
         of(proto::upkeep::RefillPartition::default()),
         of(proto::upkeep::MeasurePartitions::default()),
         of(proto::upkeep::PruneArchive(place, proto::upkeep::PruneStep::Release(0), Default::default())),
+        of(proto::upkeep::DelegateTask { id: 0, task: None, tail: Default::default() }),
     ]
 }
 

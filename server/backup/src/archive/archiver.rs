@@ -11,6 +11,7 @@ use proto::archive::{
     ArchiveTaskDone,
 };
 use proto::map::ClusterMap;
+use proto::upkeep::LongTask;
 use tokio::sync::watch;
 use tracing::info;
 use types::{Error, Result, counted};
@@ -20,6 +21,7 @@ use super::session::{Session, SessionState, SessionTerms};
 use super::settings::if_intact;
 use super::site::{ArchiverSite, Problems};
 use super::timeline::Timeline;
+use crate::crew::Crew;
 use crate::limits::{
     ARCHIVE_CONTEST_TIME, ARCHIVE_RETRY_PAUSE, DRILL_CATCH_UP_TIMEOUT, REFILL_PAUSE_FACTOR, REFILL_PAUSE_MAX,
     REFILL_PAUSE_MIN,
@@ -258,8 +260,10 @@ impl Shared {
                 }
             }
             ArchiveTask::Recover { namespace, path, time } => {
-                super::recover::recover(&self.site, &self.site.open(place).await?, (namespace, &path), time)
-                    .await
+                let (archive, task) =
+                    (self.site.open(place).await?, LongTask::Recover(namespace, path, time));
+                let outcome = self.site.delegate(&Crew::new(1), (place, &archive), (None, task)).await?;
+                outcome.done.ok_or_else(|| Error::internal("a recovery has ended without a result"))
             }
         }
     }

@@ -45,7 +45,7 @@ impl Session {
     }
 
     /// Has all meta nodes copy the chunks that the archive lacks. Returns those that the cluster cannot read now or has lost.
-    pub async fn copy_chunks(&self, chunks: Vec<(ChunkKey, ChunkKind)>) -> Result<Vec<Unread>> {
+    async fn copy_chunks(&self, chunks: Vec<(ChunkKey, ChunkKind)>) -> Result<Vec<Unread>> {
         let orders = self.spare(&chunks).await;
         let cluster = &self.site.cluster;
         let mut workers = Vec::from_iter(self.crew.workers(&cluster.map()).into_iter().map(Some));
@@ -107,7 +107,7 @@ impl Archive {
         Ok(outcomes.into_values().collect())
     }
 
-    async fn copy_chunk(&self, cluster: &Cluster, order: ChunkToArchive) -> Result<Result<()>> {
+    pub(super) async fn copy_chunk(&self, cluster: &Cluster, order: ChunkToArchive) -> Result<Result<()>> {
         let ChunkToArchive { chunk, kind, is_damaged } = order;
         if !is_damaged && self.has_chunk(chunk).await? {
             return Ok(Ok(()));

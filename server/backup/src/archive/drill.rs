@@ -1,18 +1,22 @@
 //! A drill: verifies the archive against the running cluster, and records the result in the root partition.
 
-use proto::archive::{ArchiveChange, DrillReport};
+use proto::archive::{ArchiveChange, ArchiveTaskDone, DrillReport};
 use proto::map::PartitionKind;
+use proto::upkeep::{LongTask, PartitionDigests, TaskOutcome};
 use tracing::{error, info, warn};
 use types::{Error, Result};
 
 use super::damage::{ArchiveDamage, shortened};
-use super::objects::{damaged, is_damage, missing};
+use super::objects::{Archive, ContentName, damaged, is_damage, missing};
 use super::segment::segment_name;
 use super::session::Session;
 use super::site::ArchiverSite;
 use super::timeline::Timeline;
-use super::verify::{Check, Digests};
-use crate::limits::{DRILL_CATCH_UP_TIMEOUT, DRILL_CONTENT_WAIT, DRILL_DAMAGE_COUNT_MAX};
+use super::verify::Check;
+use crate::crew::Crew;
+use crate::limits::{
+    DRILL_CATCH_UP_TIMEOUT, DRILL_CONTENT_WAIT, DRILL_DAMAGE_COUNT_MAX, PRUNE_BATCH_COUNT_MAX,
+};
 
 impl Session {
     pub async fn drill(&self, is_full: bool) -> DrillReport {
@@ -23,7 +27,7 @@ impl Session {
             Err(e) => {
                 error!("a recovery drill has failed: {}", shortened(e.message(), 1));
                 self.state.send_modify(|state| state.is_suspect |= is_damage(&e));
-                report.problem = Some(shortened(e.message(), DRILL_DAMAGE_COUNT_MAX));
+                report.problem = Some(e.message().to_owned());
             }
         }
         let brief = DrillReport { problem: report.problem.as_ref().map(|all| shortened(all, 1)), ..report };
@@ -35,7 +39,7 @@ impl Session {
 
     async fn check(&self, is_full: bool, report: &mut DrillReport) -> Result<()> {
         self.archive.check_header().await?;
-        let live = Some(self.live_digests().await?);
+        let digests = self.live_digests().await?;
         if let Some(why) = self.problems.of("content") {
             return Err(Error::unavailable(format!("the newest files cannot be restored: {why}")));
         }
@@ -51,32 +55,28 @@ impl Session {
         if self.archive.read_segment(next - 1).await?.1 != hash {
             return Err(damaged(&segment_name(next - 1)));
         }
-        let (ArchiverSite { cluster, scratch, unlock, .. }, mut damage) =
-            (&*self.site, ArchiveDamage::default());
         let note = self.state.borrow().note;
+        let mut damage = ArchiveDamage::default();
         if let Some(number) = note {
             damage.note(self.archive.expect_note(number).await)?;
         }
-        Check {
-            env: &cluster.env,
-            timeline: &timeline,
-            scratch,
-            unlock,
-            is_full,
-            turn: self.now().0 / self.site.day_ms(),
-            live,
-            report,
-            damage: &mut damage,
-        }
-        .run()
-        .await?;
-        self.state.send_modify(|state| state.damaged.append(&mut damage.altered));
-        damage.verdict()
+        let task = (None, LongTask::Drill { is_full, digests });
+        let outcome = self.site.delegate(&Crew::new(1), (&self.place, &self.archive), task).await?;
+        let Some(ArchiveTaskDone::Drilled(mut found)) = outcome.done else {
+            return Err(Error::internal("a drill has ended without a report"));
+        };
+        let altered = outcome.altered.into_iter().map(|(tag, scope)| ContentName { tag, scope });
+        self.state.send_modify(|state| state.damaged.extend(altered));
+        let own = damage.verdict().err().map(|e| e.message().to_owned());
+        let faults = Vec::from_iter(own.into_iter().chain(found.problem.take()));
+        let DrillReport { started, metadata_rpo_ms, content_rpo_ms, .. } = *report;
+        *report = DrillReport { started, metadata_rpo_ms, content_rpo_ms, ..found };
+        if faults.is_empty() { Ok(()) } else { Err(Error::corrupt(faults.join("\n"))) }
     }
 
     /// The digests of the partitions, once the log and the content have reached the state that they describe.
-    async fn live_digests(&self) -> Result<Digests> {
-        let (cluster, mut digests) = (&self.site.cluster, Digests::new());
+    async fn live_digests(&self) -> Result<PartitionDigests> {
+        let (cluster, mut digests) = (&self.site.cluster, PartitionDigests::new());
         let floor = self.state.borrow().published.bases.last().map(|base| base.name.clone());
         let floor = crate::locations::load_record(&self.archive.bases(), &floor.unwrap_or_default())
             .await?
@@ -110,4 +110,23 @@ impl Session {
         env::time::timeout(DRILL_CATCH_UP_TIMEOUT, caught_up).await.map_err(late)?;
         Ok(digests)
     }
+}
+
+/// The part of a drill that reads rows and content.
+pub async fn rehearse(
+    site: &ArchiverSite,
+    archive: &Archive,
+    is_full: bool,
+    digests: PartitionDigests,
+) -> Result<TaskOutcome> {
+    let (ArchiverSite { cluster, scratch, unlock, .. }, timeline) = (site, &Timeline::open(archive).await?);
+    let (env, mut report, mut damage) = (&cluster.env, DrillReport::default(), ArchiveDamage::default());
+    let (turn, live) = (env.clock.agreed().0 / site.day_ms(), Some(digests));
+    Check { env, timeline, scratch, unlock, is_full, turn, live, report: &mut report, damage: &mut damage }
+        .run()
+        .await?;
+    report.problem = damage.verdict().err().map(|e| shortened(e.message(), DRILL_DAMAGE_COUNT_MAX));
+    let altered =
+        damage.altered.iter().take(PRUNE_BATCH_COUNT_MAX).map(|name| (name.tag, name.scope)).collect();
+    Ok(TaskOutcome { done: Some(ArchiveTaskDone::Drilled(report)), altered, ..TaskOutcome::default() })
 }

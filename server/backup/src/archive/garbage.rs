@@ -8,18 +8,17 @@ use std::sync::{Mutex, MutexGuard};
 
 use bytes::Bytes;
 use env::mutant::Mutant;
-use futures::future::{join_all, try_join_all};
+use futures::future::join_all;
 use jobs::{Advance, Job};
 use proto::map::PartitionKind;
 use proto::upkeep::{JobKind, MarkHolder, MarkSource, PruneArchive, PruneStep, PruneStepDone, TagRange};
 use types::{Error, NodeId, Result, Scope};
 
-use super::objects::ContentName;
 use super::scan::ask;
 use super::segment::Catalog;
 use super::session::Session;
 use crate::crew::Crew;
-use crate::limits::{OBJECTS_IN_FLIGHT, SEGMENT_FOLDER_COUNT};
+use crate::limits::{DELETE_TIME_MAX, OBJECTS_IN_FLIGHT, SEGMENT_FOLDER_COUNT};
 use crate::locations::load_record;
 
 /// The search in as many ranges as there are nodes to hold them.
@@ -63,8 +62,7 @@ impl Session {
     pub async fn sweep(&self, kept: &Catalog, _sparing: Sparing<'_>) -> Result<bool> {
         let (site, crew, job) = (&*self.site, &Crew::new(1), &self.site.jobs.begin(JobKind::Pruning));
         // Its own node is the last resort: the others may be down, or of an earlier release.
-        let mut nodes = crew.workers(&site.cluster.map());
-        nodes.retain(|node| *node != site.node);
+        let mut nodes = crew.others(&site.cluster.map(), site.node);
         nodes.insert(0, site.node);
         let mut ranges = self.archive.tag_ranges(site.scratch.budget.name_count, nodes.len()).await?;
         while !ranges.is_empty() && self.spared().is_some() {
@@ -85,16 +83,38 @@ impl Session {
         Ok(self.spared().is_some())
     }
 
-    async fn delete_unless_spared(&self, garbage: &[(u128, Scope)]) -> Result<()> {
+    /// Each node deletes a batch at a time, and nothing is copied meanwhile.
+    async fn delete_unless_spared(&self, crew: &Crew, mut garbage: &[(u128, Scope)]) -> Result<()> {
         let _no_drill = self.reading.lock().await;
-        for batch in garbage.chunks(OBJECTS_IN_FLIGHT) {
+        while !garbage.is_empty() {
             let _no_copy = self.content.write().await;
+            let workers = crew.workers(&self.site.cluster.map());
+            let (due, rest) = garbage.split_at(garbage.len().min(workers.len().max(1) * OBJECTS_IN_FLIGHT));
+            garbage = rest;
             let is_spared = |tag| self.spared().as_ref().is_none_or(|tags| tags.contains(&tag));
-            let doomed = batch.iter().filter(|(tag, _)| !is_spared(*tag));
-            let names = Vec::from_iter(doomed.map(|&(tag, scope)| ContentName { tag, scope }.to_string()));
-            try_join_all(names.iter().map(|name| self.archive.store.delete(name))).await?;
+            let doomed = Vec::from_iter(due.iter().copied().filter(|(tag, _)| !is_spared(*tag)));
+            let batches = doomed.chunks(OBJECTS_IN_FLIGHT).enumerate();
+            let deletions = Vec::from_iter(
+                batches.map(|(at, batch)| self.delete_at(crew, workers.get(at).copied(), batch)),
+            );
+            // None may be left running when the lock is released.
+            join_all(deletions).await.into_iter().collect::<Result<()>>()?;
         }
         Ok(())
+    }
+
+    async fn delete_at(&self, crew: &Crew, node: Option<NodeId>, batch: &[(u128, Scope)]) -> Result<()> {
+        let (began, until) = (env::time::now(), self.now().plus(DELETE_TIME_MAX.as_millis() as u64));
+        let step = PruneStep::Delete(batch.to_vec(), until);
+        let order = node.map(|node| (node, PruneArchive(self.place.clone(), step, Default::default())));
+        let here = async {
+            // A node that has not answered may still be deleting, and would take a chunk that is copied again.
+            if node.is_some() {
+                env::time::sleep_until(began + DELETE_TIME_MAX).await;
+            }
+            self.archive.delete_chunks(batch).await.map(|()| PruneStepDone::default())
+        };
+        crew.take(&self.site.cluster, order, here).await.map(drop)
     }
 }
 
@@ -189,8 +209,7 @@ impl Pass<'_> {
     /// Reads sources, those with the same number on the same node. Then lets the holders go that have no garbage left.
     async fn mark(&self, phase: &'static str, sources: Vec<(u64, MarkSource)>) -> Result<()> {
         let site = &self.session.site;
-        let mut workers = self.crew.workers(&site.cluster.map());
-        workers.retain(|node| *node != site.node);
+        let workers = self.crew.others(&site.cluster.map(), site.node);
         let task = |(number, source): (u64, MarkSource)| {
             let node = number.checked_rem(workers.len() as u64).map_or(site.node, |at| workers[at as usize]);
             (node, (node, source))
@@ -228,7 +247,7 @@ impl Pass<'_> {
         let Ok(done) = self.ask(node, step).await.map_err(|e| self.fail(node, e)) else {
             return Ok(Advance::Done(()));
         };
-        self.session.delete_unless_spared(&done.garbage).await?;
+        self.session.delete_unless_spared(self.crew, &done.garbage).await?;
         Ok(done.next.map_or(Advance::Done(()), |next| Advance::Next((node, next))))
     }
 

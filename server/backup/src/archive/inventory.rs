@@ -57,6 +57,12 @@ impl Archive {
         Ok(names.filter_map(|name| ContentName::parse(&name)).collect())
     }
 
+    /// Deletes a few chunks at once.
+    pub(super) async fn delete_chunks(&self, chunks: &[(u128, Scope)]) -> Result<()> {
+        let names = Vec::from_iter(chunks.iter().map(|&(tag, scope)| ContentName { tag, scope }.to_string()));
+        futures::future::try_join_all(names.iter().map(|name| self.store.delete(name))).await.map(drop)
+    }
+
     /// A chunk's objects, one for each scope that has it.
     pub(super) async fn copies_of(&self, id: &ChunkId) -> Result<Vec<ContentName>> {
         self.names_with(&format!("{:032x}-", self.key.tag(id))).await

@@ -1,6 +1,7 @@
 //! A meta node's part in pruning: it holds the names of some archived chunks, and notes which of them are needed.
 
 use std::sync::{Mutex, MutexGuard};
+use std::time::Duration;
 
 use client::Cluster;
 use env::task::boxed;
@@ -10,7 +11,7 @@ use types::{Error, Result, Scope};
 use super::inventory::Inventory;
 use super::objects::Archive;
 use super::scan::{Followed, Scan};
-use crate::limits::{OBJECTS_IN_FLIGHT, PRUNE_BATCH_COUNT_MAX, PRUNE_STEP_TIME};
+use crate::limits::{DELETE_TIME_MAX, OBJECTS_IN_FLIGHT, PRUNE_BATCH_COUNT_MAX, PRUNE_STEP_TIME};
 
 /// What a node keeps between the steps of pruning.
 #[derive(Debug, Default)]
@@ -48,6 +49,16 @@ impl PruneWorker {
             PruneStep::Release(token) => {
                 self.held().take_if(|list| list.token == token);
                 *self.followed.lock().expect("lock poisoned") = Default::default();
+                Ok(PruneStepDone::default())
+            }
+            PruneStep::Delete(names, until) => {
+                let left =
+                    Duration::from_millis(until.since(cluster.env.clock.agreed())).min(DELETE_TIME_MAX);
+                let late = || Error::unavailable("the deletions have not ended in time");
+                if left.is_zero() {
+                    return Err(late());
+                }
+                env::time::timeout(left, archive.delete_chunks(&names)).await.map_err(|_| late())??;
                 Ok(PruneStepDone::default())
             }
         }

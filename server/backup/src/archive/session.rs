@@ -3,15 +3,18 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex};
 
+use jobs::Advance;
 use proto::archive::{ArchivePlace, ArchiveRetention};
+use proto::upkeep::{JobKind, LongTask, TaskOutcome};
 use tokio::sync::{RwLock, watch};
-use types::{Error, Millis, Result};
+use types::{Error, Millis, NodeId, Result};
 
 use super::objects::{Archive, ContentName};
 use super::segment::{Catalog, Cursors, Queued, SegmentHash};
 use super::site::{ArchiverSite, Problems};
 use super::timeline::Timeline;
 use crate::crew::Crew;
+use crate::limits::NODE_TASK_COUNT_MIN;
 
 /// The jobs of a writer: [`Session::follow`], [`Session::ship`], [`Session::copy`], [`Session::keep_up`] and
 /// [`Session::keep_pruned`].
@@ -178,6 +181,30 @@ impl Session {
             pruning,
         };
         Ok((Arc::new(session), end))
+    }
+
+    /// Deals long tasks out to the other meta nodes, as one phase of a job.
+    pub async fn deal(
+        &self,
+        (kind, phase): (JobKind, &'static str),
+        count: usize,
+        task: impl Fn(usize) -> LongTask,
+    ) -> Result<Vec<TaskOutcome>> {
+        let (site, crew, task) = (&*self.site, &Crew::new(1), &task);
+        let others = crew.others(&site.cluster.map(), site.node);
+        let node_of = |number: usize| number.checked_rem(others.len()).map_or(site.node, |at| others[at]);
+        let tasks = (0..count).map(|number| (node_of(number), (node_of(number), number))).collect();
+        let step = |(node, number): (NodeId, usize)| async move {
+            site.delegate(crew, (&self.place, &self.archive), (Some(node), task(number)))
+                .await
+                .map(Advance::Done)
+        };
+        site.jobs.begin(kind).run(phase, tasks, step).await
+    }
+
+    /// How many tasks a job needs to keep the other meta nodes busy to its end.
+    pub fn task_count_min(&self) -> usize {
+        (NODE_TASK_COUNT_MIN * self.crew.others(&self.site.cluster.map(), self.site.node).len()).max(1)
     }
 
     /// Waits until the state has some property.

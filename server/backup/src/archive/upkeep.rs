@@ -4,18 +4,13 @@ use std::convert::Infallible;
 use std::time::Duration;
 
 use env::time::Instant;
-use proto::map::PartitionKind;
 use proto::upkeep::BackupTarget;
 use types::{Error, Result};
 
-use super::inventory::Inventory;
-use super::objects::is_damage;
-use super::scan::chunks_in;
 use super::segment::ArchiveBase;
 use super::session::{Session, SessionState};
 use crate::limits::{ARCHIVE_BASE_PAUSE, ARCHIVE_BASE_TRY_COUNT, ARCHIVE_POINT_PERIOD};
 use crate::location::BackupLocation;
-use crate::locations::load_record;
 use crate::make::{Indexes, back_up};
 
 impl Session {
@@ -145,7 +140,7 @@ impl Session {
             is_partial: self.terms.is_refilling,
         };
         let is_whole = async {
-            if !is_continued && !self.fill(&base).await? && !accepts_loss {
+            if !is_continued && !self.fill(&base.name).await? && !accepts_loss {
                 return Ok(false);
             }
             self.until(|state| state.metadata_time > Some(made_by.min(self.now()))).await;
@@ -168,34 +163,5 @@ impl Session {
         });
         self.until(|state| state.catalog == state.published).await;
         Ok(true)
-    }
-
-    /// Copies the chunks of a base that the log does not account for. False if the cluster no longer has them all.
-    async fn fill(&self, base: &ArchiveBase) -> Result<bool> {
-        self.end_sweep().await;
-        // The list only saves requests: a node looks for each chunk that it is to copy.
-        let range = self.archive.tag_ranges(self.site.scratch.budget.name_count, 1).await?.swap_remove(0);
-        let (mut inventory, mut is_whole) = (Inventory::list(&self.archive, range).await?, true);
-        let damaged = self.state.borrow().damaged.clone();
-        inventory.names.retain(|name| !damaged.contains(name));
-        let bases = self.archive.bases();
-        let mut unread = None;
-        for partition in load_record(&bases, &base.name)
-            .await?
-            .partitions
-            .iter()
-            .filter(|one| one.kind == PartitionKind::Index)
-        {
-            let mut reader = partition.reader(&bases, &base.name);
-            while let Some(pages) = reader.next().await? {
-                let mut chunks = chunks_in(&pages)?;
-                chunks.retain(|(chunk, _)| !inventory.has(&self.archive.name_of(*chunk)));
-                for (_, e) in self.copy_chunks(chunks).await? {
-                    is_whole = false;
-                    unread = unread.or(Some(e).filter(|e| !is_damage(e)));
-                }
-            }
-        }
-        unread.map_or(Ok(is_whole), Err)
     }
 }

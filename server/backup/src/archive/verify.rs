@@ -11,10 +11,11 @@ use futures::stream::{self, StreamExt};
 use proto::archive::DrillReport;
 use proto::keys::{Keys, UnlockKey};
 use proto::map::{PartitionKind, ROOT};
+use proto::upkeep::PartitionDigests;
 use tree::namespace::{self, References};
 use tree::{Halt, cut, root};
 use types::limits::GC_ROW_COUNT;
-use types::{Error, Millis, PartitionId, Result};
+use types::{Error, Millis, Result};
 
 use super::damage::ArchiveDamage;
 use super::files::opened;
@@ -32,9 +33,6 @@ use crate::limits::{
 use crate::location::BackupLocation;
 use crate::locations::load_record;
 use crate::store::if_found;
-
-/// The digest of each partition after some number of commands.
-pub(super) type Digests = BTreeMap<PartitionId, (u64, [u8; 32])>;
 
 /// The chunks and the partitions that a check has at hand.
 type Part<'a> = (&'a Inventory, &'a Selection);
@@ -73,7 +71,7 @@ pub(super) struct Check<'a> {
     /// Otherwise it chooses the partitions and chunks of an archive that is beyond the budget. The next one has the next.
     pub turn: u64,
     /// The digests of the running cluster, at a state that the log has reached.
-    pub live: Option<Digests>,
+    pub live: Option<PartitionDigests>,
     pub unlock: &'a UnlockKey,
     pub report: &'a mut DrillReport,
     pub damage: &'a mut ArchiveDamage,
@@ -224,7 +222,7 @@ impl Check<'_> {
         Ok(())
     }
 
-    async fn digests_after(&self, base: &ArchiveBase) -> Result<Option<Digests>> {
+    async fn digests_after(&self, base: &ArchiveBase) -> Result<Option<PartitionDigests>> {
         let Timeline { archive, catalog, head, .. } = self.timeline;
         let mut later = catalog.bases.iter().skip_while(|other| *other != base).skip(1);
         let Some(next) = later.next().filter(|next| next.stretch == base.stretch) else {
@@ -240,7 +238,11 @@ impl Check<'_> {
     }
 
     /// The restored second may be past the digests, so this starts from the base again.
-    async fn compare(&self, (base, batch): (&ArchiveBase, &Selection), digests: &Digests) -> Result<()> {
+    async fn compare(
+        &self,
+        (base, batch): (&ArchiveBase, &Selection),
+        digests: &PartitionDigests,
+    ) -> Result<()> {
         let (mut replay, mut steps) = (
             Replay::load(self.timeline, base, self.scratch, batch).await?,
             Steps::after(self.timeline, base),

@@ -72,6 +72,12 @@ impl Site {
     }
 
     async fn with_trees(seed: u64, day: Duration, tree_count: u32) -> Self {
+        let site = Self::without_archive(seed, day, tree_count).await;
+        site.archive().await;
+        site
+    }
+
+    async fn without_archive(seed: u64, day: Duration, tree_count: u32) -> Self {
         let (mut world, share) = (World::new(seed, SMALL, &Trace::new(false)), Share::new(seed));
         world.mount(&share);
         world.configure(|config| {
@@ -84,9 +90,7 @@ impl Site {
         let is_whole = |status| missing(&status, Complement { nodes: 3, disks: 3, voters: 3 }).is_empty();
         until("healthy", async || admin.fetch_status().await.is_ok_and(is_whole).then_some(())).await;
         admin.refresh_map(admin.map().epoch).await;
-        let site = Self { world, share, admin };
-        site.archive().await;
-        site
+        Self { world, share, admin }
     }
 
     async fn archive(&self) {

@@ -1,6 +1,6 @@
 //! A directory that every machine has mounted, and that outlives them all.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -29,14 +29,27 @@ pub struct Share {
     user: NodeId,
     /// The files that each node has created.
     created: Arc<Mutex<BTreeSet<(NodeId, PathBuf)>>>,
+    /// How often each node has read or removed each file.
+    used: Arc<Mutex<UseCounts>>,
     cut_off: Arc<Mutex<Option<NodeId>>>,
+}
+
+type UseCounts = BTreeMap<(NodeId, FileUse, PathBuf), usize>;
+
+/// What a node does with a file that exists.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum FileUse {
+    /// Opens it for reading.
+    Read,
+    /// Counted only if that succeeds.
+    Remove,
 }
 
 impl Share {
     /// An empty one.
     pub fn new(seed: u64) -> Self {
-        let (down, is_full, created, cut_off) = Default::default();
-        Self { disk: SimDisk::new(seed), down, is_full, user: NodeId(0), created, cut_off }
+        let (down, is_full, created, used, cut_off) = Default::default();
+        Self { disk: SimDisk::new(seed), down, is_full, user: NodeId(0), created, used, cut_off }
     }
 
     /// A node's handle.
@@ -48,6 +61,26 @@ impl Share {
     pub fn created_count(&self, node: NodeId, dir: &str) -> usize {
         let created = self.created.lock().expect("lock poisoned");
         created.iter().filter(|(user, path)| *user == node && path.starts_with(dir)).count()
+    }
+
+    /// How often a node has used files whose paths contain a text.
+    pub fn use_count(&self, node: NodeId, how: FileUse, text: &str) -> usize {
+        let used = self.used.lock().expect("lock poisoned");
+        let matches = |(user, kind, path): &(NodeId, FileUse, PathBuf)| {
+            (*user, *kind) == (node, how) && path.to_string_lossy().contains(text)
+        };
+        used.iter().filter(|(key, _)| matches(key)).map(|(_, count)| count).sum()
+    }
+
+    fn note(&self, how: FileUse, path: &Path) {
+        if path.starts_with(ARCHIVE) {
+            *self
+                .used
+                .lock()
+                .expect("lock poisoned")
+                .entry((self.user, how, path.to_owned()))
+                .or_default() += 1;
+        }
     }
 
     /// Makes it fail for one node, or for none.
@@ -101,7 +134,11 @@ impl Disk for Mounted {
         {
             return Err(io::ErrorKind::StorageFull.into());
         }
-        self.at(path)?.open(path, mode)
+        let file = self.at(path)?.open(path, mode)?;
+        if mode == OpenMode::Read {
+            self.1.note(FileUse::Read, path);
+        }
+        Ok(file)
     }
 
     fn metadata(&self, path: &Path) -> io::Result<Metadata> {
@@ -125,7 +162,7 @@ impl Disk for Mounted {
     }
 
     fn remove_file(&self, path: &Path) -> io::Result<()> {
-        self.at(path)?.remove_file(path)
+        self.at(path)?.remove_file(path).inspect(|()| self.1.note(FileUse::Remove, path))
     }
 
     fn remove_dir_all(&self, path: &Path) -> io::Result<()> {

@@ -19,6 +19,8 @@ const GC_STATES = {
 const JOB_NAMES: Partial<Record<string, Words>> = {
   backup: 'Backup',
   'archive base': 'Full copy for the archive',
+  'archive locks': 'Extending the archive’s locks',
+  'archive pruning': 'Deleting expired content from the archive',
   'region audit': 'Copies between regions',
   refill: 'Restoring content',
 };

@@ -29,6 +29,8 @@ export default {
   'Last automatic backup': 'Letzte automatische Sicherung',
   'None yet': 'Noch keine',
   Backup: 'Sicherung',
+  'Extending the archive’s locks': 'Sperren des Archivs werden verlängert',
+  'Deleting expired content from the archive': 'Abgelaufene Inhalte werden aus dem Archiv gelöscht',
   'Full copy for the archive': 'Vollständige Kopie für das Archiv',
   'Copies between regions': 'Kopien zwischen Regionen',
   'Restoring content': 'Wiederherstellung der Inhalte',

@@ -1,10 +1,16 @@
 //! All meta nodes write the archive, and it needs none but the root leader.
 
+use backup::archive::{ArchiverSite, PruneWorker, TaskWorker};
 use futures::future::join_all;
 use proto::map::ROOT;
-use types::NodeId;
+use proto::upkeep::{ArchiveObjects, LongTask, PruneArchive, PruneStep, TaskOutcome};
+use types::{NodeId, Scope};
 
 use super::*;
+use crate::restores::{archive_access, scratch};
+use crate::world::share::FileUse;
+
+const DAY: Duration = Duration::from_secs(86_400);
 
 const NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 
@@ -33,6 +39,98 @@ fn each_node_copies_its_share_of_the_content() {
         assert!(counts.iter().all(|count| *count >= want.len() / 6), "{counts:?}");
         site.burn();
         assert_eq!(read_all(&site.restored_at(None).await.home().await, "/").await.unwrap(), want);
+    });
+}
+
+async fn recover_home(site: &Site, time: Millis) -> Files {
+    let home = site.home().await;
+    let task = ArchiveTask::Recover { namespace: home.namespace.id(), path: Path::root(), time };
+    match site.admin.run_archive_task(task).await.unwrap() {
+        ArchiveTaskDone::Recovered { folder, .. } => read_all(&home, &folder.to_string()).await.unwrap(),
+        other => panic!("{other:?}"),
+    }
+}
+
+#[test]
+fn the_first_copy_drills_and_recoveries_pass_the_root_leader_by() {
+    for count in [3, 30, 300] {
+        env::task::run_simulated(1, async {
+            let site = Site::without_archive(1, DAY, 2).await;
+            let (want, root) = (put_many(&site.home().await, "a", count).await, root_leader(&site).await);
+            site.archive().await;
+            let then = site.mark().await;
+            assert_eq!(full_drill(&site).await.problem, None);
+            for node in NODES {
+                let copied = site.share.created_count(node, "/archive/content");
+                assert!(if node == root { copied == 0 } else { copied >= count / 3 }, "{node}: {copied}");
+            }
+            assert_eq!(recover_home(&site, then).await, want);
+            let read_count = |text| site.share.use_count(root, FileUse::Read, text);
+            assert_eq!(read_count("/content/"), 0);
+            // It reads back the files of the partitions that it leads.
+            assert!(read_count("/partition-") < site.share.created_count(root, "/archive/base"));
+        });
+    }
+}
+
+#[test]
+fn long_tasks_go_on_without_a_node_that_cannot_reach_the_archive_or_has_died() {
+    env::task::run_simulated(1, async {
+        let mut site = Site::without_archive(1, DAY, 2).await;
+        let (want, root) = (put_many(&site.home().await, "a", 60).await, root_leader(&site).await);
+        let others = Vec::from_iter(NODES.into_iter().filter(|node| *node != root));
+        let set = ControlArchive::Set {
+            location: ARCHIVE.into(),
+            variables: Vec::new(),
+            retention: Default::default(),
+        };
+        site.admin.control_archive(set).await.unwrap();
+        while site.share.created_count(others[0], "/archive/content") == 0 {
+            pause(1).await;
+        }
+        site.share.cut_off(Some(others[1]));
+        site.world.crash(others[0]);
+        assert!(site.share.objects("/archive/content".as_ref()).len() < want.len(), "the copy is under way");
+        let then = site.mark().await;
+        assert_eq!(full_drill(&site).await.problem, None);
+        site.world.start(others[0]).await.unwrap();
+        assert_eq!(recover_home(&site, then).await, want);
+    });
+}
+
+#[test]
+fn a_node_works_only_for_as_long_as_the_root_leader_waits() {
+    scenario(|site| async move {
+        let desk = site.desk();
+        let (archive, key, unlocking) = archive_access().open(&desk, &Default::default()).await.unwrap();
+        let (stray, pruner) = (litter(&site).remove(0), Arc::new(PruneWorker::default()));
+        for (patience, is_deleted) in [(0, false), (1000, true)] {
+            let step = PruneStep::Delete(vec![(0, Scope(1))], site.admin.env.clock.agreed().plus(patience));
+            let done = pruner
+                .take(&site.admin, &archive, PruneArchive(key.place(ARCHIVE, &[]), step, Default::default()))
+                .await;
+            assert_eq!((done.is_ok(), site.share.disk.exists(&stray)), (is_deleted, !is_deleted));
+        }
+        let own = ArchiverSite {
+            cluster: site.admin.clone(),
+            node: NodeId(9),
+            pruner,
+            jobs: Default::default(),
+            unlock: unlocking.key,
+            scratch: scratch(&desk),
+            day: DAY,
+            variables: Vec::new(),
+        };
+        let (worker, task) =
+            (TaskWorker::default(), LongTask::ExtendLocks(ArchiveObjects::Folder("log/".into()), Millis(0)));
+        for id in [1, 2] {
+            worker.accept(id, (own.clone(), archive.clone()), task.clone()).await.unwrap();
+        }
+        for _ in 0..3 {
+            pause(20_000).await;
+            assert_eq!(worker.wait(1).await, Ok(Some(Ok(TaskOutcome::default()))));
+        }
+        assert_eq!(worker.wait(2).await.unwrap_err().kind(), ErrorKind::Conflict);
     });
 }
 
@@ -101,6 +199,10 @@ fn pruning_does_not_wait_a_day_after_an_outage() {
 
 /// Objects that nothing needs, in every folder's range, and a base whose removal makes the next round sweep.
 fn litter(site: &Site) -> Vec<std::path::PathBuf> {
+    litter_every(site, 15)
+}
+
+fn litter_every(site: &Site, folder_count: usize) -> Vec<std::path::PathBuf> {
     site.share.disk.create_dir_durably("/archive/base/2000-01-01T00-00-00-000".as_ref()).unwrap();
     let write = |first: u8| {
         let dir = std::path::PathBuf::from(format!("/archive/content/{first:02x}"));
@@ -108,7 +210,7 @@ fn litter(site: &Site) -> Vec<std::path::PathBuf> {
         let path = dir.join(format!("{first:02x}{:030x}-1", 0));
         site.share.disk.write_atomic(&path, b"litter").map(|()| path).unwrap()
     };
-    (0..=255).step_by(15).map(write).collect()
+    (0..=255).step_by(folder_count).map(write).collect()
 }
 
 async fn full_drill(site: &Site) -> DrillReport {
@@ -116,6 +218,18 @@ async fn full_drill(site: &Site) -> DrillReport {
         ArchiveTaskDone::Drilled(report) => report,
         other => panic!("{other:?}"),
     }
+}
+
+#[test]
+fn each_node_deletes_its_share_of_the_garbage() {
+    env::task::run_simulated(1, async {
+        let site = Site::new(1, Duration::from_secs(40)).await;
+        let litter = litter_every(&site, 1);
+        let is_clean = async || (!litter.iter().any(|path| site.share.disk.exists(path))).then_some(());
+        until("the litter is gone", is_clean).await;
+        let counts = NODES.map(|node| site.share.use_count(node, FileUse::Remove, "/content/"));
+        assert!(counts.iter().all(|count| *count >= litter.len() / 6), "{counts:?}");
+    });
 }
 
 #[test]
