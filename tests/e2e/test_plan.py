@@ -55,3 +55,7 @@ def test_a_plan_predicts_the_operations_of_the_disks(cluster, sandbox, work, pro
     print(f"{profile}: {predicted} operations predicted, {writes} shards written and {reads} reads counted")
     assert plan["disk_index"] == "data"
     assert predicted == pytest.approx(writes + reads, rel=0.2)
+    objects = plan["archive"]["monthly_objects"] / (30 * DAY_SECONDS)
+    archived_count = len(list(work.glob("archive/content/*/*")))
+    print(f"{profile}: {objects:.0f} archived objects predicted, {archived_count} counted")
+    assert objects == pytest.approx(archived_count, rel=0.2)
