@@ -13,7 +13,7 @@ export function describeTarget(target: string): string {
 export function describeDetail(action: string, detail: string): string {
   if (action === 'access.change') {
     const describe = (_: string, who: string, role: string) => `${who}: ${GRANTS[role] ?? role}`;
-    return detail.replace(/(?:user\/)?([^\s,=]+)=(\w+)/g, describe);
+    return detail.replace(/(=\w+) (?=[^\s,=]+=)/g, '$1, ').replace(/(?:user\/)?([^\s,=]+)=(\w+)/g, describe);
   }
   if (action === 'account.quota' || action === 'quota.set') {
     if (/^\d+$/.test(detail)) return formatSize(Number(detail));

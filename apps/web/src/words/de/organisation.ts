@@ -179,6 +179,7 @@ export default {
     'Die Person wird sofort überall abgemeldet und kann sich nicht mehr anmelden.',
   'Successor (optional)': 'Nachfolge (optional)',
   Successor: 'Nachfolge',
+  'All of the owner’s files': 'Alle Dateien des Eigentümers',
   'Their own files': 'Die eigenen Dateien',
   'Their own files ({size})': 'Die eigenen Dateien ({size})',
   'The successor becomes the owner of these, but not of all that is in the trash. Members keep their access.':

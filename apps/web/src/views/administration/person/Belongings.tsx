@@ -52,6 +52,8 @@ interface RowsProps {
   children?: (item: Belonging) => ReactNode;
 }
 
+const isHome = ({ name, owner }: Belonging) => name === `~${owner.replace(/^user\//, '')}`;
+
 function Rows({ items, noteOf, children }: RowsProps) {
   if (items.length === 0) return <p className="soft">{t('None')}</p>;
   return (
@@ -60,7 +62,7 @@ function Rows({ items, noteOf, children }: RowsProps) {
         <li key={item.ns}>
           {item.is_bucket ? <Database aria-hidden /> : <Folder aria-hidden />}
           <span className="rows-text">
-            <Name>{item.name}</Name>
+            <Name>{isHome(item) ? t('All of the owner’s files') : item.name}</Name>
             <span className="soft">{noteOf(item)}</span>
           </span>
           {children?.(item)}
