@@ -130,11 +130,13 @@ pub const FOLLOWED_COUNT_MAX: usize = 1_000_000;
 /// How often a machine of a restore looks for what the others have written.
 pub const MEETING_POLL_PERIOD: Duration = Duration::from_secs(1);
 /// How long a node holds a question for the outcome of a long task.
-pub const TASK_POLL_TIME: Duration = Duration::from_secs(5);
+pub const TASK_POLL_TIME: Duration = Duration::from_secs(1);
 /// How long the root leader waits for the answer.
 pub const TASK_CALL_TIMEOUT: Duration = Duration::from_secs(15);
-/// A task that the root leader has not asked about for this long is dropped.
-pub const TASK_LEASE: Duration = Duration::from_secs(30);
+/// A task that the root leader has not asked about for this long is dropped. A node that is silent for less counts as down.
+pub const TASK_LEASE: Duration = Duration::from_secs(5);
+/// The result of a drill or a recovery stays this long for its command to fetch, even though another is waiting.
+pub const TASK_RESULT_TIME: Duration = Duration::from_secs(3);
 /// A job has about this many long tasks for each node, or more, so that all nodes end together.
 pub const NODE_TASK_COUNT_MIN: usize = 8;
 /// A task with fewer chunks looks for each in the archive, without listing that first.

@@ -24,7 +24,7 @@ use super::timeline::Timeline;
 use crate::crew::Crew;
 use crate::limits::{
     ARCHIVE_CONTEST_TIME, ARCHIVE_RETRY_PAUSE, DRILL_CATCH_UP_TIMEOUT, REFILL_PAUSE_FACTOR, REFILL_PAUSE_MAX,
-    REFILL_PAUSE_MIN,
+    REFILL_PAUSE_MIN, TASK_RESULT_TIME,
 };
 
 /// The name of the problem that files need content which cannot be fetched.
@@ -38,6 +38,8 @@ pub struct Archiver {
     started: Instant,
     shared: Arc<Shared>,
     tasks: JoinSet<()>,
+    /// Another task was refused since the last one began.
+    is_awaited: bool,
 }
 
 /// A task's id, and its result once it has one.
@@ -50,15 +52,17 @@ struct Shared {
     session: watch::Sender<Option<Arc<Session>>>,
     refilled: AtomicU64,
     task: Mutex<Option<Task>>,
+    /// When the last task got its result.
+    ended: Mutex<Option<Instant>>,
 }
 
 impl Archiver {
     /// Starts the work.
     pub fn start(site: Arc<ArchiverSite>, ledger: &ArchiveLedger) -> Self {
         let ArchiveLedger { target, source, .. } = ledger.clone();
-        let (problems, session, refilled, task) = Default::default();
+        let (problems, session, refilled, task, ended) = Default::default();
         let (shared, mut tasks) =
-            (Arc::new(Shared { site, problems, session, refilled, task }), JoinSet::new());
+            (Arc::new(Shared { site, problems, session, refilled, task, ended }), JoinSet::new());
         if let Some((place, retention)) = target.clone() {
             let awaits_content = source.as_ref().is_some_and(|source| source.location != place.location);
             tasks.spawn(
@@ -74,7 +78,7 @@ impl Archiver {
             let place = source.clone().or(target.clone().map(|(place, _)| place));
             tasks.spawn(shared.clone().refill(place, source.is_some()));
         }
-        Self { target, source, started: env::time::now(), shared, tasks }
+        Self { target, source, started: env::time::now(), shared, tasks, is_awaited: false }
     }
 
     /// Whether it does what a ledger asks for.
@@ -127,15 +131,25 @@ impl Archiver {
         let no_archive =
             || Error::not_found("the cluster has no archive: see `cloudsync admin archive set --help`");
         let place = self.target.clone().ok_or_else(no_archive)?.0;
+        while self.tasks.try_join_next().is_some() {}
+        let is_fresh = self
+            .shared
+            .ended
+            .lock()
+            .expect("lock poisoned")
+            .is_some_and(|at| at.elapsed() < TASK_RESULT_TIME);
         match &mut *self.shared.task.lock().expect("lock poisoned") {
             Some((known, _)) if *known == id => return Ok(false),
-            Some((_, None)) => return Err(Error::busy("another drill or recovery is running", 1000)),
-            slot => *slot = Some((id, None)),
+            Some((_, done)) if done.is_none() || (self.is_awaited && is_fresh) => {
+                self.is_awaited = true;
+                return Err(Error::busy("another drill or recovery is running", 1000));
+            }
+            slot => (*slot, self.is_awaited) = (Some((id, None)), false),
         }
-        while self.tasks.try_join_next().is_some() {}
         let shared = self.shared.clone();
         self.tasks.spawn(async move {
             let done = shared.carry_out(&place, task).await;
+            *shared.ended.lock().expect("lock poisoned") = Some(env::time::now());
             *shared.task.lock().expect("lock poisoned") = Some((id, Some(done)));
         });
         Ok(true)

@@ -99,6 +99,19 @@ fn long_tasks_go_on_without_a_node_that_cannot_reach_the_archive_or_has_died() {
 }
 
 #[test]
+fn recoveries_that_are_asked_for_at_once_each_get_their_result() {
+    scenario(|site| async move {
+        let want = put_many(&site.home().await, "a", 3).await;
+        let then = site.mark().await;
+        let recover = async |number: u64| {
+            pause(70 * number).await;
+            recover_home(&site, then).await
+        };
+        assert_eq!(join_all((0..4).map(recover)).await, vec![want; 4]);
+    });
+}
+
+#[test]
 fn a_node_works_only_for_as_long_as_the_root_leader_waits() {
     scenario(|site| async move {
         let desk = site.desk();
@@ -127,7 +140,7 @@ fn a_node_works_only_for_as_long_as_the_root_leader_waits() {
             worker.accept(id, (own.clone(), archive.clone()), task.clone()).await.unwrap();
         }
         for _ in 0..3 {
-            pause(20_000).await;
+            pause(3000).await;
             assert_eq!(worker.wait(1).await, Ok(Some(Ok(TaskOutcome::default()))));
         }
         assert_eq!(worker.wait(2).await.unwrap_err().kind(), ErrorKind::Conflict);
