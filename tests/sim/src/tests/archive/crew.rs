@@ -99,15 +99,20 @@ fn long_tasks_go_on_without_a_node_that_cannot_reach_the_archive_or_has_died() {
 }
 
 #[test]
-fn recoveries_that_are_asked_for_at_once_each_get_their_result() {
+fn recoveries_that_are_asked_for_at_once_get_their_result_or_do_not_begin() {
     scenario(|site| async move {
-        let want = put_many(&site.home().await, "a", 3).await;
-        let then = site.mark().await;
+        let home = site.home().await;
+        put(&home, "/a", "first").await;
+        let task =
+            ArchiveTask::Recover { namespace: home.namespace.id(), path: p("/a"), time: site.mark().await };
         let recover = async |number: u64| {
             pause(70 * number).await;
-            recover_home(&site, then).await
+            site.admin.run_archive_task(task.clone()).await.err().map(|e| e.kind())
         };
-        assert_eq!(join_all((0..4).map(recover)).await, vec![want; 4]);
+        let refusals = Vec::from_iter(join_all((0..4).map(recover)).await.into_iter().flatten());
+        assert!(refusals.len() < 4 && refusals.iter().all(|kind| *kind == ErrorKind::Busy), "{refusals:?}");
+        let entries = home.namespace.list_whole_dir(&Path::root()).await.unwrap();
+        assert_eq!(entries.iter().filter(|entry| entry.is_folder()).count(), 4 - refusals.len());
     });
 }
 
