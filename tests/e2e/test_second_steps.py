@@ -19,7 +19,10 @@ from harness.web_api import Browser, expect, sign_in
 
 
 def now():
-    return f"{time.time():.3f}"
+    """A millisecond that is over, so that no later change shares it."""
+    millisecond = time.time_ns() // 1_000_000
+    eventually(lambda: time.time_ns() // 1_000_000 > millisecond)
+    return f"{millisecond / 1000:.3f}"
 
 
 def test_a_second_guess_at_the_time_works(cluster):
