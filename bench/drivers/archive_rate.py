@@ -1,6 +1,6 @@
 """Measures how fast clusters of several sizes copy chunks into a bucket that is 100 ms away.
 
-Variables, with their defaults: ARCHIVE_WORKERS="1 3 6", and ARCHIVE_FILES=800 of 8 kB for each worker.
+Variables, with their defaults: ARCHIVE_WORKERS="2 4 6", and ARCHIVE_FILES=800 of 8 kB for each worker.
 """
 
 import os
@@ -22,7 +22,7 @@ def rate(worker_count: int, file_count: int) -> float:
         cluster, bucket, port = Cluster(sandbox), StandIn(sandbox), free_port()
         DelayingRelay(sandbox, ROUND_TRIP_SECONDS).listen(port, bucket.port)
         # It has a meta node for each zone, and the root leader copies nothing.
-        cluster.up_nodes("--nodes", worker_count + 1, "--zones", worker_count + 1, "--profile", "1+1")
+        cluster.up_nodes("--nodes", worker_count + 1, "--zones", worker_count + 1, "--profile", "2+1")
         cluster.wait_until_healed()
         random_files(sandbox.directory / "files", [8000] * file_count)
         cluster.admin("put", "files", "/files")
@@ -41,7 +41,7 @@ def rate(worker_count: int, file_count: int) -> float:
 def run() -> None:
     print_load()
     first = None
-    for count in map(int, os.environ.get("ARCHIVE_WORKERS", "1 3 6").split()):
+    for count in map(int, os.environ.get("ARCHIVE_WORKERS", "2 4 6").split()):
         each = rate(count, count * setting("ARCHIVE_FILES", 800)) / count
         first = first or each
         print(f"workers: {count}; {each * count:.0f} chunks a second; {each / first:.0%} per worker", flush=True)
