@@ -30,7 +30,7 @@ use types::{Epoch, Error, ErrorKind, NodeId, PartitionId, RegionId, Result, Slot
 
 use crate::limits::LOG_FULL_TIMEOUT;
 use crate::mounts::KnownMounts;
-use crate::retry::{RetryPolicy, delay_of, is_full};
+use crate::retry::{RetryPolicy, delay_of};
 use crate::route::{Route, is_elsewhere};
 use crate::seeds;
 use leaders::Leaders;
@@ -284,7 +284,7 @@ impl Cluster {
                     Err(e) if !e.is_transient() => return Err(e),
                     Err(e) if is_elsewhere(&e) && route == Route::Partition(partition) => return Err(e),
                     // A voter with free disk space would have taken over by now.
-                    Err(e) if is_full(&e) && started.elapsed() >= LOG_FULL_TIMEOUT => return Err(e),
+                    Err(e) if e.is_log_full() && started.elapsed() >= LOG_FULL_TIMEOUT => return Err(e),
                     Err(e) => {
                         tracing::debug!(%partition, %node, method = request.method, "an attempt failed: {e}");
                         // The others would only say that they do not lead, or take on a share of the overload.
@@ -459,13 +459,11 @@ fn more_informative(before: Option<Error>, now: Error) -> Error {
 
 #[cfg(test)]
 mod tests {
-    use types::limits::LOG_FULL_RETRY_MS;
-
     use super::*;
 
     #[test]
     fn the_more_informative_error_is_kept() {
-        let (away, full) = (Error::unavailable("unreachable"), Error::busy("full", LOG_FULL_RETRY_MS));
+        let (away, full) = (Error::unavailable("unreachable"), Error::log_full("full"));
         let (other_leader, newer) = (Error::stale_epoch("not the leader"), Error::stale_epoch("nor this"));
         for (before, now, want) in [
             (None, &other_leader, &other_leader),

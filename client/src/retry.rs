@@ -8,7 +8,6 @@ use std::sync::Mutex;
 use env::Random;
 use env::time::{Duration, Instant, now, timeout};
 use tokio::sync::{Semaphore, SemaphorePermit};
-use types::limits::LOG_FULL_RETRY_MS;
 use types::{Advice, Error, ErrorKind, Result};
 
 use crate::limits::{
@@ -104,16 +103,11 @@ impl RetryPolicy {
 /// How long a busy node has asked its caller to stay away. A full log is no such case: another voter takes over.
 pub(crate) fn delay_of(error: &Error) -> Option<Duration> {
     match error.advice() {
-        Advice::Retry(ms) if error.kind() == ErrorKind::Busy && !is_full(error) => {
+        Advice::Retry(ms) if error.kind() == ErrorKind::Busy && !error.is_log_full() => {
             Some(Duration::from_millis(ms))
         }
         _ => None,
     }
-}
-
-/// Whether the error means that the partition's leader is out of disk space.
-pub(crate) fn is_full(error: &Error) -> bool {
-    error.advice() == Advice::Retry(LOG_FULL_RETRY_MS.into())
 }
 
 /// Up to half as long again, so that those who failed together do not return together.
@@ -183,6 +177,7 @@ mod tests {
         let deadline = || now() + Duration::from_secs(4);
         let admitted = async || {
             let turns = futures::future::join_all((0..100).map(|_| policy.admit(deadline()))).await;
+            assert!(turns.iter().filter_map(|turn| turn.as_ref().err()).all(|e| delay_of(e).is_some()));
             turns.iter().flatten().count()
         };
         for (refusal_count, want) in [(20, 100), (1, OVERLOAD_CALL_COUNT_MAX)] {

@@ -18,7 +18,6 @@ use env::time::{Instant, sleep, timeout};
 use openraft::async_runtime::WatchReceiver;
 use openraft::{ChangeMembers, EmptyNode, LinearizerOption, ServerState};
 use tokio::sync::{Mutex, watch};
-use types::limits::LOG_FULL_RETRY_MS;
 use types::{Error, ErrorKind, PartitionId, ReplicaId, Result};
 
 use crate::catch_up::CatchUp;
@@ -436,10 +435,7 @@ impl Group {
 
     fn disk_full(&self) -> Error {
         let node = self.replica.node();
-        Error::busy(
-            format!("the metadata disk of node {node} is full: free space or add a node"),
-            LOG_FULL_RETRY_MS,
-        )
+        Error::log_full(format!("the metadata disk of node {node} is full: free space or add a node"))
     }
 
     /// Stops participating in the group.

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::error_cause::ErrorCause;
 use crate::error_code::{ErrorCode, released_cause, released_code};
 use crate::error_kind::ErrorKind;
-use crate::limits::DISK_FULL_RETRY_MS;
+use crate::limits::{DISK_FULL_RETRY_MS, LOG_FULL_RETRY_MS};
 
 /// How a caller should react to an error. Derived from the kind, never from the message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -80,9 +80,21 @@ impl Error {
         Self { kind, message: message.into(), retry_after_ms: 0, code: None, cause: None }
     }
 
-    /// A [`ErrorKind::Busy`] error that asks the caller to come back after `retry_after_ms`.
+    /// A [`ErrorKind::Busy`] error that asks the caller to come back after `retry_after_ms`. The delay that stands for
+    /// [`Error::log_full`] is shortened by a millisecond.
     pub fn busy(message: impl Into<String>, retry_after_ms: u32) -> Self {
+        let retry_after_ms = retry_after_ms - u32::from(retry_after_ms == LOG_FULL_RETRY_MS);
         Self { retry_after_ms, ..Self::new(ErrorKind::Busy, message) }
+    }
+
+    /// A partition's leader is out of disk space. Clients of every release recognise this by its delay.
+    pub fn log_full(message: impl Into<String>) -> Self {
+        Self { retry_after_ms: LOG_FULL_RETRY_MS, ..Self::new(ErrorKind::Busy, message) }
+    }
+
+    /// Whether this is an [`Error::log_full`].
+    pub fn is_log_full(&self) -> bool {
+        self.kind == ErrorKind::Busy && self.retry_after_ms == LOG_FULL_RETRY_MS
     }
 
     /// Reconstructs an error that was sent or stored with this [`Error::detail`]. For builds that predate
@@ -269,6 +281,13 @@ mod tests {
         {
             assert_eq!(Error::received(sent.kind(), sent.message(), sent.detail()), sent);
         }
+    }
+
+    #[test]
+    fn no_other_refusal_is_taken_for_a_full_log() {
+        let received = |sent: Error| Error::received(sent.kind(), sent.message(), sent.detail());
+        assert!(received(Error::log_full("full")).is_log_full());
+        assert!((0..10_000).all(|ms| !received(Error::busy("wait", ms)).is_log_full()));
     }
 
     #[test]
