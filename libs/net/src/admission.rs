@@ -8,8 +8,6 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use env::time::{self, Duration, Instant};
-use futures::FutureExt;
-use futures::future::BoxFuture;
 use proto::Method;
 use proto::map::Role;
 use proto::overload::Shortage;
@@ -117,7 +115,7 @@ struct ConnectionState {
     requests: AtomicUsize,
     /// See [`Permit::read_turn`].
     reads: Arc<Semaphore>,
-    /// When a refusal was last held back. Each that still is has a clone.
+    /// When a refusal was last held back, or a line seen after one. Each that still is held has a clone.
     refused: Mutex<Option<(Instant, Arc<()>)>>,
 }
 
@@ -200,12 +198,11 @@ impl Drop for ConnectionState {
 
 impl ConnectionQuota {
     /// While requests are waiting for their turn, the pause before a client hears that one was refused. It has `left`
-    /// of its `timeout`. One that has given up by then has far too many requests, and its stream stays taken a while longer.
+    /// of its `timeout`.
     pub(crate) fn hold_refusal(
         &self,
         timeout: Duration,
         left: Duration,
-        abandonment: Option<BoxFuture<'static, ()>>,
     ) -> Option<impl Future<Output = ()> + use<>> {
         let Admission { metadata, held_refusals, .. } = &*self.0.admission;
         let pause = (timeout * 3 / 4).min(REFUSAL_HOLD_MAX).checked_sub(timeout.saturating_sub(left))?;
@@ -216,18 +213,23 @@ impl ConnectionQuota {
         *refused = Some((time::now(), own_place.clone()));
         Some(async move {
             time::sleep(pause).await;
-            if abandonment.is_some_and(|gone| gone.now_or_never().is_some()) {
-                time::sleep(REFUSED_TIME).await;
-            }
             drop((place, own_place));
         })
     }
 
-    /// If a refusal was lately held back: how many of the connection's requests are running, in line or being refused.
+    /// From a refusal that is held back until the node has caught up: how many of the connection's requests are running, in
+    /// line or being refused.
     pub(crate) fn demand_if_refused(&self) -> Option<usize> {
-        let refused = self.0.refused();
-        let (last, held_count) = refused.as_ref().map(|(last, held)| (last, Arc::strong_count(held) - 1))?;
-        (held_count > 0 || last.elapsed() < REFUSED_TIME).then(|| self.0.requests.load(Relaxed) + held_count)
+        let mut refused = self.0.refused();
+        let (last, held) = refused.as_mut()?;
+        let held_count = Arc::strong_count(held) - 1;
+        if self.0.admission.metadata.has_line() {
+            *last = time::now();
+        } else if held_count == 0 && last.elapsed() >= REFUSED_TIME {
+            *refused = None;
+            return None;
+        }
+        Some(self.0.requests.load(Relaxed) + held_count)
     }
 
     /// Admits a request of `bytes` before it is read, or reports the limit reached.

@@ -173,7 +173,7 @@ impl Dispatcher {
         let permit = quota.admit(prefix.method, prefix.payload_size()).map_err(|e| {
             tally.count_error();
             let is_client = Lane::of(&caller.identity, prefix.method) == Lane::Clients;
-            let hold = if is_client { quota.hold_refusal(timeout, timeout, None) } else { None };
+            let hold = if is_client { quota.hold_refusal(timeout, timeout) } else { None };
             Refusal { frame: Frame::error(prefix.id, &e), hold: hold.map(FutureExt::boxed) }
         })?;
         self.counters.count_admitted(permit.lane(), prefix.payload_size());
@@ -224,7 +224,7 @@ impl Dispatcher {
         } else {
             permit_slot.release();
             let left = deadline.saturating_duration_since(time::now());
-            if is_refused && let Some(hold) = quota.hold_refusal(timeout, left, sink.abandonment()) {
+            if is_refused && let Some(hold) = quota.hold_refusal(timeout, left) {
                 Box::pin(hold).await;
             }
             sink.deliver(answer).await;

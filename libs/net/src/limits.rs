@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use types::limits::{
     DISK_ADOPT_TIMEOUT, FRAME_SIZE_MAX, HAND_OVER_TIMEOUT, JOURNAL_WAIT_MS_MAX, KIB, LEADER_ATTEMPT_TIMEOUT,
-    LOG_FULL_RETRY_MS, MIB, NODE_REQUEST_COUNT_MAX, NODE_REQUEST_DEADLINE, STOP_TIMEOUT,
+    MIB, NODE_REQUEST_COUNT_MAX, NODE_REQUEST_DEADLINE, STOP_TIMEOUT,
 };
 
 use crate::fair_queue::Pace;
@@ -219,10 +219,20 @@ pub const CROWDED_PEOPLE_COUNT_MIN: usize = 8;
 pub const OVERLOAD_RETRY_MS: u32 = 700;
 /// An overloaded node holds a refusal back for up to this long, which slows down a client that ignores delays.
 pub const REFUSAL_HOLD_MAX: Duration = Duration::from_millis(1200);
-/// A connection counts as refused for this long: two of its client's attempts.
+/// A connection counts as refused until the node has had no line for this long: two of its client's attempts.
 pub const REFUSED_TIME: Duration = Duration::from_secs(3);
 /// Streams of a refused connection, beside its long waits. Its other requests then wait in the client, and cost the node nothing.
 pub const REFUSED_STREAM_COUNT: usize = 32;
+/// How often the limit of such a connection is reconsidered.
+pub const THROTTLE_PERIOD: Duration = Duration::from_millis(250);
+/// One that uses this many of them has more requests waiting. QUIC returns free streams in batches.
+pub const BACKLOG_STREAM_COUNT: usize = REFUSED_STREAM_COUNT * 3 / 4;
+/// Its backlog has ended when it has used fewer for this long.
+pub const BACKLOG_GAP_MAX: Duration = Duration::from_secs(1);
+/// A connection is paused when its backlog has lasted this long.
+pub const BACKLOG_TIME: Duration = Duration::from_secs(2);
+/// The length of that pause.
+pub const BACKLOG_PAUSE: Duration = Duration::from_secs(4);
 /// Maximum number of refusals that are held back. Each takes about a kilobyte.
 pub const HELD_REFUSAL_COUNT_MAX: usize = 16 * 1024;
 /// How long a new connection waits for its handshake before it is dropped. Its client gives up soon afterwards.
@@ -246,8 +256,8 @@ const _: () = assert!(
         + CONTENT_PACE.waiting_count_max
         < NODE_REQUEST_COUNT_MAX
 );
-/// Clients take that delay for a full disk.
-const _: () = assert!(OVERLOAD_RETRY_MS != LOG_FULL_RETRY_MS);
+/// A pause outlasts the held refusals, the client's next look at its connection, and then its attempts.
+const _: () = assert!(ms(REFUSAL_HOLD_MAX) + HEARTBEAT_MS + ms(LEADER_ATTEMPT_TIMEOUT) < ms(BACKLOG_PAUSE));
 const _: () = assert!(ms(HANDSHAKE_LINE_TIME_MAX) < ROAMING_CONNECT_MS_MAX);
 
 /// How long an LDAP server may be silent while an answer is due.

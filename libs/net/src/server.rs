@@ -7,6 +7,7 @@ mod acceptor;
 mod grpc;
 mod quic;
 mod stop;
+mod streams;
 mod tcp;
 
 use std::net::SocketAddr;

@@ -16,21 +16,18 @@ use types::{Error, Result};
 
 use super::acceptor::bind_error;
 use super::stop::Stop;
+use super::streams::{Census, INITIAL_STREAM_COUNT, Streams};
 use crate::admission::ConnectionQuota;
 use crate::dispatcher::{ConnectionPeer, Dispatcher, ResponseSink};
 use crate::frame::{Frame, Kind};
 use crate::limits::{
-    CONNECTION_REQUEST_COUNT_MAX, FINAL_FLUSH_TIMEOUT, LATCH_COUNT, REFUSED_STREAM_COUNT, REFUSED_TIME,
-    ROAMING_SILENCE_MAX, SLOW_HANDSHAKE_MS_MAX, TRANSFER_TIME_MAX,
+    FINAL_FLUSH_TIMEOUT, LATCH_COUNT, ROAMING_SILENCE_MAX, SLOW_HANDSHAKE_MS_MAX, THROTTLE_PERIOD,
+    TRANSFER_TIME_MAX,
 };
 use crate::quic::{
     ABANDONED, End, REJECTED, STOPPING, read_frame, read_payload, read_prefix, transport_config, write_frame,
 };
 use crate::{Caller, ClientIdentity, Counters, Transport, explain, quic};
-
-/// Number of streams that a new connection may open. quinn keeps state for each allowed stream, and most clients use
-/// few.
-const INITIAL_STREAM_COUNT: u32 = 64;
 
 /// Listens on a UDP port.
 pub(super) fn bind(address: SocketAddr, tls: &rustls::ServerConfig) -> Result<Endpoint> {
@@ -54,7 +51,7 @@ pub(super) async fn serve(
     connection_count_max: usize,
     mut stop: Stop,
 ) {
-    let mut connections = JoinSet::new();
+    let (mut connections, census) = (JoinSet::new(), Arc::<Census>::default());
     loop {
         let incoming = tokio::select! {
             () = stop.wait() => break,
@@ -67,13 +64,14 @@ pub(super) async fn serve(
             continue;
         }
         let (dispatcher, own, stop) = (dispatcher.clone(), own.clone(), stop.clone());
+        let streams = Streams::new(census.clone());
         connections.spawn(async move {
             if !dispatcher.admit_handshake(incoming.remote_address().ip()).await {
                 return incoming.refuse();
             }
             let handshake = async { incoming.await.map_err(|e| explain::from_quic(&e)) };
             match explain::within(SLOW_HANDSHAKE_MS_MAX, handshake).await {
-                Ok(accepted) => serve_until_revoked(accepted, dispatcher, &own, stop).await,
+                Ok(accepted) => serve_until_revoked(accepted, streams, dispatcher, &own, stop).await,
                 Err(error) => tracing::debug!(%error, "refused a caller"),
             }
         });
@@ -86,6 +84,7 @@ pub(super) async fn serve(
 /// Serves a connection until it ends, or its caller's certificate is revoked.
 async fn serve_until_revoked(
     accepted: Connection,
+    streams: Streams,
     dispatcher: Arc<Dispatcher>,
     own: &ClientIdentity,
     stop: Stop,
@@ -103,12 +102,18 @@ async fn serve_until_revoked(
         capabilities: Capabilities::NONE,
     };
     tokio::select! {
-        () = connection(accepted.clone(), caller, dispatcher, stop) => {}
+        () = connection(accepted.clone(), streams, caller, dispatcher, stop) => {}
         () = own.revocation_watcher(serial).wait() => accepted.close(REJECTED, b"the certificate was revoked"),
     }
 }
 
-async fn connection(connection: Connection, caller: Caller, dispatcher: Arc<Dispatcher>, mut stop: Stop) {
+async fn connection(
+    connection: Connection,
+    mut streams: Streams,
+    caller: Caller,
+    dispatcher: Arc<Dispatcher>,
+    mut stop: Stop,
+) {
     let address = caller.address;
     // The steps that an idle device has behind it are boxed, so that it does not hold their memory.
     let peer = match Box::pin(explain::within(SLOW_HANDSHAKE_MS_MAX, greet(caller, &connection, &dispatcher)))
@@ -122,26 +127,27 @@ async fn connection(connection: Connection, caller: Caller, dispatcher: Arc<Disp
     };
     // Every request holds a sender, so the channel closes once all responses are delivered.
     let (busy, mut all_answered) = mpsc::channel::<()>(LATCH_COUNT);
-    let (mut limit, mut is_refused) = (INITIAL_STREAM_COUNT as usize, false);
     loop {
+        let pause = streams.pause_left(time::now());
         let stream = tokio::select! {
             () = stop.wait() => break,
             () = peer.dismissed() => return connection.close(REJECTED, b"your permissions have changed"),
             // QUIC has acknowledged it, which is all that a ping asks for.
             Ok(_ping) = connection.accept_uni() => continue,
-            stream = connection.accept_bi() => Some(stream),
+            stream = connection.accept_bi(), if pause.is_none() => Some(stream),
             // Its long waits may have taken all streams.
-            () = time::sleep(REFUSED_TIME), if is_refused => None,
+            () = time::sleep(pause.unwrap_or(THROTTLE_PERIOD)), if streams.is_throttled() => None,
         };
-        let is_node = peer.caller.identity.is_node();
-        let demand = peer.quota.demand_if_refused().filter(|_| !is_node);
-        let next = stream_limit(limit, busy.strong_count(), demand);
-        is_refused = demand.is_some();
-        if std::mem::replace(&mut limit, next) != next {
-            connection.set_max_concurrent_bi_streams((next as u32).into());
+        let demand = peer.quota.demand_if_refused().filter(|_| !peer.caller.identity.is_node());
+        if let Some(limit) = streams.observe(time::now(), busy.strong_count(), demand) {
+            connection.set_max_concurrent_bi_streams(limit.into());
         }
         let Some(stream) = stream else { continue };
         let Ok((send, receive)) = stream else { break };
+        // Its caller has given up during a pause.
+        if streams.is_throttled() && send.stopped().now_or_never().is_some() {
+            continue;
+        }
         let (dispatcher, busy) = (dispatcher.clone(), busy.clone());
         let (caller, quota) = (peer.caller.clone(), peer.quota.clone());
         let roaming = peer.is_roaming.then(|| connection.clone());
@@ -155,18 +161,6 @@ async fn connection(connection: Connection, caller: Caller, dispatcher: Arc<Disp
         let _ = all_answered.recv().await;
         connection.close(STOPPING, b"the node is stopping");
     }
-}
-
-/// The streams that a connection may have, while some are `open`. A client that is being refused has a `demand`, and the others
-/// are long waits.
-fn stream_limit(present: usize, open: usize, demand: Option<usize>) -> usize {
-    let wanted = match demand {
-        Some(demand) => open.saturating_sub(demand) + REFUSED_STREAM_COUNT,
-        // As many again are on their way, or not yet known to be free.
-        None => (3 * open).next_power_of_two().max(present).max(INITIAL_STREAM_COUNT as usize),
-    };
-    // More streams than requests, so that excess requests get `Busy` instead of silence.
-    wanted.min(2 * CONNECTION_REQUEST_COUNT_MAX as usize)
 }
 
 /// Reads the hello from the first stream. A refusal is delivered before the connection closes.
@@ -278,25 +272,5 @@ impl ResponseSink for ReplyStream<'_> {
 
     fn abandonment(&self) -> Option<BoxFuture<'static, ()>> {
         Some(self.stream.stopped().map(drop).boxed())
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn streams_grow_with_their_use_and_shrink_only_for_refusals() {
-        for (present, open, demand, want) in [
-            (64, 21, None, 64),
-            (64, 22, None, 128),
-            (512, 2, None, 512),
-            (2048, 2000, None, 2048),
-            (512, 300, Some(300), 32),
-            (512, 300, Some(100), 232),
-            (32, 1, None, 64),
-        ] {
-            assert_eq!(stream_limit(present, open, demand), want, "{present} {open} {demand:?}");
-        }
     }
 }
