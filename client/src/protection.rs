@@ -180,7 +180,11 @@ impl Cluster {
                 status = self.control_archive(ControlArchive::Show).await?;
             }
         }
-        Err(Error::unavailable("it was cut short by a change of leader or settings: run it again"))
+        let advice = match task {
+            ArchiveTask::Drill { .. } => "run it again",
+            ArchiveTask::Recover { .. } => "delete its folder if there is one, and run it again",
+        };
+        Err(Error::unavailable(format!("it was cut short by a change of leader or settings: {advice}")))
     }
 
     /// For a request that may take the server many seconds.

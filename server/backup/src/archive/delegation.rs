@@ -90,7 +90,7 @@ async fn carry_out(site: &ArchiverSite, archive: &Archive, task: LongTask) -> Re
             Ok(TaskOutcome { unread: fill::copy_stripe(site, archive, stripe, damaged).await?, ..none })
         }
         LongTask::ExtendLocks(objects, until) => locks::extend(archive, objects, until).await.map(|()| none),
-        LongTask::Drill { is_full, digests } => drill::rehearse(site, archive, is_full, digests).await,
+        LongTask::Drill { is_full, digests } => drill::read_back(site, archive, is_full, digests).await,
         LongTask::Recover(namespace, path, time) => Ok(TaskOutcome {
             done: Some(recover::recover(site, archive, (namespace, &path), time).await?),
             ..none

@@ -113,7 +113,7 @@ impl Session {
 }
 
 /// The part of a drill that reads rows and content.
-pub async fn rehearse(
+pub async fn read_back(
     site: &ArchiverSite,
     archive: &Archive,
     is_full: bool,
