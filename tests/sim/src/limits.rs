@@ -16,3 +16,7 @@ pub const FIRST_BACKUP_TIME: Duration = Duration::from_secs(20);
 pub const KEEPER_DAY: Duration = Duration::from_secs(20);
 /// Quiet time around a moment that is restored later: times count in whole seconds.
 pub const KEEPER_MARGIN: Duration = Duration::from_secs(2);
+/// An archive that is no further behind than this is current: it takes a point every second.
+pub const ARCHIVE_LAG_MAX: Duration = Duration::from_millis(1500);
+/// Transfers at once that keep a node busy. An idle one's operations are mostly the probes of its disks, one a second.
+pub const NODE_TRANSFER_COUNT: usize = 2;

@@ -8,6 +8,7 @@ mod batch;
 mod commits;
 mod mutants;
 mod one;
+mod operations;
 mod outcome;
 mod progress;
 mod seeds;
@@ -84,6 +85,17 @@ enum Command {
         #[arg(long, default_value_t = 0)]
         reads: usize,
     },
+    /// Upload, archive and download files, and count the operations of the disks
+    Operations {
+        /// Number of nodes, each with one disk
+        #[arg(long, value_parser = clap::value_parser!(u64).range(3..=100))]
+        nodes: u64,
+        /// Data and parity shards, such as 4+2
+        #[arg(long, value_parser = types::Profile::parse)]
+        profile: types::Profile,
+        /// The size of each file in bytes
+        sizes: Vec<usize>,
+    },
     /// Plant bugs, one at a time, and report which are found
     Mutants {
         /// Seeds per bug
@@ -104,6 +116,9 @@ fn main() -> ExitCode {
         Command::Shrink { seed, args } => shrink::shrink(seed, &args),
         Command::Commits { requests, batch } => commits::run(requests, batch).map(|()| true),
         Command::Transfers { mib, reads } => transfers::run(mib, reads).map(|()| true),
+        Command::Operations { nodes, profile, sizes } => {
+            operations::count(nodes, profile, sizes).map(progress::print).map(|()| true)
+        }
         Command::Mutants { seeds, only, args } => mutants::run(seeds, &only, &args),
     };
     match done {

@@ -84,6 +84,11 @@ impl SimDisk {
         self.lock().injector.counts
     }
 
+    /// How often files below a folder of the root have been read while the disk had a fault rule.
+    pub fn read_count(&self, folder: &Path) -> u64 {
+        self.lock().read_counts.get(folder).copied().unwrap_or(0)
+    }
+
     /// Bit rot: flips `count` random bits in the durable bytes of all files at or below `prefix`. Returns how many, 0
     /// when there are no bytes.
     pub fn rot(&self, prefix: &Path, count: u64) -> u64 {

@@ -70,6 +70,7 @@ impl File for SimFile {
         let mut state = self.lock()?;
         let path = state.path(self.inode);
         state.injector.check(DiskFault::ReadError, &path)?;
+        *state.read_counts.entry(path.iter().take(2).collect()).or_default() += 1;
         let mut count = bytes.len();
         if count > 1 && state.injector.strikes(DiskFault::ShortRead, &path) {
             count = 1 + state.injector.random.below(count as u64 - 1) as usize;

@@ -1,5 +1,6 @@
 //! State of one simulated disk: files, fault injection and handle validity.
 
+use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -25,18 +26,31 @@ pub struct State {
     pub incarnation: u64,
     /// Advances on each restart or crash. Files opened in earlier epochs are stale.
     pub epoch: u64,
+    /// The reads below each folder of the root.
+    pub read_counts: BTreeMap<PathBuf, u64>,
 }
 
 impl State {
     pub fn new(seed: u64) -> Self {
-        Self { tree: Tree::new(), injector: FaultInjector::new(seed), incarnation: 0, epoch: 0 }
+        Self {
+            tree: Tree::new(),
+            injector: FaultInjector::new(seed),
+            incarnation: 0,
+            epoch: 0,
+            read_counts: BTreeMap::new(),
+        }
     }
 
     /// The state after a power loss with outcomes drawn from `crash_random`.
     pub fn after_crash(&self, crash_random: &Random) -> Self {
         let injector = FaultInjector { random: crash_random.clone(), ..FaultInjector::new(0) };
-        let mut state =
-            Self { tree: self.tree.clone(), injector, incarnation: self.incarnation, epoch: self.epoch };
+        let mut state = Self {
+            tree: self.tree.clone(),
+            injector,
+            incarnation: self.incarnation,
+            epoch: self.epoch,
+            read_counts: BTreeMap::new(),
+        };
         state.crash();
         state.injector = FaultInjector::new(0);
         state
