@@ -111,6 +111,9 @@ pub trait Archives: Send + Sync + std::fmt::Debug + 'static {
     /// The state of that work.
     fn progress(&self) -> ArchiveProgress;
 
+    /// Keeps a recovery going, which would end soon after its command.
+    fn note_waiting(&self);
+
     /// Whether a restore has fetched all that it can, and waits for objects that the archive lacks.
     fn is_restore_stuck(&self) -> bool;
 

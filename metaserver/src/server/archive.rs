@@ -97,7 +97,8 @@ impl ArchiveKeeper {
         authorize((&caller.identity, session), Action::AdministerCluster)?;
         self.server.root()?.linearize().await?;
         match request {
-            ControlArchive::Show => {}
+            ControlArchive::Show if session.is_some() => {}
+            ControlArchive::Show => self.archives()?.note_waiting(),
             ControlArchive::Set { location, variables, retention } => {
                 // An older program sends its defaults for an archive that the cluster does not write to.
                 let is_known = self.retention_at(&location)?.is_some();

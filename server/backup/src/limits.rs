@@ -135,6 +135,8 @@ pub const TASK_POLL_TIME: Duration = Duration::from_secs(1);
 pub const TASK_CALL_TIMEOUT: Duration = Duration::from_secs(15);
 /// A task that the root leader has not asked about for this long is dropped. A node that is silent for less counts as down.
 pub const TASK_LEASE: Duration = Duration::from_secs(5);
+/// A recovery whose command has not asked for this long is stopped. A command gives up a request after half of it.
+pub const RECOVERY_LEASE: Duration = Duration::from_secs(10);
 /// The result of a drill or a recovery stays this long for its command to fetch, even though another is waiting.
 pub const TASK_RESULT_TIME: Duration = Duration::from_secs(3);
 /// A job has about this many long tasks for each node, or more, so that all nodes end together.

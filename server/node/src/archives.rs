@@ -213,6 +213,10 @@ impl metaserver::Archives for OwnArchives {
         self.archiver().as_ref().map(Archiver::progress).unwrap_or_default()
     }
 
+    fn note_waiting(&self) {
+        self.archiver().iter().for_each(Archiver::note_waiting);
+    }
+
     fn is_restore_stuck(&self) -> bool {
         self.archiver().as_ref().is_some_and(Archiver::is_restore_stuck)
     }

@@ -5,14 +5,14 @@ use std::sync::{Arc, Mutex};
 
 use env::mutant::Mutant;
 use env::task::JoinSet;
-use env::time::{Instant, sleep};
+use env::time::{Instant, sleep, timeout};
 use proto::archive::{
     ArchiveChange, ArchiveLedger, ArchivePlace, ArchiveProgress, ArchiveRetention, ArchiveTask,
     ArchiveTaskDone,
 };
 use proto::map::ClusterMap;
 use proto::upkeep::LongTask;
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 use tracing::info;
 use types::{Error, Result, counted};
 
@@ -23,8 +23,8 @@ use super::site::{ArchiverSite, Problems};
 use super::timeline::Timeline;
 use crate::crew::Crew;
 use crate::limits::{
-    ARCHIVE_CONTEST_TIME, ARCHIVE_RETRY_PAUSE, DRILL_CATCH_UP_TIMEOUT, REFILL_PAUSE_FACTOR, REFILL_PAUSE_MAX,
-    REFILL_PAUSE_MIN, TASK_RESULT_TIME,
+    ARCHIVE_CONTEST_TIME, ARCHIVE_RETRY_PAUSE, DRILL_CATCH_UP_TIMEOUT, RECOVERY_LEASE, REFILL_PAUSE_FACTOR,
+    REFILL_PAUSE_MAX, REFILL_PAUSE_MIN, TASK_RESULT_TIME,
 };
 
 /// The name of the problem that files need content which cannot be fetched.
@@ -54,15 +54,17 @@ struct Shared {
     task: Mutex<Option<Task>>,
     /// When the last task got its result.
     ended: Mutex<Option<Instant>>,
+    /// See [`Archiver::note_waiting`].
+    waiting: Notify,
 }
 
 impl Archiver {
     /// Starts the work.
     pub fn start(site: Arc<ArchiverSite>, ledger: &ArchiveLedger) -> Self {
         let ArchiveLedger { target, source, .. } = ledger.clone();
-        let (problems, session, refilled, task, ended) = Default::default();
+        let (problems, session, refilled, task, ended, waiting) = Default::default();
         let (shared, mut tasks) =
-            (Arc::new(Shared { site, problems, session, refilled, task, ended }), JoinSet::new());
+            (Arc::new(Shared { site, problems, session, refilled, task, ended, waiting }), JoinSet::new());
         if let Some((place, retention)) = target.clone() {
             let awaits_content = source.as_ref().is_some_and(|source| source.location != place.location);
             tasks.spawn(
@@ -106,6 +108,11 @@ impl Archiver {
             refilled: refilled.load(Ordering::Relaxed),
             task: task.lock().expect("lock poisoned").clone(),
         }
+    }
+
+    /// A command has asked for the task's result, or may have: it does not say which task it waits for.
+    pub fn note_waiting(&self) {
+        self.shared.waiting.notify_waiters();
     }
 
     /// Makes a base that serves as a backup.
@@ -274,10 +281,22 @@ impl Shared {
                 }
             }
             ArchiveTask::Recover { namespace, path, time } => {
-                let (archive, task) =
-                    (self.site.open(place).await?, LongTask::Recover(namespace, path, time));
-                let outcome = self.site.delegate(&Crew::new(1), (place, &archive), (None, task)).await?;
-                outcome.done.ok_or_else(|| Error::internal("a recovery has ended without a result"))
+                let recover = async {
+                    let (archive, task) =
+                        (self.site.open(place).await?, LongTask::Recover(namespace, path, time));
+                    let outcome = self.site.delegate(&Crew::new(1), (place, &archive), (None, task)).await?;
+                    outcome.done.ok_or_else(|| Error::internal("a recovery has ended without a result"))
+                };
+                let abandoned =
+                    async { while timeout(RECOVERY_LEASE, self.waiting.notified()).await.is_ok() {} };
+                tokio::select! {
+                    biased;
+                    done = recover => done,
+                    () = abandoned => Err(Error::unavailable(
+                        "the recovery was stopped, since its command was silent for too long: delete its folder if \
+                         there is one, and run it again",
+                    )),
+                }
             }
         }
     }

@@ -117,6 +117,37 @@ fn recoveries_that_are_asked_for_at_once_get_their_result_or_do_not_begin() {
 }
 
 #[test]
+fn a_recovery_lasts_as_long_as_its_command() {
+    scenario(|site| async move {
+        let (home, count) = (site.home().await, 400);
+        let folder = |number| Op::Mkdir {
+            path: p(&format!("/all/{number}")),
+            parents: true,
+            attributes: Default::default(),
+        };
+        for first in (0..count).step_by(100) {
+            home.write(Mode::Atomic, (first..first + 100).map(folder).collect()).await.unwrap();
+        }
+        let (namespace, time) = (home.namespace.id(), site.mark().await);
+        // Each folder now takes a tenth of a second.
+        site.world.network.set_latency(Duration::from_millis(40));
+        let mut counts = Vec::new();
+        for patience in [DAY, Duration::from_secs(3)] {
+            let task = ArchiveTask::Recover { namespace, path: p("/all"), time };
+            let done = time::timeout(patience, site.admin.run_archive_task(task)).await;
+            assert_eq!(done.ok().map(|done| done.map(drop)), (patience == DAY).then_some(Ok(())));
+            pause(120_000).await;
+            let made = home.namespace.list_whole_dir(&Path::root()).await.unwrap();
+            let made = made.iter().find(|entry| entry.name != "all").unwrap();
+            let path = p(&format!("/{}", made.name));
+            counts.push(home.namespace.list_whole_dir(&path).await.unwrap().len());
+            destroy(&home, &path.to_string()).await;
+        }
+        assert!(counts[0] == count && counts[1] < count * 2 / 3, "{counts:?}");
+    });
+}
+
+#[test]
 fn a_node_works_only_for_as_long_as_the_root_leader_waits() {
     scenario(|site| async move {
         let desk = site.desk();
