@@ -42,18 +42,21 @@ impl RestoredRows {
     }
 }
 
-/// The archive must be at rest. Returns the most tree partitions that a machine has loaded of the newest state.
-pub async fn compare_restores(desk: &Env, goal: RecoveryGoal, machine_count: u8) -> Result<usize> {
-    let ((archive, key, _), scratch) =
-        (archive_access().open(desk, &Default::default()).await?, scratch(desk));
+/// What each machine of a restore loads into its scratch space.
+pub async fn restore_shares(
+    desk: &Env,
+    goal: RecoveryGoal,
+    spaces: &[ScratchSpace],
+) -> Result<Vec<Recovery>> {
+    let (archive, key, _) = archive_access().open(desk, &Default::default()).await?;
     let place = MeetingPlace {
         location: format!("/meet/{}", desk.random.u64()),
         variables: Vec::new(),
-        machine_count: machine_count.into(),
+        machine_count: spaces.len(),
         report: Arc::new(|_| {}),
     };
-    let (archive, key, scratch, place) = (&archive, &key, &scratch, &place);
-    let restore = |number: u8| async move {
+    let (archive, key, place) = (&archive, &key, &place);
+    let restore = |(scratch, number)| async move {
         let (native, store) = (SocketAddr::from(([10, 9, 0, number], 1)), Some(StoreUuid([number; 16])));
         let node = NewNode { zone: String::new(), roles: Vec::new(), native, control: native, store };
         let seat = MeetingSeat { node, free: 1 << 40, terms: Vec::new(), start: (Millis(0), 0) };
@@ -61,7 +64,13 @@ pub async fn compare_restores(desk: &Env, goal: RecoveryGoal, machine_count: u8)
             Recovery::shared(&Meeting::join(desk, place, key, seat).await?, archive, scratch, goal).await?.0,
         )
     };
-    let shares = try_join_all((0..machine_count).map(restore)).await?;
+    try_join_all(spaces.iter().zip(0..=u8::MAX).map(restore)).await
+}
+
+/// The archive must be at rest. Returns the most tree partitions that a machine has loaded of the newest state.
+pub async fn compare_restores(desk: &Env, goal: RecoveryGoal, machine_count: u8) -> Result<usize> {
+    let (archive, scratch) = (&archive_access().open(desk, &Default::default()).await?.0, &scratch(desk));
+    let shares = restore_shares(desk, goal, &vec![scratch.clone(); machine_count.into()]).await?;
     let timeline = Timeline::open(archive).await?;
     let whole = Recovery::of(&timeline, scratch, goal).await?;
     let event = restore_event(desk, "archive.restore", ARCHIVE, whole.then.time);

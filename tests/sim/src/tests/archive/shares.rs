@@ -1,10 +1,13 @@
 //! A restore, a drill and the recovery of one person each load only some partitions.
 
-use backup::archive::{ArchivedFiles, ScratchBudget, Timeline, verify_archive};
+use std::sync::Mutex;
+
+use backup::archive::{ArchivedFiles, ScratchBudget, ScratchSpace, Timeline, verify_archive};
+use kv::{Kv, MemKv};
 use proto::map::PartitionKind;
 
 use super::*;
-use crate::restores::{archive_access, scratch};
+use crate::restores::{archive_access, restore_shares, scratch};
 use crate::tests::sharing::note;
 
 const DAY: Duration = Duration::from_secs(86_400);
@@ -45,6 +48,52 @@ fn machines_restore_the_same_rows_as_one() {
             assert_eq!(compare_restores(&site.desk(), goal, machine_count).await, Ok(loaded_count));
         }
     });
+}
+
+/// The most bytes that a machine puts into scratch space, when each has one of this many equal partitions to restore.
+fn scratch_size(count: usize) -> u64 {
+    env::task::run_simulated(1, async move {
+        let mut site = Site::without_archive(1, DAY, count as u32).await;
+        let mut homes = BTreeMap::new();
+        for number in 0.. {
+            let name = NamespaceName::parse(&format!("team{number}")).unwrap();
+            let id = site.admin.create_namespace(&name, None).await.unwrap();
+            homes.insert(site.admin.map().namespace_partition(id), id);
+            if homes.len() == count {
+                break;
+            }
+        }
+        for id in homes.into_values() {
+            let folder = |number| {
+                let path = p(&format!("/{number:0200}"));
+                Op::Mkdir { path, parents: false, attributes: Default::default() }
+            };
+            site.session(id).write(Mode::Atomic, (0..200).map(folder).collect()).await.unwrap();
+        }
+        site.archive().await;
+        site.burn();
+        let desk = site.desk();
+        let stores = Vec::from_iter((0..count).map(|_| Arc::new(Mutex::new(Vec::<Arc<dyn Kv>>::new()))));
+        let spaces = Vec::from_iter(stores.iter().cloned().map(|opened| {
+            let open = move |_: &LocalPath| {
+                let store: Arc<dyn Kv> = Arc::new(MemKv::new(0));
+                opened.lock().unwrap().push(store.clone());
+                Ok(store)
+            };
+            ScratchSpace::new(&desk, "/scratch".into(), Arc::new(open))
+        }));
+        let _shares = restore_shares(&desk, RecoveryGoal::default(), &spaces).await.unwrap();
+        let size = |store: &Arc<dyn Kv>| store.approximate_size(&[], &[u8::MAX; 9]).unwrap();
+        stores.iter().map(|opened| opened.lock().unwrap().iter().map(size).sum()).max().unwrap()
+    })
+}
+
+#[test]
+fn scratch_space_stays_flat_with_a_machine_for_each_partition() {
+    let sizes = [1, 10, 100].map(scratch_size);
+    println!("bytes of scratch space: {sizes:?}");
+    // Each machine also has the root partition, whose map grows.
+    assert!(sizes.iter().all(|size| (sizes[0] / 2..sizes[0] * 2).contains(size)), "{sizes:?}");
 }
 
 #[test]
