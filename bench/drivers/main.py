@@ -9,6 +9,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+import archive_memory
 import archive_rate
 import browser
 import builds
@@ -46,6 +47,7 @@ DRIVERS = {
     "drive": drive.run,
     "recovery": recovery.run,
     "archive-rate": archive_rate.run,
+    "archive-memory": archive_memory.run,
     "rewind": recovery.run_rewind,
     "find": find.run,
     "relevance": relevance.run,

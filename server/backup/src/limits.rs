@@ -6,6 +6,8 @@ use types::limits::MIB;
 
 /// Target size of a backup file: small enough for one request, large enough to keep the file count low.
 pub const BACKUP_FILE_SIZE_TARGET: usize = 16 * MIB;
+/// It also ends at this many bytes before compression, with the default memory budget. A job holds them several times over.
+pub const BACKUP_ROWS_SIZE_TARGET: usize = 32 * MIB;
 /// Largest backup file accepted on read. The last rows may overshoot the target by one message.
 pub const BACKUP_FILE_SIZE_MAX: usize = 2 * BACKUP_FILE_SIZE_TARGET;
 /// Files of a backup that its driver writes at once in place of other nodes, each from memory.

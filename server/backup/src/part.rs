@@ -2,6 +2,7 @@
 
 use bytes::{Bytes, BytesMut};
 use client::Cluster;
+use env::budget::scaled;
 use env::task::boxed;
 use net::Request;
 use proto::backup::{BackUp, BackupStep, BackupStepDone};
@@ -11,7 +12,7 @@ use types::limits::BACKUP_STEP_TIMEOUT;
 use types::{Error, NodeId, Result};
 
 use crate::crew::call_while_up;
-use crate::limits::{BACKUP_FILE_SIZE_TARGET, BACKUP_PAUSE};
+use crate::limits::{BACKUP_FILE_SIZE_TARGET, BACKUP_PAUSE, BACKUP_ROWS_SIZE_TARGET};
 use crate::location::BackupLocation;
 use crate::{file, record, verify};
 
@@ -25,14 +26,17 @@ pub async fn write_part(
     let BackupPart { ref name, backup, partition, holder, number, .. } = *part;
     let kind = cluster.map().partition(partition)?.kind;
     let (mut content, mut last) = (BytesMut::new(), part.after.clone());
-    let (mut row_count, mut digest) = (0, Digest::default());
+    let (mut row_count, mut rows_size, mut digest) = (0, 0, Digest::default());
     let page = loop {
         let page =
             ask_holder(cluster, holder, BackUp { partition, backup, step: BackupStep::Read(last) }).await?;
         file::append(&mut content, &page.rows);
         digest = digest.plus(Digest::from_bytes(&page.digest));
         row_count += page.row_count;
-        if content.len() >= BACKUP_FILE_SIZE_TARGET || page.is_done {
+        rows_size += page.rows.len();
+        let is_full =
+            content.len() >= BACKUP_FILE_SIZE_TARGET || rows_size >= scaled(BACKUP_ROWS_SIZE_TARGET);
+        if is_full || page.is_done {
             break page;
         }
         last = page.last;

@@ -16,6 +16,8 @@ pub const JOIN_PAUSE: Duration = Duration::from_millis(200);
 pub const DISK_REGISTER_PAUSE: Duration = Duration::from_millis(500);
 /// How often a node probes its disk directories for presence and identity.
 pub const DISK_PROBE_PERIOD: Duration = Duration::from_secs(2);
+/// How often a node compares its memory with its budget. A job allocates some tens of megabytes in that time.
+pub const MEMORY_WATCH_PERIOD: Duration = Duration::from_millis(250);
 /// How long a node waits for one disk probe.
 pub const DISK_PROBE_TIMEOUT: Duration = Duration::from_millis(1_000);
 /// A disk counts as failed once a probe has hung this long. Some recover after a minute, but that is too long

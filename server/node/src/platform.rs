@@ -193,6 +193,13 @@ impl Platform for RealPlatform {
 
     fn limit_memory(&self, mib: u32) {
         env::budget::set(mib);
+        // Transfers look more often, but no other work may escape the budget.
+        env::task::spawn(async {
+            loop {
+                env::budget::is_tight();
+                env::time::sleep(crate::limits::MEMORY_WATCH_PERIOD).await;
+            }
+        });
     }
 
     fn core_count(&self) -> usize {
