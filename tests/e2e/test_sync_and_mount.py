@@ -191,6 +191,8 @@ def test_an_alarm_holds_the_suspect_changes_back(cluster, ann, answer):
     write_documents(laptop.folder, 120)
     exchange(laptop, desk, mount)
     before = contents(desk.folder)
+    # The mount's last mark of having settled may still be on its way.
+    del before[Path("clock")]
     desk.kill()
     encrypt(laptop.folder)
     laptop.settle()
