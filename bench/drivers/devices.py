@@ -151,9 +151,13 @@ def run_crowd() -> None:
             print(f"{title}: an edit is on another device after {edit * 1000:.0f} ms (median)", flush=True)
             fleet = Fleet(cluster, members, each, "--download", *options, first_host=1)
             time.sleep(SETTLING_SECONDS)
-            used, seconds = running_seconds(server), spread_seconds(owner, fleet, "news", 1_000_000)
-            print(f"{title}: 1 MB reaches {each * USER_COUNT:,} devices in {seconds:.1f} s,", end=" ")
-            print(f"of which the node computes {running_seconds(server) - used:.1f}", end="; ")
+            processes = [server, *fleet.generators]
+            before = list(map(running_seconds, processes))
+            seconds = spread_seconds(owner, fleet, "news", 1_000_000)
+            node, *devices = (running_seconds(it) - used for it, used in zip(processes, before, strict=True))
+            busy = (node + sum(devices)) / seconds / len(os.sched_getaffinity(0))
+            print(f"{title}: 1 MB reaches {each * USER_COUNT:,} devices in {seconds:.1f} s;", end=" ")
+            print(f"the node computes {node:.1f} and the devices {sum(devices):.1f}, {busy:.0%} of all cores", end="; ")
             print(f"offline {fleet.offline_count()} times", flush=True)
 
 

@@ -3,11 +3,11 @@
 use std::collections::VecDeque;
 use std::net::SocketAddr;
 
-use env::time::Instant;
+use env::time::{Duration, Instant};
 use net::CROWD_COUNT_MIN;
 use proto::transfer::DownloadGrant;
 
-use crate::limits::{DOWNLOAD_CROWD_TIME, DOWNLOAD_DEFERRAL_GAP, DOWNLOAD_DEFERRAL_TIMES};
+use crate::limits::{DOWNLOAD_ASK_FACTOR, DOWNLOAD_CROWD_TIME, DOWNLOAD_DEFERRAL_TIMES};
 
 #[derive(Debug, Default)]
 pub(crate) struct DownloadCrowd {
@@ -26,11 +26,12 @@ impl DownloadCrowd {
         self.askers.len() == CROWD_COUNT_MIN
     }
 
-    /// Sends a device away until those before it have asked again.
-    pub(crate) fn defer(&mut self, now: Instant, is_in_use: bool) -> DownloadGrant {
+    /// Sends a device away until those before it have asked again. Turns are `turn_gap` apart.
+    pub(crate) fn defer(&mut self, now: Instant, is_in_use: bool, turn_gap: Duration) -> DownloadGrant {
         let (last, (least, most)) = (&mut self.returns[usize::from(is_in_use)], DOWNLOAD_DEFERRAL_TIMES);
-        let wait =
-            (last.unwrap_or(now) + DOWNLOAD_DEFERRAL_GAP).saturating_duration_since(now).clamp(least, most);
+        let wait = (last.unwrap_or(now) + turn_gap / DOWNLOAD_ASK_FACTOR)
+            .saturating_duration_since(now)
+            .clamp(least, most);
         *last = Some(now + wait);
         DownloadGrant::AskAgainIn(wait.as_millis() as u32)
     }
@@ -52,7 +53,8 @@ mod tests {
     #[test]
     fn deferred_devices_return_one_by_one_and_those_in_use_first() {
         let (mut crowd, now) = (DownloadCrowd::default(), env::time::now());
-        let grants = [false, false, false, true].map(|is_in_use| crowd.defer(now, is_in_use));
-        assert_eq!(grants, [1000, 1010, 1020, 1000].map(DownloadGrant::AskAgainIn));
+        let mut defer = |is_in_use, gap| crowd.defer(now, is_in_use, Duration::from_millis(gap));
+        let grants = [defer(false, 20), defer(false, 20), defer(false, 2), defer(true, 20)];
+        assert_eq!(grants, [1000, 1010, 1011, 1000].map(DownloadGrant::AskAgainIn));
     }
 }

@@ -108,8 +108,8 @@ pub const DOWNLOAD_TURN_SIZE: u32 = MIB as u32;
 pub const DOWNLOAD_LINE_COUNT_MAX: usize = 64;
 /// How long each of them waits there.
 pub const DOWNLOAD_LINE_TIME_MAX: Duration = Duration::from_secs(4);
-/// The others ask again this far apart, so that asking is no load of its own.
-pub const DOWNLOAD_DEFERRAL_GAP: Duration = Duration::from_millis(10);
+/// The others ask again this many times as fast as turns are given: the line stays full, and asking is no load of its own.
+pub const DOWNLOAD_ASK_FACTOR: u32 = 2;
 /// The least and the most that they wait.
 pub const DOWNLOAD_DEFERRAL_TIMES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(300));
 

@@ -68,7 +68,7 @@ impl Blockserver {
         let crowd = || self.download_crowd.lock().expect("lock poisoned");
         let is_crowded = crowd().joins(env::time::now(), caller.address);
         if is_crowded && !self.gets_turn(size, is_in_use).await? {
-            return Ok(crowd().defer(env::time::now(), is_in_use));
+            return Ok(crowd().defer(env::time::now(), is_in_use, self.download_pacer.gap()));
         }
         Ok(self.downloads.lock().expect("lock poisoned").grant(env::time::now(), size, is_in_use))
     }

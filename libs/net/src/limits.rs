@@ -196,7 +196,11 @@ pub const PACER_RATE_MIN: f64 = 10.0;
 pub const PACER_TICK: Duration = Duration::from_millis(20);
 /// A node on which a due task waits longer than this is overloaded.
 pub const PACER_LAG_MAX: Duration = Duration::from_millis(10);
-/// The rate doubles in this time without overload. The work of a turn arrives a few round trips later.
+/// A node that has not lagged for this long is far below what it can serve.
+pub const PACER_CALM_TIME: Duration = Duration::from_millis(500);
+/// The rate then doubles in this time.
+pub const PACER_CALM_DOUBLING_TIME: Duration = Duration::from_millis(250);
+/// Before that it doubles in this time without overload. The work of a turn arrives a few round trips later.
 pub const PACER_DOUBLING_TIME: Duration = Duration::from_secs(1);
 /// The rate halves in this time under overload.
 pub const PACER_HALVING_TIME: Duration = Duration::from_millis(250);

@@ -4,13 +4,14 @@
 //! Knows nothing of: what is a crowd, or what a turn allows.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 
 use env::time::{self, Duration, Instant};
 use tokio::sync::Mutex;
 
 use crate::limits::{
-    PACER_BURST_COUNT, PACER_DOUBLING_TIME, PACER_HALVING_TIME, PACER_LAG_MAX, PACER_RATE_MIN,
-    PACER_RATE_START, PACER_TICK,
+    PACER_BURST_COUNT, PACER_CALM_DOUBLING_TIME, PACER_CALM_TIME, PACER_DOUBLING_TIME, PACER_HALVING_TIME,
+    PACER_LAG_MAX, PACER_RATE_MIN, PACER_RATE_START, PACER_TICK,
 };
 
 /// Hands out turns in the order in which they are asked for.
@@ -20,11 +21,14 @@ pub struct Pacer {
     bucket: Mutex<TokenBucket>,
     /// Everyone in the line holds a clone.
     line: Arc<()>,
+    /// The bucket's rate, for those who must not wait for its lock.
+    rate: AtomicU32,
 }
 
 impl Default for Pacer {
     fn default() -> Self {
-        Self { bucket: Mutex::new(TokenBucket::new(time::now())), line: Arc::default() }
+        let bucket = TokenBucket::new(time::now());
+        Self { rate: AtomicU32::new(bucket.rate as u32), bucket: Mutex::new(bucket), line: Arc::default() }
     }
 }
 
@@ -36,8 +40,15 @@ impl Pacer {
         while !bucket.take(time::now(), weight.into()) {
             let due = time::now() + PACER_TICK;
             time::sleep(PACER_TICK).await;
-            bucket.adapt(time::now().saturating_duration_since(due));
+            let now = time::now();
+            bucket.adapt(now, now.saturating_duration_since(due));
         }
+        self.rate.store(bucket.rate as u32, Relaxed);
+    }
+
+    /// The time from one turn to the next, as of the last.
+    pub fn gap(&self) -> Duration {
+        Duration::from_secs(1) / self.rate.load(Relaxed)
     }
 
     /// Number of those who wait.
@@ -54,11 +65,13 @@ struct TokenBucket {
     /// Negative after a heavy turn.
     tokens: f64,
     filled: Instant,
+    /// From when the node counts as calm, unless it lags again.
+    calm_from: Instant,
 }
 
 impl TokenBucket {
     fn new(now: Instant) -> Self {
-        Self { rate: PACER_RATE_START, tokens: PACER_BURST_COUNT, filled: now }
+        Self { rate: PACER_RATE_START, tokens: PACER_BURST_COUNT, filled: now, calm_from: now }
     }
 
     fn take(&mut self, now: Instant, weight: f64) -> bool {
@@ -79,10 +92,14 @@ impl TokenBucket {
     }
 
     /// Takes the lag with which a tick has ended.
-    fn adapt(&mut self, lag: Duration) {
-        let doublings = match lag > PACER_LAG_MAX {
-            true => -(PACER_TICK + lag).div_duration_f64(PACER_HALVING_TIME),
-            false => PACER_TICK.div_duration_f64(PACER_DOUBLING_TIME),
+    fn adapt(&mut self, now: Instant, lag: Duration) {
+        let doublings = if lag > PACER_LAG_MAX {
+            self.calm_from = now + PACER_CALM_TIME;
+            -(PACER_TICK + lag).div_duration_f64(PACER_HALVING_TIME)
+        } else if now >= self.calm_from {
+            PACER_TICK.div_duration_f64(PACER_CALM_DOUBLING_TIME)
+        } else {
+            PACER_TICK.div_duration_f64(PACER_DOUBLING_TIME)
         };
         self.rate = (self.rate * doublings.exp2()).max(PACER_RATE_MIN);
         tracing::trace!(rate = self.rate, ?lag, "paced a crowd");
@@ -113,7 +130,7 @@ mod tests {
                     busy_until.max(arriving.pop_front().unwrap()) + Duration::from_secs_f64(1.0 / capacity);
             }
             let lag = busy_until.saturating_duration_since(now);
-            bucket.adapt(lag);
+            bucket.adapt(now + lag, lag);
             (now, worst) = (now + lag, worst.max(lag));
         }
         ((now - start).as_secs_f64(), worst.as_secs_f64())
@@ -126,6 +143,17 @@ mod tests {
             let (seconds, backlog) =
                 admit(&mut TokenBucket::new(start), start, 60 * capacity as u32, capacity);
             assert!(seconds < 150.0 && backlog < 1.0, "{capacity}: {seconds} s, backlog {backlog} s");
+        }
+    }
+
+    #[test]
+    fn a_node_with_time_to_spare_soon_has_let_everybody_in() {
+        for first_lag in [Duration::ZERO, 3 * PACER_LAG_MAX] {
+            let start = time::now();
+            let mut bucket = TokenBucket::new(start);
+            bucket.adapt(start, first_lag);
+            let (seconds, _) = admit(&mut bucket, start, 3000, 1e6);
+            assert!(seconds < 3.0, "{first_lag:?}: {seconds} s");
         }
     }
 
@@ -143,7 +171,7 @@ mod tests {
         let start = time::now();
         let mut bucket = TokenBucket::new(start);
         assert!(bucket.take(start, PACER_BURST_COUNT));
-        bucket.adapt(Duration::from_secs(3600));
+        bucket.adapt(start, Duration::from_secs(3600));
         let later = start + Duration::from_secs(1);
         assert_eq!((0..100).filter(|_| bucket.take(later, 1.0)).count(), PACER_RATE_MIN as usize);
     }
