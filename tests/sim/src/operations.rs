@@ -4,7 +4,6 @@ use std::path::Path as LocalPath;
 
 use client::Cluster;
 use client::health::disk_report;
-use env::disk::{DiskFault, DiskFaults, FaultRule, When};
 use env::time::{Duration, sleep};
 use futures::stream::{StreamExt, TryStreamExt, iter};
 use oracle::Session;
@@ -38,9 +37,6 @@ pub fn count(nodes: u64, profile: Profile, sizes: Vec<usize>) -> Result<Value> {
         for node in world.ids() {
             // A plan lists its sequential reading apart.
             admin.control_scrub(node, ControlScrub { disk: None, mode: Some(ScrubMode::Paused) }).await?;
-            // Only a disk with a rule tells its files apart.
-            let rule = FaultRule { prefix: DISK.into(), fault: DiskFault::ReadError, when: When::Never };
-            world.disk(node).set_faults(DiskFaults { rules: vec![rule], ..DiskFaults::default() });
         }
         let read_count = || -> u64 {
             world.ids().into_iter().map(|node| world.disk(node).read_count(LocalPath::new(DISK))).sum()

@@ -84,7 +84,7 @@ impl SimDisk {
         self.lock().injector.counts
     }
 
-    /// How often files below a folder of the root have been read while the disk had a fault rule.
+    /// How often files below a folder of the root have been read.
     pub fn read_count(&self, folder: &Path) -> u64 {
         self.lock().read_counts.get(folder).copied().unwrap_or(0)
     }

@@ -68,7 +68,7 @@ fn no_space() -> io::Error {
 impl File for SimFile {
     fn read_at(&self, bytes: &mut [u8], offset: u64) -> io::Result<usize> {
         let mut state = self.lock()?;
-        let path = state.path(self.inode);
+        let path = state.tree.path(self.inode);
         state.injector.check(DiskFault::ReadError, &path)?;
         *state.read_counts.entry(path.iter().take(2).collect()).or_default() += 1;
         let mut count = bytes.len();
