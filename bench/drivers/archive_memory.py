@@ -62,6 +62,8 @@ def run_size(count: int) -> None:
         cluster.wait_until_healed()
         # They apply from the nodes' next start.
         sandbox.env |= {"CLOUDSYNC_MEMORY_MIB": str(BUDGET_MIB), "CLOUDSYNC_SEARCH__ENABLED": "false"}
+        # Otherwise a node keeps freed memory until it nears its budget.
+        sandbox.env["MIMALLOC_PURGE_DELAY"] = "0"
         for first in range(0, count, FOLDER_FILE_COUNT):
             files = random_files(sandbox.directory / "files", [FILE_SIZE] * min(FOLDER_FILE_COUNT, count - first))
             cluster.admin("put", files, f"/{first}")

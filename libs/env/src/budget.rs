@@ -27,7 +27,13 @@ pub fn set(mib: u32) {
 /// Whether the process is near its budget, in which case freed memory goes back to the system at once, and the pool
 /// is small. Callers should hold as little as they can.
 pub fn is_tight() -> bool {
-    let Some((due, is_tight)) = &mut *WATCH.lock().expect("lock poisoned") else { return false };
+    watch();
+    WATCH.lock().expect("lock poisoned").is_some_and(|(_, is_tight)| is_tight)
+}
+
+/// Measures the process if that is due, and fits the allocator and the pool to the result.
+pub fn watch() {
+    let Some((due, is_tight)) = &mut *WATCH.lock().expect("lock poisoned") else { return };
     if Instant::now() >= *due {
         *due = Instant::now() + MEMORY_CHECK_PERIOD;
         let was_tight = *is_tight;
@@ -39,7 +45,6 @@ pub fn is_tight() -> bool {
                 .store(scaled(TRANSFER_POOL_SIZE) / if *is_tight { TIGHT_POOL_DIVISOR } else { 1 }, Relaxed);
         }
     }
-    *is_tight
 }
 
 /// The process's resident memory in bytes; 0 where the system does not say.
@@ -68,7 +73,7 @@ pub fn scaled_count(count: usize) -> usize {
 /// Room for a chunk that only makes its transfer faster; `None` if the pool is used up. Nobody waits for the pool, so a
 /// slow transfer cannot stop another.
 pub fn borrow(size: usize) -> Option<Loan> {
-    is_tight(); // It resizes the pool.
+    watch();
     POOL.borrow(size)
 }
 

@@ -75,6 +75,7 @@ unsafe extern "C" {
 
 /// `mi_option_purge_delay` in the header of mimalloc 3: milliseconds until freed memory goes back to the kernel.
 const PURGE_DELAY: c_int = 15;
+
 /// Tunes the allocator. Call it first in every program.
 pub(crate) fn tune() {
     refuse_huge_pages();
@@ -82,7 +83,9 @@ pub(crate) fn tune() {
 }
 
 /// Sets whether freed memory is kept for reuse. If not, what has been kept goes back to the kernel too.
+/// With the allocator's own `MIMALLOC_PURGE_DELAY=0` it is never kept, so that a measurement sees only what is in use.
 pub(crate) fn keep_freed(keeps: bool) {
+    let keeps = keeps && std::env::var_os("MIMALLOC_PURGE_DELAY").is_none_or(|delay| delay != "0");
     KEEPS_FREED.store(keeps, Relaxed);
     if !keeps {
         // SAFETY: it may be called at any time. It does nothing once the delay is 0.

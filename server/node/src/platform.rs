@@ -196,7 +196,7 @@ impl Platform for RealPlatform {
         // Transfers look more often, but no other work may escape the budget.
         env::task::spawn(async {
             loop {
-                env::budget::is_tight();
+                env::budget::watch();
                 env::time::sleep(crate::limits::MEMORY_WATCH_PERIOD).await;
             }
         });
