@@ -21,6 +21,7 @@ use proto::indexing::{
     IndexMatch, IndexMatches, IndexNotes, QueryIndex, ReadPlaceholders, ReadTextGap, RenderPreview,
     RenderThumbnail, ReportJobs, Requestor, VisibleFile,
 };
+use proto::map::Role;
 use proto::namespace::Kind;
 use proto::pictures::{QueryCopies, QueryPictures};
 use proto::search::{
@@ -299,7 +300,14 @@ impl SearchService {
         let ask = |node| async move {
             (node, self.ask(caller, node, ReportJobs { retry }, PEER_TIMEOUT).await.map(|(jobs, _)| jobs))
         };
-        Ok(ClusterJobs { nodes: join_all(self.ownership().await?.workers.into_iter().map(ask)).await })
+        let workers = self.ownership().await?.workers;
+        let mut nodes = join_all(workers.iter().copied().map(ask)).await;
+        for (id, node) in &self.cluster.map().nodes {
+            if !node.up && node.roles.contains(&Role::Block) && !workers.contains(id) {
+                nodes.push((*id, Err(Error::unavailable("it is down, so the other nodes index all files"))));
+            }
+        }
+        Ok(ClusterJobs { nodes })
     }
 
     async fn report_jobs(&self, caller: &Caller, request: ReportJobs) -> Result<NodeJobs> {

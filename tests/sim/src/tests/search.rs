@@ -78,14 +78,20 @@ fn remove(path: &str) -> Op {
     Op::Remove { path: p(path), expect: Expect::Any, recursive: true }
 }
 
-/// Waits until the workers have nothing left to do, and returns their reports.
+/// Waits until the workers that are up have nothing left to do, and returns their reports.
 async fn settle(admin: &Cluster) -> Vec<(NodeId, NodeJobs)> {
     let is_idle =
         |jobs: &NodeJobs| jobs.waiting == [0; 3] && jobs.running == 0 && jobs.namespaces_behind == 0;
     let deadline = time::now() + Duration::from_secs(120);
     loop {
         time::sleep(Duration::from_secs(3)).await;
-        let jobs = admin.control_jobs(false).await;
+        let mut jobs = admin.control_jobs(false).await;
+        if let Ok(jobs) = &mut jobs
+            && jobs.nodes.iter().any(|(_, report)| report.is_err())
+            && let Ok(status) = admin.fetch_status().await
+        {
+            jobs.nodes.retain(|(node, _)| status.map.nodes[node].up);
+        }
         if let Ok(jobs) = &jobs
             && jobs.nodes.iter().all(|(_, report)| report.as_ref().is_ok_and(is_idle))
         {

@@ -73,6 +73,8 @@ fn another_node_takes_over_from_the_checkpoint_within_seconds() {
         time::sleep(Duration::from_secs(12)).await;
         assert_eq!((find(&ann, "early").await.len(), find(&ann, "late").await.len()), (20, 1));
         assert_eq!(run_count(&world), runs + 1, "only what the checkpoint lacks is read again");
+        let jobs = admin.control_jobs(false).await.unwrap().nodes;
+        assert_eq!(Vec::from_iter(jobs.iter().filter(|it| it.1.is_err()).map(|it| it.0)), [victim]);
     });
 }
 
