@@ -117,8 +117,11 @@ pub trait Archives: Send + Sync + std::fmt::Debug + 'static {
     /// Whether a restore has fetched all that it can, and waits for objects that the archive lacks.
     fn is_restore_stuck(&self) -> bool;
 
-    /// Starts a task; false if it has been started before. `Busy` during another.
-    fn start(&self, id: u64, task: ArchiveTask) -> Result<bool>;
+    /// Whether a task has yet to be started. `Busy` during another.
+    fn admit(&self, id: u64) -> Result<bool>;
+
+    /// Starts a task, if [`Self::admit`] still lets it.
+    fn start(&self, id: u64, task: ArchiveTask) -> Result<()>;
 
     /// Reads a chunk from an archive.
     async fn fetch_chunk(&self, place: &ArchivePlace, chunk: ChunkKey) -> Result<Bytes>;

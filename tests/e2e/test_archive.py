@@ -171,6 +171,7 @@ def test_files_are_recovered_into_the_running_cluster(cluster, work):
     assert contents(work / "back") == contents(work / "files"), "with the folder that was shared"
     admin("admin", "user", "quota", "ann", "20MB")
     assert "quota" in admin.refusal("--namespace", "~ann", "admin", "archive", "recover", "/", "--to", second)
+    assert "future" in admin.refusal("--namespace", "~ann", "admin", "archive", "recover", "/", "--to", second + 3600)
     assert ann.refusal("admin", "archive", "recover", "--ago", "1s"), "only administrators recover"
     key = ("--key", cluster.data / "keys/cluster.key")
     admin("--namespace", bucket, "admin", "archive", "get", "archive", *key, "/", "objects")

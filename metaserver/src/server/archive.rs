@@ -128,7 +128,9 @@ impl ArchiveKeeper {
                 self.change(caller, ("archive.off", String::new()), ArchiveChange::Target(None)).await?;
             }
             ControlArchive::Start(id, task) => {
-                if self.status()?.progress.task.is_none_or(|(known, _)| known != id) {
+                self.archives()?.follow(Some(&self.ledger_if_leader()?));
+                // A command that waits for its turn asks again and again, and must not fill the audit log.
+                if self.archives()?.admit(id)? {
                     let what = match &task {
                         proto::archive::ArchiveTask::Drill { .. } => ("archive.drill", String::new()),
                         proto::archive::ArchiveTask::Recover { namespace, path, .. } => {
@@ -136,8 +138,8 @@ impl ArchiveKeeper {
                         }
                     };
                     self.audit_log.note_ahead(caller, what).await?;
+                    self.archives()?.start(id, task)?;
                 }
-                self.archives()?.start(id, task)?;
             }
         }
         self.status()

@@ -221,8 +221,11 @@ impl metaserver::Archives for OwnArchives {
         self.archiver().as_ref().is_some_and(Archiver::is_restore_stuck)
     }
 
-    fn start(&self, id: u64, task: ArchiveTask) -> Result<bool> {
-        let deposed = || Error::stale_epoch("this node no longer leads the root partition");
+    fn admit(&self, id: u64) -> Result<bool> {
+        self.archiver().as_mut().ok_or_else(deposed)?.admit_task(id)
+    }
+
+    fn start(&self, id: u64, task: ArchiveTask) -> Result<()> {
         self.archiver().as_mut().ok_or_else(deposed)?.start_task(id, task)
     }
 
@@ -261,4 +264,8 @@ impl metaserver::Archives for OwnArchives {
         let archive = self.open(&self.target, &place).await?;
         self.tasks.accept(request.id, (self.site(), archive), task).await.map(|()| None)
     }
+}
+
+fn deposed() -> Error {
+    Error::stale_epoch("this node no longer leads the root partition")
 }

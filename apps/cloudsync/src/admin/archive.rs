@@ -1,6 +1,6 @@
 //! `admin archive`: the commands that a running cluster carries out.
 
-use commands::args::AdminArchive;
+use commands::args::{AdminArchive, MomentArgs};
 use commands::exit::{self, Exit, Failure};
 use commands::output::{Outcome, Table, describe, size, span, time};
 use device::Session;
@@ -11,7 +11,7 @@ use proto::archive::{
 };
 use serde_json::{Value, json};
 use types::limits::DAY_MS;
-use types::{Error, Result, counted, printable};
+use types::{Error, Millis, Result, counted, printable};
 
 use crate::limits::ARCHIVE_START_WAIT;
 
@@ -53,7 +53,7 @@ pub async fn run(session: &Session, command: AdminArchive) -> exit::Result<Outco
             set(
                 session,
                 SetArchive {
-                    location,
+                    location: location.clone(),
                     variables,
                     days,
                     daily,
@@ -64,16 +64,7 @@ pub async fn run(session: &Session, command: AdminArchive) -> exit::Result<Outco
                 },
             )
             .await?;
-            let mut found = show().await?;
-            let deadline = env::time::now() + ARCHIVE_START_WAIT;
-            while found.progress.content_lag_ms.is_none()
-                && found.problems().is_empty()
-                && env::time::now() < deadline
-            {
-                env::time::sleep(ARCHIVE_START_WAIT / 100).await;
-                found = show().await?;
-            }
-            let outcome = status(&found);
+            let outcome = status(&await_first_copy(session, &location).await?);
             let advice =
                 "Keep a copy of the unlock key away from this site: nothing can be restored without it.\n";
             Outcome { text: outcome.text + advice, ..outcome }
@@ -97,7 +88,7 @@ pub async fn run(session: &Session, command: AdminArchive) -> exit::Result<Outco
             done(cluster.run_archive_task(ArchiveTask::Drill { is_full: full }).await?)
         }
         AdminArchive::Recover { path, moment } => {
-            let time = moment.time(session.env.clock.agreed());
+            let time = past_time(moment, session.env.clock.agreed())?;
             let time =
                 time.ok_or_else(|| Failure::usage(Error::invalid("name the time with --ago or --to")))?;
             done(
@@ -112,6 +103,38 @@ pub async fn run(session: &Session, command: AdminArchive) -> exit::Result<Outco
         }
         AdminArchive::Offline(_) => unreachable!("offline commands run without a session"),
     })
+}
+
+/// The time that was named, if any. `Invalid` if it has yet to come.
+pub fn past_time(moment: MomentArgs, now: Millis) -> Result<Option<Millis>> {
+    match moment.time(now) {
+        Some(later) if later > now => {
+            Err(Error::invalid(format!("{} is in the future: choose an earlier time", time(later))))
+        }
+        past => Ok(past),
+    }
+}
+
+/// Waits for as long as a small cluster needs.
+async fn await_first_copy(session: &Session, location: &str) -> Result<ArchiveStatus> {
+    let deadline = env::time::now() + ARCHIVE_START_WAIT;
+    loop {
+        let found = session.cluster.control_archive(ControlArchive::Show).await?;
+        if is_settled(&found, location)? || env::time::now() >= deadline {
+            return Ok(found);
+        }
+        env::time::sleep(ARCHIVE_START_WAIT / 100).await;
+    }
+}
+
+/// Whether the first copy is done or stuck. `Conflict` if the cluster no longer writes to this location.
+fn is_settled(status: &ArchiveStatus, location: &str) -> Result<bool> {
+    if status.target.as_ref().is_none_or(|(current, _)| current != location) {
+        return Err(Error::conflict(
+            "another command has turned the archive off or moved it: see `cloudsync admin archive status`",
+        ));
+    }
+    Ok(status.progress.content_lag_ms.is_some() || !status.problems().is_empty())
 }
 
 async fn set(session: &Session, request: SetArchive) -> exit::Result<()> {
@@ -293,5 +316,22 @@ fn done(done: ArchiveTaskDone) -> Outcome {
             format!("recovered {} ({}) of {} into {folder}", counted(files, "file"), size(bytes), time(at)),
             json!({ "time_ms": at.0, "folder": folder.to_string(), "files": files, "bytes": bytes }),
         ),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use types::ErrorKind;
+
+    use super::*;
+
+    #[test]
+    fn set_waits_only_for_its_own_archive() {
+        let settled = |place: Option<&str>| {
+            let target = place.map(|place| (place.to_owned(), ArchiveRetention::default()));
+            is_settled(&ArchiveStatus { target, ..Default::default() }, "/here").map_err(|e| e.kind())
+        };
+        let gone = Err(ErrorKind::Conflict);
+        assert_eq!([Some("/here"), Some("/there"), None].map(settled), [Ok(false), gone, gone]);
     }
 }

@@ -128,14 +128,8 @@ fn configuration(env: &Env, args: &ArchiveArgs, data: &Path) -> Result<NodeConfi
 
 fn goal(env: &Env, point: &PointArgs) -> Result<RecoveryGoal> {
     let (now, PointArgs { moment, accept_missing_content, accept_damage }) = (env.clock.wall(), *point);
-    if let Some(later) = moment.time(now).filter(|time| *time > now) {
-        return Err(Error::invalid(format!(
-            "{} is in the future: leave the time out for the newest point",
-            time(later)
-        )));
-    }
     Ok(RecoveryGoal {
-        time: moment.time(now),
+        time: super::archive::past_time(moment, now)?,
         accepts_missing_content: accept_missing_content,
         accepts_damage: accept_damage,
     })

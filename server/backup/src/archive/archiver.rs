@@ -133,33 +133,41 @@ impl Archiver {
         }
     }
 
-    /// Starts a task; false if it has been started before. `Busy` during another.
-    pub fn start_task(&mut self, id: u64, task: ArchiveTask) -> Result<bool> {
-        let no_archive =
-            || Error::not_found("the cluster has no archive: see `cloudsync admin archive set --help`");
-        let place = self.target.clone().ok_or_else(no_archive)?.0;
-        while self.tasks.try_join_next().is_some() {}
-        let is_fresh = self
-            .shared
-            .ended
-            .lock()
-            .expect("lock poisoned")
-            .is_some_and(|at| at.elapsed() < TASK_RESULT_TIME);
-        match &mut *self.shared.task.lock().expect("lock poisoned") {
-            Some((known, _)) if *known == id => return Ok(false),
+    /// Whether a task has yet to be started. `Busy` during another.
+    pub fn admit_task(&mut self, id: u64) -> Result<bool> {
+        self.place()?;
+        let ended = *self.shared.ended.lock().expect("lock poisoned");
+        let is_fresh = ended.is_some_and(|at| at.elapsed() < TASK_RESULT_TIME);
+        match &*self.shared.task.lock().expect("lock poisoned") {
+            Some((known, _)) if *known == id => Ok(false),
             Some((_, done)) if done.is_none() || (self.is_awaited && is_fresh) => {
                 self.is_awaited = true;
-                return Err(Error::busy("another drill or recovery is running", 1000));
+                Err(Error::busy("another drill or recovery is running", 1000))
             }
-            slot => (*slot, self.is_awaited) = (Some((id, None)), false),
+            _ => Ok(true),
         }
-        let shared = self.shared.clone();
+    }
+
+    /// Starts a task, if [`Self::admit_task`] still lets it.
+    pub fn start_task(&mut self, id: u64, task: ArchiveTask) -> Result<()> {
+        if !self.admit_task(id)? {
+            return Ok(());
+        }
+        let (shared, place) = (self.shared.clone(), self.place()?);
+        while self.tasks.try_join_next().is_some() {}
+        (*shared.task.lock().expect("lock poisoned"), self.is_awaited) = (Some((id, None)), false);
         self.tasks.spawn(async move {
             let done = shared.carry_out(&place, task).await;
             *shared.ended.lock().expect("lock poisoned") = Some(env::time::now());
             *shared.task.lock().expect("lock poisoned") = Some((id, Some(done)));
         });
-        Ok(true)
+        Ok(())
+    }
+
+    fn place(&self) -> Result<ArchivePlace> {
+        let no_archive =
+            || Error::not_found("the cluster has no archive: see `cloudsync admin archive set --help`");
+        Ok(self.target.clone().ok_or_else(no_archive)?.0)
     }
 }
 

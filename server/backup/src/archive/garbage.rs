@@ -248,6 +248,9 @@ impl Pass<'_> {
             return Ok(Advance::Done(()));
         };
         self.session.delete_unless_spared(self.crew, &done.garbage).await?;
+        if !done.garbage.is_empty() {
+            tracing::info!(count = done.garbage.len(), "pruned chunks that no kept point needs");
+        }
         Ok(done.next.map_or(Advance::Done(()), |next| Advance::Next((node, next))))
     }
 

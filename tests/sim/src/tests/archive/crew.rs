@@ -113,6 +113,9 @@ fn recoveries_that_are_asked_for_at_once_get_their_result_or_do_not_begin() {
         assert!(refusals.len() < 4 && refusals.iter().all(|kind| *kind == ErrorKind::Busy), "{refusals:?}");
         let entries = home.namespace.list_whole_dir(&Path::root()).await.unwrap();
         assert_eq!(entries.iter().filter(|entry| entry.is_folder()).count(), 4 - refusals.len());
+        let events = site.admin.list_audit_events().await.unwrap();
+        let audited = events.iter().filter(|event| event.action == "archive.recover").count();
+        assert_eq!(audited, 4 - refusals.len(), "waiting for a turn is no event");
     });
 }
 
