@@ -67,8 +67,7 @@ pub struct OwnArchives {
 impl OwnArchives {
     pub fn new(keeper: &MetaKeeper, backups: Arc<OwnBackups>, jobs: JobBoard) -> Self {
         let mut scratch = scratch_space(&keeper.env, keeper.platform.clone(), keeper.home.join(SCRATCH));
-        let name_count = u64::from(keeper.config.memory_mib) * ARCHIVED_NAME_COUNT_PER_MIB;
-        scratch.budget.name_count = scratch.budget.name_count.max(name_count);
+        scratch.budget.name_count = u64::from(keeper.config.memory_mib) * ARCHIVED_NAME_COUNT_PER_MIB;
         let site = ArchiverSite {
             cluster: keeper.cluster.clone(),
             node: keeper.membership.node,
