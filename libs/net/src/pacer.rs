@@ -48,7 +48,7 @@ impl Pacer {
 
     /// The time from one turn to the next, as of the last.
     pub fn gap(&self) -> Duration {
-        Duration::from_secs_f64(1.0 / f64::from(self.rate.load(Relaxed)))
+        Duration::from_secs_f64(f64::from(self.rate.load(Relaxed)).recip())
     }
 
     /// Number of those who wait.
