@@ -158,6 +158,16 @@ pub const SLOWDOWN_MEMORY_TIME: Duration = Duration::from_millis(3 * types::limi
 pub const PASSWORD_SIZE_MIN: usize = 8;
 /// See [`PASSWORD_SIZE_MIN`].
 pub const PASSWORD_SIZE_MAX: usize = 1024;
+/// How long a permit to import is valid. A running import asks for the next, which is audited too.
+pub const IMPORT_PERMIT_MS: u64 = 3_600_000;
+/// An imported version may be dated this far ahead, since the source has another clock.
+pub const IMPORT_CLOCK_MARGIN_MS: u64 = 24 * 3_600_000;
+/// The highest cost of an imported bcrypt hash, which takes about a second to check. Libraries choose 10 to 12.
+pub const BCRYPT_COST_MAX: u32 = 14;
+/// The most memory of an imported Argon2 hash, in KiB. Libraries choose up to 100 MiB.
+pub const ARGON_KIB_MAX: u32 = 128 * 1024;
+/// The most passes of such a hash. Libraries choose up to four.
+pub const ARGON_PASS_COUNT_MAX: u32 = 10;
 /// Memory that checking a password takes, in KiB: what OWASP advises for argon2id with two passes.
 pub const PASSWORD_HASH_KIB: u32 = 19 * 1024;
 /// Passes over that memory.

@@ -18,9 +18,10 @@ use unicode_normalization::UnicodeNormalization;
 
 use crate::clock_trust::age_ms;
 use crate::limits::{
-    GUESS_COUNT_MAX, GUESS_PERIOD, PASSWORD_CHECK_COUNT_MAX, PASSWORD_FAILURE_COUNT_FREE, PASSWORD_HASH_KIB,
-    PASSWORD_HASH_PASSES, PASSWORD_QUEUE_COUNT_MAX, PASSWORD_RETRY_MS, PASSWORD_SIZE_MAX, PASSWORD_SIZE_MIN,
-    PASSWORD_WAIT_MS_MAX, RECOVERY_CODE_COUNT, TRACKED_ADDRESS_COUNT_MAX,
+    ARGON_KIB_MAX, ARGON_PASS_COUNT_MAX, BCRYPT_COST_MAX, GUESS_COUNT_MAX, GUESS_PERIOD,
+    PASSWORD_CHECK_COUNT_MAX, PASSWORD_FAILURE_COUNT_FREE, PASSWORD_HASH_KIB, PASSWORD_HASH_PASSES,
+    PASSWORD_QUEUE_COUNT_MAX, PASSWORD_RETRY_MS, PASSWORD_SIZE_MAX, PASSWORD_SIZE_MIN, PASSWORD_WAIT_MS_MAX,
+    RECOVERY_CODE_COUNT, TRACKED_ADDRESS_COUNT_MAX,
 };
 
 /// The TOTP time step, in seconds.
@@ -98,6 +99,9 @@ impl Passwords {
                 }
                 return Ok(false);
             };
+            if is_bcrypt(&hash) {
+                return Ok(forms.iter().any(|form| bcrypt::verify(form, &hash).unwrap_or(false)));
+            }
             let hash = PasswordHash::new(&hash).map_err(hash_error)?;
             Ok(forms.iter().any(|form| Argon2::default().verify_password(form.as_bytes(), &hash).is_ok()))
         })
@@ -181,6 +185,31 @@ fn forms(typed: String) -> Vec<String> {
     forms
 }
 
+fn is_bcrypt(hash: &str) -> bool {
+    ["$2a$", "$2b$", "$2y$"].iter().any(|start| hash.starts_with(start))
+}
+
+/// `Invalid` unless a hash from another system can be checked here, at a bearable cost.
+pub fn check_hash(hash: &str) -> Result<()> {
+    let is_usable = match PasswordHash::new(hash) {
+        _ if is_bcrypt(hash) => {
+            hash.parse::<bcrypt::HashParts>().is_ok_and(|it| (4..=BCRYPT_COST_MAX).contains(&it.get_cost()))
+        }
+        Ok(parsed) if Algorithm::try_from(parsed.algorithm).is_ok() && parsed.hash.is_some() => {
+            Params::try_from(&parsed)
+                .is_ok_and(|it| it.m_cost() <= ARGON_KIB_MAX && it.t_cost() <= ARGON_PASS_COUNT_MAX)
+        }
+        _ => false,
+    };
+    is_usable.then_some(()).ok_or_else(|| {
+        Error::invalid(format!(
+            "its password hash is neither bcrypt up to cost {BCRYPT_COST_MAX} nor Argon2 up to {} MiB and \
+             {ARGON_PASS_COUNT_MAX} passes: set a new password",
+            ARGON_KIB_MAX / 1024
+        ))
+    })
+}
+
 fn hasher() -> Result<Argon2<'static>> {
     let params = Params::new(PASSWORD_HASH_KIB, PASSWORD_HASH_PASSES, 1, None).map_err(hash_error)?;
     Ok(Argon2::new(Algorithm::Argon2id, Version::V0x13, params))
@@ -228,6 +257,19 @@ mod tests {
     use types::ErrorKind;
 
     use super::*;
+
+    #[test]
+    fn an_imported_hash_must_be_known_and_bearable() {
+        let bcrypt = |cost| format!("$2y${cost}$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyoeW");
+        let argon = |terms| format!("$argon2i$v=19${terms},p=4$c29tZXNhbHQ$RdescudvJCsgt3ub+b+dWRWJTmaaJObG");
+        assert!([bcrypt("14"), argon("m=65536,t=2")].iter().all(|hash| check_hash(hash).is_ok()));
+        let others =
+            ["", "plain", "$2y$05$short", "$pbkdf2-sha256$i=1$c29tZXNhbHQ$RdescudvJCsgt3ub+b+dWRWJTmaaJObG"];
+        let costly = [bcrypt("15"), argon("m=131073,t=2"), argon("m=65536,t=11")];
+        for hash in costly.into_iter().chain(others.map(String::from)) {
+            assert!(check_hash(&hash).is_err(), "{hash}");
+        }
+    }
 
     #[tokio::test]
     async fn a_password_is_verified_against_its_hash() {

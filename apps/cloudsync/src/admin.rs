@@ -10,6 +10,7 @@ mod entry;
 mod gc;
 mod grow;
 mod heal;
+mod import;
 mod jobs;
 mod keys;
 mod layout;
@@ -133,6 +134,7 @@ pub async fn run(session: &Session, command: Admin, format: Format) -> exit::Res
         Admin::Rules(command) => people::rules(session, command).await,
         Admin::Link(command) => people::links(session, command).await,
         Admin::Directory(command) => people::directory(session, command).await,
+        Admin::Import(args) => import::run(session, args).await,
         Admin::Tenant(command) => people::tenant(session, command).await,
         Admin::Audit(request) => people::audit(session, request).await,
         Admin::BreakGlass(request) => people::break_glass(session, request).await,

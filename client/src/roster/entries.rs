@@ -80,7 +80,7 @@ pub struct RosterGroup {
     pub id: String,
     /// What people call it.
     pub label: String,
-    /// The ids of people and groups. Unknown ones are left out.
+    /// The ids of people and groups; in an account list also `user/LOGIN`. Unknown ones are left out.
     pub members: Vec<String>,
     /// Kept for the directory to read back.
     pub details: String,

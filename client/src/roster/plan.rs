@@ -107,6 +107,13 @@ impl RosterPlan {
                 }
             }
             by_name.extend(known.people.iter().map(|record| (record.info.login.to_string(), record)));
+            let all = known
+                .people
+                .iter()
+                .filter(is_there)
+                .filter(|it| it.info.tenant == self.tenant)
+                .map(principal);
+            self.principals.extend(Vec::from_iter(all.map(|who| (who.to_string(), who))));
         }
         let named =
             known.people.iter().filter(is_there).filter(|record| record.is_called(record.user_name()));

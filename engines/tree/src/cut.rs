@@ -190,7 +190,9 @@ pub fn added_content(logged: &[u8]) -> References {
     let (mut found, mut next) = (References::default(), command(logged));
     while let Some(command) = next.take() {
         let ops = match command {
-            NamespaceCommand::OnDevice(_, inner) | NamespaceCommand::Audited(_, inner) => {
+            NamespaceCommand::OnDevice(_, inner)
+            | NamespaceCommand::Audited(_, inner)
+            | NamespaceCommand::Import(.., inner) => {
                 next = Some(*inner);
                 continue;
             }

@@ -17,6 +17,7 @@ mod fence;
 mod forwards;
 mod golden;
 mod holder;
+mod imports;
 pub(crate) mod key;
 mod listing;
 mod locks;
@@ -64,6 +65,7 @@ pub use drive::{
 pub use fence::gc_fence;
 pub use forwards::{forward_of, forward_of_folder, is_vacated, trace_folder};
 pub use holder::find_file;
+pub use imports::list_imported;
 pub(crate) use key::of_id_floor as id_floor_key;
 pub use listing::{list_dir, list_removed};
 pub use locks::{HeldLock, has_locks, held_locks, is_locked_against, list_locks};

@@ -70,6 +70,7 @@ duties! {
     Entries("group."), Harmless: ChangeGroup FollowProvider;
     Entries("hold."), Changes: SetLegalHold ChangeHold;
     Entries("hook."), Harmless: CreateHook RemoveHook;
+    Entries("import."), Harmless: BeginImport;
     Entries("keys."), Harmless: RotateKeys ChangeUnlockKey;
     Entries("keys."), Refused: DestroyKeys;
     Entries("layout."), Harmless: ControlLayout;
@@ -89,6 +90,7 @@ duties! {
     Entries("tenant."), Harmless: CreateTenant;
     Entries("token."), Harmless: CreateToken RevokeToken;
     Authored(""), Harmless: UseLink AppendUpdates AppendTyping SaveDocument;
+    Authored("access. account. link."), Harmless: Import;
     Authored("alarm. lock. object."), Refused: WriteNamespace WriteTogether;
     Authored("comment."), Refused: ChangeComment;
     Reads("file."), Harmless: OpenVersion OpenFile OpenFiles CheckFiles FindFile ExportFiles;
@@ -116,7 +118,8 @@ duties! {
         FindObstacles MeasureHistory FetchRestores CheckUnlockKey FetchScopes FetchForwards ListHandouts CheckPlaces
         TraceFolder WatchFolder WatchPartition FindGroupsOf ReportSlowdowns ListSlowdowns ListUpkeep
         WriteBackupPart ArchiveChunks RefillPartition MeasurePartitions PruneArchive FetchRules MayPublish FindNamed
-        ListPeople ListGroupProfiles ControlDirectory ListAllLinks SearchAudit FetchInbox SendWelcome DelegateTask;
+        ListPeople ListGroupProfiles ControlDirectory ListAllLinks SearchAudit FetchInbox SendWelcome DelegateTask
+        ListImported;
     Elsewhere, Harmless: FetchMap AdoptDisk PutChunk GetChunk PutShard GetShard ListShards DeleteShard
         DistrustShard ControlScrub FetchHealing VerifyChunk AskFor PutLocal GetLocal ImportChunk
         RenewEdgeLease ExchangeTickets ContinuePlan ClosePlan FetchChallenge GetEdgeChunk SignChunk PatchChunk

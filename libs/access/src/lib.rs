@@ -7,6 +7,7 @@
 mod acl;
 mod duties;
 mod explain;
+mod imports;
 mod links;
 mod policy;
 mod roles;
@@ -23,6 +24,7 @@ use types::{Error, Identity, InodeId, Login, NodeId, Principal, Result, Scope, T
 pub use acl::{Acl, Grantee, Permission};
 pub use duties::{AuditDuty, HoldDuty, duties_of};
 pub use explain::explain;
+pub use imports::may_import;
 pub use policy::{Facts, LOGGING_SERVICE, Policy, PolicyDecision, PolicyRequest, Requester};
 pub use roles::{NamespaceFacts, Privilege};
 pub use rules::{LinkFacts, Ruling};
@@ -64,6 +66,8 @@ pub enum Action<'a> {
     ActFor(NodeId),
     /// Exchanges the caller's tickets for an edge's.
     ExchangeTickets,
+    /// Brings people's files from another system.
+    Import,
 }
 
 /// Allows the action, or returns `Denied` with a hint for the caller.
@@ -85,6 +89,7 @@ pub fn authorize<'a>(who: impl Into<AuthSubject<'a>>, action: Action<'_>) -> Res
             Action::AdministerCluster
             | Action::ActForAccount(_)
             | Action::CreateBucket
+            | Action::Import
             | Action::UseNamespace(Privilege::Own, _),
         ) => false,
         (Identity::Node(_), _) => true,
@@ -196,6 +201,7 @@ fn refusal(who: AuthSubject<'_>, action: Action<'_>) -> String {
         Action::Ask(_) | Action::NameFile(_) => {
             "do that with a link: a link gives access only to its target".to_owned()
         }
+        Action::Import => "import files: use an administrator's certificate".to_owned(),
         Action::ActAsNode => "act as a node of the cluster: join it first".to_owned(),
         Action::ActFor(node) => format!("act for node {node}: only that node may"),
     };

@@ -7,8 +7,8 @@ use crate::map::Role;
 use crate::{
     accounts, approvals, archive, audit, audit_chain, backup, block, buckets, catalog, certificates, cluster,
     comments, directory, disks, distance, documents, drive, edge, export, feed, files, forwards, gc, groups,
-    growth, handouts, history, holds, hooks, inbox, index, indexing, keys, layout, links, locks, marks,
-    namespace, notices, organisation, overload, pictures, protection, provider, push, quotas, regions,
+    growth, handouts, history, holds, hooks, import, inbox, index, indexing, keys, layout, links, locks,
+    marks, namespace, notices, organisation, overload, pictures, protection, provider, push, quotas, regions,
     replication, restore, retention, revocations, rewind, roster, scopes, search, shares, slot_moves, stamps,
     streaming, transfer, upkeep, usage, verify, video, waiting,
 };
@@ -423,6 +423,10 @@ calls! {
     SendWelcome = 479, META => inbox::SendWelcome => ();
     FetchVideo = 480, None => video::FetchVideo => video::VideoInfo;
     RenderVideo = 481, None => video::RenderVideo => video::VideoInfo;
+
+    BeginImport = 490, META => import::BeginImport => import::ImportPermit;
+    ListImported = 491, META => import::ListImported => Vec<import::ImportedItem>;
+    Import = 492, META => import::Import => import::Imported;
 }
 
 const META: Option<Role> = Some(Role::Meta);

@@ -27,6 +27,7 @@ use crate::encode;
 use crate::gc::GcChange;
 use crate::growth::{GrowthChange, SplitCommand};
 use crate::holds::HeldPeople;
+use crate::import::NoteChange;
 pub use crate::index_command::IndexCommand;
 use crate::keys::KeyRing;
 use crate::layout::LayoutChange;
@@ -466,6 +467,10 @@ pub enum NamespaceCommand {
     KeepOut(NamespaceId, Vec<crate::forwards::WithdrawalMark>),
     /// Transfers a namespace together with its owner's shared folders inside it. If true, that owner stays as a manager. Level 16.
     GiveFolder(NamespaceId, String, bool),
+    /// Applies a write or a change of access, and with each operation that succeeds, changes a note of this home. Level 16.
+    Import(NamespaceId, Vec<Option<NoteChange>>, Box<NamespaceCommand>),
+    /// Changes a note of this home. Level 16.
+    NoteImport(NamespaceId, NoteChange),
     /// A no-op that requires the next feature level.
     #[cfg(feature = "next-level")]
     Mark {
@@ -520,7 +525,7 @@ impl Command for RootCommand {
 impl Command for NamespaceCommand {
     fn has_actor(&self) -> bool {
         match self {
-            Self::OnDevice(_, command) => command.has_actor(),
+            Self::OnDevice(_, command) | Self::Import(.., command) => command.has_actor(),
             _ => matches!(self, Self::Audited(..) | Self::People(_) | Self::Rewind(..)),
         }
     }
@@ -542,6 +547,8 @@ impl Command for NamespaceCommand {
             | Self::EndLocks(_)
             | Self::Forward(..)
             | Self::GiveFolder(..)
+            | Self::Import(..)
+            | Self::NoteImport(..)
             | Self::KeepOut(..) => LEVEL_KEEP,
             Self::Retention(_) => LEVEL_GC,
             Self::Replication(..) | Self::Transfer(_) => LEVEL_REGIONS,

@@ -5,6 +5,7 @@ mod documents;
 mod gc;
 mod growth;
 mod holds;
+mod import;
 mod locks;
 mod objects;
 mod organisation;

@@ -40,7 +40,9 @@ impl SpaceUse for NamespaceCommand {
             Self::WriteTogether { writes, .. } => {
                 !writes.iter().flat_map(|write| &write.ops).all(serves_deletion)
             }
-            Self::OnDevice(_, command) | Self::Audited(_, command) => command.adds_data(),
+            Self::OnDevice(_, command) | Self::Audited(_, command) | Self::Import(.., command) => {
+                command.adds_data()
+            }
             Self::Comment(command) => !matches!(command.change, CommentChange::Remove),
             Self::People(command) => matches!(
                 command.change,
@@ -58,6 +60,7 @@ impl SpaceUse for NamespaceCommand {
             | Self::Rewind(..)
             | Self::Forward(..)
             | Self::KeepOut(..)
+            | Self::NoteImport(..)
             | Self::Transfer(_)
             | Self::Split(_) => true,
             Self::SetOwner { .. }

@@ -147,6 +147,7 @@ pub fn recent_changes(
         .filter(|record| {
             !matches!(record.change, Change::Base { .. } | Change::Split { .. } | Change::Object { .. })
         })
+        .filter(|record| !record.author.starts_with(proto::import::IMPORT_AUTHOR))
         .filter(|record| announced.is_some() || now.since(record.time) <= PUSH_LOOKBACK_MS)
         .map(|record| (record.author, record.time))
         .collect();

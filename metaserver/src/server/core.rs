@@ -293,10 +293,18 @@ impl Metaserver {
         login: &Login,
         change: PeopleChange,
     ) -> Result<DeviceId> {
-        let (partition, mut command) = (
-            self.login_partition(login),
-            NamespaceCommand::People(Box::new(PeopleCommand { actor, change })),
-        );
+        let command = NamespaceCommand::People(Box::new(PeopleCommand { actor, change }));
+        self.propose_credential(caller, login, command).await
+    }
+
+    /// Like [`Self::add_credential`], for a whole command.
+    pub(super) async fn propose_credential(
+        &self,
+        caller: &Caller,
+        login: &Login,
+        mut command: NamespaceCommand,
+    ) -> Result<DeviceId> {
+        let partition = self.login_partition(login);
         if let Some(pass) = &caller.pass
             && self.has_level(partition, LEVEL_KEEP)?
         {

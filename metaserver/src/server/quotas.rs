@@ -272,7 +272,7 @@ fn ops_of(command: &NamespaceCommand) -> Option<&[Op]> {
     match command {
         NamespaceCommand::Write { write, .. } | NamespaceCommand::Deposit { write, .. } => Some(&write.ops),
         NamespaceCommand::WriteTogether { .. } | NamespaceCommand::SaveDocument(_) => Some(&[]),
-        NamespaceCommand::OnDevice(_, command) => ops_of(command),
+        NamespaceCommand::OnDevice(_, command) | NamespaceCommand::Import(.., command) => ops_of(command),
         _ => None,
     }
 }

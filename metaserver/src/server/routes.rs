@@ -10,7 +10,7 @@ use super::assembly::Services;
 use super::usage::list_manifests;
 use super::verify::list_stored;
 use super::{directory, drives, erasure, handouts, holder, holds, marks, tenure};
-use super::{forwards, remount, roster, rules, scopes};
+use super::{forwards, imports, remount, roster, rules, scopes};
 
 /// All methods that a metaserver serves.
 pub(super) fn routes() -> Routes<Services> {
@@ -211,6 +211,9 @@ fn people_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.people.shares.explain_access(caller, request).boxed())
         .on(|s, caller, request| s.people.shares.list_reach(caller, request).boxed())
         .on(|s, caller, request| s.people.shares.set_quota(caller, request).boxed())
+        .on(|s, caller, request| imports::begin(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| imports::list(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| imports::import(s, caller, request).boxed())
         .on(|s, caller, request| s.people.shares.break_glass(caller, request).boxed())
         .on(|s, caller, request| s.people.shares.close_folder(caller, request).boxed())
         .on(|s, caller, request| s.people.sign_ins.sign_in(caller, request).boxed())

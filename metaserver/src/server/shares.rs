@@ -14,7 +14,7 @@ use proto::groups::{
 use proto::handouts::Handout;
 use proto::inbox::ChangeAccessWith;
 use proto::organisation::{Affiliation, OfferFolder};
-use proto::people::PeopleChange;
+use proto::people::{PeopleChange, PeopleChanged};
 use proto::revocations::About;
 use proto::roster::DirectoryFeed;
 use proto::shares::{
@@ -30,6 +30,7 @@ use super::administrators::{self, Departure};
 use super::audit::actor;
 use super::core::Metaserver;
 use super::mail::{Announcement, Postman};
+use super::origin::Origin;
 use super::revocations::Revoker;
 use super::{handouts, idle_uploads, people};
 use crate::limits::BREAK_GLASS_MS_MAX;
@@ -59,7 +60,7 @@ impl Shares {
         caller: &Caller,
         ChangeAccessWith(request, message, _): ChangeAccessWith,
     ) -> Result<AccessChanged> {
-        let ChangeAccess { namespace, changes, valid_ms, partly } = request;
+        let (namespace, changes) = (request.namespace, &request.changes);
         check_count(changes.len())?;
         super::sharing::check_message(&message)?;
         let head = match &changes[..] {
@@ -72,7 +73,18 @@ impl Shares {
             }
             _ => self.server.authorize_steward(caller, namespace, Privilege::Manage).await?,
         };
-        let tenant = head.tenant;
+        self.grant(caller, &head, (request, message), Origin::Person).await
+    }
+
+    /// Changes the grants of a namespace that the caller may manage.
+    pub(super) async fn grant(
+        &self,
+        caller: &Caller,
+        head: &Head,
+        (request, message): (ChangeAccess, String),
+        origin: Origin,
+    ) -> Result<AccessChanged> {
+        let (ChangeAccess { namespace, changes, valid_ms, partly }, tenant) = (request, head.tenant);
         if changes.iter().any(|(who, _)| matches!(who, Principal::Admin(_))) {
             return Err(Error::invalid("an administrator gets access with `cloudsync admin break-glass`"));
         }
@@ -113,7 +125,8 @@ impl Shares {
             .map(|(who, _)| Handout::Share(namespace, who.clone()));
         handouts::declare(&self.server, caller, given.collect()).await?;
         let change = PeopleChange::ChangeAccess { namespace, changes: known, until, partly };
-        let changed = self.server.change_people(partition, actor(caller), change).await?;
+        let is_announced = origin.is_announced();
+        let changed: PeopleChanged = self.server.propose(partition, origin.command(caller, change)).await?;
         let told = self.revoker.publish_revocations(partition, &changed).await?;
         if !changed.about.is_empty() {
             idle_uploads::end_lapsed(&self.server, namespace).await;
@@ -124,10 +137,10 @@ impl Shares {
             None => done.next().unwrap_or(Ok(())),
         };
         let results = Vec::from_iter(changes.iter().map(result));
-        if partly || results.iter().all(Result::is_ok) {
+        if is_announced && (partly || results.iter().all(Result::is_ok)) {
             let done = changes.into_iter().zip(&results).filter(|(_, result)| result.is_ok());
             let done = Vec::from_iter(done.map(|((who, role), _)| (who, role.is_some())));
-            self.announce(caller, (namespace, &head), (done, &members), message).await?;
+            self.announce(caller, (namespace, head), (done, &members), message).await?;
         }
         Ok(AccessChanged { results, told })
     }
@@ -184,6 +197,12 @@ impl Shares {
             let keep = PeopleChange::ChangeAccess { namespace, changes, until: None, partly: false };
             self.server.change_people(partition, actor(caller), keep).await?;
         }
+        self.close(caller, &head, request).await
+    }
+
+    /// Closes or opens a folder that the caller may own.
+    pub(super) async fn close(&self, caller: &Caller, head: &Head, request: CloseFolder) -> Result<Told> {
+        let (namespace, partition) = (request.namespace, self.server.partition_of(request.namespace));
         let former_users = move |state: &State| namespace::inherited_principals(state, namespace);
         let former_users = self.server.read_newest(&self.server.group(partition)?, former_users).await?;
         self.server.change_people(partition, actor(caller), PeopleChange::CloseFolder(request)).await?;

@@ -25,6 +25,7 @@ use types::{
 use super::audit::actor;
 use super::core::Metaserver;
 use super::mail::{Announcement, Postman};
+use super::origin::Origin;
 use super::revocations::Revoker;
 use super::sign_in::check_label;
 use super::tenure::{holder, tenure, tenures};
@@ -65,9 +66,20 @@ impl ShareLinks {
             .as_ref()
             .ok_or_else(|| Error::denied("only user accounts have links: sign in first"))?;
         authorize(caller.who(), Action::ActForAccount(&pass.login))?;
+        self.add(caller, (&pass.login, pass.tenant), request, Origin::Person).await
+    }
+
+    /// Creates a link of an account that the caller may act for. An import's password is a hash already.
+    pub(super) async fn add(
+        &self,
+        caller: &Caller,
+        (creator, tenant): (&Login, TenantId),
+        request: CreateLinkWith,
+        origin: Origin,
+    ) -> Result<LinkCreated> {
         let CreateLinkWith(CreateLink { target, password, valid_ms, name, download_limit }, terms) = request;
         check_label(&name)?;
-        self.check_role(target.role, terms.recipient.is_some(), &pass.login)?;
+        self.check_role(target.role, terms.recipient.is_some(), creator)?;
         check_message(&terms.message)?;
         if let Some(recipient) = &terms.recipient {
             if !target.is_file {
@@ -76,20 +88,21 @@ impl ShareLinks {
                 ));
             }
             let unknown =
-                people::unknown(&self.server, pass.tenant, &[Principal::User(recipient.clone())]).await?;
+                people::unknown(&self.server, tenant, &[Principal::User(recipient.clone())]).await?;
             unknown.into_values().next().map_or(Ok(()), Err)?;
         }
-        let (password, salt) = (self.hash(password).await?, self.new_salt());
+        let password = if matches!(origin, Origin::Person) { self.hash(password).await? } else { password };
+        let salt = self.new_salt();
         let secret = self.server.secret.link_secret(salt);
         let hash = *blake3::hash(&secret).as_bytes();
         let created = self.server.env.clock.wall();
         let mut expires = valid_ms.map(|ms| created.plus(ms));
         if terms.recipient.is_none() {
             let facts = LinkFacts { created, expires, has_password: password.is_some() };
-            expires = self.link_end(&pass.login, facts).await?;
+            expires = self.link_end(creator, facts).await?;
         }
-        let announcement = terms.recipient.clone().map(|to| Announcement {
-            tenant: pass.tenant,
+        let announcement = terms.recipient.clone().filter(|_| origin.is_announced()).map(|to| Announcement {
+            tenant,
             to: [Principal::User(to)].into(),
             by: Some(caller.identity.to_string()),
             sentence: format!("shared {name} with you"),
@@ -97,7 +110,7 @@ impl ShareLinks {
             message: terms.message.clone(),
             is_urgent: false,
         });
-        let (login, partition) = (pass.login.clone(), self.server.login_partition(&pass.login));
+        let (login, partition) = (creator.clone(), self.server.login_partition(creator));
         let link = NewSharedLink { hash, target, password, name, expires, download_limit };
         let change = if self.server.has_level(partition, LEVEL_TEAMS)? {
             let granted = tenure(&self.server, &login, target).await?.unwrap_or_default();
@@ -107,7 +120,7 @@ impl ShareLinks {
         } else {
             return Err(Error::invalid("messages and shared files work once all nodes are updated"));
         };
-        let id = self.server.add_credential(caller, actor(caller), &pass.login, change).await?;
+        let id = self.server.propose_credential(caller, creator, origin.command(caller, change)).await?;
         announcement.into_iter().for_each(|it| self.postman.announce(it));
         Ok(LinkCreated { token: DeviceToken { id, secret } })
     }

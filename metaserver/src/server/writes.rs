@@ -10,6 +10,7 @@ use net::Caller;
 use proto::command::{LEVEL_REWIND, LEVEL_TEAMS, NamespaceCommand};
 use proto::documents::{Checkpoint, SaveDocument, SaveStep};
 use proto::drive::WriteTogether;
+use proto::import::{IMPORT_AUTHOR, Imported, NoteChange};
 use proto::locks::LockOp;
 use proto::namespace::{Expect, Mode, Op, WriteNamespace, Written};
 use proto::replication::Coverage;
@@ -127,6 +128,25 @@ impl Writer {
         Ok(written)
     }
 
+    /// Commits a write that a permit to import covers, with the changes of its home's notes.
+    pub(super) async fn import(
+        &self,
+        caller: &Caller,
+        (home, notes): (NamespaceId, Vec<Option<NoteChange>>),
+        head: Head,
+        write: WriteNamespace,
+    ) -> Result<Imported> {
+        let (namespace, more, shares) = (write.namespace, uploaded_bytes(&write.ops), are_shares(&write));
+        let group = self.server.group(self.server.partition_of(namespace))?;
+        let write = self.prepare_permitted(&group, &head, write).await?;
+        let write = NamespaceCommand::Write { author: format!("{IMPORT_AUTHOR}{}", caller.identity), write };
+        let command = NamespaceCommand::Import(home, notes, Box::new(write));
+        let written: Written =
+            self.quotas.propose_with_quota(home.slot(), &head.owner, more, command).await?;
+        self.finish(namespace, &written, shares).await?;
+        Ok(written.results)
+    }
+
     /// Lets the journal remember the caller's device.
     fn on_device(&self, caller: &Caller, slot: Slot, command: NamespaceCommand) -> Result<NamespaceCommand> {
         Ok(match &caller.pass {
@@ -178,7 +198,7 @@ impl Writer {
         Ok(owner)
     }
 
-    /// Authorizes a write, checks its content and encrypts what is inline.
+    /// Authorizes a write, and makes it ready to be proposed.
     async fn prepare(&self, caller: &Caller, mut write: WriteNamespace) -> Result<Prepared> {
         let partition = self.server.partition_of(write.namespace);
         let group = self.server.group(partition)?;
@@ -194,6 +214,19 @@ impl Writer {
             }
             permitted => permitted?,
         };
+        let acts = Vec::from_iter(write.ops.iter().filter(|_| caller.pass.is_some()).map(Act::of));
+        let write = self.prepare_permitted(&group, &head, write).await?;
+        let observed = Observed { namespace: write.namespace, time: self.server.env.clock.wall(), acts };
+        Ok(Prepared { write, owner: head.owner, is_deposit, observed })
+    }
+
+    /// Checks a write's content, and encrypts what is inline.
+    async fn prepare_permitted(
+        &self,
+        group: &Group,
+        head: &Head,
+        write: WriteNamespace,
+    ) -> Result<WriteNamespace> {
         lapsed_locks::end(&self.server, write.namespace).await;
         if write
             .ops
@@ -207,7 +240,7 @@ impl Writer {
         for op in &write.ops {
             let Some((manifest, receipts)) = op.content() else { continue };
             let coverage =
-                self.check_manifest(&group, scope, manifest, receipts).map_err(|error| match op {
+                self.check_manifest(group, scope, manifest, receipts).map_err(|error| match op {
                     Op::CommitVersion { path, .. } => error.context(path),
                     Op::Object(op) => error.context(op.key()),
                     _ => error,
@@ -218,12 +251,10 @@ impl Writer {
         if size > 0 {
             self.quotas.histories.admit(&head.owner, write.namespace.slot(), size).await?;
         }
-        self.copies.ensure_copies(&group, write.namespace, content).await?;
-        let acts = Vec::from_iter(write.ops.iter().filter(|_| caller.pass.is_some()).map(Act::of));
-        let observed = Observed { namespace: write.namespace, time: self.server.env.clock.wall(), acts };
+        self.copies.ensure_copies(group, write.namespace, content).await?;
         let mut write = self.mutate(write);
         self.keys.seal_content(&mut write, head.tenant)?;
-        Ok(Prepared { write, owner: head.owner, is_deposit, observed })
+        Ok(write)
     }
 
     /// Returns once no replica lets anyone into a shared folder that the write has deleted or moved.

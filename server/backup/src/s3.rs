@@ -1,6 +1,7 @@
 //! Stores objects in any S3-compatible service, including another CloudSync cluster.
 
 mod answers;
+mod reader;
 mod requests;
 mod versions;
 mod xml;
@@ -17,6 +18,7 @@ use rusty_s3::Method;
 use tokio::sync::OnceCell;
 use types::{Error, ErrorKind, Millis, Result};
 
+pub use self::reader::{BucketReader, ObjectPart};
 use self::requests::{BucketClient, BucketRequest};
 use self::versions::BucketLock;
 use crate::limits::{BACKUP_FILE_SIZE_MAX, OBJECTS_IN_FLIGHT};

@@ -9,6 +9,7 @@ use proto::certificates::Which;
 use types::{ChunkId, Identity, NamespaceName, TokenId};
 
 use super::backup::AdminBackup;
+use super::import::ImportArgs;
 use super::organisation::{AdminDirectory, AdminLink, AdminRules, AdminService, AdminTeam};
 use super::people::{AdminTenant, AdminUser, AuditRequest, BreakGlassRequest};
 use super::plan::PlanArgs;
@@ -102,6 +103,8 @@ pub enum Admin {
     /// Feed people and groups from LDAP or SCIM
     #[command(subcommand)]
     Directory(AdminDirectory),
+    /// Bring a directory, or the people, files, history and shares of another system
+    Import(ImportArgs),
     /// Manage tenants: sets of accounts with their own encryption keys
     #[command(subcommand)]
     Tenant(AdminTenant),

@@ -42,6 +42,8 @@ fn slot_of(command: &NamespaceCommand) -> Option<Slot> {
         | C::Replication(namespace, _)
         | C::Forward(namespace, _)
         | C::KeepOut(namespace, _)
+        | C::Import(namespace, ..)
+        | C::NoteImport(namespace, _)
         | C::GiveFolder(namespace, ..)
         | C::Retention(R::Set { namespace, .. } | R::Purge { namespace, .. })
         | C::Retention(R::PurgeDeleted(namespace) | R::CutJournal { namespace, .. }) => namespace.slot(),

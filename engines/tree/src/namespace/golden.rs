@@ -63,6 +63,7 @@ fn entries(slot: Slot) -> Vec<GoldenRow> {
         committed: Millis(300),
         attributes: Attributes::default(),
         content,
+        saved: None,
     };
     let chunks = Content::Chunks(vec![ChunkRef { id: HASH, size: 300 }]);
     let file_version = VersionContent::File(Manifest { size: 300, rule: 1, content: chunks });

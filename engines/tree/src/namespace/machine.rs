@@ -6,10 +6,11 @@ use proto::audit::Remember;
 use proto::command::NamespaceCommand;
 use proto::documents::Checkpoint;
 use proto::documents::Typist;
+use proto::import::NoteChange;
 use proto::namespace::{Done, Mode, Op, WriteNamespace, Written};
 use proto::retention::{Purged, RetentionCommand};
 use types::limits::BATCH_OP_COUNT_MAX;
-use types::{Error, ErrorCode, FeatureLevel, Result};
+use types::{Error, ErrorCode, FeatureLevel, NamespaceId, Result};
 
 use super::answers::{AnswerLimits, CacheKey};
 use super::canonical::canonical;
@@ -21,7 +22,7 @@ use super::{
     admission, catalog, comments, documents, fence, moves, objects, people, protection, replication,
     retention, rewind,
 };
-use super::{forwards, locks};
+use super::{forwards, imports, locks};
 use crate::answer;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse, split_refusal};
@@ -29,7 +30,7 @@ use crate::moving::admit_to;
 use crate::replica::Machine;
 
 /// How a write applies each of its changes.
-type Apply = fn(&mut Tree<'_, '_>, Op) -> Result<Done, Failure>;
+type Apply<'a> = &'a mut dyn FnMut(&mut Tree<'_, '_>, Op) -> Result<Done, Failure>;
 
 /// The state machine of one tree partition.
 #[derive(Debug, Default)]
@@ -51,7 +52,7 @@ impl NamespaceMachine {
         draft: &mut Draft<'_>,
         author: &str,
         mut write: WriteNamespace,
-        apply: Apply,
+        apply: Apply<'_>,
     ) -> Result<Result<Written>, Halt> {
         let cache_key = CacheKey::new(author, &mut write);
         match split_refusal(cache_key.look_up(draft))? {
@@ -82,7 +83,7 @@ impl NamespaceMachine {
         let mut answers = Vec::new();
         for write in writes {
             let mut attempt = draft.attempt();
-            let written = self.write(&mut attempt, author, write, |tree, op| tree.apply(op))?;
+            let written = self.write(&mut attempt, author, write, &mut |tree, op| tree.apply(op))?;
             let changes = attempt.into_changes();
             draft.absorb(changes);
             let is_done = written.as_ref().is_ok_and(|written| written.results.iter().all(Result::is_ok));
@@ -102,7 +103,7 @@ impl NamespaceMachine {
         draft: &mut Draft<'_>,
         author: &str,
         write: WriteNamespace,
-        apply: Apply,
+        apply: Apply<'_>,
     ) -> Result<Written, Failure> {
         let count = write.ops.len();
         if count > BATCH_OP_COUNT_MAX + usize::from(matches!(write.ops.first(), Some(Op::PresentTokens(_)))) {
@@ -168,6 +169,37 @@ impl NamespaceMachine {
         Ok(reply)
     }
 
+    fn dispatch_import(
+        &self,
+        draft: &mut Draft<'_>,
+        (home, notes): (NamespaceId, Vec<Option<NoteChange>>),
+        command: NamespaceCommand,
+    ) -> Result<Bytes, Halt> {
+        let mut notes = notes.into_iter();
+        match command {
+            NamespaceCommand::Write { author, write } if write.namespace.slot() == home.slot() => {
+                let written =
+                    self.write(draft, &author, write, &mut |tree, op| match notes.next().flatten() {
+                        Some(note) => tree.import(op, home, &note),
+                        None => tree.apply(op),
+                    });
+                Ok(answer::encode(&written?))
+            }
+            NamespaceCommand::People(command) => {
+                let note = notes.next().flatten();
+                let checked = note.iter().try_for_each(|note| imports::check(draft, home, note));
+                let changed = checked.and_then(|()| people::carry_out(draft, *command));
+                if let (Some(note), Ok(changed)) = (&note, &changed)
+                    && changed.results.iter().all(Result::is_ok)
+                {
+                    imports::record(draft, home, note, (changed.device.map_or(0, |link| link.0), None));
+                }
+                answer::of(changed)
+            }
+            _ => answer::of(refuse::<()>(Error::invalid("this is no step of an import"))),
+        }
+    }
+
     fn dispatch(&self, draft: &mut Draft<'_>, command: NamespaceCommand) -> Result<Bytes, Halt> {
         match command {
             NamespaceCommand::Create { name, owner, tenant } => {
@@ -183,10 +215,10 @@ impl NamespaceMachine {
                 answer::of(catalog::delete(draft, namespace, force))
             }
             NamespaceCommand::Write { author, write } => {
-                Ok(answer::encode(&self.write(draft, &author, write, |tree, op| tree.apply(op))?))
+                Ok(answer::encode(&self.write(draft, &author, write, &mut |tree, op| tree.apply(op))?))
             }
             NamespaceCommand::Deposit { author, write } => {
-                Ok(answer::encode(&self.write(draft, &author, write, |tree, op| tree.deposit(op))?))
+                Ok(answer::encode(&self.write(draft, &author, write, &mut |tree, op| tree.deposit(op))?))
             }
             NamespaceCommand::WriteTogether { author, writes } => {
                 Ok(answer::encode(&self.write_together(draft, &author, writes)?))
@@ -243,6 +275,10 @@ impl NamespaceMachine {
             }
             NamespaceCommand::Forward(id, pairs) => answer::of(forwards::add(draft, id, pairs)),
             NamespaceCommand::KeepOut(id, marks) => answer::of(super::withdrawn::inherit(draft, id, marks)),
+            NamespaceCommand::Import(home, notes, command) => {
+                self.dispatch_import(draft, (home, notes), *command)
+            }
+            NamespaceCommand::NoteImport(home, note) => answer::of(imports::note(draft, home, &note)),
             NamespaceCommand::EndLocks(ended) => answer::of(locks::end(draft, ended)),
             NamespaceCommand::Protect(rules) => answer::of(protection::set_rules(draft, rules)),
             NamespaceCommand::Rewind(namespace, command) => {

@@ -207,6 +207,9 @@ pub struct VersionRow {
     pub attributes: Attributes,
     /// The version's content.
     pub content: VersionContent,
+    /// When an imported version was saved in its source. It must stay the last field of every row that holds it. Level 16.
+    #[serde(with = "proto::trailing")]
+    pub saved: Option<Millis>,
 }
 
 /// The version's content.
@@ -265,7 +268,7 @@ impl VersionRow {
             id,
             base: self.base,
             author: self.author.clone(),
-            committed: self.committed,
+            committed: self.saved.unwrap_or(self.committed),
             attributes: self.attributes.clone(),
             size: self.content.size(),
             content_root: self.content.root(),
@@ -407,6 +410,7 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Result<Vec
         Some(Table::InodeCount | Table::NamespaceCount | Table::Released | Table::IdFloor) => {
             canonical::<u64>
         }
+        Some(Table::Imported) => canonical::<proto::import::ImportNote>,
         Some(Table::Fence) => canonical::<GcEpoch>,
         _ => return Err(unknown_table(key)),
     };

@@ -249,6 +249,7 @@ tables! {
     GroupProfile = b'\'':  Ignored,  InSlot,      Past,      Spared,  Free, Remains;
     Tenant = 0x1f:         Ignored,  InSlot,      Tenants,   Spared,  Free, Remains;
     Offer = b'\\':         Ignored,  InSlot,      Past,      Spared,  Free, Remains;
+    Imported = 0x1e:       Ignored,  InSlot,      Past,      Spared,  Free, InSpace(0);
     Inbox = b' ':          Ignored,  InSlot,      Past,      Spared,  Free, WithLogin;
 }
 

@@ -25,6 +25,7 @@ mod changes;
 mod documents;
 mod drive;
 mod holds;
+mod imports;
 mod journal;
 pub mod life;
 mod listing;

@@ -17,6 +17,7 @@ mod sums;
 mod trash;
 mod uploads;
 
+use proto::import::{NoteChange, Provenance};
 use proto::locks::LockToken;
 use proto::namespace::{Attributes, Change, Done, Expect, Kind, NewContent, Op, Place, Record};
 use types::{Error, InodeId, Millis, NamespaceId, Nanos, Path, Result, Seq, VersionId};
@@ -31,7 +32,7 @@ use super::row::{Below, DirentRow, InodeRow, NamespaceRow, VersionContent};
 use super::sharing::nesting::{MountBelow, nested_at};
 use super::sharing::trashed;
 use super::withdrawn;
-use super::{fence, key, locks, origin, people};
+use super::{fence, imports, key, locks, origin, people};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 pub use across::can_move;
@@ -70,6 +71,8 @@ pub struct Tree<'a, 'b> {
     withdrawn: Option<withdrawn::Marks>,
     /// The tokens of the author's locks.
     tokens: Vec<LockToken>,
+    /// That of the version that is being imported.
+    provenance: Option<Provenance>,
     clean: &'a CleanNamespaces,
 }
 
@@ -130,6 +133,7 @@ impl<'a, 'b> Tree<'a, 'b> {
             mounts: None,
             has_locks,
             tokens: Vec::new(),
+            provenance: None,
             clean,
         })
     }
@@ -165,6 +169,15 @@ impl<'a, 'b> Tree<'a, 'b> {
         let is_refused = matches!(done, Err(Failure::Refused(_)));
         assert!(!is_refused || before == after, "a refused change leaves no trace (I-TREE): {done:?}");
         done
+    }
+
+    /// Like [`Tree::apply`], and changes a note of the owner's home with it.
+    pub fn import(&mut self, op: Op, home: NamespaceId, note: &NoteChange) -> Result<Done, Failure> {
+        imports::check(self.state, home, note)?;
+        self.provenance = note.provenance.clone().filter(|_| matches!(op, Op::CommitVersion { .. }));
+        let done = self.apply(op);
+        self.provenance = None;
+        done.inspect(|done| imports::record(self.state, home, note, (done.inode.0, done.version)))
     }
 
     fn change(&mut self, op: Op) -> Result<Done, Failure> {

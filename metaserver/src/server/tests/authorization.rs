@@ -212,6 +212,9 @@ fn check_history_permissions(table: &str) {
         MeasureHistory 12Ao.s.... Nothing Harmless
         ReleaseHidden ..A....... Entries("alarm. protection.") Skips
         DeliverAudit 1......... Relayed Harmless
+        BeginImport ..A....... Entries("import.") Harmless
+        ListImported ..A....... Nothing Harmless
+        Import .......... Authored("access. account. link.") Harmless
     "#]]
     .assert_eq(table);
 }

@@ -178,6 +178,9 @@ fn check_history_responses(table: &str) {
         MeasureHistory StaleEpoch
         ReleaseHidden Denied
         DeliverAudit Invalid
+        BeginImport Denied
+        ListImported Denied
+        Import Denied
     "#]]
     .assert_eq(table);
 }

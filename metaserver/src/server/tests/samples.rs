@@ -167,6 +167,7 @@ pub async fn sample_requests(world: &World) -> Vec<Request> {
     .chain(document_requests(world).await)
     .chain(history_requests())
     .chain(hold_requests())
+    .chain(import_requests())
     .chain(super::organisation::organisation_requests())
     .collect()
 }
@@ -431,6 +432,26 @@ fn hold_requests() -> Vec<Request> {
         of(history::MeasureHistory(ann(), ANN_HOME.slot(), tail())),
         of(history::ReleaseHidden(ann(), ANN_HOME.slot(), tail())),
         of(audit::DeliverAudit(0, entry.at(types::Millis(0)), tail())),
+    ]
+}
+
+fn import_requests() -> Vec<Request> {
+    vec![
+        of(proto::import::BeginImport(Login::parse("ann").unwrap(), "old".into(), Default::default())),
+        of(proto::import::ListImported(
+            ANN_HOME,
+            proto::import::NoteSelection::Keys(Vec::new()),
+            Default::default(),
+        )),
+        of(proto::import::Import(
+            proto::seal::ClusterSecret::first([9; 32]).seal_import_permit(
+                &types::Identity::Anonymous,
+                (Login::parse("ann").unwrap(), ANN_HOME),
+                types::Millis(u64::MAX),
+            ),
+            proto::import::ImportStep::Close(ANN_HOME),
+            Default::default(),
+        )),
     ]
 }
 

@@ -157,13 +157,13 @@ impl ExpiredVersions {
         let (mut versions, mut sizes) = (Vec::new(), BTreeMap::new());
         scan_page(state, (&start, &end, Order::Forward), VERSION_SCAN_COUNT, |key, value| {
             let version = key::version_of(key).ok_or_else(bad_key::<VersionRow>)?;
-            let VersionRow { author, committed, content, attributes, .. } = decode(value)?;
+            let VersionRow { author, committed, content, attributes, saved, .. } = decode(value)?;
             // What several people typed replaces only what the same people did.
             let mut people = contributors_of(&attributes, content.root());
             people.sort_unstable();
             let author = if people.len() > 1 { people.join(" ") } else { author };
             let (time, is_pinned) = (terms.time(committed), pinned.contains(&version));
-            versions.push(VersionSummary { version, author, time, is_pinned });
+            versions.push(VersionSummary { version, author, time, is_pinned, is_imported: saved.is_some() });
             sizes.insert(version, content.stored());
             Ok(())
         })?;

@@ -26,6 +26,8 @@ pub struct VersionSummary {
     pub time: Millis,
     /// Exempt from the policy.
     pub is_pinned: bool,
+    /// Its commit time says nothing about when it was saved, so it stays for as long as the policy keeps any version.
+    pub is_imported: bool,
 }
 
 /// Selects the expired versions from a file's versions, oldest first.
@@ -41,6 +43,7 @@ pub fn thin(versions: &[VersionSummary], policy: &Retention, now: Millis) -> Vec
         let (at, next) = (*at, *at + 1);
         match window_of(times[at], policy, now) {
             None => true,
+            Some(_) if versions[at].is_imported => false,
             Some(window) if times[at] / window != times[next] / window => false,
             Some(SPAN) => versions[at].author == versions[next].author && !begins_session(&times, at),
             Some(_) => true,
@@ -81,7 +84,7 @@ mod tests {
 
     fn saved(version: usize, author: &str, time: u64) -> VersionSummary {
         let (version, author) = (VersionId(version as u64 + 1), author.to_owned());
-        VersionSummary { version, author, time: Millis(START + time), is_pinned: false }
+        VersionSummary { version, author, time: Millis(START + time), is_pinned: false, is_imported: false }
     }
 
     fn keep(versions: &[VersionSummary], policy: &Retention, now: u64) -> Vec<VersionSummary> {
@@ -103,6 +106,14 @@ mod tests {
         let texts: Vec<&str> = versions.split(' ').collect();
         let left: Vec<&str> = left.iter().map(|saved| texts[saved.version.0 as usize - 1]).collect();
         assert_eq!(left.join(" "), want, "{versions} after {days} days");
+    }
+
+    #[test]
+    fn an_imported_history_is_not_taken_for_autosaves() {
+        let policy = Retention { newest_count: 1, weekly_ms: 50 * WEEK, ..Retention::default() };
+        let all =
+            Vec::from_iter((0..5).map(|at| VersionSummary { is_imported: true, ..saved(at, "ann", 0) }));
+        assert_eq!([2 * DAY, 49 * WEEK, 99 * WEEK].map(|now| keep(&all, &policy, now).len()), [5, 5, 1]);
     }
 
     #[test]

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use proto::command::LEVEL_KEEP;
 use proto::drive::RESTORE_AUTHOR;
+use proto::import::Provenance;
 use proto::namespace::{Attributes, Change, Done, Expect, Kind, check_link};
 use proto::saves::DAV_PROPERTY_PREFIX;
 use types::limits::LABEL_SIZE_MAX;
@@ -128,8 +129,11 @@ impl Tree<'_, '_> {
             attributes: attributes.clone(),
             flags: old.as_ref().map_or(new_flags, |row| row.flags),
         };
-        let author = self.author.to_owned();
-        let version_row = VersionRow { base, author, committed: self.time, attributes, content };
+        let (author, saved) = match self.provenance.take() {
+            Some(Provenance { author, saved }) => (author, Some(saved)),
+            None => (self.author.to_owned(), None),
+        };
+        let version_row = VersionRow { base, author, committed: self.time, attributes, content, saved };
         self.state.put(key::of_version(inode, version), &version_row);
         let (dir, entry) = (at.dir, row.clone().entry(at.name.as_str()));
         let change = match &old {

@@ -1,0 +1,136 @@
+//! One account's files during a pass.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex};
+
+use client::{BatchLimits, Batcher, Namespace, Uploader};
+use proto::import::{ImportKey, ImportStep, NoteChange, NoteSelection, Whereabouts};
+use proto::namespace::{DirRef, Done, Mode, Op, WriteNamespace};
+use types::limits::BATCH_OP_COUNT_MAX;
+use types::{Error, InodeId, Login, NamespaceId, Path, RequestId, Result, printable};
+
+use crate::keys::NoteKind;
+use crate::ledger::{Known, Ledger, Notes};
+use crate::limits::{COMMIT_SIZE_MAX, COMMITS_IN_FLIGHT};
+use crate::pass::Pass;
+use crate::placing::FolderState;
+use crate::record::{Id, SourceAccount};
+use crate::survey::{Belongings, Listed};
+
+type Writer = Batcher<(Op, Option<NoteChange>), Done>;
+
+#[derive(Debug)]
+pub struct Home {
+    pub subject: String,
+    pub listed: SourceAccount,
+    pub own: Belongings,
+    /// How far each folder of the source has come.
+    pub folders: Mutex<BTreeMap<Id, FolderState>>,
+    /// Held while a folder moves, which changes the paths of others.
+    pub moving: tokio::sync::Mutex<()>,
+    /// The items that this pass has found in the folder that the source has them in. Only new shares need to know.
+    in_place: Mutex<BTreeSet<InodeId>>,
+    /// `None` in a preview, for an account that has yet to be made.
+    access: Option<(Arc<Ledger>, Uploader)>,
+    writers: Mutex<BTreeMap<NamespaceId, Arc<Writer>>>,
+}
+
+impl Home {
+    pub fn new(
+        pass: &Pass,
+        ledger: Option<Arc<Ledger>>,
+        (subject, listed): Listed<SourceAccount>,
+        own: Belongings,
+    ) -> Self {
+        let open = |ledger: Arc<Ledger>| {
+            let namespace = Arc::new(Namespace::of(pass.cluster.clone(), ledger.info.home));
+            (ledger, Uploader::new(pass.cluster.clone(), namespace, pass.blocks.clone(), Arc::default()))
+        };
+        let (folders, moving, in_place, writers) = Default::default();
+        Self { subject, listed, own, folders, moving, in_place, access: ledger.map(open), writers }
+    }
+
+    /// The account and its home, unless they have yet to be made.
+    pub fn account(&self) -> Option<(&Login, NamespaceId)> {
+        self.access.as_ref().map(|(ledger, _)| (&ledger.info.login, ledger.info.home))
+    }
+
+    /// What a report calls an item that has no line in the source.
+    pub fn subject_of(&self, path: &Path) -> String {
+        format!("{}: {}", printable(&self.listed.login), printable(path.to_string()))
+    }
+
+    fn access(&self) -> Result<&(Arc<Ledger>, Uploader)> {
+        self.access.as_ref().ok_or_else(|| Error::internal("a preview changes nothing"))
+    }
+
+    pub fn uploader(&self) -> Result<&Uploader> {
+        Ok(&self.access()?.1)
+    }
+
+    pub fn note_in_place(&self, item: InodeId) {
+        if !self.own.grants.is_empty() || !self.own.links.is_empty() {
+            self.in_place.lock().expect("lock poisoned").insert(item);
+        }
+    }
+
+    pub fn is_in_place(&self, item: InodeId) -> bool {
+        self.in_place.lock().expect("lock poisoned").contains(&item)
+    }
+
+    pub async fn list(&self, selection: NoteSelection) -> Result<Known> {
+        let Some((ledger, _)) = &self.access else { return Ok(Known::new()) };
+        ledger.list(selection).await
+    }
+
+    /// Where a file or folder is at this moment.
+    pub async fn locate(&self, key: ImportKey) -> Result<Option<Whereabouts>> {
+        Ok(self.list(NoteSelection::Entries(vec![key])).await?.remove(&key).and_then(|item| item.here))
+    }
+
+    pub async fn notes(&self, kind: NoteKind, is_wanted: impl Fn(ImportKey) -> bool + Send) -> Result<Notes> {
+        let Some((ledger, _)) = &self.access else { return Ok(Notes::new()) };
+        ledger.notes(kind, is_wanted).await
+    }
+
+    pub async fn take(&self, step: ImportStep) -> Result<()> {
+        self.access()?.0.take(step).await.map(drop)
+    }
+
+    /// Applies an operation of about `size` bytes. Concurrent ones share a commit.
+    pub async fn write(
+        &self,
+        namespace: NamespaceId,
+        op: Op,
+        note: Option<NoteChange>,
+        size: usize,
+    ) -> Result<Done> {
+        let ledger = self.access()?.0.clone();
+        let send = move |batch: Vec<(Op, Option<NoteChange>)>| {
+            let (ledger, (ops, notes)) = (ledger.clone(), batch.into_iter().unzip());
+            let request = RequestId(ledger.cluster.env.random.bytes());
+            let write = WriteNamespace { namespace, request, mode: Mode::PerItem, ops };
+            async move { ledger.take(ImportStep::Write(write, notes)).await }
+        };
+        let limits = BatchLimits {
+            count_max: BATCH_OP_COUNT_MAX,
+            size_max: COMMIT_SIZE_MAX,
+            in_flight_max: COMMITS_IN_FLIGHT,
+        };
+        let start = || Arc::new(Batcher::start(limits, send));
+        let writer =
+            self.writers.lock().expect("lock poisoned").entry(namespace).or_insert_with(start).clone();
+        writer.call((op, note), size).await
+    }
+
+    /// Makes a folder a shared one, which lets nobody else in yet.
+    pub async fn share(&self, here: &Whereabouts) -> Result<NamespaceId> {
+        let share = Op::Share { dir: DirRef::Inode(here.inode) };
+        let shared = if here.shared.is_some() {
+            here.shared
+        } else {
+            self.write(here.namespace, share, None, 0).await?.namespace
+        };
+        shared.ok_or_else(|| Error::internal("a folder was shared without a namespace"))
+    }
+}

@@ -1,0 +1,31 @@
+//! Brings accounts, files, their history and their shares from another system (I-IMPORT, decision 0084).
+//!
+//! Owns: reading a source, and the passes that carry its changes without overwriting what was changed here.
+//! Knows nothing of: the command line, and who may do what, which the cluster decides.
+
+mod content;
+mod directory;
+mod export;
+mod files;
+mod folders;
+mod groups;
+mod home;
+mod keys;
+mod ledger;
+mod limits;
+mod lines;
+mod pass;
+mod people;
+mod placing;
+mod plan;
+mod record;
+mod removals;
+mod report;
+mod shares;
+mod source;
+mod survey;
+mod verify;
+
+pub use pass::{ImportMode, ImportOptions, run};
+pub use report::{Count, Finding, FindingKind, ImportReport};
+pub use source::Source;

@@ -1,0 +1,126 @@
+//! Carries grants and links. One that was ended or changed here stays so, and one that the source ends always ends.
+
+mod ending;
+mod opening;
+mod wanted;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use proto::import::{ImportKey, ImportNote, ImportStep, Whereabouts};
+use proto::links::{CreateLink, CreateLinkWith, LinkTarget, LinkTerms};
+use types::{Error, InodeId, Result};
+
+pub use self::ending::revoke;
+use self::wanted::{Audience, Share};
+use crate::home::Home;
+use crate::keys::NoteKind;
+use crate::ledger::noted;
+use crate::pass::Pass;
+use crate::people::People;
+use crate::report::{Count, FindingKind};
+
+/// Makes the grants and links that have no note.
+pub async fn grant(pass: &Pass, home: &Home, people: &People) -> Result<()> {
+    let (wanted, problems) = wanted::shares(pass, home, people);
+    problems.iter().for_each(|(subject, e)| pass.note(FindingKind::Failed, subject, e.message()));
+    let mut notes = home.notes(NoteKind::Grant, |_| true).await?;
+    notes.append(&mut home.notes(NoteKind::Link, |_| true).await?);
+    let mut by_target = BTreeMap::<_, Vec<_>>::new();
+    for (key, share) in wanted.iter().filter(|(key, _)| !notes.contains_key(key)) {
+        by_target.entry((share.target, share.is_file)).or_default().push((*key, share));
+    }
+    for (target, shares) in by_target {
+        grant_target(pass, home, target, shares).await?;
+    }
+    Ok(())
+}
+
+async fn grant_target(
+    pass: &Pass,
+    home: &Home,
+    (target, is_file): (ImportKey, bool),
+    shares: Vec<(ImportKey, &Share)>,
+) -> Result<()> {
+    let (here, mut members, mut opened) = (home.locate(target).await?, BTreeSet::new(), None);
+    if let Some(shared) = here.as_ref().and_then(|here| here.shared) {
+        members.extend(pass.cluster.list_access(shared).await?.grants.into_iter().map(|grant| grant.who));
+    }
+    for (key, share) in shares {
+        let subject = &share.subject;
+        match &share.audience {
+            Audience::Members(Some(who)) if members.contains(who) => {
+                pass.keep(subject, "they were given a role here, which stays");
+            }
+            _ if !pass.applies() => pass.count(Count::Shared, subject, "it is missing"),
+            _ => {
+                if opened.is_none() {
+                    opened = Some(open(pass, home, here.clone(), is_file).await);
+                }
+                let made =
+                    async { make(pass, home, (key, share), opened.clone().expect("it was just set")?).await };
+                if pass.tolerate(subject, made.await)?.is_some() {
+                    pass.report().add(Count::Shared, 1);
+                }
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Makes an item ready to be shared, and returns it with the inode that a link names.
+async fn open(
+    pass: &Pass,
+    home: &Home,
+    here: Option<Whereabouts>,
+    is_file: bool,
+) -> Result<(Whereabouts, InodeId)> {
+    let here = here.ok_or_else(|| {
+        Error::not_found("what it shares was not imported, or was deleted or given away here")
+    })?;
+    let inode = match here.shared {
+        Some(shared) => opening::root_of(pass, shared).await?,
+        None => here.inode,
+    };
+    if is_file {
+        return Ok((here, inode));
+    }
+    opening::check(pass, home, (here.shared.unwrap_or(here.namespace), inode)).await?;
+    Ok((Whereabouts { namespace: home.share(&here).await?, ..here }, inode))
+}
+
+async fn make(
+    pass: &Pass,
+    home: &Home,
+    (key, share): (ImportKey, &Share),
+    (here, inode): (Whereabouts, InodeId),
+) -> Result<()> {
+    let (recipient, password, download_limit) = match share.audience.clone() {
+        Audience::Members(Some(who)) => {
+            let change = noted(key, None, Some(share.grant_note(here.namespace, &who)));
+            return home
+                .take(ImportStep::Grant(here.namespace, who, Some((share.role, share.expires)), change))
+                .await;
+        }
+        Audience::Recipient(Some(login)) => (Some(login), None, None),
+        Audience::Anybody { password_hash, download_limit } => (None, password_hash, download_limit),
+        Audience::Members(None) | Audience::Recipient(None) => {
+            return Err(Error::internal("a share is for nobody"));
+        }
+    };
+    let target = LinkTarget { namespace: here.namespace, inode, is_file: share.is_file, role: share.role };
+    let (name, is_public) =
+        (here.path.names().last().map(ToString::to_string).unwrap_or_default(), recipient.is_none());
+    let valid_ms = share.expires.map(|expires| expires.since(pass.now()));
+    let link = CreateLink { target, password, valid_ms, name, download_limit };
+    let link = CreateLinkWith(link, LinkTerms { recipient, ..LinkTerms::default() });
+    let note = ImportNote { state: share.stamp(), ..ImportNote::default() };
+    home.take(ImportStep::Link(Box::new(link), noted(key, None, Some(note)))).await?;
+    if is_public {
+        pass.note(
+            FindingKind::Adapted,
+            &share.subject,
+            "this link has a new address, which its owner finds under Links",
+        );
+    }
+    Ok(())
+}

@@ -1,0 +1,421 @@
+"""`admin import` of directories and exports, in passes while both sides change (I-IMPORT)."""
+
+import hashlib
+import json
+import os
+import signal
+
+import pytest
+from cryptography.hazmat.primitives.kdf.argon2 import Argon2id
+
+from harness import eventually
+from harness.outside_buckets import access_to
+from harness.ransomware import contents
+from harness.s3 import announced_gateway, new_bucket
+from harness.trees import write
+
+# Hashed by libxcrypt.
+PASSWORD, BCRYPT = "U*U", "$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW"
+DAY_MS = 86_400_000
+
+
+class OldSystem:
+    """An export that a test changes between passes. Ids are the first names."""
+
+    def __init__(self, cluster, *logins):
+        self.cluster, self.lines, self.admin = cluster, {}, cluster.admin
+        self.address = cluster.create_account("somebody").cluster
+        for login in logins:
+            self.add("account", login, login=login, email=f"{login}@example.org", password_hash=BCRYPT)
+
+    def add(self, kind, key, **fields):
+        self.lines[key] = {"type": kind, **({} if kind == "grant" else {"id": key}), **fields}
+
+    def folder(self, name, parent=None, **more):
+        self.add("folder", name, **{"owner": "ann", "parent": parent, "name": name, **more})
+
+    def file(self, key, parent, *texts, **more):
+        self.add("file", key, **{"owner": "ann", "parent": parent, "name": key, "versions": [], **more})
+        for text in texts:
+            self.save(key, text)
+
+    def save(self, key, text, author="ann"):
+        versions, data = self.lines[key]["versions"], text.encode() if isinstance(text, str) else text
+        digest, number = hashlib.sha256(data).hexdigest(), len(versions) + 1
+        write(self.cluster.work / "old" / digest, data)
+        time = f"1970-01-{number + 1:02}T00:00:00Z"
+        content = {"size": len(data), "path": digest, "sha256": digest}
+        versions.append({"number": number, "author": author, "time": time, **content})
+
+    def grant(self, key, role, **fields):
+        self.add("grant", key, **{"owner": "ann", "role": role, **fields})
+
+    def export(self, *more, encoding="utf-8", end="\n"):
+        lines = [{"type": "source", "name": "old"}, *self.lines.values(), *more, {"type": "end"}]
+        text = "".join((it if isinstance(it, str) else json.dumps(it, ensure_ascii=False)) + end for it in lines)
+        return write(self.cluster.work / "old/export.jsonl", text.encode(encoding))
+
+    def run(self, *options, code=0, export=None):
+        return report(self.admin, export or self.export(), *options, code=code)
+
+    def sign_in(self, login, password=PASSWORD):
+        person = self.cluster.acting_as(login)
+        person("login", login, "--cluster", self.address, "--password-stdin", stdin=password)
+        return person
+
+
+def report(admin, *arguments, code=0):
+    """The counts that are not 0, and under each kind of finding its text."""
+    done = admin.attempt("-o", "json", "admin", "import", *arguments)
+    assert done.code == code, done
+    found = {name: count for name, count in done.json()["counts"].items() if count}
+    for finding in done.json()["findings"]:
+        found[finding["kind"]] = found.get(finding["kind"], "") + f"{finding['subject']}: {finding['text']}\n"
+    return found
+
+
+def tree(person):
+    """What a person has at home, as text."""
+    target = person.sandbox.directory / os.urandom(4).hex()
+    person("get", "/", target)
+    return {str(it.relative_to(target)): it.read_text() for it in target.rglob("*") if it.is_file()}
+
+
+def reach(person):
+    """The shared folders that a person can read, with the names in each."""
+    found = {}
+    for folder in person.json("shared"):
+        listing = person.attempt("--namespace", f"id:{folder['namespace']}", "ls", "/")
+        found[folder["name"]] = sorted(line.split()[-1].rstrip("/") for line in listing.text.splitlines())
+    return found
+
+
+@pytest.fixture
+def old(cluster):
+    cluster.up("--no-search")
+    return OldSystem(cluster, "ann", "bob", "cy")
+
+
+def test_a_system_arrives_with_its_history_passwords_and_shares(old):
+    old.lines["cy"]["password_hash"] = Argon2id(
+        salt=b"0123456789abcdef", length=32, iterations=1, lanes=1, memory_cost=64
+    ).derive_phc_encoded(b"cy's password")
+    old.add("group", "design", name="Design & Co", accounts=["cy"])
+    old.folder("secret", "team", inherits=False)
+    old.folder("team")
+    old.file("plan", "team", "first")
+    old.save("plan", "second", author="bob")
+    old.file("pay", "secret", "figures")
+    old.file("own", None, "x" * 5000)
+    old.grant("g1", "editor", folder="team", account="bob")
+    old.grant("g2", "viewer", folder="secret", group="design")
+    old.grant("g3", "viewer", file="own", account="bob")
+    old.grant("g4", "viewer", folder="team", account="cy", expires="2001-01-01T00:00:00Z")
+    old.add("link", "l1", owner="ann", folder="team", role="viewer", password_hash=BCRYPT)
+    preview = old.run("--dry-run")
+    assert len(old.admin.json("admin", "user", "list")) == 2, "the first account, and somebody"
+    done = old.run()
+    assert "new address" in done.pop("adapted")
+    counts = {"accounts": 3, "passwords": 3, "groups": 1, "shared": 4}
+    counts |= {"folders": 2, "files": 3, "versions": 4, "bytes": 5018}
+    assert done == preview == counts
+    ann, bob, cy = old.sign_in("ann"), old.sign_in("bob"), old.sign_in("cy", "cy's password")
+    assert tree(ann) == {"team/plan": "second", "team/secret/pay": "figures", "own": "x" * 5000}
+    history = [(it["author"], it["committed_ms"]) for it in ann.json("history", "/team/plan")]
+    assert history == [("user/bob", 2 * DAY_MS), ("user/ann", DAY_MS)]
+    assert ann("cat", "--version", 1, "/team/plan").text == "first"
+    assert reach(cy) == {"secret": ["pay"]}
+    team = bob.with_options("--namespace", f"id:{bob.json('shared')[0]['namespace']}")
+    assert team("cat", "/plan").text == "second"
+    assert team.refusal("cat", "/secret/pay")
+    assert old.admin.refusal("--namespace", "~ann", "cat", "/own"), "the right to import reads nothing"
+    assert "certificate" in ann.refusal("admin", "import", old.export())
+    entries = old.admin("admin", "audit").text
+    assert all(action in entries for action in ("import.begin", "account.import", "access.", "link."))
+    assert old.run() == old.run("--verify") == {"unchanged": 3}
+    assert old.admin("admin", "audit").text.count("import.begin") == entries.count("import.begin")
+
+
+@pytest.mark.slow
+def test_a_later_pass_carries_the_sources_changes_and_spares_ours(old):
+    old.folder("a")
+    old.folder("b", "a")
+    old.folder("empty", "a")
+    for name in ("edited", "both", "moved", "gone", "ours gone", "gone but edited", "renamed here", "one", "two"):
+        old.file(name, "b", name)
+    old.run()
+    ann = old.sign_in("ann")
+    for name in ("both", "gone but edited"):
+        ann("put", "-", f"/a/b/{name}", stdin="ours")
+    ann("put", "-", "/a/b/new", stdin="ours")
+    ann("rm", "/a/b/ours gone")
+    ann("mv", "/a/b/renamed here", "/elsewhere")
+    for name in ("edited", "both", "ours gone", "renamed here"):
+        old.save(name, "theirs")
+    old.file("new", "b", "theirs")
+    old.lines["moved"].update(parent=None, name="moved up")
+    old.lines["one"]["name"], old.lines["two"]["name"] = "two", "one"
+    old.lines["b"]["parent"], old.lines["a"]["parent"] = None, "b"
+    for name in ("gone", "gone but edited", "empty"):
+        del old.lines[name]
+    assert "/a/b/gone" in old.run(code=4)["pending"]
+    done = old.run("--yes")
+    assert done["removed"] == 2
+    assert all(name in done["kept"] for name in ("both", "ours gone", "gone but edited"))
+    old.run()
+    assert tree(ann) == {
+        "b/edited": "theirs",
+        "b/both": "ours",
+        "b/gone but edited": "ours",
+        "b/new": "ours",
+        "b/new (2)": "theirs",
+        "b/one": "two",
+        "b/two": "one",
+        "elsewhere": "theirs",
+        "moved up": "moved",
+    }
+    assert ann.json("ls", "/b/a") == []
+    assert "gone" in ann("trash", "list")
+
+
+@pytest.mark.slow
+def test_a_folder_that_was_deleted_here_stays_so_and_what_left_it_goes_on(old):
+    old.folder("deleted")
+    old.folder("team")
+    for name, parent in (("inside", "deleted"), ("rescued", "deleted"), ("dropped", "deleted"), ("withdrawn", "team")):
+        old.file(name, parent, "first")
+    old.run()
+    ann = old.sign_in("ann")
+    for name in ("rescued", "dropped"):
+        ann("mv", f"/deleted/{name}", f"/{name}")
+    ann("rm", "-r", "/deleted")
+    del old.lines["dropped"]
+    old.lines["withdrawn"]["parent"] = "deleted"
+    for name in ("inside", "rescued", "withdrawn"):
+        old.save(name, "second")
+    old.grant("g1", "viewer", folder="team", account="bob")
+    done = old.run("--yes", code=1)
+    assert all(text in done["failed"] for text in ("withdrawn: the source has moved it", "it would open withdrawn"))
+    assert tree(ann) == {"rescued": "second", "dropped": "first", "team/withdrawn": "first"}
+    assert reach(old.sign_in("bob")) == {}
+
+
+@pytest.mark.slow
+def test_no_pass_shows_anybody_more_than_the_source_does(old):
+    old.add("group", "all", name="all", accounts=["cy"])
+    for name in ("team", "other", "later"):
+        old.folder(name)
+        old.file(f"{name}.txt", name, "text")
+    old.file("withdrawn", "team", "text")
+    old.file("deleted", "later", "text")
+    old.grant("g1", "editor", folder="team", account="bob")
+    old.grant("g2", "viewer", folder="team", group="all")
+    old.grant("g3", "viewer", folder="other", account="bob")
+    old.grant("g4", "viewer", folder="other", account="cy")
+    old.add("link", "l1", owner="ann", file="team.txt", role="viewer")
+    old.run()
+    ann, bob, cy = map(old.sign_in, ("ann", "bob", "cy"))
+    ann("unshare", "/other", "cy")
+    ann("mkdir", "/mine")
+    ann("put", "-", "/mine/private", stdin="ours")
+    old.lines["g1"]["role"], old.lines["g4"]["role"] = "viewer", "editor"
+    old.lines["all"]["accounts"], old.lines["withdrawn"]["parent"] = [], None
+    for name in ("g3", "l1", "deleted"):
+        del old.lines[name]
+    old.folder("mine")
+    old.grant("g5", "viewer", folder="mine", account="bob")
+    old.grant("g6", "viewer", folder="later", account="bob")
+    assert "it would open deleted" in old.run(code=1)["failed"]
+    assert "later" not in reach(bob)
+    old.run("--yes")
+    assert reach(bob) == {"team": ["team.txt"], "later": ["later.txt"], "mine (2)": []}
+    assert (reach(cy), ann.json("link", "list")) == ({}, [])
+    team = next(it["namespace"] for it in bob.json("shared") if it["name"] == "team")
+    assert bob.refusal("--namespace", f"id:{team}", "put", "-", "/late", stdin="text")
+    old.lines["bob"]["disabled"] = True
+    del old.lines["cy"], old.lines["g4"]
+    old.run("--yes")
+    assert not bob.attempt("ls", "/")
+    assert not cy.attempt("ls", "/")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("fate", ["trash", "hand-over", "team", "owner deleted", "owner left"])
+def test_a_grant_ends_with_the_sources_whatever_became_of_its_folder(old, fate):
+    old.folder("team")
+    old.file("plan", "team", "text")
+    old.grant("g1", "editor", folder="team", account="bob")
+    old.run()
+    ann, bob, admin = old.sign_in("ann"), old.sign_in("bob"), old.admin
+    folder = f"id:{bob.json('shared')[0]['namespace']}"
+    if fate == "trash":
+        ann("rm", "-r", "/team")
+    elif fate == "hand-over":
+        admin("admin", "user", "hand-over", "ann", "--to", "cy", "--yes")
+    elif fate == "team":
+        admin("admin", "team", "create", "Design", "--from", folder)
+    elif fate == "owner deleted":
+        admin("admin", "user", "delete", "ann", "--yes")
+    else:
+        del old.lines["ann"], old.lines["team"], old.lines["plan"]
+    del old.lines["g1"]
+    assert "user/bob" in old.run("--verify", code=3)["differs"]
+    assert old.run(code={"owner deleted": 1, "owner left": 4}.get(fate, 0))["ended"] == 1
+    if fate == "trash":
+        ann("restore", "/team")
+    assert bob.refusal("--namespace", folder, "cat", "/plan")
+
+
+@pytest.mark.slow
+def test_what_was_changed_here_opens_nothing_and_is_opened_by_nothing(old):
+    old.add("group", "all", name="all", accounts=["bob", "cy"])
+    for name, parent in (("team", None), ("sub", "team"), ("private", None), ("later", None), ("inner", "later")):
+        old.folder(name, parent)
+    old.file("doc", "team", "first")
+    old.file("dropped", "inner", "first")
+    old.grant("g1", "viewer", folder="team", group="all")
+    old.run()
+    ann, bob, cy = map(old.sign_in, ("ann", "bob", "cy"))
+    for name in ("sub", "doc"):
+        ann("mv", f"/team/{name}", f"/team/{name}2")
+        old.lines[name]["parent"] = "private"
+    ann("put", "-", "/later/inner/dropped", stdin="ours")
+    old.admin("group", "remove", "all", "cy")
+    old.save("doc", "secret")
+    old.file("secret", "sub", "secret")
+    del old.lines["dropped"]
+    old.lines["g1"]["role"] = "editor"
+    old.grant("g2", "viewer", folder="later", account="bob")
+    old.add("link", "l1", owner="ann", folder="later", role="viewer")
+    for _ in range(2):
+        assert old.run("--yes", code=1)["failed"].count("it would open inner/dropped") == 2
+    assert tree(ann) == {"team/doc2": "first", "later/inner/dropped": "ours"}
+    assert (reach(bob), reach(cy), ann.json("link", "list")) == ({"team": ["doc2", "sub2"]}, {}, [])
+    bob("--namespace", f"id:{bob.json('shared')[0]['namespace']}", "put", "-", "/by bob", stdin="an editor")
+    ann("mv", "/team/doc2", "/private/doc")
+    ann("rm", "/later/inner/dropped")
+    assert old.run()["shared"] == 2
+    assert ann("cat", "/private/doc").text == "secret"
+
+
+@pytest.mark.slow
+def test_an_account_that_was_here_before_stays_the_same_person(old):
+    ann = old.cluster.user("ann", "--email", "ann@example.org")
+    old.file("note", None, "first")
+    old.run()
+    old.lines["ann"].update(login="anne", email="anne@example.org")
+    old.save("note", "second")
+    assert "accounts" not in old.run()
+    assert tree(ann) == {"note": "second"}
+
+
+@pytest.mark.slow
+def test_a_namesake_gets_nothing_and_a_chosen_password_stays(old):
+    cluster = old.cluster
+    namesake = cluster.user("ann", "--email", "another@example.org")
+    old.file("diary", None, "private")
+    old.folder("for ann", owner="bob")
+    old.grant("g1", "viewer", owner="bob", folder="for ann", account="ann")
+    old.lines["cy"]["password_hash"] = "$2a$31$" + BCRYPT[7:]
+    done = old.run(code=1)
+    assert all(cause in done["failed"] for cause in ("not this address", "was not imported", "cost 14"))
+    assert (tree(namesake), reach(namesake)) == ({}, {})
+    first = old.admin.json("admin", "user", "reset", "bob")["password"]
+    old.lines["bob"]["password_hash"] = BCRYPT.replace("$2a$", "$2b$")
+    assert "set here" in old.run(code=1)["kept"]
+    old.sign_in("bob", first)
+
+
+@pytest.mark.slow
+def test_bad_lines_are_named_and_the_others_arrive(old, work):
+    write(work / "outside", "secret")
+    old.folder("x", "y")
+    old.folder("y", "x")
+    for name in ("circling", "good", "escaping", "linked", "altered", "missing", "twice", "a/b", "orphan", "ä"):
+        old.file(name, {"circling": "x", "orphan": "nowhere"}.get(name), f"{name:6.6}")
+    old.file("same name", None, "second", name="good")
+    old.file("unowned", None, "text", owner="nobody")
+    old.file("large", None, os.urandom(20_000), owner="bob")
+    old.lines["bob"]["quota"] = 10_000
+    (work / "old/link").symlink_to(work)
+    for name, path in (("escaping", "../outside"), ("linked", "link/outside"), ("missing", "none")):
+        old.lines[name]["versions"][0].update(path=path, sha256=None)
+    write(work / "old" / old.lines["altered"]["versions"][0]["path"], "others")
+    more = (old.lines["twice"], "not JSON", "", "x" * 17_000_000, {"type": "grant", "deny": True})
+    done = old.run(code=1, export=old.export(*more, encoding="utf-16", end="\r\n"))
+    for cause in (
+        "x: it is in a circle",
+        "escaping: version 1: ../outside: a path must stay inside",
+        "linked: version 1: link/outside: a path must stay inside",
+        "another SHA-256",
+        "missing: version 1: none",
+        "twice: another line has the id",
+        "orphan: its owner has no folder nowhere",
+        "no account nobody",
+        "quota",
+        "line 21: it is not JSON",
+        "line 23: it is longer than 16 MiB",
+        "`deny`",
+    ):
+        assert cause in done["failed"]
+    ann = old.sign_in("ann")
+    assert sorted(tree(ann)) == ["a_b", "good", "good (2)", "ä"]
+    del old.lines["ä"]
+    assert "could not be read" in old.run("--yes", code=1, export=old.export("{"))["pending"]
+    cut = write(work / "cut.jsonl", b"".join(old.export().read_bytes().splitlines(keepends=True)[:-1]))
+    assert "incomplete" in old.admin.refusal("admin", "import", cut, "--yes")
+    assert "ä" in tree(ann)
+
+
+@pytest.mark.slow
+def test_objects_arrive_and_a_verification_finds_what_was_planted(old):
+    gateway = announced_gateway(old.cluster, old.cluster.sign_in("somebody"))
+    s3, pieces = gateway.client(), {"a +%ü": os.urandom(9_000_000), "empty": b"", "b": b"end"}
+    bucket, key = new_bucket(s3), gateway.key
+    for name, data in pieces.items():
+        s3.put_object(Bucket=bucket, Key=name, Body=data)
+    access = access_to(gateway.url) | {"AWS_ACCESS_KEY_ID": key.access_key, "AWS_SECRET_ACCESS_KEY": key.secret_key}
+    old.admin = old.admin.with_env(**access)
+    old.folder("team")
+    old.file("large", "team", "text", "later")
+    old.file("small", "team", "text")
+    first = old.lines["large"]["versions"][0]
+    first.update(path=None, sha256=None, size=9_000_003, objects=[f"s3://{bucket}/{name}" for name in pieces])
+    s3.delete_object(Bucket=bucket, Key="b")
+    assert f"s3://{bucket}/b" in old.run(code=1)["failed"]
+    s3.put_object(Bucket=bucket, Key="b", Body=b"end")
+    old.run()
+    ann = old.sign_in("ann")
+    assert ann("cat", "--version", 1, "/team/large").stdout == b"".join(pieces.values())
+    assert old.run("--verify") == {"unchanged": 2}
+    s3.put_object(Bucket=bucket, Key="b", Body=b"END")
+    ann("put", "-", "/team/small", stdin="ours")
+    ann("share", "/team", "bob")
+    found = old.run("--verify", code=3)["differs"]
+    assert all(text in found for text in ("large: version 1", "small: it was changed here", "user/bob"))
+
+
+@pytest.mark.slow
+def test_a_directory_arrives_through_kills_and_is_never_written_to(cluster, work):
+    cluster.up("--no-search")
+    ann, source, admin = cluster.user("ann"), work / "source", cluster.admin
+    for number in range(1500):
+        write(source / f"{number % 7}/{number}", os.urandom(5000 if number % 3 else 10))
+    (source / "link").symlink_to("/etc")
+    ann("put", source / "0", "/in/0")
+    arguments, before = (source, "--user", "ann", "--into", "/in"), contents(source)
+    for folder in (1, 4):
+        running = admin.spawn("admin", "import", *arguments)
+        eventually(lambda folder=folder: ann.attempt("ls", f"/in/{folder}").text)
+        running.stop(signal.SIGKILL)
+    report(admin, *arguments)
+    assert report(admin, *arguments) == report(admin, *arguments, "--verify") == {"unchanged": 1501}
+    ann("get", "/in", "back")
+    assert contents(work / "back") == contents(source) == before
+    write(source / "1/1", "changed")
+    (source / "2/2").unlink()
+    assert report(admin, *arguments, "--yes") == {"versions": 1, "bytes": 7, "removed": 1, "unchanged": 1499}
+    source.rename(work / "unmounted")
+    source.mkdir()
+    assert "not mounted" in report(admin, *arguments, "--yes", code=4)["pending"]
+    assert ann("cat", "/in/1/1").text == "changed"
