@@ -21,6 +21,7 @@ import files
 import find
 import large_file
 import many_files
+import moving_in
 import office
 import recovery
 import relevance
@@ -65,6 +66,8 @@ DRIVERS = {
     "devices": devices.run,
     "crowd": devices.run_crowd,
     "overload": devices.run_overload,
+    "import": moving_in.run,
+    "move": moving_in.run_move,
     "many-files": many_files.run,
     "small-chunks": small_chunks.run,
     "scenario": scenario.run,
