@@ -9,10 +9,13 @@ import pytest
 from cryptography.hazmat.primitives.kdf.argon2 import Argon2id
 
 from harness import eventually
+from harness.dav import Dav
 from harness.outside_buckets import access_to
 from harness.ransomware import contents
 from harness.s3 import announced_gateway, new_bucket
 from harness.trees import write
+from harness.twins import Person
+from harness.web_api import expect
 
 # Hashed by libxcrypt.
 PASSWORD, BCRYPT = "U*U", "$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW"
@@ -134,6 +137,31 @@ def test_a_system_arrives_with_its_history_passwords_and_shares(old):
     assert all(action in entries for action in ("import.begin", "account.import", "access.", "link."))
     assert old.run() == old.run("--verify") == {"unchanged": 3}
     assert old.admin("admin", "audit").text.count("import.begin") == entries.count("import.begin")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("obstacle", ["lock", "quota"])
+def test_a_version_waits_for_an_obstacle_to_go_and_keeps_the_attributes(cluster, work, obstacle):
+    cluster.up("--no-search")
+    ann = Person.join(cluster, "ann")
+    dav, arguments = Dav.of(ann.web), (work / "disk", "--user", "ann")
+    write(work / "disk/k.txt", b"one")
+    report(cluster.admin, *arguments)
+    expect(dav.patch("/k.txt", '<d:set><d:prop><colour xmlns="urn:x">teal</colour></d:prop></d:set>'), 207)
+    if obstacle == "lock":
+        expect(ann.web.post("/locks", {"path": "/k.txt"}), 204)
+    else:
+        cluster.admin("admin", "user", "quota", "ann", "1")
+    write(work / "disk/k.txt", b"second")
+    assert obstacle in report(cluster.admin, *arguments, code=1)["failed"]
+    assert ann.web.get("/k.txt").text == "one"
+    if obstacle == "lock":
+        expect(ann.web.request("DELETE", "/locks?path=/k.txt"), 204)
+    else:
+        cluster.admin("admin", "user", "quota", "ann", "1GB")
+    assert report(cluster.admin, *arguments)["versions"] == 1
+    assert ann.web.get("/k.txt").text == "second"
+    assert "teal" in dav("PROPFIND", "/k.txt").text
 
 
 @pytest.mark.slow

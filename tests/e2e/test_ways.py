@@ -11,7 +11,8 @@ from harness.twins import Person, link, share
 from harness.ways import WAYS, Link, Live, Place
 from harness.web_api import Browser, expect
 
-NO_WAYS = "daemon device backup edge etag extract follow front node rules search web-assets"
+# An import is no person and reads nothing. test_import.py holds it to the promises about a save.
+NO_WAYS = "daemon device backup edge etag extract follow front import node rules search web-assets"
 ODD_NAMES = ["a b+c%20#?&.txt", "é文😀.txt", "back\\slash:<'\">.txt", f"{'n' * 251}.txt"]
 ODD_DATES = {"1950.txt": -631_152_000, "1970.txt": 0, "2110.txt": 4_417_977_600}
 SAFE_SAVES = {
