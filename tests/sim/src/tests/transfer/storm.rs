@@ -141,7 +141,8 @@ fn a_crowd_hears_of_a_change_in_turn_and_others_at_once() {
             );
             time::now()
         };
-        for (count, in_a_second) in [(60, 60..=60), (400, 32..=150)] {
+        // A burst of 32, and 270 while the rate grows from 50 to 800.
+        for (count, in_a_second) in [(60, 60..=60), (400, 270..=302)] {
             let head = writer.home.fetch_namespace().await.unwrap().seq;
             let change = async {
                 time::sleep(Duration::from_secs(2)).await;
