@@ -4,6 +4,8 @@ import hashlib
 import json
 import os
 import signal
+from concurrent.futures import ThreadPoolExecutor
+from datetime import UTC, datetime
 
 import pytest
 from cryptography.hazmat.primitives.kdf.argon2 import Argon2id
@@ -162,6 +164,60 @@ def test_a_version_waits_for_an_obstacle_to_go_and_keeps_the_attributes(cluster,
     assert report(cluster.admin, *arguments)["versions"] == 1
     assert ann.web.get("/k.txt").text == "second"
     assert "teal" in dav("PROPFIND", "/k.txt").text
+
+
+@pytest.mark.slow
+def test_people_move_side_by_side_and_one_by_one(old):
+    for owner, guest in (("ann", "bob"), ("bob", "cy"), ("cy", "ann")):
+        old.folder(f"of {owner}", owner=owner)
+        old.file(f"{owner}.txt", f"of {owner}", "first", "second", owner=owner)
+        old.grant(f"to {guest}", "viewer", owner=owner, folder=f"of {owner}", account=guest)
+    assert old.run("--people-only") == {"accounts": 3, "passwords": 3}
+    export = old.export()
+    with ThreadPoolExecutor() as machines:
+        passes = list(machines.map(lambda login: old.run("--user", login, export=export), ["ann", "bob"]))
+    assert [it["versions"] for it in passes] == [2, 2]
+    ann, bob, cy = map(old.sign_in, ("ann", "bob", "cy"))
+    assert [sorted(reach(it)) for it in (ann, bob, cy)] == [["of ann"], ["of ann", "of bob"], ["of bob"]]
+    assert old.run()["versions"] == 2
+    assert reach(ann) == {"of ann": ["ann.txt"], "of cy": ["cy.txt"]}
+    assert old.run("--verify") == {"unchanged": 3}
+
+
+@pytest.mark.slow
+def test_the_organisations_rules_stop_a_link_and_a_hold_keeps_what_the_source_removed(old):
+    old.file("kept", None, "evidence")
+    old.file("shown", None, "text")
+    old.add("link", "open", owner="ann", file="shown", role="viewer")
+    old.add("link", "closed", owner="ann", file="shown", role="viewer", password_hash=BCRYPT)
+    old.admin("admin", "rules", "set", "--link-password", "required", "--yes")
+    assert "password" in old.run(code=1)["failed"]
+    ann = old.sign_in("ann")
+    assert len(ann.json("link", "list")) == 1
+    old.admin("admin", "hold", "set", "~ann", "--reason", "case 7")
+    del old.lines["kept"], old.lines["open"]
+    old.run("--yes")
+    assert tree(ann) == {"shown": "text"}
+    assert "hold" in ann.refusal("trash", "empty", "--yes")
+    ann("trash", "restore", ann.json("trash", "list")[0]["id"])
+    old.run("--yes")
+    assert tree(ann) == {"shown": "text", "kept": "evidence"}
+
+
+@pytest.mark.slow
+def test_a_rewind_counts_as_a_change_made_here(old):
+    old.folder("a")
+    old.file("doc", "a", "first")
+    old.run()
+    ann = old.sign_in("ann")
+    moment = datetime.now(UTC).isoformat()
+    old.save("doc", "second")
+    old.file("new", "a", "new")
+    old.run()
+    ann("rewind", "/a", "--to", moment, "--everyone", "--yes")
+    old.save("doc", "third")
+    assert "doc" in old.run()["kept"]
+    assert tree(ann) == {"a/doc": "first"}
 
 
 @pytest.mark.slow
