@@ -3,6 +3,7 @@
 import hashlib
 import json
 import os
+import random
 import signal
 from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime
@@ -380,6 +381,176 @@ def test_what_was_changed_here_opens_nothing_and_is_opened_by_nothing(old):
     ann("rm", "/later/inner/dropped")
     assert old.run()["shared"] == 2
     assert ann("cat", "/private/doc").text == "secret"
+
+
+def seen_by(person):
+    """The texts of all files in the folders that are shared with a person."""
+    texts = set()
+    for folder in person.json("shared"):
+        target = person.sandbox.directory / os.urandom(4).hex()
+        person.attempt("--namespace", f"id:{folder['namespace']}", "get", "/", target)
+        texts |= {it.read_text() for it in target.rglob("*") if it.is_file()}
+    return texts
+
+
+@pytest.mark.slow
+def test_what_lies_in_a_share_only_here_gets_no_new_content(old):
+    for name, parent in (("team", None), ("sub", "team"), ("private", None), ("within", "team")):
+        old.folder(name, parent)
+    old.folder("closed", "team", inherits=False)
+    for name, parent in (("doc", "team"), ("tidied", "team"), ("diary", "private")):
+        old.file(name, parent, f"{name} 1")
+    old.grant("g1", "viewer", folder="team", account="bob")
+    old.run()
+    old.lines["sub"]["parent"] = old.lines["doc"]["parent"] = "private"
+    old.run()
+    ann, bob = old.sign_in("ann"), old.sign_in("bob")
+    for name in ("sub", "doc", "diary"):
+        ann("mv", f"/private/{name}", f"/team/{name}")
+    ann("mv", "/team/tidied", "/team/within/tidied")
+    closed = next(it["namespace"] for it in ann.json("shared") if it["name"] == "closed")
+    ann("--namespace", f"id:{closed}", "access", "open")
+    for name in ("doc", "diary", "tidied"):
+        old.save(name, f"{name} 2")
+    old.file("in sub", "sub", "secret")
+    old.file("in closed", "closed", "secret")
+    assert old.run()["kept"].count("no new content") == 4
+    assert seen_by(bob) == {"doc 1", "diary 1", "tidied 2"}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("way", ["move", "grant", "link", "opening"])
+def test_what_was_put_or_edited_here_gets_no_new_readers(old, way):
+    old.folder("team")
+    old.grant("g1", "viewer", folder="team", account="bob")
+    for name in ("added", "edited"):
+        old.folder(name, **({"parent": "team", "inherits": False} if way == "opening" else {}))
+        old.file(f"in {name}", name, "theirs")
+    old.file("single", None, "theirs")
+    old.run()
+    ann, bob, above = old.sign_in("ann"), old.sign_in("bob"), "/team" if way == "opening" else ""
+    for path in (f"{above}/added/new", f"{above}/edited/in edited", "/single"):
+        ann("put", "-", path, stdin="ours")
+    for name, kind in (("added", "folder"), ("edited", "folder"), ("single", "file")):
+        if way == "grant":
+            old.grant(f"to {name}", "viewer", account="bob", **{kind: name})
+        elif way == "link":
+            old.add("link", f"to {name}", owner="ann", role="viewer", **{kind: name})
+        else:
+            old.lines[name].update(parent="team", **({"inherits": True} if kind == "folder" else {}))
+    assert old.run(code=1)["failed"].count("it would open") == 3
+    assert (seen_by(bob), ann.json("link", "list")) == (set(), [])
+    ann("rm", f"{above}/added/new")
+    assert old.run(code=1)["failed"].count("it would open") == 2
+    assert (seen_by(bob), len(ann.json("link", "list"))) == ((set(), 1) if way == "link" else ({"theirs"}, 0))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(8))
+def test_a_pass_shows_nothing_new_that_the_source_hides_whatever_both_sides_do(old, seed):
+    chance, folders, texts = random.Random(seed), [f"d{number}" for number in range(6)], map(str, range(1000))
+    for at, name in enumerate(folders):
+        old.folder(name, chance.choice([None, *folders[:at]]))
+        old.file(f"in {name}", name, next(texts))
+    old.grant("d0 for bob", "viewer", folder="d0", account="bob")
+    old.run()
+    ann, bob = old.sign_in("ann"), old.sign_in("bob")
+
+    def ancestors(name):
+        return [name, *ancestors(old.lines[name]["parent"])] if name else []
+
+    def is_shown(name):
+        line = old.lines[name]
+        inherits = line["parent"] and line.get("inherits", True)
+        return f"{name} for bob" in old.lines or bool(inherits and is_shown(line["parent"]))
+
+    def change_source():
+        folder, files = chance.choice(folders), [key for key, it in old.lines.items() if it["type"] == "file"]
+        match chance.randrange(7):
+            case 0:
+                old.file(f"f{next(texts)}", folder, next(texts))
+            case 1:
+                old.save(chance.choice(files), next(texts))
+            case 2:
+                old.lines[chance.choice(files)]["parent"] = folder
+            case 3:
+                old.lines[folder]["inherits"] = not old.lines[folder].get("inherits", True)
+            case 4 if not old.lines.pop(f"{folder} for bob", None):
+                old.grant(f"{folder} for bob", "viewer", folder=folder, account="bob")
+            case 5 | 6:
+                old.lines[folder]["parent"] = chance.choice(
+                    [None, *(it for it in folders if folder not in ancestors(it))]
+                )
+
+    def change_here():
+        copy = ann.sandbox.directory / next(texts)
+        ann("get", "/", copy)
+        paths = sorted(copy.rglob("*"))
+        item, folder = chance.choice(paths), chance.choice([copy, *(it for it in paths if it.is_dir())])
+        source, target = (f"/{it.relative_to(copy)}" for it in (item, folder / item.name))
+        if chance.random() < 0.6:
+            ann.attempt("mv", source, target)
+        else:
+            ann("put", "-", source if item.is_file() else f"{source}/ours", stdin=f"ours {next(texts)}")
+
+    arrived = set()
+    for _ in range(15):
+        for _ in range(4):
+            change_source()
+        if chance.random() < 0.6:
+            change_here()
+        before = seen_by(bob)
+        assert old.admin.attempt("admin", "import", old.export()).code in (0, 1)
+        shown = (it["versions"] for key, it in old.lines.items() if it["type"] == "file" and is_shown(key))
+        allowed = {(old.cluster.work / "old" / it["path"]).read_text() for versions in shown for it in versions}
+        new = seen_by(bob) - before
+        assert new <= allowed
+        arrived |= new
+    assert arrived
+
+
+@pytest.mark.slow
+def test_an_unchanged_export_undoes_nothing_that_was_done_here(old):
+    old.add("group", "inner", name="inner", accounts=["bob"])
+    old.add("group", "outer", name="outer", groups=["inner"])
+    old.add("group", "deleted", name="deleted", accounts=["bob"])
+    old.add("group", "dropped", name="dropped", accounts=["bob"])
+    old.lines["cy"]["disabled"] = True
+    for name in ("outer", "deleted", "dropped"):
+        old.folder(f"for {name}")
+        old.file(f"of {name}", f"for {name}", name)
+    for name in ("outer", "deleted"):
+        old.grant(f"to {name}", "viewer", folder=f"for {name}", group=name)
+    old.run()
+    ann, bob, admin = old.sign_in("ann"), old.sign_in("bob"), old.admin
+    ann("share", "/for dropped", "group/dropped")
+    admin("group", "remove", "outer", "group/inner")
+    admin("group", "delete", "deleted", "--yes")
+    admin("admin", "user", "enable", "cy")
+    assert old.run()["ended"] == 1, "the deleted group's grant"
+    assert set(old.run()) == {"unchanged", "kept"}
+    assert seen_by(bob) == {"dropped"}
+    old.sign_in("cy")
+    found = old.run("--verify", code=3)["differs"]
+    assert all(text in found for text in ("group inner was removed", "deleted here", "enabled here"))
+    del old.lines["dropped"]
+    old.run()
+    assert seen_by(bob) == set()
+
+
+@pytest.mark.slow
+def test_a_file_takes_a_directorys_place_and_directories_keep_their_permissions(cluster, work):
+    cluster.up("--no-search")
+    ann, arguments = cluster.user("ann"), (work / "disk", "--user", "ann")
+    write(work / "disk/k/deep/inner", "first")
+    write(work / "disk/own/file", "text").parent.chmod(0o700)
+    report(cluster.admin, *arguments)
+    (work / "disk/k").rename(work / "away")
+    write(work / "disk/k", "second")
+    report(cluster.admin, *arguments, "--yes")
+    assert report(cluster.admin, *arguments, "--verify") == {"unchanged": 2}
+    ann("get", "/", "back")
+    assert ((work / "back/k").read_text(), (work / "back/own").stat().st_mode & 0o777) == ("second", 0o700)
 
 
 @pytest.mark.slow

@@ -175,8 +175,8 @@ pub enum ImportStep {
     Note(NoteChange),
     /// Gives a principal a role in a shared folder, perhaps until some time, or takes it away.
     Grant(NamespaceId, Principal, Option<(AccessRole, Option<Millis>)>, NoteChange),
-    /// Ends the access that a shared folder inherits.
-    Close(NamespaceId),
+    /// Ends the access that a shared folder inherits, or with `false` restores it.
+    Close(NamespaceId, bool),
     /// Creates a link of the owner, whose password is a hash. Only the owner learns its token.
     Link(Box<CreateLinkWith>, NoteChange),
     /// Sets the hash of a password, unless one was chosen here. The note's state is the stamp of the hash.

@@ -85,9 +85,9 @@ pub(super) async fn import(services: &Services, caller: &Caller, request: Import
                 people.shares.grant(caller, &head, (change, String::new()), Origin::Import(home, note));
             done.await?.results.into_iter().collect::<Result<()>>()?;
         }
-        ImportStep::Close(namespace) => {
+        ImportStep::Close(namespace, is_closed) => {
             let head = covered_folder(server, &permit, namespace).await?;
-            people.shares.close(caller, &head, CloseFolder { namespace, is_closed: true }).await?;
+            people.shares.close(caller, &head, CloseFolder { namespace, is_closed }).await?;
         }
         ImportStep::Link(link, note) => {
             let target = link.0.target;

@@ -68,9 +68,8 @@ impl DirectoryReader {
         let id = match found.kind {
             FileKind::Dir => {
                 self.open.push((path.to_owned(), Some(id("folder")), names(&*self.disk, &whole)?));
-                let folder =
-                    Folder { id: id("folder"), owner, parent, name, time: Some(time), inherits: None };
-                return Ok(Record::Folder(folder));
+                let (id, time, mode) = (id("folder"), Some(time), found.mode);
+                return Ok(Record::Folder(Folder { id, owner, parent, name, time, inherits: None, mode }));
             }
             FileKind::File => {
                 let executable = found.mode.is_some_and(|mode| mode & 0o100 != 0);

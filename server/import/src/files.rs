@@ -88,7 +88,7 @@ struct Transfer<'a> {
 
 impl Transfer<'_> {
     async fn run(&self, file: &File) -> Result<()> {
-        let Item { pass, home, subject, known, .. } = self.item;
+        let Item { pass, subject, known, .. } = self.item;
         let note = known.as_ref().map(|known| known.note);
         let left = pending(&file.versions, note.as_ref());
         let parent = self.item.parent.clone()?;
@@ -118,9 +118,6 @@ impl Transfer<'_> {
                 return Ok(());
             }
         };
-        if self.item.is_in_place(&here) {
-            home.note_in_place(here.inode);
-        }
         match (left, here.version == note.version) {
             ([], false) => pass.differs(subject, "it was changed here"),
             ([], true) if pass.options.mode == ImportMode::Verify => {
@@ -157,7 +154,6 @@ impl Transfer<'_> {
                     committed => committed?,
                 };
             item.pass.report().add(Count::Files, 1);
-            item.home.note_in_place(InodeId(note.id));
             item.arrived(&path);
             return self.append((parent.namespace, &path), note, rest).await;
         }

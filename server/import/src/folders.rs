@@ -1,13 +1,14 @@
 //! Makes and moves an account's folders, from the top down.
 
 use futures::future::try_join_all;
-use proto::import::{ImportNote, ImportStep, ImportedItem};
+use proto::import::{ImportNote, ImportedItem};
 use proto::namespace::{Attributes, Op};
-use types::{ErrorKind, InodeId, Result};
+use types::{ErrorKind, Result};
 
+use crate::closing::close;
 use crate::home::Home;
 use crate::keys::NoteKind;
-use crate::ledger::noted;
+use crate::ledger::{Notes, noted};
 use crate::limits::LOOKUP_COUNT_MAX;
 use crate::pass::Pass;
 use crate::placing::{FolderState, Item, Parent, look_up};
@@ -16,7 +17,7 @@ use crate::record::Folder;
 use crate::report::{Count, FindingKind};
 
 pub async fn import(pass: &Pass, home: &Home) -> Result<()> {
-    let all = &home.own.folders;
+    let (all, closed) = (&home.own.folders, &home.notes(NoteKind::Closed, |_| true).await?);
     let (levels, circling) = levels(all.iter().map(|(_, folder)| folder));
     let set = |folder: &Folder, state| {
         _ = home.folders.lock().expect("lock poisoned").insert(folder.id.clone(), state)
@@ -33,8 +34,9 @@ pub async fn import(pass: &Pass, home: &Home) -> Result<()> {
             let ids = (NoteKind::Folder, &folder.id, folder.parent.as_ref());
             let item = Item::new((pass, home), (subject, &folder.name), ids, &known);
             steps.push(async move {
-                let state =
-                    pass.tolerate(subject, import_one(&item, folder).await)?.unwrap_or(FolderState::Failed);
+                let state = pass
+                    .tolerate(subject, import_one(&item, folder, closed).await)?
+                    .unwrap_or(FolderState::Failed);
                 set(folder, state);
                 Ok::<_, types::Error>(())
             });
@@ -44,52 +46,54 @@ pub async fn import(pass: &Pass, home: &Home) -> Result<()> {
     Ok(())
 }
 
-async fn import_one(item: &Item<'_>, folder: &Folder) -> Result<FolderState> {
-    let placed = place(item, folder).await;
-    if folder.inherits == Some(false) && folder.parent.is_some() {
-        Box::pin(close(item)).await?;
+async fn import_one(item: &Item<'_>, folder: &Folder, closed: &Notes) -> Result<FolderState> {
+    // One that is here is closed first, since it may move into a shared folder.
+    let is_known = item.known.is_some();
+    let takes_content = !is_known || Box::pin(close(item, folder, closed)).await?;
+    let state = place(item, folder).await?;
+    if !is_known {
+        Box::pin(close(item, folder, closed)).await?;
     }
-    let (state, in_place) = placed?;
-    in_place.into_iter().for_each(|inode| item.home.note_in_place(inode));
-    Ok(state)
+    Ok(if takes_content { state } else { FolderState::Failed })
 }
 
-/// Also returns its inode, if it is where the source has it.
-async fn place(item: &Item<'_>, folder: &Folder) -> Result<(FolderState, Option<InodeId>)> {
+async fn place(item: &Item<'_>, folder: &Folder) -> Result<FolderState> {
     let pass = item.pass;
     Ok(match (item.parent.clone()?, item.known.clone()) {
         (Err(state @ FolderState::Failed), _) | (Err(state @ FolderState::Gone), None) => {
             pass.report().add(Count::Skipped, 1);
-            (state, None)
+            state
         }
         (_, Some(ImportedItem { note, here: Some(here), .. })) => match item.settle(note, here).await? {
-            Some((_, here)) => (FolderState::Settled, item.is_in_place(&here).then_some(InodeId(note.id))),
-            None => (FolderState::Failed, None),
+            Some(_) => FolderState::Settled,
+            None => FolderState::Failed,
         },
         (_, Some(_)) => {
             pass.differs(item.subject, "it was deleted or given away here");
-            (FolderState::Gone, None)
+            FolderState::Gone
         }
         (Ok(parent), None) if pass.applies() => {
-            (FolderState::Settled, Some(create(item, &parent, folder).await?))
+            create(item, &parent, folder).await?;
+            FolderState::Settled
         }
         (_, None) => {
             pass.count(Count::Folders, item.subject, "this folder is missing");
-            (FolderState::Coming, None)
+            FolderState::Coming
         }
     })
 }
 
 /// A directory joins a folder of its name, unless that is a shared one. An export's folder never does, since its grants
 /// would open what is there.
-async fn create(item: &Item<'_>, parent: &Parent, folder: &Folder) -> Result<InodeId> {
+async fn create(item: &Item<'_>, parent: &Parent, folder: &Folder) -> Result<()> {
     let (pass, joins) = (item.pass, item.pass.source.directory_name().is_some());
     for place in item.places(parent) {
         let (path, place) = place?;
         if joins && item.entry_at(parent.namespace, &path).await?.is_some_and(|entry| !entry.is_dir()) {
             continue;
         }
-        let attributes = Attributes::at(folder.time.map_or(pass.now(), |time| time.0).into());
+        let modified = folder.time.map_or(pass.now(), |time| time.0).into();
+        let attributes = Attributes { mode: folder.mode, ..Attributes::at(modified) };
         let note = noted(item.key, None, Some(ImportNote { place, ..ImportNote::default() }));
         let op = Op::Mkdir { path: path.clone(), parents: joins, attributes };
         let made = match item.home.write(parent.namespace, op, Some(note), path.to_string().len()).await {
@@ -98,22 +102,7 @@ async fn create(item: &Item<'_>, parent: &Parent, folder: &Folder) -> Result<Ino
         };
         pass.report().add(Count::Folders, u64::from(made.seq.0 > 0));
         item.arrived(&path);
-        return Ok(made.inode);
-    }
-    unreachable!("the names end with an error")
-}
-
-async fn close(item: &Item<'_>) -> Result<()> {
-    let _alone = item.home.moving.lock().await;
-    let Some(here) = item.home.locate(item.key).await? else { return Ok(()) };
-    if let Some(shared) = here.shared
-        && item.pass.cluster.list_access(shared).await?.is_closed == Some(true)
-    {
         return Ok(());
     }
-    item.pass.differs(item.subject, "it is open to the members of the folder above");
-    match item.pass.applies() {
-        true => item.home.take(ImportStep::Close(item.home.share(&here).await?)).await,
-        false => Ok(()),
-    }
+    unreachable!("the names end with an error")
 }

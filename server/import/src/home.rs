@@ -1,13 +1,13 @@
 //! One account's files during a pass.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use client::{BatchLimits, Batcher, Namespace, Uploader};
 use proto::import::{ImportKey, ImportStep, NoteChange, NoteSelection, Whereabouts};
 use proto::namespace::{DirRef, Done, Mode, Op, WriteNamespace};
 use types::limits::BATCH_OP_COUNT_MAX;
-use types::{Error, InodeId, Login, NamespaceId, Path, RequestId, Result, printable};
+use types::{Error, Login, NamespaceId, Path, RequestId, Result, printable};
 
 use crate::keys::NoteKind;
 use crate::ledger::{Known, Ledger, Notes};
@@ -28,8 +28,6 @@ pub struct Home {
     pub folders: Mutex<BTreeMap<Id, FolderState>>,
     /// Held while a folder moves, which changes the paths of others.
     pub moving: tokio::sync::Mutex<()>,
-    /// The items that this pass has found in the folder that the source has them in. Only new shares need to know.
-    in_place: Mutex<BTreeSet<InodeId>>,
     /// `None` in a preview, for an account that has yet to be made.
     access: Option<(Arc<Ledger>, Uploader)>,
     writers: Mutex<BTreeMap<NamespaceId, Arc<Writer>>>,
@@ -46,8 +44,8 @@ impl Home {
             let namespace = Arc::new(Namespace::of(pass.cluster.clone(), ledger.info.home));
             (ledger, Uploader::new(pass.cluster.clone(), namespace, pass.blocks.clone(), Arc::default()))
         };
-        let (folders, moving, in_place, writers) = Default::default();
-        Self { subject, listed, own, folders, moving, in_place, access: ledger.map(open), writers }
+        let (folders, moving, writers) = Default::default();
+        Self { subject, listed, own, folders, moving, access: ledger.map(open), writers }
     }
 
     /// The account and its home, unless they have yet to be made.
@@ -68,14 +66,13 @@ impl Home {
         Ok(&self.access()?.1)
     }
 
-    pub fn note_in_place(&self, item: InodeId) {
-        if !self.own.grants.is_empty() || !self.own.links.is_empty() {
-            self.in_place.lock().expect("lock poisoned").insert(item);
-        }
+    /// Whether only the owner sees what a namespace lists.
+    pub fn is_private(&self, namespace: NamespaceId) -> bool {
+        self.account().is_some_and(|(_, home)| namespace == home)
     }
 
-    pub fn is_in_place(&self, item: InodeId) -> bool {
-        self.in_place.lock().expect("lock poisoned").contains(&item)
+    pub fn state_of(&self, folder: &Id) -> Option<FolderState> {
+        self.folders.lock().expect("lock poisoned").get(folder).copied()
     }
 
     pub async fn list(&self, selection: NoteSelection) -> Result<Known> {
@@ -95,6 +92,10 @@ impl Home {
 
     pub async fn take(&self, step: ImportStep) -> Result<()> {
         self.access()?.0.take(step).await.map(drop)
+    }
+
+    pub async fn mark(&self, key: ImportKey, is_set: bool) -> Result<()> {
+        self.access()?.0.mark(key, is_set).await
     }
 
     /// Applies an operation of about `size` bytes. Concurrent ones share a commit.

@@ -12,6 +12,13 @@ pub enum NoteKind {
     Link = 5,
     Account = 6,
     Member = 7,
+    Closed = 8,
+}
+
+impl NoteKind {
+    pub fn is_of(self, key: ImportKey) -> bool {
+        key.0[5] == self as u8
+    }
 }
 
 #[derive(Clone, Copy, Debug, Default)]

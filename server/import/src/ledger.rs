@@ -83,7 +83,17 @@ impl Ledger {
     /// Makes or forgets a note that only says that something was brought.
     pub async fn mark(&self, key: ImportKey, is_set: bool) -> Result<()> {
         let note = |is_there: bool| is_there.then(ImportNote::default);
-        match self.take(ImportStep::Note(noted(key, note(!is_set), note(is_set)))).await {
+        self.rewrite(key, note(!is_set), note(is_set)).await
+    }
+
+    /// Changes a note that every machine of an import keeps up.
+    pub async fn rewrite(
+        &self,
+        key: ImportKey,
+        before: Option<ImportNote>,
+        after: Option<ImportNote>,
+    ) -> Result<()> {
+        match self.take(ImportStep::Note(noted(key, before, after))).await {
             // Another machine has just done so.
             Err(e) if e.kind() == ErrorKind::Conflict => Ok(()),
             done => done.map(drop),

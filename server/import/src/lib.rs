@@ -3,9 +3,11 @@
 //! Owns: reading a source, and the passes that carry its changes without overwriting what was changed here.
 //! Knows nothing of: the command line, and who may do what, which the cluster decides.
 
+mod closing;
 mod content;
 mod directory;
 mod export;
+mod exposure;
 mod files;
 mod folders;
 mod groups;

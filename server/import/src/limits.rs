@@ -20,6 +20,8 @@ pub const CONTENT_SIZE_MAX: usize = 64 * MIB;
 pub const CONTENT_WEIGHT_MIN: u64 = 512 * KIB as u64;
 /// Accounts whose folders or shares are in progress.
 pub const HOMES_IN_FLIGHT: usize = 8;
+/// Homes that have a group's note, so that it outlasts the erasure of some between two passes.
+pub const GROUP_NOTE_COPY_COUNT: usize = 3;
 /// Bytes of one commit, well below the limit of a command.
 pub const COMMIT_SIZE_MAX: usize = MIB;
 /// Commits in progress for one folder.

@@ -23,7 +23,7 @@ use crate::record::{Id, SourceAccount};
 use crate::report::{Count, FindingKind, ImportReport};
 use crate::source::Source;
 use crate::survey::{Belongings, Survey};
-use crate::{files, folders, people, removals, shares};
+use crate::{closing, files, folders, people, removals, shares};
 
 /// What a pass does about a difference.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -158,12 +158,13 @@ impl Pass {
     async fn prepare(&self, home: &Home, people: &People) -> Result<()> {
         shares::revoke(self, home, people).await?;
         // That frees their names.
-        removals::remove(self, home, NoteKind::File).await?;
+        removals::remove_files(self, home).await?;
         folders::import(self, home).await
     }
 
     async fn finish(&self, home: &Home, people: &People) -> Result<()> {
-        removals::remove(self, home, NoteKind::Folder).await?;
+        removals::remove_folders(self, home).await?;
+        closing::reopen(self, home).await?;
         shares::grant(self, home, people).await
     }
 

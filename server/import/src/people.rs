@@ -27,6 +27,8 @@ pub struct People {
     pub groups: BTreeMap<Id, Option<GroupName>>,
     /// Imported accounts that were deleted here.
     pub deleted: BTreeMap<Id, Arc<Ledger>>,
+    /// Imported groups that were deleted here.
+    pub deleted_groups: BTreeSet<Id>,
     /// Imported accounts that the source no longer has.
     pub gone: Vec<Arc<Ledger>>,
 }
@@ -44,8 +46,8 @@ impl People {
 /// The cluster's accounts.
 #[derive(Default)]
 struct Present {
-    /// Those of this source, each with whether its home has a note that says so.
-    own: BTreeMap<ImportKey, (AccountInfo, bool)>,
+    /// Those of this source, each with the note of its home that says so.
+    own: BTreeMap<ImportKey, (AccountInfo, Option<ImportNote>)>,
     /// All, each with whether it is one of those.
     named: BTreeMap<String, (PersonRecord, bool)>,
 }
@@ -61,14 +63,18 @@ impl Present {
             // A new account has no note yet.
             let id = person.profile.source.as_ref().and_then(|source| source.details.strip_prefix(&tag));
             let key = notes.keys().next().copied().or(id.map(|id| pass.key(NoteKind::Account, &id)));
-            present.own.extend(key.map(|key| (key, (person.info.clone(), !notes.is_empty()))));
+            present.own.extend(key.map(|key| (key, (person.info.clone(), notes.get(&key).copied()))));
             present.named.insert(folded(person.user_name()), (person, key.is_some()));
         }
         Ok(present)
     }
 
-    /// The account, and whether it has its note. A namesake would get somebody else's files, so the address must agree too.
-    fn find(&self, pass: &Pass, account: &SourceAccount) -> Result<Option<(&AccountInfo, bool)>> {
+    /// The account, and its note. A namesake would get somebody else's files, so the address must agree too.
+    fn find(
+        &self,
+        pass: &Pass,
+        account: &SourceAccount,
+    ) -> Result<Option<(&AccountInfo, Option<ImportNote>)>> {
         let is_theirs = |it: &PersonRecord| {
             let has_address =
                 account.email.as_ref().is_some_and(|email| it.info.email.eq_ignore_ascii_case(email));
@@ -79,8 +85,8 @@ impl Present {
             self.own.get(&pass.key(NoteKind::Account, &account.id)),
             self.named.get(&folded(&account.login)),
         ) {
-            (Some((own, is_noted)), _) => Ok(Some((own, *is_noted))),
-            (None, Some((named, false))) if is_theirs(named) => Ok(Some((&named.info, false))),
+            (Some((own, note)), _) => Ok(Some((own, *note))),
+            (None, Some((named, false))) if is_theirs(named) => Ok(Some((&named.info, None))),
             (None, Some((named, false))) => Err(Error::exists(format!(
                 "the account {} has this name, but not this address: if it is the same person, give both the same address, \
                  and otherwise another login in the export",
@@ -125,14 +131,9 @@ pub async fn import(pass: &Pass, survey: &Survey) -> Result<People> {
                 );
                 people.deleted.insert(id.clone(), Ledger::new(pass, info.clone()));
             }
-            Some(Some((info, is_noted))) => {
+            Some(Some((info, note))) => {
                 let ledger = Ledger::new(pass, info.clone());
-                if pass.applies() && !is_noted {
-                    ledger.mark(key, true).await?;
-                }
-                if account.disabled == Some(true) {
-                    disable(pass, subject, info).await?;
-                }
+                follow(pass, (subject, &ledger), (key, note), account.disabled == Some(true)).await?;
                 people.accounts.insert(id.clone(), Some(ledger));
             }
             Some(None) if !pass.applies() => _ = people.accounts.insert(id.clone(), None),
@@ -140,15 +141,17 @@ pub async fn import(pass: &Pass, survey: &Survey) -> Result<People> {
         }
         present.own.remove(&key);
     }
-    for (gone, _) in present.own.into_values() {
-        if pass.options.may_remove && !survey.has_gaps {
-            disable(pass, gone.login.as_str(), &gone).await?;
-        } else if gone.state == AccountState::Active {
-            pass.note(FindingKind::Pending, gone.login.as_str(), "the export no longer has this account");
+    for (key, (info, note)) in present.own {
+        let gone = Ledger::new(pass, info);
+        let subject = gone.info.login.as_str();
+        if (pass.options.may_remove && !survey.has_gaps) || note == Some(account_note(true)) {
+            follow(pass, (subject, &gone), (key, note), true).await?;
+        } else if gone.info.state == AccountState::Active {
+            pass.note(FindingKind::Pending, subject, "the export no longer has this account");
         }
-        people.gone.push(Ledger::new(pass, gone));
+        people.gone.push(gone);
     }
-    people.groups = groups::import(pass, survey, &people).await?;
+    groups::import(pass, survey, &mut people).await?;
     Ok(people)
 }
 
@@ -185,18 +188,37 @@ async fn create_accounts(pass: &Pass, survey: &Survey) -> Result<BTreeSet<Id>> {
     Ok(refused)
 }
 
-async fn disable(pass: &Pass, subject: &str, info: &AccountInfo) -> Result<()> {
-    if info.state != AccountState::Active {
-        return Ok(());
+fn account_note(is_disabled: bool) -> ImportNote {
+    ImportNote { state: ImportStamp([u8::from(is_disabled); 8]), ..ImportNote::default() }
+}
+
+/// Disables an account when the source does, and only then, so one that was enabled here stays so.
+async fn follow(
+    pass: &Pass,
+    (subject, ledger): (&str, &Ledger),
+    (key, before): (ImportKey, Option<ImportNote>),
+    is_disabled: bool,
+) -> Result<()> {
+    let (info, after) = (&ledger.info, Some(account_note(is_disabled)));
+    match (&info.state, is_disabled) {
+        (AccountState::Deleted(_), _) => return Ok(()),
+        (AccountState::Active, true) if before == after => pass.differs(subject, "it was enabled here"),
+        (AccountState::Active, true) => {
+            let done = match pass.applies() {
+                true => pass.cluster.change_account(&info.login, AccountChange::Disable).await.map(drop),
+                false => Ok(()),
+            };
+            if pass.tolerate(subject, done)?.is_none() {
+                return Ok(());
+            }
+            pass.count(Count::Accounts, subject, "it can sign in here, but not in the source");
+        }
+        (AccountState::Active, false) | (_, true) => {}
+        (_, false) => {
+            pass.keep(subject, "it can sign in only in the source: see `cloudsync admin user enable`")
+        }
     }
-    let done = match pass.applies() {
-        true => pass.cluster.change_account(&info.login, AccountChange::Disable).await.map(drop),
-        false => Ok(()),
-    };
-    if pass.tolerate(subject, done)?.is_some() {
-        pass.count(Count::Accounts, subject, "it can sign in here, but not in the source");
-    }
-    Ok(())
+    if pass.applies() && before != after { ledger.rewrite(key, before, after).await } else { Ok(()) }
 }
 
 pub async fn reconcile(pass: &Pass, subject: &str, roster: Roster) -> Result<RosterReport> {

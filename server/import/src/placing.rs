@@ -7,6 +7,7 @@ use proto::import::{
 use proto::namespace::{Entry, Expect, Freshness, Op, Stat, View};
 use types::{Error, ErrorKind, InodeId, Name, NamespaceId, Path, Result, numbered, printable};
 
+use crate::exposure::{clear, is_closed};
 use crate::home::Home;
 use crate::keys::NoteKind;
 use crate::ledger::{Known, noted};
@@ -137,12 +138,19 @@ impl<'a> Item<'a> {
                     "the source has moved it into a folder that was deleted here: restore that, or move it by hand",
                 ));
             }
-            Err(_) => return Ok(self.apart(note, here)),
+            Err(_) => return Ok(self.apart(None, note, here)),
         };
         let wanted = place_stamp(parent.inode, fit(self.name).as_str());
         match placement(wanted, note.place, at) {
-            Placement::Stay if at != wanted => pass.differs(subject, "it was moved or renamed here"),
-            Placement::Keep if here.folder != parent.inode => return Ok(self.apart(note, here)),
+            Placement::Stay if self.has_readers_of(Some(parent), &here) => {
+                if at != wanted {
+                    pass.differs(subject, "it was moved or renamed here");
+                }
+            }
+            Placement::Stay => return Ok(self.apart(Some(parent), note, here)),
+            Placement::Keep if here.folder != parent.inode => {
+                return Ok(self.apart(Some(parent), note, here));
+            }
             Placement::Keep => {
                 pass.keep(subject, "it has got another name here than in the source, and keeps it")
             }
@@ -151,41 +159,65 @@ impl<'a> Item<'a> {
                 self.home.take(ImportStep::Note(noted(self.key, Some(note), Some(after)))).await?;
                 return Ok(Some((after, here)));
             }
-            Placement::Move => return Box::pin(self.move_to(parent, note, here)).await.map(Some),
-            Placement::Stay | Placement::Note => {}
+            Placement::Move => return Box::pin(self.follow(parent, note, here)).await,
+            Placement::Note => {}
         }
         Ok(Some((note, here)))
     }
 
-    /// For an item that cannot follow the source, which may have taken it out of its readers' reach.
-    fn apart(&self, note: ImportNote, here: Whereabouts) -> Option<(ImportNote, Whereabouts)> {
-        let is_private = self.home.account().is_some_and(|(_, home)| here.namespace == home);
-        let text = match is_private {
+    /// Whether nobody sees it here who would not see it in that folder.
+    fn has_readers_of(&self, parent: Option<&Parent>, here: &Whereabouts) -> bool {
+        self.home.is_private(here.namespace) || parent.is_some_and(|it| it.namespace == here.namespace)
+    }
+
+    /// For an item that stays in another folder than the source has it in.
+    fn apart(
+        &self,
+        parent: Option<&Parent>,
+        note: ImportNote,
+        here: Whereabouts,
+    ) -> Option<(ImportNote, Whereabouts)> {
+        let takes_content = self.has_readers_of(parent, &here);
+        let text = match takes_content {
             true => "it was moved here, and stays in another folder than in the source",
             false => {
                 "it was moved here, and lies in a shared folder that the source does not have it in: it gets no new content there"
             }
         };
         self.pass.keep(self.subject, text);
-        is_private.then_some((note, here))
+        takes_content.then_some((note, here))
     }
 
-    /// Whether it lies in the folder that the source has it in.
-    pub fn is_in_place(&self, here: &Whereabouts) -> bool {
-        matches!(&self.parent, Ok(Ok(parent)) if parent.inode == here.folder)
+    /// Moves it, unless that would give new readers to something that was put in it or edited here.
+    async fn follow(
+        &self,
+        parent: &Parent,
+        note: ImportNote,
+        mut here: Whereabouts,
+    ) -> Result<Option<(ImportNote, Whereabouts)>> {
+        let Self { pass, home, .. } = *self;
+        let gone = || Error::conflict("it was deleted here during the import");
+        let alone = if self.kind == NoteKind::Folder { Some(home.moving.lock().await) } else { None };
+        if alone.is_some() {
+            here = home.locate(self.key).await?.ok_or_else(gone)?;
+        }
+        let gains_readers = parent.namespace != here.namespace && !home.is_private(parent.namespace);
+        if pass.applies() && gains_readers && !is_closed(pass, here.shared).await? {
+            let cleared =
+                clear(pass, home, self.key).await.map_err(|e| e.context("its move into a shared folder"));
+            if pass.tolerate(self.subject, cleared)?.is_none() {
+                return Ok(home.is_private(here.namespace).then_some((note, here)));
+            }
+        }
+        self.move_to(parent, note, here).await.map(Some)
     }
 
     async fn move_to(
         &self,
         parent: &Parent,
         note: ImportNote,
-        mut here: Whereabouts,
+        here: Whereabouts,
     ) -> Result<(ImportNote, Whereabouts)> {
-        let gone = || Error::conflict("it was deleted here during the import");
-        let alone = if self.kind == NoteKind::Folder { Some(self.home.moving.lock().await) } else { None };
-        if alone.is_some() {
-            here = self.home.locate(self.key).await?.ok_or_else(gone)?;
-        }
         for place in self.places(parent) {
             let (target, place) = place?;
             if place == note.place {
@@ -230,9 +262,9 @@ fn parent_of(
         let top = |(_, namespace)| Parent { namespace, path: Path::root(), inode: InodeId(0) };
         return Ok(home.account().map(top).ok_or(FolderState::Coming));
     };
-    let state = home.folders.lock().expect("lock poisoned").get(id).copied();
-    let state =
-        state.ok_or_else(|| Error::not_found(format!("its owner has no folder {id} in the source")))?;
+    let state = home
+        .state_of(id)
+        .ok_or_else(|| Error::not_found(format!("its owner has no folder {id} in the source")))?;
     let found = known.get(&pass.key(NoteKind::Folder, id)).and_then(|it| Some((it.note, it.here.as_ref()?)));
     Ok(match (state, found) {
         (FolderState::Settled, Some((note, here))) => Ok(Parent {

@@ -76,6 +76,9 @@ pub struct Folder {
     pub name: String,
     pub time: Option<Time>,
     pub inherits: Option<bool>,
+    /// The permission bits of a directory.
+    #[serde(skip)]
+    pub mode: Option<u16>,
 }
 
 #[derive(Debug, Deserialize)]

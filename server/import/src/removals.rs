@@ -1,10 +1,11 @@
 //! Puts in the trash what the source no longer has, unless it was changed here.
 
 use futures::future::try_join_all;
-use proto::import::{ImportStep, ImportedItem, NoteSelection};
+use proto::import::{ImportKey, ImportStep, ImportedItem, NoteSelection};
 use proto::namespace::{Expect, Op};
 use types::Result;
 
+use crate::exposure::is_edited;
 use crate::home::Home;
 use crate::keys::NoteKind;
 use crate::ledger::noted;
@@ -13,25 +14,48 @@ use crate::pass::{ImportMode, Pass};
 use crate::plan::place_of;
 use crate::report::{Count, FindingKind};
 
-pub async fn remove(pass: &Pass, home: &Home, kind: NoteKind) -> Result<()> {
-    let mut left = Vec::from_iter(home.notes(kind, |key| home.own.count_of(key) == 0).await?.into_keys());
-    // A folder goes once it is empty, which takes a round for each level.
-    let mut is_last_round = kind == NoteKind::File || obstacle(pass, home).is_some() || !pass.applies();
-    while !left.is_empty() {
-        let mut later = Vec::new();
-        for keys in left.chunks(LOOKUP_COUNT_MAX) {
-            let mut steps = Vec::new();
-            for item in home.list(NoteSelection::Entries(keys.to_vec())).await?.into_values() {
-                match is_last_round || item.here.as_ref().is_none_or(|here| here.is_empty) {
-                    true => steps.push(remove_one(pass, home, kind, item)),
-                    false => later.push(item.key),
-                }
-            }
-            try_join_all(steps).await?;
+/// Also removes the folders that are empty then.
+pub async fn remove_files(pass: &Pass, home: &Home) -> Result<()> {
+    round(pass, home, &gone(home, NoteKind::File).await?, true).await?;
+    remove_empty_folders(pass, home).await.map(drop)
+}
+
+/// For the end of a pass, when all that the source has moved out of them has left.
+pub async fn remove_folders(pass: &Pass, home: &Home) -> Result<()> {
+    round(pass, home, &remove_empty_folders(pass, home).await?, true).await.map(drop)
+}
+
+/// Takes a round for each level. Returns those that are left.
+async fn remove_empty_folders(pass: &Pass, home: &Home) -> Result<Vec<ImportKey>> {
+    let mut left = gone(home, NoteKind::Folder).await?;
+    while pass.applies() && obstacle(pass, home).is_none() {
+        let count = left.len();
+        left = round(pass, home, &left, false).await?;
+        if left.len() == count {
+            break;
         }
-        (is_last_round, left) = (later.len() == left.len(), later);
     }
-    Ok(())
+    Ok(left)
+}
+
+async fn gone(home: &Home, kind: NoteKind) -> Result<Vec<ImportKey>> {
+    Ok(home.notes(kind, |key| home.own.count_of(key) == 0).await?.into_keys().collect())
+}
+
+/// Returns the folders that have entries, unless it is the last round.
+async fn round(pass: &Pass, home: &Home, keys: &[ImportKey], is_last: bool) -> Result<Vec<ImportKey>> {
+    let mut later = Vec::new();
+    for keys in keys.chunks(LOOKUP_COUNT_MAX) {
+        let mut steps = Vec::new();
+        for item in home.list(NoteSelection::Entries(keys.to_vec())).await?.into_values() {
+            match is_last || item.here.as_ref().is_none_or(|here| here.is_empty) {
+                true => steps.push(remove_one(pass, home, item)),
+                false => later.push(item.key),
+            }
+        }
+        try_join_all(steps).await?;
+    }
+    Ok(later)
 }
 
 /// Why nothing is removed.
@@ -45,15 +69,14 @@ fn obstacle(pass: &Pass, home: &Home) -> Option<&'static str> {
     }
 }
 
-async fn remove_one(pass: &Pass, home: &Home, kind: NoteKind, item: ImportedItem) -> Result<()> {
-    let forget = noted(item.key, Some(item.note), None);
+async fn remove_one(pass: &Pass, home: &Home, item: ImportedItem) -> Result<()> {
+    let (forget, is_edited) = (noted(item.key, Some(item.note), None), is_edited(&item));
     let Some(here) = item.here else {
         // While the source may still have it, the note is what keeps it deleted.
         let may_forget = pass.applies() && obstacle(pass, home).is_none();
         return if may_forget { home.take(ImportStep::Note(forget)).await } else { Ok(()) };
     };
     let subject = &home.subject_of(&here.path);
-    let is_edited = kind == NoteKind::File && here.version != item.note.version;
     let is_changed = is_edited || place_of(&here) != item.note.place;
     if pass.options.mode == ImportMode::Verify {
         pass.differs(subject, "the source no longer has it");
@@ -65,7 +88,7 @@ async fn remove_one(pass: &Pass, home: &Home, kind: NoteKind, item: ImportedItem
         pass.keep(subject, "the source no longer has it, but it was changed here, and stays");
         home.take(ImportStep::Note(forget)).await?;
     } else {
-        let expect = if kind == NoteKind::File {
+        let expect = if NoteKind::File.is_of(item.key) {
             Expect::Version(here.inode, here.version)
         } else {
             Expect::Inode(here.inode)

@@ -1,17 +1,17 @@
 //! Carries grants and links. One that was ended or changed here stays so, and one that the source ends always ends.
 
 mod ending;
-mod opening;
 mod wanted;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use proto::import::{ImportKey, ImportNote, ImportStep, Whereabouts};
+use proto::import::{ImportKey, ImportNote, ImportStep};
 use proto::links::{CreateLink, CreateLinkWith, LinkTarget, LinkTerms};
-use types::{Error, InodeId, Result};
+use types::{Error, Result};
 
 pub use self::ending::revoke;
 use self::wanted::{Audience, Share};
+use crate::exposure::{Cleared, clear};
 use crate::home::Home;
 use crate::keys::NoteKind;
 use crate::ledger::noted;
@@ -54,7 +54,7 @@ async fn grant_target(
             _ if !pass.applies() => pass.count(Count::Shared, subject, "it is missing"),
             _ => {
                 if opened.is_none() {
-                    opened = Some(open(pass, home, here.clone(), is_file).await);
+                    opened = Some(open(pass, home, target, is_file).await);
                 }
                 let made =
                     async { make(pass, home, (key, share), opened.clone().expect("it was just set")?).await };
@@ -67,32 +67,20 @@ async fn grant_target(
     Ok(())
 }
 
-/// Makes an item ready to be shared, and returns it with the inode that a link names.
-async fn open(
-    pass: &Pass,
-    home: &Home,
-    here: Option<Whereabouts>,
-    is_file: bool,
-) -> Result<(Whereabouts, InodeId)> {
-    let here = here.ok_or_else(|| {
-        Error::not_found("what it shares was not imported, or was deleted or given away here")
-    })?;
-    let inode = match here.shared {
-        Some(shared) => opening::root_of(pass, shared).await?,
-        None => here.inode,
-    };
-    if is_file {
-        return Ok((here, inode));
+/// Makes an item ready to be shared. A folder comes back with its own namespace.
+async fn open(pass: &Pass, home: &Home, target: ImportKey, is_file: bool) -> Result<Cleared> {
+    let mut cleared = clear(pass, home, target).await?;
+    if !is_file {
+        cleared.here.namespace = home.share(&cleared.here).await?;
     }
-    opening::check(pass, home, (here.shared.unwrap_or(here.namespace), inode)).await?;
-    Ok((Whereabouts { namespace: home.share(&here).await?, ..here }, inode))
+    Ok(cleared)
 }
 
 async fn make(
     pass: &Pass,
     home: &Home,
     (key, share): (ImportKey, &Share),
-    (here, inode): (Whereabouts, InodeId),
+    Cleared { here, inode, .. }: Cleared,
 ) -> Result<()> {
     let (recipient, password, download_limit) = match share.audience.clone() {
         Audience::Members(Some(who)) => {

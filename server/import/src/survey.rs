@@ -38,6 +38,8 @@ pub struct Belongings {
     pub links: Vec<Listed<Link>>,
     /// Of its files and folders, in order.
     pub keys: Vec<ImportKey>,
+    /// What each folder shows to its readers: its files, and those of its folders that are not closed.
+    shown: BTreeMap<ImportKey, Vec<ImportKey>>,
     pub file_count: u64,
     pub size: u64,
     /// The first entry that names the account.
@@ -48,6 +50,26 @@ impl Belongings {
     /// How often the source has an item.
     pub fn count_of(&self, key: ImportKey) -> usize {
         self.keys.partition_point(|it| *it <= key) - self.keys.partition_point(|it| *it < key)
+    }
+
+    /// All that the readers of a folder see below it.
+    pub fn shown_below(&self, folder: ImportKey) -> Vec<ImportKey> {
+        let (mut all, mut seen, mut waiting) = (Vec::new(), BTreeSet::new(), vec![folder]);
+        while let Some(folder) = waiting.pop() {
+            for key in self.shown.get(&folder).filter(|_| seen.insert(folder)).into_iter().flatten() {
+                all.push(*key);
+                waiting.extend(NoteKind::Folder.is_of(*key).then_some(*key));
+            }
+        }
+        all
+    }
+
+    /// `shown_in` is the folder whose readers see it.
+    fn add(&mut self, keys: Keys, item: ImportKey, shown_in: Option<&Id>) {
+        self.keys.push(item);
+        if let Some(folder) = shown_in {
+            self.shown.entry(keys.key(NoteKind::Folder, folder)).or_default().push(item);
+        }
     }
 }
 
@@ -103,13 +125,14 @@ impl Survey {
                 twice(self.groups.insert(it.id.clone(), (subject.clone(), it)).map(|old| old.0), &subject)?;
             }
             Record::File(file) => self.with(&file.owner, subject, |own, _| {
-                own.keys.push(keys.key(NoteKind::File, &file.id));
+                own.add(keys, keys.key(NoteKind::File, &file.id), file.parent.as_ref());
                 own.file_count += 1;
                 own.size =
                     file.versions.iter().map(|version| version.size).fold(own.size, u64::saturating_add);
             }),
             Record::Folder(folder) => self.with(&folder.owner.clone(), subject, |own, subject| {
-                own.keys.push(keys.key(NoteKind::Folder, &folder.id));
+                let shown_in = folder.parent.as_ref().filter(|_| folder.inherits != Some(false));
+                own.add(keys, keys.key(NoteKind::Folder, &folder.id), shown_in);
                 own.folders.push((subject, folder));
             }),
             Record::Grant(it) => {
@@ -150,7 +173,11 @@ impl Survey {
         owners.retain(|id, _| {
             self.accounts.get(id).map_or(self.chosen.is_empty(), |(_, it)| self.is_chosen(it))
         });
-        owners.values_mut().for_each(|own| own.keys.sort_unstable());
+        for own in owners.values_mut() {
+            own.keys.sort_unstable();
+            own.keys.shrink_to_fit();
+            own.shown.values_mut().for_each(Vec::shrink_to_fit);
+        }
         Ok(Self { owners, ..self })
     }
 }

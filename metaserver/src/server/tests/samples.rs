@@ -449,7 +449,7 @@ fn import_requests() -> Vec<Request> {
                 (Login::parse("ann").unwrap(), ANN_HOME),
                 types::Millis(u64::MAX),
             ),
-            proto::import::ImportStep::Close(ANN_HOME),
+            proto::import::ImportStep::Close(ANN_HOME, true),
             Default::default(),
         )),
     ]

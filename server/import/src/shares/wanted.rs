@@ -65,7 +65,9 @@ pub fn grant_key(pass: &Pass, folder: ImportKey, who: &Principal) -> ImportKey {
 
 /// Those that have not expired, and why the others are left out.
 pub fn shares(pass: &Pass, home: &Home, people: &People) -> (Shares, Vec<Listed<Error>>) {
-    let grants = home.own.grants.iter().map(|(subject, it)| (subject, of_grant(pass, home, people, it)));
+    let is_void = |it: &SourceGrant| it.group.as_ref().is_some_and(|id| people.deleted_groups.contains(id));
+    let grants = home.own.grants.iter().filter(|(_, it)| !is_void(it));
+    let grants = grants.map(|(subject, it)| (subject, of_grant(pass, home, people, it)));
     let links = home.own.links.iter().map(|(subject, it)| (subject, of_link(pass, home, it)));
     let (mut all, mut problems) = (Shares::new(), Vec::new());
     for (subject, found) in grants.chain(links) {
