@@ -1,6 +1,7 @@
 //! Reading and changing files and folders.
 
 pub mod archive;
+pub mod buckets;
 pub mod changes;
 pub mod conflicts;
 pub mod content;

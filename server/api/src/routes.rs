@@ -19,8 +19,8 @@ use crate::app::App;
 use crate::brand;
 use crate::discovery::{photos, previews, search, thumbnails, videos};
 use crate::files::{
-    archive, changes, conflicts, content, entries, items, locks, marks, moves, unfinished, uploads, usage,
-    whole,
+    archive, buckets, changes, conflicts, content, entries, items, locks, marks, moves, unfinished, uploads,
+    usage, whole,
 };
 use crate::identity::{
     account, addresses, approvals, devices, groups, invitations, keys, people, provider, session,
@@ -79,6 +79,8 @@ fn lists() -> OpenApiRouter<Arc<App>> {
     let lists = OpenApiRouter::new()
         .routes(routes!(entries::list))
         .routes(routes!(whole::list))
+        .routes(routes!(buckets::list))
+        .routes(routes!(buckets::objects))
         .routes(routes!(videos::playlist))
         .routes(routes!(photos::list));
     lists.layer(CompressionLayer::new().quality(CompressionLevel::Fastest))
@@ -87,6 +89,7 @@ fn lists() -> OpenApiRouter<Arc<App>> {
 fn renderings() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new()
         .routes(routes!(thumbnails::read))
+        .routes(routes!(buckets::read))
         .routes(routes!(previews::read))
         .routes(routes!(videos::show))
         .routes(routes!(videos::segment))

@@ -33,6 +33,8 @@ export type View =
   | { view: 'search'; folder: Place; terms: Terms }
   /** The timeline below a folder. `shown` is the path of the open picture. */
   | { view: 'photos'; folder: Place; shown?: string }
+  /** The objects of an S3 bucket whose keys begin with `prefix`. */
+  | { view: 'bucket'; name: string; prefix: string }
   | { view: 'offline' }
   | { view: 'favourites' }
   | { view: 'recent' }
@@ -75,6 +77,8 @@ export function addressOf(view: View): string {
       return view.guess ? addressOf(view.guess) + idQuery(view.id) : join(['item', view.id]);
     case 'versions':
       return join(['versions', view.id]);
+    case 'bucket':
+      return join(['bucket', view.name]) + (view.prefix && `?prefix=${encodeURIComponent(view.prefix)}`);
     case 'device':
       return join(['device']) + (view.code && `?code=${encodeURIComponent(view.code)}`);
     case 'past':
@@ -138,6 +142,10 @@ function viewOfPath(pathname: string, query: string): View {
     }
     case 'versions':
       return first === undefined ? { view: 'nothing' } : { view: 'versions', id: first };
+    case 'bucket': {
+      const prefix = new URLSearchParams(query).get('prefix') ?? '';
+      return first === undefined ? { view: 'nothing' } : { view: 'bucket', name: first, prefix };
+    }
     case 'device':
       return { view: 'device', code: new URLSearchParams(query).get('code') ?? '' };
     case 'past': {

@@ -33,6 +33,7 @@ export const keys = {
   mentionable: (file: string, text: string | undefined) => ['mentionable', file, text],
   mentions: ['mentions'],
   inbox: ['inbox'],
+  buckets: ['buckets'],
   sideVersion: (side: object | null | undefined) => ['side-version', side],
   conflicts: ['conflicts'],
   fileConflict: (file: string) => ['file-conflict', file],

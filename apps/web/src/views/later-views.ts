@@ -1,5 +1,6 @@
 /** What `later.tsx` loads. */
 export { AccountView } from './account/AccountView';
+export { BucketView } from './buckets/BucketView';
 export { ConflictsView } from './conflicts/ConflictsView';
 export { ApproveDevice } from './desktop/ApproveDevice';
 export { DesktopView } from './desktop/DesktopView';

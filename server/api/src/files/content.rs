@@ -172,7 +172,7 @@ pub async fn open(
 }
 
 /// Sets headers so that browsers display only passive content, isolated from our origin.
-fn serve_safely(headers: &mut HeaderMap, name: &str, declared: &str, is_download: bool) {
+pub(super) fn serve_safely(headers: &mut HeaderMap, name: &str, declared: &str, is_download: bool) {
     let media_type = crate::files::entries::media_type(name, declared);
     let inline_type = inline_media_type(&media_type).filter(|_| !is_download);
     insert(headers, header::CONTENT_TYPE, inline_type.unwrap_or("application/octet-stream"));
@@ -187,7 +187,7 @@ fn serve_safely(headers: &mut HeaderMap, name: &str, declared: &str, is_download
     }
 }
 
-fn insert(headers: &mut HeaderMap, name: header::HeaderName, value: &str) {
+pub(super) fn insert(headers: &mut HeaderMap, name: header::HeaderName, value: &str) {
     if let Ok(value) = HeaderValue::from_str(value) {
         headers.insert(name, value);
     }
@@ -416,7 +416,7 @@ pub async fn check_target(space: &Space, path: &Path, headers: &HeaderMap) -> Re
     }
 }
 
-fn changed(path: &impl std::fmt::Display) -> Problem {
+pub(super) fn changed(path: &impl std::fmt::Display) -> Problem {
     Problem::new(Reason::Changed, format!("{path} has changed: reload it"))
 }
 

@@ -1,6 +1,7 @@
-import { useQueryClient } from '@tanstack/react-query';
+import { useQuery, useQueryClient } from '@tanstack/react-query';
 import { ArrowUpDown, CaseSensitive, FolderPlus, LogOut, SearchX, User, Users } from 'lucide-react';
 import { useEffect, useState } from 'react';
+import { fetchBuckets } from '../../api/buckets';
 import type { Shared, SharedFile, SharedFolder } from '../../api/schema';
 import { markSharedSeen } from '../../api/sharing';
 import { ViewLink } from '../../places/router';
@@ -15,6 +16,7 @@ import { Menu } from '../../ui/Menu';
 import { Name } from '../../ui/Name';
 import { Empty, Failed, Loading } from '../../ui/States';
 import { counted, language, t } from '../../words/words';
+import { Buckets } from '../buckets/Buckets';
 import { FilterField } from '../files/FilterField';
 import { LeaveDialog } from './LeaveDialog';
 import { roleInSentence } from './roles';
@@ -34,6 +36,7 @@ const ORDERS = [
 /** Folders and single files shared with the user. */
 export function SharedView() {
   const { data, error, isPending, refetch } = useReceived(true);
+  const buckets = useQuery({ queryKey: keys.buckets, queryFn: fetchBuckets, staleTime: 0 }).data ?? [];
   const news = useNews(data);
   const isNew = (item: Item) => news.includes('ns' in item ? `folder ${item.ns}` : item.id);
   const [text, setText] = useState('');
@@ -61,7 +64,7 @@ export function SharedView() {
       <h1>{t('Shared with me')}</h1>
       {isPending && <Loading />}
       {error && !data && <Failed error={error} onRetry={refetch} />}
-      {count === 0 && (
+      {count === 0 && buckets.length === 0 && (
         <Empty icon={<Users />} title={t('Nothing yet')}>
           {t('Folders and files that others share with you appear here.')}
         </Empty>
@@ -111,6 +114,7 @@ export function SharedView() {
           </li>
         ))}
       </ul>
+      <Buckets buckets={filterByWords(buckets, text, ({ name }) => name)} />
       {leaving && <LeaveDialog item={leaving} onClose={() => setLeaving(undefined)} />}
     </div>
   );

@@ -34,6 +34,7 @@ import { laterView } from '../later';
 import './shell.css';
 
 const AccountView = laterView('AccountView');
+const BucketView = laterView('BucketView');
 const Checklist = laterView('Checklist', null);
 const ConflictsView = laterView('ConflictsView');
 const DesktopView = laterView('DesktopView');
@@ -133,6 +134,8 @@ function CurrentView({ view }: { view: View }) {
       return <MarksView key={view.view} kind={view.view} />;
     case 'shared':
       return <SharedView />;
+    case 'bucket':
+      return <BucketView name={view.name} prefix={view.prefix} />;
     case 'inbox':
       return <InboxView />;
     case 'links':

@@ -66,7 +66,7 @@ const LINKS: Link[] = [
     to: { view: 'shared' },
     label: t('Shared'),
     icon: Users,
-    isCurrent: (view) => view.view === 'shared' || isIn(view, false),
+    isCurrent: (view) => view.view === 'shared' || view.view === 'bucket' || isIn(view, false),
   },
 ];
 

@@ -1,4 +1,7 @@
 export default {
+  'S3 buckets': 'S3-Buckets',
+  Objects: 'Objekte',
+  'Programs store objects here through S3.': 'Hier legen Programme über S3 Objekte ab.',
   // Roles
   'Can open and download files, but not change them.':
     'Kann Dateien öffnen und herunterladen, aber nicht ändern.',
