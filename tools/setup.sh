@@ -26,7 +26,7 @@ if [ "${1:-}" = slow ] || [ "${1:-}" = acceptance ]; then
         mkfs.xfs:xfsprogs mount.exfat-fuse:exfat-fuse nft:nftables ntfs-3g:ntfs-3g qemu-aarch64:qemu-user strace:strace \
         localc:libreoffice-calc loimpress:libreoffice-impress mount.davfs:davfs2 nextcloudcmd:nextcloud-desktop-cmd \
         dbus-daemon:dbus-daemon dbus-monitor:dbus-bin gdbus:libglib2.0-bin sqlite3:sqlite3 tinyproxy:tinyproxy-bin vim:vim \
-        WebKitWebDriver:webkit2gtk-driver Xvfb:xvfb zstd:zstd; do
+        pebble:pebble WebKitWebDriver:webkit2gtk-driver Xvfb:xvfb zstd:zstd; do
         PATH=$PATH:/usr/sbin:/sbin command -v "${pair%:*}" >/dev/null || missing+=("${pair#*:}")
     done
     command -v ldapmodify >/dev/null || missing+=(ldap-utils)

@@ -184,7 +184,7 @@ groups:
           severity: ticket
         annotations:
           summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          description: "A node renews its own certificate, and its log says why that fails. Replace the files of a web or S3 certificate."
+          description: "A node renews its own certificate, and its log says why that fails. Replace the files of a web or S3 certificate, or if it comes by ACME, see `cloudsync doctor --config FILE`."
       - alert: CloudSyncOverloaded
         expr: cloudsync_slowed_recently and on (instance, reason) rate(cloudsync_slowed_total[2m]) > 1
         for: 2m

@@ -7,6 +7,7 @@
 //! dependencies in its constructor. `assembly` creates them, and `routes` gives each request to one.
 
 mod accounts;
+mod acme;
 mod addresses;
 mod administrators;
 mod alarms;
@@ -49,6 +50,7 @@ mod idle_uploads;
 mod imports;
 mod index;
 mod indexing;
+mod key_aliases;
 mod keys;
 mod lapsed_locks;
 mod layout;

@@ -440,9 +440,57 @@ def test_what_was_put_or_edited_here_gets_no_new_readers(old, way):
             old.lines[name].update(parent="team", **({"inherits": True} if kind == "folder" else {}))
     assert old.run(code=1)["failed"].count("it would open") == 3
     assert (seen_by(bob), ann.json("link", "list")) == (set(), [])
-    ann("rm", f"{above}/added/new")
+    ann("mv", f"{above}/added/new", "/new")
     assert old.run(code=1)["failed"].count("it would open") == 2
     assert (seen_by(bob), len(ann.json("link", "list"))) == ((set(), 1) if way == "link" else ({"theirs"}, 0))
+
+
+@pytest.mark.slow
+def test_the_trash_and_dropped_versions_get_no_new_readers(old):
+    for name, parent in (("trashed", None), ("outer", None), ("inner", "outer"), ("dropped", None), ("grown", None)):
+        old.folder(name, parent)
+        old.file(f"in {name}", name, "secret", "clean")
+    for name in ("trashed", "inner"):
+        old.grant(f"{name} for cy", "viewer", folder=name, account="cy")
+    old.run()
+    del old.lines["in trashed"], old.lines["in inner"], old.lines["in dropped"]["versions"][0]
+    old.save("in grown", "newest")
+    for name in ("trashed", "outer", "dropped", "grown"):
+        old.grant(f"{name} for bob", "editor", folder=name, account="bob")
+    failed = old.run("--yes", code=1)["failed"]
+    assert (failed.count("in the trash of"), failed.count("it would open in dropped")) == (2, 1)
+    ann, bob = old.sign_in("ann"), old.sign_in("bob")
+    assert list(reach(bob)) == ["grown"]
+    assert "in dropped: it has a version here" in old.run("--verify", code=3)["differs"]
+    trashed = next(it["namespace"] for it in ann.json("shared") if it["name"] == "trashed")
+    ann("--namespace", f"id:{trashed}", "trash", "empty", "--yes")
+    old.run(code=1)
+    assert sorted(reach(bob)) == ["grown", "trashed"]
+
+
+@pytest.mark.slow
+def test_roles_that_were_given_here_end_with_the_sources_and_never_return(old):
+    old.folder("team")
+    old.file("single", None, "first")
+    old.grant("g1", "editor", file="single", account="bob")
+    old.run()
+    ann, bob = old.sign_in("ann"), old.sign_in("bob")
+    ann("share", "/single", "bob", "--role", "viewer")
+    ann("share", "/team", "bob")
+    for name in ("folder", "file", "moved"):
+        ann("mkdir", f"/{name}")
+        ann("share", f"/{name}", "cy")
+    del old.lines["g1"]
+    old.grant("g2", "editor", folder="team", account="bob")
+    old.folder("folder")
+    old.file("file", "folder", "text", name="inside")
+    old.file("beside", None, "text", name="file")
+    old.lines["single"]["name"] = "moved"
+    assert old.run()["ended"] == 1
+    assert sorted(tree(ann)) == ["file (2)", "folder (2)/inside", "moved (2)"]
+    ann("unshare", "/team", "bob")
+    old.run()
+    assert bob.json("shared") == ann.json("link", "list") == []
 
 
 @pytest.mark.slow

@@ -13,6 +13,7 @@ from harness import ROOT, eventually, systemctl
 from harness.certificates import issue_certificate
 from harness.network import Host
 from harness.package import build_package
+from harness.pebble import Pebble
 
 pytestmark = [pytest.mark.slow, pytest.mark.root]
 
@@ -21,9 +22,13 @@ NAME = "files.example.org"
 
 
 def new_machine(sandbox, number):
-    """A shell on a private copy of this system. All machines share the working directory."""
     host = Host(sandbox, f"machine{number}")
     host.join_bridge("lan", f"10.0.0.{number}", gateway="10.0.0.254")
+    return new_system(sandbox, number, host.runs)
+
+
+def new_system(sandbox, number, runs):
+    """A shell on a private copy of this system. All machines share the working directory."""
     init = (
         "--mount",
         "--pid",
@@ -34,7 +39,7 @@ def new_machine(sandbox, number):
         "-c",
         "echo up; sleep infinity & wait",
     )
-    holder = host.runs(sandbox.program("unshare", *init)).spawn()
+    holder = runs(sandbox.program("unshare", *init)).spawn()
     holder.wait_for("up")
     namespaces = Path(f"/proc/{holder.pid}/ns")
     entries = (f"--net={namespaces}/net", f"--mount={namespaces}/mnt", f"--pid={namespaces}/pid_for_children")
@@ -102,3 +107,14 @@ def test_the_guide_leads_from_the_package_to_a_restore(private_network, sandbox,
     machines[1]("chown -R root: /var/lib/cloudsync/store")
     refused = machines[1].refusal("runuser -u cloudsync -- cloudsync node --config /etc/cloudsync/node.toml")
     assert "chown -R USER: /var/lib/cloudsync /srv/disk1" in refused, "files that root has left are explained"
+
+
+def test_one_machine_serves_port_443_with_a_certificate_of_its_own(private_network, sandbox, work):
+    work.chmod(0o755)
+    (work / "backups").mkdir()
+    shutil.copy(build_package(sandbox), work)
+    pebble, machine = Pebble(sandbox, 443), new_system(sandbox, 1, lambda program: program)
+    (commands,) = re.findall("```sh\n(.*?)```", (ROOT / "docs/operations/one-machine.md").read_text(), re.DOTALL)
+    authority = f'ca_file = "{pebble.authority}"\nacme.directory = "{pebble.directory}"\n'
+    assert "password" in machine(commands.replace("\nEND\n", f"\n{authority}END\n")).text
+    assert eventually(lambda: pebble.fetch(NAME, 443, "/"))[1] == 200

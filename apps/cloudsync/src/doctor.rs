@@ -3,6 +3,7 @@
 //! Owns: the checks and their suggested fixes.
 //! Knows nothing of: applying fixes; it is read-only.
 
+mod acme;
 mod kernels;
 mod policies;
 #[cfg(test)]
@@ -89,6 +90,13 @@ pub async fn run_checks(env: &Env, options: &SessionOptions, config: Option<&Pat
         try_tools(languages.unwrap_or(OCR_LANGUAGES_DEFAULT)).await,
         extract::landlock_abi(),
     ));
+    let subject = config.iter().flatten().find_map(|config| config.acme.subject());
+    if let (Ok(session), Ok(_), Some(subject)) = (&session, &status, subject) {
+        findings.push(match acme::check(&session.cluster, &subject).await {
+            Ok(found) => Finding::good("https", found),
+            Err((found, remedy)) => Finding::bad("https", found, remedy),
+        });
+    }
     if let Some(config) = config {
         match config {
             Ok(config) => findings.extend(node(env, &config)),

@@ -231,14 +231,13 @@ fn startup_banner(
     let state = if created { "Created a new, empty" } else { "Found" };
     let program =
         env::process::current_exe().map_or_else(|_| "cloudsync".into(), |path| path.display().to_string());
-    let url = |address: SocketAddr, certificate: &Option<PathBuf>| {
-        format!("{}://{address}", if certificate.is_some() { "https" } else { "http" })
+    let url = |address: SocketAddr, is_encrypted: bool| {
+        format!("{}://{address}", if is_encrypted { "https" } else { "http" })
     };
-    let s3 =
-        node.s3_address().map(|address| format!("; S3 on {}", url(address, &config.s3.certificate_file)));
+    let s3 = node.s3_address().map(|address| format!("; S3 on {}", url(address, config.is_s3_encrypted())));
     let s3 = s3.unwrap_or_default();
     let web = node.web_address().map(|address| match &config.web.address[..] {
-        "" => url(address, &config.web.certificate_file),
+        "" => url(address, config.is_web_encrypted()),
         public => public.to_owned(),
     });
     let web = match (web, first) {

@@ -242,3 +242,7 @@ pub const IDLE_UPLOAD_COUNT_MAX: usize = 10_000;
 
 /// Handouts in one page of an account's list.
 pub const HANDOUT_PAGE_COUNT_MAX: usize = 200;
+/// Sets of names that have an ACME certificate at once: one for each region, and those from before a change.
+pub const ACME_SUBJECT_COUNT_MAX: usize = 32;
+/// Bytes of one such certificate with its state. A chain of three takes about 6,000.
+pub const ACME_STATE_SIZE_MAX: usize = 24 << 10;

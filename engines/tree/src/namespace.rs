@@ -75,8 +75,8 @@ pub use moves::TreeRows;
 pub use names::label_of_row;
 pub use notices::{NoticeReader, changed_alarms, folder_notices};
 pub use objects::{
-    ExpiryAction, IdleUpload, KeySweepState, fate, fetch_bucket, idle_uploads, list_checksums, list_objects,
-    list_parts, list_uploads, next_expiring, open_object,
+    ExpiryAction, IdleUpload, KeySweepState, fate, fetch_bucket, has_setting, idle_uploads, inspect_objects,
+    list_checksums, list_objects, list_parts, list_uploads, next_expiring, open_object, translate_versions,
 };
 pub use origin::list_own_changes;
 pub(crate) use people::append_audit_event;

@@ -1,5 +1,6 @@
 //! The root partition: the cluster map, tokens and certificates, and the encrypted key ring and secrets.
 
+mod acme;
 mod audit;
 mod certificates;
 mod change;
@@ -53,6 +54,7 @@ use crate::failure::{Failure, Halt, refuse};
 pub use crate::limits::REVOCATION_COUNT_MAX;
 use crate::replica::Machine;
 use crate::row::load;
+pub use acme::acme_states;
 pub use audit::next_audit_event;
 pub use certificates::{check_voters, list_certificates, revoked};
 use change::Registry;
@@ -100,6 +102,11 @@ pub fn secrets(state: &dyn Read) -> Result<Bytes> {
         .map_err(Halt::into_error)?
         .map(|SealedSecrets(sealed)| sealed)
         .ok_or_else(not_bootstrapped)
+}
+
+/// See [`proto::imported_objects::FetchKeyAlias`].
+pub fn key_alias(state: &dyn Read, id: &str) -> Result<Option<Bytes>> {
+    Ok(load(state, &row::alias_key(id)).map_err(Halt::into_error)?.map(|SealedSecrets(sealed)| sealed))
 }
 
 /// The encrypted key ring; `Unavailable` before bootstrap.
@@ -256,6 +263,11 @@ impl Machine for RootMachine {
                 audit::apply(draft, (*entry, command.map(|command| *command)), |draft, command| {
                     self.carry_out(draft, command)
                 })
+            }
+            RootCommand::ChangeAcme(next) => answer::of(acme::change(draft, *next)),
+            RootCommand::SetKeyAlias(id, sealed) => {
+                draft.put(row::alias_key(&id), &SealedSecrets(sealed));
+                answer::of(Ok(()))
             }
             RootCommand::DateHistory => answer::of(lineage::record_start(draft).map_err(Failure::from)),
             RootCommand::AuditDelivered(number) => audit::forget(draft, number),

@@ -64,7 +64,7 @@ duties! {
     Entries("certificate."), Harmless: RenewCertificate IssueCertificate RevokeCertificates;
     Entries("cluster."), Harmless: ControlGrowth;
     Entries("device."), Harmless: CreateDevice RemoveDevice CreateKey ExpireDevice AddDevice CreateAppPassword
-        CreateServiceKey;
+        CreateServiceKey SetKeyAlias;
     Entries("disk."), Harmless: RemoveDisk;
     Entries("gc."), Harmless: ControlGc;
     Entries("group."), Harmless: ChangeGroup FollowProvider;
@@ -90,7 +90,7 @@ duties! {
     Entries("tenant."), Harmless: CreateTenant;
     Entries("token."), Harmless: CreateToken RevokeToken;
     Authored(""), Harmless: UseLink AppendUpdates AppendTyping SaveDocument;
-    Authored("access. account. link."), Harmless: Import;
+    Authored("access. account. bucket. link. object."), Refused: Import;
     Authored("alarm. lock. object."), Refused: WriteNamespace WriteTogether;
     Authored("comment."), Refused: ChangeComment;
     Reads("file."), Harmless: OpenVersion OpenFile OpenFiles CheckFiles FindFile ExportFiles;
@@ -100,7 +100,7 @@ duties! {
         ListChunks Amend Refer Readmit ShareQuota ReturnQuota FetchQuota Collect Mark ChangePush PinLocal
         LocateChunks AuditCopies PinCopies ReportTraffic TransferSlot OpenCheckpoints ChangeMarks
         ChangeMentions FollowProtection ChangeArchive FoundPartition AdvanceSplit Recode RelayHolds PreviewRewind ForwardItems
-        NoteHandouts FollowFolder KeepOut OfferFolder ChangeInbox Notify;
+        NoteHandouts FollowFolder KeepOut OfferFolder ChangeInbox Notify ChangeAcme;
     Nothing, Harmless: FetchStatus FindNamespace FollowRevocations FetchDigest ListTokens ListCertificates
         Stat ListDir ListVersions PullJournal FetchNamespace ListTrash RenewTickets InspectVersion
         ListNamespaces ListObjects ListUploads ListParts FetchBucket FetchIndexStats LookUp ListLost
@@ -119,7 +119,7 @@ duties! {
         TraceFolder WatchFolder WatchPartition FindGroupsOf ReportSlowdowns ListSlowdowns ListUpkeep
         WriteBackupPart ArchiveChunks RefillPartition MeasurePartitions PruneArchive FetchRules MayPublish FindNamed
         ListPeople ListGroupProfiles ControlDirectory ListAllLinks SearchAudit FetchInbox SendWelcome DelegateTask
-        ListImported;
+        ListImported FetchAcme InspectObjects TranslateVersions FetchKeyAlias;
     Elsewhere, Harmless: FetchMap AdoptDisk PutChunk GetChunk PutShard GetShard ListShards DeleteShard
         DistrustShard ControlScrub FetchHealing VerifyChunk AskFor PutLocal GetLocal ImportChunk
         RenewEdgeLease ExchangeTickets ContinuePlan ClosePlan FetchChallenge GetEdgeChunk SignChunk PatchChunk

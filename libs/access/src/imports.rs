@@ -1,7 +1,8 @@
-//! What an import may do to files (I-IMPORT).
+//! What an import may do to files and objects (I-IMPORT).
 
 use proto::drive::Leaving;
 use proto::namespace::{Expect, NewContent, Op, mounted};
+use proto::objects::{LockChange, ObjectOp};
 
 /// Whether an import may apply an operation. None copies, replaces an entry, or changes one that it has not seen.
 pub fn may_import(op: &Op) -> bool {
@@ -16,6 +17,14 @@ pub fn may_import(op: &Op) -> bool {
             *expect != Expect::Any && *replace == Expect::Absent
         }
         Op::Remove { expect, recursive, .. } => *expect != Expect::Any && !recursive,
+        // The bucket itself knows which versions are the import's.
+        Op::Object(op) => matches!(
+            **op,
+            ObjectOp::Put { .. }
+                | ObjectOp::Delete { bypass: false, .. }
+                | ObjectOp::Describe { bypass: false, .. }
+                | ObjectOp::Describe { lock: Some(LockChange::Until { is_soft: false, .. }), .. }
+        ),
         _ => false,
     }
 }

@@ -22,12 +22,11 @@ use proto::overload::Shortage;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Notify, Semaphore, watch};
-use tokio_rustls::TlsAcceptor;
 use types::Result;
 use types::limits::{GATEWAY_HEAD_SIZE_MAX, GATEWAY_STOP_TIMEOUT};
 
 use crate::fair_queue::Party;
-use crate::http_certificate::HttpCertificate;
+use crate::http_certificate::{HttpCertificate, HttpsAcceptor};
 use crate::limits::{
     ACCEPT_PAUSE, GATEWAY_CONNECTION_COUNT_MAX, GATEWAY_HEAD_TIMEOUT, GATEWAY_IDLE_TIMEOUT,
     GATEWAY_READ_SIZE_MAX, SILENT_CONNECTION_GRACE,
@@ -148,7 +147,7 @@ pub struct HttpServer {
 struct Port {
     service: Arc<dyn HttpService>,
     limits: HttpLimits,
-    tls: Option<TlsAcceptor>,
+    tls: Option<HttpsAcceptor>,
     slots: Arc<Semaphore>,
     is_full: watch::Sender<bool>,
     is_stopping: watch::Sender<bool>,
@@ -243,7 +242,7 @@ impl Port {
         match &self.tls {
             None => self.serve(socket, peer, may_stay).await,
             Some(tls) => {
-                if let Ok(stream) = tls.accept(socket).await {
+                if let Some(stream) = Box::pin(tls.accept(socket)).await {
                     self.serve(stream, peer, may_stay).await;
                 }
             }

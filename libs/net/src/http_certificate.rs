@@ -2,25 +2,40 @@
 
 use std::sync::{Arc, RwLock};
 
+use async_trait::async_trait;
 use env::Env;
 use rustls::ServerConfig;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
-use rustls::server::{ClientHello, ResolvesServerCert};
+use rustls::server::{Acceptor, ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
-use tokio_rustls::TlsAcceptor;
+use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
+use tokio_rustls::LazyConfigAcceptor;
+use tokio_rustls::server::TlsStream;
 use types::{Error, Result};
 
 use crate::tls;
+
+/// The protocol in which a certificate authority asks for the proof of a name (RFC 8737).
+const ACME_PROTOCOL: &[u8] = b"acme-tls/1";
+
+/// Knows the challenges of the orders in progress.
+#[async_trait]
+pub trait AcmeChallenges: std::fmt::Debug + Send + Sync {
+    /// The SHA-256 of a name's key authorization.
+    async fn digest_for(&self, name: &str) -> Option<[u8; 32]>;
+}
 
 /// A reloadable server certificate.
 #[derive(Clone, Debug)]
 pub struct HttpCertificate {
     env: Env,
     held: Arc<CurrentKey>,
+    challenges: Option<Arc<dyn AcmeChallenges>>,
 }
 
-struct CurrentKey(RwLock<Arc<CertifiedKey>>);
+#[derive(Default)]
+struct CurrentKey(RwLock<Option<Arc<CertifiedKey>>>);
 
 impl std::fmt::Debug for CurrentKey {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -30,29 +45,45 @@ impl std::fmt::Debug for CurrentKey {
 
 impl ResolvesServerCert for CurrentKey {
     fn resolve(&self, _hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
-        Some(self.0.read().expect("lock poisoned").clone())
+        self.0.read().expect("lock poisoned").clone()
     }
 }
 
 impl HttpCertificate {
     /// Parses a certificate chain and its key (PEM); `Invalid` if they are malformed or do not match.
     pub fn new(env: &Env, chain: &str, key: &str) -> Result<Self> {
-        Ok(Self { env: env.clone(), held: Arc::new(CurrentKey(RwLock::new(certified(chain, key)?))) })
+        Ok(Self::of(env, certified(chain, key)?))
+    }
+
+    fn of(env: &Env, key: Arc<CertifiedKey>) -> Self {
+        Self { env: env.clone(), held: Arc::new(CurrentKey(RwLock::new(Some(key)))), challenges: None }
+    }
+
+    /// One that has yet to be ordered. Until it is replaced, its ports answer only the authority.
+    pub fn awaited(env: &Env, challenges: Arc<dyn AcmeChallenges>) -> Self {
+        Self { env: env.clone(), held: Arc::default(), challenges: Some(challenges) }
     }
 
     /// Replaces the certificate for new connections.
     pub fn replace(&self, chain: &str, key: &str) -> Result<()> {
         let key = certified(chain, key)?;
-        *self.held.0.write().expect("lock poisoned") = key;
+        *self.held.0.write().expect("lock poisoned") = Some(key);
         Ok(())
     }
 
-    /// When the certificate in use expires; `None` if its dates cannot be read.
+    /// When the certificate in use expires: 0 if there is none yet, and `None` if its dates cannot be read.
     pub fn expires(&self) -> Option<types::Millis> {
-        crate::pki::expiry_of(self.held.0.read().expect("lock poisoned").cert.first()?).ok()
+        match &*self.held.0.read().expect("lock poisoned") {
+            Some(key) => crate::pki::expiry_of(key.cert.first()?).ok(),
+            None => Some(types::Millis(0)),
+        }
     }
 
-    pub(crate) fn acceptor(&self) -> Result<TlsAcceptor> {
+    pub(crate) fn acceptor(&self) -> Result<HttpsAcceptor> {
+        Ok(HttpsAcceptor { config: self.config(&[b"h2", b"http/1.1"])?, certificate: self.clone() })
+    }
+
+    fn config(&self, protocols: &[&[u8]]) -> Result<Arc<ServerConfig>> {
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let clock = Arc::new(tls::Time(self.env.clock.clone()));
         let mut config = ServerConfig::builder_with_details(provider, clock)
@@ -60,8 +91,41 @@ impl HttpCertificate {
             .map_err(tls::internal)?
             .with_no_client_auth()
             .with_cert_resolver(self.held.clone());
-        config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
-        Ok(TlsAcceptor::from(Arc::new(config)))
+        config.alpn_protocols = protocols.iter().map(|it| it.to_vec()).collect();
+        Ok(Arc::new(config))
+    }
+
+    /// The self-signed certificate that proves a name, if it is being ordered.
+    async fn proof(&self, name: String) -> Option<Arc<ServerConfig>> {
+        let digest = self.challenges.as_ref()?.digest_for(&name).await?;
+        let (mut terms, key) =
+            (rcgen::CertificateParams::new([name]).ok()?, rcgen::KeyPair::generate().ok()?);
+        terms.custom_extensions.push(rcgen::CustomExtension::new_acme_identifier(&digest));
+        let chain = vec![terms.self_signed(&key).ok()?.der().clone()];
+        let key =
+            rustls::crypto::ring::sign::any_supported_type(&PrivateKeyDer::Pkcs8(key.serialize_der().into()));
+        Self::of(&self.env, Arc::new(CertifiedKey::new(chain, key.ok()?))).config(&[ACME_PROTOCOL]).ok()
+    }
+}
+
+/// Makes the handshakes of a port.
+pub(crate) struct HttpsAcceptor {
+    config: Arc<ServerConfig>,
+    certificate: HttpCertificate,
+}
+
+impl HttpsAcceptor {
+    /// `None` after a failure, and after a challenge, which ends with its handshake.
+    pub async fn accept<S: AsyncRead + AsyncWrite + Unpin>(&self, socket: S) -> Option<TlsStream<S>> {
+        let start = LazyConfigAcceptor::new(Acceptor::default(), socket).await.ok()?;
+        let challenged = {
+            let hello = start.client_hello();
+            let is_challenge = hello.alpn().is_some_and(|protocols| protocols.eq([ACME_PROTOCOL]));
+            hello.server_name().filter(|_| is_challenge).map(str::to_owned)
+        };
+        let Some(name) = challenged else { return start.into_stream(self.config.clone()).await.ok() };
+        start.into_stream(self.certificate.proof(name).await?).await.ok()?.shutdown().await.ok()?;
+        None
     }
 }
 

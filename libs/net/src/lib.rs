@@ -83,7 +83,7 @@ pub use client_identity::ClientIdentity;
 pub use counters::{BusyReason, Counters, LaneTraffic, Traffic};
 pub use explain::is_certificate_rejection;
 pub use http::{HttpBody, HttpCounters, HttpLimits, HttpPeer, HttpServer, HttpService};
-pub use http_certificate::HttpCertificate;
+pub use http_certificate::{AcmeChallenges, HttpCertificate};
 pub use lane::Lane;
 pub use ldap::{LdapAnswer, LdapConnection, LdapEntry, LdapServer};
 pub use limits::{CROWD_COUNT_MIN, QUIC_CLIENT_COUNT_MAX};

@@ -5,8 +5,10 @@
 
 use std::fmt;
 
+use bytes::Bytes;
+use chunk::sealed::{SealKey, open_secret, seal_secret};
 use serde::{Deserialize, Serialize};
-use types::{DeviceId, Error, Result};
+use types::{DeviceId, Error, KeyId, Result, TenantId};
 
 use crate::accounts::DeviceToken;
 use crate::seal::ClusterSecret;
@@ -51,6 +53,20 @@ impl ClusterSecret {
     /// Derives a named key, for objects encrypted with a key of their own.
     pub fn named_key(&self, name: &str) -> [u8; 32] {
         self.derive(b"named key", name.as_bytes())
+    }
+
+    /// Encrypts a secret that all nodes need, bound to its purpose.
+    pub fn encrypt(&self, purpose: &str, secret: &[u8]) -> Bytes {
+        seal_secret(&self.seal_key(), purpose, secret)
+    }
+
+    /// Decrypts the output of [`ClusterSecret::encrypt`]; `Denied` for another purpose or cluster.
+    pub fn decrypt(&self, purpose: &str, sealed: &[u8]) -> Result<Bytes> {
+        open_secret(&self.seal_key(), purpose, sealed)
+    }
+
+    fn seal_key(&self) -> SealKey {
+        SealKey { tenant: TenantId::FIRST, id: KeyId(0), secret: self.derive(b"sealed secret", &[]) }
     }
 
     /// Derives a secret for one purpose. It reveals nothing about other derived secrets.
@@ -126,5 +142,6 @@ mod tests {
         assert_ne!(secret.key_secret(1), secret.key_secret(2));
         expect_test::expect!["fa410df641c8736fa8e6b92197549c29a2f8e07c49b98e4533377b410bbd32a6"]
             .assert_eq(&types::hex(secret.named_key("a")));
+        expect_test::expect!["6713dd7c49bf920466ab80f797b0d517e298106ded10835abb1f88ca4f6acb634353534c0110000001000000000000000000000000000000000000000000000090095b5d17c8d30c55d83be2329cbfa789"].assert_eq(&types::hex(secret.encrypt("p", b"s")));
     }
 }

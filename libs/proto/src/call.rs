@@ -5,12 +5,12 @@ use serde::de::DeserializeOwned;
 
 use crate::map::Role;
 use crate::{
-    accounts, approvals, archive, audit, audit_chain, backup, block, buckets, catalog, certificates, cluster,
-    comments, directory, disks, distance, documents, drive, edge, export, feed, files, forwards, gc, groups,
-    growth, handouts, history, holds, hooks, import, inbox, index, indexing, keys, layout, links, locks,
-    marks, namespace, notices, organisation, overload, pictures, protection, provider, push, quotas, regions,
-    replication, restore, retention, revocations, rewind, roster, scopes, search, shares, slot_moves, stamps,
-    streaming, transfer, upkeep, usage, verify, video, waiting,
+    accounts, acme, approvals, archive, audit, audit_chain, backup, block, buckets, catalog, certificates,
+    cluster, comments, directory, disks, distance, documents, drive, edge, export, feed, files, forwards, gc,
+    groups, growth, handouts, history, holds, hooks, import, imported_objects, inbox, index, indexing, keys,
+    layout, links, locks, marks, namespace, notices, organisation, overload, pictures, protection, provider,
+    push, quotas, regions, replication, restore, retention, revocations, rewind, roster, scopes, search,
+    shares, slot_moves, stamps, streaming, transfer, upkeep, usage, verify, video, waiting,
 };
 
 /// A request from one process to another.
@@ -427,6 +427,13 @@ calls! {
     BeginImport = 490, META => import::BeginImport => import::ImportPermit;
     ListImported = 491, META => import::ListImported => Vec<import::ImportedItem>;
     Import = 492, META => import::Import => import::Imported;
+    InspectObjects = 493, META => imported_objects::InspectObjects => imported_objects::InspectedPage;
+    TranslateVersions = 494, META => imported_objects::TranslateVersions => imported_objects::Translations;
+    SetKeyAlias = 495, META => imported_objects::SetKeyAlias => Option<(types::Login, types::DeviceId)>;
+    FetchKeyAlias = 496, META => imported_objects::FetchKeyAlias => Option<bytes::Bytes>;
+
+    FetchAcme = 500, META => acme::FetchAcme => Vec<acme::AcmeState>;
+    ChangeAcme = 501, META => acme::ChangeAcme => ();
 }
 
 const META: Option<Role> = Some(Role::Meta);

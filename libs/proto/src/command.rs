@@ -235,6 +235,10 @@ pub enum RootCommand {
     Relock(Box<KeyRing>, Bytes),
     /// Records that a history which was restored before level 16 begins now. Level 16.
     DateHistory,
+    /// See [`crate::acme::ChangeAcme`]. Level 16.
+    ChangeAcme(Box<crate::acme::AcmeState>),
+    /// Stores the sealed [`crate::imported_objects::KeyAlias`] with this id. Level 16.
+    SetKeyAlias(String, Bytes),
 }
 
 /// A map change and its consequences, computed by the proposer.
@@ -487,7 +491,11 @@ impl Command for RootCommand {
     fn level(&self) -> FeatureLevel {
         match self {
             Self::Announce(_) => LEVEL_PEOPLE,
-            Self::Audited(..) | Self::AuditDelivered(_) | Self::HoldPeople(_) => LEVEL_KEEP,
+            Self::Audited(..)
+            | Self::AuditDelivered(_)
+            | Self::HoldPeople(_)
+            | Self::ChangeAcme(_)
+            | Self::SetKeyAlias(..) => LEVEL_KEEP,
             Self::ChangeMap(change) | Self::ChangeRegionalMap(change, _)
                 if matches!(change.change, MapChange::Grow(_)) =>
             {

@@ -1,6 +1,7 @@
 //! Golden message encodings. A failure here means that a change breaks old logs and old peers.
 #![cfg(test)]
 
+mod acme;
 mod documents;
 mod gc;
 mod growth;

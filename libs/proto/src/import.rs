@@ -9,6 +9,7 @@ use types::{
 
 use crate::links::CreateLinkWith;
 use crate::namespace::{Done, WriteNamespace};
+use crate::objects::BucketChange;
 use crate::seal::{self, ClusterSecret, Mac};
 use crate::shares::AccessRole;
 use crate::tail::MessageTail;
@@ -21,7 +22,7 @@ pub const IMPORT_AUTHOR: &str = "import/";
 pub struct ImportKey(pub [u8; 20]);
 
 /// A hash that tells whether something has changed.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct ImportStamp(pub [u8; 8]);
 
 impl ImportStamp {
@@ -44,6 +45,8 @@ pub struct ImportNote {
     pub place: ImportStamp,
     /// Of its state in the source.
     pub state: ImportStamp,
+    /// Of all the versions that a file has got, or of the recipient of a link.
+    pub history: ImportStamp,
 }
 
 /// Who saved a version in the source, and when.
@@ -53,6 +56,8 @@ pub struct Provenance {
     pub author: String,
     /// Not in the future.
     pub saved: Millis,
+    /// The id of an object's version there.
+    pub version_name: Option<String>,
 }
 
 /// The change of a note that goes with a change of its item.
@@ -73,7 +78,7 @@ pub struct NoteChange {
 pub struct ImportPermit {
     /// Whose files it covers.
     pub owner: Login,
-    /// Its home, whose slot has all that the permit covers.
+    /// Its home or one of its buckets, whose slot has all that the permit covers.
     pub home: NamespaceId,
     /// Not valid after this time.
     pub expires: Millis,
@@ -106,9 +111,9 @@ impl ClusterSecret {
     }
 }
 
-/// Asks for a permit, with the name of the source for the audit log. For administrators' certificates.
+/// Asks for a permit, with the name of the source for the audit log, and a bucket in place of the home. For administrators' certificates.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct BeginImport(pub Login, pub String, pub MessageTail);
+pub struct BeginImport(pub Login, pub String, pub Option<NamespaceId>, pub MessageTail);
 
 /// Lists some of a home's notes. For administrators' certificates.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -181,6 +186,8 @@ pub enum ImportStep {
     Link(Box<CreateLinkWith>, NoteChange),
     /// Sets the hash of a password, unless one was chosen here. The note's state is the stamp of the hash.
     Password(String, NoteChange),
+    /// Changes the settings of a bucket that an import has made.
+    Settings(Vec<BucketChange>),
 }
 
 #[cfg(test)]
@@ -208,7 +215,7 @@ mod tests {
     #[test]
     fn stamps_and_notes_are_frozen() {
         let note = ImportNote { id: 1, version: VersionId(2), saved: Millis(3), ..Default::default() };
-        assert_eq!(crate::encode_plain(&note), [&[1, 2, 3][..], &[0; 16]].concat());
+        assert_eq!(crate::encode_plain(&note), [&[1, 2, 3][..], &[0; 24]].concat());
         assert_eq!(ImportStamp::of(&"a").0, blake3::hash(b"\x01a").as_bytes()[..8]);
     }
 }

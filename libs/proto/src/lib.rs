@@ -5,6 +5,7 @@
 
 mod access_key;
 pub mod accounts;
+pub mod acme;
 pub mod approvals;
 pub mod archive;
 pub mod audit;
@@ -43,6 +44,7 @@ pub mod history;
 pub mod holds;
 pub mod hooks;
 pub mod import;
+pub mod imported_objects;
 pub mod inbox;
 pub mod index;
 mod index_command;

@@ -1,13 +1,16 @@
 //! Requests of an import (I-IMPORT). Each step takes the way that the owner's own change would, with all its rules.
 
-use access::{Action, authorize, may_import};
+use access::{Action, Privilege, authorize, may_import};
 use net::Caller;
 use proto::command::{LEVEL_KEEP, NamespaceCommand};
 use proto::import::{
     BeginImport, IMPORT_AUTHOR, Import, ImportPermit, ImportStamp, ImportStep, Imported, ImportedItem,
     ListImported, NoteChange,
 };
-use proto::namespace::WriteNamespace;
+use proto::imported_objects::{
+    IMPORTED_FROM, InspectObjects, InspectedPage, TranslateVersions, Translations, VERSION_NAME_SIZE_MAX,
+};
+use proto::namespace::{Op, WriteNamespace};
 use proto::people::{AccountEdit, PeopleChange, PeopleChanged};
 use proto::roster::AccountKind;
 use proto::shares::{ChangeAccess, CloseFolder};
@@ -26,7 +29,7 @@ use crate::passwords::check_hash;
 pub(super) async fn begin(
     server: &Metaserver,
     caller: &Caller,
-    BeginImport(login, source, _): BeginImport,
+    BeginImport(login, source, bucket, _): BeginImport,
 ) -> Result<ImportPermit> {
     authorize(caller.who(), Action::Import)?;
     check_label(&source)?;
@@ -39,7 +42,7 @@ pub(super) async fn begin(
         PeopleChange::Note { action: "import.begin".to_owned(), target: login.to_string(), detail: source };
     server.change_people(partition, actor(caller), entry).await?;
     let expires = server.env.clock.agreed().plus(IMPORT_PERMIT_MS);
-    Ok(server.secret.seal_import_permit(&caller.identity, (login, home), expires))
+    Ok(server.secret.seal_import_permit(&caller.identity, (login, bucket.unwrap_or(home)), expires))
 }
 
 pub(super) async fn list(
@@ -52,6 +55,27 @@ pub(super) async fn list(
     server.read_newest(&group, move |state| namespace::list_imported(state, home, &selection)).await
 }
 
+pub(super) async fn inspect(
+    server: &Metaserver,
+    caller: &Caller,
+    request: InspectObjects,
+) -> Result<InspectedPage> {
+    authorize(caller.who(), Action::Import)?;
+    let view = request.0.view;
+    let read = move |state: &raft::State, seq| namespace::inspect_objects(state, &request.0, seq);
+    server.ask_namespace(caller, Privilege::See, view, read).await
+}
+
+pub(super) async fn translate(
+    server: &Metaserver,
+    caller: &Caller,
+    request: TranslateVersions,
+) -> Result<Translations> {
+    authorize(caller.who(), Action::ActAsNode)?;
+    let group = server.group(server.partition_of(request.namespace))?;
+    server.read_newest(&group, move |state| namespace::translate_versions(state, &request)).await
+}
+
 pub(super) async fn import(services: &Services, caller: &Caller, request: Import) -> Result<Imported> {
     let (server, Import(permit, step, _)) = (&*services.base.server, request);
     authorize(caller.who(), Action::Import)?;
@@ -60,7 +84,10 @@ pub(super) async fn import(services: &Services, caller: &Caller, request: Import
     match step {
         ImportStep::Write(write, notes) => {
             check_write(server, &write, &notes)?;
-            let head = covered(server, &permit, write.namespace).await?;
+            let head = match write.ops.iter().any(|op| matches!(op, Op::Object(_))) {
+                true => covered_bucket(server, &permit, write.namespace).await?,
+                false => covered(server, &permit, write.namespace).await?,
+            };
             return services.data.writer.import(caller, (home, notes), head, write).await;
         }
         ImportStep::Note(note) => {
@@ -101,18 +128,37 @@ pub(super) async fn import(services: &Services, caller: &Caller, request: Import
                 .add(caller, (&permit.owner, head.tenant), *link, Origin::Import(home, note))
                 .await?;
         }
+        ImportStep::Settings(changes) => {
+            covered_bucket(server, &permit, home).await?;
+            let (what, command) = (
+                ("bucket.change", format!("id:{home}")),
+                NamespaceCommand::ChangeBucket { namespace: home, changes },
+            );
+            let () = services.base.audit_log.commit(caller, what, home.slot(), command).await?;
+        }
         ImportStep::Password(hash, note) => set_password(server, caller, &permit, hash, note).await?,
     }
     Ok(Vec::new())
 }
 
 fn check_write(server: &Metaserver, write: &WriteNamespace, notes: &[Option<NoteChange>]) -> Result<()> {
-    if notes.len() != write.ops.len() || !write.ops.iter().all(may_import) {
+    let is_allowed = |(op, note): (&Op, &Option<NoteChange>)| {
+        may_import(op) && (note.is_some() || !matches!(op, Op::Object(_)))
+    };
+    if notes.len() != write.ops.len() || !write.ops.iter().zip(notes).all(is_allowed) {
         return Err(Error::denied("an import may only add, and change what it has seen"));
     }
     let latest = server.env.clock.agreed().plus(IMPORT_CLOCK_MARGIN_MS);
     for provenance in notes.iter().flatten().filter_map(|note| note.provenance.as_ref()) {
         check_label(&provenance.author)?;
+        let is_id = |id: &String| {
+            (1..=VERSION_NAME_SIZE_MAX).contains(&id.len()) && id.bytes().all(|it| it.is_ascii_graphic())
+        };
+        if !provenance.version_name.iter().all(is_id) {
+            return Err(Error::invalid(format!(
+                "a version's id has 1 to {VERSION_NAME_SIZE_MAX} visible ASCII characters"
+            )));
+        }
         let is_user = matches!(Principal::parse(&provenance.author), Ok(Principal::User(_)));
         if provenance.saved > latest || !(is_user || provenance.author.starts_with(IMPORT_AUTHOR)) {
             return Err(Error::invalid("an imported version was saved by a person, and not in the future"));
@@ -134,6 +180,16 @@ async fn covered(server: &Metaserver, permit: &ImportPermit, id: NamespaceId) ->
     match server.read_newest(&server.group(server.partition_of(id))?, read).await? {
         (head, true) if head.owner == owner => Ok(head),
         _ => Err(outside()),
+    }
+}
+
+/// Only a bucket that an import has made, so that no other can be opened by its settings.
+async fn covered_bucket(server: &Metaserver, permit: &ImportPermit, id: NamespaceId) -> Result<Head> {
+    let head = covered(server, permit, id).await?;
+    let read = move |state: &raft::State| namespace::has_setting(state, id, IMPORTED_FROM);
+    match server.read_newest(&server.group(server.partition_of(id))?, read).await? {
+        true => Ok(head),
+        false => Err(Error::denied("no import has made this bucket")),
     }
 }
 

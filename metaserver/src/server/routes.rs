@@ -9,8 +9,8 @@ use proto::replication::PinLocal;
 use super::assembly::Services;
 use super::usage::list_manifests;
 use super::verify::list_stored;
+use super::{acme, forwards, imports, key_aliases, remount, roster, rules, scopes};
 use super::{directory, drives, erasure, handouts, holder, holds, marks, tenure};
-use super::{forwards, imports, remount, roster, rules, scopes};
 
 /// All methods that a metaserver serves.
 pub(super) fn routes() -> Routes<Services> {
@@ -211,6 +211,12 @@ fn people_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.people.shares.explain_access(caller, request).boxed())
         .on(|s, caller, request| s.people.shares.list_reach(caller, request).boxed())
         .on(|s, caller, request| s.people.shares.set_quota(caller, request).boxed())
+        .on(|s, caller, request| acme::fetch(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| acme::change(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| key_aliases::set(s, caller, request).boxed())
+        .on(|s, caller, request| key_aliases::fetch(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| imports::inspect(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| imports::translate(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| imports::begin(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| imports::list(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| imports::import(s, caller, request).boxed())

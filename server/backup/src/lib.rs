@@ -26,5 +26,5 @@ pub use locations::{Contents, Pruning, find, make_room, open_location, remove_ol
 pub use make::{make, make_on_leaders};
 pub use part::write_part;
 pub use record::{BackupRecord, CopiedPartition, creation_time};
-pub use s3::{BucketReader, ObjectPart};
+pub use s3::{BucketReader, ObjectListed, ObjectName, ObjectPart, VersionCursor, VersionPage};
 pub use verify::{Rows, read_map, read_root, verify};

@@ -1,6 +1,7 @@
 //! Stores objects in any S3-compatible service, including another CloudSync cluster.
 
 mod answers;
+mod listing;
 mod reader;
 mod requests;
 mod versions;
@@ -18,7 +19,8 @@ use rusty_s3::Method;
 use tokio::sync::OnceCell;
 use types::{Error, ErrorKind, Millis, Result};
 
-pub use self::reader::{BucketReader, ObjectPart};
+pub use self::listing::{ObjectListed, VersionCursor, VersionPage};
+pub use self::reader::{BucketReader, ObjectName, ObjectPart};
 use self::requests::{BucketClient, BucketRequest};
 use self::versions::BucketLock;
 use crate::limits::{BACKUP_FILE_SIZE_MAX, OBJECTS_IN_FLIGHT};

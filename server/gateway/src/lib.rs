@@ -19,8 +19,8 @@ use front::Front;
 use net::{HttpCertificate, HttpServer};
 #[cfg(fuzzing)]
 pub use s3::fuzz;
-pub use s3::narrowing;
 pub use s3::policy::find_policy_flaw;
+pub use s3::{foreign, narrowing};
 use types::Result;
 
 /// Serves HTTP requests until dropped or stopped.

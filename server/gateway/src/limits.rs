@@ -40,3 +40,5 @@ pub const REQUEST_SKEW_MAX: Duration = Duration::from_secs(15 * 60);
 pub const OBJECT_TAG_COUNT_MAX: usize = 10;
 /// Maximum number of tags per bucket, as in S3.
 pub const BUCKET_TAG_COUNT_MAX: usize = 50;
+/// Unknown access key ids that a gateway asks the root about at once.
+pub const ALIAS_LOOKUP_COUNT_MAX: usize = 4;

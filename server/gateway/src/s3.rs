@@ -17,6 +17,7 @@ mod conflict;
 mod convert;
 mod copy;
 mod cors;
+mod credentials;
 mod documents;
 mod encryption;
 mod error;
@@ -24,6 +25,7 @@ mod error_body;
 mod events;
 mod facts;
 mod fixed;
+pub mod foreign;
 #[cfg(fuzzing)]
 pub mod fuzz;
 mod gate;
@@ -42,6 +44,7 @@ mod open;
 mod operations;
 pub mod policy;
 mod post;
+mod prefix;
 mod read_conditions;
 mod remove;
 mod rename;
@@ -55,6 +58,7 @@ mod subject;
 mod tags;
 mod unset;
 mod upload;
+mod version_names;
 mod webhook;
 mod website;
 
@@ -68,12 +72,9 @@ use http::request::Parts;
 use http::{HeaderValue, Method, Request, Response};
 use http_body_util::{BodyExt, Empty};
 use net::{HttpBody, HttpPeer};
-use proto::accounts::{AccessKey, secret_text};
-use proto::seal::ClusterSecret;
-use s3s::auth::{S3Auth, SecretKey};
 use s3s::config::{S3Config, StaticConfigProvider};
 use s3s::service::{S3Service, S3ServiceBuilder};
-use s3s::{Body, S3Error, S3Result, s3_error};
+use s3s::{Body, S3Error, S3Result};
 use types::Result;
 use types::limits::GATEWAY_STOP_TIMEOUT;
 
@@ -96,26 +97,16 @@ pub struct S3Frontend {
     logging: JoinHandle<()>,
 }
 
-/// Supplies access key secrets to the library.
-struct Secrets(ClusterSecret);
-
-#[async_trait]
-impl S3Auth for Secrets {
-    async fn get_secret_key(&self, access_key: &str) -> S3Result<SecretKey> {
-        let key = AccessKey::parse(access_key).map_err(|_| s3_error!(InvalidAccessKeyId))?;
-        Ok(SecretKey::from(secret_text(&self.0.key_secret(key.salt))))
-    }
-}
-
 impl S3Frontend {
     pub fn new(config: Config) -> Result<Self> {
-        let (secret, domain) = (config.secret.clone(), config.domain.clone());
+        let domain = config.domain.clone();
         let sessions = Arc::new(SessionCache::new(config));
+        let credentials = credentials::Credentials::new(sessions.clone());
         let webhook = webhook::Webhook::start(sessions.config().webhook.clone());
         let period = sessions.config().log_period;
         let (rules, logs) = Default::default();
         let limiter = front::ConcurrencyLimiter::new(sessions.config().counters.clone());
-        let app = AppState { sessions, rules, webhook, limiter, logs };
+        let app = AppState { sessions, credentials, rules, webhook, limiter, logs };
         let mut limits = S3Config::default();
         limits.xml_max_body_size = XML_SIZE_MAX;
         // The library would buffer a form in memory, so `post.rs` streams forms instead.
@@ -123,7 +114,7 @@ impl S3Frontend {
         limits.presigned_url_max_skew_time_secs = REQUEST_SKEW_MAX.as_secs() as u32;
         let limits = Arc::new(StaticConfigProvider::new(Arc::new(limits)));
         let configure = |builder: &mut S3ServiceBuilder| {
-            builder.set_auth(Secrets(secret.clone()));
+            builder.set_auth(app.credentials.clone());
             builder.set_config(limits.clone());
             if let Some(domain) = domain.clone() {
                 builder.set_host(guard::Domain(domain));
@@ -134,7 +125,7 @@ impl S3Frontend {
         builder.set_access(app.clone());
         builder.set_route(app.clone());
         let service = builder.build();
-        let verifier = signed::with_verification(service.clone(), configure);
+        let verifier = signed::with_verification(app.clone(), service.clone(), configure);
         let logging = env::task::spawn(log::run_delivery(app.clone(), period));
         Ok(Self { verifier, service, app, logging })
     }

@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 use std::path::{Component, Path as LocalPath, PathBuf};
 use std::sync::{Arc, Mutex};
 
-use backup::BucketReader;
+use backup::{BucketReader, ObjectName};
 use bytes::{Bytes, BytesMut};
 use env::task::blocking;
 use env::{Disk, Env, FileKind, OpenMode};
 use futures::stream::{self, BoxStream, StreamExt, TryStreamExt};
-use sha2::{Digest, Sha256};
+use md5::{Digest as _, Md5};
+use sha2::{Digest as _, Sha256};
 use tokio::sync::{Semaphore, SemaphorePermit};
 use types::{Error, Nanos, Result, printable};
 
@@ -34,8 +35,8 @@ impl Contents {
     }
 
     /// Waits until there is memory for reading a version.
-    pub async fn room_for(&self, version: &SourceVersion) -> SemaphorePermit<'_> {
-        let weight = version.size.clamp(CONTENT_WEIGHT_MIN, RANGE_SIZE) as u32;
+    pub async fn room_for(&self, size: u64) -> SemaphorePermit<'_> {
+        let weight = size.clamp(CONTENT_WEIGHT_MIN, RANGE_SIZE) as u32;
         self.room.acquire_many(weight).await.expect("the semaphore is never closed")
     }
 
@@ -48,7 +49,26 @@ impl Contents {
                 stream::iter(objects).flatten().boxed()
             }
         };
-        checked(pieces, version)
+        let name =
+            version.objects.iter().flatten().next().map(printable).or(version.path.as_ref().map(printable));
+        checked(
+            pieces,
+            version.size,
+            version.sha256.as_deref().map(|sum| (Hasher::Sha256(Sha256::new()), sum)),
+            name,
+        )
+    }
+
+    /// Reads a version of an object, given its size and its ETag.
+    pub fn read_version<'a>(
+        &self,
+        bucket: &Arc<BucketReader>,
+        name: ObjectName<'a>,
+        (size, etag): &'a (u64, String),
+        is_md5: bool,
+    ) -> Pieces<'a> {
+        let pieces = read_ranges(bucket.clone(), name, Some(etag.clone()));
+        checked(pieces, *size, is_md5.then(|| (Hasher::Md5(Md5::new()), etag.as_str())), None)
     }
 
     fn read_file(&self, path: &LocalPath, listed: Option<Nanos>) -> Pieces<'static> {
@@ -71,21 +91,16 @@ impl Contents {
     }
 
     fn read_object<'a>(&'a self, url: &'a str) -> Pieces<'a> {
-        let next = move |at: Option<(u64, Option<String>)>| async move {
-            let Some((offset, tag)) = at else { return Ok(None) };
+        let open = || {
             let parts = url.strip_prefix("s3://").and_then(|rest| rest.split_once('/'));
             let (bucket, key) = parts.ok_or_else(|| Error::invalid("write an object as s3://BUCKET/KEY"))?;
-            let part = self.bucket(bucket)?.read(key, offset..offset + RANGE_SIZE).await?;
-            if offset > 0 && (part.tag != tag || part.bytes.is_empty()) {
-                return Err(changed());
-            }
-            let end = offset + part.bytes.len() as u64;
-            Ok(Some((part.bytes, (end < part.size).then_some((end, part.tag)))))
+            Ok(read_ranges(self.bucket(bucket)?, (key, None), None))
         };
-        stream::try_unfold(Some((0, None)), next).map_err(move |e| e.context(printable(url))).boxed()
+        let opened: Result<Pieces<'a>> = open();
+        stream::iter([opened]).try_flatten().map_err(move |e| e.context(printable(url))).boxed()
     }
 
-    fn bucket(&self, name: &str) -> Result<Arc<BucketReader>> {
+    pub fn bucket(&self, name: &str) -> Result<Arc<BucketReader>> {
         let mut buckets = self.buckets.lock().expect("lock poisoned");
         if !buckets.contains_key(name) {
             buckets.insert(name.to_owned(), Arc::new(BucketReader::open(&self.env, name, &self.variables)?));
@@ -137,28 +152,74 @@ fn changed() -> Error {
     Error::conflict("it has changed while it was read: the next pass takes it")
 }
 
-fn checked<'a>(pieces: Pieces<'a>, version: &'a SourceVersion) -> Pieces<'a> {
-    let next = move |(mut pieces, size, mut hasher): (Pieces<'a>, u64, Option<Sha256>)| async move {
+/// Every range must have the ETag that is given, or else that of the first.
+fn read_ranges(bucket: Arc<BucketReader>, name: ObjectName<'_>, etag: Option<String>) -> Pieces<'_> {
+    let next = move |at: Option<(u64, Option<String>)>| {
+        let bucket = bucket.clone();
+        async move {
+            let Some((offset, etag)) = at else { return Ok(None) };
+            let part = bucket.read(name, offset..offset + RANGE_SIZE).await?;
+            let found = part.tag.map(|tag| tag.trim_matches('"').to_owned());
+            if (etag.is_some() && found != etag) || (offset > 0 && part.bytes.is_empty()) {
+                return Err(changed());
+            }
+            let end = offset + part.bytes.len() as u64;
+            Ok(Some((part.bytes, (end < part.size).then_some((end, found)))))
+        }
+    };
+    stream::try_unfold(Some((0, etag)), next).boxed()
+}
+
+enum Hasher {
+    Md5(Md5),
+    Sha256(Sha256),
+}
+
+impl Hasher {
+    fn update(&mut self, piece: &[u8]) {
+        match self {
+            Self::Md5(hasher) => hasher.update(piece),
+            Self::Sha256(hasher) => hasher.update(piece),
+        }
+    }
+
+    /// Its name, and the checksum in hexadecimal.
+    fn finish(self) -> (&'static str, String) {
+        match self {
+            Self::Md5(hasher) => ("MD5", types::hex(hasher.finalize())),
+            Self::Sha256(hasher) => ("SHA-256", types::hex(hasher.finalize())),
+        }
+    }
+}
+
+/// `sum` has the checksum that the source gives, and `place` says where the content is.
+fn checked<'a>(
+    pieces: Pieces<'a>,
+    whole: u64,
+    sum: Option<(Hasher, &'a str)>,
+    place: Option<String>,
+) -> Pieces<'a> {
+    type State<'a> = (Pieces<'a>, u64, Option<(Hasher, &'a str)>, Option<String>);
+    let next = move |(mut pieces, size, mut sum, place): State<'a>| async move {
         let piece = pieces.try_next().await?;
         let size = size + piece.as_ref().map_or(0, |piece| piece.len() as u64);
         let altered = |what: String| {
-            let names = version.objects.iter().flatten().next().map(printable);
             let error = Error::corrupt(format!("its content {what}: repair it, or leave this version out"));
-            Err(names.or(version.path.as_ref().map(printable)).iter().fold(error, Error::context))
+            place.iter().fold(error, Error::context)
         };
-        if size > version.size || (piece.is_none() && size < version.size) {
-            return altered(format!("does not have {} bytes", version.size));
+        if size > whole || (piece.is_none() && size < whole) {
+            return Err(altered(format!("does not have {whole} bytes")));
         }
         if let Some(piece) = piece {
-            hasher.iter_mut().for_each(|hasher| hasher.update(&piece));
-            return Ok(Some((piece, (pieces, size, hasher))));
+            sum.iter_mut().for_each(|(hasher, _)| hasher.update(&piece));
+            return Ok(Some((piece, (pieces, size, sum, place))));
         }
-        match hasher.map(|hasher| types::hex(hasher.finalize())).zip(version.sha256.as_ref()) {
-            Some((found, said)) if !found.eq_ignore_ascii_case(said) => {
-                altered("has another SHA-256".to_owned())
+        match sum.map(|(hasher, said)| (hasher.finish(), said)) {
+            Some(((name, found), said)) if !found.eq_ignore_ascii_case(said) => {
+                Err(altered(format!("has another {name}")))
             }
             _ => Ok(None),
         }
     };
-    stream::try_unfold((pieces, 0, version.sha256.as_ref().map(|_| Sha256::new())), next).boxed()
+    stream::try_unfold((pieces, 0, sum, place), next).boxed()
 }

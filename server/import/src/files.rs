@@ -11,16 +11,16 @@ use futures::stream::{self, StreamExt, TryStreamExt};
 use proto::import::{ImportNote, ImportStep, NoteChange, Provenance};
 use proto::namespace::{Expect, Kind, NewContent, Op};
 use types::limits::INLINE_SIZE_MAX;
-use types::{ErrorKind, InodeId, NamespaceId, Path, Result};
+use types::{InodeId, NamespaceId, Path, Result};
 
 use crate::home::Home;
 use crate::keys::NoteKind;
 use crate::ledger::{Known, noted};
 use crate::limits::{FILES_IN_FLIGHT, LOOKUP_COUNT_MAX};
-use crate::pass::{ImportMode, Pass};
+use crate::pass::Pass;
 use crate::people::People;
 use crate::placing::{FolderState, Item, Parent, look_up};
-use crate::plan::pending;
+use crate::plan::{extended, pending};
 use crate::record::{Entry, File, Id, Record, SourceVersion};
 use crate::report::Count;
 use crate::survey::Listed;
@@ -118,9 +118,12 @@ impl Transfer<'_> {
                 return Ok(());
             }
         };
+        if pass.source.directory_name().is_none() && !self.item.home.own.has_history(note.history) {
+            pass.differs(subject, "it has a version here that the source no longer has");
+        }
         match (left, here.version == note.version) {
             ([], false) => pass.differs(subject, "it was changed here"),
-            ([], true) if pass.options.mode == ImportMode::Verify => {
+            ([], true) if pass.verifies() => {
                 return Box::pin(verify::file(self.item, self.people, &file.versions, &here)).await;
             }
             ([], true) => pass.report().add(Count::Unchanged, 1),
@@ -145,7 +148,7 @@ impl Transfer<'_> {
             let note = ImportNote { place, ..ImportNote::default() };
             let note =
                 match self.commit((parent.namespace, &path), (None, note), first, content.clone()).await {
-                    Err(e) if e.kind() == ErrorKind::Exists => {
+                    Err(e) if item.is_taken(&e, (parent.namespace, &path)).await => {
                         match self.adopt((parent.namespace, &path), note, first, &content).await? {
                             true => return Ok(()),
                             false => continue,
@@ -183,7 +186,8 @@ impl Transfer<'_> {
         let Some(entry) = self.item.entry_at(namespace, path).await?.filter(is_same) else {
             return Ok(false);
         };
-        let note = ImportNote { id: entry.inode.0, version: entry.version, ..with_version(note, version) };
+        let note =
+            ImportNote { id: entry.inode.0, version: entry.version, ..self.with_version(note, version) };
         home.take(ImportStep::Note(noted(*key, None, Some(note)))).await?;
         pass.report().add(Count::Unchanged, 1);
         Ok(true)
@@ -207,7 +211,7 @@ impl Transfer<'_> {
             return Ok(NewContent::Symlink { target });
         }
         let Item { pass, home, .. } = self.item;
-        let _room = pass.contents.room_for(version).await;
+        let _room = pass.contents.room_for(version.size).await;
         let stored = home.uploader()?.store_stream(version.size, pass.contents.read(version)).boxed().await;
         let (manifest, receipts) = stored.map_err(|e| verify::in_version(e, version))?;
         Ok(NewContent::File { manifest, receipts })
@@ -227,12 +231,18 @@ impl Transfer<'_> {
             _ => version.size.min(INLINE_SIZE_MAX as u64) as usize,
         };
         let op = Op::CommitVersion { path: path.clone(), expect, content, attributes: version.attributes() };
-        let (author, after) = (self.people.author(version.author.as_ref()), with_version(note, version));
-        let provenance = Some(Provenance { author, saved: version.time.0.min(pass.now()) });
+        let (author, after) = (self.people.author(version.author.as_ref()), self.with_version(note, version));
+        let provenance =
+            Some(Provenance { author, saved: version.time.0.min(pass.now()), version_name: None });
         let change = NoteChange { provenance, ..noted(*key, before, Some(after)) };
         let done = home.write(namespace, op, Some(change), size + path.to_string().len()).await?;
         self.count(version);
         Ok(ImportNote { id: done.inode.0, version: done.version.unwrap_or_default(), ..after })
+    }
+
+    fn with_version(&self, note: ImportNote, version: &SourceVersion) -> ImportNote {
+        let history = extended(self.item.key, note.history, version);
+        ImportNote { state: version.stamp(), saved: version.time.0, history, ..note }
     }
 
     fn count(&self, version: &SourceVersion) {
@@ -240,8 +250,4 @@ impl Transfer<'_> {
         report.add(Count::Versions, 1);
         report.add(Count::Bytes, version.size);
     }
-}
-
-fn with_version(note: ImportNote, version: &SourceVersion) -> ImportNote {
-    ImportNote { state: version.stamp(), saved: version.time.0, ..note }
 }

@@ -3,7 +3,7 @@
 use futures::future::try_join_all;
 use proto::import::{ImportNote, ImportedItem};
 use proto::namespace::{Attributes, Op};
-use types::{ErrorKind, Result};
+use types::Result;
 
 use crate::closing::close;
 use crate::home::Home;
@@ -97,7 +97,7 @@ async fn create(item: &Item<'_>, parent: &Parent, folder: &Folder) -> Result<()>
         let note = noted(item.key, None, Some(ImportNote { place, ..ImportNote::default() }));
         let op = Op::Mkdir { path: path.clone(), parents: joins, attributes };
         let made = match item.home.write(parent.namespace, op, Some(note), path.to_string().len()).await {
-            Err(e) if e.kind() == ErrorKind::Exists => continue,
+            Err(e) if item.is_taken(&e, (parent.namespace, &path)).await => continue,
             made => made?,
         };
         pass.report().add(Count::Folders, u64::from(made.seq.0 > 0));

@@ -1,10 +1,10 @@
-//! One account's files during a pass.
+//! One account's files, or one of its buckets, during a pass.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use client::{BatchLimits, Batcher, Namespace, Uploader};
-use proto::import::{ImportKey, ImportStep, NoteChange, NoteSelection, Whereabouts};
+use proto::import::{ImportKey, ImportNote, ImportStep, NoteChange, NoteSelection, Whereabouts};
 use proto::namespace::{DirRef, Done, Mode, Op, WriteNamespace};
 use types::limits::BATCH_OP_COUNT_MAX;
 use types::{Error, Login, NamespaceId, Path, RequestId, Result, printable};
@@ -41,7 +41,7 @@ impl Home {
         own: Belongings,
     ) -> Self {
         let open = |ledger: Arc<Ledger>| {
-            let namespace = Arc::new(Namespace::of(pass.cluster.clone(), ledger.info.home));
+            let namespace = Arc::new(Namespace::of(pass.cluster.clone(), ledger.namespace));
             (ledger, Uploader::new(pass.cluster.clone(), namespace, pass.blocks.clone(), Arc::default()))
         };
         let (folders, moving, writers) = Default::default();
@@ -51,6 +51,11 @@ impl Home {
     /// The account and its home, unless they have yet to be made.
     pub fn account(&self) -> Option<(&Login, NamespaceId)> {
         self.access.as_ref().map(|(ledger, _)| (&ledger.info.login, ledger.info.home))
+    }
+
+    /// The home or the bucket, unless it has yet to be made.
+    pub fn namespace(&self) -> Option<NamespaceId> {
+        self.access.as_ref().map(|(ledger, _)| ledger.namespace)
     }
 
     /// What a report calls an item that has no line in the source.
@@ -96,6 +101,15 @@ impl Home {
 
     pub async fn mark(&self, key: ImportKey, is_set: bool) -> Result<()> {
         self.access()?.0.mark(key, is_set).await
+    }
+
+    pub async fn rewrite(
+        &self,
+        key: ImportKey,
+        before: Option<ImportNote>,
+        after: Option<ImportNote>,
+    ) -> Result<()> {
+        self.access()?.0.rewrite(key, before, after).await
     }
 
     /// Applies an operation of about `size` bytes. Concurrent ones share a commit.

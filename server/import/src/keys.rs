@@ -13,6 +13,8 @@ pub enum NoteKind {
     Account = 6,
     Member = 7,
     Closed = 8,
+    Version = 9,
+    Setting = 10,
 }
 
 impl NoteKind {

@@ -12,7 +12,7 @@ use proto::import::{
 };
 use tokio::sync::Mutex;
 use types::limits::{BATCH_OP_COUNT_MAX, LABEL_SIZE_MAX};
-use types::{ErrorKind, Result};
+use types::{ErrorKind, NamespaceId, Result};
 
 use crate::keys::{Keys, NoteKind};
 use crate::limits::PERMIT_AGE_MAX;
@@ -24,6 +24,8 @@ pub type Notes = BTreeMap<ImportKey, ImportNote>;
 #[derive(Debug)]
 pub struct Ledger {
     pub info: AccountInfo,
+    /// Where the notes are: in the account's home, or in one of its buckets.
+    pub namespace: NamespaceId,
     pub cluster: Arc<Cluster>,
     keys: Keys,
     /// What the audit log calls it.
@@ -34,10 +36,16 @@ pub struct Ledger {
 
 impl Ledger {
     pub fn new(pass: &Pass, info: AccountInfo) -> Arc<Self> {
+        let home = info.home;
+        Self::of(pass, info, home)
+    }
+
+    pub fn of(pass: &Pass, info: AccountInfo, namespace: NamespaceId) -> Arc<Self> {
         let fits = |(at, c): &(usize, char)| at + c.len_utf8() <= LABEL_SIZE_MAX;
         let source = pass.name.char_indices().take_while(fits).map(|(_, c)| c).collect();
         Arc::new(Self {
             info,
+            namespace,
             cluster: pass.cluster.clone(),
             keys: pass.keys,
             source,
@@ -46,8 +54,8 @@ impl Ledger {
     }
 
     pub async fn list(&self, selection: NoteSelection) -> Result<Known> {
-        let request = ListImported(self.info.home, selection, Default::default());
-        match self.cluster.ask(self.info.home.slot(), &request).await {
+        let request = ListImported(self.namespace, selection, Default::default());
+        match self.cluster.ask(self.namespace.slot(), &request).await {
             // The home of an account that was deleted for good.
             Err(e) if e.kind() == ErrorKind::NotFound => Ok(Known::new()),
             items => Ok(items?.into_iter().map(|item| (item.key, item)).collect()),
@@ -68,16 +76,18 @@ impl Ledger {
     }
 
     pub async fn take(&self, step: ImportStep) -> Result<Imported> {
-        let (slot, mut held) = (self.info.home.slot(), self.permit.lock().await);
+        let (home, mut held) = (self.info.home, self.permit.lock().await);
         let permit = match &*held {
             Some((since, permit)) if since.elapsed() < PERMIT_AGE_MAX => permit.clone(),
             _ => {
-                let begin = BeginImport(self.info.login.clone(), self.source.clone(), Default::default());
-                held.insert((env::time::now(), self.cluster.ask(slot, &begin).await?)).1.clone()
+                let bucket = Some(self.namespace).filter(|it| *it != home);
+                let begin =
+                    BeginImport(self.info.login.clone(), self.source.clone(), bucket, Default::default());
+                held.insert((env::time::now(), self.cluster.ask(home.slot(), &begin).await?)).1.clone()
             }
         };
         drop(held);
-        self.cluster.ask_slowly(slot, &Import(permit, step, Default::default())).await
+        self.cluster.ask_slowly(self.namespace.slot(), &Import(permit, step, Default::default())).await
     }
 
     /// Makes or forgets a note that only says that something was brought.

@@ -1,8 +1,9 @@
-//! Brings accounts, files, their history and their shares from another system (I-IMPORT, decision 0084).
+//! Brings accounts, files, their history, their shares and buckets from another system (I-IMPORT, decision 0084).
 //!
 //! Owns: reading a source, and the passes that carry its changes without overwriting what was changed here.
 //! Knows nothing of: the command line, and who may do what, which the cluster decides.
 
+mod bucket;
 mod closing;
 mod content;
 mod directory;

@@ -14,6 +14,8 @@ pub const RANGE_SIZE: u64 = 8 * MIB as u64;
 pub const LOOKUP_COUNT_MAX: usize = BATCH_OP_COUNT_MAX / 2;
 /// Files in progress, so that small ones fill whole commits.
 pub const FILES_IN_FLIGHT: usize = 1024;
+/// Keys of a bucket in progress, each of which waits for the source.
+pub const OBJECTS_IN_FLIGHT: usize = 256;
 /// Memory for the content that is being read.
 pub const CONTENT_SIZE_MAX: usize = 64 * MIB;
 /// What a file counts towards that at least, which also limits the open files to 128.

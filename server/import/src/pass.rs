@@ -23,7 +23,7 @@ use crate::record::{Id, SourceAccount};
 use crate::report::{Count, FindingKind, ImportReport};
 use crate::source::Source;
 use crate::survey::{Belongings, Survey};
-use crate::{closing, files, folders, people, removals, shares};
+use crate::{bucket, closing, files, folders, people, removals, shares};
 
 /// What a pass does about a difference.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -114,6 +114,9 @@ impl Pass {
     }
 
     async fn run(&self, survey: Survey) -> Result<()> {
+        if let Some((name, prefix)) = self.source.bucket() {
+            return Box::pin(bucket::import(self, name, prefix)).await;
+        }
         let people = &people::import(self, &survey).await?;
         // Of the accounts that were deleted here, only the shares still follow the source.
         let (mut homes, mut deleted) = (BTreeMap::new(), BTreeMap::new());
@@ -193,6 +196,10 @@ impl Pass {
         self.options.mode == ImportMode::Apply
     }
 
+    pub fn verifies(&self) -> bool {
+        self.options.mode == ImportMode::Verify
+    }
+
     pub fn report(&self) -> MutexGuard<'_, ImportReport> {
         self.report.lock().expect("lock poisoned")
     }
@@ -203,7 +210,7 @@ impl Pass {
 
     /// Notes a difference, if this is a verification.
     pub fn differs(&self, subject: &str, text: &str) {
-        if self.options.mode == ImportMode::Verify {
+        if self.verifies() {
             self.note(FindingKind::Differs, subject, text);
         }
     }
@@ -216,8 +223,7 @@ impl Pass {
 
     /// Notes a change that gives way to one that was made here.
     pub fn keep(&self, subject: &str, text: &str) {
-        let kind =
-            if self.options.mode == ImportMode::Verify { FindingKind::Differs } else { FindingKind::Kept };
+        let kind = if self.verifies() { FindingKind::Differs } else { FindingKind::Kept };
         self.note(kind, subject, text);
     }
 

@@ -4,7 +4,7 @@ use proto::drive::Leaving;
 use proto::import::{
     ImportKey, ImportNote, ImportStamp, ImportStep, ImportedItem, NoteSelection, Whereabouts,
 };
-use proto::namespace::{Entry, Expect, Freshness, Op, Stat, View};
+use proto::namespace::{Entry, Expect, Freshness, Op, Stat, View, mounted};
 use types::{Error, ErrorKind, InodeId, Name, NamespaceId, Path, Result, numbered, printable};
 
 use crate::exposure::{clear, is_closed};
@@ -117,6 +117,13 @@ impl<'a> Item<'a> {
             Err(e) if e.kind() == ErrorKind::NotFound => Ok(None),
             found => Ok(Some(found?.entry)),
         }
+    }
+
+    /// Whether a change has failed because something else has that name. A shared folder has an error of its own.
+    pub async fn is_taken(&self, error: &Error, (namespace, path): (NamespaceId, &Path)) -> bool {
+        let is_shared = |entry: Option<Entry>| entry.is_some_and(|it| mounted(&it.target).is_some());
+        error.kind() == ErrorKind::Exists
+            || (!error.is_transient() && self.entry_at(namespace, path).await.is_ok_and(is_shared))
     }
 
     /// Carries a move of the source. Returns the note and the whereabouts after it, or `None` if the item lies where
@@ -238,7 +245,7 @@ impl<'a> Item<'a> {
                 .write(parent.namespace, op, Some(noted(self.key, Some(note), Some(after))), 0)
                 .await
             {
-                Err(e) if e.kind() == ErrorKind::Exists => continue,
+                Err(e) if self.is_taken(&e, (parent.namespace, &target)).await => continue,
                 moved => moved?,
             };
             self.pass.report().add(Count::Moved, 1);

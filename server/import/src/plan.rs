@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use proto::import::{ImportNote, ImportStamp, Whereabouts};
+use proto::import::{ImportKey, ImportNote, ImportStamp, Whereabouts};
 use proto::namespace::HIDDEN_DIR;
 use types::limits::NAME_SIZE_MAX;
 use types::{InodeId, Name};
@@ -45,6 +45,11 @@ pub fn pending<'a>(versions: &'a [SourceVersion], note: Option<&ImportNote>) -> 
     // The source has dropped or changed the version that came last.
     let newer = || versions.iter().position(|it| it.time.0 > note.saved).unwrap_or(versions.len() - 1);
     &versions[after_known.unwrap_or_else(newer)..]
+}
+
+/// The stamp of a file's history once it has another version. That of an empty one is the default.
+pub fn extended(key: ImportKey, history: ImportStamp, version: &SourceVersion) -> ImportStamp {
+    ImportStamp::of(&(key, history, version.stamp()))
 }
 
 /// The allowed name that is most like this one.

@@ -10,7 +10,7 @@ use crate::home::Home;
 use crate::keys::NoteKind;
 use crate::ledger::noted;
 use crate::limits::LOOKUP_COUNT_MAX;
-use crate::pass::{ImportMode, Pass};
+use crate::pass::Pass;
 use crate::plan::place_of;
 use crate::report::{Count, FindingKind};
 
@@ -78,7 +78,7 @@ async fn remove_one(pass: &Pass, home: &Home, item: ImportedItem) -> Result<()> 
     };
     let subject = &home.subject_of(&here.path);
     let is_changed = is_edited || place_of(&here) != item.note.place;
-    if pass.options.mode == ImportMode::Verify {
+    if pass.verifies() {
         pass.differs(subject, "the source no longer has it");
     } else if let Some(why) = obstacle(pass, home) {
         pass.note(FindingKind::Pending, subject, why);

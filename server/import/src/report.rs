@@ -27,6 +27,10 @@ pub enum Count {
     Moved,
     /// Those that went to the trash.
     Removed,
+    /// Versions of objects that were deleted.
+    Deleted,
+    /// Settings of a bucket, and tags and locks of its objects, that were changed.
+    Settings,
     /// New grants and links.
     Shared,
     /// Those that have ended.

@@ -5,7 +5,7 @@ mod wanted;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use proto::import::{ImportKey, ImportNote, ImportStep};
+use proto::import::{ImportKey, ImportNote, ImportStamp, ImportStep};
 use proto::links::{CreateLink, CreateLinkWith, LinkTarget, LinkTerms};
 use types::{Error, Result};
 
@@ -50,6 +50,11 @@ async fn grant_target(
         match &share.audience {
             Audience::Members(Some(who)) if members.contains(who) => {
                 pass.keep(subject, "they were given a role here, which stays");
+                // This note names no member, so it ends nothing. It keeps the grant from coming once that role is ended.
+                if let Some(shared) = here.as_ref().and_then(|here| here.shared).filter(|_| pass.applies()) {
+                    let note = ImportNote { id: shared.0, state: share.stamp(), ..ImportNote::default() };
+                    home.take(ImportStep::Note(noted(key, None, Some(note)))).await?;
+                }
             }
             _ if !pass.applies() => pass.count(Count::Shared, subject, "it is missing"),
             _ => {
@@ -80,7 +85,7 @@ async fn make(
     pass: &Pass,
     home: &Home,
     (key, share): (ImportKey, &Share),
-    Cleared { here, inode, .. }: Cleared,
+    Cleared { here, inode }: Cleared,
 ) -> Result<()> {
     let (recipient, password, download_limit) = match share.audience.clone() {
         Audience::Members(Some(who)) => {
@@ -99,9 +104,10 @@ async fn make(
     let (name, is_public) =
         (here.path.names().last().map(ToString::to_string).unwrap_or_default(), recipient.is_none());
     let valid_ms = share.expires.map(|expires| expires.since(pass.now()));
+    let (place, history) = (ImportStamp::of(&inode), ImportStamp::of(&recipient));
     let link = CreateLink { target, password, valid_ms, name, download_limit };
     let link = CreateLinkWith(link, LinkTerms { recipient, ..LinkTerms::default() });
-    let note = ImportNote { state: share.stamp(), ..ImportNote::default() };
+    let note = ImportNote { state: share.stamp(), place, history, ..ImportNote::default() };
     home.take(ImportStep::Link(Box::new(link), noted(key, None, Some(note)))).await?;
     if is_public {
         pass.note(

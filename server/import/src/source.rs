@@ -6,13 +6,13 @@ use std::sync::Arc;
 use env::task::blocking;
 use env::{Disk, Env, Metadata, OpenMode};
 use futures::stream::{self, BoxStream, StreamExt, TryStreamExt};
-use types::{Error, Path, Result, printable};
+use types::{Error, NamespaceName, Path, Result, printable};
 
 use crate::directory::DirectoryReader;
 use crate::export::ExportReader;
 use crate::record::Entry;
 
-/// A directory or an export.
+/// A directory, an export or a bucket.
 #[derive(Clone, Debug)]
 pub struct Source {
     disk: Arc<dyn Disk>,
@@ -27,6 +27,8 @@ enum Kind {
     Directory(Path),
     /// As it was when it was opened.
     Export(Arc<dyn env::File>, Metadata),
+    /// With the prefix of the keys that are wanted.
+    Bucket(NamespaceName, String),
 }
 
 enum Reader {
@@ -35,8 +37,18 @@ enum Reader {
 }
 
 impl Source {
-    /// Opens a directory, which goes into a folder of an account, or else an export.
+    /// Opens a directory, which goes into a folder of an account, a bucket, or else an export.
     pub async fn open(env: &Env, path: &LocalPath, into: Option<Path>) -> Result<Self> {
+        if let Some((scheme, rest)) = path.to_string_lossy().split_once("://") {
+            let (bucket, prefix) = rest.split_once('/').unwrap_or((rest, ""));
+            if scheme != "s3" || into.is_some() {
+                return Err(Error::invalid(
+                    "name a bucket as s3://BUCKET, without --into, and its service in AWS_ENDPOINT_URL",
+                ));
+            }
+            let kind = Kind::Bucket(NamespaceName::parse(bucket)?, prefix.to_owned());
+            return Ok(Self { disk: env.disk.clone(), base: PathBuf::new(), kind });
+        }
         let (disk, whole) = (env.disk.clone(), PathBuf::from_iter(std::path::absolute(path)?.components()));
         let open = move || {
             if disk.metadata(&whole.join(".")).is_ok_and(|found| found.is_dir()) {
@@ -69,6 +81,12 @@ impl Source {
         Some(format!("{} into {into}", printable(&self.base)))
     }
 
+    /// A bucket's name, and the prefix of the keys that are wanted.
+    pub(crate) fn bucket(&self) -> Option<(&NamespaceName, &str)> {
+        let Kind::Bucket(name, prefix) = &self.kind else { return None };
+        Some((name, prefix))
+    }
+
     /// All entries, from the start.
     pub(crate) fn entries(&self) -> BoxStream<'static, Result<Entry>> {
         let source = self.clone();
@@ -93,6 +111,7 @@ impl Source {
                 Reader::Directory(DirectoryReader::new(self.disk.clone(), self.base.clone(), into)?)
             }
             Kind::Export(file, _) => Reader::Export(ExportReader::new(file.clone())),
+            Kind::Bucket(..) => return Err(Error::internal("a bucket has no entries")),
         })
     }
 

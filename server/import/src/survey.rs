@@ -3,12 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::TryStreamExt;
-use proto::import::ImportKey;
+use proto::import::{ImportKey, ImportStamp};
 use proto::roster::folded;
 use types::limits::LABEL_SIZE_MAX;
 use types::{Error, Result, printable};
 
 use crate::keys::{Keys, NoteKind};
+use crate::plan::extended;
 use crate::record::{Entry, Folder, Group, Id, Link, Record, SourceAccount, SourceGrant};
 use crate::report::{FindingKind, ImportReport};
 use crate::source::Source;
@@ -40,6 +41,8 @@ pub struct Belongings {
     pub keys: Vec<ImportKey>,
     /// What each folder shows to its readers: its files, and those of its folders that are not closed.
     shown: BTreeMap<ImportKey, Vec<ImportKey>>,
+    /// The stamps of its files' histories, up to each of their versions, in order.
+    histories: Vec<ImportStamp>,
     pub file_count: u64,
     pub size: u64,
     /// The first entry that names the account.
@@ -50,6 +53,11 @@ impl Belongings {
     /// How often the source has an item.
     pub fn count_of(&self, key: ImportKey) -> usize {
         self.keys.partition_point(|it| *it <= key) - self.keys.partition_point(|it| *it < key)
+    }
+
+    /// Whether the source still has all the versions that a file has got here.
+    pub fn has_history(&self, history: ImportStamp) -> bool {
+        self.histories.binary_search(&history).is_ok()
     }
 
     /// All that the readers of a folder see below it.
@@ -76,6 +84,10 @@ impl Belongings {
 impl Survey {
     /// `Invalid` for a source that cannot be trusted as a whole.
     pub async fn of(source: &Source, users: &[String], report: &mut ImportReport) -> Result<Self> {
+        if let Some((bucket, _)) = source.bucket() {
+            let name = format!("s3://{bucket}");
+            return Ok(Self { keys: Keys::of_source(&name), name, ..Self::default() });
+        }
         let mut entries = source.entries();
         let mut survey = Self { chosen: users.iter().map(|user| folded(user)).collect(), ..Self::default() };
         let mut has_ended = false;
@@ -125,7 +137,12 @@ impl Survey {
                 twice(self.groups.insert(it.id.clone(), (subject.clone(), it)).map(|old| old.0), &subject)?;
             }
             Record::File(file) => self.with(&file.owner, subject, |own, _| {
-                own.add(keys, keys.key(NoteKind::File, &file.id), file.parent.as_ref());
+                let (key, mut history) = (keys.key(NoteKind::File, &file.id), ImportStamp::default());
+                own.add(keys, key, file.parent.as_ref());
+                for version in &file.versions {
+                    history = extended(key, history, version);
+                    own.histories.push(history);
+                }
                 own.file_count += 1;
                 own.size =
                     file.versions.iter().map(|version| version.size).fold(own.size, u64::saturating_add);
@@ -176,6 +193,8 @@ impl Survey {
         for own in owners.values_mut() {
             own.keys.sort_unstable();
             own.keys.shrink_to_fit();
+            own.histories.sort_unstable();
+            own.histories.shrink_to_fit();
             own.shown.values_mut().for_each(Vec::shrink_to_fit);
         }
         Ok(Self { owners, ..self })

@@ -8,6 +8,7 @@ use proto::namespace::{Freshness, ListVersions, View};
 use types::limits::HISTORY_PAGE_COUNT_MAX;
 use types::{ChunkId, Error, Result};
 
+use crate::content::Pieces;
 use crate::pass::Pass;
 use crate::people::People;
 use crate::placing::Item;
@@ -24,7 +25,7 @@ pub async fn file(
     // A directory's file may have come by other means, and it has no history to compare.
     let is_plain = pass.source.directory_name().is_some();
     for (age, version) in versions.iter().rev().enumerate() {
-        let root = root_of(pass, version).await.map_err(|e| in_version(e, version))?;
+        let root = root_of_version(pass, version).await.map_err(|e| in_version(e, version))?;
         let is_it = |it: &proto::namespace::Version| {
             let is_dated =
                 it.attributes.modified == version.attributes().modified && it.committed <= version.time.0;
@@ -62,13 +63,17 @@ async fn history(pass: &Pass, here: &Whereabouts) -> Result<Vec<proto::namespace
     }
 }
 
-async fn root_of(pass: &Pass, version: &SourceVersion) -> Result<ChunkId> {
+async fn root_of_version(pass: &Pass, version: &SourceVersion) -> Result<ChunkId> {
     if let Some(target) = &version.target {
         return Ok(chunk::chunk_id(target.as_bytes()));
     }
-    let _room = pass.contents.room_for(version).await;
-    let (mut pieces, mut chunks) = (pass.contents.read(version), Vec::new());
-    let mut splitter = Splitter::new(SplitRule::for_size(version.size));
+    let _room = pass.contents.room_for(version.size).await;
+    root_of(version.size, pass.contents.read(version)).await
+}
+
+/// What the cluster would know this content by.
+pub async fn root_of(size: u64, mut pieces: Pieces<'_>) -> Result<ChunkId> {
+    let (mut splitter, mut chunks) = (Splitter::new(SplitRule::for_size(size)), Vec::new());
     loop {
         let piece = pieces.try_next().await?;
         match &piece {

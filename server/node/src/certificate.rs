@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 
 use env::Env;
 use env::task::JoinHandle;
-use net::HttpCertificate;
+use net::{AcmeChallenges, HttpCertificate};
 use tracing::{info, warn};
 use types::{Error, Millis, Result};
 
@@ -18,8 +18,8 @@ pub struct Certificates(Arc<Mutex<BTreeMap<&'static str, HttpCertificate>>>);
 
 impl Certificates {
     /// Records a front end's certificate, if it has one.
-    pub(crate) fn add(&self, front_end: &'static str, certificate: Option<&Certificate>) {
-        let shown = certificate.map(|certificate| (front_end, certificate.shown.clone()));
+    pub(crate) fn add(&self, front_end: &'static str, certificate: Option<&HttpCertificate>) {
+        let shown = certificate.map(|certificate| (front_end, certificate.clone()));
         self.0.lock().expect("lock poisoned").extend(shown);
     }
 
@@ -63,6 +63,13 @@ impl Certificate {
         let text = files.read()?;
         let shown = HttpCertificate::new(env, &text.0, &text.1)?;
         Ok(Some(Self { shown, files, text }))
+    }
+
+    /// Lets its port prove names for another port's certificate.
+    pub(crate) fn answering(self, challenges: Arc<dyn AcmeChallenges>) -> Result<Self> {
+        let shown = HttpCertificate::awaited(&self.files.env, challenges);
+        shown.replace(&self.text.0, &self.text.1)?;
+        Ok(Self { shown, ..self })
     }
 
     /// The certificate for the HTTP server.

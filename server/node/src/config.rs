@@ -4,6 +4,7 @@
 //! consistent.
 //! Knows nothing of: how a node uses it.
 
+mod acme;
 mod authorities;
 mod embedded;
 mod keys;
@@ -27,6 +28,7 @@ use proto::map::Role;
 use types::limits::NODE_DISK_COUNT_MAX;
 use types::{Error, Result};
 
+use acme::ACME_KEYS;
 pub use embedded::UpFlags;
 pub use keys::role_name;
 use keys::{KEYS, Key, RawValue};
@@ -35,8 +37,8 @@ use mail::MAIL_KEYS;
 use s3::S3_KEYS;
 use search::SEARCH_KEYS;
 pub use settings::{
-    ClusterConfig, LdapConfig, MailConfig, NATIVE_PORT, NodeConfig, S3Config, SearchConfig, SignInConfig,
-    WebConfig,
+    AcmeConfig, ClusterConfig, LdapConfig, MailConfig, NATIVE_PORT, NodeConfig, S3Config, SearchConfig,
+    SignInConfig, WebConfig,
 };
 use sign_in::SIGN_IN_KEYS;
 use web::WEB_KEYS;
@@ -200,6 +202,7 @@ impl NodeConfig {
         self.ldap.check()?;
         self.s3.check()?;
         self.web.check()?;
+        self.check_acme()?;
         self.mail.check()?;
         self.check_announced()?;
         if let Some(admin) = self.admin.filter(|admin| admin.port() != 0)
@@ -214,7 +217,9 @@ impl NodeConfig {
 }
 
 fn keys() -> impl Iterator<Item = &'static Key> + Clone {
-    [KEYS, SIGN_IN_KEYS, LDAP_KEYS, S3_KEYS, WEB_KEYS, MAIL_KEYS, SEARCH_KEYS].into_iter().flatten()
+    [KEYS, SIGN_IN_KEYS, LDAP_KEYS, S3_KEYS, WEB_KEYS, ACME_KEYS, MAIL_KEYS, SEARCH_KEYS]
+        .into_iter()
+        .flatten()
 }
 
 /// Names of set variables that would override a key.

@@ -12,11 +12,11 @@ use serde::{Deserialize, Serialize};
 use types::{ClusterId, Error, NodeId, ReplicaId, Result};
 
 /// A data directory that this process has locked.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Home {
     env: Env,
     path: PathBuf,
-    /// Held for as long as this value lives.
+    /// Held for as long as this value or a clone lives.
     _lock: Arc<dyn File>,
 }
 

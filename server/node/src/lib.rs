@@ -7,6 +7,7 @@
 //! A node is prepared once, by [`init`] (the first of a cluster) or [`join`] (the others), and then started
 //! with [`Node::start`] as often as needed. [`prepare_embedded`] prepares a single-node cluster.
 
+mod acme;
 mod archives;
 mod backups;
 mod certificate;

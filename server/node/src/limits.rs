@@ -159,3 +159,24 @@ pub const LDAP_PROBLEM_COUNT_MAX: usize = 100;
 
 /// From 1601, where Active Directory starts to count its tenths of microseconds, to 1970.
 pub const WINDOWS_EPOCH_MS: u64 = 11_644_473_600_000;
+/// Host names of an ACME certificate. More than a cluster needs, and fewer than authorities take.
+pub const ACME_NAME_COUNT_MAX: usize = 20;
+/// How often a node looks at an order in progress.
+pub const ACME_CHECK_PERIOD_MIN: Duration = Duration::from_secs(1);
+/// How often it looks at a certificate that is not due, which a restore may have replaced.
+pub const ACME_CHECK_PERIOD_MAX: Duration = Duration::from_secs(3600);
+/// How long a node without a copy of the certificate asks for one before it opens its ports. An order waits as
+/// long after a start, since the authority may turn to another node that is starting too.
+pub const ACME_START_TIMEOUT: Duration = Duration::from_secs(5);
+/// The time between two lookups of challenges, which anybody can cause.
+pub const ACME_CHALLENGE_PAUSE: Duration = Duration::from_millis(200);
+/// How long an order stays with a node that gives no sign of life. It covers the few requests between two.
+pub const ACME_TURN_MS: u64 = 60_000;
+/// How often a node asks for the authority's verdict, and then for the certificate.
+pub const ACME_POLL_COUNT_MAX: u32 = 180;
+/// The pause after a failed order, which doubles. The longest is below Let's Encrypt's five failures an hour.
+pub const ACME_BACKOFF_MS: std::ops::RangeInclusive<u64> = 60_000..=900_000;
+/// The longest pause that an authority can ask for.
+pub const ACME_RETRY_AFTER_MAX_MS: u64 = 86_400_000;
+/// Characters that are kept of its reason.
+pub const ACME_PROBLEM_LENGTH_MAX: usize = 1000;

@@ -1,6 +1,7 @@
 //! A node's HTTP front ends: S3 and the web application.
 
 use std::net::SocketAddr;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use api::{S3Endpoint, WebListener};
@@ -10,14 +11,16 @@ use env::task::JoinHandle;
 use front::Assets;
 use futures::future::OptionFuture;
 use gateway::Gateway;
-use net::{Credentials, HttpCounters, LocalPort, RevocationCache};
+use net::{AcmeChallenges, Credentials, HttpCertificate, HttpCounters, LocalPort, RevocationCache};
 use proto::map::ClusterMap;
 use proto::seal::ClusterSecret;
 use tokio::sync::watch;
 use types::Result;
 
+use crate::acme::Acme;
 use crate::certificate::{Certificate, Certificates};
 use crate::config::NodeConfig;
+use crate::home::Home;
 use crate::outbound::outbound;
 
 /// The node resources that the front ends use.
@@ -39,6 +42,8 @@ pub struct View {
     pub s3: Arc<HttpCounters>,
     /// Web response counters.
     pub web: Arc<HttpCounters>,
+    /// The node's data directory.
+    pub home: Home,
     /// Where the front ends record their certificates.
     pub certificates: Certificates,
 }
@@ -48,6 +53,8 @@ pub struct View {
 pub struct Listeners {
     s3: Option<Gateway>,
     web: Option<WebListener>,
+    /// The certificate of the front ends that have no files for one, and the challenges that all answer.
+    ordered: Option<(HttpCertificate, Arc<dyn AcmeChallenges>)>,
     renewals: Vec<JoinHandle<()>>,
 }
 
@@ -61,7 +68,9 @@ impl Listeners {
         secret: ClusterSecret,
         view: View,
     ) -> Result<Self> {
-        let mut listeners = Self { s3: None, web: None, renewals: Vec::new() };
+        let acme = Acme::open(config, (&view.cluster, &view.home), &secret).await?;
+        let ordered = acme.as_ref().map(Acme::for_ports);
+        let mut listeners = Self { s3: None, web: None, ordered, renewals: Vec::new() };
         if let Some(listen) = config.web.listen {
             let own = net::Credentials::from_pem(credentials)?;
             listeners.open_web(env, config, listen, web_app, own.trust(), secret.clone(), &view).await?;
@@ -69,7 +78,26 @@ impl Listeners {
         if let Some(listen) = config.s3.listen {
             listeners.open_s3(env, config, listen, credentials, secret, view).await?;
         }
+        listeners.renewals.extend(acme.map(Acme::keep));
         Ok(listeners)
+    }
+
+    /// What a front end shows, given its files.
+    fn certificate(
+        &mut self,
+        env: &Env,
+        (front_end, all): (&'static str, &Certificates),
+        (chain, key): (Option<&PathBuf>, Option<&PathBuf>),
+    ) -> Result<Option<HttpCertificate>> {
+        let (ordered, challenges) = self.ordered.clone().unzip();
+        let read = match (Certificate::read(env, chain, key)?, challenges) {
+            (Some(read), Some(challenges)) => Some(read.answering(challenges)?),
+            (read, _) => read,
+        };
+        let shown = read.as_ref().map(Certificate::shown).cloned().or(ordered);
+        all.add(front_end, shown.as_ref());
+        self.renewals.extend(read.map(Certificate::keep));
+        Ok(shown)
     }
 
     async fn open_web(
@@ -88,7 +116,7 @@ impl Listeners {
             config.mail.open(env, &config.authorities(env)?)?.map(|mailer| mailer.of(cluster.clone()));
         let s3 = config.s3.listen.map(|listen| S3Endpoint {
             port: listen.port(),
-            is_encrypted: config.s3.certificate_file.is_some(),
+            is_encrypted: config.is_s3_encrypted(),
             domain: Some(config.s3.domain.clone()).filter(|domain| !domain.is_empty()),
             region: config.s3.region.clone(),
         });
@@ -117,18 +145,9 @@ impl Listeners {
             edges: view.edges.clone(),
             follower: view.follower.clone(),
         };
-        let certificate = Certificate::read(env, config.certificate_file.as_ref(), config.key_file.as_ref())?;
-        view.certificates.add("web", certificate.as_ref());
-        self.web = Some(
-            WebListener::start(
-                settings,
-                dav::EXTENSION,
-                listen,
-                certificate.as_ref().map(Certificate::shown),
-            )
-            .await?,
-        );
-        self.renewals.extend(certificate.map(Certificate::keep));
+        let files = (config.certificate_file.as_ref(), config.key_file.as_ref());
+        let certificate = self.certificate(env, ("web", &view.certificates), files)?;
+        self.web = Some(WebListener::start(settings, dav::EXTENSION, listen, certificate.as_ref()).await?);
         Ok(())
     }
 
@@ -161,10 +180,9 @@ impl Listeners {
             edges: view.edges,
             domain: some(&config.domain),
         };
-        let certificate = Certificate::read(env, config.certificate_file.as_ref(), config.key_file.as_ref())?;
-        view.certificates.add("s3", certificate.as_ref());
-        self.s3 = Some(Gateway::start(settings, listen, certificate.as_ref().map(Certificate::shown)).await?);
-        self.renewals.extend(certificate.map(Certificate::keep));
+        let files = (config.certificate_file.as_ref(), config.key_file.as_ref());
+        let certificate = self.certificate(env, ("s3", &view.certificates), files)?;
+        self.s3 = Some(Gateway::start(settings, listen, certificate.as_ref()).await?);
         Ok(())
     }
 

@@ -148,8 +148,9 @@ impl Node {
         node.start_services(start, &follower).await?;
         let (revocation_cache, ResponseCounters { s3, web }) =
             (node.service.revocation_cache.clone(), node.responses.clone());
-        let certificates = node.certificates.clone();
-        let view = View { cluster, local, edges, map, follower, revocation_cache, s3, web, certificates };
+        let (home, certificates) = (Home::clone(&node.home), node.certificates.clone());
+        let view =
+            View { cluster, local, edges, map, follower, revocation_cache, s3, web, home, certificates };
         node.listeners = platform.open_listeners(&config, &credentials, secret, view).await?;
         info!(node = %node.id, %native, "node is up");
         Ok(node)

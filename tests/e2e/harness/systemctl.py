@@ -1,6 +1,6 @@
 """Starts and stops an installed unit of `Type=notify` on a machine without systemd: `systemctl.py VERB… UNIT`.
 
-It applies the unit's command, user and group, but none of its restrictions.
+It applies the unit's command, user, group and capability, but none of its restrictions.
 """
 
 import os
@@ -17,15 +17,15 @@ NOTIFY_SOCKET = "/run/notify"
 def start(name: str) -> None:
     lines = Path(f"/usr/lib/systemd/system/{name}.service").read_text().splitlines()
     unit = dict(line.split("=", 1) for line in lines if "=" in line)
+    identity = ["--reuid", unit["User"], "--regid", unit["Group"], "--clear-groups"]
+    capability = unit["AmbientCapabilities"].removeprefix("CAP_").lower()
+    capabilities = [f"--{kind}-caps=+{capability}" for kind in ("inh", "ambient")]
     Path(NOTIFY_SOCKET).unlink(missing_ok=True)
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as notifications, Path(f"{name}.log").open("a") as log:
         notifications.bind(NOTIFY_SOCKET)
         Path(NOTIFY_SOCKET).chmod(0o777)
         service = subprocess.Popen(
-            unit["ExecStart"].split(),
-            user=unit["User"],
-            group=unit["Group"],
-            extra_groups=[],
+            ["setpriv", *identity, *capabilities, *unit["ExecStart"].split()],
             cwd="/",
             env={"NOTIFY_SOCKET": NOTIFY_SOCKET},
             stdin=subprocess.DEVNULL,

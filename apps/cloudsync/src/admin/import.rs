@@ -13,7 +13,7 @@ use serde_json::{Map, json};
 use types::{Error, counted, escape_control_chars};
 
 /// Each with its name in JSON, and its label.
-const COUNTS: [(Count, &str, &str); 13] = [
+const COUNTS: [(Count, &str, &str); 15] = [
     (Count::Accounts, "accounts", "accounts made or disabled"),
     (Count::Passwords, "passwords", "passwords set"),
     (Count::Groups, "groups", "groups made or changed"),
@@ -23,6 +23,8 @@ const COUNTS: [(Count, &str, &str); 13] = [
     (Count::Bytes, "bytes", "their size"),
     (Count::Moved, "moved", "moved or renamed"),
     (Count::Removed, "removed", "moved to the trash"),
+    (Count::Deleted, "deleted", "versions deleted"),
+    (Count::Settings, "settings", "settings, tags and locks changed"),
     (Count::Shared, "shared", "new grants and links"),
     (Count::Revoked, "ended", "ended grants and links"),
     (Count::Unchanged, "unchanged", "files without a new version"),
@@ -41,10 +43,8 @@ const KINDS: [(FindingKind, &str, &str); 5] = [
 /// Runs the command.
 pub async fn run(session: &Session, args: ImportArgs) -> exit::Result<Outcome> {
     let ImportArgs { source, users, into, people_only, dry_run, verify, yes } = args;
-    if source.to_string_lossy().contains("://") {
-        return Err(Failure::usage(Error::invalid(
-            "name a directory or an export: for the current objects of a bucket, mount or copy it with rclone first",
-        )));
+    if people_only && source.to_string_lossy().contains("://") {
+        return Err(Failure::usage(Error::invalid("a bucket has no people: leave out --people-only")));
     }
     let source = Source::open(&session.env, &source, into).await?;
     let mode = if verify {

@@ -4,7 +4,7 @@ use clap::{Args, Subcommand};
 use device::NamespaceRef;
 use types::{GroupName, Login, Principal};
 
-use super::people::{Quota, bytes, group, login, principal, quota};
+use super::people::{PasswordArgs, Quota, bytes, group, login, principal, quota};
 use super::values::namespace_ref;
 
 /// Commands of `admin team`.
@@ -59,8 +59,17 @@ pub enum AdminService {
         /// Descriptive name
         name: String,
         /// Create a token for the web API and WebDAV instead
-        #[arg(long)]
+        #[arg(long, conflicts_with_all = ["id", "prefix"])]
         token: bool,
+        /// The access key id that an application has already; its secret is asked for, like a password
+        #[arg(long)]
+        id: Option<String>,
+        /// Where that secret comes from.
+        #[command(flatten)]
+        password: PasswordArgs,
+        /// Limit the key to the objects that begin like this
+        #[arg(long, value_name = "BUCKET/PREFIX")]
+        prefix: Option<String>,
     },
     /// List a service account's keys and tokens; `device remove --user` revokes one
     Keys {

@@ -3,14 +3,16 @@
 use std::time::Duration;
 
 use device::Session;
-use proto::accounts::{CreateKey, DeviceKind, ExpireDevice, KeyCreated, secret_text};
+use proto::accounts::{CreateDevice, CreateKey, DeviceKind, ExpireDevice, KeyCreated, secret_text};
+use proto::imported_objects::{KeyAlias, SetKeyAlias};
 use proto::session_token::DeviceBounds;
 use serde_json::json;
-use types::{DeviceId, Error, Login};
+use types::{DeviceId, Error, ErrorKind, Login, NamespaceName};
 
+use super::ask::read_password;
 use super::devices::{devices, remove};
 use super::report;
-use crate::args::KeyCommand;
+use crate::args::{KeyCommand, PasswordArgs};
 use crate::exit;
 use crate::output::{Outcome, time};
 
@@ -48,10 +50,63 @@ pub async fn key(session: &Session, command: KeyCommand) -> exit::Result<Outcome
 
 /// Formats a key as the standard AWS shell variables.
 pub fn key_outcome(created: &KeyCreated) -> Outcome {
-    let (key, secret) = (created.key.to_string(), secret_text(&created.secret));
+    variables(&created.key.to_string(), &secret_text(&created.secret), created.key.device)
+}
+
+/// Creates a service account's key with a chosen id and secret, or a prefix. Its own secret is never shown, since that
+/// would have no prefix.
+pub async fn create_aliased(
+    session: &Session,
+    (login, name): (&Login, String),
+    chosen: Option<(String, PasswordArgs)>,
+    prefix: Option<String>,
+) -> exit::Result<Outcome> {
+    let (cluster, random, is_chosen) = (&session.cluster, &session.env.random, chosen.is_some());
+    let (id, secret) = match chosen {
+        Some((id, password)) => (id, read_password(password, "Secret access key: ")?),
+        None => (types::hex(random.bytes::<10>()).to_uppercase(), secret_text(&random.bytes())),
+    };
+    KeyAlias::check(&id, &secret)?;
+    let prefix = prefix.map(|text| bucket_and_prefix(&text)).transpose()?.unwrap_or_default();
+    let name =
+        if prefix.is_empty() { format!("{name} ({id})") } else { format!("{name} ({id}, only {prefix})") };
+    let new = CreateDevice { name, bounds: Default::default(), valid_ms: None };
+    let KeyCreated { key, secret: proof } = cluster.create_service_key(login, new, false).await?;
+    let alias =
+        KeyAlias { key, login: login.clone(), secret: secret.clone(), prefix, tail: Default::default() };
+    let former = cluster.ask_root(&SetKeyAlias(id.clone(), alias, proof)).await;
+    if former.is_err() {
+        cluster.remove_device(login, Some(key.device)).await?;
+    }
+    let too_old = || Error::invalid("this cluster takes no --id or --prefix: update all nodes");
+    let former = former.map_err(|e| if e.is_unknown_method() { too_old() } else { e })?;
+    let mut outcome = match is_chosen {
+        true => Outcome::ok(
+            format!("{id} is now key {} of {login}", key.device),
+            json!({ "access_key": id, "device": key.device.0 }),
+        ),
+        false => variables(&id, &secret, key.device),
+    };
+    if let Some((holder, device)) = former {
+        match cluster.remove_device(&holder, Some(device)).await {
+            Ok(_) => outcome.warnings.push(format!("key {device} of {holder} had this id, and has ended")),
+            Err(e) if e.kind() == ErrorKind::NotFound => {}
+            Err(e) => outcome.warnings.push(format!("key {device} of {holder} had this id: remove it ({e})")),
+        }
+    }
+    Ok(outcome)
+}
+
+fn bucket_and_prefix(text: &str) -> types::Result<String> {
+    let text = text.strip_prefix("s3://").unwrap_or(text);
+    let (bucket, prefix) = text.split_once('/').unwrap_or((text, ""));
+    Ok(format!("{}/{prefix}", NamespaceName::parse(bucket)?))
+}
+
+fn variables(key: &str, secret: &str, device: DeviceId) -> Outcome {
     Outcome::ok(
         format!("export AWS_ACCESS_KEY_ID={key}\nexport AWS_SECRET_ACCESS_KEY={secret}"),
-        json!({ "access_key": key, "secret_key": secret, "device": created.key.device.0 }),
+        json!({ "access_key": key, "secret_key": secret, "device": device.0 }),
     )
 }
 

@@ -52,7 +52,13 @@ pub async fn service(session: &Session, command: AdminService) -> exit::Result<O
         AdminService::Keys { login } => {
             devices::devices(session, &login, &[DeviceKind::Key, DeviceKind::Token]).await
         }
-        AdminService::Key { login, name, token } => {
+        AdminService::Key { id: None, password, .. } if password.password_stdin => {
+            Err(exit::Failure::usage(types::Error::invalid("a secret of your own needs --id")))
+        }
+        AdminService::Key { login, name, id, prefix, password, .. } if id.is_some() || prefix.is_some() => {
+            key::create_aliased(session, (&login, name), id.map(|id| (id, password)), prefix).await
+        }
+        AdminService::Key { login, name, token, .. } => {
             let new = CreateDevice { name, bounds: Default::default(), valid_ms: None };
             let made = session.cluster.create_service_key(&login, new, token).await?;
             Ok(match token {

@@ -9,6 +9,7 @@ pub mod file_details;
 pub mod files;
 mod golden;
 mod idle;
+pub mod imported;
 pub mod key;
 mod list;
 pub mod read;
@@ -17,8 +18,9 @@ pub mod row;
 #[cfg(test)]
 mod tests;
 
-pub use bucket::{bucket_of, change_bucket, create_bucket, fetch_bucket};
+pub use bucket::{bucket_of, change_bucket, create_bucket, fetch_bucket, has_setting};
 pub use expiry::{ExpiryAction, KeySweepState, fate, next_expiring};
 pub use idle::{IdleUpload, idle_uploads};
+pub use imported::{inspect_objects, translate_versions};
 pub use list::{list_checksums, list_objects, list_parts, list_uploads};
 pub use read::{open_object, upload_row};

@@ -411,6 +411,7 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Result<Vec
             canonical::<u64>
         }
         Some(Table::Imported) => canonical::<proto::import::ImportNote>,
+        Some(Table::VersionName) => canonical::<super::objects::imported::VersionNameRow>,
         Some(Table::Fence) => canonical::<GcEpoch>,
         _ => return Err(unknown_table(key)),
     };

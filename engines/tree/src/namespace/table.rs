@@ -250,6 +250,7 @@ tables! {
     Tenant = 0x1f:         Ignored,  InSlot,      Tenants,   Spared,  Free, Remains;
     Offer = b'\\':         Ignored,  InSlot,      Past,      Spared,  Free, Remains;
     Imported = 0x1e:       Ignored,  InSlot,      Past,      Spared,  Free, InSpace(0);
+    VersionName = 0x1d:    Ignored,  InSlot,      Past,      Spared,  Free, InSpace(0);
     Inbox = b' ':          Ignored,  InSlot,      Past,      Spared,  Free, WithLogin;
 }
 

@@ -9,6 +9,7 @@ mod deposit;
 mod earlier;
 mod files;
 mod guard;
+mod imported;
 mod nested;
 mod objects;
 mod place;
@@ -174,7 +175,17 @@ impl<'a, 'b> Tree<'a, 'b> {
     /// Like [`Tree::apply`], and changes a note of the owner's home with it.
     pub fn import(&mut self, op: Op, home: NamespaceId, note: &NoteChange) -> Result<Done, Failure> {
         imports::check(self.state, home, note)?;
-        self.provenance = note.provenance.clone().filter(|_| matches!(op, Op::CommitVersion { .. }));
+        let is_object = matches!(op, Op::Object(_));
+        self.provenance =
+            note.provenance.clone().filter(|_| is_object || matches!(op, Op::CommitVersion { .. }));
+        if is_object
+            && (self.bucket.is_none() || self.provenance.as_ref().is_none_or(|it| it.version_name.is_none()))
+        {
+            self.provenance = None;
+            return refuse(Error::invalid(
+                "an imported object needs a bucket of objects, and its version's id",
+            ));
+        }
         let done = self.apply(op);
         self.provenance = None;
         done.inspect(|done| imports::record(self.state, home, note, (done.inode.0, done.version)))

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use proto::acme::AcmeState;
 use proto::archive::ArchiveLedger;
 use proto::audit::AuditEvent;
 use proto::certificates::Grant;
@@ -70,6 +71,10 @@ pub const AUDIT_COUNT: &[u8] = b"co";
 pub const REHEARSAL: &[u8] = b"y";
 /// Key of the [`HistoriesRow`].
 pub const HISTORIES: &[u8] = b"z";
+/// Key of the [`AcmeRow`].
+pub const ACME: &[u8] = b"f";
+/// Key prefix of the aliases of access keys. Level 16.
+pub const ALIASES: &[u8] = b"j";
 /// Key prefix of tokens.
 pub const TOKENS: &[u8] = b"t";
 /// Key of the [`UnclaimedRow`].
@@ -87,6 +92,10 @@ pub struct UnclaimedRow {
 /// When each restored history began, oldest first. Level 16.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HistoriesRow(pub Vec<(u64, Millis)>);
+
+/// The states of ACME certificates, the last changed first. Level 16.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AcmeRow(pub Vec<AcmeState>);
 
 /// A certificate that was issued.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -129,7 +138,7 @@ pub struct TokenUse {
     pub certificate: Serial,
 }
 
-/// The cluster's [`super::Secrets`], encrypted with the unlock key.
+/// The cluster's [`super::Secrets`], encrypted with the unlock key, or an alias, encrypted with one of those.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SealedSecrets(pub Bytes);
 
@@ -169,6 +178,7 @@ rows! {
     "archive" = ArchiveLedger;
     "unclaimed ids" = UnclaimedRow;
     "histories" = HistoriesRow;
+    "ACME certificates" = AcmeRow;
 }
 
 /// What a key names, and where a restore onto surviving disks takes it from.
@@ -204,11 +214,13 @@ const KEYS: &[(&[u8], RootKey, Canonical)] = &[
     (PROTECTION, RootKey::Newest, canonical::<ProtectionSettings>),
     (REHEARSAL, RootKey::Newest, canonical::<u64>),
     (HISTORIES, RootKey::Newest, canonical::<HistoriesRow>),
+    (ACME, RootKey::Newest, canonical::<AcmeRow>),
     (ARCHIVE, RootKey::Newest, canonical::<ArchiveLedger>),
     (UNCLAIMED, RootKey::Site, canonical::<UnclaimedRow>),
     (HELD_PEOPLE, RootKey::Newest, canonical::<HeldPeople>),
     (AUDIT_QUEUE, RootKey::Prefix, canonical::<AuditEvent>),
     (REVOCATIONS, RootKey::Prefix, canonical::<RevocationRow>),
+    (ALIASES, RootKey::Prefix, canonical::<SealedSecrets>),
     (TOKENS, RootKey::Prefix, canonical::<TokenRow>),
     (CERTIFICATES, RootKey::Prefix, canonical::<CertificateRow>),
 ];
@@ -225,6 +237,11 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Result<Vec
         .find(|(known, kind, _)| key == *known || (*kind == RootKey::Prefix && key.starts_with(known)));
     let (.., canonical) = found.ok_or_else(|| unknown_table(key))?;
     canonical(value, level)
+}
+
+/// Key of an alias.
+pub fn alias_key(id: &str) -> Vec<u8> {
+    [ALIASES, id.as_bytes()].concat()
 }
 
 /// Key of a token.

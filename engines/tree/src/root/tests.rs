@@ -15,6 +15,7 @@ use types::{DiskId, DiskUuid, ErrorKind, PgId, Profile, Serial, StoreUuid};
 use super::*;
 use crate::Replica;
 
+mod acme;
 mod entry;
 mod growth;
 mod regions;

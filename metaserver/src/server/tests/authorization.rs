@@ -191,6 +191,8 @@ fn check_history_permissions(table: &str) {
         ChangeArchive 1......... Upkeep Harmless
         SetArchive ..A....... Entries("archive.") Harmless
         FetchRestores 12Aousrvt. Nothing Harmless
+        FetchAcme 12A....... Nothing Harmless
+        ChangeAcme 12........ Upkeep Harmless
         EndRehearsal ..A....... Entries("archive.") Harmless
         ChangeUnlockKey ..A....... Entries("keys.") Harmless
         CheckUnlockKey 1......... Nothing Harmless
@@ -213,8 +215,12 @@ fn check_history_permissions(table: &str) {
         ReleaseHidden ..A....... Entries("alarm. protection.") Skips
         DeliverAudit 1......... Relayed Harmless
         BeginImport ..A....... Entries("import.") Harmless
+        InspectObjects ..A....... Nothing Harmless
+        TranslateVersions 12........ Nothing Harmless
+        SetKeyAlias .......... Entries("device.") Harmless
+        FetchKeyAlias 12........ Nothing Harmless
         ListImported ..A....... Nothing Harmless
-        Import .......... Authored("access. account. link.") Harmless
+        Import .......... Authored("access. account. bucket. link. object.") Refused
     "#]]
     .assert_eq(table);
 }

@@ -12,15 +12,17 @@ use proto::command::{LEVEL_GROWTH, LEVEL_KEEP, RootCommand};
 use proto::comments::{ChangeComment, CommentBody, CommentChange};
 use proto::drive::WriteTogether;
 use proto::files::FindFile;
+use proto::import::{BeginImport, Import, ImportKey, ImportStep, NoteChange, Provenance};
+use proto::imported_objects::IMPORTED_FROM;
 use proto::keys::{DestroyKeys, RotateKeys};
 use proto::map::{PartitionKind, ROOT};
 use proto::namespace::{Expect, Mode, Op, WriteNamespace};
-use proto::objects::{Condition, Content, Details, ObjectOp};
+use proto::objects::{BucketChange, Condition, Content, Details, ObjectOp};
 use proto::protection::{ErasePerson, SetLegalHold};
 use proto::retention::Purge;
 use proto::{Call, Method};
 use tree::namespace;
-use types::{ErrorKind, NamespaceName, ObjectKey, TenantId};
+use types::{ErrorKind, Millis, NamespaceName, ObjectKey, TenantId};
 
 use super::super::duty;
 use super::authorization::guest;
@@ -89,22 +91,36 @@ async fn check_refusal<Q: Call<Answer: std::fmt::Debug>>(
 async fn each_method_that_destroys_is_refused_under_a_hold() {
     let cluster = with_ann_held().await;
     let (world, ann, admin, tenant) = (&cluster.0, caller(&ann()), caller(&admin()), TenantId::FIRST);
-    let create = CreateBucket { name: NamespaceName::parse("later").unwrap(), changes: Vec::new() };
+    let changes = vec![BucketChange::Set(IMPORTED_FROM.to_owned(), Some(Bytes::new()))];
+    let create = CreateBucket { name: NamespaceName::parse("later").unwrap(), changes };
     let namespace = cluster.ask_any(&ann, &create).await.unwrap().namespace;
-    let put = || {
+    let put_as = |key| {
         let content = Content {
             manifest: chunk::manifest::Manifest::inline(Bytes::from_static(b"x")),
             receipts: Vec::new(),
         };
         let op = ObjectOp::Put {
-            key: ObjectKey::parse("k").unwrap(),
+            key: ObjectKey::parse(key).unwrap(),
             condition: Condition::default(),
             content,
             about: Details::default(),
         };
         WriteNamespace { namespace, ..world.batch(Mode::Atomic, vec![Op::Object(Box::new(op))]) }
     };
+    let put = || put_as("k");
     cluster.ask_any(&ann, &put()).await.unwrap().results.remove(0).unwrap();
+    let begin = BeginImport(login("ann"), "old".into(), Some(namespace), Default::default());
+    let permit = cluster.ask_any(&admin, &begin).await.unwrap();
+    let import = || {
+        let provenance = Some(Provenance {
+            author: "user/ann".into(),
+            saved: Millis(0),
+            version_name: Some("null".into()),
+        });
+        let note = NoteChange { key: ImportKey([1; 20]), before: None, after: None, provenance };
+        Import(permit.clone(), ImportStep::Write(put_as("imported"), vec![Some(note)]), Default::default())
+    };
+    cluster.ask_any(&admin, &import()).await.unwrap().remove(0).unwrap();
     let inode = world.write(vec![save("/f", Expect::Any, "1")]).await.results.remove(0).unwrap().inode;
     let comment = |change| ChangeComment { file: FindFile { inode, hint: ANN_HOME }, id: 1, change };
     let body = CommentBody { text: "words".into(), passage: None, mentions: Vec::new() };
@@ -114,6 +130,7 @@ async fn each_method_that_destroys_is_refused_under_a_hold() {
     let (held, before) = ("legal hold", cluster.events().await);
     let tried = BTreeSet::from([
         check_refusal(&cluster, &ann, put(), held).await,
+        check_refusal(&cluster, &admin, import(), held).await,
         check_refusal(&cluster, &ann, WriteTogether { writes: vec![put()] }, held).await,
         check_refusal(&cluster, &ann, DeleteNamespace { namespace, force: true }, held).await,
         check_refusal(&cluster, &ann, Purge { namespace: ANN_HOME, items: Vec::new() }, held).await,

@@ -157,6 +157,8 @@ fn check_history_responses(table: &str) {
         ChangeArchive Invalid
         SetArchive Denied
         FetchRestores StaleEpoch
+        FetchAcme StaleEpoch
+        ChangeAcme Invalid
         EndRehearsal Denied
         ChangeUnlockKey Denied
         CheckUnlockKey NotFound
@@ -179,6 +181,10 @@ fn check_history_responses(table: &str) {
         ReleaseHidden Denied
         DeliverAudit Invalid
         BeginImport Denied
+        InspectObjects Denied
+        TranslateVersions StaleEpoch
+        SetKeyAlias Denied
+        FetchKeyAlias StaleEpoch
         ListImported Denied
         Import Denied
     "#]]

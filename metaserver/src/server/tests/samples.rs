@@ -398,6 +398,8 @@ fn history_requests() -> Vec<Request> {
         of(archive::ArchiveChange::Refilled),
         of(archive::SetArchive::default()),
         of(archive::FetchRestores::default()),
+        of(proto::acme::FetchAcme::default()),
+        of(proto::acme::ChangeAcme(Box::new(proto::acme::AcmeState { version: 1, ..Default::default() }))),
         of(archive::EndRehearsal::default()),
         of(proto::keys::ChangeUnlockKey::default()),
         of(proto::keys::CheckUnlockKey::default()),
@@ -437,7 +439,39 @@ fn hold_requests() -> Vec<Request> {
 
 fn import_requests() -> Vec<Request> {
     vec![
-        of(proto::import::BeginImport(Login::parse("ann").unwrap(), "old".into(), Default::default())),
+        of(proto::import::BeginImport(Login::parse("ann").unwrap(), "old".into(), None, Default::default())),
+        of(proto::imported_objects::InspectObjects(
+            proto::buckets::ListObjects {
+                view: proto::namespace::View {
+                    namespace: ANN_HOME,
+                    freshness: proto::namespace::Freshness::Linearizable,
+                },
+                prefix: String::new(),
+                delimiter: String::new(),
+                after: None,
+                versions: true,
+                limit: 1,
+            },
+            Default::default(),
+        )),
+        of(proto::imported_objects::TranslateVersions {
+            namespace: ANN_HOME,
+            names: Vec::new(),
+            ids: Vec::new(),
+            tail: Default::default(),
+        }),
+        of(proto::imported_objects::SetKeyAlias(
+            "application".into(),
+            proto::imported_objects::KeyAlias {
+                key: proto::accounts::AccessKey { device: types::DeviceId(1), salt: 1 },
+                login: Login::parse("ann").unwrap(),
+                secret: "its own secret".into(),
+                prefix: String::new(),
+                tail: Default::default(),
+            },
+            [0; 32],
+        )),
+        of(proto::imported_objects::FetchKeyAlias("application".into(), Default::default())),
         of(proto::import::ListImported(
             ANN_HOME,
             proto::import::NoteSelection::Keys(Vec::new()),

@@ -55,7 +55,9 @@ impl StoreRefusal {
             said = format!("set AWS_REGION to the bucket's region, {} ({said})", printable(region));
         }
         let kind = match status {
-            404 if !text.contains("NoSuchBucket") => ErrorKind::NotFound,
+            404 if !text.split(|c: char| !c.is_alphabetic()).any(|word| word == "NoSuchBucket") => {
+                ErrorKind::NotFound
+            }
             401 | 403 => ErrorKind::Denied,
             412 => ErrorKind::Exists,
             400 if matches!(code.as_str(), "RequestTimeout" | "IncompleteBody" | "BadDigest") => {

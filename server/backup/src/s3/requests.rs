@@ -114,6 +114,10 @@ impl BucketClient {
         })
     }
 
+    pub fn url(&self) -> String {
+        self.bucket.base_url().to_string()
+    }
+
     pub fn key(&self, name: &str) -> String {
         format!("{}{name}", self.prefix)
     }

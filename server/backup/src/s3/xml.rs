@@ -35,7 +35,13 @@ impl Elements {
         self.0.iter().filter(|child| child.0 == name).filter_map(|child| Self::parse(&child.1)).collect()
     }
 
-    /// The first of them.
+    /// The children with any of these names, each with its name; `None` for one that is malformed.
+    pub fn in_order<'a>(&'a self, names: &'a [&str]) -> impl Iterator<Item = (&'a str, Option<Self>)> {
+        let named = self.0.iter().filter(|child| names.contains(&child.0.as_str()));
+        named.map(|(name, markup)| (name.as_str(), Self::parse(markup)))
+    }
+
+    /// The first child with a name.
     pub fn child(&self, name: &str) -> Option<Self> {
         self.all(name).into_iter().next()
     }

@@ -9,9 +9,9 @@ use s3s::path::S3Path;
 use super::app_state::AppState;
 use super::error::to_s3_error;
 use super::gate::{AccessRequest, RequestAuth, query};
-use super::operations;
 use super::request_context::RequestContext;
 use super::signer::Signer;
+use super::{operations, prefix};
 
 #[async_trait]
 impl S3Access for AppState {
@@ -22,14 +22,20 @@ impl S3Access for AppState {
             None => None,
         };
         let who = caller.as_ref().and_then(|caller| caller.login.as_ref());
-        RequestContext::of(context.extensions_mut()).admit_caller(&self.limiter, who, signer)?;
+        RequestContext::of(context.extensions_mut()).admit_caller(&self.limiter, who, &signer)?;
         let from = context.extensions_mut().get::<HttpPeer>().copied();
-        let auth = RequestAuth::new(caller, signer, from);
         let (bucket, key) = match context.s3_path() {
             S3Path::Root => (None, None),
             S3Path::Bucket { bucket } => (Some(&**bucket), None),
             S3Path::Object { bucket, key } => (Some(&**bucket), Some(&**key)),
         };
+        if let Some(limit) = &signer.prefix {
+            match bucket.zip(key) {
+                Some((bucket, key)) => prefix::check_object(limit, bucket, key)?,
+                None => prefix::check_operation(limit, context.s3_op().name(), bucket, context.uri())?,
+            }
+        }
+        let auth = RequestAuth::new(caller, signer, from);
         let auth = match (bucket, operations::action(context.s3_op().name())) {
             (Some(bucket), Some(action)) => {
                 let (headers, uri) = (context.headers(), context.uri());

@@ -6,6 +6,7 @@ use front::ConcurrencyLimiter;
 use s3s::{S3Result, s3_error};
 use types::NamespaceName;
 
+use super::credentials::Credentials;
 use super::log::Logs;
 use super::rules::{Rules, RulesCache};
 use super::webhook::Webhook;
@@ -15,6 +16,7 @@ use crate::session_cache::SessionCache;
 #[derive(Clone, Debug)]
 pub struct AppState {
     pub sessions: Arc<SessionCache>,
+    pub credentials: Credentials,
     pub rules: Arc<RulesCache>,
     pub webhook: Webhook,
     pub limiter: ConcurrencyLimiter,

@@ -149,6 +149,9 @@ impl AppState {
 
     /// The session to use for an action. `AccessDenied` if the gateway can already tell that it is forbidden.
     pub async fn admit(&self, auth: &RequestAuth, access: &AccessRequest<'_>) -> S3Result<Arc<Session>> {
+        if let Some((limit, key)) = auth.signer.prefix.as_ref().zip(access.key) {
+            super::prefix::check_object(limit, access.bucket, key)?;
+        }
         let rules = self.rules.of(self.sessions.gateway(), &bucket_name(access.bucket)?).await?;
         check_owner(&rules, access)?;
         let who = auth.login();

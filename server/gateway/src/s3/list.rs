@@ -250,7 +250,8 @@ pub async fn versions(
     let version = input.version_id_marker.as_ref().filter(|text| !text.is_empty());
     let version = match version {
         Some(text) => {
-            Some(convert::id(text).ok_or_else(|| s3_error!(InvalidArgument, "no such version marker"))?)
+            let own = app.to_own_id((&input.bucket, after.map_or("", |key| key)), text).await?;
+            Some(convert::id(&own).ok_or_else(|| s3_error!(InvalidArgument, "no such version marker"))?)
         }
         None => None,
     };
@@ -278,6 +279,13 @@ pub async fn versions(
         last_modified: Some(convert::seconds(entry.modified)),
         owner: owner.clone(),
     };
+    let mut versions = Vec::from_iter(entries(&lines).filter(|(entry, _)| !entry.is_marker).map(version));
+    let mut markers = Vec::from_iter(entries(&lines).filter(|(entry, _)| entry.is_marker).map(marker));
+    let ids = versions
+        .iter_mut()
+        .map(|it| &mut it.version_id)
+        .chain(markers.iter_mut().map(|it| &mut it.version_id));
+    app.show_source_ids(&input.bucket, ids.flatten().collect()).await?;
     Ok(S3Response::new(ListObjectVersionsOutput {
         name: Some(input.bucket.clone()),
         prefix: Some(params.key_encoding.write_prefix(params.prefix)),
@@ -291,8 +299,8 @@ pub async fn versions(
         next_version_id_marker: next
             .and_then(|next| next.version)
             .map(|version| convert::version(version, false)),
-        versions: Some(entries(&lines).filter(|(entry, _)| !entry.is_marker).map(version).collect()),
-        delete_markers: Some(entries(&lines).filter(|(entry, _)| entry.is_marker).map(marker).collect()),
+        versions: Some(versions),
+        delete_markers: Some(markers),
         common_prefixes: params.prefixes(&lines),
         encoding_type: params.key_encoding.encoding(),
         ..ListObjectVersionsOutput::default()

@@ -38,17 +38,27 @@ const STORED_HEADERS: [&str; 7] = [
 #[derive(Clone, Debug, Default)]
 pub struct VerbatimHeaders(pub Fields);
 
-/// Extracts those headers. Invalid UTF-8 is decoded as Latin-1, as browsers send it.
+/// Invalid UTF-8 is decoded as Latin-1, as browsers send it.
+pub fn text_of(value: &HeaderValue) -> String {
+    match std::str::from_utf8(value.as_bytes()) {
+        Ok(text) => text.to_owned(),
+        Err(_) => value.as_bytes().iter().copied().map(char::from).collect(),
+    }
+}
+
+/// Whether an object keeps this header, and returns it.
+pub fn is_stored(name: &str) -> bool {
+    name.starts_with(USER_METADATA_PREFIX) || STORED_HEADERS.contains(&name)
+}
+
+/// Extracts the headers that are kept verbatim.
 pub fn take_verbatim(headers: &mut HeaderMap) -> VerbatimHeaders {
     let mut verbatim = Fields::new();
     for name in STORED_HEADERS {
         let Some(value) = headers.get(name).filter(|value| name == EXPIRES || value.to_str().is_err()) else {
             continue;
         };
-        let text = match std::str::from_utf8(value.as_bytes()) {
-            Ok(text) => text.to_owned(),
-            Err(_) => value.as_bytes().iter().copied().map(char::from).collect(),
-        };
+        let text = text_of(value);
         headers.remove(name);
         verbatim.extend((!text.is_empty()).then(|| (name.to_owned(), text)));
     }
@@ -173,10 +183,8 @@ pub fn metadata(fields: &Fields) -> Option<Metadata> {
 
 /// Headers returned verbatim, bypassing the library: non-ASCII values and possibly invalid dates.
 pub fn verbatim_headers(fields: &Fields) -> impl Iterator<Item = (HeaderName, HeaderValue)> {
-    let is_returned = |name: &str| name.starts_with(USER_METADATA_PREFIX) || STORED_HEADERS.contains(&name);
-    let verbatim = fields
-        .iter()
-        .filter(move |(name, value)| is_returned(name) && (*name == EXPIRES || !value.is_ascii()));
+    let verbatim =
+        fields.iter().filter(|(name, value)| is_stored(name) && (*name == EXPIRES || !value.is_ascii()));
     verbatim.filter_map(|(name, value)| {
         Some((HeaderName::try_from(name).ok()?, HeaderValue::from_bytes(value.as_bytes()).ok()?))
     })

@@ -11,7 +11,6 @@ use http::{HeaderMap, HeaderName, HeaderValue, Response, StatusCode, header};
 use http_body_util::{BodyExt, Full};
 use multer::{Constraints, Multipart, SizeLimit};
 use net::{HttpBody, HttpPeer};
-use proto::accounts::{AccessKey, secret_text};
 use ring::hmac;
 use s3s::dto::*;
 use s3s::xml::{Deserialize as _, Deserializer};
@@ -82,8 +81,8 @@ pub async fn object(
         (None, Some(_)) => return Err(s3_error!(InvalidArgument, "a signature requires a policy")),
         (None, None) => (0, u64::MAX),
     };
-    let auth = RequestAuth::new(caller, signer, Some(from));
-    RequestContext::of(&head.extensions).admit_caller(&app.limiter, auth.login(), signer)?;
+    let auth = RequestAuth::new(caller, signer.clone(), Some(from));
+    RequestContext::of(&head.extensions).admit_caller(&app.limiter, auth.login(), &signer)?;
     let (headers, key) = (headers(&submitted)?, submitted["key"].clone());
     let access_request = AccessRequest {
         action: "s3:PutObject",
@@ -155,13 +154,12 @@ async fn sign_in(
         || s3_error!(InvalidArgument, "a form with an access key requires a policy and a signature");
     let policy = field("policy").ok_or_else(missing)?;
     let signature = field("x-amz-signature").or(field("signature")).ok_or_else(missing)?;
-    let key = AccessKey::parse(id).map_err(|_| s3_error!(InvalidAccessKeyId))?;
-    let secret = secret_text(&app.sessions.config().secret.key_secret(key.salt));
+    let super::credentials::Credential { key, secret, prefix } = app.credentials.find(id).await?;
     if !is_signed(&secret, scope, policy, signature) {
         return Err(s3_error!(SignatureDoesNotMatch));
     }
     let caller = app.sessions.session(&key).await.map_err(to_s3_error)?;
-    Ok((Some(caller), Signer::from_form(key, scope.is_empty())))
+    Ok((Some(caller), Signer::from_form(key, scope.is_empty()).limited_to(prefix)))
 }
 
 /// Verifies a policy's signature: version 4 if there is a scope (`date/region/s3/aws4_request`), otherwise

@@ -109,7 +109,11 @@ pub async fn many(
         let tag = object.e_tag.as_ref().map(|tag| tag.value().to_owned());
         let condition = (tag, object.size, object.last_modified_time.as_ref());
         let wanted = async {
-            let version = object.version_id.as_ref();
+            let version = match &object.version_id {
+                Some(id) => Some(app.to_own_id((&input.bucket, &object.key), id).await?),
+                None => None,
+            };
+            let version = version.as_ref();
             let what = (&input.bucket[..], &object.key[..], version);
             let session = app.admit_also(&request, "s3:DeleteObject", what).await?;
             let bypass = app.bypass(&request, input.bypass_governance_retention, (&session, what)).await?;
@@ -143,7 +147,10 @@ pub async fn many(
                         if rules.logging.is_some() {
                             request_context.record_removed(&object.key);
                         }
-                        let (delete_marker, version_id, delete_marker_version_id) = outcome(done, *version);
+                        let (delete_marker, named, marker) = outcome(done, *version);
+                        // An imported version goes by its source's id, as it was asked for.
+                        let version_id = object.version_id.clone().or(named);
+                        let delete_marker_version_id = marker.map(|own| version_id.clone().unwrap_or(own));
                         let key = Some(object.key.clone());
                         deleted.push(DeletedObject {
                             delete_marker,

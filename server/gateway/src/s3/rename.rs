@@ -34,7 +34,7 @@ impl S3Route for AppState {
         let signer: Signer = extensions.get().cloned().unwrap_or_default();
         let key = signer.key.ok_or_else(|| s3_error!(AccessDenied))?;
         let caller = self.sessions.session(&key).await.map_err(to_s3_error)?;
-        RequestContext::of(extensions).admit_caller(&self.limiter, caller.login.as_ref(), signer)?;
+        RequestContext::of(extensions).admit_caller(&self.limiter, caller.login.as_ref(), &signer)?;
         let auth = RequestAuth::new(Some(caller), signer, extensions.get().copied());
         let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
         let located = guard::bucket_and_path(uri, headers, self.sessions.config().domain.as_deref());

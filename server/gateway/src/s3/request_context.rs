@@ -44,7 +44,7 @@ impl RequestContext {
         &self,
         limiter: &ConcurrencyLimiter,
         who: Option<&Login>,
-        signer: Signer,
+        signer: &Signer,
     ) -> S3Result<()> {
         let (holder, key) = match signer.is_presigned() {
             true => (LimitKey::AllVisitors, signer.key.map(LimitKey::Visitors)),

@@ -13,7 +13,7 @@ use s3s::dto::*;
 use s3s::{S3Result, s3_error};
 use tokio::sync::OnceCell;
 use types::limits::GATEWAY_CACHE_AGE_MAX;
-use types::{Login, NamespaceName};
+use types::{Login, NamespaceId, NamespaceName};
 
 use super::documents::{self, name};
 use super::error::to_s3_error;
@@ -26,6 +26,8 @@ use crate::session_cache::Session;
 pub struct Rules {
     /// The bucket's name.
     pub name: String,
+    /// The bucket's namespace.
+    pub id: NamespaceId,
     /// The owner; `None` if it is not a user.
     pub owner: Option<Login>,
     /// The raw settings.
@@ -74,6 +76,7 @@ impl Rules {
         let (name, logging) = (name.to_string(), logging.and_then(|status| status.logging_enabled));
         Ok(Self {
             name,
+            id: info.id,
             owner,
             objects,
             policy,

@@ -9,11 +9,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 use async_trait::async_trait;
 use http::request::Parts;
 use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode, Uri, header};
-use proto::accounts::AccessKey;
 use s3s::route::S3Route;
 use s3s::service::{S3Service, S3ServiceBuilder};
 use s3s::{Body, S3, S3Request, S3Response, S3Result, s3_error};
 
+use super::app_state::AppState;
 use super::body;
 use super::chunked::{self, Trailers};
 use super::error::FailedCondition;
@@ -33,7 +33,7 @@ struct DeferredBody(Arc<Mutex<Option<Body>>>);
 pub struct BucketPut;
 
 /// The inner service, which handles verified requests.
-struct InnerService(S3Service);
+struct InnerService(S3Service, AppState);
 
 /// Implements no operations, so the outer service can only verify.
 struct NoOperations;
@@ -41,10 +41,14 @@ struct NoOperations;
 impl S3 for NoOperations {}
 
 /// Wraps `service` with signature verification, set up by `configure`.
-pub fn with_verification(service: S3Service, configure: impl FnOnce(&mut S3ServiceBuilder)) -> S3Service {
+pub fn with_verification(
+    app: AppState,
+    service: S3Service,
+    configure: impl FnOnce(&mut S3ServiceBuilder),
+) -> S3Service {
     let mut builder = S3ServiceBuilder::new(NoOperations);
     configure(&mut builder);
-    builder.set_route(InnerService(service));
+    builder.set_route(InnerService(service, app));
     builder.build()
 }
 
@@ -80,10 +84,12 @@ impl S3Route for InnerService {
         let S3Request {
             input, method, uri, mut headers, mut extensions, credentials, trailing_headers, ..
         } = request;
-        let key = credentials.map(|credentials| AccessKey::parse(&credentials.access_key));
-        let key = key.transpose().map_err(|_| s3_error!(InvalidAccessKeyId))?;
+        let (key, prefix) = match &credentials {
+            Some(signer) => self.1.credentials.of_signer(signer).await.map(|it| (Some(it.key), it.prefix))?,
+            None => (None, None),
+        };
         let reads = [Method::GET, Method::HEAD].contains(&method);
-        let signer = Signer::new(key, &uri, &headers);
+        let signer = Signer::new(key, &uri, &headers).limited_to(prefix);
         let overrides =
             if reads { links::response_overrides(&uri, key.is_some())? } else { HeaderMap::new() };
         if links::version(&uri).is_some() {
@@ -118,7 +124,9 @@ impl S3Route for InnerService {
         let (mut head, ()) = Request::new(()).into_parts();
         (head.method, head.uri) = (method, links::rest(uri)?);
         (head.headers, head.extensions) = (headers, extensions);
+        let named = self.1.take_source_ids(&mut head).await?;
         let (mut head, body) = answer(&self.0, Request::from_parts(head, body)).await?.into_parts();
+        self.1.give_source_ids(named, &mut head.headers).await?;
         if head.status.is_success() {
             head.headers.extend(overrides);
         }

@@ -1,5 +1,7 @@
 //! A request's signer and signature details, for policy conditions.
 
+use std::sync::Arc;
+
 use http::{HeaderMap, Uri};
 use proto::accounts::AccessKey;
 use time::PrimitiveDateTime;
@@ -11,10 +13,12 @@ use super::links::{self, LinkVersion};
 const IN_HEADER: &str = "REST-HEADER";
 
 /// The signer of a request.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Signer {
     /// The access key; `None` if anonymous.
     pub key: Option<AccessKey>,
+    /// `BUCKET/PREFIX` of all that it may reach.
+    pub prefix: Option<Arc<str>>,
     /// The signature's version and location.
     scheme: Option<(&'static str, &'static str)>,
     /// The signing time, if given.
@@ -33,22 +37,27 @@ impl Signer {
             Some(LinkVersion::Four) => ("REST-QUERY-STRING", "AWS4-HMAC-SHA256"),
             None => (IN_HEADER, "AWS4-HMAC-SHA256"),
         };
-        Self { scheme: key.map(|_| scheme), at: date.and_then(|date| time(&date)), key }
+        Self { scheme: key.map(|_| scheme), at: date.and_then(|date| time(&date)), key, prefix: None }
     }
 
     /// Describes the signer of a POST form.
     pub fn from_form(key: AccessKey, is_v2: bool) -> Self {
         let version = if is_v2 { "AWS" } else { "AWS4-HMAC-SHA256" };
-        Self { scheme: Some(("POST", version)), at: None, key: Some(key) }
+        Self { scheme: Some(("POST", version)), at: None, key: Some(key), prefix: None }
+    }
+
+    /// With its credential's limit.
+    pub fn limited_to(self, prefix: Option<Arc<str>>) -> Self {
+        Self { prefix, ..self }
     }
 
     /// Whether the signature is in a URL or a form, which the key's holder hands to others.
-    pub fn is_presigned(self) -> bool {
+    pub fn is_presigned(&self) -> bool {
         self.scheme.is_some_and(|(place, _)| place != IN_HEADER)
     }
 
     /// The condition key values.
-    pub fn facts(self, now: Millis) -> impl Iterator<Item = (&'static str, String)> {
+    pub fn facts(&self, now: Millis) -> impl Iterator<Item = (&'static str, String)> + use<> {
         let (auth_type, version) = self.scheme.unzip();
         let age = self.at.filter(|_| self.key.is_some()).map(|at| now.since(at).to_string());
         let facts = [

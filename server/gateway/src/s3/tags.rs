@@ -33,7 +33,7 @@ pub fn parse(text: &str) -> S3Result<Vec<Tag>> {
     check(tags.collect(), OBJECT_TAG_COUNT_MAX)
 }
 
-fn check(tags: Vec<Tag>, count_max: usize) -> S3Result<Vec<Tag>> {
+pub fn check(tags: Vec<Tag>, count_max: usize) -> S3Result<Vec<Tag>> {
     if tags.len() > count_max {
         return Err(s3_error!(InvalidTag, "Object tags cannot be greater than {count_max}"));
     }

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use proto::import::{ImportKey, ImportNote, ImportStep, NoteSelection};
+use proto::import::{ImportKey, ImportNote, ImportStamp, ImportStep, NoteSelection};
+use proto::links::LinkScope;
 use proto::shares::{AccessGrant, AccessRole};
 use types::{DeviceId, ErrorKind, NamespaceId, Result, printable};
 
@@ -11,14 +12,14 @@ use crate::home::Home;
 use crate::keys::NoteKind;
 use crate::ledger::noted;
 use crate::limits::LOOKUP_COUNT_MAX;
-use crate::pass::{ImportMode, Pass};
+use crate::pass::Pass;
 use crate::people::People;
 use crate::report::Count;
 
 /// A failure stops the pass, or new content would reach somebody who has lost the right to it.
 pub async fn revoke(pass: &Pass, home: &Home, people: &People) -> Result<()> {
-    let (wanted, verifies) = (wanted::shares(pass, home, people).0, pass.options.mode == ImportMode::Verify);
-    revoke_links(pass, home, &wanted).await?;
+    let (wanted, verifies) = (wanted::shares(pass, home, people).0, pass.verifies());
+    revoke_links(pass, home, people, &wanted).await?;
     let (notes, mut due) = (home.notes(NoteKind::Grant, |_| true).await?, BTreeMap::<_, Vec<_>>::new());
     for (key, note) in &notes {
         if verifies || wanted.get(key).is_none_or(|share| share.stamp() != note.state) {
@@ -48,7 +49,7 @@ pub async fn revoke(pass: &Pass, home: &Home, people: &People) -> Result<()> {
             let ending = Ending { pass, home, shared, key, note };
             match (members.remove(&note.place.0), wanted.get(&key)) {
                 (Some(member), share) => ending.follow(name, member, share).await?,
-                (None, Some(share)) => pass.differs(&share.subject, "it was ended here"),
+                (None, Some(share)) => pass.differs(&share.subject, "it was ended or given here"),
                 (None, None) => forget(pass, home, key, note).await?,
             }
         }
@@ -125,7 +126,7 @@ async fn shared_folders(home: &Home) -> Result<BTreeMap<NamespaceId, (ImportKey,
 }
 
 /// A changed link comes back in its new form with the new grants.
-async fn revoke_links(pass: &Pass, home: &Home, wanted: &Shares) -> Result<()> {
+async fn revoke_links(pass: &Pass, home: &Home, people: &People, wanted: &Shares) -> Result<()> {
     let notes = home.notes(NoteKind::Link, |_| true).await?;
     let Some((login, _)) = home.account().filter(|_| !notes.is_empty()) else { return Ok(()) };
     let links = BTreeMap::from_iter(
@@ -133,8 +134,11 @@ async fn revoke_links(pass: &Pass, home: &Home, wanted: &Shares) -> Result<()> {
     );
     for (key, note) in notes {
         match (links.get(&DeviceId(note.id)), wanted.get(&key)) {
-            (None, Some(share)) => pass.differs(&share.subject, "it was ended here"),
-            (None, None) => forget(pass, home, key, note).await?,
+            (None, Some(share)) => pass.differs(&share.subject, "it was ended or changed here"),
+            (None, None) => {
+                revoke_successors(pass, home, people, note).await?;
+                forget(pass, home, key, note).await?;
+            }
             (Some(_), Some(share)) if note.state == share.stamp() => {}
             (Some(name), _) => {
                 if pass.applies() {
@@ -145,6 +149,23 @@ async fn revoke_links(pass: &Pass, home: &Home, wanted: &Shares) -> Result<()> {
                 pass.count(Count::Revoked, &subject, "the source has ended or changed it");
             }
         }
+    }
+    Ok(())
+}
+
+/// Another role for a shared file replaces its link. Like a folder's grant, that ends with the source's.
+async fn revoke_successors(pass: &Pass, home: &Home, people: &People, note: ImportNote) -> Result<()> {
+    let known = people.accounts.values().flatten().chain(people.deleted.values()).chain(&people.gone);
+    let mut logins = known.map(|it| &it.info.login).filter(|_| note.history != ImportStamp::of(&None::<()>));
+    let Some(recipient) = logins.find(|it| ImportStamp::of(&Some(it)) == note.history) else { return Ok(()) };
+    let links = pass.cluster.find_links(LinkScope::Recipient(recipient.clone())).await?;
+    for link in links.iter().filter(|link| ImportStamp::of(&link.info.inode) == note.place) {
+        if pass.applies() {
+            pass.cluster.remove_device(&link.by, Some(link.info.id)).await?;
+        }
+        let subject =
+            format!("{}: {}, {recipient}", printable(&home.listed.login), printable(&link.info.name));
+        pass.count(Count::Revoked, &subject, "the source has ended this grant");
     }
     Ok(())
 }

@@ -32,7 +32,7 @@ impl Authorities {
         Ok(Self(Some(format!("{}\n{text}", self.pem().unwrap_or_default()))))
     }
 
-    pub(super) fn pem(&self) -> Option<&str> {
+    pub(crate) fn pem(&self) -> Option<&str> {
         self.0.as_deref()
     }
 }

@@ -57,6 +57,8 @@ pub struct NodeConfig {
     pub s3: S3Config,
     /// Settings for the web application and its API.
     pub web: WebConfig,
+    /// Settings for the certificate of both.
+    pub acme: AcmeConfig,
     /// Settings for the outgoing mail server.
     pub mail: MailConfig,
     /// Settings for search and thumbnails.
@@ -122,6 +124,17 @@ pub struct SignInConfig {
     pub tenant: u32,
     /// File with the certificates of a private CA.
     pub ca_file: Option<PathBuf>,
+}
+
+/// Settings for a certificate by ACME. Without names, none is ordered.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AcmeConfig {
+    /// The host names, in order.
+    pub names: Vec<String>,
+    /// The URL of the authority's directory.
+    pub directory: String,
+    /// The contact address of the account there; may be empty.
+    pub email: String,
 }
 
 /// Settings for the S3 endpoint.
@@ -297,6 +310,7 @@ impl Default for NodeConfig {
             sign_in: SignInConfig::default(),
             s3: S3Config::default(),
             web: WebConfig::default(),
+            acme: AcmeConfig::default(),
             mail: MailConfig::default(),
             ldap: LdapConfig { period: LDAP_PERIOD_DEFAULT, ..LdapConfig::default() },
             search: SearchConfig::default(),

@@ -41,6 +41,7 @@ const ACTION_LABELS: Record<string, string> = {
   'comment.edit': t('Edited a comment'),
   'comment.remove': t('Removed a comment'),
   'device.add': t('Signed in'),
+  'device.alias': t('Gave a key an id of its own'),
   'device.expire': t('Set an expiry date for a key'),
   'device.remove': t('Signed out'),
   'directory.allow-removals': t('Allowed removals by a directory'),

@@ -156,6 +156,7 @@ export default {
   'Changed their password': 'Hat das eigene Passwort geändert',
   'Changed a storage limit': 'Hat eine Speichergrenze geändert',
   'Reset a password': 'Hat ein neues erstes Passwort erzeugt',
+  'Gave a key an id of its own': 'Hat einem Schlüssel eine eigene Kennung gegeben',
   'Changed a bucket': 'Hat einen Bucket geändert',
   'Created a bucket': 'Hat einen Bucket erstellt',
   'Issued a certificate': 'Hat ein Zertifikat ausgestellt',

@@ -41,6 +41,11 @@ pub fn fetch_bucket(state: &dyn Read, name: &NamespaceName) -> Result<BucketInfo
     })
 }
 
+/// Whether a bucket has a setting of this name.
+pub fn has_setting(state: &dyn Read, id: NamespaceId, name: &str) -> Result<bool> {
+    client_read(|| Ok(load::<SettingRow>(state, &key::of_setting(id, name))?.is_some()))
+}
+
 fn settings(state: &dyn Read, id: NamespaceId) -> Result<BTreeMap<String, Bytes>, Halt> {
     let (start, mut settings) = (key::of_setting(id, ""), BTreeMap::new());
     let range = (&start[..], &kv::prefix_end(&start)[..], Order::Forward);

@@ -35,6 +35,7 @@ fn rows() -> Vec<GoldenRow> {
     };
     let part = PartRow { etag: "e".into(), modified: Millis(300), fields: fields(), manifest: manifest() };
     let parts = Body::Parts { upload: VersionId(3), parts: vec![(1, 300), (9, 5)] };
+    let name = super::imported::VersionNameRow(VersionId(2), "n".into());
     vec![
         row("bucket", key::of_bucket(id), &BucketRow { versioning: Versioning::On, is_lockable: true }),
         row("setting", key::of_setting(id, "s"), &SettingRow(b"v".to_vec())),
@@ -45,6 +46,12 @@ fn rows() -> Vec<GoldenRow> {
         row("upload", key::of_upload(id, "k", VersionId(3)), &upload),
         row("part", key::of_part(id, VersionId(3), 9), &part),
         row("gone", key::of_gone(id, VersionId(3)), &Pointer),
+        row("name by id", super::imported::key_by_id(id, name.0), &name),
+        row(
+            "name by name",
+            super::imported::key_by_name(id, &types::ObjectKey::parse("k").unwrap(), "n"),
+            &name,
+        ),
     ]
 }
 
@@ -62,6 +69,8 @@ fn bucket_rows_are_frozen() {
         upload: 0102550000000000076b000000000000000003 = 010100ac0208757365722f616e6e000101610162ac020100ad02
         part: 010256000000000007000000000000000300000009 = 0101000165ac020101610162020100027879
         gone: 0102470000000000070000000000000003 = 010100
+        name by id: 01021d000000000007000000000000000002 = 01010002016e
+        name by name: 01021d00000000000701079296284b795cd547a8a863d883ebabca89e3bb = 01010002016e
     "#]],
     );
 }

@@ -2,6 +2,7 @@
 //! `MemKv`, and random commands compared with a brute-force model.
 
 mod files;
+mod imports;
 mod model;
 mod references;
 mod rewind;

@@ -22,7 +22,7 @@ fn command(bench: &mut Bench, op: Op, before: Option<ImportNote>) -> NamespaceCo
         mode: Mode::PerItem,
         ops: vec![op],
     };
-    let provenance = Some(Provenance { author: "user/bob".into(), saved: Millis(7) });
+    let provenance = Some(Provenance { author: "user/bob".into(), saved: Millis(7), version_name: None });
     let change = NoteChange { key: KEY, before, after: Some(before.unwrap_or_default()), provenance };
     NamespaceCommand::Import(
         NS,

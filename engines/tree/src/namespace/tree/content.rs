@@ -130,7 +130,7 @@ impl Tree<'_, '_> {
             flags: old.as_ref().map_or(new_flags, |row| row.flags),
         };
         let (author, saved) = match self.provenance.take() {
-            Some(Provenance { author, saved }) => (author, Some(saved)),
+            Some(Provenance { author, saved, .. }) => (author, Some(saved)),
             None => (self.author.to_owned(), None),
         };
         let version_row = VersionRow { base, author, committed: self.time, attributes, content, saved };

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use kv::Order;
 use proto::command::LEVEL_KEEP;
+use proto::import::Provenance;
 use proto::namespace::{Change, Done, ObjectAction, Record};
 use proto::objects::{ACL, Fields, WITHHELD};
 use proto::objects::{
@@ -19,6 +20,7 @@ use super::sums::ObjectTotals;
 use crate::failure::{Failure, Halt, refuse};
 use crate::limits::PART_CLEAR_COUNT;
 use crate::namespace::new::id_floor;
+use crate::namespace::objects::imported::{self, VersionNameRow};
 use crate::namespace::objects::key;
 use crate::namespace::objects::read::{body, find, newest};
 use crate::namespace::objects::row::{Body, BodyRow, BucketRow, ObjectRow};
@@ -33,6 +35,7 @@ type Found = (VersionId, ObjectRow);
 
 impl Tree<'_, '_> {
     pub(super) fn change_object(&mut self, bucket: BucketRow, op: ObjectOp) -> Result<Done, Failure> {
+        let bucket = self.admit_import(bucket, &op)?;
         match op {
             ObjectOp::Put { key, condition, content, about } => {
                 self.put_object(bucket, &key, &condition, content, about)
@@ -98,7 +101,8 @@ impl Tree<'_, '_> {
             modified: self.time,
             etag,
         };
-        let body = BodyRow { author: self.author.to_owned(), fields, lock, content };
+        let author = self.provenance.as_ref().map_or(self.author, |it| &it.author).to_owned();
+        let body = BodyRow { author, fields, lock, content };
         Ok(self.add_version(key, row, Some(&body), ObjectAction::Stored)?)
     }
 
@@ -119,11 +123,16 @@ impl Tree<'_, '_> {
     fn add_version(
         &mut self,
         key: &ObjectKey,
-        row: ObjectRow,
+        mut row: ObjectRow,
         body: Option<&BodyRow>,
         action: ObjectAction,
     ) -> Result<Done, Halt> {
-        Ok(self.put_version(key, (self.next_object_id()?, row), body, action))
+        let version = self.next_object_id()?;
+        if let Some(Provenance { saved, version_name: Some(name), .. }) = self.provenance.take() {
+            row.modified = saved;
+            imported::record(self.state, self.namespace, key, &VersionNameRow(version, name));
+        }
+        Ok(self.put_version(key, (version, row), body, action))
     }
 
     fn put_version(
