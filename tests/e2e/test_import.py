@@ -6,7 +6,7 @@ import os
 import random
 import signal
 from concurrent.futures import ThreadPoolExecutor
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 
 import pytest
 from cryptography.hazmat.primitives.kdf.argon2 import Argon2id
@@ -466,6 +466,25 @@ def test_the_trash_and_dropped_versions_get_no_new_readers(old):
     ann("--namespace", f"id:{trashed}", "trash", "empty", "--yes")
     old.run(code=1)
     assert sorted(reach(bob)) == ["grown", "trashed"]
+
+
+@pytest.mark.slow
+def test_a_renewed_grant_and_a_replaced_version_count_as_new(old):
+    for name in ("renewed", "redacted"):
+        old.folder(name)
+        old.file(f"in {name}", name, "secret")
+    old.run()
+    ann, bob = old.sign_in("ann"), old.sign_in("bob")
+    soon = datetime.now(UTC) + timedelta(seconds=10)
+    old.grant("g1", "viewer", folder="renewed", account="bob", expires=soon.isoformat())
+    assert old.run()["shared"] == 1
+    eventually(lambda: not seen_by(bob))
+    ann("put", "-", "/renewed/mine", stdin="ours")
+    old.lines["g1"]["expires"] = None
+    old.file("in redacted", "redacted", "redact")
+    old.grant("g2", "viewer", folder="redacted", account="bob")
+    assert old.run(code=1)["failed"].count("it would open") == 2
+    assert seen_by(bob) == set()
 
 
 @pytest.mark.slow

@@ -214,6 +214,22 @@ def test_what_a_policy_denies_stays_denied_until_the_source_opens_all_that_is_he
 
 
 @pytest.mark.slow
+def test_a_policy_that_only_we_keep_open_gets_no_new_objects(move):
+    old, new, bucket = move.old, move.new, move.bucket()
+    old.put_bucket_policy(Bucket=bucket, Policy=public(bucket))
+    move.run(bucket)
+    new.put_bucket_policy(Bucket=bucket, Policy=public(bucket) + " ")
+    old.delete_bucket_policy(Bucket=bucket)
+    old.put_object(Bucket=bucket, Key="secret", Body=b"private")
+    assert (
+        "make it the same on both sides" in move.admin.attempt("admin", "import", f"s3://{bucket}", "--user=app").text
+    )
+    assert all_keys(new, bucket) == []
+    new.delete_bucket_policy(Bucket=bucket)
+    assert move.run(bucket)["versions"] == 1
+
+
+@pytest.mark.slow
 def test_a_retention_only_grows(move):
     now = datetime.now(UTC).replace(microsecond=0)
 

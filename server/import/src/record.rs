@@ -144,7 +144,8 @@ impl SourceVersion {
     /// Where its content is kept does not count, since a source may move that.
     pub fn stamp(&self) -> ImportStamp {
         let Attributes { modified, mode, .. } = self.attributes();
-        ImportStamp::of(&(self.number, self.size, modified, mode, &self.target))
+        let sum = self.sha256.as_deref().map(str::to_ascii_lowercase);
+        ImportStamp::of(&(self.number, self.size, modified, mode, &self.target, sum))
     }
 }
 

@@ -7,7 +7,7 @@ use proto::buckets::ObjectBucket;
 use proto::import::{ImportNote, ImportStamp, ImportStep, NoteSelection};
 use proto::objects::BucketChange;
 use types::limits::GATEWAY_CACHE_AGE_MAX;
-use types::{ErrorKind, Result};
+use types::{Error, ErrorKind, Result};
 
 use super::plan::{Step, follow};
 use super::state::BucketPass;
@@ -37,6 +37,12 @@ pub async fn carry_first(bucket: &BucketPass<'_>) -> Result<(Vec<Wanted>, bool)>
         let (step, _, ours) = compare(bucket, &wanted).await?;
         if setting == Setting::Block && (!is_known || matches!(step, Step::Spare | Step::Keep)) {
             bucket.note_difference();
+        }
+        if step == Step::Keep && setting != Setting::Lifecycle && setting.interim(&wanted.1, &ours).is_some()
+        {
+            let text = "it was changed both here and in the source, and would open new objects that the source does not: \
+                        make it the same on both sides";
+            return Err(Error::conflict(text).context(subject_of(bucket, setting.subresource())));
         }
         match setting.interim(&ours, &wanted.1).filter(|_| step == Step::Carry) {
             Some(interim) => {

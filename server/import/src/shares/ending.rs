@@ -77,6 +77,7 @@ impl Ending<'_> {
         let Self { pass, home, shared, key, note } = *self;
         let elsewhere = format!("{}: the folder id:{shared}", printable(&home.listed.login));
         let subject = &format!("{}, {}", name.unwrap_or(&elsewhere), grant.who);
+        let has_expired = grant.until.is_some_and(|until| until <= pass.now());
         let step = match wanted {
             Some(share) if share.stamp() == note.state => {
                 if grant.role != given {
@@ -89,7 +90,7 @@ impl Ending<'_> {
                 return Ok(());
             }
             // They see the folder already. For anybody else, the new role comes with the new grants.
-            Some(share) if given != AccessRole::Uploader && name.is_some() => {
+            Some(share) if given != AccessRole::Uploader && name.is_some() && !has_expired => {
                 pass.count(Count::Shared, subject, "the source has changed this grant");
                 let change = noted(key, Some(note), Some(share.grant_note(shared, &grant.who)));
                 ImportStep::Grant(shared, grant.who, Some((share.role, share.expires)), change)
