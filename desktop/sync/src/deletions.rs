@@ -34,10 +34,15 @@ impl Deletions {
         self.times = (self.times.0.or(Some(now)), now);
     }
 
+    /// When whatever is deleting counts as finished.
+    pub fn end(&self) -> Instant {
+        self.times.1 + DELETION_DELAY
+    }
+
     /// When the held deletions have waited long enough.
     pub fn due(&self) -> Instant {
         let (first, latest) = self.times;
-        (latest + DELETION_DELAY).min(first.unwrap_or(latest) + DELETION_DELAY_MAX)
+        self.end().min(first.unwrap_or(latest) + DELETION_DELAY_MAX)
     }
 
     /// Notes that no deletion is held any more.

@@ -20,6 +20,8 @@ pub struct GitSteps {
     head_removals: BTreeSet<ItemId>,
     /// The directories whose removal has passed the deletion guard, objects included.
     counted: BTreeSet<String>,
+    /// Those that have lost `HEAD` to a deletion that is still going on. Their steps wait for its end.
+    pub half_deleted: BTreeSet<String>,
     /// The directories whose refs were sent after their index.
     pub unindexed: BTreeSet<String>,
     /// Those whose index is being sent.
@@ -125,7 +127,8 @@ impl GitSteps {
     /// A removal also waits for the other direction, which may bring what needs it.
     fn has_earlier(&self, id: ItemId) -> bool {
         self.places.get(&id).is_some_and(|(dir, side, stage)| {
-            self.has_before(dir, *side, *stage)
+            self.half_deleted.contains(dir)
+                || self.has_before(dir, *side, *stage)
                 || *stage >= Stage::Removals && self.has_before(dir, side.other(), *stage)
         })
     }

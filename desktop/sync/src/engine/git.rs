@@ -276,6 +276,7 @@ impl Engine {
 
     /// Cancels the deletion of a whole repository on one side if there is work in it on the other.
     fn keep_repositories(&mut self) -> Result<bool> {
+        self.holds.git.half_deleted.clear();
         for (id, dir, side) in self.holds.git.head_removals() {
             let head =
                 self.store.find(id)?.filter(|head| head.base.is_some() && head.on(side.other()).is_none());
@@ -287,7 +288,12 @@ impl Engine {
                 Side::Local => run(git::has_own_work(&files, IndexBase::Head).map(Ok)),
                 Side::Remote => run(git::is_revived(&files)),
             };
-            if self.has_changes_in(top, side)? || is_wanted_here().unwrap_or(true) {
+            let stays = self.has_changes_in(top, side)? || is_wanted_here().unwrap_or(true);
+            if stays && side == Side::Remote && self.now < self.deletions.end() {
+                // What is left may be what the deletion has yet to reach, and it would take what came back.
+                self.schedule.postpone(id, self.deletions.end());
+                self.holds.git.half_deleted.insert(dir);
+            } else if stays {
                 Rewrite::ReviveTree(side).apply(&mut self.store, top)?;
                 self.schedule.wake(&self.store.take_changed());
                 return Ok(true);

@@ -128,6 +128,64 @@ fn a_branch_never_arrives_before_its_objects() {
 }
 
 #[test]
+fn a_repository_goes_however_long_its_deletion_takes_but_not_for_a_lost_head() {
+    for is_finished in [true, false] {
+        with_pair(Ext4, async |pair| {
+            [".git", ".git/objects", ".git/refs"].iter().for_each(|dir| pair.a.mkdir(dir));
+            let objects = Vec::from_iter((0..20).map(|number| format!(".git/objects/{number}")));
+            objects.iter().for_each(|object| pair.a.write(object, "1"));
+            pair.a.write(".git/config", "[core]");
+            pair.a.write(".git/HEAD", "ref: refs/heads/main\n");
+            settle().await;
+            let whole = pair.b.listing();
+            pair.a.remove(".git/HEAD");
+            for object in &objects {
+                sleep(Duration::from_millis(300)).await;
+                assert_eq!(pair.b.listing(), whole);
+                assert!(!pair.a.snapshot().contains_key(".git/HEAD"), "`rm -r` would fail");
+                pair.a.remove(object);
+            }
+            if is_finished {
+                pair.a.remove(".git");
+            }
+            pair.expect(if is_finished { "" } else { &whole }).await;
+        });
+    }
+}
+
+#[test]
+fn a_commit_elsewhere_at_any_moment_of_a_slow_deletion_leaves_the_repository_whole_or_gone() {
+    let others = ["objects/1", "config", "refs/main", "objects/2", "refs/tag", "objects/3"];
+    for (head_at, commit_at) in
+        (0..=others.len()).flat_map(|head| (0..=others.len()).map(move |at| (head, at)))
+    {
+        with_pair(Ext4, async |pair| {
+            let mut names = others.to_vec();
+            names.insert(head_at, "HEAD");
+            let paths = Vec::from_iter(names.iter().map(|name| format!(".git/{name}")));
+            [".git", ".git/objects", ".git/refs"].iter().for_each(|dir| pair.a.mkdir(dir));
+            paths.iter().for_each(|path| pair.a.write(path, "old"));
+            settle().await;
+            let mut whole = String::new();
+            for (at, path) in paths.iter().enumerate() {
+                pair.a.remove(path);
+                if at == commit_at {
+                    [".git/objects/new", ".git/refs/main"].iter().for_each(|path| pair.b.write(path, "new"));
+                    whole = pair.b.listing();
+                }
+                sleep(Duration::from_millis(600)).await;
+            }
+            settle().await;
+            let (found, case) = (pair.b.listing(), (head_at, commit_at));
+            assert_eq!(pair.a.listing(), found, "{case:?}");
+            // Only a device that has received the commit before `HEAD` went can delete that too.
+            let may_go = commit_at < head_at.min(names.iter().position(|name| *name == "refs/main").unwrap());
+            assert!(found == whole || may_go && !found.contains(":old"), "{case:?}: {found}");
+        });
+    }
+}
+
+#[test]
 fn a_new_time_travels_alone_and_a_private_directory_stays_private() {
     with_pair(Ext4, async |pair| {
         pair.a.mkdir("private");
