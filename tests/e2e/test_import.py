@@ -464,7 +464,7 @@ def test_the_trash_and_dropped_versions_get_no_new_readers(old):
     assert "in dropped: it has a version here" in old.run("--verify", code=3)["differs"]
     trashed = next(it["namespace"] for it in ann.json("shared") if it["name"] == "trashed")
     ann("--namespace", f"id:{trashed}", "trash", "empty", "--yes")
-    old.run(code=1)
+    assert "in dropped: it has a version here" in old.run(code=1)["adapted"]
     assert sorted(reach(bob)) == ["grown", "trashed"]
 
 

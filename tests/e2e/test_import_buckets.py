@@ -214,9 +214,11 @@ def test_what_a_policy_denies_stays_denied_until_the_source_opens_all_that_is_he
 
 
 @pytest.mark.slow
-def test_a_policy_that_only_we_keep_open_gets_no_new_objects(move):
+@pytest.mark.parametrize("has_source_changed", [True, False])
+def test_a_policy_that_only_we_keep_open_gets_no_new_objects(move, has_source_changed):
     old, new, bucket = move.old, move.new, move.bucket()
-    old.put_bucket_policy(Bucket=bucket, Policy=public(bucket))
+    if has_source_changed:
+        old.put_bucket_policy(Bucket=bucket, Policy=public(bucket))
     move.run(bucket)
     new.put_bucket_policy(Bucket=bucket, Policy=public(bucket) + " ")
     old.delete_bucket_policy(Bucket=bucket)
@@ -225,6 +227,7 @@ def test_a_policy_that_only_we_keep_open_gets_no_new_objects(move):
         "make it the same on both sides" in move.admin.attempt("admin", "import", f"s3://{bucket}", "--user=app").text
     )
     assert all_keys(new, bucket) == []
+    assert "?policy: it was changed" in move.run(bucket, "--verify", code=3)["differs"]
     new.delete_bucket_policy(Bucket=bucket)
     assert move.run(bucket)["versions"] == 1
 

@@ -22,7 +22,7 @@ use crate::people::People;
 use crate::placing::{FolderState, Item, Parent, look_up};
 use crate::plan::{extended, pending};
 use crate::record::{Entry, File, Id, Record, SourceVersion};
-use crate::report::Count;
+use crate::report::{Count, FindingKind};
 use crate::survey::Listed;
 use crate::verify;
 
@@ -119,7 +119,8 @@ impl Transfer<'_> {
             }
         };
         if pass.source.directory_name().is_none() && !self.item.home.own.has_history(note.history) {
-            pass.differs(subject, "it has a version here that the source no longer has");
+            let kind = if pass.verifies() { FindingKind::Differs } else { FindingKind::Adapted };
+            pass.note(kind, subject, "it has a version here that the source no longer has");
         }
         match (left, here.version == note.version) {
             ([], false) => pass.differs(subject, "it was changed here"),

@@ -38,9 +38,11 @@ pub async fn carry_first(bucket: &BucketPass<'_>) -> Result<(Vec<Wanted>, bool)>
         if setting == Setting::Block && (!is_known || matches!(step, Step::Spare | Step::Keep)) {
             bucket.note_difference();
         }
-        if step == Step::Keep && setting != Setting::Lifecycle && setting.interim(&wanted.1, &ours).is_some()
-        {
-            let text = "it was changed both here and in the source, and would open new objects that the source does not: \
+        // Where the source's document has no equivalent, one that was written here stands in for it.
+        let is_ours = step == Step::Keep || step == Step::Spare && is_known;
+        let opens_more = setting != Setting::Lifecycle && setting.interim(&wanted.1, &ours).is_some();
+        if is_ours && opens_more && !pass.verifies() {
+            let text = "it was changed here, and would open new objects that the source does not: \
                         make it the same on both sides";
             return Err(Error::conflict(text).context(subject_of(bucket, setting.subresource())));
         }
