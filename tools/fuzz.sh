@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Fuzzes the parsers of S3, WebDAV, live documents, files and what people type. Each target has a directory of seeds.
+# Fuzzes the parsers of S3, WebDAV, live documents, exports, files and what people type. Each target has seeds.
 #
 #   tools/fuzz.sh [CRATE]          SECONDS_EACH=600 for longer than a minute
 set -euo pipefail

@@ -37,7 +37,8 @@ impl ExportReader {
     }
 }
 
-fn entry((number, line): (u64, Result<String>)) -> Entry {
+/// What the line with this number says.
+pub fn entry((number, line): (u64, Result<String>)) -> Entry {
     let record = line.and_then(|line| serde_json::from_str(&line).map_err(unreadable));
     let subject = match &record {
         Ok(Record::File(file)) => format!("line {number}, {}", printable(&file.name)),

@@ -11,6 +11,8 @@ mod export;
 mod exposure;
 mod files;
 mod folders;
+#[cfg(any(test, fuzzing))]
+pub mod fuzz;
 mod groups;
 mod home;
 mod keys;
