@@ -18,6 +18,8 @@ if [ -z "${CLOUDSYNC_ADVERTISE:-}" ]; then
     export CLOUDSYNC_ADVERTISE="${found%% *}"
 fi
 
+[ "${1:-}" != doctor ] || exec cloudsync "$@" --config "$config"
+
 # As PID 1, a shell ignores signals unless it traps them.
 child=
 trap '[ -z "$child" ] || kill "$child" 2>/dev/null; exit 0' TERM INT

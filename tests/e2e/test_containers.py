@@ -30,6 +30,8 @@ def test_a_container_by_itself_has_a_first_account(sandbox, work):
     eventually(lambda: not (work / "alone/first-account-due").exists())
     [password] = re.findall(r"with the password (\S+)", process.output)
     expect(sign_in_as_administrator("127.0.0.1", "me", password).put("/note", b"kept" * 100_000), 200)
+    wildcard = container.with_env(CLOUDSYNC_NATIVE="0.0.0.0:7400", CLOUDSYNC_ADVERTISE="", ADVERTISE_NAME="127.0.0.1")
+    assert "0.0.0.0:7400 is in use, as expected" in wildcard.attempt("doctor").text
     assert process.stop() == 0
 
     process = container.with_env(FIRST_LOGIN="other").spawn()

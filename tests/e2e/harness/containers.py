@@ -17,7 +17,7 @@ def entry_point(sandbox: Sandbox, host: str, address: str) -> Program:
         shutil.copy(ROOT / "deploy/container/start.sh", programs / "start-container")
         shutil.copy(ROOT / "deploy/container/found.sh", programs / "found-cluster")
     ports = {"NATIVE": 7400, "CONTROL": 7401, "ADMIN": 7402, "S3__LISTEN": 7480, "WEB__LISTEN": 7490}
-    named = sandbox.program("unshare", "--uts", "sh", "-c", 'hostname "$0" && exec "$1"', host)
+    named = sandbox.program("unshare", "--uts", "sh", "-c", 'hostname "$0" && exec "$@"', host)
     return named.with_options(programs / "start-container").with_env(
         PATH=f"{programs}:{os.environ['PATH']}",
         CONFIG=write(sandbox.directory / "node.toml", "[search]\nenabled = false\n"),
