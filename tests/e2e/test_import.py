@@ -206,6 +206,19 @@ def test_the_organisations_rules_stop_a_link_and_a_hold_keeps_what_the_source_re
 
 
 @pytest.mark.slow
+def test_an_account_that_is_given_a_password_first_gets_its_links_and_shared_files(old):
+    del old.lines["ann"]["password_hash"]
+    old.file("own", None, "text")
+    old.grant("g", "viewer", file="own", account="bob")
+    old.add("link", "l", owner="ann", file="own", role="viewer")
+    assert "admin user reset" in old.run("--people-only")["adapted"]
+    password = old.admin.json("admin", "user", "reset", "ann")["password"]
+    old.run()
+    assert len(old.sign_in("ann", password).json("link", "list")) == 2
+    assert old.run("--verify")["unchanged"] == 1
+
+
+@pytest.mark.slow
 def test_a_rewind_counts_as_a_change_made_here(old):
     old.folder("a")
     old.file("doc", "a", "first")
