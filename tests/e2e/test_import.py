@@ -206,16 +206,25 @@ def test_the_organisations_rules_stop_a_link_and_a_hold_keeps_what_the_source_re
 
 
 @pytest.mark.slow
-def test_an_account_that_is_given_a_password_first_gets_its_links_and_shared_files(old):
+@pytest.mark.parametrize("first_pass", [["--people-only"], []], ids=["before the files", "after the files"])
+def test_a_reset_keeps_imported_links_and_shared_files_until_the_account_is_used(old, first_pass):
+    def reset():
+        return old.admin.json("admin", "user", "reset", "ann")["password"]
+
     del old.lines["ann"]["password_hash"]
     old.file("own", None, "text")
     old.grant("g", "viewer", file="own", account="bob")
     old.add("link", "l", owner="ann", file="own", role="viewer")
-    assert "admin user reset" in old.run("--people-only")["adapted"]
-    password = old.admin.json("admin", "user", "reset", "ann")["password"]
+    assert "admin user reset" in old.run(*first_pass)["adapted"]
+    reset()
+    password = reset()
     old.run()
-    assert len(old.sign_in("ann", password).json("link", "list")) == 2
+    ann = old.sign_in("ann", password)
+    assert len(ann.json("link", "list")) == 2
     assert old.run("--verify")["unchanged"] == 1
+    # An intruder who has signed out again still knows the addresses.
+    ann("logout")
+    assert old.sign_in("ann", reset()).json("link", "list") == []
 
 
 @pytest.mark.slow

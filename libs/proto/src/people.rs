@@ -217,7 +217,13 @@ impl PeopleChange {
             Self::Allot { .. } | Self::Provider(_) => LEVEL_PROVIDERS,
             Self::ChangePush(_) => LEVEL_PUSH,
             Self::ChangeHold(_) | Self::AddApp(..) | Self::NoteHandouts(_) | Self::Organise(_) => LEVEL_KEEP,
-            Self::EditAccount { edits, .. } if edits.contains(&AccountEdit::Promote) => LEVEL_KEEP,
+            Self::EditAccount { edits, .. }
+                if edits
+                    .iter()
+                    .any(|edit| matches!(edit, AccountEdit::Promote | AccountEdit::SignOutIfUsed)) =>
+            {
+                LEVEL_KEEP
+            }
             Self::SetLegalHold(_) | Self::ChangeAlarm { .. } | Self::Erase(..) | Self::NoteReads(..) => {
                 LEVEL_REWIND
             }
@@ -296,6 +302,9 @@ pub enum AccountEdit {
     Reclaim,
     /// Makes a guest a full member. Level 16.
     Promote,
+    /// Signs out all devices and ends the links, unless nobody has ever used the account: then its links were
+    /// imported, and no intruder can have made or read them. Level 16.
+    SignOutIfUsed,
 }
 
 /// Two-factor authentication state.

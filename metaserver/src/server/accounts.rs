@@ -258,11 +258,11 @@ impl Accounts {
                 let password = readable(&self.server.env.random.bytes());
                 let hash = self.passwords.hash(password.clone(), self.server.env.random.bytes()).await?;
                 let set = AccountEdit::SetPassword { hash, is_temporary: true };
-                let (edits, _) = require_admin(vec![
-                    set,
-                    AccountEdit::SetCodes(None),
-                    AccountEdit::SignOut { keep: None },
-                ])?;
+                let sign_out = match self.server.has_level(partition, LEVEL_KEEP)? {
+                    true => AccountEdit::SignOutIfUsed,
+                    false => AccountEdit::SignOut { keep: None },
+                };
+                let (edits, _) = require_admin(vec![set, AccountEdit::SetCodes(None), sign_out])?;
                 Ok((edits, vec![password]))
             }
             AccountChange::ChangePassword { old, new } => {

@@ -33,11 +33,13 @@ fn import_commands_are_frozen() {
                 tail: Default::default(),
             },
         ),
+        hex("sign out if used", &crate::people::AccountEdit::SignOutIfUsed),
     ];
     expect![[r#"
         import 0101100000000100011c010100030101
         note 0101100000000100011d01080808080808080808080808080808080808080800010203040505050505050505060606060606060609090909090909090101610700
         alias 0101100000000100011501690101
         its value 0100020303616e6e0173017000
+        sign out if used 01000b
     "#]].assert_eq(&lines.concat());
 }

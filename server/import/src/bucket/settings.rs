@@ -43,7 +43,7 @@ pub async fn carry_first(bucket: &BucketPass<'_>) -> Result<(Vec<Wanted>, bool)>
         let opens_more = setting != Setting::Lifecycle && setting.interim(&wanted.1, &ours).is_some();
         if is_ours && opens_more && !pass.verifies() {
             let text = "it was changed here, and would open new objects that the source does not: \
-                        make it the same on both sides";
+                        make it the same on both sides. Objects imported earlier stay open until then";
             return Err(Error::conflict(text).context(subject_of(bucket, setting.subresource())));
         }
         match setting.interim(&ours, &wanted.1).filter(|_| step == Step::Carry) {

@@ -230,6 +230,13 @@ pub(super) fn edit(
                 (row.password, row.is_temporary, row.failures) = (hash, is_temporary, 0);
             }
             AccountEdit::SignOut { keep } => changed.about.extend(device::remove_others(draft, login, keep)?),
+            AccountEdit::SignOutIfUsed => {
+                let is_used = row.signed_in.is_some() || !device::ids(draft, login)?.is_empty();
+                changed.about.extend(match is_used {
+                    true => device::remove_others(draft, login, None)?,
+                    false => vec![About::Account(login.clone())],
+                });
+            }
             AccountEdit::SetQuota(limit) => {
                 set_quota(draft, login, row.home, limit)?;
                 change_profile(draft, login, |profile| profile.has_own_quota = true)?;

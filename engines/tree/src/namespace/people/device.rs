@@ -53,7 +53,7 @@ fn describe(id: DeviceId, row: DeviceRow) -> DeviceInfo {
     DeviceInfo { id, kind, name, bounds, created, used, expires }
 }
 
-fn ids(state: &dyn Read, login: &Login) -> Result<Vec<DeviceId>, Halt> {
+pub(super) fn ids(state: &dyn Read, login: &Login) -> Result<Vec<DeviceId>, Halt> {
     let (start, end) = key::devices_of(login);
     let mut ids = Vec::new();
     scan_page(state, (&start, &end, Order::Forward), DEVICE_COUNT_MAX, |key, _| {

@@ -208,6 +208,30 @@ fn links_stop_working_when_removed() {
 }
 
 #[test]
+fn a_reset_spares_only_the_links_of_an_account_that_was_never_used() {
+    let (signed_in, has_key) = (Some((DeviceKind::Device, true)), Some((DeviceKind::Key, false)));
+    for (used, links_left) in [(None, 1), (signed_in, 0), (has_key, 0)] {
+        let mut bench = Bench::at_level(16);
+        bench.create("ann").unwrap();
+        let (namespace, inode) = (NamespaceId(7), types::InodeId(5));
+        let target = LinkTarget { namespace, inode, is_file: false, role: AccessRole::Viewer };
+        bench.at(2, add_link(target, None)).unwrap();
+        if let Some((kind, is_removed)) = used {
+            let (name, bounds) = ("d".to_owned(), DeviceBounds::default());
+            let device = NewDevice { kind, name, hash: [1; 32], bounds, expires: None };
+            let added = bench.at(3, PeopleChange::AddDevice { login: login("ann"), device, code: None });
+            let device = added.unwrap().device;
+            if is_removed {
+                bench.at(4, PeopleChange::RemoveDevice { login: login("ann"), device }).unwrap();
+            }
+        }
+        bench.edit(5, "ann", vec![AccountEdit::SignOutIfUsed]).unwrap();
+        assert_eq!(list_links(&bench.kv, &login("ann")).unwrap().len(), links_left, "{used:?}");
+        assert!(list_devices(&bench.kv, &login("ann")).unwrap().devices.is_empty());
+    }
+}
+
+#[test]
 fn no_group_contains_itself() {
     let mut bench = Bench::new();
     for name in ["a", "b", "c"] {
