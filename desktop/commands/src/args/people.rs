@@ -398,7 +398,7 @@ pub enum AdminUser {
         #[arg(long)]
         yes: bool,
     },
-    /// Generate a new password, turn off two-factor authentication and sign out all devices
+    /// Generate a new password, turn off two-factor authentication, sign out all devices and, if the account has been used, end its links
     Reset {
         /// Login name
         #[arg(value_parser = login)]

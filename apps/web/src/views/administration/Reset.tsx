@@ -37,7 +37,7 @@ export function Reset({ account, onClose }: { account: PersonLine; onClose: () =
     >
       <p>
         {t(
-          'Their current password and authenticator codes will stop working. They will be signed out everywhere and asked to choose a new password at their next sign-in.',
+          'Their current password and authenticator codes will stop working. They will be signed out everywhere and asked to choose a new password at their next sign-in. If they have ever signed in, their links and shared files end.',
         )}
       </p>
     </ConfirmDialog>

@@ -86,8 +86,8 @@ export default {
   'Storage limit updated.': 'Die Speichergrenze ist geändert.',
   'Reset password': 'Passwort zurücksetzen',
   'Reset password for {who}?': 'Passwort von {who} zurücksetzen?',
-  'Their current password and authenticator codes will stop working. They will be signed out everywhere and asked to choose a new password at their next sign-in.':
-    'Das alte Passwort endet, ebenso Codes aus einer Authenticator-App. Die Person wird überall abgemeldet und wählt beim Anmelden ein eigenes Passwort.',
+  'Their current password and authenticator codes will stop working. They will be signed out everywhere and asked to choose a new password at their next sign-in. If they have ever signed in, their links and shared files end.':
+    'Das alte Passwort endet, ebenso Codes aus einer Authenticator-App. Die Person wird überall abgemeldet und wählt beim Anmelden ein eigenes Passwort. War sie schon einmal angemeldet, enden ihre Links und geteilten Dateien.',
   'Generate password': 'Neues Passwort erzeugen',
   '{who} can sign in again': '{who} kann sich wieder anmelden',
   Disable: 'Deaktivieren',
