@@ -42,6 +42,7 @@ pub use keychain::{UnlockKeys, Unlocking};
 pub use limits::PARTITION_SIZE_MAX;
 pub use links::{Archives, Backups, Connected, Directory, Links, Post};
 pub use liveness::Liveness;
+pub use passwords::check_hash;
 pub use provider::ProviderConfig;
 pub use push::PushConfig;
 pub use server::{Config, GcFigures, MetaService, Protection, RegionFigures, Signer};

@@ -204,7 +204,7 @@ pub fn check_hash(hash: &str) -> Result<()> {
     is_usable.then_some(()).ok_or_else(|| {
         Error::invalid(format!(
             "its password hash is neither bcrypt up to cost {BCRYPT_COST_MAX} nor Argon2 up to {} MiB and \
-             {ARGON_PASS_COUNT_MAX} passes: set a new password",
+             {ARGON_PASS_COUNT_MAX} passes",
             ARGON_KIB_MAX / 1024
         ))
     })

@@ -228,6 +228,41 @@ def test_a_reset_keeps_imported_links_and_shared_files_until_the_account_is_used
 
 
 @pytest.mark.slow
+def test_a_password_that_cannot_be_checked_counts_as_none(old):
+    for login, unusable in [("ann", "$6$salt$hash"), ("bob", "!")]:
+        old.lines[login]["password_hash"] = unusable
+    for options in (["--dry-run"], []):
+        assert old.run(*options)["adapted"].count("admin user reset") == 2
+    password = old.admin.json("admin", "user", "reset", "ann")["password"]
+    assert old.run() == old.run("--verify") == {}
+    old.sign_in("ann", password)
+    old.lines["bob"]["password_hash"], old.lines["cy"]["password_hash"] = BCRYPT, ""
+    assert "cy: the source no longer has a usable password" in old.run()["kept"]
+    old.sign_in("bob")
+
+
+@pytest.mark.slow
+def test_the_links_of_a_disabled_account_wait_until_it_is_enabled(old):
+    old.lines["ann"]["disabled"] = old.lines["cy"]["disabled"] = True
+    old.folder("team")
+    old.file("own", "team", "text")
+    old.file("of bob", None, "text", owner="bob")
+    old.grant("g1", "viewer", folder="team", account="bob")
+    old.grant("g2", "viewer", file="own", account="bob")
+    old.grant("g3", "viewer", owner="bob", file="of bob", account="cy")
+    old.add("link", "l", owner="ann", folder="team", role="viewer")
+    for options in (["--dry-run"], [], [], ["--verify"]):
+        assert old.run(*options)["adapted"].count("its owner is disabled") == 2
+    assert reach(old.sign_in("bob")) == {"team": ["own"]}
+    old.lines["ann"]["disabled"] = False
+    assert old.run()["kept"].count("its owner is disabled here") == 2
+    old.admin("admin", "user", "enable", "ann")
+    old.run()
+    assert len(old.sign_in("ann").json("link", "list")) == 2
+    old.run("--verify")
+
+
+@pytest.mark.slow
 def test_a_rewind_counts_as_a_change_made_here(old):
     old.folder("a")
     old.file("doc", "a", "first")
@@ -662,7 +697,8 @@ def test_a_namesake_gets_nothing_and_a_chosen_password_stays(old):
     old.grant("g1", "viewer", owner="bob", folder="for ann", account="ann")
     old.lines["cy"]["password_hash"] = "$2a$31$" + BCRYPT[7:]
     done = old.run(code=1)
-    assert all(cause in done["failed"] for cause in ("not this address", "was not imported", "cost 14"))
+    assert all(cause in done["failed"] for cause in ("not this address", "was not imported"))
+    assert "cost 14" in done["adapted"]
     assert (tree(namesake), reach(namesake)) == ({}, {})
     first = old.admin.json("admin", "user", "reset", "bob")["password"]
     old.lines["bob"]["password_hash"] = BCRYPT.replace("$2a$", "$2b$")

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use client::{BatchLimits, Batcher, Namespace, Uploader};
+use proto::accounts::AccountState;
 use proto::import::{ImportKey, ImportNote, ImportStep, NoteChange, NoteSelection, Whereabouts};
 use proto::namespace::{DirRef, Done, Mode, Op, WriteNamespace};
 use types::limits::BATCH_OP_COUNT_MAX;
@@ -51,6 +52,11 @@ impl Home {
     /// The account and its home, unless they have yet to be made.
     pub fn account(&self) -> Option<(&Login, NamespaceId)> {
         self.access.as_ref().map(|(ledger, _)| (&ledger.info.login, ledger.info.home))
+    }
+
+    /// Whether the account was disabled here before this pass.
+    pub fn was_disabled(&self) -> bool {
+        self.access.as_ref().is_some_and(|(ledger, _)| ledger.info.state == AccountState::Disabled)
     }
 
     /// The home or the bucket, unless it has yet to be made.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use client::roster::{Roster, RosterPerson, RosterPlan, RosterReport, RosterScope};
 use futures::stream::{self, StreamExt, TryStreamExt};
+use metaserver::check_hash;
 use proto::accounts::{AccountChange, AccountInfo, AccountState};
 use proto::import::{IMPORT_AUTHOR, ImportKey, ImportNote, ImportStamp, ImportStep, NoteSelection};
 use proto::roster::{AccountKind, DirectoryFeed, PeopleFilter, PersonRecord, folded};
@@ -176,9 +177,11 @@ async fn create_accounts(pass: &Pass, survey: &Survey) -> Result<BTreeSet<Id>> {
         for unfit in person.drop_unfit_details() {
             pass.note(FindingKind::Adapted, "accounts", unfit.message());
         }
-        if account.password_hash.is_none() && account.disabled != Some(true) {
-            let text = "it has no password: sign in through a provider, or use `cloudsync admin user reset`";
-            pass.note(FindingKind::Adapted, subject, text);
+        if let Err(why) = usable_hash(account)
+            && account.disabled != Some(true)
+        {
+            let advice = "sign in through a provider, or use `cloudsync admin user reset`";
+            pass.note(FindingKind::Adapted, subject, &format!("{}: {advice}", why.message()));
         }
         roster.people.push(person);
     }
@@ -231,14 +234,19 @@ pub async fn reconcile(pass: &Pass, subject: &str, roster: Roster) -> Result<Ros
     Ok(report)
 }
 
+fn usable_hash(account: &SourceAccount) -> Result<&String> {
+    let hash = account.password_hash.as_ref().ok_or_else(|| Error::not_found("it has no password"))?;
+    check_hash(hash).map(|()| hash)
+}
+
 pub async fn set_password(pass: &Pass, home: &Home) -> Result<()> {
     let key = pass.key(NoteKind::Password, &());
     let before = home.list(NoteSelection::Keys(vec![key])).await?.get(&key).map(|item| item.note);
-    let Some(hash) = &home.listed.password_hash else {
+    let Ok(hash) = usable_hash(&home.listed) else {
         if before.is_some() && home.listed.disabled != Some(true) && home.listed.id != Id::default() {
             pass.keep(
                 &home.subject,
-                "the source no longer has its password, which works here until it is reset",
+                "the source no longer has a usable password for it, and the last one works here until it is reset",
             );
         }
         return Ok(());

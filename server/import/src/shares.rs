@@ -47,7 +47,20 @@ async fn grant_target(
     }
     for (key, share) in shares {
         let subject = &share.subject;
+        let is_link = !matches!(share.audience, Audience::Members(_));
         match &share.audience {
+            // A disabled account can make no link, and none of its links would open.
+            _ if is_link && home.listed.disabled == Some(true) => {
+                let text = "its owner is disabled in the source, so it arrives only once \
+                            they are enabled on both sides";
+                pass.note(FindingKind::Adapted, subject, text);
+            }
+            _ if is_link && home.was_disabled() => {
+                pass.keep(
+                    subject,
+                    "its owner is disabled here, so it arrives only after `cloudsync admin user enable`",
+                );
+            }
             Audience::Members(Some(who)) if members.contains(who) => {
                 pass.keep(subject, "they were given a role here, which stays");
                 // This note names no member, so it ends nothing. It keeps the grant from coming once that role is ended.
