@@ -78,12 +78,14 @@ pub async fn user(session: &Session, command: AdminUser, format: Format) -> exit
         AdminUser::Delete { login, yes: false } => {
             cluster.fetch_account(&login).await?;
             Err(Failure::refused(format!(
-                "this would delete {login}, permanently after 30 days: add --yes to do it"
+                "this would delete {login}, permanently after 30 days, and end its links and shared files \
+                 for good: add --yes to do it"
             )))
         }
         AdminUser::Delete { login, yes: true } => {
             let text = format!(
-                "{login} is deleted; for 30 days `cloudsync admin user enable {login}` brings it back"
+                "{login} is deleted; for 30 days `cloudsync admin user enable {login}` brings it back, \
+                 without its links and shared files"
             );
             change(&login, AccountChange::Delete, text).await
         }

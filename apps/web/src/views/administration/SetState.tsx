@@ -52,7 +52,7 @@ const STEPS: Record<StateStep, Step> = {
     changed: { state: 'deleted' },
     title: 'Delete {who}?',
     what: t(
-      'They will be signed out everywhere immediately. You can re-enable the account for 30 days, after which it is permanently deleted. The username cannot be reused.',
+      'They will be signed out everywhere immediately, and their links and shared files end for good. You can re-enable the account for 30 days, after which it is permanently deleted. The username cannot be reused.',
     ),
     submit: t('Delete'),
     done: 'Deleted {who}. You can undo this within 30 days.',

@@ -106,8 +106,8 @@ export default {
     'Danach geht das Anmelden wieder, und alles ist benutzbar wie zuvor.',
   'Enabled {who}.': 'Aktiviert: {who}.',
   'Delete {who}?': '{who} löschen?',
-  'They will be signed out everywhere immediately. You can re-enable the account for 30 days, after which it is permanently deleted. The username cannot be reused.':
-    'Die Person wird sofort überall abgemeldet. 30 Tage lang lässt sich das Konto wieder aktivieren, dann ist es endgültig weg. Seinen Namen bekommt nie jemand anderes.',
+  'They will be signed out everywhere immediately, and their links and shared files end for good. You can re-enable the account for 30 days, after which it is permanently deleted. The username cannot be reused.':
+    'Die Person wird sofort überall abgemeldet, und ihre Links und geteilten Dateien enden für immer. 30 Tage lang lässt sich das Konto wieder aktivieren, dann ist es endgültig weg. Seinen Namen bekommt nie jemand anderes.',
   'Deleted {who}. You can undo this within 30 days.':
     'Gelöscht: {who}. Das lässt sich 30 Tage lang rückgängig machen.',
 
