@@ -236,9 +236,50 @@ def test_a_password_that_cannot_be_checked_counts_as_none(old):
     password = old.admin.json("admin", "user", "reset", "ann")["password"]
     assert old.run() == old.run("--verify") == {}
     old.sign_in("ann", password)
-    old.lines["bob"]["password_hash"], old.lines["cy"]["password_hash"] = BCRYPT, ""
-    assert "cy: the source no longer has a usable password" in old.run()["kept"]
-    old.sign_in("bob")
+    for login, later in [("ann", BCRYPT), ("bob", BCRYPT), ("cy", "")]:
+        old.lines[login]["password_hash"] = later
+    for _ in range(2):
+        done = old.run()
+        assert "ann: its password was set here" in done["kept"]
+        assert "cy: the source no longer has a usable password" in done["adapted"]
+    for login, works in [("ann", password), ("bob", PASSWORD), ("cy", PASSWORD)]:
+        old.sign_in(login, works)
+    old.lines["ann"]["password_hash"] = None
+    assert "cy: the source no longer" in old.run("--verify", code=3)["differs"]
+    old.admin("admin", "user", "reset", "cy")
+    assert old.run() == old.run("--verify") == {}
+
+
+@pytest.mark.slow
+def test_what_time_does_to_a_source_is_no_difference(old):
+    old.folder("team")
+    old.file("doc", "team")
+    old.save("doc", "text", author="cy")
+    for number, never in enumerate(["infinity", "9999-12-31T23:59:59+00:00"]):
+        old.add("link", f"never {number}", owner="ann", file="doc", role="viewer", expires=never)
+    old.run()
+    ann = old.sign_in("ann")
+    assert [link["expires_ms"] for link in ann.json("link", "list")] == [None, None]
+    soon = datetime.now(UTC) + timedelta(seconds=5)
+    old.add("link", "soon", owner="ann", folder="team", role="viewer", expires=soon.isoformat())
+    old.grant("g", "viewer", folder="team", account="bob", expires=soon.isoformat())
+    del old.lines["cy"]
+    old.run("--yes")
+    # The cluster counts a share's time from when it gets it.
+    eventually(lambda: datetime.now(UTC) > soon and old.admin.attempt("admin", "import", old.export(), "--verify"))
+    assert old.run("--verify") == {"unchanged": 1}
+
+
+@pytest.mark.slow
+def test_a_report_says_where_a_file_is_and_why_none_fits(old):
+    old.lines["cy"]["quota"] = 0
+    old.folder("team")
+    old.file("doc", "team", "text")
+    old.grant("g", "viewer", folder="team", account="bob")
+    assert "cy: its quota of 0 allows no files" in old.run()["adapted"]
+    del old.lines["doc"]
+    namespace = old.sign_in("bob").json("shared")[0]["namespace"]
+    assert f"ann: /doc in the shared folder id:{namespace}" in old.run(code=4)["pending"]
 
 
 @pytest.mark.slow
@@ -251,8 +292,9 @@ def test_the_links_of_a_disabled_account_wait_until_it_is_enabled(old):
     old.grant("g2", "viewer", file="own", account="bob")
     old.grant("g3", "viewer", owner="bob", file="of bob", account="cy")
     old.add("link", "l", owner="ann", folder="team", role="viewer")
-    for options in (["--dry-run"], [], [], ["--verify"]):
-        assert old.run(*options)["adapted"].count("its owner is disabled") == 2
+    for options, made in [(["--dry-run"], 3), ([], 3), ([], 0), (["--verify"], 0)]:
+        done = old.run(*options)
+        assert (done["adapted"].count("its owner is disabled"), done.get("accounts", 0)) == (2, made)
     assert reach(old.sign_in("bob")) == {"team": ["own"]}
     old.lines["ann"]["disabled"] = False
     assert old.run()["kept"].count("its owner is disabled here") == 2

@@ -201,6 +201,7 @@ async fn covered_folder(server: &Metaserver, permit: &ImportPermit, id: Namespac
     }
 }
 
+/// A note that is to go asks for no new password. It goes once the one that it tells of is no longer the account's.
 async fn set_password(
     server: &Metaserver,
     caller: &Caller,
@@ -208,7 +209,6 @@ async fn set_password(
     hash: String,
     note: NoteChange,
 ) -> Result<()> {
-    check_hash(&hash)?;
     let (login, partition) = (permit.owner.clone(), server.login_partition(&permit.owner));
     let read = move |state: &raft::State| {
         Ok((namespace::account(state, &login)?, namespace::person(state, &login)?))
@@ -216,8 +216,19 @@ async fn set_password(
     let (account, person) = server.read_newest(&server.group(partition)?, read).await?;
     let is_untouched = match note.before {
         Some(before) => before.state == ImportStamp::of(&account.password),
-        None => account.is_temporary && person.profile.kind == AccountKind::Person,
+        None => {
+            let is_in_use = !account.password.is_empty() && account.info.signed_in.is_some();
+            account.is_temporary && !is_in_use && person.profile.kind == AccountKind::Person
+        }
     };
+    if note.after.is_none() {
+        let forget = NamespaceCommand::NoteImport(permit.home, note);
+        return match is_untouched {
+            true => Err(Error::exists("its imported password still works")),
+            false => server.propose(server.partition_of(permit.home), forget).await,
+        };
+    }
+    check_hash(&hash)?;
     if !is_untouched {
         return Err(Error::exists("its password was set here, and stays"));
     }

@@ -8,7 +8,7 @@ use proto::accounts::AccountState;
 use proto::import::{ImportKey, ImportNote, ImportStep, NoteChange, NoteSelection, Whereabouts};
 use proto::namespace::{DirRef, Done, Mode, Op, WriteNamespace};
 use types::limits::BATCH_OP_COUNT_MAX;
-use types::{Error, Login, NamespaceId, Path, RequestId, Result, printable};
+use types::{Error, Login, NamespaceId, RequestId, Result, printable};
 
 use crate::keys::NoteKind;
 use crate::ledger::{Known, Ledger, Notes};
@@ -65,8 +65,12 @@ impl Home {
     }
 
     /// What a report calls an item that has no line in the source.
-    pub fn subject_of(&self, path: &Path) -> String {
-        format!("{}: {}", printable(&self.listed.login), printable(path.to_string()))
+    pub fn subject_of(&self, here: &Whereabouts) -> String {
+        let subject = format!("{}: {}", printable(&self.listed.login), printable(here.path.to_string()));
+        match self.namespace() == Some(here.namespace) {
+            true => subject,
+            false => format!("{subject} in the shared folder id:{}", here.namespace),
+        }
     }
 
     fn access(&self) -> Result<&(Arc<Ledger>, Uploader)> {

@@ -7,7 +7,9 @@ use client::roster::{Roster, RosterPerson, RosterPlan, RosterReport, RosterScope
 use futures::stream::{self, StreamExt, TryStreamExt};
 use metaserver::check_hash;
 use proto::accounts::{AccountChange, AccountInfo, AccountState};
-use proto::import::{IMPORT_AUTHOR, ImportKey, ImportNote, ImportStamp, ImportStep, NoteSelection};
+use proto::import::{
+    IMPORT_AUTHOR, ImportKey, ImportNote, ImportStamp, ImportStep, NoteChange, NoteSelection,
+};
 use proto::roster::{AccountKind, DirectoryFeed, PeopleFilter, PersonRecord, folded};
 use types::{Error, ErrorKind, GroupName, Login, Principal, Result, TenantId, printable};
 
@@ -35,6 +37,11 @@ pub struct People {
 }
 
 impl People {
+    /// Whether a version has this author. Any will do once the source has forgotten who it was.
+    pub fn may_be_author(&self, author: &str, id: Option<&Id>) -> bool {
+        id.is_none_or(|id| !self.accounts.contains_key(id)) || author == self.author(id)
+    }
+
     /// What a version says of who saved it.
     pub fn author(&self, id: Option<&Id>) -> String {
         match id.and_then(|id| self.accounts.get(id)?.as_ref()) {
@@ -116,7 +123,7 @@ pub async fn import(pass: &Pass, survey: &Survey) -> Result<People> {
         }
         return Ok(people);
     }
-    let refused = create_accounts(pass, survey).await?;
+    let (made, refused) = create_accounts(pass, survey).await?;
     let (mut present, mut taken) = (Present::read(pass).await?, BTreeSet::<Login>::new());
     for (id, (subject, account)) in survey.accounts.iter().filter(|(id, _)| !refused.contains(*id)) {
         let key = pass.key(NoteKind::Account, id);
@@ -134,7 +141,8 @@ pub async fn import(pass: &Pass, survey: &Survey) -> Result<People> {
             }
             Some(Some((info, note))) => {
                 let ledger = Ledger::new(pass, info.clone());
-                follow(pass, (subject, &ledger), (key, note), account.disabled == Some(true)).await?;
+                let (is_new, is_disabled) = (made.contains(&info.login), account.disabled == Some(true));
+                follow(pass, (subject, &ledger, is_new), (key, note), is_disabled).await?;
                 people.accounts.insert(id.clone(), Some(ledger));
             }
             Some(None) if !pass.applies() => _ = people.accounts.insert(id.clone(), None),
@@ -146,7 +154,7 @@ pub async fn import(pass: &Pass, survey: &Survey) -> Result<People> {
         let gone = Ledger::new(pass, info);
         let subject = gone.info.login.as_str();
         if (pass.options.may_remove && !survey.has_gaps) || note == Some(account_note(true)) {
-            follow(pass, (subject, &gone), (key, note), true).await?;
+            follow(pass, (subject, &gone, false), (key, note), true).await?;
         } else if gone.info.state == AccountState::Active {
             pass.note(FindingKind::Pending, subject, "the export no longer has this account");
         }
@@ -156,8 +164,8 @@ pub async fn import(pass: &Pass, survey: &Survey) -> Result<People> {
     Ok(people)
 }
 
-/// Returns the ids whose login another of the export's accounts has too.
-async fn create_accounts(pass: &Pass, survey: &Survey) -> Result<BTreeSet<Id>> {
+/// Returns the new logins, and the ids whose login another of the export's accounts has too.
+async fn create_accounts(pass: &Pass, survey: &Survey) -> Result<(BTreeSet<Login>, BTreeSet<Id>)> {
     let (present, mut names, mut refused) = (Present::read(pass).await?, BTreeSet::new(), BTreeSet::new());
     let mut roster = Roster::new(DirectoryFeed::List, TenantId::FIRST, RosterScope::Additions);
     for (id, (subject, account)) in
@@ -183,12 +191,16 @@ async fn create_accounts(pass: &Pass, survey: &Survey) -> Result<BTreeSet<Id>> {
             let advice = "sign in through a provider, or use `cloudsync admin user reset`";
             pass.note(FindingKind::Adapted, subject, &format!("{}: {advice}", why.message()));
         }
+        if account.quota == Some(0) {
+            let text = "its quota of 0 allows no files: for another, use `cloudsync admin user quota`";
+            pass.note(FindingKind::Adapted, subject, text);
+        }
         roster.people.push(person);
     }
-    for (login, _) in reconcile(pass, "accounts", roster).await?.created {
-        pass.count(Count::Accounts, login.as_str(), "this account is missing");
-    }
-    Ok(refused)
+    let made = reconcile(pass, "accounts", roster).await?.created.into_iter().map(|(login, _)| login);
+    let made = BTreeSet::from_iter(made);
+    made.iter().for_each(|login| pass.count(Count::Accounts, login.as_str(), "this account is missing"));
+    Ok((made, refused))
 }
 
 fn account_note(is_disabled: bool) -> ImportNote {
@@ -198,7 +210,7 @@ fn account_note(is_disabled: bool) -> ImportNote {
 /// Disables an account when the source does, and only then, so one that was enabled here stays so.
 async fn follow(
     pass: &Pass,
-    (subject, ledger): (&str, &Ledger),
+    (subject, ledger, is_new): (&str, &Ledger, bool),
     (key, before): (ImportKey, Option<ImportNote>),
     is_disabled: bool,
 ) -> Result<()> {
@@ -214,7 +226,9 @@ async fn follow(
             if pass.tolerate(subject, done)?.is_none() {
                 return Ok(());
             }
-            pass.count(Count::Accounts, subject, "it can sign in here, but not in the source");
+            if !is_new {
+                pass.count(Count::Accounts, subject, "it can sign in here, but not in the source");
+            }
         }
         (AccountState::Active, false) | (_, true) => {}
         (_, false) => {
@@ -243,13 +257,11 @@ pub async fn set_password(pass: &Pass, home: &Home) -> Result<()> {
     let key = pass.key(NoteKind::Password, &());
     let before = home.list(NoteSelection::Keys(vec![key])).await?.get(&key).map(|item| item.note);
     let Ok(hash) = usable_hash(&home.listed) else {
-        if before.is_some() && home.listed.disabled != Some(true) && home.listed.id != Id::default() {
-            pass.keep(
-                &home.subject,
-                "the source no longer has a usable password for it, and the last one works here until it is reset",
-            );
-        }
-        return Ok(());
+        let is_listed = home.listed.disabled != Some(true) && home.listed.id != Id::default();
+        return match before.is_some() && is_listed {
+            true => report_last_password(pass, home, noted(key, before, None)).await,
+            false => Ok(()),
+        };
     };
     let state = ImportStamp::of(hash);
     if before.is_some_and(|note| note.state == state) {
@@ -261,5 +273,20 @@ pub async fn set_password(pass: &Pass, home: &Home) -> Result<()> {
         Err(e) if e.kind() == ErrorKind::Exists => pass.keep(&home.subject, e.message()),
         failed => _ = pass.tolerate(&home.subject, failed)?,
     }
+    Ok(())
+}
+
+/// The last password stays, since the source may only have hashed it in another way.
+async fn report_last_password(pass: &Pass, home: &Home, forget: NoteChange) -> Result<()> {
+    if pass.applies() {
+        match home.take(ImportStep::Password(String::new(), forget)).await {
+            Err(e) if e.kind() == ErrorKind::Exists => {}
+            done => return pass.tolerate(&home.subject, done).map(drop),
+        }
+    }
+    let kind = if pass.verifies() { FindingKind::Differs } else { FindingKind::Adapted };
+    let text = "the source no longer has a usable password for it, and the last one works here: \
+                use `cloudsync admin user reset`, and run another pass";
+    pass.note(kind, &home.subject, text);
     Ok(())
 }

@@ -120,6 +120,7 @@ pub struct SourceGrant {
     pub account: Option<Id>,
     pub group: Option<Id>,
     pub role: String,
+    #[serde(default, deserialize_with = "expiry")]
     pub expires: Option<Time>,
 }
 
@@ -131,6 +132,7 @@ pub struct Link {
     pub folder: Option<Id>,
     pub file: Option<Id>,
     pub role: String,
+    #[serde(default, deserialize_with = "expiry")]
     pub expires: Option<Time>,
     pub password_hash: Option<String>,
     pub download_limit: Option<u32>,
@@ -172,6 +174,13 @@ impl<'de> Deserialize<'de> for Time {
             time.map_err(|_| D::Error::custom("write a time with its zone, as in 2026-03-01T13:05:30Z"))?;
         Ok(Self(Millis(time.as_millisecond().max(0) as u64)))
     }
+}
+
+/// Databases write "never" as infinity, or as the last day that they know.
+fn expiry<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Time>, D::Error> {
+    let is_finite = |text: &String| !text.eq_ignore_ascii_case("infinity") && !text.starts_with("9999-");
+    let text = Option::<String>::deserialize(deserializer)?.filter(is_finite);
+    text.map(|text| Time::deserialize(serde::de::value::StringDeserializer::new(text))).transpose()
 }
 
 fn history<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<SourceVersion>, D::Error> {

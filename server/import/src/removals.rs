@@ -76,7 +76,7 @@ async fn remove_one(pass: &Pass, home: &Home, item: ImportedItem) -> Result<()> 
         let may_forget = pass.applies() && obstacle(pass, home).is_none();
         return if may_forget { home.take(ImportStep::Note(forget)).await } else { Ok(()) };
     };
-    let subject = &home.subject_of(&here.path);
+    let subject = &home.subject_of(&here);
     let is_changed = is_edited || place_of(&here) != item.note.place;
     if pass.verifies() {
         pass.differs(subject, "the source no longer has it");

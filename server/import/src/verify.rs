@@ -30,7 +30,7 @@ pub async fn file(
             let is_dated =
                 it.attributes.modified == version.attributes().modified && it.committed <= version.time.0;
             it.content_root == root
-                && (is_plain || (is_dated && it.author == people.author(version.author.as_ref())))
+                && (is_plain || (is_dated && people.may_be_author(&it.author, version.author.as_ref())))
         };
         if left.position(|it| is_it(&it)).is_none_or(|skipped| age == 0 && skipped > 0) {
             let text = "its content, its author or its time is different here, or it is missing";

@@ -89,6 +89,7 @@ impl Ending<'_> {
                 pass.keep(subject, "its role was changed both here and in the source, and stays");
                 return Ok(());
             }
+            None if has_expired && pass.verifies() => return Ok(()),
             // They see the folder already. For anybody else, the new role comes with the new grants.
             Some(share) if given != AccessRole::Uploader && name.is_some() && !has_expired => {
                 pass.count(Count::Shared, subject, "the source has changed this grant");
@@ -120,7 +121,7 @@ async fn shared_folders(home: &Home) -> Result<BTreeMap<NamespaceId, (ImportKey,
         (Vec::from_iter(home.notes(NoteKind::Folder, |_| true).await?.into_keys()), BTreeMap::new());
     for keys in keys.chunks(LOOKUP_COUNT_MAX) {
         for (key, item) in home.list(NoteSelection::Entries(keys.to_vec())).await? {
-            all.extend(item.here.and_then(|here| Some((here.shared?, (key, home.subject_of(&here.path))))));
+            all.extend(item.here.and_then(|here| Some((here.shared?, (key, home.subject_of(&here))))));
         }
     }
     Ok(all)
@@ -130,9 +131,8 @@ async fn shared_folders(home: &Home) -> Result<BTreeMap<NamespaceId, (ImportKey,
 async fn revoke_links(pass: &Pass, home: &Home, people: &People, wanted: &Shares) -> Result<()> {
     let notes = home.notes(NoteKind::Link, |_| true).await?;
     let Some((login, _)) = home.account().filter(|_| !notes.is_empty()) else { return Ok(()) };
-    let links = BTreeMap::from_iter(
-        pass.cluster.list_links(login).await?.into_iter().map(|link| (link.id, link.name)),
-    );
+    let links =
+        BTreeMap::from_iter(pass.cluster.list_links(login).await?.into_iter().map(|link| (link.id, link)));
     for (key, note) in notes {
         match (links.get(&DeviceId(note.id)), wanted.get(&key)) {
             (None, Some(share)) => pass.differs(&share.subject, "it was ended or changed here"),
@@ -141,12 +141,13 @@ async fn revoke_links(pass: &Pass, home: &Home, people: &People, wanted: &Shares
                 forget(pass, home, key, note).await?;
             }
             (Some(_), Some(share)) if note.state == share.stamp() => {}
-            (Some(name), _) => {
+            (Some(link), None) if pass.verifies() && link.expires.is_some_and(|it| it <= pass.now()) => {}
+            (Some(link), _) => {
                 if pass.applies() {
                     pass.cluster.remove_device(login, Some(DeviceId(note.id))).await?;
                     home.take(ImportStep::Note(noted(key, Some(note), None))).await?;
                 }
-                let subject = format!("{login}: the link to {}", printable(name));
+                let subject = format!("{login}: the link to {}", printable(&link.name));
                 pass.count(Count::Revoked, &subject, "the source has ended or changed it");
             }
         }
