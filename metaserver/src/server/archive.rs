@@ -8,9 +8,9 @@ use bytes::Bytes;
 use futures::future::try_join_all;
 use net::{Caller, Request};
 use proto::archive::{
-    ArchiveChange, ArchiveLedger, ArchivePlace, ArchiveRetention, ArchiveSet, ArchiveStatus, CheckArchive,
-    ControlArchive, EndRehearsal, FetchArchived, FetchRestores, ListReferences, LogCursor, LogRead, ReadLog,
-    ReferencePage, RestoreList, SetArchive,
+    ArchiveChange, ArchiveLedger, ArchivePlace, ArchiveRetention, ArchiveSet, ArchiveStatus, ArchiveTask,
+    CheckArchive, ControlArchive, EndRehearsal, FetchArchived, FetchRestores, ListReferences, LogCursor,
+    LogRead, ReadLog, ReferencePage, RestoreList, SetArchive,
 };
 use proto::command::{LEVEL_REWIND, RootCommand};
 use proto::map::{ROOT, Role};
@@ -94,10 +94,18 @@ impl ArchiveKeeper {
     ) -> Result<ArchiveStatus> {
         // Members of the administrators' group may view the status; the rest needs an administrator's certificate.
         let session = caller.pass.as_deref().filter(|_| request == ControlArchive::Show);
-        authorize((&caller.identity, session), Action::AdministerCluster)?;
+        // A node runs a drill when it doubts its own deletions.
+        let is_for_drill = matches!(
+            request,
+            ControlArchive::Show | ControlArchive::Start(_, ArchiveTask::Drill { is_full: false })
+        );
+        let is_node = authorize(&caller.identity, Action::ActAsNode).is_ok();
+        if !(is_node && is_for_drill) {
+            authorize((&caller.identity, session), Action::AdministerCluster)?;
+        }
         self.server.root()?.linearize().await?;
         match request {
-            ControlArchive::Show if session.is_some() => {}
+            ControlArchive::Show if session.is_some() || is_node => {}
             ControlArchive::Show => self.archives()?.note_waiting(),
             ControlArchive::Set { location, variables, retention } => {
                 // An older program sends its defaults for an archive that the cluster does not write to.
@@ -132,8 +140,8 @@ impl ArchiveKeeper {
                 // A command that waits for its turn asks again and again, and must not fill the audit log.
                 if self.archives()?.admit(id)? {
                     let what = match &task {
-                        proto::archive::ArchiveTask::Drill { .. } => ("archive.drill", String::new()),
-                        proto::archive::ArchiveTask::Recover { namespace, path, .. } => {
+                        ArchiveTask::Drill { .. } => ("archive.drill", String::new()),
+                        ArchiveTask::Recover { namespace, path, .. } => {
                             ("archive.recover", format!("id:{namespace} {path}"))
                         }
                     };

@@ -8,6 +8,7 @@ mod chunks;
 mod copy;
 mod damage;
 mod delegation;
+mod deletion;
 mod drill;
 mod files;
 mod fill;

@@ -149,5 +149,11 @@ pub const LISTED_CHUNK_COUNT_MIN: usize = 1000;
 pub const LISTED_NAME_FACTOR: u64 = 250;
 /// Chunks whose locks one task extends: a few hours of work.
 pub const LOCK_TASK_COUNT_MAX: u64 = 1_000_000;
-/// Time that another node has for its deletions. If it fails, new content waits this long to be archived.
+/// Time that a node has for its deletions. If it fails, or the writer changes, new content waits this long to be archived.
 pub const DELETE_TIME_MAX: Duration = Duration::from_secs(5);
+/// A deadline for deletions is given out for this long. A node that wakes as much past it was paused.
+pub const DELETE_MARGIN_MS: u64 = 1000;
+/// Such a node runs drills until one passes, or this many have failed. Damage that lasts is left to the daily one.
+pub const DOUBT_DRILL_COUNT_MAX: usize = 3;
+/// The pause between them, in which a small archive is repaired.
+pub const DOUBT_DRILL_PAUSE: Duration = Duration::from_secs(5);

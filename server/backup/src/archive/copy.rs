@@ -86,6 +86,9 @@ impl Session {
     /// Keeps a sweep from deleting these chunks once a node has found them in the archive.
     async fn spare(&self, chunks: &[(ChunkKey, ChunkKind)]) -> Vec<ChunkToArchive> {
         let names = Vec::from_iter(chunks.iter().map(|(chunk, _)| self.archive.name_of(*chunk)));
+        if !chunks.is_empty() {
+            self.until_alone().await;
+        }
         let _no_deletion = self.content.read().await;
         if let Some(tags) = &mut *self.spared.lock().expect("lock poisoned") {
             tags.extend(names.iter().map(|name| name.tag));

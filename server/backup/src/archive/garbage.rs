@@ -12,13 +12,13 @@ use futures::future::join_all;
 use jobs::{Advance, Job};
 use proto::map::PartitionKind;
 use proto::upkeep::{JobKind, MarkHolder, MarkSource, PruneArchive, PruneStep, PruneStepDone, TagRange};
-use types::{Error, NodeId, Result, Scope};
+use types::{Error, NodeId, Result};
 
 use super::scan::ask;
 use super::segment::Catalog;
 use super::session::Session;
 use crate::crew::Crew;
-use crate::limits::{DELETE_TIME_MAX, OBJECTS_IN_FLIGHT, SEGMENT_FOLDER_COUNT};
+use crate::limits::SEGMENT_FOLDER_COUNT;
 use crate::locations::load_record;
 
 /// The search in as many ranges as there are nodes to hold them.
@@ -54,7 +54,7 @@ impl Session {
         *self.spared() = None;
     }
 
-    fn spared(&self) -> MutexGuard<'_, Option<BTreeSet<u128>>> {
+    pub(super) fn spared(&self) -> MutexGuard<'_, Option<BTreeSet<u128>>> {
         self.spared.lock().expect("lock poisoned")
     }
 
@@ -81,40 +81,6 @@ impl Session {
             }
         }
         Ok(self.spared().is_some())
-    }
-
-    /// Each node deletes a batch at a time, and nothing is copied meanwhile.
-    async fn delete_unless_spared(&self, crew: &Crew, mut garbage: &[(u128, Scope)]) -> Result<()> {
-        let _no_drill = self.reading.lock().await;
-        while !garbage.is_empty() {
-            let _no_copy = self.content.write().await;
-            let workers = crew.workers(&self.site.cluster.map());
-            let (due, rest) = garbage.split_at(garbage.len().min(workers.len().max(1) * OBJECTS_IN_FLIGHT));
-            garbage = rest;
-            let is_spared = |tag| self.spared().as_ref().is_none_or(|tags| tags.contains(&tag));
-            let doomed = Vec::from_iter(due.iter().copied().filter(|(tag, _)| !is_spared(*tag)));
-            let batches = doomed.chunks(OBJECTS_IN_FLIGHT).enumerate();
-            let deletions = Vec::from_iter(
-                batches.map(|(at, batch)| self.delete_at(crew, workers.get(at).copied(), batch)),
-            );
-            // None may be left running when the lock is released.
-            join_all(deletions).await.into_iter().collect::<Result<()>>()?;
-        }
-        Ok(())
-    }
-
-    async fn delete_at(&self, crew: &Crew, node: Option<NodeId>, batch: &[(u128, Scope)]) -> Result<()> {
-        let (began, until) = (env::time::now(), self.now().plus(DELETE_TIME_MAX.as_millis() as u64));
-        let step = PruneStep::Delete(batch.to_vec(), until);
-        let order = node.map(|node| (node, PruneArchive(self.place.clone(), step, Default::default())));
-        let here = async {
-            // A node that has not answered may still be deleting, and would take a chunk that is copied again.
-            if node.is_some() {
-                env::time::sleep_until(began + DELETE_TIME_MAX).await;
-            }
-            self.archive.delete_chunks(batch).await.map(|()| PruneStepDone::default())
-        };
-        crew.take(&self.site.cluster, order, here).await.map(drop)
     }
 }
 

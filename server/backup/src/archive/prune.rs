@@ -4,7 +4,7 @@ use std::convert::Infallible;
 
 use env::time::sleep;
 use futures::stream::{self, StreamExt, TryStreamExt};
-use types::{Error, Result};
+use types::Result;
 
 use super::notes::Legacy;
 use super::recovery::{RecoveryGoal, Search};
@@ -56,9 +56,7 @@ impl Session {
         let first = kept.first.min(newest.first).min(self.state.borrow().copied).max(before.first);
         let is_listed =
             |name: &String| *name == newest.name || kept.bases.iter().any(|base| base.name == *name);
-        if self.archive.last_segment().await? > Some(self.state.borrow().next.0) {
-            return Err(Error::conflict("another cluster writes to it"));
-        }
+        self.check_writer().await?;
         let noted = self.note_legacy(&before).await;
         if full_days.is_none() {
             noted?;
@@ -77,6 +75,8 @@ impl Session {
         let bases = self.archive.bases();
         let mut dropped = bases.names().await?;
         dropped.retain(|name| !is_listed(name));
+        // After a pause, the list may have a successor's bases.
+        self.check_writer().await?;
         self.trim_log(first).await?;
         if !dropped.is_empty() || full_days.is_some() {
             // From here on, whatever a later base needs is kept or copied.

@@ -32,6 +32,8 @@ pub struct Session {
     pub content: RwLock<()>,
     /// During a sweep: the tags of the chunks that were copied since it began. Taking them away ends it.
     pub spared: Mutex<Option<BTreeSet<u128>>>,
+    /// The deadline of the last deletions.
+    pub delete_until: tokio::sync::Mutex<Millis>,
     /// Held by a drill, and by pruning while it would take objects from under one.
     pub reading: tokio::sync::Mutex<()>,
     /// Held while a base is made, and while pruning decides which to keep.
@@ -60,6 +62,10 @@ pub struct SessionState {
     pub stretch: Option<u64>,
     /// The number of the next segment, and the hash of the last.
     pub next: (u64, SegmentHash),
+    /// The hash of the segment that is being written.
+    pub writing: SegmentHash,
+    /// From when no earlier writer can begin a deletion. Unknown until this one has written a segment.
+    pub alone_from: Option<env::time::Instant>,
     /// The catalog in the archive.
     pub published: Catalog,
     /// The catalog that the next segment is to carry.
@@ -164,8 +170,10 @@ impl Session {
                 state.note_hole(head.copied);
                 state.copied = last + 1;
             }
+        } else {
+            state.alone_from = Some(env::time::now());
         }
-        let (content, spared, reading, basing, pruning) = Default::default();
+        let (content, spared, delete_until, reading, basing, pruning) = Default::default();
         let session = Self {
             site,
             archive,
@@ -176,6 +184,7 @@ impl Session {
             state: watch::Sender::new(state),
             content,
             spared,
+            delete_until,
             reading,
             basing,
             pruning,

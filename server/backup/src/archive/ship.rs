@@ -8,7 +8,7 @@ use types::{Error, ErrorKind, Millis, Result};
 
 use super::segment::{LogItem, LogSegment, heartbeat_period, segment_name};
 use super::session::{LogEnd, Session};
-use crate::limits::{ARCHIVE_RETRY_PAUSE, SEGMENT_SIZE_TARGET};
+use crate::limits::{ARCHIVE_RETRY_PAUSE, DELETE_TIME_MAX, SEGMENT_SIZE_TARGET};
 
 impl Session {
     /// Returns once another writer has come first.
@@ -28,7 +28,9 @@ impl Session {
                 heartbeats = if segment.is_heartbeat() { heartbeats.saturating_add(1) } else { 0 };
                 segment.items.splice(..0, idle.take().map(LogItem::Point));
                 let plain = Bytes::from(proto::encode_plain(&segment));
-                if let Err(e) = self.write(number, plain.clone(), fenced).await {
+                let hash = *blake3::hash(&plain).as_bytes();
+                self.state.send_modify(|state| state.writing = hash);
+                if let Err(e) = self.write(number, plain, fenced).await {
                     return e;
                 }
                 fenced = self.now();
@@ -45,8 +47,8 @@ impl Session {
                     } else if state.copied == number {
                         state.copied += 1;
                     }
-                    (state.next, state.published_copied) =
-                        ((number + 1, *blake3::hash(&plain).as_bytes()), segment.copied);
+                    (state.next, state.published_copied) = ((number + 1, hash), segment.copied);
+                    state.alone_from.get_or_insert(env::time::now() + DELETE_TIME_MAX);
                     segment.catalog.into_iter().for_each(|catalog| state.published = catalog);
                 });
             } else {

@@ -104,6 +104,7 @@ impl Session {
     }
 
     async fn add_base(&self) -> Result<()> {
+        self.until_alone().await;
         let _alone = self.basing.lock().await;
         self.archive.change_notes(|notes| notes.retention = Some(self.terms.retention)).await?;
         let note = self.archive.note_numbers().await?.pop();

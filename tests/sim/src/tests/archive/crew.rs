@@ -325,6 +325,40 @@ fn pruning_outlasts_its_nodes_and_spares_content_that_returns() {
 }
 
 #[test]
+fn a_node_that_is_paused_while_it_prunes_costs_no_content_that_has_returned() {
+    for is_root in [true, false] {
+        env::task::run_simulated(1, async {
+            let site = Site::without_archive(1, Duration::from_secs(60), 2).await;
+            let retention = ArchiveRetention { days: 1, daily: 0, years: 0 };
+            let set = ControlArchive::Set { location: ARCHIVE.into(), variables: Vec::new(), retention };
+            site.admin.control_archive(set).await.unwrap();
+            let (home, objects) = (site.home().await, || site.share.objects("/archive/content".as_ref()));
+            let names = put_many(&home, "a", 120).await;
+            site.catch_up().await;
+            let (all, root) = (objects(), root_leader(&site).await);
+            join_all(names.keys().map(async |name| destroy(&home, &format!("/{name}")).await)).await;
+            let victim = NODES.into_iter().find(|node| (*node == root) == is_root).unwrap();
+            let deadline = time::now() + Duration::from_secs(600);
+            while site.share.use_count(victim, FileUse::Remove, "/content/") == 0 {
+                assert!(time::now() < deadline, "nothing is pruned");
+                pause(1).await;
+            }
+            site.world.pause(victim);
+            pause(4000).await;
+            put_many(&home, "a", 120).await;
+            site.catch_up().await;
+            assert_eq!(objects(), all);
+            site.world.resume(victim);
+            pause(500).await;
+            assert!(objects().len() + 12 >= all.len(), "only the deletions that had begun go on");
+            // The next daily drill is further away.
+            pause(20_000).await;
+            assert_eq!(objects(), all);
+        });
+    }
+}
+
+#[test]
 fn the_daily_copy_is_also_the_backup_if_that_goes_to_the_archive() {
     env::task::run_simulated(1, async {
         let mut site = Site::new(1, Duration::from_secs(20)).await;
