@@ -71,7 +71,7 @@ pub async fn run(
 async fn up(cluster: &DevCluster, shape: DevShape) -> Result<Outcome, Failure> {
     if let Some(name) = overriding_variables(&variables()).first() {
         return Err(Failure::usage(Error::invalid(format!(
-            "{name} is set: it would override the configuration of every node; unset it"
+            "{name} is set: it would override the configuration of every node; unset it, and edit each node's node.toml instead"
         ))));
     }
     shape.check().map_err(Failure::usage)?;

@@ -42,7 +42,7 @@ pub async fn release(session: &Session, login: &Login, yes: bool) -> exit::Resul
     cluster.fetch_account(login).await?;
     let before = cluster.measure_history(login).await?.hidden;
     let obstacles = cluster.find_obstacles(&Destruction::Hidden(login.clone())).await?;
-    let spared = String::from_iter(obstacles.iter().map(|obstacle| format!("\nkept: {obstacle}")));
+    let spared = String::from_iter(obstacles.iter().map(|obstacle| format!("; kept: {obstacle}")));
     if !yes {
         return Err(Failure::refused(format!(
             "this would destroy up to {} that were purged from the files of {login}, beyond any rewind: add --yes to do it{spared}",
