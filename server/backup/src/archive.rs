@@ -8,6 +8,7 @@ mod chunks;
 mod copy;
 mod damage;
 mod delegation;
+mod deleter;
 mod deletion;
 mod drill;
 mod files;

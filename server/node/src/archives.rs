@@ -4,7 +4,7 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use async_trait::async_trait;
-use backup::archive::{Archive, Archiver, ArchiverSite, ScratchSpace, TaskWorker};
+use backup::archive::{Archive, Archiver, ArchiverSite, PruneWorker, ScratchSpace, TaskWorker};
 use bytes::Bytes;
 use jobs::JobBoard;
 use proto::archive::{
@@ -26,6 +26,9 @@ use crate::platform::Platform;
 
 /// The directory below the data directory in which an archive is replayed.
 pub const SCRATCH: &str = "scratch";
+
+/// The directory in which a node notes its unfinished deletions from the archive.
+const DELETIONS: &str = "deletions";
 
 /// The node file with the cluster's last archive, and whether that was still on. A backup may name an earlier one.
 const LAST_ARCHIVE: &str = "last-archive";
@@ -71,7 +74,7 @@ impl OwnArchives {
         let site = ArchiverSite {
             cluster: keeper.cluster.clone(),
             node: keeper.membership.node,
-            pruner: Arc::default(),
+            pruner: Arc::new(PruneWorker::start(keeper.cluster.clone(), keeper.home.join(DELETIONS))),
             jobs,
             unlock: keeper.unlocking.current().key,
             scratch,

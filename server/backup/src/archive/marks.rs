@@ -1,28 +1,25 @@
-//! A meta node's part in pruning: it holds the names of some archived chunks, notes which of them are needed, and deletes.
+//! A meta node's part in pruning: it holds the names of some archived chunks, and notes which of them are needed.
 
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard};
-use std::time::Duration;
 
 use client::Cluster;
 use env::task::boxed;
-use env::time::{sleep, timeout};
-use proto::archive::{ArchiveTask, ArchiveTaskDone};
 use proto::upkeep::{PruneArchive, PruneStep, PruneStepDone, TagRange};
-use types::{Error, Millis, Result, Scope};
+use types::{Error, Result, Scope};
 
+use super::deleter::Deleter;
 use super::inventory::Inventory;
 use super::objects::Archive;
 use super::scan::{Followed, Scan};
-use crate::limits::{
-    DELETE_MARGIN_MS, DELETE_TIME_MAX, DOUBT_DRILL_COUNT_MAX, DOUBT_DRILL_PAUSE, OBJECTS_IN_FLIGHT,
-    PRUNE_BATCH_COUNT_MAX, PRUNE_STEP_TIME,
-};
+use crate::limits::{OBJECTS_IN_FLIGHT, PRUNE_BATCH_COUNT_MAX, PRUNE_STEP_TIME};
 
 /// What a node keeps between the steps of pruning.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub struct PruneWorker {
     list: Mutex<Option<MarkedList>>,
     followed: Followed,
+    deleter: Deleter,
 }
 
 #[derive(Debug)]
@@ -35,11 +32,16 @@ struct MarkedList {
 }
 
 impl PruneWorker {
+    /// It notes its unfinished deletions in `dir`, which is its alone and outlasts the process.
+    pub fn start(cluster: Arc<Cluster>, dir: PathBuf) -> Self {
+        Self { list: Mutex::default(), followed: Followed::default(), deleter: Deleter::start(cluster, dir) }
+    }
+
     /// Takes a step for the root leader. `Conflict` if the list that it names is gone.
     #[boxed]
     pub async fn take(
         &self,
-        cluster: &Arc<Cluster>,
+        cluster: &Cluster,
         archive: &Archive,
         request: PruneArchive,
     ) -> Result<PruneStepDone> {
@@ -57,7 +59,7 @@ impl PruneWorker {
                 Ok(PruneStepDone::default())
             }
             PruneStep::Delete(names, until) => {
-                delete_until((cluster.clone(), archive.clone()), names, until).await?;
+                self.deleter.delete(archive, names, until).await?;
                 Ok(PruneStepDone::default())
             }
         }
@@ -121,41 +123,5 @@ impl MarkedList {
         let garbage = names.map(|name| (name.tag, name.scope)).collect();
         let next = unmarked.next().map(|at| PruneStep::Collect(self.token, at as u64));
         PruneStepDone { garbage, next, ..PruneStepDone::default() }
-    }
-}
-
-/// Deletes chunks unless it is too late for that.
-async fn delete_until(
-    (cluster, archive): (Arc<Cluster>, Archive),
-    names: Vec<(u128, Scope)>,
-    until: Millis,
-) -> Result<()> {
-    let left = Duration::from_millis(until.since(cluster.env.clock.agreed())).min(DELETE_TIME_MAX);
-    let late = || Error::unavailable("the deletions have not ended in time");
-    if left.is_zero() {
-        return Err(late());
-    }
-    // No store refuses what a paused process sends on waking. A task of its own notices that, whoever still waits.
-    let task = env::task::spawn(async move {
-        let done = timeout(left, archive.delete_chunks(&names)).await;
-        if cluster.env.clock.agreed().since(until) > DELETE_MARGIN_MS {
-            env::task::spawn(drill(cluster));
-        }
-        done
-    });
-    task.await.map_err(|_| late())?.map_err(|_| late())?
-}
-
-/// A drill finds the objects that files need, and has them written again. A new leader forgets what it has found.
-async fn drill(cluster: Arc<Cluster>) {
-    tracing::warn!("this node was paused while it pruned the archive, so it runs a drill");
-    let mut failed_count = 0;
-    while failed_count < DOUBT_DRILL_COUNT_MAX {
-        match cluster.run_archive_task(ArchiveTask::Drill { is_full: false }).await {
-            Ok(ArchiveTaskDone::Drilled(report)) if report.problem.is_some() => failed_count += 1,
-            Err(e) if e.is_transient() => {}
-            _ => return,
-        }
-        sleep(DOUBT_DRILL_PAUSE).await;
     }
 }

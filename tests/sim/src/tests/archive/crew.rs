@@ -155,7 +155,8 @@ fn a_node_works_only_for_as_long_as_the_root_leader_waits() {
     scenario(|site| async move {
         let desk = site.desk();
         let (archive, key, unlocking) = archive_access().open(&desk, &Default::default()).await.unwrap();
-        let (stray, pruner) = (litter(&site).remove(0), Arc::new(PruneWorker::default()));
+        let pruner = Arc::new(PruneWorker::start(site.admin.clone(), "/deletions".into()));
+        let stray = litter(&site).remove(0);
         for (patience, is_deleted) in [(0, false), (1000, true)] {
             let step = PruneStep::Delete(vec![(0, Scope(1))], site.admin.env.clock.agreed().plus(patience));
             let done = pruner
@@ -324,38 +325,59 @@ fn pruning_outlasts_its_nodes_and_spares_content_that_returns() {
     });
 }
 
-#[test]
-fn a_node_that_is_paused_while_it_prunes_costs_no_content_that_has_returned() {
-    for is_root in [true, false] {
-        env::task::run_simulated(1, async {
-            let site = Site::without_archive(1, Duration::from_secs(60), 2).await;
-            let retention = ArchiveRetention { days: 1, daily: 0, years: 0 };
-            let set = ControlArchive::Set { location: ARCHIVE.into(), variables: Vec::new(), retention };
-            site.admin.control_archive(set).await.unwrap();
-            let (home, objects) = (site.home().await, || site.share.objects("/archive/content".as_ref()));
-            let names = put_many(&home, "a", 120).await;
-            site.catch_up().await;
-            let (all, root) = (objects(), root_leader(&site).await);
-            join_all(names.keys().map(async |name| destroy(&home, &format!("/{name}")).await)).await;
-            let victim = NODES.into_iter().find(|node| (*node == root) == is_root).unwrap();
-            let deadline = time::now() + Duration::from_secs(600);
-            while site.share.use_count(victim, FileUse::Remove, "/content/") == 0 {
-                assert!(time::now() < deadline, "nothing is pruned");
-                pause(1).await;
-            }
-            site.world.pause(victim);
-            pause(4000).await;
-            put_many(&home, "a", 120).await;
-            site.catch_up().await;
-            assert_eq!(objects(), all);
-            site.world.resume(victim);
-            pause(500).await;
-            assert!(objects().len() + 12 >= all.len(), "only the deletions that had begun go on");
-            // The next daily drill is further away.
-            pause(20_000).await;
-            assert_eq!(objects(), all);
-        });
+/// Pauses a node in its first deletions, until the same content has been archived again. Returns all its objects.
+async fn overtake_deletions(is_root: bool) -> (Site, NodeId, Vec<std::path::PathBuf>) {
+    let site = Site::without_archive(1, Duration::from_secs(60), 2).await;
+    let retention = ArchiveRetention { days: 1, daily: 0, years: 0 };
+    let set = ControlArchive::Set { location: ARCHIVE.into(), variables: Vec::new(), retention };
+    site.admin.control_archive(set).await.unwrap();
+    let home = site.home().await;
+    let names = put_many(&home, "a", 120).await;
+    site.catch_up().await;
+    let (all, root) = (content(&site), root_leader(&site).await);
+    join_all(names.keys().map(async |name| destroy(&home, &format!("/{name}")).await)).await;
+    let victim = NODES.into_iter().find(|node| (*node == root) == is_root).unwrap();
+    let deadline = time::now() + Duration::from_secs(600);
+    while site.share.use_count(victim, FileUse::Remove, "/content/") == 0 {
+        assert!(time::now() < deadline, "nothing is pruned");
+        pause(1).await;
     }
+    site.world.pause(victim);
+    pause(4000).await;
+    put_many(&home, "a", 120).await;
+    site.catch_up().await;
+    assert_eq!(content(&site), all);
+    site.world.resume(victim);
+    (site, victim, all)
+}
+
+fn content(site: &Site) -> Vec<std::path::PathBuf> {
+    site.share.objects("/archive/content".as_ref())
+}
+
+#[test]
+fn a_leader_that_is_paused_while_it_prunes_costs_no_content_that_has_returned() {
+    env::task::run_simulated(1, async {
+        let (site, _, all) = overtake_deletions(true).await;
+        pause(500).await;
+        assert!(content(&site).len() + 12 >= all.len(), "only the deletions that had begun go on");
+        // The next daily drill is further away.
+        pause(20_000).await;
+        assert_eq!(content(&site), all);
+    });
+}
+
+#[test]
+fn a_node_that_is_killed_after_a_late_deletion_has_it_undone() {
+    env::task::run_simulated(1, async {
+        let (mut site, victim, all) = overtake_deletions(false).await;
+        pause(20).await;
+        site.world.crash(victim);
+        assert_ne!(content(&site), all);
+        site.world.start(victim).await.unwrap();
+        pause(15_000).await;
+        assert_eq!(content(&site), all);
+    });
 }
 
 #[test]
