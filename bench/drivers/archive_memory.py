@@ -72,9 +72,13 @@ def run_size(count: int) -> None:
         def copy() -> None:
             cluster.admin("admin", "archive", "set", archive)
             cluster.wait_for("archive status", lambda status: status["content_lag_ms"] is not None, TIMEOUT_SECONDS)
-            assert sum(1 for _ in archive.glob("content/*/*")) == count
+            # A name with a dot is that of an unfinished write.
+            copied = sum(1 for _ in archive.glob("content/*/[!.]*"))
+            assert copied == count, f"the archive has {copied} of {count} chunks"
 
-        figures = [measure(cluster, "first copy", copy)]
+        # It fills the same caches, and so shows what is not the archive's.
+        figures = [measure(cluster, "reading all files", lambda: cluster.admin("admin", "verify"))]
+        figures.append(measure(cluster, "first copy", copy))
         figures.append(measure(cluster, "drill", lambda: cluster.admin("admin", "archive", "drill")))
         sandbox.env["CLOUDSYNC_META__EXPIRY_DAY"] = str(DAY_SECONDS)
 
