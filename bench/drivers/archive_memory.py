@@ -24,11 +24,15 @@ SAMPLE_SECONDS = 0.05
 DAY_SECONDS = 20
 
 
-def measure(cluster: Cluster, name: str, job: Callable[[], object]) -> str:
-    """The nodes start afresh, so that no memory is left from earlier work."""
+def restart(cluster: Cluster) -> None:
     cluster.nodes.stop(*NODES)
     cluster.nodes.start(*NODES)
     cluster.wait_until_healthy()
+
+
+def measure(cluster: Cluster, name: str, job: Callable[[], object]) -> str:
+    """The nodes start afresh, so that no memory is left from earlier work."""
+    restart(cluster)
     pids, is_over = cluster.nodes.pids().values(), threading.Event()
     samples = [max(memory_bytes(pid, "RssAnon") for pid in pids)]
 
@@ -60,10 +64,11 @@ def run_size(count: int) -> None:
         cluster, archive = Cluster(sandbox), sandbox.directory / "archive"
         cluster.up_nodes("--nodes", len(NODES), "--profile", "2+1")
         cluster.wait_until_healed()
-        # They apply from the nodes' next start.
+        # The checkpoints of a search index would be further chunks.
         sandbox.env |= {"CLOUDSYNC_MEMORY_MIB": str(BUDGET_MIB), "CLOUDSYNC_SEARCH__ENABLED": "false"}
         # Otherwise a node keeps freed memory until it nears its budget.
         sandbox.env["MIMALLOC_PURGE_DELAY"] = "0"
+        restart(cluster)
         for first in range(0, count, FOLDER_FILE_COUNT):
             files = random_files(sandbox.directory / "files", [FILE_SIZE] * min(FOLDER_FILE_COUNT, count - first))
             cluster.admin("put", files, f"/{first}")
