@@ -1,6 +1,7 @@
 import react from '@vitejs/plugin-react';
 import { defineConfig } from 'vitest/config';
 import { START_CHUNKS } from './build/chunks.ts';
+import { classic } from './build/classic.ts';
 import { embed } from './build/embed.ts';
 import { preload } from './build/preload.ts';
 
@@ -8,7 +9,7 @@ import { preload } from './build/preload.ts';
 const api = process.env['CLOUDSYNC_WEB_URL'] ?? 'http://127.0.0.1:7490';
 
 export default defineConfig({
-  plugins: [react(), preload(), embed()],
+  plugins: [react(), classic(), preload(), embed()],
   // The app may be served below any path.
   base: './',
   // The default build of pdf.js needs the very latest browsers.

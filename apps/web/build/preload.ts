@@ -1,4 +1,5 @@
 import type { HtmlTagDescriptor, Plugin } from 'vite';
+import { classicScriptOf } from './classic.ts';
 
 /** Names the app's parts in advance: in the page those that every start needs, and in `assets.txt` all its code. */
 export function preload(): Plugin {
@@ -14,6 +15,8 @@ export function preload(): Plugin {
         link({ rel: 'modulepreload', href: fileName }),
         ...Array.from(viteMetadata?.importedCss ?? [], (href) => link({ rel: 'preload', as: 'style', href })),
       ]);
+      for (const href of [...needed].flatMap((chunk) => classicScriptOf(chunk) ?? []))
+        tags.push(link({ rel: 'preload', as: 'script', href }));
       return tags.filter(({ attrs }) => !html.includes(String(attrs?.['href'])));
     },
     generateBundle: {

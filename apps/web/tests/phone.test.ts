@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { expectAccessible, pageErrors, screenshot } from './support/browser';
 import { openInstalled, PHONE, setHidden, touch } from './support/phone';
 import { dated, png } from './support/samples';
-import { cluster, page, reopen, setUpStage } from './support/stage';
+import { browser, cluster, page, reopen, setUpStage } from './support/stage';
 
 setUpStage(PHONE);
 
@@ -101,6 +101,24 @@ test('a start shows the last files before the server answers, and none once the 
         (await (await caches.open('seen')).keys()).filter(({ url }) => !url.endsWith('/site')).length,
     );
   await expect.poll(cachedCount).toBe(0);
+});
+
+test('a start reuses the compiled code of the app', async () => {
+  const { api, home } = await cluster.addPerson('ann');
+  await home.mkdir('/Known');
+  await openInstalled(page, api);
+  // Another process, which has nothing in its memory.
+  const tab = await page.context().newPage();
+  await browser.startTracing(tab, { categories: ['v8'] });
+  await tab.goto('/files');
+  await tab.getByRole('row', { name: 'Known' }).waitFor();
+  const { traceEvents } = JSON.parse((await browser.stopTracing()).toString()) as {
+    traceEvents: { name: string; args: { data?: { url?: string } } }[];
+  };
+  const compiled = traceEvents.filter(
+    ({ name, args }) => name === 'v8.compile' && args.data?.url?.includes('/assets/app-'),
+  );
+  expect(compiled).toMatchObject([{ args: { data: { cacheKind: 'full', cacheRejected: false } } }]);
 });
 
 test('a hidden app holds no connection, also with a live document, and catches up when it returns', async () => {
