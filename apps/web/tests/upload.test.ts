@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
-import { dropPaths, expectAccessible, screenshot, signIn } from './support/browser';
+import { dragPaths, dropPaths, expectAccessible, screenshot, signIn } from './support/browser';
 import type { Person } from './support/cluster';
 import { holdNext, logRequests } from './support/routes';
 import { cluster, files, page, reopen, setUpStage } from './support/stage';
@@ -49,6 +49,15 @@ test('a tree of 200 files and an empty folder are uploaded intact', async () => 
   expect((await home.entry('/trip/nothing yet')).kind).toBe('dir');
   await page.getByRole('row', { name: 'trip' }).waitFor();
   await expectAccessible(page);
+});
+
+test('a drop arrives although the folder has changed under the pointer', async () => {
+  const drop = await dragPaths(page, write('a'), page.getByText('This folder is empty'));
+  await home.write('/b', 'saved meanwhile');
+  await page.getByRole('link', { name: 'b', exact: true }).waitFor();
+  await drop();
+  await page.getByText('1 file uploaded').waitFor();
+  expect(await textOf('a')).toBe('new a');
 });
 
 test('a name conflict prompts the user', async () => {

@@ -60,19 +60,23 @@ export async function signIn(page: Page, login: string, password = PASSWORD) {
 
 /** Simulates dragging local files and folders into the window. */
 export async function dropPaths(page: Page, paths: string[], onto = page.getByRole('main')) {
+  const drop = await dragPaths(page, paths, onto);
+  await drop();
+}
+
+/** Holds them over an element. The returned function lets go. */
+export async function dragPaths(page: Page, paths: string[], onto = page.getByRole('main')) {
   const box = await onto.boundingBox();
   if (box === null) throw new Error('the drop target is not visible');
   const session = await page.context().newCDPSession(page);
   const [x, y] = [box.x + box.width / 2, box.y + box.height / 2];
-  for (const type of ['dragEnter', 'dragOver', 'drop'] as const) {
-    await session.send('Input.dispatchDragEvent', {
-      type,
-      x,
-      y,
-      data: { items: [], files: paths, dragOperationsMask: 1 },
-    });
-  }
-  await session.detach();
+  const data = { items: [], files: paths, dragOperationsMask: 1 };
+  for (const type of ['dragEnter', 'dragOver'] as const)
+    await session.send('Input.dispatchDragEvent', { type, x, y, data });
+  return async () => {
+    await session.send('Input.dispatchDragEvent', { type: 'drop', x, y, data });
+    await session.detach();
+  };
 }
 
 /** The rules that depend on colours and sizes rather than content. */

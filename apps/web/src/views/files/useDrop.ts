@@ -27,15 +27,18 @@ export function useDrop({ canAdd, onFiles, onEntries }: DropOptions) {
     if (dragged !== undefined) return canMove(dragged, target);
     return canAdd && event.dataTransfer.types.includes('Files');
   };
+  const offer = (event: DragEvent, target: Place) => {
+    if (!accepts(event, target)) return;
+    event.preventDefault();
+    event.stopPropagation();
+    event.dataTransfer.dropEffect = dragged === undefined ? 'copy' : 'move';
+    if (over === undefined || !isSame(over, target)) setOver(target);
+  };
   return (target: Place): DropProps => ({
     'data-drop': (over !== undefined && isSame(over, target)) || undefined,
-    onDragOver: (event) => {
-      if (!accepts(event, target)) return;
-      event.preventDefault();
-      event.stopPropagation();
-      event.dataTransfer.dropEffect = dragged === undefined ? 'copy' : 'move';
-      if (over === undefined || !isSame(over, target)) setOver(target);
-    },
+    // If another element has just come under the pointer, `dragenter` is the last event before the drop.
+    onDragEnter: (event) => offer(event, target),
+    onDragOver: (event) => offer(event, target),
     onDragLeave: (event) => {
       if (!event.currentTarget.contains(event.relatedTarget as Node | null)) setOver(undefined);
     },

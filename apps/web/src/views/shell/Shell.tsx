@@ -161,11 +161,8 @@ function CurrentView({ view }: { view: View }) {
 export function useStrayDrops() {
   useEffect(() => {
     const ignore = (event: DragEvent) => event.preventDefault();
-    window.addEventListener('dragover', ignore);
-    window.addEventListener('drop', ignore);
-    return () => {
-      window.removeEventListener('dragover', ignore);
-      window.removeEventListener('drop', ignore);
-    };
+    const types = ['dragenter', 'dragover', 'drop'] as const;
+    for (const type of types) window.addEventListener(type, ignore);
+    return () => types.forEach((type) => window.removeEventListener(type, ignore));
   }, []);
 }
