@@ -7,8 +7,8 @@ pre-1970 files; directories, links and copies; trash entries; namespaces, one of
 policy; a moved slot; an account with a group, a retention policy, a pinned version and an S3 object; a shared folder
 and one in the trash, links, a file shared with one person, marks, a conflict, a search index, a synced folder, a mount,
 live documents with a comment, a rewind, a hidden file, holds, an erased person, locked files and objects, app
-passwords, a dated photo and a scan. The cluster has been restored from a backup, has changed its profile, split
-partitions and erasure coded its cold chunks. A backup and an archive of all that lie beside it.
+passwords, a dated photo, a scan and an organisation. The cluster has been restored from a backup, has changed its
+profile, split partitions and erasure coded its cold chunks. A backup and an archive of all that lie beside it.
 
 CLOUDSYNC_BIN selects the program that writes it. It needs FUSE. See docs/internals/formats/README.md.
 """
@@ -33,6 +33,7 @@ from harness import ROOT, Cluster, Program, Sandbox, eventually
 from harness.dav import Dav, app_password
 from harness.editor import Editor
 from harness.frozen_node import FROZEN, FrozenNode, content, fixed_ports
+from harness.frozen_organisation import add_ignore_rules, add_organisation
 from harness.frozen_state import Inspector
 from harness.pictures import png
 from harness.web_api import Browser, expect
@@ -358,6 +359,7 @@ class Freezer:
             "app_passwords": passwords,
             "lock_tokens": self.add_program_locks(self.node.dav(passwords["editor"])),
             "threads": self.add_threads(),
+            "organisation": add_organisation(self.node),
             "holds": self.add_holds(laptop, carl),
             "locked_objects": self.add_locked_objects(inspector.s3_key),
         }
@@ -365,6 +367,7 @@ class Freezer:
         laptop("put", ROOT / "server/extract/samples/scan.png", "/scan 2000-01-02.png")
         eventually(lambda: "/scan" in laptop("find", "sample"))
         self.add_mount(laptop)
+        add_ignore_rules(self.node)
         eventually(self.is_indexed)
         self.finish_archive()
         self.admin("admin", "backup", "create", "backup")
@@ -382,6 +385,7 @@ class Freezer:
             "has_dates": True,
             "has_scan": True,
             "has_backup": True,
+            "has_ignore_rules": True,
             "frozen_at": int(time.time()) + 1,
             "vault_time": vault_time,
             "listen": self.cluster.listen,

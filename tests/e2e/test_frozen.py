@@ -12,7 +12,7 @@ import warnings
 import pytest
 
 import freeze
-from harness import eventually
+from harness import eventually, frozen_organisation
 from harness.dav import Dav
 from harness.editor import Editor
 from harness.frozen_node import FROZEN, FrozenNode, content, fixed_ports
@@ -88,6 +88,9 @@ def test_what_expires_holds_at_the_time_of_freezing(cluster, name):
     assert bob.put("/locked", b"new").status == 200, "but not its holder"
     laptop("rewind", "/vault/purged", "--to", manifest["vault_time"], "--yes")
     assert has(laptop, "/vault/purged", "purged"), "a purged file comes back within the protection window"
+    if "organisation" in manifest:
+        frozen_organisation.check_lock_ends_with_device(node, manifest["organisation"])
+        frozen_organisation.check_archive_notes(node)
 
 
 @pytest.mark.slow
@@ -111,6 +114,8 @@ def test_a_frozen_cluster_is_restored(cluster, work, name, source):
     check_app_passwords(node, manifest["app_passwords"])
     check_holds(node, inspector, manifest["holds"])
     check_locked_objects(node, inspector.s3_key, manifest["locked_objects"])
+    if "organisation" in manifest:
+        frozen_organisation.check_organisation(node, manifest["organisation"])
 
 
 def check_frozen(node, manifest):
@@ -140,7 +145,7 @@ def check_frozen(node, manifest):
         check_directory(node)
         check_one_drive(node)
         check_synced_folder(node)
-        check_mount(node)
+        check_mount(node, manifest.get("has_ignore_rules", False))
     if manifest.get("has_drives"):
         check_deleted_share(node)
     if manifest.get("has_marks"):
@@ -159,6 +164,8 @@ def check_frozen(node, manifest):
         check_holds(node, inspector, manifest["holds"])
     if "locked_objects" in manifest:
         check_locked_objects(node, inspector.s3_key, manifest["locked_objects"])
+    if "organisation" in manifest:
+        frozen_organisation.check_organisation(node, manifest["organisation"])
     if manifest.get("has_backup"):
         assert admin("admin", "backup", "verify", "backup"), "the backup is intact"
     if node.devices.exists():
@@ -385,7 +392,7 @@ def check_synced_folder(node):
     assert has(laptop, "/box/conflict", "mine"), "and the loser kept"
 
 
-def check_mount(node):
+def check_mount(node, has_ignore_rules):
     laptop = node.device("laptop")
     try:
         assert node.mount.start("/drive"), "the mount starts on its old state"
@@ -398,4 +405,6 @@ def check_mount(node):
     left = ["changed", "new/", "read"]
     assert eventually(lambda: names_in(laptop, "/drive") == left), "and its removal, and nothing else"
     assert (node.mount.path / "read").read_bytes() == content("read"), "a cached file is readable"
+    if has_ignore_rules:
+        frozen_organisation.check_ignore_rules(node)
     node.mount.stop(signal.SIGKILL)
