@@ -45,7 +45,7 @@ def test_every_range_is_right_from_the_disk_and_from_the_cache(s3):
     bucket, chance = new_bucket(s3), random.Random(1)
     data = b"".join([chance.randbytes(5 * MIB), bytes(3 * MIB), b"text " * 200_000, chance.randbytes(3 * MIB)])
     s3.put_object(Bucket=bucket, Key="k", Body=data)
-    for _ in range(2):
+    for _ in range(3):
         assert read(s3, bucket, "k") == data
     for _ in range(40):
         first = chance.randrange(len(data))
@@ -58,7 +58,8 @@ def test_a_damaged_shard_in_the_page_cache_is_noticed_and_not_served(cluster):
     s3 = announced_gateway(cluster, cluster.user("ann")).client()
     bucket, data = new_bucket(s3), os.urandom(12 * MIB)
     s3.put_object(Bucket=bucket, Key="k", Body=data)
-    assert read(s3, bucket, "k") == data
+    for _ in range(2):
+        assert read(s3, bucket, "k") == data
     for segment in cluster.data.glob("disk1/seg/*"):
         # Every record there, so that data shards are among them.
         for offset in range(20_000, segment.stat().st_size, 20_000):

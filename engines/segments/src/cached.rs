@@ -12,7 +12,7 @@ use types::{ChunkKey, Generation};
 
 use crate::health::Kind;
 use crate::index::{Entry, Mode};
-use crate::read::parse_header;
+use crate::read::payload_of;
 use crate::record::{self, HEADER_SIZE};
 use crate::shared::Shared;
 
@@ -35,6 +35,8 @@ impl CachedShard {
         let (tables, Mode::Ready) = shared.index.view() else { return None };
         let tables = tables.in_memory().filter(|_| !shared.may_hang())?;
         let (key, entry) = tables.newest(chunk, slot, generation).ok()??;
+        // Even a read that does not wait would start filling the page cache.
+        shared.doorkeeper.admits(&entry).then_some(())?;
         Some(Self { key, entry, file: Arc::downgrade(&shared.files.opened(entry.segment)?) })
     }
 
@@ -62,8 +64,6 @@ impl CachedShard {
             operation.cancel();
             return None;
         }
-        let header = parse_header(shared, &self.key, &self.entry, &bytes[..HEADER_SIZE]).ok()?;
-        record::check_payload(&header, &bytes[HEADER_SIZE..]).ok()?;
-        Some(Bytes::from(bytes).slice(HEADER_SIZE..HEADER_SIZE + size))
+        payload_of(shared, &self.key, &self.entry, bytes.into()).ok()
     }
 }

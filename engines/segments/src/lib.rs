@@ -14,6 +14,7 @@ mod change;
 mod committer;
 mod compact;
 mod compaction_state;
+mod doorkeeper;
 mod engine;
 mod fault;
 mod files;

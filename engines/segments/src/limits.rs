@@ -31,6 +31,10 @@ pub const DISK_SLOW_MICROS_MIN: u64 = 50_000;
 pub const DISK_PEER_COUNT_MIN: usize = 2;
 /// The newest sample has weight 1/N in the moving average.
 pub const DISK_AVERAGE_DIVISOR: u64 = 8;
+/// From this size on, a record's first read bypasses the page cache. Smaller ones gain from the kernel's read-ahead.
+pub const DIRECT_READ_SIZE_MIN: usize = 128 * KIB;
+/// Number of such first reads that a disk remembers, in a byte each: at least 8 GiB of shards.
+pub const DOORKEEPER_RECORD_COUNT_MAX: usize = 1 << 16;
 /// Number of bytes that scrub evicts from the page cache at a time, ahead of verifying them.
 pub const SCRUB_WINDOW_SIZE: u64 = 4 * MIB as u64;
 /// Maximum number of lost shards one scrub step reports; the next step resumes there.

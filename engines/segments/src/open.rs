@@ -9,6 +9,7 @@ use env::{Env, Space};
 use kv::Kv;
 use types::{ClusterId, DiskUuid, NodeId, Result};
 
+use crate::doorkeeper::Doorkeeper;
 use crate::engine::Engine;
 use crate::files::SegmentFiles;
 use crate::index::home::{self, IndexShelf};
@@ -86,6 +87,7 @@ pub(crate) fn open_engine(
     let read_only = superblock.failed.then(reason);
     let shared = Arc::new(Shared {
         files: SegmentFiles::new(disk.clone(), root.clone()),
+        doorkeeper: Doorkeeper::default(),
         disk,
         root,
         index,

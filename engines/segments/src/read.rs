@@ -7,7 +7,7 @@ use std::io;
 use std::ops::Range;
 use std::sync::Arc;
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use env::File;
 use env::disk::Cause;
 use proto::block::ShardKey;
@@ -39,11 +39,14 @@ pub(crate) fn read_record(
     let at = u64::from(entry.offset);
     if range.len() == size || size <= WHOLE_READ_SIZE_MAX {
         let total = usize::try_from(record::record_size(size)).expect("a record fits in memory");
-        let bytes = reading.read(total, at)?;
-        let header = reading.check_header(&bytes[..HEADER_SIZE])?;
-        let checked = record::check_payload(&header, &bytes[HEADER_SIZE..]);
-        checked.map_err(|flaw| reading.damaged(flaw))?;
-        return Ok(bytes.slice(HEADER_SIZE + range.start..HEADER_SIZE + range.end));
+        let check = |bytes| payload_of(shared, key, entry, bytes).map(|payload| payload.slice(range.clone()));
+        // A direct read condemns no record: on older kernels, a `fork` during it can spoil its bytes.
+        if !shared.doorkeeper.knock(entry)
+            && let Ok(bytes) = check(reading.settle(reading.file.read_uncached(total, at), total, at)?)
+        {
+            return Ok(bytes);
+        }
+        return check(reading.read(total, at)?).map_err(|flaw| reading.damaged(flaw));
     }
     reading.check_header(&reading.read(HEADER_SIZE, at)?)?;
     let blocks = Blocks::of(size, &range);
@@ -53,12 +56,19 @@ pub(crate) fn read_record(
     Ok(bytes.slice(range.start - blocks.start..range.end - blocks.start))
 }
 
-pub(crate) fn parse_header(
+/// Verifies a whole record.
+pub(crate) fn payload_of(
     shared: &Shared,
     key: &ShardKey,
     entry: &Entry,
-    bytes: &[u8],
-) -> Result<Header, Flaw> {
+    record: Bytes,
+) -> Result<Bytes, Flaw> {
+    let header = parse_header(shared, key, entry, &record[..HEADER_SIZE])?;
+    record::check_payload(&header, &record[HEADER_SIZE..])?;
+    Ok(record.slice(HEADER_SIZE..HEADER_SIZE + entry.payload_size as usize))
+}
+
+fn parse_header(shared: &Shared, key: &ShardKey, entry: &Entry, bytes: &[u8]) -> Result<Header, Flaw> {
     let bytes: &[u8; HEADER_SIZE] = bytes.try_into().expect("HEADER_SIZE bytes were read");
     let header = Header::parse(bytes, shared.segment_id(entry.segment), entry.offset)?;
     let same = header.key == *key && Entry::of(&header, entry.segment) == Some(*entry);
@@ -120,16 +130,18 @@ struct Reading<'a> {
 
 impl Reading<'_> {
     fn read(&self, size: usize, at: u64) -> Result<Bytes> {
-        let mut bytes = BytesMut::with_capacity(size);
-        let mut read = self.file.read_append_exact(&mut bytes, size, at);
+        self.settle(self.file.read_bytes(size, at), size, at)
+    }
+
+    /// The outcome of a read whose first attempt has been made.
+    fn settle(&self, mut read: io::Result<Bytes>, size: usize, at: u64) -> Result<Bytes> {
         if read.as_ref().is_err_and(|error| Cause::of(error) == Cause::Medium) {
             // A retry can help with a bad cable or a marginal sector.
             self.shared.health.count(|count| count.media_read_errors += 1);
-            bytes.clear();
-            read = self.file.read_append_exact(&mut bytes, size, at);
+            read = self.file.read_bytes(size, at);
         }
         match read {
-            Ok(()) => Ok(bytes.freeze()),
+            Ok(bytes) => Ok(bytes),
             Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {
                 Err(missing(self.shared, self.key, self.entry, "the segment ends before it"))
             }

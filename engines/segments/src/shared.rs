@@ -11,6 +11,7 @@ use proto::block::ShardKey;
 use types::{DiskUuid, Error, ErrorKind, Result};
 
 use crate::compaction_state::Compaction;
+use crate::doorkeeper::Doorkeeper;
 use crate::files::SegmentFiles;
 use crate::health::Health;
 use crate::index::{Damage, IndexChange, Mode, ShardIndex, ShardState, Tables, Totals, index_unavailable};
@@ -30,6 +31,7 @@ pub(crate) struct Shared {
     pub(crate) uuid: DiskUuid,
     pub(crate) superblock: Mutex<Superblock>,
     pub(crate) files: SegmentFiles,
+    pub(crate) doorkeeper: Doorkeeper,
     pub(crate) unsealed: Mutex<Unsealed>,
     pub(crate) compaction: Mutex<Compaction>,
     pub(crate) status: Mutex<Status>,

@@ -52,7 +52,7 @@ fn payload(n: u64) -> Bytes {
     bytes.into()
 }
 
-fn meta(n: u64) -> ShardMeta {
+pub(crate) fn meta(n: u64) -> ShardMeta {
     let layout = if n.is_multiple_of(3) { Layout::Replica } else { Layout::Shard { k: 4, m: 2 } };
     ShardMeta {
         layout,

@@ -21,7 +21,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::BytesMut;
+use bytes::{Bytes, BytesMut};
 use types::Nanos;
 
 #[cfg(windows)]
@@ -206,8 +206,7 @@ pub trait File: Send + Sync + Debug {
     fn set_len(&self, len: u64) -> io::Result<()>;
     /// Reserves space for `len` bytes without changing the length. Does nothing where that is not supported.
     fn allocate(&self, len: u64) -> io::Result<()>;
-    /// Advises the system that these bytes, which are durable, need not stay in the page cache. Whole pages
-    /// only.
+    /// Advises the system that these bytes need not stay in the page cache. It drops only whole pages that are on the disk.
     fn uncache(&self, range: Range<u64>);
     /// Locks the file for this handle until it is closed. False when another process (or handle) holds it.
     fn try_lock(&self) -> io::Result<bool>;
@@ -274,6 +273,17 @@ pub trait File: Send + Sync + Debug {
             }
         }
         Ok(())
+    }
+
+    /// Reads `count` bytes; an error of kind `UnexpectedEof` when the file ends first.
+    fn read_bytes(&self, count: usize, offset: u64) -> io::Result<Bytes> {
+        let mut bytes = BytesMut::with_capacity(count);
+        self.read_append_exact(&mut bytes, count, offset).map(|()| bytes.freeze())
+    }
+
+    /// The same, but bypassing the page cache where the system can.
+    fn read_uncached(&self, count: usize, offset: u64) -> io::Result<Bytes> {
+        self.read_bytes(count, offset)
     }
 
     /// Whether the file is empty.

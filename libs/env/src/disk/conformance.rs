@@ -54,6 +54,9 @@ fn files(disk: &dyn Disk, root: &Path) {
     assert_eq!(file.len().unwrap(), 1802);
     file.uncache(0..1802);
     assert_eq!(&disk.read(&path).unwrap()[..5], b"xyabc");
+    assert_eq!(file.read_uncached(4, 1).unwrap(), b"yabc"[..]);
+    assert_eq!(file.read_uncached(3, 1799).unwrap(), b"abc"[..]);
+    assert_eq!(file.read_uncached(4, 1799).unwrap_err().kind(), std::io::ErrorKind::UnexpectedEof);
     let mut tail = [0; 8];
     assert_eq!(file.read_at(&mut tail, 1799).unwrap(), 3);
     assert!(file.read_exact_at(&mut tail, 1799).is_err());

@@ -1,5 +1,7 @@
 //! The files of Linux and macOS.
 
+#[cfg(target_os = "linux")]
+mod direct;
 mod entry;
 mod inherit;
 
@@ -198,6 +200,13 @@ impl File for RealFile {
     }
 
     #[cfg(target_os = "linux")]
+    fn read_uncached(&self, count: usize, offset: u64) -> io::Result<bytes::Bytes> {
+        let read = |file| direct::read(&Self(file), page_size() as usize, count, offset);
+        let bytes = direct::reopen(&self.0).map(read).transpose()?.flatten();
+        bytes.map_or_else(|| self.read_bytes(count, offset), Ok)
+    }
+
+    #[cfg(target_os = "linux")]
     fn skip_access_times(&self) {
         // Only the file's owner may.
         let _ = rustix::fs::fcntl_setfl(&self.0, rustix::fs::OFlags::NOATIME);
@@ -375,6 +384,22 @@ mod tests {
             e if e.kind() == io::ErrorKind::WouldBlock => Some(false),
             _ => None,
         }
+    }
+
+    #[test]
+    fn any_range_is_read_directly_despite_its_alignment() {
+        let (dir, random) = (temp_dir(), crate::Random::seeded(1));
+        let (path, content) = (dir.path().join("f"), Vec::from_iter((0..50_001).map(|_| random.u64() as u8)));
+        fs::write(&path, &content).unwrap();
+        let file = fs::File::open(&path).unwrap();
+        // A file system without direct reads still tests the arithmetic.
+        let (file, page) = (RealFile(direct::reopen(&file).unwrap_or(file)), page_size() as usize);
+        let drawn = (0..100).map(|_| [0, 25_000].map(|from| from + random.below(25_000) as usize));
+        for [start, end] in drawn.chain([[0, 4096], [4095, 4097], [0, content.len()], [50_000, 50_001]]) {
+            let read = direct::read(&file, page, end - start, start as u64).unwrap();
+            assert_eq!(read.as_deref(), Some(&content[start..end]), "{start}..{end}");
+        }
+        assert_eq!(direct::read(&file, page, 2, 50_000).unwrap(), None);
     }
 
     #[test]
