@@ -9,6 +9,7 @@
 mod attributes;
 mod cached;
 mod dir;
+mod drop_behind;
 mod durable;
 mod edge;
 mod entry;

@@ -14,7 +14,7 @@ pub const DOWNLOAD_WINDOW_SIZE: usize = 64 * MIB;
 pub const OBJECT_QUEUE_COUNT: usize = 1;
 /// A node's own front ends read cached chunks in runs of about this size: enough to share the cost of a request, and
 /// little enough to stay in the processor's cache.
-pub const CACHED_RUN_SIZE_MAX: usize = 2 * MIB;
+pub const CACHED_RUN_SIZE_MAX: usize = 768 * KIB;
 /// Chunks that a stream may upload when the memory budget is used up, so that it never waits for other streams.
 pub const OWN_CHUNK_COUNT: usize = 1;
 /// Most chunks of one file that are fetched at once if they are small: fewer bytes than sixteen large ones.
@@ -32,6 +32,10 @@ pub const DOWNLOAD_WAITING_COUNT_MAX: usize = 4000;
 /// Files and directories in flight are limited to 1/N of the descriptor limit; a file may need two
 /// descriptors.
 pub const DOWNLOAD_DESCRIPTOR_SHARE: usize = 6;
+/// A download leaves this much of a file's end in the page cache,
+pub const DROP_BEHIND_LAG_SIZE: u64 = 32 * MIB as u64;
+/// and evicts the rest in steps of this size.
+pub const DROP_BEHIND_STEP_SIZE: u64 = 8 * MIB as u64;
 /// Shortest run of zeros that becomes a hole. Heavily fragmented files are slow to read.
 pub const HOLE_SIZE_MIN: usize = 32 * KIB;
 /// Free disk space is checked before downloading a file of at least this size.

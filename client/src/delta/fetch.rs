@@ -5,8 +5,8 @@
 
 use std::io;
 use std::ops::Range;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 
 use bytes::{Bytes, BytesMut};
 use chunk::manifest::{ChunkRef, Content, Manifest};
@@ -108,8 +108,8 @@ async fn fetch_chunked(
     });
     let pace = Pace::new(size, missing.map(|(chunk, ..)| u64::from(chunk.size)).sum());
 
-    let (basis, odds, writes) = (basis.map(|basis| basis.file), PatchOdds::new(), Arc::default());
-    let mut download = FileFetch { context, remote, basis, old, target, stale_size: 0, writes, pace, odds };
+    let basis = basis.map(|basis| basis.file);
+    let mut download = FileFetch { basis, old, ..FileFetch::new(context, remote, target, pace) };
     let template = download.basis.clone().filter(|_| is_edited_in_place(&download.old, &steps, size));
     download.stale_size = download.with_target(move |target| prefill(target, template)).await?;
     let copy = |(chunk, offset, counterpart): (ChunkRef, _, _)| {
@@ -130,8 +130,7 @@ pub(super) async fn fetch_listed(
     let size = chunks.iter().map(|(_, chunk, _)| u64::from(chunk.size)).sum();
     let tickets = chunks.iter().map(|(_, chunk, ticket)| (chunk.id, *ticket));
     let remote = RemoteContent::of_tickets(context.blocks.clone(), tickets);
-    let (pace, odds, (old, writes)) = (Pace::new(u64::MAX, size), PatchOdds::new(), Default::default());
-    let download = FileFetch { context, remote, basis: None, old, target, stale_size: 0, writes, pace, odds };
+    let download = FileFetch::new(context, remote, target, Pace::new(u64::MAX, size));
     let copy = |(offset, chunk, _)| download.copy(chunk, offset, Counterpart::Near(0..0));
     download.finish(copy_all(size, chunks.into_iter().map(copy)).boxed()).await
 }
@@ -193,6 +192,8 @@ struct FileFetch<'a> {
     stale_size: u64,
     /// Held for reading by each blocking call on the target.
     writes: Arc<RwLock<()>>,
+    /// Held while a downloaded chunk is written, or the writers would spin on the kernel's lock.
+    turn: Arc<Mutex<()>>,
     pace: Pace,
     odds: PatchOdds,
 }
@@ -205,7 +206,13 @@ struct Position {
     is_dirty: bool,
 }
 
-impl FileFetch<'_> {
+impl<'a> FileFetch<'a> {
+    /// Without a basis, into an empty target.
+    fn new(context: &'a TransferContext, remote: RemoteContent, target: Arc<dyn File>, pace: Pace) -> Self {
+        let (odds, (old, writes, turn)) = (PatchOdds::new(), Default::default());
+        Self { context, remote, basis: None, old, target, stale_size: 0, writes, turn, pace, odds }
+    }
+
     /// After an error the caller may reuse the target, so no write may still be in flight.
     async fn finish(&self, copies: impl Future<Output = Result<()>>) -> Result<()> {
         let copied = copies.await;
@@ -243,7 +250,13 @@ impl FileFetch<'_> {
         self.context.download_throttle.take(chunk.size as usize).await;
         let _permit = self.context.download_window.take(chunk.size).await;
         let bytes = self.download(chunk).await?;
-        self.with_target(move |target| write(target, &bytes, position)).await
+        // Waiting on the thread keeps the chunk for a later attempt, even if another one fails meanwhile.
+        let turn = self.turn.clone();
+        self.with_target(move |target| {
+            let _turn = turn.lock();
+            write(target, &bytes, position)
+        })
+        .await
     }
 
     /// Downloads a chunk as a patch against the bytes around `near` in the basis, if that is promising. Returns the

@@ -3,7 +3,7 @@
 use std::io;
 use std::sync::Arc;
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use chunk::manifest::ChunkRef;
 use env::File;
 use futures::stream::{self, StreamExt};
@@ -21,10 +21,9 @@ pub(super) fn changed() -> Error {
 
 /// Reads `size` bytes; `None` if the file ends first. Blocking.
 pub(super) fn read_exact(file: &dyn File, offset: u64, size: usize) -> io::Result<Option<Bytes>> {
-    let mut bytes = BytesMut::with_capacity(size);
-    match file.read_append_exact(&mut bytes, size, offset) {
+    match file.read_bytes(size, offset) {
         Err(e) if e.kind() == io::ErrorKind::UnexpectedEof => Ok(None),
-        read => read.map(|()| Some(bytes.freeze())),
+        read => read.map(Some),
     }
 }
 

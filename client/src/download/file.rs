@@ -21,6 +21,7 @@ use types::limits::DOWNLOAD_CHUNK_COUNT_MAX;
 use types::{ChunkId, Error, Result, printable};
 
 use super::attributes::{Xattrs, set_attributes};
+use super::drop_behind::drop_behind;
 use super::durable::{self, Written};
 use super::error::DownloadError;
 use super::hole::write_piece;
@@ -135,10 +136,9 @@ impl Writer {
         let (partial, file) = self.disk.submit(begin).await.map_err(DownloadError::from_local)?;
         let mut offset = 0;
         while let Some(bytes) = content.next().await {
-            let (bytes, target, at) =
-                (bytes.map_err(DownloadError::from_remote)?, partial.file().clone(), offset);
+            let (bytes, at) = (bytes.map_err(DownloadError::from_remote)?, offset);
             offset += bytes.len() as u64;
-            self.submit(move |_| write_piece(&*target, &bytes, at, false)).await?;
+            self.write_piece(&partial, bytes, at).await?;
         }
         if offset != size {
             return Err(DownloadError::Entry(Error::corrupt(format!(
@@ -161,10 +161,7 @@ impl Writer {
         while let Some(bytes) = content.next().await {
             let (bytes, file, at) = (bytes.map_err(DownloadError::from_remote)?, file.clone(), offset);
             offset += bytes.len() as u64;
-            let compare = move |_: &dyn Disk| {
-                let mut found = BytesMut::new();
-                file.read_append_exact(&mut found, bytes.len(), at).map(|()| found == bytes)
-            };
+            let compare = move |_: &dyn Disk| Ok(file.read_bytes(bytes.len(), at)? == bytes);
             if !self.submit(compare).await? {
                 return Ok(false);
             }
@@ -242,12 +239,21 @@ impl Writer {
                     Some(bytes) => bytes,
                     None => download.perform(step).await.map_err(DownloadError::from_remote)?,
                 };
-                let file = partial.file().clone();
-                self.submit(move |_| write_piece(&*file, &bytes, offset, is_resumed)).await?;
+                self.write_piece(partial, bytes, offset).await?;
             }
         }
         progress.bytes_done.fetch_add(size as u64, Ordering::Relaxed);
         Ok(())
+    }
+
+    async fn write_piece(&self, partial: &Partial, bytes: Bytes, offset: u64) -> Result<(), DownloadError> {
+        let (_turn, file, is_dirty) = (partial.turn().await, partial.file().clone(), partial.is_resumed());
+        self.submit(move |_| {
+            write_piece(&*file, &bytes, offset, is_dirty)?;
+            drop_behind(&*file, offset..offset + bytes.len() as u64);
+            Ok(())
+        })
+        .await
     }
 
     /// Looks for a step's bytes at their offset in the resumed file, then in the old file.

@@ -12,6 +12,7 @@ use std::path::{Path as LocalPath, PathBuf};
 use std::sync::Arc;
 
 use env::{Disk, File, FileKind, Metadata, OpenMode, Random};
+use tokio::sync::{Mutex, MutexGuard};
 use types::ChunkId;
 
 const PREFIX: &str = ".cloudsync-";
@@ -44,9 +45,14 @@ pub(super) struct Partial {
     file: Arc<dyn File>,
     is_resumed: bool,
     is_placed: bool,
+    turn: Mutex<()>,
 }
 
 impl Partial {
+    fn new(disk: Arc<dyn Disk>, path: PathBuf, file: Arc<dyn File>, is_resumed: bool) -> Self {
+        Self { disk, path, file, is_resumed, is_placed: false, turn: Mutex::default() }
+    }
+
     /// An empty file in `dir` for this content.
     pub(super) fn create(
         disk: Arc<dyn Disk>,
@@ -60,7 +66,7 @@ impl Partial {
                 Err(e) if e.kind() == io::ErrorKind::AlreadyExists => continue,
                 file => file?,
             };
-            let partial = Self { disk: disk.clone(), path, file, is_resumed: false, is_placed: false };
+            let partial = Self::new(disk.clone(), path, file, false);
             // Until locked, the file looks abandoned and another process may sweep it. Without lock support,
             // nothing sweeps it.
             if partial.file.try_lock().unwrap_or(true) && is_at(&*disk, &partial.path, &*partial.file)? {
@@ -89,7 +95,7 @@ impl Partial {
             }
             let file = disk.open(&path, OpenMode::ReadWrite).ok()?;
             let is_free = file.try_lock().unwrap_or(false) && is_at(&**disk, &path, &*file).unwrap_or(false);
-            is_free.then(|| Self { disk: disk.clone(), path, file, is_resumed: true, is_placed: false })
+            is_free.then(|| Self::new(disk.clone(), path, file, true))
         })
     }
 
@@ -101,6 +107,11 @@ impl Partial {
     /// The open file.
     pub(super) fn file(&self) -> &Arc<dyn File> {
         &self.file
+    }
+
+    /// The right to write. The kernel allows a file one writer at a time, and lets the others spin.
+    pub(super) async fn turn(&self) -> MutexGuard<'_, ()> {
+        self.turn.lock().await
     }
 
     /// Whether the file was resumed and may hold data.
