@@ -1,5 +1,6 @@
 //! Splits names, texts and queries into words that compare equal regardless of case and accents. Pure.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -236,6 +237,13 @@ pub fn fold(word: &str) -> String {
     };
     folded.truncate(prefix(&folded, WORD_SIZE_MAX).len());
     folded
+}
+
+/// [`fold`] that copies no word which is folded already, as most of a text's are.
+pub fn folded(word: &str) -> Cow<'_, str> {
+    let is_folded =
+        word.len() <= WORD_SIZE_MAX && word.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9'));
+    if is_folded { word.into() } else { fold(word).into() }
 }
 
 /// The start of a text, at most `size` bytes long.

@@ -1,10 +1,12 @@
 //! Serves the nodes that index files: leases, journal heads, and access checks for their users.
 
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::sync::{Arc, Mutex};
 
 use access::{Action, Privilege, acting_node, authorize};
 use env::time::Instant;
+use kv::RowCache;
 use net::Caller;
 use proto::indexing::{
     CHECKPOINTS, CheckFiles, CheckNamespaces, HeadPage, ListHeads, OpenCheckpoints, RenewWorkerLease,
@@ -14,6 +16,7 @@ use proto::map::ROOT;
 use proto::search::SEARCH_NAMESPACE_COUNT_MAX;
 use raft::State;
 use tree::namespace::{self, Head};
+use types::limits::MIB;
 use types::{Error, ErrorKind, Identity, InodeId, Millis, NamespaceId, NamespaceName, NodeId, Result};
 
 use super::audit::AuditLog;
@@ -92,8 +95,7 @@ impl Indexing {
         let CheckFiles { partition, requestor, files } = request;
         let check = self.check(caller, requestor, files.len())?;
         let (reader, ids) = (check.caller.clone(), Vec::from_iter(files.iter().map(|(id, _)| *id)));
-        let read =
-            move |state: &State| files.iter().map(|(id, inode)| check.file(state, *id, *inode)).collect();
+        let read = move |state: &State| check.files(state, &files);
         let found: Vec<Option<VisibleFile>> =
             self.server.read_newest(&self.server.tree_group(partition)?, read).await?;
         // What follows is a thumbnail, or a search result with a snippet.
@@ -155,15 +157,25 @@ impl Check {
         ids.iter().zip(access).map(describe).collect()
     }
 
-    fn file(&self, state: &State, id: NamespaceId, inode: InodeId) -> Result<Option<VisibleFile>> {
-        let is_nameable = authorize(self.caller.who(), Action::NameFile(Some(inode))).is_ok();
-        let link = link_of(&self.caller);
-        let is_followed = link.is_some_and(|link| link.is_file) && inode.slot() == id.slot();
-        let id = if is_followed { namespace::holder_of(state, inode)?.unwrap_or(id) } else { id };
-        let Some((head, may_read)) = self.access(state, id)?.filter(|_| is_nameable) else { return Ok(None) };
-        let file = found(namespace::locate(state, id, inode))?;
-        let file = file.filter(|(path, _)| link.is_none() || guests::check_path(path).is_ok());
-        Ok(file.map(|(path, entry)| VisibleFile { path, entry, tenant: head.tenant, may_read }))
+    /// The files share most of their namespaces and folders, which are read once.
+    fn files(&self, state: &State, files: &[(NamespaceId, InodeId)]) -> Result<Vec<Option<VisibleFile>>> {
+        let (link, rows, mut known) = (link_of(&self.caller), RowCache::new(MIB), BTreeMap::new());
+        let check = |&(id, inode): &(NamespaceId, InodeId)| {
+            let is_nameable = authorize(self.caller.who(), Action::NameFile(Some(inode))).is_ok();
+            let is_followed = link.is_some_and(|link| link.is_file) && inode.slot() == id.slot();
+            let id = if is_followed { namespace::holder_of(state, inode)?.unwrap_or(id) } else { id };
+            let access = match known.entry(id) {
+                Entry::Occupied(access) => *access.get(),
+                Entry::Vacant(new) => {
+                    *new.insert(self.access(state, id)?.map(|(head, may_read)| (head.tenant, may_read)))
+                }
+            };
+            let Some((tenant, may_read)) = access.filter(|_| is_nameable) else { return Ok(None) };
+            let file = found(namespace::locate(&rows.over(state), id, inode))?;
+            let file = file.filter(|(path, _)| link.is_none() || guests::check_path(path).is_ok());
+            Ok(file.map(|(path, entry)| VisibleFile { path, entry, tenant, may_read }))
+        };
+        files.iter().map(check).collect()
     }
 }
 

@@ -144,6 +144,11 @@ impl OcrColumn {
 /// What is missing from the text of the content with this key; `None` also if it has not been read.
 pub fn gap_of(searcher: &Searcher, columns: &OpenColumns, key: u64) -> Result<Option<TextGap>> {
     let Some(address) = with_term(searcher, &content_term(key), 1)?.pop() else { return Ok(None) };
+    gap_at(searcher, columns, address)
+}
+
+/// What is missing from the text of this document.
+pub fn gap_at(searcher: &Searcher, columns: &OpenColumns, address: DocAddress) -> Result<Option<TextGap>> {
     Ok(TextGap::from_number(columns.row(searcher, address, [CONTENTS.gap])?[0]))
 }
 

@@ -74,8 +74,16 @@ impl Coverage {
         Ok(coverage)
     }
 
-    /// Keeps the matches that the caller may see now and that are unchanged since they were indexed.
-    pub async fn verify(&self, rights: &Rights<'_>, matches: Vec<IndexMatch>) -> Result<Vec<SearchHit>> {
+    /// Of the best `count` matches, those that the caller may see now and that are unchanged since they were indexed. Also
+    /// tells whether there were enough matches, but not enough such hits.
+    pub async fn best(
+        &self,
+        rights: &Rights<'_>,
+        mut matches: Vec<IndexMatch>,
+        count: usize,
+    ) -> Result<(Vec<SearchHit>, bool)> {
+        matches.sort_by(|a, b| b.score.total_cmp(&a.score).then_with(|| a.name.cmp(&b.name)));
+        matches.truncate(count);
         let files = Vec::from_iter(matches.iter().map(|found| (found.namespace, found.inode)));
         let hit = |(found, file): (IndexMatch, Option<VisibleFile>)| {
             let file = file.or_else(|| Mutant::HitsUnchecked.is_planted().then(|| as_indexed(&found)))?;
@@ -85,7 +93,9 @@ impl Coverage {
             };
             Some(SearchHit { snippet: found.snippet, ..self.hit(found.namespace, file).filter(|_| is_same)? })
         };
-        Ok(matches.into_iter().zip(rights.files(&files).await?).filter_map(hit).collect())
+        let hits = Vec::from_iter(matches.into_iter().zip(rights.files(&files).await?).filter_map(hit));
+        let is_short = files.len() == count && hits.len() < count;
+        Ok((hits, is_short))
     }
 
     /// Each of these files, if the caller may read it now.

@@ -61,7 +61,7 @@ pub fn find(
         let view = &views[candidate.view];
         let text = candidate.text.map(|address| (address, rank < SNIPPET_COUNT_MAX));
         let snippet = text.map(|text| passage(view, &file, text, &clauses, cache)).transpose()?;
-        notes.gaps.extend(view.gap_of(&file)?.map(|gap| (file.namespace, file.inode, gap)));
+        notes.gaps.extend(view.gap_of(&file, candidate.text)?.map(|gap| (file.namespace, file.inode, gap)));
         let NameRecord { namespace, inode, name, content, .. } = file;
         let (content_root, snippet) =
             (candidate.text.and(content).map(|(_, root)| root), snippet.unwrap_or_default());
@@ -112,7 +112,8 @@ fn rerank(views: &[BucketView], clauses: &[Evidence], found: Vec<Candidate>) -> 
         let relevance = candidate.relevance() + if rank < RERANKED_COUNT { bonus } else { 0.0 };
         ranked.push((score(relevance, file.modified), candidate, file));
     }
-    ranked.sort_by_key(|(score, ..)| std::cmp::Reverse(*score));
+    // In the coordinator's order, so that a short page is the start of a longer one.
+    ranked.sort_by(|(a, _, one), (b, _, other)| b.cmp(a).then_with(|| one.name.cmp(&other.name)));
     Ok(ranked)
 }
 

@@ -118,7 +118,7 @@ pub const PEER_TIMEOUT: Duration = Duration::from_secs(3);
 /// Maximum number of failed files that a node lists.
 pub const FAILED_LISTED_COUNT: usize = 100;
 
-/// Number of extra candidates fetched to replace those that fail the final check.
+/// Number of extra candidates fetched by a second query, if some of the first one's fail the final check.
 pub const SPARE_MATCH_COUNT: u32 = 10;
 
 /// Maximum number of text matches per node that get a snippet; each may cost a read of the text.

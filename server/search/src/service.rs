@@ -159,14 +159,32 @@ impl SearchService {
             FileCategory::ALL.into_iter().filter(|category| categories.contains(category)).collect();
         let rights = self.rights(caller)?;
         let coverage = Coverage::find(&rights, &search).await?;
+        let names = proto::encode(&coverage.folder_names(proto::decode_body(&body)?));
+        let gather = |spare| self.gather(caller, (&rights, &coverage), (&search.query, &names), spare);
+        // One more match tells whether there are more, unless some have changed since they were indexed.
+        let (results, notes, _) = match gather(1).await? {
+            (.., true) => gather(SPARE_MATCH_COUNT).await?,
+            complete => complete,
+        };
+        Ok((results, proto::encode(&notes)))
+    }
+
+    /// Asks the indexes for `spare` more matches than are wanted, and checks them. Also tells whether more spares might
+    /// replace some that failed.
+    async fn gather(
+        &self,
+        caller: &Caller,
+        (rights, coverage): (&Rights<'_>, &Coverage),
+        (query, names): (&SearchQuery, &Bytes),
+        spare: u32,
+    ) -> Result<(SearchResults, SearchNotes, bool)> {
         let (ownership, mut scopes) = (self.ownership().await?, BTreeMap::<NodeId, Vec<_>>::new());
         for (id, covered) in &coverage.namespaces {
             scopes.entry(owner(&ownership, *id)?).or_default().push(covered.scope);
         }
 
-        let limit = search.query.limit as usize;
-        let query = SearchQuery { limit: search.query.limit + SPARE_MATCH_COUNT, ..search.query };
-        let names = proto::encode(&coverage.folder_names(proto::decode_body(&body)?));
+        let limit = query.limit as usize;
+        let query = SearchQuery { limit: query.limit + spare, ..query.clone() };
         let ask = |(node, scopes)| {
             let question = QueryIndex { query: query.clone(), scopes };
             self.ask_with_body(caller, node, (question, names.clone()), PEER_TIMEOUT)
@@ -190,24 +208,22 @@ impl SearchService {
             }
         }
         let top = matches.iter().map(|found: &IndexMatch| found.score).fold(0.0, f64::max);
-        let best = |mut matches: Vec<IndexMatch>| {
-            matches.sort_by(|a, b| b.score.total_cmp(&a.score).then_with(|| a.name.cmp(&b.name)));
-            matches.truncate(query.limit as usize);
-            coverage.verify(&rights, matches)
-        };
-        results.hits = best(matches).await?;
+        let best = |matches| coverage.best(rights, matches, query.limit as usize);
+        let mut is_short;
+        (results.hits, is_short) = best(matches).await?;
         results.has_more = results.hits.len() > limit;
         results.hits.truncate(limit);
         if !results.hits.is_empty() {
             notes.incomplete_count = 0;
             partial.retain(|found: &IndexMatch| results.hits.len() < MATCH_COUNT_FEW && found.score > top);
         }
-        notes.partial = best(partial).await?;
+        let (partial, is_partial_short) = best(partial).await?;
+        (notes.partial, is_short) = (partial, is_short || is_partial_short);
         notes.partial.truncate(limit - results.hits.len());
         let shown = results.hits.iter().chain(&notes.partial);
         let shown = BTreeSet::from_iter(shown.map(|hit| (hit.namespace, hit.entry.inode)));
         notes.gaps.retain(|(namespace, inode, _)| shown.contains(&(*namespace, *inode)));
-        Ok((results, proto::encode(&notes)))
+        Ok((results, notes, is_short))
     }
 
     /// A file that the caller may read, and the node that has what is derived from it.

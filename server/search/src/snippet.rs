@@ -1,5 +1,6 @@
 //! Finds the passage of a text that shows why it matched. Pure.
 
+use std::borrow::Cow;
 use std::collections::{BTreeSet, VecDeque};
 use std::ops::Range;
 
@@ -40,9 +41,9 @@ fn matches<'a>(
     terms: &'a [&(SearchTerm, Variants)],
 ) -> impl Iterator<Item = (usize, Range<usize>)> + 'a {
     let longest = terms.iter().map(|(term, _)| term.words.len()).fold(JOINED_COUNT, usize::max);
-    let mut recent = VecDeque::<(usize, String)>::new();
+    let mut recent = VecDeque::<(usize, Cow<'_, str>)>::new();
     words::spans(text).filter_map(move |span| {
-        let word = words::fold(&text[span.clone()]);
+        let word = words::folded(&text[span.clone()]);
         // Stemming is slow, and changes only the end of a word.
         let has_stem = |(of, stem): &(StemLanguage, String)| {
             *of == language
@@ -51,14 +52,16 @@ fn matches<'a>(
         };
         let by_stem = terms
             .iter()
-            .position(|(term, variants)| variants.contains_key(&word) || term.stems.iter().any(has_stem));
+            .position(|(term, variants)| variants.contains_key(&*word) || term.stems.iter().any(has_stem));
         recent.push_back((span.start, word));
-        recent.drain(..recent.len().saturating_sub(longest));
+        if recent.len() > longest {
+            recent.pop_front();
+        }
         let ends_here = |(number, (term, _)): (usize, &&(SearchTerm, Variants))| {
             // Separators aside, so that `email` marks `e-mail`.
             let mut rest = &*term.joined;
             for (start, word) in recent.iter().rev() {
-                rest = rest.strip_suffix(word.as_str())?;
+                rest = rest.strip_suffix(&**word)?;
                 if rest.is_empty() {
                     return Some((number, *start..span.end));
                 }

@@ -259,8 +259,11 @@ impl BucketView {
         Ok(keys.len() as u64)
     }
 
-    /// What is missing from a file's text, if that may be read.
-    pub fn gap_of(&self, file: &NameRecord) -> Result<Option<TextGap>> {
+    /// What is missing from a file's text, if that may be read. A `text` that has matched saves looking it up.
+    pub fn gap_of(&self, file: &NameRecord, text: Option<DocAddress>) -> Result<Option<TextGap>> {
+        if let Some(text) = text {
+            return contents::gap_at(&self.contents, &self.columns, text);
+        }
         let key = file.content_key(self.tenant).filter(|_| self.readable.contains(&file.namespace));
         Ok(key.map(|key| contents::gap_of(&self.contents, &self.columns, key)).transpose()?.flatten())
     }

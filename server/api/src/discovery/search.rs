@@ -199,9 +199,11 @@ pub async fn find(
         let trash = found.matches.into_iter().map(DeletedMatch::from).collect();
         return Ok(Json(Matches { trash, more: found.has_more, ..Matches::default() }));
     }
-    let shared_files = if everywhere { find_in_shared_files(&visitor, &query).await? } else { Vec::new() };
-    let (results, notes) =
-        visitor.space(start).namespace.search_with_notes(&folder, query, everywhere).await?;
+    let space = visitor.space(start);
+    let (shared_files, (results, notes)) = futures::try_join!(
+        async { if everywhere { find_in_shared_files(&visitor, &query).await } else { Ok(Vec::new()) } },
+        async { Ok(space.namespace.search_with_notes(&folder, query.clone(), everywhere).await?) },
+    )?;
     let start = (start != visitor.home).then(|| start.to_string());
     let describe = |hit: &SearchHit| FileMatch::new(hit.clone(), start.clone(), notes.gap_of(hit));
     Ok(Json(Matches {

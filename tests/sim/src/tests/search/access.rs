@@ -113,6 +113,28 @@ fn nothing_is_found_or_shown_without_access() {
 }
 
 #[test]
+fn a_page_is_full_although_its_best_matches_are_gone() {
+    with_search(7, |world, admin, ann| async move {
+        for number in 0..9 {
+            put_at(&ann, &format!("/plan {number}"), "x", 0).await;
+        }
+        settle(&admin).await;
+        let page = async || ask(&ann, "/", SearchQuery::new("plan", 4)).await;
+        // The index cannot follow while its disks are full.
+        world.ids().into_iter().for_each(|id| world.disk(id).set_capacity(400 << 20));
+        for has_more in [true, false] {
+            let before = paths(&page().await);
+            for path in &before[..if has_more { 3 } else { 2 }] {
+                change(&ann.home(), remove(path)).await;
+            }
+            let after = page().await;
+            assert_eq!((after.hits.len(), after.has_more), (4, has_more));
+            assert!(!paths(&after).contains(&before[0]));
+        }
+    });
+}
+
+#[test]
 fn the_list_of_mounts_reveals_no_name_inside_a_closed_folder() {
     with_search(6, |world, _, ann| async move {
         let (bob, home) = (Person::new(&world, 3, "bob").await, ann.signed.home);
