@@ -1,6 +1,7 @@
 //! One node's deletions of archived chunks. No store refuses what a paused process sends on waking, so a deletion that
 //! may have been late is followed by a drill.
 
+use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,7 +11,7 @@ use env::task::{blocking, spawn};
 use env::time::{sleep, timeout};
 use proto::archive::{ArchiveTask, ArchiveTaskDone};
 use tracing::warn;
-use types::{Error, Millis, Result, Scope};
+use types::{Error, ErrorKind, Millis, Result, Scope};
 
 use super::objects::Archive;
 use crate::limits::{DELETE_MARGIN_MS, DELETE_TIME_MAX, DOUBT_DRILL_COUNT_MAX, DOUBT_DRILL_PAUSE};
@@ -25,10 +26,12 @@ pub struct Deleter {
 impl Deleter {
     /// Also looks after the batches that a killed process has left.
     pub fn start(cluster: Arc<Cluster>, dir: PathBuf) -> Self {
-        let names = cluster.env.disk.read_dir(&dir).unwrap_or_default();
-        let (left, deleter) =
-            (Vec::from_iter(names.iter().map(|name| dir.join(name))), Self { cluster, dir });
-        if !left.is_empty() {
+        let names = cluster.env.disk.read_dir(&dir);
+        let is_in_doubt =
+            names.as_ref().map_or_else(|e| e.kind() != io::ErrorKind::NotFound, |all| !all.is_empty());
+        let left = Vec::from_iter(names.iter().flatten().map(|name| dir.join(name)));
+        let deleter = Self { cluster, dir };
+        if is_in_doubt {
             spawn(deleter.clone().drill(left));
         }
         deleter
@@ -67,6 +70,10 @@ impl Deleter {
             match self.cluster.run_archive_task(ArchiveTask::Drill { is_full: false }).await {
                 Ok(ArchiveTaskDone::Drilled(report)) if report.problem.is_some() => failed_count += 1,
                 Err(e) if e.is_transient() => {}
+                // `NotFound` says that there is no archive any more.
+                Err(e) if e.kind() != ErrorKind::NotFound => {
+                    return warn!("the drill failed, and is repeated at the next start: {e}");
+                }
                 _ => break,
             }
             sleep(DOUBT_DRILL_PAUSE).await;

@@ -368,6 +368,17 @@ fn a_leader_that_is_paused_while_it_prunes_costs_no_content_that_has_returned() 
 }
 
 #[test]
+fn a_worker_that_wakes_after_a_late_deletion_has_it_undone() {
+    env::task::run_simulated(1, async {
+        let (site, _, all) = overtake_deletions(false).await;
+        pause(500).await;
+        assert!(content(&site).len() + 12 >= all.len(), "only the deletions that had begun go on");
+        pause(20_000).await;
+        assert_eq!(content(&site), all);
+    });
+}
+
+#[test]
 fn a_node_that_is_killed_after_a_late_deletion_has_it_undone() {
     env::task::run_simulated(1, async {
         let (mut site, victim, all) = overtake_deletions(false).await;
