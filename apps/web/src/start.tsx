@@ -1,9 +1,11 @@
-import { QueryClientProvider } from '@tanstack/react-query';
-import { StrictMode } from 'react';
+import { IsRestoringProvider, QueryClientProvider } from '@tanstack/react-query';
+import { StrictMode, type ReactNode } from 'react';
 import { createRoot } from 'react-dom/client';
 import { App } from './App';
 import { loadKeptItems } from './kept/items';
+import { BASE } from './places/base';
 import { createClient } from './state/client';
+import { useIsDrawn } from './state/drawn';
 import type { LastSeen } from './state/last-seen';
 import { registerServiceWorker } from './state/offline';
 import { saveNotificationTexts } from './state/push';
@@ -24,9 +26,16 @@ export function start(root: HTMLElement, lastSeen: LastSeen | undefined) {
     <StrictMode>
       <ErrorBoundary>
         <QueryClientProvider client={createClient(lastSeen)}>
-          <App />
+          <ListFirst hasList={lastSeen?.home !== undefined && location.pathname === `${BASE}/files`}>
+            <App />
+          </ListFirst>
         </QueryClientProvider>
       </ErrorBoundary>
     </StrictMode>,
   );
+}
+
+/** If the start has a list to draw, no query is sent before that. */
+function ListFirst({ hasList, children }: { hasList: boolean; children: ReactNode }) {
+  return <IsRestoringProvider value={!useIsDrawn() && hasList}>{children}</IsRestoringProvider>;
 }

@@ -55,5 +55,6 @@ export function t(words: Words, values: Record<string, string | number> = {}): s
 export function counted(count: number, noun: Noun): string {
   const one = translations?.nouns[noun]?.[0] ?? noun;
   const many = translations?.nouns[noun]?.[1] ?? `${noun}s`;
-  return `${count.toLocaleString(activeLanguage)} ${count === 1 ? one : many}`;
+  // Loading the locale's number formats would delay the start.
+  return `${count < 1000 ? count : count.toLocaleString(activeLanguage)} ${count === 1 ? one : many}`;
 }

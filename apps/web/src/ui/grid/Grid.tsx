@@ -70,8 +70,8 @@ export function Grid<Row>(props: GridProps<Row>) {
     scrollMargin: HEAD_HEIGHT,
     scrollPaddingStart: HEAD_HEIGHT,
     initialOffset: () => offsetOf(scrollKey),
-    // Without a guess, the rows would need a second render and layout.
-    initialRect: { width: innerWidth, height: innerHeight * 0.7 },
+    // Without a guess, the rows would need a second render and layout. The window's own size would force one too.
+    initialRect: { width: screen.width, height: screen.height * 0.7 },
   });
   const findTyped = useTypeAhead(() => rows.map(props.textOf));
   const visible = virtual.getVirtualItems();

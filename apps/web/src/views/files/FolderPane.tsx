@@ -197,7 +197,7 @@ export function FolderPane({ place, role, start, tools, dialogState }: Props) {
                 <Grid
                   {...list}
                   className="files"
-                  columns={columnsOf(place)}
+                  columns={columnsOf(place, isDrawn)}
                   order={order}
                   onOrder={orderBy}
                 />

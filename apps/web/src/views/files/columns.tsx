@@ -12,26 +12,28 @@ import { KeptBadge } from '../kept/KeptBadge';
 import { LockBadge } from './LockBadge';
 import { Thumbnail } from './Thumbnail';
 
-/** The columns of a folder. */
-export function columnsOf(folder: Place): Column<Entry>[] {
+/** The columns of a folder. Until the app `isDrawn`, they lack what has yet to be fetched, or is not seen at once. */
+export function columnsOf(folder: Place, isDrawn: boolean): Column<Entry>[] {
   return [
     {
       key: 'name',
       title: t('Name'),
       isSortable: true,
-      cell: (entry) => <NameCell folder={folder} entry={entry} />,
+      cell: (entry) => <NameCell {...{ folder, entry, isDrawn }} />,
     },
     {
       key: 'size',
       title: t('Size'),
       isSortable: true,
-      cell: (entry) => <Size folder={folder} entry={entry} />,
+      cell: (entry) => <Size {...{ folder, entry, isDrawn }} />,
     },
     {
       key: 'modified',
       title: t('Changed'),
       isSortable: true,
-      cell: ({ modified }) => <time title={formatFullTime(modified)}>{formatTime(modified)}</time>,
+      cell: ({ modified }) => (
+        <time title={isDrawn ? formatFullTime(modified) : undefined}>{formatTime(modified)}</time>
+      ),
     },
     {
       key: 'more',
@@ -42,7 +44,13 @@ export function columnsOf(folder: Place): Column<Entry>[] {
   ];
 }
 
-function NameCell({ folder, entry }: { folder: Place; entry: Entry }) {
+interface CellProps {
+  folder: Place;
+  entry: Entry;
+  isDrawn: boolean;
+}
+
+function NameCell({ folder, entry, isDrawn }: CellProps) {
   const { name, kind, modified } = entry;
   const place = childOf(folder, name);
   return (
@@ -71,18 +79,18 @@ function NameCell({ folder, entry }: { folder: Place; entry: Entry }) {
         )}
         {kind === 'link' && <Name>{name}</Name>}
         <span className="entry-more">
-          <Size folder={folder} entry={entry} after=" · " />
+          <Size {...{ folder, entry, isDrawn }} after=" · " />
           {formatTime(modified)}
         </span>
       </span>
-      <LockBadge folder={folder} name={name} />
+      {isDrawn && <LockBadge folder={folder} name={name} />}
       <KeptBadge id={entry.id} />
     </span>
   );
 }
 
-function Size({ folder, entry, after = '' }: { folder: Place; entry: Entry; after?: string }) {
-  if (entry.kind === 'dir') return <FolderSize folder={folder} name={entry.name} after={after} />;
+function Size({ folder, entry, isDrawn, after = '' }: CellProps & { after?: string }) {
+  if (entry.kind === 'dir') return isDrawn && <FolderSize folder={folder} name={entry.name} after={after} />;
   return entry.kind === 'file' && formatSize(entry.size) + after;
 }
 
