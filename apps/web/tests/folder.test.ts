@@ -165,9 +165,11 @@ test('favourites, recent files and everything else are reachable from the comman
   await page.getByRole('link', { name: 'House' }).click();
   await row('Garden').waitFor();
   await page.getByRole('link', { name: 'Favourites' }).click();
+  const favourite = page.getByRole('list', { name: 'Favourites' }).getByRole('link', { name: 'Plans' });
+  await favourite.waitFor();
   await screenshot(page, 'favourites');
   await expectAccessible(page);
-  await page.getByRole('list', { name: 'Favourites' }).getByRole('link', { name: 'Plans' }).click();
+  await favourite.click();
   await row('House').waitFor();
   await page.getByRole('link', { name: 'Recent' }).click();
   await expect.poll(() => page.getByRole('list', { name: 'Recent' }).getByRole('listitem').count()).toBe(2);
