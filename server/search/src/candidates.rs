@@ -2,7 +2,7 @@
 
 use std::collections::BinaryHeap;
 
-use proto::search::{SearchFields, SearchFilter, SearchQuery};
+use proto::search::{SEARCH_HIT_COUNT_MAX, SearchFields, SearchFilter, SearchQuery};
 use query::TermPlace;
 use tantivy::DocAddress;
 use types::{InodeId, NamespaceId, Result};
@@ -134,13 +134,14 @@ impl<'a> Candidates<'a> {
                     best.offer(scored(file.name, file.text, relevance, file.modified));
                 }
             }
-            // The other files have only their text to show, so only the best texts are looked up.
+            // The other files have only their text to show, so only the best texts are looked up. Among equal ones,
+            // any may be the newest. The bound is the same for every page, or their orders would differ.
             let judge = |(text, tally): &(DocAddress, Tally)| {
                 Some((self.demands.judge(*tally, Tally::default(), is_partial)?.to_bits(), *text))
             };
             let (mut texts, mut added) = (BinaryHeap::from_iter(texts.iter().filter_map(judge)), 0);
             while let Some((relevance, text)) = texts.pop().map(|(bits, text)| (f32::from_bits(bits), text))
-                && added < count
+                && added < count.max(SEARCH_HIT_COUNT_MAX as usize)
                 && best.takes(score(relevance, u64::MAX))
             {
                 let mut files =
@@ -152,7 +153,7 @@ impl<'a> Candidates<'a> {
                 })?;
             }
         }
-        Ok(best.into_sorted().into_iter().map(|(_, candidate)| candidate).collect())
+        Ok(best.into_sorted())
     }
 }
 

@@ -82,7 +82,8 @@ impl Coverage {
         mut matches: Vec<IndexMatch>,
         count: usize,
     ) -> Result<(Vec<SearchHit>, bool)> {
-        matches.sort_by(|a, b| b.score.total_cmp(&a.score).then_with(|| a.name.cmp(&b.name)));
+        // Equal matches stay in their node's order.
+        matches.sort_by(|a, b| b.score.total_cmp(&a.score));
         matches.truncate(count);
         let files = Vec::from_iter(matches.iter().map(|found| (found.namespace, found.inode)));
         let hit = |(found, file): (IndexMatch, Option<VisibleFile>)| {

@@ -1,5 +1,6 @@
 //! Searches a node's buckets. Scopes and filters apply before the limit, so no page comes out short. Blocks.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use proto::indexing::{IndexMatch, IndexNotes};
@@ -112,8 +113,10 @@ fn rerank(views: &[BucketView], clauses: &[Evidence], found: Vec<Candidate>) -> 
         let relevance = candidate.relevance() + if rank < RERANKED_COUNT { bonus } else { 0.0 };
         ranked.push((score(relevance, file.modified), candidate, file));
     }
-    // In the coordinator's order, so that a short page is the start of a longer one.
-    ranked.sort_by(|(a, _, one), (b, _, other)| b.cmp(a).then_with(|| one.name.cmp(&other.name)));
+    // Names break ties only among those that every search loads, so that a short page is the start of a longer one.
+    let reranked_count = RERANKED_COUNT.min(ranked.len());
+    ranked[..reranked_count].sort_by(|(.., one), (.., other)| one.name.cmp(&other.name));
+    ranked.sort_by_key(|(score, ..)| Reverse(*score));
     Ok(ranked)
 }
 

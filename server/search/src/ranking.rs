@@ -75,25 +75,27 @@ pub fn score(relevance: f32, modified_ms: u64) -> u64 {
     ((relevance * STEPS) as u64).min(2047) << TIME_BITS | modified_ms.min((1 << TIME_BITS) - 1)
 }
 
-/// Keeps the items with the highest scores.
+/// Keeps the items with the highest scores. Of equal ones the first wins, so a higher limit only adds to the end.
 pub struct Best<T> {
     limit: usize,
-    heap: BinaryHeap<Reverse<(u64, T)>>,
+    taken_count: usize,
+    heap: BinaryHeap<(Reverse<u64>, usize, T)>,
 }
 
 impl<T: Ord> Best<T> {
     pub fn new(limit: usize) -> Self {
-        Self { limit, heap: BinaryHeap::new() }
+        Self { limit, taken_count: 0, heap: BinaryHeap::new() }
     }
 
     /// Whether an item with this score would be kept.
     pub fn takes(&self, score: u64) -> bool {
-        self.heap.len() < self.limit || self.heap.peek().is_some_and(|worst| worst.0.0 < score)
+        self.heap.len() < self.limit || self.heap.peek().is_some_and(|(Reverse(worst), ..)| *worst < score)
     }
 
     pub fn offer(&mut self, (score, item): (u64, T)) {
         if self.takes(score) {
-            self.heap.push(Reverse((score, item)));
+            self.heap.push((Reverse(score), self.taken_count, item));
+            self.taken_count += 1;
         }
         if self.heap.len() > self.limit {
             self.heap.pop();
@@ -101,8 +103,8 @@ impl<T: Ord> Best<T> {
     }
 
     /// Best first.
-    pub fn into_sorted(self) -> Vec<(u64, T)> {
-        self.heap.into_sorted_vec().into_iter().map(|Reverse(item)| item).collect()
+    pub fn into_sorted(self) -> Vec<T> {
+        self.heap.into_sorted_vec().into_iter().map(|(.., item)| item).collect()
     }
 }
 

@@ -191,6 +191,28 @@ fn text_is_found_in_its_language_and_read_once() {
 }
 
 #[test]
+fn equal_hits_come_newest_first_on_a_page_of_any_length() {
+    with_search(8, |_, admin, ann| async move {
+        for number in 100..220 {
+            put_at(&ann, &format!("/note {number}.txt"), &format!("ledger {number}"), 1 + number % 2).await;
+        }
+        settle(&admin).await;
+        for word in ["note", "ledger"] {
+            let all = ask(&ann, "/", SearchQuery::new(word, 1000)).await;
+            assert_eq!(all.hits.len(), 120);
+            assert!(
+                all.hits.is_sorted_by(|a, b| a.entry.attributes.modified >= b.entry.attributes.modified),
+                "{word}"
+            );
+            for limit in [5, 70, 100] {
+                let page = ask(&ann, "/", SearchQuery::new(word, limit)).await;
+                assert_eq!(paths(&page), paths(&all)[..limit as usize], "{word}");
+            }
+        }
+    });
+}
+
+#[test]
 fn filters_apply_before_the_limit() {
     with_search(3, |world, admin, ann| async move {
         for number in 0..40 {
