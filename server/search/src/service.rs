@@ -219,6 +219,7 @@ impl SearchService {
         }
         let (partial, is_partial_short) = best(partial).await?;
         (notes.partial, is_short) = (partial, is_short || is_partial_short);
+        results.has_more |= results.hits.len() + notes.partial.len() > limit;
         notes.partial.truncate(limit - results.hits.len());
         let shown = results.hits.iter().chain(&notes.partial);
         let shown = BTreeSet::from_iter(shown.map(|hit| (hit.namespace, hit.entry.inode)));

@@ -117,7 +117,7 @@ export function SearchView({ terms, folder }: { terms: Terms; folder: Place }) {
         </>
       )}
       {found?.more && showMore && <Button onClick={showMore}>{t('Show more')}</Button>}
-      {found?.more === false && !isInTrash && terms.q.trim() !== '' && (
+      {(found?.more === false || found?.hits.length === 0) && !isInTrash && terms.q.trim() !== '' && (
         <Button onClick={() => search({ q: `${text.trim()} in:trash` })}>{t('Search the trash')}</Button>
       )}
     </div>

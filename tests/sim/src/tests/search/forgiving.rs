@@ -141,6 +141,9 @@ fn partial_matches_and_folder_names_reach_into_shared_folders_and_obey_access() 
         assert_eq!(partial(&ann, "lighthouse harbour zebra").await, (0, "offer.txt".into()));
         assert_eq!(partial(&ann, "lighthouse zebra -harbour").await, (0, "private.txt".into()));
         assert_eq!(partial(&ann, "lighthouse harbour").await, (1, String::new()));
+        for (limit, has_more) in [(1, true), (2, false)] {
+            assert_eq!(ask(&ann, "/", SearchQuery::new("lighthouse zebra", limit)).await.has_more, has_more);
+        }
         assert_eq!(partial(&bob, "lighthouse zebra").await, (0, "offer.txt".into()));
         set_role(None).await;
         let bob = bob.sign_in_again(&world, 3).await;
