@@ -170,6 +170,12 @@ fn refusal(who: AuthSubject<'_>, action: Action<'_>) -> String {
     let what = match action {
         _ if identity.is_edge() => "do that: an edge only fetches chunks for its readers".to_owned(),
         Action::ExchangeTickets => "read through an edge: sign in".to_owned(),
+        Action::UseNamespace(privilege, facts) if !roles::is_within_bounds(who, privilege, &facts) => {
+            format!(
+                "{} this folder with this limited credential: name a folder that it covers, or use another one",
+                privilege.verb()
+            )
+        }
         Action::UseNamespace(Privilege::Manage, _) if matches!(identity, Identity::User(_)) => {
             "manage access to this folder, or delete from it for good: ask its owner".to_owned()
         }

@@ -73,17 +73,8 @@ fn allows(role: AccessRole, privilege: Privilege) -> bool {
 
 /// Whether the caller has a permission on a namespace. Not used for nodes.
 pub fn may(who: AuthSubject<'_>, privilege: Privilege, facts: &NamespaceFacts<'_>) -> bool {
-    let NamespaceFacts { namespace, owner, grants, above, now, .. } = *facts;
+    let NamespaceFacts { owner, grants, now, .. } = *facts;
     let bounds = who.pass.map(|pass| &pass.bounds);
-    let is_within_bounds = bounds.is_none_or(|bounds| {
-        // A file link is bound to its file (`links.rs`), which may have moved within the slot.
-        let is_file = bounds.opened.is_some_and(|target| target.is_file);
-        let is_named = |id: &NamespaceId| {
-            *id == namespace || above.contains(id) || (is_file && id.slot() == namespace.slot())
-        };
-        bounds.role.is_none_or(|role| allows(role, privilege))
-            && (bounds.namespaces.is_empty() || bounds.namespaces.iter().any(is_named))
-    });
     let has = |privilege| {
         let is_granted = |grant: &AccessGrant| {
             grant.until.is_none_or(|until| now <= until) && allows(grant.role, privilege)
@@ -99,10 +90,24 @@ pub fn may(who: AuthSubject<'_>, privilege: Privilege, facts: &NamespaceFacts<'_
         !(who.scope().is_guest || is_for_one_folder) || allows(AccessRole::Editor, privilege);
     sees_all
         || (!who.scope().needs_codes
-            && is_within_bounds
+            && is_within_bounds(who, privilege, facts)
             && is_within_scope
             && is_link_valid
             && has(privilege))
+}
+
+/// False if the caller's credential is limited to other folders or to a lower role.
+pub fn is_within_bounds(who: AuthSubject<'_>, privilege: Privilege, facts: &NamespaceFacts<'_>) -> bool {
+    let NamespaceFacts { namespace, above, .. } = *facts;
+    who.pass.map(|pass| &pass.bounds).is_none_or(|bounds| {
+        // A file link is bound to its file (`links.rs`), which may have moved within the slot.
+        let is_file = bounds.opened.is_some_and(|target| target.is_file);
+        let is_named = |id: &NamespaceId| {
+            *id == namespace || above.contains(id) || (is_file && id.slot() == namespace.slot())
+        };
+        bounds.role.is_none_or(|role| allows(role, privilege))
+            && (bounds.namespaces.is_empty() || bounds.namespaces.iter().any(is_named))
+    })
 }
 
 /// False for a read-only token.

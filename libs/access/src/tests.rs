@@ -235,6 +235,18 @@ fn a_refusal_names_the_caller_the_action_and_the_remedy() {
 }
 
 #[test]
+fn a_refusal_blames_a_limited_credential_only_if_it_is_the_cause() {
+    let (identity, pass) =
+        pass("ann", 1, DeviceBounds { role: Some(AccessRole::Viewer), ..Default::default() });
+    let denial = |privilege, owner| {
+        let who = AuthSubject { identity: &identity, pass: pass.as_ref() };
+        authorize(who, Action::UseNamespace(privilege, facts(owner, &[]))).unwrap_err().message().to_owned()
+    };
+    assert!(denial(Privilege::Edit, "user/ann").contains("with this limited credential"));
+    assert!(denial(Privilege::See, "user/eve").ends_with("ask its owner for access"));
+}
+
+#[test]
 fn the_administrators_group_manages_only_users() {
     let in_group = |tenant, bounds| {
         let (identity, pass) = pass("ann", tenant, bounds);
