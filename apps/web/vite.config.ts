@@ -38,6 +38,8 @@ export default defineConfig({
     testTimeout: 180_000,
     hookTimeout: 180_000,
     expect: { poll: { timeout: 30_000 } },
+    // tools/suite reads each test's result from the output.
+    reporters: process.env['CLOUDSYNC_WEB_JSON'] ? ['verbose', ['json', { stdout: true }]] : ['default'],
     projects: process.env['CLOUDSYNC_WEB_BENCH']
       ? [{ extends: true, test: { name: 'bench', include: ['bench/*.test.ts'] } }]
       : [

@@ -11,7 +11,8 @@ from suite.record import Result, Verdict
 
 APP = "apps/web/"
 SCRIPT = "tools/web.sh"
-VITEST = (SCRIPT, "test", "--reporter=verbose", "--reporter=json")
+VITEST = (SCRIPT, "test")
+AS_JSON = {"CLOUDSYNC_WEB_JSON": "1"}
 VERDICTS: dict[str, Verdict] = {"passed": "passed", "failed": "failed"}
 
 
@@ -20,7 +21,7 @@ def lints(sources: Sequence[str]) -> Job:
 
 
 def unit_tests(sources: Sequence[str]) -> Job:
-    return Job("web", "unit tests", [*VITEST, "src/"], Inputs(_app(sources)), itemise=_tests)
+    return Job("web", "unit tests", [*VITEST, "src/"], Inputs(_app(sources)), AS_JSON, itemise=_tests)
 
 
 def page_tests(sources: Sequence[str], directory: str, programs: Path) -> list[Job]:
@@ -35,7 +36,7 @@ def page_tests(sources: Sequence[str], directory: str, programs: Path) -> list[J
             f"{name.removeprefix(APP)} ({programs.name})",
             [*VITEST, name.removeprefix(APP)],
             Inputs([name, *shared, *named_in(support + Path(name).read_text(), sources)]),
-            {"CLOUDSYNC_BIN": str(programs / "cloudsync")},
+            {**AS_JSON, "CLOUDSYNC_BIN": str(programs / "cloudsync")},
             has_scratch=True,
             itemise=_tests,
         )

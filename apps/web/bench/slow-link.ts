@@ -53,7 +53,7 @@ export class SlowLink {
       });
     };
     this.#sockets.add(from);
-    from.on('data', (data) => {
+    from.on('data', (data: Buffer) => {
       for (let at = 0; at < data.length; at += PACKET_SIZE) {
         const packet = data.subarray(at, at + PACKET_SIZE);
         send(packet.length, () => to.writable && to.write(packet));

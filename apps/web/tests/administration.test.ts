@@ -1,6 +1,5 @@
 import { statfsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import type { Page } from 'playwright-core';
 import { expect, test } from 'vitest';
 import type { Audit, Maintenance, Members, Overview } from '../src/api/schema';
 import { Api } from './support/api';
@@ -36,7 +35,7 @@ async function startOffice() {
     await cluster.addAccount(login, { name, email: `${login}@example.org`, quota: index % 2 ? null : 50e9 });
 }
 
-async function open(address: string, login = ann.login, on: Page = page) {
+async function open(address: string, login = ann.login, on = page) {
   await on.goto(`/administration/${address}`);
   await signIn(on, login);
 }

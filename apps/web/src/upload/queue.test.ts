@@ -73,7 +73,7 @@ async function settled() {
     .toBe(true);
 }
 
-const states = () => queue.uploads.map((upload: Upload) => upload.state).join(' ');
+const states = () => queue.uploads.map((upload) => upload.state).join(' ');
 
 test('folders are created first, then small files are batched', async () => {
   add('a/b/1', 'a/2', 'a/empty/', '3');

@@ -33,8 +33,7 @@ export function openDocument(address: string): PDFDocumentLoadingTask {
   return getDocument({
     url: address,
     BinaryDataFactory: ResourceLoader,
-    // The Content-Security-Policy allows neither.
-    isEvalSupported: false,
+    // The Content-Security-Policy forbids it.
     useWasm: false,
     // Only one file is loaded from here. Its URL precedes the `#`, so anything appended is ignored.
     wasmUrl: `${pictures}#/`,
