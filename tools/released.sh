@@ -21,7 +21,7 @@ unpack() {
     mkdir -p "$work/source" "$work/target/debug"
     # Most libraries are the same as today's. The sources are newer than these files, so our own crates are compiled.
     local built=${CARGO_TARGET_DIR:-$cache/target}/debug
-    [ ! -d "$built/deps" ] || cp -a --reflink=auto "$built"/{.fingerprint,build,deps} "$work/target/debug"
+    [ ! -d "$built/build" ] || cp -a --reflink=auto "$built/build" "$work/target/debug"
     git archive "$COMMIT" | tar --extract --touch -C "$work/source"
     touch "$work/unpacked"
 }

@@ -4,7 +4,7 @@
 # An everyday program is linked for a fixed address, or each start would apply several hundred thousand relocations.
 case " $* " in
 *" --target "*) ;;
-*" --crate-type bin "*"/debug/deps "* | *" --test "*"/debug/deps "*)
+*" --crate-type bin "*"/debug/build/"* | *" --test "*"/debug/build/"*)
     [ "$(uname)" != Linux ] || set -- "$@" -C link-arg=-no-pie
     ;;
 esac

@@ -94,6 +94,6 @@ if [ ${#missing[@]} -gt 0 ]; then
 fi
 
 if ! command -v cargo >/dev/null && [ ! -x "${HOME:-}/.cargo/bin/cargo" ]; then
-    say "Rust is missing. Get it from https://rustup.rs (1.90 or later), then try again."
+    say "Rust is missing. Get it from https://rustup.rs (1.100 or later), then try again."
     exit 1
 fi

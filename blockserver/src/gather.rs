@@ -167,6 +167,7 @@ impl Blockserver {
 
     /// Reads shard `key.slot` from its current or previous holder, in any generation with the same bytes. An
     /// error includes any incompatible shard found.
+    #[expect(clippy::result_large_err, reason = "returned once per shard read from a disk")]
     pub(crate) async fn read_slot(
         &self,
         map: &ClusterMap,

@@ -116,7 +116,7 @@ fn listing(namespace: NamespaceId, limit: u32) -> ListDir {
 type Samples = Arc<Mutex<Vec<(Instant, String, Result<Duration>)>>>;
 
 async fn work_quietly(person: Arc<Person>, samples: Samples) {
-    for number in 0.. {
+    for number in 0..u64::MAX {
         let (began, name) = (now(), number.to_string());
         let outcome = async {
             person.create(std::iter::once(name.clone())).await?;

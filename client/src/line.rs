@@ -22,7 +22,7 @@ const CLUSTER: &str = "cloudsync-at-1-";
 
 /// Writes a value as one line that begins with `prefix`.
 pub fn to_line<T: Serialize>(prefix: &str, value: &T) -> String {
-    let mut bytes = postcard::to_allocvec(value).expect("a line is always serializable");
+    let mut bytes = postcard::to_vec(value).expect("a line is always serializable");
     bytes.extend_from_slice(&sum(&bytes));
     format!("{prefix}{}", URL_SAFE_NO_PAD.encode(bytes))
 }

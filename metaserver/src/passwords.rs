@@ -8,7 +8,8 @@ use std::net::IpAddr;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Mutex, MutexGuard};
 
-use argon2::password_hash::{PasswordHash, PasswordHasher, PasswordVerifier, SaltString};
+use argon2::password_hash::phc::PasswordHash;
+use argon2::password_hash::{PasswordHasher, PasswordVerifier};
 use argon2::{Algorithm, Argon2, Params, Version};
 use env::time::{Instant, now};
 use proto::people::CodeUsed;
@@ -79,8 +80,7 @@ impl Passwords {
             )));
         }
         self.run_limited(move || {
-            let salt = SaltString::encode_b64(&salt).map_err(hash_error)?;
-            Ok(hasher()?.hash_password(password.as_bytes(), &salt).map_err(hash_error)?.to_string())
+            Ok(hasher()?.hash_password_with_salt(password.as_bytes(), &salt).map_err(hash_error)?.to_string())
         })
         .await
     }
@@ -93,9 +93,8 @@ impl Passwords {
         self.run_limited(move || {
             let forms = forms(password);
             let Some(hash) = hash else {
-                let salt = SaltString::encode_b64(&[0; 16]).map_err(hash_error)?;
                 for form in forms {
-                    hasher()?.hash_password(form.as_bytes(), &salt).map_err(hash_error)?;
+                    hasher()?.hash_password_with_salt(form.as_bytes(), &[0; 16]).map_err(hash_error)?;
                 }
                 return Ok(false);
             };
@@ -195,7 +194,7 @@ pub fn check_hash(hash: &str) -> Result<()> {
         _ if is_bcrypt(hash) => {
             hash.parse::<bcrypt::HashParts>().is_ok_and(|it| (4..=BCRYPT_COST_MAX).contains(&it.get_cost()))
         }
-        Ok(parsed) if Algorithm::try_from(parsed.algorithm).is_ok() && parsed.hash.is_some() => {
+        Ok(parsed) if Algorithm::try_from(parsed.algorithm.as_str()).is_ok() && parsed.hash.is_some() => {
             Params::try_from(&parsed)
                 .is_ok_and(|it| it.m_cost() <= ARGON_KIB_MAX && it.t_cost() <= ARGON_PASS_COUNT_MAX)
         }
@@ -222,10 +221,16 @@ fn hash_error(error: impl std::fmt::Display) -> Error {
 /// Matches a code against the current, previous and next TOTP step and the recovery codes.
 pub fn code_used(secret: &[u8], recovery: &[[u8; 16]], code: &str, now: Millis) -> Result<Option<CodeUsed>> {
     let code: String = code.chars().filter(|c| !c.is_whitespace() && *c != '-').collect();
-    let totp = totp_rs::TOTP::new(totp_rs::Algorithm::SHA1, 6, 0, CODE_STEP, secret.to_vec())
+    let totp = totp_rs::Builder::new()
+        .with_algorithm(totp_rs::Algorithm::SHA1)
+        .with_digits(6)
+        .with_step_duration(CODE_STEP)
+        .with_secret(secret.to_vec())
+        .build()
         .map_err(|e| Error::internal(format!("an authenticator's secret cannot be used: {e}")))?;
     let step = now.0 / 1000 / CODE_STEP;
-    let found = (step.saturating_sub(1)..=step + 1).find(|step| totp.generate(step * CODE_STEP) == code);
+    let found =
+        (step.saturating_sub(1)..=step + 1).find(|step| totp.generate(step * CODE_STEP).to_string() == code);
     let hash = hash_code(&code);
     Ok(found.map(CodeUsed::Step).or(recovery.contains(&hash).then_some(CodeUsed::Recovery(hash))))
 }
@@ -294,8 +299,8 @@ mod tests {
             (Passwords::default(), "Caf\u{e9} M\u{fc}ller 12", "Cafe\u{301} Mu\u{308}ller 12");
         let hash = passwords.hash(decomposed.into(), [7; 16]).await.unwrap();
         // A hash of the unnormalized form.
-        let salt = SaltString::encode_b64(&[7; 16]).unwrap();
-        let old = hasher().unwrap().hash_password(decomposed.as_bytes(), &salt).unwrap().to_string();
+        let old =
+            hasher().unwrap().hash_password_with_salt(decomposed.as_bytes(), &[7; 16]).unwrap().to_string();
         assert_ne!(hash, old);
         for hash in [hash, old] {
             for (typed, want) in [(composed, true), (decomposed, true), ("Cafe Muller 12", false)] {

@@ -67,7 +67,7 @@ pub fn decode_entry(entry: log::LogEntry) -> Result<Entry> {
 
 /// Encodes a value with a leading version byte.
 pub fn encode<T: Serialize>(value: &T) -> Bytes {
-    postcard::to_allocvec(&(VERSION, value)).expect("our values have no unserializable parts").into()
+    postcard::to_vec(&(VERSION, value)).expect("our values have no unserializable parts").into()
 }
 
 /// Decodes a value; anything but exactly one complete value is an error.

@@ -85,6 +85,7 @@ impl HostConfig {
             // `heartbeat.rs` sends heartbeats for all groups together, skipping those that just sent entries.
             // One may come slightly early.
             enable_heartbeat: false,
+            enable_tick: false,
             heartbeat_min_interval: Some(self.heartbeat_ms * 3 / 4),
             election_timeout_min: self.election_ms.start,
             election_timeout_max: self.election_ms.end,
@@ -104,7 +105,6 @@ impl HostConfig {
         };
         if is_wan {
             // With `election.rs` as the timer, these are only request timeouts and the followers' promise.
-            config.enable_tick = false;
             config.heartbeat_interval = WAN_HEARTBEAT_TIMEOUT.as_millis() as u64;
             config.election_timeout_min = WAN_VOTE_TIMEOUT.as_millis() as u64;
             config.election_timeout_max = WAN_PROMISE.as_millis() as u64;

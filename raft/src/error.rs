@@ -65,6 +65,9 @@ pub fn write(group: PartitionId, e: RaftError<TypeConfig, ClientWriteError<TypeC
         RaftError::APIError(ClientWriteError::ChangeMembershipError(ChangeMembershipError::InProgress(
             e,
         ))) => Error::busy(format!("the voters of partition {group} are already being changed: {e}"), 500),
+        RaftError::APIError(ClientWriteError::ChangeMembershipError(
+            ChangeMembershipError::UncommittedLeaderLog(_),
+        )) => Error::busy(format!("the leader of partition {group} was only just elected"), 500),
         RaftError::APIError(e) => {
             Error::invalid(format!("the voters of partition {group} cannot be changed: {e}"))
         }

@@ -1,4 +1,4 @@
-//! Golden and corruption tests for a store's bookkeeping rows and labels.
+//! Golden and corruption tests for a store's bookkeeping rows and labels, and for messages.
 #![cfg(test)]
 
 use std::fmt::Write;
@@ -11,14 +11,17 @@ use env::disk::SimDisk;
 use expect_test::expect;
 use kv::{Batch, Durability, Kv, MemKv, Order, Overlay, Read};
 use openraft::Membership;
+use openraft::raft::{TransferLeaderError, TransferLeaderRequest, VoteRequest, VoteResponse};
 use proptest::prelude::*;
 use proptest::sample::Index;
 use types::{ErrorKind, NodeId, PartitionId, ReplicaId, Result, Stamp, Start, StoreUuid};
 
-use crate::engine::StoredMembership;
+use crate::engine::{LogId, StoredMembership, TypeConfig, Vote};
 use crate::log::EntryId;
+use crate::message::Message;
 use crate::roster::{self, Roster};
 use crate::state::{self, Meta, StateStore};
+use crate::wire::{AppendAnswer, Candidacy};
 use crate::{Last, codec, label, message, skip};
 
 const GROUP: PartitionId = PartitionId(0x0506);
@@ -71,6 +74,41 @@ fn rows(kv: &dyn Read) -> Vec<(Vec<u8>, Vec<u8>)> {
 fn hex(bytes: &[u8]) -> String {
     let digits: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
     digits.replace(&"aa".repeat(16), "(store)")
+}
+
+/// These contain openraft's types, whose layout an upgrade of it can change.
+#[test]
+fn messages_are_frozen() {
+    let (leader, candidate) = (Vote::new_committed(7, 1), Vote::new(8, 2));
+    let last = Some(LogId::from(EntryId { term: 7, index: 9 }));
+    let candidacy = |from| {
+        Candidacy::new(VoteRequest { vote: candidate, last_log_id: last, leadership_transfer_from: from })
+    };
+    let transfer = |error: TransferLeaderError<TypeConfig>| codec::encode(&Err::<(), _>(error));
+    let messages = [
+        ("vote", codec::encode(&Message::Vote(candidacy(Some(leader))))),
+        ("pre-vote", codec::encode(&Message::PreVote(candidacy(None)))),
+        ("granted", codec::encode(&VoteResponse::<TypeConfig>::new(candidate, last, true))),
+        ("transfer", codec::encode(&Message::TransferLeader(TransferLeaderRequest::new(leader, 2, last)))),
+        ("vote changed", transfer(TransferLeaderError::VoteChanged { expected: leader, actual: candidate })),
+        ("not flushed", transfer(TransferLeaderError::LogNotFlushed { expected: last, actual: None })),
+        ("success", codec::encode(&AppendAnswer::Success)),
+        ("conflict", codec::encode(&AppendAnswer::Conflict)),
+        ("higher vote", codec::encode(&AppendAnswer::HigherVote(leader))),
+    ];
+    let lines = messages.map(|(name, bytes)| format!("{name} = {}\n", hex(&bytes))).concat();
+    expect![[r#"
+        vote = 01010801020001070901
+        pre-vote = 01020801020001070900
+        granted = 010801020001010709
+        transfer = 01030701010102010709
+        vote changed = 0101000701010108010200
+        not flushed = 01010101070900
+        success = 0100
+        conflict = 0102
+        higher vote = 010307010101
+    "#]]
+    .assert_eq(&lines);
 }
 
 #[test]

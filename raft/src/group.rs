@@ -33,7 +33,6 @@ use crate::outgoing::Outgoing;
 use crate::proposer::{Proposer, Release};
 use crate::snapshot::Receiver;
 use crate::state::{State, StateStore};
-use crate::ticks::Ticks;
 use crate::{Applied, GroupStatus, Role, StateMachine, error, skip};
 pub use history::{CommandRun, LogPosition};
 
@@ -69,8 +68,7 @@ pub struct Group {
     pub(crate) lease: Lease,
     /// Before this time votes are refused: this node may have promised a lease before it was restarted.
     pub(crate) votes_from: Instant,
-    pub(crate) ticks: Ticks,
-    /// Replaces the ticks on a host with WAN timing.
+    /// Replaces openraft's election timer on a host with WAN timing.
     pub(crate) election: Option<ElectionTimer>,
     /// Why the state machine has stopped the group, if it has.
     pub(crate) halt: Reason,
@@ -230,7 +228,7 @@ impl Group {
             applied: self.applied(),
             is_short_of_space: self.log.headroom() < Headroom::Everything,
             voters: membership.voter_ids().map(ReplicaId).collect(),
-            learners: membership.learner_ids().map(ReplicaId).collect(),
+            learners: membership.non_write_voter_ids().map(ReplicaId).collect(),
             problem: self.halted().or_else(|| Some(self.gap.as_ref()?.problem())).or_else(|| self.fork()),
             restarts: 0,
         }
@@ -382,7 +380,7 @@ impl Group {
     }
 
     /// Changes membership after waiting for any change in progress, from an earlier leader or from
-    /// initialization.
+    /// initialization, and for this leader's first entry to commit.
     async fn change_members(&self, changes: ChangeMembers<u64, EmptyNode>) -> Result<()> {
         loop {
             let changed = self.raft.change_membership(changes.clone(), false).await;

@@ -57,8 +57,8 @@ mod snapshot;
 mod span;
 mod state;
 mod supervise;
-mod ticks;
 mod trim;
+mod wire;
 mod yielding;
 
 use std::collections::BTreeSet;

@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use openraft::raft::{AppendEntriesRequest, TransferLeaderRequest, VoteRequest};
+use openraft::raft::{AppendEntriesRequest, TransferLeaderRequest};
 use serde::{Deserialize, Serialize};
 use types::{Error, PartitionId, ReplicaId, Result, Stamp};
 
 use crate::codec;
 use crate::engine::{LogId, SnapshotMeta, TypeConfig, Vote};
 use crate::log::{self, EntryId};
+use crate::wire::Candidacy;
 
 /// A message with its address.
 #[derive(Debug, Serialize, Deserialize)]
@@ -28,7 +29,7 @@ pub struct Envelope {
 pub enum Body {
     /// A message for one group.
     Group(PartitionId, Message),
-    /// Heartbeats of several groups. Response: for each, in order, an encoded `AppendEntriesResponse`, or
+    /// Heartbeats of several groups. Response: for each, in order, an encoded `AppendAnswer`, or
     /// `None` if the group rejects it.
     Heartbeats(Vec<(PartitionId, Append)>),
     /// [`Body::Group`] from a WAN host. Only another WAN host may respond, since the sender relies on its
@@ -98,12 +99,12 @@ pub enum Answer {
 /// A request between replicas. The response type depends on the variant and is encoded separately.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Message {
-    /// Entries. Response: `AppendEntriesResponse`.
+    /// Entries. Response: `AppendAnswer`.
     Append(Append),
     /// Response: `VoteResponse`.
-    Vote(VoteRequest<TypeConfig>),
+    Vote(Candidacy),
     /// Asks whether a vote would be given, without changing anything. Response: `VoteResponse`.
-    PreVote(VoteRequest<TypeConfig>),
+    PreVote(Candidacy),
     /// Asks the target to take over. Response: `TransferLeaderResponse`.
     TransferLeader(TransferLeaderRequest<TypeConfig>),
     /// Asks whether the target's log disk has space for all commands. Response: `bool`.

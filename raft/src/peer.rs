@@ -10,8 +10,8 @@ use futures::stream::{BoxStream, FuturesUnordered, Stream, StreamExt};
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{Backoff, RPCOption, stream_append_sequential};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult, TransferLeaderRequest,
-    TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
+    VoteRequest, VoteResponse,
 };
 use openraft::{EmptyNode, OptionalSend, RaftNetworkFactory, RaftNetworkV2};
 use serde::de::DeserializeOwned;
@@ -30,6 +30,7 @@ use crate::pacing::CommitPacer;
 use crate::pipeline::pipelined;
 use crate::snapshot::{PieceSplitter, SnapshotData};
 use crate::span::GroupSpan;
+use crate::wire::{AppendAnswer, Candidacy};
 use crate::yielding::yielding;
 use crate::{Network, blocking};
 
@@ -84,7 +85,7 @@ impl Peer {
     }
 
     /// Sends an append, unless its entries are being purged.
-    async fn append(&self, message: Message, timeout: Duration) -> Result<AppendEntriesResponse<TypeConfig>> {
+    async fn append(&self, message: Message, timeout: Duration) -> Result<AppendAnswer> {
         if let Message::Append(append) | Message::EarlyAppend(append) = &message
             && !append.is_heartbeat()
         {
@@ -136,7 +137,7 @@ impl Peer {
 }
 
 /// A follower's responses to a request stream, in order.
-type Answers<'s> = BoxStream<'s, Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>>;
+type Answers<'s> = BoxStream<'s, Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>>;
 
 fn unreachable(e: Error) -> RPCError<TypeConfig> {
     RPCError::Unreachable(Unreachable::new(&e))
@@ -149,13 +150,14 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         &mut self,
         request: AppendEntriesRequest<TypeConfig>,
         _option: RPCOption,
-    ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
-        if self.is_for_heartbeats {
-            let append = Append::new(request);
-            let sent = self.link.beat(&*self.network, self.group, self.target, append);
-            return sent.await.map_err(unreachable);
-        }
-        self.append(Message::Append(Append::new(request)), APPEND_TIMEOUT).await.map_err(unreachable)
+    ) -> Result<AppendResult<TypeConfig>, RPCError<TypeConfig>> {
+        let (prev, last) = (request.prev_log_id, request.last_log_id());
+        let append = Append::new(request);
+        let answer = match self.is_for_heartbeats {
+            true => self.link.beat(&*self.network, self.group, self.target, append).await,
+            false => self.append(Message::Append(append), APPEND_TIMEOUT).await,
+        };
+        answer.and_then(|answer| answer.into_result(prev, last)).map_err(unreachable)
     }
 
     fn stream_append<'s, S>(
@@ -187,7 +189,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         request: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
-        self.call(Message::Vote(request), option.soft_ttl()).await.map_err(unreachable)
+        self.call(Message::Vote(Candidacy::new(request)), option.soft_ttl()).await.map_err(unreachable)
     }
 
     async fn pre_vote(
@@ -195,7 +197,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         request: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
-        self.call(Message::PreVote(request), option.soft_ttl()).await.map_err(unreachable)
+        self.call(Message::PreVote(Candidacy::new(request)), option.soft_ttl()).await.map_err(unreachable)
     }
 
     async fn full_snapshot(

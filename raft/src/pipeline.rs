@@ -6,19 +6,19 @@ use std::time::Duration;
 use env::mutant::Mutant;
 use env::time::{Instant, now};
 use futures::stream::{self, Fuse, FuturesOrdered, Stream, StreamExt};
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, StreamAppendResult};
+use openraft::raft::{AppendEntriesRequest, AppendResult};
 use types::{Error, Result};
 
 use crate::engine::{LogId, TypeConfig};
 use crate::limits::{ACK_SLACK, APPEND_TIMEOUT, PIPELINE_COUNT_MAX, PIPELINE_RATE_MIN, PIPELINE_SIZE_MAX};
 use crate::message::{Append, Message};
+use crate::wire::AppendAnswer;
 
 type Request = AppendEntriesRequest<TypeConfig>;
-type Response = AppendEntriesResponse<TypeConfig>;
-type Outcome = Result<StreamAppendResult<TypeConfig>>;
+type Outcome = Result<AppendResult<TypeConfig>>;
 
 /// Passes each request to `send` with a timeout, and yields the outcomes in order up to the first failure.
-pub fn pipelined<F: Future<Output = Result<Response>>>(
+pub fn pipelined<F: Future<Output = Result<AppendAnswer>>>(
     requests: impl Stream<Item = Request> + Unpin,
     send: impl Fn(Message, Duration) -> F,
 ) -> impl Stream<Item = Outcome> {
@@ -53,7 +53,7 @@ impl<S, C, F> Pipeline<S, C, F>
 where
     S: Stream<Item = Request> + Unpin,
     C: Fn(Message, Duration) -> F,
-    F: Future<Output = Result<Response>>,
+    F: Future<Output = Result<AppendAnswer>>,
 {
     async fn next(&mut self) -> Option<Outcome> {
         loop {
@@ -73,7 +73,7 @@ where
 
     fn start(&mut self, request: Request) {
         let (prev, is_early) = (request.prev_log_id, !self.sent.is_empty());
-        let last = request.entries.last().map(|entry| entry.log_id).or(prev);
+        let last = request.last_log_id();
         let append = Append::new(request);
         self.sent.push_back(Sent { at: now(), prev, last, size: append.size(), is_early });
         let message = if is_early { Message::EarlyAppend(append) } else { Message::Append(append) };
@@ -82,19 +82,19 @@ where
     }
 
     /// The outcome of the oldest request; `None` if it is deferred to a later request's outcome.
-    fn finish(&mut self, response: Result<Response>) -> Option<Outcome> {
+    fn finish(&mut self, response: Result<AppendAnswer>) -> Option<Outcome> {
         let sent = self.sent.pop_front().expect("each response has its request");
         // openraft dates an acknowledgement by the newest request that ends at the same entry, such as a commit notice that
         // may never arrive. The lease allows for a small error only (I-LIN).
         let is_overstated =
             self.sent.iter().any(|later| later.last == sent.last && later.at > sent.at + ACK_SLACK);
         match response {
-            Ok(Response::Success) if is_overstated && !Mutant::AckOverstated.is_planted() => None,
+            Ok(AppendAnswer::Success) if is_overstated && !Mutant::AckOverstated.is_planted() => None,
             // openraft would conclude that the follower has lost acknowledged entries.
-            Ok(Response::Conflict) if sent.is_early => {
+            Ok(AppendAnswer::Conflict) if sent.is_early => {
                 Some(Err(Error::unavailable("an append overtook its predecessor")))
             }
-            response => Some(response.map(|response| response.into_stream_result(sent.prev, sent.last))),
+            response => Some(response.and_then(|response| response.into_result(sent.prev, sent.last))),
         }
     }
 
@@ -120,7 +120,11 @@ mod tests {
         });
         let send = |message, _| async move {
             sleep(Duration::from_secs(1)).await;
-            Ok(if matches!(message, Message::Append(_)) { Response::Success } else { Response::Conflict })
+            Ok(if matches!(message, Message::Append(_)) {
+                AppendAnswer::Success
+            } else {
+                AppendAnswer::Conflict
+            })
         };
         let started = now();
         pipelined(requests.boxed(), send)

@@ -94,6 +94,14 @@ impl Instant for EnvInstant {
     fn now() -> Self {
         Self(env::time::now())
     }
+
+    fn checked_add(&self, time: Duration) -> Option<Self> {
+        self.0.checked_add(time).map(Self)
+    }
+
+    fn checked_sub(&self, time: Duration) -> Option<Self> {
+        self.0.checked_sub(time).map(Self)
+    }
 }
 
 impl From<EnvInstant> for env::time::Instant {

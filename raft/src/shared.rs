@@ -9,7 +9,7 @@ use env::task::{DiskQueue, Owner};
 use env::time::Instant;
 use env::{Env, Space};
 use kv::Kv;
-use openraft::errors::Fatal;
+use openraft::errors::{Fatal, RaftError};
 use tokio::sync::Semaphore;
 use types::{Error, ErrorKind, PartitionId, ReplicaId, Result};
 
@@ -34,7 +34,6 @@ use crate::reconcile::reconcile;
 use crate::roster::Roster;
 use crate::span::Spans;
 use crate::state::StateStore;
-use crate::ticks::Ticks;
 use crate::{GroupStatus, Network, Role, StateMachine, blocking, error, label, skip};
 
 /// The log, the store, the network, and the groups that run on them.
@@ -270,7 +269,10 @@ impl Shared {
         let raft = Raft::new(replica.0, config, peers, LogStore::new(self.log.clone(), id), machine);
         // Prefer the state machine's halt reason; openraft's error is only a consequence.
         let fatal = |e: Fatal<_>| halt.get().cloned().unwrap_or_else(|| error::fatal(id, &e));
-        let raft = Runtime::scope(self.env.random.u64(), raft).await.map_err(fatal)?;
+        let raft = Runtime::scope(self.env.random.u64(), raft).await.map_err(|e| match e {
+            RaftError::APIError(e) => Error::invalid(format!("inconsistent raft settings: {e}")),
+            RaftError::Fatal(e) => fatal(e),
+        })?;
         let is_sole_voter = is_sole_voter(&raft, replica).await.map_err(fatal)?;
         let catch_up = CatchUp::new(self.log.clone(), id, replica, is_sole_voter);
         // A sole voter need not wait for an election timeout.
@@ -299,7 +301,6 @@ impl Shared {
             changing: Default::default(),
             lease: Lease::new(self.config.lease(), span, self.env.clock.clone()),
             votes_from: env::time::now() + votes_after,
-            ticks: Ticks::new(&self.config),
             election,
             halt,
             gap: begin.map(|begin| Gap::new(id, begin)),

@@ -89,6 +89,8 @@ def test_settings_have_defaults_and_are_validated(s3, other_s3, bucket):
     named = {"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms", "KMSMasterKeyID": "mine"}}
     s3.put_bucket_encryption(Bucket=bucket, ServerSideEncryptionConfiguration={"Rules": [named]})
     assert "mine" in encryption()
+    blocking = {"Rules": [{**named, "BlockedEncryptionTypes": {"EncryptionType": ["SSE-C"]}}]}
+    assert 501 in refusal(s3.put_bucket_encryption, Bucket=bucket, ServerSideEncryptionConfiguration=blocking)
     s3.delete_bucket_encryption(Bucket=bucket)
     assert "AES256" in encryption()
 
@@ -118,6 +120,22 @@ def test_settings_have_defaults_and_are_validated(s3, other_s3, bucket):
     s3.put_bucket_acl(Bucket=bucket, GrantRead=f"id={other_s3.list_buckets()['Owner']['ID']}")
 
 
+def test_text_that_is_not_ascii_reaches_response_headers(gateway, s3, bucket):
+    rule = {"ID": "früh", "Status": "Enabled", "Filter": {"Prefix": ""}, "Expiration": {"Days": 10_000}}
+    s3.put_bucket_lifecycle_configuration(Bucket=bucket, LifecycleConfiguration={"Rules": [rule]})
+    key = {"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms", "KMSMasterKeyID": "clé"}}
+    s3.put_bucket_encryption(Bucket=bucket, ServerSideEncryptionConfiguration={"Rules": [key]})
+    fields = {"Content-Disposition": "attachment; filename=café", "success_action_redirect": "http://localhost/é"}
+    conditions = [{name: value} for name, value in fields.items()]
+    sent = gateway.send_form(s3.generate_presigned_post(bucket, "k", dict(fields), conditions), b"x")
+    assert sent.status == 303
+    assert sent.headers["Location"].encode("latin-1").startswith("http://localhost/é?".encode())
+    got = gateway.send("GET", f"/{bucket}/k")
+    assert got.headers["Content-Disposition"].encode("latin-1").decode() == fields["Content-Disposition"]
+    assert got.headers["x-amz-expiration"].endswith('rule-id="fr%C3%BCh"')
+    assert got.headers["x-amz-server-side-encryption-aws-kms-key-id"] == "cl%C3%A9"
+
+
 def test_presigned_urls_work_only_as_signed(gateway, s3, bucket):
     target = {"Bucket": bucket, "Key": "k"}
     put = s3.generate_presigned_url("put_object", target, ExpiresIn=60)
@@ -145,6 +163,10 @@ def test_presigned_headers_travel_in_the_query(gateway, s3, bucket):
     # The JavaScript SDK includes a checksum computed before the body is known.
     assert put("new", {"x-amz-meta-a": "1 2", "x-amz-checksum-crc32": "AAAAAA=="}, b"x") == 200
     assert s3.head_object(Bucket=bucket, Key="new")["Metadata"] == {"a": "1 2"}
+    repeated = gateway.presign("PUT", f"/{bucket}/twice", {"x-amz-meta-a": "1"})
+    assert gateway.fetch(repeated, "PUT", {"x-amz-meta-a": "1"}, b"x").status == 200
+    assert gateway.fetch(repeated, "PUT", {"x-amz-meta-a": "2"}, b"x").status == 403
+    assert s3.head_object(Bucket=bucket, Key="twice")["Metadata"] == {"a": "1"}
     assert put("new", {"If-None-Match": "*"}, b"another") == 412
     assert read(s3, bucket, "new") == b"x"
     assert put("copy", {"x-amz-copy-source": f"{bucket}/new"}, b"") == 200

@@ -156,8 +156,8 @@ impl Read for GeneratedRows {
             }
             // Scatter the ids like hashes, in a few instructions.
             let id = (row + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15);
-            for (part, shift) in value[self.at..self.at + 32].chunks_exact_mut(8).zip(0..) {
-                part.copy_from_slice(&id.rotate_left(shift * 16).to_le_bytes());
+            for (part, shift) in value[self.at..self.at + 32].as_chunks_mut::<8>().0.iter_mut().zip(0..) {
+                *part = id.rotate_left(shift * 16).to_le_bytes();
             }
             if visit(&key, &value).is_break() {
                 break;

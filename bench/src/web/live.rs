@@ -68,7 +68,8 @@ async fn open(browser: &Browser, namespace: NamespaceId) -> Result<Mutex<Socket>
     let to_error = |e: tokio_tungstenite::tungstenite::Error| Error::unavailable(e.to_string());
     let mut request =
         format!("ws://{}/api/v1/live", browser.address).into_client_request().map_err(to_error)?;
-    let cookie = HeaderValue::from_str(&browser.cookie).map_err(|e| Error::invalid(e.to_string()))?;
+    let cookie =
+        HeaderValue::from_bytes(browser.cookie.as_bytes()).map_err(|e| Error::invalid(e.to_string()))?;
     request.headers_mut().insert(header::COOKIE, cookie);
     let stream = TcpStream::connect(&browser.address).await?;
     let (mut socket, _) = tokio_tungstenite::client_async(request, stream).await.map_err(to_error)?;

@@ -17,7 +17,7 @@ fn stored_data_is_encrypted_deterministically() {
         for bytes in samples() {
             let receipts = [bench.put(1, &bytes).await.unwrap(), again.put(2, &bytes).await.unwrap()];
             assert_eq!(receipts[0], receipts[1], "the generation identifies the bytes");
-            let runs: BTreeSet<&[u8]> = bytes.chunks_exact(16).collect();
+            let runs: BTreeSet<&[u8]> = bytes.as_chunks::<16>().0.iter().map(|run| &run[..]).collect();
             for node in 1..=6 {
                 assert!(!stored(&bench, node).windows(16).any(|run| runs.contains(run)), "node {node}");
             }

@@ -51,8 +51,8 @@ impl ChunkAccess {
         // Hashed, so that a peer cannot choose the key of a real edge.
         let salt = *blake3::derive_key("cloudsync 1 lan salt", &nonce).first_chunk().expect("16 of 32 bytes");
         let challenge = Challenge { key: EdgeKeyId { edge: "lan".to_owned(), salt }, nonce: None };
-        let ticket = postcard::to_stdvec(&(self.exchange)(challenge).await?)
-            .expect("serializing to memory cannot fail");
+        let ticket =
+            postcard::to_vec(&(self.exchange)(challenge).await?).expect("serializing to memory cannot fail");
         let secret = blake3::derive_key("cloudsync 1 lan key", &ticket);
         Ok((
             blake3::derive_key("cloudsync 1 lan proof", &ticket),

@@ -14,7 +14,7 @@ use super::entries::{Roster, RosterPerson, RosterScope, check};
 /// Columns in output order. Input can use any order.
 const COLUMNS: [&str; 6] = ["login", "name", "email", "tenant", "quota", "state"];
 /// Spreadsheets choose the delimiter by locale.
-const DELIMITERS: [u8; 3] = [b',', b';', b'\t'];
+const DELIMITERS: [u8; 3] = *b",;\t";
 
 /// What spreadsheets and their users call a row of sums, normalised like a heading.
 const TOTAL_LABELS: [&str; 22] = [

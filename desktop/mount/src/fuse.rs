@@ -8,13 +8,11 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, SystemTime};
 
-use fuser::{
-    BsdFileFlags, Errno, FileAttr, FileHandle, FileType, Filesystem, FopenFlags, Generation, INodeNo,
-};
+use fuser::{Errno, FileAttr, FileHandle, FileType, Filesystem, FopenFlags, Generation, INodeNo, Mode};
 use fuser::{LockOwner, OpenAccMode, OpenFlags, Owner, RenameFlags, ReplyAttr, ReplyCreate, ReplyData};
 use fuser::{
-    ReplyDirectory, ReplyEmpty, ReplyEntry, ReplyOpen, ReplyStatfs, ReplyWrite, Request, TimeOrNow,
-    WriteFlags,
+    ReplyDirectory, ReplyEmpty, ReplyEntry, ReplyOpen, ReplyStatfs, ReplyWrite, Request, SecurityContext,
+    SetAttr, TimeOrNow, WriteFlags,
 };
 use proto::namespace::Kind;
 use tokio::runtime::Handle;
@@ -158,14 +156,9 @@ impl Filesystem for FuseShell {
     }
 
     /// Ownership is not stored, so changes to it are ignored.
-    fn setattr(
-        &self, request: &Request, ino: INodeNo, mode: Option<u32>, _: Option<u32>, _: Option<u32>, size: Option<u64>,
-        _: Option<TimeOrNow>, modified: Option<TimeOrNow>, _: Option<SystemTime>, _: Option<FileHandle>,
-        _: Option<SystemTime>, _: Option<SystemTime>, _: Option<SystemTime>, _: Option<BsdFileFlags>, _: bool,
-        reply: ReplyAttr,
-    ) {
+    fn setattr(&self, request: &Request, ino: INodeNo, set: SetAttr, _: Option<FileHandle>, _: bool, reply: ReplyAttr) {
         let user = user(request);
-        let change = AttributeChange { mode: mode.map(|mode| mode as u16), size, modified: modified.map(nanos) };
+        let change = AttributeChange { mode: set.mode.map(|mode| mode.bits()), size: set.size, modified: set.mtime.map(nanos) };
         serve!(shell = self, reply, shell.drive.set_attributes(shell.ino(ino), change).await,
             stat => reply.attr(&KERNEL_CACHE_TIME, &shell.attr(stat, user)));
     }
@@ -175,17 +168,26 @@ impl Filesystem for FuseShell {
     }
 
     /// The cluster stores no pipes, sockets or devices.
-    fn mknod(&self, _: &Request, _: INodeNo, _: &OsStr, _: u32, _: u32, _: u32, _: Owner, reply: ReplyEntry) {
+    fn mknod(
+        &self, _: &Request, _: INodeNo, _: &OsStr, _: FileType, _: Mode, _: Mode, _: u32, _: Owner,
+        _: &[SecurityContext<'_>], reply: ReplyEntry,
+    ) {
         reply.error(Errno::EPERM);
     }
 
-    fn mkdir(&self, request: &Request, dir: INodeNo, name: &OsStr, mode: u32, _: u32, _: Owner, reply: ReplyEntry) {
+    fn mkdir(
+        &self, request: &Request, dir: INodeNo, name: &OsStr, mode: Mode, _: Mode, _: Owner, _: &[SecurityContext<'_>],
+        reply: ReplyEntry,
+    ) {
         let (at, user) = (self.dentry(dir, name), user(request));
-        serve!(shell = self, reply, shell.drive.create_entry(at?, InodeBody::Dir, Some(mode as u16)).await,
+        serve!(shell = self, reply, shell.drive.create_entry(at?, InodeBody::Dir, Some(mode.bits())).await,
             stat => shell.entry(reply, stat, user));
     }
 
-    fn symlink(&self, request: &Request, dir: INodeNo, name: &OsStr, target: &Path, _: Owner, reply: ReplyEntry) {
+    fn symlink(
+        &self, request: &Request, dir: INodeNo, name: &OsStr, target: &Path, _: Owner, _: &[SecurityContext<'_>],
+        reply: ReplyEntry,
+    ) {
         let (at, user) = (self.dentry(dir, name), user(request));
         let body = target.to_str().map(|target| InodeBody::Link(target.to_owned())).ok_or(CallError(libc::EILSEQ));
         serve!(shell = self, reply, shell.drive.create_entry(at?, body?, None).await,
@@ -220,12 +222,12 @@ impl Filesystem for FuseShell {
     }
 
     fn create(
-        &self, request: &Request, dir: INodeNo, name: &OsStr, mode: u32, _: u32, _: i32, _: bool, _: Owner,
-        reply: ReplyCreate,
+        &self, request: &Request, dir: INodeNo, name: &OsStr, mode: Mode, _: Mode, _: OpenFlags, _: bool, _: Owner,
+        _: &[SecurityContext<'_>], reply: ReplyCreate,
     ) {
         let (at, user, flags) = (self.dentry(dir, name), user(request), FopenFlags::FOPEN_KEEP_CACHE);
         let process = request.pid();
-        serve!(shell = self, reply, shell.drive.create(at?, mode as u16, process).await,
+        serve!(shell = self, reply, shell.drive.create(at?, mode.bits(), process).await,
             stat => reply.created(&KERNEL_CACHE_TIME, &shell.attr(stat, user), Generation(0), WRITER, flags));
     }
 

@@ -258,7 +258,7 @@ impl ChunkReader {
         if !needs_file(key, page) {
             return Ok(());
         }
-        let body = postcard::to_stdvec(page).expect("serializing to memory cannot fail");
+        let body = postcard::to_vec(page).expect("serializing to memory cannot fail");
         let cache = self.cache.clone();
         blocking(move || {
             cache.put(key, &[&chunk_id(&body).0[..], &body].concat());

@@ -258,7 +258,7 @@ pub(crate) fn head_of(file: &dyn File) -> io::Result<Vec<u8>> {
 }
 
 fn encode(value: &impl serde::Serialize) -> Vec<u8> {
-    let body = postcard::to_stdvec(value).expect("serializing to memory cannot fail");
+    let body = postcard::to_vec(value).expect("serializing to memory cannot fail");
     let size = u32::try_from(body.len()).expect("a frame is far below 4 GiB");
     [&size.to_le_bytes()[..], &chunk::chunk_id(&body).0[..CHECKSUM_SIZE], &body].concat()
 }

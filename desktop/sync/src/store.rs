@@ -182,7 +182,7 @@ impl Store {
 
     /// Sets a named value. Setting the current value writes nothing.
     pub fn set_setting(&mut self, name: &str, value: &impl Serialize) -> Result<()> {
-        let bytes = postcard::to_stdvec(value).expect("settings can be encoded");
+        let bytes = postcard::to_vec(value).expect("settings can be encoded");
         let sql =
             "INSERT INTO settings VALUES (?1, ?2) ON CONFLICT DO UPDATE SET value = ?2 WHERE value != ?2";
         self.execute(sql, params![name, bytes])

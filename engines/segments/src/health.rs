@@ -122,7 +122,7 @@ impl Drop for Operation {
             Kind::Sync => &self.health.sync_micros,
             Kind::Maintenance => return,
         };
-        let _ = average.fetch_update(Relaxed, Relaxed, |old| Some(updated_average(old, micros)));
+        let _ = average.try_update(Relaxed, Relaxed, |old| Some(updated_average(old, micros)));
     }
 }
 

@@ -335,11 +335,11 @@ impl Blocks {
 
     /// Checks the blocks that were read against their part of the table.
     pub(crate) fn check(&self, blocks: &[u8], table: &[u8]) -> Result<(), Flaw> {
-        let crcs = table.chunks_exact(4);
+        let crcs = table.as_chunks::<4>().0;
         // `zip` would silently accept a block that has no checksum (I-READ).
         assert_eq!(blocks.len().div_ceil(RECORD_BLOCK_SIZE), crcs.len(), "one checksum per block");
         let mut pairs = blocks.chunks(RECORD_BLOCK_SIZE).zip(crcs);
-        match pairs.all(|(block, crc)| crc32fast::hash(block).to_le_bytes() == crc) {
+        match pairs.all(|(block, crc)| crc32fast::hash(block).to_le_bytes() == *crc) {
             true => Ok(()),
             false => Err("a block does not match its checksum"),
         }

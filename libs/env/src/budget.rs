@@ -94,7 +94,7 @@ impl Pool {
 
     fn borrow(&'static self, size: usize) -> Option<Loan> {
         let add = |used: usize| used.checked_add(size).filter(|used| *used <= self.size.load(Relaxed));
-        self.used.fetch_update(Relaxed, Relaxed, add).ok().map(|_| Loan(self, size))
+        self.used.try_update(Relaxed, Relaxed, add).ok().map(|_| Loan(self, size))
     }
 }
 

@@ -9,9 +9,6 @@ pub const SIMULATED_WORK_MS_MAX: u64 = 2;
 /// more.
 #[cfg(target_os = "linux")]
 pub const PURGE_DELAY_MS: i32 = 10_000;
-/// Sizes of the blocks that share pages of 4 MiB in mimalloc 3. Most chunks are among them.
-#[cfg(target_os = "linux")]
-pub const LARGE_PAGE_BLOCK_SIZES: std::ops::RangeInclusive<usize> = (80 << 10) + 1..=512 << 10;
 /// Polling interval of an injected hang. Its wake-up latency is never measured.
 pub const HUNG_DISK_PERIOD: Duration = Duration::from_millis(50);
 /// Polling interval of a hung simulated disk.

@@ -4,68 +4,14 @@
 //! allocated them. The system allocator returns such memory to the kernel immediately, which must then zero
 //! it again page by page.
 
-use std::alloc::{GlobalAlloc, Layout};
 use std::ffi::{c_int, c_long};
-use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use mimalloc::MiMalloc;
 
-use crate::limits::{LARGE_PAGE_BLOCK_SIZES, PURGE_DELAY_MS};
+use crate::limits::PURGE_DELAY_MS;
 
 #[global_allocator]
-static ALLOCATOR: Allocator = Allocator;
-static KEEPS_FREED: AtomicBool = AtomicBool::new(true);
-
-/// mimalloc, with [`padded`] blocks.
-struct Allocator;
-
-/// mimalloc gives a page back only once all its blocks are free, and each thread has its own pages. So while freed memory
-/// must go back, a chunk is padded until it gets a page to itself. Untouched padding takes no memory.
-#[inline]
-fn padded(size: usize, align: usize) -> Option<Layout> {
-    if !LARGE_PAGE_BLOCK_SIZES.contains(&size) || KEEPS_FREED.load(Relaxed) {
-        return None;
-    }
-    Layout::from_size_align(LARGE_PAGE_BLOCK_SIZES.end() + 1, align).ok()
-}
-
-// SAFETY: blocks are at least as large as requested, and mimalloc frees and resizes them without being told their size.
-unsafe impl GlobalAlloc for Allocator {
-    #[inline]
-    unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
-        // SAFETY: the size is not zero.
-        unsafe { MiMalloc.alloc(padded(layout.size(), layout.align()).unwrap_or(layout)) }
-    }
-
-    #[inline]
-    unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
-        // SAFETY: the size is not zero, and the write stays within the block.
-        unsafe {
-            let Some(padded) = padded(layout.size(), layout.align()) else {
-                return MiMalloc.alloc_zeroed(layout);
-            };
-            let block = MiMalloc.alloc(padded);
-            if !block.is_null() {
-                block.write_bytes(0, layout.size());
-            }
-            block
-        }
-    }
-
-    // SAFETY: the block came from mimalloc, and the size is that of a valid layout.
-    #[inline]
-    unsafe fn realloc(&self, block: *mut u8, layout: Layout, size: usize) -> *mut u8 {
-        let size = padded(size, layout.align()).map_or(size, |padded| padded.size());
-        // SAFETY: as above.
-        unsafe { MiMalloc.realloc(block, layout, size) }
-    }
-
-    #[inline]
-    unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
-        // SAFETY: the block came from mimalloc.
-        unsafe { MiMalloc.dealloc(block, layout) }
-    }
-}
+static ALLOCATOR: MiMalloc = MiMalloc;
 
 // SAFETY: matches mimalloc's declaration.
 unsafe extern "C" {
@@ -86,7 +32,6 @@ pub(crate) fn tune() {
 /// With the allocator's own `MIMALLOC_PURGE_DELAY=0` it is never kept, so that a measurement sees only what is in use.
 pub(crate) fn keep_freed(keeps: bool) {
     let keeps = keeps && std::env::var_os("MIMALLOC_PURGE_DELAY").is_none_or(|delay| delay != "0");
-    KEEPS_FREED.store(keeps, Relaxed);
     if !keeps {
         // SAFETY: it may be called at any time. It does nothing once the delay is 0.
         unsafe { mi_collect(true) };

@@ -2,8 +2,8 @@
 
 use std::sync::{Arc, Mutex};
 
-use rand::rngs::{OsRng, StdRng};
-use rand::{RngCore, SeedableRng, TryRngCore};
+use rand::rngs::{StdRng, SysRng};
+use rand::{Rng, SeedableRng, TryRng};
 
 /// A source of random bytes. Clones of a seeded source share its state.
 #[derive(Clone, Debug)]
@@ -87,7 +87,7 @@ impl Random {
     /// Fills `bytes`. Real randomness is suitable for keys.
     pub fn fill(&self, bytes: &mut [u8]) {
         match &self.0 {
-            RandomSource::Real => OsRng.try_fill_bytes(bytes).expect("the operating system has randomness"),
+            RandomSource::Real => SysRng.try_fill_bytes(bytes).expect("the operating system has randomness"),
             RandomSource::Seeded(rng) => {
                 rng.lock().expect("never poisoned: no panic inside").fill_bytes(bytes)
             }

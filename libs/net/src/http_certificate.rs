@@ -84,7 +84,7 @@ impl HttpCertificate {
     }
 
     fn config(&self, protocols: &[&[u8]]) -> Result<Arc<ServerConfig>> {
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = Arc::new(crate::tls::cryptography());
         let clock = Arc::new(tls::Time(self.env.clock.clone()));
         let mut config = ServerConfig::builder_with_details(provider, clock)
             .with_safe_default_protocol_versions()
@@ -138,7 +138,7 @@ fn certified(chain: &str, key: &str) -> Result<Arc<CertifiedKey>> {
         return Err(bad("certificate", "there is none in it (PEM)".to_owned()));
     }
     let key = PrivateKeyDer::from_pem_slice(key.as_bytes()).map_err(|e| bad("key", e.to_string()))?;
-    let provider = rustls::crypto::ring::default_provider();
+    let provider = crate::tls::cryptography();
     let certified = CertifiedKey::from_der(chain, key, &provider);
     Ok(Arc::new(certified.map_err(|e| bad("certificate and its key", e.to_string()))?))
 }

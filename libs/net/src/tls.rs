@@ -81,7 +81,16 @@ fn provider() -> Arc<CryptoProvider> {
         cipher_suite::TLS13_CHACHA20_POLY1305_SHA256,
         cipher_suite::TLS13_AES_256_GCM_SHA384,
     ];
-    Arc::new(CryptoProvider { cipher_suites, ..ring::default_provider() })
+    Arc::new(CryptoProvider { cipher_suites, ..cryptography() })
+}
+
+/// The cryptography of all TLS connections.
+#[expect(
+    deprecated,
+    reason = "ring has no post-quantum key exchange, but unlike aws-lc it builds quickly for every desktop"
+)]
+pub(crate) fn cryptography() -> CryptoProvider {
+    ring::default_provider()
 }
 
 fn roots(trust: &Trust) -> Result<Arc<RootCertStore>> {

@@ -185,7 +185,7 @@ pub(crate) fn public_roots(authorities: Option<&str>) -> Result<RootCertStore> {
 }
 
 pub(crate) fn client_config(env: &Env, roots: RootCertStore) -> Result<ClientConfig> {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(crate::tls::cryptography());
     Ok(ClientConfig::builder_with_details(provider, Arc::new(tls::Time(env.clock.clone())))
         .with_protocol_versions(&[&version::TLS13, &version::TLS12])
         .map_err(tls::internal)?
@@ -219,7 +219,7 @@ async fn read_body(answer: Response<Incoming>, answer_size_max: usize) -> Result
 /// Adds the headers that every request has.
 fn with_host(mut request: Request<Bytes>) -> Result<Request<Full<Bytes>>> {
     let authority = request.uri().authority().map_or("", |authority| authority.as_str());
-    let host = HeaderValue::from_str(authority).map_err(bad_request)?;
+    let host = HeaderValue::from_bytes(authority.as_bytes()).map_err(bad_request)?;
     request.headers_mut().insert(header::HOST, host);
     request.headers_mut().insert(header::USER_AGENT, HeaderValue::from_static("cloudsync"));
     Ok(request.map(Full::new))

@@ -51,35 +51,7 @@ pub fn wrap_plain(prefix: &[u8], plain: &[u8], is_compressible: bool) -> Bytes {
 fn serialize<T: Serialize>(start: &[u8], message: &T) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(BUFFER_SIZE);
     bytes.extend_from_slice(start);
-    postcard::serialize_with_flavor(message, Appender(bytes))
-        .expect("our messages have no unserializable parts")
-}
-
-/// Appends postcard's output to a vector. `postcard::to_extend` does so through an iterator for every byte.
-struct Appender(Vec<u8>);
-
-impl postcard::ser_flavors::Flavor for Appender {
-    type Output = Vec<u8>;
-
-    #[inline]
-    fn try_push(&mut self, byte: u8) -> postcard::Result<()> {
-        self.0.push(byte);
-        Ok(())
-    }
-
-    #[inline]
-    fn try_extend(&mut self, bytes: &[u8]) -> postcard::Result<()> {
-        match bytes {
-            [] => {}
-            [byte] => self.0.push(*byte),
-            _ => self.0.extend_from_slice(bytes),
-        }
-        Ok(())
-    }
-
-    fn finalize(self) -> postcard::Result<Vec<u8>> {
-        Ok(self.0)
-    }
+    postcard::serialize_with_flavor(message, bytes).expect("our messages have no unserializable parts")
 }
 
 /// A compressed envelope around a payload; `None` if compression saves nothing.
@@ -127,7 +99,7 @@ pub fn decode_plain<T: DeserializeOwned>(payload: &[u8]) -> Result<T> {
         Ok((_, rest)) => {
             Err(Error::invalid(format!("message cannot be read: {} bytes too many", rest.len())))
         }
-        Err(e) => Err(Error::invalid(format!("message cannot be read: {e}"))),
+        Err(e) => Err(Error::invalid(format!("message cannot be read: it is cut short or malformed ({e})"))),
     }
 }
 

@@ -296,7 +296,7 @@ fn parse_hex(text: &str) -> Option<Vec<u8>> {
         return None;
     }
     let nibble = |d: u8| u8::try_from((d as char).to_digit(16)?).ok();
-    digits.chunks_exact(2).map(|pair| Some(nibble(pair[0])? * 16 + nibble(pair[1])?)).collect()
+    digits.as_chunks().0.iter().map(|&[high, low]| Some(nibble(high)? * 16 + nibble(low)?)).collect()
 }
 
 #[cfg(test)]

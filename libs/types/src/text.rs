@@ -3,6 +3,8 @@
 use std::ffi::OsStr;
 use std::fmt::Write;
 
+use unicode_normalization::char::is_combining_mark;
+
 /// `1 file`, `2 files`.
 pub fn counted(count: u64, what: &str) -> String {
     if count == 1 { format!("1 {what}") } else { format!("{count} {what}s") }
@@ -22,8 +24,9 @@ pub fn printable(text: impl AsRef<OsStr>) -> String {
             match c {
                 '\'' | '"' => shown.push(c),
                 '\\' if cfg!(windows) => shown.push(c),
-                // Prefix a character so that a combining accent is not escaped.
-                _ => shown.extend(format!("a{c}").escape_debug().skip(1)),
+                // Accents, the vowels of many scripts, and the selectors of emoji.
+                _ if is_combining_mark(c) => shown.push(c),
+                _ => shown.extend(c.escape_debug()),
             }
         }
         for byte in part.invalid() {
@@ -72,6 +75,7 @@ mod tests {
         for (name, want) in [
             (&b"a b's \"c\".txt"[..], "a b's \"c\".txt"),
             ("ä a\u{308} 文 🎉".as_bytes(), "ä a\u{308} 文 🎉"),
+            ("हिंदी ที่ ❤\u{fe0f}".as_bytes(), "हिंदी ที่ ❤\u{fe0f}"),
             (b"a\x1b[31m\nremoved /x\t\x7f", r"a\u{1b}[31m\nremoved /x\t\u{7f}"),
             ("\u{202e}gpj.exe\u{9b}\u{2066}".as_bytes(), r"\u{202e}gpj.exe\u{9b}\u{2066}"),
             (b"\xfe", r"\xfe"),

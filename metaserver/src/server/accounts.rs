@@ -322,7 +322,7 @@ impl Accounts {
             [self.server.env.random.bytes::<16>(), self.server.env.random.bytes()].concat()[..20].to_vec();
         let sealed =
             seal_secret(self.keys.unlocked()?.current(pass.tenant)?, &code_purpose(&pass.login), &secret);
-        let secret = totp_rs::Secret::Raw(secret).to_encoded().to_string();
+        let secret = totp_rs::Secret::from(secret).to_base32();
         Ok(CodesPrepared { secret, sealed })
     }
 

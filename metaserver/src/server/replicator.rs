@@ -196,7 +196,7 @@ impl Replicator {
         while let Some(ContentPage { rows, scope, next }) = self.page(id, cursor).await? {
             let mut content = References::default();
             rows.into_iter().for_each(|(_, found)| content.merge(found));
-            let copies = Some(Copies::Two).filter(|_| !Mutant::CursorAhead.is_planted());
+            let copies = (!Mutant::CursorAhead.is_planted()).then_some(Copies::Two);
             // If every region answers, missing content is lost and waiting would not help.
             let were_all_up = self.are_all_up();
             is_blocked |= self.copier.ensure(content, [scope].into(), copies).await? > 0

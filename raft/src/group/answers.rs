@@ -16,6 +16,7 @@ use crate::limits::APPEND_TIMEOUT;
 use crate::log::{EntryId, Headroom};
 use crate::message::{Append, Message, Piece, PieceAnswer};
 use crate::snapshot::SnapshotData;
+use crate::wire::{AppendAnswer, Candidacy};
 use crate::{blocking, codec, error};
 
 const FILLING: &str = "is still being filled here";
@@ -35,16 +36,15 @@ impl Group {
                 arrived.map_err(|_| self.unavailable("lacks the preceding entries"))?;
                 self.handle_append(append).await
             }
-            Message::Vote(request) => {
-                self.check_candidate(&request)?;
-                let answer = self.raft.vote(request).await;
+            Message::Vote(candidacy) => {
+                let answer = self.raft.vote(self.vote_request(candidacy)?).await;
                 if answer.as_ref().is_ok_and(|answer| answer.vote_granted) {
                     self.postpone_election();
                 }
                 self.answer(answer.map_err(|e| e.unwrap_fatal()))
             }
-            Message::PreVote(request) => {
-                self.check_candidate(&request)?;
+            Message::PreVote(candidacy) => {
+                let request = self.vote_request(candidacy)?;
                 self.answer(self.raft.pre_vote(request).await.map_err(|e| e.unwrap_fatal()))
             }
             Message::TransferLeader(_) if !self.may_campaign() => Err(self.unavailable(FILLING)),
@@ -72,16 +72,14 @@ impl Group {
         if !self.catch_up.note_leader(append.committed()) {
             return Err(self.unavailable(FILLING));
         }
-        let arrived = now();
         let answer = self.raft.append_entries(append.into_request()?).await;
-        if answer.as_ref().is_ok_and(|answer| answer.is_success()) {
-            self.ticks.note_leader(arrived);
+        if answer.as_ref().is_ok_and(|answer| answer.is_ok()) {
             self.postpone_election();
         }
         if has_entries {
             tracing::trace!(target: "commit", "acknowledged");
         }
-        self.answer(answer.map_err(|e| e.unwrap_fatal()))
+        self.answer(answer.map(AppendAnswer::new).map_err(|e| e.unwrap_fatal()))
     }
 
     fn answer<T: serde::Serialize>(&self, answer: Result<T, Fatal<TypeConfig>>) -> Result<Bytes> {
@@ -106,14 +104,15 @@ impl Group {
         self.fork().filter(|_| is_forked).map_or(Ok(()), Err)
     }
 
-    fn check_candidate(&self, request: &VoteRequest<TypeConfig>) -> Result<()> {
+    /// `Unavailable` if this replica may not vote on it.
+    fn vote_request(&self, candidacy: Candidacy) -> Result<VoteRequest<TypeConfig>> {
         // A vote given now could elect a leader while another still reads under a lease that this node had
         // confirmed before it was restarted.
         if now() < self.votes_from {
             return Err(self.unavailable("was just started here and does not vote yet"));
         }
-        match self.catch_up.may_vote_for(request.last_log_id.as_ref().map(EntryId::from)) {
-            true => Ok(()),
+        match self.catch_up.may_vote_for(candidacy.last.as_ref().map(EntryId::from)) {
+            true => Ok(candidacy.into_request(self.raft.metrics().borrow_watched().vote)),
             false => Err(self.unavailable(FILLING)),
         }
     }

@@ -22,7 +22,7 @@ impl Group {
             last: last.into(),
             term: terms.into_iter().flatten().max().unwrap_or_default(),
             voters: voters.collect(),
-            learners: membership.learner_ids().map(ReplicaId).collect(),
+            learners: membership.non_write_voter_ids().map(ReplicaId).collect(),
             is_filling: self.catch_up.is_filling() || membership.voter_ids().next().is_none(),
         }))
     }

@@ -14,9 +14,11 @@ impl Group {
     /// Advances the election timer. Returns a campaign to run if one is due.
     pub(crate) fn tick(&self) -> Option<impl Future<Output = ()> + use<>> {
         let may_campaign = self.may_campaign();
-        self.raft.runtime_config().elect(may_campaign);
         let Some(election) = &self.election else {
-            self.ticks.adjust(&self.raft);
+            // Setting it wakes the group.
+            if self.raft.runtime_config().is_elect_enabled() != may_campaign {
+                self.raft.runtime_config().elect(may_campaign);
+            }
             return None;
         };
         if self.is_leader() || !may_campaign {

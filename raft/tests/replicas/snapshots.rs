@@ -82,7 +82,7 @@ async fn a_node_catches_up_under_load() {
         let writing = env::task::spawn({
             let leader = leader.clone();
             async move {
-                for count in 0.. {
+                for count in 0..u64::MAX {
                     leader.propose(Bytes::from(format!("meanwhile {count}"))).await.unwrap();
                     env::time::sleep(Duration::from_millis(10)).await;
                 }

@@ -106,7 +106,7 @@ impl Scim {
             ("POST", None) => {
                 let id = self.change(feed, kind, None, Edit::Whole(read_json(body).await?)).await?;
                 let mut response = reply(StatusCode::CREATED, &search.show(feed, kind, &id).await?);
-                let location = HeaderValue::try_from(feed.location(kind, &id)).ok();
+                let location = HeaderValue::from_bytes(feed.location(kind, &id).as_bytes()).ok();
                 response.headers_mut().extend(location.map(|location| (header::LOCATION, location)));
                 return Ok(response);
             }

@@ -65,11 +65,11 @@ impl XmlName {
 
     fn resolve((namespace, local): (ResolveResult<'_>, LocalName<'_>)) -> Result<Self> {
         let namespace = match namespace {
-            ResolveResult::Bound(namespace) => String::from_utf8_lossy(namespace.into_inner()),
-            ResolveResult::Unbound => Cow::default(),
+            ResolveResult::Bound(namespace) => namespace.into_inner(),
+            ResolveResult::Unbound => "",
             ResolveResult::Unknown(_) => return Err(malformed("a prefix is not declared")),
         };
-        let local = String::from_utf8_lossy(local.as_ref()).into_owned();
+        let local = local.into_inner().to_owned();
         let is_first = |c: char| c.is_ascii_alphabetic() || c == '_' || (c.is_alphabetic() && c >= 'À');
         if !local.starts_with(is_first) || !local.chars().all(|c| is_first(c) || "-.0123456789".contains(c)) {
             return Err(malformed("a name has characters that are not allowed"));
@@ -77,7 +77,7 @@ impl XmlName {
         if namespace.len().max(local.len()) > DAV_XML_NAME_SIZE_MAX {
             return Err(malformed(format!("a name is longer than {DAV_XML_NAME_SIZE_MAX} bytes")));
         }
-        Ok(Self { namespace: unescape(&namespace).map_err(malformed)?.into_owned(), local })
+        Ok(Self { namespace: unescape(namespace).map_err(malformed)?.into_owned(), local })
     }
 }
 
@@ -130,13 +130,11 @@ impl XmlElement {
                     }
                     continue;
                 }
-                Event::Text(text) => text.xml10_content().map_err(malformed)?,
-                Event::CData(text) => text.xml10_content().map_err(malformed)?,
+                Event::Text(text) => text.xml10_content(),
+                Event::CData(text) => text.xml10_content(),
                 Event::GeneralRef(name) => match name.resolve_char_ref().map_err(malformed)? {
                     Some(character) => character.to_string().into(),
-                    None => resolve_xml_entity(&name.decode().map_err(malformed)?)
-                        .ok_or_else(|| malformed("it uses an entity"))?
-                        .into(),
+                    None => resolve_xml_entity(&name).ok_or_else(|| malformed("it uses an entity"))?.into(),
                 },
                 Event::Comment(_) | Event::Decl(_) | Event::PI(_) => continue,
                 Event::DocType(_) => return Err(malformed("it has a document type")),
@@ -227,7 +225,7 @@ fn decode(bytes: &[u8]) -> Result<Cow<'_, str>> {
         // A declaration that could be read is not in UTF-16, whatever it says.
         declaration
             .encoding()
-            .map_or(Some(UTF_8), |label| Some(Encoding::for_label(&label.ok()?)?.output_encoding()))
+            .map_or(Some(UTF_8), |label| Some(Encoding::for_label(label.ok()?.as_bytes())?.output_encoding()))
     };
     let (encoding, start) = match (Encoding::for_bom(bytes), bytes) {
         (Some(found), _) => found,

@@ -38,7 +38,7 @@ pub(crate) fn encode_request(task: Task, input: Input) -> Vec<Bytes> {
         }
     }
     let header = Header { task, name: input.name, size: input.size, extents, languages: input.languages };
-    let header = postcard::to_stdvec(&header).expect("plain values can be encoded");
+    let header = postcard::to_vec(&header).expect("plain values can be encoded");
     let framed = [&(header.len() as u32).to_le_bytes()[..], &header].concat();
     std::iter::once(framed.into()).chain(input.extents.into_iter().map(|(_, bytes)| bytes)).collect()
 }
@@ -62,7 +62,7 @@ pub fn run_worker(decode: fn(Task, &Input) -> Result<Extracted, ExtractError>) -
             Ok(()) => decode(task, &input),
             Err(error) => Err(ExtractError::Crashed(format!("the sandbox could not be set up: {error}"))),
         };
-        socket.write_all(&postcard::to_stdvec(&result).map_err(io::Error::other)?)
+        socket.write_all(&postcard::to_vec(&result).map_err(io::Error::other)?)
     });
     if served.is_ok() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }

@@ -111,6 +111,13 @@ impl S3Frontend {
         limits.xml_max_body_size = XML_SIZE_MAX;
         // The library would buffer a form in memory, so `post.rs` streams forms instead.
         limits.post_object_max_file_size = 0;
+        // Every request passes through a custom route (`signed.rs`), and each operation checks its own size.
+        limits.custom_route_max_body_size = None;
+        limits.put_object_max_size = None;
+        // For URLs. `guard.rs` refuses it in headers.
+        limits.enable_sig_v2 = true;
+        // The guards and the access check go by the subresource, so `x-id` must not choose another operation.
+        limits.operation_id_routing = false;
         limits.presigned_url_max_skew_time_secs = REQUEST_SKEW_MAX.as_secs() as u32;
         let limits = Arc::new(StaticConfigProvider::new(Arc::new(limits)));
         let configure = |builder: &mut S3ServiceBuilder| {
@@ -160,7 +167,7 @@ impl S3Frontend {
 
         guard::check_head(&head, config.env.clock.wall())?;
         if let Some(bucket) = bucket.filter(|_| post::is_form(&head)) {
-            return post::object(&self.app, from, head, body, bucket).await.map(Some);
+            return Box::pin(post::object(&self.app, from, head, body, bucket)).await.map(Some);
         }
         if head.method == Method::PUT && bucket.is_some() && subject.key.is_empty() {
             head.extensions.insert(signed::BucketPut);
@@ -222,7 +229,7 @@ impl Protocol for S3Frontend {
         };
         let time = started.elapsed();
         let mut answer = error_body::fix_up(answer, &id, &config.region).await;
-        if let Ok(id) = HeaderValue::from_str(&id) {
+        if let Ok(id) = HeaderValue::from_bytes(id.as_bytes()) {
             answer.headers_mut().insert(REQUEST_ID, id);
         }
         if let Some((origin, bucket)) = origin.zip(subject.bucket.as_deref()) {

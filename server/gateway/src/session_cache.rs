@@ -152,7 +152,7 @@ impl Session {
     pub async fn count_new_bucket(&self) -> Result<bool> {
         if self
             .bucket_allowance
-            .fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1))
+            .try_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1))
             .is_ok()
         {
             return Ok(true);

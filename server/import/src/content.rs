@@ -10,7 +10,7 @@ use env::task::blocking;
 use env::{Disk, Env, FileKind, OpenMode};
 use futures::stream::{self, BoxStream, StreamExt, TryStreamExt};
 use md5::{Digest as _, Md5};
-use sha2::{Digest as _, Sha256};
+use sha2::Sha256;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use types::{Error, Nanos, Result, printable};
 

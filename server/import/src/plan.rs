@@ -126,7 +126,7 @@ mod tests {
     fn parents_come_first_and_circles_never() {
         let folder = |(id, parent): (&str, &str)| Folder {
             id: Id(id.into()),
-            parent: Some(Id(parent.into())).filter(|_| !parent.is_empty()),
+            parent: (!parent.is_empty()).then(|| Id(parent.into())),
             ..Folder::default()
         };
         let all = [("c", "b"), ("b", "a"), ("a", ""), ("x", "y"), ("y", "x"), ("z", "y"), ("o", "unknown")]

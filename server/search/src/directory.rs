@@ -67,7 +67,7 @@ impl Storage {
         let add = |used: usize| {
             Some(used + size).filter(|used| *used <= env::budget::scaled(PLAINTEXT_MEMORY_SIZE))
         };
-        self.resident.fetch_update(Ordering::Relaxed, Ordering::Relaxed, add).is_ok()
+        self.resident.try_update(Ordering::Relaxed, Ordering::Relaxed, add).is_ok()
     }
 }
 

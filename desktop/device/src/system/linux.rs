@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use env::Env;
 use types::{Error, Result};
-use zbus::zvariant::Value;
+use zbus::Variant;
 
 use super::places::{dir_in, home_dir};
 use super::programs::start;
@@ -25,7 +25,7 @@ pub(super) async fn notify(title: &str, text: &str) -> Result<()> {
     let failed = |e: zbus::Error| Error::unavailable(e.to_string());
     // The body may contain markup.
     let body = text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
-    let (actions, hints) = (Vec::<&str>::new(), BTreeMap::<&str, Value<'_>>::new());
+    let (actions, hints) = (Vec::<&str>::new(), BTreeMap::<&str, Variant<'_>>::new());
     let arguments = ("CloudSync", 0_u32, "folder-remote", title, body, actions, hints, -1_i32);
     let bus = zbus::Connection::session().await.map_err(failed)?;
     let path = "/org/freedesktop/Notifications";

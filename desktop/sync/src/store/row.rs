@@ -85,7 +85,7 @@ pub(super) fn encode(item: &Item) -> Vec<u8> {
         successor: item.successor,
         is_excluded: item.is_excluded,
     };
-    postcard::to_stdvec(&row).expect("a row can be encoded")
+    postcard::to_vec(&row).expect("a row can be encoded")
 }
 
 pub(super) fn decode(bytes: &[u8]) -> Result<Item> {

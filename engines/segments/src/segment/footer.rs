@@ -69,11 +69,10 @@ pub(crate) fn read(file: &dyn File, segment_id: SegmentId) -> io::Result<Option<
     if read_twice(file, &mut bytes, start.into())? != ReadOutcome::Read || crc32fast::hash(&bytes) != crc {
         return Ok(None);
     }
-    let parse = |bytes: &[u8]| {
-        let bytes: &[u8; HEADER_SIZE] = bytes.try_into().ok()?;
+    let parse = |bytes: &[u8; HEADER_SIZE]| {
         let offset = u32::from_le_bytes(bytes[76..80].try_into().expect("four bytes"));
         Header::parse(bytes, segment_id, offset).ok()
     };
-    let headers: Option<Vec<Header>> = bytes.chunks_exact(HEADER_SIZE).map(parse).collect();
+    let headers: Option<Vec<Header>> = bytes.as_chunks::<HEADER_SIZE>().0.iter().map(parse).collect();
     Ok(headers.map(|headers| Footer { start: start.into(), headers }))
 }

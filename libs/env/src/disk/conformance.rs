@@ -172,7 +172,7 @@ fn open_files(disk: &dyn Disk, root: &Path) {
     disk.remove_file(&root.join("g")).unwrap();
     assert_eq!(reader.read_at(&mut bytes, 0).unwrap(), 9, "a removed file stays readable while it is open");
     // On Windows, its name may stay taken until then.
-    let still_open = Some((file, reader)).filter(|_| cfg!(unix));
+    let still_open = cfg!(unix).then_some((file, reader));
     disk.write_atomic(&root.join("g"), b"another").unwrap();
     assert!(still_open.is_none_or(|(_, reader)| reader.read_at(&mut bytes, 0).unwrap() == 9));
     assert_eq!(disk.read(&root.join("g")).unwrap(), b"another");

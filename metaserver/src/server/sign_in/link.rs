@@ -62,7 +62,7 @@ impl SignIns {
         }
         let LinkTarget { namespace, role, .. } = link.target;
         let is_bound = role != AccessRole::Uploader || !Mutant::UploaderReads.is_planted();
-        let role = Some(role).filter(|_| is_bound);
+        let role = is_bound.then_some(role);
         let bounds = DeviceBounds { role, namespaces: vec![namespace], opened: Some(link.target) };
         let means = recipient.map_or(Means::PublicLink(facts), Means::SharedFile);
         Ok(Authenticated { login: link.login, device: id, bounds, expires: link.expires, token: None, means })

@@ -9,7 +9,7 @@ use kv::{Order, Read};
 use proto::keys::{DestroyKeys, FetchKeys, KeyState, Keys, ListKeys, RotateKeys, Unlock, UnlockKey};
 use proto::map::Role;
 use proto::namespace::{Expect, Mode, NewContent, Op, OpenVersion};
-use types::{ErrorKind, KeyId, Result, TenantId, VersionId};
+use types::{ErrorKind, Identity, KeyId, Result, TenantId, VersionId};
 
 use super::fixtures::{SECRET, UNLOCK, admin, ann, newest, node, p, refused, save};
 use super::world::World;
@@ -114,7 +114,9 @@ async fn a_rotation_fails_no_request_in_flight() {
 async fn concurrent_rotations_lose_no_key() {
     let world = World::one().await;
     world.write(vec![save("/f", Expect::Absent, PLAIN)]).await;
-    let done = join_all((0..5).map(async |_| world.ask(1, &admin(), &RotateKeys {}).await)).await;
+    // One caller's equal requests would count as retries.
+    let admins = (0..5).map(|number| Identity::Admin(format!("admin{number}")));
+    let done = join_all(admins.map(async |admin| world.ask(1, &admin, &RotateKeys {}).await)).await;
     let conflicts = done.iter().filter(|done| done.is_err()).inspect(|done| {
         assert_eq!(done.as_ref().unwrap_err().kind(), ErrorKind::Conflict);
     });

@@ -188,7 +188,7 @@ pub(super) fn serve_safely(headers: &mut HeaderMap, name: &str, declared: &str, 
 }
 
 pub(super) fn insert(headers: &mut HeaderMap, name: header::HeaderName, value: &str) {
-    if let Ok(value) = HeaderValue::from_str(value) {
+    if let Ok(value) = HeaderValue::from_bytes(value.as_bytes()) {
         headers.insert(name, value);
     }
 }

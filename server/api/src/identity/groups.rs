@@ -155,8 +155,8 @@ pub async fn change(
     let (members, removed, as_managers) = (read(&payload.add)?, read(&payload.remove)?, payload.as_managers);
     let (members, mut results) = (visitor.accept_all(members, false).await?, Vec::new());
     let changes = [
-        Some(GroupChange::Add { members, as_managers }).filter(|_| !payload.add.is_empty()),
-        Some(GroupChange::Remove(removed)).filter(|_| !payload.remove.is_empty()),
+        (!payload.add.is_empty()).then_some(GroupChange::Add { members, as_managers }),
+        (!payload.remove.is_empty()).then_some(GroupChange::Remove(removed)),
     ];
     for change in changes.into_iter().flatten() {
         let changed = visitor.cluster.change_group(tenant, &name, change).await?;

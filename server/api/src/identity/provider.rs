@@ -112,7 +112,7 @@ fn is_local(path: &str) -> bool {
 fn redirect_to(to: &str, cookie: Option<&str>) -> Response {
     let mut response = StatusCode::SEE_OTHER.into_response();
     for (name, value) in [(header::LOCATION, Some(to)), (header::SET_COOKIE, cookie)] {
-        if let Some(value) = value.and_then(|value| HeaderValue::from_str(value).ok()) {
+        if let Some(value) = value.and_then(|value| HeaderValue::from_bytes(value.as_bytes()).ok()) {
             response.headers_mut().insert(name, value);
         }
     }

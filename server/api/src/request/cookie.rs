@@ -39,7 +39,7 @@ pub fn clear(name: &str, is_secure: bool) -> HeaderValue {
 fn build(name: &str, value: &str, age: u64, is_secure: bool) -> HeaderValue {
     let secure = if is_secure { "; Secure" } else { "" };
     let text = format!("{name}={value}; Path=/; Max-Age={age}; HttpOnly; SameSite=Lax{secure}");
-    HeaderValue::from_str(&text).expect("tokens and names of cookies are ASCII")
+    HeaderValue::from_bytes(text.as_bytes()).expect("tokens and names of cookies are ASCII")
 }
 
 #[cfg(test)]
@@ -53,7 +53,10 @@ mod tests {
         let token = DeviceToken { id: DeviceId(7), secret: [9; 32] };
         let text = line::token_line(&token);
         let read = |header: header::HeaderName, value: String| {
-            token_in(&HeaderMap::from_iter([(header, HeaderValue::from_str(&value).unwrap())]), "c")
+            token_in(
+                &HeaderMap::from_iter([(header, HeaderValue::from_bytes(value.as_bytes()).unwrap())]),
+                "c",
+            )
         };
         assert_eq!(read(header::COOKIE, format!("a=b; c={text}; d")), Some(token));
         assert_eq!(read(header::AUTHORIZATION, format!("bearer {text}")), Some(token));

@@ -42,7 +42,7 @@ impl SubPath {
             } else {
                 continue;
             };
-            if let Ok(changed) = HeaderValue::try_from(text) {
+            if let Ok(changed) = HeaderValue::from_bytes(text.as_bytes()) {
                 *value = changed;
             }
         }

@@ -105,6 +105,7 @@ pub async fn open(
         "{}={value}; Path={LINK_PREFIX}{text}; HttpOnly; SameSite=Strict{secure}",
         cookie_name(&token)
     );
-    let cookie = HeaderValue::from_str(&cookie).map_err(|_| Problem::invalid("the password is malformed"))?;
+    let cookie = HeaderValue::from_bytes(cookie.as_bytes())
+        .map_err(|_| Problem::invalid("the password is malformed"))?;
     Ok((StatusCode::NO_CONTENT, [(header::SET_COOKIE, cookie)]).into_response())
 }

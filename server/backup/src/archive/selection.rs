@@ -22,7 +22,11 @@ pub fn tree_sizes(record: &BackupRecord) -> TreeSizes {
 
 impl Selection {
     pub fn all() -> Self {
-        Self(vec![0..=u32::MAX])
+        Self::of(0..=u32::MAX)
+    }
+
+    fn of(range: RangeInclusive<u32>) -> Self {
+        Self(vec![range])
     }
 
     pub fn is_all(&self) -> bool {
@@ -51,7 +55,7 @@ impl Selection {
             *taken.get_or_insert(0) += size;
         }
         let lasts = firsts.iter().skip(1).map(|next| next - 1).chain([u32::MAX]);
-        firsts.iter().zip(lasts).map(|(first, last)| Self(vec![*first..=last])).collect()
+        firsts.iter().zip(lasts).map(|(first, last)| Self::of(*first..=last)).collect()
     }
 }
 

@@ -72,7 +72,7 @@ impl Recovery {
         let (told, mut recovery) = blocking(move || Ok((recovery.own_outlook()?, recovery))).await?;
         let mut outlook = Outlook::default();
         meeting.exchange("outlook", told).await?.into_iter().for_each(|told| outlook.merge(told));
-        recovery.outlook = Some(outlook).filter(|_| !Mutant::RestoredAlone.is_planted());
+        recovery.outlook = (!Mutant::RestoredAlone.is_planted()).then_some(outlook);
         Ok((recovery, timeline, shares))
     }
 

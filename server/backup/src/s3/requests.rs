@@ -178,7 +178,7 @@ impl BucketClient {
         );
         let mut signed = Request::builder().method(request.method.to_str()).uri(url.as_str());
         for (name, value) in &request.headers {
-            signed = signed.header(*name, value.as_str());
+            signed = signed.header(*name, value.as_bytes());
         }
         // An empty body would go without a length, which stores refuse.
         if matches!(request.method, Method::Put) {

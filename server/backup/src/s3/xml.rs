@@ -20,9 +20,9 @@ impl Elements {
         loop {
             match reader.read_event().ok()? {
                 Event::Start(start) => {
-                    let name = String::from_utf8_lossy(start.local_name().into_inner()).into_owned();
+                    let name = start.local_name().into_inner().to_owned();
                     let within = reader.read_text(start.name()).ok()?;
-                    found.push((name, within.decode().ok()?.into_owned()));
+                    found.push((name, within.into_inner().into_owned()));
                 }
                 Event::Eof => return Some(Self(found)),
                 _ => {}

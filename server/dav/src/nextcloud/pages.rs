@@ -35,7 +35,7 @@ impl PageToken {
 
     pub fn header(&self) -> HeaderValue {
         let json = serde_json::json!([self.offset, self.modified.0, self.href]).to_string();
-        HeaderValue::try_from(URL_SAFE_NO_PAD.encode(json)).expect("base64 is valid in a header")
+        HeaderValue::from_bytes(URL_SAFE_NO_PAD.encode(json).as_bytes()).expect("base64 is valid in a header")
     }
 
     /// By [`super::query::order`].

@@ -44,7 +44,7 @@ fn without_quoting(text: &str) -> String {
         for piece in pieces {
             match piece.get(..2).and_then(|digits| u8::from_str_radix(digits, 16).ok()) {
                 Some(byte) => bytes.extend([byte].into_iter().chain(piece.bytes().skip(2))),
-                None => bytes.extend([b'='].into_iter().chain(piece.bytes())),
+                None => bytes.extend("=".bytes().chain(piece.bytes())),
             }
         }
         let label = options.split(';').find_map(|option| option.strip_prefix("CHARSET="));

@@ -1,7 +1,8 @@
 //! The words in pictures. Without OCR, a document with pictures says that they were left out.
 
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD_NO_PAD;
 use bytes::Bytes;
-use mail_parser::decoders::base64::base64_decode;
 use types::TextGap;
 
 use super::sink::Sink;
@@ -44,6 +45,8 @@ pub(super) fn read_data_url(url: &[u8], sink: &mut Sink) {
     if let Some(data) =
         url.strip_prefix(b"data:image/").and_then(|rest| rest.splitn(2, |byte| *byte == b',').nth(1))
     {
-        read_inner(base64_decode(data).as_deref().unwrap_or(data), sink);
+        let digits =
+            Vec::from_iter(data.iter().copied().filter(|byte| !byte.is_ascii_whitespace() && *byte != b'='));
+        read_inner(BASE64_STANDARD_NO_PAD.decode(digits).as_deref().unwrap_or(data), sink);
     }
 }

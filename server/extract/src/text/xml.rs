@@ -13,24 +13,24 @@ use super::sink::{Sink, WORD_END};
 /// The elements that matter in a format, by local name.
 pub(super) struct Dialect {
     /// Only the content of these elements counts as text.
-    text: &'static [&'static [u8]],
+    text: &'static [&'static str],
     /// Deleted text, duplicates for older programs, and embedded files.
-    hidden: &'static [&'static [u8]],
+    hidden: &'static [&'static str],
     /// A template's placeholders hold prompts, which no slide shows.
     hides_placeholders: bool,
 }
 
 /// `v` is a value in a chart, and `text` a comment.
 pub(super) const OFFICE_OPEN: Dialect =
-    Dialect { text: &[b"t", b"v", b"text"], hidden: &[b"Fallback", b"moveFrom"], hides_placeholders: false };
+    Dialect { text: &["t", "v", "text"], hidden: &["Fallback", "moveFrom"], hides_placeholders: false };
 pub(super) const SLIDE_TEMPLATE: Dialect = Dialect { hides_placeholders: true, ..OFFICE_OPEN };
 pub(super) const SHEET_MARGINS: Dialect = Dialect {
-    text: &[b"oddHeader", b"oddFooter", b"evenHeader", b"evenFooter", b"firstHeader", b"firstFooter"],
+    text: &["oddHeader", "oddFooter", "evenHeader", "evenFooter", "firstHeader", "firstFooter"],
     ..OFFICE_OPEN
 };
 pub(super) const OPEN_DOCUMENT: Dialect = Dialect {
-    text: &[b"p", b"h", b"mi", b"mn", b"mo", b"mtext"],
-    hidden: &[b"tracked-changes", b"binary-data", b"note-citation"],
+    text: &["p", "h", "mi", "mn", "mo", "mtext"],
+    hidden: &["tracked-changes", "binary-data", "note-citation"],
     hides_placeholders: false,
 };
 
@@ -44,40 +44,38 @@ pub(super) fn read(part: impl BufRead, dialect: &Dialect, sink: &mut Sink) -> qu
         let is_shown = hidden_depth == 0 && !is_placeholder;
         let is_visible = text_depth > 0 && is_shown;
         let push = if aside_depth > 0 { Sink::push_aside } else { Sink::push };
-        let mut element = |name: &[u8], step: isize, sink: &mut Sink| {
+        let mut element = |name: &str, step: isize, sink: &mut Sink| {
             text_depth += step * isize::from(dialect.text.contains(&name));
             hidden_depth += step * isize::from(dialect.hidden.contains(&name));
             match name {
-                b"p" | b"h" | b"br" | b"cr" | b"line-break" | b"frame" | b"text" | b"desc" => {
-                    push(sink, "\n")
-                }
-                b"s" | b"tab" | b"v" | b"mi" | b"mn" | b"mo" | b"mtext" | b"num" | b"den" | b"creator"
-                | b"creator-initials" | b"date-string" => push(sink, WORD_END),
-                b"noBreakHyphen" if step > 0 && is_shown => sink.push("-"),
-                b"rt" | b"ruby-text" => aside_depth += step,
-                b"annotation" => {
+                "p" | "h" | "br" | "cr" | "line-break" | "frame" | "text" | "desc" => push(sink, "\n"),
+                "s" | "tab" | "v" | "mi" | "mn" | "mo" | "mtext" | "num" | "den" | "creator"
+                | "creator-initials" | "date-string" => push(sink, WORD_END),
+                "noBreakHyphen" if step > 0 && is_shown => sink.push("-"),
+                "rt" | "ruby-text" => aside_depth += step,
+                "annotation" => {
                     aside_depth += step;
                     sink.push_aside("\n");
                 }
-                b"binary-data" => sink.note(Some(TextGap::Embedded)),
-                b"ph" | b"sp" => is_placeholder = dialect.hides_placeholders && name == b"ph",
+                "binary-data" => sink.note(Some(TextGap::Embedded)),
+                "ph" | "sp" => is_placeholder = dialect.hides_placeholders && name == "ph",
                 _ => {}
             }
         };
         match reader.read_event_into(&mut buffer)? {
             Event::Start(tag) => {
-                is_workbook |= tag.local_name().as_ref() == b"spreadsheet";
+                is_workbook |= tag.local_name().as_ref() == "spreadsheet";
                 match label(&tag, is_workbook).filter(|_| is_shown) {
                     Some(label) => sink.push(&format!("\n{label}\n")),
                     None => element(tag.local_name().as_ref(), 1, sink),
                 }
             }
             Event::End(tag) => element(tag.local_name().as_ref(), -1, sink),
-            Event::Text(text) if is_visible => push(sink, &String::from_utf8_lossy(&text)),
-            Event::CData(text) if is_visible => push(sink, &String::from_utf8_lossy(&text)),
+            Event::Text(text) if is_visible => push(sink, &text),
+            Event::CData(text) if is_visible => push(sink, &text),
             Event::GeneralRef(entity) if is_visible => match entity.resolve_char_ref() {
                 Ok(Some(c)) => push(sink, c.encode_utf8(&mut [0; 4])),
-                _ => push(sink, resolve_xml_entity(&String::from_utf8_lossy(&entity)).unwrap_or(" ")),
+                _ => push(sink, resolve_xml_entity(&entity).unwrap_or(" ")),
             },
             Event::Eof => break,
             _ => {}
@@ -94,10 +92,10 @@ fn label(tag: &BytesStart<'_>, is_workbook: bool) -> Option<String> {
         Vec::from_iter(words.filter(|word| word.len() > 1)).join(" ")
     };
     match tag.local_name().as_ref() {
-        b"textpath" => attribute(tag, "string"),
-        b"table" if is_workbook => attribute(tag, "table:name"),
-        b"lvlText" => attribute(tag, "w:val").map(words),
-        b"list-level-style-number" | b"outline-level-style" => {
+        "textpath" => attribute(tag, "string"),
+        "table" if is_workbook => attribute(tag, "table:name"),
+        "lvlText" => attribute(tag, "w:val").map(words),
+        "list-level-style-number" | "outline-level-style" => {
             let around = ["style:num-prefix", "style:num-suffix"].map(|name| attribute(tag, name));
             Some(words(around.map(Option::unwrap_or_default).join(" ")))
         }
@@ -122,5 +120,5 @@ pub(super) fn targets(relationships: &[u8], kind: &str) -> Vec<String> {
 
 fn attribute(tag: &BytesStart<'_>, name: &str) -> Option<String> {
     let value = tag.try_get_attribute(name).ok()??.value;
-    Some(unescape(".xml", &String::from_utf8_lossy(&value)).into_owned())
+    Some(unescape(".xml", &value).into_owned())
 }

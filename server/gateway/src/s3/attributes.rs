@@ -40,6 +40,7 @@ pub async fn get(
         checksum_sha1: sum(3),
         checksum_sha256: sum(4),
         checksum_type: metadata::checksum_type(&opened.fields),
+        ..Checksum::default()
     };
     let object_parts = match wants("ObjectParts") && opened.part_count > 0 {
         true => Some(parts(app, &request, &opened).await?),
@@ -103,5 +104,6 @@ fn part(piece: Piece, number: i32) -> ObjectPart {
         checksum_sha256: sum(4),
         part_number: Some(number),
         size: convert::size(piece.manifest.size),
+        ..ObjectPart::default()
     }
 }

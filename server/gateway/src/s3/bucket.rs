@@ -131,7 +131,7 @@ pub async fn create(
             address::of(&request.headers, origin, (name.as_str(), ""))
         }
     };
-    Ok(S3Response::new(CreateBucketOutput { location: Some(location) }))
+    Ok(S3Response::new(CreateBucketOutput { location: Some(location), ..CreateBucketOutput::default() }))
 }
 
 /// Whether a bucket has exactly the settings that these changes would create.

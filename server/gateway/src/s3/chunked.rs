@@ -238,7 +238,7 @@ mod tests {
         let is_in_chunks = |headers: &[(&str, &str)]| {
             let request = headers
                 .iter()
-                .fold(Request::put("/b/k"), |request, (name, value)| request.header(*name, *value));
+                .fold(Request::put("/b/k"), |request, (name, value)| request.header(*name, value.as_bytes()));
             is_unsigned(&request.body(()).unwrap().into_parts().0)
         };
         let (size, chunked) =

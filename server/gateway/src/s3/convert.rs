@@ -7,6 +7,7 @@ use std::task::{Context, Poll};
 use bytes::Bytes;
 use futures::stream::BoxStream;
 use futures::{Stream, StreamExt};
+use percent_encoding::{CONTROLS, utf8_percent_encode};
 use s3s::dto::{ETag, Owner, StreamingBlob, Timestamp};
 use s3s::{S3Result, s3_error};
 use types::{Millis, ObjectKey, ObjectVersion, VersionId};
@@ -15,6 +16,11 @@ use types::{Millis, ObjectKey, ObjectVersion, VersionId};
 const NULL: &str = "null";
 /// Prefix of version and upload ids.
 const ID: char = 'v';
+
+/// A user's text for a header that the library writes. Anything but ASCII would fail the whole response.
+pub fn ascii(text: &str) -> String {
+    utf8_percent_encode(text, CONTROLS).to_string()
+}
 
 /// Converts milliseconds since 1970 to an S3 timestamp.
 pub fn time(time: Millis) -> Timestamp {

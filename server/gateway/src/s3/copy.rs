@@ -211,6 +211,7 @@ pub async fn object(
                 checksum_sha1: sum("x-amz-checksum-sha1"),
                 checksum_sha256: sum("x-amz-checksum-sha256"),
                 checksum_type: metadata::checksum_type(&sums),
+                ..CopyObjectResult::default()
             }),
             copy_source_version_id: version,
             // Unlike other operations, a copy also reports the null version.
@@ -286,6 +287,7 @@ pub async fn part(
         checksum_crc64nvme: sum("x-amz-checksum-crc64nvme"),
         checksum_sha1: sum("x-amz-checksum-sha1"),
         checksum_sha256: sum("x-amz-checksum-sha256"),
+        ..CopyPartResult::default()
     };
     Ok(S3Response::new(encrypted!(
         UploadPartCopyOutput {

@@ -88,7 +88,11 @@ fn answer(rules: &[CORSRule], origin: &str, method: &str, headers: &[String]) ->
         (header::VARY, if is_for_all { String::new() } else { "Origin".to_owned() }),
     ];
     let texts = texts.into_iter().filter(|(_, text)| !text.is_empty());
-    Some(texts.filter_map(|(name, text)| Some((name, HeaderValue::from_str(&text).ok()?))).collect())
+    Some(
+        texts
+            .filter_map(|(name, text)| Some((name, HeaderValue::from_bytes(text.as_bytes()).ok()?)))
+            .collect(),
+    )
 }
 
 fn text<'h>(head: &'h Parts, name: &HeaderName) -> Option<&'h str> {

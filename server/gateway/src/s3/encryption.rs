@@ -9,6 +9,7 @@ use s3s::dto::*;
 use s3s::{S3Result, s3_error};
 
 use super::app_state::AppState;
+use super::convert;
 use super::rules::Rules;
 use super::settings::{self, name};
 
@@ -205,7 +206,7 @@ pub fn response_values(fields: &Fields) -> SseValues {
     let kind = field(SSE_HEADER).unwrap_or_else(|| ServerSideEncryption::AES256.to_owned());
     SseValues {
         kind: algorithm.is_none().then(|| ServerSideEncryption::from(kind)),
-        kms_key_id: field(KMS_KEY_HEADER),
+        kms_key_id: field(KMS_KEY_HEADER).map(|id| convert::ascii(&id)),
         algorithm,
         md5: field(&format!("{CUSTOMER}key-md5")),
     }
@@ -215,7 +216,7 @@ pub fn response_values(fields: &Fields) -> SseValues {
 pub fn customer_headers(fields: &Fields) -> impl Iterator<Item = (HeaderName, HeaderValue)> {
     let sse_fields = fields.iter().filter(|(name, _)| name.starts_with(CUSTOMER));
     sse_fields.filter_map(|(name, value)| {
-        Some((HeaderName::try_from(name).ok()?, HeaderValue::try_from(value).ok()?))
+        Some((HeaderName::try_from(name).ok()?, HeaderValue::from_bytes(value.as_bytes()).ok()?))
     })
 }
 
@@ -242,6 +243,7 @@ fn default_configuration() -> ServerSideEncryptionConfiguration {
     let rule = ServerSideEncryptionRule {
         apply_server_side_encryption_by_default: Some(kind),
         bucket_key_enabled: Some(false),
+        ..ServerSideEncryptionRule::default()
     };
     ServerSideEncryptionConfiguration { rules: vec![rule] }
 }
@@ -266,6 +268,9 @@ pub async fn set(
         kinds.map(|kind| (kind.sse_algorithm.as_str(), kind.kms_master_key_id.is_some())).collect();
     if !matches!(kinds[..], [(ServerSideEncryption::AES256, false) | (ServerSideEncryption::AWS_KMS, _)]) {
         return Err(s3_error!(MalformedXML, "exactly one rule is required, with AES256 or aws:kms"));
+    }
+    if wanted.rules.iter().any(|rule| rule.blocked_encryption_types.is_some()) {
+        return Err(s3_error!(NotImplemented, "BlockedEncryptionTypes is not implemented: leave it out"));
     }
     if kinds[0].0 == ServerSideEncryption::AWS_KMS {
         let rules = app.rules_of(bucket).await?;

@@ -167,6 +167,7 @@ pub fn expiration_header(
     let ends =
         rules.expiry.iter().filter(fits).filter_map(|rule| Some((rule.end(modified, DAY_MS)?, &rule.name)));
     let (end, name) = ends.min()?;
+    let name = convert::ascii(name);
     Some(format!("expiry-date=\"{}\", rule-id=\"{name}\"", front::date::format(end)))
 }
 

@@ -91,6 +91,15 @@ pub fn headers(uri: &Uri) -> HeaderMap {
     found.collect()
 }
 
+/// Removes the unsigned headers that a version 4 URL has in its query too. The library would refuse them, and
+/// [`copy_headers`] puts them back.
+pub fn remove_repeated_headers(uri: &Uri, from: &mut HeaderMap) {
+    let signed = text(uri, "X-Amz-SignedHeaders").unwrap_or_default();
+    for name in headers(uri).keys().filter(|name| !signed.split(';').any(|one| one == name.as_str())) {
+        from.remove(name);
+    }
+}
+
 /// Copies a presigned URL's headers into the request. Ignores its checksum, which clients compute over an
 /// empty body.
 pub fn copy_headers(uri: &Uri, to: &mut HeaderMap) {

@@ -132,7 +132,7 @@ pub async fn object(
         service: None,
         trailing_headers: None,
     };
-    let stored = object::put(app, request).await?.output;
+    let stored = Box::pin(object::put(app, request)).await?.output;
     let etag = stored.e_tag.as_ref().map_or("", ETag::value);
     respond(&submitted, (bucket, &key, etag), &location)
 }
@@ -265,7 +265,7 @@ fn headers(submitted: &Form) -> S3Result<HeaderMap> {
             "tagging" => (tags::TAGGING, tagging(value)?),
             name => (name, value.clone()),
         };
-        let (name, value) = (HeaderName::try_from(name), HeaderValue::try_from(value));
+        let (name, value) = (HeaderName::try_from(name), HeaderValue::from_bytes(value.as_bytes()));
         if let (Ok(name), Ok(value)) = (name, value) {
             headers.insert(name, value);
         }
@@ -320,9 +320,9 @@ fn respond(
         let separator = if page.contains('?') { '&' } else { '?' };
         answer = answer
             .status(StatusCode::SEE_OTHER)
-            .header(header::LOCATION, format!("{page}{separator}{query}"));
+            .header(header::LOCATION, format!("{page}{separator}{query}").as_bytes());
     } else {
-        answer = answer.header(header::LOCATION, location);
+        answer = answer.header(header::LOCATION, location.as_bytes());
         let status = match submitted.get("success_action_status").map(|status| &status[..]) {
             Some("200") => StatusCode::OK,
             Some("201") => {

@@ -42,7 +42,7 @@ impl ReadConditions {
             // A 304 response still carries the validators.
             Unmet::Unchanged => {
                 let mut error = s3_error!(NotModified);
-                let tag = http::HeaderValue::from_str(&format!("\"{}\"", opened.entry.etag));
+                let tag = http::HeaderValue::from_bytes(format!("\"{}\"", opened.entry.etag).as_bytes());
                 error.set_headers(tag.into_iter().map(|tag| (http::header::ETAG, tag)).collect());
                 error
             }
@@ -74,7 +74,7 @@ mod tests {
 
     fn wanted(headers: &[(&str, &str)]) -> ReadConditions {
         let header = |(name, value): &(&str, &str)| {
-            (HeaderName::try_from(*name).unwrap(), HeaderValue::from_str(value).unwrap())
+            (HeaderName::try_from(*name).unwrap(), HeaderValue::from_bytes(value.as_bytes()).unwrap())
         };
         let mut headers: HeaderMap = headers.iter().map(header).collect();
         let wanted = ReadConditions::take(&Method::GET, &mut headers);

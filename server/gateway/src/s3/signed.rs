@@ -58,9 +58,14 @@ pub fn prepare_for_verification(mut head: Parts, body: Body) -> Request<Body> {
     match links::version(&head.uri) {
         // Version 2 signs these parameters as headers.
         Some(LinkVersion::Two) => head.headers.extend(links::headers(&head.uri)),
-        // The URL's signer did not know the body's encoding.
-        Some(LinkVersion::Four) if is_unsigned => drop(head.headers.remove("x-amz-content-sha256")),
-        _ => {}
+        Some(LinkVersion::Four) => {
+            links::remove_repeated_headers(&head.uri, &mut head.headers);
+            // The URL's signer did not know the body's encoding.
+            if is_unsigned {
+                head.headers.remove("x-amz-content-sha256");
+            }
+        }
+        None => {}
     }
     if !is_unsigned {
         return Request::from_parts(head, body);

@@ -141,7 +141,9 @@ pub async fn put(
     let tags = write(&tagging.tag_set);
     // Expose the tags as a header, since policy conditions can refer to them.
     let mut headers = request.headers.clone();
-    headers.extend(HeaderValue::from_str(&tags).map(|tags| (HeaderName::from_static(TAGGING), tags)));
+    headers.extend(
+        HeaderValue::from_bytes(tags.as_bytes()).map(|tags| (HeaderName::from_static(TAGGING), tags)),
+    );
     let (action, uri) = ("s3:PutObjectTagging", &request.uri);
     let access_request = AccessRequest {
         action,

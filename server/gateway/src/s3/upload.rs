@@ -297,6 +297,7 @@ pub async fn list_parts(
         checksum_crc64nvme: metadata::header(&part.fields, ALGORITHMS[2].0),
         checksum_sha1: metadata::header(&part.fields, ALGORITHMS[3].0),
         checksum_sha256: metadata::header(&part.fields, ALGORITHMS[4].0),
+        ..Part::default()
     };
     let owner = owner(&*app.rules_of(&input.bucket).await?, &page.upload);
     let (checksum_algorithm, checksum_type) = sums(&page.upload.fields);

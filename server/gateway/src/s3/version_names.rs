@@ -87,7 +87,7 @@ impl AppState {
             let id = percent_decode_str(id).decode_utf8_lossy();
             let own = self.to_own_id(place, &id).await?;
             if own != id {
-                let source = HeaderValue::from_str(&format!("{path}?versionId={own}"));
+                let source = HeaderValue::from_bytes(format!("{path}?versionId={own}").as_bytes());
                 head.headers.insert(COPY_SOURCE, source.map_err(|e| s3_error!(e, InternalError))?);
             }
             named.push(("x-amz-copy-source-version-id", place.0.to_owned()));
@@ -109,7 +109,10 @@ impl AppState {
                 continue;
             };
             self.show_source_ids(&bucket, vec![&mut id]).await?;
-            headers.insert(header, HeaderValue::from_str(&id).map_err(|e| s3_error!(e, InternalError))?);
+            headers.insert(
+                header,
+                HeaderValue::from_bytes(id.as_bytes()).map_err(|e| s3_error!(e, InternalError))?,
+            );
         }
         Ok(())
     }

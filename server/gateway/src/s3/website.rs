@@ -179,7 +179,7 @@ fn route(
 }
 
 fn redirect(status: StatusCode, to: &str) -> S3Result<Response<HttpBody>> {
-    let to = HeaderValue::from_str(to)
+    let to = HeaderValue::from_bytes(to.as_bytes())
         .map_err(|e| s3_error!(e, InvalidArgument, "the redirect URL is invalid"))?;
     let body = Full::new(Bytes::new()).map_err(|never| match never {}).boxed_unsync();
     let answer = Response::builder().status(status).header(header::LOCATION, to).body(body);

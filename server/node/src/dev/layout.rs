@@ -96,7 +96,7 @@ impl DevLayout {
         let (zones, meta_count) = (usize::from(shape.zones), META_COUNT_MIN.max(shape.zones.into()));
         let size = usize::from(shape.nodes);
         let local = |index, port| SocketAddr::from((wan.address(index / size), port));
-        let node = |(index, ports): (usize, &[u16])| NodePlan {
+        let node = |(index, ports): (usize, &[u16; Self::PORT_COUNT])| NodePlan {
             number: index as u64 + 1,
             region: index / size,
             zone: format!("zone{}", index % size % zones + 1),
@@ -108,7 +108,9 @@ impl DevLayout {
             pid: None,
         };
         let nodes = ports
-            .chunks_exact(Self::PORT_COUNT)
+            .as_chunks::<{ Self::PORT_COUNT }>()
+            .0
+            .iter()
             .take(size * wan.regions.len().max(1))
             .enumerate()
             .map(node)

@@ -144,7 +144,8 @@ async fn no_plain_byte_reaches_a_disk() {
     bench.put("large", &large).await;
     bench.put("small", &small).await;
     let name = b"large";
-    let runs: HashSet<&[u8]> = large.chunks_exact(RUN).chain(small.chunks_exact(RUN)).collect();
+    let runs: HashSet<&[u8]> =
+        large.as_chunks::<RUN>().0.iter().chain(small.as_chunks().0).map(|run| &run[..]).collect();
     assert_eq!(runs.len(), LARGE / RUN + SMALL / RUN);
     for _ in 0..2 {
         let (found, size) = bench.search(&runs);

@@ -185,7 +185,7 @@ fn check_response(tree: &mut Tree, operation: &Operation) -> Result<(), String> 
             let id = version.unwrap_or(inode.version());
             let found = inode.versions.get(&id).filter(|revision| model::is_version(opened, id, revision));
             let newest = inode.version();
-            let (read, wanted) = (opened.id, version.map_or(newest, |version| version));
+            let (read, wanted) = (opened.id, version.unwrap_or(newest));
             found
                 .map(|_| ())
                 .ok_or_else(|| format!("version {read} was read as {opened:?}, it should be {wanted}"))

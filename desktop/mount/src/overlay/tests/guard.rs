@@ -56,8 +56,8 @@ fn held(overlay: &Overlay) -> u64 {
 }
 
 fn restart(mut overlay: Overlay, keeps_verdicts: bool) -> Overlay {
-    let verdicts = postcard::from_bytes(&postcard::to_stdvec(overlay.verdicts()).unwrap()).unwrap();
-    let delta = postcard::from_bytes(&postcard::to_stdvec(&overlay.take_delta(true).0).unwrap()).unwrap();
+    let verdicts = postcard::from_bytes(&postcard::to_vec(overlay.verdicts()).unwrap()).unwrap();
+    let delta = postcard::from_bytes(&postcard::to_vec(&overlay.take_delta(true).0).unwrap()).unwrap();
     let mut overlay = Overlay::restore(vec![delta], |_| None);
     overlay.resume(if keeps_verdicts { verdicts } else { Verdicts::default() });
     overlay

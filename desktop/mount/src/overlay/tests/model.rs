@@ -256,7 +256,7 @@ impl Device {
 
     /// Keeps only what was saved.
     pub fn restart(&mut self) {
-        self.log.push(postcard::to_stdvec(&self.overlay.take_delta(false).0).unwrap());
+        self.log.push(postcard::to_vec(&self.overlay.take_delta(false).0).unwrap());
         let deltas: Vec<StateDelta> =
             self.log.iter().map(|bytes| postcard::from_bytes(bytes).unwrap()).collect();
         self.overlay = Overlay::restore(deltas, |id| Some((self.spool.get(&id)?.len() as u64, Vec::new())));

@@ -65,7 +65,7 @@ pub fn list_reach(state: &dyn Read, who: &[Principal], after: Option<NamespaceId
         let mut namespaces = Vec::new();
         let mut next = None;
         for id in found.into_iter().take(REACH_PAGE_COUNT_MAX) {
-            next = Some(id).filter(|_| more);
+            next = more.then_some(id);
             let Ok(row) = split_refusal(namespace_row(state, id))? else { continue };
             let grants = who.iter().map(|who| {
                 let row: Option<AccessRow> = load(state, &key::of_access(id, who))?;

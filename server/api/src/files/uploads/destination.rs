@@ -42,7 +42,7 @@ pub fn save_headers(headers: &HeaderMap) -> Result<Fields> {
 /// Rebuilds the stored headers.
 pub fn restore_headers(fields: &Fields) -> HeaderMap {
     let saved = SAVED_HEADERS.into_iter().filter_map(|name| {
-        let value = HeaderValue::from_str(fields.get(name.as_str())?).ok()?;
+        let value = HeaderValue::from_bytes(fields.get(name.as_str())?.as_bytes()).ok()?;
         Some((name, value))
     });
     saved.collect()
@@ -84,7 +84,7 @@ mod tests {
     fn headers(pairs: &[(&str, &str)]) -> HeaderMap {
         let values: Vec<_> =
             pairs.iter().map(|(name, value)| format!("{name} {}", STANDARD.encode(value))).collect();
-        HeaderMap::from_iter([(METADATA, HeaderValue::from_str(&values.join(",")).unwrap())])
+        HeaderMap::from_iter([(METADATA, HeaderValue::from_bytes(values.join(",").as_bytes()).unwrap())])
     }
 
     #[test]
