@@ -2,6 +2,7 @@
 
 import contextlib
 import ctypes
+import itertools
 import os
 import random
 import socket
@@ -14,7 +15,9 @@ from harness.waiting import eventually
 
 CLONE_NEWNET = 0x40000000
 # Below the range from which the kernel assigns ports to other sockets.
-PORTS = range(10_000, 32_000)
+PORTS = range(10_000, 32_000, 3)
+# Each is offered once a round, because a port looks free until its server has started.
+port_order = itertools.cycle(random.SystemRandom().sample(PORTS, len(PORTS)))
 
 libc = ctypes.CDLL(None, use_errno=True)
 CURRENT_NAMESPACE = Path("/proc/thread-self/ns/net")
@@ -67,7 +70,7 @@ def machine_network() -> Iterator[None]:
 def free_port() -> int:
     """A loopback port that is free for TCP and UDP. So are the next two, which a node also uses."""
     while True:
-        port = random.SystemRandom().choice(PORTS)
+        port = next(port_order)
         with contextlib.suppress(OSError), contextlib.ExitStack() as held:
             for offset in range(3):
                 for kind in (socket.SOCK_STREAM, socket.SOCK_DGRAM):
