@@ -86,6 +86,8 @@ def test_completing_an_upload_into_a_folder_reads_only_the_seams(cluster):
     cluster.up("--web", "off")
     s3 = announced_gateway(cluster, cluster.user("ann")).client()
     cluster.admin("admin", "namespace", "create", "films", "--owner", "user/ann")
+    # Its reads would be counted too.
+    cluster.admin("admin", "disk", "scrub", "pause")
     chance, upload = random.Random(1), begin_upload(s3, "films", "film")
     parts = [chance.randbytes(24 * MIB) for _ in range(2)]
     answers = [s3.upload_part(**upload, PartNumber=number, Body=part) for number, part in enumerate(parts, 1)]
