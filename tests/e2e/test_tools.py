@@ -13,7 +13,7 @@ from harness import ROOT, binary
 pytestmark = pytest.mark.slow
 
 # The compiler that the baselines were counted with. Under any other, the counts are only reported.
-TOOLCHAIN = "1.95.0 x86_64"
+TOOLCHAIN = "1.100.1 x86_64"
 
 
 def test_a_dozen_seeds_break_no_invariant_and_replay(sandbox):
