@@ -4,16 +4,15 @@ import os
 import platform
 import re
 import signal
-import subprocess
 
 import pytest
 
-from harness import ROOT, binary
+from harness import binary
 
 pytestmark = pytest.mark.slow
 
-# The compiler that the baselines were counted with. Under any other, the counts are only reported.
-TOOLCHAIN = "1.100.1 x86_64"
+# The instruction set that the baselines were counted for. On any other, the counts are only reported.
+MACHINE = "x86_64"
 
 
 def test_a_dozen_seeds_break_no_invariant_and_replay(sandbox):
@@ -37,9 +36,8 @@ def instructions(sandbox, *workload):
 
 
 def check_cost(cost, baseline, unit):
-    version = subprocess.check_output(["rustc", "--version"], cwd=ROOT, text=True).split()[1]
-    if (toolchain := f"{version} {platform.machine()}") != TOOLCHAIN:
-        pytest.skip(f"{cost} instructions per {unit}; the baseline is for Rust {TOOLCHAIN}, not {toolchain}")
+    if platform.machine() != MACHINE:
+        pytest.skip(f"{cost} instructions per {unit}; the baseline is for {MACHINE}, not {platform.machine()}")
     assert cost <= baseline * 1.1, f"{cost} instructions per {unit}, baseline {baseline}"
 
 
