@@ -19,4 +19,6 @@ if [ ! -e "$venv/installed" ]; then
     touch "$venv/installed"
 fi
 exec 9>&-
+# Modules are compiled when they are first imported. With this variable, they would be at every start of a client.
+unset PYTHONDONTWRITEBYTECODE
 PATH=$venv/bin:$PATH exec "$@"
