@@ -8,6 +8,28 @@ import { expect } from 'vitest';
 /** The password that people in tests choose. */
 export const PASSWORD = 'a long secret';
 
+const DISABLED_FEATURES = [
+  // Every window would load the address bar's two pages, which costs more than most tests do.
+  'WebUIOmniboxAimPopup',
+  'WebUIOmniboxPopup',
+  // This list replaces Playwright's, which has the rest: these contact Google,
+  'AimEnabled',
+  'NetworkTimeServiceQuerying',
+  'OptimizationHints',
+  'PreconnectToSearch',
+  // and these get in the way of automation.
+  'AvoidCorsURLLoaderRestartOnRedirect',
+  'AvoidUnnecessaryBeforeUnloadCheckSync',
+  'DestroyProfileOnBrowserClose',
+  'HttpsFirstBalancedModeAutoEnable',
+  'HttpsUpgrades',
+  'LensOverlay',
+  'MediaRouter',
+  'PaintHolding',
+  'SuppressFullscreenFromUnfocusedView',
+  'ThirdPartyStoragePartitioning',
+];
+
 /** Starts the Chromium that is on the PATH, or the browser that CLOUDSYNC_BROWSER names. */
 export function startBrowser(): Promise<Browser> {
   const executablePath =
@@ -18,6 +40,7 @@ export function startBrowser(): Promise<Browser> {
     '--disable-sync',
     '--disable-background-networking',
     '--disable-component-update',
+    `--disable-features=${DISABLED_FEATURES.join(',')}`,
   ];
   return chromium.launch({ executablePath, args });
 }
