@@ -27,7 +27,9 @@ prepare() {
     # Of the everyday packages only Windows' runs long tests, so optimising the others would not repay its time.
     if [ "$profile" = dev ] && [ "$1" != windows ]; then
         options+=(--config "target.$2.rustflags=['--cfg', 'tokio_unstable', '-C', 'opt-level=0']")
-        options+=(--config profile.dev.package.libsqlite3-sys.opt-level=0)
+        for library in libmimalloc-sys libsqlite3-sys zstd-sys; do
+            options+=(--config "profile.dev.package.$library.opt-level=0")
+        done
     fi
 }
 
@@ -60,6 +62,8 @@ windows() {
 
 windows_tests() {
     prepare windows x86_64-pc-windows-gnu
+    # Only a few short tests of `sync` run.
+    options+=(--config profile.dev.package.sync.opt-level=0)
     cargo test "${options[@]}" --package env --package sync --lib --no-run --message-format json-render-diagnostics |
         sed -n 's/.*"executable":"\([^"]*\)".*/\1/p' | while read -r program; do
         name=${program##*/}
