@@ -38,7 +38,9 @@ def unpack(cluster, name, directory=FROZEN):
     manifest = manifest_of(name, directory)
     assert manifest, f"{name} has a manifest"
     with tarfile.open(directory / f"{name}.tar.xz") as archive:
-        archive.extractall(cluster.work, filter="tar")
+        # Debian 12's Python has no filters.
+        archive.extraction_filter = getattr(tarfile, "tar_filter", None)
+        archive.extractall(cluster.work)
     return FrozenNode(cluster, manifest["listen"]), manifest
 
 
