@@ -2,5 +2,5 @@ apiVersion: v2
 name: cloudsync
 description: A distributed file store on your own disks
 type: application
-version: 0.2.0
-appVersion: "0.2.0"
+version: 0.3.0
+appVersion: "0.3.0"

@@ -1,4 +1,5 @@
-# The image built from deploy/Containerfile.
+# The image built from deploy/Containerfile. For one with another protocol number, scale the StatefulSet to zero
+# first, with kubectl and not with `replicas` (docs/operations/upgrades.md).
 image:
   repository: cloudsync
   tag: ""  # the chart's appVersion
