@@ -118,7 +118,7 @@ def parse(arguments: list[str]) -> Options:
     add("--workloads", type=some_of(WORKLOADS), metavar="NAME,…", help=f"some of {', '.join(WORKLOADS)}")
     add("--outage", type=within(float, 0, 60), metavar="SECONDS", help="how long each fault lasts")
     add("--load", type=within(int, 10, 1000), metavar="PERCENT", help="how busy the clients are; 100 by default")
-    add("--release", type=program, metavar="FILE", help="an earlier binary, which the nodes run until an upgrade")
+    add("--release", type=program, metavar="FILE", help="a build of this protocol, which nodes run until an upgrade")
     add("--mutant", type=mutant, metavar="NAME", help="plant this bug, to see whether the checks find it")
     add("--dir", type=lambda text: Path(text).resolve(), help="for the report and the logs; temporary unless given")
     options = Options(**vars(parser.parse_args(["--help"] if arguments[:1] == ["help"] else arguments)))

@@ -28,7 +28,6 @@ LATENCY_SLACK_SECONDS = 0.01
 
 def parse() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="chaos overload", description=__doc__)
-    parser.add_argument("--release", type=Path, help="also show how this earlier binary fares")
     parser.add_argument("--factors", default="3,10", help="multiples of the node's capacity (default: 3,10)")
     parser.add_argument("--seconds", type=int, default=20, help="how long each lasts (default: 20)")
     parser.add_argument("--entries", type=int, default=1000, help="of the folder that is listed (default: 1000)")
@@ -54,13 +53,13 @@ def slowed(server: Process) -> Iterator[None]:
         thread.join()
 
 
-def measure(program: Path, options: argparse.Namespace) -> Any:
+def measure(options: argparse.Namespace) -> Any:
     """The node has a quarter of one core, and the load the others."""
     cores = sorted(os.sched_getaffinity(0))
     with tempfile.TemporaryDirectory() as directory, closing(Sandbox(Path(directory))) as sandbox:
         cluster = Cluster(sandbox)
         node = Machine(cluster, "node", 6, {"cluster.pg_count": 16, "search.enabled": False})
-        node.cloudsync = sandbox.program("taskset", "--cpu-list", cores[0], program)
+        node.cloudsync = sandbox.program("taskset", "--cpu-list", cores[0], binary())
         node.found()
         node.stop()
         server = node.start()
@@ -104,22 +103,15 @@ def verdicts(found: Any) -> Iterator[tuple[bool, str]]:
     yield not found["lost"], f"nothing acknowledged was lost: {len(found['acknowledged'])} folders (I-ACK)"
 
 
-def show(title: str, program: Path, options: argparse.Namespace) -> bool:
-    found = measure(program, options)
-    print(f"{title}: the node lists {options.entries:,} entries {found['capacity']:.0f} times a second")
-    judged = list(verdicts(found))
-    print("\n".join(f"{'green' if has_held else 'RED':6} {text}" for has_held, text in judged), flush=True)
-    return all(has_held for has_held, _ in judged)
-
-
 def main() -> bool:
     options = parse()
     if os.getpid() == 1:
         subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    has_passed = show("this build", binary(), options)
-    if options.release:
-        show("for comparison, the release", options.release.resolve(), options)
-    return has_passed
+    found = measure(options)
+    print(f"the node lists {options.entries:,} entries {found['capacity']:.0f} times a second")
+    judged = list(verdicts(found))
+    print("\n".join(f"{'green' if has_held else 'RED':6} {text}" for has_held, text in judged), flush=True)
+    return all(has_held for has_held, _ in judged)
 
 
 if __name__ == "__main__":

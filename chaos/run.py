@@ -17,7 +17,7 @@ from chaos.history import FAILURES, Header, Recorder, Step, Turn, describe
 from chaos.options import Options, parse
 from chaos.progress import Progress
 from chaos.steps import KINDS, Context, NotNow, StepKind
-from chaos.workloads.base import Team, Unsupported, Workload
+from chaos.workloads.base import Team, Workload
 from chaos.world.fleet import Fleet
 from chaos.world.site import Site
 from harness import binary
@@ -92,12 +92,7 @@ class Run:
         self.fleet.build()
         team = Team(self.fleet)
         for kind in self.scenario.workloads:
-            try:
-                self.workloads.append(kind(self.fleet, team, self.options.seed, self.options.load or 100))
-            except Unsupported:
-                assert self.options.release, f"this build does not serve the workload {kind.name}"
-                self.header.planned[kind.name] = "the release lacks this feature"
-                self.recorder.add(self.header)
+            self.workloads.append(kind(self.fleet, team, self.options.seed, self.options.load or 100))
         for workload in self.workloads:
             workload.start()
 

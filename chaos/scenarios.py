@@ -104,7 +104,6 @@ SCENARIOS = {
     "upgrade": Scenario(
         "A rolling upgrade from the binary that --release names",
         "power-node upgrade power-all move-slot retire",
-        # Earlier releases are healthy only with a node per shard.
         shapes=(Shape(profile="2+1"),),
     ),
     "recovery": Scenario(

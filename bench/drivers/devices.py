@@ -1,7 +1,6 @@
 """Measures what idle devices cost a node, with the load generator `device-load`.
 
 Variables, with their defaults: DEVICES='150 1500 15000' and DEVICE_SECONDS=100; for the part `crowd`, DEVICES=3000.
-With OLD_BIN, that release's node and its way of polling are measured too.
 """
 
 import math
@@ -75,20 +74,13 @@ class Fleet:
             generator.stop()
 
 
-def builds() -> list[tuple[str, Path, list[str]]]:
-    """Each with the options that make a device behave like that build's."""
-    released = os.environ.get("OLD_BIN")
-    return [("this build", binary(), []), *([("the release", Path(released), ["--poll"])] if released else [])]
-
-
 @contextmanager
-def shared_folders(program: Path, count: int) -> Iterator[tuple[Cluster, Process, Program, dict[str, str]]]:
+def shared_folders(count: int) -> Iterator[tuple[Cluster, Process, Program, dict[str, str]]]:
     """A node, its process, an owner, and the users with whom the owner shares /0, /1, …."""
     with private_network(), scratch() as sandbox:
         cluster = Cluster(sandbox)
         # Every device holds the map, which has 300 kB with the default number of placement groups.
         node = Machine(cluster, "node", 6, {"cluster.pg_count": 16, "search.enabled": False, "memory_mib": 8192})
-        node.cloudsync = sandbox.program(program)
         node.found()
         owner, users, namespaces = cluster.user("owner"), sign_up(cluster, USER_COUNT), []
         for number in range(count):
@@ -126,7 +118,7 @@ def spread_seconds(owner: Program, fleet: Fleet, name: str, size: int) -> float:
 
 def run() -> None:
     print_load()
-    with shared_folders(binary(), 3) as (cluster, server, _, members):
+    with shared_folders(3) as (cluster, server, _, members):
         fleets, count, empty = list[Fleet](), 0, idle_usage(server)
         print(f"without devices: {empty[0] / 1e6:,.0f} MB, {empty[2]:.4f} cores", flush=True)
         for wanted in map(int, os.environ.get("DEVICES", "150 1500 15000").split()):
@@ -143,24 +135,22 @@ def run_crowd() -> None:
     """How fast one device hears of an edit, and how fast thousands have a file of 1 MB."""
     print_load()
     each = math.ceil(setting("DEVICES", 3000) / USER_COUNT)
-    for title, program, options in builds():
-        with shared_folders(program, 1) as (cluster, server, owner, members):
-            one = Fleet(cluster, dict([next(iter(members.items()))]), 1, "--download", *options)
-            edit = statistics.median(spread_seconds(owner, one, f"edit{number}", 8) for number in range(21))
-            one.stop()
-            print(f"{title}: an edit is on another device after {edit * 1000:.0f} ms (median)", flush=True)
-            fleet = Fleet(cluster, members, each, "--download", *options, first_host=1)
-            time.sleep(SETTLING_SECONDS)
-            processes = [server, *fleet.generators]
-            before = list(map(running_seconds, processes))
-            seconds = spread_seconds(owner, fleet, "news", 1_000_000)
-            node, *devices = (running_seconds(it) - used for it, used in zip(processes, before, strict=True))
-            busy = (node + sum(devices)) / seconds / len(os.sched_getaffinity(0))
-            print(f"{title}: 1 MB reaches {each * USER_COUNT:,} devices in {seconds:.1f} s;", end=" ")
-            print(f"the node computes {node:.1f} and the devices {sum(devices):.1f}, {busy:.0%} of all cores", end="; ")
-            print(f"offline {fleet.offline_count()} times", flush=True)
+    with shared_folders(1) as (cluster, server, owner, members):
+        one = Fleet(cluster, dict([next(iter(members.items()))]), 1, "--download")
+        edit = statistics.median(spread_seconds(owner, one, f"edit{number}", 8) for number in range(21))
+        one.stop()
+        print(f"an edit is on another device after {edit * 1000:.0f} ms (median)", flush=True)
+        fleet = Fleet(cluster, members, each, "--download", first_host=1)
+        time.sleep(SETTLING_SECONDS)
+        processes = [server, *fleet.generators]
+        before = list(map(running_seconds, processes))
+        seconds = spread_seconds(owner, fleet, "news", 1_000_000)
+        node, *devices = (running_seconds(it) - used for it, used in zip(processes, before, strict=True))
+        busy = (node + sum(devices)) / seconds / len(os.sched_getaffinity(0))
+        print(f"1 MB reaches {each * USER_COUNT:,} devices in {seconds:.1f} s;", end=" ")
+        print(f"the node computes {node:.1f} and the devices {sum(devices):.1f}, {busy:.0%} of all cores", end="; ")
+        print(f"offline {fleet.offline_count()} times", flush=True)
 
 
 def run_overload() -> None:
-    released = [f"--release={program}" for _, program, _ in builds()[1:]]
-    subprocess.run([binary("chaos"), "overload", *released], cwd=ROOT, check=True)
+    subprocess.run([binary("chaos"), "overload"], cwd=ROOT, check=True)

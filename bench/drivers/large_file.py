@@ -1,6 +1,6 @@
 """Times `put` and `get` of a large file beside `cp` and `sync`, on one node and on eight.
 
-Variables, with their defaults: LARGE_MIB=1024, LARGE_NODES="1 8", RUNS=3. With OLD_BIN, that release takes turns too.
+Variables, with their defaults: LARGE_MIB=1024, LARGE_NODES="1 8", RUNS=3. OTHER_BIN names a build that takes turns.
 """
 
 import filecmp
@@ -70,8 +70,8 @@ def compare(sandbox: Sandbox, systems: dict[str, tuple[Program, list[int]]]) -> 
 
 def run() -> None:
     programs = {"this build": binary()}
-    if released := os.environ.get("OLD_BIN"):
-        programs["the release"] = Path(released)
+    if other := os.environ.get("OTHER_BIN"):
+        programs["the other build"] = Path(other)
     print_load()
     for count in map(int, (os.environ.get("LARGE_NODES") or "1 8").split()):
         with scratch() as sandbox, ExitStack() as stack:

@@ -3,7 +3,7 @@
 CloudSync and MinIO are one durable node with six disks and 4+2. SeaweedFS keeps one copy, without fsync.
 
 Variables, with their defaults: RUNS=3, SECONDS_EACH=5 for each case, CASES (all), PEERS="minio weed".
-With OLD_BIN, that release takes turns too.
+OTHER_BIN names another build that takes turns.
 """
 
 import os
@@ -47,14 +47,14 @@ def with_bucket(sandbox: Sandbox, name: str, server: Process, address: str, keys
     return System(name, server, load)
 
 
-def start_cloudsync(sandbox: Sandbox, released: str | None = None) -> System:
+def start_cloudsync(sandbox: Sandbox, program: str | None = None) -> System:
     cluster, address = Cluster(sandbox), f"127.0.0.1:{free_port()}"
-    if released:
-        cluster.cloudsync = sandbox.program(released)
+    if program:
+        cluster.cloudsync = sandbox.program(program)
     server = cluster.up("--s3", address)
     printed = cluster.user("ann")("key", "create", "bench").text
     keys = {name: printed.split(f"{name}=")[1].split()[0] for name in PEER_KEYS}
-    return with_bucket(sandbox, "The release" if released else "CloudSync", server, address, keys)
+    return with_bucket(sandbox, "The other build" if program else "CloudSync", server, address, keys)
 
 
 def start_minio(sandbox: Sandbox) -> System:
@@ -131,8 +131,8 @@ def run() -> None:
     ours = {}
     with private_network(), scratch() as sandbox, scratch() as other:
         systems = [start_cloudsync(sandbox), *(starts[peer](sandbox) for peer in peers)]
-        if released := os.environ.get("OLD_BIN"):
-            systems.append(start_cloudsync(other, released))
+        if program := os.environ.get("OTHER_BIN"):
+            systems.append(start_cloudsync(other, program))
         idle = [system.megabytes("VmRSS") for system in systems]
         for system in systems:
             eventually(system.load.with_options("--seconds", 1, "--objects", 1, "put4k"))

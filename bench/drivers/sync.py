@@ -7,8 +7,7 @@ loopback.
 
 Variables, with their defaults: PEERS="cloudsync syncthing unison rsync", SYNC_RUNS=3, SYNC_FILES=10000, SYNC_MIB=1024,
 SYNC_EDITS=100, SCALE_FILES=1000000, SCALE_IDLE_SECONDS=60, SCALE_DIRS=100000. SCALE_DROP_CACHES=yes empties the
-machine's page cache before the restart. OLD_BIN adds another release's client as the peer "released", and CLIENT_BIN
-replaces this one's, for example with the program of `make desktop`.
+machine's page cache before the restart. CLIENT_BIN names another client, such as the program of `make desktop`.
 """
 
 import math
@@ -68,7 +67,7 @@ class Peer:
 class CloudSync(Peer):
     """Two daemons and a single-process cluster."""
 
-    def __init__(self, sandbox: Sandbox, client: str | None = os.environ.get("CLIENT_BIN")) -> None:
+    def __init__(self, sandbox: Sandbox) -> None:
         """Starts the cluster and adds both folders."""
         super().__init__(sandbox)
         self.host = Host(sandbox, "devices")
@@ -76,7 +75,7 @@ class CloudSync(Peer):
         cluster = Cluster(sandbox)
         cluster.up("--s3", "off", "--web", "off")
         cluster.create_account("ann")
-        if client:
+        if client := os.environ.get("CLIENT_BIN"):
             cluster.cloudsync = sandbox.program(client)
         self.devices = {name: Device.join(cluster, "ann", name) for name in "ab"}
         for device in self.devices.values():
@@ -95,13 +94,6 @@ class CloudSync(Peer):
     def start(self) -> None:
         self.launch("a")
         self.launch("b")
-
-
-class Released(CloudSync):
-    """The daemons of OLD_BIN, with today's cluster."""
-
-    def __init__(self, sandbox: Sandbox) -> None:
-        super().__init__(sandbox, os.environ["OLD_BIN"])
 
 
 class Syncthing(Peer):
@@ -332,15 +324,13 @@ def has_syncthing_2() -> bool:
 
 def run() -> None:
     kinds = {"cloudsync": CloudSync, "syncthing": Syncthing, "unison": Unison, "rsync": Rsync}
-    if os.environ.get("OLD_BIN"):
-        kinds["released"] = Released
     names = os.environ.get("PEERS", "").split() or list(kinds)
     if unknown := set(names) - set(kinds):
         sys.exit(f"bench: PEERS may contain {', '.join(kinds)}, but not {unknown.pop()}")
     if "syncthing" in names and not has_syncthing_2():
         print("bench: without Syncthing 2; conda-forge has syncthing", file=sys.stderr)
         names.remove("syncthing")
-    require(*(name for name in names if name not in ("cloudsync", "released")))
+    require(*(name for name in names if name != "cloudsync"))
     print_load()
     rows: dict[str, dict[str, list[Cost]]] = {}
     for name in names * setting("SYNC_RUNS", 3):

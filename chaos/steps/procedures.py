@@ -152,8 +152,6 @@ def reshape(context: Context, *options: str | int) -> None:
 
 
 def double(context: Context, most: int, *keys: str) -> None:
-    if not context.fleet.runs_this_build:
-        raise NotNow
     shape = context.fleet.admin("cluster", "grow")
     if shape[keys[0]] >= most:
         raise NotNow
@@ -177,7 +175,7 @@ def widen_profile(context: Context) -> None:
     """The profile changes from 2+1 to 4+2, and all chunks are recoded"""
     fleet = context.fleet
     zones = {node.zone for node in fleet.at_home}
-    if fleet.shape.profile != "2+1" or fleet.abroad or len(zones) < len(ZONES) or not fleet.runs_this_build:
+    if fleet.shape.profile != "2+1" or fleet.abroad or len(zones) < len(ZONES):
         raise NotNow
     reshape(context, "--profile", "4+2")
     fleet.shape = replace(fleet.shape, profile="4+2")
@@ -226,7 +224,7 @@ def rolling_restart(context: Context) -> None:
 def next_machine(context: Context) -> None:
     """Files are stored while a node is dead or frozen. Once it is back and all is healthy, the next is killed"""
     fleet, admin = context.fleet, context.fleet.cluster.admin
-    if not context.expendable() or sum(node.is_meta for node in fleet.at_home) < 3 or not fleet.runs_this_build:
+    if not context.expendable() or sum(node.is_meta for node in fleet.at_home) < 3:
         raise NotNow
     first, second = context.hit(*context.random.sample(fleet.at_home, 2))
     name = f"next-machine-{context.random.getrandbits(32)}"
@@ -244,7 +242,7 @@ def next_machine(context: Context) -> None:
 def upgrade(context: Context) -> None:
     """One node after the other is restarted with this build"""
     cluster = context.fleet.cluster
-    if context.fleet.runs_this_build:
+    if cluster.cloudsync.command == (str(binary()),):
         raise NotNow
     cluster.cloudsync = cluster.sandbox.program(binary())
     rolling_restart(context)

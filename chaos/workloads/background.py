@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterable
 
 from chaos.history import FAILURES, describe
-from chaos.workloads.base import Unsupported, Workload
+from chaos.workloads.base import Workload
 from chaos.world.segments import shards_on
 from harness.baseline import random_files, reads_back
 
@@ -46,10 +46,6 @@ def cold_chunks(workloads: Iterable[Workload]) -> set[bytes]:
 class Collector(Background):
     name = "gc"
 
-    def prepare(self) -> None:
-        if not self.fleet.cluster.admin.attempt("admin", "verify", "--help"):
-            raise Unsupported
-
     def survey(self) -> None:
         admin = self.fleet.cluster.admin.with_options("admin")
         claim = "every version is readable after garbage collection"
@@ -62,8 +58,6 @@ class Archive(Background):
     name = "archive"
 
     def prepare(self) -> None:
-        if not self.fleet.cluster.admin.attempt("admin", "archive", "--help"):
-            raise Unsupported
         (self.fleet.work / "archive").mkdir()
         self.fleet.admin("archive", "set", self.fleet.work / "archive")
 

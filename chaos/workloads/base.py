@@ -42,14 +42,7 @@ class Team:
         for account in accounts:
             fleet.cluster.accounts[account.login] = replace(account, password=PASSWORD)
         self._browsers["ann"].mkdir(FOLDER)
-        self.editor = "eve"
-        try:
-            share(self._browsers["ann"], FOLDER, self._browsers["eve"], "editor", FOLDER)
-        except AssertionError as error:
-            if fleet.runs_this_build or "unknown variant `mount`" not in str(error):
-                raise
-            # In this earlier release, a shared folder is no part of a member's own tree.
-            self.editor, self._browsers["eve"] = "ann", self._browsers["ann"]
+        share(self._browsers["ann"], FOLDER, self._browsers["eve"], "editor", FOLDER)
 
     def browser(self, login: str | None, node: Node) -> Browser:
         """Without a login, a guest's."""
@@ -74,7 +67,7 @@ class Workload:
         self.prepare()
 
     def prepare(self) -> None:
-        """Raises `Unsupported` if the release under test lacks the feature."""
+        """Creates what the clients need."""
 
     def act(self, client: int, random: Random) -> None:
         """Makes and records a request."""
@@ -110,7 +103,3 @@ class Workload:
                 self.act(client, random)
         except Exception:
             self.fleet.recorder.observe(*FINISHED, [f"the workload {self.name} broke: {traceback.format_exc()}"])
-
-
-class Unsupported(Exception):
-    pass

@@ -4,7 +4,7 @@ import itertools
 from functools import partial
 from random import Random
 
-from chaos.workloads.base import FOLDER, Unsupported, Workload
+from chaos.workloads.base import FOLDER, Workload
 from chaos.world.node import Node
 from harness.editor import Closed, Editor
 from harness.web_api import expect
@@ -24,10 +24,7 @@ class Editors(Workload):
         self._numbers = itertools.count()
         self._editors: dict[int, Editor] = {}
         self._nodes: dict[int, Node] = {}
-        try:
-            Editor(browser, self._file).connect().disconnect()
-        except Closed as closed:
-            raise Unsupported if closed.args[0] == 404 else closed from None
+        Editor(browser, self._file).connect().disconnect()
 
     def act(self, client: int, random: Random) -> None:
         word = f"{LOGINS[client]}{next(self._numbers)}"

@@ -9,7 +9,7 @@ from typing import Any
 from botocore.exceptions import BotoCoreError, ClientError  # type: ignore[import-untyped]
 
 from chaos.checks import ABSENT
-from chaos.workloads.base import FOLDER, TIMEOUT_SECONDS, Unsupported, Workload, digest, new_content
+from chaos.workloads.base import FOLDER, TIMEOUT_SECONDS, Workload, digest, new_content
 from chaos.world.node import Node
 from harness.dav import Dav
 from harness.s3 import Client, Gateway, create_key
@@ -72,10 +72,6 @@ class Web(Files):
 
 class WebDav(Files):
     name = "webdav"
-
-    def prepare(self) -> None:
-        if "dav" not in self._dav("ann", self.fleet.nodes[0])("OPTIONS", "/").headers:
-            raise Unsupported
 
     def put(self, node: Node, key: str, content: bytes) -> None:
         response = self._dav("ann", node)("PUT", f"{FOLDER}/{key}", content)

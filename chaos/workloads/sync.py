@@ -22,7 +22,7 @@ class Sync(Workload):
     name = "sync"
 
     def prepare(self) -> None:
-        logins = {"ann-laptop": "ann", "eve-laptop": self.team.editor}
+        logins = {"ann-laptop": "ann", "eve-laptop": "eve"}
         self._devices = [Device.join(self.fleet.cluster, login, name) for name, login in logins.items()]
         self._keys: set[str] = set()
         self._daemons: list[Process] = []

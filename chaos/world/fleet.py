@@ -1,6 +1,5 @@
 """The cluster under test, built and watched through the commands of the manual."""
 
-import re
 import shutil
 import threading
 import time
@@ -12,7 +11,7 @@ from chaos.history import Recorder, Sample
 from chaos.world.network import HOME
 from chaos.world.node import Node
 from chaos.world.site import Site
-from harness import Cluster, Program, Result, binary, eventually
+from harness import Cluster, Program, Result, eventually
 from harness.programs import Argument
 
 # A rebuild takes seconds, or minutes on a busy machine.
@@ -67,7 +66,6 @@ class Fleet:
         self.namespace = "home"
         # Held by whoever takes nodes down, so that a fault and the operator never do so at once.
         self.outage = threading.RLock()
-        self._settings = dict(SETTINGS)
         self._problems: list[str] = []
         self._healthy: list[float] = []
 
@@ -91,10 +89,6 @@ class Fleet:
         return bool([node for node in self.all_nodes if node.has_died()])
 
     @property
-    def runs_this_build(self) -> bool:
-        return self.cluster.cloudsync.command == (str(binary()),)
-
-    @property
     def at_home(self) -> list[Node]:
         return [node for node in self.nodes if node.region in ("", HOME)]
 
@@ -114,7 +108,7 @@ class Fleet:
 
     def build(self) -> None:
         first = self._new_node("zone1", "", is_meta=True)
-        self._init(first)
+        first.cloudsync("init", "--config", first.config)
         first.start().wait_for("node is up")
         first.id = 1
         # The first machine may be retired or lose its data.
@@ -126,15 +120,6 @@ class Fleet:
         for _ in range(self.shape.regions):
             self.add_region()
         self.wait_until_healthy()
-
-    def _init(self, node: Node) -> None:
-        """Does without the settings that an earlier release does not know."""
-        while not (result := node.cloudsync.attempt("init", "--config", node.config)):
-            key = next((key for key in self._settings if f"unknown key `{key}`" in result), None)
-            assert key, repr(result)
-            assert not self.runs_this_build, repr(result)
-            del self._settings[key]
-            node.config.write_text(re.sub(f"(?m)^{re.escape(key)} = .*", "", node.config.read_text()))
 
     def join(self, zone: str, region: str = HOME, is_meta: bool = True) -> Node:
         node = self._new_node(zone, region if self.region_count else "", is_meta)
@@ -175,7 +160,7 @@ class Fleet:
 
     def _new_node(self, zone: str, region: str, is_meta: bool) -> Node:
         own = {"zone": zone, "region": region, "roles": ["meta", "block"] if is_meta else ["block"]}
-        settings = {**self._settings, "cluster.profile": self.shape.profile, **own}
+        settings = {**SETTINGS, "cluster.profile": self.shape.profile, **own}
         node = Node(self.site, self.cluster, f"node{len(self.all_nodes) + 1}", self.shape.disks, settings)
         node.has_own_clock = self._has_clocks
         if self.site.network:
