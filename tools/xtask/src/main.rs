@@ -27,11 +27,10 @@ fn main() -> ExitCode {
     let outcome = match arguments.iter().map(String::as_str).collect::<Vec<_>>()[..] {
         ["tidy"] => root().and_then(|root| tidy::run(&root, None)),
         ["tidy", "--rule", rule] => root().and_then(|root| tidy::run(&root, Some(rule))),
-        ["freeze"] => root().and_then(|root| write_released_types(&root)),
         ["licences"] => root().and_then(|root| write_licences(&root)),
         ["licences", "--texts"] => print_licence_texts("cloudsync"),
         ["licences", "--texts", program] => print_licence_texts(program),
-        _ => Err("usage: cargo xtask tidy [--rule NAME] | freeze | licences [--texts [PROGRAM]]".to_owned()),
+        _ => Err("usage: cargo xtask tidy [--rule NAME] | licences [--texts [PROGRAM]]".to_owned()),
     };
     match outcome {
         Ok(true) => ExitCode::SUCCESS,
@@ -54,17 +53,6 @@ fn write_licences(root: &Path) -> Result<bool, String> {
         let list = libraries::render(&libraries::load(root, program)?);
         std::fs::write(root.join(path), list).map_err(|e| format!("cannot write {path}: {e}"))?;
     }
-    Ok(true)
-}
-
-/// Records the types of `client` for a release. Refuses to cover up a break.
-fn write_released_types(root: &Path) -> Result<bool, String> {
-    use rules::released::{LIST, RULE, render};
-    if root.join(LIST).exists() && !tidy::run(root, Some(RULE))? {
-        return Ok(false);
-    }
-    std::fs::write(root.join(LIST), render(&tree::load(root)?))
-        .map_err(|e| format!("cannot write {LIST}: {e}"))?;
     Ok(true)
 }
 

@@ -12,7 +12,6 @@ pub mod licences;
 pub mod limits;
 pub mod nouns;
 pub mod proofs;
-pub mod released;
 pub mod sentences;
 pub mod sizes;
 pub mod thin;

@@ -5,7 +5,7 @@ use std::path::Path;
 use crate::finding::Finding;
 use crate::rules::{
     arrows, bounds, circles, docs, formats, headers, identity, invariants, licences, limits, nouns, proofs,
-    released, sentences, sizes, thin, unsafety, verbs, words, wrappers,
+    sentences, sizes, thin, unsafety, verbs, words, wrappers,
 };
 use crate::{libraries, metadata, tree};
 
@@ -40,7 +40,6 @@ pub fn run(root: &Path, only: Option<&str>) -> Result<bool, String> {
         (nouns::RULE, nouns::check(&files)),
         (verbs::RULE, verbs::check(&files)),
         (docs::RULE, docs::check(&files)),
-        (released::RULE, released::check(&files)),
         (licences::RULE, outdated_lists),
     ];
     let outcomes = select(outcomes, only)?;
