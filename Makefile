@@ -17,13 +17,15 @@ ARGS ?=
 # `dev` is the everyday build, and `release` the fully optimised one.
 export PROFILE = dev
 PROGRAMS = $(CARGO_TARGET_DIR)/$(PROFILE:dev=debug)
-PYTEST = OLD_BIN="$$(tools/released.sh --if-built)" CLOUDSYNC_BIN="$(PROGRAMS)/cloudsync" tools/python.sh pytest tests/e2e
-SUITE = @PYTHONPATH=tools exec python3 -m suite $@
+PYTHON = tools/system-python.sh
+PYTEST = CLOUDSYNC_BIN="$(PROGRAMS)/cloudsync" PYTHONPATH=tools tools/python.sh pytest tests/e2e
+SUITE = @PYTHONPATH=tools exec $(PYTHON) -m suite $@
+CLAIM_CACHE = @$(PYTHON) tools/claim_cache.py "$(CARGO_TARGET_DIR)"
 
 # Selecting the whole workspace gives every command the same library features, so that none is compiled twice.
 cargo = cargo $(1) --profile $(PROFILE) --locked --workspace
 # $(call run,PROGRAM[,CARGO OPTIONS]) builds one of the workspace's tools and starts it.
-# Without `cloudsync` in the build, cargo would compile the macros in another way, and then every library again.
+# The tools launch the `cloudsync` beside them.
 run = $(call cargo,build) --bin cloudsync --bin $(1) $(2) && "$(PROGRAMS)/$(1)"
 
 bench chaos sim sim-run sim-shrink sync-sim mutants accept fuzz deb dist: PROFILE = release
@@ -40,7 +42,7 @@ build: setup ## Build the cloudsync binary, including the web app
 .PHONY: desktop
 desktop: ## Build only the desktop client: the user's commands, sync and mount
 	@tools/setup.sh
-	@tools/claim_cache.py "$(CARGO_TARGET_DIR)"
+	$(CLAIM_CACHE)
 	cargo build --profile $(PROFILE) --locked --package cloudsync-desktop
 	@echo "The desktop client is $(PROGRAMS)/cloudsync-desktop"
 
@@ -51,27 +53,35 @@ deb: setup ## Build a Debian package with a systemd unit in dist/ (docs/operatio
 
 .PHONY: dist
 dist: ## Build the desktop client's packages for Windows, macOS and Linux in dist/ (ARGS=windows)
-	@tools/claim_cache.py "$(CARGO_TARGET_DIR)"
+	$(CLAIM_CACHE)
 	tools/dist.sh $(ARGS)
 
 .PHONY: check
-check: setup test-clients ## Run the gate, less what has already passed with the same programs, tests and fixtures
+check: setup ## Run the gate, less what has already passed with the same programs, tests and fixtures
+	@tools/setup.sh clients chaos
 	$(SUITE)
 
 .PHONY: test
-test: setup test-clients ## Run the gate: formats, lints, tidy, the Rust tests and the core end-to-end tests
+test: setup ## Run the gate: formats, lints, tidy, the Rust tests and the core end-to-end tests
+	@tools/setup.sh clients chaos
 	$(SUITE)
 
 .PHONY: test-full
-test-full: setup test-clients ## Also run all other tests, on the release build; continues where it was stopped
-	@for group in slow windows linux-arm64 linux-x86_64; do tools/setup.sh $$group; done
+test-full: setup ## Prove a change: every kind of test once, on the everyday build; continues where it was stopped
+	@tools/setup.sh slow chaos
 	$(SUITE)
 
+.PHONY: release-check
+release-check: setup ## Prove a release: the parts that remain, or named ones (ARGS=packages, --status or --help)
+	$(SUITE) $(ARGS)
+
+.PHONY: t
+t: setup ## Run the Rust tests of one crate by name (CRATE=tree ARGS=rename)
+	@$(PYTHON) tools/crate_tests.py "$(CRATE)" $(ARGS)
+
 .PHONY: e2e
-e2e: setup test-clients ## Run end-to-end tests by name (ARGS='-k quota')
-	@tools/setup.sh slow
-	$(call cargo,build) --bins
-	$(PYTEST) -m 'not acceptance' $(ARGS)
+e2e: setup ## Run end-to-end tests by name, building only what they need (ARGS='-k quota')
+	$(PYTEST) -p suite.needs_plugin -m 'not acceptance' $(ARGS)
 
 .PHONY: bench
 bench: setup ## Run the benchmarks (bench/README.md)
@@ -109,14 +119,6 @@ accept: setup ## Run the acceptance tests, which take minutes each (ARGS='-k lif
 	@tools/setup.sh acceptance
 	$(call cargo,build) --bins
 	$(PYTEST) -m acceptance $(ARGS)
-	$(if $(ARGS),,$(MAKE) accept-levels PROFILE=$(PROFILE))
-
-.PHONY: accept-levels
-accept-levels: setup # Upgrade a cluster under load to a build with one more feature level
-	$(call cargo,build) --bin cloudsync --features next-level
-	cp "$(PROGRAMS)/cloudsync" "$(PROGRAMS)/cloudsync-next"
-	$(call cargo,build) --bin cloudsync
-	NEXT_BIN="$(PROGRAMS)/cloudsync-next" $(PYTEST) -m acceptance -k test_feature_levels
 
 .PHONY: clients
 clients: ## Test real S3 clients over HTTP and HTTPS (as root)
@@ -128,21 +130,15 @@ fuzz: setup ## Fuzz the parsers for a minute each, and run the property tests wi
 	PROPTEST_CASES=$(or $(CASES),20000) $(call cargo,test) $(ARGS)
 
 .PHONY: deny
-deny: ## Check the licences, sources and advisories of dependencies (needs cargo-deny)
-	@command -v cargo-deny >/dev/null || { echo "cargo-deny is missing: cargo install --locked cargo-deny"; exit 1; }
+deny: ## Check the licences, sources and advisories of dependencies
+	@command -v cargo-deny >/dev/null || cargo install --locked cargo-deny
 	cargo deny check
 
 .PHONY: setup
 setup: # Install the tools that cargo cannot fetch, and build the web app
 	@tools/setup.sh
 	@tools/web.sh
-	@tools/claim_cache.py "$(CARGO_TARGET_DIR)"
-
-.PHONY: test-clients
-test-clients: # Install the programs that the tests use
-	@tools/setup.sh clients
-	@tools/setup.sh chaos
-	@tools/python.sh true
+	$(CLAIM_CACHE)
 
 .PHONY: clean-cache
 clean-cache: ## Remove the build cache
@@ -150,4 +146,4 @@ clean-cache: ## Remove the build cache
 
 .PHONY: help
 help: ## List the targets
-	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)

@@ -2,7 +2,7 @@
 # Builds a program if necessary and prints its path. The default is `cloudsync`. PROFILE=release selects the optimised
 # build. CLOUDSYNC_BIN selects a prebuilt binary, and other programs are then expected in the same directory.
 #
-#   tools/binary.sh [NAME] [OPTIONS OF CARGO…]     tools/binary.sh --features next-level
+#   tools/binary.sh [NAME] [OPTIONS OF CARGO…]
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Claims the build cache for this checkout: `claim_cache.py TARGET_DIRECTORY`.
 
 Cargo compares timestamps, not contents. A fresh clone would therefore recompile everything, and an older checkout would

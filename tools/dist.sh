@@ -24,13 +24,6 @@ prepare() {
     fi
     options=(--profile "$profile" --locked --package cloudsync-desktop --target "$2")
     programs=${CARGO_TARGET_DIR:-target}/$2/${profile/#dev/debug}
-    # Of the everyday packages only Windows' runs long tests, so optimising the others would not repay its time.
-    if [ "$profile" = dev ] && [ "$1" != windows ]; then
-        options+=(--config "target.$2.rustflags=['--cfg', 'tokio_unstable', '-C', 'opt-level=0']")
-        for library in libmimalloc-sys libsqlite3-sys zstd-sys; do
-            options+=(--config "profile.dev.package.$library.opt-level=0")
-        done
-    fi
 }
 
 # contents NAME starts a package in the directory `tree`.
@@ -62,8 +55,6 @@ windows() {
 
 windows_tests() {
     prepare windows x86_64-pc-windows-gnu
-    # Only a few short tests of `sync` run.
-    options+=(--config profile.dev.package.sync.opt-level=0)
     cargo test "${options[@]}" --package env --package sync --lib --no-run --message-format json-render-diagnostics |
         sed -n 's/.*"executable":"\([^"]*\)".*/\1/p' | while read -r program; do
         name=${program##*/}
@@ -87,7 +78,7 @@ linux() {
 macos() {
     prepare macos aarch64-apple-darwin
     local zig=$cache/cross/zig
-    [ -x "$zig/bin/pip" ] || python3 -m venv "$zig"
+    [ -x "$zig/bin/pip" ] || tools/system-python.sh -m venv "$zig"
     "$zig/bin/pip" install --quiet --disable-pip-version-check ziglang==0.15.2 cargo-zigbuild==0.24.1
     PATH=$zig/bin:$PATH CFLAGS_aarch64_apple_darwin="${CFLAGS_aarch64_apple_darwin:-} -fno-sanitize=all" \
         cargo-zigbuild rustc "${options[@]}" --bin cloudsync-desktop -- -L "framework=$PWD/deploy/desktop/macos"

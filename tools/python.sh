@@ -5,8 +5,9 @@
 set -euo pipefail
 
 requirements=$(dirname "$0")/../tests/e2e/requirements.txt
+python=$(dirname "$0")/system-python.sh
 cache=${CLOUDSYNC_CACHE:-${XDG_CACHE_HOME:-${HOME:?}/.cache}/cloudsync}
-venv=$cache/python/$({ python3 --version && cat "$requirements"; } | sha256sum | cut -c1-16)
+venv=$cache/python/$({ "$python" --version && cat "$requirements"; } | sha256sum | cut -c1-16)
 
 mkdir -p "$cache/python"
 exec 9>"$venv.lock"
@@ -14,7 +15,7 @@ flock 9
 if [ ! -e "$venv/installed" ]; then
     echo "setup: installing Python packages" >&2
     rm -rf "$venv"
-    python3 -m venv "$venv"
+    "$python" -m venv "$venv"
     "$venv/bin/pip" install --quiet --disable-pip-version-check --no-deps --no-compile --requirement "$requirements" >&2
     touch "$venv/installed"
 fi

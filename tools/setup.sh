@@ -1,73 +1,72 @@
 #!/usr/bin/env bash
 # Installs the tools that cargo cannot fetch. Needs no network if they are already present.
 #
-#   tools/setup.sh               the build tools
-#   tools/setup.sh clients       also the test clients
-#   tools/setup.sh chaos         also what injects faults
-#   tools/setup.sh slow          also the programs and file systems of the slow tests
-#   tools/setup.sh acceptance    also the programs of the acceptance tests
-#   tools/setup.sh windows       also what builds that desktop package; or macos, linux-arm64, linux-x86_64
+#   tools/setup.sh [GROUP…]      the build tools, and these groups:
+#
+#   clients       the test clients
+#   chaos         what injects faults
+#   slow          the clients, and the programs and file systems of the slow tests
+#   release       those, with Samba and valgrind
+#   acceptance    those, with the programs of the acceptance tests
+#   windows       what builds that desktop package; or macos, linux-arm64, linux-x86_64
+#   packages      what that part of `make release-check` runs; or browsers, wine
 set -euo pipefail
 
 say() { echo "setup: $*" >&2; }
 
+groups=" $* "
+# wants GROUP… tells whether any of them was named.
+wants() {
+    local group
+    for group; do [[ $groups != *" $group "* ]] || return 0; done
+    return 1
+}
+
 missing=()
-command -v cc >/dev/null || missing+=(gcc)
-command -v c++ >/dev/null || missing+=(g++)
-command -v make >/dev/null || missing+=(make)
-if [ "${1:-}" = acceptance ]; then
-    command -v nextcloud >/dev/null || missing+=(nextcloud-desktop xvfb)
-    for program in debootstrap lintian s3fs; do
-        command -v "$program" >/dev/null || missing+=("$program")
-    done
-fi
-if [ "${1:-}" = slow ] || [ "${1:-}" = acceptance ]; then
-    for pair in bindfs:bindfs cadaver:cadaver git:git jq:jq lowriter:libreoffice-writer mkfs.exfat:exfatprogs mkfs.ext4:e2fsprogs \
-        mkfs.xfs:xfsprogs mount.exfat-fuse:exfat-fuse nft:nftables ntfs-3g:ntfs-3g qemu-aarch64:qemu-user strace:strace \
-        localc:libreoffice-calc loimpress:libreoffice-impress mount.davfs:davfs2 nextcloudcmd:nextcloud-desktop-cmd \
-        dbus-daemon:dbus-daemon dbus-monitor:dbus-bin gdbus:libglib2.0-bin sqlite3:sqlite3 tinyproxy:tinyproxy-bin vim:vim \
-        pebble:pebble WebKitWebDriver:webkit2gtk-driver Xvfb:xvfb zstd:zstd; do
-        PATH=$PATH:/usr/sbin:/sbin command -v "${pair%:*}" >/dev/null || missing+=("${pair#*:}")
-    done
-    command -v ldapmodify >/dev/null || missing+=(ldap-utils)
-    PATH=$PATH:/usr/sbin command -v slapd >/dev/null || missing+=(slapd)
-    [ -d /usr/share/samba/setup ] || missing+=(samba samba-ad-provision samba-dsdb-modules samba-vfs-modules)
-    /usr/bin/python3 -c 'import uno' 2>/dev/null || missing+=(python3-uno)
-    command -v firefox-esr >/dev/null || command -v firefox >/dev/null || missing+=(firefox-esr)
-    command -v wine >/dev/null || missing+=(wine wine64)
-fi
-case ${1:-} in
-chaos)
-    PATH=$PATH:/usr/sbin:/sbin command -v mkfs.ext4 >/dev/null || missing+=(e2fsprogs)
-    command -v ip >/dev/null || missing+=(iproute2)
-    compgen -G '/usr/lib/*/faketime' >/dev/null || missing+=(libfaketime)
-    ;;
-windows)
-    command -v x86_64-w64-mingw32-gcc >/dev/null || missing+=(gcc-mingw-w64-x86-64-win32)
-    command -v wixl >/dev/null || missing+=(wixl)
-    command -v msibuild >/dev/null || missing+=(msitools)
-    ;;
-linux-arm64) command -v aarch64-linux-gnu-gcc >/dev/null || missing+=(gcc-aarch64-linux-gnu libc6-dev-arm64-cross) ;;
-linux-x86_64) command -v x86_64-linux-gnu-gcc >/dev/null || missing+=(gcc-x86-64-linux-gnu libc6-dev-amd64-cross) ;;
-esac
-if [[ ${1:-} =~ ^(clients|slow|acceptance)$ ]]; then
-    for client in litmus openssl rclone restic s3cmd; do
-        command -v "$client" >/dev/null || missing+=("$client")
-    done
-    command -v ip >/dev/null || missing+=(iproute2)
-    command -v fusermount3 >/dev/null || missing+=(fuse3)
-    command -v unzip >/dev/null || missing+=(unzip)
-    command -v curl >/dev/null || missing+=(curl)
-    command -v valgrind >/dev/null || missing+=(valgrind)
-    command -v pdftotext >/dev/null || missing+=(poppler-utils)
-    command -v heif-convert >/dev/null || missing+=(libheif-examples)
-    command -v tiff2rgba >/dev/null || missing+=(libtiff-tools)
-    command -v tesseract >/dev/null || missing+=(tesseract-ocr)
-    command -v ffmpeg >/dev/null || missing+=(ffmpeg)
-    command -v chromium >/dev/null || [ -n "${CLOUDSYNC_BROWSER:-}" ] || missing+=(chromium)
-fi
+# needs PROGRAM[:PACKAGE]…
+needs() {
+    local pair
+    for pair; do PATH=$PATH:/usr/sbin:/sbin command -v "${pair%:*}" >/dev/null || missing+=("${pair#*:}"); done
+}
+
+needs cc:gcc c++:g++ make
 # Tools without a system package, including Node.js, are installed through Python.
-python3 -c 'import ensurepip' 2>/dev/null || missing+=(python3-venv)
+"$(dirname "$0")/system-python.sh" -c 'import ensurepip' 2>/dev/null || missing+=(python3-venv)
+if wants clients slow release acceptance; then
+    needs curl ffmpeg fusermount3:fuse3 heif-convert:libheif-examples ip:iproute2 litmus openssl pdftotext:poppler-utils \
+        rclone restic s3cmd tesseract:tesseract-ocr tiff2rgba:libtiff-tools unzip
+    [ -n "${CLOUDSYNC_BROWSER:-}" ] || needs chromium
+fi
+if wants chaos; then
+    needs ip:iproute2 mkfs.ext4:e2fsprogs
+    compgen -G '/usr/lib/*/faketime' >/dev/null || missing+=(libfaketime)
+fi
+if wants slow release acceptance; then
+    needs bindfs cadaver dbus-daemon dbus-monitor:dbus-bin gdbus:libglib2.0-bin git jq ldapmodify:ldap-utils \
+        localc:libreoffice-calc loimpress:libreoffice-impress lowriter:libreoffice-writer mkfs.exfat:exfatprogs \
+        mkfs.ext4:e2fsprogs mkfs.xfs:xfsprogs mount.davfs:davfs2 mount.exfat-fuse:exfat-fuse \
+        nextcloudcmd:nextcloud-desktop-cmd nft:nftables ntfs-3g pebble slapd sqlite3 strace tinyproxy:tinyproxy-bin vim \
+        Xvfb:xvfb zstd
+    /usr/bin/python3 -c 'import uno' 2>/dev/null || missing+=(python3-uno)
+fi
+if wants release acceptance; then
+    needs valgrind
+    [ -d /usr/share/samba/setup ] || missing+=(samba samba-ad-provision samba-dsdb-modules samba-vfs-modules)
+fi
+if wants acceptance; then needs debootstrap lintian nextcloud:nextcloud-desktop s3fs; fi
+if wants browsers; then
+    needs WebKitWebDriver:webkit2gtk-driver Xvfb:xvfb
+    command -v firefox >/dev/null || needs firefox-esr
+fi
+if wants packages; then needs dpkg-shlibdeps:dpkg-dev qemu-aarch64:qemu-user; fi
+if wants wine; then command -v wine >/dev/null || missing+=(wine wine64); fi
+if wants windows; then needs msibuild:msitools wixl x86_64-w64-mingw32-gcc:gcc-mingw-w64-x86-64-win32; fi
+if wants linux-arm64; then
+    command -v aarch64-linux-gnu-gcc >/dev/null || missing+=(gcc-aarch64-linux-gnu libc6-dev-arm64-cross)
+fi
+if wants linux-x86_64; then
+    command -v x86_64-linux-gnu-gcc >/dev/null || missing+=(gcc-x86-64-linux-gnu libc6-dev-amd64-cross)
+fi
 
 if [ ${#missing[@]} -gt 0 ]; then
     if ! command -v apt-get >/dev/null; then

@@ -20,7 +20,7 @@ finds_node() {
     has_node && return
     say "getting Node.js"
     rm -rf "$cache/node"
-    python3 -m venv "$cache/node"
+    tools/system-python.sh -m venv "$cache/node"
     "$cache/node/bin/pip" install --quiet --disable-pip-version-check py-rattler==0.30.2
     "$cache/node/bin/python" tools/install_node.py 26 "$cache/node"
     # Its other programs, such as openssl, must not hide the system's.

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from _pytest.assertion import util as assertions
 
-from harness import Cluster, Sandbox, environments, network
+from harness import Cluster, Sandbox, environments, network, sampling
 from harness.web_api import Browser
 
 pytest_plugins = ["harness.s3_fixtures"]
@@ -23,8 +23,10 @@ checked_lines: set[int] = set()
 totals: Counter[str] = Counter()
 
 
-@pytest.hookimpl(trylast=True)
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+@pytest.hookimpl(wrapper=True)
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> Generator[None, None, None]:
+    sampling.leave_to_release(items)
+    yield
     items.sort(key=lambda item: item.get_closest_marker("long") is None)
 
 
@@ -100,7 +102,8 @@ def cluster(sandbox: Sandbox) -> Cluster:
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     if metafunc.definition.get_closest_marker("both_http_versions") and "http_version" in metafunc.fixturenames:
-        versions = ["http1", pytest.param("http2", marks=pytest.mark.slow)]
+        is_sampled = sampling.number_of(metafunc.definition.name) % 3 == 0
+        versions = ["http1", pytest.param("http2", marks=pytest.mark.slow if is_sampled else pytest.mark.release)]
         metafunc.parametrize("http_version", versions, indirect=True, scope="module")
 
 

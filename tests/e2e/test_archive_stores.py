@@ -50,6 +50,7 @@ def restored_files(cluster, variables, ann):
     return contents(cluster.work / "back")
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("kind", [pytest.param("MinIO", marks=pytest.mark.root), Backblaze, Google, StrictGoogle])
 def test_the_runbook_works_word_for_word(cluster, sandbox, work, kind):
     variables = access_to(start_minio(sandbox).url) if kind == "MinIO" else kind(sandbox).variables
@@ -69,6 +70,7 @@ def test_the_runbook_works_word_for_word(cluster, sandbox, work, kind):
     assert cluster.wait_for("archive status", is_refilled)["place"] == PLACE
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("kind", [Backblaze, Google, StandIn])
 def test_a_paused_cluster_cannot_overwrite_its_successor(cluster, sandbox, work, kind):
     store = kind(sandbox)
@@ -141,6 +143,7 @@ def test_locks_are_extended_and_outlast_an_overwrite(cluster, sandbox, work):
     assert restored_files(cluster, variables, ann) == contents(work / "files")
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("kind", [Backblaze, Google])
 def test_a_restore_reads_past_many_overwrites_and_writes_nothing(cluster, sandbox, work, kind):
     store = kind(sandbox)

@@ -225,7 +225,7 @@ def test_the_smoke_test_exercises_every_invariant(chaos, work):
     assert " passed, 0 failed" in chaos("smoke", "--dir", work / "run")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.long
 def test_a_machine_may_be_stopped_as_soon_as_the_status_is_healthy(chaos, work):
     output = chaos("next-machine", "--seed", 1, "--dir", work / "run")

@@ -22,7 +22,7 @@ def sign_in_as_administrator(address, login, password):
     return browser
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_container_by_itself_has_a_first_account(sandbox, work):
     container = entry_point(sandbox, "alone", "127.0.0.1")
     process = container.spawn()
@@ -39,7 +39,7 @@ def test_a_container_by_itself_has_a_first_account(sandbox, work):
     assert [each["login"] for each in administrator(sandbox, work / "alone").json("user", "list")] == ["me"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_first_password_may_be_given(sandbox, work):
     secret = write(work / "password", "correct horse battery\n")
     process = entry_point(sandbox, "alone", "127.0.0.1").with_env(FIRST_LOGIN="ann", FIRST_PASSWORD_FILE=secret).spawn()
@@ -49,7 +49,7 @@ def test_the_first_password_may_be_given(sandbox, work):
     sign_in_as_administrator("127.0.0.1", "ann", "correct horse battery")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_first_host_founds_no_second_cluster_after_losing_its_volume(sandbox, work):
     write(work / "join/founded", "yes")
     container = entry_point(sandbox, "first", "127.0.0.1").with_env(FIRST_HOST="first", TOKEN_FILE=work / "join/token")

@@ -70,6 +70,7 @@ def refusal(cluster):
         node.stop()
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize("damage", DAMAGES)
 @pytest.mark.parametrize("pattern", CASES)
 def test_a_node_starts_whole_or_changes_nothing(stopped, pattern, damage):
@@ -118,6 +119,7 @@ def test_a_state_that_the_log_cannot_rebuild_is_left_as_it_is(cluster, sandbox, 
 
 
 @pytest.mark.slow
+@pytest.mark.sampled(1)
 @pytest.mark.root
 @pytest.mark.parametrize("part", ["state0", "log"])
 def test_a_store_resumes_after_a_failed_write(cluster, sandbox, work, part):

@@ -117,6 +117,7 @@ def test_libreoffice_runs_without_writable_code_as_under_the_systemd_unit(cluste
 
 
 @pytest.mark.slow
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("kind", "extensions"), [("text", "doc docx"), ("spreadsheet", "xls xlsx"), ("presentation", "ppt pptx")]
 )

@@ -60,6 +60,7 @@ def test_a_metadata_disk_that_others_filled_allows_every_kind_of_deletion(cluste
     assert eventually(lambda: round_trip(admin, "/more")), "writes resume"
 
 
+@pytest.mark.release
 def test_a_metadata_disk_full_of_files_serves_them_and_is_freed_by_deleting_them(cluster, node, sandbox, work):
     mount_small_disk(sandbox, node.data, "108m")
     node.found()
@@ -90,6 +91,7 @@ def test_data_disks_that_others_filled_give_back_what_is_deleted(cluster, node, 
     assert reads_back(admin, "/kept", work / "kept")
 
 
+@pytest.mark.release
 def test_recoding_finishes_on_small_disks_that_are_two_thirds_full(cluster, node, sandbox, work):
     for disk in node.disks:
         mount_small_disk(sandbox, disk, "150m")

@@ -10,7 +10,7 @@ from harness.trees import write
 from harness.workplaces import exchange, start_places
 from harness.writers import git
 
-pytestmark = [pytest.mark.root, pytest.mark.usefixtures("private_network")]
+pytestmark = [pytest.mark.root, pytest.mark.sampled(1), pytest.mark.usefixtures("private_network")]
 PAIRS = [("sync", "sync"), ("sync", "mount"), ("mount", "sync")]
 
 

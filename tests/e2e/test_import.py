@@ -612,6 +612,7 @@ def test_roles_that_were_given_here_end_with_the_sources_and_never_return(old):
 
 
 @pytest.mark.slow
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("seed", range(8))
 def test_a_pass_shows_nothing_new_that_the_source_hides_whatever_both_sides_do(old, seed):
     chance, folders, texts = random.Random(seed), [f"d{number}" for number in range(6)], map(str, range(1000))

@@ -41,7 +41,7 @@ def samba(private_network, sandbox):
     return ActiveDirectory(sandbox)
 
 
-@pytest.fixture(params=["slapd", pytest.param("samba", marks=pytest.mark.root)])
+@pytest.fixture(params=["slapd", pytest.param("samba", marks=[pytest.mark.release, pytest.mark.root])])
 def directory(request):
     return request.getfixturevalue(request.param)
 
@@ -222,6 +222,7 @@ def test_odd_names_are_only_names(slapd, cluster):
     assert "'=1+1" in [row["name"] for row in exported]
 
 
+@pytest.mark.release
 @pytest.mark.root
 def test_active_directory_has_primary_groups_and_accounts_of_its_own(samba, cluster):
     samba.add_people("ann")

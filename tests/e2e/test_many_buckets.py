@@ -7,7 +7,7 @@ import pytest
 from harness.s3 import announced_gateway, new_bucket
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("options", [(), ("--quota", "1GB")], ids=["unlimited", "quota"])
 def test_one_person_creates_many_buckets_at_once(cluster, options):
     cluster.up("--no-search")

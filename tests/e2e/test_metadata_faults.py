@@ -99,6 +99,7 @@ def damage_while_down(cluster, node, damage, *messages):
     assert cluster.wait_for_voters(), "three voters are up to date"
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("node", "damage", "messages"),
     [

@@ -86,6 +86,7 @@ def test_files_in_shared_folders_can_be_deleted(ann, bob, sandbox):
 
 
 @pytest.mark.slow
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("end", ["finishes", "rm is killed", "mount is killed", "unmount"])
 def test_a_slow_removal_deletes_nothing_for_the_owner(ann, bob, sandbox, end):
     mount = Mount(bob, "m").start()
@@ -141,6 +142,7 @@ def test_a_mass_deletion_waits_for_an_answer(ann, sandbox, work):
 
 
 @pytest.mark.slow
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     "command", ["truncate -s 0 *", 'for f in *; do : >"$f"; done', 'for f in *; do touch .new; mv .new "$f"; done']
 )

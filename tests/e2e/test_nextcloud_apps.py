@@ -241,7 +241,7 @@ def answered(response):
     return response.status != 504 and response
 
 
-@pytest.mark.parametrize(("count", "page_size"), [(7, 3), pytest.param(2300, 1000, marks=pytest.mark.slow)])
+@pytest.mark.parametrize(("count", "page_size"), [(7, 3), pytest.param(2300, 1000, marks=pytest.mark.release)])
 def test_ios_pages_through_all_pictures(module_cluster, bob, work, count, page_size):
     # NCMediaNetwork goes on while the answer is marked as a page, and is full.
     person, names, found = Person.join(module_cluster, f"ios{count}"), [f"{n:04}.png" for n in range(count)], []

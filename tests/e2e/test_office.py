@@ -64,6 +64,7 @@ def test_a_connection_string_is_enough_without_udp(office):
     assert round_trip(laptop, "/file")
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("cut", [Office.block, Office.block_answers])
 def test_a_daemon_leaves_paths_that_are_cut_after_their_handshake(office, cut):
     device = start_syncing(office.enrol(office.client("laptop")))
@@ -73,6 +74,7 @@ def test_a_daemon_leaves_paths_that_are_cut_after_their_handshake(office, cut):
     assert carries_changes(device, office.ann, "tunnelled")
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("cut", [Office.block, Office.block_answers])
 def test_a_command_leaves_paths_that_are_cut_after_their_handshake(office, cut):
     laptop = office.enrol(office.client("laptop"))

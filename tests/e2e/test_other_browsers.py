@@ -14,7 +14,7 @@ from harness.proxies import start_nginx
 from harness.web_api import PASSWORD, Browser, expect, sign_in
 from harness.webdriver import FIREFOX, WEBKIT, Firefox, WebKit
 
-pytestmark = [pytest.mark.slow, pytest.mark.root]
+pytestmark = [pytest.mark.release, pytest.mark.root]
 
 URL = "http://localhost:8080/cloud"
 SITE = "server { listen 127.0.0.1:8080; location /cloud/ { proxy_pass http://127.0.0.1:7490; } }"

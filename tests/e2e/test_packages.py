@@ -15,7 +15,7 @@ from harness.packages import unpacked
 from harness.trees import write
 from harness.web_api import new_user
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.release
 
 
 @pytest.mark.parametrize(("system", "machine"), [("linux-arm64", "aarch64"), ("linux-x86_64", "x86_64")])

@@ -42,7 +42,11 @@ def compare_with_plan(cloudsync, profile, files, writes, reads, objects):
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("nodes", "profile", "files"),
-    [(3, "2+1", (30, 1_000_000, 1.0)), (9, "4+2", (300, 100_000, 1.5)), (27, "6+3", (3000, 30_000, 2.0))],
+    [
+        (3, "2+1", (30, 1_000_000, 1.0)),
+        pytest.param(9, "4+2", (300, 100_000, 1.5), marks=pytest.mark.release),
+        pytest.param(27, "6+3", (3000, 30_000, 2.0), marks=pytest.mark.release),
+    ],
 )
 def test_a_plan_predicts_the_operations_of_simulated_clusters(cluster, sandbox, nodes, profile, files):
     sim = sandbox.program(binary("sim"))
@@ -51,6 +55,7 @@ def test_a_plan_predicts_the_operations_of_simulated_clusters(cluster, sandbox, 
 
 
 @pytest.mark.slow
+@pytest.mark.sampled(1)
 @pytest.mark.root
 @pytest.mark.parametrize(
     ("profile", "files"), [("4+2", (1000, 100_000, 2.4)), ("2+1", (100, 1_000_000, 1.5)), ("3+3", (500, 30_000, 1.0))]

@@ -15,7 +15,7 @@ from harness.network import Host
 from harness.package import build_package
 from harness.pebble import Pebble
 
-pytestmark = [pytest.mark.slow, pytest.mark.root]
+pytestmark = [pytest.mark.release, pytest.mark.root]
 
 GUIDE = (ROOT / "docs/operations/production.md").read_text()
 NAME = "files.example.org"

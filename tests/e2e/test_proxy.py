@@ -66,6 +66,7 @@ def check_web_api(cluster, browser, authority):
     assert ann.post("/links", {"path": "/large", "role": "viewer"}).json()["url"].startswith(f"{ann.url}/s/")
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("proxy", PROXIES)
 def test_the_web_app_works_below_a_path(private_network, cluster, names, proxy):
     authority, url = deploy(cluster, proxy, "Below a path"), f"https://{SHARED}/cloud"
@@ -84,6 +85,7 @@ def test_the_web_app_works_below_a_path(private_network, cluster, names, proxy):
             assert (response.status_code, "html" in response.headers["content-type"]) == (200, False), path
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("proxy", PROXIES)
 def test_the_web_api_and_s3_work_behind_a_proxy(private_network, cluster, names, proxy):
     authority = deploy(cluster, proxy, "On their own host names")

@@ -96,7 +96,7 @@ def restore_with_europe(regions):
     assert east.attempt("-o", "json", "admin", "lost", "list").json()["missing_chunks"] == 0
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.alone
 def test_a_backup_from_an_outage_keeps_what_only_that_region_has(regions, only, work):
     east, europe = regions.at("us-east"), regions.at("europe").with_options("--namespace", "local")
@@ -115,7 +115,7 @@ def test_a_backup_from_an_outage_keeps_what_only_that_region_has(regions, only, 
         assert europe("cat", f"/{file.name}").stdout == file.read_bytes()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.alone
 def test_backups_and_garbage_collection_go_on_while_a_region_is_down(regions, only, work):
     east, europe, nodes = regions.at("us-east"), regions.at("europe"), regions.nodes

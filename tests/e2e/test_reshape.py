@@ -55,7 +55,7 @@ def test_one_machine_grows_and_says_what_it_cannot_do(cluster, work):
     assert "cluster.grow" in admin("admin", "audit")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_profile_changes_and_partitions_double_under_load_with_kills(cluster, sandbox, work):
     def machine(number):
         shape = {"cluster.profile": "1+1", "cluster.pg_count": 64, "zone": f"zone{number}"}

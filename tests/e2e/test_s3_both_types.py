@@ -64,6 +64,7 @@ def test_a_version_id_never_names_other_bytes(gateway, s3, either):
 
 
 @pytest.mark.slow
+@pytest.mark.sampled(1)
 def test_all_versions_of_one_key_are_listed(s3, either):
     for number in range(1010):
         s3.put_object(Bucket=either, Key="k", Body=b"%d" % number)

@@ -118,7 +118,7 @@ def test_stalled_downloads_stay_within_the_memory_budget_and_stop_nobody(cluster
         assert counter(cluster.server, "status", "VmHWM") * 1024 < (512 + 200) * MIB
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_mixed_load_stays_within_the_memory_budget(cluster, work):
     cluster.cloudsync = cluster.cloudsync.with_env(CLOUDSYNC_MEMORY_MIB=512)
     cluster.up("--web", "off")

@@ -2,6 +2,7 @@
 
 import json
 import shutil
+import subprocess
 import sys
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
@@ -11,10 +12,12 @@ from pathlib import Path
 import pytest
 
 import suite
-from harness import eventually
+from harness import ROOT, eventually
 from suite.inputs import Inputs
 from suite.jobs import Job, Runner
-from suite.record import Record, read_results
+from suite.progress import Progress
+from suite.record import Record, Result, read_results
+from suite.release import PARTS
 
 
 @pytest.fixture
@@ -77,6 +80,62 @@ def test_a_stopped_job_has_no_result_and_a_silent_one_fails(job, new_run, work):
         runner.stopping.set()
     assert (has_passed.result(), read_results(Path(runner.record.run))) == (False, [])
     assert run(job(endless, silent_seconds_max=0), new_run()).verdict == "failed"
+
+
+def test_one_job_runs_beside_the_main_one_and_all_workers_after_it(new_run, work):
+    def waiting(name, awaited):
+        script = f"touch {name}; until [ -e {awaited} ]; do :; done; ls >{name}.saw"
+        return Job("part", name, ["sh", "-c", script], directory=str(work), silent_seconds_max=120)
+
+    runner = Runner(new_run())
+    runner.run_beside(waiting("main", "first"), [waiting("first", "second"), waiting("second", "main")], 2)
+    assert [result.verdict for result in read_results(Path(runner.record.run))] == ["passed"] * 3
+    assert "main.saw" in (work / "second.saw").read_text()
+
+
+def test_a_part_of_the_release_check_remains_until_all_of_it_has_passed_on_this_code(new_run, work):
+    code, manual = work / "code.rs", work / "manual.md"
+
+    def remaining(part, *verdicts, meanwhile=lambda runner: None):
+        runner, progress = Runner(new_run()), Progress(work / "store", lambda: [str(code), str(manual)])
+        results = [Result(part, "test", verdict, 0) for verdict in verdicts]
+        progress.attempt(part, runner, lambda: (runner.record.report(results), meanwhile(runner)))
+        return progress.remaining(["one", "two"])
+
+    assert remaining("one", "passed", "reused") == ["two"]
+    assert [remaining("two", *verdicts) for verdicts in [(), ("passed", "skipped"), ("failed",)]] == [["two"]] * 3
+    assert remaining("two", "passed", meanwhile=lambda runner: runner.stopping.set()) == ["two"]
+    manual.write_text("edited")
+    assert remaining("two", "passed") == []
+    assert remaining("one", "failed") == ["one"], "a failure cancels a pass"
+    assert remaining("one", "passed", meanwhile=lambda _: code.write_text("edited")) == ["one"]
+    assert remaining("one", "passed") == ["two"], "other code needs every part again"
+
+
+def test_every_file_that_a_part_names_exists():
+    assert [name for part in PARTS.values() for name in part.tests if not Path(ROOT, name).is_file()] == []
+
+
+SAMPLED = """
+import pytest
+pytestmark = pytest.mark.sampled(2)
+@pytest.mark.parametrize("case", [0, *(pytest.param(case, marks=pytest.mark.slow) for case in range(1, 7))])
+def test_matrix(case): pass
+@pytest.mark.slow
+def test_single(): pass
+"""
+
+
+def test_sampling_moves_only_slow_cases_and_spares_some_of_each_test(work):
+    (work / "test_sampled.py").write_text(SAMPLED)
+    (work / "conftest.py").write_text(
+        "import pytest\nfrom harness.sampling import leave_to_release\n"
+        "pytest_collection_modifyitems = pytest.hookimpl(tryfirst=True)(leave_to_release)\n"
+    )
+    command = [sys.executable, "-m", "pytest", "--collect-only", "--quiet", "-m", "not release"]
+    variables = {"PYTHONPATH": str(Path(__file__).parent), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
+    listed = subprocess.check_output(command, cwd=work, env=variables, text=True)
+    assert (listed.count("::test_matrix"), "::test_matrix[0]" in listed, "::test_single" in listed) == (3, True, True)
 
 
 PROJECT = {

@@ -40,6 +40,7 @@ def is_writable(path):
 
 
 @pytest.mark.slow
+@pytest.mark.sampled(1)
 @each_pair
 def test_a_database_travels_whole_and_the_other_side_is_listed(cluster, ann, sandbox, work, kinds):
     (a, b), sqlite = start_places(cluster, *kinds), sandbox.program("sqlite3")
@@ -79,6 +80,7 @@ def test_ignored_files_stay_on_their_device(cluster, ann, kind):
 
 
 @pytest.mark.slow
+@pytest.mark.sampled(1)
 @each_pair
 def test_two_edits_of_a_text_merge(cluster, ann, kinds):
     a, b = start_places(cluster, *kinds)
@@ -94,6 +96,7 @@ def test_two_edits_of_a_text_merge(cluster, ann, kinds):
 
 
 @pytest.mark.slow
+@pytest.mark.sampled(1)
 @each_pair
 def test_a_logger_loses_no_line_to_another_devices_edit(cluster, ann, kinds):
     a, b = start_places(cluster, *kinds)

@@ -18,6 +18,7 @@ def pair_on(cluster, kind):
     return disk, a, b
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("kind", KINDS)
 def test_a_remount_changes_nothing(cluster, kind):
     disk, a, b = pair_on(cluster, kind)

@@ -209,6 +209,7 @@ def stored_databases(cloudsync):
 
 
 @pytest.mark.slow
+@pytest.mark.sampled(1)
 @pytest.mark.root
 @pytest.mark.timeout(3600)
 @pytest.mark.parametrize("seed", DISK_SEEDS)

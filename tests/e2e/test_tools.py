@@ -9,12 +9,11 @@ import pytest
 
 from harness import binary
 
-pytestmark = pytest.mark.slow
-
 # The instruction set that the baselines were counted for. On any other, the counts are only reported.
 MACHINE = "x86_64"
 
 
+@pytest.mark.release
 def test_a_dozen_seeds_break_no_invariant_and_replay(sandbox):
     result = sandbox.run(binary("sim"), "batch", "--seeds", 12, "--seconds", 20, "--twice", 3)
     assert "18 passed, 0 failed" in result, "twelve seeds, three repeats, and regions, an operator and an archive"
@@ -65,6 +64,7 @@ def test_a_put_and_a_get_cost_at_most_a_tenth_more_instructions_than_the_baselin
     check_cost((both - put) * 32, 10_450_000_000, "GiB read")
 
 
+@pytest.mark.slow
 def test_nodes_are_restarted_while_their_killed_processes_are_still_exiting(cluster):
     nodes = cluster.up_nodes("--nodes", 3, "--zones", 3, "--profile", "2+1")
     for _ in range(20):

@@ -21,7 +21,8 @@ def runs(seed_count, steps, *marks):
     ("seed", "steps"),
     [
         *runs(1, 60),
-        *runs(4, 500, pytest.mark.slow, pytest.mark.long),
+        runs(2, 200, pytest.mark.slow, pytest.mark.long)[1],
+        *runs(4, 500, pytest.mark.release, pytest.mark.long),
         *runs(20, 10_000, pytest.mark.acceptance, pytest.mark.timeout(0)),
     ],
 )

@@ -90,7 +90,7 @@ def test_an_edge_fetches_each_segment_once_and_obeys_a_revocation(cluster):
     assert bob.request("GET", cached).status in (403, 404)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("container", ["mov", "mkv"])
 def test_the_middle_of_a_large_4k_video_is_converted_in_the_sandbox(cluster, container):
     cluster.up()

@@ -11,6 +11,8 @@ from harness.twins import Person, link, share
 from harness.ways import WAYS, Link, Live, Place
 from harness.web_api import Browser, expect
 
+pytestmark = pytest.mark.sampled(4)
+
 # An import is no person and reads nothing. test_import.py holds it to the promises about a save.
 NO_WAYS = "daemon device backup edge etag extract follow front import node rules search web-assets"
 ODD_NAMES = ["a b+c%20#?&.txt", "é文😀.txt", "back\\slash:<'\">.txt", f"{'n' * 251}.txt"]

@@ -85,6 +85,7 @@ def test_a_lock_outlives_its_leaders(cluster):
     assert len(cluster.acting_as("ann").json("history", "/plan")) == 4
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("vendor", ["other", "nextcloud"])
 def test_rclone_syncs_a_tree(ann, sandbox, work, vendor):
     dav = Dav.of(ann) if vendor == "other" else Dav.of(ann).as_nextcloud()

@@ -27,7 +27,7 @@ from harness.wine import (
 )
 from test_sync_storm import REMOTE, SETTLE_SECONDS, Victim, find_contents, have_converged, storm
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.release
 
 SEEDS = [int(seed) for seed in os.environ.get("SEEDS", "1").split()]
 STEPS = int(os.environ.get("STEPS", "400"))

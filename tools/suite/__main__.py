@@ -1,19 +1,24 @@
-"""`python3 -m suite check|test|test-full`, as the Makefile's targets of those names start it."""
+"""`python3 -m suite check|test|test-full|release-check`, as the Makefile's targets of those names start it."""
 
 import argparse
 import fcntl
+import functools
 import os
 import shutil
 import signal
+import subprocess
 import sys
 import time
+from collections.abc import Callable, Sequence
 from datetime import UTC, datetime
 from pathlib import Path
 
 from suite.inputs import Inputs, list_sources, surroundings
 from suite.jobs import Runner
 from suite.plan import Plan
+from suite.progress import Progress
 from suite.record import Record, read_results
+from suite.release import PARTS
 from suite.summary import summary, totals
 
 # Logs and unused results are kept for two weeks.
@@ -29,10 +34,8 @@ def forget_old(directory: Path) -> None:
             (shutil.rmtree if path.is_dir() else os.unlink)(path)
 
 
-def run_suite(mode: str, cache: Path, target: Path) -> bool:
+def run_suite(mode: str, cache: Path, target: Path, work: Callable[[Plan], None]) -> bool:
     start, runs, store = time.monotonic(), cache / "runs", cache / "results"
-    forget_old(runs)
-    forget_old(store)
     recent = sorted(runs.iterdir())[-RECENT_RUN_COUNT:]
     durations = {result.name: result.seconds for run in recent for result in read_results(run)}
     run = runs / f"{datetime.now(UTC):%Y%m%d-%H%M%S}-{os.getpid()}-{mode}"
@@ -44,9 +47,7 @@ def run_suite(mode: str, cache: Path, target: Path) -> bool:
         signal.signal(number, lambda *_: runner.stopping.set())
     plan = Plan(runner, list_sources(), target, durations)
     tested = Inputs(plan.sources).digest()
-    plan.gate(has_all_seeds=mode == "test-full")
-    if mode == "test-full":
-        plan.rest()
+    work(plan)
 
     results, doubt = read_results(run), ""
     if runner.stopping.is_set():
@@ -58,17 +59,60 @@ def run_suite(mode: str, cache: Path, target: Path) -> bool:
     return not doubt and all(result.verdict != "failed" for result in results)
 
 
-def main() -> None:
+def check_release(named: Sequence[str], cache: Path, target: Path) -> bool:
+    progress = Progress(cache / "results", list_sources)
+    parts = list(dict.fromkeys(named)) or progress.remaining(PARTS)
+
+    def run_parts(plan: Plan) -> None:
+        for name in parts:
+            plan.runner.announce(f"{name}: {PARTS[name].summary}")
+            progress.attempt(name, plan.runner, functools.partial(PARTS[name].run, plan, name))
+
+    # Every result depends on the installed programs, so they come first.
+    setup = ["tools/setup.sh", *(group for name in parts for group in PARTS[name].groups)]
+    if parts and subprocess.run(setup, check=False).returncode == 0:
+        is_good = run_suite("release-check", cache, target, run_parts)
+    else:
+        is_good = not parts
+    print(progress.describe(list(PARTS)))
+    return is_good and not progress.remaining(parts)
+
+
+def parse() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="suite")
-    parser.add_argument("mode", choices=["check", "test", "test-full"])
-    mode, target = parser.parse_args().mode, Path(os.environ["CARGO_TARGET_DIR"]).absolute()
+    modes = parser.add_subparsers(dest="mode", required=True)
+    for mode in ("check", "test", "test-full"):
+        modes.add_parser(mode)
+    release = modes.add_parser(
+        "release-check",
+        epilog="parts:\n" + "".join(f"  {name:12}{part.summary}\n" for name, part in PARTS.items()),
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
+    release.add_argument("parts", nargs="*", metavar="PART", help="by default, all that remain")
+    release.add_argument("--status", action="store_true", help="only say which parts have passed on this code")
+    options = parser.parse_args()
+    if unknown := set(getattr(options, "parts", [])) - set(PARTS):
+        release.error(f"there is no part {unknown.pop()}: choose from {', '.join(PARTS)}")
+    return options
+
+
+def main() -> bool:
+    options = parse()
+    cache, target = (Path(os.environ[name]).absolute() for name in ("CLOUDSYNC_CACHE", "CARGO_TARGET_DIR"))
+    if getattr(options, "status", False):
+        print(Progress(cache / "results", list_sources).describe(list(PARTS)))
+        return True
     with (target / "suite.lock").open("w") as lock:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
             sys.exit("tests are already running with this build cache: wait for them, or stop them")
-        sys.exit(0 if run_suite(mode, Path(os.environ["CLOUDSYNC_CACHE"]).absolute(), target) else 1)
+        forget_old(cache / "runs")
+        forget_old(cache / "results")
+        if options.mode == "release-check":
+            return check_release(options.parts, cache, target)
+        return run_suite(options.mode, cache, target, lambda plan: plan.run(is_full=options.mode == "test-full"))
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(0 if main() else 1)

@@ -18,6 +18,7 @@ from pathlib import Path
 from suite.inputs import Inputs, digest_of
 from suite.record import Record, Result
 
+CORES = len(os.sched_getaffinity(0))
 SHOWN_LINE_COUNT = 400
 # How long a job that is told to stop may clean up.
 STOP_SECONDS = 20
@@ -58,6 +59,20 @@ class Runner:
         with ThreadPoolExecutor(workers) as pool:
             list(pool.map(self.run, jobs))
 
+    def run_beside(self, main: Job, jobs: Sequence[Job], workers: int) -> None:
+        """One worker runs the jobs while `main` does, and the others join it when that ends."""
+        waiting = iter(jobs)
+
+        def work() -> None:
+            for job in waiting:
+                self.run(job)
+
+        with ThreadPoolExecutor(workers) as pool:
+            first = pool.submit(work)
+            self.run(main)
+            for worker in [first, *(pool.submit(work) for _ in range(workers - 1))]:
+                worker.result()
+
     def run(self, job: Job) -> bool:
         """Whether it has passed, now or earlier."""
         if self.stopping.is_set():
@@ -87,6 +102,10 @@ class Runner:
 
     def log_of(self, job: Job) -> Path:
         return Path(self.record.run, job.part, re.sub(r"[^\w.]+", "-", job.name)[-240:] + ".log")
+
+    def announce(self, stage: str) -> None:
+        if not self.stopping.is_set():
+            print(f"{time.strftime('%H:%M:%S')} {stage}", flush=True)
 
     def show(self, job: Job) -> None:
         lines = self.log_of(job).read_text(errors="replace").splitlines()

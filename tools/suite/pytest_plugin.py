@@ -36,6 +36,8 @@ class Recorder:
         common = always_read(sources)
         for item in items:
             files, programs = needs(sources, os.path.relpath(item.path), item.name.partition("[")[0])
+            # Only the gate takes it for granted that a test asks for no page.
+            programs |= {"cloudsync"} if item.get_closest_marker("slow") else set()
             files += (str(directory / program) for program in programs)
             self.inputs[item.nodeid] = Inputs([*common, *files], [self.part, item.nodeid, *self.facts])
             self.keys[item.nodeid] = self.inputs[item.nodeid].digest()

@@ -15,6 +15,16 @@ from suite.record import Result
 # Only a test that hangs takes this long.
 TEST_SECONDS_MAX = 600
 
+WORKSPACE = ("--locked", "--workspace")
+AS_JSON = "--message-format=json-render-diagnostics"
+BUILD_TESTS = Job(
+    "build", "tests", ["tools/yielding.sh", "cargo", "test", *WORKSPACE, "--all-targets", "--no-run", AS_JSON]
+)
+
+
+def inputs(sources: Sequence[str]) -> Inputs:
+    return Inputs([name for name in sources if name.endswith((".rs", ".toml", ".lock"))])
+
 
 def test_jobs(build_log: Path, sources: Sequence[str], has_all_seeds: bool) -> Iterator[Job]:
     """`build_log` has cargo's messages as JSON."""
@@ -27,7 +37,7 @@ def test_jobs(build_log: Path, sources: Sequence[str], has_all_seeds: bool) -> I
         data = [name for name in own if not name.endswith(".rs")] + named_in(code, sources)
         # An integration test may start the programs of its package.
         siblings = [it for it in programs if it["package_id"] == program["package_id"] and not it["profile"]["test"]]
-        inputs = Inputs([path, *data, *(sibling["executable"] for sibling in siblings)])
+        used = Inputs([path, *data, *(sibling["executable"] for sibling in siblings)])
         # As cargo would set them.
         variables = {"CARGO_MANIFEST_DIR": str(package), "TZ": "UTC"}
         if not has_all_seeds and "testing::seeds" in code:
@@ -38,7 +48,7 @@ def test_jobs(build_log: Path, sources: Sequence[str], has_all_seeds: bool) -> I
                 "rust",
                 f"{os.path.relpath(program['target']['src_path'])} {test}",
                 [path, "--exact", test],
-                inputs,
+                used,
                 variables,
                 str(package),
                 silent_seconds_max=TEST_SECONDS_MAX,

@@ -6,9 +6,11 @@ from dataclasses import replace
 from pathlib import Path
 
 from suite.inputs import Inputs, below, named_in
-from suite.jobs import Job
+from suite.jobs import CORES, Job
 from suite.record import Result, Verdict
 
+# Tests in browsers often wait, so there are more of them than cores.
+PAGE_WORKERS = CORES + 1
 APP = "apps/web/"
 SCRIPT = "tools/web.sh"
 VITEST = (SCRIPT, "test")
@@ -24,12 +26,13 @@ def unit_tests(sources: Sequence[str]) -> Job:
     return Job("web", "unit tests", [*VITEST, "src/"], Inputs(_app(sources)), AS_JSON, itemise=_tests)
 
 
-def page_tests(sources: Sequence[str], directory: str, programs: Path) -> list[Job]:
-    """One for each file in a directory of the app. Each starts a node of its own."""
+def page_tests(sources: Sequence[str], directories: Sequence[str], programs: Path) -> list[Job]:
+    """One for each file in these directories of the app, the largest first. Each starts a node of its own."""
     tests = [name for name in sources if name.endswith(".test.ts")]
     shared = [name for name in _app(sources) if name not in tests]
     support = "".join(Path(name).read_text() for name in below(sources, f"{APP}tests/support/"))
     shared += map(str, programs.glob("cloudsync*"))
+    chosen = below(tests, *(f"{APP}{directory}/" for directory in directories))
     return [
         Job(
             "pages",
@@ -40,7 +43,7 @@ def page_tests(sources: Sequence[str], directory: str, programs: Path) -> list[J
             has_scratch=True,
             itemise=_tests,
         )
-        for name in below(tests, f"{APP}{directory}/")
+        for name in sorted(chosen, key=lambda name: -Path(name).stat().st_size)
     ]
 
 

@@ -51,7 +51,7 @@ def escaped(name: str) -> str:
 
 def server_program(sandbox: Sandbox, name: str) -> Program:
     path = shutil.which(name, path=os.environ["PATH"] + ":/usr/sbin")
-    assert path, f"{name} is missing: run `tools/setup.sh slow`"
+    assert path, f"{name} is missing: run `tools/setup.sh release`"
     return sandbox.program(path)
 
 

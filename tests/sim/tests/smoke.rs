@@ -1,5 +1,5 @@
 //! Goal: the simulator binary works, and a few seeds violate no invariant under faults. Method: fixed seeds
-//! in separate processes, some run twice. `make test-full` runs more and longer ones.
+//! in separate processes, some run twice. `make release-check` runs more and longer ones.
 
 use std::path::Path;
 
