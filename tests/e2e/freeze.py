@@ -2,13 +2,16 @@
 
     tools/python.sh python tests/e2e/freeze.py NAME
 
-It writes NAME.tar.xz, and NAME.json with what must be read back. The directory contains inline, chunked, versioned and
-pre-1970 files; directories, links and copies; trash entries; namespaces, one of them split off; rotated keys; a content
-policy; a moved slot; an account with a group, a retention policy, a pinned version and an S3 object; a shared folder
-and one in the trash, links, a file shared with one person, marks, a conflict, a search index, a synced folder, a mount,
-live documents with a comment, a rewind, a hidden file, holds, an erased person, locked files and objects, app
-passwords, a dated photo, a scan and an organisation. The cluster has been restored from a backup, has changed its
-profile, split partitions and erasure coded its cold chunks. A backup and an archive of all that lie beside it.
+It writes NAME.tar.xz, and NAME.json with what must be read back. A name such as v16-killed selects a scene of
+harness/frozen_scenes.py. A name such as v16 selects the general fixture.
+
+That directory contains inline, chunked, versioned and pre-1970 files; directories, links and copies; trash entries;
+namespaces, one of them split off; rotated keys; a content policy; a moved slot; an account with a group, a retention
+policy, a pinned version and an S3 object; a shared folder and one in the trash, links, a file shared with one person,
+marks, a conflict, a search index, a synced folder, a mount, live documents with a comment, a rewind, a hidden file,
+holds, an erased person, locked files and objects, app passwords, a dated photo, a scan and an organisation. The cluster
+has been restored from a backup, has changed its profile, split partitions and erasure coded its cold chunks. A backup
+and an archive of all that lie beside it.
 
 CLOUDSYNC_BIN selects the program that writes it. It needs FUSE. See docs/internals/formats/README.md.
 """
@@ -17,23 +20,22 @@ import argparse
 import contextlib
 import hashlib
 import itertools
-import json
 import os
-import random
 import re
 import shutil
 import signal
-import tarfile
 import tempfile
-import time
 from pathlib import Path
 from typing import Any
 
 from harness import ROOT, Cluster, Program, Sandbox, eventually
+from harness.archives import archived
 from harness.dav import Dav, app_password
 from harness.editor import Editor
-from harness.frozen_node import FROZEN, FrozenNode, content, fixed_ports
+from harness.frozen_files import FROZEN, pack
+from harness.frozen_node import FrozenNode, content, fixed_ports, new_address
 from harness.frozen_organisation import add_ignore_rules, add_organisation
+from harness.frozen_scenes import SCENES, Scene
 from harness.frozen_state import Inspector
 from harness.pictures import png
 from harness.web_api import Browser, expect
@@ -43,14 +45,13 @@ RETAINED_UNTIL = "2100-01-01T00:00:00Z"
 
 
 class Freezer:
-    def __init__(self, sandbox: Sandbox) -> None:
-        listen = f"127.{random.randrange(50, 250)}.{random.randrange(1, 251)}.{random.randrange(1, 251)}:7400"
-        self.cluster = Cluster(sandbox)
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
         # A restore compares every placement group, which takes minutes with the default number.
         settings = {"CLOUDSYNC_CLUSTER__PG_COUNT": 64, "CLOUDSYNC_GC__STRIPE_AFTER": 1}
         self.cluster.cloudsync = self.cluster.cloudsync.with_env(**settings)
-        self.node = FrozenNode(self.cluster, listen)
-        self.admin, self.work = self.cluster.admin, sandbox.directory
+        self.node = FrozenNode(cluster, cluster.listen)
+        self.admin, self.work = cluster.admin, cluster.work
         # The digest of every version, by namespace, path and number.
         self.versions: dict[str, dict[str, dict[str, str]]] = {}
         # tar keeps only whole seconds exactly.
@@ -292,13 +293,7 @@ class Freezer:
 
     def finish_archive(self) -> None:
         """It is turned off once it has everything, because the cluster knows it by an absolute path."""
-        # Its points are whole seconds.
-        last = time.time() + 2
-
-        def has_everything(status: Any) -> bool:
-            return status["content_lag_ms"] is not None and time.time() - status["content_lag_ms"] / 1000 > last
-
-        self.cluster.wait_for("archive status", has_everything)
+        archived(self.cluster)
         self.admin("admin", "archive", "drill")
         self.admin("admin", "archive", "off", "--yes")
 
@@ -375,8 +370,6 @@ class Freezer:
         self.stop()
         self.change_mount_offline()
         self.cluster.sandbox.run("rm", "-rf", *devices.glob("desktop.*"), *devices.glob("*.sync"))
-        settings = devices / "laptop.sync.toml"
-        settings.write_text(settings.read_text().replace(str(self.work), "WORK"))
         return manifest | {
             "has_drives": True,
             "has_marks": True,
@@ -386,10 +379,7 @@ class Freezer:
             "has_scan": True,
             "has_backup": True,
             "has_ignore_rules": True,
-            "frozen_at": int(time.time()) + 1,
             "vault_time": vault_time,
-            "listen": self.cluster.listen,
-            "made_by": self.admin("--version").text.strip(),
             "line": self.cluster.accounts["ann"].cluster,
             # Only of the files that are still at their original paths.
             "versions": {
@@ -399,25 +389,23 @@ class Freezer:
         }
 
 
-def without_owner(member: tarfile.TarInfo) -> tarfile.TarInfo:
-    member.uid = member.gid = 0
-    member.uname = member.gname = ""
-    return member
+GENERAL = Scene(lambda cluster: Freezer(cluster).fill(), ("data", "devices", "archive", "backup"))
 
 
 def take(name: str, directory: Path) -> None:
+    scene = SCENES.get(name.partition("-")[2], GENERAL)
     with tempfile.TemporaryDirectory() as temporary, contextlib.closing(Sandbox(Path(temporary).resolve())) as sandbox:
-        work = sandbox.directory
-        manifest = Freezer(sandbox).fill() | {"name": name}
-        (work / f"{name}.json").write_text(json.dumps(manifest, indent=1, sort_keys=True) + "\n")
-        # Preallocated space is beyond the end of a file, so it does not enlarge the archive.
-        with tarfile.open(work / f"{name}.tar.xz", "w:xz", preset=9) as archive:
-            for member in ("data", "devices", "archive", "backup"):
-                archive.add(work / member, member, filter=without_owner)
-        directory.mkdir(parents=True, exist_ok=True)
-        for file in (f"{name}.json", f"{name}.tar.xz"):
-            shutil.move(work / file, directory / file)
-            print(f"{directory / file}: {(directory / file).stat().st_size} bytes")
+        cluster, work = Cluster(sandbox), sandbox.directory
+        cluster.listen = new_address()
+        manifest = scene.play(cluster) | {
+            "name": name,
+            "listen": cluster.listen,
+            "made_by": cluster.cloudsync("--version").text.strip(),
+            "frozen_at": int(sandbox.now()) + 1,
+        }
+        members = [path.name for pattern in scene.members for path in sorted(work.glob(pattern))]
+        for file in pack(work, members, manifest, directory):
+            print(f"{file}: {file.stat().st_size} bytes")
 
 
 def main() -> None:
@@ -425,8 +413,8 @@ def main() -> None:
     parser.add_argument("name")
     parser.add_argument("directory", nargs="?", type=Path, default=FROZEN, help="tests/frozen unless given")
     arguments = parser.parse_args()
-    if not re.fullmatch(r"v[1-9][0-9]*", arguments.name):
-        parser.error("a name is `v` and the next number, by which the tests find the newest")
+    if not re.fullmatch(rf"v[1-9][0-9]*(-({'|'.join(SCENES)}))?", arguments.name):
+        parser.error(f"a name is `v` and the release's number, and for a scene `-` and one of: {', '.join(SCENES)}")
     if (archive := arguments.directory / f"{arguments.name}.tar.xz").exists():
         parser.exit(1, f"{archive} already exists, and fixtures are immutable\n")
     with fixed_ports():

@@ -1,12 +1,8 @@
 """Opens every frozen data directory with this build, verifies it, writes more, and verifies again after a restart."""
 
-import contextlib
-import json
 import os
 import shutil
 import signal
-import sqlite3
-import tarfile
 import warnings
 
 import pytest
@@ -15,32 +11,32 @@ import freeze
 from harness import eventually, frozen_organisation
 from harness.dav import Dav
 from harness.editor import Editor
-from harness.frozen_node import FROZEN, FrozenNode, content, fixed_ports
+from harness.frozen_files import FROZEN, frozen_names, manifest_of, unpack
+from harness.frozen_node import FrozenNode, content, fixed_ports
 from harness.frozen_state import TREE_ASPECTS, Inspector, changes, count_shared_folders, differences
+from harness.frozen_sync import adopt
 from harness.pictures import png
 from harness.web_api import Browser, link_prefix
 
-NAMES = [f"v{number}" for number in sorted(int(file.name[1:].split(".")[0]) for file in FROZEN.glob("*.tar.xz"))]
-# The oldest, the first with devices, and the newest.
-IN_GATE = {"v1", "v5", *NAMES[-1:]}
+NAMES = frozen_names()
+IN_GATE = NAMES[-2:]
+# The older formats that were released.
+IN_FULL_SUITE = ["v2", "v5"]
 YEAR_SECONDS = 365 * 86_400
-
-
-def manifest_of(name, directory=FROZEN):
-    return json.loads((directory / f"{name}.json").read_text())
 
 
 def names_with(key):
     return [name for name in NAMES if key in manifest_of(name)]
 
 
-def unpack(cluster, name, directory=FROZEN):
-    manifest = manifest_of(name, directory)
-    assert manifest, f"{name} has a manifest"
-    with tarfile.open(directory / f"{name}.tar.xz") as archive:
-        # Debian 12's Python has no filters.
-        archive.extraction_filter = getattr(tarfile, "tar_filter", None)
-        archive.extractall(cluster.work)
+def marked(names, newest):
+    """The two newest get this mark."""
+    marks = dict.fromkeys(IN_FULL_SUITE, pytest.mark.slow) | dict.fromkeys(IN_GATE, newest)
+    return [pytest.param(name, marks=marks.get(name, pytest.mark.release)) for name in names]
+
+
+def unpack_node(cluster, name, directory=FROZEN):
+    manifest = unpack(cluster.work, name, directory)
     return FrozenNode(cluster, manifest["listen"]), manifest
 
 
@@ -51,33 +47,30 @@ def own_ports():
 
 
 def test_something_is_frozen():
-    assert IN_GATE.issubset(NAMES), "the gate's fixtures exist"
+    assert len({*IN_GATE, *IN_FULL_SUITE} & {*NAMES}) == 4, "the fixtures of the gate and the full suite exist"
 
 
-@pytest.mark.parametrize(
-    "name", [pytest.param(name, marks=pytest.mark.long if name in IN_GATE else pytest.mark.slow) for name in NAMES]
-)
+@pytest.mark.parametrize("name", marked(NAMES, pytest.mark.long))
 def test_a_frozen_directory_opens(cluster, name):
-    check_frozen(*unpack(cluster, name))
+    check_frozen(*unpack_node(cluster, name))
 
 
 @pytest.mark.slow
 def test_a_directory_that_is_frozen_now_opens(cluster, work):
     freeze.take("now", work / "frozen")
-    check_frozen(*unpack(cluster, "now", work / "frozen"))
+    check_frozen(*unpack_node(cluster, "now", work / "frozen"))
 
 
 @pytest.mark.slow
 def test_the_newest_directory_opens_in_twenty_years(cluster):
-    node, manifest = unpack(cluster, NAMES[-1])
+    node, manifest = unpack_node(cluster, NAMES[-1])
     node.cluster.sandbox.set_clock(manifest["frozen_at"] + 20 * YEAR_SECONDS)
     check_frozen(node, manifest)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("name", names_with("lock_tokens"))
+@pytest.mark.parametrize("name", marked(names_with("lock_tokens"), pytest.mark.slow))
 def test_what_expires_holds_at_the_time_of_freezing(cluster, name):
-    node, manifest = unpack(cluster, name)
+    node, manifest = unpack_node(cluster, name)
     node.cluster.sandbox.set_clock(manifest["frozen_at"])
     node.start()
     laptop, bob, dav = node.device("laptop"), node.browser("laptop"), node.dav(manifest["app_passwords"]["editor"])
@@ -95,11 +88,10 @@ def test_what_expires_holds_at_the_time_of_freezing(cluster, name):
         frozen_organisation.check_archive_notes(node)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("source", ["backup", "archive"])
-@pytest.mark.parametrize("name", names_with("has_backup"))
+@pytest.mark.parametrize("name", marked(names_with("has_backup"), pytest.mark.slow))
 def test_a_frozen_cluster_is_restored(cluster, work, name, source):
-    node, manifest = unpack(cluster, name)
+    node, manifest = unpack_node(cluster, name)
     shutil.copy(work / "data/keys/cluster.key", work)
     shutil.rmtree(work / ("data/meta" if source == "backup" else "data"))
     options = () if source == "backup" else ("--key", "cluster.key", "--read-only")
@@ -365,12 +357,6 @@ def check_deleted_share(node):
     assert all(laptop("restore", path) for path in ("/trip", "/trip/removed"))
     assert all(has(laptop, f"/trip/{name}", name) for name in ("moved", "removed")), "it is restored whole"
     assert "trip" in carl("shared")
-
-
-def adopt(folder):
-    """Removes only the inode and the machine that the state was bound to."""
-    with contextlib.closing(sqlite3.connect(folder / ".cloudsync/state.db")) as state, state:
-        return state.execute("DELETE FROM settings WHERE name = 'owner'").rowcount == 1
 
 
 def check_synced_folder(node):

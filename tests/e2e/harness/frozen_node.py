@@ -5,6 +5,7 @@ A node is known by its address, so each frozen directory has its own in 127.0.0.
 
 import contextlib
 import fcntl
+import random
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -12,10 +13,8 @@ from harness import network
 from harness.cluster import Cluster
 from harness.dav import Dav
 from harness.mounts import Mount
-from harness.programs import ROOT, Argument, Process, Program, Result
+from harness.programs import Argument, Process, Program, Result
 from harness.web_api import Browser, token_in
-
-FROZEN = ROOT / "tests/frozen"
 
 
 @contextlib.contextmanager
@@ -24,6 +23,10 @@ def fixed_ports() -> Iterator[None]:
     with network.new_namespace(), Path("/proc/thread-self/ns/net").open() as namespace:
         fcntl.flock(namespace, fcntl.LOCK_EX)
         yield
+
+
+def new_address() -> str:
+    return f"127.{random.randrange(50, 250)}.{random.randrange(1, 251)}.{random.randrange(1, 251)}:7400"
 
 
 def content(text: str) -> bytes:

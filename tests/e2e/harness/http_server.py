@@ -29,7 +29,11 @@ class HttpServer:
     """Answers GET and POST until it is closed or the test ends. With a certificate, it serves HTTPS as `localhost`."""
 
     def __init__(
-        self, sandbox: Sandbox, respond: Callable[[Request], Reply], certificate: Certificate | None = None
+        self,
+        sandbox: Sandbox,
+        respond: Callable[[Request], Reply],
+        certificate: Certificate | None = None,
+        port: int = 0,
     ) -> None:
         class Handler(BaseHTTPRequestHandler):
             def do_POST(self) -> None:
@@ -44,7 +48,7 @@ class HttpServer:
             def do_GET(self) -> None:
                 self.do_POST()
 
-        self._server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        self._server = ThreadingHTTPServer(("127.0.0.1", port), Handler)
         self.port = self._server.server_port
         self.url = f"https://localhost:{self.port}" if certificate else f"http://127.0.0.1:{self.port}"
         if certificate:

@@ -126,6 +126,10 @@ class Sandbox:
         self.env |= {f"XDG_{kind}_HOME": str(directory / kind.lower()) for kind in ("CONFIG", "STATE", "CACHE")}
         self.env["AWS_EC2_METADATA_DISABLED"] = "true"
 
+    def now(self) -> float:
+        """The time that a program would see."""
+        return time.time() + int(self.env.get("FAKETIME", 0))
+
     def set_clock(self, seconds: int) -> None:
         """For all programs that start from now on, this is the present time."""
         library = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
