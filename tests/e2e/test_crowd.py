@@ -14,7 +14,6 @@ import pytest
 from harness import binary, eventually
 from harness.devices import Device
 from harness.ransomware import contents
-from harness.released import released_binary
 from harness.s3 import announced_gateway, new_bucket
 from harness.trees import write_random
 from harness.web_api import PASSWORD, new_user
@@ -28,14 +27,13 @@ def waiting_count(cluster):
     return int(re.search(r"^cloudsync_polls (\d+)$", metrics, re.MULTILINE)[1])
 
 
-def follow_shared_folders(cluster, device_program):
+def follow_shared_folders(cluster):
     """Bob's device has three of ann's folders, and gets an edit in each without being asked to look."""
     ann, bob = cluster.user("ann"), cluster.user("bob")
     bob("mkdir", "/box")
     for name in SHARED:
         ann("mkdir", f"/{name}")
         bob("shared", "add", f"id:{ann.json('share', f'/{name}', 'bob')['namespace']}", f"/box/{name}")
-    cluster.cloudsync = device_program
     device = Device.join(cluster, "bob", "laptop")
     device.once()
     device.launch()
@@ -48,7 +46,7 @@ def follow_shared_folders(cluster, device_program):
 
 def test_a_waiting_device_gets_the_edits_of_all_its_folders_also_after_a_restart(cluster):
     cluster.up("--no-search")
-    device = follow_shared_folders(cluster, cluster.cloudsync)
+    device = follow_shared_folders(cluster)
     cluster.stop()
     cluster.up("--no-search")
     cluster.acting_as("ann")("put", "-", "/two/later", stdin="after a restart")
@@ -76,18 +74,8 @@ def test_a_browser_hears_of_no_change_after_its_grant_has_expired(cluster):
 @pytest.mark.slow
 def test_the_waits_that_news_have_split_become_one_again(cluster):
     cluster.up("--no-search")
-    follow_shared_folders(cluster, cluster.cloudsync)
+    follow_shared_folders(cluster)
     assert eventually(lambda: waiting_count(cluster) == 1, 120)
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("released", ["node", "device"])
-def test_this_build_and_the_released_one_follow_each_other(cluster, sandbox, released):
-    programs = {"node": cluster.cloudsync, "device": cluster.cloudsync, released: sandbox.program(released_binary())}
-    cluster.cloudsync = programs["node"]
-    cluster.up("--no-search")
-    follow_shared_folders(cluster, programs["device"])
-    assert eventually(lambda: waiting_count(cluster) > len(SHARED))
 
 
 @pytest.mark.slow

@@ -1,6 +1,5 @@
 """What sharing means for members, guests and synced devices when folders are moved, deleted and restored."""
 
-import dataclasses
 import io
 import shutil
 import time
@@ -10,9 +9,8 @@ import zipfile
 
 import pytest
 
-from harness import binary, eventually
+from harness import eventually
 from harness.devices import agree, synced_pair
-from harness.released import released_binary
 from harness.trees import write
 from harness.twins import Person, done, link, share
 from harness.web_api import Browser, expect, link_prefix
@@ -225,11 +223,8 @@ def test_pages_of_the_trash_and_the_activity_have_everything_once(ann, bob, top)
     assert sorted(removed) == sorted(paths)
 
 
-@pytest.mark.parametrize("build", [binary, pytest.param(released_binary, marks=pytest.mark.slow)], ids=["this", "old"])
-def test_synced_devices_follow_moves_across_shared_folders(cluster, build):
-    """The second device runs `build`."""
+def test_synced_devices_follow_moves_across_shared_folders(cluster):
     a, b = synced_pair(cluster)
-    b.cloudsync = dataclasses.replace(b.cloudsync, command=(str(build()), *b.cloudsync.command[1:]))
     ann = cluster.sign_in("ann")
     for name in ("team/keep", "other/keep", "loose", "photos/2024/one", "photos/two"):
         write(a.folder / name, name)

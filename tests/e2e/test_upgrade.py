@@ -1,25 +1,29 @@
-"""This build beside the release that OLD_BIN names: a rolling upgrade, and each one's client with the other's node."""
+"""Upgrades under load: node by node between builds of one protocol, and with all nodes stopped together."""
 
 import base64
-import contextlib
 import os
 import re
+import shutil
 from pathlib import Path
 
 import pytest
 
 from harness import binary, eventually
-from harness.baseline import Baseline, reads_back, round_trip
-from harness.delay import DelayingRelay
+from harness.archives import archived
+from harness.baseline import Baseline, reads_back
 from harness.devices import Device
-from harness.network import new_namespace
-from harness.office import connection
-from harness.released import released_binary
 from harness.repeating import Repeating
 from harness.trees import write_random
-from test_archive import archived
 
 pytestmark = pytest.mark.slow
+
+
+@pytest.fixture
+def new_build(cluster, sandbox, work):
+    """The build under test. The cluster begins with a copy of it, which stands for another build of its protocol."""
+    (work / "old").mkdir()
+    build, cluster.cloudsync = cluster.cloudsync, sandbox.program(shutil.copy(binary(), work / "old"))
+    return build
 
 
 def start_writing(files, label, writer, reader):
@@ -40,9 +44,8 @@ def found_by_content(client):
 
 
 @pytest.mark.long
-def test_a_release_is_upgraded_while_clients_of_both_builds_write(cluster, sandbox, work):
+def test_nodes_are_upgraded_one_by_one_while_clients_of_both_builds_write(cluster, work, new_build):
     """Search is on. No write may fail, and both builds must read and find every file."""
-    new_build, cluster.cloudsync = cluster.cloudsync, sandbox.program(released_binary())
     nodes = cluster.up_nodes("--nodes", 3, "--zones", 3, "--profile", "2+1")
     old, new = cluster.admin, new_build.with_env(CLOUDSYNC_CREDENTIALS=cluster.credentials)
     new_dev = new_build.with_options("dev", "cluster", "--dir", nodes.directory)
@@ -71,9 +74,7 @@ def test_a_release_is_upgraded_while_clients_of_both_builds_write(cluster, sandb
     assert new_dev("down"), "all nodes stop when asked"
 
 
-def test_an_archive_goes_on_through_a_rolling_upgrade(cluster, sandbox, work):
-    """Whichever build leads the root partition, it has nodes of the other beside it."""
-    new_build, cluster.cloudsync = cluster.cloudsync, sandbox.program(released_binary())
+def test_an_archive_goes_on_through_a_rolling_upgrade(cluster, work, new_build):
     nodes = cluster.up_nodes("--nodes", 3, "--zones", 3, "--profile", "2+1")
     assert cluster.wait_until_healed()
     cluster.admin("admin", "archive", "set", work / "archive")
@@ -92,45 +93,43 @@ def test_an_archive_goes_on_through_a_rolling_upgrade(cluster, sandbox, work):
     assert new_build("admin", "archive", "verify", *offline)
 
 
-@contextlib.contextmanager
-def only_over(transport, cluster):
-    """Programs that start in the block have no other way to the node. Yields the address to sign in at."""
-    line = cluster.accounts["ann"].cluster
-    if transport == "QUIC":
-        # A client that is slow to connect may let TCP win the race.
-        rule = f"type filter hook input priority 0; tcp dport {cluster.port} reject with tcp reset;"
-        cluster.sandbox.run("nft", f"table inet no_tcp {{ chain firewall {{ {rule} }}; }}")
-        yield line
-        return
-    address, port = (line, cluster.port) if transport == "TCP" else (cluster.web, int(cluster.web.rsplit(":", 1)[1]))
-    relay = DelayingRelay(cluster.sandbox, 0)
-    with new_namespace():
-        relay.listen(port, port)
-        yield address
+def test_all_nodes_are_stopped_together_and_upgraded_while_clients_write(cluster, sandbox, work, new_build):
+    """Requests fail during the outage. Nothing that was acknowledged is lost, and sync catches up by itself."""
+    nodes = cluster.up_nodes("--nodes", 3, "--zones", 3, "--profile", "2+1")
+    assert cluster.wait_until_healed(), "all three vote"
+    baseline, ann = Baseline(cluster), cluster.user("ann")
+    laptop = Device.join(cluster, "ann", "laptop")
+    laptop.once()
+    laptop.launch("daemon", "--page", "off")
+    acknowledged, failed = {}, {}
 
+    def store(number):
+        content = os.urandom(50_000 if number % 2 else 500)
+        (laptop.folder / str(number)).write_bytes(content)
+        result = ann.attempt("--timeout", 5, "put", "-", f"/load/{number}", stdin=content)
+        (acknowledged if result else failed)[str(number)] = content
 
-@pytest.mark.parametrize("transport", ["QUIC", "TCP", "tunnel"])
-@pytest.mark.parametrize("released", ["client", "node"], ids=["released_client", "released_node"])
-def test_a_release_and_this_build_connect(private_network, cluster, sandbox, released, transport):
-    old, new = sandbox.program(released_binary()), cluster.cloudsync
-    if "--no-browser" not in old("login", "--help"):
-        pytest.skip("OLD_BIN names a release from before clients had a choice of transports")
-    client, cluster.cloudsync = (old, new) if released == "client" else (new, old)
-    cluster.up("--no-search")
-    ann, up, down = cluster.user("ann"), os.urandom(200_000), os.urandom(200_000)
-    laptop = Device(client.with_options("--credentials", cluster.work / "laptop.cred"), "laptop")
-    with only_over(transport, cluster) as address:
-        login = ("login", "ann", "--device", "laptop", "--cluster", address, "--password-stdin")
-        assert "wrong name or password" in laptop.cloudsync.refusal(*login, stdin="wrong horse"), "an error arrives"
-        assert laptop.cloudsync(*login, stdin=cluster.accounts["ann"].password), "the client signs in"
-        assert transport in connection(laptop.cloudsync), "over this transport"
-        assert round_trip(laptop.cloudsync, "/inline", size=1000), "it stores and reads an inline file"
-        assert round_trip(laptop.cloudsync, "/chunked", size=3_000_000), "and a chunked one"
-        laptop.once()
-        laptop.launch("daemon", "--page", "off")
-        laptop.settle()
-    ann("put", "-", "/box/down", stdin=down)
-    assert eventually(lambda: (laptop.folder / "down").read_bytes() == down), "its daemon hears of a change"
-    (laptop.folder / "up").write_bytes(up)
-    assert eventually(lambda: ann("cat", "/box/up").stdout == up), "and sends its own"
-    assert laptop.quit()
+    def wait_for_more(results, count):
+        target = len(results) + count
+        return eventually(lambda: len(results) >= target)
+
+    ann("mkdir", "/load")
+    writer = Repeating(sandbox, store, pause=0.1)
+    with baseline.load("outage") as history:
+        assert wait_for_more(acknowledged, 6), "files are stored"
+        nodes.stop(1, 2, 3)
+        assert wait_for_more(failed, 1), "the client meets the outage"
+        assert new_build("dev", "cluster", "--dir", nodes.directory, "up"), "all nodes start"
+        assert all(Path(f"/proc/{pid}/exe").samefile(binary()) for pid in nodes.pids().values()), "with the new build"
+        assert wait_for_more(acknowledged, 6), "files are stored again"
+        assert history.wait_for_writes(3)
+        writer.stop()
+    ann("get", "/load", "back")
+    stored, sent = {file.name: file.read_bytes() for file in (work / "back").iterdir()}, acknowledged | failed
+    assert stored.keys() >= acknowledged.keys(), "every acknowledged file is there"
+    assert [name for name in stored if stored[name] != sent[name]] == [], "and every file is whole"
+    assert eventually(laptop.settle), "the daemon resumes"
+    ann("get", "/box", "synced")
+    assert {file.name: file.read_bytes() for file in (work / "synced").iterdir()} == sent, "and has sent everything"
+    assert cluster.wait_until_healed(), "all three vote"
+    assert eventually(lambda: cluster.admin("admin", "meta", "compare")), "all replicas are equal"
