@@ -1,4 +1,4 @@
-"""A restore that several machines share: after nine nodes are destroyed under load, and beside the release's (I-CUT).
+"""A restore that several machines share: after nine nodes are destroyed under load, and of a release's archive (I-CUT).
 
 It prints how far the archive was behind, which `-s` shows.
 """
@@ -10,13 +10,12 @@ import time
 
 import pytest
 
+from harness.archives import ARCHIVE, archived, is_refilled
 from harness.backup_rows import rows_of
+from harness.frozen_files import thaw
 from harness.network import free_port
 from harness.outside_buckets import BUCKET, access_to, start_minio
 from harness.regions import NODES, Regions, acknowledged, write_more
-from harness.released import released_binary
-from harness.trees import write_random
-from test_archive import ARCHIVE, archived, is_refilled
 
 PLACE = f"s3://{BUCKET}/cluster-1"
 # A row that a running cluster of this release writes.
@@ -80,67 +79,27 @@ def test_three_machines_restore_nine_nodes_from_minio(cluster, sandbox, work):
     assert all((work / "back" / name).read_bytes() == (regions.files / name).read_bytes() for name in names)
 
 
-def slot_rows(cluster, name):
-    """The rows of all slots, each with its partition."""
-    cluster.admin("admin", "backup", "create", name)
-    (backup,) = (cluster.work / name).iterdir()
-    trees = [each["id"] for each in cluster.report("slot", "list")["partitions"]]
+def slot_rows(backups, trees):
+    """The rows of all slots in the directory's one backup, each with its partition."""
+    (backup,) = backups.iterdir()
     rows = {(tree, key): value for tree in trees for key, value in rows_of(backup, tree).items()}
     return {(tree, key): value for (tree, key), value in rows.items() if key < b"\xff" and key != AUDIT_CURSOR}
 
 
 @pytest.mark.slow
-def test_three_machines_restore_the_rows_that_the_last_release_does(cluster, sandbox, work):
+def test_three_machines_restore_the_rows_that_a_release_did(cluster, work):
     """The archive is the release's, and has a move, a split, an erasure and a crash in it."""
-    this, released = cluster.cloudsync, sandbox.program(released_binary())
-    cluster.cloudsync = released
-    nodes = cluster.up_nodes("--nodes", 3, "--profile", "2+1")
-    cluster.wait_until_healed()
-    cluster.admin("admin", "archive", "set", "archive")
-    people = {login: cluster.user(login) for login in ("ann", "bob", "cyd", "dee", "eve", "fay")}
-
-    def change(name):
-        write_random(work / name, 20_000)
-        for person in people.values():
-            person("put", name, f"/{name}")
-            person("put", "-", "/notes", stdin=name)
-
-    change("first")
-    trees = [each["id"] for each in cluster.report("slot", "list")["partitions"]]
-    cluster.admin("admin", "cluster", "grow", "--tree-partitions", 2 * len(trees))
-    cluster.wait_for("cluster grow", lambda shape: not shape["splitting"])
-    change("split")
-    archived(cluster)
-    home = cluster.report("slot", "show", "~ann")["partition"]
-    cluster.admin("admin", "slot", "move", "~ann", next(tree for tree in trees if tree != home))
-    people["ann"]("mkdir", "/team")
-    people["ann"]("share", "/team", "bob")
-    people["bob"]("rm", "/first")
-    leader = nodes.leader()
-    nodes.kill(leader)
-    change("crash")
-    nodes.start(leader)
-    cluster.admin("admin", "user", "erase", "eve", "--yes")
-    del people["eve"]
-    change("last")
-    archived(cluster)
-    shutil.copy(nodes.data(1) / "keys/cluster.key", work)
-    nodes.kill(1, 2, 3)
-
-    restore = ("admin", "archive", "restore", *ARCHIVE, "--read-only")
-    released(*restore, "--data", "data")
-    cluster.credentials = work / "data/admin.cred"
-    cluster.up("--no-search")
-    alone = slot_rows(cluster, "alone")
-    cluster.stop()
+    alone = slot_rows(work / "alone", thaw(cluster, "v15-restore")["trees"])
+    restore = cluster.cloudsync.with_options("admin", "archive", "restore", *ARCHIVE, "--read-only")
     configs = [configure(work, number) for number in (1, 2, 3)]
-    machines = [this.spawn(*restore, "--machines", 3, "--meet", "meet", *config) for config in configs]
+    machines = [restore.spawn("--machines", 3, "--meet", "meet", *config) for config in configs]
     assert [machine.wait() for machine in machines] == [0, 0, 0]
-    for node in [this.spawn("node", *config) for config in configs]:
+    for node in [cluster.cloudsync.spawn("node", *config) for config in configs]:
         node.wait_for("node is up")
-    cluster.cloudsync, cluster.credentials = this, work / "new1/admin.cred"
+    cluster.credentials = work / "new1/admin.cred"
     cluster.wait_for_voters()
-    together = slot_rows(cluster, "together")
+    cluster.admin("admin", "backup", "create", "together")
+    together = slot_rows(work / "together", [each["id"] for each in cluster.report("slot", "list")["partitions"]])
     print(len(alone), "rows in", len({tree for tree, _ in alone}), "partitions")
     assert len(alone) > 100
     assert together == alone

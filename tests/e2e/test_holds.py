@@ -7,7 +7,8 @@ import signal
 import pytest
 
 from harness import eventually
-from harness.released import released_binary
+from harness.frozen_files import thaw
+from harness.frozen_scenes import share_with_trash
 from harness.s3 import announced_gateway, new_bucket, read, refusal
 from harness.web_api import Browser, expect, sign_in
 
@@ -25,15 +26,6 @@ def discuss(cluster):
     (thread,) = ann.query(address)["threads"]
     expect(ann.post(address, {"text": "answer", "mentions": [], "thread": thread["id"]}), 200)
     return ann, bob, address
-
-
-def share(owner, path):
-    """Shares a new folder with Bob, and returns its id. It has one file in its trash."""
-    owner("mkdir", "-p", path)
-    folder = f"id:{owner.json('share', path, 'bob', '--role', 'editor')['namespace']}"
-    owner("put", "-", f"{path}/f", stdin="evidence")
-    owner("rm", f"{path}/f")
-    return folder
 
 
 def test_a_persons_hold_covers_later_buckets_and_what_they_give_away(cluster):
@@ -172,7 +164,7 @@ def test_audit_entries_survive_with_their_changes(cluster):
 def test_a_hold_covers_a_folder_that_was_given_away_and_names_a_mount(cluster):
     cluster.up("--no-search")
     admin, ann, bob = cluster.admin.with_options("admin"), cluster.user("ann"), cluster.user("bob")
-    inner, outer, beside = (share(ann, path) for path in ("/o/i", "/o", "/x"))
+    inner, outer, beside = (share_with_trash(ann, path) for path in ("/o/i", "/o", "/x"))
     for folder in (inner, beside):
         ann("--namespace", folder, "access", "give", "bob", "--yes")
     admin("hold", "set", outer, "--reason", "case A")
@@ -183,18 +175,9 @@ def test_a_hold_covers_a_folder_that_was_given_away_and_names_a_mount(cluster):
 
 
 @pytest.mark.slow
-def test_the_holds_of_a_release_gain_the_rules(cluster, sandbox):
-    this_build, cluster.cloudsync = cluster.cloudsync, sandbox.program(released_binary())
-    cluster.up("--no-search")
-    ann, eve = cluster.user("ann"), cluster.user("eve")
-    cluster.create_account("bob")
-    outer, moved, given = share(ann, "/o"), share(ann, "/x"), share(eve, "/g")
-    cluster.admin("admin", "hold", "set", outer, "--reason", "case A")
-    cluster.admin("admin", "hold", "set", "~eve", "--reason", "case B")
-    ann("mv", "/x", "/o/x")
-    eve("--namespace", given, "access", "give", "bob", "--yes")
-    cluster.stop()
-    cluster.cloudsync = this_build
+def test_the_holds_of_a_release_gain_the_rules(cluster):
+    frozen = thaw(cluster, "v15-holds")
+    ann, moved, given = cluster.acting_as("ann"), frozen["moved"], frozen["given"]
     cluster.up("--no-search")
     hold = cluster.admin.with_options("admin", "hold")
     eventually(lambda: moved in [f"id:{each['namespace']}" for each in hold.json("list")])

@@ -11,10 +11,10 @@ from standardwebhooks import Webhook
 
 from harness import eventually
 from harness.certificates import issue_certificate
+from harness.frozen_files import thaw
 from harness.http_server import HttpServer, Reply
 from harness.network import free_port
 from harness.push_service import PushService
-from harness.released import released_binary
 from harness.web_api import Browser, expect
 
 pytestmark = pytest.mark.slow
@@ -95,8 +95,7 @@ def test_a_mail_server_may_have_a_private_authority(cluster, sandbox, work, cert
     assert message["MIME-Version"] == "1.0"
 
 
-@pytest.fixture
-def receiver(sandbox, certificate):
+def start_receiver(sandbox, certificate, port=0):
     """The URL of a webhook on loopback, and the requests that it has received."""
     deliveries = []
 
@@ -104,7 +103,12 @@ def receiver(sandbox, certificate):
         deliveries.append(request)
         return Reply(204)
 
-    return f"{HttpServer(sandbox, receive, certificate).url}/changes", deliveries
+    return f"{HttpServer(sandbox, receive, certificate, port).url}/changes", deliveries
+
+
+@pytest.fixture
+def receiver(sandbox, certificate):
+    return start_receiver(sandbox, certificate)
 
 
 def listed_by_doctor(cluster):
@@ -135,31 +139,24 @@ def test_webhooks_stay_out_of_private_networks(cluster, certificate, receiver, a
     assert deliveries == []
 
 
-def test_a_private_webhook_of_a_release_keeps_working(cluster, sandbox, certificate, receiver):
-    url, deliveries = receiver
-    new_build, cluster.cloudsync = cluster.cloudsync, sandbox.program(released_binary())
-    cluster.up()
-    ann = cluster.user("ann")
-    trust = f'hook_ca_file = "{certificate.authority}"'
-    # A release from before `web.hook_networks` allows any address, and its webhooks keep that reach.
-    created = ann.attempt("webhook", "create", url)
-    permission = () if created else (LOOPBACK_HOOKS,)
-    if permission:
-        assert "web.hook_networks" in created
-        restart(cluster, trust, *permission)
-        ann("webhook", "create", url)
-    cluster.cloudsync = new_build
-    restart(cluster, trust, *permission)
-    deliveries.clear()
+def test_a_private_webhook_of_a_release_keeps_working(cluster, sandbox):
+    port = thaw(cluster, "v15-webhook")["port"]
+    certificate, ann = issue_certificate(sandbox), cluster.acting_as("ann")
+    url, deliveries = start_receiver(sandbox, certificate, port)
+    trusting = cluster.cloudsync.with_env(CLOUDSYNC_WEB__HOOK_CA_FILE=certificate.authority)
+    cluster.cloudsync = trusting.with_env(CLOUDSYNC_WEB__HOOK_NETWORKS="127.0.0.0/8")
+    cluster.up("--no-search")
     ann("mkdir", "/new")
     assert eventually(lambda: deliveries)
     assert url.removesuffix("/changes") in listed_by_doctor(cluster)[0]
-    if permission:
-        restart(cluster, trust)
-        deliveries.clear()
-        ann("mkdir", "/forbidden")
-        problem = eventually(lambda: ann.json("webhook", "list")[0]["problem"])
-        assert ("private network" in problem, deliveries) == (True, []), "it gains no reach by the upgrade"
+
+    assert cluster.stop() == 0
+    cluster.cloudsync = trusting
+    cluster.up("--no-search")
+    deliveries.clear()
+    ann("mkdir", "/forbidden")
+    problem = eventually(lambda: ann.json("webhook", "list")[0]["problem"])
+    assert ("private network" in problem, deliveries) == (True, []), "it gains no reach by the upgrade"
 
 
 def test_a_webhook_receives_signed_events(cluster, certificate, receiver, ann):

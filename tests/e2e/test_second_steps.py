@@ -1,8 +1,6 @@
 """What people do after a first rewind, restore or download from the archive."""
 
 import os
-import shutil
-import signal
 import stat
 import time
 from datetime import UTC, datetime, timedelta
@@ -11,8 +9,9 @@ import pytest
 
 from harness import eventually
 from harness.dav import Dav
+from harness.frozen_files import thaw
+from harness.frozen_scenes import go_back_to
 from harness.journal import changes
-from harness.released import released_binary
 from harness.s3 import announced_gateway, begin_upload, complete, new_bucket, read
 from harness.trees import write
 from harness.web_api import Browser, expect, sign_in
@@ -119,28 +118,10 @@ def test_a_versioned_bucket_is_rewound(cluster):
     assert "no versioning" in ann.refusal("--namespace", new_bucket(s3), "rewind", "--to", then)
 
 
-def go_back_to(cluster, backup):
-    cluster.stop(signal.SIGKILL)
-    shutil.rmtree(cluster.data / "meta")
-    cluster.admin("admin", "backup", "restore", backup, "--data", cluster.data)
-    cluster.up("--no-search")
-
-
 @pytest.mark.slow
-def test_cursors_from_after_a_restore_by_the_last_release_still_resume(cluster, sandbox, work):
-    this_build, cluster.cloudsync = cluster.cloudsync, sandbox.program(released_binary())
-    cluster.up("--no-search")
-    old_level = cluster.status()["partitions"][-1]["level"]
-    cluster.admin("admin", "backup", "create", work / "first")
-    go_back_to(cluster, work / "first")
-    cluster.admin("mkdir", "-p", "/a/b")
-    one, two = changes(cluster.admin)
-    cluster.admin("admin", "backup", "create", work / "second")
-    cluster.admin("mkdir", "/lost")
-    (lost,) = changes(cluster.admin, two["cursor"])
-    cluster.stop()
-
-    cluster.cloudsync = this_build
+def test_cursors_from_after_a_restore_by_a_release_still_resume(cluster, work):
+    frozen = thaw(cluster, "v15-cursors")
+    old_level, (one, two, lost) = frozen["level"], frozen["changes"]
     cluster.up("--no-search")
     assert eventually(lambda: cluster.status()["partitions"][-1]["level"] > old_level)
     assert changes(cluster.admin, one["cursor"]) == [two, lost]

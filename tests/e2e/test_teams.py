@@ -6,13 +6,10 @@ import uuid
 import pytest
 
 from harness import eventually
+from harness.frozen_files import thaw
 from harness.mailbox import Mailbox
-from harness.released import released_binary
 from harness.twins import Person, done, link, share
-from harness.web_api import PASSWORD, Browser, Upload, expect, link_prefix, new_user, sign_in
-
-# From this feature level on, the address of a link can be shown again.
-LEVEL_TEAMS = 11
+from harness.web_api import PASSWORD, Browser, Upload, expect, link_prefix, sign_in
 
 
 @pytest.fixture(scope="module")
@@ -378,30 +375,18 @@ def test_a_deleted_account_cannot_be_disabled(site):
 
 
 @pytest.mark.slow
-def test_the_addresses_and_links_of_a_release_keep_working(cluster, sandbox):
-    this_build, cluster.cloudsync = cluster.cloudsync, sandbox.program(released_binary())
+def test_the_addresses_and_links_of_a_release_keep_working(cluster):
+    old = thaw(cluster, "v15-people")["link"]
     cluster.up()
-    ann, bob = Person.join(cluster, "ann"), Person.join(cluster, "bob")
-    cluster.create_account("fay", "--name", "Fay Miller", "--email", "fay@example.org")
-    expect(new_user(cluster, "eve").post("/profile", {"email": "boss@example.org"}), 204)
-    ann.web.mkdir("/team")
-    ns = share(ann, "/team", "bob", "manager")
-    old = link_prefix(bob.web.post("/links", {"ns": ns, "path": "/", "role": "viewer"}).json()["url"])
-    share(ann, "/team", "bob", "manager")
-    old_level = cluster.status()["partitions"][0]["level"]
-    cluster.stop()
-    cluster.cloudsync = this_build
-    cluster.up()
+    ann = Person(Browser(cluster.web), cluster.acting_as("ann"))
+    expect(ann.web.open_session("ann", PASSWORD), 200)
 
     (listed,) = eventually(lambda: links_of(ann, path="/team"))
     assert eventually(lambda: found(ann, "miller") == found(ann, "fay@example.org") == ["fay"])
     assert eventually(lambda: found(ann, "ev") == ["eve"])
     assert found(ann, "boss@example.org") == []
     guest = Browser(cluster.web)
-    if old_level < LEVEL_TEAMS:
-        assert listed["url"] is None
-    else:
-        assert link_prefix(listed["url"]) == old
+    assert link_prefix(listed["url"]) == old
     new = link_prefix(expect(edit(ann, listed["id"]), 200).json()["url"])
     assert [guest.query(prefix)["name"] for prefix in (old, new)] == ["team", "team"]
     share(ann, "/team", "bob", None)
