@@ -47,7 +47,7 @@ cargo xtask licences --texts | gzip -9n >"$doc/licences.gz"
 gzip -9n >"$doc/changelog.gz" <<CHANGES
 cloudsync ($version) unstable; urgency=medium
 
-  * See the source repository's history for changes.
+  * See CHANGELOG.md beside this file.
 
  -- The CloudSync authors <cloudsync@localhost>  $(date -uRd "@$SOURCE_DATE_EPOCH")
 CHANGES

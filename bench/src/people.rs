@@ -81,7 +81,13 @@ impl<'a> Fixture<'a> {
     async fn change(&self, who: &[Principal], role: Option<AccessRole>) -> Result<()> {
         for who in who.chunks(ACCESS_CHANGE_COUNT_MAX) {
             let changes = who.iter().map(|who| (who.clone(), role)).collect();
-            let change = ChangeAccess { namespace: self.namespace, changes, valid_ms: None, partly: false };
+            let change = ChangeAccess {
+                namespace: self.namespace,
+                changes,
+                valid_ms: None,
+                partly: false,
+                message: String::new(),
+            };
             self.cluster.change_access(change).await?.results.into_iter().collect::<Result<Vec<()>>>()?;
         }
         Ok(())

@@ -216,6 +216,14 @@ async fn create(cluster: &Arc<Cluster>, namespace: NamespaceId, number: usize) -
         CreateAccount { login: login.clone(), tenant: TenantId::FIRST, name, email, password, quota: None };
     cluster.create_account(account).await?;
     let changes = vec![(Principal::User(login.clone()), Some(AccessRole::Viewer))];
-    cluster.change_access(ChangeAccess { namespace, changes, valid_ms: None, partly: false }).await?;
+    cluster
+        .change_access(ChangeAccess {
+            namespace,
+            changes,
+            valid_ms: None,
+            partly: false,
+            message: String::new(),
+        })
+        .await?;
     Ok(login)
 }

@@ -18,8 +18,8 @@ use serde_json::{Value, json};
 use types::limits::{LEADER_ATTEMPT_TIMEOUT, LEADER_WAIT_TIMEOUT};
 use types::{Error, NamespaceId, Path, Result};
 
-/// The pauses of the released client, whatever a node says.
-const RELEASED_BACKOFF_MS: [u64; 5] = [10, 30, 60, 100, 150];
+/// The pauses of a client that ignores the delay that a node asks for.
+const IMPATIENT_BACKOFF_MS: [u64; 5] = [10, 30, 60, 100, 150];
 /// Requests at once that keep a node busy without overloading it.
 const MEASURING_COUNT: usize = 8;
 const MEASURING_TIME: Duration = Duration::from_secs(8);
@@ -42,7 +42,7 @@ pub struct Flood {
     /// Seconds that each lasts
     #[arg(long)]
     seconds: u64,
-    /// Credential files of the others; every second one retries as the released client does
+    /// Credential files of the others; every second one ignores the delay that a node asks for
     #[arg(required = true)]
     loud: Vec<PathBuf>,
 }
@@ -76,10 +76,10 @@ impl Person {
     }
 
     /// The answer is not decoded, which would take as long as the node's work.
-    async fn list(&self, entries: u32, is_released: bool) -> Result<()> {
+    async fn list(&self, entries: u32, is_impatient: bool) -> Result<()> {
         let (id, deadline) = (self.home.id(), now() + LEADER_WAIT_TIMEOUT);
         let request = Request::of(&listing(id, entries), Default::default());
-        if !is_released {
+        if !is_impatient {
             return self
                 .cluster
                 .send_until(id.slot(), request, LEADER_ATTEMPT_TIMEOUT, deadline)
@@ -89,7 +89,8 @@ impl Person {
         for round in 0.. {
             let (map, left) = (self.cluster.map(), deadline.saturating_duration_since(now()));
             let voter = map.voters(map.namespace_partition(id))[0];
-            let pause = Duration::from_millis(RELEASED_BACKOFF_MS[round.min(RELEASED_BACKOFF_MS.len() - 1)]);
+            let pause =
+                Duration::from_millis(IMPATIENT_BACKOFF_MS[round.min(IMPATIENT_BACKOFF_MS.len() - 1)]);
             match self.cluster.call_node(voter, request.clone(), LEADER_ATTEMPT_TIMEOUT.min(left)).await {
                 Err(e) if e.is_transient() && now() + pause < deadline => sleep(pause).await,
                 answer => return answer.map(drop),
@@ -162,10 +163,10 @@ async fn offer(loud: &[Arc<Person>], entries: u32, rate: f64, time: Duration) ->
     let (began, answered) = (now(), Arc::new(AtomicU64::new(0)));
     for (number, person) in loud.iter().cycle().take((rate * time.as_secs_f64()) as usize).enumerate() {
         sleep_until(began + Duration::from_secs_f64(number as f64 / rate)).await;
-        let (person, answered, is_released) =
+        let (person, answered, is_impatient) =
             (person.clone(), answered.clone(), (number % loud.len()).is_multiple_of(2));
         spawn(
-            async move { answered.fetch_add(person.list(entries, is_released).await.is_ok().into(), Relaxed) },
+            async move { answered.fetch_add(person.list(entries, is_impatient).await.is_ok().into(), Relaxed) },
         );
     }
     answered.load(Relaxed) as f64 / began.elapsed().as_secs_f64()

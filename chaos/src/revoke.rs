@@ -99,7 +99,8 @@ async fn change(
 ) -> Result<()> {
     loop {
         let changes = vec![(who.clone(), role)];
-        let change = ChangeAccess { namespace, changes, valid_ms: None, partly: false };
+        let change =
+            ChangeAccess { namespace, changes, valid_ms: None, partly: false, message: String::new() };
         match cluster.change_access(change).await {
             Ok(changed) => return changed.results.into_iter().collect::<Result<Vec<()>>>().map(drop),
             Err(e) if e.is_transient() => sleep(Duration::from_millis(50)).await,

@@ -48,8 +48,8 @@ impl Cluster {
             // One more tells whether another page follows.
             while let Some(before) = next.filter(|before| *before > 0 && found.len() <= limit as usize) {
                 let (filter, limit) = (filter.clone(), limit.saturating_add(1));
-                let request = SearchAudit { partition, before, filter, limit, tail: Default::default() };
-                let AuditMatches(events, more, _) = self.ask(partition, &request).await?;
+                let request = SearchAudit { partition, before, filter, limit };
+                let AuditMatches(events, more) = self.ask(partition, &request).await?;
                 found.extend(events);
                 next = more;
             }

@@ -14,9 +14,8 @@ use chunk::manifest::{Content as ManifestContent, Manifest};
 use futures::stream::{self, BoxStream, Stream, StreamExt};
 use proto::Call;
 use proto::buckets::{
-    BucketInfo, ChangeBucket, ChecksumPage, CreateBucket, FetchBucket, ListChecksums, ListObjects, ListParts,
-    ListUploads, ObjectEntry, ObjectMark, ObjectOpened, ObjectPage, OpenObject, PartPage, Piece, Span,
-    UploadPage,
+    BucketInfo, ChangeBucket, CreateBucket, FetchBucket, ListObjects, ListParts, ListUploads, ObjectEntry,
+    ObjectMark, ObjectOpened, ObjectPage, OpenObject, PartPage, Piece, Span, UploadPage,
 };
 use proto::catalog::name_slot;
 use proto::namespace::{Done, Freshness, Mode, Op, View};
@@ -185,7 +184,16 @@ impl Bucket {
         (versions, limit): (bool, u32),
     ) -> Result<ObjectPage> {
         let (prefix, delimiter) = (prefix.to_owned(), delimiter.to_owned());
-        self.ask(|view| ListObjects { view, prefix, delimiter, after, versions, limit }).await
+        self.ask(|view| ListObjects {
+            view,
+            prefix,
+            delimiter,
+            after,
+            versions,
+            limit,
+            with_checksums: false,
+        })
+        .await
     }
 
     /// Like [`Bucket::list`], with the kind of each object's checksum.
@@ -194,18 +202,10 @@ impl Bucket {
         (prefix, delimiter): (&str, &str),
         after: Option<ObjectMark>,
         (versions, limit): (bool, u32),
-    ) -> Result<ChecksumPage> {
-        let question = |view| {
-            let (prefix, delimiter, after) = (prefix.to_owned(), delimiter.to_owned(), after.clone());
-            ListChecksums(ListObjects { view, prefix, delimiter, after, versions, limit })
-        };
-        match self.ask(question).await {
-            Err(e) if e.is_unknown_method() => {
-                let page = self.list((prefix, delimiter), after, (versions, limit)).await?;
-                Ok(ChecksumPage { checksums: vec![None; page.lines.len()], page })
-            }
-            answer => answer,
-        }
+    ) -> Result<ObjectPage> {
+        let (prefix, delimiter) = (prefix.to_owned(), delimiter.to_owned());
+        self.ask(|view| ListObjects { view, prefix, delimiter, after, versions, limit, with_checksums: true })
+            .await
     }
 
     /// Lists a page of incomplete multipart uploads.

@@ -24,8 +24,8 @@ use crate::named_file::read_named_file;
 use crate::session_token_file::SessionTokenFile;
 use crate::sign_in::SignedDial;
 
-/// Begins the lines that older clients, which refuse unknown keys, take for comments.
-const ADDITION: &str = "#+";
+/// Release 0.2.0 wrote this before the lines of `web` and `web_authority`.
+const HIDDEN_KEY_MARK: &str = "#+";
 
 /// Name of the first administrator's credential file in the first node's data directory.
 pub const ADMIN_FILE: &str = "admin.cred";
@@ -219,19 +219,16 @@ impl StoredCredentials {
             endpoints: Vec<String>,
             identity: String,
             token: Option<String>,
-        }
-        #[derive(Deserialize)]
-        struct Additions {
             web: Option<String>,
             web_authority: Option<String>,
         }
         let bad =
             |why: &str| Error::invalid(format!("{why}; copy the whole file again from where it was created"));
         let text = decode_text_file(bytes).map_err(|_| bad("it is not text"))?;
-        let Fields { endpoints, identity, token } = toml::from_str(&text).map_err(|e| bad(e.message()))?;
-        let additions =
-            Vec::from_iter(text.lines().filter_map(|line| line.strip_prefix(ADDITION))).join("\n");
-        let Additions { web, web_authority } = toml::from_str(&additions).map_err(|e| bad(e.message()))?;
+        let lines =
+            Vec::from_iter(text.lines().map(|line| line.strip_prefix(HIDDEN_KEY_MARK).unwrap_or(line)));
+        let Fields { endpoints, identity, token, web, web_authority } =
+            toml::from_str(&lines.join("\n")).map_err(|e| bad(e.message()))?;
         if endpoints.is_empty() {
             return Err(bad("it names no endpoints"));
         }
@@ -249,16 +246,14 @@ impl StoredCredentials {
     fn to_text(&self) -> String {
         let endpoints = Vec::from_iter(self.endpoints().iter().map(|endpoint| format!("\"{endpoint}\"")));
         let token = self.file.token.iter().map(|token| format!("token = \"{token}\"\n"));
-        let additions = [("web", &self.web), ("web_authority", &self.web_authority)].map(|(key, text)| {
+        let web = [("web", &self.web), ("web_authority", &self.web_authority)].map(|(key, text)| {
             text.as_deref().map(|text| format!("{key} = {}\n", toml::Value::from(text))).unwrap_or_default()
         });
-        let additions =
-            additions.iter().flat_map(|text| text.lines()).map(|line| format!("{ADDITION}{line}\n"));
         format!(
             "# Whoever has this file can do in the cluster whatever its owner may. Keep it private.\n\
              endpoints = [{}]\n{}identity = \"\"\"\n{}\"\"\"\n",
             endpoints.join(", "),
-            String::from_iter(token.chain(additions)),
+            String::from_iter(token.chain(web)),
             self.file.identity
         )
     }
@@ -332,10 +327,8 @@ mod tests {
         stored.save(&disk, path).unwrap();
         let found = StoredCredentials::load(&disk, path).unwrap();
         assert_eq!((found.web, found.web_authority), (stored.web.clone(), stored.web_authority.clone()));
-        let for_older_clients: toml::Table = stored.to_text().parse().unwrap();
-        assert!(
-            stored.to_text().contains("\n#+web = \"https://a\"\n") && !for_older_clients.contains_key("web")
-        );
+        let released = format!("#+web = \"https://a\"\n{}", StoredCredentials::from(file()).to_text());
+        assert_eq!(StoredCredentials::parse(released.as_bytes()).unwrap().web, stored.web);
     }
 
     #[test]

@@ -7,7 +7,7 @@ use proto::accounts::login_slot;
 use proto::directory::{FindPeople, Letter, PeopleQuery, PersonCard, ProofStep, ProveAddress};
 use proto::marks::{ChangeMarks, FetchMarks, MarkChange, Marks};
 use types::limits::ACCESS_CHANGE_COUNT_MAX;
-use types::{Error, ErrorKind, Login, PartitionId, Principal, Result, TenantId};
+use types::{Error, Login, PartitionId, Principal, Result, TenantId};
 
 use crate::cluster::Cluster;
 
@@ -36,11 +36,9 @@ impl Addressee {
 }
 
 impl Cluster {
-    /// Finds people, in the order of their logins. A cluster that is too old for this finds nobody.
+    /// Finds people, in the order of their logins.
     pub async fn find_people(&self, tenant: Option<TenantId>, query: PeopleQuery) -> Result<Vec<PersonCard>> {
-        let found = net::rerouted(self.watch_map(), || self.find_people_once(tenant, &query)).await;
-        let found =
-            found.or_else(|e| if e.kind() == ErrorKind::Invalid { Ok(Vec::new()) } else { Err(e) })?;
+        let found = net::rerouted(self.watch_map(), || self.find_people_once(tenant, &query)).await?;
         Ok(BTreeMap::from_iter(found.into_iter().map(|card| (card.login.clone(), card)))
             .into_values()
             .collect())
@@ -113,10 +111,9 @@ impl Cluster {
         self.change(login_slot(login), &ProveAddress { login: login.clone(), step }).await
     }
 
-    /// A person's favourites, recent items and noticed shares. A cluster that is too old for them has none.
+    /// A person's favourites, recent items and noticed shares.
     pub async fn fetch_marks(&self, login: &Login) -> Result<Marks> {
-        let found = self.ask(login_slot(login), &FetchMarks { login: login.clone() }).await;
-        found.or_else(|e| if e.kind() == ErrorKind::Invalid { Ok(Marks::default()) } else { Err(e) })
+        self.ask(login_slot(login), &FetchMarks { login: login.clone() }).await
     }
 
     /// Changes them.

@@ -169,8 +169,7 @@ impl Drive {
     /// Finds an entry by its id; `None` if it is in the trash or out of reach.
     pub async fn locate(&self, inode: InodeId) -> Result<Option<Located>> {
         match self.top.read(|view| Locate { view, inode }).await {
-            // An older cluster does not know the request.
-            Err(e) if matches!(e.kind(), ErrorKind::NotFound | ErrorKind::Invalid) => Ok(None),
+            Err(e) if e.kind() == ErrorKind::NotFound => Ok(None),
             found => found.map(Some),
         }
     }

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use futures::{StreamExt, stream};
-use proto::MessageTail;
 use proto::accounts::login_slot;
 use proto::groups::GroupChange;
 use proto::handouts::{Handout, ListHandouts, NoteHandouts, NotedHandout};
@@ -16,26 +15,23 @@ use crate::limits::DRIVE_READ_COUNT_MAX;
 impl Cluster {
     /// Records that a credential has invited somebody. Nodes only.
     pub async fn note_invitation(&self, (by, maker): (&Login, DeviceId), invited: &Login) -> Result<()> {
-        let (handouts, tail) = (vec![Handout::Invitation(invited.clone())], MessageTail::default());
-        let request =
-            NoteHandouts { login: by.clone(), maker, folder: String::new(), root: None, handouts, tail };
-        match self.ask(login_slot(by), &request).await {
-            Err(e) if e.is_unknown_method() => Ok(()),
-            noted => noted,
-        }
+        let handouts = vec![Handout::Invitation(invited.clone())];
+        let request = NoteHandouts {
+            login: by.clone(),
+            maker,
+            folder: String::new(),
+            root: None,
+            handouts,
+            reserved: Default::default(),
+        };
+        self.ask(login_slot(by), &request).await
     }
 
     /// What some of an account's credentials have given out, themselves or through others, unless it is known to have ended.
     pub async fn list_handouts(&self, login: &Login, makers: &[DeviceId]) -> Result<Vec<NotedHandout>> {
         let (mut all, mut after) = (Vec::new(), None);
         loop {
-            let page = match self
-                .ask(login_slot(login), &ListHandouts(login.clone(), after, MessageTail::default()))
-                .await
-            {
-                Err(e) if e.is_unknown_method() => break,
-                page => page?,
-            };
+            let page = self.ask(login_slot(login), &ListHandouts(login.clone(), after)).await?;
             let Some(last) = page.last() else { break };
             after = Some(last.handout.clone());
             all.extend(page.into_iter().filter(|noted| noted.makers.iter().any(|id| makers.contains(id))));
@@ -87,8 +83,13 @@ impl Cluster {
     pub(crate) async fn end_handout(&self, handout: Handout) -> Result<bool> {
         let results = match handout {
             Handout::Share(namespace, who) => {
-                let change =
-                    ChangeAccess { namespace, changes: vec![(who, None)], valid_ms: None, partly: false };
+                let change = ChangeAccess {
+                    namespace,
+                    changes: vec![(who, None)],
+                    valid_ms: None,
+                    partly: false,
+                    message: String::new(),
+                };
                 self.change_access(change).await.map(|changed| changed.results)
             }
             Handout::Membership(tenant, group, who) => self

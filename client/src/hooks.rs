@@ -1,13 +1,9 @@
 //! Change notifications: partition feeds for nodes, and webhooks.
 
-use std::time::Duration;
-
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use proto::feed::{ChangedNamespaces, FollowPartition};
 use proto::hooks::{CreateHook, HookCreated, HookInfo, ListHooks, RemoveHook};
-use types::limits::LEADER_ATTEMPT_TIMEOUT;
-use types::{NamespaceId, PartitionId, Result};
+use types::{NamespaceId, Result};
 
 use crate::cluster::Cluster;
 
@@ -17,19 +13,6 @@ pub fn hook_secret_text(created: &HookCreated) -> String {
 }
 
 impl Cluster {
-    /// Returns the partition's namespaces that changed since an earlier response, waiting up to `wait` for
-    /// one. Nodes only.
-    pub async fn follow_partition(
-        &self,
-        partition: PartitionId,
-        after: u64,
-        wait: Duration,
-    ) -> Result<ChangedNamespaces> {
-        let wait_ms = u32::try_from(wait.as_millis()).unwrap_or(u32::MAX);
-        let question = FollowPartition { partition, after, wait_ms };
-        self.ask_until(partition, &question, wait + LEADER_ATTEMPT_TIMEOUT, self.deadline() + wait).await
-    }
-
     /// Registers a webhook on a namespace. Managers only. The secret is returned only once.
     pub async fn create_hook(&self, namespace: NamespaceId, url: String) -> Result<HookCreated> {
         self.ask(namespace.slot(), &CreateHook { namespace, url }).await

@@ -1,10 +1,8 @@
 //! A person's inbox, and the emails that a request can cause.
 
 use futures::stream::{self, StreamExt};
-use proto::MessageTail;
 use proto::accounts::login_slot;
-use proto::inbox::{ChangeAccessWith, ChangeInbox, FetchInbox, InboxChange, InboxState, SendWelcome};
-use proto::shares::{AccessChanged, ChangeAccess};
+use proto::inbox::{ChangeInbox, FetchInbox, InboxChange, InboxState, SendWelcome};
 use types::{Error, Login, Result};
 
 use crate::cluster::Cluster;
@@ -14,7 +12,7 @@ use crate::roster::RosterReport;
 impl Cluster {
     /// Mails somebody how to sign in. Administrators only.
     pub async fn welcome(&self, login: &Login) -> Result<()> {
-        self.ask_slowly(login_slot(login), &SendWelcome(login.clone(), MessageTail::default())).await
+        self.ask_slowly(login_slot(login), &SendWelcome(login.clone())).await
     }
 
     /// Welcomes the people whom an import has created. The report keeps the passwords only of those who got no email.
@@ -31,28 +29,13 @@ impl Cluster {
         }
     }
 
-    /// Like [`Cluster::change_access`], with a message for the new members' emails.
-    pub async fn change_access_with(&self, change: ChangeAccess, message: &str) -> Result<AccessChanged> {
-        if message.is_empty() {
-            return self.change_access(change).await;
-        }
-        self.change(
-            change.namespace.slot(),
-            &ChangeAccessWith(change, message.to_owned(), MessageTail::default()),
-        )
-        .await
-    }
-
     /// How far the caller's inbox was read, and how it is mailed.
     pub async fn fetch_inbox(&self, login: &Login) -> Result<InboxState> {
-        match self.ask(login_slot(login), &FetchInbox(login.clone(), MessageTail::default())).await {
-            Err(e) if e.is_unknown_method() => Ok(InboxState::default()),
-            found => found,
-        }
+        self.ask(login_slot(login), &FetchInbox(login.clone())).await
     }
 
     /// Marks it as read, or chooses its emails.
     pub async fn change_inbox(&self, login: &Login, change: InboxChange) -> Result<()> {
-        self.ask(login_slot(login), &ChangeInbox(login.clone(), change, MessageTail::default())).await
+        self.ask(login_slot(login), &ChangeInbox(login.clone(), change)).await
     }
 }

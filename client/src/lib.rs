@@ -114,7 +114,3 @@ pub use transfer::{
 pub use upload::{FileState, Keeper, Kept, Progress, Resumed, Uploaded, Uploader, has_bytes};
 pub use usage::{Usage, own_bytes, usage};
 pub use user_session::UserSession;
-
-/// The former name of [`SessionTokenFile`].
-#[deprecated(note = "renamed to `SessionTokenFile`")]
-pub type PassFile = SessionTokenFile;

@@ -74,8 +74,7 @@ impl Namespace {
             return Ok(false);
         }
         match self.cluster().ask(source.slot(), &CheckMove { source, target }).await {
-            // An older cluster does not know the request.
-            Err(e) if !e.is_transient() => Ok(false),
+            Err(e) if e.kind() == ErrorKind::Denied => Ok(false),
             answer => answer,
         }
     }
@@ -105,10 +104,9 @@ impl Namespace {
     pub async fn are_vacated(&self, paths: &[Path]) -> Result<Vec<bool>> {
         let mut answers = Vec::new();
         for batch in paths.chunks(BATCH_OP_COUNT_MAX) {
-            let request =
-                CheckPlaces { namespace: self.id(), paths: batch.to_vec(), tail: Default::default() };
+            let request = CheckPlaces { namespace: self.id(), paths: batch.to_vec() };
             match self.cluster().ask(self.id().slot(), &request).await {
-                Err(e) if e.is_unknown_method() || e.kind() == ErrorKind::Denied => {
+                Err(e) if e.kind() == ErrorKind::Denied => {
                     return Ok(vec![false; paths.len()]);
                 }
                 found => answers.extend(found?),
@@ -362,11 +360,8 @@ impl Cluster {
     /// Lets addresses, marks and mentions of a namespace's items lead to their copies once the originals are gone.
     pub async fn forward_items(&self, namespace: NamespaceId, pairs: Vec<(InodeId, InodeId)>) -> Result<()> {
         for batch in pairs.chunks(BATCH_OP_COUNT_MAX) {
-            let request = ForwardItems { namespace, pairs: batch.to_vec(), tail: Default::default() };
-            match self.ask(namespace.slot(), &request).await {
-                Err(e) if e.is_unknown_method() => break,
-                done => or_none(done)?,
-            }
+            let request = ForwardItems { namespace, pairs: batch.to_vec() };
+            or_none(self.ask(namespace.slot(), &request).await)?;
         }
         Ok(())
     }

@@ -158,11 +158,7 @@ impl Namespace {
     pub async fn list_locks(&self, path: &Path, with_entries: bool) -> Result<LockList> {
         // Locks are not journaled, so no position says that a replica has the newest.
         let view = View { namespace: self.id, freshness: Freshness::Linearizable };
-        match self.cluster.ask(self.id.slot(), &ListLocks { view, path: path.clone(), with_entries }).await {
-            // An older cluster has no locks.
-            Err(e) if e.kind() == ErrorKind::Invalid => Ok(LockList::default()),
-            found => found,
-        }
+        self.cluster.ask(self.id.slot(), &ListLocks { view, path: path.clone(), with_entries }).await
     }
 
     /// The entry at a path; `None` when there is none.

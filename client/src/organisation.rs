@@ -2,16 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use proto::MessageTail;
 use proto::accounts::{CreateDevice, DeviceToken, login_slot};
 use proto::groups::{GroupChange, GroupInfo, group_slot};
+use proto::groups::{GroupPage, ListGroups};
 use proto::keys::ListKeys;
 use proto::links::LinkDetails;
 use proto::map::ROOT;
 use proto::roster::{
-    AccountKind, ControlDirectory, DirectoryStatus, FindNamed, GroupEntry, GroupProfile, GroupProfilePage,
-    ListAllLinks, ListGroupProfiles, ListPeople, PROVISIONERS, PeopleFilter, PeopleSelection, PersonPage,
-    PersonRecord, Provision, Provisioned, RosterStep, folded,
+    AccountKind, ControlDirectory, DirectoryStatus, FindNamed, GroupEntry, GroupProfile, ListAllLinks,
+    ListPeople, PROVISIONERS, PeopleFilter, PeopleSelection, PersonPage, PersonRecord, Provision,
+    Provisioned, RosterStep, folded,
 };
 use types::limits::ACCESS_CHANGE_COUNT_MAX;
 use types::{Error, ErrorKind, GroupName, Login, PartitionId, Principal, Result, TenantId};
@@ -22,17 +22,14 @@ use crate::roster::{Roster, RosterPlan, RosterReport};
 
 impl Cluster {
     pub(crate) async fn provision(&self, tenant: TenantId, step: RosterStep) -> Result<Provisioned> {
-        let request = Provision(tenant, step, MessageTail::default());
+        let request = Provision(tenant, step);
         self.change(request.slot(), &request).await
     }
 
     /// The account that a login, a user name or a proved address stands for. For nodes and administrators.
     pub async fn find_named(&self, name: &str) -> Result<Option<Login>> {
         let slot = login_slot(&Login::derived(name, 0));
-        match self.ask(slot, &FindNamed(name.to_owned(), MessageTail::default())).await {
-            Err(e) if e.is_unknown_method() => Ok(Login::parse(name).ok()),
-            found => found,
-        }
+        self.ask(slot, &FindNamed(name.to_owned())).await
     }
 
     /// Those of these accounts that exist. For nodes and administrators.
@@ -47,9 +44,8 @@ impl Cluster {
             }
             for (partition, logins) in by_partition {
                 for logins in logins.chunks(ACCESS_CHANGE_COUNT_MAX) {
-                    let (selection, tail) =
-                        (PeopleSelection::Logins(logins.to_vec()), MessageTail::default());
-                    found.extend(self.ask(partition, &ListPeople { partition, selection, tail }).await?.0);
+                    let selection = PeopleSelection::Logins(logins.to_vec());
+                    found.extend(self.ask(partition, &ListPeople { partition, selection }).await?.0);
                 }
             }
             Ok(found)
@@ -69,9 +65,9 @@ impl Cluster {
         let list = |partition| async move {
             let (mut found, mut filter) = (Vec::new(), filter.clone());
             loop {
-                let (selection, tail) = (PeopleSelection::Page(filter.clone()), MessageTail::default());
-                let PersonPage(people, next, _) =
-                    self.ask(partition, &ListPeople { partition, selection, tail }).await?;
+                let selection = PeopleSelection::Page(filter.clone());
+                let PersonPage(people, next) =
+                    self.ask(partition, &ListPeople { partition, selection }).await?;
                 found.extend(people);
                 if next <= filter.after || found.len() >= limit {
                     return Ok(found);
@@ -91,17 +87,11 @@ impl Cluster {
     }
 
     /// All groups of a tenant, with what people call them.
-    pub async fn list_group_profiles(&self, tenant: TenantId) -> Result<Vec<(GroupInfo, GroupProfile)>> {
+    pub async fn list_groups(&self, tenant: TenantId) -> Result<Vec<(GroupInfo, GroupProfile)>> {
         let (mut found, mut after) = (Vec::new(), None);
         loop {
-            let request = ListGroupProfiles(tenant, after.clone(), MessageTail::default());
-            let GroupProfilePage(groups, next, _) = match self.ask(group_slot(tenant), &request).await {
-                Err(e) if e.is_unknown_method() => {
-                    let groups = self.list_groups(tenant).await?.into_iter();
-                    return Ok(groups.map(|group| (group, GroupProfile::default())).collect());
-                }
-                page => page?,
-            };
+            let GroupPage { groups, next } =
+                self.ask(group_slot(tenant), &ListGroups { tenant, after: after.clone() }).await?;
             found.extend(groups);
             if next <= after {
                 return Ok(found);
@@ -125,7 +115,7 @@ impl Cluster {
         if label.is_empty() {
             return Err(Error::invalid("a group's name cannot be empty"));
         }
-        if self.list_group_profiles(tenant).await?.iter().any(is_taken) {
+        if self.list_groups(tenant).await?.iter().any(is_taken) {
             return Err(Error::exists(format!("there is a group {label} already: choose another name")));
         }
         let (profile, add, remove) = (GroupProfile::new(label.to_owned(), None), Vec::new(), Vec::new());
@@ -168,8 +158,7 @@ impl Cluster {
             let mut found: Vec<LinkDetails> = Vec::new();
             loop {
                 let after = found.last().map(|link| link.info.id);
-                let page =
-                    self.ask(partition, &ListAllLinks(partition, after, MessageTail::default())).await?;
+                let page = self.ask(partition, &ListAllLinks(partition, after)).await?;
                 if page.is_empty() {
                     return Ok(found);
                 }
@@ -183,7 +172,7 @@ impl Cluster {
 
     /// Shows how the LDAP directory was last read, after reading it now if asked to. Administrators only.
     pub async fn control_directory(&self, reads_now: bool) -> Result<DirectoryStatus> {
-        self.ask_slowly(ROOT, &ControlDirectory(reads_now, MessageTail::default())).await
+        self.ask_slowly(ROOT, &ControlDirectory(reads_now)).await
     }
 
     /// Makes a token for an identity provider's SCIM requests. It belongs to a service account that can do little else.

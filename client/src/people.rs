@@ -6,20 +6,20 @@ use proto::Call;
 use proto::accounts::{
     AccountChange, AccountChanged, AccountCreated, AccountInfo, AccountPage, ChangeAccount, CodesPrepared,
     CreateAccount, CreateDevice, CreateKey, DeviceInfo, DeviceToken, ExpireDevice, FetchAccount,
-    FindAccounts, Invite, KeyCreated, ListAccounts, ListDevices, PrepareCodes, RemoveDevice, login_slot,
+    FindAccounts, Invite, KeyCreated, ListDevices, PrepareCodes, RemoveDevice, login_slot,
 };
-use proto::audit::{AuditEvent, BreakGlass, ListAuditEvents};
+use proto::audit::{AuditEvent, BreakGlass};
+use proto::audit::{AuditMatches, SearchAudit};
 use proto::directory::PeopleQuery;
-use proto::groups::{
-    ChangeGroup, GroupChange, GroupChanged, GroupInfo, GroupMember, ListGroups, ListMembers, group_slot,
-};
+use proto::groups::{ChangeGroup, GroupChange, GroupChanged, GroupMember, ListMembers, group_slot};
 use proto::map::PartitionKind;
 use proto::push::{ChangePush, FetchPush, PushChange, PushStatus, Subscriber};
+use proto::roster::{ListPeople, PeopleFilter, PeopleSelection, PersonPage};
 use proto::shares::{
     AccessChanged, AccessList, AccessReason, ChangeAccess, CloseFolder, ExplainAccess, ListAccess, ListReach,
     ReachedNamespace, SetQuota, Told,
 };
-use types::limits::{AUDIT_PAGE_COUNT_MAX, RIGHTS_ATTEMPT_TIMEOUT};
+use types::limits::RIGHTS_ATTEMPT_TIMEOUT;
 use types::{DeviceId, Error, GroupName, Login, NamespaceId, PartitionId, Principal, Result, Slot, TenantId};
 
 use crate::cluster::Cluster;
@@ -96,30 +96,16 @@ impl Cluster {
         partition: PartitionId,
         after: Option<Login>,
     ) -> Result<AccountPage> {
-        self.ask(partition, &ListAccounts { partition, after }).await
+        let mut filter = PeopleFilter::default();
+        filter.after = after;
+        let PersonPage(people, next) =
+            self.ask(partition, &ListPeople { partition, selection: PeopleSelection::Page(filter) }).await?;
+        Ok(AccountPage { accounts: people.into_iter().map(|person| person.info).collect(), next })
     }
 
     /// All accounts, in name order. Administrators only.
     pub async fn list_accounts(&self) -> Result<Vec<AccountInfo>> {
-        self.list_between_moves(|| self.list_accounts_once()).await
-    }
-
-    async fn list_accounts_once(&self) -> Result<Vec<AccountInfo>> {
-        let mut found = Vec::new();
-        for partition in self.trees() {
-            let mut after = None;
-            loop {
-                let page = self.ask(partition, &ListAccounts { partition, after: after.clone() }).await?;
-                found.extend(page.accounts);
-                // Stop if the cursor does not advance.
-                match page.next.filter(|next| after.as_ref() < Some(next)) {
-                    Some(next) => after = Some(next),
-                    None => break,
-                }
-            }
-        }
-        found.sort_by(|a, b| a.login.cmp(&b.login));
-        Ok(found)
+        Ok(self.list_people(&PeopleFilter::default()).await?.into_iter().map(|person| person.info).collect())
     }
 
     /// Changes an account.
@@ -174,19 +160,6 @@ impl Cluster {
     ) -> Result<GroupChanged> {
         let question = ChangeGroup { tenant, group: group.clone(), change };
         self.change(group_slot(tenant), &question).await
-    }
-
-    /// All groups of a tenant.
-    pub async fn list_groups(&self, tenant: TenantId) -> Result<Vec<GroupInfo>> {
-        let (slot, mut found, mut after) = (group_slot(tenant), Vec::new(), None);
-        loop {
-            let page = self.ask(slot, &ListGroups { tenant, after: after.clone() }).await?;
-            found.extend(page.groups);
-            match page.next.filter(|next| after.as_ref() < Some(next)) {
-                Some(next) => after = Some(next),
-                None => return Ok(found),
-            }
-        }
     }
 
     /// Lists a group's members.
@@ -260,42 +233,16 @@ impl Cluster {
     pub async fn list_audit_events(&self) -> Result<Vec<AuditEvent>> {
         let mut found = Vec::new();
         for partition in self.trees() {
-            let mut after = 0;
-            loop {
-                let page = self.ask(partition, &ListAuditEvents { partition, after }).await?;
-                let last = page.events.last().map(|(position, _)| *position);
-                found.extend(page.events.into_iter().map(|(_, event)| event));
-                match last.filter(|last| page.more && *last > after) {
-                    Some(last) => after = last,
-                    None => break,
-                }
+            let (start, mut next) = (found.len(), Some(u64::MAX));
+            while let Some(before) = next {
+                let request = SearchAudit { partition, before, filter: Default::default(), limit: u32::MAX };
+                let AuditMatches(events, more) = self.ask(partition, &request).await?;
+                found.extend(events.into_iter().map(|(_, event)| event));
+                next = more.filter(|more| *more < before);
             }
+            found[start..].reverse();
         }
         found.sort_by_key(|event| event.time);
         Ok(found)
-    }
-
-    /// Lists recent audit events, newest first. Administrators only.
-    pub async fn list_newest_audit_events(&self) -> Result<Vec<AuditEvent>> {
-        let mut found = Vec::new();
-        for partition in self.trees() {
-            let page = self.ask(partition, &ListAuditEvents { partition, after: u64::MAX }).await?;
-            found.extend(page.events.into_iter().map(|(_, event)| event));
-        }
-        found.sort_by_key(|event| std::cmp::Reverse(event.time));
-        found.truncate(AUDIT_PAGE_COUNT_MAX);
-        Ok(found)
-    }
-
-    /// The former name of [`Self::list_audit_events`].
-    #[deprecated(note = "renamed to `list_audit_events`")]
-    pub async fn list_deeds(&self) -> Result<Vec<AuditEvent>> {
-        self.list_audit_events().await
-    }
-
-    /// The former name of [`Self::list_newest_audit_events`].
-    #[deprecated(note = "renamed to `list_newest_audit_events`")]
-    pub async fn list_newest_deeds(&self) -> Result<Vec<AuditEvent>> {
-        self.list_newest_audit_events().await
     }
 }

@@ -5,16 +5,16 @@ mod holds;
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use proto::MessageTail;
 use proto::accounts::login_slot;
+use proto::archive::{ArchiveSet, SetArchive};
 use proto::archive::{ArchiveStatus, ArchiveTask, ArchiveTaskDone, ControlArchive};
 use proto::audit_chain::{AuditHash, ChainCheck, FetchAuditChain};
 use proto::history::{HistorySpace, MeasureHistory, ReleaseHidden};
 use proto::keys::DestroyKeys;
 use proto::map::ROOT;
 use proto::protection::{
-    Alarm, ControlProtection, DismissAlarm, ErasePerson, Erasure, HeldNamespace, HiddenSpace, ListAlarms,
-    ListLegalHolds, MeasureHidden, ProtectionSettings, SetLegalHold,
+    Alarm, ControlProtection, DismissAlarm, ErasePerson, Erasure, HiddenSpace, ListAlarms, MeasureHidden,
+    ProtectionSettings,
 };
 use types::{DeviceId, Error, KeyId, Login, NamespaceId, PartitionId, Result, TenantId};
 
@@ -27,12 +27,9 @@ impl Cluster {
         self.ask(ROOT, &request).await
     }
 
-    /// The protection window that applies now, in milliseconds; 0 for a cluster that is too old to have one.
+    /// The protection window that applies now, in milliseconds.
     pub async fn protection_window(&self) -> Result<u64> {
-        match self.control_protection(ControlProtection::Show).await {
-            Err(e) if e.is_unknown_method() => Ok(0),
-            settings => Ok(settings?.window_at(self.env.clock.agreed())),
-        }
+        Ok(self.control_protection(ControlProtection::Show).await?.window_at(self.env.clock.agreed()))
     }
 
     /// What the cluster keeps only because of the window. Administrators only.
@@ -50,8 +47,7 @@ impl Cluster {
 
     /// The space that a person's history takes, and its bound. For them and administrators.
     pub async fn measure_history(&self, login: &Login) -> Result<HistorySpace> {
-        let (home, request) =
-            (login_slot(login), |slot| MeasureHistory(login.clone(), slot, MessageTail::default()));
+        let (home, request) = (login_slot(login), |slot| MeasureHistory(login.clone(), slot));
         let mut sum = self.ask_slowly(home, &request(home)).await?;
         for slot in sum.slots.clone() {
             sum.include(&self.ask_slowly(slot, &request(slot)).await?);
@@ -64,7 +60,7 @@ impl Cluster {
         let mut slots = self.measure_history(login).await?.slots;
         slots.push(login_slot(login));
         for slot in slots {
-            self.ask_slowly(slot, &ReleaseHidden(login.clone(), slot, MessageTail::default())).await?;
+            self.ask_slowly(slot, &ReleaseHidden(login.clone(), slot)).await?;
         }
         Ok(())
     }
@@ -82,23 +78,6 @@ impl Cluster {
     /// Marks an alarm as dealt with.
     pub async fn dismiss_alarm(&self, namespace: NamespaceId, device: DeviceId) -> Result<()> {
         self.ask(namespace.slot(), &DismissAlarm { namespace, device }).await
-    }
-
-    /// Places a legal hold that is named by its reason, or lifts a namespace's sole hold. Administrators only.
-    pub async fn set_legal_hold(&self, namespace: NamespaceId, reason: Option<String>) -> Result<()> {
-        self.ask(namespace.slot(), &SetLegalHold { namespace, reason }).await
-    }
-
-    /// All legal holds. Administrators only.
-    pub async fn list_legal_holds(&self) -> Result<Vec<HeldNamespace>> {
-        let list = || async {
-            let mut found = Vec::new();
-            for partition in self.trees() {
-                found.extend(self.ask(partition, &ListLegalHolds(partition)).await?);
-            }
-            Ok(found)
-        };
-        self.list_between_moves(list).await
     }
 
     /// Erases a person, or only counts what would go. Nothing is erased while any of their files are held
@@ -161,9 +140,14 @@ impl Cluster {
         }
     }
 
+    /// Starts archiving, or changes the archive's settings. Administrators only.
+    pub async fn set_archive(&self, request: &SetArchive) -> Result<ArchiveSet> {
+        self.ask_slowly(ROOT, request).await
+    }
+
     /// Changes to the unlock key that lies ready on the meta nodes.
     pub async fn change_unlock_key(&self, dry_run: bool) -> Result<()> {
-        self.ask_slowly(ROOT, &proto::keys::ChangeUnlockKey { dry_run, ..Default::default() }).await
+        self.ask_slowly(ROOT, &proto::keys::ChangeUnlockKey { dry_run }).await
     }
 
     /// Runs a task on the root leader, and waits for its result. A drill starts over at a new leader.

@@ -11,9 +11,7 @@ impl Cluster {
         if !self.map().epoch.is_restored() {
             return Ok(RestoreList::default());
         }
-        self.ask_root(&FetchRestores::default())
-            .await
-            .or_else(|e| if e.is_unknown_method() { Ok(RestoreList::default()) } else { Err(e) })
+        self.ask_root(&FetchRestores).await
     }
 
     /// Whether it was restored for a trial, and so changes nothing outside itself.

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use access::{Acl, LinkFacts, Policy, Ruling};
 use futures::stream::{self, StreamExt, TryStreamExt};
-use proto::MessageTail;
 use proto::accounts::AccountState;
 use proto::groups::group_slot;
 use proto::links::LinkDetails;
@@ -39,15 +38,12 @@ pub struct RulePreview {
 impl Cluster {
     /// A tenant's rules, and what its directories have removed lately.
     pub async fn fetch_rules(&self, tenant: TenantId) -> Result<(OrganisationRules, RemovalCount)> {
-        match self.ask(group_slot(tenant), &FetchRules(tenant, MessageTail::default())).await {
-            Err(e) if e.is_unknown_method() => Ok(Default::default()),
-            found => found,
-        }
+        self.ask(group_slot(tenant), &FetchRules(tenant)).await
     }
 
     /// Replaces the rules that were fetched. It returns once they hold everywhere. Administrators only.
     pub async fn set_rules(&self, tenant: TenantId, rules: OrganisationRules) -> Result<()> {
-        self.change(group_slot(tenant), &SetRules(tenant, rules, MessageTail::default())).await
+        self.change(group_slot(tenant), &SetRules(tenant, rules)).await
     }
 
     /// Asks the rules' own judge about every account and link. Administrators only.

@@ -1,6 +1,5 @@
 //! App passwords, guests, and what each credential has made.
 
-use proto::MessageTail;
 use proto::accounts::{CreateDevice, DeviceToken, login_slot};
 use proto::handouts::NotedHandout;
 use proto::scopes::{AccountScopes, CreateAppPassword, CredentialScope, FetchScopes, PromoteGuest};
@@ -21,35 +20,25 @@ pub struct EndedWithDevice {
 }
 
 impl Cluster {
-    /// Creates a credential that opens only the caller's files. It is listed as a device or as a token. `None` until all
-    /// nodes are updated.
+    /// Creates a credential that opens only the caller's files. It is listed as a device or as a token.
     pub async fn create_app_password(
         &self,
         login: &Login,
         new: CreateDevice,
         is_device: bool,
-    ) -> Result<Option<DeviceToken>> {
-        match self
-            .ask(login_slot(login), &CreateAppPassword { new, is_device, tail: MessageTail::default() })
-            .await
-        {
-            Err(e) if e.is_unknown_method() => Ok(None),
-            created => Ok(Some(created?.token)),
-        }
+    ) -> Result<DeviceToken> {
+        Ok(self.ask(login_slot(login), &CreateAppPassword { new, is_device }).await?.token)
     }
 
-    /// How far an account and its credentials reach. An older cluster lists none.
+    /// How far an account and its credentials reach.
     pub async fn fetch_scopes(&self, login: &Login) -> Result<AccountScopes> {
-        match self.ask(login_slot(login), &FetchScopes(login.clone(), MessageTail::default())).await {
-            Err(e) if e.is_unknown_method() => Ok(AccountScopes::default()),
-            scopes => scopes,
-        }
+        self.ask(login_slot(login), &FetchScopes(login.clone())).await
     }
 
     /// Makes a guest a full member, and leaves a member as one. Administrators only.
     pub async fn promote_guest(&self, login: &Login) -> Result<()> {
         match self.fetch_scopes(login).await?.is_guest {
-            true => self.ask(login_slot(login), &PromoteGuest(login.clone(), MessageTail::default())).await,
+            true => self.ask(login_slot(login), &PromoteGuest(login.clone())).await,
             false => Ok(()),
         }
     }

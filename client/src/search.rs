@@ -33,7 +33,7 @@ impl crate::cluster::Cluster {
         let namespace = self.ask(inode.slot(), &proto::files::FindFile { inode, hint }).await?.namespace;
         let search = Search { query, namespace, folder: None, others: Vec::new() };
         let reply = self.call_any(Request::of(&search, bytes::Bytes::new()), SEARCH_TIMEOUT).await?;
-        Ok(reply.answer::<Search>()?.hits.into_iter().find(|hit| hit.entry.inode == inode))
+        Ok(reply.answer::<Search>()?.0.hits.into_iter().find(|hit| hit.entry.inode == inode))
     }
 }
 
@@ -69,12 +69,10 @@ impl Namespace {
         let received = self.find_unmounted(&shared, &query).await?;
         let limit = query.limit as usize;
         let names = shared.into_iter().map(|shared| (shared.folder.id, shared.folder.name));
-        let names = Vec::from_iter(names.take(SEARCH_NAMESPACE_COUNT_MAX));
-        let others = names.iter().map(|(id, _)| *id).collect();
+        let others = names.take(SEARCH_NAMESPACE_COUNT_MAX).collect();
         let search = Search { query, namespace: namespace.id(), folder: inode, others };
-        let reply = cluster.call_any(Request::of(&search, proto::encode(&names)), SEARCH_TIMEOUT).await?;
-        let (mut results, mut notes) =
-            (reply.answer::<Search>()?, proto::decode_body::<SearchNotes>(&reply.body)?);
+        let reply = cluster.call_any(Request::of(&search, bytes::Bytes::new()), SEARCH_TIMEOUT).await?;
+        let (mut results, mut notes) = reply.answer::<Search>()?;
         results.hits.iter_mut().chain(&mut notes.partial).for_each(|hit| locate_from_top(hit, folder, &rest));
         results.hits.splice(..0, received);
         results.has_more |= results.hits.len() > limit;
@@ -167,8 +165,7 @@ impl Cluster {
         inode: InodeId,
         segment: Option<(u32, u32)>,
     ) -> Result<(VideoInfo, Bytes)> {
-        let request =
-            Request::of(&FetchVideo { namespace, inode, segment, tail: Default::default() }, Bytes::new());
+        let request = Request::of(&FetchVideo { namespace, inode, segment }, Bytes::new());
         let reply = self.call_any(request, THUMBNAIL_TIMEOUT).await?;
         Ok((reply.answer::<FetchVideo>()?, reply.body))
     }

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use proto::accounts::{DeviceToken, login_slot};
 use proto::files::FileRef;
 use proto::links::{
-    ChangeLink, CreateLink, CreateLinkWith, FindLinks, LinkDetails, LinkEdit, LinkInfo, LinkScope,
-    LinkTarget, LinkTerms, LinkUse, ListLinkUses, ListLinks, UseLink,
+    ChangeLink, CreateLink, FindLinks, LinkDetails, LinkEdit, LinkInfo, LinkScope, LinkTarget, LinkTerms,
+    LinkUse, ListLinkUses, UseLink,
 };
 use proto::namespace::{DirRef, Freshness, View};
 use proto::shares::{AccessRole, ListMounts, ListShared, SharedFolder};
@@ -116,37 +116,17 @@ impl Cluster {
         };
         let earlier =
             Vec::from_iter(earlier.into_iter().filter(|link| link.terms.recipient == terms.recipient));
-        let (slot, question) =
-            (login_slot(login), CreateLink { target, password, valid_ms, name, download_limit });
-        // An older cluster knows only the plain request.
-        let created = match terms == LinkTerms::default() {
-            true => self.change(slot, &question).await?,
-            false => self.change(slot, &CreateLinkWith(question, terms)).await?,
-        };
+        let question = CreateLink { target, password, valid_ms, name, download_limit, terms };
+        let created = self.change(login_slot(login), &question).await?;
         for link in earlier {
             self.remove_device(&link.by, Some(link.info.id)).await?;
         }
         Ok(created.token)
     }
 
-    /// Lists links with their tokens, in creation order. A cluster that is too old for this finds none.
+    /// Lists links with their tokens, in creation order.
     pub async fn find_links(&self, scope: LinkScope) -> Result<Vec<LinkDetails>> {
-        match (self.ask(scope.slot(), &FindLinks(scope.clone())).await, scope) {
-            (Err(e), LinkScope::Creator(by)) if e.kind() == ErrorKind::Invalid => {
-                let (terms, token, granted, is_lapsed) = (LinkTerms::default(), None, None, false);
-                let describe = |info| LinkDetails {
-                    info,
-                    by: by.clone(),
-                    terms: terms.clone(),
-                    token,
-                    granted,
-                    is_lapsed,
-                };
-                Ok(self.list_links(&by).await?.into_iter().map(describe).collect())
-            }
-            (Err(e), _) if e.kind() == ErrorKind::Invalid => Ok(Vec::new()),
-            (found, _) => found,
-        }
+        self.ask(scope.slot(), &FindLinks(scope)).await
     }
 
     /// A person's links, and everybody's that still work and lead into a namespace of theirs.
@@ -166,7 +146,7 @@ impl Cluster {
         }
     }
 
-    /// Changes a link and returns its token. A link of an older release gets a second one, which can be listed.
+    /// Changes a link and returns its token. A link whose token was not kept gets a second one, which can be listed.
     pub async fn change_link(&self, link: DeviceId, edit: LinkEdit) -> Result<DeviceToken> {
         self.change(link.slot(), &ChangeLink { link, edit }).await
     }
@@ -194,7 +174,12 @@ impl Cluster {
 
     /// Lists a user's links. [`Cluster::remove_device`] revokes one immediately.
     pub async fn list_links(&self, login: &Login) -> Result<Vec<LinkInfo>> {
-        Ok(self.ask(login_slot(login), &ListLinks { login: login.clone() }).await?.links)
+        Ok(self
+            .find_links(LinkScope::Creator(login.clone()))
+            .await?
+            .into_iter()
+            .map(|link| link.info)
+            .collect())
     }
 
     /// Lists a link's recent accesses, oldest first.

@@ -14,7 +14,6 @@ use env::Env;
 use env::time::{Duration, Instant, now};
 use net::{Client, ClientConfig, ClientIdentity, Dial, NetworkPath, Reply, Request, Target, Transport};
 use proto::Call;
-use proto::Capabilities;
 use proto::accounts::{Proof, SignIn, SignedIn};
 use proto::map::ClusterMap;
 use tokio::sync::watch;
@@ -295,10 +294,6 @@ impl Dial for SignedDial {
             Box::pin(self.renew_early(target)).await;
         }
         self.with_fresh_token(|| self.client.call(target, request.clone(), timeout)).await
-    }
-
-    async fn capabilities(&self, target: &Target, timeout: Duration) -> Result<Capabilities> {
-        self.with_fresh_token(|| self.client.capabilities(target, timeout)).await
     }
 
     fn open_target(&self) -> Option<Target> {

@@ -1,6 +1,5 @@
 //! Team folders, service accounts, and handing over what somebody owns.
 
-use proto::MessageTail;
 use proto::accounts::{AccountState, CreateDevice, KeyCreated, login_slot};
 use proto::drive::Locate;
 use proto::namespace::{FetchNamespace, Freshness, View};
@@ -53,8 +52,7 @@ impl Cluster {
             }
         }
         for attempt in 0..DERIVED_NAME_TRY_COUNT_MAX {
-            let (login, name, tail) =
-                (Login::derived(&format!("team {name}"), attempt), name.clone(), MessageTail::default());
+            let (login, name) = (Login::derived(&format!("team {name}"), attempt), name.clone());
             if let Some(other) = self.fetch_people(std::slice::from_ref(&login)).await?.pop()
                 && let Some(id) = other.profile.folder.filter(|id| Some(*id) != folder)
                 && other.info.state == AccountState::Active
@@ -64,7 +62,7 @@ impl Cluster {
                     "there is a team folder {name} already, id:{id}: choose another name, or change its members"
                 )));
             }
-            let request = CreateOwner { login: login.clone(), tenant, kind, name, quota, folder, tail };
+            let request = CreateOwner { login: login.clone(), tenant, kind, name, quota, folder };
             let namespace = match self.change(login_slot(&login), &request).await {
                 Err(e) if e.kind() == ErrorKind::Exists => continue,
                 made => made?.ok_or_else(|| Error::internal("a team was created without a folder"))?,
@@ -80,8 +78,15 @@ impl Cluster {
                 members.splice(..0, lasting.map(|grant| (grant.who, grant.role)));
             }
             let changes = members.into_iter().map(|(who, role)| (who, Some(role))).collect();
-            let changed =
-                self.change_access(ChangeAccess { namespace, changes, valid_ms: None, partly: true }).await?;
+            let changed = self
+                .change_access(ChangeAccess {
+                    namespace,
+                    changes,
+                    valid_ms: None,
+                    partly: true,
+                    message: String::new(),
+                })
+                .await?;
             let refused = |e: Error| e.context("the team folder stands, but lacks a member");
             return changed
                 .results
@@ -116,8 +121,8 @@ impl Cluster {
             return Err(Error::exists(format!("there is an account {login} already: choose another name")));
         }
         let name = if name.trim().is_empty() { login.to_string() } else { name.trim().to_owned() };
-        let (kind, tail) = (AccountKind::Service, MessageTail::default());
-        let request = CreateOwner { login: login.clone(), tenant, kind, name, quota, folder: None, tail };
+        let kind = AccountKind::Service;
+        let request = CreateOwner { login: login.clone(), tenant, kind, name, quota, folder: None };
         self.change(login_slot(login), &request).await.map(drop)
     }
 
@@ -128,13 +133,13 @@ impl Cluster {
         new: CreateDevice,
         is_token: bool,
     ) -> Result<KeyCreated> {
-        let request = CreateServiceKey { login: login.clone(), new, is_token, tail: MessageTail::default() };
+        let request = CreateServiceKey { login: login.clone(), new, is_token };
         self.change(login_slot(login), &request).await
     }
 
     /// Gives a shared folder or a bucket, with its owner's shared folders inside it, to an account. Administrators only.
     pub async fn give_folder(&self, folder: NamespaceId, heir: &Login) -> Result<()> {
-        self.change(folder.slot(), &GiveFolder(folder, heir.clone(), MessageTail::default())).await
+        self.change(folder.slot(), &GiveFolder(folder, heir.clone())).await
     }
 
     /// What a shared folder is called, if the caller may know.
@@ -160,7 +165,7 @@ impl Cluster {
     /// Members keep their access, and its devices, keys and links end. It can be repeated after an interruption. Returns how many it gave. Administrators only.
     pub async fn hand_over(&self, login: &Login, heir: &Login) -> Result<usize> {
         let successor = self.check_successor(login, heir).await?;
-        let request = GatherHome(login.clone(), successor.clone(), MessageTail::default());
+        let request = GatherHome(login.clone(), successor.clone());
         let gathered = self.ask_slowly(self.map().tree_partition(login_slot(login)), &request).await?;
         self.remove_device(login, None).await?;
         let (owner, mut count) = (Principal::User(login.clone()).to_string(), 0);

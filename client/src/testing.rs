@@ -28,7 +28,7 @@ fn heartbeat(id: u8, native: SocketAddr) -> Heartbeat {
         node: NodeId(id.into()),
         native,
         control: native,
-        level: FeatureLevel::FIRST,
+        release: String::new(),
         epoch: Epoch(9),
         disks: BTreeMap::from([(DiskId(id.into()), disk)]),
         disk_problems: Vec::new(),

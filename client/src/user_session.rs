@@ -12,10 +12,10 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use env::time::Duration;
 use net::{Dial, Reply, Request, Target};
+use proto::Method;
 use proto::accounts::{Proof, SignIn, SignedIn};
 use proto::map::Role;
 use proto::session_token::AskFor;
-use proto::{Capabilities, Method};
 use types::limits::{GATEWAY_DEADLINE, LEADER_WAIT_TIMEOUT};
 use types::{ErrorCode, ErrorKind, Millis, NodeId, Result};
 
@@ -149,10 +149,6 @@ impl Dial for UserSession {
             }
         }
         unreachable!("the last attempt returns its answer")
-    }
-
-    async fn capabilities(&self, target: &Target, timeout: Duration) -> Result<Capabilities> {
-        self.node.dial.capabilities(target, timeout).await
     }
 
     fn own_node(&self) -> Option<NodeId> {

@@ -183,11 +183,7 @@ impl Copier {
     async fn ask_index(&self, request: &LocateChunks, should_pin: bool) -> Result<ChunksLocated> {
         let ask = |question| self.links.ask(request.partition, question, LEADER_ATTEMPT_TIMEOUT);
         if should_pin {
-            match ask(Request::of(&PinCopies(request.clone()), Bytes::new())).await {
-                // During a rolling upgrade, the leader may lack this method.
-                Err(e) if e.kind() == ErrorKind::Invalid => {}
-                reply => return reply?.answer::<PinCopies>(),
-            }
+            return ask(Request::of(&PinCopies(request.clone()), Bytes::new())).await?.answer::<PinCopies>();
         }
         ask(Request::of(request, Bytes::new())).await?.answer::<LocateChunks>()
     }

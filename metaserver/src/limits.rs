@@ -195,8 +195,8 @@ pub const RECOVERY_CODE_COUNT: usize = 10;
 pub const BREAK_GLASS_MS_MAX: u64 = DAY_MS;
 /// How long a deleted account can be restored.
 pub const ACCOUNT_GRACE_MS: u64 = 30 * DAY_MS;
-/// How often a node looks for partitions whose older accounts it has not entered in the directory yet.
-pub const DIRECTORY_CHECK_PERIOD: Duration = Duration::from_millis(500);
+/// How often a node looks for partitions that it has begun to lead, to migrate them.
+pub const MIGRATION_CHECK_PERIOD: Duration = Duration::from_millis(500);
 /// Maximum number of links in one answer: at 2 kB each, they fit a message.
 pub const FOUND_LINK_COUNT_MAX: usize = 3_000;
 /// Maximum number of quota lease extensions per request; other slots may reclaim the quota in between.

@@ -6,11 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 
 use proto::cluster::{Heartbeat, PartitionReport};
-use proto::command::LEVEL_REGIONS;
 use proto::command::NodeChange;
-use proto::map::{ClusterMap, DiskState, Role};
+use proto::map::{ClusterMap, DiskState};
 use types::limits::NODE_SILENCE_MS_MAX;
-use types::{DiskId, FeatureLevel, NodeId, PartitionId, ReplicaId};
+use types::{DiskId, NodeId, PartitionId, ReplicaId};
 
 use crate::limits::SILENCE_ROUND_TRIP_COUNT;
 use out::Absences;
@@ -155,22 +154,6 @@ impl Liveness {
             }
         }
         found
-    }
-
-    /// The newest feature level that every meta node of the map knows; `None` while one of them is silent.
-    pub fn level(&self, now_ms: u64, map: &ClusterMap) -> Option<FeatureLevel> {
-        let of = |is_meta: bool| {
-            let nodes = map.nodes.iter().filter(|(_, node)| node.roles.contains(&Role::Meta) == is_meta);
-            let levels = nodes.map(|(id, _)| {
-                let (silent_ms, heartbeat) = self.last(*id, now_ms)?;
-                (silent_ms <= NODE_SILENCE_MS_MAX).then_some(heartbeat.level)
-            });
-            levels.collect::<Option<Vec<_>>>()
-        };
-        // A node whose build lacks the cluster's level is refused, so later levels wait for storage nodes too.
-        let storage =
-            of(false).unwrap_or(vec![LEVEL_REGIONS]).into_iter().map(|level| level.max(LEVEL_REGIONS));
-        of(true)?.into_iter().min().map(|meta| storage.fold(meta, FeatureLevel::min))
     }
 
     fn silence(&self, node: NodeId, now_ms: u64) -> u64 {

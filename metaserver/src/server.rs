@@ -55,10 +55,10 @@ mod keys;
 mod lapsed_locks;
 mod layout;
 mod ldap;
-mod level;
 mod load;
 mod mail;
 mod marks;
+mod migrations;
 mod mover;
 mod namespace;
 mod notices;
@@ -69,7 +69,6 @@ mod privilege;
 mod protection;
 mod push;
 mod quotas;
-mod raiser;
 mod regions;
 mod remount;
 mod replicator;
@@ -111,7 +110,7 @@ use net::{RevocationCache, Terms, Web};
 use proto::command::Bootstrap;
 use proto::seal::ClusterSecret;
 use raft::Host;
-use types::{FeatureLevel, Millis, Result};
+use types::{Millis, Result};
 
 use crate::keychain::UnlockKeys;
 use crate::links::{Archives, Backups, Links};
@@ -148,8 +147,6 @@ pub struct Config {
     pub gc_grace: Duration,
     /// Minimum tenure before transferring leadership to the preferred leader.
     pub leader_stay: Duration,
-    /// The newest feature level that this build supports.
-    pub level: FeatureLevel,
     /// This node's revocation cache.
     pub revocation_cache: RevocationCache,
     /// Access to other metaservers.

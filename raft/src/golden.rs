@@ -16,12 +16,12 @@ use proptest::prelude::*;
 use proptest::sample::Index;
 use types::{ErrorKind, NodeId, PartitionId, ReplicaId, Result, Stamp, Start, StoreUuid};
 
+use crate::append_answer::AppendAnswer;
 use crate::engine::{LogId, StoredMembership, TypeConfig, Vote};
 use crate::log::EntryId;
 use crate::message::Message;
 use crate::roster::{self, Roster};
 use crate::state::{self, Meta, StateStore};
-use crate::wire::{AppendAnswer, Candidacy};
 use crate::{Last, codec, label, message, skip};
 
 const GROUP: PartitionId = PartitionId(0x0506);
@@ -81,9 +81,7 @@ fn hex(bytes: &[u8]) -> String {
 fn messages_are_frozen() {
     let (leader, candidate) = (Vote::new_committed(7, 1), Vote::new(8, 2));
     let last = Some(LogId::from(EntryId { term: 7, index: 9 }));
-    let candidacy = |from| {
-        Candidacy::new(VoteRequest { vote: candidate, last_log_id: last, leadership_transfer_from: from })
-    };
+    let candidacy = |from| VoteRequest { vote: candidate, last_log_id: last, leadership_transfer_from: from };
     let transfer = |error: TransferLeaderError<TypeConfig>| codec::encode(&Err::<(), _>(error));
     let messages = [
         ("vote", codec::encode(&Message::Vote(candidacy(Some(leader))))),

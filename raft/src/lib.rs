@@ -12,6 +12,7 @@
 //! An *index* in this crate's interface counts the commands of a group from 1, without gaps and equal on every node
 //! (elections and membership changes are not counted), so it can serve as version or sequence number.
 
+mod append_answer;
 mod blocking;
 mod catch_up;
 mod close;
@@ -58,7 +59,6 @@ mod span;
 mod state;
 mod supervise;
 mod trim;
-mod wire;
 mod yielding;
 
 use std::collections::BTreeSet;

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
+use openraft::raft::VoteRequest;
 use openraft::raft::{AppendEntriesRequest, TransferLeaderRequest};
 use serde::{Deserialize, Serialize};
 use types::{Error, PartitionId, ReplicaId, Result, Stamp};
@@ -10,7 +11,6 @@ use types::{Error, PartitionId, ReplicaId, Result, Stamp};
 use crate::codec;
 use crate::engine::{LogId, SnapshotMeta, TypeConfig, Vote};
 use crate::log::{self, EntryId};
-use crate::wire::Candidacy;
 
 /// A message with its address.
 #[derive(Debug, Serialize, Deserialize)]
@@ -102,9 +102,9 @@ pub enum Message {
     /// Entries. Response: `AppendAnswer`.
     Append(Append),
     /// Response: `VoteResponse`.
-    Vote(Candidacy),
+    Vote(VoteRequest<TypeConfig>),
     /// Asks whether a vote would be given, without changing anything. Response: `VoteResponse`.
-    PreVote(Candidacy),
+    PreVote(VoteRequest<TypeConfig>),
     /// Asks the target to take over. Response: `TransferLeaderResponse`.
     TransferLeader(TransferLeaderRequest<TypeConfig>),
     /// Asks whether the target's log disk has space for all commands. Response: `bool`.

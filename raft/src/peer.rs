@@ -18,6 +18,7 @@ use serde::de::DeserializeOwned;
 use tokio::sync::Semaphore;
 use types::{Error, PartitionId, ReplicaId, Result};
 
+use crate::append_answer::AppendAnswer;
 use crate::engine::{TypeConfig, Vote};
 use crate::limits::{
     APPEND_TIMEOUT, COMMIT_NOTICE_PERIOD, HEARTBEAT_GATHER_TIME, PEER_BACKOFF_MS, SNAPSHOT_PIECE_TIMEOUT,
@@ -30,7 +31,6 @@ use crate::pacing::CommitPacer;
 use crate::pipeline::pipelined;
 use crate::snapshot::{PieceSplitter, SnapshotData};
 use crate::span::GroupSpan;
-use crate::wire::{AppendAnswer, Candidacy};
 use crate::yielding::yielding;
 use crate::{Network, blocking};
 
@@ -189,7 +189,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         request: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
-        self.call(Message::Vote(Candidacy::new(request)), option.soft_ttl()).await.map_err(unreachable)
+        self.call(Message::Vote(request), option.soft_ttl()).await.map_err(unreachable)
     }
 
     async fn pre_vote(
@@ -197,7 +197,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         request: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
-        self.call(Message::PreVote(Candidacy::new(request)), option.soft_ttl()).await.map_err(unreachable)
+        self.call(Message::PreVote(request), option.soft_ttl()).await.map_err(unreachable)
     }
 
     async fn full_snapshot(

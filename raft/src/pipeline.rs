@@ -9,10 +9,10 @@ use futures::stream::{self, Fuse, FuturesOrdered, Stream, StreamExt};
 use openraft::raft::{AppendEntriesRequest, AppendResult};
 use types::{Error, Result};
 
+use crate::append_answer::AppendAnswer;
 use crate::engine::{LogId, TypeConfig};
 use crate::limits::{ACK_SLACK, APPEND_TIMEOUT, PIPELINE_COUNT_MAX, PIPELINE_RATE_MIN, PIPELINE_SIZE_MAX};
 use crate::message::{Append, Message};
-use crate::wire::AppendAnswer;
 
 type Request = AppendEntriesRequest<TypeConfig>;
 type Outcome = Result<AppendResult<TypeConfig>>;

@@ -5,11 +5,11 @@ import os
 import re
 import shutil
 import signal
-import time
 
 import pytest
 
 from harness import ROOT, Cluster, Sandbox, binary, eventually
+from harness.archives import ARCHIVE, archived, burn, is_refilled
 from harness.damage import flip
 from harness.devices import Device
 from harness.network import free_port
@@ -18,29 +18,7 @@ from harness.ransomware import contents, write_documents
 from harness.s3 import announced_gateway, new_bucket
 from harness.trees import write, write_random
 
-ARCHIVE = ("archive", "--key", "cluster.key")
 BUCKET = "s3://offsite/cluster-1"
-
-
-def archived(cluster):
-    """Waits until the archive has all that was done so far, and returns a second whose point has it."""
-    second = int(time.time()) + 1
-
-    def is_past(status):
-        return status["content_lag_ms"] is not None and time.time() - status["content_lag_ms"] / 1000 > second + 1.5
-
-    cluster.wait_for("archive status", is_past)
-    return second
-
-
-def burn(cluster):
-    shutil.copy(cluster.data / "keys/cluster.key", cluster.work)
-    cluster.stop(signal.SIGKILL)
-    shutil.rmtree(cluster.data)
-
-
-def is_refilled(status):
-    return status["restoring_from"] is None
 
 
 @pytest.fixture

@@ -30,7 +30,7 @@ def configure(work, number):
     return "--config", f"new{number}.toml"
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.alone
 @pytest.mark.root
 def test_three_machines_restore_nine_nodes_from_minio(cluster, sandbox, work):

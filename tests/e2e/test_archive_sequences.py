@@ -8,6 +8,7 @@ import signal
 import pytest
 
 from harness import eventually
+from harness.archives import ARCHIVE, archived, burn, is_refilled
 from harness.baseline import random_files, reads_back
 from harness.certificates import issue_certificate
 from harness.damage import flip
@@ -17,7 +18,6 @@ from harness.machines import Machine
 from harness.mounts import Mount, mount_small_disk
 from harness.s3 import announced_gateway, new_bucket
 from harness.trees import write, write_random
-from test_archive import ARCHIVE, archived, burn, is_refilled
 
 pytestmark = pytest.mark.slow
 

@@ -10,6 +10,7 @@ from datetime import timedelta
 import pytest
 
 from harness import ROOT, Cluster, binary, eventually
+from harness.archives import archived, burn, is_refilled
 from harness.baseline import random_files
 from harness.certificates import issue_certificate
 from harness.connect_proxy import ConnectProxy
@@ -19,7 +20,6 @@ from harness.outside_buckets import BUCKET, Backblaze, Google, Lagging, StandIn,
 from harness.ransomware import contents, write_documents
 from harness.s3 import all_keys
 from harness.trees import write_random
-from test_archive import archived, burn, is_refilled
 
 pytestmark = pytest.mark.slow
 

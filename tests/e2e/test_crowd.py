@@ -100,7 +100,7 @@ def test_slow_visitors_of_a_presigned_url_leave_the_key_to_its_application(clust
         assert s3.get_object(Bucket=bucket, Key="new")["Body"].read() == b"written meanwhile"
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_root_elects_a_leader_under_full_load(cluster, sandbox):
     nodes = cluster.up_nodes("--nodes", 3, "--zones", 3, "--profile", "1+1")
     cluster.wait_for_voters()

@@ -55,7 +55,7 @@ def test_a_frozen_directory_opens(cluster, name):
     check_frozen(*unpack_node(cluster, name))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_directory_that_is_frozen_now_opens(cluster, work):
     freeze.take("now", work / "frozen")
     check_frozen(*unpack_node(cluster, "now", work / "frozen"))
@@ -68,6 +68,7 @@ def test_the_newest_directory_opens_in_twenty_years(cluster):
     check_frozen(node, manifest)
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("name", marked(names_with("lock_tokens"), pytest.mark.slow))
 def test_what_expires_holds_at_the_time_of_freezing(cluster, name):
     node, manifest = unpack_node(cluster, name)
@@ -88,6 +89,7 @@ def test_what_expires_holds_at_the_time_of_freezing(cluster, name):
         frozen_organisation.check_archive_notes(node)
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("source", ["backup", "archive"])
 @pytest.mark.parametrize("name", marked(names_with("has_backup"), pytest.mark.slow))
 def test_a_frozen_cluster_is_restored(cluster, work, name, source):

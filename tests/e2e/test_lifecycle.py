@@ -1,13 +1,11 @@
 """Procedures of the manual on real processes, after which every acknowledged file is read back (I-LOG, I-ACK).
 
-FILES sets the size of the drain, and ROUNDS repeats each test. FOUNDER_BIN names an older build that founds the cluster
-of the drain, which is then upgraded. If that build is not optimised, set PG_COUNT to 64.
+FILES sets the size of the drain, and ROUNDS repeats each test. If the build is not optimised, set PG_COUNT to 64.
 """
 
 import os
 import re
 import shutil
-from pathlib import Path
 
 import pytest
 
@@ -17,7 +15,6 @@ from harness.machines import Machine
 
 FILES = int(os.environ.get("FILES", "5000"))
 ROUNDS = int(os.environ.get("ROUNDS", "1"))
-FOUNDER_BIN = os.environ.get("FOUNDER_BIN")
 SHAPE = {"cluster.pg_count": int(os.environ["PG_COUNT"])} if "PG_COUNT" in os.environ else {}
 # It only catches hangs: a busy machine fills thousands of slots for minutes.
 MOVE_SECONDS = 400
@@ -50,13 +47,10 @@ def region_states(regions):
     return [region["state"] for region in regions]
 
 
-def test_a_drain_keeps_every_file(cluster, sandbox, later):
+def test_a_drain_keeps_every_file(cluster, later):
     """The founder leaves the partition of the files as the cluster grows, and a drain brings it back empty."""
     small = random_files(cluster.work / "small", [4000] * FILES)
-    founder, *others = machines = [machine(cluster, number, 3 if number == 1 else 1) for number in (1, 2, 3, 4)]
-    if FOUNDER_BIN:
-        for one in machines:
-            one.cloudsync = sandbox.program(Path(FOUNDER_BIN).resolve())
+    founder, *others = [machine(cluster, number, 3 if number == 1 else 1) for number in (1, 2, 3, 4)]
     assert founder.found(), "one node founds a cluster"
     admin = cluster.admin
     assert admin("put", small, "/small"), f"{FILES} files are stored"
@@ -66,12 +60,6 @@ def test_a_drain_keeps_every_file(cluster, sandbox, later):
     deleted = eventually(lambda: re.search("closed and deleted the replica.*partition=1", founder.log))
     assert deleted, "the founder deletes its replica of the files"
     assert cluster.wait_until_healed(MOVE_SECONDS), "the cluster is healthy"
-    if FOUNDER_BIN:
-        for one in machines:
-            one.stop()
-            one.cloudsync = cluster.cloudsync
-            one.start().wait_for("node is up")
-            assert cluster.wait_until_healed(), "a node is upgraded"
     assert admin("put", later, "/later"), "one more file is stored"
     assert admin("admin", "layout", "stage", "drain", "node:2"), "a drain of node 2 is staged"
     assert admin("admin", "layout", "apply", 1), "it is applied"

@@ -6,13 +6,13 @@ import zipfile
 import pytest
 
 from harness import eventually
+from harness.archives import archived
 from harness.dav import Dav
 from harness.devices import Device
 from harness.s3 import Gateway, Key, new_bucket, read
 from harness.scim import Scim
 from harness.twins import Person, link, share
 from harness.web_api import PASSWORD, Browser, expect
-from test_archive import archived
 from test_archive_sequences import go_back
 
 ADMINISTRATORS = "cloudsync-administrators"

@@ -10,9 +10,9 @@ from statistics import NormalDist
 import pytest
 
 from harness import binary
+from harness.archives import archived
 from harness.ransomware import contents
 from harness.trees import write_random
-from test_archive import archived
 
 DAY_SECONDS = 86_400
 READS = "read,pread64,readv,preadv,preadv2"

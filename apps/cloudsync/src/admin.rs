@@ -88,11 +88,8 @@ pub async fn run(session: &Session, command: Admin, format: Format) -> exit::Res
             let chunks = session.blocks().stats().await.ok();
             let backups = session.cluster.fetch_backup_status().await.ok();
             let archive = session.cluster.control_archive(ControlArchive::Show).await.ok();
-            let slowdowns = session
-                .cluster
-                .ask_root(&proto::overload::ListSlowdowns::default())
-                .await
-                .unwrap_or_default();
+            let slowdowns =
+                session.cluster.ask_root(&proto::overload::ListSlowdowns).await.unwrap_or_default();
             Ok(cluster_with_archive(&status, chunks.as_ref(), backups.as_ref(), archive.as_ref(), &slowdowns))
         }
         Admin::Cluster(AdminCluster::Grow(options)) => Ok(grow::run(session, options).await?),

@@ -25,7 +25,6 @@ use node::config::NodeConfig;
 use proto::archive::{ArchiveStatus, ControlArchive};
 use proto::backup::BackupStatus;
 use proto::cluster::ClusterStatus;
-use proto::command::LEVEL_NEWEST;
 use types::limits::CLOCK_SKEW_WARNING_MS;
 use types::{Millis, counted};
 
@@ -176,22 +175,12 @@ fn clock(now: Millis, status: Option<&ClusterStatus>) -> Finding {
 
 fn versions(status: &ClusterStatus) -> Finding {
     let heartbeats = status.nodes.values().filter_map(|node| node.last.as_ref());
-    let levels: Vec<u32> = heartbeats.map(|last| last.level.0).collect();
-    let (oldest, newest) = (levels.iter().min(), levels.iter().max());
-    let own = env!("CARGO_PKG_VERSION");
-    match (oldest, newest) {
-        (Some(oldest), Some(newest)) if oldest != newest => Finding::bad(
-            "versions",
-            format!("nodes run different versions (levels {oldest} and {newest})"),
-            "finish the upgrade: new features are enabled once every node is upgraded",
-        ),
-        (_, Some(newest)) if *newest > LEVEL_NEWEST.0 => Finding::bad(
-            "versions",
-            format!("this program ({own}) is older than the cluster"),
-            "install the version that the nodes run",
-        ),
-        _ => Finding::good("versions", format!("{own}, fully supported by the cluster")),
+    let releases = std::collections::BTreeSet::from_iter(heartbeats.map(|last| last.release.as_str()));
+    if releases.len() > 1 {
+        let found = format!("nodes run different versions ({})", Vec::from_iter(releases).join(" and "));
+        return Finding::bad("versions", found, "finish the upgrade");
     }
+    Finding::good("versions", format!("{}, fully supported by the cluster", proto::RELEASE))
 }
 
 fn cluster(status: &ClusterStatus) -> Finding {

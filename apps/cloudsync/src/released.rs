@@ -1,6 +1,6 @@
 //! Checks that every released command, option, variable and configuration key in `tests/frozen/interface.txt` still exists.
-//! Extend the list at each release with `UPDATE_EXPECT=1 cargo test -p cloudsync released`. `tests/e2e/test_frozen.py`
-//! checks JSON fields and metrics on a running cluster.
+//! Extend the list at each release with `UPDATE_EXPECT=1 make t CRATE=cloudsync ARGS=released`. A line leaves it only with
+//! an upgrade step in `CHANGELOG.md`. `tests/e2e/test_frozen.py` checks JSON fields and metrics on a running cluster.
 
 use std::collections::BTreeSet;
 

@@ -142,7 +142,15 @@ async fn make_administrator(cluster: &Cluster, login: &Login) -> Result<()> {
 async fn share_files(cluster: &Cluster, node: &Node, login: &Login, home: NamespaceId) -> Result<()> {
     let namespace = cluster.find_namespace(&NamespaceName::parse(ADMIN_NAMESPACE)?).await?;
     let changes = vec![(Principal::User(login.clone()), Some(AccessRole::Editor))];
-    cluster.change_access(ChangeAccess { namespace, changes, valid_ms: None, partly: false }).await?;
+    cluster
+        .change_access(ChangeAccess {
+            namespace,
+            changes,
+            valid_ms: None,
+            partly: false,
+            message: String::new(),
+        })
+        .await?;
     let content = NewContent::Symlink { target: mount_target(namespace) };
     let (path, attributes) =
         (types::Path::parse(ADMIN_MOUNT)?, Attributes::at(cluster.env.clock.wall().into()));

@@ -337,7 +337,6 @@ pub fn caller(identity: Identity) -> Caller {
         address: "127.0.0.1:1".parse().unwrap(),
         transport: Transport::Tcp,
         is_in_process: false,
-        capabilities: proto::Capabilities::OURS,
     }
 }
 

@@ -24,7 +24,7 @@ pub(super) fn suits_any_replica(request: &Request) -> bool {
                 // A caller that does not wait expects all records up to the head that it knows.
                 Some(Method::PullJournal) => proto::decode::<PullJournal>(&request.header)
                     .is_ok_and(|pull| pull.wait_ms > 0),
-                Some(Method::FetchContentPolicy | Method::FetchMap | Method::FollowJournal) => true,
+                Some(Method::FetchContentPolicy | Method::FetchMap ) => true,
                 Some(Method::AskFor) => proto::decode::<AskFor>(&request.header).is_ok_and(|it| is_plain_watch(&it)),
                 _ => false,
             }

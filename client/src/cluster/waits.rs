@@ -82,7 +82,7 @@ impl Cluster {
             Err(e) if e.is_transient() => {
                 return waiters.into_iter().for_each(|waiter| drop(waiter.reply.send(Err(e.clone()))));
             }
-            // An earlier release, or a caller with a certificate. A voter explains any other refusal.
+            // A caller with a certificate. A voter explains any other refusal.
             Err(_) => {
                 self.waits().declined_until = Some(now() + WAIT_DETOUR_TIME);
                 return;
@@ -140,12 +140,7 @@ impl Cluster {
                 target.transport = Transport::Tcp;
             }
         }
-        let question = WatchFolders {
-            folders,
-            wait_ms: wait.as_millis() as u32,
-            epoch: map.epoch,
-            tail: Default::default(),
-        };
+        let question = WatchFolders { folders, wait_ms: wait.as_millis() as u32, epoch: map.epoch };
         let reply = self.dial.call(&target, Request::of(&question, Bytes::new()), timeout).await;
         self.note_wait(target, reply.as_ref().err());
         let FoldersWatched { folders, addresses, .. } = reply?.answer::<WatchFolders>()?;

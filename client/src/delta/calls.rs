@@ -1,4 +1,4 @@
-//! The blockserver requests behind patches and pacing. Each fails with `Invalid` on a server that predates it.
+//! The blockserver requests behind patches and pacing.
 
 use bytes::Bytes;
 use chunk::delta;

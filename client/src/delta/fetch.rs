@@ -294,10 +294,8 @@ impl<'a> FileFetch<'a> {
     async fn download(&self, chunk: ChunkRef) -> Result<Bytes> {
         let blocks = &self.context.blocks;
         if blocks.edge.is_none() && blocks.lan.is_none() {
-            match self.remote.with_ticket(chunk.id, |chunk| blocks.get_cached(chunk, ChunkKind::Data)).await {
-                Err(e) if e.is_unknown_method() => {}
-                read => return check_size(read?, chunk),
-            }
+            let read = self.remote.with_ticket(chunk.id, |chunk| blocks.get_cached(chunk, ChunkKind::Data));
+            return check_size(read.await?, chunk);
         }
         let (size, content) = (chunk.size.into(), Content::Chunks(vec![chunk]));
         let listed = (

@@ -33,8 +33,7 @@ impl OpenQueue {
         match self.0.call((namespace.clone(), inode, version), 0).await {
             Ok(Some(opened)) => Ok(opened),
             Err(e) if e.is_transient() => Err(e),
-            // Fall back to a single request, which works on older servers and for link sessions, or reports
-            // the actual error.
+            // A single request works for link sessions too, or reports the actual error.
             Ok(None) | Err(_) => Box::pin(namespace.open_file(&FileRef::Inode(inode), Some(version))).await,
         }
     }

@@ -20,7 +20,7 @@ use types::{ChunkId, Error, ErrorKind, Result};
 use super::calls::SignedBase;
 use super::chunk_map::ChunkMap;
 use super::tree_nodes::TreeNodes;
-use crate::blocks::{Blocks, Wanted};
+use crate::blocks::Blocks;
 use crate::limits::{NODE_PATCH_SIZE_MIN, TICKET_ATTEMPT_COUNT, TICKET_PAGE_COUNT};
 
 #[derive(Debug)]
@@ -122,20 +122,7 @@ impl RemoteContent {
                 return Ok(bytes);
             }
         }
-        let read = |node| async move {
-            match blocks.get_cached(node, kind).await {
-                Err(e) if e.is_unknown_method() => self.read_with_tickets(node).await,
-                read => read,
-            }
-        };
-        self.with_ticket(id, read).await
-    }
-
-    /// Reads a node from an older server, which includes the tickets of all its entries.
-    async fn read_with_tickets(&self, node: TicketedChunk) -> Result<Bytes> {
-        let (bytes, tickets) = self.blocks.get_chunk(node.id, Wanted::Node, node.ticket).await?;
-        self.hold(parse_node(&bytes)?.entries.iter().map(|entry| entry.id).zip(tickets));
-        Ok(bytes)
+        self.with_ticket(id, |node| blocks.get_cached(node, kind)).await
     }
 
     /// Makes a request that needs a ticket, renewing the ticket if it is refused.
@@ -179,14 +166,10 @@ impl RemoteContent {
             return Ok(());
         }
         let question = IssueTickets { node, first, count: TICKET_PAGE_COUNT };
-        match self.blocks.ask_holders(node.id, &question, Bytes::new()).await {
-            Err(e) if e.is_unknown_method() => self.read_with_tickets(node).await.map(drop),
-            answer => {
-                let entries = parse_node(&self.nodes[&node.id])?.entries;
-                self.hold(entries.iter().skip(first as usize).map(|entry| entry.id).zip(answer?.0));
-                Ok(())
-            }
-        }
+        let (tickets, _) = self.blocks.ask_holders(node.id, &question, Bytes::new()).await?;
+        let entries = parse_node(&self.nodes[&node.id])?.entries;
+        self.hold(entries.iter().skip(first as usize).map(|entry| entry.id).zip(tickets));
+        Ok(())
     }
 
     async fn renew(&self, TicketedChunk { id, ticket }: TicketedChunk) -> Result<TicketedChunk> {

@@ -125,13 +125,12 @@ impl Drive {
             }
         }
         let nested = volumes.iter().skip(1).map(|volume| Ok((top.concat(&volume.path)?, volume.id)));
-        // A cluster that can rewind knows drives, so only a bucket lacks the list of its volumes.
         Ok(Reach {
             top: drive.top.id(),
             nested: nested.collect::<Result<_>>()?,
             rest,
             received,
-            is_bucket: !volumes.is_whole,
+            is_bucket: volumes.is_bucket,
         })
     }
 }

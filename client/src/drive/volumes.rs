@@ -33,8 +33,8 @@ pub struct Volumes {
     nested: Vec<DriveVolume>,
     /// By inode.
     pub mounts: Vec<DriveMount>,
-    /// False if the cluster is too old to know drives, so that only the top is known.
-    pub is_whole: bool,
+    /// The top is a bucket of objects, which has no folders.
+    pub is_bucket: bool,
 }
 
 impl Volumes {
@@ -122,7 +122,7 @@ impl Drive {
         if volume == self.top.id() { seq.0 } else { in_volume(volume, seq) }
     }
 
-    /// All mounts below a path of the top; `None` if the cluster is too old to say, or the top is a bucket.
+    /// All mounts below a path of the top; `None` if the top is a bucket.
     pub(super) async fn list_mounts(&self, under: &Path, with_history: bool) -> Result<Option<VolumePage>> {
         let (mut mounts, mut after) = (Vec::new(), None);
         loop {
@@ -165,7 +165,7 @@ impl Drive {
                 top: top(stats.root, history),
                 nested: Vec::new(),
                 mounts: Vec::new(),
-                is_whole: false,
+                is_bucket: true,
             });
         };
         let volume = |mount: &DriveMount| {
@@ -180,7 +180,12 @@ impl Drive {
         };
         let mut nested = Vec::from_iter(page.mounts.iter().filter_map(volume));
         nested.sort_by_key(|volume| volume.id);
-        Ok(Volumes { top: top(page.top.root, page.top.history), nested, mounts: page.mounts, is_whole: true })
+        Ok(Volumes {
+            top: top(page.top.root, page.top.history),
+            nested,
+            mounts: page.mounts,
+            is_bucket: false,
+        })
     }
 }
 
@@ -203,7 +208,7 @@ mod tests {
             top: volume(1),
             nested: (2..30_000).map(volume).collect(),
             mounts: Vec::new(),
-            is_whole: true,
+            is_bucket: false,
         };
         let named =
             |id| Vec::from_iter(volumes.named_by(id, volume(1).id).map(|(volume, seq)| (volume.id, seq)));

@@ -165,10 +165,17 @@ async fn share_folder(destination: &Arc<Namespace>, path: &Path, original: &Fold
     for run in original.grants.chunk_by(|a, b| a.until == b.until) {
         let changes = run.iter().map(|grant| (grant.who.clone(), Some(grant.role))).collect();
         let valid_ms = run[0].until.map(|until| until.since(now));
-        cluster.change_access(ChangeAccess { namespace, changes, valid_ms, partly: true }).await?;
+        cluster
+            .change_access(ChangeAccess {
+                namespace,
+                changes,
+                valid_ms,
+                partly: true,
+                message: String::new(),
+            })
+            .await?;
     }
-    remount(cluster, FollowFolder { old: original.id, new: namespace, after: None, tail: Default::default() })
-        .await
+    remount(cluster, FollowFolder { old: original.id, new: namespace, after: None }).await
 }
 
 /// Where the cluster cannot or may not do this, members add the folder again.

@@ -4,6 +4,7 @@ use proto::comments::{ChangeComment, Comment, CommentBody, CommentChange, Commen
 use proto::files::FindFile;
 use proto::namespace::{Entry, Kind};
 use proto::quotas::FetchQuota;
+use types::ErrorKind;
 use types::{Error, InodeId, Path, Result};
 
 use super::cargo::or_none;
@@ -35,8 +36,8 @@ impl FileComments {
                 Err(Error::conflict(format!("{path} is being edited, and was not moved: {remedy}")))
             }
             Ok(list) => Ok(Self(list.comments)),
-            // An older cluster has no comments, and guests see none.
-            Err(e) if !e.is_transient() => Ok(Self::default()),
+            // A link's visitor sees none, and a file that is gone has none.
+            Err(e) if matches!(e.kind(), ErrorKind::Denied | ErrorKind::NotFound) => Ok(Self::default()),
             Err(e) => Err(e),
         }
     }

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use env::time::Instant;
-use proto::drive::KNOWS_ARRIVALS;
 use proto::namespace::{JournalPage, ListOwnChanges, PullJournal, Record};
 use proto::notices::{FolderNews, NoticeCursor, NoticeUpdate, WatchFolder};
 use proto::streaming::{FollowJournal, JournalNews};
@@ -30,20 +29,9 @@ impl Namespace {
         }
     }
 
-    /// Like [`Namespace::poll_journal`], but also returns when there is a running upload whose id is not `known`.
-    pub async fn follow_journal(&self, after: Seq, wait: Duration, known: Vec<u64>) -> Result<JournalNews> {
-        let question = FollowJournal { pull: self.journal_question(after, wait), known };
-        let page = match self.cluster.ask_once(self.id.slot(), &question, wait + LEADER_ATTEMPT_TIMEOUT).await
-        {
-            Err(e) if e.is_transient() => self.pull_after_failure(after).await?,
-            Err(e) if e.is_unknown_method() => self.poll_journal(after, wait).await?,
-            followed => return followed.inspect(|followed| self.see_page(after, &followed.page)),
-        };
-        Ok(JournalNews { page, uploads: Vec::new() })
-    }
-
-    /// Like [`Namespace::follow_journal`], and brings the notices of a folder, or of the whole namespace, up to date from
-    /// `seen`. A cluster that is too old for them has none. A wait below a second is retried like [`Namespace::pull_journal`].
+    /// Like [`Namespace::poll_journal`], but also returns when there is a running upload whose id is not `known`, and brings
+    /// the notices of a folder, or of the whole namespace, up to date from `seen`. A wait below a second is retried like
+    /// [`Namespace::pull_journal`].
     pub async fn watch_folder(
         &self,
         (after, wait, known): (Seq, Duration, Vec<u64>),
@@ -52,7 +40,7 @@ impl Namespace {
     ) -> Result<(JournalNews, NoticeUpdate)> {
         let question = |wait| {
             let follow = FollowJournal { pull: self.journal_question(after, wait), known: known.clone() };
-            WatchFolder { follow, top, seen, tail: Default::default() }
+            WatchFolder { follow, top, seen, applied: None }
         };
         let (slot, attempt, is_poll) = (self.id.slot(), wait + LEADER_ATTEMPT_TIMEOUT, wait.as_secs() > 0);
         let answer = match is_poll {
@@ -70,18 +58,9 @@ impl Namespace {
             }
             answer => answer,
         };
-        let none = || NoticeUpdate::new(seen, 0, Default::default());
-        match answer {
-            Ok(FolderNews { journal, notices, .. }) => {
-                self.see_page(after, &journal.page);
-                Ok((journal, notices))
-            }
-            Err(e) if !e.is_unknown_method() => Err(e),
-            Err(_) if is_poll => Ok((self.follow_journal(after, wait, known).await?, none())),
-            Err(_) => {
-                Ok((JournalNews { page: self.pull_journal(after, wait).await?, uploads: Vec::new() }, none()))
-            }
-        }
+        let FolderNews { journal, notices, .. } = answer?;
+        self.see_page(after, &journal.page);
+        Ok((journal, notices))
     }
 
     /// Waits with the device's other folders, or else at a voter.
@@ -95,7 +74,6 @@ impl Namespace {
                     uploads: Vec::new(),
                 },
                 notices: NoticeUpdate::new(seen, seen.digest, Default::default()),
-                tail: Default::default(),
             }),
             Waited::Declined => {
                 let wait = wait.saturating_sub(began.elapsed()).max(POLL_RETRY_PAUSE);
@@ -125,7 +103,7 @@ impl Namespace {
 
     fn journal_question(&self, after: Seq, wait: Duration) -> PullJournal {
         let wait_ms = u32::try_from(wait.as_millis()).unwrap_or(u32::MAX);
-        PullJournal { namespace: self.id, after, limit: KNOWS_ARRIVALS, wait_ms }
+        PullJournal { namespace: self.id, after, limit: u32::MAX, wait_ms }
     }
 
     /// Later reads must reflect the changes that were returned.

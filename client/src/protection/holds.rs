@@ -1,9 +1,7 @@
-//! Named legal holds, also on a cluster that is still being upgraded to them. Administrators only.
+//! Named legal holds. Administrators only.
 
-use proto::MessageTail;
 use proto::holds::{ChangeHold, Destruction, FindObstacles, ListHolds, NamedHold, former_owner_hold};
-use proto::protection::HeldNamespace;
-use types::{Error, Login, NamespaceId, Principal, Result};
+use types::{Error, NamespaceId, Result};
 
 use crate::cluster::Cluster;
 
@@ -11,10 +9,7 @@ impl Cluster {
     /// Adds a hold, which without a name is named by its reason. On a home, it covers all that its person owns, now
     /// and later.
     pub async fn place_hold(&self, id: NamespaceId, name: Option<&str>, reason: &str) -> Result<()> {
-        match self.change_hold(id, name, Some(reason)).await {
-            Err(e) if e.is_unknown_method() && name.is_none() => self.place_unnamed(id, reason).await,
-            done => done,
-        }
+        self.change_hold(id, name, Some(reason)).await
     }
 
     /// Lifts one of the holds that were placed on a namespace, and returns it. Only a sole hold needs no name.
@@ -25,37 +20,21 @@ impl Cluster {
         let mut lifted = companions(&all, chosen);
         lifted.push(chosen);
         for hold in lifted {
-            match self.change_hold(hold.held.id, Some(hold.name.as_str()), None).await {
-                Err(e) if e.is_unknown_method() => self.set_legal_hold(hold.held.id, None).await?,
-                done => done?,
-            }
+            self.change_hold(hold.held.id, Some(hold.name.as_str()), None).await?;
         }
         Ok(chosen.clone())
     }
 
     /// Each hold, once for the namespace that it was placed on and once for each shared folder in that.
     pub async fn list_holds(&self) -> Result<Vec<NamedHold>> {
-        let list = move |partition| async move {
-            self.ask(partition, &ListHolds(partition, MessageTail::default())).await
-        };
-        match self.list_between_moves(|| self.list_trees(list)).await {
-            Err(e) if e.is_unknown_method() => {
-                Ok(self.list_legal_holds().await?.into_iter().map(unnamed).collect())
-            }
-            found => found,
-        }
+        let list = move |partition| async move { self.ask(partition, &ListHolds(partition)).await };
+        self.list_between_moves(|| self.list_trees(list)).await
     }
 
-    /// A sentence for each of the first holds, locks and alarms that stand in the way. An older build names none.
+    /// A sentence for each of the first holds, locks and alarms that stand in the way.
     pub async fn find_obstacles(&self, what: &Destruction) -> Result<Vec<String>> {
         let find = move |partition| async move {
-            match self
-                .ask_slowly(partition, &FindObstacles(partition, what.clone(), MessageTail::default()))
-                .await
-            {
-                Err(e) if e.is_unknown_method() => Ok(Vec::new()),
-                found => found.map(|found| found.0),
-            }
+            Ok(self.ask_slowly(partition, &FindObstacles(partition, what.clone())).await?.0)
         };
         self.list_between_moves(|| self.list_trees(find)).await
     }
@@ -69,32 +48,10 @@ impl Cluster {
         let (name, reason) = (name.map(str::to_owned), reason.map(str::to_owned));
         self.ask_slowly(
             namespace.slot(),
-            &ChangeHold { namespace, name, reason, tail: MessageTail::default() },
+            &ChangeHold { namespace, name, reason, reserved: Default::default() },
         )
         .await
     }
-
-    /// Below level 16, a person's hold has to be copied to all that they own.
-    async fn place_unnamed(&self, id: NamespaceId, reason: &str) -> Result<()> {
-        self.set_legal_hold(id, Some(reason.to_owned())).await?;
-        let all = self.list_holds().await?;
-        let person = all.iter().find(|hold| hold.held.id == id).and_then(|hold| hold.person.clone());
-        let Some(who) = person.map(Principal::User) else { return Ok(()) };
-        let mut owned = self.list_reach(&who).await?;
-        owned.retain(|found| {
-            found.owner == who.to_string() && all.iter().all(|hold| hold.held.id != found.id)
-        });
-        for found in owned {
-            self.set_legal_hold(found.id, Some(reason.to_owned())).await?;
-        }
-        Ok(())
-    }
-}
-
-fn unnamed(held: HeldNamespace) -> NamedHold {
-    let mut hold = NamedHold::unnamed(held);
-    hold.person = hold.held.name.strip_prefix('~').and_then(|login| Login::parse(login).ok());
-    hold
 }
 
 fn choose<'a>(all: &'a [NamedHold], id: NamespaceId, name: Option<&str>) -> Result<&'a NamedHold> {

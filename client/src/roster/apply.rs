@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 
 use futures::stream::{self, StreamExt, TryStreamExt};
-use proto::accounts::CreateAccount;
-use proto::roster::{DirectoryFeed, GroupEntry, PeopleFilter, PersonEntry, PersonRecord, RosterStep};
+use proto::roster::{DirectoryFeed, GroupEntry, PeopleFilter, PersonEntry, RosterStep};
 use types::limits::ACCESS_CHANGE_COUNT_MAX;
 use types::{Error, ErrorKind, Login, Principal, Result, TenantId};
 
@@ -17,16 +16,8 @@ use crate::limits::{DERIVED_NAME_TRY_COUNT_MAX, LIST_IN_FLIGHT_MAX, ROSTER_IN_FL
 impl Cluster {
     /// All accounts, and the groups that a directory feeds.
     pub async fn read_roster(&self, feed: DirectoryFeed, tenant: TenantId) -> Result<KnownRoster> {
-        let people = match self.list_people(&PeopleFilter::default()).await {
-            Err(e) if e.is_unknown_method() && feed == DirectoryFeed::List => self
-                .list_accounts()
-                .await?
-                .into_iter()
-                .map(|info| PersonRecord::new(info, Default::default()))
-                .collect(),
-            people => people?,
-        };
-        let mut own = self.list_group_profiles(tenant).await?;
+        let people = self.list_people(&PeopleFilter::default()).await?;
+        let mut own = self.list_groups(tenant).await?;
         own.retain(|(_, profile)| profile.source.as_ref().is_some_and(|source| source.feed == feed));
         let with_members = Vec::from_iter(own.into_iter().map(|(info, profile)| async move {
             let members = self.list_members(tenant, &info.name).await?;
@@ -89,12 +80,6 @@ impl Cluster {
             match self.provision(tenant, RosterStep::Person(entry.clone())).await {
                 Err(e) if e.kind() == ErrorKind::Exists && entry.is_new && !is_chosen => {
                     entry.login = Login::derived(&entry.user_name, attempt);
-                }
-                Err(e) if e.is_unknown_method() && entry.is_new && is_chosen => {
-                    let PersonEntry { login, name, email, quota, .. } = entry;
-                    let new =
-                        CreateAccount { login: login.clone(), tenant, name, email, password: None, quota };
-                    return Ok((login, self.create_account(new).await?.password));
                 }
                 done => return Ok((entry.login, done?.password)),
             }

@@ -44,11 +44,7 @@ impl Uploader {
 
     async fn fetch_free_quota(&self, wanted: u64) -> Result<Option<u64>> {
         let namespace = self.namespace.id();
-        match self.cluster.ask(namespace.slot(), &FetchQuota { namespace, wanted }).await {
-            // Older builds lack this request and enforce the quota at commit time.
-            Err(e) if e.is_unknown_method() => Ok(None),
-            answer => Ok(answer?.bytes),
-        }
+        Ok(self.cluster.ask(namespace.slot(), &FetchQuota { namespace, wanted }).await?.bytes)
     }
 }
 

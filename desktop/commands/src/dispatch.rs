@@ -143,8 +143,9 @@ fn refuse_stale_delete(options: &TransferOptions, read: ReadArgs) -> exit::Resul
 /// The version, and the bundled libraries if they are asked for.
 fn version(libraries: Option<&str>) -> Outcome {
     let version = env!("CARGO_PKG_VERSION");
-    let mut text = format!("cloudsync {version}");
-    let mut json = json!({ "version": version, "license": env!("CARGO_PKG_LICENSE") });
+    let mut text = format!("cloudsync {version} (protocol {})", proto::PROTOCOL);
+    let mut json =
+        json!({ "version": version, "protocol": proto::PROTOCOL, "license": env!("CARGO_PKG_LICENSE") });
     if let Some(list) = libraries {
         text = format!("{text}, {}, with these libraries:\n\n{}", env!("CARGO_PKG_LICENSE"), list.trim_end());
         let split = |line: &str| {

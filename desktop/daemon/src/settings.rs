@@ -15,7 +15,7 @@ use crate::limits::{SYNC_EXCLUDE_COUNT_MAX, SYNC_FOLDER_COUNT_MAX, SYNC_RATE_MIN
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct SyncSettings {
-    /// Where the daemon mounts all of the user's files. Written only if it is set, for older clients.
+    /// Where the daemon mounts all of the user's files.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub mount: Option<PathBuf>,
     /// They apply to all folders together.
@@ -57,7 +57,6 @@ pub struct FolderEntry {
     /// The losing edit of a conflict becomes a file beside the winner.
     #[serde(default)]
     pub conflicted_copies: bool,
-    // The remaining keys are written only if they are set, so that an older client can still read the file.
     /// Concurrent edits of text count as a conflict too.
     #[serde(default, skip_serializing_if = "is_default")]
     pub never_merge: bool,

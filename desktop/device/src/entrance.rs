@@ -53,18 +53,6 @@ impl Entrance {
                 let (line, hosts) = ClusterLine::parse_with_hosts(&details.connection_string)?;
                 return Self::new(env, line, hosts, Roaming::new(Some(web)));
             }
-            let is_older = response.status() == http::StatusCode::NOT_FOUND
-                && response
-                    .headers()
-                    .get(http::header::CONTENT_TYPE)
-                    .is_some_and(|kind| kind == "application/problem+json");
-            if is_older {
-                let advice = "ask your administrator to upgrade it, or for a connection string for --cluster";
-                return Err(Error::invalid(format!(
-                    "the server at {} is too old to sign in by address: {advice}",
-                    web.address()
-                )));
-            }
             failure = Some(WebEntry::explain(&response).context(web.address()));
         }
         Err(failure.expect("an address is its own first candidate"))

@@ -47,7 +47,7 @@ pub const SUSPEND_TIME_MIN: Duration = Duration::from_secs(2);
 pub const RETRY_DELAY_MIN: Duration = Duration::from_millis(50);
 /// Maximum retry delay for one entry.
 pub const RETRY_DELAY_MAX: Duration = Duration::from_secs(300);
-/// The same for a change that a lock keeps out. An older cluster does not say when that ends.
+/// The same for a change that a lock keeps out.
 pub const LOCKED_RETRY_DELAY_MAX: Duration = Duration::from_secs(30);
 /// Longest delay between attempts to reach the cluster.
 pub const RECONNECT_DELAY_MAX: Duration = Duration::from_secs(10);

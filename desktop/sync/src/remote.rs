@@ -87,7 +87,7 @@ pub trait Remote: Send + Sync + Debug {
     /// See [`client::conflicts::count_conflicts`].
     async fn count_conflicts(&self, namespace: NamespaceId, top: &Path) -> Result<usize>;
 
-    /// See [`Namespace::watch_folder`]. Like an older cluster, this default announces no uploads and has no notices.
+    /// See [`Namespace::watch_folder`]. This default announces no uploads and has no notices.
     async fn watch_folder(
         &self,
         namespace: NamespaceId,
@@ -134,7 +134,7 @@ pub trait Remote: Send + Sync + Debug {
         Ok(vec![false; paths.len()])
     }
 
-    /// See [`Cluster::forward_items`]. Like an older cluster, this default records nothing.
+    /// See [`Cluster::forward_items`]. This default records nothing.
     async fn forward(&self, _namespace: NamespaceId, _pairs: Vec<(InodeId, InodeId)>) -> Result<()> {
         Ok(())
     }

@@ -26,6 +26,7 @@ mod row;
 
 #[cfg(test)]
 mod tests;
+mod trailing;
 
 use bytes::Bytes;
 use types::{Error, FeatureLevel, Result};

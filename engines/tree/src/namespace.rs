@@ -76,7 +76,7 @@ pub use names::label_of_row;
 pub use notices::{NoticeReader, changed_alarms, folder_notices};
 pub use objects::{
     ExpiryAction, IdleUpload, KeySweepState, fate, fetch_bucket, has_setting, idle_uploads, inspect_objects,
-    list_checksums, list_objects, list_parts, list_uploads, next_expiring, open_object, translate_versions,
+    list_objects, list_parts, list_uploads, next_expiring, open_object, translate_versions,
 };
 pub use origin::list_own_changes;
 pub(crate) use people::append_audit_event;
@@ -95,8 +95,7 @@ pub use people::{
     list_handouts, session_scope,
 };
 pub use people::{
-    affiliation, due_digests, fetch_inbox, fetch_rules, list_all_links, list_group_profiles, list_people,
-    person, search_audit,
+    affiliation, due_digests, fetch_inbox, fetch_rules, list_all_links, list_people, person, search_audit,
 };
 pub(crate) use protection::restored::erase_again as erase_person_again;
 pub use protection::{

@@ -140,12 +140,6 @@ pub fn has_expired(state: &dyn Read, now: Millis) -> Result<bool> {
     expired().map_err(Halt::into_error)
 }
 
-/// `Invalid` when a build that knows feature levels up to `newest` is too old for this cluster. The cluster's
-/// level is that of its root partition, which is raised first.
-pub fn check_build(state: &dyn Read, newest: FeatureLevel) -> Result<()> {
-    is_new_enough(newest, crate::level(state)?)
-}
-
 fn is_new_enough(newest: FeatureLevel, level: FeatureLevel) -> Result<()> {
     if newest >= level {
         return Ok(());

@@ -217,7 +217,7 @@ mod tests {
             corrupt: a row of the table 'extended' cannot be read (its version is 0): the state on this node is damaged, let it be replaced
             unavailable: a row of the table 'extended' has version 3, this build knows 2: update this node
             corrupt: a row of the table 'extended' cannot be read (message cannot be read: it is cut short or malformed (Pop)): the state on this node is damaged, let it be replaced
-            corrupt: a row of the table 'extended' cannot be read (message cannot be read: its version is 9, this program knows 1; update the older side): the state on this node is damaged, let it be replaced
+            corrupt: a row of the table 'extended' cannot be read (message cannot be read: its version is 9, this program knows 1; update this program): the state on this node is damaged, let it be replaced
         "#]]
         .assert_eq(&lines.concat());
     }

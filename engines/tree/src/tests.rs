@@ -337,40 +337,5 @@ fn levels_keep_their_numbers() {
         proto::command::LEVEL_KEEP,
     ];
     assert_eq!(levels, [2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16].map(FeatureLevel));
-    assert_eq!(LEVEL_NEWEST.0, 16 + u32::from(cfg!(feature = "next-level")), "only the next build has more");
-}
-
-#[cfg(feature = "next-level")]
-mod next {
-    use super::*;
-
-    fn mark() -> Bytes {
-        Stamped {
-            time: Millis(1),
-            command: NamespaceCommand::Mark { namespace: crate::namespace::tests::NS },
-        }
-        .encode()
-    }
-
-    /// A level's new data is written only once the log reaches that level, and then on every replica.
-    #[test]
-    fn next_level_data_is_written_once_it_is_reached() {
-        let (kv, replica) = (MemKv::new(0), NAMESPACES.replica());
-        let version = || kv.get(b"\x3d\x9bn\0\0\0\0\0\x01").unwrap().unwrap()[0];
-        let log = (NAMESPACES.log)();
-        for (index, command) in (1..).zip(&log) {
-            step(&replica, &kv, index, command).unwrap();
-            assert_eq!(version(), 1);
-        }
-        let refused = decode_answer::<()>(&step(&replica, &kv, 50, &mark()).unwrap());
-        assert!(refused.is_err_and(|e| {
-            e.message().contains(&format!("needs feature level {}", proto::command::LEVEL_NEXT.0))
-        }));
-        step(&replica, &kv, 51, &Logged::set_level(proto::command::LEVEL_NEXT)).unwrap();
-        let before = digest(&NAMESPACES, &kv);
-        assert_eq!(version(), 1, "read in either version");
-        assert_eq!(decode_answer::<()>(&step(&replica, &kv, 52, &mark()).unwrap()), Ok(()));
-        assert_eq!(version(), 2);
-        assert_ne!(digest(&NAMESPACES, &kv), before, "one more command is counted");
-    }
+    assert_eq!((proto::PROTOCOL, LEVEL_NEWEST.0), (3, 17), "a new level needs a new protocol number");
 }

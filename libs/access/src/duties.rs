@@ -51,7 +51,7 @@ macro_rules! duties {
 }
 
 duties! {
-    Entries("access."), Harmless: ChangeAccess ChangeAccessWith BreakGlass CloseFolder;
+    Entries("access."), Harmless: ChangeAccess BreakGlass CloseFolder;
     Entries("account. device. group. sign-in."), Harmless: SignIn;
     Entries("account."), Harmless: CreateAccount Invite FindSubject ProveAddress PromoteGuest CreateOwner GatherHome;
     Entries("account. group. directory."), Harmless: Provision;
@@ -68,13 +68,13 @@ duties! {
     Entries("disk."), Harmless: RemoveDisk;
     Entries("gc."), Harmless: ControlGc;
     Entries("group."), Harmless: ChangeGroup FollowProvider;
-    Entries("hold."), Changes: SetLegalHold ChangeHold;
+    Entries("hold."), Changes: ChangeHold;
     Entries("hook."), Harmless: CreateHook RemoveHook;
     Entries("import."), Harmless: BeginImport;
     Entries("keys."), Harmless: RotateKeys ChangeUnlockKey;
     Entries("keys."), Refused: DestroyKeys;
     Entries("layout."), Harmless: ControlLayout;
-    Entries("link."), Harmless: CreateLink CreateLinkWith ChangeLink;
+    Entries("link."), Harmless: CreateLink ChangeLink;
     Entries("namespace."), Follows: CreateNamespace SetOwner GiveFolder;
     Entries("namespace."), Harmless: UndeleteNamespace;
     Entries("namespace."), Refused: DeleteNamespace;
@@ -89,13 +89,13 @@ duties! {
     Entries("slot."), Harmless: ControlSlots;
     Entries("tenant."), Harmless: CreateTenant;
     Entries("token."), Harmless: CreateToken RevokeToken;
-    Authored(""), Harmless: UseLink AppendUpdates AppendTyping SaveDocument;
+    Authored(""), Harmless: UseLink AppendUpdates SaveDocument;
     Authored("access. account. bucket. link. object."), Refused: Import;
     Authored("alarm. lock. object."), Refused: WriteNamespace WriteTogether;
     Authored("comment."), Refused: ChangeComment;
     Reads("file."), Harmless: OpenVersion OpenFile OpenFiles CheckFiles FindFile ExportFiles;
     Reads("object."), Harmless: OpenObject;
-    Relayed, Harmless: Remember NoteReads DeliverAudit;
+    Relayed, Harmless: NoteReads DeliverAudit;
     Upkeep, Harmless: Heartbeat RegisterDisks FinishSync ConfirmJoin RegisterStore Announce Raft Pin Register
         ListChunks Amend Refer Readmit ShareQuota ReturnQuota FetchQuota Collect Mark ChangePush PinLocal
         LocateChunks AuditCopies PinCopies ReportTraffic TransferSlot OpenCheckpoints ChangeMarks
@@ -104,21 +104,21 @@ duties! {
     Nothing, Harmless: FetchStatus FindNamespace FollowRevocations FetchDigest ListTokens ListCertificates
         Stat ListDir ListVersions PullJournal FetchNamespace ListTrash RenewTickets InspectVersion
         ListNamespaces ListObjects ListUploads ListParts FetchBucket FetchIndexStats LookUp ListLost
-        FetchFilter ListManifests FetchKeys ListKeys ListChecksums ListStored FetchAccount ListAccounts
+        FetchFilter ListManifests FetchKeys ListKeys ListStored FetchAccount
         FindAccounts PrepareCodes ListDevices ListGroups ListMembers FindMemberships FindGroups ListAccess
-        ExplainAccess ListReach ListAuditEvents BeginSignIn ExplainChunk FetchRetention FetchClusterRetention
+        ExplainAccess ListReach BeginSignIn ExplainChunk FetchRetention FetchClusterRetention
         PreviewRetention ListPins BackUp ListBackups FetchBackupStatus StatFile ListFileVersions ListMounts
-        ListShared ListLinks ListLinkUses FollowPartition ListHooks ListRemoved ListVolumes ListDiscarded
+        ListShared ListLinkUses ListHooks ListRemoved ListVolumes ListDiscarded
         Locate CheckMove FetchPush FindSubscribers FetchContentPolicy ListLag ListStranded FetchSlotLoad
         FetchSlotEpoch RenewWorkerLease ListHeads CheckNamespaces FindPeople FetchMarks FindLinks CollectLinks
-        FetchTenures DateMemberships OpenDocument FollowDocuments SharePresence ListDue ListComments
-        FindReaders ListMentions MeasureHidden ListLegalHolds ListAlarms FetchAuditChain
+        FetchTenures OpenDocument FollowDocuments SharePresence ListDue ListComments
+        FindReaders ListMentions MeasureHidden ListAlarms FetchAuditChain
         ListRewinds CountChanges CheckArchive FetchArchived ReadLog ListReferences TrackApproval
-        AnnounceChunks FollowJournal ListAnnounced ListLocks StampFolders ListOwnChanges ListHolds
+        AnnounceChunks ListAnnounced ListLocks StampFolders ListOwnChanges ListHolds
         FindObstacles MeasureHistory FetchRestores CheckUnlockKey FetchScopes FetchForwards ListHandouts CheckPlaces
         TraceFolder WatchFolder WatchPartition FindGroupsOf ReportSlowdowns ListSlowdowns ListUpkeep
         WriteBackupPart ArchiveChunks RefillPartition MeasurePartitions PruneArchive FetchRules MayPublish FindNamed
-        ListPeople ListGroupProfiles ControlDirectory ListAllLinks SearchAudit FetchInbox SendWelcome DelegateTask
+        ListPeople ControlDirectory ListAllLinks SearchAudit FetchInbox SendWelcome DelegateTask
         ListImported FetchAcme InspectObjects TranslateVersions FetchKeyAlias;
     Elsewhere, Harmless: FetchMap AdoptDisk PutChunk GetChunk PutShard GetShard ListShards DeleteShard
         DistrustShard ControlScrub FetchHealing VerifyChunk AskFor PutLocal GetLocal ImportChunk

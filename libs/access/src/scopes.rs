@@ -14,7 +14,7 @@ const FILES: &[Method] = methods! {
     SignIn FetchMap FetchRestores FetchStatus FindNamespace FetchNamespace FetchQuota FetchIndexStats FetchContentPolicy
     WriteNamespace WriteTogether Stat StatFile FindFile ListDir ListVolumes ListMounts Locate CheckMove StampFolders
     OpenVersion OpenFile OpenFiles CheckFiles RenewTickets ListVersions ListFileVersions ListPins FetchRetention
-    ListTrash ListRemoved ListDiscarded Purge PullJournal FollowJournal ListOwnChanges ListLocks
+    ListTrash ListRemoved ListDiscarded Purge PullJournal ListOwnChanges ListLocks
     Pin PinLocal Refer FetchFilter AnnounceChunks ListAnnounced OpenObject ListUploads ListParts
     Search ListPictures FindCopies FetchThumbnail FetchPreview FetchVideo FetchPlaceholders FetchTextGap ListComments ChangeComment
     ExplainAccess RemoveDevice ForwardItems FollowFolder CheckPlaces WatchFolder WatchFolders
@@ -22,12 +22,12 @@ const FILES: &[Method] = methods! {
 
 /// What a drive shows around its files. An app password for one folder sees none of it.
 const DRIVE: &[Method] = methods! {
-    FetchAccount FetchMarks ChangeMarks ListShared ListReach ListNamespaces FindLinks ListLinks FindPeople ListAccess
-    ChangeAccess ChangeAccessWith
+    FetchAccount FetchMarks ChangeMarks ListShared ListReach ListNamespaces FindLinks FindPeople ListAccess
+    ChangeAccess
 };
 
 /// Phone apps share files by link.
-const LINKS: &[Method] = methods!(CreateLink CreateLinkWith ChangeLink);
+const LINKS: &[Method] = methods!(CreateLink ChangeLink);
 
 /// A person's own sign-ins, notices and mistakes.
 const PERSON: &[Method] = methods! {

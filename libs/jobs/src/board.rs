@@ -72,7 +72,6 @@ impl JobBoard {
                 .time_left(board.durations.get(&(entry.kind, entry.phase)).copied())
                 .map(|left| left.as_millis() as u64),
             problem: entry.failures.values().next().cloned(),
-            tail: Default::default(),
         };
         board.running.values().map(progress).collect()
     }

@@ -58,7 +58,6 @@ mod tests {
             address: relay,
             transport: Transport::Tcp,
             is_in_process: false,
-            capabilities: proto::Capabilities::OURS,
         };
         let (tunnels, request) =
             (AnnouncedTunnels::default(), Request::of(&AnnounceTunnel { relay, client }, Bytes::new()));

@@ -152,7 +152,6 @@ mod tests {
             address: "127.0.0.1:1".parse().unwrap(),
             transport: Transport::Tcp,
             is_in_process: false,
-            capabilities: proto::Capabilities::OURS,
         };
         routes().dispatch(&Server(7), &caller, request).await
     }
@@ -180,7 +179,7 @@ mod tests {
         {
             let request = Request { method, header: Bytes::from_static(header), body: Bytes::new() };
             let error = ask(request).await.unwrap_err();
-            assert_eq!(error.is_unknown_method(), method != 1, "{error}");
+            assert_eq!(error == Error::unknown_method(method), method != 1, "{error}");
             let kind = error.kind();
             assert!(matches!(kind, ErrorKind::Invalid | ErrorKind::Corrupt), "{method} {header:?}: {kind:?}");
         }

@@ -23,7 +23,7 @@ use std::sync::{Arc, Mutex};
 use async_trait::async_trait;
 use env::Env;
 use env::time::{self, Duration};
-use proto::{Capabilities, Method};
+use proto::Method;
 use tokio_rustls::TlsConnector;
 use types::{Error, NodeId, Result};
 
@@ -195,10 +195,6 @@ impl Dial for Client {
             tally.count_error();
         }
         result
-    }
-
-    async fn capabilities(&self, target: &Target, timeout: Duration) -> Result<Capabilities> {
-        self.pool(target).capabilities(time::now() + timeout).await
     }
 
     fn open_target(&self) -> Option<Target> {

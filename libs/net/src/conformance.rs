@@ -64,7 +64,7 @@ impl Service for TestService {
                 Ok(Reply { header: text.into(), body: Bytes::new() })
             }
             OVERSIZE => Ok(Reply { header: Bytes::new(), body: vec![0; 17 * MIB].into() }),
-            u16::MAX => Err(Error::unknown_method(u16::MAX).reworded("no such thing".to_owned())),
+            u16::MAX => Err(Error::busy("full", 1).with_cause(types::ErrorCause::StoreIsFull)),
             other => Err(Error::invalid(format!("method {other}"))),
         }
     }
@@ -169,7 +169,7 @@ suite!(
     large_body,
     many_at_once,
     errors_arrive,
-    capabilities_are_agreed,
+    a_cause_arrives,
     late,
     broken_service,
     sheds_load,
@@ -270,10 +270,9 @@ async fn sheds_load(fixture: Fixture) {
     fixture.call(request(ECHO, b"", ""), LONG).await.unwrap();
 }
 
-async fn capabilities_are_agreed(fixture: Fixture) {
-    assert_eq!(fixture.dial.capabilities(&fixture.target, LONG).await, Ok(Capabilities::OURS));
+async fn a_cause_arrives(fixture: Fixture) {
     let error = fixture.call(request(u16::MAX, b"", ""), LONG).await.unwrap_err();
-    assert!(error.is_unknown_method(), "the cause arrives, whatever the message says");
+    assert_eq!(error.finer_cause(), Some(types::ErrorCause::StoreIsFull));
 }
 
 async fn caller_is_known(fixture: Fixture) {

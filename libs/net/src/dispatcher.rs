@@ -8,8 +8,8 @@ use std::sync::Arc;
 use env::time::{self, Duration, Instant};
 use futures::FutureExt;
 use futures::future::{BoxFuture, OptionFuture};
+use proto::Method;
 use proto::overload::Shortage;
-use proto::{Capabilities, Method};
 use types::{ClusterId, Error, ErrorKind, Result};
 
 use crate::admission::{Admission, ConnectionQuota, Load, Permit};
@@ -128,11 +128,9 @@ impl Dispatcher {
 
     /// Handles a connection's hello and authenticates any session token.
     pub(crate) fn handle_hello(&self, caller: Caller, first: &Frame) -> Result<(Frame, ConnectionPeer)> {
-        let answer = self.greet(first)?;
-        let is_roaming = hello::is_roaming(&answer, &Hello::decode(first)?);
-        let caller = Caller { capabilities: answer.capabilities, ..caller };
+        let (answer, is_roaming) = self.greet(first)?;
         let peer = self.admit_caller(self.tunnels.trace(caller), first.pass())?;
-        Ok((Frame::hello(&answer), ConnectionPeer { is_roaming, ..peer }))
+        Ok((answer, ConnectionPeer { is_roaming, ..peer }))
     }
 
     /// Admits a caller's connection, with an optional session token.
@@ -149,11 +147,11 @@ impl Dispatcher {
         Ok(ConnectionPeer { caller: Arc::new(caller), quota, is_roaming: false, guest })
     }
 
-    /// Answers a peer's first frame; an error means that the connection ends here.
-    pub(crate) fn greet(&self, first: &Frame) -> Result<Hello> {
-        let (ours, theirs) = (hello::newest(self.cluster), Hello::decode(first)?);
-        hello::check(&ours, &theirs)?;
-        Ok(Hello { capabilities: ours.capabilities.shared_with(theirs.capabilities), ..ours })
+    /// Answers a peer's first frame, and says whether the peer is roaming. An error means that the connection ends here.
+    pub(crate) fn greet(&self, first: &Frame) -> Result<(Frame, bool)> {
+        let theirs = Hello::decode(first)?;
+        hello::check_client(self.cluster, &theirs, || self.service.download_page())?;
+        Ok((Frame::hello(&hello::ours(self.cluster, false)), theirs.is_roaming))
     }
 
     /// Admits a request by its prefix, before buffering it. `Err` holds the response to send.
@@ -203,8 +201,7 @@ impl Dispatcher {
         let done = time::timeout_at(deadline, &mut work).await;
         let late = done.is_err();
         let result = match done {
-            Ok(Ok(result)) if caller.capabilities.has(Capabilities::ERROR_CAUSES) => result,
-            Ok(Ok(result)) => result.map_err(|e| e.with_cause(None)),
+            Ok(Ok(result)) => result,
             Ok(Err(_)) => Err(report_panic(caller)),
             Err(time::Elapsed) => {
                 Err(Error::unavailable("the server did not finish before the deadline; it may still finish"))

@@ -202,7 +202,7 @@ pub(crate) fn late() -> Error {
 pub(crate) fn other_protocol() -> Error {
     Error::invalid(
         "the peer speaks another protocol on this port (cloudsync/1 belongs to the native port, gRPC to the control port); \
-         check the port, and upgrade the older side",
+         check the port",
     )
 }
 

@@ -7,9 +7,6 @@
 mod tests;
 
 use bytes::{BufMut, Bytes, BytesMut};
-use proto::{Capabilities, MessageTail, TailField};
-use serde::Serialize;
-use serde::de::DeserializeOwned;
 use types::limits::{FRAME_HEADER_SIZE_MAX, FRAME_SIZE_MAX};
 use types::{ClusterId, Error, ErrorCause, ErrorKind, Result};
 
@@ -26,10 +23,6 @@ const HELLO_SIZE: usize = 24;
 const ERROR_FIXED_SIZE: usize = 5;
 /// Error messages are for humans and are truncated to this length.
 const ERROR_MESSAGE_SIZE_MAX: usize = 4096;
-/// In the tail of a hello.
-const CAPABILITIES: TailField<Capabilities> = TailField::new(1);
-/// In the tail of an error: the number of its finer cause.
-const CAUSE: TailField<u32> = TailField::new(1);
 
 /// The frame type. The numbers are part of the wire format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -81,9 +74,7 @@ impl Prefix {
             4 => Kind::Error,
             5 => Kind::Ping,
             other => {
-                return Err(Error::invalid(format!(
-                    "frame of unknown kind {other}; the peer is broken or newer"
-                )));
+                return Err(Error::invalid(format!("frame of unknown kind {other}; the peer is broken")));
             }
         };
         let length = u32_at(0) as usize;
@@ -163,23 +154,18 @@ impl Frame {
         header.put_u8(kind_number(error.kind()));
         header.put_u32_le(error.detail());
         header.put_slice(&message.as_bytes()[..end.unwrap_or(0)]);
-        Self::new(
-            Kind::Error,
-            id,
-            header.freeze(),
-            tail_with(CAUSE, error.finer_cause().map(ErrorCause::number)),
-        )
+        let cause = error.finer_cause().map(|cause| Bytes::copy_from_slice(&cause.number().to_le_bytes()));
+        Self::new(Kind::Error, id, header.freeze(), cause.unwrap_or_default())
     }
 
     /// First frame of each side on a connection.
     pub(crate) fn hello(hello: &Hello) -> Self {
         let mut header = BytesMut::with_capacity(HELLO_SIZE);
         header.put_slice(&HELLO_MAGIC);
-        header.put_u16_le(hello.version);
-        header.put_u16_le(hello.oldest);
+        header.put_u16_le(hello.protocol);
+        header.put_u16_le(hello.is_roaming.into());
         header.put_slice(&hello.cluster.0);
-        let named = Some(hello.capabilities).filter(|named| *named != Capabilities::NONE);
-        Self::new(Kind::Hello, 0, header.freeze(), tail_with(CAPABILITIES, named))
+        Self::new(Kind::Hello, 0, header.freeze(), Bytes::new())
     }
 
     /// Appends a session token to a hello, for a caller without a certificate.
@@ -240,9 +226,7 @@ impl Frame {
         match self.prefix.kind {
             Kind::Reply => Ok(Reply { header: self.header, body: self.body }),
             Kind::Error => Err(decode_error(&self)),
-            other => Err(Error::invalid(format!(
-                "expected a reply but got {other:?}; the peer is broken or newer"
-            ))),
+            other => Err(Error::invalid(format!("expected a reply but got {other:?}; the peer is broken"))),
         }
     }
 
@@ -252,17 +236,15 @@ impl Frame {
     }
 }
 
-/// The first message from each side. `docs/internals/formats/frame.md` guarantees that every version can read it.
+/// The first message from each side. Its layout never changes, so that any two releases can tell that they differ.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Hello {
-    /// The protocol this side speaks.
-    pub version: u16,
-    /// The oldest version it accepts.
-    pub oldest: u16,
+    /// The sender's [`proto::PROTOCOL`].
+    pub protocol: u16,
+    /// The sender is a client that may be silent while it is idle.
+    pub is_roaming: bool,
     /// The cluster that it expects the peer to belong to.
     pub cluster: ClusterId,
-    /// All of a client's, and in the answer those that the server has too.
-    pub capabilities: Capabilities,
 }
 
 impl Hello {
@@ -278,20 +260,8 @@ impl Hello {
         let u16_at = |at: usize| u16::from_le_bytes([header[at], header[at + 1]]);
         let mut cluster = ClusterId::default();
         cluster.0.copy_from_slice(&header[8..HELLO_SIZE]);
-        let capabilities = from_tail(frame, CAPABILITIES)?.unwrap_or_default();
-        Ok(Self { version: u16_at(4), oldest: u16_at(6), cluster, capabilities })
+        Ok(Self { protocol: u16_at(4), is_roaming: u16_at(6) == 1, cluster })
     }
-}
-
-/// The body of a hello or an error. Builds without tails ignore it, and leave it empty.
-fn tail_with<T: Serialize>(field: TailField<T>, value: Option<T>) -> Bytes {
-    value
-        .map(|value| proto::encode_plain(&MessageTail::default().with(field, &value)).into())
-        .unwrap_or_default()
-}
-
-fn from_tail<T: DeserializeOwned>(frame: &Frame, field: TailField<T>) -> Result<Option<T>> {
-    if frame.body.is_empty() { Ok(None) } else { proto::decode_plain::<MessageTail>(&frame.body)?.get(field) }
 }
 
 fn kind_number(kind: ErrorKind) -> u8 {
@@ -305,8 +275,8 @@ fn decode_error(frame: &Frame) -> Error {
     };
     let message = String::from_utf8_lossy(message).into_owned();
     let detail = u32::from_le_bytes([fixed[1], fixed[2], fixed[3], fixed[4]]);
-    // A damaged tail must not hide the error itself.
-    let cause = from_tail(frame, CAUSE).ok().flatten().and_then(ErrorCause::from_number);
+    let cause =
+        frame.body.first_chunk().and_then(|number| ErrorCause::from_number(u32::from_le_bytes(*number)));
     match usize::from(fixed[0]).checked_sub(1).and_then(|index| ErrorKind::ALL.get(index)) {
         Some(kind) => Error::received(*kind, message, detail).with_cause(cause),
         None => Error::internal(format!("error of unknown kind {}: {message}", fixed[0])),

@@ -1,44 +1,55 @@
-//! The hello exchange, which checks that two peers are compatible.
+//! The hello exchange, in which two programs check that they share a protocol and a cluster.
 
-use proto::Capabilities;
-use types::{ClusterId, Error, Result};
+use proto::{PROTOCOL, RELEASE};
+use types::{ClusterId, Error, ErrorCause, Result};
 
-use crate::frame::Hello;
+use crate::frame::{Frame, Hello};
 
-/// The protocol of peers that send heartbeats all the time, as nodes do among themselves.
-const STEADY: u16 = 1;
-/// The protocol in which an idle client may be silent, and the server only answers pings.
-const ROAMING: u16 = 2;
-/// The oldest protocol this build accepts.
-pub(crate) const OLDEST: u16 = 1;
-
-/// The hello of a client that sends heartbeats.
-pub(crate) fn ours(cluster: ClusterId) -> Hello {
-    Hello { version: STEADY, oldest: OLDEST, cluster, capabilities: Capabilities::OURS }
+/// This program's hello. A roaming client may be silent while it is idle, and the server then only answers its pings.
+pub(crate) fn ours(cluster: ClusterId, is_roaming: bool) -> Hello {
+    Hello { protocol: PROTOCOL, is_roaming, cluster }
 }
 
-/// The hello of a server or a roaming client.
-pub(crate) fn newest(cluster: ClusterId) -> Hello {
-    Hello { version: ROAMING, ..ours(cluster) }
-}
-
-/// Whether both sides let the connection be silent.
-pub(crate) fn is_roaming(ours: &Hello, theirs: &Hello) -> bool {
-    ours.version.min(theirs.version) >= ROAMING
-}
-
-/// Checks our hello against the peer's. Both sides reach the same result.
-pub(crate) fn check(ours: &Hello, theirs: &Hello) -> Result<()> {
-    if ours.version < theirs.oldest || theirs.version < ours.oldest {
-        return Err(Error::invalid(format!(
-            "one side speaks protocol {} to {}, the other {} to {}; upgrade the older one",
-            ours.oldest, ours.version, theirs.oldest, theirs.version
+/// A server's check of a client's hello. `download_page` is where the cluster offers its programs.
+pub(crate) fn check_client(
+    cluster: ClusterId,
+    theirs: &Hello,
+    download_page: impl FnOnce() -> Option<String>,
+) -> Result<()> {
+    if theirs.protocol != PROTOCOL {
+        let page = download_page().map(|page| format!("{page} or ")).unwrap_or_default();
+        return Err(other_protocol(format!(
+            "the cluster runs CloudSync {RELEASE} (protocol {PROTOCOL}), but this program speaks protocol {}: install \
+             CloudSync {RELEASE} here, from {page}your administrator. Unsent changes are kept until then",
+            theirs.protocol
         )));
     }
-    if ours.cluster != theirs.cluster {
+    check_cluster(cluster, theirs.cluster)
+}
+
+/// A client's check of the answer to its hello.
+pub(crate) fn check_server(ours: &Hello, answer: &Frame) -> Result<()> {
+    let theirs = Hello::decode(answer)?;
+    if theirs.protocol != PROTOCOL {
+        return Err(other_protocol(format!(
+            "this program is CloudSync {RELEASE} (protocol {PROTOCOL}), but the node speaks protocol {}: install \
+             CloudSync {RELEASE} on all nodes, or get the cluster's release from its web app or your administrator. \
+             Unsent changes are kept until then",
+            theirs.protocol
+        )));
+    }
+    check_cluster(ours.cluster, theirs.cluster)
+}
+
+/// `Unavailable`, so that a device waits with its unsent work. `Invalid` would tell it that the cluster was restored.
+fn other_protocol(message: String) -> Error {
+    Error::unavailable(message).with_cause(ErrorCause::OtherProtocol)
+}
+
+fn check_cluster(ours: ClusterId, theirs: ClusterId) -> Result<()> {
+    if ours != theirs {
         return Err(Error::denied(format!(
-            "one side belongs to cluster {}, the other to {}; check the address and the credential file",
-            ours.cluster, theirs.cluster
+            "one side belongs to cluster {ours}, the other to {theirs}; check the address and the credential file"
         )));
     }
     Ok(())
@@ -50,35 +61,33 @@ mod tests {
 
     use super::*;
 
-    #[track_caller]
-    fn compare(ours: (u16, u16), theirs: (u16, u16), cluster: u8, want: Option<ErrorKind>) {
-        let hello = |(version, oldest), id| Hello {
-            version,
-            oldest,
-            cluster: ClusterId([id; 16]),
-            capabilities: Capabilities::NONE,
-        };
-        let (a, b) = (hello(ours, 1), hello(theirs, cluster));
-        assert_eq!(check(&a, &b).err().map(|e| e.kind()), want);
-        assert_eq!(check(&b, &a).err().map(|e| e.kind()), want);
+    const CLUSTER: ClusterId = ClusterId([1; 16]);
+
+    #[test]
+    fn only_the_same_protocol_and_cluster_pass() {
+        for (protocol, cluster, want) in [
+            (PROTOCOL, CLUSTER, None),
+            (PROTOCOL - 1, CLUSTER, Some(ErrorKind::Unavailable)),
+            (PROTOCOL + 1, CLUSTER, Some(ErrorKind::Unavailable)),
+            (PROTOCOL, ClusterId([2; 16]), Some(ErrorKind::Denied)),
+        ] {
+            let theirs = Hello { protocol, is_roaming: true, cluster };
+            let checks = [
+                check_client(CLUSTER, &theirs, || None),
+                check_server(&ours(CLUSTER, false), &Frame::hello(&theirs)),
+            ];
+            assert_eq!(checks.map(|check| check.err().map(|e| e.kind())), [want; 2], "{theirs:?}");
+        }
     }
 
     #[test]
-    fn versions_overlap_or_not() {
-        compare((1, 1), (1, 1), 1, None);
-        compare((3, 2), (2, 1), 1, None);
-        compare((3, 1), (1, 1), 1, None);
-        compare((3, 3), (2, 1), 1, Some(ErrorKind::Invalid));
-        compare((1, 1), (1, 1), 2, Some(ErrorKind::Denied));
-    }
-
-    #[test]
-    fn a_refusal_names_both_versions() {
-        let old =
-            Hello { version: 1, oldest: 1, cluster: ClusterId::default(), capabilities: Capabilities::NONE };
-        let new =
-            Hello { version: 7, oldest: 5, cluster: ClusterId::default(), capabilities: Capabilities::NONE };
-        let message = check(&old, &new).unwrap_err().message().to_owned();
-        assert!(message.contains("protocol 1 to 1") && message.contains("5 to 7"), "{message}");
+    fn a_refusal_says_what_to_install_and_where_from() {
+        let theirs = Hello { protocol: 2, ..ours(CLUSTER, true) };
+        let refusal =
+            check_client(CLUSTER, &theirs, || Some("https://files.test/desktop".into())).unwrap_err();
+        let remedy = format!(
+            "install CloudSync {RELEASE} here, from https://files.test/desktop or your administrator"
+        );
+        assert!(refusal.message().contains(&remedy), "{refusal}");
     }
 }

@@ -72,7 +72,6 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use env::mutant::Mutant;
 use env::time::{Duration, Instant};
-use proto::Capabilities;
 use proto::session_token::SessionToken;
 use types::{Error, Identity, NodeId, Result, RevocationId};
 
@@ -102,10 +101,6 @@ pub use upstream::Upstream;
 pub use web::{PublicOnly, Reach, Web, WebClient};
 pub use web_connector::look_up;
 pub use web_entry::WebEntry;
-
-/// The name under which the client library's public API was released.
-#[deprecated(note = "renamed to `ClientIdentity`")]
-pub type Passport = ClientIdentity;
 
 /// An encoded request; see [`Request::of`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -184,8 +179,6 @@ pub struct Caller {
     pub transport: Transport,
     /// The request was made by this very program, in this process.
     pub is_in_process: bool,
-    /// What both the caller and this build understand.
-    pub capabilities: Capabilities,
 }
 
 impl Caller {
@@ -217,6 +210,11 @@ pub trait Service: Send + Sync + 'static {
     fn paces(&self, _address: IpAddr) -> bool {
         false
     }
+
+    /// The web page that offers this release, for a caller that speaks another protocol.
+    fn download_page(&self) -> Option<String> {
+        None
+    }
 }
 
 /// The client interface. [`Client`] and `testing::Switchboard` pass the same conformance suite.
@@ -226,11 +224,6 @@ pub trait Dial: Send + Sync + 'static {
     ///
     /// `Unavailable` means that the request may or may not have run. It is never sent twice.
     async fn call(&self, target: &Target, request: Request, timeout: Duration) -> Result<Reply>;
-
-    /// What both this build and the node at `target` understand. It opens a connection if there is none.
-    async fn capabilities(&self, _target: &Target, _timeout: Duration) -> Result<Capabilities> {
-        Ok(Capabilities::NONE)
-    }
 
     /// A target that can be asked without opening a connection, if one is known.
     fn open_target(&self) -> Option<Target> {

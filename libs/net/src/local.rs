@@ -8,7 +8,6 @@ use std::net::Ipv4Addr;
 use std::sync::{Arc, Mutex, Weak};
 
 use env::Env;
-use proto::Capabilities;
 use tokio::sync::{oneshot, watch};
 use types::{Identity, NodeId, Result, Serial};
 
@@ -80,14 +79,7 @@ impl LocalPort {
         }
         let identity = shown.map_or(Identity::Anonymous, |shown| shown.identity().clone());
         let address = (Ipv4Addr::LOCALHOST, 0).into();
-        let caller = Caller {
-            identity,
-            pass: None,
-            address,
-            transport: Transport::Tcp,
-            is_in_process: true,
-            capabilities: Capabilities::OURS,
-        };
+        let caller = Caller { identity, pass: None, address, transport: Transport::Tcp, is_in_process: true };
         let peer = server.dispatcher.admit_caller(caller, own.pass().as_deref());
         Some(peer.map(|peer| LocalLink { server: Arc::downgrade(&server), peer, serials }))
     }

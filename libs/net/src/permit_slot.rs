@@ -113,7 +113,7 @@ impl PermitSlot {
 mod tests {
     use std::future::{pending, ready};
 
-    use proto::{Capabilities, Method};
+    use proto::Method;
     use types::{ErrorKind, Identity};
 
     use super::*;
@@ -129,7 +129,6 @@ mod tests {
             address: ([127, 0, 0, 1], 1).into(),
             transport: Transport::Quic,
             is_in_process: false,
-            capabilities: Capabilities::NONE,
         };
         let (quota, method) =
             (admission.connect(&caller.identity, caller.transport).unwrap(), Method::Stat as u16);

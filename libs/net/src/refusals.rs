@@ -209,28 +209,22 @@ async fn bare_stream(
     tokio_rustls::TlsConnector::from(Arc::new(tls)).connect(name, socket).await.unwrap()
 }
 
+/// The hellos of release 0.2.0: a node's and a device's, each with a body that this release does not read.
 #[tokio::test]
-async fn a_caller_is_sent_only_what_both_understand() {
+async fn a_program_of_another_protocol_is_told_to_wait_and_what_to_install() {
     let ours = authority(1);
     let server = serve(&node(&ours, 1)).await;
-    let later: Capabilities = proto::decode_plain(&proto::encode_plain(&u64::MAX)).unwrap();
-    for (capabilities, agreed) in [(Capabilities::NONE, Capabilities::NONE), (later, Capabilities::OURS)] {
-        let hello = frame::Frame::hello(&frame::Hello { capabilities, ..hello::newest(ClusterId([1; 16])) });
+    for protocol in [1, 2] {
+        let mut hello =
+            frame::Frame::hello(&frame::Hello { protocol, ..hello::ours(ClusterId([1; 16]), true) });
+        (hello.body, hello.prefix.body_size) = (vec![1; 4].into(), 4);
         let mut stream = bare_stream(&server, &node(&ours, 2)).await;
-        for sent in [hello, frame::Frame::request(1, request(u16::MAX, b"", ""), 0)] {
-            tcp::write_now(&mut stream, sent, &Counters::default()).await.unwrap();
-        }
+        tcp::write_now(&mut stream, hello, &Counters::default()).await.unwrap();
         let mut reader = tcp::FrameReader::new(stream, LONG, Arc::default());
-        let (greeting, mut answer) = (reader.frame().await.unwrap(), frame::Frame::ping());
-        while answer.prefix.kind == frame::Kind::Ping {
-            answer = reader.frame().await.unwrap();
-        }
-        assert_eq!(frame::Hello::decode(&greeting).unwrap().capabilities, agreed);
-        let is_released = capabilities == Capabilities::NONE;
-        assert_eq!(
-            [greeting.body.is_empty(), answer.body.is_empty(), answer.header[1..5] == [0; 4]],
-            [is_released; 3]
-        );
+        let error = reader.frame().await.unwrap().into_result().unwrap_err();
+        assert_eq!(error.kind(), ErrorKind::Unavailable, "{error}");
+        assert!(error.message().contains(&format!("install CloudSync {}", proto::RELEASE)), "{error}");
+        assert!(reader.prefix().await.is_ok_and(|next| next.is_none()), "the connection ends");
     }
 }
 
@@ -240,20 +234,15 @@ async fn a_broken_frame_ends_its_connection_with_a_reason() {
     let ours = authority(1);
     let own = node(&ours, 2);
     let server = serve(&node(&ours, 1)).await;
-    let hello = frame::Frame::hello(&hello::ours(ClusterId([1; 16])));
-    let stranger = frame::Frame::hello(&hello::ours(ClusterId([9; 16])));
-    let future = frame::Frame::hello(&frame::Hello {
-        version: 9,
-        oldest: 8,
-        cluster: ClusterId([1; 16]),
-        capabilities: Capabilities::NONE,
-    });
+    let hello = frame::Frame::hello(&hello::ours(ClusterId([1; 16]), false));
+    let stranger = frame::Frame::hello(&hello::ours(ClusterId([9; 16]), false));
+    let future = frame::Frame::hello(&frame::Hello { protocol: 9, ..hello::ours(ClusterId([1; 16]), false) });
     let oversize = [&[255; 4][..], &[2], &[0; 19]].concat();
     for (first, then, part) in [
         (hello.clone(), &oversize[..], "over the limit"),
         (hello.clone(), &[7; 24], "unknown kind 7"),
         (stranger, &[], "the other to 0909"),
-        (future, &[], "8 to 9"),
+        (future, &[], "speaks protocol 9"),
         (frame::Frame::request(1, Request::default(), 1), &[], "does not begin with hello"),
     ] {
         let mut stream = bare_stream(&server, &own).await;
@@ -372,7 +361,7 @@ async fn a_partial_request_is_never_served() {
     let socket = tokio::net::TcpStream::connect(server.native_address()).await.unwrap();
     let name = pki::NODE_DNS_NAME.try_into().unwrap();
     let mut stream = tokio_rustls::TlsConnector::from(Arc::new(tls)).connect(name, socket).await.unwrap();
-    let greeting = frame::Frame::hello(&hello::ours(ClusterId([1; 16])));
+    let greeting = frame::Frame::hello(&hello::ours(ClusterId([1; 16]), false));
     tcp::write_now(&mut stream, greeting, &Counters::default()).await.unwrap();
     stream.write_all(&bytes).await.unwrap();
     stream.shutdown().await.unwrap();

@@ -108,7 +108,6 @@ pub struct SignedIn {
     /// The password was assigned to the user and should be changed.
     pub is_temporary: bool,
     /// The link's target, after signing in with [`Proof::Link`].
-    #[serde(with = "crate::trailing")]
     pub link: Option<LinkTarget>,
 }
 
@@ -203,16 +202,7 @@ pub enum AccountState {
     Deleted(Millis),
 }
 
-/// Asks a partition for its accounts. Administrators only.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ListAccounts {
-    /// The target partition.
-    pub partition: PartitionId,
-    /// Exclusive start of the page.
-    pub after: Option<Login>,
-}
-
-/// Response to [`ListAccounts`].
+/// A page of a partition's accounts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AccountPage {
     /// In name order.

@@ -4,8 +4,6 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use types::Millis;
 
-use crate::tail::MessageTail;
-
 /// What a node wants a certificate for. Nodes that agree on it share one.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AcmeSubject {
@@ -40,13 +38,13 @@ pub struct AcmeState {
     pub failure_count: u32,
     /// Why the last of them did.
     pub problem: String,
-    /// For later fields.
-    pub tail: MessageTail,
+    /// Part of the stored format.
+    pub reserved: crate::Reserved,
 }
 
 /// Asks the root for the states of all subjects. For nodes and administrators.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FetchAcme(pub MessageTail);
+pub struct FetchAcme;
 
 /// Replaces a subject's state with its successor; `Conflict` if another node was first. For nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -92,7 +92,6 @@ pub struct Approval {
     /// `None` while it waits.
     pub decision: Option<Decision>,
     /// When an app that need not keep asking gives up.
-    #[serde(with = "crate::trailing")]
     pub until: Option<Millis>,
 }
 

@@ -4,8 +4,6 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use types::{ChunkId, ChunkKey, Millis, NamespaceId, PartitionId, Path, Result, TenantId};
 
-use crate::tail::MessageTail;
-
 /// Where an archive is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ArchivePlace {
@@ -82,32 +80,18 @@ pub struct DrillReport {
 }
 
 /// Shows or controls the archive. Administrators only.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ControlArchive {
     /// Changes nothing.
     Show,
-    /// Starts archiving, once every meta node has reached the location.
-    Set {
-        /// See [`ArchivePlace::location`].
-        location: String,
-        /// The variables that give access to the bucket.
-        variables: Vec<(String, String)>,
-        /// How far back it reaches.
-        retention: ArchiveRetention,
-    },
     /// Stops archiving, and leaves the archive as it is.
     Off,
     /// Starts a task under an id of the caller's choice; `Busy` during another.
     Start(u64, ArchiveTask),
 }
 
-impl std::fmt::Debug for ControlArchive {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("ControlArchive(…)")
-    }
-}
-
-/// Like [`ControlArchive::Set`], but what it leaves out stays as the archive has it. Administrators only.
+/// Starts archiving, once every meta node has reached the location. What it leaves out stays as the archive has it.
+/// Administrators only.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetArchive {
     /// See [`ArchivePlace::location`].
@@ -124,8 +108,6 @@ pub struct SetArchive {
     pub otherwise: ArchiveRetention,
     /// Applies a shorter retention even if points expire at once.
     pub may_drop_points: bool,
-    /// Later additions.
-    pub tail: MessageTail,
 }
 
 impl SetArchive {
@@ -150,13 +132,11 @@ impl std::fmt::Debug for SetArchive {
 pub struct ArchiveSet {
     /// The times of the full copies that would be deleted or lose their log. If there are any, nothing was changed.
     pub dropped: Vec<Millis>,
-    /// Later additions.
-    pub tail: MessageTail,
 }
 
 /// Asks what the cluster knows of its own restores.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FetchRestores(pub MessageTail);
+pub struct FetchRestores;
 
 /// The answer to [`FetchRestores`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -166,13 +146,11 @@ pub struct RestoreList {
     pub histories: Vec<(u64, Millis)>,
     /// The latest was for a trial, so the cluster must change nothing outside itself.
     pub is_rehearsal: bool,
-    /// For later fields.
-    pub tail: MessageTail,
 }
 
 /// Makes a rehearsal the real cluster. Administrators only.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct EndRehearsal(pub MessageTail);
+pub struct EndRehearsal;
 
 /// Work that the root leader does with the archive on request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

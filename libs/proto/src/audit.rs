@@ -6,8 +6,6 @@ use std::net::IpAddr;
 use serde::{Deserialize, Serialize};
 use types::{Millis, PartitionId};
 
-use crate::tail::MessageTail;
-
 /// The originator of an audited action.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Actor {
@@ -32,16 +30,7 @@ pub struct AuditEvent {
     pub detail: String,
 }
 
-/// Lists a partition's audit events. Administrators only.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ListAuditEvents {
-    /// The target partition.
-    pub partition: PartitionId,
-    /// Continue after this position; `u64::MAX` for the newest page.
-    pub after: u64,
-}
-
-/// Response to [`ListAuditEvents`].
+/// A page of a partition's audit log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AuditPage {
     /// Events with their positions, oldest first.
@@ -60,7 +49,6 @@ pub struct AuditFilter {
     pub since: Option<Millis>,
     /// The latest time.
     pub until: Option<Millis>,
-    tail: MessageTail,
 }
 
 impl AuditFilter {
@@ -90,15 +78,13 @@ pub struct SearchAudit {
     pub filter: AuditFilter,
     /// How many are wanted.
     pub limit: u32,
-    /// For later fields.
-    pub tail: MessageTail,
 }
 
 /// Response to [`SearchAudit`]: the events with their numbers, and the `before` that continues unless the log has ended.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AuditMatches(pub Vec<(u64, AuditEvent)>, pub Option<u64>, pub MessageTail);
+pub struct AuditMatches(pub Vec<(u64, AuditEvent)>, pub Option<u64>);
 
-/// An audit event before it has a time. A command carries it from level 16 on; before, a node sends it ahead.
+/// An audit event before it has a time. A command carries it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Remember {
     /// The acting identity.
@@ -119,7 +105,7 @@ impl Remember {
 
 /// Brings an event of the root partition, with its number there, to the audit log of the first slot. Meta nodes only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct DeliverAudit(pub u64, pub AuditEvent, pub MessageTail);
+pub struct DeliverAudit(pub u64, pub AuditEvent);
 
 /// Records reads of content in a partition's audit log. Meta nodes only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -144,7 +130,3 @@ pub struct BreakGlass {
     /// Duration in milliseconds.
     pub valid_ms: u64,
 }
-
-/// The name of this type in the client library's released API.
-#[deprecated(note = "renamed to `AuditEvent`")]
-pub type Deed = AuditEvent;

@@ -130,6 +130,8 @@ pub struct ListObjects {
     pub versions: bool,
     /// Page size, 1 to `OBJECT_PAGE_COUNT_MAX`; clamped.
     pub limit: u32,
+    /// Also the kinds of their checksums, at the price of reading each object's metadata.
+    pub with_checksums: bool,
 }
 
 /// Response to [`ListObjects`].
@@ -141,18 +143,7 @@ pub struct ObjectPage {
     pub lines: Vec<Listed>,
     /// Continuation marker; `None` on the last page. Earlier pages may be shorter than requested.
     pub next: Option<ObjectMark>,
-}
-
-/// Like [`ListObjects`], at the price of reading each object's metadata.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ListChecksums(pub ListObjects);
-
-/// Response to [`ListChecksums`].
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ChecksumPage {
-    /// What [`ListObjects`] would have answered.
-    pub page: ObjectPage,
-    /// One for each of its lines.
+    /// One for each line, if they were asked for.
     pub checksums: Vec<Option<ChecksumKind>>,
 }
 

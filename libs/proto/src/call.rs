@@ -6,7 +6,7 @@ use serde::de::DeserializeOwned;
 use crate::map::Role;
 use crate::{
     accounts, acme, approvals, archive, audit, audit_chain, backup, block, buckets, catalog, certificates,
-    cluster, comments, directory, disks, distance, documents, drive, edge, export, feed, files, forwards, gc,
+    cluster, comments, directory, disks, distance, documents, drive, edge, export, files, forwards, gc,
     groups, growth, handouts, history, holds, hooks, import, imported_objects, inbox, index, indexing, keys,
     layout, links, locks, marks, namespace, notices, organisation, overload, pictures, protection, provider,
     push, quotas, regions, replication, restore, retention, revocations, rewind, roster, scopes, search,
@@ -87,7 +87,7 @@ macro_rules! calls {
 }
 
 calls! {
-    /// An RPC method. Its number is the frame's `method` and is never reused.
+    /// An RPC method. Its number is the frame's `method`.
     FetchMap = 1, None;
     Heartbeat = 2, META => cluster::Heartbeat => cluster::HeartbeatSeen;
     Join = 3, META => cluster::Join => cluster::Joined;
@@ -149,7 +149,6 @@ calls! {
     RotateKeys = 62, META => keys::RotateKeys => keys::KeyList;
     DestroyKeys = 63, META => keys::DestroyKeys => keys::KeysDestroyed;
     CreateTenant = 64, META => keys::CreateTenant => keys::TenantCreated;
-    ListChecksums = 69, META => buckets::ListChecksums => buckets::ChecksumPage;
     PutChunk = 70, BLOCK => block::PutChunk => block::ChunkStored;
     GetChunk = 71, BLOCK => block::GetChunk => block::ChunkRead;
     PutShard = 72, BLOCK => block::PutShard => ();
@@ -165,7 +164,6 @@ calls! {
     SignIn = 100, META => accounts::SignIn => accounts::SignedIn;
     CreateAccount = 101, META => accounts::CreateAccount => accounts::AccountCreated;
     FetchAccount = 102, META => accounts::FetchAccount => accounts::AccountInfo;
-    ListAccounts = 103, META => accounts::ListAccounts => accounts::AccountPage;
     FindAccounts = 104, META => accounts::FindAccounts => accounts::AccountsFound;
     ChangeAccount = 105, META => accounts::ChangeAccount => accounts::AccountChanged;
     PrepareCodes = 106, META => accounts::PrepareCodes => accounts::CodesPrepared;
@@ -182,9 +180,7 @@ calls! {
     ExplainAccess = 122, META => shares::ExplainAccess => shares::AccessExplained;
     ListReach = 123, META => shares::ListReach => shares::ReachPage;
     SetQuota = 124, META => shares::SetQuota => ();
-    ListAuditEvents = 125, META => audit::ListAuditEvents => audit::AuditPage;
     BreakGlass = 126, META => audit::BreakGlass => ();
-    Remember = 127, META => audit::Remember => ();
     ShareQuota = 128, META => quotas::ShareQuota => quotas::QuotaLease;
     ReturnQuota = 129, META => quotas::ReturnQuota => quotas::QuotaLease;
     CreateKey = 130, META => accounts::CreateKey => accounts::KeyCreated;
@@ -214,10 +210,8 @@ calls! {
     ListMounts = 183, META => shares::ListMounts => shares::MountList;
     ListShared = 184, META => shares::ListShared => shares::SharedPage;
     CreateLink = 185, META => links::CreateLink => links::LinkCreated;
-    ListLinks = 186, META => links::ListLinks => links::LinkList;
     UseLink = 187, META => links::UseLink => ();
     ListLinkUses = 188, META => links::ListLinkUses => links::LinkUses;
-    FollowPartition = 189, META => feed::FollowPartition => feed::ChangedNamespaces;
     // Wraps a request that a node sends on a user's behalf: `session_token::AskFor`.
     AskFor = 190, None;
     CreateHook = 191, META => hooks::CreateHook => hooks::HookCreated;
@@ -269,7 +263,7 @@ calls! {
     IssueTickets = 264, BLOCK => transfer::IssueTickets => Vec<crate::seal::Ticket>;
     ScheduleDownload = 265, BLOCK => transfer::ScheduleDownload => transfer::DownloadGrant;
 
-    Search = 270, None => search::Search => search::SearchResults;
+    Search = 270, None => search::Search => (search::SearchResults, search::SearchNotes);
     FetchThumbnail = 271, None => search::FetchThumbnail => search::ThumbnailInfo;
     FetchPlaceholders = 272, None => search::FetchPlaceholders => Vec<Option<search::Placeholder>>;
     ControlJobs = 273, None => search::ControlJobs => search::ClusterJobs;
@@ -287,12 +281,10 @@ calls! {
     ProveAddress = 291, META => directory::ProveAddress => Option<directory::Letter>;
     FetchMarks = 292, META => marks::FetchMarks => marks::Marks;
     ChangeMarks = 293, META => marks::ChangeMarks => ();
-    CreateLinkWith = 294, META => links::CreateLinkWith => links::LinkCreated;
     FindLinks = 295, META => links::FindLinks => Vec<links::LinkDetails>;
     CollectLinks = 296, META => links::CollectLinks => Vec<links::LinkDetails>;
     ChangeLink = 297, META => links::ChangeLink => accounts::DeviceToken;
     FetchTenures = 298, META => links::FetchTenures => Vec<Option<types::Millis>>;
-    DateMemberships = 299, META => groups::DateMemberships => Vec<(types::GroupName, types::Millis)>;
     WriteTogether = 300, META => drive::WriteTogether => Vec<namespace::Written>;
 
     FindFile = 310, META => files::FindFile => files::FileAccess;
@@ -312,8 +304,6 @@ calls! {
     FollowProtection = 331, META => protection::FollowProtection => ();
     MeasureHidden = 332, META => protection::MeasureHidden => protection::HiddenSpace;
     UndeleteNamespace = 333, META => protection::UndeleteNamespace => ();
-    SetLegalHold = 334, META => protection::SetLegalHold => ();
-    ListLegalHolds = 335, META => protection::ListLegalHolds => Vec<protection::HeldNamespace>;
     ListAlarms = 336, META => protection::ListAlarms => Vec<protection::Alarm>;
     DismissAlarm = 337, META => protection::DismissAlarm => ();
     ErasePerson = 338, META => protection::ErasePerson => protection::Erasure;
@@ -341,7 +331,6 @@ calls! {
     GetCached = 371, BLOCK => block::GetCached => Vec<u32>;
 
     AnnounceChunks = 372, META => streaming::AnnounceChunks => ();
-    FollowJournal = 373, META => streaming::FollowJournal => streaming::JournalNews;
     ListAnnounced = 374, META => streaming::ListAnnounced => streaming::Announced;
     ListLocks = 380, META => locks::ListLocks => locks::LockList;
     StampFolders = 381, META => stamps::StampFolders => stamps::FolderStamps;
@@ -363,7 +352,7 @@ calls! {
 
     ChangeHold = 410, META => holds::ChangeHold => ();
     ListHolds = 411, META => holds::ListHolds => Vec<holds::NamedHold>;
-    RelayHolds = 412, META => holds::RelayHolds => (holds::HeldPeople, crate::tail::MessageTail);
+    RelayHolds = 412, META => holds::RelayHolds => holds::HeldPeople;
     FindObstacles = 413, META => holds::FindObstacles => holds::ObstacleList;
     MeasureHistory = 414, META => history::MeasureHistory => history::HistorySpace;
     ReleaseHidden = 415, META => history::ReleaseHidden => ();
@@ -376,7 +365,6 @@ calls! {
     CreateAppPassword = 422, META => scopes::CreateAppPassword => accounts::DeviceCreated;
     PromoteGuest = 423, META => scopes::PromoteGuest => ();
     FetchScopes = 424, META => scopes::FetchScopes => scopes::AccountScopes;
-    AppendTyping = 425, META => documents::AppendTyping => Vec<types::Result<u64>>;
     ForwardItems = 426, META => forwards::ForwardItems => ();
     FetchForwards = 427, META => forwards::FetchForwards => Vec<(types::InodeId, types::InodeId)>;
     NoteHandouts = 428, META => handouts::NoteHandouts => ();
@@ -407,7 +395,6 @@ calls! {
     OfferFolder = 463, META => organisation::OfferFolder => ();
     FindNamed = 464, META => roster::FindNamed => Option<types::Login>;
     ListPeople = 465, META => roster::ListPeople => roster::PersonPage;
-    ListGroupProfiles = 466, META => roster::ListGroupProfiles => roster::GroupProfilePage;
     Provision = 467, META => roster::Provision => roster::Provisioned;
     ControlDirectory = 468, META => roster::ControlDirectory => roster::DirectoryStatus;
     CreateOwner = 469, META => roster::CreateOwner => Option<types::NamespaceId>;
@@ -419,7 +406,6 @@ calls! {
     FetchInbox = 475, META => inbox::FetchInbox => inbox::InboxState;
     ChangeInbox = 476, META => inbox::ChangeInbox => ();
     Notify = 477, META => inbox::Notify => ();
-    ChangeAccessWith = 478, META => inbox::ChangeAccessWith => shares::AccessChanged;
     SendWelcome = 479, META => inbox::SendWelcome => ();
     FetchVideo = 480, None => video::FetchVideo => video::VideoInfo;
     RenderVideo = 481, None => video::RenderVideo => video::VideoInfo;
@@ -447,9 +433,7 @@ impl Method {
 
     /// Whether this is the number of a client's long poll.
     pub fn is_poll(number: u16) -> bool {
-        [Self::PullJournal, Self::FollowJournal, Self::WatchFolder, Self::WatchFolders]
-            .iter()
-            .any(|poll| *poll as u16 == number)
+        [Self::PullJournal, Self::WatchFolder, Self::WatchFolders].iter().any(|poll| *poll as u16 == number)
     }
 
     /// Whether a device's request or its answer usually holds a whole chunk.

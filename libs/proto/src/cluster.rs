@@ -99,8 +99,8 @@ pub struct Heartbeat {
     pub native: SocketAddr,
     /// Its current gRPC address.
     pub control: SocketAddr,
-    /// The newest feature level that its build supports.
-    pub level: FeatureLevel,
+    /// Its [`crate::RELEASE`].
+    pub release: String,
     /// Epoch of its map.
     pub epoch: Epoch,
     /// State of each of its disks.
@@ -125,20 +125,9 @@ pub struct Heartbeat {
     pub bytes_sent: u64,
 }
 
-/// The optional body of a [`Heartbeat`].
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct HeartbeatOptions {
-    /// A newer map may come as a [`MapFetched`] in the answer's body, where all nodes can share one encoding.
-    pub takes_map_in_body: bool,
-}
-
-/// Response to [`Heartbeat`].
+/// Response to [`Heartbeat`]. A newer map comes as a [`MapFetched`] in its body, where all nodes share one encoding.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HeartbeatSeen {
-    /// The map, when it is newer than the sender's and not in the body ([`HeartbeatOptions`]).
-    pub map: Option<ClusterMap>,
-    /// The feature level of the root partition, which the others may be raised to.
-    pub level: FeatureLevel,
     /// The encrypted key ring, for meta nodes, which may not host a root replica.
     pub keys: Option<KeyRing>,
     /// The revocation list, if the sender's version differs.
@@ -148,6 +137,13 @@ pub struct HeartbeatSeen {
     /// Why the sender's metadata store must not participate: peers have seen a later state of it than it
     /// reports.
     pub refused: Option<String>,
+}
+
+impl HeartbeatSeen {
+    /// The map in the body of the response, if there is one.
+    pub fn map_in(body: &[u8]) -> types::Result<Option<ClusterMap>> {
+        if body.is_empty() { Ok(None) } else { Ok(crate::decode::<MapFetched>(body)?.map) }
+    }
 }
 
 /// Joins a new node; `Denied` without a valid token. Idempotent, since the response may be lost. Like renewal
@@ -169,8 +165,6 @@ pub struct Join {
     pub control: SocketAddr,
     /// Its metadata store, on a meta node.
     pub store: Option<StoreUuid>,
-    /// The newest feature level that its build supports; `Invalid` if lower than the cluster's.
-    pub level: FeatureLevel,
 }
 
 /// Response to [`Join`].

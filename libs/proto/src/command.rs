@@ -33,8 +33,8 @@ use crate::keys::KeyRing;
 use crate::layout::LayoutChange;
 pub use crate::level::{
     LEVEL_BUCKETS, LEVEL_DOCUMENTS, LEVEL_DRIVES, LEVEL_ERROR_CODES, LEVEL_GC, LEVEL_GROWTH, LEVEL_KEEP,
-    LEVEL_LOCKS, LEVEL_NEWEST, LEVEL_NEXT, LEVEL_PEOPLE, LEVEL_PROVIDERS, LEVEL_PUSH, LEVEL_REGIONS,
-    LEVEL_RESTORE, LEVEL_REWIND, LEVEL_SHARING, LEVEL_TEAMS,
+    LEVEL_LOCKS, LEVEL_NEWEST, LEVEL_PEOPLE, LEVEL_PROVIDERS, LEVEL_PUSH, LEVEL_REGIONS, LEVEL_RESTORE,
+    LEVEL_REWIND, LEVEL_SHARING, LEVEL_TEAMS,
 };
 use crate::map::DiskState;
 use crate::namespace::{Op, WriteNamespace};
@@ -52,7 +52,7 @@ use crate::slot_moves::{SlotChange, SlotCommand};
 
 /// The command type of one kind of partition.
 pub trait Command: Serialize + DeserializeOwned {
-    /// The feature level that a partition must have reached before this may be proposed to it.
+    /// The feature level that introduced it. The log records it, and a partition below it refuses the command.
     fn level(&self) -> FeatureLevel;
 
     /// Whether it names who is behind it, for the audit log.
@@ -272,7 +272,7 @@ pub enum MapChange {
         token_hash: [u8; 32],
         /// Its certificate request.
         terms: CertificateTerms,
-        /// The newest feature level that its build supports; refused if lower than the root partition's.
+        /// The proposer's newest feature level; refused if lower than the root partition's.
         level: FeatureLevel,
     },
     /// Updates node liveness, addresses and disk states.
@@ -475,12 +475,6 @@ pub enum NamespaceCommand {
     Import(NamespaceId, Vec<Option<NoteChange>>, Box<NamespaceCommand>),
     /// Changes a note of this home. Level 16.
     NoteImport(NamespaceId, NoteChange),
-    /// A no-op that requires the next feature level.
-    #[cfg(feature = "next-level")]
-    Mark {
-        /// The target namespace.
-        namespace: NamespaceId,
-    },
 }
 
 impl Command for RootCommand {
@@ -564,8 +558,6 @@ impl Command for NamespaceCommand {
             Self::Mentions(ChangeMentions { change: MentionChange::Answer(_), .. }) => LEVEL_KEEP,
             Self::Append(_) | Self::SaveDocument(_) | Self::Comment(_) | Self::Mentions(_) => LEVEL_DOCUMENTS,
             Self::Split(_) => LEVEL_GROWTH,
-            #[cfg(feature = "next-level")]
-            Self::Mark { .. } => LEVEL_NEXT,
         }
     }
 }

@@ -82,29 +82,13 @@ pub struct Append<T> {
     pub update: Option<DocumentUpdate<T>>,
 }
 
-/// Appends to several documents in one commit. The response has the new head of each log.
+/// Appends to several documents in one commit. Each author is a [`Typist`]. The response has the new head of each log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AppendUpdates {
     /// The partition of their files.
     pub partition: PartitionId,
     /// Independent of each other.
     pub appends: Vec<Append<Bytes>>,
-}
-
-/// Like [`AppendUpdates`], where each author is a [`Typist`].
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AppendTyping(pub AppendUpdates, pub crate::tail::MessageTail);
-
-impl AppendUpdates {
-    /// For a partition before level 16.
-    #[must_use]
-    pub fn without_devices(mut self) -> Self {
-        let updates = self.appends.iter_mut().flat_map(|append| &mut append.update);
-        for author in updates.flat_map(|update| &mut update.authors) {
-            author.truncate(Typist::parse(author).identity.len());
-        }
-        self
-    }
 }
 
 /// The author of an update or a checkpoint. From level 16, a space and the device follow the identity.

@@ -13,9 +13,6 @@ pub const MOVED_IN: Seq = Seq(0);
 pub const RESTORED_IN: Seq = Seq(1);
 /// The author of what a restore changes, such as the moves that it repeats.
 pub const RESTORE_AUTHOR: &str = "admin/restore";
-/// The `limit` with which a journal's reader says that it copes with both. Any other reader is told to list the tree
-/// again, if it may have seen the entry elsewhere.
-pub const KNOWS_ARRIVALS: u32 = u32::MAX;
 
 /// An entry that leaves a namespace.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -71,18 +71,13 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T> {
     decode_plain(&open(bytes)?)
 }
 
-/// Like [`decode`], for additions that travel in a message's body. An older peer ignores that and leaves it empty.
-pub fn decode_body<T: DeserializeOwned + Default>(body: &[u8]) -> Result<T> {
-    if body.is_empty() { Ok(T::default()) } else { decode(body) }
-}
-
 /// Extracts an envelope's payload; `Invalid` if it is malformed.
 pub fn open(bytes: &[u8]) -> Result<Cow<'_, [u8]>> {
     let bad = |what: &str| Error::invalid(format!("message cannot be read: {what}"));
     let (&[version, flags], payload) = bytes.split_first_chunk().ok_or_else(|| bad("it is empty"))?;
     if version != VERSION {
         return Err(bad(&format!(
-            "its version is {version}, this program knows {VERSION}; update the older side"
+            "its version is {version}, this program knows {VERSION}; update this program"
         )));
     }
     match flags {

@@ -3,8 +3,6 @@
 use serde::{Deserialize, Serialize};
 use types::{InodeId, Login, Millis, NamespaceId, Path};
 
-use crate::tail::MessageTail;
-
 /// Names the copies of items that are about to be removed. For those who may edit them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ForwardItems {
@@ -12,8 +10,6 @@ pub struct ForwardItems {
     pub namespace: NamespaceId,
     /// Each item with its copy. At most `BATCH_OP_COUNT_MAX`.
     pub pairs: Vec<(InodeId, InodeId)>,
-    /// For later fields.
-    pub tail: MessageTail,
 }
 
 /// Asks which of some items have moved, and for their present ids. For nodes.
@@ -23,8 +19,6 @@ pub struct FetchForwards {
     pub items: Vec<InodeId>,
     /// The number of moves that were followed to get here.
     pub hop_count: u32,
-    /// For later fields.
-    pub tail: MessageTail,
 }
 
 /// Makes the members' mounts of a shared folder that has moved lead to its copy. For its managers. The answer is where to
@@ -37,8 +31,6 @@ pub struct FollowFolder {
     pub new: NamespaceId,
     /// The previous answer.
     pub after: Option<Login>,
-    /// For later fields.
-    pub tail: MessageTail,
 }
 
 /// Asks of each path whether a device's copy of what was there would reach new readers, if it were sent again.
@@ -48,13 +40,11 @@ pub struct CheckPlaces {
     pub namespace: NamespaceId,
     /// At most `BATCH_OP_COUNT_MAX`.
     pub paths: Vec<Path>,
-    /// For later fields.
-    pub tail: MessageTail,
 }
 
 /// Asks for the shared folder with this root, and for the root's copies, also if the original is back. For nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct TraceFolder(pub InodeId, pub MessageTail);
+pub struct TraceFolder(pub InodeId);
 
 /// Has the copy of a shared folder refuse what the original keeps out. For nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -63,8 +53,6 @@ pub struct KeepOut {
     pub namespace: NamespaceId,
     /// At most `BATCH_OP_COUNT_MAX`.
     pub marks: Vec<WithdrawalMark>,
-    /// For later fields.
-    pub tail: MessageTail,
 }
 
 /// What a shared folder keeps out, in a form that only `tree` knows, and until when.

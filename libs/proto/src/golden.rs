@@ -1,4 +1,5 @@
-//! Golden message encodings. A failure here means that a change breaks old logs and old peers.
+//! Golden message encodings. What is stored must never change. Any other change needs a new [`crate::PROTOCOL`],
+//! unless no release has the present one.
 #![cfg(test)]
 
 mod acme;
@@ -379,9 +380,9 @@ fn error_codes_share_the_field_of_the_retry_delay() {
     }
 }
 
-/// Builds that predate error codes match on these messages.
+/// An answer that was cached without its code is recognised by these messages.
 #[test]
-fn error_messages_that_old_builds_match_are_frozen() {
+fn error_messages_that_stand_for_a_code_are_frozen() {
     use crate::objects::*;
     let again = format!("the pass of ann has run out: {}", crate::session_token::SIGN_IN_AGAIN);
     for (kind, text, code) in [

@@ -77,7 +77,7 @@ pub struct ListGroups {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupPage {
     /// In name order.
-    pub groups: Vec<GroupInfo>,
+    pub groups: Vec<(GroupInfo, crate::roster::GroupProfile)>,
     /// Continuation cursor.
     pub next: Option<GroupName>,
 }
@@ -142,8 +142,6 @@ pub struct FindGroupsOf {
     pub tenant: TenantId,
     /// At most 256 users.
     pub who: Vec<Principal>,
-    /// For later fields.
-    pub tail: crate::MessageTail,
 }
 
 /// Response to [`FindMemberships`].
@@ -151,6 +149,8 @@ pub struct FindGroupsOf {
 pub struct MembershipsFound {
     /// In name order.
     pub memberships: Vec<Membership>,
+    /// Since when the principal has been in each of them without a break.
+    pub dates: Vec<(GroupName, Millis)>,
 }
 
 /// A membership in a group.
@@ -182,7 +182,3 @@ pub struct GroupsFound {
 pub fn logins(who: &[Principal]) -> impl Iterator<Item = &Login> {
     who.iter().filter_map(|who| if let Principal::User(login) = who { Some(login) } else { None })
 }
-
-/// Asks since when a principal has been in each of its groups without a break. Nodes only.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct DateMemberships(pub FindMemberships);

@@ -3,8 +3,6 @@
 use serde::{Deserialize, Serialize};
 use types::{DeviceId, GroupName, InodeId, Login, NamespaceId, Principal, TenantId};
 
-use crate::tail::MessageTail;
-
 /// A way in for somebody else. Part of the stored format: variants are append-only.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -32,13 +30,13 @@ pub struct NoteHandouts {
     pub root: Option<InodeId>,
     /// What it gives out.
     pub handouts: Vec<Handout>,
-    /// For later fields.
-    pub tail: MessageTail,
+    /// Part of the stored format.
+    pub reserved: crate::Reserved,
 }
 
 /// A page of an account's handouts after the given one; empty at the end. For administrators and the account's owner.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ListHandouts(pub Login, pub Option<Handout>, pub MessageTail);
+pub struct ListHandouts(pub Login, pub Option<Handout>);
 
 /// A handout, which may have failed or ended since.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -3,11 +3,9 @@
 use serde::{Deserialize, Serialize};
 use types::{Login, Slot};
 
-use crate::tail::MessageTail;
-
 /// Measures a person's history in one slot. For that person, administrators and nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct MeasureHistory(pub Login, pub Slot, pub MessageTail);
+pub struct MeasureHistory(pub Login, pub Slot);
 
 /// Response to [`MeasureHistory`]. Content that several versions share counts once.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,7 +19,6 @@ pub struct HistorySpace {
     pub bound: Option<u64>,
     /// The other slots in which they may own something. Only the account's slot tells them.
     pub slots: Vec<Slot>,
-    tail: MessageTail,
 }
 
 impl HistorySpace {
@@ -44,4 +41,4 @@ impl HistorySpace {
 /// Deletes for good what the window hides of a person in one slot, unless it is held. Needs an administrator's
 /// certificate.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ReleaseHidden(pub Login, pub Slot, pub MessageTail);
+pub struct ReleaseHidden(pub Login, pub Slot);

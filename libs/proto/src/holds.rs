@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 use types::{Login, NamespaceId, PartitionId, TenantId};
 
 use crate::protection::HeldNamespace;
-use crate::tail::MessageTail;
 
 /// Places or lifts one legal hold. A hold on a home is a hold on its person. Administrators only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -17,13 +16,13 @@ pub struct ChangeHold {
     pub name: Option<String>,
     /// Why it is held; `None` lifts the hold.
     pub reason: Option<String>,
-    /// Later fields.
-    pub tail: MessageTail,
+    /// Part of the stored format.
+    pub reserved: crate::Reserved,
 }
 
 /// Lists a tree partition's legal holds with their names. Administrators only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ListHolds(pub PartitionId, pub MessageTail);
+pub struct ListHolds(pub PartitionId);
 
 /// One hold on one namespace.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -39,14 +38,13 @@ pub struct NamedHold {
     pub person: Option<Login>,
     /// It is from before level 16, when a person's hold was a copy on each of their namespaces.
     pub is_unnamed: bool,
-    tail: MessageTail,
 }
 
 impl NamedHold {
     /// A hold from before level 16, which goes by its reason.
     pub fn unnamed(held: HeldNamespace) -> Self {
         let (name, placed_on) = (held.hold.reason.clone(), held.id);
-        Self { held, name, placed_on, person: None, is_unnamed: true, tail: MessageTail::default() }
+        Self { held, name, placed_on, person: None, is_unnamed: true }
     }
 }
 
@@ -66,7 +64,7 @@ pub struct HeldPeople {
 
 /// Reads the root's [`HeldPeople`], after replacing it by this successor in all partitions. Meta nodes only.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RelayHolds(pub Option<HeldPeople>, pub MessageTail);
+pub struct RelayHolds(pub Option<HeldPeople>);
 
 /// Data that an administrator means to destroy.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -84,8 +82,8 @@ pub enum Destruction {
 
 /// Asks a tree partition what it would not let go. For administrators and meta nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FindObstacles(pub PartitionId, pub Destruction, pub MessageTail);
+pub struct FindObstacles(pub PartitionId, pub Destruction);
 
 /// Response to [`FindObstacles`]: a sentence for each of the first few.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ObstacleList(pub Vec<String>, pub MessageTail);
+pub struct ObstacleList(pub Vec<String>);

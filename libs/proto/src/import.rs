@@ -7,12 +7,11 @@ use types::{
     ChunkId, Error, Identity, InodeId, Login, Millis, NamespaceId, Path, Principal, Result, VersionId,
 };
 
-use crate::links::CreateLinkWith;
+use crate::links::CreateLink;
 use crate::namespace::{Done, WriteNamespace};
 use crate::objects::BucketChange;
 use crate::seal::{self, ClusterSecret, Mac};
 use crate::shares::AccessRole;
-use crate::tail::MessageTail;
 
 /// Begins the author of an import's changes in a journal, and of versions whose author has no account.
 pub const IMPORT_AUTHOR: &str = "import/";
@@ -113,11 +112,11 @@ impl ClusterSecret {
 
 /// Asks for a permit, with the name of the source for the audit log, and a bucket in place of the home. For administrators' certificates.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct BeginImport(pub Login, pub String, pub Option<NamespaceId>, pub MessageTail);
+pub struct BeginImport(pub Login, pub String, pub Option<NamespaceId>);
 
 /// Lists some of a home's notes. For administrators' certificates.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ListImported(pub NamespaceId, pub NoteSelection, pub MessageTail);
+pub struct ListImported(pub NamespaceId, pub NoteSelection);
 
 /// See [`ListImported`]. Either is limited to `BATCH_OP_COUNT_MAX` notes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -139,8 +138,6 @@ pub struct ImportedItem {
     pub note: ImportNote,
     /// `None` if it was not asked for, or is no longer among its owner's files.
     pub here: Option<Whereabouts>,
-    /// For later fields.
-    pub tail: MessageTail,
 }
 
 /// Where and how an entry is now. A shared folder is where its mount is.
@@ -166,7 +163,7 @@ pub struct Whereabouts {
 
 /// Changes what a permit covers. The answer has a result for each operation of a write, and is otherwise empty.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Import(pub ImportPermit, pub ImportStep, pub MessageTail);
+pub struct Import(pub ImportPermit, pub ImportStep);
 
 /// Response to [`Import`].
 pub type Imported = Vec<Result<Done>>;
@@ -183,7 +180,7 @@ pub enum ImportStep {
     /// Ends the access that a shared folder inherits, or with `false` restores it.
     Close(NamespaceId, bool),
     /// Creates a link of the owner, whose password is a hash. Only the owner learns its token.
-    Link(Box<CreateLinkWith>, NoteChange),
+    Link(Box<CreateLink>, NoteChange),
     /// Sets the hash of a password, unless one was chosen here. The note's state is the stamp of the hash.
     Password(String, NoteChange),
     /// Changes the settings of a bucket that an import has made.

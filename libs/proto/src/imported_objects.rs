@@ -10,7 +10,6 @@ use crate::expiry::TAGGING;
 use crate::import::ImportStamp;
 use crate::objects::{Fields, Lock};
 use crate::seal::ClusterSecret;
-use crate::tail::MessageTail;
 
 /// The setting of a bucket that an import has made. It names the source, and no other bucket takes an import.
 pub const IMPORTED_FROM: &str = "imported-from";
@@ -28,8 +27,6 @@ pub struct TranslateVersions {
     pub names: Vec<(ObjectKey, String)>,
     /// As many of ours.
     pub ids: Vec<VersionId>,
-    /// For later fields.
-    pub tail: MessageTail,
 }
 
 /// Answers [`TranslateVersions`] in order, with `None` for what was not imported.
@@ -39,13 +36,11 @@ pub struct Translations {
     pub ids: Vec<Option<VersionId>>,
     /// For its ids.
     pub names: Vec<Option<String>>,
-    /// For later fields.
-    pub tail: MessageTail,
 }
 
 /// Lists versions with hashes of what a listing leaves out. For administrators' certificates.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct InspectObjects(pub ListObjects, pub MessageTail);
+pub struct InspectObjects(pub ListObjects);
 
 /// Response to [`InspectObjects`]: a page, and where the next begins.
 pub type InspectedPage = (Vec<InspectedVersion>, Option<ObjectMark>);
@@ -63,8 +58,6 @@ pub struct InspectedVersion {
     pub stamps: (ImportStamp, ImportStamp),
     /// Its retention and legal hold.
     pub lock: Lock,
-    /// For later fields.
-    pub tail: MessageTail,
 }
 
 /// The stamps of a version's tags, and of its other metadata.
@@ -84,8 +77,8 @@ pub struct KeyAlias {
     pub secret: String,
     /// `BUCKET/PREFIX` of all that it may reach; empty for no limit.
     pub prefix: String,
-    /// For later fields.
-    pub tail: MessageTail,
+    /// Part of the stored format.
+    pub reserved: crate::Reserved,
 }
 
 impl KeyAlias {
@@ -125,4 +118,4 @@ pub struct SetKeyAlias(pub String, pub KeyAlias, pub [u8; 32]);
 
 /// Asks the root for the sealed alias with this id, if there is one. For nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FetchKeyAlias(pub String, pub MessageTail);
+pub struct FetchKeyAlias(pub String);

@@ -3,9 +3,6 @@
 use serde::{Deserialize, Serialize};
 use types::{Login, Millis};
 
-use crate::shares::ChangeAccess;
-use crate::tail::MessageTail;
-
 /// How somebody is told by email.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -29,7 +26,7 @@ pub struct InboxState {
     pub read: Millis,
     /// What the next digest will say, oldest first.
     pub digest: Vec<MailNotice>,
-    tail: MessageTail,
+    reserved: crate::Reserved,
 }
 
 /// One thing that an email tells.
@@ -53,11 +50,11 @@ impl MailNotice {
 
 /// Reads an inbox. For its owner.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FetchInbox(pub Login, pub MessageTail);
+pub struct FetchInbox(pub Login);
 
 /// Changes an inbox. For its owner; only nodes change its digest.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ChangeInbox(pub Login, pub InboxChange, pub MessageTail);
+pub struct ChangeInbox(pub Login, pub InboxChange);
 
 /// See [`ChangeInbox`]. Variants may only be appended.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -84,14 +81,8 @@ pub struct Notify {
     pub message: String,
     /// It is mailed at once, whatever they have chosen.
     pub is_urgent: bool,
-    /// For later fields.
-    pub tail: MessageTail,
 }
-
-/// A [`ChangeAccess`] with a message for the new members' emails.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ChangeAccessWith(pub ChangeAccess, pub String, pub MessageTail);
 
 /// Mails somebody how to sign in, and returns once the mail server has accepted it. Administrators only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SendWelcome(pub Login, pub MessageTail);
+pub struct SendWelcome(pub Login);

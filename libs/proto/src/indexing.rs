@@ -136,14 +136,15 @@ pub struct SearchScope {
     pub folder: Option<InodeId>,
 }
 
-/// Searches the buckets of one node. The request's body has the ids and paths of the shared folders among the scopes,
-/// and the response's has [`IndexNotes`].
+/// Searches the buckets of one node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QueryIndex {
     /// The query; its limit applies to candidates, before access checks.
     pub query: SearchQuery,
     /// The namespaces to search.
     pub scopes: Vec<SearchScope>,
+    /// The path or name of each shared folder among them.
+    pub folder_names: Vec<(NamespaceId, String)>,
 }
 
 /// Response to [`QueryIndex`].
@@ -153,6 +154,8 @@ pub struct IndexMatches {
     pub matches: Vec<IndexMatch>,
     /// Indexing progress for the searched scopes.
     pub progress: IndexProgress,
+    /// What else the search has found.
+    pub notes: IndexNotes,
 }
 
 /// One node's part of [`crate::search::SearchNotes`].

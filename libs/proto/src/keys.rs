@@ -11,8 +11,6 @@ use chunk::sealed::SealKey;
 use serde::{Deserialize, Serialize};
 use types::{Error, KeyId, Millis, Result, TenantId};
 
-use crate::tail::MessageTail;
-
 /// Decrypts a cluster's key ring and secrets. Meta nodes either store it beside their metadata or do not
 /// store it at all.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -192,17 +190,15 @@ pub struct KeysDestroyed {
 pub struct ChangeUnlockKey {
     /// Only checks that it can.
     pub dry_run: bool,
-    /// Later additions.
-    pub tail: MessageTail,
 }
 
 /// Has a meta node read its next unlock key, which must open these secrets. Meta nodes only.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct CheckUnlockKey(pub Bytes, pub MessageTail);
-
-impl CheckUnlockKey {
-    /// The node answers once it uses that key.
-    pub const IN_USE: crate::tail::TailField<()> = crate::tail::TailField::new(0);
+pub struct CheckUnlockKey {
+    /// Sealed with that key.
+    pub secrets: Bytes,
+    /// The node answers only once it uses that key.
+    pub awaits_use: bool,
 }
 
 /// Creates a tenant and its first key. Administrators only.

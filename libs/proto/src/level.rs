@@ -1,4 +1,4 @@
-//! Feature levels, which gate the commands that a partition's log may contain.
+//! Feature levels, which say how a logged command is applied. Old logs and archives are replayed at theirs.
 
 use types::FeatureLevel;
 
@@ -34,7 +34,5 @@ pub const LEVEL_LOCKS: FeatureLevel = FeatureLevel(14);
 pub const LEVEL_GROWTH: FeatureLevel = FeatureLevel(15);
 /// The level that adds named holds, a bound on hidden bytes, and an archive that stands alone.
 pub const LEVEL_KEEP: FeatureLevel = FeatureLevel(16);
-/// A future level, for testing mixed-version clusters.
-pub const LEVEL_NEXT: FeatureLevel = FeatureLevel(17);
-/// The newest feature level that this build supports.
-pub const LEVEL_NEWEST: FeatureLevel = if cfg!(feature = "next-level") { LEVEL_NEXT } else { LEVEL_KEEP };
+/// The level of this release, to which a leader raises its partition before it proposes anything.
+pub const LEVEL_NEWEST: FeatureLevel = FeatureLevel(17);

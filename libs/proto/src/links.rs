@@ -25,6 +25,8 @@ pub struct CreateLink {
     pub name: String,
     /// Maximum number of downloads; `None` for unlimited.
     pub download_limit: Option<u32>,
+    /// Its message and recipient.
+    pub terms: LinkTerms,
 }
 
 impl fmt::Debug for CreateLink {
@@ -39,20 +41,6 @@ impl fmt::Debug for CreateLink {
 pub struct LinkCreated {
     /// Shown once.
     pub token: DeviceToken,
-}
-
-/// Lists a user's links. For administrators and that user.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ListLinks {
-    /// The link creator.
-    pub login: Login,
-}
-
-/// Response to [`ListLinks`].
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LinkList {
-    /// In creation order.
-    pub links: Vec<LinkInfo>,
 }
 
 /// The non-secret details of a link.
@@ -152,10 +140,6 @@ pub struct LinkTerms {
     /// The only person who may open it, while signed in. This is how a single file is shared.
     pub recipient: Option<Login>,
 }
-
-/// Like [`CreateLink`], with terms.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct CreateLinkWith(pub CreateLink, pub LinkTerms);
 
 /// A set of links.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -6,7 +6,6 @@ use types::{DeviceId, InodeId, Seq};
 use crate::locks::FileLock;
 use crate::protection::Alarm;
 use crate::streaming::{FollowJournal, JournalNews};
-use crate::tail::MessageTail;
 
 /// A [`FollowJournal`] that also stops waiting when the folder's notices change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -17,8 +16,8 @@ pub struct WatchFolder {
     pub top: Option<InodeId>,
     /// From the previous response, or the default.
     pub seen: NoticeCursor,
-    /// For later fields.
-    pub tail: MessageTail,
+    /// The voter first applies this partition's log up to this index, which the asking node's feed has reached.
+    pub applied: Option<(types::PartitionId, u64)>,
 }
 
 /// How much of a folder's notices a device has been told.
@@ -38,8 +37,6 @@ pub struct FolderNews {
     pub journal: JournalNews,
     /// The notices as of the journal's head.
     pub notices: NoticeUpdate,
-    /// For later fields.
-    pub tail: MessageTail,
 }
 
 /// The difference between the notices that a device has been told and the present ones.

@@ -9,7 +9,6 @@ use crate::inbox::InboxChange;
 use crate::people::NewAccount;
 use crate::revocations::About;
 use crate::roster::{AccountKind, GroupEntry, PersonEntry};
-use crate::tail::MessageTail;
 
 /// What a tenant allows its people. The default allows everything.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,7 +36,7 @@ pub struct OrganisationRules {
     pub exempt: Vec<GroupName>,
     /// How many people a directory may disable within an hour; `None` for the default.
     pub removal_count_max: Option<u32>,
-    tail: MessageTail,
+    reserved: crate::Reserved,
 }
 
 impl OrganisationRules {
@@ -98,15 +97,15 @@ pub struct RemovalCount {
 
 /// Reads a tenant's rules. For its members and administrators.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FetchRules(pub TenantId, pub MessageTail);
+pub struct FetchRules(pub TenantId);
 
 /// Replaces a tenant's rules; `Conflict` if they have changed since they were read. Administrators only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SetRules(pub TenantId, pub OrganisationRules, pub MessageTail);
+pub struct SetRules(pub TenantId, pub OrganisationRules);
 
 /// Asks whether an account's buckets may be public. Nodes only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct MayPublish(pub Login, pub MessageTail);
+pub struct MayPublish(pub Login);
 
 /// What the slot of a tenant's groups knows of one person.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -128,8 +127,8 @@ pub struct OfferFolder {
     pub folder: NamespaceId,
     /// People and groups, each with whether it belongs in their homes from now on.
     pub changes: Vec<(Principal, bool)>,
-    /// For later fields.
-    pub tail: MessageTail,
+    /// Part of the stored format.
+    pub reserved: crate::Reserved,
 }
 
 /// A change within [`crate::people::PeopleChange`]. Variants may only be appended.

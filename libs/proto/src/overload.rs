@@ -4,7 +4,6 @@ use serde::{Deserialize, Serialize};
 use types::{NamespaceId, NodeId};
 
 use crate::Method;
-use crate::tail::MessageTail;
 
 /// What a node has too little of.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -71,11 +70,11 @@ impl Slowdown {
 
 /// Tells the root leader whom the calling node is slowing down most. Nodes only.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ReportSlowdowns(pub Vec<Slowdown>, pub MessageTail);
+pub struct ReportSlowdowns(pub Vec<Slowdown>);
 
 /// Requests the nodes' recent reports. Administrators only.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ListSlowdowns(pub MessageTail);
+pub struct ListSlowdowns;
 
 /// Response to [`ListSlowdowns`].
 pub type SlowdownList = Vec<(NodeId, Vec<Slowdown>)>;
@@ -83,12 +82,11 @@ pub type SlowdownList = Vec<(NodeId, Vec<Slowdown>)>;
 /// The namespace that a request reads or changes, if it is one of the common ones. They all begin with it.
 pub fn namespace_of(method: u16, header: &[u8]) -> Option<NamespaceId> {
     use Method::{
-        FetchNamespace, FollowJournal, ListDir, ListObjects, OpenFile, OpenFiles, OpenObject, OpenVersion,
-        PullJournal, Stat, StatFile, WatchFolder, WriteNamespace,
+        FetchNamespace, ListDir, ListObjects, OpenFile, OpenFiles, OpenObject, OpenVersion, PullJournal,
+        Stat, StatFile, WatchFolder, WriteNamespace,
     };
-    let (FetchNamespace | FollowJournal | ListDir | ListObjects | OpenFile | OpenFiles | OpenObject
-    | OpenVersion | PullJournal | Stat | StatFile | WatchFolder | WriteNamespace) =
-        Method::from_number(method)?
+    let (FetchNamespace | ListDir | ListObjects | OpenFile | OpenFiles | OpenObject | OpenVersion
+    | PullJournal | Stat | StatFile | WatchFolder | WriteNamespace) = Method::from_number(method)?
     else {
         return None;
     };

@@ -100,7 +100,7 @@ pub struct HiddenSpace {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UndeleteNamespace(pub NamespaceId);
 
-/// Places or lifts a legal hold on a namespace and the shared folders in it. Administrators only.
+/// Places or lifts a legal hold without a name, in a log from before level 16.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetLegalHold {
     /// The hold also covers the shared folders nested in this one.
@@ -119,10 +119,6 @@ pub struct LegalHold {
     /// When it was placed.
     pub since: Millis,
 }
-
-/// Lists a tree partition's legal holds. Administrators only.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ListLegalHolds(pub PartitionId);
 
 /// A namespace under a legal hold.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -21,11 +21,11 @@ pub enum About {
 
 impl About {
     /// A slot has left the partition, or a shared folder its place, so a replica that predates the move must not
-    /// authorize anyone. It is encoded as a device id that is never assigned, since storage nodes of older builds
-    /// must be able to decode it.
+    /// authorize anyone. It is encoded as a device id that is never assigned, which is how
+    /// logs and rows hold it.
     pub const SLOT_MOVE: Self = Self::Device(DeviceId(0));
 
-    /// All sessions of a tenant's links, or all its others. They are encoded as groups, for the same reason.
+    /// All sessions of a tenant's links, or all its others. Logs and rows hold them as groups.
     pub fn sessions_of(tenant: TenantId, are_links: bool) -> Self {
         let name = if are_links { "cloudsync-links" } else { "cloudsync-people" };
         Self::Group(tenant, GroupName::parse(name).expect("both are valid names"))

@@ -9,9 +9,8 @@ use types::{
 };
 
 use crate::accounts::{AccountInfo, CreateDevice, login_slot};
-use crate::groups::{GroupInfo, group_slot};
+use crate::groups::group_slot;
 use crate::provider::Subject;
-use crate::tail::MessageTail;
 
 /// Members of this group feed their tenant's people and groups through SCIM, and can do nothing else to them.
 pub const PROVISIONERS: &str = "cloudsync-provisioners";
@@ -111,7 +110,7 @@ pub struct AccountProfile {
     pub folder: Option<NamespaceId>,
     /// The offered folders that were put in its home.
     pub placed: Vec<NamespaceId>,
-    tail: MessageTail,
+    reserved: crate::Reserved,
 }
 
 impl AccountProfile {
@@ -130,7 +129,7 @@ impl AccountProfile {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct PersonRecord {
-    /// What releases before level 16 know of the account.
+    /// Its login, name, home and state.
     pub info: AccountInfo,
     /// Its kind, name and directory.
     pub profile: AccountProfile,
@@ -146,7 +145,6 @@ pub struct PersonRecord {
     pub has_password: bool,
     /// It is linked to somebody at the identity provider.
     pub is_linked: bool,
-    tail: MessageTail,
 }
 
 impl PersonRecord {
@@ -161,7 +159,6 @@ impl PersonRecord {
             is_email_proved: false,
             has_password: false,
             is_linked: false,
-            tail: MessageTail::default(),
         }
     }
 
@@ -201,7 +198,7 @@ pub fn name_subject(name: &str) -> Subject {
 /// Finds the account that a login, a user name or a proved address stands for. Any meta node answers. For nodes,
 /// administrators and provisioners.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FindNamed(pub String, pub MessageTail);
+pub struct FindNamed(pub String);
 
 /// Lists accounts of a partition, by login. For nodes, administrators and provisioners.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -210,8 +207,6 @@ pub struct ListPeople {
     pub partition: PartitionId,
     /// Which of its accounts.
     pub selection: PeopleSelection,
-    /// For later fields.
-    pub tail: MessageTail,
 }
 
 /// See [`ListPeople`].
@@ -237,12 +232,11 @@ pub struct PeopleFilter {
     pub after: Option<Login>,
     /// How many are wanted; 0 for as many as fit.
     pub limit: u32,
-    tail: MessageTail,
 }
 
 /// Response to [`ListPeople`]: the accounts, and where to continue. A page may be empty although more follow.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PersonPage(pub Vec<PersonRecord>, pub Option<Login>, pub MessageTail);
+pub struct PersonPage(pub Vec<PersonRecord>, pub Option<Login>);
 
 /// What the organisation knows of a group.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -252,23 +246,15 @@ pub struct GroupProfile {
     pub label: String,
     /// `None` unless a directory feeds it.
     pub source: Option<DirectorySource>,
-    tail: MessageTail,
+    reserved: crate::Reserved,
 }
 
 impl GroupProfile {
     /// With these two fields.
     pub fn new(label: String, source: Option<DirectorySource>) -> Self {
-        Self { label, source, tail: MessageTail::default() }
+        Self { label, source, reserved: Default::default() }
     }
 }
-
-/// Lists a page of a tenant's groups after this one, and where to continue. For its members and administrators.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ListGroupProfiles(pub TenantId, pub Option<GroupName>, pub MessageTail);
-
-/// Response to [`ListGroupProfiles`].
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct GroupProfilePage(pub Vec<(GroupInfo, GroupProfile)>, pub Option<GroupName>, pub MessageTail);
 
 /// A person, as a directory wants them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -307,7 +293,7 @@ pub struct GroupEntry {
 /// Changes a tenant's people or groups. For administrators, for nodes on behalf of LDAP, and for provisioners on behalf of
 /// SCIM.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Provision(pub TenantId, pub RosterStep, pub MessageTail);
+pub struct Provision(pub TenantId, pub RosterStep);
 
 /// See [`Provision`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -343,13 +329,11 @@ pub struct Provisioned {
     pub password: Option<String>,
     /// One for each member to add.
     pub results: Vec<Result<()>>,
-    /// For later fields.
-    pub tail: MessageTail,
 }
 
 /// Shows how the LDAP directory was last read, after reading it now if asked to. For administrators, at the root.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ControlDirectory(pub bool, pub MessageTail);
+pub struct ControlDirectory(pub bool);
 
 /// Response to [`ControlDirectory`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -367,7 +351,6 @@ pub struct DirectoryStatus {
     pub summary: String,
     /// The entries that it left out, each with the reason.
     pub problems: Vec<String>,
-    tail: MessageTail,
 }
 
 /// Creates a team with its folder, or a service account. Administrators only. `Exists` unless the login is new, or this
@@ -386,8 +369,6 @@ pub struct CreateOwner {
     pub quota: Option<u64>,
     /// A shared folder that the team is about to be given, instead of a new one.
     pub folder: Option<NamespaceId>,
-    /// For later fields.
-    pub tail: MessageTail,
 }
 
 /// Creates a token, or else an S3 key, for a service account. Administrators only.
@@ -399,20 +380,18 @@ pub struct CreateServiceKey {
     pub new: CreateDevice,
     /// It is a token.
     pub is_token: bool,
-    /// For later fields.
-    pub tail: MessageTail,
 }
 
 /// Moves all files of somebody who can no longer sign in into one shared folder of their home, and returns that, unless there
 /// are none. The second login is their successor, for the audit log. Administrators only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct GatherHome(pub Login, pub Login, pub MessageTail);
+pub struct GatherHome(pub Login, pub Login);
 
 /// Gives a namespace, with its owner's shared folders inside it, to an account, in whose home it then appears.
 /// Administrators only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct GiveFolder(pub NamespaceId, pub Login, pub MessageTail);
+pub struct GiveFolder(pub NamespaceId, pub Login);
 
 /// Lists a page of a partition's links after this one, without their tokens. Administrators only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ListAllLinks(pub PartitionId, pub Option<DeviceId>, pub MessageTail);
+pub struct ListAllLinks(pub PartitionId, pub Option<DeviceId>);

@@ -4,7 +4,6 @@ use serde::{Deserialize, Serialize};
 use types::{DeviceId, Login, NamespaceId};
 
 use crate::accounts::CreateDevice;
-use crate::tail::MessageTail;
 
 /// Creates a credential that opens the caller's files and nothing else. If it is bound to one namespace, that is its top
 /// folder.
@@ -14,17 +13,15 @@ pub struct CreateAppPassword {
     pub new: CreateDevice,
     /// It is listed among the devices, not the tokens.
     pub is_device: bool,
-    /// For later fields.
-    pub tail: MessageTail,
 }
 
 /// Makes a guest a full member. Administrators only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PromoteGuest(pub Login, pub MessageTail);
+pub struct PromoteGuest(pub Login);
 
 /// For nodes, administrators and the account's owner.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FetchScopes(pub Login, pub MessageTail);
+pub struct FetchScopes(pub Login);
 
 /// How far an account and its credentials reach.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,7 +35,6 @@ pub struct AccountScopes {
     pub home: Option<NamespaceId>,
     /// Its devices, tokens, keys and links.
     pub credentials: Vec<CredentialScope>,
-    tail: MessageTail,
 }
 
 impl AccountScopes {

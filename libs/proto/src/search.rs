@@ -81,8 +81,7 @@ impl SearchQuery {
     }
 }
 
-/// Searches a namespace and the shared folders mounted in it. The request's body may have the ids and names of
-/// `others`, and the response's has [`SearchNotes`].
+/// Searches a namespace and the shared folders mounted in it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Search {
     /// The words and filters.
@@ -91,8 +90,8 @@ pub struct Search {
     pub namespace: NamespaceId,
     /// Restricts the search to this directory; `None` for the whole namespace.
     pub folder: Option<InodeId>,
-    /// Further namespaces to search. Those that the caller may not see are skipped.
-    pub others: Vec<NamespaceId>,
+    /// Further namespaces to search, with the caller's names for them. Those that the caller may not see are skipped.
+    pub others: Vec<(NamespaceId, String)>,
 }
 
 /// Response to [`Search`]. It has no total, which could count files that the caller may no longer see.

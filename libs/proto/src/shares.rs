@@ -86,6 +86,8 @@ pub struct ChangeAccess {
     pub valid_ms: Option<u64>,
     /// Apply the valid changes even if others fail, for example on an unknown name.
     pub partly: bool,
+    /// For the new members' emails; may be empty.
+    pub message: String,
 }
 
 /// Response to [`ChangeAccess`].
@@ -122,7 +124,6 @@ pub struct AccessList {
     /// All other grants, in name order.
     pub grants: Vec<AccessGrant>,
     /// For a nested shared folder, whether inherited access is disabled.
-    #[serde(with = "crate::trailing")]
     pub is_closed: Option<bool>,
 }
 

@@ -1,7 +1,6 @@
 //! Requests that make syncing cheap: patches, batched opens and paced downloads (decision 0047).
 //!
-//! Older servers answer all of them with `Invalid`, so each has a fallback. Signatures and patches are those of
-//! `chunk::delta`.
+//! Signatures and patches are those of `chunk::delta`.
 
 use serde::{Deserialize, Serialize};
 use types::{ChunkId, InodeId, Scope, VersionId};

@@ -10,7 +10,6 @@ use types::{ChunkKey, Error, FeatureLevel, Millis, NamespaceId, NodeId, Partitio
 use crate::archive::{ArchivePlace, ArchiveTaskDone, ReferencePage};
 use crate::block::ChunkKind;
 use crate::map::PartitionKind;
-use crate::tail::MessageTail;
 
 /// A job that visits all partitions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -49,7 +48,7 @@ impl JobKind {
 
 /// Asks the root leader for its running jobs. Administrators only.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ListUpkeep(pub MessageTail);
+pub struct ListUpkeep;
 
 /// How far a job has come.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -68,8 +67,6 @@ pub struct JobProgress {
     pub left_ms: Option<u64>,
     /// Why a task is being tried again.
     pub problem: Option<String>,
-    /// Later fields.
-    pub tail: MessageTail,
 }
 
 /// Where the files of a backup go.
@@ -100,7 +97,7 @@ pub struct BackupPart {
 
 /// Has a meta node write a file of a backup, and read it back. Meta nodes only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct WriteBackupPart(pub BackupTarget, pub BackupPart, pub MessageTail);
+pub struct WriteBackupPart(pub BackupTarget, pub BackupPart);
 
 /// Response to [`WriteBackupPart`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -113,8 +110,6 @@ pub struct PartWritten {
     pub row_count: u64,
     /// Their contribution to the partition's digest.
     pub digest: [u8; 32],
-    /// Later fields.
-    pub tail: MessageTail,
 }
 
 /// A chunk that an archive is to have.
@@ -130,7 +125,7 @@ pub struct ChunkToArchive {
 
 /// Has a meta node copy the chunks that an archive lacks. Meta nodes only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ArchiveChunks(pub ArchivePlace, pub Vec<ChunkToArchive>, pub MessageTail);
+pub struct ArchiveChunks(pub ArchivePlace, pub Vec<ChunkToArchive>);
 
 /// Response to [`ArchiveChunks`]: for each chunk, that it is in the archive, or why the cluster could not read it.
 pub type ChunksArchived = Vec<Result<()>>;
@@ -142,8 +137,6 @@ pub struct RefillPartition {
     pub partition: PartitionId,
     /// What the last step has left, and where the rows go on.
     pub backlog: ReferencePage,
-    /// Later fields.
-    pub tail: MessageTail,
 }
 
 /// Response to [`RefillPartition`].
@@ -155,13 +148,11 @@ pub struct PartitionRefilled {
     pub missing_count: u64,
     /// For the next step; `None` at the end.
     pub backlog: Option<ReferencePage>,
-    /// Later fields.
-    pub tail: MessageTail,
 }
 
 /// Asks a meta node about how large its replicas are. Meta nodes only.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct MeasurePartitions(pub MessageTail);
+pub struct MeasurePartitions;
 
 /// Response to [`MeasurePartitions`]: about how many bytes each takes on its disk.
 pub type PartitionSizes = BTreeMap<PartitionId, u64>;
@@ -239,7 +230,7 @@ pub enum PruneStep {
 
 /// Has a meta node take a step of pruning. Meta nodes only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PruneArchive(pub ArchivePlace, pub PruneStep, pub MessageTail);
+pub struct PruneArchive(pub ArchivePlace, pub PruneStep);
 
 /// Response to [`PruneArchive`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -252,8 +243,6 @@ pub struct PruneStepDone {
     pub missed: Vec<NodeId>,
     /// The result of a [`PruneStep::Collect`].
     pub garbage: Vec<(u128, Scope)>,
-    /// Later fields.
-    pub tail: MessageTail,
 }
 
 /// Some of the chunks that one file of a base's index lists.
@@ -308,8 +297,6 @@ pub struct DelegateTask {
     pub id: u64,
     /// `None` to wait.
     pub task: Option<(ArchivePlace, LongTask)>,
-    /// Later fields.
-    pub tail: MessageTail,
 }
 
 /// What has come of a [`LongTask`].
@@ -321,6 +308,4 @@ pub struct TaskOutcome {
     pub done: Option<ArchiveTaskDone>,
     /// Chunks that a drill has found not to decrypt.
     pub altered: Vec<(u128, Scope)>,
-    /// Later fields.
-    pub tail: MessageTail,
 }

@@ -4,7 +4,6 @@ use serde::{Deserialize, Serialize};
 use types::{ChunkId, InodeId, NamespaceId, TenantId};
 
 use crate::namespace::Entry;
-use crate::tail::MessageTail;
 
 /// Describes the newest version of a video, and converts a segment of it if necessary. The response's body is that segment.
 /// `NotFound` says why the file cannot be converted.
@@ -16,8 +15,6 @@ pub struct FetchVideo {
     pub inode: InodeId,
     /// A size's `side`, and a segment's number from 0.
     pub segment: Option<(u32, u32)>,
-    /// For later fields.
-    pub tail: MessageTail,
 }
 
 /// Asks a bucket's owner for its answer to [`FetchVideo`].
@@ -31,8 +28,6 @@ pub struct RenderVideo {
     pub entry: Entry,
     /// As in [`FetchVideo`].
     pub segment: Option<(u32, u32)>,
-    /// For later fields.
-    pub tail: MessageTail,
 }
 
 /// Response to [`FetchVideo`].
@@ -53,7 +48,6 @@ pub struct VideoInfo {
     pub segment_count: u32,
     /// Smallest first.
     pub sizes: Vec<VideoSize>,
-    tail: MessageTail,
 }
 
 /// A size in which a video is offered.

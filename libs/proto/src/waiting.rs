@@ -5,10 +5,6 @@ use serde::{Deserialize, Serialize};
 use types::{Epoch, NamespaceId, PartitionId, Seq, Slot};
 
 use crate::notices::WatchFolder;
-use crate::tail::{MessageTail, TailField};
-
-/// In the tail of a [`WatchFolder`]: a replica of this partition answers only once it has applied this index.
-pub const APPLIED: TailField<(PartitionId, u64)> = TailField::new(1);
 
 /// Waits at any node until one of some folders has news. Signed-in users only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,8 +15,6 @@ pub struct WatchFolders {
     pub wait_ms: u32,
     /// That of the caller's map.
     pub epoch: Epoch,
-    /// For later fields.
-    pub tail: MessageTail,
 }
 
 /// Response to [`WatchFolders`].
@@ -30,8 +24,6 @@ pub struct FoldersWatched {
     pub folders: Vec<WaitOutcome>,
     /// A map from before this epoch may have other addresses, or belong to another history.
     pub addresses: Epoch,
-    /// For later fields.
-    pub tail: MessageTail,
 }
 
 /// What a node knows about a watched folder.
@@ -56,8 +48,6 @@ pub struct WatchPartition {
     pub after: Option<FeedCursor>,
     /// Maximum wait in milliseconds.
     pub wait_ms: u32,
-    /// For later fields.
-    pub tail: MessageTail,
 }
 
 /// A position in a partition's feed.
@@ -82,6 +72,4 @@ pub struct PartitionNews {
     pub alarms: Vec<Slot>,
     /// Anything else may have changed too.
     pub has_gap: bool,
-    /// For later fields.
-    pub tail: MessageTail,
 }

@@ -6,7 +6,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::error_cause::ErrorCause;
-use crate::error_code::{ErrorCode, released_cause, released_code};
+use crate::error_code::{ErrorCode, released_code};
 use crate::error_kind::ErrorKind;
 use crate::limits::{DISK_FULL_RETRY_MS, LOG_FULL_RETRY_MS};
 
@@ -80,25 +80,23 @@ impl Error {
         Self { kind, message: message.into(), retry_after_ms: 0, code: None, cause: None }
     }
 
-    /// A [`ErrorKind::Busy`] error that asks the caller to come back after `retry_after_ms`. The delay that stands for
-    /// [`Error::log_full`] is shortened by a millisecond.
+    /// A [`ErrorKind::Busy`] error that asks the caller to come back after `retry_after_ms`.
     pub fn busy(message: impl Into<String>, retry_after_ms: u32) -> Self {
-        let retry_after_ms = retry_after_ms - u32::from(retry_after_ms == LOG_FULL_RETRY_MS);
         Self { retry_after_ms, ..Self::new(ErrorKind::Busy, message) }
     }
 
-    /// A partition's leader is out of disk space. Clients of every release recognise this by its delay.
+    /// A partition's leader is out of disk space.
     pub fn log_full(message: impl Into<String>) -> Self {
-        Self { retry_after_ms: LOG_FULL_RETRY_MS, ..Self::new(ErrorKind::Busy, message) }
+        Self::busy(message, LOG_FULL_RETRY_MS).with_cause(ErrorCause::LogIsFull)
     }
 
     /// Whether this is an [`Error::log_full`].
     pub fn is_log_full(&self) -> bool {
-        self.kind == ErrorKind::Busy && self.retry_after_ms == LOG_FULL_RETRY_MS
+        self.cause == Some(ErrorCause::LogIsFull)
     }
 
-    /// Reconstructs an error that was sent or stored with this [`Error::detail`]. For builds that predate
-    /// error codes, the code is inferred from the message; no other place may do that.
+    /// Reconstructs an error that was sent or stored with this [`Error::detail`]. An error that was
+    /// stored without its code gets it from the message; no other place may do that.
     pub fn received(kind: ErrorKind, message: impl Into<String>, detail: u32) -> Self {
         let error = Self::new(kind, message);
         let (code, cause) = match kind {
@@ -136,21 +134,9 @@ impl Error {
         Self { cause: cause.into(), ..self }
     }
 
-    /// For an error from a build that sends no causes, whose message has to tell.
-    #[must_use]
-    pub fn with_inferred_cause(self) -> Self {
-        Self { cause: self.cause.or_else(|| released_cause(self.kind, &self.message)), ..self }
-    }
-
-    /// The answer to a request that this build does not know.
+    /// The answer to a request that the program does not serve.
     pub fn unknown_method(number: u16) -> Self {
-        Self::invalid(format!("this node does not support method {number}: update it, or its caller"))
-            .with_cause(ErrorCause::UnknownMethod)
-    }
-
-    /// Whether the node is too old for the request, rather than the request wrong.
-    pub fn is_unknown_method(&self) -> bool {
-        self.cause == Some(ErrorCause::UnknownMethod)
+        Self::invalid(format!("this node does not serve method {number}"))
     }
 
     /// The number serialized with the kind and message: the retry delay for `Busy`, otherwise the code, the finer
@@ -276,18 +262,15 @@ mod tests {
         let wrapped = error.clone().context("a.txt").reworded("it is not there any more".to_owned());
         assert_eq!(wrapped.code(), Some(ErrorCode::NoObject));
         assert_eq!((wrapped.detail(), wrapped.advice()), (1, Advice::AskUser));
-        for sent in
-            [wrapped, error, Error::not_found("gone"), Error::busy("full", 250), Error::unknown_method(7)]
-        {
+        for sent in [
+            wrapped,
+            error,
+            Error::not_found("gone"),
+            Error::busy("full", 250),
+            Error::denied("no").with_cause(ErrorCause::AgainstRules),
+        ] {
             assert_eq!(Error::received(sent.kind(), sent.message(), sent.detail()), sent);
         }
-    }
-
-    #[test]
-    fn no_other_refusal_is_taken_for_a_full_log() {
-        let received = |sent: Error| Error::received(sent.kind(), sent.message(), sent.detail());
-        assert!(received(Error::log_full("full")).is_log_full());
-        assert!((0..10_000).all(|ms| !received(Error::busy("wait", ms)).is_log_full()));
     }
 
     #[test]

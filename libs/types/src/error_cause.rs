@@ -1,4 +1,4 @@
-//! The finer causes of errors. Unlike [`crate::ErrorCode`], which programs may match exhaustively, this list grows.
+//! The finer causes of errors.
 
 macro_rules! causes {
     ($($(#[$doc:meta])* $name:ident = $number:literal,)*) => {
@@ -9,7 +9,7 @@ macro_rules! causes {
         pub enum ErrorCause { $($(#[$doc])* $name = $number,)* }
 
         impl ErrorCause {
-            /// The cause with this number; `None` for one from a newer build.
+            /// The cause with this number; `None` if there is none.
             pub fn from_number(number: u32) -> Option<Self> {
                 match number {
                     $($number => Some(Self::$name),)*
@@ -22,12 +22,14 @@ macro_rules! causes {
 
 // The numbers are part of the wire format, and lie above those of the codes: never change or reuse one.
 causes! {
-    /// The node does not know the request, and has done nothing. An older request may serve instead.
-    UnknownMethod = 100,
     /// The directory or bucket of a backup or archive has no room.
     StoreIsFull = 101,
     /// A rule of the organisation forbids it.
     AgainstRules = 102,
+    /// The other program speaks another protocol, so nothing works until one of the two is replaced.
+    OtherProtocol = 103,
+    /// The metadata disk of a partition's leader is full.
+    LogIsFull = 104,
 }
 
 impl ErrorCause {

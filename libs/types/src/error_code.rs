@@ -2,7 +2,7 @@
 
 mod released;
 
-pub(crate) use released::{released_cause, released_code};
+pub(crate) use released::released_code;
 
 /// A condition that a caller handles or an external API names. Errors meant only for humans have no code.
 ///
@@ -77,7 +77,7 @@ impl ErrorCode {
         self as u32
     }
 
-    /// The code with this number; `None` for a code from a newer build.
+    /// The code with this number; `None` if there is none.
     pub fn from_number(number: u32) -> Option<Self> {
         Self::ALL.into_iter().find(|code| code.number() == number)
     }

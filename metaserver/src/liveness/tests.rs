@@ -4,8 +4,8 @@
 use proto::cluster::{DiskReport, PartitionReport};
 use proto::command::{Bootstrap, NewNode};
 use proto::keys::UnlockKey;
-use proto::map::DiskInfo;
-use types::{ClusterId, DiskUuid, Epoch, Millis, Profile, ReplicaId, Stamp, Start, StoreUuid};
+use proto::map::{DiskInfo, Role};
+use types::{ClusterId, DiskUuid, Epoch, FeatureLevel, Millis, Profile, ReplicaId, Stamp, Start, StoreUuid};
 
 use super::*;
 
@@ -56,7 +56,7 @@ fn reporting(node: u64, disks: &[(u32, DiskState)]) -> Heartbeat {
         node: NodeId(node),
         native: address(node),
         control: address(100 + node),
-        level: FeatureLevel(1),
+        release: String::new(),
         epoch: Epoch(1),
         disk_problems: Vec::new(),
         disks: disks.iter().map(|(id, state)| (DiskId(*id), report(*state))).collect(),
@@ -300,33 +300,6 @@ fn a_cloned_node_is_detected() {
 #[test]
 fn nodes_that_are_not_in_the_map_change_nothing() {
     check(vec![(0, unchanged(9))], 100, &[]);
-}
-
-/// A silent node could be running any build.
-#[test]
-fn the_common_level_is_that_of_the_oldest_build() {
-    let mut map = map();
-    map.nodes.get_mut(&NodeId(1)).unwrap().roles.push(Role::Meta);
-    map.nodes.get_mut(&NodeId(3)).unwrap().roles = vec![Role::Meta];
-    let check = |heard: &[(u64, u64, u32)], now_ms, want: Option<u32>| {
-        let mut liveness = Liveness::new(SINCE_MS);
-        for (ms, node, level) in heard {
-            let heartbeat = Heartbeat { level: FeatureLevel(*level), ..unchanged(*node) };
-            liveness.heard(SINCE_MS + ms, heartbeat, &map);
-        }
-        assert_eq!(liveness.level(SINCE_MS + now_ms, &map), want.map(FeatureLevel), "{heard:?}");
-    };
-    check(&[], 0, None);
-    check(&[(0, 1, 2)], 0, None);
-    check(&[(0, 1, 2), (0, 3, 3)], 0, Some(2));
-    check(&[(0, 1, 2), (0, 3, 1)], 0, Some(1));
-    // Nodes with other roles apply no log.
-    check(&[(0, 1, 2), (0, 2, 1), (0, 3, 2)], 0, Some(2));
-    check(&[(0, 1, 10), (0, 2, 8), (0, 3, 10)], 0, Some(8));
-    check(&[(0, 1, 10), (0, 3, 10)], 0, Some(8));
-    check(&[(0, 1, 10), (0, 2, 10), (0, 3, 10)], 0, Some(10));
-    check(&[(0, 1, 2), (5000, 3, 2)], 5000, None);
-    check(&[(0, 1, 1), (0, 3, 2), (9, 1, 2)], 9, Some(2));
 }
 
 #[test]

@@ -75,8 +75,6 @@ impl SpaceUse for NamespaceCommand {
             | Self::DeliverAudit(..)
             | Self::EndLocks(_)
             | Self::HoldPeople(_) => false,
-            #[cfg(feature = "next-level")]
-            Self::Mark { .. } => false,
         }
     }
 }

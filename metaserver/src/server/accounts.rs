@@ -7,15 +7,13 @@ use chunk::sealed::seal_secret;
 use net::Caller;
 use proto::Method;
 use proto::accounts::{
-    AccessKey, AccountChange, AccountChanged, AccountCreated, AccountInfo, AccountPage, AccountState,
-    AccountsFound, ChangeAccount, CodesPrepared, CreateAccount, CreateDevice, CreateKey, DeviceCreated,
-    DeviceKind, DeviceList, DeviceToken, ExpireDevice, FetchAccount, FindAccounts, Invite, KeyCreated,
-    ListAccounts, ListDevices, PrepareCodes, RemoveDevice, login_slot,
+    AccessKey, AccountChange, AccountChanged, AccountCreated, AccountInfo, AccountState, AccountsFound,
+    ChangeAccount, CodesPrepared, CreateAccount, CreateDevice, CreateKey, DeviceCreated, DeviceKind,
+    DeviceList, DeviceToken, ExpireDevice, FetchAccount, FindAccounts, Invite, KeyCreated, ListDevices,
+    PrepareCodes, RemoveDevice, login_slot,
 };
 use proto::approvals::AddDevice;
 use proto::audit::Actor;
-use proto::command::LEVEL_KEEP;
-use proto::command::LEVEL_TEAMS;
 use proto::people::{AccountEdit, CodeUsed, Codes, NewAccount, NewDevice, PeopleChange};
 use proto::revocations::About;
 use proto::roster::{AccountKind, CreateServiceKey, DirectoryFeed};
@@ -86,10 +84,8 @@ impl Accounts {
         let partition = self.server.login_partition(&login);
         let new = NewAccount { login, tenant, name, email, password, quota };
         let change = match inviter {
-            Some(by) if self.server.has_level(partition, LEVEL_TEAMS)? => {
-                PeopleChange::InviteAccount { account: new, by }
-            }
-            _ => PeopleChange::CreateAccount(new),
+            Some(by) => PeopleChange::InviteAccount { account: new, by },
+            None => PeopleChange::CreateAccount(new),
         };
         let changed = self.server.change_people(partition, by, change).await?;
         let home = changed.home.ok_or_else(|| Error::internal("an account was created without a home"))?;
@@ -114,15 +110,6 @@ impl Accounts {
         Ok(people::account(&self.server, self.server.login_partition(&request.login), &request.login)
             .await?
             .info)
-    }
-
-    pub(super) async fn list_accounts(&self, caller: &Caller, request: ListAccounts) -> Result<AccountPage> {
-        authorize(caller.who(), Action::AdministerCluster)?;
-        let ListAccounts { partition, after } = request;
-        let group = self.server.tree_group(partition)?;
-        self.server
-            .read_newest(&group, move |state: &State| namespace::list_accounts(state, after.as_ref()))
-            .await
     }
 
     pub(super) async fn find_accounts(
@@ -235,9 +222,7 @@ impl Accounts {
                 name.iter().chain(&email).try_for_each(|text| check_label(text))?;
                 // A form sends the address with every change, so only a new one is the administrator's word.
                 let known = people::account(&self.server, partition, login).await?.info.email;
-                let may_vouch = is_admin && self.server.has_level(partition, LEVEL_TEAMS)?;
-                let proof =
-                    email.clone().filter(|email| may_vouch && *email != known).map(AccountEdit::Prove);
+                let proof = email.clone().filter(|email| is_admin && *email != known).map(AccountEdit::Prove);
                 Ok(([AccountEdit::Describe { name, email }].into_iter().chain(proof).collect(), Vec::new()))
             }
             AccountChange::SetQuota(limit) => require_admin(vec![AccountEdit::SetQuota(limit)]),
@@ -258,11 +243,8 @@ impl Accounts {
                 let password = readable(&self.server.env.random.bytes());
                 let hash = self.passwords.hash(password.clone(), self.server.env.random.bytes()).await?;
                 let set = AccountEdit::SetPassword { hash, is_temporary: true };
-                let sign_out = match self.server.has_level(partition, LEVEL_KEEP)? {
-                    true => AccountEdit::SignOutIfUsed,
-                    false => AccountEdit::SignOut { keep: None },
-                };
-                let (edits, _) = require_admin(vec![set, AccountEdit::SetCodes(None), sign_out])?;
+                let (edits, _) =
+                    require_admin(vec![set, AccountEdit::SetCodes(None), AccountEdit::SignOutIfUsed])?;
                 Ok((edits, vec![password]))
             }
             AccountChange::ChangePassword { old, new } => {
@@ -344,12 +326,6 @@ impl Accounts {
         caller: &Caller,
         request: CreateAppPassword,
     ) -> Result<DeviceCreated> {
-        if let Some(pass) = &caller.pass
-            && authorize(caller.who(), Action::ActForAccount(&pass.login)).is_ok()
-            && !self.server.has_level(self.server.login_partition(&pass.login), LEVEL_KEEP)?
-        {
-            return Err(Error::unknown_method(Method::CreateAppPassword as u16));
-        }
         let kind = if request.is_device { DeviceKind::Device } else { DeviceKind::Token };
         self.create_of_kind(caller, (kind, true), request.new).await
     }

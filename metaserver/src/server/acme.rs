@@ -3,10 +3,10 @@
 use access::{Action, authorize};
 use net::Caller;
 use proto::acme::{AcmeState, ChangeAcme, FetchAcme};
-use proto::command::{LEVEL_KEEP, RootCommand};
+use proto::command::RootCommand;
 use proto::map::ROOT;
 use tree::root;
-use types::{Error, Result};
+use types::Result;
 
 use super::core::Metaserver;
 
@@ -22,8 +22,5 @@ pub(super) async fn fetch(server: &Metaserver, caller: &Caller, _: FetchAcme) ->
 
 pub(super) async fn change(server: &Metaserver, caller: &Caller, ChangeAcme(next): ChangeAcme) -> Result<()> {
     authorize(caller.who(), Action::ActAsNode)?;
-    if !server.has_level(ROOT, LEVEL_KEEP)? {
-        return Err(Error::invalid("certificates by ACME need a newer feature level: update all nodes"));
-    }
     server.propose(ROOT, RootCommand::ChangeAcme(next)).await
 }

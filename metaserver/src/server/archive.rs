@@ -12,7 +12,7 @@ use proto::archive::{
     CheckArchive, ControlArchive, EndRehearsal, FetchArchived, FetchRestores, ListReferences, LogCursor,
     LogRead, ReadLog, ReferencePage, RestoreList, SetArchive,
 };
-use proto::command::{LEVEL_REWIND, RootCommand};
+use proto::command::RootCommand;
 use proto::map::{ROOT, Role};
 use proto::upkeep::{
     ArchiveChunks, ChunksArchived, DelegateTask, PartWritten, PartitionRefilled, PruneArchive, PruneStepDone,
@@ -107,28 +107,6 @@ impl ArchiveKeeper {
         match request {
             ControlArchive::Show if session.is_some() || is_node => {}
             ControlArchive::Show => self.archives()?.note_waiting(),
-            ControlArchive::Set { location, variables, retention } => {
-                // An older program sends its defaults for an archive that the cluster does not write to.
-                let is_known = self.retention_at(&location)?.is_some();
-                let (new, usual) = (retention, ArchiveRetention::default());
-                let [days, daily, years] =
-                    [(new.days, usual.days), (new.daily, usual.daily), (new.years, usual.years)]
-                        .map(|(new, usual)| (is_known || new != usual).then_some(new));
-                self.set_archive(
-                    caller,
-                    SetArchive {
-                        location,
-                        variables,
-                        days,
-                        daily,
-                        years,
-                        otherwise: retention,
-                        may_drop_points: true,
-                        ..Default::default()
-                    },
-                )
-                .await?;
-            }
             ControlArchive::Off => {
                 if self.archives()?.is_restore_stuck() {
                     self.change(caller, ("archive.give-up", String::new()), ArchiveChange::Refilled).await?;
@@ -157,9 +135,6 @@ impl ArchiveKeeper {
     pub(super) async fn set_archive(&self, caller: &Caller, request: SetArchive) -> Result<ArchiveSet> {
         authorize(&caller.identity, Action::AdministerCluster)?;
         self.server.root()?.linearize().await?;
-        if !self.server.has_level(ROOT, LEVEL_REWIND)? {
-            return Err(Error::invalid("the archive needs a newer feature level: update all nodes"));
-        }
         if self.server.root()?.read(|state| root::is_rehearsal(state))? {
             return Err(Error::conflict(
                 "a rehearsal writes to no archive: see `cloudsync admin archive end-rehearsal`",
@@ -168,7 +143,7 @@ impl ArchiveKeeper {
         let (place, retention) =
             match self.archives()?.prepare(&request, self.retention_at(&request.location)?).await? {
                 Ok(target) => target,
-                Err(dropped) => return Ok(ArchiveSet { dropped, ..ArchiveSet::default() }),
+                Err(dropped) => return Ok(ArchiveSet { dropped }),
             };
         let (map, request) = (self.server.map(), Request::of(&CheckArchive(place.clone()), Bytes::new()));
         let nodes = map.nodes.iter().filter(|(_, node)| node.up && node.roles.contains(&Role::Meta));

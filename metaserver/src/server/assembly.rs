@@ -31,7 +31,6 @@ use super::copies::RegionCopies;
 use super::core::{CoreConfig, Metaserver};
 use super::detector::FailureDetector;
 use super::digest::Digests;
-use super::directory::index_old_accounts;
 use super::documents::Documents;
 use super::entry::Enrollment;
 use super::expiry::ObjectExpiry;
@@ -47,16 +46,15 @@ use super::indexing::Indexing;
 use super::keys::ClusterKeys;
 use super::layout::Layouts;
 use super::ldap::DirectoryReader;
-use super::level::ClusterLevel;
 use super::load::LoadMeter;
 use super::mail::Postman;
+use super::migrations::migrate;
 use super::mover::SlotMover;
 use super::namespace::Files;
 use super::objects::Buckets;
 use super::protection::Protector;
 use super::push::Notifier;
 use super::quotas::Quotas;
-use super::raiser::LevelRaiser;
 use super::regions::Regions;
 use super::replicator::Replicator;
 use super::retention::Pruner;
@@ -98,18 +96,8 @@ impl Services {
     pub(super) fn new(env: Env, config: Config, map: watch::Sender<Arc<ClusterMap>>) -> Self {
         let provider = config.provider.map(|(settings, web)| Provider::new(settings, web, env.clock.clone()));
         let push_sender = PushSender::new(env.clone(), config.push, config.secret.vapid_seed());
-        let Config { host, secret, links, revocation_cache, level, known_time, core_count, jobs, .. } =
-            config;
-        let core = CoreConfig {
-            host,
-            secret,
-            links,
-            revocation_cache,
-            level_max: level,
-            known_time,
-            core_count,
-            jobs,
-        };
+        let Config { host, secret, links, revocation_cache, known_time, core_count, jobs, .. } = config;
+        let core = CoreConfig { host, secret, links, revocation_cache, known_time, core_count, jobs };
         let base = Base::new(Arc::new(Metaserver::new(env, core, map)), config.unlocking);
         let cluster = Cluster::new(&base, config.signer, config.down_out, config.leader_stay);
         let people =
@@ -159,7 +147,7 @@ impl Services {
         spawn(people.webhooks.clone().deliver_hooks());
         spawn(people.notifier.clone().run_notifications());
         spawn(data.traffic.clone().run());
-        spawn(index_old_accounts(base.server.clone()));
+        spawn(migrate(base.server.clone()));
         spawn(space.protector.clone().keep_rules());
         spawn(space.archive.clone().run());
         spawn(data.rewinder.clone().run());
@@ -179,7 +167,6 @@ impl Services {
 #[derive(Debug)]
 pub(super) struct Base {
     pub server: Arc<Metaserver>,
-    pub level: Arc<ClusterLevel>,
     pub audit_log: Arc<AuditLog>,
     pub keys: Arc<ClusterKeys>,
     pub map_changes: Arc<MapChanges>,
@@ -203,8 +190,7 @@ impl Base {
             links: server.links.clone(),
             jobs: Default::default(),
         };
-        let level = Arc::new(ClusterLevel::new());
-        let audit_log = Arc::new(AuditLog::new(server.clone(), level.clone()));
+        let audit_log = Arc::new(AuditLog::new(server.clone()));
         let histories = Arc::new(Histories::new(server.clone(), audit_log.clone(), copier.clone()));
         let feeds = Arc::new(Feeds::new(server.clone()));
         let indexes = Arc::new(Indexes::new(server.clone()));
@@ -214,9 +200,8 @@ impl Base {
             replicas: Arc::new(Replicas::new(server.clone(), feeds.clone(), indexes.clone())),
             quotas: Arc::new(Quotas::new(server.clone(), histories)),
             streaming: Streaming::new(server.clone(), audit_log.clone(), feeds.clone()),
-            revoker: Arc::new(Revoker::new(server.clone(), level.clone())),
+            revoker: Arc::new(Revoker::new(server.clone())),
             server,
-            level,
             audit_log,
             feeds,
             indexes,
@@ -241,20 +226,12 @@ pub(super) struct Cluster {
 
 impl Cluster {
     fn new(base: &Base, signer: Signer, down_out: Duration, leader_stay: Duration) -> Self {
-        let Base { server, level, audit_log, keys, map_changes, copier, .. } = base;
+        let Base { server, audit_log, keys, map_changes, copier, .. } = base;
         let detector = Arc::new(FailureDetector::new(server.clone(), down_out));
-        let regions =
-            Arc::new(Regions::new(server.clone(), audit_log.clone(), map_changes.clone(), copier.clone()));
-        let raiser =
-            Arc::new(LevelRaiser::new(server.clone(), level.clone(), map_changes.clone(), detector.clone()));
+        let regions = Arc::new(Regions::new(server.clone(), map_changes.clone(), copier.clone()));
         Self {
-            membership: Membership::new(
-                server.clone(),
-                audit_log.clone(),
-                map_changes.clone(),
-                detector.clone(),
-            ),
-            layouts: Layouts::new(server.clone(), audit_log.clone(), map_changes.clone()),
+            membership: Membership::new(server.clone(), map_changes.clone(), detector.clone()),
+            layouts: Layouts::new(server.clone(), map_changes.clone()),
             enrollment: Arc::new(Enrollment::new(
                 server.clone(),
                 audit_log.clone(),
@@ -268,7 +245,7 @@ impl Cluster {
                 detector.clone(),
                 regions.clone(),
             )),
-            voter_keeper: Arc::new(VoterKeeper::new(server.clone(), raiser, leader_stay)),
+            voter_keeper: Arc::new(VoterKeeper::new(server.clone(), leader_stay)),
             digests: Digests::new(server.clone()),
             slowdowns: SlowdownReports::new(server.clone()),
             detector,
@@ -359,7 +336,7 @@ impl People {
         web: Arc<dyn Web>,
         day: Duration,
     ) -> Self {
-        let Base { server, level, audit_log, keys, feeds, quotas, revoker, .. } = base;
+        let Base { server, audit_log, keys, feeds, quotas, revoker, .. } = base;
         let passwords = Arc::new(Passwords::default());
         let push_backlog = Arc::new(Backlog::default());
         let postman = Arc::new(Postman::new(server.clone(), connected.post, day));
@@ -372,13 +349,8 @@ impl People {
             (provider, connected.directory.clone()),
             (quotas.clone(), teams.clone()),
         ));
-        let notifier = Arc::new(Notifier::new(
-            server.clone(),
-            level.clone(),
-            feeds.clone(),
-            push_sender,
-            push_backlog.clone(),
-        ));
+        let notifier =
+            Arc::new(Notifier::new(server.clone(), feeds.clone(), push_sender, push_backlog.clone()));
         Self {
             accounts: Accounts::new(
                 server.clone(),
@@ -436,14 +408,13 @@ impl Space {
         (backups, archives): (Arc<dyn Backups>, Option<Arc<dyn Archives>>),
         expiry_day: Duration,
     ) -> Self {
-        let Base { server, level, audit_log, keys, map_changes, indexes, quotas, copier, .. } = base;
+        let Base { server, audit_log, keys, map_changes, indexes, quotas, copier, .. } = base;
         let protector =
             Arc::new(Protector::new(server.clone(), audit_log.clone(), quotas.clone(), expiry_day));
         let captures = Arc::new(Captures::default());
         let backup_scheduler = Arc::new(BackupScheduler::new(server.clone(), backups.clone()));
         let collector = Arc::new(Collector::new(
             server.clone(),
-            level.clone(),
             audit_log.clone(),
             gc.clone(),
             backup_scheduler.clone(),
@@ -463,16 +434,9 @@ impl Space {
             protector,
             object_expiry: Arc::new(ObjectExpiry::new(server.clone(), expiry_day)),
             slot_control: SlotControl::new(server.clone(), audit_log.clone(), map_changes.clone()),
-            balancer: Arc::new(Balancer::new(
-                server.clone(),
-                level.clone(),
-                load.clone(),
-                mover.clone(),
-                collector.clone(),
-            )),
+            balancer: Arc::new(Balancer::new(server.clone(), load.clone(), mover.clone(), collector.clone())),
             grower: Arc::new(Grower::new(
                 server.clone(),
-                audit_log.clone(),
                 map_changes.clone(),
                 detector.clone(),
                 load.clone(),

@@ -5,34 +5,32 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use access::{Action, acting_node, authorize};
-use bytes::Bytes;
 use env::time::Instant;
-use net::{Caller, Request};
-use proto::MessageTail;
-use proto::audit::{
-    Actor, AuditMatches, AuditPage, DeliverAudit, ListAuditEvents, NoteReads, Remember, SearchAudit,
-};
+use net::Caller;
+use proto::audit::{Actor, AuditMatches, DeliverAudit, NoteReads, Remember, SearchAudit};
 use proto::audit_chain::{ChainPage, FetchAuditChain};
-use proto::command::{LEVEL_KEEP, LEVEL_PEOPLE, NamespaceCommand, RootCommand};
+use proto::command::{NamespaceCommand, RootCommand};
 use proto::map::ROOT;
 use proto::people::PeopleChange;
 use raft::State;
 use serde::de::DeserializeOwned;
-use tracing::{debug, warn};
+use tracing::debug;
 use tree::{namespace, root};
 use types::limits::LEADER_ATTEMPT_TIMEOUT;
 use types::{NamespaceId, PartitionId, Result, Slot};
 
 use super::core::Metaserver;
-use super::duty;
-use super::level::ClusterLevel;
-use crate::limits::{AUDIT_LOOK_COUNT_MAX, AUDIT_LOOK_PERIOD, AUDIT_WAIT, NODE_WATCH_PERIOD};
+use crate::limits::{AUDIT_LOOK_COUNT_MAX, AUDIT_LOOK_PERIOD, NODE_WATCH_PERIOD};
 
 /// The entry that a command of the root is committed with, if any.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct RootEntry(Option<Box<Remember>>);
 
 impl RootEntry {
+    pub(super) fn of(caller: &Caller, what: (&str, String)) -> Self {
+        Self(Some(entry(caller, what)))
+    }
+
     pub(super) fn with(self, command: RootCommand) -> RootCommand {
         match self.0 {
             Some(entry) => RootCommand::Audited(entry, Some(Box::new(command))),
@@ -45,7 +43,6 @@ impl RootEntry {
 #[derive(Debug)]
 pub(super) struct AuditLog {
     server: Arc<Metaserver>,
-    level: Arc<ClusterLevel>,
     /// When each reader last had a look at each target recorded.
     looks: Mutex<BTreeMap<(String, String), Instant>>,
     /// Held while the root's events go to the log, so that they keep their order.
@@ -53,32 +50,17 @@ pub(super) struct AuditLog {
 }
 
 impl AuditLog {
-    pub(super) fn new(server: Arc<Metaserver>, level: Arc<ClusterLevel>) -> Self {
-        Self { server, level, looks: Mutex::default(), delivering: tokio::sync::Mutex::default() }
+    pub(super) fn new(server: Arc<Metaserver>) -> Self {
+        Self { server, looks: Mutex::default(), delivering: tokio::sync::Mutex::default() }
     }
 
-    /// Joins a command for a slot to its entry. Below level 16, the entry is committed first.
-    pub(super) async fn audited(
-        &self,
+    /// Joins a command to its entry.
+    pub(super) fn audited(
         caller: &Caller,
-        (action, target): (&str, String),
-        slot: Slot,
+        what: (&str, String),
         command: NamespaceCommand,
-    ) -> Result<NamespaceCommand> {
-        let (partition, actor, action) =
-            (self.server.map().tree_partition(slot), actor(caller), action.to_owned());
-        if self.server.has_level(partition, LEVEL_KEEP)? {
-            return Ok(NamespaceCommand::Audited(
-                Box::new(Remember { actor, action, target }),
-                Box::new(command),
-            ));
-        }
-        if self.server.has_level(partition, LEVEL_PEOPLE)? {
-            let note = PeopleChange::Note { action, target, detail: String::new() };
-            self.server.change_people(partition, actor, note).await?;
-        }
-        duty::discharge();
-        Ok(command)
+    ) -> NamespaceCommand {
+        NamespaceCommand::Audited(entry(caller, what), Box::new(command))
     }
 
     /// Commits a command for a slot with its entry.
@@ -89,7 +71,7 @@ impl AuditLog {
         slot: Slot,
         command: NamespaceCommand,
     ) -> Result<T> {
-        let command = self.audited(caller, what, slot, command).await?;
+        let command = Self::audited(caller, what, command);
         let partition = self.server.map().tree_partition(slot);
         self.server.propose(partition, command).await
     }
@@ -101,41 +83,12 @@ impl AuditLog {
         what: (&str, String),
         command: RootCommand,
     ) -> Result<T> {
-        let entry = self.root_entry(caller, what).await?;
-        self.server.propose(ROOT, entry.with(command)).await
+        self.server.propose(ROOT, RootEntry::of(caller, what).with(command)).await
     }
 
     /// Commits the entry of something that the root's leader is about to do without a command.
     pub(super) async fn note_ahead(&self, caller: &Caller, what: (&str, String)) -> Result<()> {
-        match self.root_entry(caller, what).await?.0 {
-            Some(entry) => self.server.propose(ROOT, RootCommand::Audited(entry, None)).await,
-            None => Ok(()),
-        }
-    }
-
-    /// The entry for a change to the root. Below level 16 it is sent ahead instead, and waited for only briefly: the
-    /// change may be the repair that the audit log's partition needs.
-    pub(super) async fn root_entry(
-        &self,
-        caller: &Caller,
-        (action, target): (&str, String),
-    ) -> Result<RootEntry> {
-        let entry = Remember { actor: actor(caller), action: action.to_owned(), target };
-        if self.server.has_level(ROOT, LEVEL_KEEP)? {
-            return Ok(RootEntry(Some(Box::new(entry))));
-        }
-        if self.level.has_people() {
-            self.server.require_root_leader()?;
-            let (links, request) = (self.server.links.clone(), Request::of(&entry, Bytes::new()));
-            let sent = env::task::spawn(async move {
-                if let Err(e) = links.ask_slot(Slot::default(), request, LEADER_ATTEMPT_TIMEOUT).await {
-                    warn!(?entry, "could not write the audit entry: {e}");
-                }
-            });
-            let _ = env::time::timeout(AUDIT_WAIT, sent).await;
-        }
-        duty::discharge();
-        Ok(RootEntry(None))
+        self.server.propose(ROOT, RootCommand::Audited(entry(caller, what), None)).await
     }
 
     /// Brings the root's events to the audit log, while this node leads the root partition.
@@ -158,9 +111,7 @@ impl AuditLog {
     async fn deliver(&self) -> Result<()> {
         let (_one, group) = (self.delivering.lock().await, self.server.root()?);
         while let Some((number, event)) = group.read(|state| root::next_audit_event(state))? {
-            self.server
-                .ask_slot(Slot::default(), &DeliverAudit(number, event, MessageTail::default()))
-                .await?;
+            self.server.ask_slot(Slot::default(), &DeliverAudit(number, event)).await?;
             let () = self.server.propose(ROOT, RootCommand::AuditDelivered(number)).await?;
         }
         Ok(())
@@ -169,19 +120,11 @@ impl AuditLog {
     pub(super) async fn deliver_audit(
         &self,
         caller: &Caller,
-        DeliverAudit(number, event, _): DeliverAudit,
+        DeliverAudit(number, event): DeliverAudit,
     ) -> Result<()> {
         self.server.require_meta_node(acting_node(&caller.identity)?)?;
         let partition = self.server.map().tree_partition(Slot::default());
         self.server.propose(partition, NamespaceCommand::DeliverAudit(number, Box::new(event))).await
-    }
-
-    pub(super) async fn remember(&self, caller: &Caller, request: Remember) -> Result<()> {
-        authorize(caller.who(), Action::ActAsNode)?;
-        let Remember { actor, action, target } = request;
-        let partition = self.server.map().tree_partition(Slot::default());
-        let note = PeopleChange::Note { action, target, detail: String::new() };
-        self.server.change_people(partition, actor, note).await.map(drop)
     }
 
     /// Whether the caller's reads in a partition are audited. A node's own are not: it indexes and saves for everybody.
@@ -266,17 +209,10 @@ impl AuditLog {
         let group = self.server.tree_group(request.partition)?;
         self.server.read_newest(&group, move |state| namespace::search_audit(state, &request)).await
     }
+}
 
-    pub(super) async fn list_audit_events(
-        &self,
-        caller: &Caller,
-        request: ListAuditEvents,
-    ) -> Result<AuditPage> {
-        authorize(caller.who(), Action::AdministerCluster)?;
-        let ListAuditEvents { partition, after } = request;
-        let group = self.server.tree_group(partition)?;
-        self.server.read_newest(&group, move |state: &State| namespace::list_audit_events(state, after)).await
-    }
+fn entry(caller: &Caller, (action, target): (&str, String)) -> Box<Remember> {
+    Box::new(Remember { actor: actor(caller), action: action.to_owned(), target })
 }
 
 /// The caller as recorded in the audit log.

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use proto::command::{Bootstrap, LEVEL_KEEP, LEVEL_REWIND, Logged, NamespaceCommand, RootCommand};
+use proto::command::{Bootstrap, NamespaceCommand, RootCommand};
 use proto::map::ROOT;
 use proto::protection::ProtectionSettings;
 use tracing::info;
-use types::{ClusterId, ErrorKind, FeatureLevel, Millis, NamespaceName, Result};
+use types::{ClusterId, ErrorKind, Millis, NamespaceName, Result};
 
 use super::catalog::Catalog;
 use super::core::Metaserver;
@@ -56,20 +56,18 @@ async fn propose_bootstrap(
         server.propose(ROOT, RootCommand::Bootstrap(Box::new(bootstrap.clone()))).await?;
     let name = NamespaceName::parse(FIRST_NAMESPACE).expect("a valid name");
     catalog.put_namespace(name, FIRST_OWNER.to_owned()).await?;
-    if !window.is_zero() && server.level_max >= LEVEL_REWIND {
+    if !window.is_zero() {
         protect(server, window).await?;
     }
     info!(%cluster, "the cluster is initialised");
     Ok(())
 }
 
-/// Only a new cluster gets a window unasked. This is its only node, so it need not wait for others to raise the level.
+/// Only a new cluster gets a window unasked.
 async fn protect(server: &Metaserver, window: Duration) -> Result<()> {
     let settings =
         ProtectionSettings { version: 1, window_ms: window.as_millis() as u64, ..Default::default() };
-    let level = server.level_max.min(LEVEL_KEEP);
     for group in server.host.groups() {
-        let _: FeatureLevel = server.propose_encoded(&group, Logged::set_level(level)).await?;
         if server.is_tree(&group) {
             let () =
                 server.propose(group.id(), NamespaceCommand::Protect(settings.rules_at(Millis(0)))).await?;

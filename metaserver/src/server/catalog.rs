@@ -59,7 +59,7 @@ impl Catalog {
         }
         let (slot, what) = (name_slot(&name), ("namespace.create", name.to_string()));
         let command = NamespaceCommand::Create { name, owner: owner.clone(), tenant: TenantId::FIRST };
-        let command = self.audit_log.audited(caller, what, slot, command).await?;
+        let command = AuditLog::audited(caller, what, command);
         Ok(NamespaceFound { namespace: self.quotas.propose_with_quota(slot, &owner, 0, command).await? })
     }
 
@@ -113,16 +113,12 @@ impl Catalog {
         former_users.extend(before);
         let command = NamespaceCommand::SetOwner { namespace, owner: owner.clone() };
         let what = ("namespace.owner", format!("id:{namespace} to {owner}"));
-        let command = self.audit_log.audited(caller, what, namespace.slot(), command).await?;
+        let command = AuditLog::audited(caller, what, command);
         let () = self.quotas.propose_with_quota(namespace.slot(), &owner, bytes, command).await?;
         self.revoker.revoke_former_access(partition, head.tenant, &former_users).await.map(drop)
     }
 
-    pub(super) async fn give_folder(
-        &self,
-        caller: &Caller,
-        GiveFolder(id, heir, tail): GiveFolder,
-    ) -> Result<()> {
+    pub(super) async fn give_folder(&self, caller: &Caller, GiveFolder(id, heir): GiveFolder) -> Result<()> {
         let (server, head) = (&*self.server, self.server.administer(caller, id).await?);
         let found = people::record_of(server, &heir).await?.filter(|found| found.info.tenant == head.tenant);
         let Some(found) = found.filter(|found| found.info.state == AccountState::Active && !found.is_guest)
@@ -150,13 +146,18 @@ impl Catalog {
             it.info.state == AccountState::Active && it.profile.kind == AccountKind::Person
         });
         let command = NamespaceCommand::GiveFolder(id, owner.clone(), stays);
-        let command = self.audit_log.audited(caller, what, id.slot(), command).await?;
+        let command = AuditLog::audited(caller, what, command);
         let () = self.quotas.propose_with_quota(id.slot(), &owner, bytes, command).await?;
         self.revoker.revoke_former_access(partition, head.tenant, &former_users).await?;
         if is_bucket || found.profile.kind != AccountKind::Person {
             return Ok(());
         }
-        let offer = OfferFolder { tenant: head.tenant, folder: id, changes: vec![(who, true)], tail };
+        let offer = OfferFolder {
+            tenant: head.tenant,
+            folder: id,
+            changes: vec![(who, true)],
+            reserved: Default::default(),
+        };
         server.ask_slot(group_slot(head.tenant), &offer).await
     }
 

@@ -4,7 +4,7 @@ use std::sync::{Arc, Weak};
 
 use proto::command::{MapChange, MapChanged};
 use proto::map::ROOT;
-use tokio::sync::{Mutex, MutexGuard, OnceCell};
+use tokio::sync::{Mutex, OnceCell};
 use tree::root;
 use types::{ErrorKind, Result};
 
@@ -107,10 +107,5 @@ impl MapChanges {
                 done => return done,
             }
         }
-    }
-
-    /// Holds up map changes until the guard is dropped.
-    pub(super) async fn pause(&self) -> MutexGuard<'_, ()> {
-        self.changing.lock().await
     }
 }

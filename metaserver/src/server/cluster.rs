@@ -18,7 +18,7 @@ use tracing::info;
 use tree::root;
 use types::{DiskId, Epoch, Error, Result};
 
-use super::audit::AuditLog;
+use super::audit::RootEntry;
 use super::change::MapChanges;
 use super::core::Metaserver;
 use super::detector::FailureDetector;
@@ -27,7 +27,6 @@ use super::detector::FailureDetector;
 #[derive(Debug)]
 pub(super) struct Membership {
     server: Arc<Metaserver>,
-    audit_log: Arc<AuditLog>,
     map_changes: Arc<MapChanges>,
     detector: Arc<FailureDetector>,
 }
@@ -35,11 +34,10 @@ pub(super) struct Membership {
 impl Membership {
     pub(super) fn new(
         server: Arc<Metaserver>,
-        audit_log: Arc<AuditLog>,
         map_changes: Arc<MapChanges>,
         detector: Arc<FailureDetector>,
     ) -> Self {
-        Self { server, audit_log, map_changes, detector }
+        Self { server, map_changes, detector }
     }
 
     pub(super) async fn confirm_join(&self, caller: &Caller, request: ConfirmJoin) -> Result<()> {
@@ -84,7 +82,7 @@ impl Membership {
         if dry_run {
             return Ok(planned);
         }
-        let entry = self.audit_log.root_entry(caller, ("node.remove", format!("node {node}"))).await?;
+        let entry = RootEntry::of(caller, ("node.remove", format!("node {node}")));
         self.map_changes.change_audited(MapChange::RemoveNode { node, force }, entry).await?;
         Ok(planned)
     }
@@ -110,7 +108,7 @@ impl Membership {
         if dry_run {
             return Ok(planned);
         }
-        let entry = self.audit_log.root_entry(caller, ("disk.remove", format!("disk {disk}"))).await?;
+        let entry = RootEntry::of(caller, ("disk.remove", format!("disk {disk}")));
         self.map_changes.change_audited(MapChange::RemoveDisk { disk, force }, entry).await?;
         Ok(planned)
     }

@@ -19,8 +19,7 @@ use proto::Call;
 use proto::accounts::login_slot;
 use proto::audit::Actor;
 use proto::catalog::name_slot;
-use proto::command::LEVEL_KEEP;
-use proto::command::{Command, NamespaceCommand, Stamped};
+use proto::command::{Command, LEVEL_NEWEST, Logged, NamespaceCommand, Stamped};
 use proto::groups::group_slot;
 use proto::map::{ClusterMap, PartitionKind, ROOT, Role};
 use proto::people::{PeopleChange, PeopleChanged, PeopleCommand};
@@ -28,7 +27,7 @@ use proto::seal::ClusterSecret;
 use raft::{Group, Host};
 use serde::de::DeserializeOwned;
 use tokio::sync::watch;
-use tracing::warn;
+use tracing::{debug, warn};
 use tree::root;
 use types::DeviceId;
 use types::RevocationId;
@@ -54,7 +53,6 @@ pub(super) struct CoreConfig {
     pub secret: ClusterSecret,
     pub links: Arc<dyn Links>,
     pub revocation_cache: RevocationCache,
-    pub level_max: FeatureLevel,
     pub known_time: Option<Millis>,
     pub core_count: usize,
     pub jobs: JobBoard,
@@ -69,8 +67,6 @@ pub(super) struct Metaserver {
     pub secret: ClusterSecret,
     pub links: Arc<dyn Links>,
     pub revocation_cache: RevocationCache,
-    /// The newest feature level that this build supports.
-    pub level_max: FeatureLevel,
     pub readers: Readers,
     pub jobs: JobBoard,
     pub board: Arc<Board>,
@@ -86,8 +82,7 @@ pub(super) struct Metaserver {
 
 impl Metaserver {
     pub(super) fn new(env: Env, config: CoreConfig, map: watch::Sender<Arc<ClusterMap>>) -> Self {
-        let CoreConfig { host, secret, links, revocation_cache, level_max, known_time, core_count, jobs } =
-            config;
+        let CoreConfig { host, secret, links, revocation_cache, known_time, core_count, jobs } = config;
         Self {
             // Not from the random source, whose draws the simulator's seeds depend on.
             board: Arc::new(Board::new(env.clock.wall().0 << 20 ^ host.replica().node().0 << 56)),
@@ -99,7 +94,6 @@ impl Metaserver {
             secret,
             links,
             revocation_cache,
-            level_max,
             readers: Readers::new(core_count),
             jobs,
             map,
@@ -242,13 +236,18 @@ impl Metaserver {
         }
     }
 
-    /// Whether a partition has reached a feature level.
-    pub(super) fn has_level(&self, partition: PartitionId, level: FeatureLevel) -> Result<bool> {
-        Ok(self.group(partition)?.read(|state| tree::level(state))? >= level)
+    /// Raises a partition to this release's feature level, unless it is there.
+    pub(super) async fn raise_level(&self, group: &Group) -> Result<()> {
+        if group.read(|state| tree::level(state))? < LEVEL_NEWEST {
+            let raise = group.propose(Logged::set_level(LEVEL_NEWEST)).await?;
+            let level: FeatureLevel = tree::decode_answer(&raise.reply)?;
+            debug!(partition = %group.id(), %level, "raised the feature level");
+        }
+        Ok(())
     }
 
-    /// Replicates a command and returns the result of `apply`. All proposals go through here. `Invalid` if
-    /// the partition's feature level is too low.
+    /// Replicates a command and returns the result of `apply`. All proposals go through here, so each is
+    /// applied at the newest feature level.
     pub(super) async fn propose<C: Command, T: DeserializeOwned>(
         &self,
         partition: PartitionId,
@@ -256,16 +255,6 @@ impl Metaserver {
     ) -> Result<T> {
         let group = self.group(partition)?;
         duty::check(&command)?;
-        let needed = command.level();
-        // Every partition is at the first level at least.
-        if needed > FeatureLevel::FIRST && !self.has_level(partition, needed)? {
-            let missing =
-                format!("this needs feature level {needed}, which partition {partition} has not reached");
-            return Err(match needed <= self.level_max {
-                true => Error::unavailable(format!("{missing} yet: it does when all meta nodes are updated")),
-                false => Error::invalid(format!("{missing}: update all meta nodes")),
-            });
-        }
         let bytes = Stamped { time: self.env.clock.wall(), command }.encode();
         if bytes.len() > COMMAND_SIZE_MAX {
             return Err(Error::invalid(format!(
@@ -273,16 +262,9 @@ impl Metaserver {
                 bytes.len()
             )));
         }
+        self.raise_level(&group).await?;
         super::attempts::check(&group)?;
-        self.propose_encoded(&group, bytes).await
-    }
-
-    pub(super) async fn propose_encoded<T: DeserializeOwned>(
-        &self,
-        group: &Group,
-        logged: Bytes,
-    ) -> Result<T> {
-        tree::decode_answer(&group.propose(logged).await?.reply)
+        tree::decode_answer(&group.propose(bytes).await?.reply)
     }
 
     /// Adds a device, token, key or link, and records which credential has made it (I-SCOPE).
@@ -305,9 +287,7 @@ impl Metaserver {
         mut command: NamespaceCommand,
     ) -> Result<DeviceId> {
         let partition = self.login_partition(login);
-        if let Some(pass) = &caller.pass
-            && self.has_level(partition, LEVEL_KEEP)?
-        {
+        if let Some(pass) = &caller.pass {
             command = NamespaceCommand::OnDevice(pass.device, Box::new(command));
         }
         let changed: PeopleChanged = self.propose(partition, command).await?;

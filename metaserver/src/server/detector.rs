@@ -10,11 +10,11 @@ use std::time::Duration;
 use access::{Action, authorize};
 use bytes::Bytes;
 use net::Caller;
-use proto::cluster::{ClusterStatus, FetchStatus, Heartbeat, HeartbeatOptions, HeartbeatSeen, NodeStatus};
+use proto::cluster::{ClusterStatus, FetchStatus, Heartbeat, HeartbeatSeen, NodeStatus};
 use proto::command::NodeChange;
 use proto::map::{ClusterMap, Role};
 use tree::root;
-use types::{DiskId, Error, FeatureLevel, Millis, NodeId, PartitionId, ReplicaId, Result};
+use types::{DiskId, Error, Millis, NodeId, PartitionId, ReplicaId, Result};
 
 use super::core::{Metaserver, not_initialised};
 use super::{restore, status};
@@ -64,15 +64,9 @@ impl FailureDetector {
         &self,
         caller: &Caller,
         heartbeat: Heartbeat,
-        body: Bytes,
     ) -> Result<(HeartbeatSeen, Bytes)> {
-        let (have, HeartbeatOptions { takes_map_in_body }) = (heartbeat.epoch, proto::decode_body(&body)?);
-        let (seen, map) = (self.hear(caller, heartbeat)?, self.server.map());
-        Ok(match (map.epoch > have, takes_map_in_body) {
-            (false, _) => (seen, Bytes::new()),
-            (true, true) => (seen, self.encoded_map.since(have, &map)),
-            (true, false) => (HeartbeatSeen { map: Some(ClusterMap::clone(&map)), ..seen }, Bytes::new()),
-        })
+        let (have, seen, map) = (heartbeat.epoch, self.hear(caller, heartbeat)?, self.server.map());
+        Ok((seen, if map.epoch > have { self.encoded_map.since(have, &map) } else { Bytes::new() }))
     }
 
     /// Records a heartbeat, and returns its answer without the map.
@@ -81,8 +75,6 @@ impl FailureDetector {
         self.server.require_root_leader()?;
         let roles = self.roles_of(heartbeat.node)?;
         let root = self.server.root()?;
-        root.read(|state| root::check_build(state, heartbeat.level))?;
-        let level = root.read(|state| tree::level(state))?;
         let holds_metadata = heartbeat.stamp.is_some();
         if holds_metadata && !roles.contains(&Role::Meta) {
             return Err(Error::denied(format!(
@@ -118,7 +110,7 @@ impl FailureDetector {
                 "another process{other} is running as node {node}: stop it, or this one. Copying a data directory does not create a new node"
             )));
         }
-        Ok(HeartbeatSeen { map: None, level, keys, revoked, wall: self.server.env.clock.wall(), refused })
+        Ok(HeartbeatSeen { keys, revoked, wall: self.server.env.clock.wall(), refused })
     }
 
     fn roles_of(&self, node: NodeId) -> Result<Vec<Role>> {
@@ -213,11 +205,6 @@ impl FailureDetector {
             leaders: liveness.leaders(now_ms),
         };
         liveness.as_ref().map(report).unwrap_or_default()
-    }
-
-    /// The newest feature level that all meta nodes support, if known.
-    pub(super) fn common_level(&self, map: &ClusterMap) -> Option<FeatureLevel> {
-        self.liveness().as_ref().and_then(|liveness| liveness.level(self.server.now_ms(), map))
     }
 
     fn liveness(&self) -> MutexGuard<'_, Option<Liveness>> {

@@ -9,9 +9,7 @@ use bytes::Bytes;
 use chunk::manifest::Manifest;
 use env::time::{Instant, now, sleep, timeout_at};
 use net::Caller;
-use proto::command::LEVEL_KEEP;
 use proto::command::NamespaceCommand;
-use proto::documents::AppendTyping;
 use proto::documents::{
     Append, AppendUpdates, DocumentHead, DocumentNews, DocumentOpened, DocumentTail, DocumentUpdate,
     FollowDocuments, ListDue, OpenDocument, SharePresence,
@@ -83,15 +81,6 @@ impl Documents {
             }
         }
         Ok(opened)
-    }
-
-    pub(super) async fn append_typing(
-        &self,
-        caller: &Caller,
-        AppendTyping(request, _): AppendTyping,
-    ) -> Result<Vec<Result<u64>>> {
-        let has_devices = self.server.has_level(request.partition, LEVEL_KEEP) == Ok(true);
-        self.append_updates(caller, if has_devices { request } else { request.without_devices() }).await
     }
 
     pub(super) async fn append_updates(

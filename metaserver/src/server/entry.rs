@@ -15,6 +15,7 @@ use proto::certificates::{
     RevokeToken, TokenCreated, TokenList, Which, token_id,
 };
 use proto::cluster::{Join, Joined};
+use proto::command::LEVEL_NEWEST;
 use proto::command::{CertificateTerms, MapChange, NewNode, NodeChange, RootCommand};
 use proto::location::Location;
 use proto::map::{ROOT, Role};
@@ -26,6 +27,7 @@ use types::{Error, Identity, Result};
 
 use super::Signer;
 use super::audit::AuditLog;
+use super::audit::RootEntry;
 use super::change::MapChanges;
 use super::core::Metaserver;
 use super::keys::ClusterKeys;
@@ -89,22 +91,17 @@ impl Enrollment {
     pub(super) async fn join(&self, caller: &Caller, join: Join) -> Result<Joined> {
         let (token_hash, now) = (hash(&join.secret), self.server.env.clock.wall());
         let terms = certificate_terms(&join.request, now.plus(NODE_CERTIFICATE_VALIDITY.as_millis() as u64));
-        let Join { zone, roles, native, control, store, level, .. } = join;
-        let admit = move |state: &State| {
-            root::check_token(state, &token_hash, &terms.request, now)?;
-            root::check_build(state, level)
-        };
+        let Join { zone, roles, native, control, store, .. } = join;
+        let admit = move |state: &State| root::check_token(state, &token_hash, &terms.request, now);
         self.server.read_newest(&self.server.root()?, admit).await?;
         root::check_region(&self.server.current_map()?, Location::parse(&zone).region)?;
         let secrets = self.keys.secrets().await?;
         self.check_request(&secrets, &join.request)?;
         let unlock = roles.contains(&Role::Meta).then(|| self.keys.unlock());
         let node = NewNode { zone, roles, native, control, store };
-        let entry = self
-            .audit_log
-            .root_entry(caller, ("node.join", format!("{native} with token {}", token_id(&token_hash))))
-            .await?;
-        let change = MapChange::AddNode { node, token_hash, terms, level };
+        let entry =
+            RootEntry::of(caller, ("node.join", format!("{native} with token {}", token_id(&token_hash))));
+        let change = MapChange::AddNode { node, token_hash, terms, level: LEVEL_NEWEST };
         let added = self.map_changes.change_audited(change, entry.clone()).await?;
         let (Some(id), Some(issued)) = (added.node, added.certificate) else {
             return Err(Error::internal("a node was added without an id or a certificate"));

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use env::time::now;
 use proto::buckets::{ListObjects, ListUploads, Listed, ObjectMark, OpenObject, Span};
-use proto::command::{LEVEL_KEEP, NamespaceCommand};
+use proto::command::NamespaceCommand;
 use proto::expiry::{ExpiryRule, TAGGING, days_later};
 use proto::namespace::{Freshness, Mode, Op, View, WriteNamespace, Written};
 use proto::objects::{Condition, ObjectOp};
@@ -132,10 +132,8 @@ impl ObjectExpiry {
             let request = RequestId(self.server.env.random.bytes());
             let write = WriteNamespace { namespace, request, mode: Mode::PerItem, ops };
             let author = Identity::Node(self.server.node).to_string();
-            let mut command = NamespaceCommand::Write { author, write };
-            if self.server.has_level(group.id(), LEVEL_KEEP)? {
-                command = NamespaceCommand::OnDevice(namespace::EXPIRY_DEVICE, Box::new(command));
-            }
+            let write = Box::new(NamespaceCommand::Write { author, write });
+            let command = NamespaceCommand::OnDevice(namespace::EXPIRY_DEVICE, write);
             let _: Written = self.server.propose(group.id(), command).await?;
             // Leave the disk to other work.
             env::time::sleep(EXPIRY_PAUSE).await;
@@ -154,7 +152,8 @@ fn sweep(
 ) -> Result<Swept<ObjectMark>> {
     let view = View { namespace: id, freshness: Freshness::Stale };
     let (prefix, delimiter, limit) = (shared_prefix(rules), String::new(), OBJECT_PAGE_COUNT_MAX as u32);
-    let question = ListObjects { view, prefix, delimiter, after, versions: true, limit };
+    let question =
+        ListObjects { view, prefix, delimiter, after, versions: true, limit, with_checksums: false };
     let page = namespace::list_objects(state, &question, Seq(0))?;
     let objects = page.lines.into_iter().filter_map(|line| match line {
         Listed::Object(entry) => Some(entry),

@@ -7,9 +7,7 @@ use std::time::Duration;
 use access::{Action, Privilege, authorize};
 use env::mutant::Mutant;
 use net::{CROWD_COUNT_MIN, Caller, Pacer};
-use proto::drive::{KNOWS_ARRIVALS, MOVED_IN, RESTORED_IN};
-use proto::feed::{ChangedNamespaces, FollowPartition};
-use proto::namespace::{Change, Freshness, JournalPage, PullJournal, Record, View};
+use proto::namespace::{Freshness, JournalPage, PullJournal, View};
 use proto::waiting::{FeedCursor, PartitionNews, WatchPartition};
 use raft::{Group, State};
 use tree::Replica;
@@ -64,34 +62,8 @@ impl Feeds {
         self.lock().get(&partition).cloned()
     }
 
-    /// Returns changes since the previous response, or an empty result once the capped wait has elapsed.
-    pub(super) async fn follow_partition(
-        &self,
-        caller: &Caller,
-        request: FollowPartition,
-    ) -> Result<ChangedNamespaces> {
-        authorize(caller.who(), Action::ActAsNode)?;
-        let FollowPartition { partition, after, wait_ms } = request;
-        let group = self.server.tree_group(partition)?;
-        let feed = self.feed(partition).ok_or_else(|| self.server.stopped())?;
-        let wait = Duration::from_millis(u64::from(wait_ms.min(JOURNAL_WAIT_MS_MAX)));
-        let deadline = env::time::now() + wait;
-        let (mut newest, applied) = (feed.watch(), group.watch_applied());
-        loop {
-            newest.borrow_and_update();
-            let Changes { index, namespaces, has_gap } = feed.after(after, group.applied());
-            if !namespaces.is_empty() || has_gap || env::time::now() >= deadline {
-                let heads = self.server.read(&group, move |state| heads(state, &namespaces)).await?;
-                return Ok(ChangedNamespaces { index, heads, has_gap });
-            }
-            if self.server.is_retired() || applied.has_changed().is_err() {
-                return Err(self.server.stopped());
-            }
-            let _ = net::without_permit(env::time::timeout_at(deadline, newest.changed())).await?;
-        }
-    }
-
-    /// Like [`Feeds::follow_partition`], for as long as this node leads. `uploads` is [`Announcements::begun_after`].
+    /// Returns the changes since the previous response, or none once the capped wait has elapsed, for as long as this
+    /// node leads. `uploads` is [`Announcements::begun_after`].
     ///
     /// [`Announcements::begun_after`]: crate::announcements::Announcements::begun_after
     pub(super) async fn watch_partition(
@@ -124,14 +96,7 @@ impl Feeds {
                 let heads = self.server.read(&group, move |state| heads(state, &namespaces)).await?;
                 others.extend(&changed - &heads.iter().map(|(id, _)| *id).collect());
                 let cursor = FeedCursor { index, upload_count };
-                return Ok(PartitionNews {
-                    cursor,
-                    heads,
-                    others,
-                    alarms,
-                    has_gap,
-                    tail: Default::default(),
-                });
+                return Ok(PartitionNews { cursor, heads, others, alarms, has_gap });
             }
             if self.server.is_retired() {
                 return Err(self.server.stopped());
@@ -174,9 +139,6 @@ impl Feeds {
                 Box::pin(self.server.ask_namespace(caller, Privilege::See, view, pull)).await?;
             if Mutant::JournalGap.is_planted() && journal.records.len() > 2 {
                 journal.records.remove(1);
-            }
-            if limit != KNOWS_ARRIVALS {
-                stop_at_arrival(&mut journal);
             }
             let is_news = !journal.records.is_empty() || journal.floor > after || has_news(&answer);
             // A device that is pages behind would queue for each of them.
@@ -268,16 +230,4 @@ fn heads(state: &State, namespaces: &[NamespaceId]) -> Result<Vec<(NamespaceId, 
         Err(e) => Some(Err(e)),
     };
     namespaces.iter().filter_map(head).collect()
-}
-
-/// Older sync clients drop an entry if they learn of its arrival before its departure from another namespace. A floor
-/// makes them list the tree instead, and readers of history still get the records.
-fn stop_at_arrival(page: &mut JournalPage) {
-    let has_arrived =
-        |record: &Record| matches!(record.change, Change::Returned { removed: MOVED_IN | RESTORED_IN, .. });
-    match page.records.iter().position(has_arrived) {
-        Some(0) => page.floor = page.records[0].seq,
-        Some(index) => page.records.truncate(index),
-        None => {}
-    }
 }

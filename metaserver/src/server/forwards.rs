@@ -4,8 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use access::{Action, Privilege, authorize};
 use net::Caller;
-use proto::Method;
-use proto::command::{LEVEL_KEEP, NamespaceCommand};
+use proto::command::NamespaceCommand;
 use proto::forwards::{FetchForwards, ForwardItems, KeepOut, TraceFolder};
 use raft::State;
 use tree::namespace;
@@ -30,7 +29,7 @@ impl Forwards {
         for items in
             items.chunk_by(|a, b| a.slot() == b.slot()).flat_map(|run| run.chunks(BATCH_OP_COUNT_MAX))
         {
-            let question = FetchForwards { items: items.to_vec(), hop_count, ..FetchForwards::default() };
+            let question = FetchForwards { items: items.to_vec(), hop_count };
             asked.push(async move { server.ask_slot(question.items[0].slot(), &question).await });
         }
         Self(futures::future::join_all(asked).await.into_iter().flatten().flatten().collect())
@@ -57,9 +56,6 @@ pub(super) async fn add(server: &Metaserver, caller: &Caller, request: ForwardIt
     check_count(pairs.len(), BATCH_OP_COUNT_MAX)?;
     server.authorize_newest(caller, namespace, Privilege::Edit).await?;
     let partition = server.partition_of(namespace);
-    if !server.has_level(partition, LEVEL_KEEP)? {
-        return Err(Error::unknown_method(Method::ForwardItems as u16));
-    }
     server.propose(partition, NamespaceCommand::Forward(namespace, pairs)).await
 }
 
@@ -91,7 +87,7 @@ pub(super) async fn fetch(
 pub(super) async fn trace(
     server: &Metaserver,
     caller: &Caller,
-    TraceFolder(root, _): TraceFolder,
+    TraceFolder(root): TraceFolder,
 ) -> Result<(Option<NamespaceId>, Vec<InodeId>)> {
     authorize(caller.who(), Action::ActAsNode)?;
     let group = server.group(server.map().tree_partition(root.slot()))?;
@@ -105,7 +101,7 @@ pub(super) async fn copies_of(server: &Metaserver, root: InodeId) -> Result<Vec<
         if seen.len() > TRACED_COPY_COUNT_MAX {
             return Err(Error::unavailable("the folder has too many copies to find them all"));
         }
-        let (folder, further) = server.ask_slot(at.slot(), &TraceFolder(at, Default::default())).await?;
+        let (folder, further) = server.ask_slot(at.slot(), &TraceFolder(at)).await?;
         copies.extend(folder.filter(|_| at != root));
         next.extend(further.into_iter().filter(|copy| seen.insert(*copy)));
     }
@@ -120,7 +116,7 @@ pub(super) async fn pass_marks_on(server: &Metaserver, old: NamespaceId, new: Na
         let marks = server.read_newest(&group, read).await?;
         let Some((last, _)) = marks.last() else { return Ok(()) };
         after = Some(last.clone());
-        server.ask_slot(new.slot(), &KeepOut { namespace: new, marks, tail: Default::default() }).await?;
+        server.ask_slot(new.slot(), &KeepOut { namespace: new, marks }).await?;
     }
 }
 

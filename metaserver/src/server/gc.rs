@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use access::{Action, acting_node, authorize};
 use net::Caller;
-use proto::command::{LEVEL_GC, RootCommand};
+use proto::command::RootCommand;
 use proto::gc::{
     ChunkExplained, Collect, ControlGc, ExplainChunk, GcChange, GcCommand, GcCycle, GcLedger, GcStatus,
     GcStep, GcStepDone, GcTally,
@@ -29,7 +29,6 @@ use super::audit::AuditLog;
 use super::backup_scheduler::BackupScheduler;
 use super::core::Metaserver;
 use super::index::Indexes;
-use super::level::ClusterLevel;
 use crate::captures::Captures;
 use crate::clock_trust::age_ms;
 use crate::copier::Copier;
@@ -41,7 +40,6 @@ use crate::limits::{GC_RETRY_PERIOD, NODE_WATCH_PERIOD};
 #[derive(Debug)]
 pub(super) struct Collector {
     server: Arc<Metaserver>,
-    level: Arc<ClusterLevel>,
     audit_log: Arc<AuditLog>,
     gc: Arc<Gc>,
     backups: Arc<BackupScheduler>,
@@ -51,13 +49,12 @@ pub(super) struct Collector {
 impl Collector {
     pub(super) fn new(
         server: Arc<Metaserver>,
-        level: Arc<ClusterLevel>,
         audit_log: Arc<AuditLog>,
         gc: Arc<Gc>,
         backups: Arc<BackupScheduler>,
         captures: Arc<Captures>,
     ) -> Self {
-        Self { server, level, audit_log, gc, backups, captures }
+        Self { server, audit_log, gc, backups, captures }
     }
 
     /// Runs cycles while this node leads the root partition.
@@ -105,9 +102,6 @@ impl Collector {
 
     /// Runs a cycle if one is due.
     async fn collect_once(&self) -> Result<()> {
-        if !self.level.has_reached(LEVEL_GC) {
-            return Ok(());
-        }
         // Marking reads manifest nodes, and the index lacks those that are still only in the archive.
         if self.server.root()?.read(|state| root::archive_ledger(state))?.source.is_some() {
             return Ok(());
@@ -124,11 +118,10 @@ impl Collector {
         let plan = plan(&ledger, cycle, self.server.env.clock.agreed(), &self.gc_times());
         match plan {
             _ if is_dry_run => {
-                let ended =
-                    match Cycle::new(&self.server, &self.gc, &self.level, cycle).weigh(GcEpoch(0)).await {
-                        Ok(weighed) => DryRun::Done(weighed.tally),
-                        Err(e) => DryRun::Failed(e.message().to_owned()),
-                    };
+                let ended = match Cycle::new(&self.server, &self.gc, cycle).weigh(GcEpoch(0)).await {
+                    Ok(weighed) => DryRun::Done(weighed.tally),
+                    Err(e) => DryRun::Failed(e.message().to_owned()),
+                };
                 self.gc.progress().dry_run = Some(ended);
                 Ok(())
             }
@@ -153,7 +146,7 @@ impl Collector {
             let made = self.backups.make().await;
             made.map_err(|e| e.context("nothing is deleted without a backup (--force overrides this)"))?;
         }
-        let cycle = Cycle::new(&self.server, &self.gc, &self.level, epoch);
+        let cycle = Cycle::new(&self.server, &self.gc, epoch);
         let weighed = cycle.weigh(plan.condemned_by).await?;
         let excess = excess(ledger, &weighed.tally, weighed.released);
         if excess > 0 && !plan.force {

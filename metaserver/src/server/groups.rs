@@ -121,7 +121,7 @@ impl Replicas {
     }
 
     fn replica<M: Machine>(&self, partition: PartitionId, machine: M) -> Arc<Replica<M>> {
-        Arc::new(Replica::new(partition, machine).with_max_level(self.server.level_max))
+        Arc::new(Replica::new(partition, machine))
     }
 
     /// Opens replicas as the map changes.

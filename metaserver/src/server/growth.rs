@@ -8,18 +8,18 @@ use access::{Action, authorize};
 use bytes::Bytes;
 use futures::future::join_all;
 use net::{Caller, Request};
-use proto::command::{LEVEL_GROWTH, MapChange};
+use proto::command::MapChange;
 use proto::growth::{ControlGrowth, FoundPartition, GrowthChange, GrowthStatus, Split};
-use proto::map::{ClusterMap, ROOT};
+use proto::map::ClusterMap;
 use proto::slot_moves::SlotChange;
 use proto::upkeep::PartitionSizes;
 use raft::State;
 use tracing::{debug, info};
 use tree::root;
 use types::limits::LEADER_ATTEMPT_TIMEOUT;
-use types::{Epoch, Error, Result};
+use types::{Epoch, Result};
 
-use super::audit::{AuditLog, RootEntry};
+use super::audit::RootEntry;
 use super::change::MapChanges;
 use super::core::{Metaserver, not_initialised};
 use super::detector::FailureDetector;
@@ -35,7 +35,6 @@ use crate::limits::{
 #[derive(Debug)]
 pub(super) struct Grower {
     server: Arc<Metaserver>,
-    audit_log: Arc<AuditLog>,
     map_changes: Arc<MapChanges>,
     detector: Arc<FailureDetector>,
     load: Arc<LoadMeter>,
@@ -46,14 +45,13 @@ pub(super) struct Grower {
 impl Grower {
     pub(super) fn new(
         server: Arc<Metaserver>,
-        audit_log: Arc<AuditLog>,
         map_changes: Arc<MapChanges>,
         detector: Arc<FailureDetector>,
         load: Arc<LoadMeter>,
         mover: Arc<SlotMover>,
         collector: Arc<Collector>,
     ) -> Self {
-        Self { server, audit_log, map_changes, detector, load, mover, collector }
+        Self { server, map_changes, detector, load, mover, collector }
     }
 
     pub(super) async fn control_growth(
@@ -65,14 +63,11 @@ impl Grower {
         let root = self.server.root()?;
         if let Some(change) = request.change {
             root.linearize().await?;
-            if !self.server.has_level(ROOT, LEVEL_GROWTH)? {
-                return Err(Error::invalid("growing needs a newer feature level: update all nodes"));
-            }
             if let GrowthChange::Profile(profile) = change {
                 let check = move |state: &State| root::check_profile(state, profile, request.force);
                 self.server.read_newest(&root, check).await?;
             }
-            let entry = self.audit_log.root_entry(caller, ("cluster.grow", change.to_string())).await?;
+            let entry = RootEntry::of(caller, ("cluster.grow", change.to_string()));
             self.grow(change, entry).await?;
         }
         let read = |state: &State| {
@@ -125,9 +120,6 @@ impl Grower {
 
     async fn grow_if_due(&self, stays_busy: bool, sizes: &PartitionSizes) -> Result<()> {
         let (map, growth) = (self.server.map(), self.server.root()?.read(|state| root::growth(state))?);
-        if !self.server.has_level(ROOT, LEVEL_GROWTH)? {
-            return Ok(());
-        }
         let mut outcome = Ok(());
         for change in due_changes(&map, &growth, stays_busy, sizes) {
             outcome = outcome.and(self.grow(change, RootEntry::default()).await);

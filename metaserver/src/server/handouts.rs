@@ -7,7 +7,6 @@ use env::time::timeout;
 use futures::{StreamExt, stream};
 use net::Caller;
 use proto::accounts::login_slot;
-use proto::command::LEVEL_KEEP;
 use proto::handouts::{Handout, ListHandouts, NoteHandouts, NotedHandout};
 use proto::people::PeopleChange;
 use raft::State;
@@ -33,28 +32,20 @@ pub(super) async fn declare(server: &Metaserver, caller: &Caller, handouts: Vec<
         _ => (String::new(), None),
     };
     let (login, maker) = (pass.login.clone(), pass.device);
-    let request = NoteHandouts { login, maker, folder, root, handouts, tail: Default::default() };
-    match server.ask_slot(login_slot(&pass.login), &request).await {
-        Err(e) if e.is_unknown_method() => Ok(()),
-        noted => noted,
-    }
+    let request = NoteHandouts { login, maker, folder, root, handouts, reserved: Default::default() };
+    server.ask_slot(login_slot(&pass.login), &request).await
 }
 
 pub(super) async fn note(server: &Metaserver, caller: &Caller, request: NoteHandouts) -> Result<()> {
     authorize(caller.who(), Action::ActAsNode)?;
     let partition = server.login_partition(&request.login);
-    // A follower may not have heard of the level yet, and would drop the record.
-    if server.read_newest(&server.group(partition)?, |state: &State| tree::level(state)).await? >= LEVEL_KEEP
-    {
-        server.change_people(partition, actor(caller), PeopleChange::NoteHandouts(request)).await?;
-    }
-    Ok(())
+    server.change_people(partition, actor(caller), PeopleChange::NoteHandouts(request)).await.map(drop)
 }
 
 pub(super) async fn list(
     server: &Metaserver,
     caller: &Caller,
-    ListHandouts(login, after, _): ListHandouts,
+    ListHandouts(login, after): ListHandouts,
 ) -> Result<Vec<NotedHandout>> {
     authorize(caller.who(), Action::ActForAccount(&login))?;
     let group = server.group(server.login_partition(&login))?;

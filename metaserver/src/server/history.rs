@@ -7,7 +7,6 @@ use access::{Action, authorize};
 use bytes::Bytes;
 use chunk::manifest::parse_node;
 use net::{Caller, Request};
-use proto::MessageTail;
 use proto::accounts::login_slot;
 use proto::command::NamespaceCommand;
 use proto::history::{HistorySpace, MeasureHistory, ReleaseHidden};
@@ -63,7 +62,7 @@ impl Histories {
     pub(super) async fn measure_history(
         &self,
         caller: &Caller,
-        MeasureHistory(login, slot, _): MeasureHistory,
+        MeasureHistory(login, slot): MeasureHistory,
     ) -> Result<HistorySpace> {
         authorize(caller.who(), Action::ActAsNode)
             .or_else(|_| authorize(caller.who(), Action::ActForAccount(&login)))?;
@@ -85,7 +84,7 @@ impl Histories {
     pub(super) async fn release_hidden(
         &self,
         caller: &Caller,
-        ReleaseHidden(login, slot, _): ReleaseHidden,
+        ReleaseHidden(login, slot): ReleaseHidden,
     ) -> Result<()> {
         authorize(&caller.identity, Action::AdministerCluster)?;
         let (group, owner, now) =
@@ -119,7 +118,7 @@ impl Histories {
     }
 
     async fn measure_in(&self, login: &Login, slot: Slot) -> Result<HistorySpace> {
-        let request = Request::of(&MeasureHistory(login.clone(), slot, MessageTail::default()), Bytes::new());
+        let request = Request::of(&MeasureHistory(login.clone(), slot), Bytes::new());
         self.server.links.ask_slot(slot, request, SURVEY_TIMEOUT).await?.answer::<MeasureHistory>()
     }
 

@@ -2,11 +2,10 @@
 
 use access::{Action, Privilege, authorize};
 use net::Caller;
-use proto::command::LEVEL_DOCUMENTS;
 use proto::files::{FileAccess, FileRef, FindFile};
 use raft::State;
 use tree::namespace;
-use types::{Error, Result};
+use types::Result;
 
 use super::audit::{AuditLog, author, name_of};
 use super::core::Metaserver;
@@ -47,9 +46,6 @@ pub(super) async fn read_file<T: Send + 'static>(
         let has_recipient = caller.pass.as_ref().is_some_and(|pass| pass.recipient.is_some());
         if is_guest {
             check_file(state, id, &FileRef::Inode(file.inode))?;
-        }
-        if tree::level(state)? < LEVEL_DOCUMENTS {
-            return Err(Error::not_found("live editing and comments begin when all nodes are updated"));
         }
         let may = |privilege| may(state, &caller, id, privilege, now);
         let access = FileAccess {

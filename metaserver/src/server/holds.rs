@@ -13,14 +13,13 @@ use env::mutant::Mutant;
 use futures::future::join_all;
 use net::{Caller, Request};
 use proto::accounts::login_slot;
-use proto::command::{LEVEL_KEEP, NamespaceCommand, RootCommand};
+use proto::command::{NamespaceCommand, RootCommand};
 use proto::holds::{
     ChangeHold, Destruction, FindObstacles, HeldPeople, ListHolds, NamedHold, ObstacleList, RelayHolds,
 };
 use proto::map::{PartitionKind, ROOT};
 use proto::people::PeopleChange;
-use proto::protection::{FollowProtection, HeldNamespace, ListLegalHolds, SetLegalHold};
-use proto::{MessageTail, Method};
+use proto::protection::FollowProtection;
 use raft::{Group, State};
 use tracing::debug;
 use tree::{namespace, root};
@@ -30,23 +29,9 @@ use super::audit::actor;
 use super::core::Metaserver;
 use crate::limits::{HOLD_RELAY_TRY_COUNT_MAX, NODE_WATCH_PERIOD, PROTECTION_CHECK_PERIOD, SURVEY_TIMEOUT};
 
-pub(super) async fn set_legal_hold(
-    server: &Metaserver,
-    caller: &Caller,
-    request: SetLegalHold,
-) -> Result<()> {
-    authorize(caller.who(), Action::AdministerCluster)?;
-    change(server, caller, request.namespace, PeopleChange::SetLegalHold(request)).await
-}
-
 pub(super) async fn change_hold(server: &Metaserver, caller: &Caller, request: ChangeHold) -> Result<()> {
     authorize(caller.who(), Action::AdministerCluster)?;
     let (id, group) = (request.namespace, server.group(server.partition_of(request.namespace))?);
-    let needs_name = request.name.is_some() && request.reason.is_some();
-    if !needs_name && server.read_newest(&group, |state| tree::level(state)).await? < LEVEL_KEEP {
-        // The client then does what it does with an older build.
-        return Err(Error::unknown_method(Method::ChangeHold as u16));
-    }
     if Mutant::HoldIsOneFlag.is_planted() && request.reason.is_none() {
         let all = server.read_newest(&group, |state| namespace::list_holds(state)).await?;
         for other in all.into_iter().filter(|other| other.placed_on.slot() == id.slot()) {
@@ -61,9 +46,7 @@ async fn change(server: &Metaserver, caller: &Caller, id: NamespaceId, change: P
     server.administer(caller, id).await?;
     let group = server.group(server.partition_of(id))?;
     server.change_people(group.id(), actor(caller), change).await?;
-    if server.has_level(group.id(), LEVEL_KEEP)?
-        && server.read(&group, move |state| namespace::is_home(state, id)).await?
-    {
+    if server.read(&group, move |state| namespace::is_home(state, id)).await? {
         let context = "the hold has changed, but not yet for all that the person owns: repeat the command";
         report(server, &group, true).await.map_err(|e| e.context(context))?;
         // The report left the home out if that has moved away meanwhile.
@@ -81,16 +64,7 @@ pub(super) async fn list_holds(
     server.read_newest(&server.tree_group(request.0)?, |state| namespace::list_holds(state)).await
 }
 
-pub(super) async fn list_legal_holds(
-    server: &Metaserver,
-    caller: &Caller,
-    request: ListLegalHolds,
-) -> Result<Vec<HeldNamespace>> {
-    let all = list_holds(server, caller, ListHolds(request.0, MessageTail::default())).await?;
-    Ok(all.into_iter().map(|hold| hold.held).collect())
-}
-
-/// Checks each partition's lists when this node begins to lead it at level 16, and then from time to time.
+/// Checks each partition's lists when this node begins to lead it, and then from time to time.
 pub(super) async fn keep_held_people(server: Arc<Metaserver>) {
     let mut checked = BTreeMap::<PartitionId, env::time::Instant>::new();
     while !server.is_retired() {
@@ -99,10 +73,7 @@ pub(super) async fn keep_held_people(server: Arc<Metaserver>) {
             at.elapsed() < PROTECTION_CHECK_PERIOD && led.iter().any(|group| group.id() == *id)
         });
         for group in led {
-            if server.is_retired()
-                || checked.contains_key(&group.id())
-                || server.has_level(group.id(), LEVEL_KEEP) != Ok(true)
-            {
+            if server.is_retired() || checked.contains_key(&group.id()) {
                 continue;
             }
             let reported = report(&server, &group, false).await;
@@ -120,7 +91,7 @@ pub(super) async fn keep_held_people(server: Arc<Metaserver>) {
 /// list, which defeats a report that was read before the change, and returns once all partitions have it.
 async fn report(server: &Metaserver, group: &Arc<Group>, insists: bool) -> Result<()> {
     for _ in 0..HOLD_RELAY_TRY_COUNT_MAX {
-        let (old, _) = server.ask_partition(ROOT, &RelayHolds::default()).await?;
+        let old = server.ask_partition(ROOT, &RelayHolds::default()).await?;
         let (map, partition, listed) = (server.map(), group.id(), old.logins.clone());
         let read = move |state: &State| {
             namespace::correct_held_people(state, listed, |login| {
@@ -131,7 +102,7 @@ async fn report(server: &Metaserver, group: &Arc<Group>, insists: bool) -> Resul
         if next.logins == old.logins && !insists {
             return Ok(());
         }
-        let request = Request::of(&RelayHolds(Some(next), MessageTail::default()), Bytes::new());
+        let request = Request::of(&RelayHolds(Some(next)), Bytes::new());
         match server.links.ask(ROOT, request, SURVEY_TIMEOUT).await {
             Err(e) if e.kind() == ErrorKind::Conflict => {}
             done => return done.map(drop),
@@ -144,7 +115,7 @@ pub(super) async fn relay_holds(
     server: &Metaserver,
     caller: &Caller,
     request: RelayHolds,
-) -> Result<(HeldPeople, MessageTail)> {
+) -> Result<HeldPeople> {
     server.require_meta_node(acting_node(&caller.identity)?)?;
     if let Some(next) = request.0 {
         let () = server.propose(ROOT, RootCommand::HoldPeople(next)).await?;
@@ -153,15 +124,12 @@ pub(super) async fn relay_holds(
         join_all(told).await.into_iter().collect::<Result<()>>()?;
     }
     let people = server.read_newest(&server.root()?, |state| root::relayed_people(state)).await?;
-    Ok((people, MessageTail::default()))
+    Ok(people)
 }
 
 /// Copies the root's list into a partition.
 pub(super) async fn follow(server: &Metaserver, group: &Group) -> Result<()> {
-    let (people, _) = match server.ask_partition(ROOT, &RelayHolds::default()).await {
-        Err(e) if e.is_unknown_method() => return Ok(()),
-        answer => answer?,
-    };
+    let people = server.ask_partition(ROOT, &RelayHolds::default()).await?;
     if people.version <= group.read(|state| namespace::held_people(state))?.version {
         return Ok(());
     }
@@ -171,7 +139,7 @@ pub(super) async fn follow(server: &Metaserver, group: &Group) -> Result<()> {
 pub(super) async fn find_obstacles(
     server: &Metaserver,
     caller: &Caller,
-    FindObstacles(partition, what, _): FindObstacles,
+    FindObstacles(partition, what): FindObstacles,
 ) -> Result<ObstacleList> {
     match acting_node(&caller.identity) {
         Ok(node) => server.require_meta_node(node)?,
@@ -179,7 +147,7 @@ pub(super) async fn find_obstacles(
     }
     let (group, now) = (server.tree_group(partition)?, server.env.clock.wall());
     let found = server.read_newest(&group, move |state| namespace::find_obstacles(state, &what, now)).await?;
-    Ok(ObstacleList(found, MessageTail::default()))
+    Ok(ObstacleList(found))
 }
 
 /// Asks the gate of every tree partition. For the root's leader, which knows whether a slot has moved meanwhile.
@@ -192,12 +160,8 @@ pub(super) async fn survey(
     let (before, mut found) = (server.read_newest(&group, switched).await?, BTreeMap::new());
     let partitions = Vec::from_iter(server.current_map()?.of_kind(PartitionKind::Tree));
     for partition in partitions {
-        let request =
-            Request::of(&FindObstacles(partition, what.clone(), MessageTail::default()), Bytes::new());
-        let reply = match server.links.ask(partition, request, SURVEY_TIMEOUT).await {
-            Err(e) if e.is_unknown_method() => Err(Error::invalid("update all meta nodes")),
-            reply => reply,
-        };
+        let request = Request::of(&FindObstacles(partition, what.clone()), Bytes::new());
+        let reply = server.links.ask(partition, request, SURVEY_TIMEOUT).await;
         let reply = reply.map_err(|e| e.context("legal holds and Object Lock cannot be checked"))?;
         found.insert(partition, reply.answer::<FindObstacles>()?);
     }

@@ -87,8 +87,7 @@ pub(super) async fn end_lapsed(server: &Metaserver, id: NamespaceId) {
         for (login, uploads) in by_sender {
             let sender = Principal::User(login.clone());
             let groups = people::groups_of(server, head.tenant, &sender).await?;
-            let scopes =
-                server.ask_slot(login_slot(&login), &FetchScopes(login.clone(), Default::default())).await?;
+            let scopes = server.ask_slot(login_slot(&login), &FetchScopes(login.clone())).await?;
             let read =
                 move |state: &State| Ok(Audience::read(state, id)?.may(Privilege::Add, &login, &groups, now));
             let may_add = sender.to_string() == head.owner || server.read_newest(&group, read).await?;

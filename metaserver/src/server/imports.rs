@@ -2,7 +2,7 @@
 
 use access::{Action, Privilege, authorize, may_import};
 use net::Caller;
-use proto::command::{LEVEL_KEEP, NamespaceCommand};
+use proto::command::NamespaceCommand;
 use proto::import::{
     BeginImport, IMPORT_AUTHOR, Import, ImportPermit, ImportStamp, ImportStep, Imported, ImportedItem,
     ListImported, NoteChange,
@@ -29,15 +29,12 @@ use crate::passwords::check_hash;
 pub(super) async fn begin(
     server: &Metaserver,
     caller: &Caller,
-    BeginImport(login, source, bucket, _): BeginImport,
+    BeginImport(login, source, bucket): BeginImport,
 ) -> Result<ImportPermit> {
     authorize(caller.who(), Action::Import)?;
     check_label(&source)?;
     let partition = server.login_partition(&login);
     let home = people::account(server, partition, &login).await?.info.home;
-    if !server.has_level(partition, LEVEL_KEEP)? {
-        return Err(Error::invalid("an import needs a newer feature level: update all nodes"));
-    }
     let entry =
         PeopleChange::Note { action: "import.begin".to_owned(), target: login.to_string(), detail: source };
     server.change_people(partition, actor(caller), entry).await?;
@@ -48,7 +45,7 @@ pub(super) async fn begin(
 pub(super) async fn list(
     server: &Metaserver,
     caller: &Caller,
-    ListImported(home, selection, _): ListImported,
+    ListImported(home, selection): ListImported,
 ) -> Result<Vec<ImportedItem>> {
     authorize(caller.who(), Action::Import)?;
     let group = server.group(server.partition_of(home))?;
@@ -77,7 +74,7 @@ pub(super) async fn translate(
 }
 
 pub(super) async fn import(services: &Services, caller: &Caller, request: Import) -> Result<Imported> {
-    let (server, Import(permit, step, _)) = (&*services.base.server, request);
+    let (server, Import(permit, step)) = (&*services.base.server, request);
     authorize(caller.who(), Action::Import)?;
     server.secret.check_import_permit(&caller.identity, &permit, server.env.clock.agreed())?;
     let (home, people) = (permit.home, &services.people);
@@ -107,9 +104,8 @@ pub(super) async fn import(services: &Services, caller: &Caller, request: Import
             let valid_ms =
                 role.and_then(|(_, until)| until).map(|until| until.since(server.env.clock.wall()));
             let changes = vec![(who, role.map(|(role, _)| role))];
-            let change = ChangeAccess { namespace, changes, valid_ms, partly: false };
-            let done =
-                people.shares.grant(caller, &head, (change, String::new()), Origin::Import(home, note));
+            let change = ChangeAccess { namespace, changes, valid_ms, partly: false, message: String::new() };
+            let done = people.shares.grant(caller, &head, change, Origin::Import(home, note));
             done.await?.results.into_iter().collect::<Result<()>>()?;
         }
         ImportStep::Close(namespace, is_closed) => {
@@ -117,12 +113,12 @@ pub(super) async fn import(services: &Services, caller: &Caller, request: Import
             people.shares.close(caller, &head, CloseFolder { namespace, is_closed }).await?;
         }
         ImportStep::Link(link, note) => {
-            let target = link.0.target;
+            let target = link.target;
             let head = match target.is_file {
                 true => covered(server, &permit, target.namespace).await?,
                 false => covered_folder(server, &permit, target.namespace).await?,
             };
-            link.0.password.as_deref().map_or(Ok(()), check_hash)?;
+            link.password.as_deref().map_or(Ok(()), check_hash)?;
             people
                 .share_links
                 .add(caller, (&permit.owner, head.tenant), *link, Origin::Import(home, note))

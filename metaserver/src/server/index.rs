@@ -97,7 +97,7 @@ impl Indexes {
         };
         assert_eq!(touched.len(), count, "a receipt goes to the chunk it was asked for (I-GC)");
         let mut touched = touched.into_iter();
-        let secret = restore::receipt_id(&self.server, &group)?;
+        let secret = restore::receipt_id(&self.server);
         let seal = |((chunk, _), pinning): (&(ChunkKey, Possession), Pinning)| {
             let touch = match pinning {
                 Pinning::Absent => None,
@@ -113,7 +113,7 @@ impl Indexes {
         self.server.require_block_node(acting_node(&caller.identity)?)?;
         check_count(request.chunks.len(), BATCH_OP_COUNT_MAX)?;
         // A partition of another kind would read the command as one of its own.
-        let group = self.server.group(request.partition)?;
+        self.server.group(request.partition)?;
         self.index(request.partition)?;
         let map = self.server.map();
         let region = map.store_of(request.partition)?.region;
@@ -129,7 +129,7 @@ impl Indexes {
             suitable().count(),
             "a receipt goes to the chunk that was registered (I-GC)"
         );
-        let secret = restore::receipt_id(&self.server, &group)?;
+        let secret = restore::receipt_id(&self.server);
         let mut touched = touched.into_iter();
         let seal = |new: &Registration| {
             let touch = if new.stored.suits(map.profile) { touched.next()? } else { None };

@@ -3,9 +3,8 @@
 use access::{Action, authorize};
 use bytes::Bytes;
 use net::Caller;
-use proto::command::{LEVEL_KEEP, RootCommand};
+use proto::command::RootCommand;
 use proto::imported_objects::{FetchKeyAlias, KeyAlias, SetKeyAlias};
-use proto::map::ROOT;
 use tree::root;
 use types::limits::OBJECT_KEY_SIZE_MAX;
 use types::{DeviceId, Error, Login, Result};
@@ -27,9 +26,6 @@ pub(super) async fn set(
     }
     if alias.prefix.len() > OBJECT_KEY_SIZE_MAX {
         return Err(Error::invalid(format!("a prefix has {OBJECT_KEY_SIZE_MAX} bytes at most")));
-    }
-    if !server.has_level(ROOT, LEVEL_KEEP)? {
-        return Err(Error::invalid("a chosen id or a prefix needs a newer feature level: update all nodes"));
     }
     let target = format!("{id} for key {}", alias.key.device);
     let command = RootCommand::SetKeyAlias(id.clone(), alias.seal(&id, &server.secret));

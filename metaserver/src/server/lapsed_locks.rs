@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use access::{AuditDuty, Privilege};
 use env::time::{now, timeout};
-use proto::command::{LEVEL_KEEP, NamespaceCommand};
+use proto::command::NamespaceCommand;
 use proto::scopes::FetchScopes;
 use raft::State;
 use tree::namespace::{self, HeldLock};
@@ -45,9 +45,6 @@ pub(super) async fn end(server: &Metaserver, id: NamespaceId) -> bool {
 
 async fn check(server: &Metaserver, id: NamespaceId) -> Result<()> {
     let (group, time) = (server.group(server.partition_of(id))?, server.env.clock.wall());
-    if !server.has_level(group.id(), LEVEL_KEEP)? {
-        return Ok(());
-    }
     let mut by_holder = BTreeMap::<Login, Vec<HeldLock>>::new();
     for lock in server.read(&group, move |state: &State| namespace::held_locks(state, id, time)).await? {
         if let Ok(Principal::User(login)) = Principal::parse(&lock.holder) {
@@ -73,9 +70,7 @@ async fn lapsed(
     locks: Vec<HeldLock>,
 ) -> Result<Vec<HeldLock>> {
     let (group, time) = (server.group(server.partition_of(id))?, server.env.clock.agreed());
-    let scopes = server
-        .ask_slot(proto::accounts::login_slot(&login), &FetchScopes(login.clone(), Default::default()))
-        .await?;
+    let scopes = server.ask_slot(proto::accounts::login_slot(&login), &FetchScopes(login.clone())).await?;
     let tenant = server.read(&group, move |state: &State| namespace::head(state, id)).await?.tenant;
     let groups = people::groups_of(server, tenant, &Principal::User(login.clone())).await?;
     let read = move |state: &State| {

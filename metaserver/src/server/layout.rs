@@ -10,7 +10,7 @@ use raft::State;
 use tree::root;
 use types::{Error, Result};
 
-use super::audit::AuditLog;
+use super::audit::RootEntry;
 use super::change::MapChanges;
 use super::core::{Metaserver, not_initialised};
 
@@ -18,17 +18,12 @@ use super::core::{Metaserver, not_initialised};
 #[derive(Debug)]
 pub(super) struct Layouts {
     server: Arc<Metaserver>,
-    audit_log: Arc<AuditLog>,
     map_changes: Arc<MapChanges>,
 }
 
 impl Layouts {
-    pub(super) fn new(
-        server: Arc<Metaserver>,
-        audit_log: Arc<AuditLog>,
-        map_changes: Arc<MapChanges>,
-    ) -> Self {
-        Self { server, audit_log, map_changes }
+    pub(super) fn new(server: Arc<Metaserver>, map_changes: Arc<MapChanges>) -> Self {
+        Self { server, map_changes }
     }
 
     pub(super) async fn control_layout(
@@ -46,7 +41,7 @@ impl Layouts {
             }
             let event =
                 if matches!(change, LayoutChange::Stage(_)) { "layout.stage" } else { "layout.apply" };
-            let entry = self.audit_log.root_entry(caller, (event, format!("version {version}"))).await?;
+            let entry = RootEntry::of(caller, (event, format!("version {version}")));
             self.map_changes.change_audited(MapChange::Layout(version, change), entry).await?;
         }
         self.plan_layout().await

@@ -68,7 +68,7 @@ impl LoadMeter {
 
     /// Each partition's largest replica, among the nodes that answer.
     pub(super) async fn sample_sizes(&self, map: &ClusterMap) -> PartitionSizes {
-        let replies = join_all(self.ask_all(map, &MeasurePartitions::default())).await.into_iter().flatten();
+        let replies = join_all(self.ask_all(map, &MeasurePartitions)).await.into_iter().flatten();
         let mut sizes = PartitionSizes::new();
         for (partition, size) in replies.flat_map(|reply| reply.answer::<MeasurePartitions>()).flatten() {
             let largest = sizes.entry(partition).or_default();

@@ -11,7 +11,6 @@ use env::time::Instant;
 use net::Caller;
 use proto::accounts::{AccountState, login_slot};
 use proto::audit::Actor;
-use proto::command::LEVEL_KEEP;
 use proto::directory::{Letter, LetterPurpose};
 use proto::inbox::{
     ChangeInbox, FetchInbox, InboxChange, InboxState, MailChoice, MailNotice, Notify, SendWelcome,
@@ -69,7 +68,7 @@ impl Postman {
     }
 
     /// Unlike a notice, a welcome is awaited: without it, its reader cannot sign in.
-    pub(super) async fn welcome(&self, caller: &Caller, SendWelcome(login, _): SendWelcome) -> Result<()> {
+    pub(super) async fn welcome(&self, caller: &Caller, SendWelcome(login): SendWelcome) -> Result<()> {
         authorize(caller.who(), Action::AdministerCluster)?;
         let (group, name) = (self.server.group(self.server.login_partition(&login))?, login.clone());
         let person = self.server.read_newest(&group, move |state| namespace::person(state, &name)).await?;
@@ -103,11 +102,7 @@ impl Postman {
         sent.map_err(|e| Error::conflict(e.message()))
     }
 
-    pub(super) async fn fetch(
-        &self,
-        caller: &Caller,
-        FetchInbox(login, _): FetchInbox,
-    ) -> Result<InboxState> {
+    pub(super) async fn fetch(&self, caller: &Caller, FetchInbox(login): FetchInbox) -> Result<InboxState> {
         authorize(caller.who(), Action::ActForAccount(&login))?;
         Ok(self.read(&login).await?.0)
     }
@@ -115,7 +110,7 @@ impl Postman {
     pub(super) async fn change(
         &self,
         caller: &Caller,
-        ChangeInbox(login, change, _): ChangeInbox,
+        ChangeInbox(login, change): ChangeInbox,
     ) -> Result<()> {
         let is_own = matches!(change, InboxChange::Read(_) | InboxChange::Choose(_));
         authorize(caller.who(), if is_own { Action::ActForAccount(&login) } else { Action::ActAsNode })?;
@@ -209,12 +204,7 @@ impl Postman {
             }
             last = env::time::now();
             let begun = Millis(self.server.env.clock.wall().0.saturating_sub(self.day.as_millis() as u64));
-            for group in self
-                .server
-                .led_trees()
-                .into_iter()
-                .filter(|it| self.server.has_level(it.id(), LEVEL_KEEP) == Ok(true))
-            {
+            for group in self.server.led_trees() {
                 let due =
                     self.server.read_newest(&group, move |state| namespace::due_digests(state, begun)).await;
                 for login in due.unwrap_or_default() {
@@ -258,7 +248,7 @@ async fn tell_each(server: &Metaserver, what: Announcement) -> Result<()> {
             continue;
         }
         let (slot, notice, message) = (login_slot(&login), notice.clone(), message.clone());
-        let request = Notify { login, notice, message, is_urgent, tail: Default::default() };
+        let request = Notify { login, notice, message, is_urgent };
         if let Err(e) = server.ask_slot(slot, &request).await {
             warn!(login = %request.login, "a notice was not mailed: {e}");
         }

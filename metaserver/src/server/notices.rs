@@ -7,7 +7,6 @@ use net::Caller;
 use proto::accounts::login_slot;
 use proto::notices::{AlarmNotice, FolderNews, NoticeUpdate, WatchFolder};
 use proto::scopes::FetchScopes;
-use proto::waiting::APPLIED;
 use raft::State;
 use tree::namespace::{self, NoticeReader};
 use types::{Error, Result};
@@ -25,10 +24,10 @@ pub(super) async fn watch_folder(
     caller: &Caller,
     request: WatchFolder,
 ) -> Result<FolderNews> {
-    let WatchFolder { follow, top, seen, tail } = request;
+    let WatchFolder { follow, top, seen, applied } = request;
     let id = follow.pull.namespace;
     // If the slot is elsewhere by now, the asking node learns that from the map, and asks again.
-    if let Some((partition, index)) = tail.get(APPLIED)?
+    if let Some((partition, index)) = applied
         && partition == server.partition_of(id)
         && !Mutant::CheckBehindFeed.is_planted()
     {
@@ -51,13 +50,13 @@ pub(super) async fn watch_folder(
     if let Some(changed) = notices.changed.as_mut().filter(|changed| !changed.alarms.is_empty()) {
         Box::pin(name_devices(server, caller, &mut changed.alarms)).await;
     }
-    Ok(FolderNews { journal, notices, tail: Default::default() })
+    Ok(FolderNews { journal, notices })
 }
 
 /// Names the caller's own devices. An alarm does not wait for the partition that knows them.
 async fn name_devices(server: &Metaserver, caller: &Caller, alarms: &mut [AlarmNotice]) {
     let Some(login) = caller.pass.as_ref().map(|pass| &pass.login) else { return };
-    let question = FetchScopes(login.clone(), Default::default());
+    let question = FetchScopes(login.clone());
     if let Ok(Ok(account)) = timeout(SETTLE_TIME_MAX, server.ask_slot(login_slot(login), &question)).await {
         for notice in alarms {
             notice.device_name = account.find(notice.alarm.device).map(|device| device.name.clone());

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use access::{Action, Privilege, authorize};
 use net::Caller;
 use proto::buckets::{
-    BucketInfo, ChangeBucket, ChecksumPage, CreateBucket, FetchBucket, ListChecksums, ListObjects, ListParts,
-    ListUploads, ObjectOpened, ObjectPage, OpenObject, PartPage, RESUMABLE_PREFIX, UploadPage,
+    BucketInfo, ChangeBucket, CreateBucket, FetchBucket, ListObjects, ListParts, ListUploads, ObjectOpened,
+    ObjectPage, OpenObject, PartPage, RESUMABLE_PREFIX, UploadPage,
 };
 use proto::catalog::{NamespaceFound, name_slot};
 use proto::command::NamespaceCommand;
@@ -55,7 +55,7 @@ impl Buckets {
         let (slot, owner) = (name_slot(&name), caller.identity.to_string());
         let text = name.to_string();
         let command = NamespaceCommand::CreateBucket { name, owner: owner.clone(), tenant, changes };
-        let command = self.audit_log.audited(caller, ("bucket.create", text), slot, command).await?;
+        let command = AuditLog::audited(caller, ("bucket.create", text), command);
         let namespace = self.quotas.propose_with_quota(slot, &owner, 0, command).await?;
         Ok(NamespaceFound { namespace })
     }
@@ -133,16 +133,6 @@ impl Buckets {
     pub(super) async fn list_objects(&self, caller: &Caller, request: ListObjects) -> Result<ObjectPage> {
         let view = request.view;
         let list = move |state: &dyn kv::Read, seq| namespace::list_objects(state, &request, seq);
-        self.read_unfolded(caller, Privilege::See, view, list).await
-    }
-
-    pub(super) async fn list_checksums(
-        &self,
-        caller: &Caller,
-        request: ListChecksums,
-    ) -> Result<ChecksumPage> {
-        let view = request.0.view;
-        let list = move |state: &dyn kv::Read, seq| namespace::list_checksums(state, &request.0, seq);
         self.read_unfolded(caller, Privilege::See, view, list).await
     }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use proto::accounts::{AccountState, FindAccounts};
 use proto::directory::{FindPeople, PeopleQuery};
-use proto::groups::{FindGroups, FindGroupsOf, FindMemberships, ListMembers, group_slot};
+use proto::groups::{FindGroups, FindGroupsOf, ListMembers, group_slot};
 use proto::map::PartitionKind;
 use proto::organisation::Affiliation;
 use proto::provider::FindSubject;
@@ -34,17 +34,14 @@ pub(super) async fn tenant_of(server: &Metaserver, login: &Login) -> Result<Opti
     Ok(net::rerouted(server.watch_map(), find).await?.tenants.pop().flatten())
 }
 
-/// An account in any partition; `None` also while its leader is of an earlier release.
+/// An account in any partition.
 pub(super) async fn record_of(server: &Metaserver, login: &Login) -> Result<Option<PersonRecord>> {
     let find = || async {
         let (partition, selection) =
             (server.login_partition(login), PeopleSelection::Logins(vec![login.clone()]));
-        server.ask_partition(partition, &ListPeople { partition, selection, tail: Default::default() }).await
+        server.ask_partition(partition, &ListPeople { partition, selection }).await
     };
-    match net::rerouted(server.watch_map(), find).await {
-        Err(e) if e.is_unknown_method() => Ok(None),
-        page => Ok(page?.0.pop()),
-    }
+    Ok(net::rerouted(server.watch_map(), find).await?.0.pop())
 }
 
 /// The team that an owner is, if it is one.
@@ -117,18 +114,8 @@ pub(super) async fn affiliation_of(
     let new = || Arc::new(Batches::new(GROUP_LOOKUP_COUNT_MAX));
     let batches =
         server.group_lookups.lock().expect("lock poisoned").entry(tenant).or_insert_with(new).clone();
-    let send = |who| async move {
-        server.ask_slot(group_slot(tenant), &FindGroupsOf { tenant, who, tail: Default::default() }).await
-    };
-    match Box::pin(batches.ask(who.clone(), send)).await {
-        // The leader is of an earlier release.
-        Err(e) if e.is_unknown_method() => {}
-        groups => return groups,
-    }
-    let question = FindMemberships { tenant, who: who.clone() };
-    let found = server.ask_slot(group_slot(tenant), &question).await?;
-    let groups = found.memberships.into_iter().map(|membership| membership.group).collect();
-    Ok(Affiliation { groups, ..Affiliation::default() })
+    let send = |who| async move { server.ask_slot(group_slot(tenant), &FindGroupsOf { tenant, who }).await };
+    Box::pin(batches.ask(who.clone(), send)).await
 }
 
 /// `NotFound` unless the text names an identity in the tenant. Data given to a nonexistent owner would be

@@ -12,7 +12,7 @@ use env::mutant::Mutant;
 use futures::future::try_join_all;
 use net::Caller;
 use proto::audit::Actor;
-use proto::command::{LEVEL_REWIND, NamespaceCommand, RootCommand};
+use proto::command::{NamespaceCommand, RootCommand};
 use proto::map::{PartitionKind, ROOT};
 use proto::people::PeopleChange;
 use proto::protection::{
@@ -61,12 +61,9 @@ impl Protector {
         }
     }
 
-    /// The root's settings. Nothing is protected while its leader is too old to know them.
+    /// The root's settings.
     pub(super) async fn settings(&self) -> Result<ProtectionSettings> {
-        match self.server.ask_partition(ROOT, &ControlProtection::Show).await {
-            Err(e) if e.is_unknown_method() => Ok(ProtectionSettings::default()),
-            answer => answer,
-        }
+        self.server.ask_partition(ROOT, &ControlProtection::Show).await
     }
 
     pub(super) async fn control(
@@ -156,9 +153,6 @@ impl Protector {
     /// Ends old alarms, and deletes for good what has been hidden for the window. Without `now`, the clock is not trusted,
     /// and only what needs none goes.
     pub(super) async fn release(&self, group: &Arc<Group>, now: Option<Millis>) -> Result<()> {
-        if !self.server.has_level(group.id(), LEVEL_REWIND)? {
-            return Ok(());
-        }
         let (settings, day_ms) = (self.settings().await?, self.day_ms);
         let window_ms = match Mutant::WindowIgnored.is_planted() {
             true => 0,
@@ -215,10 +209,7 @@ impl Protector {
         let group = self.server.group(self.server.partition_of(id))?;
         let owner = self.server.read_newest(&group, move |state| namespace::last_owner(state, id)).await?;
         let command = NamespaceCommand::Retention(RetentionCommand::Undelete(id));
-        let command = self
-            .audit_log
-            .audited(caller, ("namespace.undelete", format!("id:{id}")), id.slot(), command)
-            .await?;
+        let command = AuditLog::audited(caller, ("namespace.undelete", format!("id:{id}")), command);
         let _: Purged = self.quotas.propose_with_quota(id.slot(), &owner, u64::MAX, command).await?;
         Ok(())
     }

@@ -7,7 +7,6 @@ use access::{Action, authorize};
 use futures::{StreamExt, stream};
 use net::Caller;
 use proto::accounts::login_slot;
-use proto::command::LEVEL_PUSH;
 use proto::comments::{FindReaders, Mention};
 use proto::files::FileAccess;
 use proto::people::PeopleChange;
@@ -25,7 +24,6 @@ use types::{Error, Login, NamespaceId, PartitionId, Principal, Result, Seq, Tena
 use super::audit::actor;
 use super::core::Metaserver;
 use super::feed::Feeds;
-use super::level::ClusterLevel;
 use super::people;
 use crate::limits::{PUSH_ATTEMPT_DELAYS, PUSH_EVENT_COUNT_MAX, PUSH_LOOKUP_COUNT_MAX, PUSH_PERIOD};
 use crate::push::{Audience, Backlog, Delivery, FolderEvent, PushSender, recent_changes};
@@ -34,7 +32,6 @@ use crate::push::{Audience, Backlog, Delivery, FolderEvent, PushSender, recent_c
 #[derive(Debug)]
 pub(super) struct Notifier {
     server: Arc<Metaserver>,
-    level: Arc<ClusterLevel>,
     feeds: Arc<Feeds>,
     sender: PushSender,
     backlog: Arc<Backlog>,
@@ -43,12 +40,11 @@ pub(super) struct Notifier {
 impl Notifier {
     pub(super) fn new(
         server: Arc<Metaserver>,
-        level: Arc<ClusterLevel>,
         feeds: Arc<Feeds>,
         sender: PushSender,
         backlog: Arc<Backlog>,
     ) -> Self {
-        Self { server, level, feeds, sender, backlog }
+        Self { server, feeds, sender, backlog }
     }
 
     pub(super) async fn fetch_push(&self, caller: &Caller, request: FetchPush) -> Result<PushStatus> {
@@ -98,7 +94,7 @@ impl Notifier {
         while !self.server.is_retired() {
             env::time::sleep(PUSH_PERIOD).await;
             let grants = self.backlog.take_grants();
-            if !self.sender.is_enabled() || !self.level.has_reached(LEVEL_PUSH) {
+            if !self.sender.is_enabled() {
                 continue;
             }
             for (folder, grantees) in grants {

@@ -17,7 +17,7 @@ use tracing::info;
 use tree::{namespace, root};
 use types::{Error, Result, Slot};
 
-use super::audit::AuditLog;
+use super::audit::RootEntry;
 use super::change::MapChanges;
 use super::core::Metaserver;
 use super::status::RegionFigures;
@@ -36,19 +36,13 @@ struct AuditedRange {
 #[derive(Debug)]
 pub(super) struct Regions {
     server: Arc<Metaserver>,
-    audit_log: Arc<AuditLog>,
     map_changes: Arc<MapChanges>,
     copier: Copier,
 }
 
 impl Regions {
-    pub(super) fn new(
-        server: Arc<Metaserver>,
-        audit_log: Arc<AuditLog>,
-        map_changes: Arc<MapChanges>,
-        copier: Copier,
-    ) -> Self {
-        Self { server, audit_log, map_changes, copier }
+    pub(super) fn new(server: Arc<Metaserver>, map_changes: Arc<MapChanges>, copier: Copier) -> Self {
+        Self { server, map_changes, copier }
     }
 
     pub(super) async fn change_regions(&self, caller: &Caller, request: ChangeRegions) -> Result<()> {
@@ -65,13 +59,13 @@ impl Regions {
         };
         root::change_regions(&mut map.clone(), &change)?;
         if !dry_run {
-            let entry = self.audit_log.root_entry(caller, (event, name.to_owned())).await?;
+            let entry = RootEntry::of(caller, (event, name.to_owned()));
             self.map_changes.change_audited(MapChange::Regions(change.clone()), entry).await?;
             // A removal resets the count, but the abandoned chunks are missing until they are uploaded again.
             if matches!(change, RegionChange::Remove { .. }) && map.regions.audit.missing > 0 {
                 let audit = RegionChange::FinishAudit(map.regions.revision, map.regions.audit.clone());
                 let what = ("region.abandon", format!("{} chunks of {name}", map.regions.audit.missing));
-                let entry = self.audit_log.root_entry(caller, what).await?;
+                let entry = RootEntry::of(caller, what);
                 self.map_changes.change_audited(MapChange::Regions(audit), entry).await?;
             }
         }

@@ -51,7 +51,7 @@ pub(super) async fn follow_folder(
 }
 
 async fn remount(server: &Metaserver, login: &Login, old: NamespaceId, new: NamespaceId) -> Result<()> {
-    let account = server.ask_slot(login_slot(login), &FetchScopes(login.clone(), Default::default())).await?;
+    let account = server.ask_slot(login_slot(login), &FetchScopes(login.clone())).await?;
     let Some(home) = account.home else { return Ok(()) };
     let (slot, view) = (home.slot(), newest(home));
     let mut mounts = server.ask_slot(slot, &ListMounts { view }).await?.mounts;

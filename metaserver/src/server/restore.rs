@@ -1,18 +1,14 @@
 //! Meets stores and receipts from the history that a restore has discarded.
 
-use proto::command::LEVEL_RESTORE;
 use proto::seal::restored_id;
-use raft::Group;
 use types::{Result, SecretId, Stamp};
 
 use super::core::Metaserver;
 
-/// The secret id of the receipts that a partition issues or accepts.
-pub(super) fn receipt_id(server: &Metaserver, group: &Group) -> Result<SecretId> {
+/// The secret id of the receipts that partitions issue and accept.
+pub(super) fn receipt_id(server: &Metaserver) -> SecretId {
     let epoch = server.map().epoch;
-    // Builds below this level know only the plain id.
-    let is_restored = epoch.is_restored() && group.read(|state| tree::level(state))? >= LEVEL_RESTORE;
-    Ok(if is_restored { restored_id(epoch) } else { server.secret.id })
+    if epoch.is_restored() { restored_id(epoch) } else { server.secret.id }
 }
 
 /// Records a store's stamp. Returns why the store must not participate, if so.

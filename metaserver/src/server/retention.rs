@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use access::{Action, Privilege, authorize};
 use net::Caller;
-use proto::command::{LEVEL_GC, NamespaceCommand, RootCommand};
+use proto::command::{NamespaceCommand, RootCommand};
 use proto::map::ROOT;
 use proto::retention::{
     FetchClusterRetention, FetchRetention, ListPins, PinList, PreviewMark, PreviewRetention, Purge, Purged,
@@ -84,9 +84,6 @@ impl Pruner {
     }
 
     async fn retain_in(&self, group: &Arc<Group>) -> Result<()> {
-        if group.read(|state| tree::level(state))? < LEVEL_GC {
-            return Ok(());
-        }
         let terms = self.terms().await?;
         self.thin_versions(group, terms).await?;
         self.clear_namespaces(group, terms).await?;

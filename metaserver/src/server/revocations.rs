@@ -16,19 +16,17 @@ use types::limits::{REVOCATION_PAGE_COUNT_MAX, REVOCATION_WAIT};
 use types::{Error, ErrorKind, PartitionId, Principal, Result, RevocationId, TenantId};
 
 use super::core::Metaserver;
-use super::level::ClusterLevel;
 use crate::sessions::Sessions;
 
 /// Publishes the revocations that a change causes.
 #[derive(Debug)]
 pub(super) struct Revoker {
     server: Arc<Metaserver>,
-    level: Arc<ClusterLevel>,
 }
 
 impl Revoker {
-    pub(super) fn new(server: Arc<Metaserver>, level: Arc<ClusterLevel>) -> Self {
-        Self { server, level }
+    pub(super) fn new(server: Arc<Metaserver>) -> Self {
+        Self { server }
     }
 
     /// Returns once no node acts on the old permissions. A retried change is published again.
@@ -88,9 +86,6 @@ impl Revoker {
         tenant: TenantId,
         former_users: &BTreeSet<Principal>,
     ) -> Result<Told> {
-        if !self.level.has_people() {
-            return Ok(Told::default());
-        }
         let about: Vec<About> = former_users.iter().filter_map(|who| About::of(tenant, who)).collect();
         let index = self.server.group(partition)?.applied();
         self.publish_revocations(partition, &PeopleChanged { about, index, ..PeopleChanged::default() }).await

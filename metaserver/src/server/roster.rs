@@ -5,15 +5,14 @@ use std::sync::Arc;
 use access::{Action, authorize};
 use net::Caller;
 use proto::audit::Actor;
-use proto::command::LEVEL_KEEP;
+use proto::groups::{GroupPage, ListGroups};
 use proto::organisation::{OrganisationChange, ProfileEdit};
 use proto::people::PeopleChange;
 use proto::provider::FindSubject;
 use proto::roster::{
-    DirectoryFeed, DirectorySource, FindNamed, GroupEntry, GroupProfilePage, ListGroupProfiles, ListPeople,
-    PeopleSelection, PersonEntry, PersonPage, Provision, Provisioned, RosterStep, name_subject,
+    DirectoryFeed, DirectorySource, FindNamed, GroupEntry, ListPeople, PeopleSelection, PersonEntry,
+    PersonPage, Provision, Provisioned, RosterStep, name_subject,
 };
-use proto::{MessageTail, Method};
 use tree::namespace;
 use types::limits::ACCESS_CHANGE_COUNT_MAX;
 use types::{Error, Login, Result, TenantId};
@@ -52,7 +51,7 @@ fn authorize_reader(caller: &Caller) -> Result<Option<TenantId>> {
 pub(super) async fn find_named(
     server: &Metaserver,
     caller: &Caller,
-    FindNamed(name, _): FindNamed,
+    FindNamed(name): FindNamed,
 ) -> Result<Option<Login>> {
     authorize_reader(caller)?;
     check_label(&name)?;
@@ -78,13 +77,11 @@ pub(super) async fn list_people(
 pub(super) async fn list_groups(
     server: &Metaserver,
     caller: &Caller,
-    ListGroupProfiles(tenant, after, _): ListGroupProfiles,
-) -> Result<GroupProfilePage> {
+    ListGroups { tenant, after }: ListGroups,
+) -> Result<GroupPage> {
     authorize(caller.who(), Action::ViewTenant(tenant))?;
     let group = server.group(server.tenant_partition(tenant))?;
-    server
-        .read_newest(&group, move |state| namespace::list_group_profiles(state, tenant, after.as_ref()))
-        .await
+    server.read_newest(&group, move |state| namespace::list_groups(state, tenant, after.as_ref())).await
 }
 
 fn check_source(source: &DirectorySource) -> Result<()> {
@@ -97,7 +94,7 @@ fn check_source(source: &DirectorySource) -> Result<()> {
 impl Provisioning {
     pub(super) async fn provision(&self, caller: &Caller, request: Provision) -> Result<Provisioned> {
         let (server, slot) = (&*self.server, request.slot());
-        let Provision(tenant, step, _) = request;
+        let Provision(tenant, step) = request;
         let feed = match &step {
             RosterStep::Person(entry) => Some(entry.source.feed),
             RosterStep::Group(entry) => entry.profile.source.as_ref().map(|source| source.feed),
@@ -110,10 +107,6 @@ impl Provisioning {
             feed.map_or(Action::AdministerCluster, |feed| Action::Provision(tenant, feed)),
         )?;
         let partition = server.map().tree_partition(slot);
-        if server.read_newest(&server.group(partition)?, |state| tree::level(state)).await? < LEVEL_KEEP {
-            // The client then does what it does with an older build.
-            return Err(Error::unknown_method(Method::Provision as u16));
-        }
         let (mut password, mut bounded) = (None, None);
         let change = match step {
             RosterStep::Person(entry) => {
@@ -146,7 +139,7 @@ impl Provisioning {
         if let Some(login) = bounded {
             self.quotas.collect_quota(&login, None).await?;
         }
-        Ok(Provisioned { password, results: changed.results, tail: MessageTail::default() })
+        Ok(Provisioned { password, results: changed.results })
     }
 
     async fn check_person(&self, caller: &Caller, tenant: TenantId, entry: &PersonEntry) -> Result<()> {

@@ -3,7 +3,6 @@
 use futures::FutureExt;
 use net::Routes;
 use proto::Method;
-use proto::inbox::ChangeAccessWith;
 use proto::replication::PinLocal;
 
 use super::assembly::Services;
@@ -29,12 +28,8 @@ pub(super) fn routes() -> Routes<Services> {
 
 fn base_routes(routes: Routes<Services>) -> Routes<Services> {
     routes
-        .on(|s, caller, request| s.base.audit_log.list_audit_events(caller, request).boxed())
-        .on(|s, caller, request| s.base.audit_log.remember(caller, request).boxed())
         .on(|s, caller, request| s.base.feeds.pull_journal(caller, request).boxed())
-        .on(|s, caller, request| s.base.feeds.follow_partition(caller, request).boxed())
         .on(|s, caller, request| s.base.streaming.announce_chunks(caller, request).boxed())
-        .on(|s, caller, request| s.base.streaming.follow_journal(caller, request).boxed())
         .on(|s, caller, request| s.base.streaming.watch_partition(caller, request).boxed())
         .on(|s, caller, request| s.base.streaming.list_announced(caller, request).boxed())
         .on(|s, caller, request| s.base.indexes.list_chunks(caller, request).boxed())
@@ -62,7 +57,7 @@ fn base_routes(routes: Routes<Services>) -> Routes<Services> {
 
 fn cluster_routes(routes: Routes<Services>) -> Routes<Services> {
     routes
-        .on_with_body(|s, caller, request, body| s.cluster.detector.heartbeat(caller, request, body).boxed())
+        .on_with_body(|s, caller, request, _| s.cluster.detector.heartbeat(caller, request).boxed())
         .on(|s, caller, request| s.cluster.detector.fetch_status(caller, request).boxed())
         .on(|s, caller, request| s.cluster.slowdowns.report(caller, request).boxed())
         .on(|s, caller, request| s.cluster.slowdowns.list(caller, request).boxed())
@@ -94,7 +89,6 @@ fn data_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.data.buckets.change_bucket(caller, request).boxed())
         .on(|s, caller, request| s.data.buckets.open_object(caller, request).boxed())
         .on(|s, caller, request| s.data.buckets.list_objects(caller, request).boxed())
-        .on(|s, caller, request| s.data.buckets.list_checksums(caller, request).boxed())
         .on(|s, caller, request| s.data.buckets.list_uploads(caller, request).boxed())
         .on(|s, caller, request| s.data.buckets.list_parts(caller, request).boxed())
         .on(|s, caller, request| s.data.catalog.create_namespace(caller, request).boxed())
@@ -158,7 +152,6 @@ fn people_routes(routes: Routes<Services>) -> Routes<Services> {
     routes
         .on(|s, caller, request| s.people.accounts.create_account(caller, request).boxed())
         .on(|s, caller, request| s.people.accounts.fetch_account(caller, request).boxed())
-        .on(|s, caller, request| s.people.accounts.list_accounts(caller, request).boxed())
         .on(|s, caller, request| s.people.accounts.find_accounts(caller, request).boxed())
         .on(|s, caller, request| s.people.accounts.change_account(caller, request).boxed())
         .on(|s, caller, request| s.people.accounts.prepare_codes(caller, request).boxed())
@@ -186,27 +179,17 @@ fn people_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| marks::fetch_marks(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| marks::change_marks(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| tenure::fetch_tenures(&s.base.server, caller, request).boxed())
-        .on(|s, caller, request| tenure::date_memberships(&s.base.server, caller, request).boxed())
-        .on(|s, caller, request| s.people.share_links.create_link_with(caller, request).boxed())
         .on(|s, caller, request| s.people.share_links.find_links(caller, request).boxed())
         .on(|s, caller, request| s.people.share_links.collect_links(caller, request).boxed())
         .on(|s, caller, request| s.people.share_links.change_link(caller, request).boxed())
-        .on(|s, caller, request| s.people.share_links.list_links(caller, request).boxed())
         .on(|s, caller, request| s.people.share_links.use_link(caller, request).boxed())
         .on(|s, caller, request| s.people.share_links.list_link_uses(caller, request).boxed())
         .on(|s, caller, request| s.people.shares.change_group(caller, request).boxed())
-        .on(|s, caller, request| s.people.shares.list_groups(caller, request).boxed())
         .on(|s, caller, request| s.people.shares.list_members(caller, request).boxed())
         .on(|s, caller, request| s.people.shares.find_memberships(caller, request).boxed())
         .on(|s, caller, request| s.people.shares.find_groups_of(caller, request).boxed())
         .on(|s, caller, request| s.people.shares.find_groups(caller, request).boxed())
         .on(|s, caller, request| s.people.shares.change_access(caller, request).boxed())
-        .on(|s, caller, request| {
-            s.people
-                .shares
-                .change_access(caller, ChangeAccessWith(request, String::new(), Default::default()))
-                .boxed()
-        })
         .on(|s, caller, request| s.people.shares.list_access(caller, request).boxed())
         .on(|s, caller, request| s.people.shares.explain_access(caller, request).boxed())
         .on(|s, caller, request| s.people.shares.list_reach(caller, request).boxed())
@@ -287,7 +270,6 @@ fn document_routes(routes: Routes<Services>) -> Routes<Services> {
         })
         .on(|s, caller, request| s.data.documents.open_document(caller, request).boxed())
         .on(|s, caller, request| s.data.documents.append_updates(caller, request).boxed())
-        .on(|s, caller, request| s.data.documents.append_typing(caller, request).boxed())
         .on(|s, caller, request| s.data.documents.follow_documents(caller, request).boxed())
         .on(|s, caller, request| s.data.documents.share_presence(caller, request).boxed())
         .on(|s, caller, request| s.data.documents.list_due(caller, request).boxed())
@@ -329,8 +311,6 @@ fn history_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.space.protector.follow_protection(caller, request).boxed())
         .on(|s, caller, request| s.space.protector.measure_hidden(caller, request).boxed())
         .on(|s, caller, request| s.space.protector.undelete(caller, request).boxed())
-        .on(|s, caller, request| holds::set_legal_hold(&s.base.server, caller, request).boxed())
-        .on(|s, caller, request| holds::list_legal_holds(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| holds::change_hold(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| holds::list_holds(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| holds::relay_holds(&s.base.server, caller, request).boxed())

@@ -22,7 +22,7 @@ use crate::limits::RULE_GROUP_COUNT_MAX;
 pub(super) async fn fetch(
     server: &Metaserver,
     caller: &Caller,
-    FetchRules(tenant, _): FetchRules,
+    FetchRules(tenant): FetchRules,
 ) -> Result<(OrganisationRules, RemovalCount)> {
     authorize(caller.who(), Action::ViewTenant(tenant))?;
     let group = server.group(server.tenant_partition(tenant))?;
@@ -33,7 +33,7 @@ pub(super) async fn fetch(
 pub(super) async fn set(
     (server, revoker, has_provider): (&Metaserver, &Revoker, bool),
     caller: &Caller,
-    SetRules(tenant, rules, _): SetRules,
+    SetRules(tenant, rules): SetRules,
 ) -> Result<()> {
     authorize(caller.who(), Action::AdministerCluster)?;
     let groups = named(&rules);
@@ -98,7 +98,7 @@ async fn check_way_in(
 pub(super) async fn may_publish(
     server: &Metaserver,
     caller: &Caller,
-    MayPublish(login, _): MayPublish,
+    MayPublish(login): MayPublish,
 ) -> Result<bool> {
     authorize(caller.who(), Action::ActAsNode)?;
     let tenant = people::tenant_of(server, &login).await?.unwrap_or(TenantId::FIRST);

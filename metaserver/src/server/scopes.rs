@@ -16,7 +16,7 @@ use super::revocations::Revoker;
 pub(super) async fn fetch(
     server: &Metaserver,
     caller: &Caller,
-    FetchScopes(login, _): FetchScopes,
+    FetchScopes(login): FetchScopes,
 ) -> Result<AccountScopes> {
     authorize(caller.who(), Action::ActAsNode)
         .or_else(|_| authorize(caller.who(), Action::ActForAccount(&login)))?;
@@ -28,7 +28,7 @@ pub(super) async fn promote(
     server: &Metaserver,
     revoker: &Revoker,
     caller: &Caller,
-    PromoteGuest(login, _): PromoteGuest,
+    PromoteGuest(login): PromoteGuest,
 ) -> Result<()> {
     authorize(caller.who(), Action::AdministerCluster)?;
     let (partition, sessions) = (server.login_partition(&login), About::Account(login.clone()));

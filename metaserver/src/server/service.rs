@@ -15,7 +15,7 @@ use proto::keys::KeyRing;
 use proto::map::ClusterMap;
 use raft::{GroupStatus, StoreFailure};
 use tokio::sync::watch;
-use types::{Error, FeatureLevel, PartitionId, Result, Stamp};
+use types::{Error, PartitionId, Result, Stamp};
 
 use super::assembly::Services;
 use super::attempts::OpenAttempts;
@@ -71,11 +71,6 @@ impl MetaService {
     #[boxed]
     pub async fn shutdown(&self) {
         self.server().host.shutdown().await;
-    }
-
-    /// Records the root's level on a node without a root replica. Levels only increase.
-    pub fn observe_level(&self, level: FeatureLevel) {
-        self.services.base.level.observe_level(level);
     }
 
     /// Records the root leader's key ring.

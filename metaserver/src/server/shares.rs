@@ -8,11 +8,10 @@ use env::mutant::Mutant;
 use net::Caller;
 use proto::audit::BreakGlass;
 use proto::groups::{
-    ChangeGroup, FindGroups, FindGroupsOf, FindMemberships, GroupChange, GroupChanged, GroupPage,
-    GroupsFound, ListGroups, ListMembers, MemberPage, MembershipsFound, group_slot,
+    ChangeGroup, FindGroups, FindGroupsOf, FindMemberships, GroupChange, GroupChanged, GroupsFound,
+    ListMembers, MemberPage, MembershipsFound, group_slot,
 };
 use proto::handouts::Handout;
-use proto::inbox::ChangeAccessWith;
 use proto::organisation::{Affiliation, OfferFolder};
 use proto::people::{PeopleChange, PeopleChanged};
 use proto::revocations::About;
@@ -58,11 +57,11 @@ impl Shares {
     pub(super) async fn change_access(
         &self,
         caller: &Caller,
-        ChangeAccessWith(request, message, _): ChangeAccessWith,
+        request: ChangeAccess,
     ) -> Result<AccessChanged> {
         let (namespace, changes) = (request.namespace, &request.changes);
         check_count(changes.len())?;
-        super::sharing::check_message(&message)?;
+        super::sharing::check_message(&request.message)?;
         let head = match &changes[..] {
             // Any member may leave, regardless of role.
             [(who @ Principal::User(login), None)]
@@ -73,7 +72,7 @@ impl Shares {
             }
             _ => self.server.authorize_steward(caller, namespace, Privilege::Manage).await?,
         };
-        self.grant(caller, &head, (request, message), Origin::Person).await
+        self.grant(caller, &head, request, Origin::Person).await
     }
 
     /// Changes the grants of a namespace that the caller may manage.
@@ -81,10 +80,10 @@ impl Shares {
         &self,
         caller: &Caller,
         head: &Head,
-        (request, message): (ChangeAccess, String),
+        request: ChangeAccess,
         origin: Origin,
     ) -> Result<AccessChanged> {
-        let (ChangeAccess { namespace, changes, valid_ms, partly }, tenant) = (request, head.tenant);
+        let (ChangeAccess { namespace, changes, valid_ms, partly, message }, tenant) = (request, head.tenant);
         if changes.iter().any(|(who, _)| matches!(who, Principal::Admin(_))) {
             return Err(Error::invalid("an administrator gets access with `cloudsync admin break-glass`"));
         }
@@ -170,7 +169,10 @@ impl Shares {
             return Ok(());
         }
         server
-            .ask_slot(group_slot(tenant), &OfferFolder { tenant, folder, changes, tail: Default::default() })
+            .ask_slot(
+                group_slot(tenant),
+                &OfferFolder { tenant, folder, changes, reserved: Default::default() },
+            )
             .await
     }
 
@@ -364,15 +366,6 @@ impl Shares {
         )))
     }
 
-    pub(super) async fn list_groups(&self, caller: &Caller, request: ListGroups) -> Result<GroupPage> {
-        let ListGroups { tenant, after } = request;
-        authorize(caller.who(), Action::ViewTenant(tenant))?;
-        let group = self.server.group(self.server.tenant_partition(tenant))?;
-        self.server
-            .read_newest(&group, move |state: &State| namespace::list_groups(state, tenant, after.as_ref()))
-            .await
-    }
-
     pub(super) async fn list_members(&self, caller: &Caller, request: ListMembers) -> Result<MemberPage> {
         let ListMembers { tenant, group: name, after } = request;
         let is_member = principals(caller.who()).contains(&Principal::Group(name.clone()));
@@ -393,8 +386,11 @@ impl Shares {
         authorize(caller.who(), Action::ActAsNode)?;
         let FindMemberships { tenant, who } = request;
         let group = self.server.group(self.server.tenant_partition(tenant))?;
-        let find = move |state: &State| namespace::memberships(state, tenant, &who);
-        Ok(MembershipsFound { memberships: self.server.read_newest(&group, find).await? })
+        let find = move |state: &State| {
+            let memberships = namespace::memberships(state, tenant, &who)?;
+            Ok(MembershipsFound { memberships, dates: namespace::membership_dates(state, tenant, &who)? })
+        };
+        self.server.read_newest(&group, find).await
     }
 
     pub(super) async fn find_groups_of(

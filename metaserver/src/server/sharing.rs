@@ -6,10 +6,9 @@ use std::sync::Arc;
 use access::{Action, LinkFacts, Privilege, Ruling, authorize};
 use net::Caller;
 use proto::accounts::{DeviceToken, login_slot};
-use proto::command::{LEVEL_KEEP, LEVEL_TEAMS};
 use proto::links::{
-    ChangeLink, CollectLinks, CreateLink, CreateLinkWith, FindLinks, LinkAction, LinkCreated, LinkDetails,
-    LinkInfo, LinkList, LinkScope, LinkTarget, LinkTerms, LinkUses, ListLinkUses, ListLinks, UseLink,
+    ChangeLink, CollectLinks, CreateLink, FindLinks, LinkAction, LinkCreated, LinkDetails, LinkInfo,
+    LinkScope, LinkTarget, LinkUses, ListLinkUses, UseLink,
 };
 use proto::map::PartitionKind;
 use proto::people::{NewSharedLink, PeopleChange};
@@ -53,14 +52,6 @@ impl ShareLinks {
     }
 
     pub(super) async fn create_link(&self, caller: &Caller, request: CreateLink) -> Result<LinkCreated> {
-        self.create_link_with(caller, CreateLinkWith(request, LinkTerms::default())).await
-    }
-
-    pub(super) async fn create_link_with(
-        &self,
-        caller: &Caller,
-        request: CreateLinkWith,
-    ) -> Result<LinkCreated> {
         let pass = caller
             .pass
             .as_ref()
@@ -74,12 +65,12 @@ impl ShareLinks {
         &self,
         caller: &Caller,
         (creator, tenant): (&Login, TenantId),
-        request: CreateLinkWith,
+        request: CreateLink,
         origin: Origin,
     ) -> Result<LinkCreated> {
-        let CreateLinkWith(CreateLink { target, password, valid_ms, name, download_limit }, terms) = request;
+        let CreateLink { target, password, valid_ms, name, download_limit, terms } = request;
         check_label(&name)?;
-        self.check_role(target.role, terms.recipient.is_some(), creator)?;
+        Self::check_role(target.role, terms.recipient.is_some())?;
         check_message(&terms.message)?;
         if let Some(recipient) = &terms.recipient {
             if !target.is_file {
@@ -110,16 +101,9 @@ impl ShareLinks {
             message: terms.message.clone(),
             is_urgent: false,
         });
-        let (login, partition) = (creator.clone(), self.server.login_partition(creator));
         let link = NewSharedLink { hash, target, password, name, expires, download_limit };
-        let change = if self.server.has_level(partition, LEVEL_TEAMS)? {
-            let granted = tenure(&self.server, &login, target).await?.unwrap_or_default();
-            PeopleChange::AddLinkWith { login, link, terms, salt, granted }
-        } else if terms == LinkTerms::default() {
-            PeopleChange::AddLink { login, link }
-        } else {
-            return Err(Error::invalid("messages and shared files work once all nodes are updated"));
-        };
+        let granted = tenure(&self.server, creator, target).await?.unwrap_or_default();
+        let change = PeopleChange::AddLinkWith { login: creator.clone(), link, terms, salt, granted };
         let id = self.server.propose_credential(caller, creator, origin.command(caller, change)).await?;
         announcement.into_iter().for_each(|it| self.postman.announce(it));
         Ok(LinkCreated { token: DeviceToken { id, secret } })
@@ -134,15 +118,10 @@ impl ShareLinks {
     }
 
     /// A person whom a file is shared with may comment on it or edit it.
-    fn check_role(&self, role: AccessRole, has_recipient: bool, creator: &Login) -> Result<()> {
+    fn check_role(role: AccessRole, has_recipient: bool) -> Result<()> {
         match (role, has_recipient) {
             (AccessRole::Viewer, _) | (AccessRole::Uploader | AccessRole::Editor, false) => Ok(()),
-            (AccessRole::Commenter | AccessRole::Editor, true) => {
-                match self.server.has_level(self.server.login_partition(creator), LEVEL_KEEP)? {
-                    true => Ok(()),
-                    false => Err(Error::invalid("a file is shared read-only until all nodes are updated")),
-                }
-            }
+            (AccessRole::Commenter | AccessRole::Editor, true) => Ok(()),
             (_, true) => Err(Error::invalid("a file is shared with a viewer, a commenter or an editor")),
             (_, false) => Err(Error::invalid("a link's role must be viewer, uploader or editor")),
         }
@@ -151,7 +130,7 @@ impl ShareLinks {
     pub(super) async fn list_all(
         &self,
         caller: &Caller,
-        ListAllLinks(partition, after, _): ListAllLinks,
+        ListAllLinks(partition, after): ListAllLinks,
     ) -> Result<Vec<LinkDetails>> {
         authorize(caller.who(), Action::AdministerCluster)?;
         let (server, group) = (&*self.server, self.server.tree_group(partition)?);
@@ -183,7 +162,7 @@ impl ShareLinks {
             }
         }
         let has_recipient = link.terms.recipient.is_some();
-        edit.role.map_or(Ok(()), |role| self.check_role(role, has_recipient, &link.by))?;
+        edit.role.map_or(Ok(()), |role| Self::check_role(role, has_recipient))?;
         if !has_recipient && edit.target.is_none() {
             let has_password = edit.password.as_ref().map_or(link.info.has_password, Option::is_some);
             let facts =
@@ -223,17 +202,6 @@ impl ShareLinks {
 
     fn new_salt(&self) -> u128 {
         u128::from_le_bytes(self.server.env.random.bytes())
-    }
-
-    pub(super) async fn list_links(&self, caller: &Caller, request: ListLinks) -> Result<LinkList> {
-        let login = request.login;
-        authorize(caller.who(), Action::ActForAccount(&login))?;
-        let group = self.server.group(self.server.login_partition(&login))?;
-        let links: Vec<LinkInfo> = self
-            .server
-            .read_newest(&group, move |state: &State| namespace::list_links(state, &login))
-            .await?;
-        Ok(LinkList { links })
     }
 
     pub(super) async fn find_links(

@@ -15,7 +15,6 @@ use chunk::sealed::{open_secret, sealed_by};
 use net::{Caller, Request};
 use proto::accounts::{AccountState, DeviceKind, DeviceToken, Proof, SignIn, SignedIn, login_slot};
 use proto::audit::Actor;
-use proto::command::LEVEL_KEEP;
 use proto::people::{AccountEdit, CodeUsed, NewDevice, PeopleChange};
 use proto::provider::Vouched;
 use proto::roster::DirectoryFeed;
@@ -181,9 +180,8 @@ impl SignIns {
         let expires = Box::pin(self.obey((&person, &found), &means, &mut scope)).await?.or(expires);
         let end = self.server.env.clock.agreed().plus(SESSION_TOKEN_MS_MAX);
         let expires = expires.map_or(end, |expires| expires.min(end));
-        // Nodes of earlier releases cannot read a recipient.
         let recipient = match means {
-            Means::SharedFile(recipient) if self.server.has_level(partition, LEVEL_KEEP)? => Some(recipient),
+            Means::SharedFile(recipient) => Some(recipient),
             _ => None,
         };
         let top = match bounds.namespaces[..] {

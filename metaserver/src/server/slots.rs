@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use access::{Action, authorize};
 use net::Caller;
-use proto::command::{LEVEL_REGIONS, MapChange, RootCommand};
+use proto::command::{MapChange, RootCommand};
 use proto::regions::RegionChange;
 use proto::slot_moves::{ControlSlots, FetchSlotEpoch, SlotChange, SlotStatus};
 use raft::State;
@@ -13,10 +13,10 @@ use tree::root;
 use types::{Epoch, Error, Result};
 
 use super::audit::AuditLog;
+use super::audit::RootEntry;
 use super::change::MapChanges;
 use super::core::Metaserver;
 use super::gc::Collector;
-use super::level::ClusterLevel;
 use super::load::LoadMeter;
 use super::mover::SlotMover;
 use crate::balancer::{LoadHistory, can_balance, choose_in_region, choose_move, home};
@@ -78,7 +78,7 @@ impl SlotControl {
             self.audit_log.commit_root(caller, (event, subject), RootCommand::Slots(change)).await?;
         if let Some((partition, region)) = rehome {
             let what = ("slot.rehome", format!("partition {partition} to region {region}"));
-            let entry = self.audit_log.root_entry(caller, what).await?;
+            let entry = RootEntry::of(caller, what);
             let change = MapChange::Regions(RegionChange::SetHomes([(partition, region)].into()));
             self.map_changes.change_audited(change, entry).await?;
             status.rehomed = Some(partition);
@@ -96,7 +96,6 @@ impl SlotControl {
 #[derive(Debug)]
 pub(super) struct Balancer {
     server: Arc<Metaserver>,
-    level: Arc<ClusterLevel>,
     load: Arc<LoadMeter>,
     mover: Arc<SlotMover>,
     collector: Arc<Collector>,
@@ -105,12 +104,11 @@ pub(super) struct Balancer {
 impl Balancer {
     pub(super) fn new(
         server: Arc<Metaserver>,
-        level: Arc<ClusterLevel>,
         load: Arc<LoadMeter>,
         mover: Arc<SlotMover>,
         collector: Arc<Collector>,
     ) -> Self {
-        Self { server, level, load, mover, collector }
+        Self { server, load, mover, collector }
     }
 
     /// Begins at most one move per load window while this node leads the root partition.
@@ -125,8 +123,7 @@ impl Balancer {
             last_check = env::time::now();
             let (map, ledger) = (self.server.map(), self.mover.ledger_if_leader());
             let above = ledger.as_ref().and_then(|ledger| ledger.balance_above);
-            let Some(above) = above.filter(|_| self.level.has_reached(LEVEL_REGIONS) && can_balance(&map))
-            else {
+            let Some(above) = above.filter(|_| can_balance(&map)) else {
                 history = LoadHistory::default();
                 continue;
             };

@@ -28,7 +28,7 @@ impl SlowdownReports {
     pub(super) async fn report(
         &self,
         caller: &Caller,
-        ReportSlowdowns(slowdowns, _): ReportSlowdowns,
+        ReportSlowdowns(slowdowns): ReportSlowdowns,
     ) -> Result<()> {
         let node = acting_node(&caller.identity)?;
         self.recent()?.insert(node, (now(), slowdowns));

@@ -63,14 +63,6 @@ impl Streaming {
         Ok(())
     }
 
-    pub(super) async fn follow_journal(
-        &self,
-        caller: &Caller,
-        request: FollowJournal,
-    ) -> Result<JournalNews> {
-        Ok(self.follow_until(caller, request, |_| Ok(()), |()| false).await?.0)
-    }
-
     /// Like [`Feeds::pull_until`], with the running uploads.
     pub(super) async fn follow_until<T: Send + 'static>(
         &self,

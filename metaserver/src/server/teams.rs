@@ -126,7 +126,7 @@ impl Teams {
     pub(super) async fn gather_home(
         &self,
         caller: &Caller,
-        GatherHome(login, heir, _): GatherHome,
+        GatherHome(login, heir): GatherHome,
     ) -> Result<Option<NamespaceId>> {
         authorize(caller.who(), Action::AdministerCluster)?;
         let PersonRecord { info, .. } = self.person(&login).await?;

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use access::{Action, authorize};
 use net::Caller;
-use proto::groups::{DateMemberships, FindMemberships, group_slot};
+use proto::groups::{FindMemberships, group_slot};
 use proto::links::{FetchTenures, LinkTarget};
 use proto::shares::{AccessGrant, AccessRole};
 use raft::State;
 use tree::namespace;
-use types::{Error, ErrorKind, GroupName, Login, Millis, NamespaceId, Principal, Result, Slot, TenantId};
+use types::{Error, ErrorKind, Login, Millis, NamespaceId, Principal, Result, Slot, TenantId};
 
 use super::core::Metaserver;
 use crate::limits::FOUND_LINK_COUNT_MAX;
@@ -83,10 +83,10 @@ pub(super) async fn fetch_tenures(
         let direct = since.iter().filter(|(manager, _)| *manager == who).map(|(_, since)| *since).min();
         let has_groups = since.iter().any(|(manager, _)| matches!(manager, Principal::Group(_)));
         if has_groups && direct != Some(Millis(0)) && !memberships.contains_key(&who) {
-            let question = DateMemberships(FindMemberships { tenant: *tenant, who: who.clone() });
+            let question = FindMemberships { tenant: *tenant, who: who.clone() };
             memberships.insert(
                 who.clone(),
-                BTreeMap::from_iter(server.ask_slot(group_slot(*tenant), &question).await?),
+                BTreeMap::from_iter(server.ask_slot(group_slot(*tenant), &question).await?.dates),
             );
         }
         let through_group = |(manager, since): &(Principal, Millis)| match manager {
@@ -120,15 +120,4 @@ fn managers_of(state: &State, id: NamespaceId, now: Millis) -> Result<Option<Man
         since.extend(access.grants.into_iter().filter(manages).map(|grant| (grant.who, grant.since)));
     }
     Ok(Some(Managers { tenant, since }))
-}
-
-pub(super) async fn date_memberships(
-    server: &Metaserver,
-    caller: &Caller,
-    request: DateMemberships,
-) -> Result<Vec<(GroupName, Millis)>> {
-    authorize(caller.who(), Action::ActAsNode)?;
-    let FindMemberships { tenant, who } = request.0;
-    let group = server.group(server.tenant_partition(tenant))?;
-    server.read_newest(&group, move |state: &State| namespace::membership_dates(state, tenant, &who)).await
 }

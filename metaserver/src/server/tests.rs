@@ -22,7 +22,6 @@ mod journal;
 mod keys;
 mod lanes;
 mod late;
-mod level;
 mod links;
 mod malformed;
 mod objects;

@@ -12,21 +12,19 @@ use types::{PartitionId, ReplicaId, Result};
 
 use super::core::Metaserver;
 use super::groups::replicas_of;
-use super::raiser::LevelRaiser;
 use crate::limits::VOTERS_CHECK_PERIOD;
 
-/// Applies the map to the groups that this node leads, and raises their feature level.
+/// Applies the map to the groups that this node leads.
 #[derive(Debug)]
 pub(super) struct VoterKeeper {
     server: Arc<Metaserver>,
-    raiser: Arc<LevelRaiser>,
     /// Minimum tenure before transferring leadership to the preferred leader.
     leader_stay: Duration,
 }
 
 impl VoterKeeper {
-    pub(super) fn new(server: Arc<Metaserver>, raiser: Arc<LevelRaiser>, leader_stay: Duration) -> Self {
-        Self { server, raiser, leader_stay }
+    pub(super) fn new(server: Arc<Metaserver>, leader_stay: Duration) -> Self {
+        Self { server, leader_stay }
     }
 
     /// Applies the map's voters and preferred leader to every group that this node leads. A stuck group does
@@ -35,9 +33,6 @@ impl VoterKeeper {
         let mut since = BTreeMap::new();
         while !self.server.is_retired() {
             env::time::sleep(VOTERS_CHECK_PERIOD).await;
-            if let Err(e) = self.raiser.raise_levels().await {
-                warn!("the feature level could not be raised, trying again: {e}");
-            }
             let (map, mut maps) = (self.server.map(), self.server.watch_map());
             let groups = self.server.host.groups();
             self.prefer_leaders(&map, &groups, &mut since).await;

@@ -7,7 +7,7 @@ use access::{Action, Privilege, authorize};
 use chunk::manifest::Manifest;
 use env::mutant::Mutant;
 use net::Caller;
-use proto::command::{LEVEL_REWIND, LEVEL_TEAMS, NamespaceCommand};
+use proto::command::NamespaceCommand;
 use proto::documents::{Checkpoint, SaveDocument, SaveStep};
 use proto::drive::WriteTogether;
 use proto::import::{IMPORT_AUTHOR, Imported, NoteChange};
@@ -19,7 +19,7 @@ use raft::{Group, State};
 use tree::namespace::{self, Head};
 use types::ErrorKind;
 use types::limits::BATCH_OP_COUNT_MAX;
-use types::{ChunkKey, Error, ErrorCode, Millis, NamespaceId, Path, RequestId, Result, Scope, Slot};
+use types::{ChunkKey, Error, ErrorCode, Millis, NamespaceId, Path, RequestId, Result, Scope};
 
 use super::alarms::{Alarms, Observed};
 use super::audit::author;
@@ -77,12 +77,11 @@ impl Writer {
         let Prepared { write, owner, is_deposit, observed } = self.prepare(caller, write).await?;
         let (namespace, more, shares) = (write.namespace, added_bytes(&write.ops), are_shares(&write));
         let author = author(caller);
-        let command =
-            match is_deposit && self.server.has_level(self.server.partition_of(namespace), LEVEL_TEAMS)? {
-                true => NamespaceCommand::Deposit { author, write },
-                false => NamespaceCommand::Write { author, write },
-            };
-        let command = self.on_device(caller, namespace.slot(), command)?;
+        let command = match is_deposit {
+            true => NamespaceCommand::Deposit { author, write },
+            false => NamespaceCommand::Write { author, write },
+        };
+        let command = on_device(caller, command);
         let written: Written =
             self.quotas.propose_with_quota(namespace.slot(), &owner, more, command).await?;
         self.alarms.observe(caller, observed, &written);
@@ -116,7 +115,7 @@ impl Writer {
         let more = writes.iter().map(|write| added_bytes(&write.ops)).fold(0, u64::saturating_add);
         let parts = Vec::from_iter(writes.iter().map(|write| (write.namespace, are_shares(write))));
         let command = NamespaceCommand::WriteTogether { author: author(caller), writes };
-        let command = self.on_device(caller, slot, command)?;
+        let command = on_device(caller, command);
         let written: Vec<Written> = self.quotas.propose_with_quota(slot, &owner, more, command).await?;
         observed
             .into_iter()
@@ -145,16 +144,6 @@ impl Writer {
             self.quotas.propose_with_quota(home.slot(), &head.owner, more, command).await?;
         self.finish(namespace, &written, shares).await?;
         Ok(written.results)
-    }
-
-    /// Lets the journal remember the caller's device.
-    fn on_device(&self, caller: &Caller, slot: Slot, command: NamespaceCommand) -> Result<NamespaceCommand> {
-        Ok(match &caller.pass {
-            Some(pass) if self.server.has_level(self.server.map().tree_partition(slot), LEVEL_REWIND)? => {
-                NamespaceCommand::OnDevice(pass.device, Box::new(command))
-            }
-            _ => command,
-        })
     }
 
     /// Commits a step of a document's owner. A checkpoint's content is checked and encrypted like any write's.
@@ -189,7 +178,7 @@ impl Writer {
         checkpoint.ops = write.ops;
         if let Some((snapshot, receipts)) = &mut checkpoint.snapshot {
             let tenant = group.read(|state| namespace::head(&served(state), namespace))?.tenant;
-            let coverage = self.check_manifest(group, Scope::of(tenant), snapshot, receipts)?;
+            let coverage = self.check_manifest(Scope::of(tenant), snapshot, receipts)?;
             self.copies
                 .ensure_copies(group, namespace, Vec::from_iter(coverage.map(|all| (&*snapshot, all))))
                 .await?;
@@ -239,12 +228,11 @@ impl Writer {
         let mut content = Vec::new();
         for op in &write.ops {
             let Some((manifest, receipts)) = op.content() else { continue };
-            let coverage =
-                self.check_manifest(group, scope, manifest, receipts).map_err(|error| match op {
-                    Op::CommitVersion { path, .. } => error.context(path),
-                    Op::Object(op) => error.context(op.key()),
-                    _ => error,
-                })?;
+            let coverage = self.check_manifest(scope, manifest, receipts).map_err(|error| match op {
+                Op::CommitVersion { path, .. } => error.context(path),
+                Op::Object(op) => error.context(op.key()),
+                _ => error,
+            })?;
             content.extend(coverage.map(|coverage| (manifest, coverage)));
         }
         let size = uploaded_bytes(&write.ops);
@@ -266,8 +254,6 @@ impl Writer {
             self.revoker.fence_replicas(partition).await?;
         }
         self.load.count_commits(namespace.slot(), written.results.len() as u32);
-        #[cfg(feature = "next-level")]
-        self.mark(partition, namespace).await;
         Ok(())
     }
 
@@ -327,16 +313,6 @@ impl Writer {
         }
     }
 
-    /// Proposes a next-level command after a write. Its rejection at a lower level does not affect the
-    /// writer.
-    #[cfg(feature = "next-level")]
-    async fn mark(&self, partition: types::PartitionId, namespace: NamespaceId) {
-        let marked: Result<()> = self.server.propose(partition, NamespaceCommand::Mark { namespace }).await;
-        if let Err(e) = marked {
-            tracing::debug!(%partition, "could not mark a write: {e}");
-        }
-    }
-
     /// Applies planted bugs to a write; a no-op without them.
     fn mutate(&self, mut write: WriteNamespace) -> WriteNamespace {
         if Mutant::DuplicateApply.is_planted() {
@@ -356,7 +332,6 @@ impl Writer {
     /// Returns the regions that hold them; `None` for inline content.
     fn check_manifest(
         &self,
-        group: &Group,
         scope: Scope,
         manifest: &Manifest,
         receipts: &[Receipt],
@@ -369,7 +344,7 @@ impl Writer {
         let mut all: Option<Coverage> = None;
         for ((id, size), receipt) in chunks.into_iter().zip(receipts) {
             let coverage = self.server.secret.check_receipt(&ChunkKey { id, scope }, receipt)?;
-            if receipt.secret != restore::receipt_id(&self.server, group)? {
+            if receipt.secret != restore::receipt_id(&self.server) {
                 let old = "the cluster was restored after its chunks were stored: send the file again";
                 return Err(Error::invalid(old).with_code(ErrorCode::ReceiptIsOld));
             }
@@ -382,6 +357,14 @@ impl Writer {
             }
         }
         Ok(all)
+    }
+}
+
+/// Lets the journal remember the caller's device.
+fn on_device(caller: &Caller, command: NamespaceCommand) -> NamespaceCommand {
+    match &caller.pass {
+        Some(pass) => NamespaceCommand::OnDevice(pass.device, Box::new(command)),
+        None => command,
     }
 }
 

@@ -11,12 +11,12 @@ use openraft::storage::Snapshot;
 use types::{Error, Result};
 
 use super::Group;
+use crate::append_answer::AppendAnswer;
 use crate::engine::TypeConfig;
 use crate::limits::APPEND_TIMEOUT;
 use crate::log::{EntryId, Headroom};
 use crate::message::{Append, Message, Piece, PieceAnswer};
 use crate::snapshot::SnapshotData;
-use crate::wire::{AppendAnswer, Candidacy};
 use crate::{blocking, codec, error};
 
 const FILLING: &str = "is still being filled here";
@@ -36,15 +36,15 @@ impl Group {
                 arrived.map_err(|_| self.unavailable("lacks the preceding entries"))?;
                 self.handle_append(append).await
             }
-            Message::Vote(candidacy) => {
-                let answer = self.raft.vote(self.vote_request(candidacy)?).await;
+            Message::Vote(request) => {
+                let answer = self.raft.vote(self.vote_request(request)?).await;
                 if answer.as_ref().is_ok_and(|answer| answer.vote_granted) {
                     self.postpone_election();
                 }
                 self.answer(answer.map_err(|e| e.unwrap_fatal()))
             }
-            Message::PreVote(candidacy) => {
-                let request = self.vote_request(candidacy)?;
+            Message::PreVote(request) => {
+                let request = self.vote_request(request)?;
                 self.answer(self.raft.pre_vote(request).await.map_err(|e| e.unwrap_fatal()))
             }
             Message::TransferLeader(_) if !self.may_campaign() => Err(self.unavailable(FILLING)),
@@ -105,14 +105,14 @@ impl Group {
     }
 
     /// `Unavailable` if this replica may not vote on it.
-    fn vote_request(&self, candidacy: Candidacy) -> Result<VoteRequest<TypeConfig>> {
+    fn vote_request(&self, request: VoteRequest<TypeConfig>) -> Result<VoteRequest<TypeConfig>> {
         // A vote given now could elect a leader while another still reads under a lease that this node had
         // confirmed before it was restarted.
         if now() < self.votes_from {
             return Err(self.unavailable("was just started here and does not vote yet"));
         }
-        match self.catch_up.may_vote_for(candidacy.last.as_ref().map(EntryId::from)) {
-            true => Ok(candidacy.into_request(self.raft.metrics().borrow_watched().vote)),
+        match self.catch_up.may_vote_for(request.last_log_id.as_ref().map(EntryId::from)) {
+            true => Ok(without_stale_transfer(request)),
             false => Err(self.unavailable(FILLING)),
         }
     }
@@ -134,5 +134,29 @@ impl Group {
             Ok(PieceAnswer::Done(vote))
         });
         installing.await.map_err(|e| Error::internal(format!("a snapshot was not installed: {e}")))?
+    }
+}
+
+/// A leader gives up its lease for the next term only. openraft checks that it is the voter's leader, so a transfer that
+/// was delayed cannot end a later one's (I-LIN).
+fn without_stale_transfer(mut request: VoteRequest<TypeConfig>) -> VoteRequest<TypeConfig> {
+    let term = request.vote.leader_id.term;
+    request.leadership_transfer_from.take_if(|from| term.checked_sub(1) != Some(from.leader_id.term));
+    request
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::engine::Vote;
+
+    #[test]
+    fn a_transfer_ends_a_lease_only_for_the_next_term() {
+        for (term, is_kept) in [(6, false), (7, true), (8, false)] {
+            let from = Some(Vote::new_committed(term, 1));
+            let request =
+                VoteRequest { vote: Vote::new(8, 2), last_log_id: None, leadership_transfer_from: from };
+            assert_eq!(without_stale_transfer(request).leadership_transfer_from, from.filter(|_| is_kept));
+        }
     }
 }

@@ -1,6 +1,6 @@
 //! Hands the steps of a job to other meta nodes (decision 0075).
 //!
-//! Owns: that a job does not depend on them. A node may be down, of an earlier release, or unable to reach the store.
+//! Owns: that a job does not depend on them. A node may be down, or unable to reach the store.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard};

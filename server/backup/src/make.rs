@@ -248,7 +248,7 @@ impl BackupJob<'_> {
 
     /// Adds the next file to a partition's copy.
     async fn copy_part(&self, (part, mut copied): Copying) -> Result<Advance<Copying, CopiedPartition>> {
-        let order = |target: &BackupTarget| WriteBackupPart(target.clone(), part.clone(), Default::default());
+        let order = |target: &BackupTarget| WriteBackupPart(target.clone(), part.clone());
         let order = self.target.filter(|_| part.partition != ROOT).map(|target| (part.holder, order(target)));
         let written =
             self.crew.take(self.cluster, order, write_part(self.cluster, self.location, &part)).await?;

@@ -51,13 +51,7 @@ pub async fn write_part(
             "{file} of backup {name} has rows whose digest does not match the leader's"
         )));
     }
-    Ok(PartWritten {
-        size,
-        last: (!page.is_done).then_some(page.last),
-        row_count,
-        digest,
-        tail: Default::default(),
-    })
+    Ok(PartWritten { size, last: (!page.is_done).then_some(page.last), row_count, digest })
 }
 
 /// Asks the node that has a snapshot, whether or not it still leads.

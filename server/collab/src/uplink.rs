@@ -6,7 +6,6 @@ use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use bytes::Bytes;
 use client::{BatchLimits, Batcher, Cluster};
 use env::time::{now, sleep, sleep_until};
-use proto::documents::AppendTyping;
 use proto::documents::{Append, AppendUpdates, DocumentCursor, DocumentNews, FollowDocuments, SharePresence};
 use tokio::sync::{Notify, mpsc};
 use types::limits::LEADER_ATTEMPT_TIMEOUT;
@@ -56,13 +55,7 @@ impl Uplink {
         let appends = Batcher::start(limits, move |appends| {
             let cluster = appender.clone();
             async move {
-                let request = AppendTyping(AppendUpdates { partition, appends }, Default::default());
-                let heads = match cluster.ask(partition, &request).await {
-                    Err(e) if e.is_unknown_method() => {
-                        cluster.ask(partition, &request.0.without_devices()).await?
-                    }
-                    heads => heads?,
-                };
+                let heads = cluster.ask(partition, &AppendUpdates { partition, appends }).await?;
                 notice_moves(&cluster, heads.iter().any(is_stale)).await;
                 Ok(heads)
             }

@@ -168,7 +168,10 @@ impl DavRequest {
         let path = parent.map_or_else(|| target.path.clone(), |(parent, _)| parent);
         let (volume, inner) = self.drive.resolve(&path).await?;
         match volume.list_locks(&inner, false).await {
-            Err(e) if [ErrorKind::NotFound, ErrorKind::Denied].contains(&e.kind()) => Ok(Vec::new()),
+            // `Invalid`: the path leads through a file.
+            Err(e) if [ErrorKind::NotFound, ErrorKind::Denied, ErrorKind::Invalid].contains(&e.kind()) => {
+                Ok(Vec::new())
+            }
             list => {
                 Ok(list?.covering.into_iter().map(|(levels, lock)| (above(&path, levels), lock)).collect())
             }

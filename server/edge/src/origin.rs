@@ -149,7 +149,6 @@ mod tests {
             address: ([127, 0, 0, 1], 1).into(),
             transport: net::Transport::Tcp,
             is_in_process: false,
-            capabilities: proto::Capabilities::OURS,
         }
     }
 

@@ -20,7 +20,7 @@ use proto::map::ClusterMap;
 use proto::notices::{FolderNews, WatchFolder};
 use proto::seal::ClusterSecret;
 use proto::session_token::{AskFor, SessionToken};
-use proto::waiting::{APPLIED, FoldersWatched, WaitOutcome, WatchFolders};
+use proto::waiting::{FoldersWatched, WaitOutcome, WatchFolders};
 use proto::{Call, Method};
 use tokio::sync::watch;
 use types::limits::{
@@ -116,11 +116,7 @@ impl DeviceWaits {
             }
             if is_over || folders.iter().any(|folder| folder.outcome.is_some()) {
                 let folders = folders.into_iter().map(Folder::into_state).collect();
-                return Ok(FoldersWatched {
-                    folders,
-                    addresses: self.addresses_since(),
-                    tail: Default::default(),
-                });
+                return Ok(FoldersWatched { folders, addresses: self.addresses_since() });
             }
             let changes = folders.iter_mut().map(|folder| folder.subscription.position.changed().boxed());
             let wait = async {
@@ -219,7 +215,7 @@ impl DeviceWaits {
     ) -> Result<Option<Bytes>> {
         let (is_over, deadline) = (now() >= end, now().min(end) + Duration::from_millis(FOLDER_CHECK_MS_MAX));
         let mut question = folder.question.clone();
-        (question.follow.pull.wait_ms, question.tail) = (1, question.tail.with(APPLIED, &applied));
+        (question.follow.pull.wait_ms, question.applied) = (1, Some(applied));
         let asked = AskFor {
             pass: pass.clone(),
             method: Method::WatchFolder as u16,

@@ -10,7 +10,6 @@ use env::mutant::Mutant;
 use env::time::{self, Duration, now};
 use futures::stream::{FuturesUnordered, StreamExt};
 use net::{CROWD_COUNT_MIN, Pacer};
-use proto::feed::ChangedNamespaces;
 use proto::map::{ClusterMap, PartitionKind};
 use proto::waiting::{FeedCursor, PartitionNews, WatchPartition};
 use tokio::sync::{Notify, watch};
@@ -135,7 +134,7 @@ impl Follower {
         wait: Duration,
     ) -> Result<(Source, PartitionNews)> {
         let node = &self.0.node;
-        let question = |wait_ms| WatchPartition { partition, after, wait_ms, tail: Default::default() };
+        let question = |wait_ms| WatchPartition { partition, after, wait_ms };
         let answer = match node
             .ask_once(partition, &question(wait.as_millis() as u32), wait + LEADER_ATTEMPT_TIMEOUT)
             .await
@@ -146,16 +145,7 @@ impl Follower {
             }
             answer => answer,
         };
-        match answer {
-            Err(e) if e.is_unknown_method() => {
-                let cursor = after.unwrap_or_default();
-                let ChangedNamespaces { index, heads, has_gap } =
-                    node.follow_partition(partition, cursor.index, wait).await?;
-                let cursor = FeedCursor { index, ..cursor };
-                Ok((Source::HeadsOnly, PartitionNews { cursor, heads, has_gap, ..PartitionNews::default() }))
-            }
-            answer => answer.map(|news| (Source::At(news.cursor.index), news)),
-        }
+        answer.map(|news| (Source::At(news.cursor.index), news))
     }
 
     pub(crate) fn watchers(&self) -> MutexGuard<'_, Watchers> {

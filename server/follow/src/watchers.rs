@@ -31,8 +31,6 @@ pub(crate) enum Source {
     Starting,
     /// Every change after this log index is going to be reported.
     At(u64),
-    /// A voter of an earlier release reports journal heads, and nothing else.
-    HeadsOnly,
     Broken,
 }
 

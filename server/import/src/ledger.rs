@@ -54,7 +54,7 @@ impl Ledger {
     }
 
     pub async fn list(&self, selection: NoteSelection) -> Result<Known> {
-        let request = ListImported(self.namespace, selection, Default::default());
+        let request = ListImported(self.namespace, selection);
         match self.cluster.ask(self.namespace.slot(), &request).await {
             // The home of an account that was deleted for good.
             Err(e) if e.kind() == ErrorKind::NotFound => Ok(Known::new()),
@@ -81,13 +81,12 @@ impl Ledger {
             Some((since, permit)) if since.elapsed() < PERMIT_AGE_MAX => permit.clone(),
             _ => {
                 let bucket = Some(self.namespace).filter(|it| *it != home);
-                let begin =
-                    BeginImport(self.info.login.clone(), self.source.clone(), bucket, Default::default());
+                let begin = BeginImport(self.info.login.clone(), self.source.clone(), bucket);
                 held.insert((env::time::now(), self.cluster.ask(home.slot(), &begin).await?)).1.clone()
             }
         };
         drop(held);
-        self.cluster.ask_slowly(self.namespace.slot(), &Import(permit, step, Default::default())).await
+        self.cluster.ask_slowly(self.namespace.slot(), &Import(permit, step)).await
     }
 
     /// Makes or forgets a note that only says that something was brought.

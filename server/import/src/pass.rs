@@ -12,7 +12,7 @@ use futures::stream::{self, StreamExt, TryStreamExt};
 use proto::accounts::AccountState;
 use proto::import::ImportKey;
 use serde::Serialize;
-use types::{Error, Millis, Result, counted};
+use types::{Millis, Result, counted};
 
 use crate::content::Contents;
 use crate::home::Home;
@@ -100,14 +100,11 @@ pub async fn run(
 }
 
 impl Pass {
-    /// Fails before any account is made if this caller or this cluster cannot import.
+    /// Fails before any account is made if this caller cannot import.
     async fn check_cluster(&self) -> Result<()> {
         let nothing = proto::import::NoteSelection::Keys(Vec::new());
-        let request = proto::import::ListImported(types::NamespaceId(0), nothing, Default::default());
+        let request = proto::import::ListImported(types::NamespaceId(0), nothing);
         match self.cluster.ask(request.0.slot(), &request).await {
-            Err(e) if e.is_unknown_method() => {
-                Err(Error::invalid("this cluster cannot import: update all nodes"))
-            }
             Err(e) if e.kind() != types::ErrorKind::NotFound => Err(e),
             _ => Ok(()),
         }

@@ -6,7 +6,7 @@ mod wanted;
 use std::collections::{BTreeMap, BTreeSet};
 
 use proto::import::{ImportKey, ImportNote, ImportStamp, ImportStep};
-use proto::links::{CreateLink, CreateLinkWith, LinkTarget, LinkTerms};
+use proto::links::{CreateLink, LinkTarget, LinkTerms};
 use types::{Error, Result};
 
 pub use self::ending::revoke;
@@ -118,8 +118,8 @@ async fn make(
         (here.path.names().last().map(ToString::to_string).unwrap_or_default(), recipient.is_none());
     let valid_ms = share.expires.map(|expires| expires.since(pass.now()));
     let (place, history) = (ImportStamp::of(&inode), ImportStamp::of(&recipient));
-    let link = CreateLink { target, password, valid_ms, name, download_limit };
-    let link = CreateLinkWith(link, LinkTerms { recipient, ..LinkTerms::default() });
+    let terms = LinkTerms { recipient, ..LinkTerms::default() };
+    let link = CreateLink { target, password, valid_ms, name, download_limit, terms };
     let note = ImportNote { state: share.stamp(), place, history, ..ImportNote::default() };
     home.take(ImportStep::Link(Box::new(link), noted(key, None, Some(note)))).await?;
     if is_public {

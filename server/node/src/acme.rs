@@ -116,7 +116,7 @@ impl Acme {
     }
 
     async fn fetch(&self) -> Result<AcmeState> {
-        let all = self.cluster.ask_root(&FetchAcme::default()).await?;
+        let all = self.cluster.ask_root(&FetchAcme).await?;
         let first = || AcmeState { subject: self.subject.clone(), ..AcmeState::default() };
         Ok(all.into_iter().find(|state| state.subject == self.subject).unwrap_or_else(first))
     }
@@ -156,7 +156,7 @@ impl AcmeChallenges for Challenges {
         if last.as_ref().is_none_or(|(begun, _)| *begun < asked) {
             time::sleep(ACME_CHALLENGE_PAUSE).await;
             let begun = time::now();
-            *last = Some((begun, self.cluster.ask_root(&FetchAcme::default()).await.unwrap_or_default()));
+            *last = Some((begun, self.cluster.ask_root(&FetchAcme).await.unwrap_or_default()));
         }
         // During a change of names, the others' subject may have the same name. The newest state comes first.
         let mut all = last.iter().flat_map(|(_, states)| states).flat_map(|state| &state.challenges);

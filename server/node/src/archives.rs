@@ -237,10 +237,10 @@ impl metaserver::Archives for OwnArchives {
 
     async fn write_part(&self, request: WriteBackupPart) -> Result<PartWritten> {
         match request {
-            WriteBackupPart(BackupTarget::Bucket(bucket), part, _) => {
+            WriteBackupPart(BackupTarget::Bucket(bucket), part) => {
                 self.backups.write_part(&bucket, &part).await
             }
-            WriteBackupPart(BackupTarget::Bases(place), part, _) => {
+            WriteBackupPart(BackupTarget::Bases(place), part) => {
                 let bases = self.open(&self.target, &place).await?.as_backups();
                 backup::write_part(&self.site.cluster, &bases, &part).await
             }
@@ -248,7 +248,7 @@ impl metaserver::Archives for OwnArchives {
     }
 
     async fn copy_chunks(&self, request: ArchiveChunks) -> Result<ChunksArchived> {
-        let ArchiveChunks(place, chunks, _) = request;
+        let ArchiveChunks(place, chunks) = request;
         self.open(&self.target, &place).await?.fill(&self.site.cluster, &chunks).await
     }
 

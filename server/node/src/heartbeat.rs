@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex};
 use client::Cluster;
 use env::time::{Duration, Instant};
 use net::{Counters, Lane, Request};
-use proto::cluster::{Heartbeat, HeartbeatOptions, HeartbeatSeen, MapFetched};
-use proto::command::LEVEL_NEWEST;
+use proto::cluster::{Heartbeat, HeartbeatSeen};
+use proto::map::ClusterMap;
 use proto::map::{ROOT, Role};
 use tracing::warn;
 use types::limits::{NODE_HEARTBEAT_PERIOD, NODE_SILENCE_MS_MAX};
@@ -55,14 +55,13 @@ impl Reporter {
             let began = env::time::now();
             heard.into_iter().for_each(|heard| self.note_gap(began.saturating_duration_since(heard)));
             match self.send(&self.heartbeat()).await {
-                Ok(HeartbeatSeen { map, level, keys, revoked, wall, refused }) => {
+                Ok((HeartbeatSeen { keys, revoked, wall, refused }, map)) => {
                     self.cluster.env.clock.hear(wall);
                     (silent, last_refusal, heard) = (false, None, Some(began));
                     if let Some(list) = revoked {
                         self.revoked_certificates.hear(list).await;
                     }
                     if let Some(meta) = self.service.meta() {
-                        meta.observe_level(level);
                         keys.into_iter().for_each(|ring| meta.observe_ring(ring));
                         refused.into_iter().for_each(|why| meta.refuse(why));
                     }
@@ -97,7 +96,7 @@ impl Reporter {
         }
     }
 
-    async fn send(&self, heartbeat: &Heartbeat) -> Result<HeartbeatSeen> {
+    async fn send(&self, heartbeat: &Heartbeat) -> Result<(HeartbeatSeen, Option<ClusterMap>)> {
         let (map, began) = (self.cluster.map(), env::time::now());
         if !map.has_regions() {
             let deadline = began + NODE_HEARTBEAT_PERIOD * 4;
@@ -112,20 +111,16 @@ impl Reporter {
         futures::future::select_all([0, 1, 2].map(|number| Box::pin(copy(number)))).await.0
     }
 
-    /// Asks for a newer map in the answer's body. A leader of an earlier release puts it into the answer itself.
+    /// Returns the answer, and the map if that is newer.
     async fn ask(
         &self,
         heartbeat: &Heartbeat,
         attempt: Duration,
         deadline: Instant,
-    ) -> Result<HeartbeatSeen> {
-        let request = Request::of(heartbeat, proto::encode(&HeartbeatOptions { takes_map_in_body: true }));
+    ) -> Result<(HeartbeatSeen, Option<ClusterMap>)> {
+        let request = Request::of(heartbeat, bytes::Bytes::new());
         let reply = self.cluster.send_until(ROOT, request, attempt, deadline).await?;
-        let mut seen = reply.answer::<Heartbeat>()?;
-        if !reply.body.is_empty() {
-            seen.map = proto::decode::<MapFetched>(&reply.body)?.map;
-        }
-        Ok(seen)
+        Ok((reply.answer::<Heartbeat>()?, HeartbeatSeen::map_in(&reply.body)?))
     }
 
     /// Why the cluster refuses this node; `None` if it has now taken it in, or may yet.
@@ -158,7 +153,7 @@ impl Reporter {
             node: self.node,
             native: self.config.announced(self.config.native),
             control: self.config.announced(self.config.control),
-            level: LEVEL_NEWEST,
+            release: proto::RELEASE.to_owned(),
             epoch: self.cluster.map().epoch,
             disks: block.map(|block| block.disk_reports()).unwrap_or_default(),
             disk_problems,

@@ -9,7 +9,6 @@ use bytes::Bytes;
 use client::{BatchLimits, Batcher, Blocks, Cluster, Wanted};
 use env::time::Instant;
 use net::{Dial, Reply, Request, Target};
-use proto::Capabilities;
 use proto::Method;
 use proto::archive::FetchArchived;
 use proto::cluster::{FilledSlot, FinishSync};
@@ -124,10 +123,6 @@ pub struct OnBehalf(pub Arc<dyn Dial>);
 impl Dial for OnBehalf {
     async fn call(&self, target: &Target, request: Request, timeout: Duration) -> Result<Reply> {
         self.0.call(target, request, timeout).await.map_err(mask_node_rejection)
-    }
-
-    async fn capabilities(&self, target: &Target, timeout: Duration) -> Result<Capabilities> {
-        self.0.capabilities(target, timeout).await.map_err(mask_node_rejection)
     }
 
     fn own_node(&self) -> Option<NodeId> {
@@ -385,11 +380,8 @@ impl blockserver::ClusterLinks for BlockLinks {
     async fn fetch_archived(&self, chunk: ChunkKey) -> Result<Bytes> {
         let (request, deadline) =
             (Request::of(&FetchArchived(chunk), Bytes::new()), env::time::now() + CHUNK_ATTEMPT_TIMEOUT);
-        match self.cluster.send_until(ROOT, request, CHUNK_ATTEMPT_TIMEOUT, deadline).await {
-            // During a rolling upgrade, the leader may lack this method.
-            Err(e) if e.kind() == ErrorKind::Invalid => Err(Error::not_found(e.message())),
-            reply => Ok(reply.map_err(mask_node_rejection)?.body),
-        }
+        let reply = self.cluster.send_until(ROOT, request, CHUNK_ATTEMPT_TIMEOUT, deadline).await;
+        Ok(reply.map_err(mask_node_rejection)?.body)
     }
 
     async fn refresh_map(&self) {

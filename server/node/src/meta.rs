@@ -15,7 +15,6 @@ use env::time::sleep;
 use metaserver::{MetaService, ProviderConfig, Signer, UnlockKeys};
 use net::Web;
 use proto::cluster::{FetchStatus, RegisterStore};
-use proto::command::LEVEL_NEWEST;
 use proto::map::{ClusterMap, ROOT};
 use raft::recover;
 use raft::{Host, HostConfig, InspectedStore, LogTail, OpenError, StoreFailure};
@@ -396,7 +395,6 @@ impl MetaKeeper {
             gc_period: self.config.gc_period,
             gc_grace: self.config.gc_grace,
             leader_stay: LEADER_TENURE_MIN,
-            level: LEVEL_NEWEST,
             revocation_cache: self.service.revocation_cache.clone(),
             links: Arc::new(MetaLinks::new(self.cluster.clone())),
             backups: Arc::new(DailyCopies { backups, archives: archives.clone() }),

@@ -146,7 +146,7 @@ pub async fn rebuild(
     let node = *map.nodes.keys().nth(position).expect("each machine has a node");
     let number = map.replica(node).map(|replica| replica.store());
     let store = StoreRecord { number, founded: true, ..StoreRecord::first(uuid) };
-    // A node that is too old to know that it is in a rehearsal must not join one.
+    // The mark of a rehearsal is a row of that level.
     let level = if is_archiving { recovery.level() } else { recovery.level().max(LEVEL_KEEP) };
     let event = AuditEvent {
         time: now,

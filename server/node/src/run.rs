@@ -109,7 +109,13 @@ impl Node {
         }
         let (secret, revocation_cache) = (membership.secret.clone(), RevocationCache::new(env.clock.clone()));
         let edges = Arc::new(edge::EdgeOrigin::new(env.clone(), membership.node, secret.clone()));
-        let service = Arc::new(NodeService::new(map.clone(), secret, revocation_cache, edges.clone()));
+        let service = Arc::new(NodeService::new(
+            map.clone(),
+            secret,
+            revocation_cache,
+            edges.clone(),
+            config.web.address.clone(),
+        ));
         let listener = presence.listen(service.clone()).await?;
         let [s3, web] = [(); 2].map(|()| Arc::new(HttpCounters::beside(&listener.counters())));
         let native = config.announced(config.native);

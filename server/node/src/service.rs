@@ -41,6 +41,8 @@ pub struct NodeService {
     /// The node's revocation cache.
     pub revocation_cache: RevocationCache,
     edges: Arc<edge::EdgeOrigin>,
+    /// The public address of the web app; empty if none is configured.
+    web_address: String,
     /// The metaserver while its store is open, if the node has that role.
     meta: Mutex<Option<Arc<MetaService>>>,
     /// Description of any problem with the metadata store, or empty.
@@ -75,6 +77,10 @@ impl Service for NodeService {
     fn paces(&self, address: IpAddr) -> bool {
         let address = address.to_canonical();
         !address.is_loopback() && self.map.borrow().nodes.values().all(|node| node.native.ip() != address)
+    }
+
+    fn download_page(&self) -> Option<String> {
+        (!self.web_address.is_empty()).then(|| format!("{}/desktop", self.web_address.trim_end_matches('/')))
     }
 }
 
@@ -117,6 +123,7 @@ impl NodeService {
         secret: ClusterSecret,
         revocation_cache: RevocationCache,
         edges: Arc<edge::EdgeOrigin>,
+        web_address: String,
     ) -> Self {
         let routes = Routes::new()
             .on(|s: &Self, caller, question| s.edges.renew_edge_lease(caller, question).boxed())
@@ -137,6 +144,7 @@ impl NodeService {
             secret,
             revocation_cache,
             edges,
+            web_address,
             meta,
             store_problem,
             disks,

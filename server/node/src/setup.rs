@@ -10,7 +10,7 @@ use net::{Dial, Request, Target, Terms, Transport};
 use proto::Call;
 use proto::certificates::RenewCertificate;
 use proto::cluster::{ConfirmJoin, Join, Joined};
-use proto::command::{Bootstrap, FirstCertificate, LEVEL_NEWEST, NewNode};
+use proto::command::{Bootstrap, FirstCertificate, NewNode};
 use proto::map::Role;
 use proto::seal::ClusterSecret;
 use serde::{Deserialize, Serialize};
@@ -113,7 +113,6 @@ pub async fn join(
         native: node.native,
         control: node.control,
         store: node.store,
-        level: LEVEL_NEWEST,
     };
     let joined = ask(&*platform.dial_anonymously(config, &token.authority)?, token, &question).await?;
     let credentials = platform.credentials(&key, &joined.certificate)?;

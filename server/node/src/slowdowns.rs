@@ -15,7 +15,7 @@ pub async fn report(cluster: Arc<Cluster>, counters: Arc<Counters>) {
         sleep(Duration::from_millis(SLOWDOWN_REPORT_MS)).await;
         let recent = counters.slowdowns().recent();
         if !recent.is_empty()
-            && let Err(e) = cluster.ask_root(&ReportSlowdowns(recent, Default::default())).await
+            && let Err(e) = cluster.ask_root(&ReportSlowdowns(recent)).await
         {
             debug!("cannot report the overload: {e}");
         }

@@ -63,7 +63,7 @@ impl Coverage {
                 }
             }
             if next.iter().all(|(id, _)| seen.contains(id)) {
-                next.extend(others.by_ref().map(|id| (*id, None)));
+                next.extend(others.by_ref().map(|(id, _)| (*id, None)));
             }
             next.retain(|(id, _)| {
                 coverage.is_truncated |= seen.len() >= SEARCH_NAMESPACE_COUNT_MAX && !seen.contains(id);

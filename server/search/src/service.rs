@@ -18,8 +18,8 @@ use futures::FutureExt;
 use futures::future::join_all;
 use net::{Caller, Reply, Request, Routes, Service};
 use proto::indexing::{
-    IndexMatch, IndexMatches, IndexNotes, QueryIndex, ReadPlaceholders, ReadTextGap, RenderPreview,
-    RenderThumbnail, ReportJobs, Requestor, VisibleFile,
+    IndexMatch, IndexMatches, QueryIndex, ReadPlaceholders, ReadTextGap, RenderPreview, RenderThumbnail,
+    ReportJobs, Requestor, VisibleFile,
 };
 use proto::map::Role;
 use proto::namespace::Kind;
@@ -85,7 +85,7 @@ impl SearchService {
             (indexer.clone(), env::task::spawn(indexer.run(workers.clone(), follower)))
         });
         let routes = Routes::<Self>::new()
-            .on_with_body(|s, caller, request, body| s.search(caller, request, body).boxed())
+            .on(|s, caller, request| s.search(caller, request).boxed())
             .on_with_body(|s, caller, request, _| s.fetch_preview(caller, request).boxed())
             .on_with_body(|s, caller, request, _| s.fetch_video(caller, request).boxed())
             .on_with_body(|s, caller, request: RenderVideo, _| {
@@ -95,8 +95,8 @@ impl SearchService {
             .on_with_body(|s, caller, request, _| s.fetch_thumbnail(caller, request).boxed())
             .on(|s, caller, request| s.fetch_placeholders(caller, request).boxed())
             .on(|s, caller, request| s.control_jobs(caller, request).boxed())
-            .on_with_body(|s, caller, request: QueryIndex, body| {
-                async { s.indexer(caller)?.query_index(request, body).await }.boxed()
+            .on(|s, caller, request: QueryIndex| {
+                async { s.indexer(caller)?.query_index(request).await }.boxed()
             })
             .on_with_body(|s, caller, request: RenderPreview, _| {
                 async { s.indexer(caller)?.render_preview(request).await }.boxed()
@@ -146,12 +146,7 @@ impl SearchService {
         }
     }
 
-    async fn search(
-        &self,
-        caller: &Caller,
-        mut search: Search,
-        body: Bytes,
-    ) -> Result<(SearchResults, Bytes)> {
+    async fn search(&self, caller: &Caller, mut search: Search) -> Result<(SearchResults, SearchNotes)> {
         search.query.check()?;
         Clause::parse(&search.query.text)?;
         let categories = &mut search.query.filter.categories;
@@ -159,14 +154,14 @@ impl SearchService {
             FileCategory::ALL.into_iter().filter(|category| categories.contains(category)).collect();
         let rights = self.rights(caller)?;
         let coverage = Coverage::find(&rights, &search).await?;
-        let names = proto::encode(&coverage.folder_names(proto::decode_body(&body)?));
+        let names = coverage.folder_names(search.others);
         let gather = |spare| self.gather(caller, (&rights, &coverage), (&search.query, &names), spare);
         // One more match tells whether there are more, unless some have changed since they were indexed.
         let (results, notes, _) = match gather(1).await? {
             (.., true) => gather(SPARE_MATCH_COUNT).await?,
             complete => complete,
         };
-        Ok((results, proto::encode(&notes)))
+        Ok((results, notes))
     }
 
     /// Asks the indexes for `spare` more matches than are wanted, and checks them. Also tells whether more spares might
@@ -175,7 +170,7 @@ impl SearchService {
         &self,
         caller: &Caller,
         (rights, coverage): (&Rights<'_>, &Coverage),
-        (query, names): (&SearchQuery, &Bytes),
+        (query, names): (&SearchQuery, &[(NamespaceId, String)]),
         spare: u32,
     ) -> Result<(SearchResults, SearchNotes, bool)> {
         let (ownership, mut scopes) = (self.ownership().await?, BTreeMap::<NodeId, Vec<_>>::new());
@@ -186,15 +181,15 @@ impl SearchService {
         let limit = query.limit as usize;
         let query = SearchQuery { limit: query.limit + spare, ..query.clone() };
         let ask = |(node, scopes)| {
-            let question = QueryIndex { query: query.clone(), scopes };
-            self.ask_with_body(caller, node, (question, names.clone()), PEER_TIMEOUT)
+            let question = QueryIndex { query: query.clone(), scopes, folder_names: names.to_vec() };
+            self.ask(caller, node, question, PEER_TIMEOUT)
         };
         let (mut results, mut notes) = (SearchResults::default(), SearchNotes::default());
         let (mut matches, mut partial) = (Vec::new(), Vec::new());
         results.progress.is_partial = coverage.is_truncated;
         for answer in join_all(scopes.into_iter().map(ask)).await {
-            match answer.and_then(|(found, body)| Ok((found, proto::decode_body::<IndexNotes>(&body)?))) {
-                Ok((IndexMatches { matches: found, progress }, more)) => {
+            match answer {
+                Ok((IndexMatches { matches: found, progress, notes: more }, _)) => {
                     matches.extend(found);
                     results.progress.add(progress);
                     partial.extend(more.partial);
@@ -254,12 +249,12 @@ impl SearchService {
     }
 
     async fn fetch_video(&self, caller: &Caller, request: FetchVideo) -> Result<(VideoInfo, Bytes)> {
-        let FetchVideo { namespace, inode, segment, tail } = request;
+        let FetchVideo { namespace, inode, segment } = request;
         let (VisibleFile { tenant, entry, .. }, node) = self.readable(caller, namespace, inode).await?;
         if entry.kind != Kind::File || !extract::is_video(&entry.name) {
             return Err(Error::not_found("files of this kind are not converted"));
         }
-        let render = RenderVideo { namespace, tenant, entry, segment, tail };
+        let render = RenderVideo { namespace, tenant, entry, segment };
         self.ask(caller, node, render, RENDER_TIMEOUT + PEER_TIMEOUT).await
     }
 
@@ -356,17 +351,7 @@ impl SearchService {
         question: Q,
         timeout: Duration,
     ) -> Result<(Q::Answer, Bytes)> {
-        self.ask_with_body(user, node, (question, Bytes::new()), timeout).await
-    }
-
-    async fn ask_with_body<Q: Call>(
-        &self,
-        user: &Caller,
-        node: NodeId,
-        (question, body): (Q, Bytes),
-        timeout: Duration,
-    ) -> Result<(Q::Answer, Bytes)> {
-        let request = Request::of(&question, body);
+        let request = Request::of(&question, Bytes::new());
         let reply = match node == self.node {
             true => {
                 let caller = Caller { identity: Identity::Node(node), pass: None, ..user.clone() };

@@ -253,6 +253,6 @@ impl Revokes {
 /// Grants or revokes read access to a namespace.
 async fn share(owner: &Cluster, namespace: NamespaceId, who: Principal, is_granted: bool) -> Result<()> {
     let changes = vec![(who, is_granted.then_some(AccessRole::Viewer))];
-    let change = ChangeAccess { namespace, changes, valid_ms: None, partly: false };
+    let change = ChangeAccess { namespace, changes, valid_ms: None, partly: false, message: String::new() };
     owner.change_access(change).await?.results.into_iter().collect()
 }

@@ -211,7 +211,13 @@ impl Shares {
                     GrantHolder::Group => Principal::Group(GroupName::parse(GROUP)?),
                 };
                 let (namespace, changes) = (self.context.folders[&folder], vec![(who, role)]);
-                let change = ChangeAccess { namespace, changes, valid_ms: None, partly: false };
+                let change = ChangeAccess {
+                    namespace,
+                    changes,
+                    valid_ms: None,
+                    partly: false,
+                    message: String::new(),
+                };
                 cluster.change_access(change).await?.results.into_iter().collect()
             }
             RightsChange::Join(member, is_in) => {

@@ -8,6 +8,7 @@ use env::time::{Duration, sleep};
 use futures::stream::{StreamExt, TryStreamExt, iter};
 use oracle::Session;
 use proto::archive::ControlArchive;
+use proto::archive::SetArchive;
 use proto::disks::{ControlScrub, ScrubMode};
 use serde_json::{Value, json};
 use sim::limits::{ARCHIVE_LAG_MAX, NODE_TRANSFER_COUNT};
@@ -31,8 +32,7 @@ pub fn count(nodes: u64, profile: Profile, sizes: Vec<usize>) -> Result<Value> {
         world.bootstrap().await?;
         world.settle().await?;
         let admin = world.client(1).await?;
-        let (location, variables, retention) = (ARCHIVE.into(), Vec::new(), Default::default());
-        admin.control_archive(ControlArchive::Set { location, variables, retention }).await?;
+        admin.set_archive(&SetArchive { location: ARCHIVE.into(), ..Default::default() }).await?;
         catch_up(&admin).await?;
         for node in world.ids() {
             // A plan lists its sequential reading apart.

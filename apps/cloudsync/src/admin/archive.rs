@@ -60,7 +60,6 @@ pub async fn run(session: &Session, command: AdminArchive) -> exit::Result<Outco
                     years,
                     otherwise: show().await?.target.map_or(first, |(_, retention)| retention),
                     may_drop_points: yes,
-                    ..Default::default()
                 },
             )
             .await?;
@@ -138,16 +137,7 @@ fn is_settled(status: &ArchiveStatus, location: &str) -> Result<bool> {
 }
 
 async fn set(session: &Session, request: SetArchive) -> exit::Result<()> {
-    let cluster = &session.cluster;
-    let dropped = match cluster.ask_slowly(proto::map::ROOT, &request).await {
-        Err(e) if e.is_unknown_method() => {
-            let (retention, SetArchive { location, variables, .. }) =
-                (request.applied_to(request.otherwise), request);
-            cluster.control_archive(ControlArchive::Set { location, variables, retention }).await?;
-            return Ok(());
-        }
-        done => done?.dropped,
-    };
+    let dropped = session.cluster.set_archive(&request).await?.dropped;
     let Some((first, last)) = dropped.first().zip(dropped.last()) else { return Ok(()) };
     Err(Failure::refused(format!(
         "this would delete {} from {} to {}, or the seconds that follow them: add --yes to do it",
@@ -176,7 +166,7 @@ async fn end_rehearsal(session: &Session, yes: bool) -> exit::Result<Outcome> {
     if !yes {
         return Err(Failure::refused("this cluster would send mail and webhooks, and its backups in `gc.backups` would replace the original's: stop that for good, and add --yes".to_owned()));
     }
-    session.cluster.ask_root(&EndRehearsal::default()).await?;
+    session.cluster.ask_root(&EndRehearsal).await?;
     Ok(Outcome::ok(
         "this is now the real cluster: give it an archive with `cloudsync admin archive set`",
         json,

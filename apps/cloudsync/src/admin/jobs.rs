@@ -10,7 +10,7 @@ use types::{ErrorKind, NodeId, Result, counted};
 
 /// Reports each node's work. With `retry`, failed jobs are queued again first.
 pub async fn run(session: &Session, retry: bool) -> Result<Outcome> {
-    let listed = session.cluster.ask_root(&ListUpkeep::default()).await;
+    let listed = session.cluster.ask_root(&ListUpkeep).await;
     let upkeep = listed.clone().ok();
     let mut outcome = match session.cluster.control_jobs(retry).await {
         // Search may be off.
@@ -28,8 +28,7 @@ pub async fn run(session: &Session, retry: bool) -> Result<Outcome> {
     if let Some(jobs) = upkeep.filter(|jobs| !jobs.is_empty()) {
         outcome.text = format!("{}\n{}", outcome.text, upkeep_table(&jobs));
     }
-    // A root leader of an earlier release does not say.
-    if let Some(e) = listed.err().filter(|e| !e.is_unknown_method()) {
+    if let Err(e) = listed {
         outcome.text += &format!("Nothing is known about the other jobs: {}\n", e.message());
     }
     Ok(outcome)

@@ -65,10 +65,7 @@ fn with_others(mut listed: Outcome, others: &Verified) -> Outcome {
 
 /// The index of a restored cluster knows only the chunks that have come back.
 async fn restore_doubt(session: &Session) -> types::Result<Option<String>> {
-    let archive = match session.cluster.control_archive(ControlArchive::Show).await {
-        Err(e) if e.is_unknown_method() => return Ok(None),
-        archive => archive?,
-    };
+    let archive = session.cluster.control_archive(ControlArchive::Show).await?;
     Ok(archive
         .progress
         .problem

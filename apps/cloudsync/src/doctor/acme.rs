@@ -7,7 +7,7 @@ use proto::acme::{AcmeSubject, FetchAcme};
 /// What there is, or else what is wrong and what to do.
 pub async fn check(cluster: &Cluster, subject: &AcmeSubject) -> Result<String, (String, String)> {
     let (names, now) = (subject.names.join(", "), cluster.env.clock.agreed());
-    let all = cluster.ask_root(&FetchAcme::default()).await;
+    let all = cluster.ask_root(&FetchAcme).await;
     let all = all.map_err(|e| {
         (e.message().to_owned(), "use an administrator's credentials, on an updated cluster".to_owned())
     })?;

@@ -39,9 +39,6 @@ struct Options {
     /// Download and verify every file that changes, without keeping it
     #[arg(long)]
     download: bool,
-    /// Poll a voter for each folder, as the clients of earlier releases do
-    #[arg(long)]
-    poll: bool,
     /// Let the devices of a file share its sign-in and its map, so that each opens only the connection that it waits on
     #[arg(long)]
     light: bool,
@@ -145,15 +142,10 @@ impl Folder {
     }
 
     async fn take_changes(&mut self, options: &Options, arrivals: &Arrivals) -> Result<()> {
-        let news = match options.poll {
-            true => self.namespace.follow_journal(self.cursor, WAIT, Vec::new()).await?,
-            false => {
-                self.namespace
-                    .watch_folder((self.cursor, WAIT, Vec::new()), None, NoticeCursor::default())
-                    .await?
-                    .0
-            }
-        };
+        let (news, _) = self
+            .namespace
+            .watch_folder((self.cursor, WAIT, Vec::new()), None, NoticeCursor::default())
+            .await?;
         for record in news.page.records {
             if options.download {
                 Box::pin(self.download(&Path::parse(&record.path)?)).await?;
@@ -186,8 +178,7 @@ async fn run(options: Options) -> Result<()> {
     env::process::raise_descriptor_limit()?;
     let arrivals =
         Arc::new(Arrivals { device_count: options.each * options.members.len(), counts: Mutex::default() });
-    let (transport, mut devices) =
-        (if options.poll { Transport::Quic } else { Transport::Tcp }, JoinSet::new());
+    let (transport, mut devices) = (Transport::Tcp, JoinSet::new());
     for member in &options.members {
         let first = if options.light { Some(persist(|| Device::connect(env, member)).await?) } else { None };
         let start = || async {

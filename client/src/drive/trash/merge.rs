@@ -143,7 +143,7 @@ impl Drive {
         limit: usize,
     ) -> Result<(Vec<TrashRow>, Option<Seq>)> {
         let (namespace, drive) = (self.handle(volume.id), source.volumes.top().id);
-        let (entries, next) = if source.volumes.is_whole {
+        let (entries, next) = if !source.volumes.is_bucket {
             let page = namespace
                 .read(|view| ListDiscarded { view, drive, before, until, limit: limit as u32 })
                 .await?;

@@ -360,7 +360,6 @@ pub enum AdminToken {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum TokenRole {
     /// A storage-only node.
-    #[value(alias = "storage")]
     Block,
     /// A node with any roles.
     Meta,

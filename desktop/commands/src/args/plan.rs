@@ -47,9 +47,6 @@ pub struct PlanArgs {
     /// Folders that each device follows: its owner's, and those shared with them
     #[arg(long, value_name = "NUMBER", default_value_t = 4.0, value_parser = between(1.0, 5000.0))]
     pub folders_per_device: f64,
-    /// Share of the devices with an earlier release, which keeps a connection for each folder
-    #[arg(long, value_name = "PERCENT", default_value_t = 1.0, value_parser = between(0.0, 100.0))]
-    pub old_client_percent: f64,
     /// Share of the operations that are uploads
     #[arg(long, value_name = "PERCENT", default_value_t = 10.0, value_parser = between(0.0, 100.0))]
     pub write_percent: f64,

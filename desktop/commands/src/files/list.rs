@@ -171,8 +171,6 @@ pub async fn du(session: &Session, path: &Path, is_quick: bool) -> Result<Outcom
     let usage = match is_quick {
         true => None,
         false => match client::usage(&blocks, drive.top(), path).await {
-            // An older server describes an object bucket as a folder.
-            Ok(Usage { newest: 0, .. }) if bytes > 0 => None,
             Ok(usage) => Some(usage),
             // Permission to list names does not reveal a file's chunks.
             Err(e) if e.kind() == ErrorKind::Denied => None,

@@ -40,8 +40,9 @@ pub async fn access(session: &Session, command: AccessCommand) -> exit::Result<O
             let who = session.grantees(who).await?;
             let changes = who.iter().map(|who| (who.clone(), Some(role.into()))).collect();
             let valid_ms = valid.map(|valid| valid.as_millis() as u64);
-            let changed =
-                cluster.change_access(ChangeAccess { namespace, changes, valid_ms, partly }).await?;
+            let changed = cluster
+                .change_access(ChangeAccess { namespace, changes, valid_ms, partly, message: String::new() })
+                .await?;
             let what =
                 format!("can use {} as {}", described(session, namespace).await, AccessRole::from(role));
             report_results(&who, &changed.results, changed.told, &what, partly)
@@ -49,7 +50,7 @@ pub async fn access(session: &Session, command: AccessCommand) -> exit::Result<O
         AccessCommand::Revoke { who, partly } => {
             let who = session.members(who).await?;
             let changes = who.iter().map(|who| (who.clone(), None)).collect();
-            let change = ChangeAccess { namespace, changes, valid_ms: None, partly };
+            let change = ChangeAccess { namespace, changes, valid_ms: None, partly, message: String::new() };
             let changed = cluster.change_access(change).await?;
             let what = format!("cannot use {} any more", described(session, namespace).await);
             report_results(&who, &changed.results, changed.told, &what, partly)

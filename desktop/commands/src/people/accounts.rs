@@ -119,8 +119,7 @@ async fn export(session: &Session, format: Format) -> exit::Result<Outcome> {
     let mut accounts = session.cluster.list_accounts().await?;
     if format == Format::Table {
         // An import would make people of team folders and service accounts.
-        let all = session.cluster.list_people(&PeopleFilter::default()).await;
-        let all = all.or_else(|e| if e.is_unknown_method() { Ok(Vec::new()) } else { Err(e) })?;
+        let all = session.cluster.list_people(&PeopleFilter::default()).await?;
         let others = all.into_iter().filter(|it| it.profile.kind != AccountKind::Person);
         let others = BTreeSet::from_iter(others.map(|it| it.info.login));
         accounts.retain(|account| !others.contains(&account.login));
@@ -135,18 +134,13 @@ async fn show(session: &Session, login: Login) -> exit::Result<Outcome> {
     let cluster = &session.cluster;
     let (account, used) = (cluster.fetch_account(&login).await?, used(session).await.get(&login).copied());
     let (mut text, mut json) = describe(session, &account, used).await;
-    match cluster.fetch_person(&login).await {
-        Err(e) if e.is_unknown_method() => {}
-        person => {
-            let person = person?;
-            let source = person.profile.source.as_ref().map(|source| source.feed.to_string());
-            if person.user_name() != login.as_str() {
-                text += &format!("\n  user name  {}", printable(person.user_name()));
-            }
-            text.extend(source.iter().map(|source| format!("\n  from       {source}")));
-            (json["user_name"], json["source"]) = (person.user_name().into(), source.into());
-        }
+    let person = cluster.fetch_person(&login).await?;
+    let source = person.profile.source.as_ref().map(|source| source.feed.to_string());
+    if person.user_name() != login.as_str() {
+        text += &format!("\n  user name  {}", printable(person.user_name()));
     }
+    text.extend(source.iter().map(|source| format!("\n  from       {source}")));
+    (json["user_name"], json["source"]) = (person.user_name().into(), source.into());
     let reached = cluster.list_reach(&Principal::User(login.clone())).await?;
     let (mut names, mut files) = (
         organisation::named(session, &reached).await,

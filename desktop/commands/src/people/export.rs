@@ -35,13 +35,8 @@ pub async fn export(session: &Session, dir: &LocalPath, user: Option<Login>) -> 
         ("devices.json", devices.iter().map(device_json).collect()),
         ("groups.json", groups.into()),
         ("access.json", reached.iter().map(reached_json).collect()),
+        ("links.json", cluster.list_links(&login).await?.iter().map(link_json).collect()),
     ];
-    match cluster.list_links(&login).await {
-        Ok(links) => documents.push(("links.json", links.iter().map(link_json).collect())),
-        // Older clusters do not support this request and have nothing to export.
-        Err(e) if e.is_unknown_method() => {}
-        Err(e) => return Err(e.into()),
-    }
     let mut warnings = Vec::new();
     match cluster.list_audit_events().await {
         Ok(events) => {
@@ -125,7 +120,7 @@ async fn groups(session: &Session, tenant: TenantId, who: &Principal) -> Result<
         Err(e) if e.kind() == ErrorKind::Denied => Vec::new(),
         groups => groups?,
     };
-    for group in groups {
+    for (group, _) in groups {
         let members = match session.cluster.list_members(tenant, &group.name).await {
             Err(e) if e.kind() == ErrorKind::Denied => continue,
             members => members?,

@@ -20,7 +20,7 @@ pub async fn group(session: &Session, command: GroupCommand) -> exit::Result<Out
     };
     match command {
         GroupCommand::List => {
-            let groups = cluster.list_group_profiles(tenant).await?;
+            let groups = cluster.list_groups(tenant).await?;
             let mut table = Table::new(&["name", ">members", "created", "called", "from"]);
             let source =
                 |profile: &GroupProfile| profile.source.as_ref().map(|source| source.feed.to_string());

@@ -73,13 +73,12 @@ pub async fn create_aliased(
     let new = CreateDevice { name, bounds: Default::default(), valid_ms: None };
     let KeyCreated { key, secret: proof } = cluster.create_service_key(login, new, false).await?;
     let alias =
-        KeyAlias { key, login: login.clone(), secret: secret.clone(), prefix, tail: Default::default() };
+        KeyAlias { key, login: login.clone(), secret: secret.clone(), prefix, reserved: Default::default() };
     let former = cluster.ask_root(&SetKeyAlias(id.clone(), alias, proof)).await;
     if former.is_err() {
         cluster.remove_device(login, Some(key.device)).await?;
     }
-    let too_old = || Error::invalid("this cluster takes no --id or --prefix: update all nodes");
-    let former = former.map_err(|e| if e.is_unknown_method() { too_old() } else { e })?;
+    let former = former?;
     let mut outcome = match is_chosen {
         true => Outcome::ok(
             format!("{id} is now key {} of {login}", key.device),

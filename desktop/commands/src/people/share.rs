@@ -44,8 +44,8 @@ pub async fn share(session: &Session, request: ShareRequest) -> exit::Result<Out
     });
     let (namespace, path) = shared.await?;
     let changes = who.iter().map(|who| (who.clone(), Some(role))).collect();
-    let change = ChangeAccess { namespace, changes, valid_ms, partly };
-    let changed = session.cluster.change_access_with(change, &message).await?;
+    let change = ChangeAccess { namespace, changes, valid_ms, partly, message };
+    let changed = session.cluster.change_access(change).await?;
     if only && (partly || changed.results.iter().all(|result| result.is_ok())) {
         session.cluster.close_folder(namespace, true).await?;
     }
@@ -126,7 +126,7 @@ pub async fn unshare(session: &Session, request: UnshareRequest) -> exit::Result
         }
     }
     let changes = who.iter().map(|who| (who.clone(), None)).collect();
-    let change = ChangeAccess { namespace, changes, valid_ms: None, partly: false };
+    let change = ChangeAccess { namespace, changes, valid_ms: None, partly: false, message: String::new() };
     let changed = session.cluster.change_access(change).await?;
     let ended = counted(changed.told.connections.into(), "session");
     let what = format!("cannot use {shown} any more; {ended} ended");
@@ -174,7 +174,7 @@ pub async fn shared(session: &Session, command: Option<SharedCommand>) -> exit::
 
 async fn leave(session: &Session, namespace: NamespaceId) -> exit::Result<Outcome> {
     let changes = vec![(Principal::User(session.login()?.clone()), None)];
-    let change = ChangeAccess { namespace, changes, valid_ms: None, partly: false };
+    let change = ChangeAccess { namespace, changes, valid_ms: None, partly: false, message: String::new() };
     let changed = session.cluster.change_access(change).await?;
     changed.results.into_iter().collect::<types::Result<Vec<()>>>()?;
     let json = json!({ "namespace": namespace.0 });

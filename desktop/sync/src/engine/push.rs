@@ -250,7 +250,7 @@ impl Engine {
             self.commits.batch(number).is_some_and(|batch| batch.purpose == BatchPurpose::Crossing);
         let results = match results {
             Ok(results) => results,
-            // The caller may not change both namespaces, or the cluster is too old.
+            // The caller may not change both namespaces, or they are too far apart for one command.
             Err(error) if is_crossing && matches!(error.kind(), ErrorKind::Denied | ErrorKind::Invalid) => {
                 vec![Err(error)]
             }

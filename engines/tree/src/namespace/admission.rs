@@ -59,8 +59,6 @@ fn slot_of(command: &NamespaceCommand) -> Option<Slot> {
         C::Fence(_) | C::Transfer(_) | C::Split(_) | C::Append(_) | C::Protect(_) | C::HoldPeople(_) => {
             return None;
         }
-        #[cfg(feature = "next-level")]
-        C::Mark { namespace } => namespace.slot(),
     })
 }
 

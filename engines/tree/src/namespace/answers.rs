@@ -141,7 +141,7 @@ fn cached_form(answer: &Result<Written>, level: FeatureLevel) -> Result<Written>
     answer
 }
 
-/// Truncates an error's message, and drops its code if older builds may be present.
+/// Truncates an error's message, and drops its code below the level that stores codes.
 fn truncated(error: Error, level: FeatureLevel) -> Error {
     let code = error.code().filter(|_| level >= LEVEL_ERROR_CODES);
     // No feature level stores finer causes.

@@ -87,7 +87,7 @@ pub fn list_imported(
             let is_wanted =
                 matches!(selection, NoteSelection::Entries(_)) && InodeId(note.id).slot() == home.slot();
             let here = if is_wanted { whereabouts(state, (home, root), InodeId(note.id))? } else { None };
-            Ok(ImportedItem { key, note, here, tail: Default::default() })
+            Ok(ImportedItem { key, note, here })
         };
         found.into_iter().map(item).collect()
     })

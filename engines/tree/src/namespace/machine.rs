@@ -287,11 +287,6 @@ impl NamespaceMachine {
                 self.clean.clear();
                 answer
             }
-            #[cfg(feature = "next-level")]
-            NamespaceCommand::Mark { namespace } => {
-                let marked = Tree::open(draft, namespace, "", &self.clean).and_then(|tree| Ok(tree.close()?));
-                answer::of(marked.map(|_| ()))
-            }
         }
     }
 }

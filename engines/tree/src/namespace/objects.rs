@@ -22,5 +22,5 @@ pub use bucket::{bucket_of, change_bucket, create_bucket, fetch_bucket, has_sett
 pub use expiry::{ExpiryAction, KeySweepState, fate, next_expiring};
 pub use idle::{IdleUpload, idle_uploads};
 pub use imported::{inspect_objects, translate_versions};
-pub use list::{list_checksums, list_objects, list_parts, list_uploads};
+pub use list::{list_objects, list_parts, list_uploads};
 pub use read::{open_object, upload_row};

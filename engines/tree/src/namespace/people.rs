@@ -69,7 +69,7 @@ pub use marks::marks;
 pub use provider::{find_subject, link};
 pub use push::{find_subscribers, push_subscription};
 pub use quota_lease::{allotted, allotted_to, quota_lease};
-pub use roster::{list_group_profiles, list_people, person};
+pub use roster::{list_people, person};
 pub use row::{LinkTermsRow, QuotaLeaseRow, SharedLinkRow, StandingRow};
 pub use scopes::{account_scopes, session_scope};
 pub use shared_link::{collect_links, link_terms, list_all_links, list_link_uses, list_links, shared_link};

@@ -1,8 +1,5 @@
 //! Rows of a tree partition. Format: `docs/internals/formats/metadata-rows.md`.
 
-#[cfg(feature = "next-level")]
-mod next;
-
 use chunk::manifest::{Manifest, content_root};
 use proto::command::{LEVEL_DRIVES, LEVEL_LOCKS};
 use proto::namespace::{Attributes, Contents, Done, Entry, Kind, Record, Version, Written, mounted};
@@ -38,26 +35,12 @@ pub struct NamespaceRow {
     pub floor: Seq,
     /// Deletion time; `None` if it has not been deleted.
     pub deleted: Option<Millis>,
-    /// Commands that have changed it since row version 2 came into use.
-    #[cfg(feature = "next-level")]
-    pub commands: u64,
 }
 
 impl NamespaceRow {
     /// A new, empty namespace.
     pub fn new(root: InodeId, name: String, owner: String, tenant: TenantId, created: Millis) -> Self {
-        Self {
-            root,
-            name,
-            owner,
-            tenant,
-            created,
-            seq: Seq(0),
-            floor: Seq(0),
-            deleted: None,
-            #[cfg(feature = "next-level")]
-            commands: 0,
-        }
+        Self { root, name, owner, tenant, created, seq: Seq(0), floor: Seq(0), deleted: None }
     }
 }
 
@@ -208,7 +191,7 @@ pub struct VersionRow {
     /// The version's content.
     pub content: VersionContent,
     /// When an imported version was saved in its source. It must stay the last field of every row that holds it. Level 16.
-    #[serde(with = "proto::trailing")]
+    #[serde(with = "crate::trailing")]
     pub saved: Option<Millis>,
 }
 
@@ -360,7 +343,6 @@ rows! {
     "remembered answers" = AnswersRow;
 }
 
-#[cfg(not(feature = "next-level"))]
 rows! { "namespaces" = NamespaceRow; }
 
 impl Row for VersionRow {

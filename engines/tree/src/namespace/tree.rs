@@ -154,12 +154,8 @@ impl<'a, 'b> Tree<'a, 'b> {
                 people::quota_lease::set_used(self.state, self.namespace.slot(), &self.row.owner, row)?;
             }
         }
-        #[cfg(feature = "next-level")]
-        let row = NamespaceRow { commands: self.row.commands + 1, ..self.row };
-        #[cfg(not(feature = "next-level"))]
-        let row = self.row;
-        self.state.put(key::of_namespace(self.namespace), &row);
-        Ok(row.seq)
+        self.state.put(key::of_namespace(self.namespace), &self.row);
+        Ok(self.row.seq)
     }
 
     /// Applies one change, or refuses it and leaves everything as it was.

@@ -331,7 +331,6 @@ fn builds_that_are_too_old_do_not_join() {
         let added = answer::decode::<MapChanged>(&reply);
         assert_eq!(added.is_ok(), is_admitted, "{level}: {added:?}");
         assert!(added.map_or_else(|e| e.message().contains("update the node"), |added| added.node.is_some()));
-        assert_eq!(check_build(&overlay, FeatureLevel(level)).is_ok(), is_admitted);
     }
 }
 

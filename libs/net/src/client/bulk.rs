@@ -43,7 +43,7 @@ impl Bulk {
     }
 
     async fn open(self: Arc<Self>) {
-        if self.pool.capabilities(time::now() + BULK_OPEN_TIMEOUT).await.is_ok() {
+        if self.pool.open(time::now() + BULK_OPEN_TIMEOUT).await.is_ok() {
             *self.barred_until.lock().expect("lock poisoned") = None;
         }
     }

@@ -48,8 +48,7 @@ impl Dialer {
     }
 
     pub(super) fn hello(&self) -> Hello {
-        let cluster = self.own.trust().cluster();
-        if self.roaming.is_some() { hello::newest(cluster) } else { hello::ours(cluster) }
+        hello::ours(self.own.trust().cluster(), self.roaming.is_some())
     }
 
     pub(super) fn connect_ms(&self) -> u64 {

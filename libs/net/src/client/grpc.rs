@@ -10,7 +10,6 @@ use futures::future::BoxFuture;
 use http::Uri;
 use http::uri::PathAndQuery;
 use hyper_util::rt::TokioIo;
-use proto::Capabilities;
 use tokio_rustls::client::TlsStream;
 use tonic::client::Grpc;
 use tonic::transport::{Channel, Endpoint};
@@ -21,7 +20,7 @@ use types::{Error, Result};
 
 use super::attempt::{Failure, deadline_ms};
 use super::dialer::Dialer;
-use crate::frame::{Frame, Hello};
+use crate::frame::Frame;
 use crate::grpc::{FirstFailure, FrameCodec, MESSAGE_SIZE_MAX, METHOD, WINDOW, Watched};
 use crate::limits::{HEARTBEAT_MS, PEER_SILENCE_MS_MAX};
 use crate::socket::Socket;
@@ -31,7 +30,6 @@ pub(super) struct GrpcLink {
     channel: Channel,
     failure: FirstFailure,
     broken: AtomicBool,
-    pub(super) capabilities: Capabilities,
 }
 
 impl GrpcLink {
@@ -49,16 +47,11 @@ impl GrpcLink {
         let channel = endpoint.connect_with_connector(connector).await.map_err(|e| {
             failure.first().or_else(|| explain::from_chain(&e)).unwrap_or_else(explain::closed)
         })?;
-        let link =
-            Self { channel, failure, broken: AtomicBool::new(false), capabilities: Capabilities::NONE };
-        let ours = hello::ours(dialer.own.trust().cluster());
-        let greet = async {
-            let first = link.exchange(Frame::hello(&ours)).await?;
-            let theirs = Hello::decode(&first)?;
-            hello::check(&ours, &theirs).map(|()| theirs.capabilities)
-        };
-        let capabilities = explain::within(HANDSHAKE_MS_MAX, greet).await?;
-        Ok(Self { capabilities, ..link })
+        let link = Self { channel, failure, broken: AtomicBool::new(false) };
+        let ours = hello::ours(dialer.own.trust().cluster(), false);
+        let greet = async { hello::check_server(&ours, &link.exchange(Frame::hello(&ours)).await?) };
+        explain::within(HANDSHAKE_MS_MAX, greet).await?;
+        Ok(link)
     }
 
     /// HTTP/2 does not tell whether a failed request was sent; it counts as sent.

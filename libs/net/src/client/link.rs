@@ -1,7 +1,7 @@
 //! One connection, whatever its transport.
 
 use env::time::{self, Instant};
-use proto::{Capabilities, Method};
+use proto::Method;
 use types::{Error, Result};
 
 use super::attempt::{Failure, deadline_ms};
@@ -103,16 +103,6 @@ impl Link {
             Some((liveness, _)) if liveness.has_stalled() => Failure { error: explain::silent(), ..failure },
             _ => failure,
         })
-    }
-
-    /// What both sides understand.
-    pub(super) fn capabilities(&self) -> Capabilities {
-        match self {
-            Link::Tcp(link) => link.capabilities,
-            Link::Quic(link) => link.capabilities,
-            Link::Grpc(link) => link.capabilities,
-            Link::Local(_) => Capabilities::OURS,
-        }
     }
 
     fn liveness(&self) -> Option<(&Liveness, &dyn Probe)> {

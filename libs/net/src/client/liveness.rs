@@ -59,8 +59,6 @@ impl Reading {
 
 /// The state that a connection's calls share with its watchdog.
 pub(super) struct Liveness {
-    /// False for an older server, which drops a silent client.
-    may_idle: bool,
     /// The calls in flight that somebody is waiting for: all but long polls.
     work_count: AtomicUsize,
     called: Notify,
@@ -74,10 +72,10 @@ pub(super) struct Liveness {
 }
 
 impl Liveness {
-    pub(super) fn new(roaming: Roaming, path: NetworkPath, may_idle: bool, round_trip: Duration) -> Self {
+    pub(super) fn new(roaming: Roaming, path: NetworkPath, round_trip: Duration) -> Self {
         let pace = Mutex::new((time::now(), round_trip));
         let (work_count, called, is_quiet, has_stalled) = Default::default();
-        Self { may_idle, work_count, called, pace, is_quiet, has_stalled, roaming, path }
+        Self { work_count, called, pace, is_quiet, has_stalled, roaming, path }
     }
 
     /// Whether the server has been silent for so long that further calls should try another path.
@@ -132,7 +130,7 @@ impl Liveness {
     pub(super) async fn until_silent(&self, probe: &impl Probe) {
         let (mut before, mut silence) = (probe.read(), Duration::ZERO);
         loop {
-            let is_idle = self.may_idle && silence.is_zero() && self.work_count.load(Relaxed) == 0;
+            let is_idle = silence.is_zero() && self.work_count.load(Relaxed) == 0;
             if is_idle && time::timeout(IDLE_PING_PERIOD, self.called.notified()).await.is_err() {
                 before = probe.read();
                 probe.ping();
@@ -144,7 +142,7 @@ impl Liveness {
                 return self.stall();
             }
             self.is_quiet.store(silence >= STALL_TIME_MIN + 2 * now.round_trip, Relaxed);
-            if !silence.is_zero() || !self.may_idle {
+            if !silence.is_zero() {
                 probe.ping();
             }
             let mut pace = self.pace.lock().expect("lock poisoned");
@@ -201,18 +199,13 @@ mod tests {
             }
         }
 
-        fn liveness(&self, roaming: &Roaming, may_idle: bool) -> Liveness {
-            Liveness::new(
-                roaming.clone(),
-                NetworkPath::Quic,
-                may_idle,
-                self.reading.lock().unwrap().round_trip,
-            )
+        fn liveness(&self, roaming: &Roaming) -> Liveness {
+            Liveness::new(roaming.clone(), NetworkPath::Quic, self.reading.lock().unwrap().round_trip)
         }
 
         /// How long a call lasts that is never answered, and whether the connection was given up.
-        async fn ends_call(&self, may_idle: bool, is_work: bool, timeout: u64) -> (u64, bool) {
-            let liveness = self.liveness(&Roaming::default(), may_idle);
+        async fn ends_call(&self, is_work: bool, timeout: u64) -> (u64, bool) {
+            let liveness = self.liveness(&Roaming::default());
             let call =
                 liveness.attend(self, is_work, time::now() + Duration::from_secs(timeout), pending::<()>());
             let is_dead = tokio::select! {
@@ -238,22 +231,18 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_long_poll_pings_rarely_unless_the_server_is_old() {
-        let gaps = |server: &Server| {
-            Vec::from_iter(server.pings.lock().unwrap().windows(2).map(|two| two[1] - two[0]))
-        };
-        let (new, old) = (Server::new(999, 0, 0), Server::new(9999, 0, 0));
-        assert_eq!(new.ends_call(true, false, 600).await, (600, false));
-        assert!(gaps(&new).len() > 20 && gaps(&new).iter().all(|gap| *gap >= IDLE_PING_PERIOD));
-        assert!(!old.ends_call(false, false, 600).await.1);
-        assert!(gaps(&old).iter().all(|gap| *gap == HEARTBEAT));
+    async fn a_long_poll_pings_rarely() {
+        let server = Server::new(999, 0, 0);
+        assert_eq!(server.ends_call(false, 600).await, (600, false));
+        let gaps = Vec::from_iter(server.pings.lock().unwrap().windows(2).map(|two| two[1] - two[0]));
+        assert!(gaps.len() > 20 && gaps.iter().all(|gap| *gap >= IDLE_PING_PERIOD));
     }
 
     #[tokio::test(start_paused = true)]
     async fn death_is_noticed_quickly_only_while_work_is_pending_and_the_link_is_fast() {
         for (is_work, round_trip_ms, seconds) in [(true, 1, 12), (true, 600, 22), (false, 1, 29)] {
             let server = Server::new(10, 0, round_trip_ms);
-            assert_eq!(server.ends_call(true, is_work, 600).await, (seconds, true));
+            assert_eq!(server.ends_call(is_work, 600).await, (seconds, true));
         }
     }
 
@@ -261,7 +250,7 @@ mod tests {
     async fn calls_that_hear_nothing_stall_their_connection_once_unless_they_are_brief() {
         for (dies, timeout_ms, stall_count) in [(0, 1500, 1), (0, 300, 0), (999, 1500, 0)] {
             let (server, roaming) = (Server::new(dies, 1, 1), Roaming::default());
-            let liveness = server.liveness(&roaming, true);
+            let liveness = server.liveness(&roaming);
             for _ in 0..2 {
                 let deadline = time::now() + Duration::from_millis(timeout_ms);
                 liveness.attend(&server, true, deadline, pending::<()>()).await.unwrap_err();
@@ -274,7 +263,7 @@ mod tests {
     async fn a_call_that_ends_in_silence_stalls_its_connection_before_that_is_dead() {
         for (dies, has_stalled) in [(1, true), (999, false)] {
             let server = Server::new(dies, 0, 1);
-            let liveness = server.liveness(&Roaming::default(), true);
+            let liveness = server.liveness(&Roaming::default());
             let deadline = time::now() + Duration::from_secs(3);
             tokio::select! {
                 _ = liveness.attend(&server, true, deadline, pending::<()>()) => {}
@@ -286,8 +275,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn only_a_transfer_extends_a_timeout_and_not_for_ever() {
-        assert_eq!(Server::new(999, 0, 0).ends_call(true, true, 10).await, (10, false));
-        assert_eq!(Server::new(999, 0, 1000).ends_call(true, true, 10).await, (12, false));
-        assert_eq!(Server::new(999, 5000, 0).ends_call(true, true, 10).await, (130, false));
+        assert_eq!(Server::new(999, 0, 0).ends_call(true, 10).await, (10, false));
+        assert_eq!(Server::new(999, 0, 1000).ends_call(true, 10).await, (12, false));
+        assert_eq!(Server::new(999, 5000, 0).ends_call(true, 10).await, (130, false));
     }
 }

@@ -7,7 +7,6 @@ use bytes::Bytes;
 use env::time::{self, Duration, Instant};
 use futures::FutureExt;
 use futures::future::{BoxFuture, Shared};
-use proto::Capabilities;
 use types::{Error, Result};
 
 use super::dialer::Dialer;
@@ -71,18 +70,16 @@ impl Pool {
             let link = self.link(slot, deadline + grace).await.map_err(|e| self.locate(e))?;
             deadline += asked.elapsed().min(grace);
             match link.call(request.clone(), deadline).await {
-                Ok(frame) if link.capabilities().has(Capabilities::ERROR_CAUSES) => {
-                    return frame.into_result();
-                }
-                Ok(frame) => return frame.into_result().map_err(Error::with_inferred_cause),
+                Ok(frame) => return frame.into_result(),
                 Err(failure) if failure.unsent && may_retry => may_retry = false,
                 Err(failure) => return Err(self.locate(failure.error)),
             }
         }
     }
 
-    pub(super) async fn capabilities(&self, deadline: Instant) -> Result<Capabilities> {
-        Ok(self.link(&self.slots[0], deadline).await.map_err(|e| self.locate(e))?.capabilities())
+    /// Opens the first connection, unless it is open.
+    pub(super) async fn open(&self, deadline: Instant) -> Result<()> {
+        self.link(&self.slots[0], deadline).await.map(drop)
     }
 
     /// Adds the target to an error. A roaming client may have used any transport.

@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use env::time::Instant;
 use futures::FutureExt;
-use proto::Capabilities;
 use quinn::crypto::rustls::QuicClientConfig;
 use quinn::{Connection, Endpoint, SendStream, TokioRuntime};
 use types::{Error, Identity, Result};
@@ -16,7 +15,7 @@ use super::liveness::{Liveness, Probe, Reading};
 use super::roaming::{NetworkPath, Roaming};
 use super::unreachable_watcher::UnreachableWatcher;
 use super::usage::Usage;
-use crate::frame::{Frame, Hello};
+use crate::frame::Frame;
 use crate::limits::{BULK_SIZE_MIN, LOCAL_ROUND_TRIP_MAX};
 use crate::pki::NODE_DNS_NAME;
 use crate::quic::{ABANDONED, End, GONE, UNUSED, read_frame, transport_config, write_frame};
@@ -38,7 +37,6 @@ pub(super) struct QuicLink {
     watched: Option<Arc<Watched>>,
     /// The server's certified identity.
     pub(super) server: Identity,
-    pub(super) capabilities: Capabilities,
 }
 
 impl QuicLink {
@@ -57,36 +55,25 @@ impl QuicLink {
         let usage = Arc::new(Usage::default());
         env::task::spawn(guard(connection.clone(), unreachable_watcher, usage.clone()));
         let (server, _) = quic::peer(&connection)?;
-        let mut link = Self {
-            connection,
-            counters: dialer.counters.clone(),
-            usage,
-            watched: None,
-            server,
-            capabilities: Capabilities::NONE,
-        };
+        let mut link = Self { connection, counters: dialer.counters.clone(), usage, watched: None, server };
         let ours = dialer.hello();
         let greet = async {
             let first = link
                 .exchange(Frame::hello(&ours).with_session_token(dialer.own.pass()))
                 .await
                 .map_err(|failure| failure.error)?;
-            let theirs = Hello::decode(&first)?;
-            hello::check(&ours, &theirs).map(|()| (hello::is_roaming(&ours, &theirs), theirs.capabilities))
+            hello::check_server(&ours, &first)
         };
         // A certificate rejection arrives only now, as a connection close.
-        let (may_idle, capabilities) = explain::within(dialer.handshake_ms(), greet)
-            .await
-            .map_err(|e| link.end_reason().unwrap_or(e))?;
-        link.capabilities = capabilities;
-        link.watched = dialer.roaming.clone().map(|roaming| link.watch(roaming, may_idle));
+        explain::within(dialer.handshake_ms(), greet).await.map_err(|e| link.end_reason().unwrap_or(e))?;
+        link.watched = dialer.roaming.clone().map(|roaming| link.watch(roaming));
         Ok(link)
     }
 
     /// Starts a task that closes the connection when the server falls silent.
-    fn watch(&self, roaming: Roaming, may_idle: bool) -> Arc<Watched> {
-        let liveness = Liveness::new(roaming, NetworkPath::Quic, may_idle, self.connection.rtt());
-        let watched = Arc::new(Watched { connection: self.connection.clone(), liveness, may_idle });
+    fn watch(&self, roaming: Roaming) -> Arc<Watched> {
+        let liveness = Liveness::new(roaming, NetworkPath::Quic, self.connection.rtt());
+        let watched = Arc::new(Watched { connection: self.connection.clone(), liveness });
         let own = watched.clone();
         env::task::spawn(async move {
             tokio::select! {
@@ -136,7 +123,6 @@ impl QuicLink {
 struct Watched {
     connection: Connection,
     liveness: Liveness,
-    may_idle: bool,
 }
 
 impl Probe for Watched {
@@ -155,12 +141,9 @@ impl Probe for Watched {
         }
     }
 
-    /// Dropping a stream sends its end. Older servers accept only streams in both directions.
+    /// Dropping a stream sends its end.
     fn ping(&self) {
-        match self.may_idle {
-            true => drop(self.connection.open_uni().now_or_never()),
-            false => drop(self.connection.open_bi().now_or_never()),
-        }
+        drop(self.connection.open_uni().now_or_never());
     }
 }
 

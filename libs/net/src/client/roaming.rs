@@ -142,7 +142,8 @@ impl Roaming {
 
     /// Whether no other path can do better. On a foreign network, a stranger may answer at a node's private address.
     fn is_final(&self, error: &Error, path: NetworkPath) -> bool {
-        let is_from_cluster = error.code().is_some() || error.kind() == ErrorKind::Busy;
+        let is_from_cluster =
+            error.code().is_some() || error.finer_cause().is_some() || error.kind() == ErrorKind::Busy;
         let may_be_stranger = self.web.is_some() && path != NetworkPath::Tunnel;
         is_from_cluster || (error.kind() != ErrorKind::Unavailable && !may_be_stranger)
     }

@@ -6,7 +6,6 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use env::time::{self, Duration, Instant};
-use proto::Capabilities;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::{mpsc, oneshot};
 use types::{Error, Identity, Result};
@@ -16,7 +15,7 @@ use super::dialer::Dialer;
 use super::liveness::{Liveness, Probe, Reading};
 use super::roaming::NetworkPath;
 use super::usage::Usage;
-use crate::frame::{Frame, Hello, Kind};
+use crate::frame::{Frame, Kind};
 use crate::limits::{PEER_SILENCE_MS_MAX, ROAMING_TCP_SILENCE_MIN};
 use crate::tcp::{Arrivals, FrameReader, QUEUE_COUNT_MAX, write_frames, write_now};
 use crate::{Request, explain, hello, tls};
@@ -32,7 +31,6 @@ pub(super) struct TcpLink {
     watched: Option<Arc<Watched>>,
     /// The server's certified identity.
     pub(super) server: Identity,
-    pub(super) capabilities: Capabilities,
 }
 
 impl TcpLink {
@@ -64,28 +62,27 @@ impl TcpLink {
         let greet = async {
             // If the write fails, the read reports why: a certificate rejection arrives only now.
             let _ = write_now(&mut write, first, &counters).await;
-            let theirs = Hello::decode(&reader.frame().await?)?;
-            hello::check(&ours, &theirs).map(|()| (hello::is_roaming(&ours, &theirs), theirs.capabilities))
+            hello::check_server(&ours, &reader.frame().await?)
         };
-        let (may_idle, capabilities) = explain::within(dialer.handshake_ms(), greet).await?;
+        explain::within(dialer.handshake_ms(), greet).await?;
 
         let (queue, mut queued) = mpsc::channel(QUEUE_COUNT_MAX);
         let (pending, round_trip) = (Arc::<Pending>::default(), greeted.elapsed());
         let watched = dialer.roaming.clone().map(|roaming| {
-            let (liveness, usage) = (Liveness::new(roaming, path, may_idle, round_trip), Usage::default());
+            let (liveness, usage) = (Liveness::new(roaming, path, round_trip), Usage::default());
             let (arrivals, queue) = (reader.arrivals.clone(), queue.downgrade());
-            Arc::new(Watched { liveness, usage, arrivals, queue, sent, round_trip, may_idle })
+            Arc::new(Watched { liveness, usage, arrivals, queue, sent, round_trip })
         });
         let (waiting, watch) = (pending.clone(), watched.clone());
         env::task::spawn(async move {
             let end = tokio::select! {
                 end = receive(&mut reader, &waiting) => end,
-                end = write_frames(&mut write, &mut queued, &counters, may_idle) => end,
+                end = write_frames(&mut write, &mut queued, &counters, ours.is_roaming) => end,
                 Some(end) = async { Some(watch.as_ref()?.end().await) } => end,
             };
             waiting.end(end.err().unwrap_or_else(explain::closed), queued);
         });
-        Ok(Self { queue, pending, next_id: AtomicU64::new(1), watched, server, capabilities })
+        Ok(Self { queue, pending, next_id: AtomicU64::new(1), watched, server })
     }
 
     pub(super) async fn call(&self, request: Request, deadline: Instant) -> Result<Frame, Failure> {
@@ -121,7 +118,6 @@ struct Watched {
     /// Bytes queued so far.
     sent: AtomicU64,
     round_trip: Duration,
-    may_idle: bool,
 }
 
 impl Watched {
@@ -138,7 +134,7 @@ impl Probe for Watched {
     /// What the kernel has taken may wait there for long, so only the server's echo counts as sent.
     fn read(&self) -> Reading {
         let (received, sent) = (self.arrivals.size.load(Relaxed), self.arrivals.acknowledged.load(Relaxed));
-        let backlog = if self.may_idle { self.sent.load(Relaxed).saturating_sub(sent) } else { 0 };
+        let backlog = self.sent.load(Relaxed).saturating_sub(sent);
         let (round_trip, silence_min) = (self.round_trip, ROAMING_TCP_SILENCE_MIN);
         Reading { pulse: received, packet_count: 0, received, sent, backlog, round_trip, silence_min }
     }

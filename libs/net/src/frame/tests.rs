@@ -44,40 +44,32 @@ fn error_bytes() {
 
 #[test]
 fn hello_and_ping_bytes() {
-    let hello =
-        Hello { version: 2, oldest: 1, cluster: ClusterId([0xcc; 16]), capabilities: Capabilities::NONE };
+    let hello = Hello { protocol: 3, is_roaming: true, cluster: ClusterId([0xcc; 16]) };
     golden(
         &Frame::hello(&hello),
-        "2c000000 01 00 0000 0000000000000000 00000000 18000000 434c5359 0200 0100 cccccccccccccccccccccccccccccccc",
+        "2c000000 01 00 0000 0000000000000000 00000000 18000000 434c5359 0300 0100 cccccccccccccccccccccccccccccccc",
+    );
+    golden(
+        &Frame::hello(&Hello { is_roaming: false, ..hello }).with_session_token(Some("t".into())),
+        "2d000000 01 00 0000 0000000000000000 00000000 19000000 434c5359 0300 0000 cccccccccccccccccccccccccccccccc 74",
     );
     assert_eq!(Hello::decode(&Frame::hello(&hello)), Ok(hello));
     golden(&Frame::ping(), "14000000 05 00 0000 0000000000000000 00000000 00000000");
 }
 
 #[test]
-fn tail_bytes() {
-    let hello = Hello {
-        version: 2,
-        oldest: 1,
-        cluster: ClusterId([0xcc; 16]),
-        capabilities: Capabilities::ERROR_CAUSES,
-    };
-    golden(
-        &Frame::hello(&hello).with_session_token(Some("t".into())),
-        "31000000 01 00 0000 0000000000000000 00000000 19000000 434c5359 0200 0100 cccccccccccccccccccccccccccccccc 74 01010101",
-    );
-    assert_eq!(Hello::decode(&Frame::hello(&hello)), Ok(hello));
-    let error = Error::busy("full", 250).with_cause(ErrorCause::UnknownMethod);
+fn cause_bytes() {
+    let error = Error::busy("full", 250).with_cause(ErrorCause::StoreIsFull);
     golden(
         &Frame::error(7, &error),
-        "21000000 04 00 0000 0700000000000000 00000000 09000000 07 fa000000 66756c6c 01010164",
+        "21000000 04 00 0000 0700000000000000 00000000 09000000 07 fa000000 66756c6c 65000000",
     );
     assert_eq!(Frame::error(7, &error).into_result(), Err(error));
 }
 
 #[test]
-fn an_error_with_an_unknown_or_damaged_tail_is_read_without_it() {
-    for body in [&[1, 1, 1, 99][..], &[1, 9, 1, 100], &[3, 1]] {
+fn an_error_with_an_unknown_or_damaged_cause_is_read_without_it() {
+    for body in [&[99, 0, 0, 0][..], &[101, 0]] {
         let frame = Frame { body: Bytes::copy_from_slice(body), ..Frame::error(7, &Error::denied("no")) };
         assert_eq!(frame.into_result(), Err(Error::denied("no")));
     }
@@ -85,8 +77,7 @@ fn an_error_with_an_unknown_or_damaged_tail_is_read_without_it() {
 
 #[test]
 fn a_longer_hello_of_a_later_version_is_read() {
-    let hello =
-        Hello { version: 9, oldest: 3, cluster: ClusterId([1; 16]), capabilities: Capabilities::NONE };
+    let hello = Hello { protocol: 9, is_roaming: false, cluster: ClusterId([1; 16]) };
     let mut frame = Frame::hello(&hello);
     frame.header = [&frame.header[..], b"more"].concat().into();
     assert_eq!(Hello::decode(&frame), Ok(hello));
@@ -186,7 +177,7 @@ proptest! {
     fn corruption_is_handled_safely(at: Index, garbage in vec(any::<u8>(), 0..40)) {
         let body = Bytes::from_static(b"a body");
         let request = Request { method: 7, header: Bytes::from_static(b"header"), body: body.clone() };
-        let hello = Hello { version: 2, oldest: 1, cluster: ClusterId([0xcc; 16]), capabilities: Capabilities::NONE };
+        let hello = Hello { protocol: 3, is_roaming: true, cluster: ClusterId([0xcc; 16]) };
         for frame in [
             Frame::hello(&hello),
             Frame::request(9, request, 5000),

@@ -10,7 +10,6 @@ use std::sync::Arc;
 
 use env::task::JoinSet;
 use env::time::{self, Duration};
-use proto::Capabilities;
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
@@ -116,14 +115,7 @@ async fn secure(
             let (identity, serial) = tls::peer_of(session.peer_certificates()).ok()?;
             return Some((
                 stream,
-                Caller {
-                    identity,
-                    pass: None,
-                    address,
-                    transport,
-                    is_in_process: false,
-                    capabilities: Capabilities::NONE,
-                },
+                Caller { identity, pass: None, address, transport, is_in_process: false },
                 serial,
             ));
         }

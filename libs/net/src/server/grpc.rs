@@ -1,13 +1,12 @@
 //! Serves gRPC: administration, and nodes that join.
 
 use std::convert::Infallible;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use env::time::Duration;
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use proto::Capabilities;
 use tokio::sync::{mpsc, oneshot};
 use tokio_rustls::server::TlsStream;
 use tonic::server::{Grpc, NamedService, UnaryService};
@@ -39,10 +38,7 @@ pub(super) async fn serve(acceptor: Acceptor, dispatcher: Arc<Dispatcher>) {
         async move {
             let Ok(quota) = quota else { return };
             let (ended, end) = oneshot::channel();
-            let owner = Owner {
-                peer: Peer { caller: Arc::new(caller), quota, capabilities: Arc::default() },
-                _ended: ended,
-            };
+            let owner = Owner { peer: Peer { caller: Arc::new(caller), quota }, _ended: ended };
             let cut = revocation_watcher.wait().boxed();
             let connection = Watched { io, counters, failure: FirstFailure::default(), cut, owner };
             if handover.send(connection).await.is_ok() {
@@ -82,8 +78,6 @@ struct Owner {
 struct Peer {
     caller: Arc<Caller>,
     quota: ConnectionQuota,
-    /// Known after the hello, which is a call of its own.
-    capabilities: Arc<OnceLock<Capabilities>>,
 }
 
 impl Connected for Connection {
@@ -146,16 +140,12 @@ impl UnaryService<Frame> for Call {
 async fn answer(frame: Frame, dispatcher: Arc<Dispatcher>, peer: Peer) -> Frame {
     match frame.prefix.kind {
         Kind::Hello => match dispatcher.greet(&frame) {
-            Ok(ours) => {
-                peer.capabilities.get_or_init(|| ours.capabilities);
-                Frame::hello(&ours)
-            }
+            Ok((answer, _)) => answer,
             Err(e) => Frame::error(0, &e),
         },
         Kind::Request => {
             let id = frame.prefix.id;
-            let capabilities = peer.capabilities.get().copied().unwrap_or_default();
-            let caller = Caller { capabilities, ..Caller::clone(&peer.caller) };
+            let caller = peer.caller;
             let admission = match dispatcher.admit(&caller, &peer.quota, &frame.prefix) {
                 Ok(admission) => admission,
                 Err(refusal) => return refusal.frame,

@@ -7,7 +7,6 @@ use env::task::JoinSet;
 use env::time::{self, Duration};
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use proto::Capabilities;
 use quinn::crypto::rustls::QuicServerConfig;
 use quinn::{Connection, Endpoint, RecvStream, SendStream, TokioRuntime};
 use tokio::sync::mpsc;
@@ -93,14 +92,7 @@ async fn serve_until_revoked(
         return accepted.close(REJECTED, b"no identity");
     };
     let address = accepted.remote_address();
-    let caller = Caller {
-        identity,
-        pass: None,
-        address,
-        transport: Transport::Quic,
-        is_in_process: false,
-        capabilities: Capabilities::NONE,
-    };
+    let caller = Caller { identity, pass: None, address, transport: Transport::Quic, is_in_process: false };
     tokio::select! {
         () = connection(accepted.clone(), streams, caller, dispatcher, stop) => {}
         () = own.revocation_watcher(serial).wait() => accepted.close(REJECTED, b"the certificate was revoked"),

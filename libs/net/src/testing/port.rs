@@ -6,7 +6,6 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use bytes::Bytes;
 use env::time::{self, Duration};
-use proto::Capabilities;
 use types::{Error, Identity, Result};
 
 use super::attached::{Attachments, CallerIdentity};
@@ -40,14 +39,7 @@ impl Port {
         };
         let ms = u32::try_from(timeout.as_millis()).unwrap_or(u32::MAX).max(1);
         let (identity, address, transport) = (self.identity.clone(), self.address, target.transport);
-        let caller = Caller {
-            identity,
-            pass: None,
-            address,
-            transport,
-            is_in_process: false,
-            capabilities: Capabilities::OURS,
-        };
+        let caller = Caller { identity, pass: None, address, transport, is_in_process: false };
         let caller_identity = CallerIdentity { caller, pass: self.pass.clone() };
         let Some(receiver) =
             server.send_request(*packet, caller_identity, Frame::request(packet.number, request, ms))
@@ -110,9 +102,5 @@ impl Dial for Port {
                 Err(explain::late().context(target))
             }
         }
-    }
-
-    async fn capabilities(&self, _target: &Target, _timeout: Duration) -> Result<Capabilities> {
-        Ok(Capabilities::OURS)
     }
 }

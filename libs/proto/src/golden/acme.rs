@@ -17,7 +17,7 @@ fn the_acme_state_is_frozen() {
         challenges: vec![("n".into(), [6; 32])],
         failure_count: 7,
         problem: "p".into(),
-        tail: Default::default(),
+        reserved: Default::default(),
     };
     expect![[r#"
         change 01011000000001000114016401016e01020163030104050101016e060606060606060606060606060606060606060606060606060606060606060607017000

@@ -3,7 +3,6 @@
 use types::{Login, PartitionId, Slot};
 
 use super::*;
-use crate::MessageTail;
 use crate::audit::{Actor, DeliverAudit, Remember};
 use crate::history::{HistorySpace, MeasureHistory, ReleaseHidden};
 use crate::holds::{
@@ -14,7 +13,7 @@ use crate::protection::{HeldNamespace, LegalHold};
 
 #[test]
 fn holds_and_audited_commands_are_frozen() {
-    let (namespace, tail, ann) = (NamespaceId(1), MessageTail::default, || Login::parse("ann").unwrap());
+    let (namespace, ann) = (NamespaceId(1), || Login::parse("ann").unwrap());
     let actor = || Actor { who: "w".into(), from: None };
     let entry = || Remember { actor: actor(), action: "a".into(), target: "t".into() };
     let people = || HeldPeople { version: 2, logins: [ann()].into() };
@@ -22,7 +21,7 @@ fn holds_and_audited_commands_are_frozen() {
         namespace,
         name: Some("n".into()),
         reason: Some("r".into()),
-        tail: tail(),
+        reserved: Default::default(),
     });
     let hold = LegalHold { reason: "r".into(), by: "b".into(), since: Millis(3) };
     let delete = NamespaceCommand::Delete { namespace, force: true };
@@ -37,18 +36,18 @@ fn holds_and_audited_commands_are_frozen() {
         ),
         command("root delivered", RootCommand::AuditDelivered(4)),
         command("root people", RootCommand::HoldPeople(people())),
-        hex("list", &ListHolds(PartitionId(1), tail())),
+        hex("list", &ListHolds(PartitionId(1))),
         hex(
             "listed",
             &NamedHold::unnamed(HeldNamespace { id: namespace, name: "n".into(), owner: "o".into(), hold }),
         ),
-        hex("relay", &RelayHolds(Some(people()), tail())),
-        hex("find", &FindObstacles(PartitionId(1), Destruction::Tenant(TenantId(2)), tail())),
-        hex("found", &ObstacleList(vec!["o".into()], tail())),
-        hex("measure", &MeasureHistory(ann(), Slot::default(), tail())),
+        hex("relay", &RelayHolds(Some(people()))),
+        hex("find", &FindObstacles(PartitionId(1), Destruction::Tenant(TenantId(2)))),
+        hex("found", &ObstacleList(vec!["o".into()])),
+        hex("measure", &MeasureHistory(ann(), Slot::default())),
         hex("measured", &HistorySpace::default()),
-        hex("release", &ReleaseHidden(ann(), Slot::default(), tail())),
-        hex("event", &DeliverAudit(4, entry().at(Millis(5)), tail())),
+        hex("release", &ReleaseHidden(ann(), Slot::default())),
+        hex("event", &DeliverAudit(4, entry().at(Millis(5)))),
     ];
     expect![[r#"
         hold 010110000000010001040177001a0101016e01017200

@@ -30,7 +30,7 @@ fn import_commands_are_frozen() {
                 login: types::Login::parse("ann").unwrap(),
                 secret: "s".into(),
                 prefix: "p".into(),
-                tail: Default::default(),
+                reserved: Default::default(),
             },
         ),
         hex("sign out if used", &crate::people::AccountEdit::SignOutIfUsed),

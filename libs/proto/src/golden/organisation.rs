@@ -34,7 +34,7 @@ fn organisation_commands_are_frozen() {
         tenant,
         folder,
         changes: vec![(Principal::Group(group()), true)],
-        tail: Default::default(),
+        reserved: Default::default(),
     };
     let changes = [
         ("person", Change::Person(tenant, person.into(), "h".into())),

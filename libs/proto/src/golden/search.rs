@@ -68,7 +68,7 @@ fn user_messages_are_frozen() {
         cache_bytes: 12,
         problem: "p".into(),
     };
-    let others = vec![NamespaceId(6)];
+    let others = vec![(NamespaceId(6), "o".to_owned())];
     let lines = [
         hex("fields", &[SearchFields::Both, SearchFields::Names, SearchFields::Text]),
         hex("search", &Search { query: query(), namespace: NAMESPACE, folder: Some(INODE), others }),
@@ -125,8 +125,8 @@ fn messages_between_nodes() {
             &CheckFiles { partition, requestor: requestor(), files: vec![(namespace, INODE)] },
         ),
         hex("file", &VisibleFile { path: path(), entry: entry(), tenant, may_read: true }),
-        hex("query_index", &QueryIndex { query: query(), scopes }),
-        hex("matches", &IndexMatches { matches, progress: PROGRESS }),
+        hex("query_index", &QueryIndex { query: query(), scopes, folder_names: Vec::new() }),
+        hex("matches", &IndexMatches { matches, progress: PROGRESS, notes: Default::default() }),
         hex("render_thumbnail", &RenderThumbnail { namespace, tenant, entry: entry(), size: 256 }),
         hex("read_placeholders", &ReadPlaceholders { namespace, tenant, files: vec![("n".into(), CHUNK)] }),
         hex("report_jobs", &ReportJobs { retry: true }),
@@ -201,14 +201,14 @@ fn notes_and_previews() {
 #[test]
 fn videos() {
     use crate::video::{FetchVideo, RenderVideo, VideoInfo, VideoSize};
-    let (namespace, segment, tail) = (NAMESPACE, Some((360, 7)), crate::MessageTail::default);
+    let (namespace, segment) = (NAMESPACE, Some((360, 7)));
     let (mut info, entry) = (VideoInfo::default(), entry());
     (info.content_root, info.tenant, info.media_type) = (entry.content_root, TENANT, "v".to_owned());
     (info.duration_ms, info.segment_ms, info.segment_count) = (1, 2, 3);
     info.sizes = vec![VideoSize::new(4, (5, 6), 7)];
     let lines = [
-        hex("fetch_video", &FetchVideo { namespace, inode: INODE, segment, tail: tail() }),
-        hex("render_video", &RenderVideo { namespace, tenant: TENANT, entry, segment, tail: tail() }),
+        hex("fetch_video", &FetchVideo { namespace, inode: INODE, segment }),
+        hex("render_video", &RenderVideo { namespace, tenant: TENANT, entry, segment }),
         hex("video_info", &info),
     ];
     expect![[r#"

@@ -6,12 +6,10 @@ use super::people::people;
 use super::*;
 use crate::accounts::{DeviceToken, Invite, Proof, SignIn, SignedIn};
 use crate::drive::Leaving;
-use crate::feed::{ChangedNamespaces, FollowPartition};
 use crate::files::{FileRef, ListFileVersions, OpenFile, StatFile};
 use crate::hooks::{CreateHook, HookChange, HookCreated, HookInfo, HookList, ListHooks, RemoveHook};
 use crate::links::{
-    CreateLink, LinkAction, LinkCreated, LinkInfo, LinkList, LinkTarget, LinkUse, LinkUses, ListLinkUses,
-    ListLinks, UseLink,
+    CreateLink, LinkAction, LinkCreated, LinkInfo, LinkTarget, LinkUse, LinkUses, ListLinkUses, UseLink,
 };
 use crate::people::{NewSharedLink, PeopleChange};
 use crate::shares::{AccessRole, CloseFolder, ListMounts, ListShared, MountList, SharedFolder, SharedPage};
@@ -76,7 +74,7 @@ fn hook(name: &str, change: HookChange) -> String {
 
 #[test]
 fn change_feed_messages_are_frozen() {
-    let (namespace, partition) = (NamespaceId(300), PartitionId(3));
+    let namespace = NamespaceId(300);
     let info = HookInfo {
         id: 300,
         url: "u".into(),
@@ -89,8 +87,6 @@ fn change_feed_messages_are_frozen() {
     let (path, after) = (Path::parse("/a").unwrap(), Some(Name::parse("b").unwrap()));
     let list_removed = ListRemoved { view, removed: Seq(300), path, after, limit: 10 };
     let lines = [
-        hex("follow_partition", &FollowPartition { partition, after: 300, wait_ms: 5 }),
-        hex("changed", &ChangedNamespaces { index: 300, heads: vec![(namespace, Seq(5))], has_gap: true }),
         hex("create_hook", &CreateHook { namespace, url: "u".into() }),
         hex("hook_created", &HookCreated { id: 300, secret: [0xaa; 32] }),
         hex("list_hooks", &ListHooks { namespace }),
@@ -166,6 +162,7 @@ fn sharing_messages_are_frozen() {
         valid_ms: Some(300),
         name: "l".into(),
         download_limit: Some(3),
+        terms: Default::default(),
     };
     let lines = [
         hex("stat_file", &StatFile { view, file: FileRef::Path(path.clone()) }),
@@ -180,8 +177,7 @@ fn sharing_messages_are_frozen() {
         hex("shared", &SharedPage { folders: vec![folder], next: None }),
         hex("create_link", &create),
         hex("link", &LinkCreated { token }),
-        hex("list_links", &ListLinks { login: login.clone() }),
-        hex("links", &LinkList { links: vec![info] }),
+        hex("link_info", &info),
         hex("use_link", &used()),
         hex("list_link_uses", &ListLinkUses { login: login.clone(), link: id }),
         hex("link_uses", &LinkUses { uses }),

@@ -1,8 +1,7 @@
-//! Error messages of builds that predate error codes. Partitions below feature level 6 store these messages
-//! and those builds match on them, so they must not change. All other messages may be reworded.
+//! The messages of errors that are kept without their codes: in the answers that a partition cached below feature level
+//! 6, and with the kind `Busy`. They must not change. All other messages may be reworded.
 
 use super::ErrorCode;
-use crate::error_cause::ErrorCause;
 use crate::error_kind::ErrorKind;
 
 /// Message substrings that imply a code, each with its error kind.
@@ -46,13 +45,6 @@ pub(crate) fn released_code(kind: ErrorKind, message: &str) -> Option<ErrorCode>
         *known_kind == kind && message.contains(fragment)
     };
     KNOWN_MESSAGES.iter().find(is_match).map(|(_, _, code)| *code)
-}
-
-/// Infers the cause of an error from a build that sends none.
-pub(crate) fn released_cause(kind: ErrorKind, message: &str) -> Option<ErrorCause> {
-    let starts = ["this node does not answer method ", "this node does not support method "];
-    let is_unknown = kind == ErrorKind::Invalid && starts.iter().any(|start| message.starts_with(start));
-    is_unknown.then_some(ErrorCause::UnknownMethod)
 }
 
 #[cfg(test)]
@@ -123,17 +115,6 @@ mod tests {
             for released in [released.clone(), released.context("/a/b")] {
                 assert_eq!(released_code(released.kind(), released.message()), Some(want), "{released}");
             }
-        }
-    }
-
-    #[test]
-    fn every_release_is_understood_when_it_lacks_a_method() {
-        for (message, want) in [
-            ("this node does not answer method 7: update it, or its caller", true),
-            ("this node does not support method 7: update it, or its caller", true),
-            ("/this node does not support method 7 is not a directory", false),
-        ] {
-            assert_eq!(Error::invalid(message).with_inferred_cause().is_unknown_method(), want, "{message}");
         }
     }
 

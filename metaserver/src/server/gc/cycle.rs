@@ -11,7 +11,6 @@ use env::mutant::Mutant;
 use futures::future::join_all;
 use jobs::{Advance, Job};
 use net::Request;
-use proto::command::{LEVEL_GROWTH, LEVEL_KEEP};
 use proto::gc::{Collect, GcStep, GcStepDone, GcTally, Judgement, Mark, MarksId};
 use proto::map::{ClusterMap, PartitionKind};
 use proto::store::ChunkStore;
@@ -23,7 +22,6 @@ use types::{Error, ErrorKind, GcEpoch, PartitionId, Result};
 use crate::gc::Gc;
 use crate::limits::{GC_ABSENT_DIVISOR, GC_KEEPALIVE_PERIOD, GC_STEP_TIMEOUT};
 use crate::server::core::Metaserver;
-use crate::server::level::ClusterLevel;
 
 pub(super) struct Cycle<'a> {
     server: &'a Metaserver,
@@ -48,14 +46,12 @@ pub(super) struct Weighed {
 }
 
 impl<'a> Cycle<'a> {
-    pub(super) fn new(server: &'a Metaserver, gc: &'a Gc, level: &ClusterLevel, epoch: GcEpoch) -> Self {
+    pub(super) fn new(server: &'a Metaserver, gc: &'a Gc, epoch: GcEpoch) -> Self {
         let map = server.map();
-        // Nodes of earlier levels assume that no index misses a cycle.
-        let may_skip = map.has_regions() && level.has_reached(LEVEL_GROWTH);
-        let is_down = |id: &PartitionId| may_skip && map.store_of(*id).is_ok_and(|store| !store.has_quorum());
+        let is_down =
+            |id: &PartitionId| map.has_regions() && map.store_of(*id).is_ok_and(|store| !store.has_quorum());
         let indexes = Vec::from_iter(map.of_kind(PartitionKind::Index).filter(|id| !is_down(id)));
-        let absent_count_max =
-            if level.has_reached(LEVEL_KEEP) { indexes.len() / GC_ABSENT_DIVISOR } else { 0 };
+        let absent_count_max = indexes.len() / GC_ABSENT_DIVISOR;
         let job = server.jobs.begin(JobKind::Collection);
         Self { server, gc, epoch, job, map, indexes, absent_count_max, marks: Mutex::default() }
     }

@@ -3,10 +3,9 @@
 use access::{Action, authorize};
 use bytes::Bytes;
 use net::{Caller, Request};
-use proto::MessageTail;
-use proto::command::{LEVEL_KEEP, RootCommand};
+use proto::command::RootCommand;
 use proto::keys::{ChangeUnlockKey, CheckUnlockKey, UnlockKey};
-use proto::map::{ROOT, Role};
+use proto::map::Role;
 use tree::root;
 use types::limits::NODE_HEARTBEAT_PERIOD;
 use types::{Error, Result};
@@ -22,9 +21,6 @@ impl ClusterKeys {
     ) -> Result<()> {
         authorize(&caller.identity, Action::AdministerCluster)?;
         let ring = self.newest_ring().await?;
-        if !self.server.has_level(ROOT, LEVEL_KEEP)? {
-            return Err(Error::invalid("this needs a newer feature level: update all nodes"));
-        }
         let archive = self.server.root()?.read(|state| root::archive_ledger(state))?;
         if archive.target.is_some() || archive.source.is_some() {
             return Err(Error::conflict(
@@ -38,7 +34,7 @@ impl ClusterKeys {
             ));
         }
         let secrets = self.secrets().await?.seal(&new);
-        self.ask_meta_nodes(&CheckUnlockKey(secrets.clone(), MessageTail::default())).await?;
+        self.ask_meta_nodes(&CheckUnlockKey { secrets: secrets.clone(), awaits_use: false }).await?;
         if request.dry_run {
             return Ok(());
         }
@@ -58,12 +54,7 @@ impl ClusterKeys {
             )
             .await?;
         // The next command may need it on all nodes. One that has just gone down learns of it when it is back.
-        let _ = self
-            .ask_meta_nodes(&CheckUnlockKey(
-                secrets,
-                MessageTail::default().with(CheckUnlockKey::IN_USE, &()),
-            ))
-            .await;
+        let _ = self.ask_meta_nodes(&CheckUnlockKey { secrets, awaits_use: true }).await;
         Ok(())
     }
 
@@ -87,13 +78,10 @@ impl ClusterKeys {
     ) -> Result<()> {
         self.server.require_meta_node(acting_node(&caller.identity)?)?;
         let (new, deadline) = (self.stage().await?, env::time::now() + UNLOCK_CHECK_TIMEOUT);
-        while request.1.get(CheckUnlockKey::IN_USE)?.is_some()
-            && self.unlock_key()? != new
-            && env::time::now() < deadline
-        {
+        while request.awaits_use && self.unlock_key()? != new && env::time::now() < deadline {
             env::time::sleep(NODE_HEARTBEAT_PERIOD / 10).await;
         }
-        let opened = root::Secrets::open(&request.0, &new);
+        let opened = root::Secrets::open(&request.secrets, &new);
         opened.map(drop).map_err(|_| Error::conflict("its new key differs from the leader's"))
     }
 

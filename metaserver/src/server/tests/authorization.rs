@@ -134,7 +134,6 @@ fn check_cluster_permissions(table: &str) {
         SignIn 12Aousrvt- Entries("account. device. group. sign-in.") Harmless
         CreateAccount ..A....... Entries("account.") Harmless
         FetchAccount ..Ao.s.... Nothing Harmless
-        ListAccounts ..A....... Nothing Harmless
         FindAccounts 12........ Nothing Harmless
         ChangeAccount ..Ao.s.... Entries("account.") Refused
         PrepareCodes .....s.vt. Nothing Harmless
@@ -156,9 +155,7 @@ fn check_cluster_permissions(table: &str) {
         ExplainAccess 12Ao.sr... Nothing Harmless
         ListReach ..Ao.sr... Nothing Harmless
         SetQuota ..A....... Entries("quota.") Harmless
-        ListAuditEvents ..A....... Nothing Harmless
         BreakGlass ..A....... Entries("access.") Harmless
-        Remember 12........ Relayed Harmless
         ShareQuota 12........ Upkeep Harmless
         ReturnQuota 12........ Upkeep Harmless
         FetchQuota 12.o.s.... Upkeep Harmless
@@ -175,8 +172,6 @@ fn check_history_permissions(table: &str) {
         FollowProtection 1......... Upkeep Harmless
         MeasureHidden ..A....... Nothing Harmless
         UndeleteNamespace ..A....... Entries("namespace.") Harmless
-        SetLegalHold ..A....... Entries("hold.") Changes
-        ListLegalHolds ..A....... Nothing Harmless
         ListAlarms ..Ao.s.... Nothing Harmless
         DismissAlarm ..Ao.s.... Entries("alarm.") Harmless
         ErasePerson ..A....... Entries("account.") Refused
@@ -232,7 +227,6 @@ fn check_data_permissions(table: &str) {
         ChangeBucket 12.o.s.... Entries("bucket.") Harmless
         OpenObject 12.o.sr... Reads("object.") Harmless
         ListObjects 12Ao.sr... Nothing Harmless
-        ListChecksums 12Ao.sr... Nothing Harmless
         ListUploads 12Ao.sr... Nothing Harmless
         ListParts 12Ao.sr... Nothing Harmless
         Refer 12Aousrvt. Upkeep Harmless
@@ -292,14 +286,11 @@ fn check_drive_permissions(table: &str) {
         ListOwnChanges 12Ao.sr... Nothing Harmless
         OpenFiles 12.o.sr... Reads("file.") Harmless
         AnnounceChunks 12.o.s.... Nothing Harmless
-        FollowJournal 12Ao.sr... Nothing Harmless
         ListAnnounced 12.o.sr... Nothing Harmless
         ListShared 12Aousrvt- Nothing Harmless
         CreateLink .....s.vt. Entries("link.") Harmless
-        ListLinks ..Ao.s.... Nothing Harmless
         UseLink 12........ Authored("") Harmless
         ListLinkUses ..Ao.s.... Nothing Harmless
-        FollowPartition 12........ Nothing Harmless
         CreateHook 12.o.s.... Entries("hook.") Harmless
         ListHooks 12Ao.s.... Nothing Harmless
         RemoveHook 12.o.s.... Entries("hook.") Harmless
@@ -327,17 +318,14 @@ fn check_drive_permissions(table: &str) {
         ProveAddress 12........ Entries("account.") Harmless
         FetchMarks ..Ao.s.... Nothing Harmless
         ChangeMarks ..Ao.s.... Upkeep Harmless
-        CreateLinkWith .....s.vt. Entries("link.") Harmless
         FindLinks 12.o.s.... Nothing Harmless
         CollectLinks 12........ Nothing Harmless
         ChangeLink .....s.vt. Entries("link.") Harmless
         FetchTenures 12........ Nothing Harmless
-        DateMemberships 12........ Nothing Harmless
         WriteTogether 12.o.s.... Authored("alarm. lock. object.") Refused
         FindFile 12.o.sr... Reads("file.") Harmless
         OpenDocument 12........ Nothing Harmless
         AppendUpdates 12........ Authored("") Harmless
-        AppendTyping 12........ Authored("") Harmless
         FollowDocuments 12........ Nothing Harmless
         SharePresence 12........ Nothing Harmless
         ListDue 12........ Nothing Harmless
@@ -359,7 +347,6 @@ fn check_organisation_permissions(table: &str) {
         OfferFolder 12........ Upkeep Harmless
         FindNamed 12A....... Nothing Harmless
         ListPeople 12A....... Nothing Harmless
-        ListGroupProfiles 12Aousrv.. Nothing Harmless
         Provision ..A....... Entries("account. group. directory.") Harmless
         ControlDirectory ..A....... Nothing Harmless
         CreateOwner ..A....... Entries("account.") Harmless
@@ -371,7 +358,6 @@ fn check_organisation_permissions(table: &str) {
         FetchInbox ..Ao.s.... Nothing Harmless
         ChangeInbox ..Ao.s.... Upkeep Harmless
         Notify 1......... Upkeep Harmless
-        ChangeAccessWith 12.o.s.... Entries("access.") Harmless
         SendWelcome ..A....... Nothing Harmless
     "#]]
     .assert_eq(table);

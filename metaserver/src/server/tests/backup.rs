@@ -156,7 +156,7 @@ async fn backups_are_for_nodes_with_metadata_and_administrators() {
 
 #[tokio::test(start_paused = true)]
 async fn backups_are_made_and_watched_while_garbage_collection_is_paused() {
-    let world = World::one().await.at_level(proto::command::LEVEL_GC).await;
+    let world = World::one().await;
     control(&world, Some(GcCommand::Pause)).await;
     let status = async || world.ask(1, &admin(), &FetchBackupStatus {}).await.unwrap();
     let made = || world.backups.made.load(Ordering::Relaxed);

@@ -180,7 +180,11 @@ async fn a_heartbeat_updates_nodes_with_an_older_map() {
     let epoch = world.committed_map().epoch;
     for (have, newer) in [(Epoch(0), true), (epoch, false), (epoch.next(), false)] {
         let heartbeat = proto::cluster::Heartbeat { epoch: have, ..heartbeat(1) };
-        let seen = world.ask(1, &node(1), &heartbeat).await.unwrap();
-        assert_eq!(seen.map, newer.then(|| world.committed_map()), "{have}");
+        let reply = world.send(1, &node(1), net::Request::of(&heartbeat, Default::default())).await.unwrap();
+        assert_eq!(
+            proto::cluster::HeartbeatSeen::map_in(&reply.body).unwrap(),
+            newer.then(|| world.committed_map()),
+            "{have}"
+        );
     }
 }

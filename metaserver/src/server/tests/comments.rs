@@ -1,7 +1,6 @@
 //! Goal: a comment is written only by those who may, and in nobody else's name (I-ACL).
 
 use net::{Caller, Request, Service};
-use proto::command::LEVEL_DOCUMENTS;
 use proto::comments::{ChangeComment, CommentBody, CommentChange, ListComments};
 use proto::files::FindFile;
 use proto::namespace::Expect;
@@ -31,7 +30,7 @@ fn first() -> CommentChange<CommentBody> {
 
 #[tokio::test(start_paused = true)]
 async fn a_token_comments_only_if_its_role_does() {
-    let world = World::one().await.at_level(LEVEL_DOCUMENTS).await;
+    let world = World::one().await;
     let (file, token) = (world.file("/a", "text").await, |role| guest("ann", TenantId::FIRST, Some(role)));
     refused(world.comment(&token(AccessRole::Viewer), file, first()).await, ErrorKind::Denied, "not comment");
     world.comment(&token(AccessRole::Commenter), file, first()).await.unwrap();
@@ -39,7 +38,7 @@ async fn a_token_comments_only_if_its_role_does() {
 
 #[tokio::test(start_paused = true)]
 async fn only_a_copy_adopts_a_comment_and_only_unchanged() {
-    let (world, owner) = (World::one().await.at_level(LEVEL_DOCUMENTS).await, caller(&ann()));
+    let (world, owner) = (World::one().await, caller(&ann()));
     let (file, copy) = (world.file("/a", "text").await, world.file("/copy", "text").await);
     let other = world.file("/other", "another text").await;
     world.comment(&owner, file, first()).await.unwrap();

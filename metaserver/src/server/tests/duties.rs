@@ -8,7 +8,7 @@ use net::{Caller, Request, Service};
 use proto::accounts::{AccountChange, ChangeAccount};
 use proto::buckets::CreateBucket;
 use proto::catalog::DeleteNamespace;
-use proto::command::{LEVEL_GROWTH, LEVEL_KEEP, RootCommand};
+use proto::command::RootCommand;
 use proto::comments::{ChangeComment, CommentBody, CommentChange};
 use proto::drive::WriteTogether;
 use proto::files::FindFile;
@@ -18,7 +18,7 @@ use proto::keys::{DestroyKeys, RotateKeys};
 use proto::map::{PartitionKind, ROOT};
 use proto::namespace::{Expect, Mode, Op, WriteNamespace};
 use proto::objects::{BucketChange, Condition, Content, Details, ObjectOp};
-use proto::protection::{ErasePerson, SetLegalHold};
+use proto::protection::ErasePerson;
 use proto::retention::Purge;
 use proto::{Call, Method};
 use tree::namespace;
@@ -31,12 +31,20 @@ use super::people::{UserCluster, login};
 use super::samples::sample_requests;
 use super::world::World;
 
-/// A cluster in which Ann's home was held before holds had names.
+/// A cluster in which Ann's home is held.
 async fn with_ann_held() -> UserCluster {
-    let cluster = UserCluster(World::one().await.at_level(LEVEL_GROWTH).await);
+    let cluster = UserCluster(World::one().await);
     let namespace = cluster.create("ann").await;
-    cluster.administer(&SetLegalHold { namespace, reason: Some("case 7".into()) }).await.unwrap();
-    let world = cluster.0.at_level(LEVEL_KEEP).await;
+    cluster
+        .administer(&proto::holds::ChangeHold {
+            namespace,
+            name: None,
+            reason: Some("case 7".into()),
+            reserved: Default::default(),
+        })
+        .await
+        .unwrap();
+    let world = cluster.0;
     let knows = |id| {
         world.group(1, id).read(|state| namespace::held_people(state)).unwrap().logins.contains(&login("ann"))
     };
@@ -109,7 +117,7 @@ async fn each_method_that_destroys_is_refused_under_a_hold() {
     };
     let put = || put_as("k");
     cluster.ask_any(&ann, &put()).await.unwrap().results.remove(0).unwrap();
-    let begin = BeginImport(login("ann"), "old".into(), Some(namespace), Default::default());
+    let begin = BeginImport(login("ann"), "old".into(), Some(namespace));
     let permit = cluster.ask_any(&admin, &begin).await.unwrap();
     let import = || {
         let provenance = Some(Provenance {
@@ -118,7 +126,7 @@ async fn each_method_that_destroys_is_refused_under_a_hold() {
             version_name: Some("null".into()),
         });
         let note = NoteChange { key: ImportKey([1; 20]), before: None, after: None, provenance };
-        Import(permit.clone(), ImportStep::Write(put_as("imported"), vec![Some(note)]), Default::default())
+        Import(permit.clone(), ImportStep::Write(put_as("imported"), vec![Some(note)]))
     };
     cluster.ask_any(&admin, &import()).await.unwrap().remove(0).unwrap();
     let inode = world.write(vec![save("/f", Expect::Any, "1")]).await.results.remove(0).unwrap().inode;
@@ -159,12 +167,13 @@ async fn a_change_without_its_entry_is_not_proposed() {
 
 #[tokio::test(start_paused = true)]
 async fn the_root_changes_while_the_audit_log_is_away_and_its_entry_follows() {
-    let mut cluster = UserCluster(World::one().await.at_level(LEVEL_KEEP).await);
+    let cluster = UserCluster(World::one().await);
     cluster.0.net.stall(|partition, _: &Request| partition != ROOT);
     cluster.administer(&RotateKeys {}).await.unwrap();
     assert_eq!(cluster.events().await, [""; 0]);
     cluster.0.server(1).retire();
-    cluster.0.update(1, LEVEL_KEEP).await;
+    cluster.0.stop(1).await;
+    cluster.0.start(1).await;
     cluster.0.net.stall(|_, _| false);
     let events =
         eventually("the entry", async || Some(cluster.events().await).filter(|all| !all.is_empty())).await;

@@ -19,8 +19,8 @@ use proto::namespace::{
 };
 use proto::seal::ClusterSecret;
 use types::{
-    ChunkId, ClusterId, DiskId, Epoch, ErrorKind, FeatureLevel, Generation, Identity, Name, NamespaceId,
-    Nanos, NodeId, PartitionId, Path, Possession, ReplicaId, Result, Scope, Seq, Stamp, Start, StoreUuid,
+    ChunkId, ClusterId, DiskId, Epoch, ErrorKind, Generation, Identity, Name, NamespaceId, Nanos, NodeId,
+    PartitionId, Path, Possession, ReplicaId, Result, Scope, Seq, Stamp, Start, StoreUuid,
 };
 
 /// The proof of possession for every test chunk.
@@ -101,14 +101,7 @@ pub fn refused<T: Debug>(result: Result<T>, kind: ErrorKind, words: &str) {
 
 pub fn caller(who: &Identity) -> Caller {
     let (identity, address) = (who.clone(), "127.0.0.1:1".parse().unwrap());
-    Caller {
-        identity,
-        pass: None,
-        address,
-        transport: Transport::Tcp,
-        is_in_process: false,
-        capabilities: proto::Capabilities::OURS,
-    }
+    Caller { identity, pass: None, address, transport: Transport::Tcp, is_in_process: false }
 }
 
 /// The metadata store of a node.
@@ -133,7 +126,7 @@ pub fn new_node(id: u64, roles: &[Role]) -> NewNode {
 
 pub fn join_with(secret: [u8; 32], request: String, id: u64, roles: &[Role]) -> Join {
     let NewNode { zone, roles, native, control, store } = new_node(id, roles);
-    Join { secret, request, zone, roles, native, control, store, level: FeatureLevel::FIRST }
+    Join { secret, request, zone, roles, native, control, store }
 }
 
 /// A healthy node's heartbeat.
@@ -143,7 +136,7 @@ pub fn heartbeat(id: u64) -> Heartbeat {
         node: NodeId(id),
         native,
         control,
-        level: FeatureLevel::FIRST,
+        release: String::new(),
         epoch: Epoch(0),
         disks: BTreeMap::new(),
         disk_problems: Vec::new(),

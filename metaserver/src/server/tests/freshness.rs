@@ -100,7 +100,6 @@ fn check_cluster_responses(table: &str) {
         SignIn StaleEpoch
         CreateAccount Denied
         FetchAccount Denied
-        ListAccounts Denied
         FindAccounts StaleEpoch
         ChangeAccount Denied
         PrepareCodes Denied
@@ -122,9 +121,7 @@ fn check_cluster_responses(table: &str) {
         ExplainAccess StaleEpoch
         ListReach Denied
         SetQuota Denied
-        ListAuditEvents Denied
         BreakGlass Denied
-        Remember Invalid
         ShareQuota StaleEpoch
         ReturnQuota Invalid
         FetchQuota StaleEpoch
@@ -141,8 +138,6 @@ fn check_history_responses(table: &str) {
         FollowProtection Invalid
         MeasureHidden Denied
         UndeleteNamespace Denied
-        SetLegalHold Denied
-        ListLegalHolds Denied
         ListAlarms StaleEpoch
         DismissAlarm StaleEpoch
         ErasePerson Denied
@@ -199,7 +194,6 @@ fn check_organisation_responses(table: &str) {
         OfferFolder Invalid
         FindNamed ok
         ListPeople StaleEpoch
-        ListGroupProfiles StaleEpoch
         Provision Denied
         ControlDirectory Denied
         CreateOwner Denied
@@ -211,7 +205,6 @@ fn check_organisation_responses(table: &str) {
         FetchInbox Denied
         ChangeInbox Denied
         Notify StaleEpoch
-        ChangeAccessWith StaleEpoch
         SendWelcome Denied
     "#]]
     .assert_eq(table);
@@ -224,7 +217,6 @@ fn check_data_responses(table: &str) {
         ChangeBucket StaleEpoch
         OpenObject StaleEpoch
         ListObjects StaleEpoch
-        ListChecksums StaleEpoch
         ListUploads StaleEpoch
         ListParts StaleEpoch
         Refer ok
@@ -284,14 +276,11 @@ fn check_drive_responses(table: &str) {
         ListOwnChanges StaleEpoch
         OpenFiles StaleEpoch
         AnnounceChunks ok
-        FollowJournal ok
         ListAnnounced StaleEpoch
         ListShared Invalid
         CreateLink Denied
-        ListLinks Denied
         UseLink Invalid
         ListLinkUses Denied
-        FollowPartition Invalid
         CreateHook StaleEpoch
         ListHooks StaleEpoch
         RemoveHook StaleEpoch
@@ -319,17 +308,14 @@ fn check_drive_responses(table: &str) {
         ProveAddress StaleEpoch
         FetchMarks Denied
         ChangeMarks Denied
-        CreateLinkWith Denied
         FindLinks StaleEpoch
         CollectLinks Invalid
         ChangeLink Denied
         FetchTenures StaleEpoch
-        DateMemberships StaleEpoch
         WriteTogether StaleEpoch
         FindFile StaleEpoch
         OpenDocument StaleEpoch
         AppendUpdates StaleEpoch
-        AppendTyping StaleEpoch
         FollowDocuments StaleEpoch
         SharePresence StaleEpoch
         ListDue ok

@@ -6,7 +6,6 @@ use std::sync::atomic::Ordering;
 use bytes::Bytes;
 use chunk::manifest::{ChunkRef, Content, Manifest, TreeBuilder};
 use proto::Method;
-use proto::command::{LEVEL_GC, LEVEL_KEEP};
 use proto::gc::{
     Collect, ControlGc, ExplainChunk, GcCommand, GcHaste, GcStatus, GcStep, GcTally, Mark, RECEIPT_IS_OLD,
 };
@@ -20,7 +19,7 @@ use super::world::{EXPIRY_DAY, World};
 use crate::limits::{GC_RETRY_PERIOD, GC_STEP_TIME};
 
 async fn world() -> World {
-    let world = World::one().await.at_level(LEVEL_GC).await;
+    let world = World::one().await;
     world.add_disks().await;
     world
 }
@@ -230,7 +229,7 @@ async fn lead(world: &World, partition: PartitionId, id: u64) {
 /// Its first leader returns with marks that lack the chunk.
 #[tokio::test(start_paused = true)]
 async fn an_index_that_misses_marks_sits_out_the_cycle() {
-    let world = World::three_with_indexes(8).await.at_level(LEVEL_KEEP).await;
+    let world = World::three_with_indexes(8).await;
     for partition in &world.map(1).partitions {
         lead(&world, partition.id, 1).await;
     }
@@ -254,7 +253,7 @@ async fn an_index_that_misses_marks_sits_out_the_cycle() {
     stall(|step| matches!(step, GcStep::Weigh(_)));
     eventually("the marks", async || control(&world, None).await.step.contains("weighing").then_some(()))
         .await;
-    let jobs = world.ask(1, &admin(), &proto::upkeep::ListUpkeep::default()).await.unwrap();
+    let jobs = world.ask(1, &admin(), &proto::upkeep::ListUpkeep).await.unwrap();
     assert_eq!((&jobs[0].name[..], jobs[0].task_count), ("garbage collection", 8));
     lead(&world, index, 2).await;
     stall(|_| false);

@@ -8,9 +8,8 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use http::{Request, Response};
 use net::Web;
-use proto::command::LEVEL_SHARING;
-use proto::feed::FollowPartition;
 use proto::hooks::{CreateHook, ListHooks, RemoveHook};
+use proto::waiting::{FeedCursor, WatchPartition};
 use ring::hmac;
 use types::{ErrorKind, Result, Seq};
 
@@ -46,7 +45,7 @@ impl WebhookReceiver {
 
 #[tokio::test(start_paused = true)]
 async fn a_web_server_is_notified_of_changes() {
-    let cluster = UserCluster(World::one().await.at_level(LEVEL_SHARING).await);
+    let cluster = UserCluster(World::one().await);
     let home = cluster.create("ann").await;
     cluster.create("bob").await;
     let (ann, bob) = (cluster.sign_in("ann").await, cluster.sign_in("bob").await);
@@ -93,21 +92,21 @@ async fn a_web_server_is_notified_of_changes() {
 /// One request covers all namespaces of a partition.
 #[tokio::test(start_paused = true)]
 async fn a_node_follows_a_whole_partition() {
-    let cluster = UserCluster(World::one().await.at_level(LEVEL_SHARING).await);
+    let cluster = UserCluster(World::one().await);
     let home = cluster.create("ann").await;
     let ann = cluster.sign_in("ann").await;
     let partition = cluster.0.map(1).namespace_partition(home);
     let follow = async |after| {
-        let question = FollowPartition { partition, after, wait_ms: 1000 };
+        let question = WatchPartition { partition, after, wait_ms: 1000 };
         cluster.0.ask(1, &node(1), &question).await.unwrap()
     };
-    let first = follow(0).await;
+    let first = follow(Some(FeedCursor::default())).await;
     assert!(!first.has_gap, "this copy was there from the beginning");
-    let before = follow(first.index).await;
+    let before = follow(Some(first.cursor)).await;
     assert!(!before.has_gap && before.heads.iter().all(|(_, seq)| *seq < Seq(99)));
     let (change, told) =
-        tokio::join!(cluster.change(&ann, home, 1, mkdir("/a")), async { follow(before.index).await });
+        tokio::join!(cluster.change(&ann, home, 1, mkdir("/a")), async { follow(Some(before.cursor)).await });
     assert_eq!(told.heads, [(home, change.seq)]);
-    let question = FollowPartition { partition, after: 0, wait_ms: 0 };
+    let question = WatchPartition { partition, after: None, wait_ms: 0 };
     refused(cluster.ask_any(&ann.caller(), &question).await.map(drop), ErrorKind::Denied, "act as a node");
 }

@@ -1,6 +1,5 @@
 //! The chunk index: where each chunk is stored, and the receipts that prove it.
 
-use proto::command::LEVEL_GC;
 use proto::index::{FetchIndexStats, Pin, Pinned, Register, Registered, Registration};
 use proto::map::ROOT;
 use types::limits::{BATCH_OP_COUNT_MAX, PIN_COUNT_MAX};
@@ -111,7 +110,7 @@ async fn recent_pins_are_answered_without_the_log() {
 /// In a new GC epoch, a pin touches its own chunks once, and no others.
 #[tokio::test(start_paused = true)]
 async fn a_pin_in_a_later_epoch_touches_only_its_chunks() {
-    let world = World::one().await.at_level(LEVEL_GC).await;
+    let world = World::one().await;
     world.add_disks().await;
     register(&world, vec![new(1, old()), new(2, old()), new(3, old())]).await.unwrap();
     world.set_gc_epoch(INDEX, GcEpoch(2)).await;
@@ -134,7 +133,7 @@ async fn a_pin_in_a_later_epoch_touches_only_its_chunks() {
 
 #[tokio::test(start_paused = true)]
 async fn a_chunk_written_two_epochs_ago_is_written_again() {
-    let world = World::one().await.at_level(LEVEL_GC).await;
+    let world = World::one().await;
     world.add_disks().await;
     register(&world, vec![new(9, old())]).await.unwrap();
     world.set_gc_epoch(INDEX, GcEpoch(2)).await;

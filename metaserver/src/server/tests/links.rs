@@ -162,8 +162,8 @@ impl Links {
                     if let Ok(server) = self.reach(heartbeat.node, *target) {
                         // Followers reject heartbeats.
                         let answer = server.call(&caller(&who), request.clone(), env::time::now()).await;
-                        if let Ok(seen) = answer.and_then(|reply| reply.answer::<Heartbeat>()) {
-                            self.hear(heartbeat.node, seen);
+                        if let Ok(reply) = answer {
+                            self.hear(heartbeat.node, reply);
                         }
                     }
                 }
@@ -179,12 +179,12 @@ impl Links {
         Heartbeat { partitions: server.partition_reports(), ..heartbeat }
     }
 
-    fn hear(&self, id: NodeId, seen: HeartbeatSeen) {
+    fn hear(&self, id: NodeId, reply: Reply) {
+        let seen = reply.answer::<Heartbeat>().unwrap();
         if let Some(server) = self.lock().servers.get(&id) {
-            server.observe_level(seen.level);
             seen.keys.into_iter().for_each(|ring| server.observe_ring(ring));
         }
-        seen.map.into_iter().for_each(|map| self.publish_map(id.0, map));
+        HeartbeatSeen::map_in(&reply.body).unwrap().into_iter().for_each(|map| self.publish_map(id.0, map));
     }
 
     /// Publishes a map to a node.

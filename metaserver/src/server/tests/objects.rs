@@ -3,7 +3,6 @@
 use chunk::manifest::{ChunkRef, Content as Place, Manifest};
 use proto::buckets::*;
 use proto::catalog::NamespaceFound;
-use proto::command::LEVEL_BUCKETS;
 use proto::expiry::{EXPIRY, Expiry, ExpiryRule, ObjectFilter};
 use proto::index::{Register, Registered};
 use proto::namespace::{Freshness, Mode, Op, View, WriteNamespace, Written};
@@ -21,7 +20,7 @@ const INDEX: PartitionId = PartitionId(3);
 const CHUNK: ChunkId = ChunkId([1; 32]);
 
 async fn world() -> World {
-    World::one().await.at_level(LEVEL_BUCKETS).await
+    World::one().await
 }
 
 async fn create(world: &World, who: &Identity, name: &str) -> Result<NamespaceId> {

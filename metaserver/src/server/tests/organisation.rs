@@ -2,21 +2,20 @@
 
 use bytes::Bytes;
 use net::Request;
+use proto::Call;
 use proto::accounts::{AccountChange, ChangeAccount, CreateDevice, Proof};
 use proto::audit::SearchAudit;
-use proto::command::LEVEL_KEEP;
 use proto::groups::{ADMINISTRATORS, ChangeGroup, GroupChange};
-use proto::inbox::{ChangeAccessWith, ChangeInbox, FetchInbox, InboxChange, MailNotice, Notify, SendWelcome};
+use proto::inbox::{ChangeInbox, FetchInbox, InboxChange, MailNotice, Notify, SendWelcome};
 use proto::links::{CreateLink, LinkTarget};
 use proto::map::PartitionKind;
 use proto::namespace::{DirRef, Op, Stat};
 use proto::organisation::{FetchRules, MayPublish, OfferFolder, OrganisationRules, SetRules};
 use proto::roster::{
     AccountKind, ControlDirectory, CreateOwner, CreateServiceKey, FindNamed, GatherHome, GiveFolder,
-    ListAllLinks, ListGroupProfiles, ListPeople, PeopleSelection, Provision, RosterStep,
+    ListAllLinks, ListPeople, PeopleSelection, Provision, RosterStep,
 };
-use proto::shares::{AccessRole, ChangeAccess};
-use proto::{Call, MessageTail};
+use proto::shares::AccessRole;
 use types::{ErrorKind, GroupName, Millis, NamespaceId, PartitionId, Principal, Result, TenantId};
 
 use super::fixtures::{ANN_HOME, admin, caller, mkdir, p, refused};
@@ -25,13 +24,9 @@ use super::world::World;
 
 const TENANT: TenantId = TenantId::FIRST;
 
-fn tail() -> MessageTail {
-    MessageTail::default()
-}
-
 fn owner(name: &str, kind: AccountKind) -> CreateOwner {
     let (login, name) = (login(name), name.to_owned());
-    CreateOwner { login, tenant: TENANT, kind, name, quota: None, folder: None, tail: tail() }
+    CreateOwner { login, tenant: TENANT, kind, name, quota: None, folder: None }
 }
 
 /// For the tests that cover every method.
@@ -41,41 +36,38 @@ pub fn organisation_requests() -> Vec<Request> {
     }
     let (ann, partition, namespace) = (|| login("ann"), PartitionId(1), ANN_HOME);
     let new = CreateDevice { name: "k".into(), bounds: Default::default(), valid_ms: None };
-    let change = ChangeAccess { namespace, changes: vec![], valid_ms: None, partly: false };
     let (notice, message) = (MailNotice::default(), String::new());
     vec![
-        of(FetchRules(TENANT, tail())),
-        of(SetRules(TENANT, OrganisationRules::default(), tail())),
-        of(MayPublish(ann(), tail())),
-        of(OfferFolder { tenant: TENANT, folder: namespace, changes: vec![], tail: tail() }),
-        of(FindNamed("ann".into(), tail())),
-        of(ListPeople { partition, selection: PeopleSelection::Logins(vec![]), tail: tail() }),
-        of(ListGroupProfiles(TENANT, None, tail())),
-        of(Provision(TENANT, RosterStep::AllowRemovals, tail())),
-        of(ControlDirectory(false, tail())),
+        of(FetchRules(TENANT)),
+        of(SetRules(TENANT, OrganisationRules::default())),
+        of(MayPublish(ann())),
+        of(OfferFolder { tenant: TENANT, folder: namespace, changes: vec![], reserved: Default::default() }),
+        of(FindNamed("ann".into())),
+        of(ListPeople { partition, selection: PeopleSelection::Logins(vec![]) }),
+        of(Provision(TENANT, RosterStep::AllowRemovals)),
+        of(ControlDirectory(false)),
         of(owner("backup", AccountKind::Service)),
-        of(CreateServiceKey { login: login("backup"), new, is_token: true, tail: tail() }),
-        of(GatherHome(ann(), login("bob"), tail())),
-        of(GiveFolder(namespace, login("nobody"), tail())),
-        of(ListAllLinks(partition, None, tail())),
-        of(SearchAudit { partition, before: u64::MAX, filter: Default::default(), limit: 1, tail: tail() }),
-        of(FetchInbox(ann(), tail())),
-        of(ChangeInbox(ann(), InboxChange::Read(Millis(1)), tail())),
-        of(Notify { login: ann(), notice, message, is_urgent: false, tail: tail() }),
-        of(ChangeAccessWith(change, "hello".into(), tail())),
-        of(SendWelcome(ann(), tail())),
+        of(CreateServiceKey { login: login("backup"), new, is_token: true }),
+        of(GatherHome(ann(), login("bob"))),
+        of(GiveFolder(namespace, login("nobody"))),
+        of(ListAllLinks(partition, None)),
+        of(SearchAudit { partition, before: u64::MAX, filter: Default::default(), limit: 1 }),
+        of(FetchInbox(ann())),
+        of(ChangeInbox(ann(), InboxChange::Read(Millis(1)))),
+        of(Notify { login: ann(), notice, message, is_urgent: false }),
+        of(SendWelcome(ann())),
     ]
 }
 
 impl UserCluster {
     async fn organisation() -> Self {
-        Self(World::one().await.at_level(LEVEL_KEEP).await)
+        Self(World::one().await)
     }
 
     async fn rule(&self, change: impl FnOnce(&mut OrganisationRules)) -> Result<()> {
-        let mut rules = self.administer(&FetchRules(TENANT, tail())).await?.0;
+        let mut rules = self.administer(&FetchRules(TENANT)).await?.0;
         change(&mut rules);
-        self.administer(&SetRules(TENANT, rules, tail())).await
+        self.administer(&SetRules(TENANT, rules)).await
     }
 
     async fn group_of(&self, name: &str, members: &[String]) -> GroupName {
@@ -119,7 +111,14 @@ async fn a_tighter_rule_stops_an_old_link() {
     let namespace =
         cluster.change(&ann, home, 2, Op::Share { dir: DirRef::Path(p("/a")) }).await.namespace.unwrap();
     let target = LinkTarget { namespace, inode, is_file: false, role: AccessRole::Viewer };
-    let new = CreateLink { target, password: None, valid_ms: None, name: "l".into(), download_limit: None };
+    let new = CreateLink {
+        target,
+        password: None,
+        valid_ms: None,
+        name: "l".into(),
+        download_limit: None,
+        terms: Default::default(),
+    };
     let token = cluster.ask_any(&ann.caller(), &new).await.unwrap().token;
     let open = || cluster.authenticate(Proof::Link { token, password: None, is_counted: false });
     let visitor = super::people::Guest { signed: open().await.unwrap() };

@@ -10,9 +10,8 @@ use proto::accounts::{
     AccountChange, ChangeAccount, CreateAccount, CreateDevice, DeviceToken, FetchAccount, Proof,
     RemoveDevice, SignIn, SignedIn,
 };
-use proto::audit::ListAuditEvents;
+use proto::audit::SearchAudit;
 use proto::catalog::{CreateNamespace, SetOwner};
-use proto::command::LEVEL_PROVIDERS;
 use proto::groups::{ChangeGroup, GroupChange};
 use proto::map::{PartitionKind, ROOT};
 use proto::namespace::{Expect, Freshness, Mode, Op, Stat, View, WriteNamespace};
@@ -70,11 +69,11 @@ pub struct UserCluster(pub World);
 
 impl UserCluster {
     pub async fn one() -> Self {
-        Self(World::one().await.at_level(LEVEL_PROVIDERS).await)
+        Self(World::one().await)
     }
 
     pub async fn three() -> Self {
-        Self(World::three().await.at_level(LEVEL_PROVIDERS).await)
+        Self(World::three().await)
     }
 
     /// Sends a request to the responsible partition's leader, as an administrator.
@@ -137,8 +136,9 @@ impl UserCluster {
     pub async fn events(&self) -> Vec<String> {
         let mut events = Vec::new();
         for partition in self.0.map(1).of_kind(PartitionKind::Tree).collect::<Vec<_>>() {
-            let page = self.administer(&ListAuditEvents { partition, after: 0 }).await.unwrap();
-            events.extend(page.events.into_iter().map(|(_, event)| {
+            let all =
+                SearchAudit { partition, before: u64::MAX, filter: Default::default(), limit: u32::MAX };
+            events.extend(self.administer(&all).await.unwrap().0.into_iter().rev().map(|(_, event)| {
                 format!("{} {} {} {}", event.actor.who, event.action, event.target, event.detail)
             }));
         }
@@ -152,7 +152,8 @@ impl UserCluster {
         changes: &[(&str, Option<AccessRole>)],
     ) -> Vec<Result<()>> {
         let changes = changes.iter().map(|(who, role)| (Principal::parse(who).unwrap(), *role)).collect();
-        let change = ChangeAccess { namespace, changes, valid_ms: None, partly: false };
+        let change =
+            ChangeAccess { namespace, changes, valid_ms: None, partly: false, message: String::new() };
         self.ask_any(who, &change).await.unwrap().results
     }
 }

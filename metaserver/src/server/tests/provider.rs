@@ -5,7 +5,6 @@
 use std::sync::Arc;
 
 use proto::accounts::{AccountChange, ChangeAccount, Proof, SignedIn};
-use proto::command::LEVEL_PROVIDERS;
 use proto::groups::{ChangeGroup, GroupChange, ListMembers};
 use proto::provider::{BeginSignIn, Claim, FindSubject, Returned, Subject, Vouched};
 use serde_json::{Value, json};
@@ -31,7 +30,7 @@ impl Bench {
     async fn of(mut world: World, config: ProviderConfig) -> Self {
         let fake = FakeProvider::new(world.env.clock.clone());
         world.provider = Some((config, Arc::new(fake.clone())));
-        Self { cluster: UserCluster(world.at_level(LEVEL_PROVIDERS).await), fake }
+        Self { cluster: UserCluster(world), fake }
     }
 
     /// Signs in a user for whom the provider returns these claims.

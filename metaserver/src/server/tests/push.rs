@@ -6,7 +6,6 @@ use async_trait::async_trait;
 use expect_test::expect;
 use http::{Request, Response};
 use net::Web;
-use proto::command::{LEVEL_PUSH, LEVEL_SHARING};
 use proto::push::{ChangePush, FetchPush, PushChange, PushSubscription, Subscriber};
 use proto::shares::AccessRole;
 use types::limits::PUSH_SUBSCRIPTION_COUNT_MAX;
@@ -54,7 +53,7 @@ async fn subscribe(cluster: &UserCluster, guest: &Guest) -> Result<()> {
 
 #[tokio::test(start_paused = true)]
 async fn failed_deliveries_are_retried_unless_access_was_revoked() {
-    let cluster = UserCluster(World::three().await.at_level(LEVEL_PUSH).await);
+    let cluster = UserCluster(World::three().await);
     let (home, service) = (cluster.create("ann").await, &cluster.0.push_service);
     let ann = cluster.sign_in("ann").await;
     for name in ["bob", "carl"] {
@@ -71,7 +70,7 @@ async fn failed_deliveries_are_retried_unless_access_was_revoked() {
 
 #[tokio::test(start_paused = true)]
 async fn changes_are_coalesced_and_not_sent_to_their_author() {
-    let cluster = UserCluster(World::one().await.at_level(LEVEL_PUSH).await);
+    let cluster = UserCluster(World::one().await);
     let (home, service) = (cluster.create("ann").await, &cluster.0.push_service);
     cluster.create("bob").await;
     let (ann, bob) = (cluster.sign_in("ann").await, cluster.sign_in("bob").await);
@@ -88,7 +87,7 @@ async fn changes_are_coalesced_and_not_sent_to_their_author() {
 
 #[tokio::test(start_paused = true)]
 async fn subscriptions_are_bounded_and_survive_a_stale_expiry() {
-    let cluster = UserCluster(World::one().await.at_level(LEVEL_PUSH).await);
+    let cluster = UserCluster(World::one().await);
     cluster.create("ann").await;
     let first = cluster.sign_in("ann").await;
     subscribe(&cluster, &first).await.unwrap();
@@ -113,13 +112,6 @@ async fn subscriptions_are_bounded_and_survive_a_stale_expiry() {
     let Subscriber { login, device } = subscriber(&first);
     cluster.administer(&proto::accounts::RemoveDevice { login, device: Some(device) }).await.unwrap();
     subscribe(&cluster, &last).await.expect("signing out frees a slot");
-}
-
-#[tokio::test(start_paused = true)]
-async fn subscribing_needs_all_nodes_to_be_updated() {
-    let cluster = UserCluster(World::one().await.at_level(LEVEL_SHARING).await);
-    cluster.create("ann").await;
-    refused(subscribe(&cluster, &cluster.sign_in("ann").await).await, ErrorKind::Invalid, "feature level 7");
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use proto::command::{LEVEL_GC, NamespaceCommand};
+use proto::command::NamespaceCommand;
 use proto::namespace::{Expect, JournalPage, ListTrash, ListVersions, Op, PullJournal};
 use proto::retention::*;
 use types::{ErrorKind, Identity, NamespaceId, Result, Seq, VersionId};
@@ -13,7 +13,7 @@ use super::world::{EXPIRY_DAY, World};
 const DAY_MS: u64 = 86_400_000;
 
 async fn world() -> World {
-    World::one().await.at_level(LEVEL_GC).await
+    World::one().await
 }
 
 async fn set(world: &World, who: &Identity, namespace: NamespaceId, change: RetentionChange) -> Result<()> {

@@ -92,7 +92,7 @@ async fn a_grant_that_was_held_up_does_not_undo_a_later_revocation() {
         let (ann, partition) = (cluster.sign_in("ann").await.caller(), cluster.0.core(1).partition_of(home));
         let change = |role| {
             let changes = vec![(Principal::User(login("bob")), role)];
-            ChangeAccess { namespace: home, changes, valid_ms: None, partly: false }
+            ChangeAccess { namespace: home, changes, valid_ms: None, partly: false, message: String::new() }
         };
         let (grant, leader) = (change(Some(AccessRole::Viewer)), cluster.0.leader(partition).await);
         cluster.0.net.stall(|_, request| request.method == Method::FindAccounts as u16);

@@ -6,14 +6,13 @@ use bytes::Bytes;
 use net::{KeyPair, Request};
 use proto::accounts::{
     AccountChange, ChangeAccount, CreateAccount, CreateDevice, CreateKey, ExpireDevice, FetchAccount,
-    FindAccounts, Invite, ListAccounts, ListDevices, PrepareCodes, Proof, RemoveDevice, SignIn,
+    FindAccounts, Invite, ListDevices, PrepareCodes, Proof, RemoveDevice, SignIn,
 };
 use proto::approvals::{AddDevice, TrackApproval};
-use proto::audit::{Actor, BreakGlass, ListAuditEvents, Remember};
+use proto::audit::{Actor, BreakGlass, Remember};
 use proto::backup::{BackUp, BackupStep, FetchBackupStatus, ListBackups};
 use proto::buckets::{
-    ChangeBucket, CreateBucket, FetchBucket, ListChecksums, ListObjects, ListParts, ListUploads, OpenObject,
-    Refer, Span,
+    ChangeBucket, CreateBucket, FetchBucket, ListObjects, ListParts, ListUploads, OpenObject, Refer, Span,
 };
 use proto::catalog::{CreateNamespace, DeleteNamespace, FindNamespace, ListNamespaces, SetOwner};
 use proto::certificates::{
@@ -32,13 +31,10 @@ use proto::documents::{
     AppendUpdates, FollowDocuments, ListDue, OpenDocument, SaveDocument, SaveStep, SharePresence,
 };
 use proto::drive::{CheckMove, ListDiscarded, ListVolumes, Locate, WriteTogether};
-use proto::feed::FollowPartition;
 use proto::files::{FileRef, FindFile, ListFileVersions, OpenFile, StatFile};
 use proto::forwards::{CheckPlaces, FetchForwards, FollowFolder, ForwardItems, TraceFolder};
 use proto::gc::{Collect, ControlGc, ExplainChunk, GcStep, Mark};
-use proto::groups::{
-    ChangeGroup, DateMemberships, FindGroups, FindMemberships, GroupChange, ListGroups, ListMembers,
-};
+use proto::groups::{ChangeGroup, FindGroups, FindMemberships, GroupChange, ListGroups, ListMembers};
 use proto::growth::{AdvanceSplit, ControlGrowth, FoundPartition, SplitCommand};
 use proto::handouts::{ListHandouts, NoteHandouts};
 use proto::hooks::{CreateHook, ListHooks, RemoveHook};
@@ -50,8 +46,8 @@ use proto::indexing::{CheckFiles, CheckNamespaces, ListHeads, OpenCheckpoints, R
 use proto::keys::{CreateTenant, DestroyKeys, FetchKeys, ListKeys, RotateKeys};
 use proto::layout::ControlLayout;
 use proto::links::{
-    ChangeLink, CollectLinks, CreateLink, CreateLinkWith, FetchTenures, FindLinks, LinkAction, LinkEdit,
-    LinkScope, LinkTarget, LinkTerms, ListLinkUses, ListLinks, UseLink,
+    ChangeLink, CollectLinks, CreateLink, FetchTenures, FindLinks, LinkAction, LinkEdit, LinkScope,
+    LinkTarget, ListLinkUses, UseLink,
 };
 use proto::map::Role;
 use proto::map::{Partition, PartitionKind};
@@ -106,7 +102,7 @@ pub async fn sample_requests(world: &World) -> Vec<Request> {
         of(join_with(token, request.clone(), 2, &[Role::Block])),
         of(FetchStatus {}),
         of(proto::overload::ReportSlowdowns::default()),
-        of(proto::overload::ListSlowdowns::default()),
+        of(proto::overload::ListSlowdowns),
         of(CreateToken { valid_ms: 1, ..token_for(1) }),
         of(CreateNamespace { name: NamespaceName::parse("new").unwrap(), owner: None }),
         of(FindNamespace { name: name() }),
@@ -177,15 +173,21 @@ fn bucket_requests() -> Vec<Request> {
     let (view, key) = (newest(), ObjectKey::parse("k").unwrap());
     let (name, upload) = (NamespaceName::parse("home").unwrap(), VersionId(1));
     let (prefix, delimiter) = (String::new(), String::new());
-    let list =
-        ListObjects { view, prefix: prefix.clone(), delimiter, after: None, versions: false, limit: 1 };
+    let list = ListObjects {
+        view,
+        prefix: prefix.clone(),
+        delimiter,
+        after: None,
+        versions: false,
+        limit: 1,
+        with_checksums: false,
+    };
     vec![
         of(CreateBucket { name: name.clone(), changes: vec![] }),
         of(FetchBucket { name }),
         of(ChangeBucket { namespace: ANN_HOME, changes: vec![] }),
         of(OpenObject { view, key: key.clone(), version: None, span: Span::Nothing }),
-        of(list.clone()),
-        of(ListChecksums(list)),
+        of(list),
         of(ListUploads { view, prefix, after: None, limit: 1 }),
         of(ListParts { view, key, upload, after: 0, limit: 1 }),
         of(Refer { partition: PartitionId(3), chunks: vec![] }),
@@ -223,48 +225,44 @@ fn sharing_requests() -> Vec<Request> {
         of(ListDiscarded { view, drive: ANN_HOME, before: None, until: None, limit: 1 }),
         of(Locate { view, inode: types::InodeId(1) }),
         of(CheckMove { source: ANN_HOME, target: ANN_HOME }),
-        of(ForwardItems { namespace: ANN_HOME, pairs: Vec::new(), tail: Default::default() }),
+        of(ForwardItems { namespace: ANN_HOME, pairs: Vec::new() }),
         of(FetchForwards { items: vec![types::InodeId(ANN_HOME.0)], ..Default::default() }),
-        of(FollowFolder { old: ANN_HOME, new: ANN_HOME, after: None, tail: Default::default() }),
-        of(CheckPlaces { namespace: ANN_HOME, paths: Vec::new(), tail: Default::default() }),
-        of(TraceFolder(types::InodeId(ANN_HOME.0), Default::default())),
-        of(proto::forwards::KeepOut { namespace: ANN_HOME, marks: Vec::new(), tail: Default::default() }),
+        of(FollowFolder { old: ANN_HOME, new: ANN_HOME, after: None }),
+        of(CheckPlaces { namespace: ANN_HOME, paths: Vec::new() }),
+        of(TraceFolder(types::InodeId(ANN_HOME.0))),
+        of(proto::forwards::KeepOut { namespace: ANN_HOME, marks: Vec::new() }),
         of(proto::notices::WatchFolder {
             follow: super::streaming::follow(0, Vec::new()),
             top: None,
             seen: Default::default(),
-            tail: Default::default(),
+            applied: None,
         }),
-        of(proto::waiting::WatchPartition {
-            partition: PartitionId(3),
-            after: None,
-            wait_ms: 0,
-            tail: Default::default(),
-        }),
-        of(proto::groups::FindGroupsOf {
-            tenant: TenantId::FIRST,
-            who: Vec::new(),
-            tail: Default::default(),
-        }),
+        of(proto::waiting::WatchPartition { partition: PartitionId(3), after: None, wait_ms: 0 }),
+        of(proto::groups::FindGroupsOf { tenant: TenantId::FIRST, who: Vec::new() }),
         of(NoteHandouts {
             root: None,
             login: Login::parse("ann").unwrap(),
             maker: Default::default(),
             folder: String::new(),
             handouts: Vec::new(),
-            tail: Default::default(),
+            reserved: Default::default(),
         }),
-        of(ListHandouts(Login::parse("ann").unwrap(), None, Default::default())),
+        of(ListHandouts(Login::parse("ann").unwrap(), None)),
         of(proto::locks::ListLocks { view, path: p("/"), with_entries: true }),
         of(proto::stamps::StampFolders { view, path: p("/"), names: Vec::new() }),
         of(proto::namespace::ListOwnChanges { namespace: ANN_HOME, count: 1 }),
         of(proto::transfer::OpenFiles { view, files: Vec::new() }),
         of(super::streaming::announcement(0, Vec::new())),
-        of(super::streaming::follow(0, Vec::new())),
         of(proto::streaming::ListAnnounced { namespace: ANN_HOME, upload: 7, first: 0 }),
         of(ListShared { partition: PartitionId(3), after: None }),
-        of(CreateLink { target, password: None, valid_ms: None, name: "l".into(), download_limit: None }),
-        of(ListLinks { login: Login::parse("ann").unwrap() }),
+        of(CreateLink {
+            target,
+            password: None,
+            valid_ms: None,
+            name: "l".into(),
+            download_limit: None,
+            terms: Default::default(),
+        }),
         of(UseLink {
             link: DeviceId(1),
             action: LinkAction::Download,
@@ -272,7 +270,6 @@ fn sharing_requests() -> Vec<Request> {
             from: Ipv4Addr::LOCALHOST.into(),
         }),
         of(ListLinkUses { login: Login::parse("ann").unwrap(), link: DeviceId(1) }),
-        of(FollowPartition { partition: PartitionId(3), after: 0, wait_ms: 0 }),
         of(CreateHook { namespace: ANN_HOME, url: "https://a".into() }),
         of(ListHooks { namespace: ANN_HOME }),
         of(RemoveHook { namespace: ANN_HOME, id: 1 }),
@@ -315,7 +312,6 @@ fn team_requests() -> Vec<Request> {
     let (login, partition) = (Login::parse("ann").unwrap(), PartitionId(3));
     let target =
         LinkTarget { namespace: ANN_HOME, inode: types::InodeId(1), is_file: true, role: AccessRole::Viewer };
-    let link = CreateLink { target, password: None, valid_ms: None, name: "l".into(), download_limit: None };
     let write =
         WriteNamespace { namespace: ANN_HOME, request: RequestId([7; 16]), mode: Mode::Atomic, ops: vec![] };
     vec![
@@ -323,12 +319,10 @@ fn team_requests() -> Vec<Request> {
         of(ProveAddress { login: login.clone(), step: ProofStep::Issue(LetterPurpose::Reset, 1) }),
         of(FetchMarks { login: login.clone() }),
         of(ChangeMarks { login: login.clone(), change: MarkChange::Disfavour(vec![]) }),
-        of(CreateLinkWith(link, LinkTerms::default())),
         of(FindLinks(LinkScope::Item(ANN_HOME, target.inode))),
         of(CollectLinks { partition, scopes: vec![] }),
         of(ChangeLink { link: DeviceId(1), edit: LinkEdit::default() }),
         of(FetchTenures { slot: ANN_HOME.slot(), managers: vec![] }),
-        of(DateMemberships(FindMemberships { tenant: TenantId::FIRST, who: Principal::User(login) })),
         of(WriteTogether { writes: vec![write] }),
     ]
 }
@@ -342,7 +336,6 @@ async fn document_requests(world: &World) -> Vec<Request> {
         of(file),
         of(OpenDocument { inode, hint: ANN_HOME }),
         of(AppendUpdates { partition, appends: vec![] }),
-        of(proto::documents::AppendTyping(AppendUpdates { partition, appends: vec![] }, Default::default())),
         of(FollowDocuments { partition, cursors: vec![], wait_ms: 0 }),
         of(SharePresence { partition, presence: vec![] }),
         of(ListDue { wait_ms: 0 }),
@@ -372,8 +365,6 @@ fn history_requests() -> Vec<Request> {
         of(protection::FollowProtection(partition)),
         of(protection::MeasureHidden { partition, from: from() }),
         of(protection::UndeleteNamespace(namespace)),
-        of(protection::SetLegalHold { namespace, reason: None }),
-        of(protection::ListLegalHolds(partition)),
         of(protection::ListAlarms(namespace)),
         of(protection::DismissAlarm { namespace, device: types::DeviceId(9) }),
         of(protection::ErasePerson {
@@ -397,68 +388,69 @@ fn history_requests() -> Vec<Request> {
         of(archive::ControlArchive::Off),
         of(archive::ArchiveChange::Refilled),
         of(archive::SetArchive::default()),
-        of(archive::FetchRestores::default()),
-        of(proto::acme::FetchAcme::default()),
+        of(archive::FetchRestores),
+        of(proto::acme::FetchAcme),
         of(proto::acme::ChangeAcme(Box::new(proto::acme::AcmeState { version: 1, ..Default::default() }))),
-        of(archive::EndRehearsal::default()),
+        of(archive::EndRehearsal),
         of(proto::keys::ChangeUnlockKey::default()),
         of(proto::keys::CheckUnlockKey::default()),
         of(archive::CheckArchive(place.clone())),
         of(archive::FetchArchived(types::ChunkKey::default())),
         of(archive::ReadLog { partition, after: None }),
         of(archive::ListReferences { partition, from: from() }),
-        of(proto::upkeep::ListUpkeep::default()),
+        of(proto::upkeep::ListUpkeep),
         of(proto::upkeep::WriteBackupPart(
             proto::upkeep::BackupTarget::Bases(place.clone()),
             Default::default(),
-            Default::default(),
         )),
-        of(proto::upkeep::ArchiveChunks(place.clone(), Vec::new(), Default::default())),
+        of(proto::upkeep::ArchiveChunks(place.clone(), Vec::new())),
         of(proto::upkeep::RefillPartition::default()),
-        of(proto::upkeep::MeasurePartitions::default()),
-        of(proto::upkeep::PruneArchive(place, proto::upkeep::PruneStep::Release(0), Default::default())),
-        of(proto::upkeep::DelegateTask { id: 0, task: None, tail: Default::default() }),
+        of(proto::upkeep::MeasurePartitions),
+        of(proto::upkeep::PruneArchive(place, proto::upkeep::PruneStep::Release(0))),
+        of(proto::upkeep::DelegateTask { id: 0, task: None }),
     ]
 }
 
 fn hold_requests() -> Vec<Request> {
-    use proto::{MessageTail, audit, history, holds};
-    let (partition, tail, ann) = (PartitionId(3), MessageTail::default, || Login::parse("ann").unwrap());
+    use proto::{audit, history, holds};
+    let (partition, ann) = (PartitionId(3), || Login::parse("ann").unwrap());
     let entry =
         Remember { actor: Actor { who: "a".into(), from: None }, action: "a".into(), target: "t".into() };
     vec![
-        of(holds::ChangeHold { namespace: ANN_HOME, name: Some("n".into()), reason: None, tail: tail() }),
-        of(holds::ListHolds(partition, tail())),
+        of(holds::ChangeHold {
+            namespace: ANN_HOME,
+            name: Some("n".into()),
+            reason: None,
+            reserved: Default::default(),
+        }),
+        of(holds::ListHolds(partition)),
         of(holds::RelayHolds::default()),
-        of(holds::FindObstacles(partition, holds::Destruction::Person(ann()), tail())),
-        of(history::MeasureHistory(ann(), ANN_HOME.slot(), tail())),
-        of(history::ReleaseHidden(ann(), ANN_HOME.slot(), tail())),
-        of(audit::DeliverAudit(0, entry.at(types::Millis(0)), tail())),
+        of(holds::FindObstacles(partition, holds::Destruction::Person(ann()))),
+        of(history::MeasureHistory(ann(), ANN_HOME.slot())),
+        of(history::ReleaseHidden(ann(), ANN_HOME.slot())),
+        of(audit::DeliverAudit(0, entry.at(types::Millis(0)))),
     ]
 }
 
 fn import_requests() -> Vec<Request> {
     vec![
-        of(proto::import::BeginImport(Login::parse("ann").unwrap(), "old".into(), None, Default::default())),
-        of(proto::imported_objects::InspectObjects(
-            proto::buckets::ListObjects {
-                view: proto::namespace::View {
-                    namespace: ANN_HOME,
-                    freshness: proto::namespace::Freshness::Linearizable,
-                },
-                prefix: String::new(),
-                delimiter: String::new(),
-                after: None,
-                versions: true,
-                limit: 1,
+        of(proto::import::BeginImport(Login::parse("ann").unwrap(), "old".into(), None)),
+        of(proto::imported_objects::InspectObjects(proto::buckets::ListObjects {
+            view: proto::namespace::View {
+                namespace: ANN_HOME,
+                freshness: proto::namespace::Freshness::Linearizable,
             },
-            Default::default(),
-        )),
+            prefix: String::new(),
+            delimiter: String::new(),
+            after: None,
+            versions: true,
+            limit: 1,
+            with_checksums: false,
+        })),
         of(proto::imported_objects::TranslateVersions {
             namespace: ANN_HOME,
             names: Vec::new(),
             ids: Vec::new(),
-            tail: Default::default(),
         }),
         of(proto::imported_objects::SetKeyAlias(
             "application".into(),
@@ -467,16 +459,12 @@ fn import_requests() -> Vec<Request> {
                 login: Login::parse("ann").unwrap(),
                 secret: "its own secret".into(),
                 prefix: String::new(),
-                tail: Default::default(),
+                reserved: Default::default(),
             },
             [0; 32],
         )),
-        of(proto::imported_objects::FetchKeyAlias("application".into(), Default::default())),
-        of(proto::import::ListImported(
-            ANN_HOME,
-            proto::import::NoteSelection::Keys(Vec::new()),
-            Default::default(),
-        )),
+        of(proto::imported_objects::FetchKeyAlias("application".into())),
+        of(proto::import::ListImported(ANN_HOME, proto::import::NoteSelection::Keys(Vec::new()))),
         of(proto::import::Import(
             proto::seal::ClusterSecret::first([9; 32]).seal_import_permit(
                 &types::Identity::Anonymous,
@@ -484,7 +472,6 @@ fn import_requests() -> Vec<Request> {
                 types::Millis(u64::MAX),
             ),
             proto::import::ImportStep::Close(ANN_HOME, true),
-            Default::default(),
         )),
     ]
 }
@@ -522,7 +509,6 @@ fn account_requests() -> Vec<Request> {
         password: Some("correct horse".into()),
         quota: None,
     };
-    let actor = Actor { who: "a".into(), from: None };
     let (other, slot) = (login.clone(), types::Slot::default());
     let (begin, name) = (crate::provider::testing::begin().0, login.clone());
     let subject = Subject { issuer: "i".into(), id: "s".into() };
@@ -535,7 +521,6 @@ fn account_requests() -> Vec<Request> {
         of(SignIn { proof, from: None }),
         of(account),
         of(FetchAccount { login: login.clone() }),
-        of(ListAccounts { partition, after: None }),
         of(FindAccounts { partition, logins: vec![login.clone()] }),
         of(ChangeAccount {
             login: login.clone(),
@@ -547,10 +532,9 @@ fn account_requests() -> Vec<Request> {
         of(scopes::CreateAppPassword {
             new: CreateDevice { name: "a".into(), bounds: Default::default(), valid_ms: None },
             is_device: false,
-            tail: Default::default(),
         }),
-        of(scopes::FetchScopes(Login::parse("ann").unwrap(), Default::default())),
-        of(scopes::PromoteGuest(Login::parse("ann").unwrap(), Default::default())),
+        of(scopes::FetchScopes(Login::parse("ann").unwrap())),
+        of(scopes::PromoteGuest(Login::parse("ann").unwrap())),
         of(TrackApproval::Poll { secret: [1; 32], device: "d".into(), from: [10, 0, 0, 9].into() }),
         of(ListDevices { login: login.clone() }),
         of(RemoveDevice { login, device: None }),
@@ -559,14 +543,18 @@ fn account_requests() -> Vec<Request> {
         of(ListMembers { tenant, group: group.clone(), after: None }),
         of(FindMemberships { tenant, who: who.clone() }),
         of(FindGroups { tenant, groups: vec![group] }),
-        of(ChangeAccess { namespace, changes: vec![], valid_ms: None, partly: false }),
+        of(ChangeAccess {
+            namespace,
+            changes: vec![],
+            valid_ms: None,
+            partly: false,
+            message: String::new(),
+        }),
         of(ListAccess { namespace }),
         of(ExplainAccess { namespace, who: who.clone() }),
         of(ListReach { partition, who, after: None }),
         of(SetQuota { namespace, limit: None }),
-        of(ListAuditEvents { partition, after: 0 }),
         of(BreakGlass { namespace, reason: "r".into(), valid_ms: 1 }),
-        of(Remember { actor, action: "a".into(), target: "t".into() }),
         of(ShareQuota { login: other.clone(), slot, want: 1 }),
         of(ReturnQuota { login: other, slot, stamp: 0 }),
         of(FetchQuota { namespace, wanted: 1 }),

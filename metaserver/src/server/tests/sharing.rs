@@ -1,9 +1,9 @@
 //! Granting and revoking access to shared folders and links (I-ACL, I-AUTH).
 
 use proto::accounts::{DeviceToken, Proof, RemoveDevice};
-use proto::command::LEVEL_SHARING;
 use proto::files::{FileRef, OpenFile, StatFile};
-use proto::links::{CreateLink, LinkTarget, ListLinks};
+use proto::links::{CreateLink, LinkTarget};
+use proto::links::{FindLinks, LinkScope};
 use proto::namespace::{DirRef, Done, Expect, Freshness, ListDir, Mode, Op, OrderBy, View, WriteNamespace};
 use proto::shares::{AccessRole, ChangeAccess, ExplainAccess, ListReach, ListShared};
 use types::{ErrorKind, InodeId, NamespaceId, Principal, RequestId, Result};
@@ -14,7 +14,7 @@ use super::world::World;
 use crate::limits::PASSWORD_FAILURE_COUNT_FREE;
 
 async fn cluster() -> UserCluster {
-    UserCluster(World::one().await.at_level(LEVEL_SHARING).await)
+    UserCluster(World::one().await)
 }
 
 fn write(namespace: NamespaceId, request: u8, op: Op) -> WriteNamespace {
@@ -38,13 +38,21 @@ impl UserCluster {
 
     pub async fn set_role(&self, who: &Guest, namespace: NamespaceId, to: &str, role: Option<AccessRole>) {
         let changes = vec![(Principal::parse(to).unwrap(), role)];
-        let change = ChangeAccess { namespace, changes, valid_ms: None, partly: false };
+        let change =
+            ChangeAccess { namespace, changes, valid_ms: None, partly: false, message: String::new() };
         assert_eq!(self.ask_any(&who.caller(), &change).await.unwrap().results, [Ok(())]);
     }
 
     async fn link(&self, who: &Guest, target: LinkTarget, password: Option<&str>) -> DeviceToken {
         let password = password.map(str::to_owned);
-        let new = CreateLink { target, password, valid_ms: None, name: "l".into(), download_limit: None };
+        let new = CreateLink {
+            target,
+            password,
+            valid_ms: None,
+            name: "l".into(),
+            download_limit: None,
+            terms: Default::default(),
+        };
         self.ask_any(&who.caller(), &new).await.unwrap().token
     }
 
@@ -140,8 +148,11 @@ async fn a_link_admits_a_visitor_without_an_account() {
     let reach = ListReach { partition, who, after: None };
     refused(cluster.ask_any(&guest.caller(), &reach).await, ErrorKind::Denied, "with a link");
 
-    let links = cluster.ask_any(&ann.caller(), &ListLinks { login: login("ann") }).await.unwrap().links;
-    assert_eq!(links.iter().map(|link| (link.id, link.has_password)).collect::<Vec<_>>(), [(token.id, true)]);
+    let links = cluster.ask_any(&ann.caller(), &FindLinks(LinkScope::Creator(login("ann")))).await.unwrap();
+    assert_eq!(
+        links.iter().map(|link| (link.info.id, link.info.has_password)).collect::<Vec<_>>(),
+        [(token.id, true)]
+    );
     let remove = RemoveDevice { login: login("ann"), device: Some(token.id) };
     cluster.ask_any(&ann.caller(), &remove).await.unwrap();
     assert!(cluster.ask_any(&guest.caller(), &open(file)).await.is_err());

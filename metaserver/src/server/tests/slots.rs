@@ -2,11 +2,10 @@
 
 use net::Request;
 use proto::Method;
-use proto::command::LEVEL_REGIONS;
-use proto::feed::FollowPartition;
 use proto::gc::{Collect, GcCommand, GcStep};
 use proto::namespace::{Mode, PullJournal, Stat};
 use proto::slot_moves::{ControlSlots, SlotLedger, SlotStep, TransferSlot};
+use proto::waiting::{FeedCursor, WatchPartition};
 use types::{ErrorKind, PartitionId, Seq};
 
 use super::fixtures::{ANN_HOME, admin, ann, eventually, mkdir, newest, node, p, refused};
@@ -16,7 +15,7 @@ use crate::limits::GC_STEP_TIME;
 
 /// A world, the partition of Ann's namespace, and the other one.
 async fn world() -> (World, PartitionId, PartitionId) {
-    let world = World::one().await.at_level(LEVEL_REGIONS).await;
+    let world = World::one().await;
     let source = world.map(1).namespace_partition(ANN_HOME);
     (world, source, PartitionId(3 - source.0))
 }
@@ -45,8 +44,8 @@ async fn a_frozen_slot_is_closed_until_its_move_is_aborted() {
         refused(world.ask(1, &ann(), &write).await, ErrorKind::StaleEpoch, "is moving");
         let stat = Stat { view: newest(), path: p("/") };
         refused(world.ask(1, &ann(), &stat).await, ErrorKind::StaleEpoch, "is moving");
-        let follow =
-            FollowPartition { partition: source, after: world.group(1, source).applied(), wait_ms: 0 };
+        let after = Some(FeedCursor { index: world.group(1, source).applied(), upload_count: 0 });
+        let follow = WatchPartition { partition: source, after, wait_ms: 0 };
         assert!(order(&world, next).await.failure.unwrap().contains(reason));
         assert_eq!(world.map(1).namespace_partition(ANN_HOME), source);
         assert!(world.ask(1, &node(1), &follow).await.unwrap().has_gap);

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use proto::map::{ROOT, Role};
 use proto::namespace::Mode;
-use types::{Epoch, FeatureLevel, NodeId, PartitionId};
+use types::{Epoch, NodeId, PartitionId};
 
 use super::fixtures::{ANN_HOME, ann, eventually, heartbeat, mkdir, replica, sleep_ms};
 use super::world::World;
@@ -120,18 +120,15 @@ async fn an_old_map_closes_nothing() {
     assert!(world.has_voters(&[1, 2, 3], &[1, 2]));
 }
 
-/// Every partition reaches the root's level, even on nodes without a root replica.
+/// Also those to which nobody has proposed anything.
 #[tokio::test(start_paused = true)]
-async fn all_partitions_reach_the_level_of_the_root() {
-    let mut world = five(Duration::MAX).await;
-    for id in 1..=5 {
-        world.update(id, FeatureLevel(2)).await;
-    }
+async fn all_partitions_reach_the_newest_level() {
+    let world = five(Duration::MAX).await;
     let has_reached = |(id, partitions): (u64, BTreeSet<PartitionId>)| {
         let level = |id, partition| world.group(id, partition).read(|state| tree::level(state));
-        partitions.into_iter().all(|partition| level(id, partition) == Ok(FeatureLevel(2)))
+        partitions.into_iter().all(|partition| level(id, partition) == Ok(proto::command::LEVEL_NEWEST))
     };
-    world.until("level 2 everywhere", || named(&world, &[1, 2, 3, 4, 5]).into_iter().all(has_reached)).await;
+    world.until("it is everywhere", || named(&world, &[1, 2, 3, 4, 5]).into_iter().all(has_reached)).await;
 }
 
 #[tokio::test(start_paused = true)]

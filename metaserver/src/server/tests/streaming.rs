@@ -2,6 +2,7 @@
 
 use futures::future::join;
 use proto::namespace::PullJournal;
+use proto::notices::{NoticeCursor, WatchFolder};
 use proto::seal::Receipt;
 use proto::streaming::{AnnounceChunks, FollowJournal, ListAnnounced, RunningUpload};
 use types::{ChunkId, ErrorKind, GcEpoch, Generation, Scope, Seq};
@@ -21,6 +22,10 @@ pub fn follow(wait_ms: u32, known: Vec<u64>) -> FollowJournal {
     FollowJournal { pull: PullJournal { namespace: ANN_HOME, after: Seq(0), limit: 9, wait_ms }, known }
 }
 
+fn watch(follow: FollowJournal, seen: NoticeCursor) -> WatchFolder {
+    WatchFolder { follow, top: None, seen, applied: None }
+}
+
 fn receipt(scope: Scope) -> Receipt {
     SECRET.receipt(&CHUNK.within(scope), Generation::new(GcEpoch(0), 1), GcEpoch(0), 100)
 }
@@ -34,8 +39,14 @@ async fn an_upload_ends_a_poll_once_and_only_for_those_who_asked() {
         sleep_ms(1000).await;
         world.ask(1, &ann(), &announcement(0, vec![(200, CHUNK, receipt(Scope::FIRST))])).await.unwrap();
     };
-    let poll = async |question| {
-        (world.ask::<FollowJournal>(1, &ann(), question).await.unwrap().uploads.len(), seconds())
+    let poll = async |follow: &FollowJournal| {
+        let seen = world
+            .ask(1, &ann(), &watch(self::follow(0, Vec::new()), Default::default()))
+            .await
+            .unwrap()
+            .notices
+            .seen;
+        (world.ask(1, &ann(), &watch(follow.clone(), seen)).await.unwrap().journal.uploads.len(), seconds())
     };
     let older = async { (world.ask(1, &ann(), &new.pull).await.unwrap().records.len(), seconds()) };
     let (polls, ()) = join(futures::future::join3(poll(&new), poll(&knowing), older), announce).await;

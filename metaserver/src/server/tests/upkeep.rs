@@ -7,7 +7,7 @@ use proto::cluster::{DiskReport, FetchStatus, Heartbeat, RegisterDisks};
 use proto::command::MapChange;
 use proto::map::{DiskState, ROOT, Role};
 use proto::namespace::{FetchNamespace, Mode};
-use types::{DiskId, DiskUuid, ErrorKind, FeatureLevel, NamespaceName, NodeId, Stamp, Start};
+use types::{DiskId, DiskUuid, ErrorKind, NamespaceName, NodeId, Stamp, Start};
 
 use super::fixtures::{
     admin, ann, eventually, heartbeat, mkdir, newest, node, replica, sleep_ms, with_roles,
@@ -226,7 +226,7 @@ async fn leaders_report_who_votes_and_at_which_level() {
     assert_eq!(reports.len(), world.map(1).partitions.len());
     for report in reports {
         assert!(report.leading && report.voters == voters && report.learners.is_empty(), "{report:?}");
-        assert_eq!(report.level, FeatureLevel::FIRST);
+        assert_eq!(report.level, proto::command::LEVEL_NEWEST);
     }
     // The fourth node is not a member of any partition.
     let joined = world.join(4, &[Role::Meta]).await;

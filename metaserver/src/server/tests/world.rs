@@ -12,7 +12,7 @@ use env::disk::SimDisk;
 use kv::{Batch, Durability, Kv, Order, Read};
 use net::{Authority, KeyPair, Reply, Request, RevocationCache, Service, Web};
 use proto::Call;
-use proto::cluster::{Heartbeat, Joined, RegisterDisks};
+use proto::cluster::{Joined, RegisterDisks};
 use proto::command::{Bootstrap, FirstCertificate, IndexCommand, Stamped};
 use proto::keys::{Unlock, UnlockKey};
 use proto::map::{ClusterMap, ROOT, Role};
@@ -22,8 +22,8 @@ use tokio::sync::watch;
 use tree::root;
 use types::limits::{GC_PERIOD_DEFAULT, META_DOWN_OUT_DEFAULT, NODE_CERTIFICATE_VALIDITY};
 use types::{
-    DiskUuid, FeatureLevel, GcEpoch, Identity, Millis, NamespaceId, NamespaceName, NodeId, PartitionId,
-    Profile, RequestId, Result,
+    DiskUuid, GcEpoch, Identity, Millis, NamespaceId, NamespaceName, NodeId, PartitionId, Profile, RequestId,
+    Result,
 };
 
 use super::super::core::Metaserver;
@@ -45,8 +45,6 @@ struct Machine {
     map: watch::Sender<Arc<ClusterMap>>,
     unlock: UnlockKey,
     revocation_cache: RevocationCache,
-    /// The newest feature level that its build supports.
-    level: FeatureLevel,
 }
 
 /// The cluster.
@@ -174,38 +172,10 @@ impl World {
         self.net.follow(id, map.clone());
         let revocation_cache = RevocationCache::new(env.clock.clone());
         env::task::spawn(super::people::follow(self.net.links_of(id), id, revocation_cache.clone()));
-        let (kv, level) = (LateKv::new(id), FeatureLevel::FIRST);
-        let machine = Machine { env, kv, map, unlock: UNLOCK, revocation_cache, level };
+        let kv = LateKv::new(id);
+        let machine = Machine { env, kv, map, unlock: UNLOCK, revocation_cache };
         self.machines.insert(NodeId(id), machine);
         self.start(id).await;
-    }
-
-    /// Replaces a running metaserver by a build that knows feature levels up to `level`.
-    pub async fn update(&mut self, id: u64, level: FeatureLevel) {
-        self.try_update(id, level).await.unwrap();
-    }
-
-    /// Updates every node, and waits until every partition has followed.
-    pub async fn at_level(mut self, level: FeatureLevel) -> Self {
-        let nodes = self.net.serving();
-        for id in &nodes {
-            self.update(*id, level).await;
-        }
-        let partitions = self.map(1).partitions.clone();
-        let reached = |id: u64, partition| self.group(id, partition).read(|state| tree::level(state));
-        self.until("every partition has followed", || {
-            nodes.iter().all(|id| partitions.iter().all(|part| reached(*id, part.id) == Ok(level)))
-        })
-        .await;
-        self
-    }
-
-    pub async fn try_update(&mut self, id: u64, level: FeatureLevel) -> Result<()> {
-        self.stop(id).await;
-        self.machines.get_mut(&NodeId(id)).unwrap().level = level;
-        self.try_start(id).await?;
-        self.net.set_heartbeat(Heartbeat { level, ..heartbeat(id) });
-        Ok(())
     }
 
     /// Stops a metaserver and starts it with another unlock key.
@@ -242,7 +212,6 @@ impl World {
             gc_period: GC_PERIOD_DEFAULT,
             gc_grace: EXPIRY_DAY,
             leader_stay: self.leader_stay,
-            level: machine.level,
             revocation_cache: machine.revocation_cache.clone(),
             links: self.net.links_of(id),
             backups: self.backups.clone(),

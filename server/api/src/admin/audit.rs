@@ -73,12 +73,6 @@ pub async fn audit(
         (params.q.unwrap_or_default(), params.since.map(Millis), params.until.map(Millis));
     let from = params.after.map(|after| after.parse()).transpose()?.unwrap_or_default();
     let (events, next) =
-        match visitor.cluster.search_audit(&filter, &from, params.limit.unwrap_or(most).clamp(1, most)).await
-        {
-            Err(e) if e.is_unknown_method() && filter == AuditFilter::default() => {
-                (visitor.cluster.list_newest_audit_events().await?, None)
-            }
-            found => found?,
-        };
+        visitor.cluster.search_audit(&filter, &from, params.limit.unwrap_or(most).clamp(1, most)).await?;
     Ok(Json(Audit { lines: events.into_iter().map(line).collect(), next: next.map(|next| next.to_string()) }))
 }

@@ -115,8 +115,8 @@ pub async fn show(State(app): State<Arc<App>>, visitor: Visitor) -> Result<Json<
     if let Ok(archive) = visitor.cluster.control_archive(proto::archive::ControlArchive::Show).await {
         health.judge_archive(&archive);
     }
-    health.judge_slowdowns(&visitor.cluster.ask_root(&ListSlowdowns::default()).await.unwrap_or_default());
-    let jobs = visitor.cluster.ask_root(&ListUpkeep::default()).await.unwrap_or_default();
+    health.judge_slowdowns(&visitor.cluster.ask_root(&ListSlowdowns).await.unwrap_or_default());
+    let jobs = visitor.cluster.ask_root(&ListUpkeep).await.unwrap_or_default();
     let running = |JobProgress { name, done_count, task_count, left_ms, problem, .. }| RunningJob {
         name,
         done: done_count,

@@ -113,9 +113,6 @@ async fn fetch(
     let counted = is_counted.then(|| visitor.logged_path(&path, &entry.name));
     let fetch = async {
         match visitor.cluster.fetch_video(space.namespace.id(), entry.inode, part).await {
-            Err(e) if e.is_unknown_method() => {
-                Err(Problem::not_found("videos are converted once all nodes are upgraded"))
-            }
             Ok((info, _)) if params.etag.as_ref().is_some_and(|tag| *tag != etag(&info.content_root)) => {
                 Err(Problem::new(Reason::Changed, format!("{} has changed: reload it", entry.name)))
             }

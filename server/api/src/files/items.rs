@@ -140,15 +140,8 @@ pub async fn show(
 ) -> Result<Json<Item>> {
     let missing = || Problem::not_found("it no longer exists, or you have no access to it");
     let id = InodeId(id.parse().map_err(|_| missing())?);
-    let id = match app
-        .config
-        .cluster
-        .ask(id.slot(), &FetchForwards { items: vec![id], ..FetchForwards::default() })
-        .await
-    {
-        Err(e) if e.is_unknown_method() => id,
-        moved => moved?.pop().map_or(id, |(_, present)| present),
-    };
+    let forwards = FetchForwards { items: vec![id], ..FetchForwards::default() };
+    let id = app.config.cluster.ask(id.slot(), &forwards).await?.pop().map_or(id, |(_, present)| present);
     if let Some(item) = ItemFinder::new(&visitor).item(id).await? {
         return Ok(Json(item));
     }

@@ -150,10 +150,8 @@ pub async fn decide(
 /// Another maker's app gets an app password.
 async fn credential_for(visitor: &Visitor, waiting: Approval) -> Result<DeviceToken> {
     let new = CreateDevice { name: waiting.device.clone(), bounds: Default::default(), valid_ms: None };
-    if waiting.until.is_some()
-        && let Some(token) = visitor.cluster.create_app_password(&visitor.login, new, true).await?
-    {
-        return Ok(token);
+    if waiting.until.is_some() {
+        return Ok(visitor.cluster.create_app_password(&visitor.login, new, true).await?);
     }
     Ok(visitor.cluster.add_device(&visitor.login, waiting.device).await?)
 }

@@ -40,7 +40,7 @@ pub struct Groups {
 /// Lists all groups.
 #[utoipa::path(get, path = "/groups", tag = "sharing", responses((status = 200, body = Groups), Problem))]
 pub async fn list(visitor: Visitor) -> Result<Json<Groups>> {
-    let groups = visitor.cluster.list_group_profiles(visitor.tenant()).await?;
+    let groups = visitor.cluster.list_groups(visitor.tenant()).await?;
     let group = |(group, profile): (proto::groups::GroupInfo, proto::roster::GroupProfile)| Group {
         label: if profile.label.is_empty() { group.name.to_string() } else { profile.label },
         source: profile.source.map(|source| source.feed.into()),

@@ -138,8 +138,5 @@ pub async fn create_app_password(
     }
     let new = CreateDevice { name: params.name, bounds, valid_ms: params.valid_ms };
     let token = visitor.cluster.create_app_password(&visitor.login, new, false).await?;
-    let token = token.ok_or_else(|| {
-        Problem::invalid("the cluster is being updated: try again later, or use an API token")
-    })?;
     Ok(Json(NewToken { id: token.id.to_string(), token: token_line(&token) }))
 }

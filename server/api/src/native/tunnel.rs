@@ -65,8 +65,10 @@ pub async fn connect(
     let relay = Relay::open(info.native).await;
     let relay = relay.map_err(|_| Problem::new(Reason::Unavailable, "that node does not answer"))?;
     let announcement = AnnounceTunnel { relay: relay.address()?, client: peer.address.ip().to_canonical() };
-    // An older node refuses it, and takes this node's address for the client's.
-    let _ = cluster.call_node(*node, Request::of(&announcement, Bytes::new()), LEADER_ATTEMPT_TIMEOUT).await;
+    // Without it the node would take this one's address for the client's.
+    let announced =
+        cluster.call_node(*node, Request::of(&announcement, Bytes::new()), LEADER_ATTEMPT_TIMEOUT).await;
+    announced.map_err(|_| Problem::new(Reason::Unavailable, "that node does not answer"))?;
     let upgrade =
         upgrade.max_message_size(BUFFER_SIZE).max_frame_size(BUFFER_SIZE).read_buffer_size(BUFFER_SIZE);
     Ok(upgrade.on_upgrade(move |socket| async move {

@@ -7,7 +7,7 @@ use proto::drive::Locate;
 use proto::files::{FileAccess, FileRef, FindFile};
 use proto::namespace::{Found, Freshness, View};
 use serde::Deserialize;
-use types::{Error, ErrorKind, InodeId, NamespaceId, Path};
+use types::{InodeId, NamespaceId, Path};
 use utoipa::IntoParams;
 
 use crate::app::App;
@@ -54,12 +54,7 @@ impl Person {
 
     /// Finds a file wherever it is now, and what this person may do with it.
     pub async fn find_file(&self, file: FindFile) -> types::Result<FileAccess> {
-        self.cluster.ask(file.inode.slot(), &file).await.map_err(|e| match e.kind() {
-            ErrorKind::Invalid => {
-                Error::not_found("live editing and comments begin when all nodes are updated")
-            }
-            _ => e,
-        })
+        self.cluster.ask(file.inode.slot(), &file).await
     }
 
     /// The namespace that a request names.

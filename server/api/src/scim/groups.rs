@@ -27,7 +27,7 @@ pub type OwnGroups = BTreeMap<String, OwnGroup>;
 
 /// The provider's groups, without their members.
 pub async fn list(feed: &Feed) -> Result<OwnGroups> {
-    let all = feed.visitor.cluster.list_group_profiles(feed.tenant).await?.into_iter();
+    let all = feed.visitor.cluster.list_groups(feed.tenant).await?.into_iter();
     Ok(OwnGroups::from_iter(all.filter_map(|(info, profile)| {
         let (id, source) = (id_of(&Principal::Group(info.name.clone())), own(&profile.source)?.clone());
         Some((id, OwnGroup { name: info.name, label: profile.label, source, created: info.created }))

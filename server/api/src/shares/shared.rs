@@ -154,7 +154,7 @@ pub async fn notice(visitor: Visitor) -> Result<StatusCode> {
 pub async fn leave(visitor: Visitor, Path(ns): Path<String>) -> Result<StatusCode> {
     let namespace = visitor.namespace(Some(&ns))?;
     let changes = vec![(Principal::User(visitor.login.clone()), None)];
-    let request = ChangeAccess { namespace, changes, valid_ms: None, partly: false };
+    let request = ChangeAccess { namespace, changes, valid_ms: None, partly: false, message: String::new() };
     let changed = visitor.cluster.change_access(request).await?;
     changed.results.into_iter().collect::<types::Result<Vec<()>>>()?;
     Ok(StatusCode::NO_CONTENT)

@@ -97,7 +97,7 @@ pub async fn access(
     let cards = Cards::load(&app, people.collect()).await?;
     let has_groups = list.grants.iter().any(|grant| matches!(grant.who, Principal::Group(_)));
     let groups =
-        if has_groups { app.config.cluster.list_group_profiles(visitor.tenant()).await? } else { Vec::new() };
+        if has_groups { app.config.cluster.list_groups(visitor.tenant()).await? } else { Vec::new() };
     let grant = |grant: proto::shares::AccessGrant| {
         let NamedPerson { login: who, name, invited_by } = cards.person(&grant.who.to_string());
         let group = groups
@@ -202,9 +202,9 @@ pub async fn change_access(
     if let Some(is_closed) = payload.closed {
         sessions += visitor.cluster.close_folder(namespace, is_closed).await?.connections;
     }
-    let request = ChangeAccess { namespace, changes, valid_ms: payload.valid_ms, partly: true };
-    let changed =
-        visitor.cluster.change_access_with(request, payload.message.unwrap_or_default().trim()).await?;
+    let message = payload.message.unwrap_or_default().trim().to_owned();
+    let request = ChangeAccess { namespace, changes, valid_ms: payload.valid_ms, partly: true, message };
+    let changed = visitor.cluster.change_access(request).await?;
     sessions += changed.told.connections;
     for (index, done) in indexes.into_iter().zip(changed.results) {
         results[index] = done.into();

@@ -185,10 +185,7 @@ pub type Noticed = (Mention, Comment<CommentBody>, String);
 /// The mentions and answers that the caller can still read, newest first.
 pub async fn noticed(visitor: &Visitor) -> Result<Vec<Noticed>> {
     let login = visitor.login.clone();
-    let notices = match visitor.cluster.ask(login_slot(&login), &ListMentions { login }).await {
-        Err(e) if e.is_unknown_method() => Vec::new(),
-        notices => notices?,
-    };
+    let notices = visitor.cluster.ask(login_slot(&login), &ListMentions { login }).await?;
     let mut comments = BTreeMap::new();
     for file in
         BTreeMap::from_iter(notices.iter().map(|notice| (notice.file.inode, notice.file))).into_values()

@@ -63,8 +63,7 @@ impl Session {
         let work = |worker: Option<NodeId>| async move {
             let mut unread = Vec::new();
             while let Some(batch) = next() {
-                let order =
-                    |node| (node, ArchiveChunks(self.place.clone(), batch.to_vec(), Default::default()));
+                let order = |node| (node, ArchiveChunks(self.place.clone(), batch.to_vec()));
                 let outcomes =
                     self.crew.take(cluster, worker.map(order), self.archive.fill(cluster, batch)).await?;
                 if outcomes.len() != batch.len() {

@@ -148,7 +148,7 @@ impl ArchiverSite {
         id: u64,
         task: Option<(ArchivePlace, LongTask)>,
     ) -> Result<Option<Result<TaskOutcome>>> {
-        let request = Request::of(&DelegateTask { id, task, tail: Default::default() }, Bytes::new());
+        let request = Request::of(&DelegateTask { id, task }, Bytes::new());
         call_while_up(&self.cluster, node, request, TASK_CALL_TIMEOUT).await?.answer::<DelegateTask>()
     }
 }

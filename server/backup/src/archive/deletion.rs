@@ -58,9 +58,7 @@ impl Session {
     }
 
     async fn delete_at(&self, crew: &Crew, node: Option<NodeId>, batch: &[(u128, Scope)]) -> Result<()> {
-        let order_until = |until| {
-            PruneArchive(self.place.clone(), PruneStep::Delete(batch.to_vec(), until), Default::default())
-        };
+        let order_until = |until| PruneArchive(self.place.clone(), PruneStep::Delete(batch.to_vec(), until));
         let (order, began) = (order_until(self.deadline().await?), env::time::now());
         let here = async {
             // A node that has not answered may still be deleting, and would take a chunk that is copied again.

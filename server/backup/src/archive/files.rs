@@ -353,5 +353,6 @@ fn listing(id: NamespaceId, prefix: String, after: Option<ObjectMark>) -> ListOb
         after,
         versions: false,
         limit: RECOVERED_PAGE_COUNT,
+        with_checksums: false,
     }
 }

@@ -61,7 +61,7 @@ impl Session {
     /// Deletes the chunks that no base and no segment needs. False if it was ended before that.
     pub async fn sweep(&self, kept: &Catalog, _sparing: Sparing<'_>) -> Result<bool> {
         let (site, crew, job) = (&*self.site, &Crew::new(1), &self.site.jobs.begin(JobKind::Pruning));
-        // Its own node is the last resort: the others may be down, or of an earlier release.
+        // Its own node is the last resort: the others may be down.
         let mut nodes = crew.others(&site.cluster.map(), site.node);
         nodes.insert(0, site.node);
         let mut ranges = self.archive.tag_ranges(site.scratch.budget.name_count, nodes.len()).await?;
@@ -197,7 +197,7 @@ impl Pass<'_> {
         if holders.is_empty() || self.session.spared().is_none() {
             return Ok(Advance::Done(()));
         }
-        let order = PruneArchive(place.clone(), PruneStep::Scan(holders, source), Default::default());
+        let order = PruneArchive(place.clone(), PruneStep::Scan(holders, source));
         let here = site.pruner.take(&site.cluster, archive, order.clone());
         let done = self.crew.take(&site.cluster, Some((node, order)), here).await?;
         for node in done.missed.into_iter().filter(|_| !Mutant::PrunedUnmarked.is_planted()) {
@@ -223,11 +223,7 @@ impl Pass<'_> {
     async fn ask(&self, node: NodeId, step: PruneStep) -> Result<PruneStepDone> {
         let Session { site, archive, place, .. } = self.session;
         match node == site.node {
-            true => {
-                site.pruner
-                    .take(&site.cluster, archive, PruneArchive(place.clone(), step, Default::default()))
-                    .await
-            }
+            true => site.pruner.take(&site.cluster, archive, PruneArchive(place.clone(), step)).await,
             false => ask(&site.cluster, (node, place), step).await,
         }
     }

@@ -45,7 +45,7 @@ impl PruneWorker {
         archive: &Archive,
         request: PruneArchive,
     ) -> Result<PruneStepDone> {
-        let PruneArchive(place, step, _) = request;
+        let PruneArchive(place, step) = request;
         match step {
             PruneStep::List(token, range) => self.list(cluster, archive, token, range).await,
             PruneStep::Scan(holders, source) => {

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use proto::MessageTail;
 use proto::archive::ArchiveRetention;
 use proto::keys::KeyRing;
 use serde::{Deserialize, Serialize};
@@ -18,7 +17,8 @@ pub struct ArchiveNotes {
     /// When the locks of all its objects were last extended, and the bucket's lock period then, in milliseconds.
     pub locked: (Millis, u64),
     pub legacy: Legacy,
-    pub tail: MessageTail,
+    /// Part of the stored format.
+    pub reserved: proto::Reserved,
 }
 
 /// What has to outlive the logs of the histories that have ended (I-ERASE).

@@ -42,7 +42,7 @@ pub async fn refill(site: &ArchiverSite, count: &AtomicU64) -> Result<u64> {
         let mut tasks = Vec::new();
         for tree in map.partitions.iter().filter(|partition| partition.kind == PartitionKind::Tree) {
             let backlog = ReferencePage { next: Some(Bytes::new()), ..ReferencePage::default() };
-            let order = RefillPartition { partition: tree.id, backlog, tail: Default::default() };
+            let order = RefillPartition { partition: tree.id, backlog };
             tasks.push((tree.preferred_leader(), (tree.preferred_leader(), order, 0)));
         }
         let missing = job.run("fetching the content", tasks, step).await?;

@@ -42,7 +42,7 @@ pub async fn ask(
     step: PruneStep,
 ) -> Result<PruneStepDone> {
     let timeout = if matches!(step, PruneStep::Mark(..)) { MARK_TIMEOUT } else { WORKER_TIMEOUT };
-    let request = Request::of(&PruneArchive(place.clone(), step, Default::default()), Bytes::new());
+    let request = Request::of(&PruneArchive(place.clone(), step), Bytes::new());
     call_while_up(cluster, node, request, timeout).await?.answer::<PruneArchive>()
 }
 

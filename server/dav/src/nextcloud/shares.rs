@@ -240,6 +240,7 @@ async fn grant(
         changes: vec![(who, role)],
         valid_ms: time_left(request, until)?,
         partly: false,
+        message: String::new(),
     };
     Ok(request
         .visitor

@@ -33,7 +33,7 @@ impl Dial for Voters {
             Err(_) => {
                 let page = JournalPage { records: Vec::new(), head: Seq(0), floor: Seq(0) };
                 let journal = JournalNews { page, uploads: Vec::new() };
-                proto::encode(&FolderNews { journal, notices: Default::default(), tail: Default::default() })
+                proto::encode(&FolderNews { journal, notices: Default::default() })
             }
         };
         Ok(Reply { header, body: Bytes::new() })
@@ -63,11 +63,11 @@ async fn device(waits: Arc<DeviceWaits>, number: u64) {
         pull: PullJournal { namespace, after: Seq(0), limit: 1, wait_ms: 0 },
         known: Vec::new(),
     };
-    let question = WatchFolder { follow, top: None, seen: Default::default(), tail: Default::default() };
+    let question = WatchFolder { follow, top: None, seen: Default::default(), applied: None };
     let (pass, mut mark) = (session(number), 0);
     loop {
         let (folders, wait_ms) = (vec![(question.clone(), mark)], WAIT.as_millis() as u32);
-        let request = WatchFolders { folders, wait_ms, epoch: Epoch(1), tail: Default::default() };
+        let request = WatchFolders { folders, wait_ms, epoch: Epoch(1) };
         let [WaitOutcome::Unchanged(new)] = waits.watch_folders(&pass, request).await.unwrap().folders[..]
         else {
             panic!()

@@ -93,11 +93,7 @@ impl Credentials {
 
     async fn fetch(&self, id: &str) -> S3Result<Option<Credential>> {
         let Config { cluster, secret, .. } = self.0.sessions.config();
-        let sealed = match Box::pin(cluster.ask_root(&FetchKeyAlias(id.to_owned(), Default::default()))).await
-        {
-            Err(e) if e.is_unknown_method() => None,
-            found => found.map_err(to_s3_error)?,
-        };
+        let sealed = Box::pin(cluster.ask_root(&FetchKeyAlias(id.to_owned()))).await.map_err(to_s3_error)?;
         let alias =
             sealed.map(|sealed| KeyAlias::open(id, &sealed, secret)).transpose().map_err(to_s3_error)?;
         Ok(alias.map(|KeyAlias { key, secret, prefix, .. }| Credential {

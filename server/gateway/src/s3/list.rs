@@ -1,6 +1,6 @@
 //! The three S3 bucket listing operations.
 
-use proto::buckets::{ChecksumKind, ChecksumPage, Listed, ObjectEntry, ObjectMark, ObjectPage};
+use proto::buckets::{ChecksumKind, Listed, ObjectEntry, ObjectMark, ObjectPage};
 use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
 use types::NamespaceName;
@@ -63,8 +63,7 @@ impl<'a> ListParameters<'a> {
             let count = left.max(1);
             let prefix_and_delimiter = (self.prefix, self.delimiter);
             let page = with_bucket!(session, &self.name, bucket => bucket.list_checksums(prefix_and_delimiter, after.clone(), (versions, count)));
-            let ChecksumPage { page: ObjectPage { lines: more, next, .. }, checksums } =
-                page.map_err(to_s3_error)?;
+            let ObjectPage { lines: more, next, checksums, .. } = page.map_err(to_s3_error)?;
             if self.limit == 0 {
                 return Ok((Vec::new(), None));
             }

@@ -97,13 +97,8 @@ impl Rules {
     /// Whether the owner's organisation allows public buckets (I-RULES).
     pub async fn may_publish(&self, gateway: &Session) -> S3Result<bool> {
         let Some(owner) = &self.owner else { return Ok(true) };
-        let ask = async || match gateway
-            .cluster
-            .ask(login_slot(owner), &MayPublish(owner.clone(), Default::default()))
-            .await
-        {
-            Err(e) if e.is_unknown_method() => Ok(true),
-            answer => answer.map_err(to_s3_error),
+        let ask = async || {
+            gateway.cluster.ask(login_slot(owner), &MayPublish(owner.clone())).await.map_err(to_s3_error)
         };
         self.may_publish.get_or_try_init(ask).await.copied()
     }

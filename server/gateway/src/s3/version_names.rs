@@ -37,7 +37,7 @@ impl AppState {
         names: Vec<(ObjectKey, String)>,
         ids: Vec<VersionId>,
     ) -> S3Result<Translations> {
-        let request = TranslateVersions { namespace, names, ids, tail: Default::default() };
+        let request = TranslateVersions { namespace, names, ids };
         self.sessions.gateway().cluster.ask(namespace.slot(), &request).await.map_err(to_s3_error)
     }
 

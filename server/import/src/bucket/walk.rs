@@ -98,9 +98,9 @@ impl Walk<'_> {
                 after,
                 versions: true,
                 limit,
+                with_checksums: false,
             };
-            let (page, next) =
-                pass.cluster.ask(namespace.slot(), &InspectObjects(list, Default::default())).await?;
+            let (page, next) = pass.cluster.ask(namespace.slot(), &InspectObjects(list)).await?;
             self.ours = (page.into(), next.map(Some));
         }
         Ok(())

@@ -116,7 +116,6 @@ impl DevCluster {
         let cluster = self.wait_for(layout, |_| Vec::new(), report).await?.cluster;
         for name in layout.wan.regions.iter().cloned() {
             let add = ChangeRegions { change: RegionChange::Add { name, first: None }, dry_run: false };
-            // A new cluster takes a moment to reach the feature level.
             cluster.ask_until(ROOT, &add, DEV_REQUEST_TIMEOUT, env::time::now() + DEV_START_TIMEOUT).await?;
         }
         let credentials = CredentialFile::load(&*self.env.disk, &self.credentials())?;

@@ -27,17 +27,15 @@ use crate::source::{ContentId, SourceFile};
 use crate::view::BucketView;
 
 impl Indexer {
-    /// The request's body has the names of shared folders, and the response's the notes.
     pub async fn query_index(
         &self,
-        QueryIndex { query, scopes }: QueryIndex,
-        body: Bytes,
-    ) -> Result<(IndexMatches, Bytes)> {
+        QueryIndex { query, scopes, folder_names }: QueryIndex,
+    ) -> Result<IndexMatches> {
         let cache = self.context.jobs.deriver.cache.clone();
         let lag_max = if query.is_listing() { 0 } else { LAG_REPORTED };
-        self.read(scopes, proto::decode_body(&body)?, lag_max, move |views, progress| {
+        self.read(scopes, folder_names, lag_max, move |views, progress| {
             let (matches, notes) = find(views, &query, &cache)?;
-            Ok((IndexMatches { matches, progress }, proto::encode(&notes)))
+            Ok(IndexMatches { matches, progress, notes })
         })
         .await
     }

@@ -172,6 +172,7 @@ impl Keeper<'_> {
                         changes,
                         valid_ms: None,
                         partly: false,
+                        message: String::new(),
                     })
                     .await
                     .map(drop)
@@ -185,7 +186,13 @@ impl Keeper<'_> {
                 let changes = vec![(Principal::parse("user/bob")?, opens.then_some(AccessRole::Viewer))];
                 let namespace = self.outlets.as_ref().expect("they are made first").1;
                 self.admin()
-                    .change_access(ChangeAccess { namespace, changes, valid_ms: None, partly: false })
+                    .change_access(ChangeAccess {
+                        namespace,
+                        changes,
+                        valid_ms: None,
+                        partly: false,
+                        message: String::new(),
+                    })
                     .await
                     .map(drop)
             }
@@ -216,7 +223,7 @@ impl Keeper<'_> {
             self.admin()
                 .ask(
                     namespace.slot(),
-                    &ChangeHold { namespace, name: Some(name), reason, tail: Default::default() },
+                    &ChangeHold { namespace, name: Some(name), reason, reserved: Default::default() },
                 )
                 .await?;
         }

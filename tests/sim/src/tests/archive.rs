@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 use backup::archive::RecoveryGoal;
 use env::Disk;
 use proto::accounts::Proof;
+use proto::archive::SetArchive;
 use proto::archive::{
     ArchiveRetention, ArchiveStatus, ArchiveTask, ArchiveTaskDone, ControlArchive, DrillReport,
 };
@@ -94,12 +95,8 @@ impl Site {
     }
 
     async fn archive(&self) {
-        let set = ControlArchive::Set {
-            location: ARCHIVE.into(),
-            variables: Vec::new(),
-            retention: ArchiveRetention::default(),
-        };
-        until("it is set", async || self.admin.control_archive(set.clone()).await.ok()).await;
+        let set = SetArchive { location: ARCHIVE.into(), ..Default::default() };
+        until("it is set", async || self.admin.set_archive(&set).await.ok()).await;
         self.catch_up().await;
     }
 
@@ -399,7 +396,7 @@ fn later_revocations_holds_and_erasures_stay_in_force() {
         site.admin.set_owner(team, "user/ann".into()).await.unwrap();
         set_role(&ann.cluster, ann.signed.home, "user/bob", None).await;
         site.admin.remove_device(&ann.signed.login, None).await.unwrap();
-        site.admin.set_legal_hold(bob.signed.home, Some("case 7".into())).await.unwrap();
+        site.admin.place_hold(bob.signed.home, None, "case 7").await.unwrap();
         site.admin.erase_person(&eve.signed.login, TenantId::FIRST, false).await.unwrap();
         site.catch_up().await;
         let events = site.admin.list_audit_events().await.unwrap();
@@ -415,7 +412,7 @@ fn later_revocations_holds_and_erasures_stay_in_force() {
             assert_eq!(listed.map_err(|error| error.kind()), Err(ErrorKind::Denied), "{id}");
         }
         assert_eq!(
-            Vec::from_iter(new.admin.list_legal_holds().await.unwrap().iter().map(|held| held.id)),
+            Vec::from_iter(new.admin.list_holds().await.unwrap().iter().map(|hold| hold.held.id)),
             [bob.signed.home]
         );
         assert!(

@@ -91,7 +91,7 @@ pub fn note(path: &str) -> Op {
 
 pub async fn set_role(owner: &Cluster, namespace: NamespaceId, who: &str, role: Option<AccessRole>) {
     let changes = vec![(Principal::parse(who).unwrap(), role)];
-    let change = ChangeAccess { namespace, changes, valid_ms: None, partly: false };
+    let change = ChangeAccess { namespace, changes, valid_ms: None, partly: false, message: String::new() };
     let changed = owner.change_access(change).await.unwrap();
     assert!(changed.results.iter().all(Result::is_ok), "{changed:?}");
 }

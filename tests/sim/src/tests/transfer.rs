@@ -162,18 +162,6 @@ fn a_basis_may_change_under_a_download() {
 }
 
 #[test]
-fn older_servers_get_and_send_whole_chunks() {
-    with_two_devices(async |writer, reader| {
-        [&writer, &reader].into_iter().for_each(Device::simulate_old_servers);
-        let old = long_content();
-        let saved = writer.save("/f", file_of(&old), None).await;
-        let size = sync_edit((&writer, &reader), (&saved, &old), &edited(&old, MIB..MIB, b"x")).await;
-        assert!((128 * KIB..3 * MIB).contains(&size), "{size}");
-        reader.check_fetch(&saved, None, &old).await;
-    });
-}
-
-#[test]
 fn a_download_resumes_and_replaces_whatever_the_target_holds() {
     with_two_devices(async |writer, reader| {
         let bytes = [noise(1, 6 * MIB), vec![0; 3 * MIB], noise(2, MIB)].concat();

@@ -7,7 +7,7 @@ use proto::namespace::PullJournal;
 use proto::notices::{NoticeCursor, WatchFolder};
 use proto::shares::AccessRole;
 use proto::streaming::FollowJournal;
-use proto::waiting::{APPLIED, WaitOutcome, WatchFolders};
+use proto::waiting::{WaitOutcome, WatchFolders};
 use types::{NamespaceId, Seq};
 
 use super::sharing::{Person, change, note, p, set_role};
@@ -19,7 +19,7 @@ const WAIT: Duration = Duration::from_secs(50);
 fn question(namespace: NamespaceId, after: Seq) -> WatchFolder {
     let follow =
         FollowJournal { pull: PullJournal { namespace, after, limit: 9, wait_ms: 1 }, known: Vec::new() };
-    WatchFolder { follow, top: None, seen: NoticeCursor::default(), tail: Default::default() }
+    WatchFolder { follow, top: None, seen: NoticeCursor::default(), applied: None }
 }
 
 async fn ask<Q: Call>(person: &Person, node: NodeId, question: &Q) -> types::Result<Q::Answer> {
@@ -34,7 +34,7 @@ async fn wait_at(
     wait: Duration,
 ) -> types::Result<WaitOutcome> {
     let (wait_ms, epoch) = (wait.as_millis() as u32, person.cluster.map().epoch);
-    let request = WatchFolders { folders: vec![folder], wait_ms, epoch, tail: Default::default() };
+    let request = WatchFolders { folders: vec![folder], wait_ms, epoch };
     Ok(ask(person, node, &request).await?.folders.remove(0))
 }
 
@@ -131,7 +131,7 @@ fn a_replica_behind_the_feed_cannot_say_that_nothing_has_changed() {
         pause(1_000).await;
         assert!(ask(&ann, behind, &check).await.is_ok());
         let applied = admin.fetch_digest(behind, partition).await.unwrap().applied;
-        check.tail = check.tail.with(APPLIED, &(partition, applied + 1));
+        check.applied = Some((partition, applied + 1));
         assert_eq!(ask(&ann, behind, &check).await.unwrap_err().kind(), ErrorKind::StaleEpoch);
         change(&home, note("/a")).await;
         assert_eq!(ask(&ann, behind, &check).await.unwrap().journal.page.records.len(), 1);

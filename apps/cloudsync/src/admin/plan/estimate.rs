@@ -273,8 +273,7 @@ fn needs(
     // No machine may hold more shards of a chunk than can be lost.
     let for_shards = (shards / f64::from(args.profile.m).min(bays)).max(upload_disks(args) / bays + 1.0);
     let filters = space.chunk_count * (FILTER_SIZE * VOTER_COUNT + MARK_SIZE);
-    let (devices, disks) = (Devices::of(args), disks_for_space.max(disks_for_operations));
-    let slots = placement_groups(args, disks) * shards * f64::from(args.regions);
+    let devices = Devices::of(args);
     vec![
         ("redundancy", for_shards.ceil().max(VOTER_COUNT) * f64::from(args.regions)),
         ("disk space", disks_for_space / bays),
@@ -290,7 +289,7 @@ fn needs(
         ),
         ("processor", load.cores * failover / (f64::from(args.cores) * PEAK_FILL)),
         ("memory", (devices.memory() * failover + filters) / spare_memory(args)),
-        ("network", (load.byte_rate + devices.maps(slots)) * failover / (args.gbits * 1e9 / 8.0 * PEAK_FILL)),
+        ("network", load.byte_rate * failover / (args.gbits * 1e9 / 8.0 * PEAK_FILL)),
     ]
 }
 
@@ -300,7 +299,6 @@ fn exceeded(args: &PlanArgs, estimate: &Estimate) -> Vec<Excess> {
     let gc_hours = GC_PERIOD_DEFAULT.as_secs_f64() / 3600.0;
     let connections = load.devices * failover(args) / estimate.machines;
     let (tree_size, index_size) = (space.trees / tree_voters(args), space.indexes / VOTER_COUNT);
-    let for_polls = Devices::of(args).partitions(tree_voters(args));
     let needed = |size: f64, rate: f64| (size / PARTITION_SIZE_MAX as f64).max(rate / PARTITION_RATE);
     // Pruning reads every base, once for each time that it fills an eighth of all memory with the names of chunks.
     let inventory = space.chunk_count / region_copies(args) * INVENTORY_SIZE;
@@ -312,7 +310,7 @@ fn exceeded(args: &PlanArgs, estimate: &Estimate) -> Vec<Excess> {
         ("nodes", estimate.machines, NODE_COUNT_MAX as f64),
         ("disks per node", estimate.disks / estimate.machines, NODE_DISK_COUNT_MAX as f64),
         ("connections per node", connections, NODE_DEVICE_COUNT_MAX as f64),
-        ("tree partitions", needed(tree_size, load.commit_rate).max(for_polls), partitions),
+        ("tree partitions", needed(tree_size, load.commit_rate), partitions),
         ("index partitions", needed(index_size, load.chunk_rate), partitions),
         ("revocations in an hour", load.revocation_rate * 3600.0, REVOCATION_COUNT_MAX as f64),
         ("placement groups", estimate.placement_groups, f64::from(PG_COUNT_MAX)),

@@ -68,10 +68,9 @@ fn the_scenario_is_described() {
 }
 
 #[test]
-fn connections_decide_only_while_most_clients_are_old() {
+fn connections_decide_only_where_a_machine_takes_few() {
     assert_eq!(plan(SCENARIO, "").needs[0].0, "disk operations");
-    let old = plan(SCENARIO, "--old-client-percent 100");
-    assert_eq!((old.needs[0].0, whole(old.machines)), ("connections", 4122));
+    assert_eq!(plan(SCENARIO, "--connections 1k").needs[0].0, "connections");
 }
 
 #[test]
@@ -160,7 +159,7 @@ fn each_limit_can_be_exceeded() {
         ("--users 5M --connections 1k", "nodes"),
         ("--bytes 10PB --disks 500", "disks per node"),
         ("--users 10M --connections 1M --memory 1TB --cores 256", "connections per node"),
-        ("--users 50M --old-client-percent 100", "tree partitions"),
+        ("--files 200B", "tree partitions"),
         ("--users 200M", "revocations in an hour"),
         ("--operations 20M --disk-iops 1M", "chunks a second through the archiver"),
         ("--files 20B --regions 15 --ssd-size 1TB", "GB that a restore loads onto one machine"),

@@ -29,12 +29,6 @@ pub const GET_BYTE_SECONDS: f64 = 1.1e-9;
 pub const DEVICE_MEMORY_SIZE: f64 = 40e3;
 /// Cores per such device (`devices`).
 pub const DEVICE_CORES: f64 = 10e-6;
-/// Bytes of a node's memory for each folder that a client of an earlier release polls (`devices`).
-pub const POLL_MEMORY_SIZE: f64 = 92e3;
-/// Cores for each such folder (`devices`).
-pub const POLL_CORES: f64 = 20e-6;
-/// Bytes of the compressed map per placement slot (`map`).
-pub const MAP_SLOT_SIZE: f64 = 5.3;
 /// Bytes a second that an idle device sends and receives together (`idle`).
 pub const DEVICE_BYTE_RATE: f64 = 2300.0 / 60.0;
 
@@ -73,8 +67,6 @@ pub const RESTORE_COPY_COUNT: f64 = 3.0;
 pub const FIRST_PARTITION_COUNT: usize = 4;
 /// Seconds after which a device renews its session token, and has its folders checked again.
 pub const RENEWAL_SECONDS: f64 = 0.85 * 3600.0;
-/// Seconds between the maps that a client of an earlier release fetches during a repair.
-pub const MAP_POLL_SECONDS: f64 = 480.0;
 /// Seconds in which retention reads every version, unless that would exceed its share.
 pub const RETENTION_SECONDS: f64 = 3600.0;
 /// That share of a core, for each partition.

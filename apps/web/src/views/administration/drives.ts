@@ -8,7 +8,7 @@ export interface Drive {
 }
 
 export function drivesOf({ disks: all }: NodeView): Drive[] {
-  // A node that is down, or runs an older release, names no device.
+  // A node that is down names no device.
   return [...Map.groupBy(all, (disk) => disk.device || disk).values()].map((disks) => ({
     disks,
     used: disks.reduce((sum, { used }) => sum + used, 0),

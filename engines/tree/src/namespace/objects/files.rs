@@ -167,7 +167,7 @@ impl Level {
 /// Lists a page of files in key order. This differs from name order, because a slash sorts after `-` and `.`.
 pub fn list_files(state: &dyn Read, request: &ListObjects, seq: Seq) -> Result<ObjectPage> {
     client_read(|| {
-        let ListObjects { view, prefix, delimiter, after, versions, limit } = request;
+        let ListObjects { view, prefix, delimiter, after, versions, limit, .. } = request;
         if !delimiter.is_empty() && delimiter != "/" {
             return refuse(Error::invalid("this bucket has folders: `/` is the only delimiter it supports"));
         }
@@ -218,7 +218,7 @@ pub fn list_files(state: &dyn Read, request: &ListObjects, seq: Seq) -> Result<O
             }
         }
         if levels.is_empty() && lines.len() <= limit {
-            return Ok(ObjectPage { seq, lines, next: None });
+            return Ok(ObjectPage { seq, lines, next: None, checksums: Vec::new() });
         }
         lines.truncate(limit);
         let next = match lines.last() {
@@ -233,7 +233,7 @@ pub fn list_files(state: &dyn Read, request: &ListObjects, seq: Seq) -> Result<O
                 ObjectMark { key: format!("{}{}{end}", level.prefix, level.after), version: None }
             }
         };
-        Ok(ObjectPage { seq, lines, next: Some(next) })
+        Ok(ObjectPage { seq, lines, next: Some(next), checksums: Vec::new() })
     })
 }
 

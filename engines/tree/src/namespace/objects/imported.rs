@@ -83,7 +83,7 @@ pub fn inspect_objects(state: &dyn Read, request: &ListObjects, seq: Seq) -> Res
             });
             let (fields, lock) = body.map(|body| (body.fields, body.lock)).unwrap_or_default();
             let (name, stamps) = (name_of(state, bucket, entry.version)?, stamps_of(&fields));
-            all.push(InspectedVersion { entry, name, content_root, stamps, lock, tail: Default::default() });
+            all.push(InspectedVersion { entry, name, content_root, stamps, lock });
         }
         Ok((all, page.next))
     })

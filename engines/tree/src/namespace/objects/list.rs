@@ -5,9 +5,10 @@ use std::ops::ControlFlow;
 
 use kv::{Order, Read};
 use proto::buckets::{
-    ChecksumKind, ChecksumPage, ListObjects, ListParts, ListUploads, Listed, ObjectEntry, ObjectMark,
-    ObjectPage, OpenObject, Part, PartPage, Span, Upload, UploadPage,
+    ChecksumKind, ListObjects, ListParts, ListUploads, Listed, ObjectEntry, ObjectMark, ObjectPage,
+    OpenObject, Part, PartPage, Span, Upload, UploadPage,
 };
+use proto::namespace::View;
 use types::limits::OBJECT_PAGE_COUNT_MAX;
 use types::{ObjectKey, Result, Seq, VersionId};
 
@@ -47,6 +48,11 @@ enum Next {
 
 /// A page of objects, or of all their versions.
 pub fn list_objects(state: &dyn Read, request: &ListObjects, seq: Seq) -> Result<ObjectPage> {
+    let page = list_lines(state, request, seq)?;
+    if request.with_checksums { with_checksums(state, request.view, page) } else { Ok(page) }
+}
+
+fn list_lines(state: &dyn Read, request: &ListObjects, seq: Seq) -> Result<ObjectPage> {
     let id = request.view.namespace;
     if client_read(|| Ok(bucket_of(state, id)?))?.is_none() {
         return list_files(state, request, seq);
@@ -79,17 +85,15 @@ pub fn list_objects(state: &dyn Read, request: &ListObjects, seq: Seq) -> Result
                 Some(Next::End) => {
                     let next = lister.mark(limit);
                     lister.lines.truncate(limit);
-                    return Ok(ObjectPage { seq, lines: lister.lines, next });
+                    return Ok(ObjectPage { seq, lines: lister.lines, next, checksums: Vec::new() });
                 }
-                _ => return Ok(ObjectPage { seq, lines: lister.lines, next: None }),
+                _ => return Ok(ObjectPage { seq, lines: lister.lines, next: None, checksums: Vec::new() }),
             }
         }
     })
 }
 
-/// Like [`list_objects`], with the kind of each object's checksum.
-pub fn list_checksums(state: &dyn Read, request: &ListObjects, seq: Seq) -> Result<ChecksumPage> {
-    let (page, view) = (list_objects(state, request, seq)?, request.view);
+fn with_checksums(state: &dyn Read, view: View, page: ObjectPage) -> Result<ObjectPage> {
     let is_bucket = client_read(|| Ok(bucket_of(state, view.namespace)?))?.is_some();
     let checksum = |line: &Listed| {
         let fields = match line {
@@ -99,14 +103,14 @@ pub fn list_checksums(state: &dyn Read, request: &ListObjects, seq: Seq) -> Resu
             }
             Listed::Object(entry) => {
                 let (key, version) = (entry.key.clone(), Some(entry.which()));
-                open_file(state, &OpenObject { view, key, version, span: Span::Nothing }, seq)?.fields
+                open_file(state, &OpenObject { view, key, version, span: Span::Nothing }, page.seq)?.fields
             }
             Listed::Prefix(_) => return Ok(None),
         };
         Ok(ChecksumKind::of(&fields))
     };
     let checksums = page.lines.iter().map(checksum).collect::<Result<_>>()?;
-    Ok(ChecksumPage { page, checksums })
+    Ok(ObjectPage { checksums, ..page })
 }
 
 impl Lister<'_> {

@@ -121,7 +121,15 @@ impl Bench {
     /// Lists all entries, page by page.
     fn list(&self, prefix: &str, delimiter: &str, versions: bool, limit: u32) -> Vec<Listed> {
         let (prefix, delimiter) = (prefix.to_owned(), delimiter.to_owned());
-        let mut question = ListObjects { view: self.view(), prefix, delimiter, after: None, versions, limit };
+        let mut question = ListObjects {
+            view: self.view(),
+            prefix,
+            delimiter,
+            after: None,
+            versions,
+            limit,
+            with_checksums: false,
+        };
         let mut lines = Vec::new();
         loop {
             let page = self.page(&question);

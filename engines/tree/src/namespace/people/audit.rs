@@ -76,30 +76,24 @@ pub fn deliver_audit_event(draft: &mut Draft<'_>, number: u64, event: AuditEvent
     append_audit_event(draft, event)
 }
 
-/// Lists audit events after a position, or the newest page for `u64::MAX`.
+/// Lists audit events after a position.
 pub fn list_audit_events(state: &dyn Read, after: u64) -> Result<AuditPage> {
     client_read(|| {
-        let is_newest = after == u64::MAX;
-        let (start, end) =
-            (key::of_audit_event(if is_newest { 0 } else { after }), key::of_audit_event(u64::MAX));
-        let order = if is_newest { Order::Backward } else { Order::Forward };
+        let (start, end) = (key::of_audit_event(after), key::of_audit_event(u64::MAX));
         let mut events = Vec::new();
-        let more = scan_page(state, (&start, &end, order), AUDIT_PAGE_COUNT_MAX, |key, value| {
+        let more = scan_page(state, (&start, &end, Order::Forward), AUDIT_PAGE_COUNT_MAX, |key, value| {
             let number = key::last_number(key).ok_or_else(bad_key::<AuditEvent>)?;
             // The cursor that resumes after this event.
             events.push((number + 1, decode(value)?));
             Ok(())
         })?;
-        if is_newest {
-            events.reverse();
-        }
-        Ok(AuditPage { events, more: more && !is_newest })
+        Ok(AuditPage { events, more })
     })
 }
 
 /// A page of events with their hashes, from a number on.
 pub fn fetch_audit_chain(state: &dyn Read, from: u64) -> Result<ChainPage> {
-    let AuditPage { events, more } = list_audit_events(state, from.min(u64::MAX - 1))?;
+    let AuditPage { events, more } = list_audit_events(state, from)?;
     client_read(|| {
         let AuditRangeRow { first, next } = load(state, &key::of_audit_range())?.unwrap_or_default();
         let with_hash = |(cursor, event): (u64, AuditEvent)| {

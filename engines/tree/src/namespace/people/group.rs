@@ -113,7 +113,8 @@ pub fn list_groups(state: &dyn Read, tenant: TenantId, after: Option<&GroupName>
             last = Some(name.clone());
             let GroupRow { created, deleted, member_count } = decode(value)?;
             if deleted.is_none() {
-                groups.push(GroupInfo { name, created, member_count });
+                let profile = load(state, &key::of_group_profile(tenant, &name))?.unwrap_or_default();
+                groups.push((GroupInfo { name, created, member_count }, profile));
             }
             Ok(())
         })?;

@@ -8,10 +8,10 @@ use proto::organisation::ProfileEdit;
 use proto::people::{AccountEdit, NewAccount, PeopleChanged};
 use proto::revocations::About;
 use proto::roster::{
-    AccountKind, AccountProfile, DirectoryFeed, DirectorySource, GroupEntry, GroupProfile, GroupProfilePage,
-    PROVISIONERS, PeopleFilter, PeopleSelection, PersonEntry, PersonPage, PersonRecord,
+    AccountKind, AccountProfile, DirectoryFeed, DirectorySource, GroupEntry, GroupProfile, PROVISIONERS,
+    PeopleFilter, PeopleSelection, PersonEntry, PersonPage, PersonRecord,
 };
-use types::{Error, GroupName, Login, Millis, Principal, Result, TenantId};
+use types::{Error, Login, Millis, Principal, Result, TenantId};
 
 use super::link::{LinkRow, of_link};
 use super::row::{AccountRow, MemberRow, StandingRow};
@@ -102,23 +102,6 @@ fn fill(state: &dyn Read, filter: &PeopleFilter, page: &mut PersonPage) -> Resul
     }
     page.1 = page.1.take().filter(|_| more);
     Ok(())
-}
-
-/// A page of a tenant's groups.
-pub fn list_group_profiles(
-    state: &dyn Read,
-    tenant: TenantId,
-    after: Option<&GroupName>,
-) -> Result<GroupProfilePage> {
-    let page = group::list_groups(state, tenant, after)?;
-    client_read(|| {
-        let mut groups = Vec::new();
-        for info in page.groups {
-            let profile = load(state, &key::of_group_profile(tenant, &info.name))?.unwrap_or_default();
-            groups.push((info, profile));
-        }
-        Ok(GroupProfilePage(groups, page.next, Default::default()))
-    })
 }
 
 fn is_same(one: Option<&DirectorySource>, other: Option<&DirectorySource>) -> bool {

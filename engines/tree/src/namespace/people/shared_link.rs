@@ -1,4 +1,4 @@
-//! Shared links. Stored apart from devices, because older clients that list devices do not understand links.
+//! Shared links. They are stored apart from devices.
 
 use kv::{Order, Read};
 use proto::accounts::{AccountState, login_slot};

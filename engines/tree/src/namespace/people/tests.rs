@@ -196,7 +196,7 @@ fn links_stop_working_when_removed() {
         links.into_iter().map(|link| link.id).collect::<Vec<_>>()
     };
     assert_eq!(left(&bench), [first, second, third]);
-    assert!(list_devices(&bench.kv, &login("ann")).unwrap().devices.is_empty(), "older clients list these");
+    assert!(list_devices(&bench.kv, &login("ann")).unwrap().devices.is_empty(), "a link is no device");
     let remove = |who, device| PeopleChange::RemoveDevice { login: login(who), device };
     bench.create("bob").unwrap();
     assert_eq!(kind(bench.at(3, remove("bob", Some(first)))), ErrorKind::NotFound);

@@ -1,6 +1,5 @@
 //! Legal holds, the gate for destruction (I-HOLD), and the size of history.
 
-use proto::MessageTail;
 use proto::audit::{Actor, Remember};
 use proto::command::{LEVEL_GROWTH, LEVEL_KEEP};
 use proto::comments::{CommentChange, CommentCommand};
@@ -55,8 +54,13 @@ impl Case {
     }
 
     fn lift(&mut self, namespace: NamespaceId, name: Option<&str>) -> Result<()> {
-        let (name, tail) = (name.map(str::to_owned), MessageTail::default());
-        self.people(PeopleChange::ChangeHold(ChangeHold { namespace, name, reason: None, tail }))
+        let name = name.map(str::to_owned);
+        self.people(PeopleChange::ChangeHold(ChangeHold {
+            namespace,
+            name,
+            reason: None,
+            reserved: Default::default(),
+        }))
     }
 
     fn hold_people(&mut self, version: u64, names: &[&str]) {

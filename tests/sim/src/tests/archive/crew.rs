@@ -79,12 +79,8 @@ fn long_tasks_go_on_without_a_node_that_cannot_reach_the_archive_or_has_died() {
         let mut site = Site::without_archive(1, DAY, 2).await;
         let (want, root) = (put_many(&site.home().await, "a", 60).await, root_leader(&site).await);
         let others = Vec::from_iter(NODES.into_iter().filter(|node| *node != root));
-        let set = ControlArchive::Set {
-            location: ARCHIVE.into(),
-            variables: Vec::new(),
-            retention: Default::default(),
-        };
-        site.admin.control_archive(set).await.unwrap();
+        let set = SetArchive { location: ARCHIVE.into(), ..Default::default() };
+        site.admin.set_archive(&set).await.unwrap();
         while site.share.created_count(others[0], "/archive/content") == 0 {
             pause(1).await;
         }
@@ -159,9 +155,7 @@ fn a_node_works_only_for_as_long_as_the_root_leader_waits() {
         let stray = litter(&site).remove(0);
         for (patience, is_deleted) in [(0, false), (1000, true)] {
             let step = PruneStep::Delete(vec![(0, Scope(1))], site.admin.env.clock.agreed().plus(patience));
-            let done = pruner
-                .take(&site.admin, &archive, PruneArchive(key.place(ARCHIVE, &[]), step, Default::default()))
-                .await;
+            let done = pruner.take(&site.admin, &archive, PruneArchive(key.place(ARCHIVE, &[]), step)).await;
             assert_eq!((done.is_ok(), site.share.disk.exists(&stray)), (is_deleted, !is_deleted));
         }
         let own = ArchiverSite {
@@ -329,8 +323,8 @@ fn pruning_outlasts_its_nodes_and_spares_content_that_returns() {
 async fn overtake_deletions(is_root: bool) -> (Site, NodeId, Vec<std::path::PathBuf>) {
     let site = Site::without_archive(1, Duration::from_secs(60), 2).await;
     let retention = ArchiveRetention { days: 1, daily: 0, years: 0 };
-    let set = ControlArchive::Set { location: ARCHIVE.into(), variables: Vec::new(), retention };
-    site.admin.control_archive(set).await.unwrap();
+    let set = SetArchive { location: ARCHIVE.into(), otherwise: retention, ..Default::default() };
+    site.admin.set_archive(&set).await.unwrap();
     let home = site.home().await;
     let names = put_many(&home, "a", 120).await;
     site.catch_up().await;

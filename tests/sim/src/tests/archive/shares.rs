@@ -39,7 +39,7 @@ fn machines_restore_the_same_rows_as_one() {
             site.admin.set_owner(id, "user/eve".into()).await.unwrap();
         }
         let then = site.mark().await;
-        site.admin.set_legal_hold(bob.signed.home, Some("case 7".into())).await.unwrap();
+        site.admin.place_hold(bob.signed.home, None, "case 7").await.unwrap();
         site.admin.erase_person(&eve.signed.login, TenantId::FIRST, false).await.unwrap();
         site.catch_up().await;
         site.burn();

@@ -54,7 +54,11 @@ fn nothing_is_found_or_shown_without_access() {
             folder: None,
         };
         let direct = Request::of(
-            &QueryIndex { query: SearchQuery::new("merger", 9), scopes: vec![scope] },
+            &QueryIndex {
+                query: SearchQuery::new("merger", 9),
+                scopes: vec![scope],
+                folder_names: Vec::new(),
+            },
             Bytes::new(),
         );
         let refused = bob.cluster.call_node(NodeId(1), direct, Duration::from_secs(5)).await;

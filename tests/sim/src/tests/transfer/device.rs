@@ -12,7 +12,7 @@ use net::{Dial, Reply, Target, Transport};
 use proto::Method;
 use proto::namespace::{Expect, NewContent};
 use types::limits::SIM_CONNECT_TIMEOUT;
-use types::{Error, Identity, InodeId, Result, VersionId};
+use types::{Identity, InodeId, Result, VersionId};
 
 use super::*;
 
@@ -97,16 +97,6 @@ impl Device {
 
     pub fn before_each_request(&self, hook: impl Fn(Method) -> Result<()> + Send + Sync + 'static) {
         *self.meter.hook.lock().unwrap() = Box::new(hook);
-    }
-
-    /// Makes the servers look as if they predated patches.
-    pub fn simulate_old_servers(&self) {
-        self.before_each_request(|method| {
-            match (Method::OpenFiles..=Method::ScheduleDownload).contains(&method) {
-                true => Err(Error::unknown_method(method as u16)),
-                false => Ok(()),
-            }
-        });
     }
 
     pub async fn save(&self, path: &str, file: Arc<dyn File>, previous: Option<Previous>) -> Saved {

@@ -48,8 +48,15 @@ impl Bench {
         limit: u32,
     ) -> Vec<Listed> {
         let (prefix, delimiter) = (prefix.to_owned(), delimiter.to_owned());
-        let mut question =
-            ListObjects { view: self.view(), prefix, delimiter, after, versions: false, limit };
+        let mut question = ListObjects {
+            view: self.view(),
+            prefix,
+            delimiter,
+            after,
+            versions: false,
+            limit,
+            with_checksums: false,
+        };
         let mut lines = Vec::new();
         loop {
             let page = self.page(&question);

@@ -41,8 +41,7 @@ fn a_version_keeps_its_sources_id_and_time() {
         .map(|(op, name)| import(&mut bench, op, name).unwrap().version.unwrap());
     let own = bench.apply(store()).unwrap().version.unwrap();
     let names = ["one", "three"].map(|name| (object(), name.to_owned())).into();
-    let request =
-        TranslateVersions { namespace: bench.id, names, ids: vec![marker, own], tail: Default::default() };
+    let request = TranslateVersions { namespace: bench.id, names, ids: vec![marker, own] };
     let found = translate_versions(&bench.kv, &request).unwrap();
     assert_eq!((found.ids, found.names), (vec![Some(first), None], vec![Some("two".to_owned()), None]));
     let (_, null) = read::find(&bench.kv, bench.id, &object(), ObjectVersion::Null).unwrap().unwrap();

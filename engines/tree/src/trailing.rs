@@ -1,5 +1,5 @@
-//! An optional trailing field that is serialized only when present, so that older builds can read messages
-//! without it. Use `#[serde(with = "crate::trailing")]` on the last field of a top-level message.
+//! A field that was added to a row without a new version, and takes no bytes while it is absent. It must be the last field
+//! of the whole row.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -22,7 +22,7 @@ pub fn deserialize<'de, T: Deserialize<'de>, D: Deserializer<'de>>(
 
 #[cfg(test)]
 mod tests {
-    use crate::{decode_plain, encode_plain};
+    use proto::{decode_plain, encode_plain};
 
     #[derive(Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
     struct Extended {
