@@ -57,15 +57,15 @@ fn holds_and_audited_commands_are_frozen() {
         root audited 0101100000000100010f017700016101740107
         root delivered 0101100000000100011004
         root people 01011000000001000111020103616e6e
-        list 01000100
-        listed 010001016e016f0172016203017201000100
-        relay 010001020103616e6e00
-        find 010001030200
-        found 010001016f00
-        measure 010003616e6e0000
-        measured 01000000000000
-        release 010003616e6e0000
-        event 01000405017700016101740000
+        list 010001
+        listed 010001016e016f01720162030172010001
+        relay 010001020103616e6e
+        find 0100010302
+        found 010001016f
+        measure 010003616e6e00
+        measured 010000000000
+        release 010003616e6e00
+        event 010004050177000161017400
     "#]]
     .assert_eq(&lines.concat());
 }

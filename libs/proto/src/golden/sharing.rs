@@ -97,8 +97,6 @@ fn change_feed_messages_are_frozen() {
         hex("invite", &Invite { login: Login::parse("bob").unwrap(), by: Login::parse("ann").unwrap() }),
     ];
     expect![[r#"
-        follow_partition 010003ac0205
-        changed 0100ac0201ac020501
         create_hook 0100ac020175
         hook_created 0100ac02(chunk)
         list_hooks 0100ac02
@@ -193,16 +191,15 @@ fn sharing_messages_are_frozen() {
         mounts 01000101010161
         list_shared 0100030101
         shared 01000101016108757365722f616e6e0108757365722f616e6e05ac0200
-        create_link 010001ac02000301017001ac02016c0103
+        create_link 010001ac02000301017001ac02016c01030000
         link 01000920(chunk)
-        list_links 010003616e6e
-        links 0100010901ac02000301016c030000ac02
+        link_info 01000901ac02000301016c030000ac02
         use_link 01000901022f61007f000001
         list_link_uses 010003616e6e09
         link_uses 0100010301022f61007f000001
         sign_in 0100040920(chunk)0101700000
-        signed_in 010003616e6e010170050000
-        signed_in_by_link 010003616e6e01017005000001ac020003
+        signed_in 010003616e6e01017005000000
+        signed_in_by_link 010003616e6e0101700500000101ac020003
     "#]]
     .assert_eq(&lines.concat());
 }
