@@ -96,15 +96,15 @@ fn messages_are_frozen() {
     ];
     let lines = messages.map(|(name, bytes)| format!("{name} = {}\n", hex(&bytes))).concat();
     expect![[r#"
-        vote = 01010801020001070901
+        vote = 0101080102000107090107010101
         pre-vote = 01020801020001070900
         granted = 010801020001010709
         transfer = 01030701010102010709
         vote changed = 0101000701010108010200
         not flushed = 01010101070900
         success = 0100
-        conflict = 0102
-        higher vote = 010307010101
+        conflict = 0101
+        higher vote = 010207010101
     "#]]
     .assert_eq(&lines);
 }

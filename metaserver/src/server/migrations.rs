@@ -47,7 +47,7 @@ async fn migrate_partition(server: &Metaserver, group: &Arc<Group>) -> Result<()
 /// A restore below level 16 has not recorded its time.
 async fn date_history(server: &Metaserver, group: &Arc<Group>) -> Result<()> {
     let known = server.read_newest(group, |state| root::restores(state)).await?.histories;
-    if known.last().map_or(0, |(history, _)| *history) >= server.map().epoch.history() {
+    if known.last().map_or(0, |(history, _)| *history) >= server.current_map()?.epoch.history() {
         return Ok(());
     }
     server.propose(ROOT, RootCommand::DateHistory).await

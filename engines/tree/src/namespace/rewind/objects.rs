@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use kv::{Order, Read};
-use proto::command::LEVEL_KEEP;
 use proto::namespace::{Change, ObjectAction, Record};
 use proto::objects::ACL;
 use proto::rewind::{RewindAction, RewindStep, RewindVolume, Undoing};
@@ -53,7 +52,7 @@ pub fn plan_bucket(state: &dyn Read, chooser: Chooser<'_>) -> Result<RewindPlan,
         return refuse(Error::not_found(format!("no key is {top} or begins with {top}/")));
     }
     let may_recover = volume.may_recover && !matches!(request.undoing, Undoing::Rewind(_));
-    let (mut plan, can_revert) = (RewindPlan::default(), crate::level::level(state)? >= LEVEL_KEEP);
+    let mut plan = RewindPlan::default();
     for (name, history) in histories {
         let key = ObjectKey::parse(&name).map_err(|e| damaged::<Record>(e.message()))?;
         let rows = stored_versions(state, volume.id, &key)?;
@@ -63,7 +62,7 @@ pub fn plan_bucket(state: &dyn Read, chooser: Chooser<'_>) -> Result<RewindPlan,
         if undone.kept.is_some() {
             plan.note(RewindAction::Keep, &name, "");
         }
-        let mut planner = KeyPlanner { state, bucket: volume.id, key, history, rows, can_revert };
+        let mut planner = KeyPlanner { state, bucket: volume.id, key, history, rows };
         if may_recover {
             planner.recover(&mut plan);
         }
@@ -173,8 +172,6 @@ struct KeyPlanner<'a> {
     history: KeyHistory,
     /// The key's versions after the steps so far.
     rows: BTreeMap<VersionId, ObjectRow>,
-    /// False until every node knows the step.
-    can_revert: bool,
 }
 
 impl KeyPlanner<'_> {
@@ -204,10 +201,6 @@ impl KeyPlanner<'_> {
             (Some(_), None) => RewindAction::Restore,
             (Some(_), Some(_)) => RewindAction::Revert,
         };
-        if !self.can_revert {
-            plan.note(RewindAction::Skip, name, "ask an administrator to finish the cluster's upgrade");
-            return Ok(());
-        }
         let (newest, mut detail) = (newest.unwrap_or_default(), "");
         if let Some((version, latest)) = version.zip(self.content_until(newest)) {
             let source = self.body(version)?;

@@ -2,7 +2,6 @@
 //! own change, whatever is below it.
 
 use kv::Read;
-use proto::command::LEVEL_DRIVES;
 use proto::drive::{Leaving, MOVED_IN};
 use proto::namespace::{Change, Done, Expect};
 use types::limits::MOUNT_DEPTH_MAX;
@@ -21,10 +20,7 @@ use crate::namespace::sharing::trashed;
 
 /// Whether entries can move between two namespaces in one command.
 pub fn can_move(state: &dyn Read, source: NamespaceId, target: NamespaceId) -> Result<bool> {
-    client_read(|| {
-        Ok(crate::level::level(state)? >= LEVEL_DRIVES
-            && split_refusal(check(state, source, target))?.is_ok())
-    })
+    client_read(|| Ok(split_refusal(check(state, source, target))?.is_ok()))
 }
 
 fn check(state: &dyn Read, source: NamespaceId, target: NamespaceId) -> Result<(), Failure> {
