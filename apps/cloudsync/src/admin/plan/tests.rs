@@ -38,8 +38,8 @@ fn the_scenario_is_described() {
         metadata          232 TB, and 8.7 TB for search
         partitions        256 tree, 192 index
         placement groups  8,192 per region
-        peak              45,000,000 devices, 6,944 commits a second, 137.6 Gbit/s
-        monthly traffic   7.7 PB to clients, 600 TB between regions
+        peak              45,000,000 devices, 6,944 commits a second, 137.4 Gbit/s
+        monthly traffic   7.6 PB to clients, 600 TB between regions
         daily upkeep      79 min to mark what is in use, 5 h for a backup
         archive           11 PB, and 4,749,045,852 objects a month
         restore           12 h for the metadata, on one region's machines
@@ -50,17 +50,17 @@ fn the_scenario_is_described() {
         connections           135
         disk space            117
         metadata               69
-        memory                 48
-        processor              45
-        network                15
+        memory                 45
+        processor              42
+        network                12
         redundancy              9
 
         cost       a month
         machines   $57,600
         disks      $54,864
         ssds       $15,360
-        traffic    $83,027
-        total     $210,851
+        traffic    $82,356
+        total     $210,180
 
         no limit is exceeded
     "#]]
