@@ -108,7 +108,7 @@ fn every_command_exists() {
         "renew --config n.toml --token t",
         "admin token create --valid 2h",
         "admin token create --role meta --uses 5",
-        "admin token create --role storage",
+        "admin token create --role block",
         "admin token create --renew 5",
         "admin token list",
         "admin token revoke 0102030405060708",

@@ -331,7 +331,7 @@ fn check_drive_permissions(table: &str) {
         ListDue 12........ Nothing Harmless
         SaveDocument 12........ Authored("") Harmless
         ListComments 12.o.sr... Nothing Harmless
-        ChangeComment 12.o.sr... Authored("comment.") Refused
+        ChangeComment 12.o.s.... Authored("comment.") Refused
         FindReaders 12........ Nothing Harmless
         ListMentions ..Ao.s.... Nothing Harmless
         ChangeMentions ..Ao.s.... Upkeep Harmless

@@ -123,11 +123,11 @@ fn check_cluster_responses(table: &str) {
         SetQuota Denied
         BreakGlass Denied
         ShareQuota StaleEpoch
-        ReturnQuota Invalid
+        ReturnQuota StaleEpoch
         FetchQuota StaleEpoch
         BeginSignIn Unavailable
         FindSubject StaleEpoch
-        FollowProvider Invalid
+        FollowProvider StaleEpoch
     "#]]
     .assert_eq(table);
 }

@@ -148,7 +148,7 @@ async fn a_late_commit_is_rejected() {
     assert!(world.ask(1, &ann(), &commit(receipt)).await.unwrap().results[0].is_ok());
     cycle(&world, NO_HASTE).await;
     let written: Written = world.ask(1, &ann(), &commit(receipt)).await.unwrap();
-    refused(written.results.into_iter().next().unwrap(), ErrorKind::Busy, RECEIPT_IS_OLD);
+    refused(written.results.into_iter().next().unwrap(), ErrorKind::StaleEpoch, RECEIPT_IS_OLD);
     let again = store(&world, id(1)).await;
     assert!(world.ask(1, &ann(), &commit(again)).await.unwrap().results[0].is_ok());
 }

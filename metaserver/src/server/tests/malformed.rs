@@ -34,6 +34,6 @@ async fn foreign_and_unknown_methods_are_invalid() {
         [0, 99, u16::MAX, Method::FetchMap as u16, Method::PutChunk as u16, Method::GetShard as u16];
     for method in strange {
         let request = Request { method, ..Request::default() };
-        refused(world.send(1, &node(1), request).await, ErrorKind::Invalid, "does not support method");
+        refused(world.send(1, &node(1), request).await, ErrorKind::Invalid, "does not serve method");
     }
 }

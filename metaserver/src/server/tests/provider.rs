@@ -30,6 +30,13 @@ impl Bench {
     async fn of(mut world: World, config: ProviderConfig) -> Self {
         let fake = FakeProvider::new(world.env.clock.clone());
         world.provider = Some((config, Arc::new(fake.clone())));
+        for id in world.net.serving() {
+            world.stop(id).await;
+            world.start(id).await;
+        }
+        for partition in world.map(1).partitions.clone() {
+            world.leader(partition.id).await;
+        }
         Self { cluster: UserCluster(world), fake }
     }
 
