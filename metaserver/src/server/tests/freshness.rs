@@ -149,11 +149,11 @@ fn check_history_responses(table: &str) {
         CountChanges StaleEpoch
         ExportFiles StaleEpoch
         ControlArchive Denied
-        ChangeArchive Invalid
+        ChangeArchive StaleEpoch
         SetArchive Denied
         FetchRestores StaleEpoch
         FetchAcme StaleEpoch
-        ChangeAcme Invalid
+        ChangeAcme StaleEpoch
         EndRehearsal Denied
         ChangeUnlockKey Denied
         CheckUnlockKey NotFound
@@ -174,7 +174,7 @@ fn check_history_responses(table: &str) {
         FindObstacles Invalid
         MeasureHistory StaleEpoch
         ReleaseHidden Denied
-        DeliverAudit Invalid
+        DeliverAudit StaleEpoch
         BeginImport Denied
         InspectObjects Denied
         TranslateVersions StaleEpoch
@@ -191,7 +191,7 @@ fn check_organisation_responses(table: &str) {
         FetchRules StaleEpoch
         SetRules Denied
         MayPublish ok
-        OfferFolder Invalid
+        OfferFolder StaleEpoch
         FindNamed ok
         ListPeople StaleEpoch
         Provision Denied
@@ -231,7 +231,7 @@ fn check_data_responses(table: &str) {
         FetchSlotLoad ok
         FetchSlotEpoch StaleEpoch
         ControlGc Denied
-        Collect Invalid
+        Collect StaleEpoch
         Mark StaleEpoch
         ExplainChunk Denied
         FetchRetention StaleEpoch
@@ -265,7 +265,7 @@ fn check_drive_responses(table: &str) {
         FollowFolder StaleEpoch
         CheckPlaces StaleEpoch
         TraceFolder StaleEpoch
-        KeepOut Invalid
+        KeepOut StaleEpoch
         WatchFolder ok
         WatchPartition Invalid
         FindGroupsOf StaleEpoch
@@ -279,7 +279,7 @@ fn check_drive_responses(table: &str) {
         ListAnnounced StaleEpoch
         ListShared Invalid
         CreateLink Denied
-        UseLink Invalid
+        UseLink StaleEpoch
         ListLinkUses Denied
         CreateHook StaleEpoch
         ListHooks StaleEpoch
@@ -287,7 +287,7 @@ fn check_drive_responses(table: &str) {
         CloseFolder StaleEpoch
         Invite NotFound
         FetchPush StaleEpoch
-        ChangePush Invalid
+        ChangePush StaleEpoch
         FindSubscribers Invalid
         ChangeRegions Denied
         ControlLayout Denied
@@ -319,7 +319,7 @@ fn check_drive_responses(table: &str) {
         FollowDocuments StaleEpoch
         SharePresence StaleEpoch
         ListDue ok
-        SaveDocument Invalid
+        SaveDocument StaleEpoch
         ListComments StaleEpoch
         ChangeComment StaleEpoch
         FindReaders StaleEpoch
