@@ -198,6 +198,17 @@ def test_a_restore_passes_over_a_damaged_newer_backup(cluster, work):
     assert "a newer backup is damaged" in restored, "the restore says what it passed over"
 
 
+@pytest.mark.slow
+def test_a_backup_that_was_asked_for_outlasts_the_automatic_ones(cluster, work):
+    cluster.up()
+    asked = cluster.admin.json("admin", "backup", "create", "backups")["name"]
+    cluster.stop()
+    cluster.serve("[gc]", f'backups = "{work / "backups"}"', "period = 1", "backups_kept = 1")
+    first = eventually(lambda: next((work / "backups").glob("*/scheduled"), None)).parent
+    assert eventually(lambda: not first.exists()), "an automatic backup is pruned"
+    assert "is intact" in cluster.admin("admin", "backup", "verify", "backups", asked)
+
+
 def test_the_jobs_are_shown_without_search(cluster):
     cluster.up("--no-search")
     found = cluster.report("jobs")

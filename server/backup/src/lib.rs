@@ -23,7 +23,7 @@ mod verify;
 pub use carry::down_regions;
 pub use location::BackupLocation;
 pub use locations::{Contents, Pruning, find, make_room, open_location, remove_old};
-pub use make::{make, make_on_leaders};
+pub use make::{make, make_scheduled};
 pub use part::write_part;
 pub use record::{BackupRecord, CopiedPartition, creation_time};
 pub use s3::{BucketReader, ObjectListed, ObjectName, ObjectPart, VersionCursor, VersionPage};

@@ -1,6 +1,6 @@
 //! Opens backup locations, and lists and prunes their backups.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use env::Env;
@@ -28,7 +28,7 @@ pub fn open_location(
 pub async fn load_record(location: &dyn BackupLocation, name: &str) -> Result<BackupRecord> {
     let read = async || {
         let bytes = file::unwrap(location.get(name, record::FILE).await?)?;
-        proto::decode(&bytes)
+        BackupRecord::decode(&bytes)
     };
     read().await.map_err(|e| e.context(format!("backup {name}")))
 }
@@ -91,6 +91,20 @@ impl Contents {
         Ok(found)
     }
 
+    /// Like [`Contents::checked`], but only the automatic backups.
+    async fn scheduled(location: &dyn BackupLocation) -> Result<Self> {
+        let (mut found, mut marked) = (Self::checked(location).await?, BTreeSet::new());
+        for name in location.names().await? {
+            if location.sizes(&name).await.is_ok_and(|files| files.contains_key(record::SCHEDULED_FILE)) {
+                marked.insert(name);
+            }
+        }
+        found.complete.retain(|(name, _)| marked.contains(name));
+        found.damaged.retain(|(name, _)| marked.contains(name));
+        found.incomplete.retain(|name| marked.contains(name));
+        Ok(found)
+    }
+
     /// A cluster's newest backup that is not known to be damaged.
     pub fn newest(&self, cluster: ClusterId) -> Option<&(String, BackupRecord)> {
         self.complete.iter().rfind(|(_, record)| record.cluster == cluster)
@@ -130,7 +144,7 @@ impl Contents {
     }
 }
 
-/// Which backups to keep.
+/// Which automatic backups to keep.
 #[derive(Clone, Copy, Debug)]
 pub struct Pruning {
     /// The cluster whose backups are pruned; others may share the location.
@@ -161,10 +175,10 @@ pub fn info(name: String, record: &BackupRecord) -> BackupInfo {
     BackupInfo { name, made: record.made, row_count: record.row_count(), size: record.size() }
 }
 
-/// Prunes old, incomplete and damaged backups, always keeping `newest`. A failed removal is reported but does
-/// not block new backups.
+/// Prunes old, incomplete and damaged automatic backups, always keeping `newest`. A failed removal is reported but
+/// does not block new backups.
 pub async fn remove_old(location: &dyn BackupLocation, pruning: Pruning, newest: Option<&str>) -> Result<()> {
-    for name in Contents::checked(location).await?.prunable(pruning, newest) {
+    for name in Contents::scheduled(location).await?.prunable(pruning, newest) {
         if let Err(e) = location.remove(name).await {
             warn!(name, "an old backup cannot be removed: {e}");
         }
@@ -175,7 +189,7 @@ pub async fn remove_old(location: &dyn BackupLocation, pruning: Pruning, newest:
 /// Prunes what a backup made `now` would displace, since the disk may be nearly full. In a burst that would be
 /// the newest backup, which stays until its successor exists.
 pub async fn make_room(location: &dyn BackupLocation, pruning: Pruning, now: Millis) -> Result<()> {
-    let found = Contents::checked(location).await?;
+    let found = Contents::scheduled(location).await?;
     let newest = found.newest(pruning.cluster);
     if newest.is_none_or(|(_, record)| now.0.abs_diff(record.made.0) < pruning.spacing_ms) {
         return Ok(());
@@ -231,7 +245,8 @@ mod tests {
             .put(&name, &record::rows_file(PartitionId(0), 0), Bytes::from_static(b"rows"))
             .await
             .unwrap();
-        location.put(&name, record::FILE, file::wrap(&proto::encode(&record))).await.unwrap();
+        location.put(&name, record::SCHEDULED_FILE, file::wrap(&[])).await.unwrap();
+        location.put(&name, record::FILE, file::wrap(&record.encode())).await.unwrap();
         name
     }
 
@@ -296,6 +311,7 @@ mod tests {
         let location = location();
         let [abandoned, running] = [DAY_MS, 2 * DAY_MS - 4].map(|began| name_at(Millis(began)));
         for name in [&abandoned, &running] {
+            location.put(name, record::SCHEDULED_FILE, file::wrap(&[])).await.unwrap();
             location
                 .put(name, &record::rows_file(PartitionId(0), 0), Bytes::from_static(b"rows"))
                 .await
@@ -348,6 +364,26 @@ mod tests {
             problems,
             ["partition-0-000000 is missing", "partition-0-000000 has 2 bytes instead of 4"]
         );
+    }
+
+    #[tokio::test]
+    async fn only_automatic_backups_are_pruned_or_counted() {
+        let location = location();
+        let mut all = Vec::new();
+        for day in 1..=7 {
+            all.push(put(&location, 1, day, day, day).await);
+        }
+        let [unfinished, damaged, old, pruned, kept, newest, recent] = &all[..] else { unreachable!() };
+        for name in [unfinished, damaged, old, recent] {
+            location.0.delete(&format!("{name}/{}", record::SCHEDULED_FILE)).await.unwrap();
+        }
+        location.0.delete(&format!("{unfinished}/{}", record::FILE)).await.unwrap();
+        location.put(damaged, record::FILE, Bytes::from_static(b"?")).await.unwrap();
+        remove_old(&location, keep(2), Some(newest)).await.unwrap();
+        let but = |gone: &[&String]| Vec::from_iter(all.iter().filter(|name| !gone.contains(name)).cloned());
+        assert_eq!(location.names().await.unwrap(), but(&[pruned]));
+        make_room(&location, keep(2), Millis(9 * DAY_MS)).await.unwrap();
+        assert_eq!(location.names().await.unwrap(), but(&[pruned, kept]));
     }
 
     #[tokio::test]

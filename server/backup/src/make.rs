@@ -32,42 +32,45 @@ use crate::{file, locations};
 /// Creates and verifies a backup, restarting if a node loses its snapshot. The chunk index of a region that is down
 /// comes from the previous backup.
 pub async fn make(cluster: &Cluster, location: &dyn BackupLocation) -> Result<BackupInfo> {
-    make_on_leaders(cluster, location, None, &JobBoard::default()).await
+    back_up(cluster, (location, None), Occasion::Asked, &JobBoard::default()).await
 }
 
-/// Like [`make`], for a meta node. If the location is a `bucket` that all have, each leader writes its own partitions.
-pub async fn make_on_leaders(
+/// Like [`make`], for an automatic backup, which is pruned later. If the location is a `bucket` that all meta nodes
+/// have, each leader writes its own partitions.
+pub async fn make_scheduled(
     cluster: &Cluster,
     location: &dyn BackupLocation,
     bucket: Option<String>,
     board: &JobBoard,
 ) -> Result<BackupInfo> {
-    back_up(cluster, (location, bucket.map(BackupTarget::Bucket)), Indexes::Newest, board).await
+    back_up(cluster, (location, bucket.map(BackupTarget::Bucket)), Occasion::Scheduled, board).await
 }
 
-/// Which state of the regions' chunk indexes a backup needs.
+/// Why a backup is made.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Indexes {
-    /// That of the snapshot, and none of a region that is down. A restore from the archive needs no index.
-    Current,
-    /// The newest that is available.
-    Newest,
+pub(crate) enum Occasion {
+    /// An administrator has asked for it.
+    Asked,
+    /// It is due.
+    Scheduled,
+    /// It is a base of the archive, which has no chunk index of a region that is down. A restore from it needs none.
+    Base,
 }
 
 #[boxed]
 pub(crate) async fn back_up(
     cluster: &Cluster,
     destination: (&dyn BackupLocation, Option<BackupTarget>),
-    indexes: Indexes,
+    occasion: Occasion,
     board: &JobBoard,
 ) -> Result<BackupInfo> {
     let (location, mut target) = destination;
-    let kind = if indexes == Indexes::Newest { JobKind::Backup } else { JobKind::Base };
+    let kind = if occasion == Occasion::Base { JobKind::Base } else { JobKind::Backup };
     let (mut attempt, crew) = (1, Crew::new(OWN_FILE_COUNT_MAX));
     loop {
         cluster.refresh_map(cluster.map().epoch).await;
         let map = cluster.map();
-        let carried = if indexes == Indexes::Newest { Carried::find(location, &map).await? } else { None };
+        let carried = if occasion == Occasion::Base { None } else { Carried::find(location, &map).await? };
         target = target.filter(|_| !crew.workers(&map).is_empty());
         let (progress, backup) = (&board.begin(kind), cluster.env.random.u64());
         let job = BackupJob {
@@ -78,6 +81,7 @@ pub(crate) async fn back_up(
             progress,
             map,
             carried,
+            occasion,
             backup,
         };
         job.check_quorums()?;
@@ -123,6 +127,7 @@ struct BackupJob<'a> {
     progress: &'a Job,
     map: Arc<ClusterMap>,
     carried: Option<Carried>,
+    occasion: Occasion,
     /// The backup id sent to partitions.
     backup: u64,
 }
@@ -171,6 +176,9 @@ impl BackupJob<'_> {
         let parts = ids.iter().zip(&captured).map(|(id, captured)| self.first_part(&name, *id, captured));
         let parts = try_join_all(Vec::from_iter(parts)).await?;
         let copy = async {
+            if self.occasion == Occasion::Scheduled {
+                self.location.put(&name, record::SCHEDULED_FILE, file::wrap(&[])).await?;
+            }
             let mut record = self.record(made, &captured, self.copy_all(&parts, &captured).await?);
             if self.target.is_some() {
                 record.check_files(&self.location.sizes(&name).await?)?;
@@ -192,7 +200,7 @@ impl BackupJob<'_> {
             let _ = self.location.remove(&name).await;
         }
         let record = copied?;
-        self.location.put(&name, record::FILE, file::wrap(&proto::encode(&record))).await?;
+        self.location.put(&name, record::FILE, file::wrap(&record.encode())).await?;
         Ok((name, record))
     }
 

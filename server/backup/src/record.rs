@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use bytes::Bytes;
 use proto::keys::Derivation;
+use proto::level::LEVEL_NEWEST;
 use proto::map::PartitionKind;
 use serde::{Deserialize, Serialize};
 use time::macros::format_description;
@@ -11,6 +13,10 @@ use types::{ClusterId, Epoch, Error, FeatureLevel, GcEpoch, Millis, PartitionId,
 
 /// The name of the record's file.
 pub const FILE: &str = "record";
+/// The name of the file that marks an automatic backup. No other backup is ever pruned.
+pub const SCHEDULED_FILE: &str = "scheduled";
+/// The first byte of a record up to feature level 16, which is its envelope's version.
+const BARE: u8 = 1;
 
 /// All partitions of a cluster at one moment.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -50,6 +56,24 @@ pub struct CopiedPartition {
 }
 
 impl BackupRecord {
+    /// The content of its file. It begins with the feature level that a reader must know, so that no earlier release
+    /// restores what it cannot serve.
+    pub(crate) fn encode(&self) -> Bytes {
+        let level = u8::try_from(LEVEL_NEWEST.0).expect("a feature level fits in a byte");
+        [&[level][..], &proto::encode(self)].concat().into()
+    }
+
+    /// Reads the content of its file; `Invalid` if a later release wrote it.
+    pub(crate) fn decode(content: &[u8]) -> Result<Self> {
+        match content {
+            [] | [BARE, ..] => proto::decode(content),
+            [level, envelope @ ..] if u32::from(*level) <= LEVEL_NEWEST.0 => proto::decode(envelope),
+            [level, ..] => Err(Error::invalid(format!(
+                "a later release made it (feature level {level}): use that release, or an older backup"
+            ))),
+        }
+    }
+
     /// A clock-independent sort key for one cluster's backups: map epoch, then command count.
     pub fn growth(&self) -> (Epoch, u64) {
         (self.epoch, self.partitions.iter().map(|partition| partition.commands).sum())
@@ -150,7 +174,13 @@ mod tests {
         };
         let bytes = proto::encode(&record);
         expect!["010010bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbaf02b0020201ccccccccccccccccccccccccccccccccb1020301010105ac02ad02aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa01ae02"].assert_eq(&types::hex(&bytes));
-        assert_eq!(proto::decode::<BackupRecord>(&bytes).unwrap(), record);
+        assert_eq!(BackupRecord::decode(&bytes).unwrap(), record, "as it was written up to level 16");
+        let mut content = record.encode().to_vec();
+        assert_eq!((u32::from(content[0]), &content[1..]), (LEVEL_NEWEST.0, &bytes[..]));
+        assert_eq!(BackupRecord::decode(&content).unwrap(), record);
+        assert!(proto::decode::<BackupRecord>(&content).is_err(), "as 0.2.0 reads it");
+        content[0] += 1;
+        assert!(BackupRecord::decode(&content).unwrap_err().message().contains("a later release made it"));
         assert_eq!((record.row_count(), record.size()), (301, 302));
     }
 }

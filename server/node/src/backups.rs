@@ -114,7 +114,7 @@ impl metaserver::Backups for OwnBackups {
             let place = self.open().await?;
             backup::make_room(&*place, pruning, self.cluster.env.clock.agreed()).await?;
             let made =
-                backup::make_on_leaders(&self.cluster, &*place, self.bucket().await?, &self.jobs).await?;
+                backup::make_scheduled(&self.cluster, &*place, self.bucket().await?, &self.jobs).await?;
             backup::remove_old(&*place, pruning, Some(&made.name)).await
         };
         let name = self.place().await?;

@@ -102,7 +102,7 @@ async fn damaged_candidates(at: &dyn BackupLocation, name: Option<&str>) -> Resu
 /// A warning for each damaged backup that is newer than the one used.
 fn passed_over(damaged: Vec<(String, Error)>, used: &str) -> Vec<String> {
     let newer = damaged.into_iter().filter(|(name, _)| name.as_str() > used);
-    newer.map(|(_, e)| format!("a newer backup is damaged: {}", e.message())).collect()
+    newer.map(|(_, e)| format!("a newer backup is damaged or of a later release: {}", e.message())).collect()
 }
 
 /// Lists the cluster's automatic backups.
@@ -136,7 +136,7 @@ fn listing(found: Vec<(String, BackupInfo)>) -> Outcome {
     for (place, info) in &found {
         if is_damaged(info) {
             warnings.push(format!(
-                "{place}/{} is damaged and cannot be used: see `cloudsync admin backup verify`; it is pruned once it is the oldest",
+                "{place}/{} is damaged, or of a later release, and cannot be used: see `cloudsync admin backup verify`",
                 info.name
             ));
         }

@@ -11,7 +11,7 @@ use super::segment::ArchiveBase;
 use super::session::{Session, SessionState};
 use crate::limits::{ARCHIVE_BASE_PAUSE, ARCHIVE_BASE_TRY_COUNT, ARCHIVE_POINT_PERIOD};
 use crate::location::BackupLocation;
-use crate::make::{Indexes, back_up};
+use crate::make::{Occasion, back_up};
 
 impl Session {
     pub async fn keep_up(&self) -> Infallible {
@@ -130,7 +130,7 @@ impl Session {
         let (bases, target) = (self.archive.bases(), BackupTarget::Bases(self.place.clone()));
         // Only the chunks that a base's indexes list are copied for it.
         let info =
-            back_up(&self.site.cluster, (&bases, Some(target)), Indexes::Current, &self.site.jobs).await?;
+            back_up(&self.site.cluster, (&bases, Some(target)), Occasion::Base, &self.site.jobs).await?;
         let made_by = self.now();
         let base = ArchiveBase {
             name: info.name,
