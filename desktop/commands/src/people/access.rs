@@ -165,6 +165,7 @@ pub fn report_results(
     });
     let text = match who {
         [alone] if done == 1 => format!("{alone} {what}"),
+        _ if done > 1 => format!("each of {done} names {what}"),
         _ => format!("{} {what}", counted(done as u64, "name")),
     };
     let mut outcome = Outcome::ok(text, json);

@@ -1,6 +1,7 @@
 //! Sends emails through the configured mail server.
 
 use std::fmt;
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use client::Cluster;
@@ -64,7 +65,9 @@ impl Mailer {
         let tls = || tls_parameters(host, authorities.as_deref()).map_err(|e| bad().context(e));
         let (tls, default_port) = match scheme {
             "smtps" => (Tls::Wrapper(tls()?), SUBMISSIONS_PORT),
-            "smtp" if ["localhost", "127.0.0.1", "::1"].contains(&host) => (Tls::None, SMTP_PORT),
+            "smtp" if host == "localhost" || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback()) => {
+                (Tls::None, SMTP_PORT)
+            }
             "smtp" => (Tls::Required(tls()?), SUBMISSION_PORT),
             _ => return Err(bad()),
         };
