@@ -451,7 +451,8 @@ async fn fetch_map(
 fn more_informative(before: Option<Error>, now: Error) -> Error {
     let rank = |error: &Error| match error.kind() {
         ErrorKind::StaleEpoch => 0,
-        ErrorKind::Busy => 2,
+        ErrorKind::Busy => 3,
+        _ if error.is_other_protocol() => 2,
         _ => 1,
     };
     before.filter(|before| rank(before) > rank(&now)).unwrap_or(now)
@@ -465,7 +466,9 @@ mod tests {
     fn the_more_informative_error_is_kept() {
         let (away, full) = (Error::unavailable("unreachable"), Error::log_full("full"));
         let (other_leader, newer) = (Error::stale_epoch("not the leader"), Error::stale_epoch("nor this"));
+        let foreign = Error::unavailable("another protocol").with_cause(types::ErrorCause::OtherProtocol);
         for (before, now, want) in [
+            (Some(&foreign), &away, &foreign),
             (None, &other_leader, &other_leader),
             (Some(&away), &other_leader, &away),
             (Some(&other_leader), &away, &away),

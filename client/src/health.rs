@@ -268,7 +268,11 @@ pub fn node_problem(status: &ClusterStatus, id: NodeId) -> Option<String> {
     if node.up {
         return None;
     }
-    let silence = match status.nodes.get(&id).and_then(|n| n.silent_ms) {
+    let known = status.nodes.get(&id);
+    let silence = match known.and_then(|n| n.silent_ms) {
+        _ if known.is_some_and(|n| n.has_other_protocol) => {
+            format!("it runs a release with another protocol: install CloudSync {} on it", proto::RELEASE)
+        }
         Some(ms) => format!("silent for {} s", ms / 1000),
         None => "not heard from since the leader started listening".to_owned(),
     };

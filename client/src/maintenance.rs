@@ -16,7 +16,7 @@ impl Cluster {
         self.ask_root(&ControlGc { order }).await
     }
 
-    /// The state of the automatic backups; `Invalid` if the root leader's release does not report it.
+    /// The state of the automatic backups.
     pub async fn fetch_backup_status(&self) -> Result<BackupStatus> {
         self.ask_root(&FetchBackupStatus {}).await
     }

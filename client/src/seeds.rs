@@ -64,8 +64,8 @@ pub(crate) fn merge(given: &[SocketAddr], current: &[SocketAddr]) -> Vec<SocketA
     seeds
 }
 
-/// Returns the first success, or else the last error. Each address is tried once the previous one has failed
-/// or had its head start.
+/// Returns the first success, or else the last error, unless one says what to install. Each address is tried once
+/// the previous one has failed or had its head start.
 pub(crate) async fn race<T, F: Future<Output = Result<T>>>(
     addresses: &[SocketAddr],
     ask: impl Fn(SocketAddr) -> F,
@@ -76,7 +76,9 @@ pub(crate) async fn race<T, F: Future<Output = Result<T>>>(
         running.extend(waiting.next().copied().map(&ask));
         match env::time::timeout(SEED_HEAD_START, running.next()).await {
             // A credential error applies to every address and is more useful than "unreachable".
-            Ok(Some(Err(e))) if e.kind() != ErrorKind::Denied => error = e,
+            Ok(Some(Err(e))) if e.kind() != ErrorKind::Denied => {
+                error = if error.is_other_protocol() { error } else { e };
+            }
             Ok(Some(outcome)) => return outcome,
             Ok(None) => return Err(error),
             Err(_) => {}

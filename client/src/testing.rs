@@ -105,6 +105,7 @@ pub fn status(count: u8) -> ClusterStatus {
                 ahead_ms: 0,
                 last: Some(heartbeat(id, native)),
                 behind_ms: BTreeMap::new(),
+                has_other_protocol: false,
             },
         );
     }

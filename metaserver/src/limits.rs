@@ -266,6 +266,8 @@ pub const ERASE_ROW_COUNT: u32 = 512;
 pub const READ_RETRY_MS: u32 = 20;
 /// Retry delay for a rejected journal long poll, comparable to a short poll.
 pub const POLL_RETRY_MS: u32 = 5_000;
+/// For how long a refused hello explains a node's silence. A node that runs tries again within seconds.
+pub const OTHER_PROTOCOL_MS_MAX: u64 = 60_000;
 
 /// The failure detector runs at least once per heartbeat.
 const _: () = assert!(ms(NODE_WATCH_PERIOD) <= ms(NODE_HEARTBEAT_PERIOD));

@@ -52,6 +52,10 @@ pub use plan::run as plan;
 use report::cluster_with_archive;
 pub use report::{backup_age, cluster, disks, nodes};
 
+/// What it means if one node answers this program, and another refuses its protocol.
+pub const MIXED_RELEASES: &str = "the nodes run releases with different protocols, and those of the other one may be \
+    serving. Nothing needs to be recovered: stop all nodes, install the newer release on all, and start them";
+
 /// Whether the command works offline on a stopped node.
 pub fn is_for_stopped_node(command: &Admin) -> bool {
     match command {
@@ -146,6 +150,9 @@ pub async fn run(session: &Session, command: Admin, format: Format) -> exit::Res
 /// Fetches status from the root leader. A lost quorum is a health result, not a command failure.
 async fn health(session: &Session) -> exit::Result<ClusterStatus> {
     session.cluster.fetch_status().await.map_err(|error| match error.is_transient() {
+        true if error.is_other_protocol() => {
+            Failure { exit: Exit::Degraded, error: error.context(MIXED_RELEASES) }
+        }
         true => Failure {
             exit: Exit::Degraded,
             error: error.context(

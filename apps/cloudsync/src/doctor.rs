@@ -58,6 +58,10 @@ pub async fn run_checks(env: &Env, options: &SessionOptions, config: Option<&Pat
     findings.push(clock(now, status.as_ref().ok()));
     match &status {
         Ok(status) => findings.extend([versions(status), cluster(status)]),
+        Err(e) if e.is_other_protocol() => {
+            let remedy = if session.is_ok() { admin::MIXED_RELEASES } else { "use one release everywhere" };
+            findings.push(Finding::error("versions", e, remedy));
+        }
         Err(e) if session.is_ok() && e.is_transient() => findings.push(Finding::error(
             "cluster",
             e,
@@ -174,6 +178,10 @@ fn clock(now: Millis, status: Option<&ClusterStatus>) -> Finding {
 }
 
 fn versions(status: &ClusterStatus) -> Finding {
+    if let Some((id, _)) = status.nodes.iter().find(|(_, node)| node.has_other_protocol) {
+        let found = format!("node {id} runs a release with another protocol");
+        return Finding::bad("versions", found, "finish the upgrade");
+    }
     let heartbeats = status.nodes.values().filter_map(|node| node.last.as_ref());
     let releases = std::collections::BTreeSet::from_iter(heartbeats.map(|last| last.release.as_str()));
     if releases.len() > 1 {

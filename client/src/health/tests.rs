@@ -29,6 +29,10 @@ fn nodes_that_are_down() {
     status.map.nodes.get_mut(&NodeId(2)).unwrap().up = false;
     status.nodes.get_mut(&NodeId(2)).unwrap().silent_ms = Some(61_500);
     check(&status, &["node 2 (zone2, 127.0.0.1:7404) is down: silent for 61 s"]);
+    status.nodes.get_mut(&NodeId(2)).unwrap().has_other_protocol = true;
+    assert!(
+        Health::of(&status).problems[0].contains("is down: it runs a release with another protocol: install")
+    );
     status.nodes.remove(&NodeId(2));
     let want = "node 2 (zone2, 127.0.0.1:7404) is down: not heard from since the leader started listening";
     check(&status, &[want]);

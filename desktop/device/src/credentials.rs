@@ -122,7 +122,7 @@ fn missing_hint(is_installed: bool) -> String {
 
 /// Adds the credential file to a connection error, since the user may have expected a different file.
 pub fn with_credential_hint(error: Error, path: &Path) -> Error {
-    if !error.is_transient() {
+    if !error.is_transient() || error.is_other_protocol() {
         return error;
     }
     let text = format!(

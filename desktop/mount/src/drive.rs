@@ -20,7 +20,7 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
 
 use env::Env;
@@ -28,7 +28,7 @@ use env::task::blocking;
 use env::time::{Instant, now};
 use rules::git::ObjectId;
 use tokio::sync::watch;
-use types::{Nanos, Result};
+use types::{Error, Nanos, Result};
 
 use crate::allowance::Allowance;
 use crate::inode::Ino;
@@ -64,8 +64,8 @@ pub(crate) struct MountedDrive {
     /// When the credentials were last tried again.
     sign_in: tokio::sync::Mutex<Option<Instant>>,
     is_draining: AtomicBool,
-    /// The latest request for the journal found no cluster.
-    is_offline: AtomicBool,
+    /// Why the latest request for the journal found no cluster, if so.
+    outage: Mutex<Option<Error>>,
 }
 
 impl MountedDrive {
@@ -76,7 +76,7 @@ impl MountedDrive {
         state: StateDir,
         overlay: Overlay,
     ) -> Self {
-        let (changes, remote_changes, pinned_dirs, allowances, is_draining, is_offline) = Default::default();
+        let (changes, remote_changes, pinned_dirs, allowances, is_draining, outage) = Default::default();
         let (index_readers, sign_in, started) = (Default::default(), Default::default(), now());
         let (reader, overlay) = (Arc::new(reader), Mutex::new(overlay));
         Self {
@@ -94,7 +94,7 @@ impl MountedDrive {
             index_readers,
             sign_in,
             is_draining,
-            is_offline,
+            outage,
         }
     }
 
@@ -144,7 +144,9 @@ impl MountedDrive {
         let status =
             blocking(move || status::serve(&drive.env.disk, &drive.state, &drive.overlay, &request)).await;
         self.changes.send_if_modified(|()| has_action);
-        Ok(MountStatus { is_offline: self.is_offline.load(Ordering::Relaxed), ..status? })
+        let outage = self.outage.lock().expect("lock poisoned").clone();
+        let needs_upgrade = outage.as_ref().filter(|e| e.is_other_protocol()).map(|e| e.message().to_owned());
+        Ok(MountStatus { is_offline: outage.is_some(), needs_upgrade, ..status? })
     }
 
     /// Runs blocking work and keeps its `errno`.

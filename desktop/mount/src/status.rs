@@ -69,9 +69,12 @@ pub struct MountStatus {
     /// Number of files that are not uploaded because they are ignored. They do not count as changes.
     #[serde(default)]
     pub ignored: u64,
-    /// The cluster does not answer. Known only while the mount runs, like the next four.
+    /// The cluster does not answer. Known only while the mount runs, like the next five.
     #[serde(default)]
     pub is_offline: bool,
+    /// What to install, if that is because the cluster speaks another protocol.
+    #[serde(default)]
+    pub needs_upgrade: Option<String>,
     /// The cluster refuses this computer, or access to the whole mount has ended.
     #[serde(default)]
     pub is_denied: bool,

@@ -10,7 +10,7 @@ use futures::FutureExt;
 use futures::future::{BoxFuture, OptionFuture};
 use proto::Method;
 use proto::overload::Shortage;
-use types::{ClusterId, Error, ErrorKind, Result};
+use types::{ClusterId, Error, ErrorKind, Identity, Result};
 
 use crate::admission::{Admission, ConnectionQuota, Load, Permit};
 use crate::announced_tunnels::AnnouncedTunnels;
@@ -128,7 +128,7 @@ impl Dispatcher {
 
     /// Handles a connection's hello and authenticates any session token.
     pub(crate) fn handle_hello(&self, caller: Caller, first: &Frame) -> Result<(Frame, ConnectionPeer)> {
-        let (answer, is_roaming) = self.greet(first)?;
+        let (answer, is_roaming) = self.greet(&caller.identity, first)?;
         let peer = self.admit_caller(self.tunnels.trace(caller), first.pass())?;
         Ok((answer, ConnectionPeer { is_roaming, ..peer }))
     }
@@ -148,9 +148,15 @@ impl Dispatcher {
     }
 
     /// Answers a peer's first frame, and says whether the peer is roaming. An error means that the connection ends here.
-    pub(crate) fn greet(&self, first: &Frame) -> Result<(Frame, bool)> {
+    pub(crate) fn greet(&self, who: &Identity, first: &Frame) -> Result<(Frame, bool)> {
         let theirs = Hello::decode(first)?;
-        hello::check_client(self.cluster, &theirs, || self.service.download_page())?;
+        let checked = hello::check_client(self.cluster, (who, &theirs), || self.service.download_page());
+        if let Identity::Node(node) = who
+            && checked.as_ref().is_err_and(Error::is_other_protocol)
+        {
+            self.service.note_other_protocol(*node);
+        }
+        checked?;
         Ok((Frame::hello(&hello::ours(self.cluster, false)), theirs.is_roaming))
     }
 

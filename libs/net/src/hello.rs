@@ -1,7 +1,7 @@
 //! The hello exchange, in which two programs check that they share a protocol and a cluster.
 
 use proto::{PROTOCOL, RELEASE};
-use types::{ClusterId, Error, ErrorCause, Result};
+use types::{ClusterId, Error, ErrorCause, Identity, Result};
 
 use crate::frame::{Frame, Hello};
 
@@ -13,9 +13,15 @@ pub(crate) fn ours(cluster: ClusterId, is_roaming: bool) -> Hello {
 /// A server's check of a client's hello. `download_page` is where the cluster offers its programs.
 pub(crate) fn check_client(
     cluster: ClusterId,
-    theirs: &Hello,
+    (who, theirs): (&Identity, &Hello),
     download_page: impl FnOnce() -> Option<String>,
 ) -> Result<()> {
+    if theirs.protocol != PROTOCOL && (who.is_node() || who.is_edge()) {
+        return Err(other_protocol(format!(
+            "that node runs CloudSync {RELEASE} (protocol {PROTOCOL}), and this machine a release with another \
+             protocol: stop all nodes and edges, install one release on all, and start them"
+        )));
+    }
     if theirs.protocol != PROTOCOL {
         let page = download_page().map(|page| format!("{page} or ")).unwrap_or_default();
         return Err(other_protocol(format!(
@@ -73,7 +79,7 @@ mod tests {
         ] {
             let theirs = Hello { protocol, is_roaming: true, cluster };
             let checks = [
-                check_client(CLUSTER, &theirs, || None),
+                check_client(CLUSTER, (&Identity::Anonymous, &theirs), || None),
                 check_server(&ours(CLUSTER, false), &Frame::hello(&theirs)),
             ];
             assert_eq!(checks.map(|check| check.err().map(|e| e.kind())), [want; 2], "{theirs:?}");
@@ -83,11 +89,16 @@ mod tests {
     #[test]
     fn a_refusal_says_what_to_install_and_where_from() {
         let theirs = Hello { protocol: 2, ..ours(CLUSTER, true) };
-        let refusal =
-            check_client(CLUSTER, &theirs, || Some("https://files.test/desktop".into())).unwrap_err();
+        let refusal = check_client(CLUSTER, (&Identity::Anonymous, &theirs), || {
+            Some("https://files.test/desktop".into())
+        })
+        .unwrap_err();
         let remedy = format!(
             "install CloudSync {RELEASE} here, from https://files.test/desktop or your administrator"
         );
         assert!(refusal.message().contains(&remedy), "{refusal}");
+        let refusal =
+            check_client(CLUSTER, (&Identity::Node(types::NodeId(2)), &theirs), || None).unwrap_err();
+        assert!(refusal.is_other_protocol() && refusal.message().contains("stop all nodes"), "{refusal}");
     }
 }

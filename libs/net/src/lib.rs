@@ -215,6 +215,9 @@ pub trait Service: Send + Sync + 'static {
     fn download_page(&self) -> Option<String> {
         None
     }
+
+    /// Learns that a node was refused because it speaks another protocol.
+    fn note_other_protocol(&self, _node: NodeId) {}
 }
 
 /// The client interface. [`Client`] and `testing::Switchboard` pass the same conformance suite.

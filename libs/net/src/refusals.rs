@@ -223,7 +223,8 @@ async fn a_program_of_another_protocol_is_told_to_wait_and_what_to_install() {
         let mut reader = tcp::FrameReader::new(stream, LONG, Arc::default());
         let error = reader.frame().await.unwrap().into_result().unwrap_err();
         assert_eq!(error.kind(), ErrorKind::Unavailable, "{error}");
-        assert!(error.message().contains(&format!("install CloudSync {}", proto::RELEASE)), "{error}");
+        assert!(error.message().contains(&format!("runs CloudSync {}", proto::RELEASE)), "{error}");
+        assert!(error.is_other_protocol() && error.message().contains("install"), "{error}");
         assert!(reader.prefix().await.is_ok_and(|next| next.is_none()), "the connection ends");
     }
 }
@@ -242,7 +243,7 @@ async fn a_broken_frame_ends_its_connection_with_a_reason() {
         (hello.clone(), &oversize[..], "over the limit"),
         (hello.clone(), &[7; 24], "unknown kind 7"),
         (stranger, &[], "the other to 0909"),
-        (future, &[], "speaks protocol 9"),
+        (future, &[], "a release with another protocol"),
         (frame::Frame::request(1, Request::default(), 1), &[], "does not begin with hello"),
     ] {
         let mut stream = bare_stream(&server, &own).await;

@@ -290,6 +290,8 @@ pub struct NodeStatus {
     /// Lag of each replica in milliseconds: how long it has failed to reach an earlier position of the newest
     /// replica.
     pub behind_ms: BTreeMap<PartitionId, u64>,
+    /// It runs, but is refused because it speaks another protocol.
+    pub has_other_protocol: bool,
 }
 
 /// Response to [`FetchStatus`].

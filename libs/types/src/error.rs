@@ -95,6 +95,11 @@ impl Error {
         self.cause == Some(ErrorCause::LogIsFull)
     }
 
+    /// True if the other program speaks another protocol.
+    pub fn is_other_protocol(&self) -> bool {
+        self.cause == Some(ErrorCause::OtherProtocol)
+    }
+
     /// Reconstructs an error that was sent or stored with this [`Error::detail`]. An error that was
     /// stored without its code gets it from the message; no other place may do that.
     pub fn received(kind: ErrorKind, message: impl Into<String>, detail: u32) -> Self {

@@ -19,6 +19,7 @@ use types::{DiskId, Error, Millis, NodeId, PartitionId, ReplicaId, Result};
 use super::core::{Metaserver, not_initialised};
 use super::{restore, status};
 use crate::encoded_map::EncodedMap;
+use crate::limits::OTHER_PROTOCOL_MS_MAX;
 use crate::liveness::Liveness;
 
 /// The result of one look at the heartbeats.
@@ -46,6 +47,8 @@ pub(super) struct FailureDetector {
     server: Arc<Metaserver>,
     /// Present while leading the root partition.
     liveness: Mutex<Option<Liveness>>,
+    /// When each node was last refused for its protocol.
+    refusals_ms: Mutex<BTreeMap<NodeId, u64>>,
     down_out_ms: u64,
     encoded_map: EncodedMap,
 }
@@ -55,9 +58,22 @@ impl FailureDetector {
         Self {
             server,
             liveness: Mutex::new(None),
+            refusals_ms: Mutex::default(),
             down_out_ms: down_out.as_millis() as u64,
             encoded_map: EncodedMap::default(),
         }
+    }
+
+    pub(super) fn note_other_protocol(&self, node: NodeId) {
+        self.refusals_ms.lock().expect("lock poisoned").insert(node, self.server.now_ms());
+    }
+
+    /// Whether a node has been refused for its protocol lately, and since its last heartbeat.
+    fn has_other_protocol(&self, node: NodeId, now_ms: u64, silent_ms: Option<u64>) -> bool {
+        let refused_ms = self.refusals_ms.lock().expect("lock poisoned").get(&node).copied();
+        refused_ms.is_some_and(|ms| {
+            now_ms.saturating_sub(ms) < silent_ms.unwrap_or(u64::MAX).min(OTHER_PROTOCOL_MS_MAX)
+        })
     }
 
     pub(super) async fn heartbeat(
@@ -149,7 +165,8 @@ impl FailureDetector {
             let behind_ms = liveness.as_ref().map(|l| l.behind_ms(*id, now_ms)).unwrap_or_default();
             let ahead_ms =
                 last.as_ref().zip(silent_ms).map_or(0, |(last, ms)| ahead(last.wall.plus(ms), wall));
-            (*id, NodeStatus { silent_ms, last, ahead_ms, behind_ms })
+            let has_other_protocol = self.has_other_protocol(*id, now_ms, silent_ms);
+            (*id, NodeStatus { silent_ms, last, ahead_ms, behind_ms, has_other_protocol })
         };
         let nodes: BTreeMap<NodeId, NodeStatus> = map.nodes.keys().map(status).collect();
         let waits_ms = liveness.as_ref().map(|l| l.absences.left_ms(now_ms, self.down_out_ms));

@@ -142,6 +142,10 @@ impl MetaService {
 
 #[async_trait]
 impl Service for MetaService {
+    fn note_other_protocol(&self, node: types::NodeId) {
+        self.services.cluster.detector.note_other_protocol(node);
+    }
+
     async fn call(&self, caller: &Caller, request: Request, _deadline: env::time::Instant) -> Result<Reply> {
         let method =
             Method::from_number(request.method).ok_or_else(|| Error::unknown_method(request.method))?;

@@ -34,6 +34,14 @@ fn limits_and_clocks() {
 }
 
 #[test]
+fn a_node_of_another_protocol_is_an_unfinished_upgrade() {
+    let mut status = client::testing::status(2);
+    assert_eq!(versions(&status).remedy, None);
+    status.nodes.get_mut(&types::NodeId(2)).unwrap().has_other_protocol = true;
+    assert_eq!(versions(&status).found, "node 2 runs a release with another protocol");
+}
+
+#[test]
 fn ports() {
     let held = TcpListener::bind("127.0.0.1:0").unwrap();
     assert!(port(held.local_addr().unwrap()).found.ends_with("while the node is running"));

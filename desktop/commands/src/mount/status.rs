@@ -76,6 +76,8 @@ pub fn advice(status: &MountStatus, state: &Path, is_running: bool) -> Vec<Strin
     let mut lines = Vec::new();
     if status.is_denied {
         lines.push("This device was signed out, or has lost its access: run `cloudsync login`, and the mount continues".to_owned());
+    } else if let Some(refusal) = &status.needs_upgrade {
+        lines.push(format!("The server is not available: {}", printable(refusal)));
     } else if status.is_offline && is_running {
         lines.push("The server does not answer: changes are kept, and uploaded when it is back".to_owned());
     }

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use client::Namespace;
@@ -79,9 +78,13 @@ impl MountedDrive {
                 Ok(page)
             };
             let watched = self.apply_page(volume, cursor, page.boxed()).await;
-            let is_offline = watched.as_ref().is_err_and(Error::is_transient);
-            if volume == TOP && self.is_offline.swap(is_offline, Ordering::Relaxed) != is_offline {
-                self.changes.send_replace(());
+            if volume == TOP {
+                let outage = watched.as_ref().err().filter(|e| e.is_transient()).cloned();
+                let before =
+                    std::mem::replace(&mut *self.outage.lock().expect("lock poisoned"), outage.clone());
+                if before.is_some() != outage.is_some() {
+                    self.changes.send_replace(());
+                }
             }
             let Err(error) = watched else {
                 failures = 0;

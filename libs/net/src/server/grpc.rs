@@ -139,7 +139,7 @@ impl UnaryService<Frame> for Call {
 
 async fn answer(frame: Frame, dispatcher: Arc<Dispatcher>, peer: Peer) -> Frame {
     match frame.prefix.kind {
-        Kind::Hello => match dispatcher.greet(&frame) {
+        Kind::Hello => match dispatcher.greet(&peer.caller.identity, &frame) {
             Ok((answer, _)) => answer,
             Err(e) => Frame::error(0, &e),
         },
