@@ -207,9 +207,9 @@ def test_the_organisations_rules_stop_a_link_and_a_hold_keeps_what_the_source_re
 
 @pytest.mark.slow
 @pytest.mark.parametrize("first_pass", [["--people-only"], []], ids=["before the files", "after the files"])
-def test_a_reset_keeps_imported_links_and_shared_files_until_the_account_is_used(old, first_pass):
-    def reset():
-        return old.admin.json("admin", "user", "reset", "ann")["password"]
+def test_securing_keeps_imported_links_and_shared_files_until_the_account_is_used(old, first_pass):
+    def reset(command="secure"):
+        return old.admin.json("admin", "user", command, "ann")["password"]
 
     del old.lines["ann"]["password_hash"]
     old.file("own", None, "text")
@@ -222,6 +222,7 @@ def test_a_reset_keeps_imported_links_and_shared_files_until_the_account_is_used
     ann = old.sign_in("ann", password)
     assert len(ann.json("link", "list")) == 2
     assert old.run("--verify")["unchanged"] == 1
+    assert len(old.sign_in("ann", reset("reset")).json("link", "list")) == 2, "a forgotten password ends nothing"
     # An intruder who has signed out again still knows the addresses.
     ann("logout")
     assert old.sign_in("ann", reset()).json("link", "list") == []

@@ -155,6 +155,11 @@ test('an account is created, given a quota, reset, disabled and enabled again', 
   const second = await shown('Or a temporary password');
   await expect(Api.signIn(cluster.address, 'mira', second)).resolves.toBeDefined();
   await page.keyboard.press('Escape');
+  await more('mira', 'Secure after a break-in');
+  await page.getByRole('dialog').getByRole('button', { name: 'Secure after a break-in' }).click();
+  const third = await shown('Or a temporary password');
+  await expect(Api.signIn(cluster.address, 'mira', third)).resolves.toBeDefined();
+  await page.keyboard.press('Escape');
   await more('mira', 'Delete');
   await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
   await expect.poll(() => row(/Mira/).count()).toBe(0);

@@ -253,7 +253,7 @@ pub enum AccountChange {
         /// The new password.
         new: String,
     },
-    /// Generates a new password, disables two-factor authentication and signs out all devices.
+    /// Generates a new password, and changes nothing else.
     Reset,
     /// Sets the home's quota, in bytes.
     SetQuota(Option<u64>),
@@ -277,6 +277,11 @@ pub enum AccountChange {
     },
     /// Links the account to the next provider sign-in under this name. Also allowed for the owner.
     Link,
+    /// Disables two-factor authentication for somebody who has lost their authenticator.
+    ResetCodes,
+    /// Ends a break-in: generates a new password, disables two-factor authentication, signs out all devices and ends
+    /// the links.
+    Secure,
 }
 
 impl std::fmt::Debug for AccountChange {
@@ -299,6 +304,8 @@ impl AccountChange {
             Self::Delete => "account.delete",
             Self::UseCodes { .. } => "account.codes-on",
             Self::DropCodes { .. } => "account.codes-off",
+            Self::ResetCodes => "account.reset-codes",
+            Self::Secure => "account.secure",
             Self::Link => "account.link",
         }
     }

@@ -178,7 +178,9 @@ impl Accounts {
             (AccountChange::Disable | AccountChange::Delete, _) if is_admin => {
                 administrators::keep_one(server, caller, person.info.tenant, Departure::Account(login)).await
             }
-            (AccountChange::Reset, _) if person.profile.kind != AccountKind::Person => {
+            (AccountChange::Reset | AccountChange::Secure, _)
+                if person.profile.kind != AccountKind::Person =>
+            {
                 Err(Error::conflict(format!("nobody signs in as {login}, so it has no password")))
             }
             (AccountChange::Describe { name, email }, Some(feed))
@@ -239,14 +241,16 @@ impl Accounts {
                 let state = AccountEdit::SetState(AccountState::Deleted(until));
                 require_admin(vec![AccountEdit::SignOut { keep: None }, state])
             }
-            AccountChange::Reset => {
+            AccountChange::Reset | AccountChange::Secure => {
                 let password = readable(&self.server.env.random.bytes());
                 let hash = self.passwords.hash(password.clone(), self.server.env.random.bytes()).await?;
-                let set = AccountEdit::SetPassword { hash, is_temporary: true };
-                let (edits, _) =
-                    require_admin(vec![set, AccountEdit::SetCodes(None), AccountEdit::SignOutIfUsed])?;
-                Ok((edits, vec![password]))
+                let mut edits = vec![AccountEdit::SetPassword { hash, is_temporary: true }];
+                if change == AccountChange::Secure {
+                    edits.extend([AccountEdit::SetCodes(None), AccountEdit::SignOutIfUsed]);
+                }
+                Ok((require_admin(edits)?.0, vec![password]))
             }
+            AccountChange::ResetCodes => require_admin(vec![AccountEdit::SetCodes(None)]),
             AccountChange::ChangePassword { old, new } => {
                 let known = people::account(&self.server, partition, login).await?.password;
                 if known.is_empty() {

@@ -120,7 +120,7 @@ class Inspector:
     def ann(self) -> Program:
         """Signs her in once. That resets her password, because the original is not saved."""
         if self._ann is None:
-            password = ask(self._admin, "admin", "user", "reset", "ann")["secrets"][0]
+            password = ask(self._admin, "admin", "user", "secure", "ann")["secrets"][0]
             self._ann = self._cluster.acting_as("signed-in")
             self._ann("login", "ann", "--cluster", self._line, "--password-stdin", stdin=password)
             key = ask(self._ann, "key", "create", "frozen")

@@ -398,7 +398,19 @@ pub enum AdminUser {
         #[arg(long)]
         yes: bool,
     },
-    /// Generate a new password, turn off two-factor authentication, sign out all devices and, if the account has been used, end its links
+    /// After a break-in: generate a new password, turn off two-factor authentication, sign out all devices and end the links
+    Secure {
+        /// Login name
+        #[arg(value_parser = login)]
+        login: Login,
+    },
+    /// Turn off two-factor authentication for somebody who has lost their authenticator
+    ResetCodes {
+        /// Login name
+        #[arg(value_parser = login)]
+        login: Login,
+    },
+    /// Generate a new password for somebody who has forgotten theirs
     Reset {
         /// Login name
         #[arg(value_parser = login)]

@@ -90,8 +90,21 @@ pub async fn user(session: &Session, command: AdminUser, format: Format) -> exit
             change(&login, AccountChange::Delete, text).await
         }
         AdminUser::Reset { login } => {
-            change(&login, AccountChange::Reset, format!("{login} has a new password, and is signed out"))
-                .await
+            let text = format!(
+                "{login} has a new password, and nothing else has changed; after a break-in, run \
+                 `cloudsync admin user secure {login}`"
+            );
+            change(&login, AccountChange::Reset, text).await
+        }
+        AdminUser::ResetCodes { login } => {
+            change(&login, AccountChange::ResetCodes, format!("{login} signs in without a code")).await
+        }
+        AdminUser::Secure { login } => {
+            let text = format!(
+                "{login} is signed out everywhere, and two-factor authentication is off. If the account has been \
+                 used, its tokens, keys, links and shared files have ended"
+            );
+            change(&login, AccountChange::Secure, text).await
         }
         AdminUser::Invite => {
             let text = invitation(session)?;

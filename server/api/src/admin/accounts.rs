@@ -211,8 +211,12 @@ pub enum AccountStep {
     Enable,
     /// Blocks sign-in; becomes permanent after 30 days.
     Delete,
-    /// Generates a new password, disables two-factor authentication and signs out all devices.
+    /// Generates a new password, and changes nothing else.
     Reset,
+    /// Disables two-factor authentication, for somebody who has lost their authenticator.
+    ResetCodes,
+    /// After a break-in: does both, signs out all devices and ends the links.
+    Secure,
     /// Confirms the email address, and that a pending account belongs to the person who was invited.
     Confirm,
     /// Makes a guest a full member.
@@ -257,6 +261,8 @@ pub async fn change(
         AccountStep::Enable => AccountChange::Enable,
         AccountStep::Delete => AccountChange::Delete,
         AccountStep::Reset => AccountChange::Reset,
+        AccountStep::ResetCodes => AccountChange::ResetCodes,
+        AccountStep::Secure => AccountChange::Secure,
         AccountStep::Promote => {
             visitor.cluster.promote_guest(&Login::parse(&login)?).await?;
             return Ok(Json(AccountStepDone { password: None, sessions: 0 }));

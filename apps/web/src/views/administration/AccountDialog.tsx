@@ -8,12 +8,14 @@ import { Rename } from './person/Rename';
 import { RewindPerson } from './person/RewindPerson';
 import { Welcome } from './person/Welcome';
 import { Quota } from './Quota';
-import { Reset } from './Reset';
+import { Reset, ResetCodes, Secure } from './Reset';
 import { SetState, type StateStep } from './SetState';
 
 const FOR_ONE = {
   describe: Describe,
   reset: Reset,
+  codes: ResetCodes,
+  secure: Secure,
   rename: Rename,
   welcome: Welcome,
   leave: Leave,

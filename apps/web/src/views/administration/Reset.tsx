@@ -9,37 +9,85 @@ import { FirstPassword } from './FirstPassword';
 import { ConfirmDialog } from '../account/ConfirmDialog';
 import { usePatchAccount } from './useAccounts';
 
-/** Resets the account of a locked-out user. */
-export function Reset({ account, onClose }: { account: PersonLine; onClose: () => void }) {
+interface Props {
+  account: PersonLine;
+  onClose: () => void;
+}
+
+interface Wording {
+  title: string;
+  text: string;
+  submit: string;
+}
+
+/** For a forgotten password. */
+export function Reset(props: Props) {
+  const wording = {
+    title: t('Reset password for {who}?', { who: describeAccounts([props.account]) }),
+    text: t(
+      'Their current password will stop working, and they will be asked to choose a new one. Nothing else changes.',
+    ),
+    submit: t('Generate password'),
+  };
+  return <Recovery {...props} change="reset" wording={wording} />;
+}
+
+/** For a lost authenticator. */
+export function ResetCodes(props: Props) {
+  const wording = {
+    title: t('Turn off two-factor authentication for {who}?', { who: describeAccounts([props.account]) }),
+    text: t('Their password alone will sign them in, until they set up a new authenticator.'),
+    submit: t('Turn off two-factor authentication'),
+  };
+  return <Recovery {...props} change="reset_codes" wording={wording} />;
+}
+
+/** For a break-in. */
+export function Secure(props: Props) {
+  const wording = {
+    title: t('Secure the account of {who}?', { who: describeAccounts([props.account]) }),
+    text: t(
+      'Their current password and authenticator codes will stop working. They will be signed out everywhere and asked to choose a new password at their next sign-in. If they have ever signed in, their links and shared files end.',
+    ),
+    submit: t('Secure after a break-in'),
+  };
+  return <Recovery {...props} change="secure" wording={wording} />;
+}
+
+function Recovery({
+  account,
+  onClose,
+  change,
+  wording,
+}: Props & { change: 'reset' | 'reset_codes' | 'secure'; wording: Wording }) {
   const { login } = account;
   const patch = usePatchAccount();
-  const reset = useMutation({
-    mutationFn: () => changeAccount(login, { change: 'reset' }),
-    onSuccess: () => patch(login, { has_codes: false }),
+  const recovery = useMutation({
+    mutationFn: () => changeAccount(login, { change }),
+    onSuccess: ({ password }) => {
+      if (change !== 'reset') patch(login, { has_codes: false });
+      if (!password) onClose();
+    },
   });
-  const who = describeAccounts([account]);
-  if (reset.data?.password) {
-    const url = `${location.origin}${BASE}/join#${login}:${reset.data.password}`;
+  if (recovery.data?.password) {
+    const url = `${location.origin}${BASE}/join#${login}:${recovery.data.password}`;
     return (
-      <Dialog title={t('{who} can sign in again', { who })} onClose={onClose}>
-        <FirstPassword url={url} password={reset.data.password} onClose={onClose} />
+      <Dialog title={t('{who} can sign in again', { who: describeAccounts([account]) })} onClose={onClose}>
+        <FirstPassword url={url} password={recovery.data.password} onClose={onClose} />
       </Dialog>
     );
   }
   return (
     <ConfirmDialog
-      title={t('Reset password for {who}?', { who })}
-      submit={t('Generate password')}
-      isBusy={reset.isPending}
-      error={reset.error}
-      onSubmit={() => reset.mutate()}
+      title={wording.title}
+      submit={wording.submit}
+      isDangerous={change !== 'reset'}
+      isBusy={recovery.isPending}
+      error={recovery.error}
+      onSubmit={() => recovery.mutate()}
       onClose={onClose}
     >
-      <p>
-        {t(
-          'Their current password and authenticator codes will stop working. They will be signed out everywhere and asked to choose a new password at their next sign-in. If they have ever signed in, their links and shared files end.',
-        )}
-      </p>
+      <p>{wording.text}</p>
     </ConfirmDialog>
   );
 }

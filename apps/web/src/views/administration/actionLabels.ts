@@ -23,6 +23,8 @@ const ACTION_LABELS: Record<string, string> = {
   'account.quota': t('Changed a storage limit'),
   'account.rename': t('Changed a username'),
   'account.reset': t('Reset a password'),
+  'account.reset-codes': t('Turned off somebody’s two-factor authentication'),
+  'account.secure': t('Secured an account after a break-in'),
   'alarm.dismiss': t('Dismissed an alarm'),
   'alarm.end': t('Ended an alarm'),
   'alarm.raise': t('Raised an alarm'),

@@ -6,6 +6,8 @@ import {
   KeyRound,
   Mail,
   Pencil,
+  ShieldAlert,
+  ShieldOff,
   Trash2,
   UserCheck,
   UserPlus,
@@ -42,6 +44,7 @@ export function useAccountActions(
     const others = accounts.filter((each) => each.login !== login && each.kind !== 'team');
     const person = accounts.filter(({ kind }) => kind === 'person' && accounts.length === 1);
     const other = person.filter((each) => others.includes(each));
+    const coded = other.filter((each) => each.has_codes);
     const active = others.filter(isActive);
     const welcome = person.filter((each) => can_send_mail && isActive(each) && each.is_email_confirmed);
     const leaver = other.filter((each) => each.state === 'disabled' && !each.is_guest);
@@ -58,6 +61,8 @@ export function useAccountActions(
       ...forAll('quota', t('Storage limit'), Database, accounts),
       ...forOne('welcome', t('Send a welcome email'), Mail, welcome),
       ...forOne('reset', t('Reset password'), KeyRound, other),
+      ...forOne('codes', t('Turn off two-factor authentication'), ShieldOff, coded),
+      ...forOne('secure', t('Secure after a break-in'), ShieldAlert, other),
       ...forAll(
         'enable',
         t('Enable'),

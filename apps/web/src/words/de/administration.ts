@@ -88,6 +88,14 @@ export default {
   'Reset password for {who}?': 'Passwort von {who} zurücksetzen?',
   'Their current password and authenticator codes will stop working. They will be signed out everywhere and asked to choose a new password at their next sign-in. If they have ever signed in, their links and shared files end.':
     'Das alte Passwort endet, ebenso Codes aus einer Authenticator-App. Die Person wird überall abgemeldet und wählt beim Anmelden ein eigenes Passwort. War sie schon einmal angemeldet, enden ihre Links und geteilten Dateien.',
+  'Their current password will stop working, and they will be asked to choose a new one. Nothing else changes.':
+    'Das alte Passwort endet, und die Person wählt ein eigenes. Sonst ändert sich nichts.',
+  'Turn off two-factor authentication': 'Anmeldung mit Codes ausschalten',
+  'Turn off two-factor authentication for {who}?': 'Anmeldung mit Codes für {who} ausschalten?',
+  'Their password alone will sign them in, until they set up a new authenticator.':
+    'Das Passwort allein genügt, bis die Person eine neue Authenticator-App einrichtet.',
+  'Secure after a break-in': 'Nach einem Einbruch sichern',
+  'Secure the account of {who}?': 'Konto von {who} sichern?',
   'Generate password': 'Neues Passwort erzeugen',
   '{who} can sign in again': '{who} kann sich wieder anmelden',
   Disable: 'Deaktivieren',
@@ -155,6 +163,8 @@ export default {
   'Used single sign-on for the first time': 'Hat sich zum ersten Mal über die Organisation angemeldet',
   'Changed their password': 'Hat das eigene Passwort geändert',
   'Changed a storage limit': 'Hat eine Speichergrenze geändert',
+  'Turned off somebody’s two-factor authentication': 'Hat für jemanden die Anmeldung mit Codes ausgeschaltet',
+  'Secured an account after a break-in': 'Hat ein Konto nach einem Einbruch gesichert',
   'Reset a password': 'Hat ein neues erstes Passwort erzeugt',
   'Gave a key an id of its own': 'Hat einem Schlüssel eine eigene Kennung gegeben',
   'Changed a bucket': 'Hat einen Bucket geändert',
