@@ -9,6 +9,17 @@ use crate::shares::Told;
 /// Administering nodes, disks and keys still requires a certificate.
 pub const ADMINISTRATORS: &str = "cloudsync-administrators";
 
+/// Whether a group's members have power over others' accounts.
+pub fn gives_power(group: &GroupName) -> bool {
+    [ADMINISTRATORS, crate::roster::PROVISIONERS].contains(&group.as_str())
+}
+
+/// Whether a membership's grantor is an identity provider or a directory.
+pub fn is_outside_grantor(by: &str) -> bool {
+    use crate::roster::DirectoryFeed::{Ldap, Scim};
+    by.starts_with("provider/") || [Ldap.grantor(), Scim.grantor()].contains(&by)
+}
+
 /// The slot that holds a tenant's groups.
 pub fn group_slot(tenant: TenantId) -> Slot {
     Slot::of_hash(blake3::hash(format!("groups {tenant}").as_bytes()).as_bytes())

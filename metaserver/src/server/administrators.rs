@@ -33,11 +33,7 @@ pub(super) async fn keep_one(
         Departure::Account(login) => Principal::User(login.clone()),
         Departure::Group(group) | Departure::Members(group, _) => Principal::Group(group.clone()),
     };
-    let is_concerned = who == all()
-        || people::groups_of(server, tenant, &who)
-            .await?
-            .iter()
-            .any(|group| group.as_str() == ADMINISTRATORS);
+    let is_concerned = who == all() || is_appointed(server, &who).await?;
     let stays = |group: &GroupName, member: &Principal| match change {
         Departure::Account(_) => *member != who,
         Departure::Group(gone) => group != gone,
@@ -48,6 +44,13 @@ pub(super) async fn keep_one(
         return Err(Error::conflict("this would remove the last administrator: appoint another one first"));
     }
     Ok(())
+}
+
+async fn is_appointed(server: &Metaserver, who: &Principal) -> Result<bool> {
+    Ok(people::groups_of(server, TenantId::FIRST, who)
+        .await?
+        .iter()
+        .any(|group| group.as_str() == ADMINISTRATORS))
 }
 
 fn all() -> Principal {
@@ -65,6 +68,7 @@ pub(super) async fn has_one<F: Future<Output = Result<bool>>>(
         let is_person = |it: &PersonRecord| it.profile.kind == AccountKind::Person && !it.is_guest;
         let record = people::record_of(server, &login).await?;
         if let Some(record) = record.filter(|it| it.info.state == AccountState::Active && is_person(it))
+            && is_appointed(server, &Principal::User(login)).await?
             && passes(record).await?
         {
             return Ok(true);

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use net::{Caller, Request};
 use proto::accounts::{AccountChanged, AccountState, Proof, SignIn, SignedIn, login_slot};
 use proto::audit::Actor;
-use proto::groups::group_slot;
+use proto::groups::{gives_power, group_slot};
 use proto::people::PeopleChange;
 use proto::provider::{
     BeginSignIn, Claim, FindSubject, FollowProvider, ProviderChange, Returned, SignInBegun, Subject,
@@ -224,6 +224,7 @@ impl SignIns {
     ) -> Result<()> {
         authorize(caller.who(), Action::ActAsNode)?;
         let FollowProvider { tenant, login, subject, mut groups } = request;
+        groups.retain(|group| !gives_power(group));
         groups.truncate(PROVIDER_GROUP_COUNT_MAX);
         let partition = self.server.map().tree_partition(group_slot(tenant));
         let provider = Actor { who: subject.provider(), from: None };

@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use kv::{Order, Read};
 use proto::command::LEVEL_TEAMS;
-use proto::groups::{GroupChange, GroupInfo, GroupMember, GroupPage, MemberPage, Membership};
+use proto::groups::{
+    GroupChange, GroupInfo, GroupMember, GroupPage, MemberPage, Membership, gives_power, is_outside_grantor,
+};
 use proto::people::PeopleChanged;
 use proto::revocations::About;
 use types::{Error, GroupName, Millis, Principal, Result, TenantId, counted};
@@ -18,9 +20,19 @@ use crate::namespace::read::client_read;
 use crate::namespace::row::{Pointer, bad_key};
 use crate::row::{decode, load, scan_page};
 
-/// A principal's direct and indirect groups.
+/// A principal's direct and indirect groups. No way through a claim or a directory leads into a group that gives power.
 pub fn memberships(state: &dyn Read, tenant: TenantId, who: &Principal) -> Result<Vec<Membership>> {
-    client_read(|| Ok(above(state, tenant, who)?))
+    client_read(|| {
+        let mut found = above(state, tenant, who)?;
+        if found.iter().any(|membership| gives_power(&membership.group)) {
+            let appointed = above_where(state, tenant, who, |group, member| {
+                let row: Option<MemberRow> = load(state, &key::of_member(tenant, group, member))?;
+                Ok(row.is_some_and(|row| !is_outside_grantor(&row.by)))
+            })?;
+            found.retain(|it| !gives_power(&it.group) || appointed.iter().any(|own| own.group == it.group));
+        }
+        Ok(found)
+    })
 }
 
 /// Since when a principal has been in each of its groups without a break, by whichever way is oldest.
@@ -47,14 +59,23 @@ pub fn membership_dates(
     })
 }
 
-/// Searches upwards breadth-first, so each group is reported with its shortest path.
 fn above(state: &dyn Read, tenant: TenantId, who: &Principal) -> Result<Vec<Membership>, Halt> {
+    above_where(state, tenant, who, |_, _| Ok(true))
+}
+
+/// Searches upwards breadth-first along the memberships that count, so each group is reported with its shortest path.
+fn above_where(
+    state: &dyn Read,
+    tenant: TenantId,
+    who: &Principal,
+    counts: impl Fn(&GroupName, &Principal) -> Result<bool, Halt>,
+) -> Result<Vec<Membership>, Halt> {
     let mut found: BTreeMap<GroupName, Vec<GroupName>> = BTreeMap::new();
     let mut queue = VecDeque::from([(who.clone(), Vec::new())]);
     while let Some((member, through)) = queue.pop_front() {
         for group in direct(state, tenant, &member)? {
             let is_known = found.contains_key(&group) || found.len() >= MEMBERSHIP_COUNT_MAX;
-            if is_known || find_group(state, tenant, &group)?.is_none() {
+            if is_known || find_group(state, tenant, &group)?.is_none() || !counts(&group, &member)? {
                 continue;
             }
             found.insert(group.clone(), through.clone());

@@ -3,13 +3,13 @@
 use kv::{Order, Read};
 use proto::accounts::AccountState;
 use proto::directory::{has_beginnings, words};
-use proto::groups::{ADMINISTRATORS, GroupChange};
+use proto::groups::{GroupChange, gives_power};
 use proto::organisation::ProfileEdit;
 use proto::people::{AccountEdit, NewAccount, PeopleChanged};
 use proto::revocations::About;
 use proto::roster::{
-    AccountKind, AccountProfile, DirectoryFeed, DirectorySource, GroupEntry, GroupProfile, PROVISIONERS,
-    PeopleFilter, PeopleSelection, PersonEntry, PersonPage, PersonRecord,
+    AccountKind, AccountProfile, DirectoryFeed, DirectorySource, GroupEntry, GroupProfile, PeopleFilter,
+    PeopleSelection, PersonEntry, PersonPage, PersonRecord,
 };
 use types::{Error, Login, Millis, Principal, Result, TenantId};
 
@@ -233,7 +233,7 @@ pub(super) fn provision_group(
     let old: GroupProfile = load(draft, &at)?.unwrap_or_default();
     let is_own = is_same(old.source.as_ref(), source) && group::find_group(draft, tenant, &name)?.is_some();
     let is_created = is_new && !(is_own && source.is_some());
-    if source.is_some() && [ADMINISTRATORS, PROVISIONERS].contains(&name.as_str()) {
+    if source.is_some() && gives_power(&name) {
         return refuse(Error::exists(format!("the group name {name} is reserved")));
     }
     if is_created {

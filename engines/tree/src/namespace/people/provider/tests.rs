@@ -21,6 +21,27 @@ fn change(bench: &mut Bench, time: u64, change: ProviderChange) -> Result<People
 }
 
 #[test]
+fn no_claim_or_directory_makes_an_administrator() {
+    const ALL: &str = proto::groups::ADMINISTRATORS;
+    for by in ["provider/https://a", "directory/ldap", "directory/scim"] {
+        let mut bench = Bench::at_level(3);
+        for name in [ALL, "it"] {
+            bench.group(name, GroupChange::Create).unwrap();
+        }
+        bench.add(ALL, "group/it").unwrap();
+        for (name, who) in [(ALL, "ann"), ("it", "bob")] {
+            let change = GroupChange::Add { members: vec![Principal::User(login(who))], as_managers: false };
+            bench
+                .at_by(by, 1, PeopleChange::ChangeGroup { tenant: TENANT, group: group(name), change })
+                .unwrap();
+        }
+        assert_eq!([bench.groups_of("ann").join(" "), bench.groups_of("bob").join(" ")], ["", "it"], "{by}");
+        bench.add("it", "bob").unwrap();
+        assert_eq!(bench.groups_of("bob"), [ALL, "it"], "an administrator has added him");
+    }
+}
+
+#[test]
 fn an_account_is_open_for_linking_once_and_for_a_limited_time() {
     let mut bench = Bench::at_level(3);
     bench.create("ann").unwrap();
