@@ -141,6 +141,23 @@ def test_a_leaver_is_out_after_a_period_without_any_command(slapd, cluster):
     assert states(cluster)["ann"] == "disabled"
 
 
+def test_the_directory_alone_decides_about_an_account_that_it_took_over(slapd, cluster):
+    slapd.add_people("bob")
+    slapd.feed(cluster, "--no-search")
+    own = cluster.admin.json("admin", "user", "create", "ann", "--email", "ann@example.test")["password"]
+    expect(Browser(cluster.web).open_session("ann", own), 200)
+    slapd.add_people("ann")
+    applied(cluster)
+    expect(Browser(cluster.web).open_session("ann", own), 401, "wrong_password")
+    assert signed_in(cluster, "ann").query("/session")["is_temporary"] is False
+    assert "comes from LDAP" in cluster.admin.refusal("admin", "user", "reset", "ann")
+
+    cluster.stop()
+    cluster.up("--no-search")
+    own = eventually(lambda: cluster.admin.json("admin", "user", "reset", "ann"))["password"]
+    expect(Browser(cluster.web).open_session("ann", own), 200)
+
+
 def test_a_directory_that_is_down_changes_nothing(slapd, cluster):
     slapd.add_people("ann")
     slapd.add_group("sales", "ann")

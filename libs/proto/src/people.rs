@@ -217,6 +217,9 @@ impl PeopleChange {
             Self::Allot { .. } | Self::Provider(_) => LEVEL_PROVIDERS,
             Self::ChangePush(_) => LEVEL_PUSH,
             Self::ChangeHold(_) | Self::AddApp(..) | Self::NoteHandouts(_) | Self::Organise(_) => LEVEL_KEEP,
+            Self::EditAccount { edits, .. } if edits.contains(&AccountEdit::LeaveDirectory) => {
+                crate::level::LEVEL_NEWEST
+            }
             Self::EditAccount { edits, .. }
                 if edits
                     .iter()
@@ -305,6 +308,8 @@ pub enum AccountEdit {
     /// Signs out all devices and ends the links, unless nobody has ever used the account: then its links were
     /// imported, and no intruder can have made or read them. Level 16.
     SignOutIfUsed,
+    /// Takes the account out of its directory. Level 17.
+    LeaveDirectory,
 }
 
 /// Two-factor authentication state.

@@ -183,6 +183,11 @@ impl Accounts {
             {
                 Err(Error::conflict(format!("nobody signs in as {login}, so it has no password")))
             }
+            (AccountChange::Reset | AccountChange::ChangePassword { .. }, Some(DirectoryFeed::Ldap))
+                if self.sign_ins.has_directory() =>
+            {
+                Err(Error::conflict(format!("the password of {login} comes from LDAP: change it there")))
+            }
             (AccountChange::Describe { name, email }, Some(feed))
                 if name.as_ref().is_some_and(|it| *it != person.info.name)
                     || email.as_ref().is_some_and(|it| *it != person.info.email) =>
@@ -242,13 +247,20 @@ impl Accounts {
                 require_admin(vec![AccountEdit::SignOut { keep: None }, state])
             }
             AccountChange::Reset | AccountChange::Secure => {
-                let password = readable(&self.server.env.random.bytes());
-                let hash = self.passwords.hash(password.clone(), self.server.env.random.bytes()).await?;
-                let mut edits = vec![AccountEdit::SetPassword { hash, is_temporary: true }];
+                let (mut edits, mut secrets) = require_admin(Vec::new())?;
                 if change == AccountChange::Secure {
                     edits.extend([AccountEdit::SetCodes(None), AccountEdit::SignOutIfUsed]);
                 }
-                Ok((require_admin(edits)?.0, vec![password]))
+                let record = people::record_of(&self.server, login).await?;
+                let is_from_ldap = record.is_some_and(|record| record.profile.is_from(DirectoryFeed::Ldap));
+                if !(is_from_ldap && self.sign_ins.has_directory()) {
+                    let password = readable(&self.server.env.random.bytes());
+                    let hash = self.passwords.hash(password.clone(), self.server.env.random.bytes()).await?;
+                    edits.extend(is_from_ldap.then_some(AccountEdit::LeaveDirectory));
+                    edits.push(AccountEdit::SetPassword { hash, is_temporary: true });
+                    secrets.push(password);
+                }
+                Ok((edits, secrets))
             }
             AccountChange::ResetCodes => require_admin(vec![AccountEdit::SetCodes(None)]),
             AccountChange::ChangePassword { old, new } => {

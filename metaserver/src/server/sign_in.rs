@@ -82,6 +82,10 @@ impl SignIns {
         Self { server, keys, revoker, passwords, provider, directory, quotas, teams }
     }
 
+    pub(super) fn has_directory(&self) -> bool {
+        self.directory.is_some()
+    }
+
     pub(super) fn has_provider(&self) -> bool {
         self.provider.is_some()
     }

@@ -104,7 +104,12 @@ pub async fn user(session: &Session, command: AdminUser, format: Format) -> exit
                 "{login} is signed out everywhere, and two-factor authentication is off. If the account has been \
                  used, its tokens, keys, links and shared files have ended"
             );
-            change(&login, AccountChange::Secure, text).await
+            let mut outcome = change(&login, AccountChange::Secure, text).await?;
+            if outcome.json["password"].is_null() {
+                outcome.text += "\nThe password comes from LDAP and still works: change it there";
+                outcome.exit = exit::Exit::Error;
+            }
+            Ok(outcome)
         }
         AdminUser::Invite => {
             let text = invitation(session)?;

@@ -6,7 +6,7 @@ use proto::command::LEVEL_KEEP;
 use proto::command::{LEVEL_PROVIDERS, LEVEL_TEAMS};
 use proto::people::{AccountEdit, NewAccount, PeopleChanged};
 use proto::revocations::About;
-use proto::roster::AccountProfile;
+use proto::roster::{AccountProfile, DirectoryFeed};
 use types::{Error, Login, Millis, NamespaceId, Result, TenantId};
 
 use super::access::quota;
@@ -26,7 +26,7 @@ use crate::row::{load, scan_page};
 pub struct Account {
     /// The non-secret details.
     pub info: AccountInfo,
-    /// Hash of the password, in the PHC string format.
+    /// Hash of the password, in the PHC string format. Empty if there is none, or if LDAP decides.
     pub password: String,
     /// The password was assigned to the user, so another person knows it.
     pub is_temporary: bool,
@@ -43,6 +43,12 @@ pub fn account(state: &dyn Read, login: &Login) -> Result<Account> {
     client_read(|| {
         let row = AccountRow::find(state, login)?;
         let AccountRow { password, is_temporary, codes, failures, failed, .. } = row.clone();
+        let profile: AccountProfile = load(state, &key::of_profile(login))?.unwrap_or_default();
+        let (password, is_temporary) = if profile.is_from(DirectoryFeed::Ldap) {
+            (String::new(), false)
+        } else {
+            (password, is_temporary)
+        };
         Ok(Account { info: describe(state, login, row)?, password, is_temporary, codes, failures, failed })
     })
 }
@@ -258,6 +264,9 @@ pub(super) fn edit(
                     changed.about.push(About::Account(login.clone()));
                 }
             }
+            AccountEdit::LeaveDirectory => change_profile(draft, login, |profile| {
+                (profile.source, profile.is_disabled_by_source) = (None, false);
+            })?,
             AccountEdit::Promote => promote(draft, login, &row)?,
             AccountEdit::SetCodes(codes) => row.codes = codes,
             AccountEdit::UseCode(code) => row.use_code(code)?,
