@@ -62,6 +62,18 @@ def test_a_leaver_is_out_everywhere_when_the_provider_has_its_reply(cluster, sci
 
 
 @pytest.mark.slow
+def test_a_leaver_comes_back_neither_as_somebody_else_nor_after_a_hand_over(cluster, scim):
+    ann, _ = scim.add_user("ann", externalId="first"), scim.add_user("bob")
+    expect(scim.patch(f"{USERS}/{ann}", LEAVE), 200)
+    for other in ({"externalId": "second"}, {}):
+        newcomer = scim.send("PUT", f"{USERS}/{ann}", {"userName": "ann", "active": True, **other})
+        assert refusal(newcomer) == (409, "uniqueness")
+    cluster.admin("admin", "user", "hand-over", "ann", "--to", "bob", "--yes")
+    expect(scim.send("PUT", f"{USERS}/{ann}", {"userName": "ann", "active": True, "externalId": "first"}), 200)
+    assert states(cluster)["ann"] == "disabled"
+
+
+@pytest.mark.slow
 def test_a_user_signs_in_through_the_provider(cluster, sandbox, work):
     provider = Provider(sandbox)
     settings = f'[sign_in]\nissuer = "{provider.issuer}"\nclient_id = "cloudsync"\nlogin_claim = "upn"\n'

@@ -12,7 +12,7 @@ use proto::namespace::{
     Stat, View, WriteNamespace, mount_target,
 };
 use proto::organisation::{OfferFolder, OrganisationChange, ProfileEdit};
-use proto::people::{NewAccount, PeopleChange};
+use proto::people::{AccountEdit, NewAccount, PeopleChange};
 use proto::roster::{AccountKind, CreateOwner, GatherHome, PersonRecord};
 use proto::shares::ListMounts;
 use tokio::sync::Mutex;
@@ -129,12 +129,18 @@ impl Teams {
         GatherHome(login, heir): GatherHome,
     ) -> Result<Option<NamespaceId>> {
         authorize(caller.who(), Action::AdministerCluster)?;
-        let PersonRecord { info, .. } = self.person(&login).await?;
+        let PersonRecord { info, profile, .. } = self.person(&login).await?;
         if info.state == AccountState::Active {
             return Err(Error::conflict(format!("{login} can still sign in: disable the account first")));
         }
         let (home, owner, mut target) = (info.home, format!("user/{login}"), None);
         let group = self.server.group(self.server.partition_of(home))?;
+        // As an administrator's decision, which no directory undoes.
+        if profile.is_disabled_by_source {
+            let (action, edits) = ("account.disable".to_owned(), vec![AccountEdit::SetState(info.state)]);
+            let disable = PeopleChange::EditAccount { login: login.clone(), action, edits };
+            self.server.change_people(self.server.login_partition(&login), actor(caller), disable).await?;
+        }
         let note = PeopleChange::Note {
             action: "account.hand-over".to_owned(),
             target: login.to_string(),

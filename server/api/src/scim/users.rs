@@ -1,6 +1,7 @@
 //! SCIM's users, as people of a roster.
 
 use client::roster::{KnownRoster, RosterPerson, RosterScope};
+use proto::accounts::AccountState;
 use proto::roster::{DirectorySource, PeopleFilter, PersonRecord};
 use serde_json::Value;
 use types::limits::LABEL_SIZE_MAX;
@@ -62,7 +63,16 @@ pub async fn change(feed: &Feed, id: Option<&str>, edit: &Edit) -> Result<String
         None => None,
     };
     let source = old.as_ref().and_then(|record| feed.source_of(record));
-    let mut person = person(&edit.apply(User, source.map(attributes).unwrap_or_default())?, source);
+    let before = source.map(attributes).unwrap_or_default();
+    let after = edit.apply(User, before.clone())?;
+    let is_leaver = old.as_ref().is_some_and(|record| record.info.state != AccountState::Active);
+    if is_leaver && !before["externalId"].is_null() && after["externalId"] != before["externalId"] {
+        return Err(Error::exists(
+            "this user has left, and another externalId is somebody else: create a user",
+        )
+        .into());
+    }
+    let mut person = person(&after, source);
     person.id = source.map_or_else(|| feed.new_source_id(), |source| source.id.clone());
     let (mut roster, mut known) = (feed.roster(RosterScope::Changes), KnownRoster::default());
     if old.as_ref().is_none_or(|record| !record.is_called(&person.user_name)) {

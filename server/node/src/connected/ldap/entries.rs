@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use client::roster::{Roster, RosterGroup, RosterPerson, RosterScope};
 use net::LdapEntry;
 use proto::roster::DirectoryFeed;
+use types::limits::DAY_MS;
 use types::{Error, Millis, Result, TenantId, hex};
 
 use crate::limits::WINDOWS_EPOCH_MS;
@@ -56,6 +57,9 @@ pub(super) const STANDARD: Dialect = Dialect {
         "mail",
         "pwdaccountlockedtime",
         "nsaccountlock",
+        "pwdendtime",
+        "krbprincipalexpiration",
+        "shadowexpire",
         "gidnumber",
     ],
     group_attributes: &["entryuuid", "cn", "member", "uniquemember", "memberuid", "gidnumber"],
@@ -113,6 +117,9 @@ impl Reading {
         for entry in &self.people {
             if dialect.is_active_directory && entry.bytes("useraccountcontrol").is_none() {
                 return Err(hidden(entry, "userAccountControl"));
+            }
+            if dialect.is_active_directory && entry.bytes("accountexpires").is_none() {
+                return Err(hidden(entry, "accountExpires").context("a global catalogue will not do"));
             }
             let mut person = RosterPerson::default();
             (person.id, person.place) = (dialect.id_of(entry)?, entry.dn.clone());
@@ -183,8 +190,27 @@ pub(super) fn is_disabled(entry: &LdapEntry, now: Millis) -> bool {
     let has_passed = |end: i64| end > 0 && end.unsigned_abs() / 10_000 <= now.0 + WINDOWS_EPOCH_MS;
     number("useraccountcontrol").is_some_and(|flags| flags & 2 != 0)
         || number("accountexpires").is_some_and(has_passed)
+        || number("shadowexpire").is_some_and(|day| day > 0 && day.unsigned_abs() <= now.0 / DAY_MS)
+        || entry
+            .texts("pwdendtime")
+            .chain(entry.texts("krbprincipalexpiration"))
+            .any(|end| generalized_time(end).is_none_or(|end| end <= now))
         || entry.texts("pwdaccountlockedtime").any(|time| time.starts_with("00000101"))
         || entry.texts("nsaccountlock").any(|flag| flag.eq_ignore_ascii_case("true"))
+}
+
+/// A time such as `20270108120000Z` (RFC 4517, section 3.3.13), without its fraction.
+fn generalized_time(text: &str) -> Option<Millis> {
+    let (clock, zone) = text.split_at(text.find(['Z', '+', '-'])?);
+    let digits = format!("{:0<14}", clock.split(['.', ',']).next()?);
+    let [year, month, day, hour, minute, second] =
+        [0..4, 4..6, 6..8, 8..10, 10..12, 12..14].map(|at| digits.get(at));
+    let zone =
+        if zone == "Z" { zone.to_owned() } else { format!("{}:{:0<2}", zone.get(..3)?, zone.get(3..)?) };
+    front::date::parse_rfc3339(&format!(
+        "{}-{}-{}T{}:{}:{}{zone}",
+        year?, month?, day?, hour?, minute?, second?
+    ))
 }
 
 /// What people whose primary group this is know it by. The group does not list them.

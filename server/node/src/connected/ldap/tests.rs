@@ -46,6 +46,14 @@ fn only_an_administrator_disables() {
         ("pwdaccountlockedtime:000001010000Z", true),
         ("pwdaccountlockedtime:20270101120000Z", false),
         ("nsaccountlock:TRUE", true),
+        ("pwdendtime:20270115075959Z", true),
+        ("pwdendtime:20270115080001.5Z", false),
+        ("pwdendtime:2027011509+02", true),
+        ("krbprincipalexpiration:202701150700-0130", false),
+        ("krbprincipalexpiration:soon", true),
+        ("shadowexpire:20833", true),
+        ("shadowexpire:20834", false),
+        ("shadowexpire:-1", false),
     ] {
         assert_eq!(is_disabled(&entry("cn=a", attributes), NOW), want, "{attributes}");
     }
@@ -78,6 +86,11 @@ fn what_the_account_cannot_see_fails_the_read() {
         (&STANDARD, vec![], "shows no people"),
         (&STANDARD, vec![entry("uid=a", "uid:a")], "shows no entryuuid"),
         (&ACTIVE_DIRECTORY, vec![entry("cn=a", "objectguid:1")], "shows no userAccountControl"),
+        (
+            &ACTIVE_DIRECTORY,
+            vec![entry("cn=a", "objectguid:1 useraccountcontrol:512")],
+            "shows no accountExpires",
+        ),
     ] {
         assert!(members(dialect, [&people, &[], &[]]).unwrap_err().message().contains(want), "{want}");
     }
