@@ -248,12 +248,13 @@ impl Accounts {
             }
             AccountChange::Reset | AccountChange::Secure => {
                 let (mut edits, mut secrets) = require_admin(Vec::new())?;
-                if change == AccountChange::Secure {
-                    edits.extend([AccountEdit::SetCodes(None), AccountEdit::SignOutIfUsed]);
-                }
+                let is_break_in = change == AccountChange::Secure;
+                edits.extend(is_break_in.then_some(AccountEdit::SignOutIfUsed));
                 let record = people::record_of(&self.server, login).await?;
                 let is_from_ldap = record.is_some_and(|record| record.profile.is_from(DirectoryFeed::Ldap));
+                // While the old password works, the codes are all that keeps an intruder out.
                 if !(is_from_ldap && self.sign_ins.has_directory()) {
+                    edits.extend(is_break_in.then_some(AccountEdit::SetCodes(None)));
                     let password = readable(&self.server.env.random.bytes());
                     let hash = self.passwords.hash(password.clone(), self.server.env.random.bytes()).await?;
                     edits.extend(is_from_ldap.then_some(AccountEdit::LeaveDirectory));

@@ -101,13 +101,15 @@ pub async fn user(session: &Session, command: AdminUser, format: Format) -> exit
         }
         AdminUser::Secure { login } => {
             let text = format!(
-                "{login} is signed out everywhere, and two-factor authentication is off. If the account has been \
-                 used, its tokens, keys, links and shared files have ended"
+                "{login} is signed out everywhere. If the account has been used, its tokens, keys, links and \
+                 shared files have ended"
             );
             let mut outcome = change(&login, AccountChange::Secure, text).await?;
             if outcome.json["password"].is_null() {
                 outcome.text += "\nThe password comes from LDAP and still works: change it there";
                 outcome.exit = exit::Exit::Error;
+            } else {
+                outcome.text += "\nTwo-factor authentication is off";
             }
             Ok(outcome)
         }

@@ -65,8 +65,8 @@ function Recovery({
   const recovery = useMutation({
     mutationFn: () => changeAccount(login, { change }),
     onSuccess: ({ password }) => {
-      if (change !== 'reset') patch(login, { has_codes: false });
-      if (!password) onClose();
+      if (change === 'reset_codes' || (change === 'secure' && password)) patch(login, { has_codes: false });
+      if (change === 'reset_codes') onClose();
     },
   });
   if (recovery.data?.password) {
@@ -74,6 +74,15 @@ function Recovery({
     return (
       <Dialog title={t('{who} can sign in again', { who: describeAccounts([account]) })} onClose={onClose}>
         <FirstPassword url={url} password={recovery.data.password} onClose={onClose} />
+      </Dialog>
+    );
+  }
+  if (recovery.isSuccess && change === 'secure') {
+    return (
+      <Dialog title={wording.title} onClose={onClose}>
+        <p>
+          {t('They are signed out, but their password comes from LDAP and still works. Change it there.')}
+        </p>
       </Dialog>
     );
   }
