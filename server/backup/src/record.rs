@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use proto::command::LEVEL_NEWEST;
 use proto::keys::Derivation;
-use proto::level::LEVEL_NEWEST;
 use proto::map::PartitionKind;
 use serde::{Deserialize, Serialize};
 use time::macros::format_description;
