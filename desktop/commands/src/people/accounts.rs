@@ -28,15 +28,7 @@ use crate::output::{Format, Outcome, Table, size, time, write_out};
 pub async fn user(session: &Session, command: AdminUser, format: Format) -> exit::Result<Outcome> {
     let cluster = &session.cluster;
     let change = async |login: &Login, change: AccountChange, text: String| {
-        let changed = cluster.change_account(login, change).await?;
-        let mut json = enforcement_json(changed.told);
-        json["login"] = login.as_str().into();
-        json["secrets"] = changed.secrets.clone().into();
-        if let [password] = &changed.secrets[..] {
-            json["password"] = password.as_str().into(); // The same field as in `create`.
-        }
-        let secrets: String = changed.secrets.iter().map(|secret| format!("\npassword: {secret}")).collect();
-        exit::Result::Ok(Outcome::ok(text + &secrets, json))
+        change_account(session, login, change, text).await
     };
     match command {
         AdminUser::Create { login, name, email, tenant, quota, out, password } => {
@@ -99,20 +91,7 @@ pub async fn user(session: &Session, command: AdminUser, format: Format) -> exit
         AdminUser::ResetCodes { login } => {
             change(&login, AccountChange::ResetCodes, format!("{login} signs in without a code")).await
         }
-        AdminUser::Secure { login } => {
-            let text = format!(
-                "{login} is signed out everywhere. If the account has been used, its tokens, keys, links and \
-                 shared files have ended"
-            );
-            let mut outcome = change(&login, AccountChange::Secure, text).await?;
-            if outcome.json["password"].is_null() {
-                outcome.text += "\nThe password comes from LDAP and still works: change it there";
-                outcome.exit = exit::Exit::Error;
-            } else {
-                outcome.text += "\nTwo-factor authentication is off";
-            }
-            Ok(outcome)
-        }
+        AdminUser::Secure { login } => secure(session, &login).await,
         AdminUser::Invite => {
             let text = invitation(session)?;
             let json = json!({ "command": text });
@@ -133,6 +112,39 @@ pub async fn user(session: &Session, command: AdminUser, format: Format) -> exit
         AdminUser::Export => export(session, format).await,
         AdminUser::Import(request) => import::import(session, request).await,
     }
+}
+
+/// Changes an account, and shows any new password below the text.
+async fn change_account(
+    session: &Session,
+    login: &Login,
+    change: AccountChange,
+    text: String,
+) -> exit::Result<Outcome> {
+    let changed = session.cluster.change_account(login, change).await?;
+    let mut json = enforcement_json(changed.told);
+    json["login"] = login.as_str().into();
+    json["secrets"] = changed.secrets.clone().into();
+    if let [password] = &changed.secrets[..] {
+        json["password"] = password.as_str().into(); // The same field as in `create`.
+    }
+    let secrets: String = changed.secrets.iter().map(|secret| format!("\npassword: {secret}")).collect();
+    Ok(Outcome::ok(text + &secrets, json))
+}
+
+async fn secure(session: &Session, login: &Login) -> exit::Result<Outcome> {
+    let text = format!(
+        "{login} is signed out everywhere. If the account has been used, its tokens, keys, links and \
+         shared files have ended"
+    );
+    let mut outcome = change_account(session, login, AccountChange::Secure, text).await?;
+    if outcome.json["password"].is_null() {
+        outcome.text += "\nThe password comes from LDAP and still works: change it there";
+        outcome.exit = exit::Exit::Error;
+    } else {
+        outcome.text += "\nTwo-factor authentication is off";
+    }
+    Ok(outcome)
 }
 
 async fn export(session: &Session, format: Format) -> exit::Result<Outcome> {
