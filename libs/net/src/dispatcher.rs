@@ -151,10 +151,8 @@ impl Dispatcher {
     pub(crate) fn greet(&self, who: &Identity, first: &Frame) -> Result<(Frame, bool)> {
         let theirs = Hello::decode(first)?;
         let checked = hello::check_client(self.cluster, (who, &theirs), || self.service.download_page());
-        if let Identity::Node(node) = who
-            && checked.as_ref().is_err_and(Error::is_other_protocol)
-        {
-            self.service.note_other_protocol(*node);
+        if checked.as_ref().is_err_and(Error::is_other_protocol) {
+            self.service.note_other_protocol(who);
         }
         checked?;
         Ok((Frame::hello(&hello::ours(self.cluster, false)), theirs.is_roaming))

@@ -216,8 +216,8 @@ pub trait Service: Send + Sync + 'static {
         None
     }
 
-    /// Learns that a node was refused because it speaks another protocol.
-    fn note_other_protocol(&self, _node: NodeId) {}
+    /// Learns that a caller was refused because it speaks another protocol.
+    fn note_other_protocol(&self, _who: &Identity) {}
 }
 
 /// The client interface. [`Client`] and `testing::Switchboard` pass the same conformance suite.

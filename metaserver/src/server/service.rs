@@ -142,8 +142,10 @@ impl MetaService {
 
 #[async_trait]
 impl Service for MetaService {
-    fn note_other_protocol(&self, node: types::NodeId) {
-        self.services.cluster.detector.note_other_protocol(node);
+    fn note_other_protocol(&self, who: &types::Identity) {
+        if let Ok(node) = access::acting_node(who) {
+            self.services.cluster.detector.note_other_protocol(node);
+        }
     }
 
     async fn call(&self, caller: &Caller, request: Request, _deadline: env::time::Instant) -> Result<Reply> {

@@ -22,7 +22,7 @@ use proto::waiting::{FoldersWatched, WatchFolders};
 use search::SearchService;
 use tokio::sync::watch;
 use types::limits::REVOCATION_CHUNK_GRACE;
-use types::{Error, ErrorCode, NodeId, Result};
+use types::{Error, ErrorCode, Identity, Result};
 
 use crate::disks::DiskKeeper;
 
@@ -79,8 +79,8 @@ impl Service for NodeService {
         !address.is_loopback() && self.map.borrow().nodes.values().all(|node| node.native.ip() != address)
     }
 
-    fn note_other_protocol(&self, node: NodeId) {
-        self.meta().into_iter().for_each(|meta| meta.note_other_protocol(node));
+    fn note_other_protocol(&self, who: &Identity) {
+        self.meta().into_iter().for_each(|meta| meta.note_other_protocol(who));
     }
 
     fn download_page(&self) -> Option<String> {
