@@ -126,7 +126,7 @@ def test_the_root_elects_a_leader_under_full_load(cluster, sandbox):
 @pytest.mark.slow
 def test_a_device_that_reads_nothing_holds_up_nobody_and_misses_nothing(cluster, work):
     cluster.up("--no-search")
-    device, ann = follow_shared_folders(cluster, cluster.cloudsync), cluster.acting_as("ann")
+    device, ann = follow_shared_folders(cluster), cluster.acting_as("ann")
     (work / "news").mkdir()
     write_random(work / "news/large", 30_000_000)
     for number in range(200):
