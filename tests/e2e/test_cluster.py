@@ -99,7 +99,8 @@ def test_a_tree_survives_kills_during_and_after_its_upload(cluster, work, given,
     tree = Path(given).resolve() if given else generate(work / "tree")
     nodes, admin = cluster.up_nodes("--nodes", 8, "--zones", 3, "--profile", "4+2"), cluster.admin
     assert "already up" in nodes.dev("up"), "starting them again finds them up"
-    assert admin("admin", "cluster", "status"), "a healthy cluster: exit code 0"
+    # A new cluster is still handing partitions to their preferred leaders.
+    assert eventually(lambda: admin("admin", "cluster", "status")), "a healthy cluster: exit code 0"
     put_while_nodes_die(cluster, tree, stall_seconds_max)
     assert admin.attempt("admin", "cluster", "status").code == 3, "with two nodes down the status exits with code 3"
     assert admin.attempt("admin", "node", "list").code == 3, "node list says so too"
