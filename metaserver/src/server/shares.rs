@@ -9,7 +9,7 @@ use net::Caller;
 use proto::audit::BreakGlass;
 use proto::groups::{
     ChangeGroup, FindGroups, FindGroupsOf, FindMemberships, GroupChange, GroupChanged, GroupsFound,
-    ListMembers, MemberPage, MembershipsFound, group_slot,
+    ListMembers, MemberPage, MembershipsFound, gives_power, group_slot,
 };
 use proto::handouts::Handout;
 use proto::organisation::{Affiliation, OfferFolder};
@@ -355,9 +355,13 @@ impl Shares {
         let (who, name) = (principals(caller.who()), group.clone());
         let read = move |state: &State| {
             let manages = |who| namespace::is_manager(state, tenant, &name, who);
-            who.iter().map(manages).collect::<Result<Vec<bool>>>()
+            let is_manager = who.iter().map(manages).collect::<Result<Vec<bool>>>()?.contains(&true);
+            // A manager whom a directory has put there lacks the group's power, and must not hand it out.
+            let above = namespace::memberships(state, tenant, &Principal::Group(name.clone()))?;
+            let mut powers = above.into_iter().map(|it| it.group).chain([name.clone()]).filter(gives_power);
+            Ok(is_manager && powers.all(|power| who.contains(&Principal::Group(power))))
         };
-        let manages = self.server.read_newest(&self.server.group(partition)?, read).await?.contains(&true);
+        let manages = self.server.read_newest(&self.server.group(partition)?, read).await?;
         if manages && matches!(change, GroupChange::Add { .. } | GroupChange::Remove(_)) {
             return Ok(());
         }
