@@ -64,6 +64,9 @@ def test_a_leaver_is_out_everywhere_when_the_provider_has_its_reply(cluster, sci
 @pytest.mark.slow
 def test_a_leaver_comes_back_neither_as_somebody_else_nor_after_a_hand_over(cluster, scim):
     ann, _ = scim.add_user("ann", externalId="first"), scim.add_user("bob")
+    unnamed = scim.add_user("cy", active=True)
+    expect(scim.patch(f"{USERS}/{unnamed}", LEAVE), 200)
+    assert scim.send("PUT", f"{USERS}/{unnamed}", {"userName": "cy", "active": True, "externalId": "new"}).status == 409
     expect(scim.patch(f"{USERS}/{ann}", LEAVE), 200)
     for other in ({"externalId": "second"}, {}):
         newcomer = scim.send("PUT", f"{USERS}/{ann}", {"userName": "ann", "active": True, **other})
@@ -71,6 +74,18 @@ def test_a_leaver_comes_back_neither_as_somebody_else_nor_after_a_hand_over(clus
     cluster.admin("admin", "user", "hand-over", "ann", "--to", "bob", "--yes")
     expect(scim.send("PUT", f"{USERS}/{ann}", {"userName": "ann", "active": True, "externalId": "first"}), 200)
     assert states(cluster)["ann"] == "disabled"
+
+
+@pytest.mark.slow
+def test_a_providers_group_neither_makes_nor_appoints_an_administrator(cluster, scim):
+    browser, ann = take_over(cluster, scim, "ann")
+    scim.add_group("staff", ann)
+    cluster.admin("group", "create", "it")
+    cluster.admin("group", "add", "cloudsync-administrators", "group/it")
+    for group in ("cloudsync-administrators", "it"):
+        cluster.admin("group", "add", group, "group/staff", "--manager")
+        assert browser.post(f"/groups/{group}", {"add": ["ann"]}).status == 403
+    assert browser.query("/session")["is_admin"] is False
 
 
 @pytest.mark.slow

@@ -178,10 +178,13 @@ impl Accounts {
             (AccountChange::Disable | AccountChange::Delete, _) if is_admin => {
                 administrators::keep_one(server, caller, person.info.tenant, Departure::Account(login)).await
             }
-            (AccountChange::Reset | AccountChange::Secure, _)
+            (AccountChange::Reset | AccountChange::ResetCodes | AccountChange::Secure, _)
                 if person.profile.kind != AccountKind::Person =>
             {
-                Err(Error::conflict(format!("nobody signs in as {login}, so it has no password")))
+                Err(Error::conflict(format!(
+                    "nobody signs in as {login}, so it has no password. `cloudsync admin service keys` lists a service's \
+                     tokens and keys, and `cloudsync device remove all --user {login}` ends them"
+                )))
             }
             (AccountChange::Reset | AccountChange::ChangePassword { .. }, Some(DirectoryFeed::Ldap))
                 if self.sign_ins.has_directory() =>

@@ -66,7 +66,7 @@ pub async fn change(feed: &Feed, id: Option<&str>, edit: &Edit) -> Result<String
     let before = source.map(attributes).unwrap_or_default();
     let after = edit.apply(User, before.clone())?;
     let is_leaver = old.as_ref().is_some_and(|record| record.info.state != AccountState::Active);
-    if is_leaver && !before["externalId"].is_null() && after["externalId"] != before["externalId"] {
+    if is_leaver && after["externalId"] != before["externalId"] {
         return Err(Error::exists(
             "this user has left, and another externalId is somebody else: create a user",
         )
