@@ -65,14 +65,15 @@ pub async fn change(feed: &Feed, id: Option<&str>, edit: &Edit) -> Result<String
     let source = old.as_ref().and_then(|record| feed.source_of(record));
     let before = source.map(attributes).unwrap_or_default();
     let after = edit.apply(User, before.clone())?;
+    let mut person = person(&after, source);
     let is_leaver = old.as_ref().is_some_and(|record| record.info.state != AccountState::Active);
-    if is_leaver && after["externalId"] != before["externalId"] {
+    let is_only_removed = after["externalId"].is_null() && person.is_disabled;
+    if is_leaver && after["externalId"] != before["externalId"] && !is_only_removed {
         return Err(Error::exists(
             "this user has left, and another externalId is somebody else: create a user",
         )
         .into());
     }
-    let mut person = person(&after, source);
     person.id = source.map_or_else(|| feed.new_source_id(), |source| source.id.clone());
     let (mut roster, mut known) = (feed.roster(RosterScope::Changes), KnownRoster::default());
     if old.as_ref().is_none_or(|record| !record.is_called(&person.user_name)) {
