@@ -67,7 +67,8 @@ def test_pictures_are_ordered_by_the_date_taken_or_else_modified(node):
     months = ["2024-01", "2023-12", "2022-02", "2020-01", "1965-06"]
     assert page["months"] == [{"month": month, "count": 1} for month in months], "a camera's clock is local already"
     assert [photo["taken"] for photo in page["photos"]] == [millis("2024-01-01T00:40"), millis("2023-12-31T23:30")]
-    assert page["photos"][1]["entry"]["picture"]["width"] == 40
+    # A busy node answers without placeholders.
+    assert eventually(lambda: timeline(ann, limit=2)["photos"][1]["entry"].get("picture"))["width"] == 40
 
     ann.change({"op": "remove", "path": "/a/b"}, {"op": "move", "path": "/a/eve.PNG", "to": "/eve.png"})
     assert paths(ann) == ["/undated.png", "/eve.png", "/unset.png", "/IMG-20200105-WA0014.jpg"]
