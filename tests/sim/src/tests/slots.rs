@@ -285,8 +285,8 @@ pub async fn write_all(namespaces: &[Arc<Namespace>], period_ms: u64, for_ms: u6
 
 #[test]
 fn commits_per_node_hold_from_three_nodes_to_nine() {
-    env::task::run_simulated(2, async move {
-        let mut world = World::new(2, Shape { nodes: 9, meta: 9, ..WIDE }, &Trace::new(false));
+    env::task::run_simulated(1, async move {
+        let mut world = World::new(1, Shape { nodes: 9, meta: 9, ..WIDE }, &Trace::new(false));
         world.configure(|config| config.cluster.tree_partitions = 16);
         let token = world.begin().await.unwrap();
         let admin = world.client(1).await.unwrap();
@@ -301,7 +301,7 @@ fn commits_per_node_hold_from_three_nodes_to_nine() {
         let mut namespaces = Vec::new();
         for number in 1..=9 {
             let id =
-                admin.create_namespace(&NamespaceName::parse(&format!("team{number}")).unwrap(), None).await;
+                admin.create_namespace(&NamespaceName::parse(&format!("crew{number}")).unwrap(), None).await;
             namespaces.push(Arc::new(Namespace::of(admin.clone(), id.unwrap())));
         }
         let three = rate_per_node(&admin, &namespaces, 20).await;
