@@ -1,6 +1,7 @@
 #!/bin/sh
 # Runs the container's node, initialising it first if necessary (docs/operations/containers.md).
 set -eu
+umask 077
 
 config=${CONFIG:-/etc/cloudsync/node.toml}
 data=${CLOUDSYNC_DATA:-/var/lib/cloudsync}

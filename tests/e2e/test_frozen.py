@@ -16,6 +16,7 @@ from harness.frozen_node import FrozenNode, content, fixed_ports
 from harness.frozen_state import TREE_ASPECTS, Inspector, changes, count_shared_folders, differences
 from harness.frozen_sync import adopt
 from harness.pictures import png
+from harness.trees import open_to_others
 from harness.web_api import Browser, link_prefix
 
 NAMES = frozen_names()
@@ -136,6 +137,7 @@ def check_frozen(node, manifest):
     versions = manifest["versions"]
     assert versions, "the manifest lists versions"
     assert inspector.read_versions(versions, "/new/copies") == versions, "every version of every file is intact"
+    assert eventually(lambda: not open_to_others(work / "data")), "what was open to other users is closed"
     if node.devices.exists():
         check_sharing(node)
         check_directory(node)

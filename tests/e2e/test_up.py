@@ -14,6 +14,7 @@ import requests
 
 from harness import binary, eventually
 from harness.tour import TOUR_COMMAND, prepare_tour
+from harness.trees import open_to_others
 
 CONTENT = os.urandom(3_000_000)
 
@@ -42,6 +43,7 @@ def test_mistakes_are_explained_without_a_cluster(cluster):
 def test_the_first_start_guides_and_guards(cluster, admin):
     assert "cloudsync put README.md" in cluster.server.out.read_text(), "it says what to try next"
     assert stat.S_IMODE(cluster.credentials.stat().st_mode) == 0o600, "credentials are readable only by their owner"
+    assert eventually(lambda: not open_to_others(cluster.data)), "and so is all else that the node writes"
     up = admin.with_options("up", "--listen", cluster.listen, "--data")
     assert "in use by a running node" in up.refusal(cluster.data), "a second start on the same data is refused"
     other = up.attempt("other")

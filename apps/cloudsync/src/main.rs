@@ -18,7 +18,7 @@ mod top;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use commands::args::{Admin, AdminArchive, Command, Dev, Support};
+use commands::args::{Admin, AdminArchive, Command, Dev, OfflineArchive, Support};
 use commands::output::Outcome;
 use commands::{Invocation, Program, exit};
 
@@ -33,6 +33,9 @@ fn main() -> ExitCode {
 async fn run(invocation: &Invocation, command: Command) -> exit::Result<Outcome> {
     let Invocation { env, options, .. } = invocation;
     let session = async || invocation.session().await;
+    if writes_node_data(&command) {
+        env::process::set_private_umask();
+    }
     Ok(match command {
         Command::Up { args, .. } => serve::up(env.clone(), *args).await?,
         Command::Node { config, .. } => serve::run(env.clone(), &config).await?,
@@ -59,4 +62,18 @@ async fn run(invocation: &Invocation, command: Command) -> exit::Result<Outcome>
         Command::Admin(command) => admin::run(&session().await?, command, invocation.format).await?,
         command => commands::run(invocation, command).await?,
     })
+}
+
+/// Other commands may write a user's own files, which follow that user's umask.
+fn writes_node_data(command: &Command) -> bool {
+    match command {
+        Command::Up { .. } | Command::Node { .. } | Command::Edge { .. } => true,
+        Command::Init { .. } | Command::Join { .. } | Command::Renew { .. } => true,
+        Command::Admin(Admin::Backup(_)) => true,
+        Command::Admin(Admin::Archive(AdminArchive::Offline(command))) => {
+            !matches!(command, OfflineArchive::Get { .. })
+        }
+        Command::Admin(command) => admin::is_for_stopped_node(command),
+        _ => false,
+    }
 }

@@ -5,8 +5,10 @@
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
+use env::disk::close_to_others;
 use env::{Env, Space};
 use kv::Kv;
+use tracing::warn;
 use types::{ClusterId, DiskUuid, NodeId, Result};
 
 use crate::doorkeeper::Doorkeeper;
@@ -77,6 +79,10 @@ pub(crate) fn open_engine(
             new
         }
     };
+    let is_part = |name: &str| matches!(name, "seg" | "index") || name.starts_with("index-");
+    if let Err(e) = close_to_others(&*disk, &root, is_part, &["LOCK", "PAIRING", "SUPER."]) {
+        warn!("could not close disk {} to other users: {e}", root.display());
+    }
     let open_index: OpenKv = Arc::new(open_index);
     let index_dir = match shelf {
         Some(shelf) => home::settle(env, (&root, superblock.uuid), &shelf, superblock.failed, &open_index)?,

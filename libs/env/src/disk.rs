@@ -7,6 +7,7 @@ mod codes;
 mod conformance;
 mod entry;
 mod faulty;
+mod private;
 #[cfg(unix)]
 mod real;
 mod sim;
@@ -30,6 +31,7 @@ pub use cause::Cause;
 pub use entry::{FileKind, Metadata};
 pub(crate) use faulty::real_or_faulty;
 pub use faulty::{FAULTS_VARIABLE, FaultyDisk};
+pub use private::close_to_others;
 #[cfg(unix)]
 pub use real::RealDisk;
 #[cfg(unix)]

@@ -13,6 +13,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use bytes::Bytes;
 use cache::{Admission, BLOCK_SIZE, CacheConfig, DiskCache, FileName};
+use env::disk::close_to_others;
 use env::{Disk, File, OpenMode, task, time};
 use futures::future::{BoxFuture, FutureExt, Shared};
 use tokio::sync::{Semaphore, oneshot};
@@ -158,6 +159,9 @@ fn lock(disk: &dyn Disk, root: &Path) -> Result<Arc<dyn File>> {
     let lock = disk.open(&root.join("lock"), OpenMode::Create)?;
     if !lock.try_lock()? {
         return Err(Error::exists("another edge uses this cache: give each its own directory"));
+    }
+    if let Err(e) = close_to_others(disk, root, |_| true, &[]) {
+        warn!("could not close {} to other users: {e}", root.display());
     }
     Ok(lock)
 }

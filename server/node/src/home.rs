@@ -4,11 +4,13 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use env::disk::close_to_others;
 use env::{Env, File, OpenMode};
 use proto::command::Bootstrap;
 use proto::map::ClusterMap;
 use proto::seal::ClusterSecret;
 use serde::{Deserialize, Serialize};
+use tracing::warn;
 use types::{ClusterId, Error, NodeId, ReplicaId, Result};
 
 /// A data directory that this process has locked.
@@ -41,6 +43,24 @@ const MAP: &str = "map";
 /// Magic bytes, followed by a CRC-32 of the rest. These files are too important or too secret to risk
 /// misreading.
 const MAGIC: [u8; 4] = *b"CSNF";
+/// The directories that earlier releases left open to other users. Each disk is closed when it opens, since it may hang.
+const DIRECTORIES: [&str; 7] = ["backups", "deletions", "indexes", "keys", "meta", "scratch", "search"];
+/// How the names of their other entries begin. A data directory that holds anything else has further uses.
+const OTHER_ENTRIES: [&str; 13] = [
+    LOCK,
+    MEMBERSHIP,
+    MAP,
+    "acme",
+    "admin.cred",
+    "disk",
+    "joining",
+    "last-archive",
+    "moved",
+    "restore-report",
+    "revoked",
+    "store",
+    "time",
+];
 
 impl Home {
     /// Like [`Home::lock`], but only for a prepared node. Otherwise returns `NotFound` and creates nothing,
@@ -57,7 +77,8 @@ impl Home {
         [LOCK, MEMBERSHIP].iter().any(|name| env.disk.exists(&path.join(name)))
     }
 
-    /// Locks a data directory, creating it if it is missing. `Exists` when another process uses it.
+    /// Locks a data directory, creating it if it is missing, and closes it to other users. `Exists` when another
+    /// process uses it.
     pub fn lock(env: &Env, path: &Path) -> Result<Self> {
         let at = |e: std::io::Error| Error::from(e).context(format!("data directory {}", path.display()));
         env.disk.create_dir_durably(path).map_err(at)?;
@@ -67,6 +88,10 @@ impl Home {
                 "data directory {} is in use by a running node: stop that first, or choose another directory",
                 path.display()
             )));
+        }
+        if let Err(e) = close_to_others(&*env.disk, path, |name| DIRECTORIES.contains(&name), &OTHER_ENTRIES)
+        {
+            warn!("could not close the data directory {} to other users: {e}", path.display());
         }
         Ok(Self { env: env.clone(), path: path.to_owned(), _lock: lock })
     }

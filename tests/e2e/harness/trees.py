@@ -83,6 +83,11 @@ def partial_files(top: Path) -> list[Path]:
     return [path for path in top.rglob(".cloudsync-*.part") if re.fullmatch(r"\.cloudsync-[0-9a-f]{32}", path.stem)]
 
 
+def open_to_others(top: Path) -> list[Path]:
+    """The entries, `top` included, on which the group or other users have any permission."""
+    return [path for path in (top, *top.rglob("*")) if path.lstat().st_mode & 0o077]
+
+
 class _Builder:
     """Gives entries random contents, modes and times, the same in every run."""
 

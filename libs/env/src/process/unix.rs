@@ -2,6 +2,7 @@
 
 use std::io;
 use std::os::fd::AsRawFd;
+use std::os::unix::fs::OpenOptionsExt;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -43,7 +44,7 @@ pub fn exit_now(code: i32) -> ! {
 /// Redirects standard error to a file, including output that bypasses the logger, such as panics and C
 /// libraries.
 pub fn write_errors_to(path: &Path) -> io::Result<()> {
-    let file = std::fs::OpenOptions::new().create(true).append(true).open(path)?;
+    let file = std::fs::OpenOptions::new().create(true).append(true).mode(0o600).open(path)?;
     // SAFETY: dup2 closes the old standard error and gives its number to the file, atomically.
     match unsafe { libc::dup2(file.as_raw_fd(), libc::STDERR_FILENO) } {
         -1 => Err(io::Error::last_os_error()),
@@ -118,6 +119,12 @@ pub fn umask() -> u16 {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let mask = status.lines().find_map(|line| line.strip_prefix("Umask:"));
     mask.and_then(|mask| u16::from_str_radix(mask.trim(), 8).ok()).unwrap_or(UMASK_USUAL)
+}
+
+/// Closes to other users all that this process, its libraries and its children create from now on.
+pub fn set_private_umask() {
+    // SAFETY: umask has no memory effects and always succeeds.
+    unsafe { libc::umask(0o077) };
 }
 
 /// The local time zone's offset from UTC in seconds, including daylight saving, at a Unix time.
