@@ -135,6 +135,7 @@ async fn try_tools(languages: &str) -> Vec<(ExternalTool, Result<(), ExtractErro
 /// Reports the extraction and sandboxing features that this machine lacks. A node works without them, so this
 /// check never fails.
 fn previews(tried: Vec<(ExternalTool, Result<(), ExtractError>)>, landlock_abi: Option<i32>) -> Vec<Finding> {
+    let Some(abi) = landlock_abi else { return vec![Finding::good("sandbox", extract::NO_LANDLOCK)] };
     let (mut working, mut found) = (Vec::new(), Vec::new());
     for (tool @ ExternalTool { program, package, purpose }, outcome) in tried {
         match outcome {
@@ -146,14 +147,7 @@ fn previews(tried: Vec<(ExternalTool, Result<(), ExtractError>)>, landlock_abi: 
         }
     }
     found.extend((!working.is_empty()).then(|| format!("converted a sample with {}", working.join(", "))));
-    let sandbox = match landlock_abi {
-        Some(abi) => {
-            format!("decoders have no access to the network or to a node's files (Landlock ABI {abi})")
-        }
-        None => {
-            "Landlock is not available: a subverted decoder could read and change a node's files".to_owned()
-        }
-    };
+    let sandbox = format!("decoders have no access to the network or to a node's files (Landlock ABI {abi})");
     let previews = found.into_iter().map(|found| Finding::good("previews", found));
     previews.chain([Finding::good("sandbox", sandbox)]).collect()
 }

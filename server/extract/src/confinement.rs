@@ -95,7 +95,7 @@ pub fn landlock_abi() -> Option<i32> {
     }
 }
 
-/// Whether this kernel has Landlock. Without it, a job can open every file that the node's user can.
+/// Whether this kernel has Landlock. Without it, a job could open every file that the node's user can, so none runs.
 pub fn can_confine_files() -> bool {
     let ruleset = Ruleset::default().set_compatibility(CompatLevel::HardRequirement);
     ruleset.handle_access(AccessFs::from_all(ABI::V1)).and_then(Ruleset::create).is_ok()
@@ -112,7 +112,7 @@ impl Confinement {
         Ok(Self { files: readable_files()?, filters: vec![compile(allowed_calls()?)?] })
     }
 
-    /// The rules for a job that runs LibreOffice. They are safe only with Landlock.
+    /// The rules for a job that runs LibreOffice.
     pub(crate) fn for_office(installation: &Path, scratch: &Path) -> Result<Self> {
         let readable = OFFICE_READABLE.map(Path::new).into_iter().chain([installation]);
         let changes = make_bitflags!(AccessFs::{WriteFile | Truncate | MakeReg | MakeDir | RemoveFile | RemoveDir | Refer});

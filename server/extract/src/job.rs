@@ -135,7 +135,7 @@ pub struct Taken {
 pub enum ExtractError {
     /// The file is damaged, encrypted or too large. Another attempt gives the same answer.
     Refused(String),
-    /// An external program is not installed, or its version does not suit.
+    /// An external program is not installed or its version does not suit, or the kernel lacks Landlock.
     MissingTool(String),
     /// The worker was killed, or ran out of memory or time. Another attempt may succeed.
     Crashed(String),

@@ -34,4 +34,4 @@ pub use sandbox::Sandbox;
 pub use text::is_text;
 pub use tools::ExternalTool;
 pub use video::{Rendition, VideoPlan, VideoSegment};
-pub use worker::{WORKER_COMMAND, run_worker};
+pub use worker::{NO_LANDLOCK, WORKER_COMMAND, run_worker};

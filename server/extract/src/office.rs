@@ -7,7 +7,6 @@ use env::Env;
 use env::converter::{MemoryFile, ScratchDirectory};
 use types::FileFormat;
 
-use crate::confinement::can_confine_files;
 use crate::formats::{self, COMPOUND_FILE};
 use crate::job::{ExtractError, Input, Task};
 use crate::limits::{FILE_SIZE_MAX, PREVIEW_PAGE_COUNT_MAX};
@@ -64,9 +63,6 @@ pub(crate) fn convert(name: &str, bytes: &[u8], target: &str) -> Result<Vec<u8>,
     let (program, disk) = (installation()?.join("program/soffice.bin"), Env::real().disk);
     if formats::is_encrypted_package(bytes) {
         return Err(ExtractError::encrypted());
-    }
-    if SCRATCH.get().is_none() && !can_confine_files() {
-        return Err(ExtractError::MissingTool("LibreOffice runs only on a kernel with Landlock".into()));
     }
     let parent = SCRATCH.get().map_or_else(ScratchDirectory::new, |path| ScratchDirectory::within(path));
     let scratch = parent.map_err(cannot_run)?;

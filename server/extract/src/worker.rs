@@ -18,6 +18,10 @@ use crate::{office, picture};
 /// The argument with which a [`Sandbox`](crate::Sandbox) starts its own program, which must then call [`run_worker`].
 pub const WORKER_COMMAND: &str = "extract-worker";
 
+/// Why every job fails on a kernel without Landlock, and what to do.
+pub const NO_LANDLOCK: &str = "the server decodes no files, because Landlock is not available to confine its decoders: \
+    it needs Linux 5.13 or later with Landlock enabled";
+
 #[derive(Serialize, Deserialize)]
 struct Header {
     task: Task,
@@ -49,19 +53,16 @@ pub fn run_worker(decode: fn(Task, &Input) -> Result<Extracted, ExtractError>) -
     let prepared = fork_server::prepare(WORKER_COMMAND);
     let _links = picture::prepare_output_links();
     let confinement = prepared.map_err(Into::into).and_then(|()| Confinement::new());
+    let has_landlock = can_confine_files();
     let served = fork_server::serve(WORKER_IDLE_MAX, |socket| {
         let (task, input) = read_request(socket)?;
         let confined = match &confinement {
-            _ if office::is_needed(task, &input) && can_confine_files() => {
-                confine_for_office(input.size).map_err(|error| error.to_string())
-            }
-            Ok(confinement) => confinement.enter(input.size).map_err(|error| error.to_string()),
-            Err(error) => Err(error.to_string()),
+            _ if !has_landlock => Err(ExtractError::MissingTool(NO_LANDLOCK.into())),
+            _ if office::is_needed(task, &input) => confine_for_office(input.size).map_err(not_set_up),
+            Ok(confinement) => confinement.enter(input.size).map_err(not_set_up),
+            Err(error) => Err(not_set_up(error)),
         };
-        let result = match confined {
-            Ok(()) => decode(task, &input),
-            Err(error) => Err(ExtractError::Crashed(format!("the sandbox could not be set up: {error}"))),
-        };
+        let result = confined.and_then(|()| decode(task, &input));
         socket.write_all(&postcard::to_vec(&result).map_err(io::Error::other)?)
     });
     if served.is_ok() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
@@ -69,6 +70,10 @@ pub fn run_worker(decode: fn(Task, &Input) -> Result<Extracted, ExtractError>) -
 
 fn confine_for_office(input_size: u64) -> Result<(), Box<dyn std::error::Error>> {
     Confinement::for_office(&office::installation()?, office::prepare_scratch()?)?.enter(input_size)
+}
+
+fn not_set_up(cause: impl std::fmt::Display) -> ExtractError {
+    ExtractError::Crashed(format!("the sandbox could not be set up: {cause}"))
 }
 
 fn read_request(socket: &mut impl Read) -> io::Result<(Task, Input)> {

@@ -13,6 +13,7 @@ use futures::FutureExt;
 use futures::future::{LocalBoxFuture, join_all};
 use rustix::fs::{CWD, Mode, OFlags, ResolveFlags, open, openat, openat2};
 use rustix::io::Errno;
+use seccompiler::{BpfProgram, SeccompAction, SeccompFilter};
 
 type Test = fn(&Sandbox) -> LocalBoxFuture<'_, ()>;
 
@@ -27,6 +28,7 @@ const TESTS: &[(&str, Test)] = tests![
     a_job_that_needs_too_much_memory_dies_alone,
     a_job_reaches_no_socket_file_or_process,
     a_job_cannot_truncate_a_file_whatever_landlock_checks,
+    nothing_is_decoded_without_landlock,
     a_job_inherits_nothing,
     a_forged_media_type_is_rejected,
     an_external_program_works_inside
@@ -216,16 +218,16 @@ async fn a_job_reaches_no_socket_file_or_process(sandbox: &Sandbox) {
     Env::real().disk.write_atomic(&directory.join("secret"), b"secret").expect("it is writable");
     let tcp = TcpListener::bind("127.0.0.1:0").expect("a port is free");
     let _unix = std::os::unix::net::UnixListener::bind(path("socket")).expect("it is writable");
-    let mut attempts = vec![
+    let attempts = [
         ("tcp", tcp.local_addr().expect("it is bound").to_string()),
         ("udp", "-".into()),
         ("unix", path("socket")),
         ("signal", std::process::id().to_string()),
         ("remove", path("secret")),
+        ("read", path("secret")),
+        ("write", path("secret")),
+        ("write", path("new")),
     ];
-    if extract::can_confine_files() {
-        attempts.extend([("read", path("secret")), ("write", path("secret")), ("write", path("new"))]);
-    }
     for (action, argument) in attempts {
         assert!(!can(sandbox, action, &argument).await, "{action} {argument}");
     }
@@ -243,6 +245,21 @@ async fn a_job_cannot_truncate_a_file_whatever_landlock_checks(sandbox: &Sandbox
     assert_eq!(errors, Ok(format!("{:?}", [Some(Errno::NOSYS); 6])));
     assert_eq!(disk.read(&path).expect("it exists"), b"data");
     assert_eq!(extract::landlock_abi().is_some(), extract::can_confine_files());
+}
+
+/// A thread of its own hides Landlock from the worker that it starts, as an old kernel would.
+async fn nothing_is_decoded_without_landlock(_: &Sandbox) {
+    let without_landlock = || {
+        let calls = [(libc::SYS_landlock_create_ruleset, Vec::new())].into();
+        let architecture = std::env::consts::ARCH.try_into().expect("seccomp knows it");
+        let unknown = SeccompAction::Errno(libc::ENOSYS as u32);
+        let filter = SeccompFilter::new(calls, SeccompAction::Allow, unknown, architecture);
+        let program = BpfProgram::try_from(filter.expect("it is valid")).expect("it is short");
+        seccompiler::apply_filter(&program).expect("the kernel has seccomp");
+        env::task::run(async { ask(&Sandbox::default(), "page", "<p>text").await })
+    };
+    let result = env::task::thread("old kernel", without_landlock).join().expect("it does not panic");
+    assert_eq!(result, Err(ExtractError::MissingTool(extract::NO_LANDLOCK.into())));
 }
 
 async fn a_job_inherits_nothing(sandbox: &Sandbox) {

@@ -55,7 +55,7 @@ fn a_missing_program_is_reported_without_failing() {
         "tesseract" => Err(ExtractError::Crashed("it hangs".into())),
         _ => Ok(()),
     };
-    let outcome = report(&previews(TOOL_SAMPLES.map(|it| (it.tool, outcome_of(it.tool))).into(), None));
+    let outcome = report(&previews(TOOL_SAMPLES.map(|it| (it.tool, outcome_of(it.tool))).into(), Some(2)));
     assert!(outcome.text.contains("tesseract does not work for searching inside scans and photos: it hangs"));
     assert_eq!(outcome.exit, Exit::Ok);
     assert!(
@@ -63,9 +63,8 @@ fn a_missing_program_is_reported_without_failing() {
         "{}",
         outcome.text
     );
-    assert!(
-        outcome.text.contains("Landlock is not available")
-            && outcome.text.contains("a sample with pdftotext")
-    );
-    assert!(report(&previews(Vec::new(), Some(2))).text.contains("Landlock ABI 2"));
+    assert!(outcome.text.contains("Landlock ABI 2") && outcome.text.contains("a sample with pdftotext"));
+    let without = report(&previews(Vec::new(), None));
+    assert!(without.text.contains("decodes no files, because Landlock is not available"), "{}", without.text);
+    assert_eq!(without.exit, Exit::Ok);
 }
