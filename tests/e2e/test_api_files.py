@@ -215,8 +215,7 @@ def test_files_are_found_by_name_and_text(ann, bob):
         expect(ann.request("GET", f"/search?{bad}"), 400, "invalid")
 
 
-def test_thumbnails_are_cached_by_content(ann, bob):
-    """Only a tile whose URL names the current content is cached without a check."""
+def test_thumbnails_follow_the_content_and_stay_out_of_caches(ann, bob):
     ann.mkdir("/views")
     expect(ann.put("/views/notes.txt", b"no picture"), 200)
     etag = ann.put("/views/sky.png", png(1200, 600)).json()["etag"]
@@ -225,8 +224,8 @@ def test_thumbnails_are_cached_by_content(ann, bob):
     assert size_of(small.body) == (256, 128)
     assert small.headers["content-type"] in ("image/jpeg", "image/png")
     assert small.headers["x-content-type-options"] == "nosniff"
-    assert (small.headers["cache-control"], small.headers["vary"]) == ("private, max-age=3600", "Cookie")
-    assert ann.request("GET", f"{address}&etag={etag}&size=1024").headers["cache-control"] == "private, no-cache"
+    for viewed in (f"{address}&etag={etag}", f"{address}&size=1024", "/content?path=/views/sky.png"):
+        assert expect(ann.request("GET", viewed), 200).headers["cache-control"] == "no-store", viewed
     cached = {"if_none_match": small.headers["etag"]}
     expect(ann.request("GET", address, **cached), 304)
     assert size_of(ann.request("GET", f"{address}&size=300", **cached).body) == (1024, 512), "sizes are rounded up"
@@ -238,7 +237,7 @@ def test_thumbnails_are_cached_by_content(ann, bob):
     eventually(lambda: listed_sizes() == [(1200, 600)])
     expect(ann.put("/views/sky.png", png(600, 1200)), 200)
     changed = ann.request("GET", f"{address}&etag={etag}", **cached)
-    assert (size_of(changed.body), changed.headers["cache-control"]) == ((128, 256), "private, no-cache")
+    assert (size_of(changed.body), changed.headers["cache-control"]) == ((128, 256), "no-store")
     for path in ("/views", "/views/notes.txt", "/views/none.png"):
         expect(ann.request("GET", f"/thumbnail?path={path}"), 404, "not_found")
     expect(bob.request("GET", f"{address}&ns={ann.query('/session')['home']}"), 403, "denied")

@@ -9,6 +9,7 @@ import { useIsDrawn } from './state/drawn';
 import type { LastSeen } from './state/last-seen';
 import { registerServiceWorker } from './state/offline';
 import { saveNotificationTexts } from './state/push';
+import { followSignOut } from './state/session';
 import { ErrorBoundary } from './ui/ErrorBoundary';
 import { loadLaterViews } from './views/later';
 
@@ -22,10 +23,12 @@ export function start(root: HTMLElement, lastSeen: LastSeen | undefined) {
   saveNotificationTexts().catch(() => undefined);
   // A view that is opened reports a failure.
   setTimeout(() => void loadLaterViews().catch(() => undefined), LATER_MS);
+  const client = createClient(lastSeen);
+  followSignOut(client);
   createRoot(root).render(
     <StrictMode>
       <ErrorBoundary>
-        <QueryClientProvider client={createClient(lastSeen)}>
+        <QueryClientProvider client={client}>
           <ListFirst hasList={lastSeen?.home !== undefined && location.pathname === `${BASE}/files`}>
             <App />
           </ListFirst>

@@ -330,6 +330,31 @@ test('without live editing, the user saves, and the rest of the file is unchange
   expect(await textOf('notes.txt')).toMatch(/€!$|\x80!$/);
 });
 
+test('signing out asks about a draft, and then leaves nothing of the user in any tab', async () => {
+  await blockLiveEditing(page);
+  await put('notes.md', '# Notes\n', 'text/markdown');
+  await open('notes.md');
+  await view().getByRole('button', { name: 'Edit' }).click();
+  await editor().click();
+  await page.keyboard.type('secret');
+  const stored = () => page.evaluate(() => Object.keys(localStorage).sort());
+  await expect.poll(async () => (await stored()).join()).toContain('notes.md');
+  const othersDraft = 'cloudsync.draft:["other",null,null,"/theirs.txt"]';
+  await page.evaluate((key) => localStorage.setItem(key, '{}'), othersDraft);
+
+  const other = await page.context().newPage();
+  await other.goto('/files');
+  await other.locator('button.me').click();
+  await other.getByRole('menuitem', { name: 'Sign out' }).click();
+  const question = other.getByRole('dialog', { name: 'Sign out and lose unsaved changes?' });
+  await question.getByText('Your changes to “notes.md” have not').waitFor();
+  await question.getByRole('button', { name: 'Sign out' }).click();
+  await page.locator('.cm-content').waitFor({ state: 'detached' });
+  await page.reload();
+  await page.getByLabel('Password').waitFor();
+  expect(await stored()).toEqual([othersDraft]);
+});
+
 test('without live editing, typed text survives a failure, a reload and an expired session', async () => {
   await blockLiveEditing(page);
   const live = await LiveLine.tap(page);

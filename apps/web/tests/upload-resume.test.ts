@@ -113,6 +113,9 @@ test('unfinished uploads are private, and signing out clears them', async () => 
   await page.keyboard.press('Control+K');
   await page.keyboard.type('Sign out');
   await page.keyboard.press('Enter');
+  const question = page.getByRole('dialog', { name: 'Sign out and lose unsaved changes?' });
+  await question.getByText('“a”, “b”').waitFor();
+  await question.getByRole('button', { name: 'Sign out' }).click();
   await page.getByLabel('Password').waitFor();
   await expectSaved([0, 0]);
 });

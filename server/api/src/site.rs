@@ -97,7 +97,7 @@ impl Site {
     }
 }
 
-/// Adds default security headers: no foreign scripts and no framing.
+/// Adds default security headers: no foreign scripts, no framing, and no cached copy, which would outlive the sign-in.
 fn add_security_headers(headers: &mut HeaderMap) {
     let rules = "default-src 'self'; img-src 'self' blob: data:; media-src 'self' blob:; object-src 'none'; \
                  base-uri 'none'; form-action 'self'; frame-ancestors 'none'";

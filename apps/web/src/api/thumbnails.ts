@@ -15,7 +15,7 @@ export function hasThumbnail({ kind, size, name }: Entry): boolean {
 }
 
 /**
- * A thumbnail's URL. It includes the ETag, so browsers can cache the image. Through a link, sizes above 256
+ * A thumbnail's URL. It includes the ETag, so it names the content. Through a link, sizes above 256
  * count as downloads.
  */
 export function thumbnailAddress(place: Place, { etag }: Entry, size: 256 | 1024 | 2048): string {

@@ -88,11 +88,12 @@ export async function abandonedFiles(owner: string): Promise<LiveFile[]> {
   return (await Promise.all([...keys.values()].map(read))).flatMap((record) => record?.file ?? []);
 }
 
-/** The number of files with edits that no tab has had acknowledged. */
-export async function countUnsent(owner: string): Promise<number> {
+/** The names of the files with edits that no tab has had acknowledged. */
+export async function unsentEdits(owner: string): Promise<string[]> {
   await Promise.all([...running].map((each) => each.keep()));
-  const keys = await keysOf([owner]).catch(() => []);
-  return new Set(keys.map(([, file]) => file)).size;
+  const store = (await begin()).objectStore(STORE);
+  const records = await result(store.getAll(rangeOf([owner])) as IDBRequest<Unsent[]>);
+  return records.map(({ file }) => file.name);
 }
 
 export async function discardUnsent(owner: string): Promise<void> {

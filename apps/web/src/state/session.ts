@@ -1,21 +1,29 @@
-import { useQuery, useQueryClient, type Query } from '@tanstack/react-query';
+import { useQuery, useQueryClient, type Query, type QueryClient } from '@tanstack/react-query';
 import { createContext, use } from 'react';
 import { fetchSession, signOut } from '../api/account';
 import type { Session } from '../api/schema';
-import { countUnsent, discardUnsent } from '../collab/unsent';
+import { discardUnsent, unsentEdits } from '../collab/unsent';
 import { changeItems, keptItems } from '../kept/items';
 import { dropCopies } from '../kept/keeper';
 import { forgetBackup } from '../photos/progress';
 import type { View } from '../places/address';
 import { replaceView } from '../places/router';
+import { quoted } from '../text/text';
+import { forgetUploads, uploadsElsewhere } from '../upload/saved';
 import { counted, t } from '../words/words';
 import { forgetFirstScreen } from './first-screen';
 import { keys } from './keys';
+import { forgetLeftovers, unsentNames } from './leftovers';
 import { notify, notifyProblem } from './notices';
 import { clearCachedResponses } from './offline';
 import { forgetPush } from './push';
 import { confirm } from './questions';
 import { SITE_KEY } from './site';
+
+/** Tells the other tabs the home of the user who has signed out. */
+const SIGN_OUT_CHANNEL = 'cloudsync.sign-out';
+/** More files are only counted in the question before signing out. */
+const NAME_COUNT_MAX = 10;
 
 /**
  * `isExpired` means that the page is waiting for the user to sign in again, and `isRestored` that the server has not
@@ -54,21 +62,13 @@ export function useSession(): Session {
   return session;
 }
 
-/** Signs this browser out and clears its cached data. */
+/** Signs this browser out, and removes all that it has of the user. It asks first if that includes unsent work. */
 export function useSignOut() {
   const client = useQueryClient();
   return async () => {
-    const login = client.getQueryData<Session | null>(keys.session)?.login ?? '';
-    const unsentCount = await countUnsent(login);
-    const question = {
-      title: t('Sign out and lose unsaved changes?'),
-      text: t(
-        'Your changes to {files} have not reached the server. Signing out removes them from this browser.',
-        { files: counted(unsentCount, 'file') },
-      ),
-      submit: t('Sign out'),
-    };
-    if (unsentCount > 0 && !(await confirm(question))) return;
+    const session = client.getQueryData<Session | null>(keys.session);
+    const [login, home] = [session?.login ?? '', session?.home ?? ''];
+    if (!(await mayLoseUnsent(login, home))) return;
     const hadCopies = keptItems.get().length > 0;
     changeItems(() => []);
     try {
@@ -79,13 +79,44 @@ export function useSignOut() {
       notifyProblem(error);
       return;
     }
-    forgetBackup();
-    void forgetPush();
-    await discardUnsent(login);
-    await forgetFiles();
-    client.setQueryData(keys.session, null);
-    client.removeQueries({ predicate: isUserQuery });
+    await leave(client, login, home);
+    new BroadcastChannel(SIGN_OUT_CHANNEL).postMessage(home);
   };
+}
+
+/** Leaves when another tab signs out. Otherwise this one would keep the user's work, and store it again. */
+export function followSignOut(client: QueryClient) {
+  new BroadcastChannel(SIGN_OUT_CHANNEL).onmessage = ({ data }: MessageEvent<string>) => {
+    const session = client.getQueryData<Session | null>(keys.session);
+    if (session?.home === data) void leave(client, session.login, data);
+  };
+}
+
+async function mayLoseUnsent(login: string, home: string): Promise<boolean> {
+  // Without storage, nothing is stored.
+  const stored = [unsentEdits(login), uploadsElsewhere(home)].map((names) => names.catch(() => []));
+  const names = [...new Set([...(await Promise.all(stored)).flat(), ...unsentNames(login)])];
+  if (names.length === 0) return true;
+  const files = names.length > NAME_COUNT_MAX ? counted(names.length, 'file') : names.map(quoted).join(', ');
+  return confirm({
+    title: t('Sign out and lose unsaved changes?'),
+    text: t(
+      'Your changes to {files} have not reached the server. Signing out removes them from this browser.',
+      { files },
+    ),
+    submit: t('Sign out'),
+  });
+}
+
+async function leave(client: QueryClient, login: string, home: string) {
+  forgetBackup();
+  void forgetPush();
+  await discardUnsent(login);
+  await forgetUploads(home).catch(() => undefined);
+  await forgetFiles();
+  forgetLeftovers(login, home);
+  client.setQueryData(keys.session, null);
+  client.removeQueries({ predicate: isUserQuery });
 }
 
 /** Leaves nothing of the user's files on a device that is no longer signed in. */

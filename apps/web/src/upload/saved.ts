@@ -20,6 +20,9 @@ const TIME_MAX = 7 * 24 * 60 * 60 * 1000;
 /** Uploads that finish sooner are not worth persisting. */
 const SAVE_DELAY = 1500;
 
+/** The pages whose uploads are in this tab's queue. */
+const heldPages = new Set<string>();
+
 /**
  * Persists uploads in the browser, so that they resume when the page reopens. Without storage, uploads still
  * work but end with the page.
@@ -93,7 +96,7 @@ export class UploadStore {
 
   /** Saves changed, unfinished uploads and deletes finished ones. */
   async #save(uploads: readonly Upload[]) {
-    const open = new Set(uploads.filter(({ state }) => !['done', 'skipped', 'cancelled'].includes(state)));
+    const open = new Set(uploads.filter(isOpen));
     const finished = [...this.#known].filter(([upload]) => !open.has(upload));
     const added: Upload[] = [];
     await change(({ facts, files }) => {
@@ -135,15 +138,31 @@ export class UploadStore {
   /** Deletes all of this owner's uploads. */
   async forget() {
     this.#isReady = false;
-    const all = IDBKeyRange.bound([this.#owner], [this.#owner, []]);
-    await change(({ facts, files }) => [facts.delete(all), files.delete(all)]);
+    await forgetUploads(this.#owner);
   }
+}
+
+/** Whether an upload may still reach the server. */
+export function isOpen({ state }: Upload): boolean {
+  return !['done', 'skipped', 'cancelled'].includes(state);
+}
+
+/** The names of the saved uploads that are not in this tab's queue. */
+export async function uploadsElsewhere(owner: string): Promise<string[]> {
+  const saved = await list<SavedUpload>('facts', [owner]);
+  return saved.flatMap(([[, page], { names }]) => (heldPages.has(page) ? [] : names.slice(-1)));
+}
+
+export async function forgetUploads(owner: string) {
+  const all = IDBKeyRange.bound([owner], [owner, []]);
+  await change(({ facts, files }) => [facts.delete(all), files.delete(all)]);
 }
 
 /** Acquires a page's lock once it is free, and holds it. */
 function acquireLock(page: string): Promise<void> {
   return new Promise((held) => {
     void navigator.locks.request(lockOf(page), () => {
+      heldPages.add(page);
       held();
       return new Promise(() => undefined);
     });

@@ -2,9 +2,10 @@ import { useQueryClient, type QueryClient } from '@tanstack/react-query';
 import { createContext, use, useEffect, useState, useSyncExternalStore } from 'react';
 import { refreshFolders } from '../state/folder';
 import { keys } from '../state/keys';
+import { holders } from '../state/leftovers';
 import { uploadInBackground } from '../state/offline';
 import { SessionContext } from '../state/session';
-import { UploadStore, type SavedUpload } from './saved';
+import { isOpen, UploadStore, type SavedUpload } from './saved';
 import { UploadQueue, type Upload } from './queue';
 import { createFolders, sendFiles } from './send';
 import { Speed } from './speed';
@@ -121,10 +122,14 @@ export function useNewUploads(): Uploads {
       if (document.hidden && uploads.queue.isBusy && !uploads.queue.isPaused)
         uploadInBackground().catch(() => undefined);
     };
+    const unsent = () => uploads.queue.uploads.filter(isOpen).flatMap(({ names }) => names.slice(-1));
+    const holder = { unsent };
+    holders.add(holder);
     window.addEventListener('beforeunload', confirmLeave);
     document.addEventListener('visibilitychange', handOver);
     uploads.start().catch(() => undefined);
     return () => {
+      holders.delete(holder);
       window.removeEventListener('beforeunload', confirmLeave);
       document.removeEventListener('visibilitychange', handOver);
       uploads.end(client.getQueryData(keys.session) === null);

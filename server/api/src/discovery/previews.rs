@@ -30,14 +30,12 @@ pub async fn read(
     let found = visitor.describe_file(&space, path.clone()).await?;
     let entry = found.ok_or_else(|| Problem::not_found("the file does not exist"))?.entry;
     let tag = |content: &ChunkId| format!("{content}-pdf");
-    let caching = |content: &ChunkId| {
-        [(header::ETAG, format!("\"{}\"", tag(content))), (header::CACHE_CONTROL, "private, no-cache".into())]
-    };
+    let validator = |content: &ChunkId| [(header::ETAG, format!("\"{}\"", tag(content)))];
     if Conditions::of(&headers).is_cached(&tag(&entry.content_root)) {
-        return Ok((StatusCode::NOT_MODIFIED, caching(&entry.content_root)).into_response());
+        return Ok((StatusCode::NOT_MODIFIED, validator(&entry.content_root)).into_response());
     }
     let counted = (method != Method::HEAD).then(|| visitor.logged_path(&path, &entry.name));
     let fetch = async { Ok(visitor.cluster.fetch_preview(space.namespace.id(), entry.inode).await?) };
     let (content, pdf) = visitor.view(counted.as_deref(), fetch).await?;
-    Ok((caching(&content), [(header::CONTENT_TYPE, "application/pdf")], pdf).into_response())
+    Ok((validator(&content), [(header::CONTENT_TYPE, "application/pdf")], pdf).into_response())
 }

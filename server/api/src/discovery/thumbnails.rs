@@ -8,7 +8,6 @@ use serde::Deserialize;
 use types::ChunkId;
 use utoipa::IntoParams;
 
-use crate::files::entries::etag;
 use crate::problem::{Problem, Result};
 use crate::request::input::QueryParams;
 use crate::request::visitor::Visitor;
@@ -26,8 +25,6 @@ pub struct ThumbnailParameters {
     path: String,
     /// The longest side in pixels. It is rounded up to 256, 1024 or 2048, which is the maximum. Defaults to 256.
     size: Option<u32>,
-    /// The entry's `etag`. If it is current, a signed-in user's browser may cache size 256 for an hour.
-    etag: Option<String>,
 }
 
 /// Returns a thumbnail of a file's newest version, generating it first if necessary. `not_found` says why a
@@ -54,16 +51,9 @@ pub async fn read(
     }
     let size = snap(params.size.unwrap_or(TILE_SIZE));
     let tag = |content: &ChunkId| format!("{content}-{size}");
-    // A cached image would outlive revoked access, so only tiles may be cached without revalidation.
-    let is_users_tile = size == TILE_SIZE && visitor.link_target.is_none();
-    let caching = |content: &ChunkId| {
-        let may_cache = is_users_tile && params.etag.as_ref() == Some(&etag(content));
-        let rule = if may_cache { "private, max-age=3600" } else { "private, no-cache" };
-        let quoted = format!("\"{}\"", tag(content));
-        [(header::ETAG, quoted), (header::CACHE_CONTROL, rule.into()), (header::VARY, "Cookie".into())]
-    };
+    let validator = |content: &ChunkId| [(header::ETAG, format!("\"{}\"", tag(content)))];
     if Conditions::of(&headers).is_cached(&tag(&entry.content_root)) {
-        return Ok((StatusCode::NOT_MODIFIED, caching(&entry.content_root)).into_response());
+        return Ok((StatusCode::NOT_MODIFIED, validator(&entry.content_root)).into_response());
     }
     let counted =
         (size > TILE_SIZE && method != Method::HEAD).then(|| visitor.logged_path(&path, &entry.name));
@@ -71,7 +61,7 @@ pub async fn read(
     let (info, image) = visitor.view(counted.as_deref(), fetch).await?;
     // The file may have changed since it was looked up, so derive the headers from the content actually
     // rendered.
-    Ok((caching(&info.content_root), [(header::CONTENT_TYPE, passive_type(&info))], image).into_response())
+    Ok((validator(&info.content_root), [(header::CONTENT_TYPE, passive_type(&info))], image).into_response())
 }
 
 /// A decoder made the image from an untrusted file, so only passive types are ever declared.

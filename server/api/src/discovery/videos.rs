@@ -17,9 +17,6 @@ use crate::problem::{Problem, Reason, Result};
 use crate::request::input::QueryParams;
 use crate::request::visitor::Visitor;
 
-/// A cached copy would outlive revoked access.
-const UNCACHED: (header::HeaderName, &str) = (header::CACHE_CONTROL, "private, no-store");
-
 /// Selects a video, or a part of it.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
@@ -75,7 +72,7 @@ pub async fn playlist(
         Some(side) if info.sizes.iter().any(|size| size.side == side) => list_segments(&info, &query),
         Some(_) => return Err(Problem::not_found("the video has no such size")),
     };
-    Ok(([(header::CONTENT_TYPE, "application/vnd.apple.mpegurl"), UNCACHED], text).into_response())
+    Ok(([(header::CONTENT_TYPE, "application/vnd.apple.mpegurl")], text).into_response())
 }
 
 /// Returns about two seconds of a video, converting them first if necessary. Through a link, a visitor's segments count as one
@@ -94,7 +91,7 @@ pub async fn segment(
         params.side.zip(params.number).ok_or_else(|| Problem::invalid("give a `side` and a `number`"))?;
     let is_sent = method != Method::HEAD;
     let (info, bytes) = fetch(&visitor, &params, Some(part), is_sent).await?;
-    let mut response = ([(header::CONTENT_TYPE, "video/mp2t"), UNCACHED], bytes.clone()).into_response();
+    let mut response = ([(header::CONTENT_TYPE, "video/mp2t")], bytes.clone()).into_response();
     if is_sent && edge::name_by_digest(&headers, Scope::of(info.tenant), &bytes, response.headers_mut()) {
         *response.body_mut() = Default::default();
     }

@@ -163,7 +163,6 @@ pub async fn read(
     let (headers, name) = (response.headers_mut(), key.as_str().rsplit('/').find(|it| !it.is_empty()));
     serve_safely(headers, name.unwrap_or("object"), "", true);
     headers.insert(header::ACCEPT_RANGES, HeaderValue::from_static("bytes"));
-    headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("private, no-cache"));
     headers.insert(header::CONTENT_LENGTH, HeaderValue::from(range.end - range.start));
     insert(headers, header::ETAG, &format!("\"{}\"", entry.etag));
     if part.is_some() {

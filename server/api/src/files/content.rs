@@ -114,7 +114,6 @@ pub async fn serve(
     let response_headers = response.headers_mut();
     serve_safely(response_headers, &name, &opened.version.attributes.media_type, is_download);
     response_headers.insert(header::ACCEPT_RANGES, HeaderValue::from_static("bytes"));
-    response_headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("private, no-cache"));
     insert(response_headers, header::ETAG, &format!("\"{tag}\""));
     let (conditions, current) = (Conditions::of(headers), Validators { etag: &tag, modified: None });
     match conditions.check_read(current, app.config.env.clock.wall()) {

@@ -123,7 +123,9 @@ pub async fn sign_out(
 ) -> Result<Response> {
     visitor.cluster.remove_device(&visitor.login, Some(visitor.device)).await?;
     let cookie = cookie::clear(&app.cookie_name(), is_secure(peer, &headers));
-    Ok((StatusCode::NO_CONTENT, [(header::SET_COOKIE, cookie)]).into_response())
+    // Earlier releases let browsers cache files. The app clears its storage itself, and keeps other people's unsent work.
+    let cache = [("clear-site-data", "\"cache\"")];
+    Ok((StatusCode::NO_CONTENT, [(header::SET_COOKIE, cookie)], cache).into_response())
 }
 
 /// A password change.

@@ -2,6 +2,7 @@ import { useMutation, useQuery } from '@tanstack/react-query';
 import { use, useId, useRef, useState, type KeyboardEvent } from 'react';
 import { findMentionable } from '../../api/comments';
 import { keys } from '../../state/keys';
+import { holders } from '../../state/leftovers';
 import { SessionContext } from '../../state/session';
 import { Button } from '../../ui/Button';
 import { Name } from '../../ui/Name';
@@ -13,6 +14,7 @@ const CHOICE_COUNT_MAX = 6;
 
 /** What was typed and not sent, until the page is left. */
 const drafts = new Map<string, string>();
+holders.add({ forget: () => drafts.clear() });
 
 interface Props {
   file: string;

@@ -8,6 +8,7 @@ import { keys } from '../../state/keys';
 import { useSession, useSignOut } from '../../state/session';
 import { formatFullTime } from '../../text/text';
 import { Button } from '../../ui/Button';
+import { Confirmation } from '../../ui/Confirmation';
 import { Field } from '../../ui/Field';
 import { Name } from '../../ui/Name';
 import { Failed, Loading, ProblemLine } from '../../ui/States';
@@ -103,6 +104,7 @@ function Approval({ code }: { code: string }) {
       <button type="button" className="gate-link" onClick={() => void signOut()}>
         {t('Use another account')}
       </button>
+      <Confirmation />
     </ClosedGate>
   );
 }

@@ -7,6 +7,7 @@ import type { Entry } from '../../api/schema';
 import type { Place } from '../../places/place';
 import { isSavingData } from '../../state/device';
 import { TaskLimiter } from '../../state/limiter';
+import { keepImage, recentImage } from '../../state/recent-images';
 import { EntryIcon } from '../../ui/Icons';
 import './thumbnail.css';
 
@@ -78,9 +79,8 @@ export function useImageInView(address: string, original: string | undefined) {
     let request: AbortController | undefined;
     let image: string | undefined;
     const load = async (signal: AbortSignal, attempt = 1): Promise<void> => {
-      const result = await limiter
-        .take(() => fetchWithFallback(address, original, signal), signal)
-        .catch((error: unknown) => error);
+      const fetchInTurn = () => limiter.take(() => fetchWithFallback(address, original, signal), signal);
+      const result = recentImage(address) ?? (await fetchInTurn().catch((error: unknown) => error));
       if (signal.aborted) return;
       if (result instanceof Problem && result.isTransient && attempt < ATTEMPT_COUNT) {
         const retry = () => (signal.aborted ? undefined : void load(signal, attempt + 1));
@@ -88,6 +88,7 @@ export function useImageInView(address: string, original: string | undefined) {
         return;
       }
       const blob = result instanceof Blob ? result : undefined;
+      if (blob) keepImage(address, blob);
       observer.disconnect();
       image = blob && URL.createObjectURL(blob);
       setLoaded(image);

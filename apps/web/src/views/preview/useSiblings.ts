@@ -1,11 +1,12 @@
 import { useEffect, useMemo } from 'react';
-import { pictureAddress } from '../../api/thumbnails';
+import { fetchImage, pictureAddress } from '../../api/thumbnails';
 import type { Entry } from '../../api/schema';
 import type { View } from '../../places/address';
 import { parentOf, childOf, nameOf, type Place } from '../../places/place';
 import { isSavingData } from '../../state/device';
 import { useFolder } from '../../state/folder';
 import { isSystemFile } from '../../state/names';
+import { keepImage, recentImage } from '../../state/recent-images';
 import { sorted } from '../../state/sorting';
 import { useOrder } from '../files/useOrder';
 import { viewerOf } from './kind';
@@ -59,7 +60,14 @@ export function usePreloadPicture(file: Sibling | undefined) {
   const isWanted =
     file && file.place.link === undefined && viewerOf(file.entry) === 'picture' && !isSavingData();
   const address = isWanted ? pictureAddress(file.place, file.entry) : undefined;
+  const etag = file?.entry.etag ?? '';
   useEffect(() => {
-    if (address !== undefined) new Image().src = address;
-  }, [address]);
+    if (address === undefined || recentImage(address + etag) !== undefined) return undefined;
+    const stop = new AbortController();
+    // The viewer reports a failure when it asks again.
+    fetchImage(address, stop.signal)
+      .then((image) => keepImage(address + etag, image))
+      .catch(() => undefined);
+    return () => stop.abort();
+  }, [address, etag]);
 }

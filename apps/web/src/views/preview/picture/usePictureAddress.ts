@@ -1,8 +1,9 @@
-import { useEffect, useEffectEvent, useState } from 'react';
+import { useEffect, useEffectEvent, useMemo, useState } from 'react';
 import { fetchBytes } from '../../../api/text';
 import { pictureAddress } from '../../../api/thumbnails';
 import type { Entry } from '../../../api/schema';
 import type { Place } from '../../../places/place';
+import { recentImage } from '../../../state/recent-images';
 
 /**
  * An image's URL. The server sends SVG as opaque bytes so that it can never run as a page; the real media
@@ -11,18 +12,23 @@ import type { Place } from '../../../places/place';
 export function usePictureAddress(place: Place, entry: Entry, onFail: () => void): string | undefined {
   const isSvg = entry.media_type === 'image/svg+xml';
   const { link, ns, path } = place;
-  const { version } = entry;
-  const [svgUrl, setSvgUrl] = useState<string>();
+  const { version, etag } = entry;
+  const address = pictureAddress(place, entry);
+  const preloaded = useMemo(() => (isSvg ? undefined : recentImage(address + etag)), [isSvg, address, etag]);
+  const [blobUrl, setBlobUrl] = useState<string>();
   const fail = useEffectEvent(onFail);
   useEffect(() => {
-    if (!isSvg) return undefined;
+    if (!isSvg && preloaded === undefined) return undefined;
     const stop = new AbortController();
-    let address: string | undefined;
+    let url: string | undefined;
     const file = { path, ...(link !== undefined && { link }), ...(ns !== undefined && { ns }) };
-    fetchBytes(file, version, stop.signal).then(
-      (bytes) => {
-        address = URL.createObjectURL(new Blob([bytes], { type: 'image/svg+xml' }));
-        setSvgUrl(address);
+    const load = async () =>
+      preloaded ?? new Blob([await fetchBytes(file, version, stop.signal)], { type: 'image/svg+xml' });
+    load().then(
+      (image) => {
+        if (stop.signal.aborted) return;
+        url = URL.createObjectURL(image);
+        setBlobUrl(url);
       },
       () => {
         if (!stop.signal.aborted) fail();
@@ -30,8 +36,8 @@ export function usePictureAddress(place: Place, entry: Entry, onFail: () => void
     );
     return () => {
       stop.abort();
-      if (address !== undefined) URL.revokeObjectURL(address);
+      if (url !== undefined) URL.revokeObjectURL(url);
     };
-  }, [isSvg, link, ns, path, version]);
-  return isSvg ? svgUrl : pictureAddress(place, entry);
+  }, [isSvg, preloaded, link, ns, path, version]);
+  return isSvg || preloaded !== undefined ? blobUrl : address;
 }

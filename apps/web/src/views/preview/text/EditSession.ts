@@ -1,6 +1,7 @@
 import { unifiedMergeView } from '@codemirror/merge';
 import { Compartment, type Text } from '@codemirror/state';
 import { EditorView } from '@codemirror/view';
+import { holders, type Holder } from '../../../state/leftovers';
 import { t } from '../../../words/words';
 import { dropDraft, storeDraft, type Draft } from './drafts';
 import { openEditor } from './editor';
@@ -24,6 +25,7 @@ export interface EditSessionInit {
 export class EditSession {
   readonly #view: EditorView;
   readonly #key: string;
+  readonly #holder: Holder;
   readonly #difference = new Compartment();
   readonly #onChange: (isChanged: boolean) => void;
   /** The last known content on the server. */
@@ -51,6 +53,9 @@ export class EditSession {
     this.#saved = this.#view.state.doc;
     if (draft !== undefined) this.#write(draft.text);
     this.#view.focus();
+    // Closing would store the draft again after signing out has removed it.
+    this.#holder = { unsent: () => (this.isChanged ? [name] : []), forget: () => this.discard() };
+    holders.add(this.#holder);
   }
 
   get isChanged(): boolean {
@@ -114,6 +119,7 @@ export class EditSession {
   }
 
   close() {
+    holders.delete(this.#holder);
     this.saveDraft();
     this.#view.destroy();
   }

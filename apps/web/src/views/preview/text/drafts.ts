@@ -1,5 +1,6 @@
 import { use } from 'react';
 import { isSame, type Place } from '../../../places/place';
+import { DRAFT_PREFIX } from '../../../state/leftovers';
 import { SessionContext } from '../../../state/session';
 
 /** Unsaved editor content. */
@@ -10,8 +11,6 @@ export interface Draft {
   time: number;
 }
 
-const KEY_PREFIX = 'cloudsync.draft:';
-
 /** The storage key of a file's draft, scoped per user because browsers can be shared. */
 export function useDraftKey({ link, ns, path }: Place): string {
   const login = use(SessionContext)?.login;
@@ -21,7 +20,7 @@ export function useDraftKey({ link, ns, path }: Place): string {
 /** Returns false if browser storage is full. */
 export function storeDraft(key: string, draft: Draft): boolean {
   try {
-    localStorage.setItem(KEY_PREFIX + key, JSON.stringify(draft));
+    localStorage.setItem(DRAFT_PREFIX + key, JSON.stringify(draft));
     return true;
   } catch {
     return false;
@@ -29,12 +28,12 @@ export function storeDraft(key: string, draft: Draft): boolean {
 }
 
 export function readDraft(key: string): Draft | undefined {
-  const stored = localStorage.getItem(KEY_PREFIX + key);
+  const stored = localStorage.getItem(DRAFT_PREFIX + key);
   return stored === null ? undefined : (JSON.parse(stored) as Draft);
 }
 
 export function dropDraft(key: string) {
-  localStorage.removeItem(KEY_PREFIX + key);
+  localStorage.removeItem(DRAFT_PREFIX + key);
 }
 
 /** The file that was just created, which opens in the editor. */
