@@ -123,15 +123,22 @@ def test_the_menu_copies_a_link_and_opens_the_versions(cluster, desktop, notific
     device.sync("menu", "install")
     scripts = work / ".local/share/nautilus/scripts/CloudSync"
     # Nautilus runs a script in the directory that it shows.
-    copy_link, history = (
+    copy_link, copy_public_link, history = (
         sandbox.program(scripts / script).with_env(**desktop.env).within(device.folder / "docs")
-        for script in ("Copy link", "Version history")
+        for script in ("Copy link", "Copy public link", "Version history")
     )
 
-    for selected, inner in [(name, "/"), (device.folder / "docs", f"/{name}")]:
+    for selected, path in [(name, f"/docs/{name}"), (device.folder / "docs", "/docs")]:
         url = copy_link(selected).text.strip()
+        assert url == f"{cluster.web}/item/{desktop.json('stat', path)['inode']}", "it is the web app's address"
+        assert (work / "clipboard").read_text() == url
+    monitor.wait_for("It works for people who have access")
+    assert desktop.json("link", "list") == [], "and nothing is published"
+
+    for selected, inner in [(name, "/"), (device.folder / "docs", f"/{name}")]:
+        url = copy_public_link(selected).text.strip()
         assert (work / "clipboard").read_text() == url, "the link is in the clipboard"
-        assert copy_link(selected).text.strip() == url, "and is not made twice"
+        assert copy_public_link(selected).text.strip() == url, "and is not made twice"
         assert url.startswith(f"{cluster.web}/s/")
         shared = Browser(cluster.web).request("GET", f"{link_prefix(url)}/content?path={quote(inner)}")
         assert shared.text == "hello", "a guest can open it"
@@ -142,8 +149,8 @@ def test_the_menu_copies_a_link_and_opens_the_versions(cluster, desktop, notific
     write(device.folder / "docs/new", "new")
     for script, selected, reason in [
         (copy_link, [name, "new"], "select one file or folder"),
-        (copy_link, ["new"], "has not been uploaded"),
-        (copy_link, [device.folder], "would publish all your files"),
+        (copy_public_link, ["new"], "has not been uploaded"),
+        (copy_public_link, [device.folder], "would publish all your files"),
         (copy_link, [work / "bin"], "is not in a synced folder"),
         (history, [device.folder / "docs"], "only files have versions"),
     ]:

@@ -77,11 +77,14 @@ def test_from_installation_to_removal(cluster, pair, wine):
     assert eventually(lambda: linux.cloudsync("cat", "/box/Büro/plan 100%.txt").text == "two"), "an edit is noticed"
 
     menu = {
-        verb: wine.registry(rf"Software\Classes\*\shell\CloudSync.{verb}\command") for verb in ("CopyLink", "History")
+        verb: wine.registry(rf"Software\Classes\*\shell\CloudSync.{verb}\command")
+        for verb in ("CopyLink", "CopyPublicLink", "History")
     }
     assert start(wine, menu["CopyLink"].replace("%1", windows_path(document))).wait() == 0
+    assert linux.cloudsync.json("link", "list") == [], "copying a link publishes nothing"
+    assert start(wine, menu["CopyPublicLink"].replace("%1", windows_path(document))).wait() == 0
     [link] = linux.cloudsync.json("link", "list")
-    assert document.name in str(link), "Explorer's menu makes a link"
+    assert document.name in str(link), "Explorer's menu makes a public link"
     wine.run = wine.run.with_env(BROWSER="reg add HKCU\\Software\\Opened /f /ve /d")
     assert start(wine, menu["History"].replace("%1", windows_path(document))).wait() == 0
     assert "/versions/" in eventually(lambda: wine.registry(r"Software\Opened")), "and opens the versions"

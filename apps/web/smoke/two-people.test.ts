@@ -156,10 +156,10 @@ test('a new user signs up by invitation and finds the folder', async () => {
 
 test('a link with a password opens in a private window', async () => {
   await ann.getByRole('button', { name: 'Share this folder' }).click();
-  await ann.getByRole('button', { name: 'Create a link' }).click();
+  await ann.getByRole('button', { name: 'Create a public link' }).click();
   await ann.getByLabel('Password (optional)').fill('open sesame');
-  await ann.getByRole('button', { name: 'Create link' }).click();
-  link = await ann.getByLabel('New link').inputValue();
+  await ann.getByRole('button', { name: 'Create public link' }).click();
+  link = await ann.getByLabel('New public link').inputValue();
   await guest.goto(new URL(link).pathname);
   const password = guest.getByRole('textbox', { name: 'Password' });
   await password.fill('wrong');

@@ -33,7 +33,7 @@ test('a link is copied again and edited, and keeps its address', async () => {
   const [before] = await ann.home.links('/Plans');
   await page.goto('/files/Plans');
   await button('Share this folder').click();
-  expect(new URL(await copyWith(button('Copy this link'))).pathname).toBe(link);
+  expect(new URL(await copyWith(button('Copy this public link'))).pathname).toBe(link);
   await button('Edit this link').click();
   await page.getByLabel('Anyone with the link').selectOption('editor');
   await page.getByLabel('Download limit').fill('5');
@@ -151,8 +151,8 @@ test('a file request shows its message, names the sender in each file, and asks 
   await button('Share this folder').click();
   await button('Request files').click();
   await page.getByLabel('Message').fill('Your quotes, by Friday.');
-  await button('Create link').click();
-  const guest = await visit(await page.getByLabel('New link').inputValue());
+  await button('Create public link').click();
+  const guest = await visit(await page.getByLabel('New public link').inputValue());
   await screenshot(page, 'request-made');
   await guest.getByText('Ann Lee asks you for files').waitFor();
   await guest.getByText('Your quotes, by Friday.').waitFor();

@@ -75,10 +75,10 @@ async function openSharing(each: Page, name: string) {
 /** Returns the path of the link's page. */
 async function createLink(folder: string, password: string): Promise<string> {
   await openSharing(ann, folder);
-  await button(ann, 'Create a link').click();
+  await button(ann, 'Create a public link').click();
   await ann.getByLabel('Password (optional)').fill(password);
   const created = ann.waitForResponse((each) => each.url().endsWith('/links') && each.ok());
-  await button(ann, 'Create link').click();
+  await button(ann, 'Create public link').click();
   return new URL(((await (await created).json()) as { url: string }).url).pathname;
 }
 
@@ -178,8 +178,8 @@ test('a tighter rule says what it stops, and then stops it', async () => {
   await visitor.reload();
   await text(visitor, 'Link unavailable');
   await openSharing(ann, 'Prices');
-  await button(ann, 'Create a link').click();
-  await button(ann, 'Create link').click();
+  await button(ann, 'Create a public link').click();
+  await button(ann, 'Create public link').click();
   await text(ann, 'Your organisation requires a password for public links.');
 });
 

@@ -200,14 +200,14 @@ test('a new user is invited, chooses a password, and finds the share', async () 
 test('a link with a password opens in a private window, until it is removed', async () => {
   await openFolder();
   await ann.getByRole('button', { name: 'Share' }).click();
-  await ann.getByRole('button', { name: 'Create a link' }).click();
+  await ann.getByRole('button', { name: 'Create a public link' }).click();
   await ann.getByLabel('Anyone with the link').selectOption('editor');
   await ann.getByLabel('Password (optional)').fill('open sesame');
   await ann.getByLabel('Expires').selectOption('In a week');
   await ann.getByLabel('Download limit').fill('3');
   await screenshot(ann, 'link-form');
-  await ann.getByRole('button', { name: 'Create link' }).click();
-  const address = await ann.getByLabel('New link').inputValue();
+  await ann.getByRole('button', { name: 'Create public link' }).click();
+  const address = await ann.getByLabel('New public link').inputValue();
   await screenshot(ann, 'link-made');
   await expectAccessible(ann);
 

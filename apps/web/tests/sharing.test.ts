@@ -154,8 +154,8 @@ test('the title and the links stay in view with a long list of people', async ()
     expect((link?.y ?? Infinity) + (link?.height ?? 0)).toBeLessThan(size.height - 24);
     expect(await dialog().evaluate((shown) => shown.scrollHeight - shown.clientHeight)).toBe(0);
   }
-  await button('Create a link').click();
-  await button('Create link').scrollIntoViewIfNeeded();
+  await button('Create a public link').click();
+  await button('Create public link').scrollIntoViewIfNeeded();
   expect((await button('Close').boundingBox())?.y).toBeGreaterThan(0);
   await screenshot(page, 'share-scrolled');
 });
@@ -236,13 +236,13 @@ test('inherited access is offered only below a shared folder', async () => {
 test('a link expires at the end of a chosen day, and all links are listed and removed on one page', async () => {
   await ann.home.link('/Plans/roof.txt', 'viewer');
   await openDialog();
-  await button('Create a link').click();
+  await button('Create a public link').click();
   await page.getByLabel('Expires').selectOption('On a date');
   const year = new Date().getFullYear() + 1;
   await page.getByLabel('Last day').fill(`${year}-03-04`);
   await screenshot(page, 'link-date');
-  await button('Create link').click();
-  await page.getByLabel('New link').waitFor();
+  await button('Create public link').click();
+  await page.getByLabel('New public link').waitFor();
   await dialog().getByText(`expires 4 Mar ${year}`).waitFor();
   await page.keyboard.press('Escape');
   await page.getByRole('link', { name: 'My links' }).click();
@@ -320,7 +320,7 @@ test('the dialog fits a phone in German', async () => {
   await page.getByText('Sie steht in der E-Mail').waitFor();
   await screenshot(page, 'german-phone-message');
   expect(await dialog().evaluate((shown) => shown.scrollWidth - shown.clientWidth)).toBe(0);
-  await button('Link erstellen').click();
+  await button('Öffentlichen Link erstellen').click();
   await screenshot(page, 'german-phone-link');
   expect(await dialog().evaluate((shown) => shown.scrollWidth - shown.clientWidth)).toBe(0);
 });

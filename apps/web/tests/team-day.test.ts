@@ -73,8 +73,8 @@ async function shareWithBob() {
 }
 
 async function finishLink(): Promise<string> {
-  await button(ann, 'Create link').click();
-  const address = await ann.getByLabel('New link').inputValue();
+  await button(ann, 'Create public link').click();
+  const address = await ann.getByLabel('New public link').inputValue();
   await closeDialog(ann);
   expect(address).toContain(`${nginx.address}/s/`);
   return address;
@@ -145,7 +145,7 @@ test('a guest answers a request for files, and Ann sees them arrive', async () =
 test('Carol edits the offer, and the link to it shows her text', async () => {
   await link(ann, 'Drafts').click();
   await choose(ann, 'offer.txt', 'Share');
-  await button(ann, 'Create a link').click();
+  await button(ann, 'Create a public link').click();
   offerLink = await finishLink();
   await link(carol, 'offer.txt').click();
   await carol.getByRole('textbox', { name: /offer/ }).press('Control+End');

@@ -14,8 +14,9 @@ const SCRIPT: &str = include_str!("../../../deploy/desktop/linux-menu/nautilus.i
 const SERVICE_MENU: &str = include_str!("../../../deploy/desktop/linux-menu/dolphin.desktop.in");
 
 /// Below the user's data directory. Nautilus shows a script's directory as a submenu, and its name as the label.
-const FILES: [&str; 5] = [
+const FILES: [&str; 6] = [
     "nautilus/scripts/CloudSync/Copy link",
+    "nautilus/scripts/CloudSync/Copy public link",
     "nautilus/scripts/CloudSync/Version history",
     "nautilus/scripts/CloudSync/Lock",
     "nautilus/scripts/CloudSync/Unlock",
@@ -72,11 +73,12 @@ fn paths() -> Result<Vec<PathBuf>> {
 }
 
 /// The content of each of [`FILES`], for a command in shell syntax.
-fn texts(command: &str) -> [String; 5] {
+fn texts(command: &str) -> [String; 6] {
     let script = |action| SCRIPT.replace("@ACTION@", action).replace("@COMMAND@", command);
     let value = command.replace('\\', r"\\").replace('\n', r"\n").replace('%', "%%");
     [
         script("copy-link"),
+        script("copy-public-link"),
         script("history"),
         script("lock"),
         script("unlock"),

@@ -288,10 +288,10 @@ export const SCREENS: Screen[] = [
     name: 'link',
     caption: 'A link for people without an account',
     address: '/files/Plans',
-    near: 'Create link',
+    near: 'Create public link',
     show: async (page) => {
       await button(page, 'Share').click();
-      await button(page, 'Create a link').click();
+      await button(page, 'Create a public link').click();
       await page.getByLabel('Password (optional)').fill('open sesame');
       await page.getByLabel('Expires').selectOption('In a week');
     },

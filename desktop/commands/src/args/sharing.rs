@@ -98,7 +98,7 @@ pub enum WebhookCommand {
 /// Commands of `link`.
 #[derive(Clone, Debug, Subcommand)]
 pub enum LinkCommand {
-    /// Create a link that opens a file or folder without an account, at /s/TOKEN in the web app
+    /// Create a public link, with which anyone can open a file or folder without an account, at /s/TOKEN in the web app
     Create {
         /// File or folder to link to, in the cluster or in a synced folder
         #[arg(value_parser = remote_or_local())]

@@ -226,8 +226,14 @@ pub enum SyncCommand {
 /// The subcommands of `cloudsync sync menu`. A file manager may pass several paths, which a notification then refuses.
 #[derive(Debug, Subcommand)]
 pub enum MenuCommand {
-    /// Copy a link with which anyone can view a synced file or folder; an equal link of yours is reused
+    /// Copy the address of a synced file or folder, which works only for people who have access
     CopyLink {
+        /// A local path in a synced folder
+        #[arg(value_name = "PATH")]
+        paths: Vec<PathBuf>,
+    },
+    /// Copy a public link, with which anyone can view a synced file or folder; an equal link of yours is reused
+    CopyPublicLink {
         /// A local path in a synced folder
         #[arg(value_name = "PATH")]
         paths: Vec<PathBuf>,

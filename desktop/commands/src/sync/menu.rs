@@ -31,6 +31,10 @@ pub async fn run(profile: &SyncProfile, options: &SessionOptions, command: MenuC
         MenuCommand::CopyLink { paths } => {
             ("No link was copied", async { copy_link(select(profile, options, &paths).await?).await }.await)
         }
+        MenuCommand::CopyPublicLink { paths } => {
+            let copy = async { copy_public_link(select(profile, options, &paths).await?).await };
+            ("No public link was copied", copy.await)
+        }
         MenuCommand::History { paths } => {
             ("Cannot show the versions", select(profile, options, &paths).await.and_then(open_history))
         }
@@ -85,7 +89,14 @@ fn not_uploaded(local: &LocalPath) -> Error {
     Error::not_found(format!("{} has not been uploaded: `cloudsync sync why` says why", printable(local)))
 }
 
-async fn copy_link(Selected { session, namespace, entry, path }: Selected) -> Result<Outcome> {
+/// Copies what the web app's item of the same name does.
+async fn copy_link(Selected { session, entry, .. }: Selected) -> Result<Outcome> {
+    let url = format!("{}/item/{}", web_address(&session)?, entry.inode);
+    let warnings = copy_address(&url, "Link", "It works for people who have access.").await;
+    Ok(Outcome { warnings, ..Outcome::ok(url.clone(), json!({ "url": url })) })
+}
+
+async fn copy_public_link(Selected { session, namespace, entry, path }: Selected) -> Result<Outcome> {
     let web = web_address(&session)?;
     if path.is_root() {
         return Err(Error::invalid("that would publish all your files: select a file or folder inside"));
@@ -109,20 +120,24 @@ async fn copy_link(Selected { session, namespace, entry, path }: Selected) -> Re
         }
     };
     let url = format!("{web}/s/{}", line::to_line("", &token));
-    let mut outcome = Outcome::ok(url.clone(), json!({ "url": url, "link": token.id.0 }));
     let access = format!("Anyone with the link can view {}.", printable(path.to_string()));
-    match system::copy_to_clipboard(&url) {
-        Ok(()) => system::notify("Link copied", &access).await,
+    let warnings = copy_address(&url, "Public link", &access).await;
+    Ok(Outcome { warnings, ..Outcome::ok(url.clone(), json!({ "url": url, "link": token.id.0 })) })
+}
+
+/// Puts a link in the clipboard, and tells the user whom it admits. Returns the command's warnings.
+async fn copy_address(url: &str, kind: &str, access: &str) -> Vec<String> {
+    match system::copy_to_clipboard(url) {
+        Ok(()) => {
+            system::notify(&format!("{kind} copied"), access).await;
+            Vec::new()
+        }
         Err(e) => {
-            system::notify(
-                "The link is ready, but was not copied",
-                &format!("{}. {access} {url}", e.message()),
-            )
-            .await;
-            outcome.warnings.push(format!("not copied: {}", e.message()));
+            let text = format!("{}. {access} {url}", e.message());
+            system::notify(&format!("{kind} ready, but not copied"), &text).await;
+            vec![format!("not copied: {}", e.message())]
         }
     }
-    Ok(outcome)
 }
 
 /// Whether a link is what the menu would create, so that handing it out grants neither more nor less.

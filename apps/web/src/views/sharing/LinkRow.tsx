@@ -56,7 +56,11 @@ export function LinkRow({
       </div>
       <div className="link-actions">
         {!link.is_lapsed && link.url !== null && (
-          <CopyButton address={link.url} label={t('Copy this link')} look="icon" />
+          <CopyButton
+            address={link.url}
+            label={link.with === null ? t('Copy this public link') : t('Copy this link')}
+            look="icon"
+          />
         )}
         {!link.is_lapsed && link.with === null && (
           <IconButton label={t('Edit this link')} onClick={onEdit}>

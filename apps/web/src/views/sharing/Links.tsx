@@ -44,7 +44,7 @@ export function Links({ place, isFolder }: { place: Place; isFolder: boolean }) 
         <LinkForm
           isFolder={isFolder}
           start={form}
-          submit={t('Create link')}
+          submit={t('Create public link')}
           error={create.error}
           isBusy={create.isPending}
           onCancel={close}
@@ -56,7 +56,7 @@ export function Links({ place, isFolder }: { place: Place; isFolder: boolean }) 
         <div className="links-buttons">
           <Button onClick={() => begin('viewer')}>
             <Link2 aria-hidden />
-            {t('Create a link')}
+            {t('Create a public link')}
           </Button>
           {isFolder && (
             <Button onClick={() => begin('uploader')}>
@@ -66,7 +66,7 @@ export function Links({ place, isFolder }: { place: Place; isFolder: boolean }) 
           )}
         </div>
         {create.data && shown?.some(({ id }) => id === create.data.id) && (
-          <NewAddress key={create.data.id} label={t('New link')} address={create.data.url} />
+          <NewAddress key={create.data.id} label={t('New public link')} address={create.data.url} />
         )}
         <ProblemLine error={links.error} />
         {shown?.length === 0 && (
