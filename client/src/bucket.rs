@@ -68,7 +68,7 @@ pub struct Bucket {
     cluster: Arc<Cluster>,
     pub(crate) blocks: Arc<Blocks>,
     namespace: Arc<Namespace>,
-    uploader: Uploader,
+    uploader: Arc<Uploader>,
     /// It acts for those whom the bucket's policy admits, not for its own caller.
     is_for_others: bool,
 }
@@ -78,13 +78,21 @@ impl Bucket {
     pub fn of(cluster: Arc<Cluster>, blocks: Arc<Blocks>, id: NamespaceId) -> Self {
         let namespace = Arc::new(Namespace::of(cluster.clone(), id));
         let progress = Arc::new(Progress::default());
-        let uploader = Uploader::new(cluster.clone(), namespace.clone(), blocks.clone(), progress);
+        let uploader = Arc::new(Uploader::new(cluster.clone(), namespace.clone(), blocks.clone(), progress));
         Self { cluster, blocks, namespace, uploader, is_for_others: false }
     }
 
     /// A handle that changes nothing in closed shared folders, whatever its caller may do.
     pub fn for_others(self) -> Self {
         Self { is_for_others: true, ..self }
+    }
+
+    /// A handle that opens, lists and commits through another view with the same rights. Chunks still travel through
+    /// this one, within its limits.
+    pub fn through(&self, cluster: Arc<Cluster>) -> Self {
+        let namespace = Arc::new(Namespace::of(cluster.clone(), self.namespace.id()));
+        let (blocks, uploader) = (self.blocks.clone(), self.uploader.clone());
+        Self { cluster, blocks, namespace, uploader, is_for_others: self.is_for_others }
     }
 
     /// Checks that the bucket exists before any data is uploaded.

@@ -1,5 +1,6 @@
 //! Request routing: the cluster map, partition leaders, and retries up to a deadline.
 
+mod admitted;
 mod leaders;
 mod node_calls;
 mod reads;
@@ -53,7 +54,7 @@ pub struct Cluster {
     pub(crate) dial: Arc<dyn Dial>,
     endpoints: Endpoints,
     map: watch::Sender<Arc<ClusterMap>>,
-    leaders: Mutex<Leaders>,
+    leaders: Arc<Mutex<Leaders>>,
     pub(crate) retries: RetryPolicy,
     waits: Mutex<Waits>,
     /// When each node, or another in its region, last failed to answer. Only with regions.

@@ -15,7 +15,7 @@ use net::{Dial, Reply, Request, Target};
 use proto::Method;
 use proto::accounts::{Proof, SignIn, SignedIn};
 use proto::map::Role;
-use proto::session_token::AskFor;
+use proto::session_token::{AskFor, Represented};
 use types::limits::{GATEWAY_DEADLINE, LEADER_WAIT_TIMEOUT};
 use types::{ErrorCode, ErrorKind, Millis, NodeId, Result};
 
@@ -135,7 +135,7 @@ impl Dial for UserSession {
         for attempt in 1.. {
             current = self.current().clone();
             let Request { method, header, body } = request.clone();
-            let forwarded = AskFor { pass: current.pass.clone(), method, header };
+            let forwarded = AskFor { who: Represented::Session(current.pass.clone()), method, header };
             let forwarded =
                 Request { method: Method::AskFor as u16, header: proto::encode(&forwarded), body };
             match self.node.dial.call(target, forwarded, timeout).await {

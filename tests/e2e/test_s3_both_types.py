@@ -8,6 +8,11 @@ import pytest
 from harness.s3 import all_keys, begin_upload, complete, create_key, new_bucket, read, refusal
 
 
+@pytest.fixture(scope="module")
+def s3_settings():
+    return ['web_domain = "web.test"']
+
+
 @pytest.fixture
 def folders(module_cluster, gateway):
     name = f"f{uuid.uuid4().hex}"
@@ -188,6 +193,37 @@ def test_no_old_tag_or_former_file_opens_a_key(gateway, s3, folders, files):
     files("rewind", "/", "--ago", "1h", "--device", files.json("key", "list")[-1]["device"], "--yes")
     assert read(s3, folders, "x") == b"1"
     assert [gateway.fetch(f"/{folders}/{key}").status for key in ("k", "copy", "x", "x/below")] == [403] * 4
+
+
+@pytest.mark.slow
+def test_the_audit_log_names_whom_a_bucket_admits(request, module_cluster, gateway, s3, other_s3, either):
+    """I-AUDIT"""
+    for key in ("guest", "bob", "copied", "index.html"):
+        s3.put_object(Bucket=either, Key=f"{either}/{key}", Body=b"x")
+    s3.put_object(Bucket=either, Key=f"{either}-listed", Body=b"x", GrantRead="id=bob")
+    allow = {"Effect": "Allow", "Principal": "*", "Resource": f"arn:aws:s3:::{either}/{either}/*"}
+    allow["Action"] = ["s3:GetObject", "s3:PutObjectAcl"]
+    s3.put_bucket_policy(Bucket=either, Policy=json.dumps({"Statement": allow}))
+    s3.put_bucket_website(Bucket=either, WebsiteConfiguration={"IndexDocument": {"Suffix": "index.html"}})
+    admin = module_cluster.admin.with_options("admin")
+    admin("protection", "audit-reads", "on")
+    request.addfinalizer(lambda: admin("protection", "audit-reads", "off"))
+
+    assert gateway.fetch(f"/{either}/{either}/guest").body == b"x"
+    assert gateway.fetch(f"/{either}/", headers={"Host": f"{either}.web.test"}).body == b"x"
+    assert read(other_s3, either, f"{either}/bob") == read(other_s3, either, f"{either}-listed") == b"x"
+    other_s3.copy_object(Bucket=new_bucket(other_s3), Key="k", CopySource=f"{either}/{either}/copied")
+    other_s3.put_object_acl(Bucket=either, Key=f"{either}/bob", ACL="private")
+    events = [event for event in admin.json("audit") if event["action"].startswith("object.")]
+    events = [event for event in events if f" {either}" in event["target"]]
+    assert {(event["action"], event["actor"], event["target"].rpartition(either)[2]) for event in events} == {
+        ("object.read", "anonymous", "/guest"),
+        ("object.read", "anonymous", "/index.html"),
+        ("object.read", "user/bob", "/bob"),
+        ("object.read", "user/bob", "-listed"),
+        ("object.read", "user/bob", "/copied"),
+        ("object.acl", "user/bob", "/bob"),
+    }
 
 
 def test_a_default_key_that_files_would_not_get_is_refused(s3, folders):

@@ -334,6 +334,7 @@ pub fn caller(identity: Identity) -> Caller {
     Caller {
         identity,
         pass: None,
+        acts_for: None,
         address: "127.0.0.1:1".parse().unwrap(),
         transport: Transport::Tcp,
         is_in_process: false,

@@ -55,6 +55,7 @@ mod tests {
         let caller = |identity| Caller {
             identity,
             pass: None,
+            acts_for: None,
             address: relay,
             transport: Transport::Tcp,
             is_in_process: false,

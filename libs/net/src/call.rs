@@ -149,6 +149,7 @@ mod tests {
         let caller = Caller {
             identity: Identity::Anonymous,
             pass: None,
+            acts_for: None,
             address: "127.0.0.1:1".parse().unwrap(),
             transport: Transport::Tcp,
             is_in_process: false,

@@ -72,6 +72,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use env::mutant::Mutant;
 use env::time::{Duration, Instant};
+use proto::audit::Actor;
 use proto::session_token::SessionToken;
 use types::{Error, Identity, NodeId, Result, RevocationId};
 
@@ -173,6 +174,8 @@ pub struct Caller {
     pub identity: Identity,
     /// The session token's claims; `None` for a certificate holder.
     pub pass: Option<Arc<SessionToken>>,
+    /// Whom a node has admitted to this request. Journals and the audit log name them, not the node.
+    pub acts_for: Option<Arc<Actor>>,
     /// The caller's address.
     pub address: SocketAddr,
     /// The transport used.

@@ -79,7 +79,14 @@ impl LocalPort {
         }
         let identity = shown.map_or(Identity::Anonymous, |shown| shown.identity().clone());
         let address = (Ipv4Addr::LOCALHOST, 0).into();
-        let caller = Caller { identity, pass: None, address, transport: Transport::Tcp, is_in_process: true };
+        let caller = Caller {
+            identity,
+            pass: None,
+            acts_for: None,
+            address,
+            transport: Transport::Tcp,
+            is_in_process: true,
+        };
         let peer = server.dispatcher.admit_caller(caller, own.pass().as_deref());
         Some(peer.map(|peer| LocalLink { server: Arc::downgrade(&server), peer, serials }))
     }

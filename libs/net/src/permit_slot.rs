@@ -126,6 +126,7 @@ mod tests {
         let caller = Caller {
             identity: Identity::User("ann".into()),
             pass: None,
+            acts_for: None,
             address: ([127, 0, 0, 1], 1).into(),
             transport: Transport::Quic,
             is_in_process: false,

@@ -212,7 +212,7 @@ calls! {
     CreateLink = 185, META => links::CreateLink => links::LinkCreated;
     UseLink = 187, META => links::UseLink => ();
     ListLinkUses = 188, META => links::ListLinkUses => links::LinkUses;
-    // Wraps a request that a node sends on a user's behalf: `session_token::AskFor`.
+    // Wraps a request that a node sends for somebody else: `session_token::AskFor`.
     AskFor = 190, None;
     CreateHook = 191, META => hooks::CreateHook => hooks::HookCreated;
     ListHooks = 192, META => hooks::ListHooks => hooks::HookList;

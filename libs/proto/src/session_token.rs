@@ -10,6 +10,7 @@ use types::{
     SecretId, TenantId,
 };
 
+use crate::audit::Actor;
 use crate::groups::ADMINISTRATORS;
 use crate::revocations::About;
 use crate::seal::{self, ClusterSecret, Mac};
@@ -69,13 +70,21 @@ pub struct DeviceBounds {
     pub opened: Option<LinkTarget>,
 }
 
-/// Wraps a request that a front end sends on a user's behalf. The node's connections are shared, so each
-/// request carries the user's session token. Nodes only. The body and the response are those of the inner
-/// request.
+/// The caller for whom a front end asks.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Represented {
+    /// A user, by their encoded session token. The request has their rights.
+    Session(Bytes),
+    /// Somebody whom a bucket's policy or an ACL has admitted to this request, for which the node lends its rights.
+    Admitted(Actor),
+}
+
+/// Wraps a request that a front end sends for somebody else. The node's connections are shared, so each
+/// request names its caller. Nodes only. The body and the response are those of the inner request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AskFor {
-    /// The user's encoded session token.
-    pub pass: Bytes,
+    /// Whose request it is.
+    pub who: Represented,
     /// The inner request's method.
     pub method: u16,
     /// The inner request, in its usual encoding.

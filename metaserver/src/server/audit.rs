@@ -127,10 +127,11 @@ impl AuditLog {
         self.server.propose(partition, NamespaceCommand::DeliverAudit(number, Box::new(event))).await
     }
 
-    /// Whether the caller's reads in a partition are audited. A node's own are not: it indexes and saves for everybody.
+    /// Whether the caller's reads in a partition are audited. Those of a node that acts for nobody are not: it
+    /// indexes and saves for everybody.
     pub(super) fn audits_reads(&self, caller: &Caller, partition: PartitionId) -> Result<bool> {
         let rules = self.server.group(partition)?.read(|state| namespace::partition_rules(state))?;
-        Ok(rules.audits_reads && acting_node(&caller.identity).is_err())
+        Ok(rules.audits_reads && (caller.acts_for.is_some() || acting_node(&caller.identity).is_err()))
     }
 
     /// Commits an event for each name and detail that `reads` returns, if reads are audited. No content may be returned
@@ -217,6 +218,9 @@ fn entry(caller: &Caller, (action, target): (&str, String)) -> Box<Remember> {
 
 /// The caller as recorded in the audit log.
 pub(super) fn actor(caller: &Caller) -> Actor {
+    if let Some(admitted) = &caller.acts_for {
+        return Actor::clone(admitted);
+    }
     let has_recipient = caller.pass.as_ref().is_some_and(|pass| pass.recipient.is_some());
     Actor {
         who: if has_recipient { author(caller) } else { caller.identity.to_string() },
@@ -226,6 +230,9 @@ pub(super) fn actor(caller: &Caller) -> Actor {
 
 /// The author to record in audit logs and journals. For a link, this is not its creator.
 pub(super) fn author(caller: &Caller) -> String {
+    if let Some(admitted) = &caller.acts_for {
+        return admitted.who.clone();
+    }
     match caller.pass.as_ref().filter(|pass| pass.bounds.opened.is_some()) {
         Some(pass) => {
             pass.recipient.as_ref().map_or(format!("link/{}", pass.device), |login| format!("user/{login}"))

@@ -146,6 +146,7 @@ mod tests {
         Caller {
             identity,
             pass: None,
+            acts_for: None,
             address: ([127, 0, 0, 1], 1).into(),
             transport: net::Transport::Tcp,
             is_in_process: false,

@@ -19,7 +19,7 @@ use net::Request;
 use proto::map::ClusterMap;
 use proto::notices::{FolderNews, WatchFolder};
 use proto::seal::ClusterSecret;
-use proto::session_token::{AskFor, SessionToken};
+use proto::session_token::{AskFor, Represented, SessionToken};
 use proto::waiting::{FoldersWatched, WaitOutcome, WatchFolders};
 use proto::{Call, Method};
 use tokio::sync::watch;
@@ -217,7 +217,7 @@ impl DeviceWaits {
         let mut question = folder.question.clone();
         (question.follow.pull.wait_ms, question.applied) = (1, Some(applied));
         let asked = AskFor {
-            pass: pass.clone(),
+            who: Represented::Session(pass.clone()),
             method: Method::WatchFolder as u16,
             header: proto::encode(&question),
         };

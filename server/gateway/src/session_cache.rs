@@ -11,6 +11,7 @@ use env::time::{Instant, now};
 use front::{Cache, Sessions};
 use net::{Client, ClientConfig, ClientIdentity, Transport};
 use proto::accounts::AccessKey;
+use proto::audit::Actor;
 use proto::cluster::FetchMap;
 use proto::map::{ROOT, Role};
 use proto::namespace::Done;
@@ -51,10 +52,10 @@ pub struct SessionCache {
     rejections: Cache<AccessKey, Instant>,
 }
 
-/// The cluster view of one access key, or of the gateway itself.
+/// The cluster view of one access key, of a caller whom a bucket has admitted, or of the gateway itself.
 #[derive(Debug)]
 pub struct Session {
-    /// The key's owner; `None` for the gateway.
+    /// The key's owner; `None` if the session has the gateway's rights.
     pub login: Option<Login>,
     /// The key has all its owner's permissions.
     pub is_unrestricted: bool,
@@ -67,6 +68,8 @@ pub struct Session {
     blocks: Arc<Blocks>,
     /// Cached buckets by name. A deleted one is detected on use.
     buckets: Cache<NamespaceName, Arc<Bucket>>,
+    /// The gateway's session, if it lends its rights and its buckets to this one.
+    lender: Option<Arc<Session>>,
 }
 
 impl SessionCache {
@@ -76,10 +79,16 @@ impl SessionCache {
         Self { config, gateway, sessions, rejections: Cache::new(GATEWAY_SESSION_COUNT_MAX) }
     }
 
-    /// The gateway's own session, as a node. Used for callers admitted by a bucket's policy or ACL rather
-    /// than by sharing.
+    /// The gateway's own session, as a node: for what it must know to decide, and for access logs. No caller's
+    /// request runs in it.
     pub fn gateway(&self) -> &Arc<Session> {
         &self.gateway
+    }
+
+    /// A session for one request of a caller who is admitted by a bucket's policy or an ACL rather than by sharing.
+    pub fn admitted(&self, actor: Actor) -> Arc<Session> {
+        let cluster = Arc::new(self.gateway.cluster.for_admitted(actor));
+        Arc::new(Session { lender: Some(self.gateway.clone()), ..Session::new(None, true, cluster) })
     }
 
     pub fn config(&self) -> &Config {
@@ -133,7 +142,13 @@ impl Session {
             bucket_allowance: AtomicUsize::new(0),
             blocks,
             buckets,
+            lender: None,
         }
+    }
+
+    /// Whether it has the gateway's rights, so that only the gateway limits what its caller does.
+    pub fn is_admitted(&self) -> bool {
+        self.lender.is_some()
     }
 
     /// Revalidates the key for requests that do not otherwise use it. Returns `Denied` within a second of its
@@ -169,6 +184,11 @@ impl Session {
 
     /// Looks up a bucket by name; `fresh` bypasses the cache.
     pub async fn bucket(&self, name: &NamespaceName, fresh: bool) -> Result<Arc<Bucket>> {
+        let bucket = self.lender.as_deref().unwrap_or(self).own_bucket(name, fresh).await?;
+        Ok(if self.is_admitted() { Arc::new(bucket.through(self.cluster.clone())) } else { bucket })
+    }
+
+    async fn own_bucket(&self, name: &NamespaceName, fresh: bool) -> Result<Arc<Bucket>> {
         let known = self.buckets.get(name).filter(|_| !fresh);
         if let Some(bucket) = known {
             return Ok(bucket);

@@ -17,7 +17,7 @@ use proto::cluster::FetchMap;
 use proto::disks::{AdoptDisk, DiskAdopted};
 use proto::map::{ClusterMap, Role};
 use proto::seal::ClusterSecret;
-use proto::session_token::{AskFor, SIGN_IN_AGAIN};
+use proto::session_token::{AskFor, Represented, SIGN_IN_AGAIN};
 use proto::waiting::{FoldersWatched, WatchFolders};
 use search::SearchService;
 use tokio::sync::watch;
@@ -192,7 +192,7 @@ impl NodeService {
         }
     }
 
-    /// Serves a request that a node forwards for a user, with that user's permissions.
+    /// Serves a request that a node forwards for somebody else, in that caller's name.
     async fn answer_for(
         &self,
         node: &Caller,
@@ -200,14 +200,20 @@ impl NodeService {
         deadline: env::time::Instant,
     ) -> Result<Reply> {
         authorize(&node.identity, Action::ActAsNode)?;
-        let AskFor { pass, method, header } = proto::decode(&request.header)?;
+        let AskFor { who, method, header } = proto::decode(&request.header)?;
         if method == Method::AskFor as u16 {
             return Err(Error::invalid("forwarded requests cannot be nested"));
         }
-        let guest = self.recognise(&pass)?;
+        let request = Request { method, header, body: request.body };
+        let guest = match who {
+            Represented::Session(pass) => self.recognise(&pass)?,
+            Represented::Admitted(actor) => {
+                let caller = Caller { acts_for: Some(Arc::new(actor)), ..node.clone() };
+                return self.call(&caller, request, deadline).await;
+            }
+        };
         let (identity, pass) = (guest.pass().identity(), Some(guest.pass().clone()));
         let caller = Caller { identity, pass, ..node.clone() };
-        let request = Request { method, header, body: request.body };
         let answer = self.call(&caller, request, deadline);
         if !Method::is_poll(method) {
             return answer.await;

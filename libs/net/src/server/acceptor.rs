@@ -115,7 +115,7 @@ async fn secure(
             let (identity, serial) = tls::peer_of(session.peer_certificates()).ok()?;
             return Some((
                 stream,
-                Caller { identity, pass: None, address, transport, is_in_process: false },
+                Caller { identity, pass: None, acts_for: None, address, transport, is_in_process: false },
                 serial,
             ));
         }

@@ -92,7 +92,14 @@ async fn serve_until_revoked(
         return accepted.close(REJECTED, b"no identity");
     };
     let address = accepted.remote_address();
-    let caller = Caller { identity, pass: None, address, transport: Transport::Quic, is_in_process: false };
+    let caller = Caller {
+        identity,
+        pass: None,
+        acts_for: None,
+        address,
+        transport: Transport::Quic,
+        is_in_process: false,
+    };
     tokio::select! {
         () = connection(accepted.clone(), streams, caller, dispatcher, stop) => {}
         () = own.revocation_watcher(serial).wait() => accepted.close(REJECTED, b"the certificate was revoked"),

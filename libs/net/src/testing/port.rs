@@ -39,7 +39,8 @@ impl Port {
         };
         let ms = u32::try_from(timeout.as_millis()).unwrap_or(u32::MAX).max(1);
         let (identity, address, transport) = (self.identity.clone(), self.address, target.transport);
-        let caller = Caller { identity, pass: None, address, transport, is_in_process: false };
+        let caller =
+            Caller { identity, pass: None, acts_for: None, address, transport, is_in_process: false };
         let caller_identity = CallerIdentity { caller, pass: self.pass.clone() };
         let Some(receiver) =
             server.send_request(*packet, caller_identity, Frame::request(packet.number, request, ms))

@@ -101,7 +101,7 @@ pub fn refused<T: Debug>(result: Result<T>, kind: ErrorKind, words: &str) {
 
 pub fn caller(who: &Identity) -> Caller {
     let (identity, address) = (who.clone(), "127.0.0.1:1".parse().unwrap());
-    Caller { identity, pass: None, address, transport: Transport::Tcp, is_in_process: false }
+    Caller { identity, pass: None, acts_for: None, address, transport: Transport::Tcp, is_in_process: false }
 }
 
 /// The metadata store of a node.

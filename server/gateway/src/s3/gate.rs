@@ -1,19 +1,20 @@
 //! Authorizes each request before it has any effect (I-AUTH).
 //!
 //! A bucket's owner and members use their own permissions, and the cluster decides. Other callers may be
-//! admitted by the bucket policy or by bucket and object ACLs; the gateway then acts for them.
+//! admitted by the bucket policy or by bucket and object ACLs; the gateway then acts in their name (I-AUDIT).
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use access::{Acl, Facts, Permission, PolicyDecision, PolicyRequest};
 use http::{HeaderMap, Uri};
 use net::HttpPeer;
+use proto::audit::Actor;
 use proto::buckets::Span;
 use proto::expiry::TAGGING;
 use proto::objects::Fields;
 use proto::objects::WITHHELD;
 use s3s::{S3Error, S3ErrorCode, S3Request, S3Result, s3_error};
-use types::Login;
+use types::{Identity, Login};
 
 use super::app_state::{AppState, bucket_name};
 use super::error::to_s3_error;
@@ -35,6 +36,8 @@ pub struct RequestAuth {
     from: Option<HttpPeer>,
     /// The session for cluster requests; `None` until authorized.
     session: Option<Arc<Session>>,
+    /// The one session for all of the request's actions that a policy or an ACL admits.
+    admitted: OnceLock<Arc<Session>>,
 }
 
 /// An action to authorize.
@@ -57,7 +60,7 @@ pub struct AccessRequest<'a> {
 impl RequestAuth {
     /// Creates the state for a verified signer or an anonymous caller.
     pub fn new(caller: Option<Arc<Session>>, signer: Signer, from: Option<HttpPeer>) -> Self {
-        Self { caller, signer, from, session: None }
+        Self { caller, signer, from, session: None, admitted: OnceLock::new() }
     }
 
     /// Uses the caller's own permissions, ignoring bucket policies.
@@ -68,6 +71,12 @@ impl RequestAuth {
     /// The caller's login; `None` if anonymous.
     pub fn login(&self) -> Option<&Login> {
         self.caller.as_ref().and_then(|caller| caller.login.as_ref())
+    }
+
+    /// The caller, as journals and the audit log name them.
+    fn actor(&self) -> Actor {
+        let who = self.login().map_or(Identity::Anonymous, |login| Identity::User(login.to_string()));
+        Actor { who: who.to_string(), from: self.from.map(|from| from.address.ip().to_canonical()) }
     }
 }
 
@@ -96,18 +105,17 @@ impl AppState {
     }
 
     /// Whether a requested governance bypass applies. Callers admitted by the bucket need an explicit
-    /// permission, since the gateway's session could always bypass.
+    /// permission, since the gateway's rights could always bypass.
     pub async fn bypass<T>(
         &self,
         request: &S3Request<T>,
         wanted: Option<bool>,
         (session, what): (&Arc<Session>, (&str, &str, Option<&String>)),
     ) -> S3Result<bool> {
-        let is_admitted = |session: &Arc<Session>| Arc::ptr_eq(session, self.sessions.gateway());
-        if wanted != Some(true) || !is_admitted(session) {
+        if wanted != Some(true) || !session.is_admitted() {
             return Ok(wanted == Some(true));
         }
-        match is_admitted(&self.admit_also(request, "s3:BypassGovernanceRetention", what).await?) {
+        match self.admit_also(request, "s3:BypassGovernanceRetention", what).await?.is_admitted() {
             true => Ok(true),
             false => Err(s3_error!(AccessDenied, "you may not bypass governance retention in this bucket")),
         }
@@ -122,8 +130,7 @@ impl AppState {
         (bucket, key): (&str, &str),
     ) -> S3Result<()> {
         let (auth, headers, uri) = (self.auth(request)?, &request.headers, &request.uri);
-        let is_admitted =
-            auth.session.as_ref().is_some_and(|session| Arc::ptr_eq(session, self.sessions.gateway()));
+        let is_admitted = auth.session.as_ref().is_some_and(|session| session.is_admitted());
         let is_granted = has_grant(rules, auth.login(), "s3:PutObject");
         for action in implied_actions(headers) {
             let access = AccessRequest { action, bucket, key: Some(key), version: None, headers, uri };
@@ -177,7 +184,7 @@ impl AppState {
             None if is_admitted => {}
             None => return Err(s3_error!(AccessDenied)),
         }
-        Ok(self.sessions.gateway().clone())
+        Ok(auth.admitted.get_or_init(|| self.sessions.admitted(auth.actor())).clone())
     }
 
     /// Whether the bucket's policy or an ACL lets the caller in.

@@ -10,8 +10,8 @@ use super::Tree;
 use crate::failure::Failure;
 use crate::namespace::people::append_audit_event;
 
-/// Marks what lifecycle rules delete, since a node is also the author for whoever a bucket's policy admits. No device
-/// has this id.
+/// Marks what lifecycle rules delete. The author does not tell: in older logs, a node also stands for whoever a
+/// bucket's policy admits. No device has this id.
 pub const EXPIRY_DEVICE: DeviceId = DeviceId(0);
 
 impl Tree<'_, '_> {

@@ -1,7 +1,5 @@
 //! The access log target: a bucket whose policy or ACL admits the logging service.
 
-use std::sync::Arc;
-
 use access::LOGGING_SERVICE;
 use access::{Facts, PolicyDecision, PolicyRequest, Requester};
 use s3s::dto::*;
@@ -27,7 +25,7 @@ pub async fn set(
 ) -> S3Result<S3Response<PutBucketLoggingOutput>> {
     let PutBucketLoggingInput { bucket, bucket_logging_status: wanted, .. } = &request.input;
     // Logs reveal others' activity, so a caller admitted only by policy may not choose their target.
-    if Arc::ptr_eq(&app.session(&request)?, app.sessions.gateway()) {
+    if app.session(&request)?.is_admitted() {
         return Err(s3_error!(AccessDenied, "only a manager of the bucket can configure its logging"));
     }
     let document = match &wanted.logging_enabled {
