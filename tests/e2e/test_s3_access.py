@@ -51,6 +51,22 @@ def test_policies_and_acls_grant_access(gateway, s3, other_s3, bucket):
     assert "MalformedPolicy" in refusal(s3.put_bucket_policy, Bucket=bucket, Policy="{}")
 
 
+def test_a_client_behind_an_unlisted_proxy_has_no_address(gateway, s3, bucket):
+    def statuses():
+        forwarded = [{}, {"X-Forwarded-For": "127.0.0.1"}, {"Forwarded": "for=203.0.113.9"}]
+        return [gateway.fetch(f"/{bucket}/k", headers=headers).status for headers in forwarded]
+
+    s3.put_object(Bucket=bucket, Key="k", Body=b"x")
+    allow = {"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": f"arn:aws:s3:::{bucket}/*"}
+    put_policy(s3, bucket, {**allow, "Condition": {"IpAddress": {"aws:SourceIp": "127.0.0.0/8"}}})
+    assert statuses() == [200, 403, 403]
+    deny = {**allow, "Effect": "Deny", "Condition": {"IpAddress": {"aws:SourceIp": "203.0.113.0/24"}}}
+    put_policy(s3, bucket, [allow, deny])
+    assert statuses() == [200, 403, 403]
+    put_policy(s3, bucket, allow)
+    assert statuses() == [200, 200, 200]
+
+
 def test_permission_to_delete_versions_does_not_override_locks(s3, other_s3):
     bucket = new_bucket(s3, ObjectLockEnabledForBucket=True)
     until = datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=1)

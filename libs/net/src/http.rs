@@ -83,31 +83,38 @@ pub struct HttpPeer {
     pub address: SocketAddr,
     /// Whether the connection is encrypted.
     pub is_secure: bool,
+    /// The address is that of a proxy, and the client's is unknown.
+    pub is_relayed: bool,
 }
 
 impl HttpPeer {
     /// The client behind trusted proxies: the last forwarded address that is not itself a trusted proxy.
-    /// Headers from other peers are ignored.
+    /// What any other peer says about its clients shows only that it is a proxy.
     #[must_use]
     pub fn behind(self, proxies: &[Subnet], headers: &HeaderMap) -> Self {
         let is_ours = |ip: IpAddr| proxies.iter().any(|network| network.contains(ip));
         if !is_ours(self.address.ip()) {
-            return self;
+            let is_from_proxy = |name: &str| {
+                name.starts_with("x-forwarded-") || ["forwarded", "via", "x-real-ip"].contains(&name)
+            };
+            return Self { is_relayed: headers.keys().any(|name| is_from_proxy(name.as_str())), ..self };
         }
-        let lines = headers.get_all("x-forwarded-for").into_iter().filter_map(|line| line.to_str().ok());
+        let lines =
+            headers.get_all("x-forwarded-for").into_iter().map(|line| line.to_str().unwrap_or_default());
         let forwarded: Vec<&str> = lines.flat_map(|line| line.split(',')).map(str::trim).collect();
         let read = |text: &&str| {
             text.parse().ok().or_else(|| text.parse::<SocketAddr>().ok().map(|address| address.ip()))
         };
         let known = forwarded.iter().rev().map_while(read);
-        let mut last = self.address.ip();
+        let (mut last, mut count) = (self.address.ip(), 0);
         for ip in known {
-            last = ip;
+            (last, count) = (ip, count + 1);
             if !is_ours(ip) {
                 break;
             }
         }
-        Self { address: SocketAddr::new(last, self.address.port()), ..self }
+        let is_relayed = count == 0 || count < forwarded.len();
+        Self { address: SocketAddr::new(last, self.address.port()), is_relayed, ..self }
     }
 }
 
@@ -238,7 +245,7 @@ impl Port {
         // Fails only on a broken socket, which its next use reports.
         let _ = socket.set_nodelay(true);
         let socket = StallGuard::new(socket);
-        let peer = HttpPeer { address, is_secure: self.tls.is_some() };
+        let peer = HttpPeer { address, is_secure: self.tls.is_some(), is_relayed: false };
         match &self.tls {
             None => self.serve(socket, peer, may_stay).await,
             Some(tls) => {

@@ -138,12 +138,17 @@ mod tests {
             .header("cookie", "b=2")
             .header("x-forwarded-for", "198.51.100.1");
         let (mut head, ()) = request.body(()).unwrap().into_parts();
-        let client = HttpPeer { address: ([192, 0, 2, 1], 1).into(), is_secure: true };
+        let client = HttpPeer { address: ([192, 0, 2, 1], 1).into(), is_secure: true, is_relayed: false };
         prepare(&mut head, client);
         let values = ["host", "expect", "cookie"].map(|name| head.headers[name].to_str().unwrap());
         assert_eq!(values, ["edge.example.org", "100-continue", "a=1; b=2"]);
         assert!(!head.headers.contains_key("connection"));
         let edge = HttpPeer { address: ([192, 0, 2, 9], 1).into(), ..client };
-        assert_eq!(edge.behind(&[edge.address.ip().to_string().parse().unwrap()], &head.headers), client);
+        let found = edge.behind(&[edge.address.ip().to_string().parse().unwrap()], &head.headers);
+        assert_eq!(
+            found,
+            HttpPeer { is_relayed: true, ..client },
+            "it speaks for another, unverified address"
+        );
     }
 }

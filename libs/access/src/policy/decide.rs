@@ -70,6 +70,9 @@ pub struct PolicyRequest<'a> {
     pub resource: &'a str,
     /// The condition key values.
     pub facts: &'a Facts,
+    /// The condition keys whose values exist but cannot be found out. Whatever depends on one holds in a `Deny`, and
+    /// fails in an `Allow`.
+    pub unknown: &'a [&'a str],
 }
 
 /// The result of evaluating a policy.
@@ -131,10 +134,20 @@ impl Statement {
             Who::Only(named) => is_one_of(named),
             Who::Not(named) => !is_one_of(named),
         };
+        let is_unknown = |key: &str| request.unknown.contains(&key);
+        let has_unknown = |pattern: &Pattern| pattern.variables().any(is_unknown);
+        let covers_resource = match self.resources.patterns.iter().any(has_unknown) {
+            true => !self.allows,
+            false => self.resources.matches_text(request.resource, request.facts),
+        };
+        let holds = |condition: &Condition| {
+            let is_undecided = is_unknown(&condition.key) || condition.patterns().any(has_unknown);
+            if is_undecided { !self.allows } else { condition.holds(request.facts) }
+        };
         applies
             && self.actions.matches_text(&request.action.to_lowercase(), request.facts)
-            && self.resources.matches_text(request.resource, request.facts)
-            && self.conditions.iter().all(|condition| condition.holds(request.facts))
+            && covers_resource
+            && self.conditions.iter().all(holds)
     }
 }
 

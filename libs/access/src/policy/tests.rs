@@ -19,7 +19,7 @@ fn ask(
     let text = |values: &[&str]| values.iter().map(|value| (*value).to_owned()).collect();
     let facts: Facts = facts.iter().map(|(name, values)| ((*name).to_owned(), text(values))).collect();
     let who = (!who.is_empty()).then(|| Login::parse(who).unwrap());
-    policy.decide(&PolicyRequest { who: who.as_ref().into(), action, resource, facts: &facts })
+    policy.decide(&PolicyRequest { who: who.as_ref().into(), action, resource, facts: &facts, unknown: &[] })
 }
 
 #[test]
@@ -109,12 +109,46 @@ fn conditions_hold_or_do_not() {
 }
 
 #[test]
+fn what_cannot_be_evaluated_counts_against_a_request() {
+    for rest in [
+        r#""Resource": "*", "Condition": {"IpAddress": {"aws:SourceIp": "10.0.0.0/8"}}"#,
+        r#""Resource": "*", "Condition": {"NotIpAddress": {"aws:SourceIp": "10.0.0.0/8"}}"#,
+        r#""Resource": "*", "Condition": {"IpAddressIfExists": {"aws:SourceIp": "10.0.0.0/8"}}"#,
+        r#""Resource": "*", "Condition": {"StringNotEquals": {"aws:Referer": "${aws:SourceIp}"}}"#,
+        r#""Resource": "arn:aws:s3:::b/${aws:SourceIp}""#,
+    ] {
+        let found = [("Allow", "s3:GetObject"), ("Deny", "s3:GetObject"), ("Deny", "s3:PutObject")].map(
+            |(effect, action)| {
+                let policy = policy(&format!(
+                    r#"{{"Effect": "{effect}", "Principal": "*", "Action": "{action}", {rest}}}"#
+                ));
+                let (who, facts) = (Requester::Anonymous, Facts::new());
+                policy.decide(&PolicyRequest {
+                    who,
+                    action: "s3:GetObject",
+                    resource: "b/k",
+                    facts: &facts,
+                    unknown: &["aws:sourceip"],
+                })
+            },
+        );
+        assert_eq!(found, [PolicyDecision::Silent, PolicyDecision::Denied, PolicyDecision::Silent], "{rest}");
+    }
+}
+
+#[test]
 fn a_service_has_only_the_rights_granted_to_it_by_name() {
     let ask = |effect: &str, who: &str, service: &str| {
         let rest = r#""Action": "s3:PutObject", "Resource": "*""#;
         let policy = policy(&format!(r#"{{"Effect": "{effect}", "Principal": {who}, {rest}}}"#));
         let (who, facts) = (Requester::Service(service), Facts::new());
-        policy.decide(&PolicyRequest { who, action: "s3:PutObject", resource: "b/k", facts: &facts })
+        policy.decide(&PolicyRequest {
+            who,
+            action: "s3:PutObject",
+            resource: "b/k",
+            facts: &facts,
+            unknown: &[],
+        })
     };
     let named = r#"{"Service": "logging.s3.amazonaws.com"}"#;
     assert_eq!(ask("Allow", named, "logging.s3.amazonaws.com"), PolicyDecision::Allowed);

@@ -80,18 +80,23 @@ fn check_behind(from: &str, forwarded: &[&str], want: &str) {
     let line = |text: &&str| (http::HeaderName::from_static("x-forwarded-for"), text.parse().unwrap());
     let mut headers = HeaderMap::new();
     headers.extend(forwarded.iter().map(line));
-    let peer = HttpPeer { address: SocketAddr::new(address, 7), is_secure: false };
-    assert_eq!(peer.behind(&proxies, &headers).address.ip().to_string(), want, "{from} {forwarded:?}");
+    let peer = HttpPeer { address: SocketAddr::new(address, 7), is_secure: false, is_relayed: false };
+    let found = peer.behind(&proxies, &headers);
+    let via = if found.is_relayed { "via " } else { "" };
+    assert_eq!(format!("{via}{}", found.address.ip()), want, "{from} {forwarded:?}");
 }
 
 #[test]
 fn trusted_proxies_identify_their_clients() {
-    check_behind("192.0.2.1", &["198.51.100.1"], "192.0.2.1");
+    check_behind("192.0.2.1", &[], "192.0.2.1");
+    check_behind("192.0.2.1", &["198.51.100.1"], "via 192.0.2.1");
     check_behind("10.0.0.2", &["198.51.100.1"], "198.51.100.1");
-    check_behind("10.0.0.2", &["1.1.1.1, 198.51.100.1", "10.0.0.3"], "198.51.100.1");
+    check_behind("10.0.0.2", &["1.1.1.1, 198.51.100.1", "10.0.0.3"], "via 198.51.100.1");
+    check_behind("10.0.0.2", &["198.51.100.1", "10.0.0.3"], "198.51.100.1");
+    check_behind("10.0.0.2", &["10.0.0.3"], "10.0.0.3");
     check_behind("::ffff:10.0.0.2", &["[2001:db8::1]:4711"], "2001:db8::1");
-    check_behind("10.0.0.2", &["198.51.100.1, unknown"], "10.0.0.2");
-    check_behind("10.0.0.2", &[], "10.0.0.2");
+    check_behind("10.0.0.2", &["198.51.100.1, unknown"], "via 10.0.0.2");
+    check_behind("10.0.0.2", &[], "via 10.0.0.2");
 }
 
 /// Keeps a paused clock from advancing while packets are on their way.

@@ -31,7 +31,8 @@ mod tests {
 
     #[test]
     fn object_urls_use_the_requested_host() {
-        let from = |is_secure| HttpPeer { address: "127.0.0.1:1".parse().unwrap(), is_secure };
+        let from =
+            |is_secure| HttpPeer { address: "127.0.0.1:1".parse().unwrap(), is_secure, is_relayed: false };
         for (host, is_secure, want) in [
             ("127.0.0.1:7480", false, "http://127.0.0.1:7480/b/m%20%C3%BC/%2B"),
             ("s3.example.org", true, "https://s3.example.org/b/m%20%C3%BC/%2B"),

@@ -187,7 +187,7 @@ mod tests {
             TopicConfiguration { events, filter, id: None, topic_arn: TOPIC.to_owned() }
         };
         let done = Done { inode: InodeId(1), version: None, seq: Seq(1), namespace: None };
-        let from = HttpPeer { address: "10.0.0.7:80".parse().unwrap(), is_secure: false };
+        let from = HttpPeer { address: "10.0.0.7:80".parse().unwrap(), is_secure: false, is_relayed: false };
         let request_context = RequestContext::new("00A1", from);
         let event = Event {
             name: "ObjectCreated:Put",

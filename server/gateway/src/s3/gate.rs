@@ -26,6 +26,8 @@ use crate::session_cache::Session;
 
 /// The field that holds an object's owner and ACL.
 pub const ACL: &str = proto::objects::ACL;
+/// The condition key of the client's address.
+const SOURCE_IP: &str = "aws:sourceip";
 
 /// A request's caller and effective session.
 #[derive(Clone, Debug)]
@@ -71,6 +73,11 @@ impl RequestAuth {
     /// The caller's login; `None` if anonymous.
     pub fn login(&self) -> Option<&Login> {
         self.caller.as_ref().and_then(|caller| caller.login.as_ref())
+    }
+
+    /// The condition keys whose values the gateway cannot find out.
+    fn unknown_keys(&self) -> &'static [&'static str] {
+        if self.from.is_none_or(|from| from.is_relayed) { &[SOURCE_IP] } else { &[] }
     }
 
     /// The caller, as journals and the audit log name them.
@@ -167,7 +174,13 @@ impl AppState {
         // An owner must not be able to lock themselves out.
         let is_policy_action = access.action.ends_with("BucketPolicy");
         if verdict == PolicyDecision::Denied && !(is_owner && is_policy_action) {
-            return Err(s3_error!(AccessDenied, "the bucket policy denies this request"));
+            let is_blind = rules
+                .policy
+                .as_ref()
+                .is_some_and(|policy| auth.unknown_keys().iter().any(|key| policy.uses_condition_key(key)));
+            let hint =
+                if is_blind { ": your address is unknown behind a proxy, see `s3.proxies`" } else { "" };
+            return Err(s3_error!(AccessDenied, "the bucket policy denies this request{hint}"));
         }
         if let Some(caller) = &auth.caller
             && (is_owner || !caller.is_unrestricted)
@@ -249,6 +262,7 @@ impl AppState {
             action: &action,
             resource: &resource,
             facts: &facts,
+            unknown: auth.unknown_keys(),
         }))
     }
 
@@ -263,7 +277,7 @@ impl AppState {
         add("aws:epochtime".to_owned(), seconds.to_string());
         add("aws:currenttime".to_owned(), seconds.to_string());
         if let Some(from) = auth.from {
-            add("aws:sourceip".to_owned(), from.address.ip().to_canonical().to_string());
+            add(SOURCE_IP.to_owned(), from.address.ip().to_canonical().to_string());
             add("aws:securetransport".to_owned(), from.is_secure.to_string());
         }
         if let Some(login) = auth.login() {
@@ -343,6 +357,7 @@ impl AppState {
             action: "s3:ListBucket",
             resource: access.bucket,
             facts: &facts,
+            unknown: auth.unknown_keys(),
         };
         Ok(policy.decide(&question) == PolicyDecision::Allowed)
     }

@@ -186,7 +186,8 @@ mod tests {
             request = request.header(*name, *value);
         }
         let head = request.body(()).unwrap().into_parts().0;
-        let from = HttpPeer { address: "10.0.0.9:1234".parse().unwrap(), is_secure: false };
+        let from =
+            HttpPeer { address: "10.0.0.9:1234".parse().unwrap(), is_secure: false, is_relayed: false };
         let body = Empty::new().map_err(|never| match never {}).boxed_unsync();
         let mut answer = Response::builder().header("content-length", "12").body(body).unwrap();
         *answer.status_mut() = StatusCode::from_u16(status).unwrap();

@@ -85,6 +85,7 @@ pub fn check_allowed((source, from): (&str, &Rules), (target, prefix): (&Rules, 
         action: "s3:PutObject",
         resource: &resource,
         facts: &facts,
+        unknown: &[],
     };
     // Unlike a policy, an ACL cannot name the sources, so it admits only the same owner's.
     let is_own = from.owner == target.owner;
