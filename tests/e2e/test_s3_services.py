@@ -136,6 +136,11 @@ def test_websites_are_served_under_their_own_domain(gateway, s3, bucket):
     }.items():
         response = gateway.fetch(path, headers={"Host": f"{bucket}.web.test"})
         assert (response.status, response.headers["Location"] or response.body) == expected, path
+    deny = {"Effect": "Deny", "Principal": "*", "Action": "s3:GetObject", "Resource": f"arn:aws:s3:::{bucket}/*"}
+    deny["Condition"] = {"StringLike": {"aws:Referer": "https://other.test/*"}}
+    s3.put_bucket_policy(Bucket=bucket, Policy=json.dumps({"Statement": deny}))
+    for referer, status in [("https://own.test/", 200), ("https://other.test/", 403)]:
+        assert gateway.fetch("/", headers={"Host": f"{bucket}.web.test", "Referer": referer}).status == status
 
 
 def test_events_reach_the_webhook(module_cluster, gateway, s3, bucket, events):

@@ -246,14 +246,11 @@ impl AppState {
         let mut facts = self.facts(auth, access);
         if let Some(key) = access.key.filter(|_| policy.uses_condition_key(proto::objects::TAG_CONDITION)) {
             let version = access.version.map(str::to_owned);
-            let found =
-                open_with(self.sessions.gateway(), (access.bucket, key, version.as_ref()), Span::Nothing)
-                    .await;
-            add_tags(
-                &mut facts,
-                "s3:existingobjecttag/",
-                found.ok().and_then(|(_, found)| tags(&found.fields)),
-            );
+            let what = (access.bucket, key, version.as_ref());
+            match open_with(self.sessions.gateway(), what, Span::Nothing).await {
+                Err(e) if is_missing(&e) => {}
+                found => add_tags(&mut facts, "s3:existingobjecttag/", tags(&found?.1.fields)),
+            }
         }
         let resource = access.key.map_or(access.bucket.to_owned(), |key| format!("{}/{key}", access.bucket));
         let action = versioned(access);

@@ -95,7 +95,9 @@ pub async fn serve(
         let uri = format!("/{bucket}/{}", encode_path(key));
         let mut request =
             Request::builder().method(head.method.clone()).uri(uri).header(header::HOST, "127.0.0.1");
-        for name in [header::RANGE, header::IF_RANGE, header::IF_NONE_MATCH, header::IF_MODIFIED_SINCE] {
+        let conditions = [header::RANGE, header::IF_RANGE, header::IF_NONE_MATCH, header::IF_MODIFIED_SINCE];
+        // The bucket's policy may go by the last two.
+        for name in conditions.into_iter().chain([header::REFERER, header::USER_AGENT]) {
             if let Some(value) = head.headers.get(&name) {
                 request = request.header(name, value);
             }
