@@ -195,6 +195,29 @@ def test_no_old_tag_or_former_file_opens_a_key(gateway, s3, folders, files):
     assert [gateway.fetch(f"/{folders}/{key}").status for key in ("k", "copy", "x", "x/below")] == [403] * 4
 
 
+def test_tags_close_new_content_but_do_not_open_it(gateway, s3, folders, files):
+    def statuses():
+        return [gateway.fetch(f"/{folders}/{key}").status for key in tags]
+
+    def statement(effect, keys, tag=None):
+        arn = f"arn:aws:s3:::{folders}/{keys}"
+        condition = {"Condition": {"StringEquals": {"s3:ExistingObjectTag/class": tag}}} if tag else {}
+        return {"Effect": effect, "Principal": "*", "Action": "s3:GetObject", "Resource": arn, **condition}
+
+    policy = [statement("Allow", "all-*"), statement("Allow", "*", tag="open"), statement("Deny", "*", tag="secret")]
+    s3.put_bucket_policy(Bucket=folders, Policy=json.dumps({"Statement": policy}))
+    tags = {"all-closed": "secret", "all-plain": "plain", "opened": "open"}
+    for key, tag in tags.items():
+        s3.put_object(Bucket=folders, Key=key, Body=b"1", Tagging=f"class={tag}")
+    assert statuses() == [403, 200, 200]
+    for key in tags:
+        files("put", "-", f"/{key}", stdin="new")
+    assert statuses() == [403, 200, 403]
+    kept = s3.get_object_tagging(Bucket=folders, Key="opened")["TagSet"]
+    s3.put_object_tagging(Bucket=folders, Key="opened", Tagging={"TagSet": kept})
+    assert statuses() == [403, 200, 200]
+
+
 @pytest.mark.slow
 def test_the_audit_log_names_whom_a_bucket_admits(request, module_cluster, gateway, s3, other_s3, either):
     """I-AUDIT"""

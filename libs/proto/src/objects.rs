@@ -35,6 +35,9 @@ pub const ACL: &str = "acl";
 /// The field of an object that was brought back or copied, and that its bucket's policy does not open. It counts if the
 /// policy goes by tags, or a restore has given the bucket a setting of this name.
 pub const WITHHELD: &str = "withheld";
+/// The field of a file's version whose tags were given to earlier content. They close it as they closed that, but open
+/// nothing. Level 17.
+pub const INHERITED: &str = "inherited";
 /// The setting that holds a bucket's policy.
 pub const POLICY: &str = "policy";
 /// The condition key by which a policy looks at an object's tags, in lower case.

@@ -313,6 +313,7 @@ impl<'a, 'b> Tree<'a, 'b> {
         let row = DirentRow { changed: self.time, ..row };
         self.link(&to, &row, below);
         self.move_locks(&row, inherited)?;
+        self.keep_tags(&row, old.as_ref())?;
         let (dir, replaced) = (to.dir, old.map(|old| old.inode));
         let entry = row.clone().entry(to.name.as_str());
         let change = Change::Moved { source: from, source_path: source.to_string(), dir, entry, replaced };

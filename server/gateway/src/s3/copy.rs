@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use client::{Bucket, Cipher};
 use proto::buckets::{ObjectOpened, Span};
-use proto::objects::{Condition, Content, Details, Fields, ObjectOp};
+use proto::objects::{Condition, Content, Details, Fields, INHERITED, ObjectOp, WITHHELD};
 use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
 use types::{ObjectKey, Result};
@@ -138,8 +138,7 @@ pub async fn object(
     let mut about =
         Details { etag: opened.entry.etag.clone(), fields: opened.fields.clone(), lock: declared.lock };
     // The ACL, encryption, legal hold and redirect are not copied.
-    let is_new =
-        |name: &str| [gate::ACL, metadata::REDIRECT, lock::HOLD, proto::objects::WITHHELD].contains(&name);
+    let is_new = |name: &str| [gate::ACL, metadata::REDIRECT, lock::HOLD, WITHHELD].contains(&name);
     about.fields.retain(|name, _| !is_new(name) && !encryption::is_encryption_field(name));
     let redirect =
         declared.fields.get(metadata::REDIRECT).map(|to| (metadata::REDIRECT.to_owned(), to.clone()));
@@ -157,7 +156,9 @@ pub async fn object(
     let is_checksum = |name: &str| name.starts_with("x-amz-checksum-");
     if replaces_all {
         let kept = |name: &str| {
-            is_checksum(name) || name == TAGGING || name == gate::ACL || encryption::is_encryption_field(name)
+            is_checksum(name)
+                || [TAGGING, INHERITED, gate::ACL].contains(&name)
+                || encryption::is_encryption_field(name)
         };
         about.fields.retain(|name, _| kept(name));
         let declared = declared.fields.iter().filter(|(name, _)| *name != TAGGING);
@@ -165,6 +166,7 @@ pub async fn object(
     }
     if replaces_tags {
         about.fields.remove(TAGGING);
+        about.fields.remove(INHERITED);
         about.fields.extend(declared.fields.get(TAGGING).map(|tags| (TAGGING.to_owned(), tags.clone())));
     }
     let version = opened.shown.map(|version| convert::version(version, false));

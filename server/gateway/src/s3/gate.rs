@@ -11,8 +11,7 @@ use net::HttpPeer;
 use proto::audit::Actor;
 use proto::buckets::Span;
 use proto::expiry::TAGGING;
-use proto::objects::Fields;
-use proto::objects::WITHHELD;
+use proto::objects::{Fields, INHERITED, WITHHELD};
 use s3s::{S3Error, S3ErrorCode, S3Request, S3Result, s3_error};
 use types::{Identity, Login};
 
@@ -243,24 +242,38 @@ impl AppState {
         access: &AccessRequest<'_>,
     ) -> S3Result<PolicyDecision> {
         let Some(policy) = &rules.policy else { return Ok(PolicyDecision::Silent) };
-        let mut facts = self.facts(auth, access);
+        let mut fields = Fields::new();
         if let Some(key) = access.key.filter(|_| policy.uses_condition_key(proto::objects::TAG_CONDITION)) {
             let version = access.version.map(str::to_owned);
             let what = (access.bucket, key, version.as_ref());
             match open_with(self.sessions.gateway(), what, Span::Nothing).await {
                 Err(e) if is_missing(&e) => {}
-                found => add_tags(&mut facts, "s3:existingobjecttag/", tags(&found?.1.fields)),
+                found => fields = found?.1.fields,
             }
         }
         let resource = access.key.map_or(access.bucket.to_owned(), |key| format!("{}/{key}", access.bucket));
         let action = versioned(access);
-        Ok(policy.decide(&PolicyRequest {
-            who: auth.login().into(),
-            action: &action,
-            resource: &resource,
-            facts: &facts,
-            unknown: auth.unknown_keys(),
-        }))
+        let decide = |tags: Option<Vec<(String, String)>>| {
+            let mut facts = self.facts(auth, access);
+            add_tags(&mut facts, "s3:existingobjecttag/", tags);
+            policy.decide(&PolicyRequest {
+                who: auth.login().into(),
+                action: &action,
+                resource: &resource,
+                facts: &facts,
+                unknown: auth.unknown_keys(),
+            })
+        };
+        let tagged = decide(tags(&fields));
+        if !fields.contains_key(INHERITED) {
+            return Ok(tagged);
+        }
+        // Nobody has given these tags to this content, so it is no more open than it would be without them.
+        Ok(match (tagged, decide(None)) {
+            (PolicyDecision::Denied, _) | (_, PolicyDecision::Denied) => PolicyDecision::Denied,
+            (PolicyDecision::Allowed, PolicyDecision::Allowed) => PolicyDecision::Allowed,
+            _ => PolicyDecision::Silent,
+        })
     }
 
     /// The condition key values. The gateway's own keys cannot collide with header names.

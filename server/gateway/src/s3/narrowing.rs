@@ -33,7 +33,7 @@ pub fn setting(setting: &str, then: Option<&[u8]>, later: Option<&[u8]>) -> Opti
 /// The fields of a version that both states have.
 pub fn fields(then: &Fields, later: &Fields) -> Fields {
     let mut kept = successor(then, Some(later));
-    for name in [TAGGING, lock::HOLD] {
+    for name in [TAGGING, proto::objects::INHERITED, lock::HOLD] {
         kept.remove(name);
         kept.extend(later.get(name).map(|value| (name.to_owned(), value.clone())));
     }

@@ -5,8 +5,7 @@
 
 use proto::expiry::TAGGING;
 use proto::namespace::Attributes;
-use proto::objects::WITHHELD;
-use proto::objects::{ACL, Details, Fields, Lock};
+use proto::objects::{ACL, Details, Fields, INHERITED, Lock, WITHHELD};
 use serde::{Deserialize, Serialize};
 use types::{ChunkId, VersionId};
 
@@ -80,6 +79,33 @@ pub fn keep_closed(version: &mut VersionRow, current: Option<Details>) {
     if fields != old.fields {
         revise(version, Details { fields, ..old });
     }
+}
+
+/// The details of a file's current version once it has taken another's place; `None` if they stay as they are. What
+/// tags have closed stays closed: it inherits them, or is withheld if it brings others.
+pub fn in_place_of(
+    (file, version): (&DirentRow, &VersionRow),
+    (old_file, old_version): (&DirentRow, &VersionRow),
+) -> Option<Details> {
+    let own = details_at(file, file.version, version);
+    let (old, mut fields) = (details_at(old_file, old_file.version, old_version).fields, own.fields.clone());
+    // A client that saves the same content sends the entry's attribute back, which knows of no later change.
+    if file.inode == old_file.inode
+        && file.attributes.xattrs.get(S3_XATTR) == old_file.attributes.xattrs.get(S3_XATTR)
+    {
+        fields.retain(|name, value| (name != ACL && name != TAGGING) || old.get(name) == Some(value));
+    }
+    let mut marks = Vec::from_iter([INHERITED, WITHHELD].into_iter().filter(|mark| old.contains_key(*mark)));
+    if let Some(tags) = old.get(TAGGING) {
+        if !fields.contains_key(TAGGING) {
+            fields.insert(TAGGING.to_owned(), tags.clone());
+            marks.push(INHERITED);
+        } else if fields.get(TAGGING) != Some(tags) {
+            marks.push(WITHHELD);
+        }
+    }
+    fields.extend(marks.into_iter().map(|mark| (mark.to_owned(), String::new())));
+    (fields != own.fields).then_some(Details { fields, ..own })
 }
 
 /// Turns a version's number into its S3 id, and back. Every file counts from 1, but one key can name several in turn.

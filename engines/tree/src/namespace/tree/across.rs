@@ -65,7 +65,7 @@ impl<'b> Tree<'_, 'b> {
         let bytes = self.bytes_of(&row)?;
         self.check_own_quota(bytes, old.as_ref().map_or(Ok(0), |old| self.bytes_of(old))?)?;
 
-        let replaced = old.map(|_| self.remove(&target, Expect::Any, true)).transpose()?;
+        let replaced = old.as_ref().map(|_| self.remove(&target, Expect::Any, true)).transpose()?;
         self.sums.flush(self.state)?;
         let mut source = self.open_source(from)?;
         let below = source.unlink(&at, &row)?;
@@ -79,6 +79,7 @@ impl<'b> Tree<'_, 'b> {
         self.count_elsewhere(bytes.wrapping_neg());
         self.adopt(from, &target, &row)?;
         self.move_locks(&row, inherited)?;
+        self.keep_tags(&row, old.as_ref())?;
         let entry = row.clone().entry(to.name.as_str());
         self.record(row.inode, &target, Change::Returned { dir: to.dir, entry, removed: MOVED_IN });
         (self.last_dir, self.mounts) = (None, None);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use proto::command::LEVEL_KEEP;
+use proto::command::{LEVEL_KEEP, LEVEL_NEWEST};
 use proto::drive::RESTORE_AUTHOR;
 use proto::import::Provenance;
 use proto::namespace::{Attributes, Change, Done, Expect, Kind, check_link};
@@ -12,10 +12,10 @@ use types::limits::LABEL_SIZE_MAX;
 use types::{Error, Nanos, Path, Result, Seq, VersionId};
 
 use super::{Tree, check_expect};
-use crate::failure::{Failure, refuse};
+use crate::failure::{Failure, Halt, refuse};
 use crate::limits::VERSION_PIN_COUNT_MAX;
 use crate::namespace::new::{next_inode, next_version};
-use crate::namespace::objects::file_details::{details_at, keep_closed};
+use crate::namespace::objects::file_details::{details_at, in_place_of, keep_closed, revise};
 use crate::namespace::read::missing_version;
 use crate::namespace::retention::key::of_pin;
 use crate::namespace::retention::{PinRow, pins};
@@ -23,6 +23,15 @@ use crate::namespace::row::{DirentRow, VersionContent, VersionRow};
 use crate::namespace::withdrawn;
 use crate::namespace::{documents, key};
 use crate::row::load;
+
+/// What a new version does with its file's S3 tags.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum FileTags {
+    /// Its writer knows nothing of them.
+    Keep,
+    /// It was written through S3, where each upload states its own.
+    Replace,
+}
 
 impl Tree<'_, '_> {
     /// Commits a client's content. It keeps the WebDAV properties, which no other writer knows of.
@@ -42,7 +51,7 @@ impl Tree<'_, '_> {
             }));
             attributes = if kept.check().is_ok() { kept } else { attributes };
         }
-        self.commit_version(path, expect, content, attributes)
+        self.commit_version(path, expect, content, attributes, FileTags::Keep)
     }
 
     pub(super) fn check_not_withdrawn(&self, path: &Path, content: &VersionContent) -> Result<(), Failure> {
@@ -86,7 +95,7 @@ impl Tree<'_, '_> {
             };
             keep_closed(&mut old, current.map(details).transpose()?);
         }
-        self.commit_version(path, expect, old.content, old.attributes)
+        self.commit_version(path, expect, old.content, old.attributes, FileTags::Keep)
     }
 
     pub(super) fn commit_version(
@@ -95,6 +104,7 @@ impl Tree<'_, '_> {
         expect: Expect,
         content: VersionContent,
         attributes: Attributes,
+        tags: FileTags,
     ) -> Result<Done, Failure> {
         attributes.check().map_err(Failure::Refused)?;
         if let VersionContent::Symlink(target) = &content {
@@ -135,6 +145,7 @@ impl Tree<'_, '_> {
         };
         let version_row = VersionRow { base, author, committed: self.time, attributes, content, saved };
         self.state.put(key::of_version(inode, version), &version_row);
+        self.keep_tags(&row, old.as_ref().filter(|_| tags == FileTags::Keep))?;
         let (dir, entry) = (at.dir, row.clone().entry(at.name.as_str()));
         let change = match &old {
             Some(old) => {
@@ -149,6 +160,22 @@ impl Tree<'_, '_> {
         };
         self.record(inode, path, change);
         Ok(Done { version: Some(version), ..self.done(&row, self.row.seq) })
+    }
+
+    /// Keeps a file as closed as tags have kept the version, or the other file, whose place it has just taken.
+    pub(super) fn keep_tags(&mut self, file: &DirentRow, old: Option<&DirentRow>) -> Result<(), Halt> {
+        let applies = self.state.at.level >= LEVEL_NEWEST && file.kind == Kind::File;
+        let Some(old) = old.filter(|old| applies && old.kind == Kind::File) else { return Ok(()) };
+        let at = key::of_version(file.inode, file.version);
+        let version = load::<VersionRow>(self.state, &at)?;
+        let old_version = load::<VersionRow>(self.state, &key::of_version(old.inode, old.version))?;
+        if let Some((mut version, old_version)) = version.zip(old_version)
+            && let Some(about) = in_place_of((file, &version), (old, &old_version))
+        {
+            revise(&mut version, about);
+            self.state.put(at, &version);
+        }
+        Ok(())
     }
 
     /// A batch that commits twice to a file counts on consecutive version numbers.

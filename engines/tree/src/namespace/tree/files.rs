@@ -12,6 +12,7 @@ use types::Path;
 use types::{Error, Nanos, ObjectKey, Result, Seq};
 
 use super::Tree;
+use super::content::FileTags;
 use super::objects::change_fields;
 use super::objects::{check_condition, check_delete_condition};
 use crate::failure::{Failure, refuse};
@@ -134,7 +135,7 @@ impl Tree<'_, '_> {
                 self.mark_implicit(&dir, true)?;
             }
         }
-        let done = self.commit_version(&path, Expect::Any, content, attributes)?;
+        let done = self.commit_version(&path, Expect::Any, content, attributes, FileTags::Replace)?;
         self.with_s3_id(key, done)
     }
 

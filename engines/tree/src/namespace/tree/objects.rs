@@ -8,7 +8,7 @@ use kv::Order;
 use proto::command::LEVEL_KEEP;
 use proto::import::Provenance;
 use proto::namespace::{Change, Done, ObjectAction, Record};
-use proto::objects::{ACL, Fields, WITHHELD};
+use proto::objects::{ACL, Fields, INHERITED, WITHHELD};
 use proto::objects::{
     CONDITION_FAILED, Condition, Content, Details, Lock, LockChange, NO_OBJECT, NOT_AT_END, OBJECT_IS_LOCKED,
     ObjectOp, Versioning, check_fields,
@@ -407,10 +407,14 @@ impl Tree<'_, '_> {
     }
 }
 
-/// Sets or removes fields. A new access list is the owner's word on what a restore has withheld.
+/// Sets or removes fields. A new access list is the owner's word on what a restore has withheld, and new tags
+/// are meant for this content.
 pub(super) fn change_fields(fields: &mut Fields, changes: BTreeMap<String, Option<String>>) {
     if changes.contains_key(ACL) {
         fields.remove(WITHHELD);
+    }
+    if changes.contains_key(proto::expiry::TAGGING) {
+        fields.remove(INHERITED);
     }
     for (name, value) in changes {
         fields.remove(&name);

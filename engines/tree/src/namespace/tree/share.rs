@@ -8,6 +8,7 @@ use types::limits::MOUNT_DEPTH_MAX;
 use types::{Error, InodeId, NamespaceId, Path, Result, Seq};
 
 use super::Tree;
+use super::content::FileTags;
 use crate::failure::{Failure, Halt, refuse};
 use crate::namespace::key;
 use crate::namespace::new::next_namespace;
@@ -61,6 +62,7 @@ impl Tree<'_, '_> {
             Expect::Absent,
             VersionContent::Symlink(mount_target(id)),
             attributes,
+            FileTags::Keep,
         )?;
         let name = at.name.as_str().to_owned();
         self.put_root_row(row.inode, RootRow { mount: Some(mount.inode), name, ..RootRow::of(id) });

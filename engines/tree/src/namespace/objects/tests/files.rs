@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 
 use proptest::prelude::*;
-use proto::namespace::{Expect, Kind, NewContent};
+use proto::command::LEVEL_NEWEST;
+use proto::expiry::TAGGING;
+use proto::namespace::{Attributes, Expect, Kind, NewContent};
 use types::Path;
 
 use super::*;
@@ -190,6 +192,79 @@ fn objects_and_files_show_the_same_data() {
     assert_eq!(bench.keys("", "", 10), ["photos/"]);
     bench.apply(delete("photos/")).unwrap();
     assert!(bench.keys("", "", 10).is_empty());
+}
+
+fn describe(object: &str, name: &str, value: Option<&str>) -> Op {
+    let fields = [(name.to_owned(), value.map(str::to_owned))].into();
+    Op::Object(Box::new(ObjectOp::Describe {
+        key: key(object),
+        version: None,
+        fields,
+        lock: None,
+        bypass: false,
+    }))
+}
+
+fn save(name: &str, text: &'static str, attributes: Attributes) -> Op {
+    let manifest = Manifest::inline(Bytes::from_static(text.as_bytes()));
+    let content = NewContent::File { manifest, receipts: Vec::new() };
+    Op::CommitVersion { path: Path::parse(name).unwrap(), expect: Expect::Any, content, attributes }
+}
+
+/// The names of the fields that decide about access to `k`, and its tags.
+fn access_to_k(bench: &Bench) -> String {
+    let fields = bench.open("k", None, Span::Nothing).unwrap().fields;
+    let marks = [ACL, INHERITED, WITHHELD].into_iter().filter(|name| fields.contains_key(*name));
+    Vec::from_iter(fields.get(TAGGING).map(String::as_str).into_iter().chain(marks)).join(" ")
+}
+
+#[test]
+fn tags_stay_with_a_file_that_another_client_replaces() {
+    let (k, other) = (Path::parse("/k").unwrap(), Path::parse("/other").unwrap());
+    let edit = || save("/k", "new", Attributes::default());
+    let copy = Op::Copy { source: other.clone(), version: None, target: k.clone(), expect: Expect::Any };
+    let rename =
+        || Op::Rename { source: other.clone(), expect: Expect::Any, target: k.clone(), replace: Expect::Any };
+    let restore = || Op::RestoreVersion { path: k.clone(), expect: Expect::Any, version: VersionId(1) };
+    let tag = |object: &str| describe(object, TAGGING, Some("team=a"));
+    for (level, ops, want) in [
+        (LEVEL_KEEP, vec![edit()], ""),
+        (LEVEL_NEWEST, vec![edit()], "class=secret inherited"),
+        (LEVEL_NEWEST, vec![edit(), edit()], "class=secret inherited"),
+        (LEVEL_NEWEST, vec![copy], "class=secret inherited"),
+        (LEVEL_NEWEST, vec![rename()], "class=secret inherited"),
+        (LEVEL_NEWEST, vec![tag("other"), rename()], "team=a withheld"),
+        (LEVEL_NEWEST, vec![restore(), restore(), edit()], "class=secret inherited withheld"),
+        (LEVEL_NEWEST, vec![edit(), tag("k")], "team=a"),
+    ] {
+        let mut bench = Bench::of_files();
+        let _: Result<()> = bench.log(&Logged::set_level(level));
+        for object in ["other", "k", "k"] {
+            bench.put_file(object).unwrap();
+        }
+        bench.write(describe("k", TAGGING, Some("class=secret"))).unwrap();
+        for op in ops {
+            bench.write(op).unwrap();
+        }
+        assert_eq!(access_to_k(&bench), want);
+        bench.put_file("k").unwrap();
+        assert_eq!(access_to_k(&bench), "", "an upload through S3 states its own");
+    }
+}
+
+#[test]
+fn saving_the_same_content_brings_back_no_former_access() {
+    let mut bench = Bench::of_files();
+    let _: Result<()> = bench.log(&Logged::set_level(LEVEL_NEWEST));
+    let content = Content { manifest: Manifest::inline(Bytes::from_static(b"same")), receipts: Vec::new() };
+    let fields = [(ACL.to_owned(), "public".to_owned()), (TAGGING.to_owned(), "team=a".to_owned())].into();
+    let about = Details { fields, ..Details::default() };
+    bench.apply(ObjectOp::Put { key: key("k"), condition: Condition::default(), content, about }).unwrap();
+    bench.write(describe("k", ACL, None)).unwrap();
+    bench.write(describe("k", TAGGING, Some("class=secret"))).unwrap();
+    let (entry, _) = stat(&bench.kv, bench.id, &Path::parse("/k").unwrap()).unwrap();
+    bench.write(save("/k", "same", entry.attributes)).unwrap();
+    assert_eq!(access_to_k(&bench), "class=secret inherited");
 }
 
 #[test]
