@@ -166,6 +166,10 @@ def test_downloads_of_a_link_are_counted(ann, bob, guest):
     assert guest.request("GET", address).body == b"found", "a resumed download counts once"
     expect(guest.request("GET", address), 403, "denied")
     assert guest.request("GET", address, range="bytes=2-").body == b"und"
+    # Nobody else continues it, though they have the same address.
+    for cookie in ("", f"cloudsync-download={'0' * 32}"):
+        for span in ("bytes=0-", "bytes=1-"):
+            expect(Browser(ann.url).request("GET", address, range=span, cookie=cookie), 403, "denied")
     uses = ann.query(f"/links/{created['id']}")["uses"]
     assert [(use["action"], use["path"]) for use in uses] == [("download", "/lost")] * 2
     expect(bob.request("GET", f"/links/{created['id']}"), 404, "not_found")

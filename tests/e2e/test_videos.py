@@ -50,15 +50,16 @@ def test_a_video_is_converted_once_for_all_who_may_read_it(cluster):
     stream, done = watch(ann.web, "/video/playlist.m3u8?path=/copy.mov"), jobs_done(cluster)
 
     shared = f"/video/playlist.m3u8?ns={folder}&path=/a%20%26%20b.mov"
-    made = expect(ann.web.post("/links", {"path": "/copy.mov", "role": "viewer", "download_limit": 1}), 200).json()
+    made = expect(ann.web.post("/links", {"path": "/copy.mov", "role": "viewer", "download_limit": 2}), 200).json()
     visitor, public = Browser(ann.web.url), f"{link_prefix(made['url'])}/video/playlist.m3u8?path=/"
     last = segments(bob.web, shared)[-1], segments(visitor, public)[-1]
     assert [each["download_count"] for each in ann.web.query("/links", path="/copy.mov")["links"]] == [0]
     assert [watch(bob.web, shared), watch(visitor, public), jobs_done(cluster)] == [stream, stream, done]
+    assert [each["download_count"] for each in ann.web.query("/links", path="/copy.mov")["links"]] == [1]
     probe = cluster.sandbox.program("ffprobe", "-v", "error", "-of", "csv=p=0", "-count_packets", "-show_entries")
     counted = probe("stream=codec_name,nb_read_packets", f"{visitor.url.rstrip('/')}{BASE}{public}").text
     assert counted.split()[:2] == ["h264,125", "aac,235"], "another player reads all of it"
-    assert [each["download_count"] for each in ann.web.query("/links", path="/copy.mov")["links"]] == [1]
+    assert [each["download_count"] for each in ann.web.query("/links", path="/copy.mov")["links"]] == [2]
     expect(visitor.request("GET", last[1].replace("number=2", "number=3")), 404)
     expect(ann.web.put("/copy.mov", film(cluster, 1)), 200)
     expect(visitor.request("GET", last[1].replace("number=2", "number=0")), 412)

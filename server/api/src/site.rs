@@ -8,6 +8,7 @@ use axum::body::Body;
 use axum::handler::Handler;
 use axum::response::{IntoResponse, Response};
 use front::{LimitKey, Protocol, RequestBody};
+use http::request::Parts;
 use http::{HeaderMap, HeaderValue, Request, header};
 use http_body_util::BodyExt;
 use net::{HttpBody, HttpPeer};
@@ -18,6 +19,7 @@ use crate::files::uploads;
 use crate::problem::{Problem, Reason};
 use crate::request::sub_path::SubPath;
 use crate::request::{cookie, link_key, origin};
+use crate::shares::recent_downloads::DownloadTicket;
 use crate::{pages, routes, scim};
 
 /// Further protocols on the same address. Their requests pass the same checks as those of the API.
@@ -66,6 +68,7 @@ impl Site {
             return problem.into_response();
         }
 
+        let new_ticket = self.attach_ticket(&mut head);
         link_key::extract_key(&mut head);
         uploads::override_method(&mut head);
         head.extensions.insert(from);
@@ -85,9 +88,25 @@ impl Site {
             let cleared = cookie::clear(&self.app.cookie_name(), origin::is_secure(from, &headers));
             response.headers_mut().insert(header::SET_COOKIE, cleared);
         }
+        if let Some(ticket) = new_ticket.filter(|_| response.status().as_u16() < 400) {
+            let kept = ticket.cookie(link_key::LINK_PREFIX, origin::is_secure(from, &headers));
+            response.headers_mut().append(header::SET_COOKIE, kept);
+        }
         self.sub_path.add_to(response.headers_mut());
         add_security_headers(response.headers_mut());
         response
+    }
+
+    /// Gives each request to a link its guest's ticket, and returns that if it is new. A link's page thus has one before
+    /// it asks for several files at once.
+    fn attach_ticket(&self, head: &mut Parts) -> Option<DownloadTicket> {
+        if !head.uri.path().starts_with(link_key::LINK_PREFIX) {
+            return None;
+        }
+        let shown = DownloadTicket::of(&head.headers);
+        let ticket = shown.unwrap_or_else(|| DownloadTicket::new(&self.app.config.env.random));
+        head.extensions.insert(ticket);
+        shown.is_none().then_some(ticket)
     }
 
     /// Whether the caller has been signed out meanwhile.

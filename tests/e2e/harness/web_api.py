@@ -84,6 +84,8 @@ class Browser:
         self.host = urllib.parse.urlsplit(url).netloc
         self.base = urllib.parse.urlsplit(url).path + BASE
         self.cookie = ""
+        # The cookie by which a link's guest continues a download.
+        self.ticket = ""
         self._tls = ssl.create_default_context(cafile=authority) if authority else None
         self._headers = headers
 
@@ -97,7 +99,7 @@ class Browser:
         return connection
 
     def headers(self, **more: str) -> dict[str, str]:
-        headers = {"cookie": self.cookie, **self._headers, **more}
+        headers = {"cookie": "; ".join(filter(None, [self.cookie, self.ticket])), **self._headers, **more}
         return {name.replace("_", "-"): value for name, value in headers.items()}
 
     def request(self, method: str, path: str, body: bytes | None = None, **headers: str) -> Response:
@@ -110,7 +112,10 @@ class Browser:
                 connection.request(method, self.base + path, body, self.headers(**headers))
                 response = Response.read(connection.getresponse())
         for line in response.headers.get_all("set-cookie") or []:
-            self.cookie = line.split(";")[0]
+            if line.startswith("cloudsync-download="):
+                self.ticket = line.split(";")[0]
+            else:
+                self.cookie = line.split(";")[0]
         return response
 
     def request_json(self, method: str, path: str, payload: Json, **headers: str) -> Response:

@@ -22,6 +22,7 @@ use crate::problem::{Problem, Reason, Result};
 use crate::request::followed::Followed;
 use crate::request::link_key::{LinkKey, open_link, signed_in};
 use crate::request::person::Person;
+use crate::shares::recent_downloads::{DownloadHolder, DownloadTicket};
 
 /// The caller of a request in progress.
 pub struct Visitor {
@@ -31,6 +32,7 @@ pub struct Visitor {
     pub followed: Followed,
     app: Arc<App>,
     from: IpAddr,
+    holder: DownloadHolder,
     _permit: Permit,
 }
 
@@ -55,7 +57,9 @@ impl FromRequestParts<Arc<App>> for Visitor {
                 Problem::new(Reason::Busy, "you have too many requests in progress: wait for some to finish")
             })?;
         let followed = head.extensions.get().cloned().unwrap_or_default();
-        Ok(Self { person, followed, app: app.clone(), from: peer.address.ip(), _permit: permit })
+        let ticket = head.extensions.get::<DownloadTicket>().copied();
+        let holder = ticket.map_or(DownloadHolder::Device(person.device), DownloadHolder::Guest);
+        Ok(Self { person, followed, app: app.clone(), from: peer.address.ip(), holder, _permit: permit })
     }
 }
 
@@ -204,17 +208,17 @@ impl Visitor {
     fn is_free(&self, path: &str, may_continue: bool) -> bool {
         self.link_target.is_none()
             || (may_continue
-                && self.app.recent_downloads.has_started(&(self.device, self.from, path.to_owned())))
+                && self.app.recent_downloads.has_started(&(self.device, self.holder, path.to_owned())))
     }
 
     /// Counts a link download, rejecting it over the limit. Players and download managers fetch a file in ranges, so a
-    /// range may continue this visitor's recent download.
+    /// range may continue a recent download that was counted under this visitor's ticket.
     pub async fn begin_download(&self, path: &str, may_continue: bool) -> Result<()> {
         if self.is_free(path, may_continue) {
             return Ok(());
         }
         self.use_link(LinkAction::Download, path).await?;
-        self.app.recent_downloads.record((self.device, self.from, path.to_owned()));
+        self.app.recent_downloads.record((self.device, self.holder, path.to_owned()));
         Ok(())
     }
 

@@ -1,16 +1,55 @@
 //! Tracks downloads through shared links, so that resuming or seeking does not count as another download.
+//!
+//! Only whoever began a download may continue it. An address would not tell: many people can share one.
 
 use std::collections::BTreeSet;
-use std::net::IpAddr;
 use std::sync::Mutex;
 
+use env::Random;
 use env::time::{Instant, now};
+use http::{HeaderMap, HeaderValue};
 use types::DeviceId;
 
 use crate::limits::{LINK_READER_COUNT_MAX, LINK_READER_TIME};
+use crate::request::cookie;
 
-/// A download's link, client address and path.
-pub type DownloadKey = (DeviceId, IpAddr, String);
+const TICKET_COOKIE: &str = "cloudsync-download";
+
+/// A random number that a link's guest keeps in a cookie. It is worth only the downloads that were counted under it,
+/// so it needs no signature.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct DownloadTicket(u128);
+
+impl DownloadTicket {
+    /// A ticket that nobody else has.
+    pub fn new(random: &Random) -> Self {
+        Self(u128::from_le_bytes(random.bytes()))
+    }
+
+    /// The one that a request presents.
+    pub fn of(headers: &HeaderMap) -> Option<Self> {
+        u128::from_str_radix(cookie::value_in(headers, TICKET_COOKIE)?, 16).ok().map(Self)
+    }
+
+    /// The cookie that keeps it for the URLs below `path`, until the browser closes.
+    pub fn cookie(self, path: &str, is_secure: bool) -> HeaderValue {
+        let secure = if is_secure { "; Secure" } else { "" };
+        let text = format!("{TICKET_COOKIE}={:032x}; Path={path}; HttpOnly; SameSite=Lax{secure}", self.0);
+        HeaderValue::from_bytes(text.as_bytes()).expect("a ticket and its path are ASCII")
+    }
+}
+
+/// Who has begun a download.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum DownloadHolder {
+    /// A guest at a link's address.
+    Guest(DownloadTicket),
+    /// The signed-in device of a person with whom a file is shared.
+    Device(DeviceId),
+}
+
+/// A download's link, holder and path.
+pub type DownloadKey = (DeviceId, DownloadHolder, String);
 
 /// The current and previous generation of downloads.
 #[derive(Debug, Default)]
@@ -50,20 +89,28 @@ impl RecentDownloads {
 
 #[cfg(test)]
 mod tests {
-    use std::net::Ipv4Addr;
-
     use env::time::sleep;
 
     use super::*;
 
+    #[test]
+    fn a_ticket_returns_in_its_cookie() {
+        let read =
+            |value: HeaderValue| DownloadTicket::of(&HeaderMap::from_iter([(http::header::COOKIE, value)]));
+        assert_eq!(read(DownloadTicket(u128::MAX).cookie("/", true)), Some(DownloadTicket(u128::MAX)));
+        assert_eq!(read(HeaderValue::from_static("cloudsync-download=")), None);
+    }
+
     #[tokio::test(start_paused = true)]
     async fn a_started_download_may_continue_for_a_while() {
         let recent_downloads = RecentDownloads::default();
-        let download = |path: &str| (DeviceId(1), Ipv4Addr::LOCALHOST.into(), path.to_owned());
+        let guest = |ticket| DownloadHolder::Guest(DownloadTicket(ticket));
+        let download = |path: &str| (DeviceId(1), guest(1), path.to_owned());
         recent_downloads.record(download("/a"));
         sleep(LINK_READER_TIME).await;
         assert!(recent_downloads.has_started(&download("/a")));
         assert!(!recent_downloads.has_started(&download("/b")));
+        assert!(!recent_downloads.has_started(&(DeviceId(1), guest(2), "/a".to_owned())));
         sleep(LINK_READER_TIME).await;
         assert!(!recent_downloads.has_started(&download("/a")));
         (0..3 * LINK_READER_COUNT_MAX)
