@@ -17,7 +17,7 @@ mod tests;
 mod update;
 
 pub use checkout::{clean_index, follow};
-pub use deletion::{IndexBase, drop_local_files, has_own_work, is_revived};
+pub use deletion::{DeletedBy, IndexBase, drop_local_files, outweighs_deletion};
 pub use files::{GitFiles, checkouts};
 pub use objects::ObjectId;
 pub use reach::{is_whole, needed_files};

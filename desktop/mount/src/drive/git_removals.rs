@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use proto::namespace::{Kind, Mode, Op, Removed};
-use rules::git::{self, INDEX, IndexBase};
+use rules::git::{self, DeletedBy, INDEX, IndexBase};
 use types::limits::BATCH_OP_COUNT_MAX;
 use types::{ErrorKind, Path, Result, Seq};
 
@@ -22,7 +22,7 @@ impl MountedDrive {
         }
         let are_needed = match files.find("HEAD").await? {
             Some(_) => !git::is_whole(&files).await?,
-            None => git::is_revived(&files).await?,
+            None => git::outweighs_deletion(&files, DeletedBy::ThisDevice).await?,
         };
         self.change(|overlay| overlay.judge_objects(objects, are_needed));
         Ok(())
@@ -39,7 +39,8 @@ impl MountedDrive {
                     false => IndexBase::Foreign,
                 }
             });
-            let has_own_work = Box::pin(git::has_own_work(&MountedGit(self.clone(), dir), base)).await;
+            let (files, by) = (MountedGit(self.clone(), dir), DeletedBy::Another(base));
+            let has_own_work = Box::pin(git::outweighs_deletion(&files, by)).await.unwrap_or(true);
             self.with(|overlay| overlay.examined(dir, has_own_work));
         }
     }

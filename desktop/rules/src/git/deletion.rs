@@ -1,7 +1,7 @@
 //! Decides whether a repository that one device has deleted stays, whole, for what another has done in it.
 //!
 //! It does for a change that the deleting device had not received ([`GitRole::travels`]), and for work that no other device can
-//! see ([`has_own_work`]).
+//! see. Sync and the mount ask [`outweighs_deletion`], on either side of the deletion.
 
 use types::Result;
 
@@ -24,18 +24,33 @@ pub enum IndexBase {
     Foreign,
 }
 
-/// Whether something is staged, an operation is unfinished, or a linked worktree exists. True if that cannot be found out.
-pub async fn has_own_work(files: &dyn GitFiles, base: IndexBase) -> bool {
-    let find = async {
-        let is_marked = files.list("").await?.iter().any(|(name, _)| OPERATION_MARKS.contains(&&**name));
-        Result::<bool>::Ok(is_marked || checkouts(files).await?.len() > 1 || is_staged(files, base).await?)
-    };
-    find.await.unwrap_or(true)
+/// Which device deletes a repository.
+#[derive(Clone, Copy, Debug)]
+pub enum DeletedBy {
+    /// Its `HEAD` has gone here, and the cluster has not been told.
+    ThisDevice,
+    /// It is still whole here, with an index that was made for this.
+    Another(IndexBase),
+}
+
+/// Whether this device's copy of a repository holds work for which its deletion is cancelled. After an error, the deletion
+/// must not go ahead.
+pub async fn outweighs_deletion(files: &dyn GitFiles, by: DeletedBy) -> Result<bool> {
+    match by {
+        DeletedBy::ThisDevice => is_revived(files).await,
+        DeletedBy::Another(base) => has_own_work(files, base).await,
+    }
+}
+
+/// Whether something is staged, an operation is unfinished, or a linked worktree exists.
+async fn has_own_work(files: &dyn GitFiles, base: IndexBase) -> Result<bool> {
+    let is_marked = files.list("").await?.iter().any(|(name, _)| OPERATION_MARKS.contains(&&**name));
+    Ok(is_marked || checkouts(files).await?.len() > 1 || is_staged(files, base).await?)
 }
 
 /// Whether a change from elsewhere has brought a file back into a repository that was deleted here. Objects do not count: they
 /// may be the rest of a slow deletion, and whoever needs them has a ref or [`has_own_work`].
-pub async fn is_revived(files: &dyn GitFiles) -> Result<bool> {
+async fn is_revived(files: &dyn GitFiles) -> Result<bool> {
     // A submodule's index is no change, and any other change there keeps the submodule.
     let is_change = |path: &String| GitRole::of(path).travels() && !path.starts_with("modules/");
     Ok(own_files(files, "objects").await?.iter().any(is_change))

@@ -137,7 +137,17 @@ fn work_that_no_other_device_sees_is_known() {
         let git = Memory::default();
         git.on_main(git.commit("a1 b1", None));
         git.set(path, git.index_of(files));
-        assert_eq!(has_own_work(&git, IndexBase::Head).now_or_never(), Some(want), "{path} with {files}");
+        let by = DeletedBy::Another(IndexBase::Head);
+        assert_eq!(run(outweighs_deletion(&git, by)), want, "{path} with {files}");
+    }
+}
+
+#[test]
+fn only_a_file_that_travels_brings_back_a_repository_that_was_deleted_here() {
+    for (path, want) in [("refs/tags/v1", true), ("objects/ab/cd", false), ("index", false)] {
+        let git = Memory::default();
+        git.set(path, "new");
+        assert_eq!(run(outweighs_deletion(&git, DeletedBy::ThisDevice)), want, "{path}");
     }
 }
 

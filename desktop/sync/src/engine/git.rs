@@ -5,7 +5,9 @@ use std::sync::atomic::AtomicU64;
 
 use futures::future::FutureExt;
 use proto::namespace::{Attributes, Expect, Kind, Mode};
-use rules::git::{self, GitPath, GitRole, INDEX, IndexBase, OPERATION_IN_PROGRESS, PACKED_REFS, Stage};
+use rules::git::{
+    self, DeletedBy, GitPath, GitRole, INDEX, IndexBase, OPERATION_IN_PROGRESS, PACKED_REFS, Stage,
+};
 use types::{ErrorKind, Result};
 
 use super::push::commit;
@@ -284,11 +286,12 @@ impl Engine {
                 continue;
             };
             let files = GitDir::new(&self.folder, &dir);
-            let is_wanted_here = || match side {
-                Side::Local => run(git::has_own_work(&files, IndexBase::Head).map(Ok)),
-                Side::Remote => run(git::is_revived(&files)),
+            let by = match side {
+                Side::Local => DeletedBy::Another(IndexBase::Head),
+                Side::Remote => DeletedBy::ThisDevice,
             };
-            let stays = self.has_changes_in(top, side)? || is_wanted_here().unwrap_or(true);
+            let stays =
+                self.has_changes_in(top, side)? || run(git::outweighs_deletion(&files, by)).unwrap_or(true);
             if stays && side == Side::Remote && self.now < self.deletions.end() {
                 // What is left may be what the deletion has yet to reach, and it would take what came back.
                 self.schedule.postpone(id, self.deletions.end());
