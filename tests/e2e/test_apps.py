@@ -169,6 +169,7 @@ def test_real_programs_save_cleanly(cluster, sandbox, work, mode):
     assert mode == "mount" or settle(a, b, a), "both devices settle"
     # Working files, such as a backup that an editor keeps, would show up as a difference.
     local = ["-x", ".cloudsync", *(["-x", "COMMIT_EDITMSG"] if mode == "sync" else [])]
+    local += ["-x", "config", "-x", "hooks", "-x", "branches"]  # Git's, which stay on their device.
     diff = sandbox.program("diff", "-r", "--no-dereference", *local, desk.here, desk.there)
     assert eventually(diff), "both devices have the same files"
     code = desk.there / "code"

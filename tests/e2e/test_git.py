@@ -56,6 +56,37 @@ def test_a_device_that_only_looks_changes_nothing(places):
     assert a.cloudsync.json("sync", "conflicts") == []
 
 
+def test_hooks_and_configuration_stay_on_their_device(places, work):
+    a, b = places
+    a.git("remote", "add", "origin", "https://ann:secret@git.invalid/code")
+    write(a.folder / "code/.git/hooks/post-commit", f"#!/bin/sh\necho a >>{work}/ran\n", mode=0o755)
+    exchange(a, b)
+    assert not a.cloudsync.attempt("stat", "/box/code/.git/config"), "the token is not uploaded"
+    # As by an earlier release, or by a member.
+    write(work / "foreign/hooks/post-commit", f"#!/bin/sh\necho foreign >>{work}/ran\n", mode=0o755)
+    write(work / "foreign/config", "[remote.foreign]\nurl = https://git.invalid/foreign\n")
+    a.cloudsync("put", work / "foreign", "/box/code/.git")
+    exchange(a, b)
+    b.git("remote", "add", "own", "https://git.invalid/own")
+    for place in places:
+        commit(place, f"on-{place.name}")
+        exchange(a, b)
+    assert (work / "ran").read_text() == "a\n", "a hook runs only where it was written"
+    assert [place.git("remote").text for place in places] == ["origin\n", "own\n"]
+    assert [tips(place.git) for place in places] == [["on-b"]] * 2
+    shutil.rmtree(b.folder / "code")
+    exchange(b, a)
+    assert not (a.folder / "code").exists(), "they do not keep a deleted repository"
+
+
+def test_a_repository_with_sha256_works_without_its_configuration(places, sandbox):
+    a, b = places
+    git(sandbox, a.folder)("init", "-q", "-b", "main", "--object-format=sha256", "long")
+    git(sandbox, a.folder / "long")("commit", "-qm", "long", "--allow-empty")
+    exchange(a, b)
+    assert tips(git(sandbox, b.folder / "long")) == ["long"]
+
+
 def test_what_is_staged_stays_staged_on_its_device(places):
     a, b = places
     write(b.folder / "code/staged", "staged")
@@ -179,7 +210,7 @@ WORK = {
     "commit": ("commit -qm new --allow-empty", "log --format=%s"),
     "tag": ("tag v1", "tag"),
     "branch": ("branch topic/new", "branch"),
-    "config": ("config alias.new status", "config alias.new"),
+    "note": ("notes add -m new", "notes show"),
 }
 
 
@@ -235,9 +266,6 @@ def add_submodule(a, b, work):
     a.git("clone", "-q", "--no-hardlinks", ".", work / "lib")
     a.git("-c", "protocol.file.allow=always", "submodule", "-q", "add", f"file://{work}/lib", "lib")
     a.git("commit", "-qm", "lib")
-    # Without these, the repository is too small for the deletion guard.
-    for hooks in ("hooks", "modules/lib/hooks"):
-        shutil.rmtree(a.folder / "code/.git" / hooks)
     exchange(a, b)
 
 

@@ -143,6 +143,8 @@ pub(crate) struct Live {
     pub git: Option<(Ino, GitRole)>,
     /// It is one of Git's objects, was removed, and no ref needs it.
     pub is_unneeded: bool,
+    /// The directory from whose latest listing it was left out.
+    pub hidden_in: Option<Ino>,
 }
 
 /// A file, link or directory.

@@ -10,6 +10,7 @@ mod crossing;
 mod departed;
 mod git;
 mod git_deletion;
+mod git_local;
 mod git_view;
 mod guard;
 mod kept;

@@ -1,11 +1,13 @@
 //! A Git repository as one thing (decision 0072).
 //!
-//! Objects and refs travel, in an order in which each state is a repository. The index and an unfinished operation stay
-//! on their device, and the index follows when a ref that another device has moved changes the checked-out commit.
+//! Objects and refs travel, in an order in which each state is a repository. The settings and hooks, the index and an
+//! unfinished operation stay on their device. The index follows when a ref that another device has moved changes the
+//! checked-out commit.
 
 mod checkout;
 mod deletion;
 mod files;
+mod format;
 mod index;
 mod objects;
 mod reach;
@@ -17,12 +19,16 @@ mod tests;
 mod update;
 
 pub use checkout::{clean_index, follow};
-pub use deletion::{DeletedBy, IndexBase, drop_local_files, outweighs_deletion};
+pub use deletion::{DeletedBy, IndexBase, local_entries, outweighs_deletion};
 pub use files::{GitFiles, checkouts};
+pub use format::write_format;
 pub use objects::ObjectId;
 pub use reach::{is_whole, needed_files};
 pub use refs::{follow_rename, head, is_only_packed, keep_tip, loosen_branches, merge_packed_refs};
-pub use role::{GitPath, GitRole, INDEX, OPERATION_IN_PROGRESS, OPERATION_MARKS, PACKED_REFS, Stage, locate};
+pub use role::{
+    COMMON_DIR, CONFIG, GitPath, GitRole, INDEX, OPERATION_IN_PROGRESS, OPERATION_MARKS, PACKED_REFS, Stage,
+    is_repository_mark, is_setting, locate,
+};
 pub use stashes::{STASH_LOG, merge_stashes};
 pub use update::{finish_update, prepare_update};
 

@@ -9,6 +9,7 @@ mod conflicts;
 mod content;
 mod doubts;
 mod git;
+mod git_local;
 mod guards;
 mod holds;
 mod housekeeping;

@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use client::IgnoreFiles;
 use env::{FileKind, OpenMode};
 use futures::FutureExt;
-use rules::git::{self, GitFiles, GitPath, GitRole, OPERATION_MARKS};
+use rules::git::{self, GitFiles, GitPath, OPERATION_MARKS};
 use types::{Error, Result};
 
 use crate::local::LocalFolder;
@@ -33,9 +33,9 @@ pub fn locate_on_disk(folder: &LocalFolder, path: &str) -> Option<GitPath> {
     git::locate(path, |other| folder.volume.exists(&folder.path_of(other)))
 }
 
-/// Whether a path is one of those that Git keeps for this device alone.
-pub fn stays_local(folder: &LocalFolder, path: &str) -> bool {
-    locate_on_disk(folder, path).is_some_and(|found| found.role == GitRole::Local)
+/// Whether an entry is one of those that Git keeps for this device alone.
+pub fn stays_local(folder: &LocalFolder, path: &str, is_link: bool) -> bool {
+    locate_on_disk(folder, path).is_some_and(|found| found.stays_local(is_link))
 }
 
 /// See [`rules::ignore::takes`].

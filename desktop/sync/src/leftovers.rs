@@ -7,11 +7,12 @@ use env::FileKind;
 use env::volume::FileStatus;
 use proto::namespace::Kind;
 use rules::database::SideFile;
+use rules::git::{GitRole, is_setting};
 use rules::ignore::is_junk;
 use types::Result;
 
 use crate::database::side_file;
-use crate::git::stays_local;
+use crate::git::{locate_on_disk, stays_local};
 use crate::item::{ItemId, Side};
 use crate::limits::NAMED_FILE_COUNT_MAX;
 use crate::local::LocalFolder;
@@ -34,12 +35,13 @@ pub fn is_disposable(folder: &LocalFolder, path: &Path, status: &FileStatus) -> 
     let relative =
         path.strip_prefix(&folder.root).unwrap_or(path).to_string_lossy().replace(MAIN_SEPARATOR, "/");
     match status.kind {
-        FileKind::Dir => false,
+        FileKind::Dir => locate_on_disk(folder, &relative)
+            .is_some_and(|found| found.role == GitRole::Local && is_setting(&found.inner)),
         FileKind::Pipe | FileKind::Socket => true,
         _ if relative.ends_with(".moved-away") => false,
         _ => {
             is_junk(&relative)
-                || stays_local(folder, &relative)
+                || stays_local(folder, &relative, status.kind == FileKind::Symlink)
                 || side_file(&*folder.volume, path, path) == Some(SideFile::Spent)
         }
     }

@@ -13,7 +13,7 @@ from typing import BinaryIO
 FILE_NAMES = [f"{stem}.{kind}" for stem in "abcdef" for kind in ("txt", "bin")]
 DIR_NAMES = ["p", "q", "r", "s"]
 # Each device keeps its own.
-GIT_LOCAL = (".git/COMMIT_EDITMSG", ".git/index")
+GIT_LOCAL = (".git/COMMIT_EDITMSG", ".git/index", ".git/config", ".git/branches", ".git/hooks", ".git/hooks/*")
 # Real programs work here, undisturbed by the random changes.
 PROGRAMS_DIR = "programs"
 

@@ -69,13 +69,15 @@ impl MountedDrive {
         self.list(dir).await?;
         self.with(|overlay| {
             let parent = overlay.inode(dir)?.at.as_ref().map_or(dir, |at| at.dir);
-            let entries = [(".", dir), ("..", parent)].into_iter().chain(overlay.children(dir));
-            entries.map(|(name, ino)| Ok((ino, overlay.inode(ino)?.kind(), name.to_owned()))).collect()
+            let mut entries = vec![(dir, Kind::Dir, ".".to_owned()), (parent, Kind::Dir, "..".to_owned())];
+            entries.extend(overlay.list_shown(dir));
+            Ok(entries)
         })
     }
 
     pub fn read_link(&self, ino: Ino) -> CallResult<String> {
         match self.body(ino)? {
+            _ if self.with(|overlay| overlay.is_hidden(ino)) => Err(CallError(ESTALE)),
             InodeBody::Link(target) => Ok(target),
             _ => Err(CallError(EINVAL)),
         }

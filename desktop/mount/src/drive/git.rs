@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use chunk::manifest::content_root;
 use libc::ESTALE;
 use proto::namespace::{Attributes, Expect, Kind, Mode, NewContent, Op};
-use rules::git::{self, GitFiles, GitPath, GitRole, INDEX, ObjectId};
+use rules::git::{self, CONFIG, GitFiles, GitPath, GitRole, INDEX, ObjectId};
 use rules::refusal::outcome;
 use types::{Error, Result};
 
@@ -21,10 +21,17 @@ use crate::limits::INDEX_READER_COUNT_MAX;
 pub(super) struct MountedGit(pub Arc<MountedDrive>, pub Ino);
 
 impl MountedDrive {
-    /// Brings an index up to date that is being looked up.
+    /// Brings an index up to date that is being looked up, or makes a configuration that Git cannot do without.
     ///
     /// A failure shows when it is opened. If there is no index it shows now, since Git takes a missing one for empty.
     pub(super) async fn before_lookup(self: &Arc<Self>, at: &Dentry) -> Result<()> {
+        if at.name == CONFIG
+            && let Some((dir, path)) = self.with(|overlay| overlay.git_place_at(at))
+            && path.inner == CONFIG
+            && let Err(error) = Box::pin(git::write_format(&MountedGit(self.clone(), dir))).await
+        {
+            tracing::warn!("cannot tell the format of {}: {error}", self.with(|o| o.describe(dir)));
+        }
         let Some((files, path)) = self.index_at(at) else { return Ok(()) };
         let _turn = self.index_readers.lock().await;
         match Box::pin(self.align_index(&files, &path, at)).await {
@@ -198,7 +205,8 @@ impl MountedGit {
                 return Ok(None);
             }
             self.0.list(ino).await?;
-            let found = self.0.with(|overlay| overlay.find(&Dentry { dir: ino, name: name.to_owned() }));
+            let found =
+                self.0.with(|overlay| overlay.find_shown(&Dentry { dir: ino, name: name.to_owned() }));
             let Some(next) = found else { return Ok(None) };
             ino = next;
         }

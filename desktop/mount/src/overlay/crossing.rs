@@ -32,7 +32,7 @@ impl Overlay {
         let (Some(ino), replaced) = (self.find(source), self.find(target)) else {
             return Crossing::Impossible;
         };
-        if self.get(target.dir).is_some_and(MountInode::stays_local) {
+        if self.get(target.dir).is_some_and(MountInode::stays_local) || self.is_gits_local_place(target) {
             return Crossing::Impossible;
         }
         let is_inside =

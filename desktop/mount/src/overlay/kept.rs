@@ -3,7 +3,7 @@
 use client::IgnoreFiles;
 use proto::namespace::Kind;
 use rules::database::{self, DATABASE_IN_USE, INDEX_SUFFIX, LOG_SUFFIXES, SideFile};
-use rules::git::GitRole;
+use rules::git::{GitRole, is_repository_mark, is_setting};
 use rules::ignore::{IGNORE_FILE, default_rules, is_junk, is_unfinished, takes, with_file};
 use types::{Error, Result};
 
@@ -31,15 +31,33 @@ impl Overlay {
         if let Some((dir, _)) = git.filter(|(_, role)| *role != GitRole::Object) {
             self.note_own_work(dir);
         }
+        let at = self.get(ino).filter(|inode| inode.remote().is_none()).and_then(|inode| inode.at.as_ref());
+        if let Some(dir) = at.filter(|at| is_repository_mark(&at.name)).map(|at| at.dir) {
+            self.classify_repository(dir);
+        }
+    }
+
+    /// Keeps back what was written into a directory before it could be recognised as a repository.
+    fn classify_repository(&mut self, dir: Ino) {
+        let mut next = Vec::from_iter(self.children(dir).map(|(_, child)| child));
+        while let Some(ino) = next.pop() {
+            if self.git_place(ino).is_some_and(|(_, path)| path.stays_local(false)) {
+                next.extend(self.children(ino).map(|(_, child)| child));
+                if self.pending.contains(&ino) {
+                    self.reclassify(ino);
+                }
+            }
+        }
     }
 
     fn reclassify(&mut self, ino: Ino) {
         if self.get(ino).is_none() {
             return;
         }
-        let git = self.git_place(ino).map(|(dir, path)| (dir, path.role));
-        let kept = match git {
-            Some((_, GitRole::Local)) => Some(Kept::Git),
+        let (place, is_link) = (self.git_place(ino), self.inodes[&ino].kind() == Kind::Symlink);
+        let git = place.as_ref().map(|(dir, path)| (*dir, path.role));
+        let kept = match place {
+            Some((_, path)) if path.stays_local(is_link) => Some(Kept::Git),
             _ if self.side_file(ino).is_some() => Some(Kept::SideFile),
             _ => self.ignored(ino),
         };
@@ -195,21 +213,32 @@ impl Overlay {
 
     /// Drops the files of a removed directory if none of them is worth keeping it for.
     pub(super) fn drop_leftovers(&mut self, dir: Ino) {
+        // This device's hooks do not go with the cluster's.
+        if self.children(dir).next().is_some()
+            && self.git_place(dir).is_some_and(|(_, path)| path.stays_local(false))
+        {
+            return self.reclassify(dir);
+        }
         let is_disposable = |(name, ino): (&str, Ino)| {
             let inode = &self.inodes[&ino];
             let is_worthless = match inode.live.kept {
-                Some(Kept::Git) => true,
+                Some(Kept::Git) => inode.kind() != Kind::Dir || is_setting(name),
                 Some(Kept::SideFile) => self.side_file(ino) != Some(SideFile::Live),
-                Some(Kept::Ignored) => is_junk(name) && !is_unfinished(name),
+                Some(Kept::Ignored) => inode.kind() == Kind::File && is_junk(name) && !is_unfinished(name),
                 _ => false,
             };
-            is_worthless && inode.stays_local() && inode.kind() == Kind::File && inode.live.writers == 0
+            is_worthless && inode.stays_local() && inode.live.writers == 0
         };
         if self.children(dir).all(is_disposable) && !self.awaits_restore(dir) {
-            for ino in Vec::from_iter(self.children(dir).map(|(_, ino)| ino)) {
-                self.relocate(ino, None);
-                self.settle(ino);
-            }
+            self.drop_children(dir);
+        }
+    }
+
+    fn drop_children(&mut self, dir: Ino) {
+        for ino in Vec::from_iter(self.children(dir).map(|(_, ino)| ino)) {
+            self.drop_children(ino);
+            self.relocate(ino, None);
+            self.settle(ino);
         }
     }
 

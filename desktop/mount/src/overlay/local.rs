@@ -18,7 +18,7 @@ impl Overlay {
 
     /// Finds an entry and counts the kernel's reference to it.
     pub fn lookup(&mut self, at: &Dentry) -> CallResult<Ino> {
-        let ino = self.find(at).ok_or(CallError(ENOENT))?;
+        let ino = self.find_shown(at).ok_or(CallError(ENOENT))?;
         self.update_live(ino, |live| live.lookups += 1);
         Ok(ino)
     }
@@ -34,11 +34,13 @@ impl Overlay {
     pub fn create(&mut self, at: Dentry, body: InodeBody, mode: Option<u16>) -> CallResult<Ino> {
         self.check_name(&at)?;
         match &body {
-            _ if self.find(&at).is_some() => return Err(CallError(EEXIST)),
+            _ if self.find_shown(&at).is_some() => return Err(CallError(EEXIST)),
             InodeBody::Link(target) if check_link(target).is_err() => return Err(CallError(ENAMETOOLONG)),
             InodeBody::Link(target) if mounted(target).is_some() => return Err(CallError(EPERM)),
             _ => {}
         }
+        let hidden = self.find(&at);
+        hidden.into_iter().for_each(|other| self.relocate(other, None));
         let mut inode = MountInode::new(Some(at.clone()), body, Attributes::at(self.wall));
         mode.into_iter().for_each(|mode| set_mode(&mut inode, mode));
         (inode.live.lookups, inode.live.stamp) = (1, 1);
@@ -48,6 +50,7 @@ impl Overlay {
         self.touch_dir(at.dir);
         self.inherit(&at);
         self.delay(ino);
+        hidden.into_iter().for_each(|other| self.vacated(other));
         Ok(ino)
     }
 
@@ -63,10 +66,11 @@ impl Overlay {
         Ok(())
     }
 
-    /// `ESTALE` makes the kernel look the name up again, if a newer version has replaced this inode.
+    /// `ESTALE` makes the kernel look the name up again, if a newer version has replaced this inode or it is hidden now.
     pub fn open(&mut self, ino: Ino, writes: bool) -> CallResult<()> {
         let inode = self.inode(ino)?;
-        if inode.at.is_none() && (inode.live.opens == 0 || writes && inode.live.writers == 0) {
+        let is_replaced = inode.at.is_none() && (inode.live.opens == 0 || writes && inode.live.writers == 0);
+        if is_replaced || self.is_hidden(ino) {
             return Err(CallError(ESTALE));
         }
         self.update_live(ino, |live| {
@@ -145,6 +149,9 @@ impl Overlay {
     /// Removes a file or link, or an empty directory.
     pub fn unlink(&mut self, at: &Dentry, is_dir: bool) -> CallResult<()> {
         let ino = self.find(at).ok_or(CallError(ENOENT))?;
+        if is_dir {
+            self.hidden_entries(ino).iter().try_for_each(|entry| self.unlink(entry, false))?;
+        }
         self.check_removable(ino, is_dir)?;
         self.classify(ino);
         self.edit(ino, |inode| inode.at = None);
@@ -155,13 +162,13 @@ impl Overlay {
     }
 
     /// Returns `EXDEV` across namespaces, where only the cluster can move an entry, and for a move out of the cluster
-    /// into an ignored directory.
+    /// into an ignored directory or among Git's local files.
     pub fn rename(&mut self, source: &Dentry, target: Dentry, replaces: bool) -> CallResult<()> {
         let ino = self.find(source).ok_or(CallError(ENOENT))?;
         self.check_name(&target)?;
         let replaced = self.find(&target);
         match replaced {
-            Some(_) if !replaces => return Err(CallError(EEXIST)),
+            Some(other) if !replaces && !self.is_hidden(other) => return Err(CallError(EEXIST)),
             Some(same) if same == ino => return Ok(()),
             Some(other) => self.check_removable(other, self.inodes[&ino].kind() == Kind::Dir)?,
             None => {}
@@ -169,8 +176,10 @@ impl Overlay {
         if self.ancestors(target.dir).any(|above| above == ino) {
             return Err(CallError(EINVAL));
         }
+        let becomes_local = self.inodes[&target.dir].stays_local()
+            || !self.inodes[&ino].stays_local() && self.is_gits_local_place(&target);
         if self.volume_of(source.dir) != self.volume_of(target.dir)
-            || self.inodes[&target.dir].stays_local() && self.needs_cluster(ino)
+            || becomes_local && self.needs_cluster(ino)
         {
             return Err(CallError(EXDEV));
         }

@@ -144,6 +144,48 @@ fn working_files_stay_local_until_they_are_renamed() {
     assert_eq!(server.show(true), "b:2@1");
 }
 
+/// Gives the cluster a repository with a configuration and a hook.
+const GIT_SETTINGS: &str = "mkdir x; mkdir x/hooks; write x/hooks/h old; write x/config old; push; mv x .git";
+
+#[test]
+fn gits_hooks_and_configuration_stay_on_their_device() {
+    let (mut server, mut here, _) = start(GIT_SETTINGS);
+    assert_eq!(here.show(&server), ".git/ .git/hooks/");
+    run(&mut here, &mut server, "write .git/config mine; write .git/hooks/h mine; push; restart; push");
+    assert_eq!(server.show(false), ".git/ .git/config:old .git/hooks/ .git/hooks/h:old");
+    let own = ".git/ .git/config:mine .git/hooks/ .git/hooks/h:mine";
+    for (removed, want) in [("/.git/config", own), ("/.git/hooks", own), ("/.git", "")] {
+        server.apply(Op::Remove {
+            path: Path::parse(removed).unwrap(),
+            expect: Expect::Any,
+            recursive: true,
+        });
+        here.pull(&server);
+        assert_eq!((here.show(&server).as_str(), here.overlay.pending_count()), (want, 0), "{removed}");
+    }
+}
+
+#[test]
+fn hidden_files_go_with_their_directory_and_none_is_moved_among_them() {
+    let (mut server, mut here, _) = start(&format!("write f 1; {GIT_SETTINGS}"));
+    assert_eq!(here.run(&server, "mv f .git/hooks/f"), Err(CallError(libc::EXDEV)));
+    run(&mut here, &mut server, "rmdir .git/hooks; rmdir .git");
+    assert_eq!(here.show(&server), "f:1");
+}
+
+#[test]
+fn a_configuration_is_judged_anew_when_its_directory_becomes_a_repository() {
+    let (mut server, mut here, mut there) = start("mkdir b; write b/config theirs");
+    let at = here.locate(&server, "b/config").unwrap();
+    let ino = here.overlay.lookup(&at).unwrap();
+    run(&mut there, &mut server, "mkdir b/hooks; write b/hooks/h own");
+    run(&mut there, &mut server, "mkdir b/objects; mkdir b/refs; write b/HEAD h; push");
+    assert_eq!(server.show(false), "b/ b/HEAD:h b/config:theirs b/objects/ b/refs/");
+    here.pull(&server);
+    assert_eq!(here.overlay.open(ino, false), Err(CallError(libc::ESTALE)));
+    assert_eq!(here.overlay.lookup(&at), Err(CallError(libc::ENOENT)));
+}
+
 #[test]
 fn open_files_keep_their_version() {
     let (mut server, mut here, mut there) = start("write a 1; write b 1");

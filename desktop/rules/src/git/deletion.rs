@@ -56,19 +56,18 @@ async fn is_revived(files: &dyn GitFiles) -> Result<bool> {
     Ok(own_files(files, "objects").await?.iter().any(is_change))
 }
 
-/// Removes what stays on this device, once `HEAD` has gone. Without that, it might pass for ordinary files and be sent.
-pub async fn drop_local_files(files: &dyn GitFiles) -> Result<()> {
-    for path in own_files(files, "modules").await?.iter().filter(|path| !GitRole::of(path).travels()) {
-        files.remove(path).await?;
-    }
-    Ok(())
+/// The files and whole directories that stay on this device. They have to go with `HEAD`, after which they might pass for
+/// ordinary ones and be sent.
+pub async fn local_entries(files: &dyn GitFiles) -> Result<Vec<String>> {
+    Ok(own_files(files, "modules").await?.into_iter().filter(|path| !GitRole::of(path).travels()).collect())
 }
 
-/// The paths of all files, apart from one directory's.
+/// The paths of all files, apart from one directory's. A directory at the top that does not travel stands for its files.
 async fn own_files(files: &dyn GitFiles, without: &str) -> Result<Vec<String>> {
     let mut paths = Vec::new();
     for (name, is_dir) in files.list("").await?.into_iter().filter(|(name, _)| name != without) {
-        paths.extend(if is_dir { list_all(files, &name).await? } else { vec![name] });
+        let is_opened = is_dir && GitRole::of(&name).travels();
+        paths.extend(if is_opened { list_all(files, &name).await? } else { vec![name] });
     }
     Ok(paths)
 }

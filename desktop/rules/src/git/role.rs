@@ -1,5 +1,12 @@
 //! Recognises a repository, and what each of its files is to Git (gitrepository-layout(5)).
 
+use client::loose_key;
+
+/// The name of the repository's configuration.
+pub const CONFIG: &str = "config";
+/// The name of the file that makes Git take the configuration and hooks from another directory. [`locate`] finds it in every
+/// directory in which something may have to stay on its device.
+pub const COMMON_DIR: &str = "commondir";
 /// The name of the index.
 pub const INDEX: &str = "index";
 /// The name of the list of refs that have no files of their own.
@@ -31,9 +38,9 @@ pub enum GitRole {
     PackedRefs,
     /// Below `logs/`. Git only appends lines to it, so two are united.
     Log,
-    /// It stays on its device: the index, locks, caches, and the state of the latest command.
+    /// It stays on its device: the settings and hooks, the index, locks, caches, and the state of the latest command.
     Local,
-    /// Anything else, such as the configuration.
+    /// Anything else, such as the description.
     Other,
 }
 
@@ -64,6 +71,11 @@ pub struct GitPath {
 }
 
 impl GitPath {
+    /// Whether the entry is neither sent nor taken from the cluster. Git would write through a link, wherever that leads.
+    pub fn stays_local(&self, is_link: bool) -> bool {
+        is_link || !self.role.travels()
+    }
+
     /// Whether the repository has a working tree, and so needs an index.
     pub fn has_work_tree(&self) -> bool {
         self.dir.split('/').any(|name| name == ".git")
@@ -74,6 +86,12 @@ impl GitPath {
         let prefix = self.inner.strip_suffix(name)?;
         let is_linked = matches!(Vec::from_iter(prefix.split('/'))[..], ["worktrees", _, ""]);
         (prefix.is_empty() || is_linked).then_some(prefix)
+    }
+
+    /// Whether a directory that has received this as an ordinary entry must not become a repository. Git never runs its sample
+    /// hooks, and writes them so early that they may have been sent.
+    pub fn is_unsafe_to_inherit(&self, is_link: bool) -> bool {
+        self.stays_local(is_link) && (is_link || !self.inner.ends_with(".sample"))
     }
 }
 
@@ -109,25 +127,40 @@ impl GitRole {
             ["objects", "info", ..] => Self::Local,
             ["objects", dir, ..] if is_temporary || is_cache || dir.starts_with("tmp_") => Self::Local,
             ["objects", ..] => Self::Object,
-            ["refs", "bisect" | "rewritten" | "worktree", ..] | ["worktrees", ..] | ["info", "refs"] => {
-                Self::Local
-            }
+            ["refs", "bisect" | "rewritten" | "worktree", ..] => Self::Local,
             ["refs", ..] => Self::Ref,
             ["logs", ..] => Self::Log,
             ["HEAD"] => Self::Head,
             [PACKED_REFS] => Self::PackedRefs,
-            [first, ..] if is_local_name(first) => Self::Local,
+            ["info"] | ["info", "exclude"] => Self::Other,
+            [first, ..] if is_setting(first) || is_local_name(first) => Self::Local,
             _ => Self::Other,
         }
     }
+}
+
+/// Whether a name at the top of a Git directory can give Git a program to run or an address to call, or is a backup of such
+/// a one. Letter case does not count, since some file systems ignore it.
+pub fn is_setting(name: &str) -> bool {
+    let name = loose_key(name);
+    [CONFIG, "hooks"].iter().any(|start| name.starts_with(start))
+        || [COMMON_DIR, "info", "remotes", "branches"].contains(&name.as_str())
+}
+
+/// Whether an entry of this name can make a repository of the directory that it is in.
+pub fn is_repository_mark(name: &str) -> bool {
+    matches!(loose_key(name).as_str(), "head" | "objects" | "refs")
 }
 
 fn is_local_name(name: &str) -> bool {
     const NAMES: [&str; 6] = [INDEX, "AUTO_MERGE", "SQUASH_MSG", "gc.pid", "gc.log", "packed-refs.new"];
     const STARTS: [&str; 7] =
         ["MERGE_", "BISECT_", "NOTES_MERGE_", "index.", "sharedindex", "next-index-", "fsmonitor"];
+    // A rebase has a list of commands to run, and a linked worktree has settings.
+    let key = loose_key(name);
     NAMES.contains(&name)
-        || OPERATION_MARKS.contains(&name)
+        || key == "worktrees"
+        || OPERATION_MARKS.iter().any(|mark| mark.eq_ignore_ascii_case(&key))
         || STARTS.iter().any(|start| name.starts_with(start))
         || ["_HEAD", "_EDITMSG"].iter().any(|end| name.ends_with(end))
 }
@@ -139,6 +172,8 @@ pub fn locate(path: &str, exists: impl Fn(&str) -> bool) -> Option<GitPath> {
         let (role, has) = (GitRole::of(inner), |name| exists(&format!("{dir}{name}")));
         let is_repository = match dir.strip_suffix(".git/") {
             Some(above) if above.is_empty() || above.ends_with('/') => true,
+            // With this file, Git looks for the objects and refs elsewhere.
+            _ if inner.eq_ignore_ascii_case(COMMON_DIR) && has("HEAD") => true,
             Some(_) => has("objects"),
             None => role != GitRole::Other && has("HEAD") && has("objects") && has("refs"),
         };

@@ -110,7 +110,7 @@ fn a_repository_is_known_by_its_content_and_a_file_by_its_place() {
         ("p/.git/rebase-merge/done", Some(("p/.git/", Local))),
         ("p/.git/worktrees/w/HEAD", Some(("p/.git/", Local))),
         ("p/.git/modules/a/b/HEAD", Some(("p/.git/modules/a/b/", Head))),
-        ("p/.git/config", Some(("p/.git/", Other))),
+        ("p/.git/description", Some(("p/.git/", Other))),
         ("bare/refs/heads/main", Some(("bare/", Ref))),
         ("p/.git", None),
         ("notes.git/index", None),
@@ -119,6 +119,61 @@ fn a_repository_is_known_by_its_content_and_a_file_by_its_place() {
     ] {
         let found = locate(path, exists);
         assert_eq!(found.as_ref().map(|found| (&*found.dir, found.role)), want, "{path}");
+    }
+}
+
+#[test]
+fn nothing_that_git_obeys_travels() {
+    let exists = |path: &str| {
+        let (dir, name) = path.rsplit_once('/').unwrap_or_default();
+        matches!((dir, name), ("bare" | ".git/modules/lib", "HEAD" | "objects" | "refs") | ("linked", "HEAD"))
+    };
+    let stays = |path: &str, is_link| locate(path, exists).is_some_and(|found| found.stays_local(is_link));
+    let local = "config config.worktree config.bak CONFIG hooks hooks/post-commit Hoo\u{212a}s/post-commit commondir \
+        info/attributes remotes/origin branches/origin worktrees/w/config.worktree Worktrees/w/commondir \
+        rebase-merge/git-rebase-todo Rebase-Merge/git-rebase-todo";
+    for dir in [".git", "bare", ".git/modules/lib"] {
+        for inner in local.split(' ') {
+            assert!(stays(&format!("{dir}/{inner}"), false), "{dir}/{inner}");
+        }
+        for inner in ["HEAD", "refs/heads/config", "info", "info/exclude", "shallow", "lfs/objects/ab"] {
+            assert!(!stays(&format!("{dir}/{inner}"), false), "{dir}/{inner}");
+        }
+        assert!(stays(&format!("{dir}/logs/HEAD"), true), "a link in {dir}");
+    }
+    assert!(stays("linked/commondir", false));
+    let is_unsafe = |path: &str| locate(path, exists).unwrap().is_unsafe_to_inherit(false);
+    assert!(is_unsafe("bare/hooks/update") && !is_unsafe("bare/hooks/update.sample"));
+    for path in ["site/config", "site/hooks/deploy", "site/commondir", "linked/config", "lib/.git"] {
+        assert!(!stays(path, false), "{path}");
+    }
+}
+
+#[test]
+fn what_stays_on_a_device_goes_with_head() {
+    let git = Memory::default();
+    for path in ["config", "hooks/a", "hooks/b", "info/attributes", "info/exclude", "modules/lib/config"] {
+        git.set(path, "1");
+    }
+    assert_eq!(run(local_entries(&git)), ["config", "hooks", "info/attributes"]);
+}
+
+#[test]
+fn only_a_repository_with_sha256_is_given_a_configuration() {
+    for (object, want) in [
+        (format!("ab/{}", "c".repeat(38)), false),
+        (format!("ab/{}", "c".repeat(62)), true),
+        (format!("pack/pack-{}.idx", "c".repeat(40)), false),
+        (format!("pack/pack-{}.idx", "c".repeat(64)), true),
+    ] {
+        let git = Memory::default();
+        git.set("HEAD", "ref: refs/heads/main\n");
+        git.set(&format!("objects/{object}"), "1");
+        run(write_format(&git));
+        assert_eq!(git.get(CONFIG).is_some(), want, "{object}");
+        git.set(CONFIG, "own");
+        run(write_format(&git));
+        assert_eq!(git.get(CONFIG), Some(b"own".to_vec()));
     }
 }
 

@@ -14,7 +14,7 @@ use super::push::commit;
 use super::{Engine, Event};
 use crate::config::Direction;
 use crate::failure::{StepFailure, StepResult};
-use crate::git::{GitDir, finish_update, run};
+use crate::git::{GitDir, finish_update, run, stays_local};
 use crate::item::{Item, ItemId, Location, ROOT, Side, TreeNode};
 use crate::limits::HINT_DELAY;
 use crate::plan::Step;
@@ -44,7 +44,7 @@ impl Engine {
         let Some(at) = item.remote.as_ref().map(|node| &node.at) else { return Ok(false) };
         let (path, is_deleted) =
             (self.store.path(Side::Remote, id)?, |item: &Item| item.local.is_none() && item.base.is_some());
-        if self.locate_git(&path).is_some_and(|found| found.role == GitRole::Local) {
+        if self.locate_git(&path).is_some_and(|found| found.stays_local(item.kind == Kind::Symlink)) {
             let goes = at.parent != ROOT && is_deleted(&*self.store.item(at.parent)?);
             let base = item.remote.clone().filter(|_| goes);
             if item.base != base {
@@ -80,7 +80,16 @@ impl Engine {
             },
         };
         let Some(path) = self.git_path(id)? else { return Ok(()) };
-        let stage = path.role.stage(matches!(step, Step::Delete(_)));
+        let (is_removal, is_link) = (matches!(step, Step::Delete(_)), item.kind == Kind::Symlink);
+        if path.stays_local(is_link) && item.local.is_some() && !is_removal {
+            // It was scanned while its directory was no repository here.
+            let text = "the cluster has a Git repository here, in which this stays on its device";
+            return Err(match stays_local(&self.folder, &self.shown_path(id)?, is_link) {
+                true => StepFailure::Stale,
+                false => StepFailure::Blocked(text.to_owned()),
+            });
+        }
+        let stage = path.role.stage(is_removal);
         if item.kind != Kind::File && stage >= Stage::Removals {
             self.holds.git.forget(id);
             // With `HEAD`, these two make it a repository.
@@ -179,9 +188,7 @@ impl Engine {
         let path = if is_ref { self.git_path(id)? } else { None };
         let Some(path) = path.filter(|path| path.role.is_tip()) else { return change(self) };
         let content = is_staged.then(|| self.folder.volume.read(&self.folder.staging(id))).transpose()?;
-        // A repository that is only excluded may have work, which goes to the trash with it.
-        let (files, is_deleted) =
-            (GitDir::new(&self.folder, &path.dir), self.store.item(id)?.remote.is_none());
+        let files = GitDir::new(&self.folder, &path.dir);
         let prepared = files.prepare_update(&path, content.as_deref());
         let lacks_object = prepared.as_ref().is_err_and(|error| error.kind() == ErrorKind::NotFound);
         let changed = prepared.map_err(StepFailure::Failed).and_then(|()| change(self));
@@ -192,8 +199,10 @@ impl Engine {
             for id in Vec::from_iter(removed.into_iter().filter(|id| !self.commits.is_busy(*id))) {
                 self.restore_deleted(id)?;
             }
-        } else if finished.is_ok() && is_deleted && path.role == GitRole::Head {
-            run(git::drop_local_files(&files)).map_err(StepFailure::Failed)?;
+        } else if finished.is_ok() && is_staged {
+            run(git::write_format(&files)).map_err(StepFailure::Failed)?;
+        } else if finished.is_ok() && path.role == GitRole::Head {
+            self.trash_git_files(&files)?;
         }
         finished
     }
@@ -313,7 +322,7 @@ impl Engine {
                 |(node, base): (&TreeNode, &TreeNode)| node.at == base.at && node.data.is_same(&base.data);
             if item.kind != Kind::Dir
                 && !item.on(side).zip(item.base.as_ref()).is_some_and(is_same)
-                && self.git_path(id)?.is_none_or(|path| path.role.travels())
+                && self.git_path(id)?.is_none_or(|path| !path.stays_local(item.kind == Kind::Symlink))
             {
                 return Ok(true);
             }

@@ -29,6 +29,8 @@ impl Engine {
         }
         match step {
             Step::Create(Side::Remote) => self.check_rules(id, item)?,
+            Step::Create(Side::Local) => self.check_git_arrival(id, item, &item.node(Side::Remote)?.at)?,
+            Step::Move { side: Side::Local, to, .. } => self.check_git_arrival(id, item, to)?,
             Step::Rewrite(Rewrite::Revive) if item.remote.is_none() => self.check_readers(id, false)?,
             Step::Rewrite(Rewrite::ReviveTree(Side::Local)) => self.check_readers(id, true)?,
             Step::Update(Side::Local) | Step::Delete(Side::Local) if item.kind == Kind::File => {
@@ -137,7 +139,7 @@ impl Engine {
             let at = Location { parent: entry.dir, name: entry.name.clone() };
             let is_skipped = self.scanner.skipped.contains_key(&at) || entry.name == STATE_DIR;
             let path = format!("{}/{}", self.store.path(Side::Local, entry.dir)?, entry.name);
-            let is_skipped = is_skipped || stays_local(&self.folder, path.trim_start_matches('/'));
+            let is_skipped = is_skipped || stays_local(&self.folder, path.trim_start_matches('/'), false);
             Ok((is_skipped || self.is_ignored(entry, None)?) && !exempt(entry)?)
         })
     }

@@ -9,7 +9,7 @@ use env::volume::FileStatus;
 use proto::namespace::{Kind, mounted};
 use proto::saves::is_backup;
 use rules::database::{SIDE_FILE_IN_USE, SideFile};
-use rules::git::INDEX;
+use rules::git::COMMON_DIR;
 use rules::office::is_owner_file;
 use types::{Name, Nanos, Result};
 
@@ -39,12 +39,13 @@ impl Scan<'_> {
             present.filter_map(|(id, item)| Some((name_of(&item)?, (id, item)))).collect();
         let mut arrivals = Vec::new();
         let prefix = format!("{}/", self.store.path(Side::Local, dir)?).trim_start_matches('/').to_owned();
-        let is_gits = locate_on_disk(self.folder, &format!("{prefix}{INDEX}")).is_some();
+        let is_gits = locate_on_disk(self.folder, &format!("{prefix}{COMMON_DIR}")).is_some();
         found.sort_unstable_by(|a, b| a.0.cmp(&b.0));
         for (listed, status) in found {
             let at = Location { parent: dir, name: rules.to_cluster(&listed.to_string_lossy()) };
+            let is_link = local_kind(&status) == Some(Kind::Symlink);
             if rules.collide(&at.name, STATE_DIR)
-                || is_gits && stays_local(self.folder, &format!("{prefix}{}", at.name))
+                || is_gits && stays_local(self.folder, &format!("{prefix}{}", at.name), is_link)
             {
                 continue;
             }

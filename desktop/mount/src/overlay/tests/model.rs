@@ -199,7 +199,7 @@ impl Device {
     }
 
     pub fn write(&mut self, at: Dentry, text: &str) -> CallResult<()> {
-        let ino = match self.overlay.find(&at) {
+        let ino = match self.overlay.find_shown(&at) {
             Some(ino) if self.overlay.inode(ino)?.kind() == Kind::File => self.overlay.lookup(&at)?,
             _ => {
                 let id = self.overlay.new_spool_id();
@@ -236,7 +236,7 @@ impl Device {
         let (mut lines, mut dirs) = (BTreeSet::new(), vec![(String::new(), TOP)]);
         while let Some((above, dir)) = dirs.pop() {
             self.list(server, dir);
-            for (name, ino) in self.overlay.children(dir) {
+            for (ino, _, name) in self.overlay.list_shown(dir) {
                 let text = self.read(server, ino);
                 dirs.extend(text.is_none().then(|| (format!("{above}{name}/"), ino)));
                 lines.insert(text.map_or(format!("{above}{name}/"), |text| format!("{above}{name}:{text}")));

@@ -110,6 +110,49 @@ fn two_commits_on_one_branch_both_stay_reachable() {
 }
 
 #[test]
+fn gits_hooks_and_configuration_stay_on_their_device_and_go_to_its_trash() {
+    for top in [".git", "hub"] {
+        with_pair(Ext4, async |pair| {
+            let at = |inner: &str| format!("{top}/{inner}");
+            pair.a.mkdir(top);
+            ["hooks", "objects", "refs"].iter().for_each(|dir| pair.a.mkdir(&at(dir)));
+            pair.a.write(&at("HEAD"), "head");
+            ["config", "hooks/update"].iter().for_each(|file| pair.a.write(&at(file), "a"));
+            let own = pair.a.listing();
+            settle().await;
+            assert_eq!(pair.b.listing(), format!("{top}/ {top}/HEAD:head {top}/objects/ {top}/refs/"));
+            pair.b.write(&at("config"), "b");
+            settle().await;
+            assert_eq!(
+                (pair.a.listing(), pair.a.status().state, pair.b.status().state),
+                (own, Synced, Synced)
+            );
+            pair.b.remove(top);
+            pair.expect("").await;
+            assert_eq!(pair.a.trash().iter().filter(|text| *text == "a").count(), 2, "{top}");
+        });
+    }
+}
+
+#[test]
+fn a_directory_with_another_devices_configuration_becomes_no_repository() {
+    for is_renamed in [true, false] {
+        with_pair(Ext4, async |pair| {
+            ["x", "x/objects", "x/refs"].iter().for_each(|dir| pair.a.mkdir(dir));
+            pair.a.write("x/config", "a");
+            settle().await;
+            match is_renamed {
+                true => pair.a.rename("x", ".git"),
+                false => pair.a.write("x/HEAD", "head"),
+            }
+            settle().await;
+            assert_eq!(pair.b.listing(), "x/ x/config:a x/objects/ x/refs/");
+            assert!(pair.b.problems().contains("obey x/config"), "{}", pair.b.problems());
+        });
+    }
+}
+
+#[test]
 fn a_branch_never_arrives_before_its_objects() {
     with_pair(Ext4, async |pair| {
         [".git", ".git/objects", ".git/refs", ".git/refs/heads"].iter().for_each(|dir| pair.a.mkdir(dir));
@@ -134,7 +177,7 @@ fn a_repository_goes_however_long_its_deletion_takes_but_not_for_a_lost_head() {
             [".git", ".git/objects", ".git/refs"].iter().for_each(|dir| pair.a.mkdir(dir));
             let objects = Vec::from_iter((0..20).map(|number| format!(".git/objects/{number}")));
             objects.iter().for_each(|object| pair.a.write(object, "1"));
-            pair.a.write(".git/config", "[core]");
+            pair.a.write(".git/description", "code");
             pair.a.write(".git/HEAD", "ref: refs/heads/main\n");
             settle().await;
             let whole = pair.b.listing();
@@ -155,7 +198,7 @@ fn a_repository_goes_however_long_its_deletion_takes_but_not_for_a_lost_head() {
 
 #[test]
 fn a_commit_elsewhere_at_any_moment_of_a_slow_deletion_leaves_the_repository_whole_or_gone() {
-    let others = ["objects/1", "config", "refs/main", "objects/2", "refs/tag", "objects/3"];
+    let others = ["objects/1", "description", "refs/main", "objects/2", "refs/tag", "objects/3"];
     for (head_at, commit_at) in
         (0..=others.len()).flat_map(|head| (0..=others.len()).map(move |at| (head, at)))
     {

@@ -1,0 +1,53 @@
+//! Hides what the cluster has of the files that Git keeps for each device, above all settings and hooks (decision 0072).
+//!
+//! That is decided at each use, since a directory can become a repository after its files have been seen.
+
+use proto::namespace::Kind;
+use rules::git::{COMMON_DIR, INDEX};
+
+use super::Overlay;
+use crate::inode::{Dentry, Ino, InodeBody};
+
+impl Overlay {
+    /// Whether programs must not see an entry. The cluster's index may be seen, since it is replaced before it is read.
+    pub fn is_hidden(&self, ino: Ino) -> bool {
+        let is_link = match self.get(ino).map(|inode| &inode.body) {
+            Some(InodeBody::Stored(_)) => false,
+            Some(InodeBody::Link(_)) if self.remote(ino).is_some() => true,
+            _ => return false,
+        };
+        self.git_place(ino)
+            .is_some_and(|(_, path)| path.stays_local(is_link) && (is_link || path.inner != INDEX))
+    }
+
+    /// The entry that programs find under a name.
+    pub fn find_shown(&self, at: &Dentry) -> Option<Ino> {
+        self.find(at).filter(|ino| !self.is_hidden(*ino))
+    }
+
+    /// The entries that programs find in a directory, by name. The others are noted for [`Self::hidden_entries`].
+    pub fn list_shown(&mut self, dir: Ino) -> Vec<(Ino, Kind, String)> {
+        let is_gits = self.git_place_at(&Dentry { dir, name: COMMON_DIR.to_owned() }).is_some();
+        let entry = |(name, ino): (&str, Ino)| (ino, self.inodes[&ino].kind(), name.to_owned());
+        let mut entries = Vec::from_iter(self.children(dir).map(entry));
+        entries.retain(|(ino, ..)| {
+            let is_hidden = is_gits && self.is_hidden(*ino);
+            self.update_live(*ino, |live| live.hidden_in = is_hidden.then_some(dir));
+            !is_hidden
+        });
+        entries
+    }
+
+    /// The entries of a directory that looks empty, which go with it. `rm -r` lists a repository before it removes `HEAD`, so
+    /// what was hidden then counts too.
+    pub(super) fn hidden_entries(&self, dir: Ino) -> Vec<Dentry> {
+        let is_hidden = |ino: Ino| self.inodes[&ino].live.hidden_in == Some(dir) || self.is_hidden(ino);
+        let entry = |(name, ino): (&str, Ino)| is_hidden(ino).then(|| Dentry { dir, name: name.to_owned() });
+        self.children(dir).map(entry).collect::<Option<Vec<_>>>().unwrap_or_default()
+    }
+
+    /// Whether a file under this name stays on its device, so that the cluster's could not be moved there.
+    pub(super) fn is_gits_local_place(&self, at: &Dentry) -> bool {
+        self.git_place_at(at).is_some_and(|(_, path)| path.stays_local(false))
+    }
+}
