@@ -87,6 +87,17 @@ def test_a_repository_with_sha256_works_without_its_configuration(places, sandbo
     assert tips(git(sandbox, b.folder / "long")) == ["long"]
 
 
+def test_a_reftable_repository_stays_on_its_device(places, sandbox):
+    a, b = places
+    git(sandbox, a.folder)("init", "-q", "-b", "main", "--ref-format=reftable", "table")
+    git(sandbox, a.folder / "table")("commit", "-qm", "table", "--allow-empty")
+    assert not a.settle(), "it is not synced"
+    assert "reftable format" in a.text()
+    b.settle()
+    assert list(b.folder.glob("table/.git/reftable")) + list(b.folder.glob("table/.git/objects/*/*")) == []
+    assert tips(git(sandbox, a.folder / "table")) == ["table"]
+
+
 def test_what_is_staged_stays_staged_on_its_device(places):
     a, b = places
     write(b.folder / "code/staged", "staged")

@@ -104,6 +104,8 @@ pub(crate) enum Kept {
     SideFile,
     /// Git keeps it for each device.
     Git,
+    /// It is part of a Git repository in the reftable format.
+    Reftable,
 }
 
 /// State that is kept only in memory.
@@ -250,7 +252,7 @@ impl MountInode {
 
     /// Whether each device has its own, whatever the cluster has under that name.
     pub fn is_per_device(&self) -> bool {
-        matches!(self.live.kept, Some(Kept::SideFile | Kept::Git))
+        matches!(self.live.kept, Some(Kept::SideFile | Kept::Git | Kept::Reftable))
     }
 
     /// Whether it matches `entry`, apart from a file's content.

@@ -57,7 +57,7 @@ pub fn default_rules() -> IgnoreFiles {
 /// Whether a new entry is uploaded. A pattern can leave out a whole repository, but none of its objects or refs. `git`
 /// says what the entry is to Git.
 pub fn takes(rules: &IgnoreFiles, path: &str, is_dir: bool, git: impl FnOnce() -> Option<GitRole>) -> bool {
-    rules.takes(path, is_dir) || git().is_some_and(|role| !matches!(role, GitRole::Local | GitRole::Other))
+    rules.takes(path, is_dir) || git().is_some_and(|role| role.travels() && role != GitRole::Other)
 }
 
 /// Whether the built-in rules match a file.

@@ -39,7 +39,7 @@ impl Merge {
             Some(GitRole::Log) => Some(Merge::Union),
             Some(GitRole::Object | GitRole::Head | GitRole::Ref | GitRole::Local) => Some(Merge::Theirs),
             Some(GitRole::PackedRefs) => Some(Merge::PackedRefs),
-            Some(GitRole::Other) => None,
+            Some(GitRole::Unsupported | GitRole::Other) => None,
             None if name == IGNORE_FILE => Some(Merge::Union),
             None => Mergeable::of(name).filter(|_| merges_text).map(Merge::Words),
         }

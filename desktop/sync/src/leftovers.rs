@@ -12,7 +12,7 @@ use rules::ignore::is_junk;
 use types::Result;
 
 use crate::database::side_file;
-use crate::git::{locate_on_disk, stays_local};
+use crate::git::locate_on_disk;
 use crate::item::{ItemId, Side};
 use crate::limits::NAMED_FILE_COUNT_MAX;
 use crate::local::LocalFolder;
@@ -41,7 +41,9 @@ pub fn is_disposable(folder: &LocalFolder, path: &Path, status: &FileStatus) -> 
         _ if relative.ends_with(".moved-away") => false,
         _ => {
             is_junk(&relative)
-                || stays_local(folder, &relative, status.kind == FileKind::Symlink)
+                || locate_on_disk(folder, &relative).is_some_and(|found| {
+                    found.role != GitRole::Unsupported && found.stays_local(status.kind == FileKind::Symlink)
+                })
                 || side_file(&*folder.volume, path, path) == Some(SideFile::Spent)
         }
     }

@@ -16,6 +16,7 @@ use std::path::{Path, PathBuf};
 use client::{IgnoreFiles, NameRules};
 use env::volume::{FileStatus, Watcher};
 use proto::namespace::Kind;
+use rules::git::REFTABLE;
 use rules::ignore::{IGNORE_FILE, check_size, default_rules, with_file};
 use types::{Nanos, Result};
 
@@ -198,7 +199,7 @@ impl Scan<'_> {
     }
 
     fn examine_names(&mut self, dir: ItemId, names: BTreeSet<OsString>) -> Result<()> {
-        if names.iter().any(|name| name == IGNORE_FILE) {
+        if names.iter().any(|name| name == IGNORE_FILE || name == REFTABLE) {
             self.scanner.trees.insert(dir);
         }
         let (mut known, mut found, path) = (Vec::new(), Vec::new(), self.folder.path(self.store, dir)?);

@@ -160,7 +160,8 @@ impl MountedDrive {
 
     fn index_at(self: &Arc<Self>, at: &Dentry) -> Option<(MountedGit, GitPath)> {
         let (dir, path) = (at.name == INDEX).then(|| self.with(|overlay| overlay.git_place_at(at)))??;
-        path.checkout_of(INDEX).is_some().then(|| (MountedGit(self.clone(), dir), path))
+        let is_followed = path.role != GitRole::Unsupported && path.checkout_of(INDEX).is_some();
+        is_followed.then(|| (MountedGit(self.clone(), dir), path))
     }
 
     /// Makes the index that of the checked-out commit, and returns that.

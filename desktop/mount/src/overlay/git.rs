@@ -3,7 +3,10 @@
 use std::collections::BTreeMap;
 
 use proto::namespace::Kind;
-use rules::git::{self, GitPath, GitRole, INDEX, OPERATION_IN_PROGRESS, OPERATION_MARKS, ObjectId, Stage};
+use rules::git::{
+    self, GitPath, GitRole, INDEX, OPERATION_IN_PROGRESS, OPERATION_MARKS, ObjectId, REFTABLE,
+    REFTABLE_STAYS, Stage,
+};
 use types::limits::PATH_DEPTH_MAX;
 use types::{ChunkId, Path, Seq};
 
@@ -149,9 +152,15 @@ impl Overlay {
         inode.live.git.map(|(dir, role)| (dir, role.stage(inode.at.is_none())))
     }
 
-    /// Why a ref waits for Git on this computer, if it does.
+    /// Why a file waits for Git on this computer, if it does.
     pub(super) fn git_operation(&self, ino: Ino) -> Option<&'static str> {
-        let (dir, _) = self.git_place(ino).filter(|(_, path)| path.role.is_tip())?;
+        let (dir, path) = self.git_place(ino)?;
+        if !path.role.is_tip() {
+            // Converting a repository removes the files of its refs, which other devices still need.
+            let is_removal = path.role == GitRole::Unsupported && self.inodes[&ino].at.is_none();
+            let is_held = is_removal && self.find(&Dentry { dir, name: REFTABLE.to_owned() }).is_some();
+            return is_held.then_some(REFTABLE_STAYS);
+        }
         let mut marks =
             OPERATION_MARKS.iter().filter_map(|name| self.find(&Dentry { dir, name: (*name).to_owned() }));
         marks

@@ -3,21 +3,20 @@
 //! That is decided at each use, since a directory can become a repository after its files have been seen.
 
 use proto::namespace::Kind;
-use rules::git::{COMMON_DIR, INDEX};
+use rules::git::COMMON_DIR;
 
 use super::Overlay;
 use crate::inode::{Dentry, Ino, InodeBody};
 
 impl Overlay {
-    /// Whether programs must not see an entry. The cluster's index may be seen, since it is replaced before it is read.
+    /// Whether programs must not see an entry.
     pub fn is_hidden(&self, ino: Ino) -> bool {
         let is_link = match self.get(ino).map(|inode| &inode.body) {
             Some(InodeBody::Stored(_)) => false,
             Some(InodeBody::Link(_)) if self.remote(ino).is_some() => true,
             _ => return false,
         };
-        self.git_place(ino)
-            .is_some_and(|(_, path)| path.stays_local(is_link) && (is_link || path.inner != INDEX))
+        self.git_place(ino).is_some_and(|(_, path)| path.is_hidden(is_link))
     }
 
     /// The entry that programs find under a name.

@@ -37,13 +37,14 @@ impl Overlay {
         }
     }
 
-    /// Keeps back what was written into a directory before it could be recognised as a repository.
+    /// Judges anew what was written into a directory before it was a repository, or had its present format.
     fn classify_repository(&mut self, dir: Ino) {
         let mut next = Vec::from_iter(self.children(dir).map(|(_, child)| child));
         while let Some(ino) = next.pop() {
-            if self.git_place(ino).is_some_and(|(_, path)| path.stays_local(false)) {
+            let was_kept = self.inodes[&ino].live.kept == Some(Kept::Reftable);
+            if was_kept || self.git_place(ino).is_some_and(|(_, path)| path.stays_local(false)) {
                 next.extend(self.children(ino).map(|(_, child)| child));
-                if self.pending.contains(&ino) {
+                if was_kept || self.pending.contains(&ino) {
                     self.reclassify(ino);
                 }
             }
@@ -57,6 +58,7 @@ impl Overlay {
         let (place, is_link) = (self.git_place(ino), self.inodes[&ino].kind() == Kind::Symlink);
         let git = place.as_ref().map(|(dir, path)| (*dir, path.role));
         let kept = match place {
+            Some((_, path)) if path.role == GitRole::Unsupported => Some(Kept::Reftable),
             Some((_, path)) if path.stays_local(is_link) => Some(Kept::Git),
             _ if self.side_file(ino).is_some() => Some(Kept::SideFile),
             _ => self.ignored(ino),

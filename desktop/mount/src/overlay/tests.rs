@@ -187,6 +187,18 @@ fn a_configuration_is_judged_anew_when_its_directory_becomes_a_repository() {
 }
 
 #[test]
+fn a_reftable_repository_stays_here_and_is_listed_as_unsent() {
+    let (mut server, mut here, _) = start("");
+    run(&mut here, &mut server, "mkdir .git; write .git/HEAD h; mkdir .git/reftable; push; restart; push");
+    assert_eq!(server.show(false), ".git/");
+    let details =
+        Vec::from_iter(here.overlay.unsent().into_iter().map(|ino| here.overlay.unsent_change(ino).detail));
+    assert_eq!(details, [rules::git::REFTABLE_STAYS; 2]);
+    run(&mut here, &mut server, "rmdir .git/reftable; mkdir .git/refs; push");
+    assert_eq!(server.show(false), ".git/ .git/HEAD:h .git/refs/");
+}
+
+#[test]
 fn open_files_keep_their_version() {
     let (mut server, mut here, mut there) = start("write a 1; write b 1");
     let [reader, writer] = [("a", false), ("b", true)].map(|(name, writes)| {

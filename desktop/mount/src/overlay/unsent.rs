@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use proto::namespace::Kind;
 use rules::database::{SIDE_FILE_IN_USE, SideFile};
+use rules::git::REFTABLE_STAYS;
 
 use super::verdicts::HoldReason;
 use super::{Overlay, spool_of};
@@ -14,7 +15,7 @@ impl Overlay {
     /// The entries with changes that the cluster does not have, including unfinished work that stays local.
     pub fn unsent(&self) -> Vec<Ino> {
         let is_unsent = |ino: &Ino| match self.inodes[ino].live.kept {
-            Some(Kept::Unfinished | Kept::Unjudged(_)) => true,
+            Some(Kept::Unfinished | Kept::Unjudged(_) | Kept::Reftable) => true,
             Some(Kept::SideFile) => {
                 self.inodes[ino].is_edited() && self.side_file(*ino) == Some(SideFile::Live)
             }
@@ -68,6 +69,7 @@ impl Overlay {
                 }
                 _ if inode.stays_local() => match &inode.live.kept {
                     Some(Kept::Unjudged(cause)) => (UnsentReason::Refused, cause.as_str()),
+                    Some(Kept::Reftable) => (UnsentReason::Refused, REFTABLE_STAYS),
                     Some(Kept::SideFile) => (UnsentReason::Waiting, SIDE_FILE_IN_USE),
                     _ => (UnsentReason::LocalName, "rename it to upload it"),
                 },

@@ -11,6 +11,11 @@ pub const COMMON_DIR: &str = "commondir";
 pub const INDEX: &str = "index";
 /// The name of the list of refs that have no files of their own.
 pub const PACKED_REFS: &str = "packed-refs";
+/// The name of the directory that holds all refs in the reftable format, where two devices' changes cannot be told apart.
+pub const REFTABLE: &str = "reftable";
+/// Why such a repository is not synced.
+pub const REFTABLE_STAYS: &str = "a Git repository in the reftable format stays on its device: run `git refs migrate \
+    --ref-format=files` to sync it, or ignore its .git directory";
 /// While one of these exists, a merge, rebase or the like is unfinished, and no ref travels in either direction.
 pub const OPERATION_MARKS: [&str; 7] = [
     "rebase-merge",
@@ -40,6 +45,8 @@ pub enum GitRole {
     Log,
     /// It stays on its device: the settings and hooks, the index, locks, caches, and the state of the latest command.
     Local,
+    /// Any part of a repository with a [`REFTABLE`]. It stays on its device too, but is no file that Git could make again.
+    Unsupported,
     /// Anything else, such as the description.
     Other,
 }
@@ -76,6 +83,12 @@ impl GitPath {
         is_link || !self.role.travels()
     }
 
+    /// Whether the cluster's entry is unfit even to be read, which most of an unsupported repository is not.
+    pub fn is_hidden(&self, is_link: bool) -> bool {
+        // The index is replaced before it is read.
+        is_link || GitRole::of(&self.inner) == GitRole::Local && self.inner != INDEX
+    }
+
     /// Whether the repository has a working tree, and so needs an index.
     pub fn has_work_tree(&self) -> bool {
         self.dir.split('/').any(|name| name == ".git")
@@ -103,7 +116,7 @@ impl GitRole {
 
     /// Whether it reaches other devices. A change to such a file outweighs the repository's deletion elsewhere.
     pub fn travels(self) -> bool {
-        self != Self::Local
+        !matches!(self, Self::Local | Self::Unsupported)
     }
 
     /// When a change or a removal travels.
@@ -132,6 +145,7 @@ impl GitRole {
             ["logs", ..] => Self::Log,
             ["HEAD"] => Self::Head,
             [PACKED_REFS] => Self::PackedRefs,
+            [REFTABLE, ..] => Self::Unsupported,
             ["info"] | ["info", "exclude"] => Self::Other,
             [first, ..] if is_setting(first) || is_local_name(first) => Self::Local,
             _ => Self::Other,
@@ -147,9 +161,9 @@ pub fn is_setting(name: &str) -> bool {
         || [COMMON_DIR, "info", "remotes", "branches"].contains(&name.as_str())
 }
 
-/// Whether an entry of this name can make a repository of the directory that it is in.
+/// Whether an entry of this name can make a repository of the directory that it is in, or change its format.
 pub fn is_repository_mark(name: &str) -> bool {
-    matches!(loose_key(name).as_str(), "head" | "objects" | "refs")
+    matches!(loose_key(name).as_str(), "head" | "objects" | "refs" | REFTABLE)
 }
 
 fn is_local_name(name: &str) -> bool {
@@ -177,11 +191,10 @@ pub fn locate(path: &str, exists: impl Fn(&str) -> bool) -> Option<GitPath> {
             Some(_) => has("objects"),
             None => role != GitRole::Other && has("HEAD") && has("objects") && has("refs"),
         };
-        // With that format, refs have no files by which they could be told apart.
-        (is_repository && !has("reftable")).then(|| GitPath {
+        is_repository.then(|| GitPath {
             dir: dir.to_owned(),
             inner: inner.to_owned(),
-            role,
+            role: if has(REFTABLE) { GitRole::Unsupported } else { role },
         })
     })
 }

@@ -98,7 +98,7 @@ fn run<T>(call: impl Future<Output = Result<T>>) -> T {
 
 #[test]
 fn a_repository_is_known_by_its_content_and_a_file_by_its_place() {
-    use GitRole::{Head, Local, Log, Object, Other, Ref};
+    use GitRole::{Head, Local, Log, Object, Other, Ref, Unsupported};
     let known = ["bare/", "p/.git/modules/a/b/"]
         .map(|dir| ["HEAD", "objects", "refs"].map(|name| format!("{dir}{name}")));
     let exists = |path: &str| known.concat().contains(&path.to_owned()) || path == "new/.git/reftable";
@@ -115,7 +115,8 @@ fn a_repository_is_known_by_its_content_and_a_file_by_its_place() {
         ("p/.git", None),
         ("notes.git/index", None),
         ("site/index.html", None),
-        ("new/.git/index", None),
+        ("new/.git/index", Some(("new/.git/", Unsupported))),
+        ("new/.git/objects/ab/cd", Some(("new/.git/", Unsupported))),
     ] {
         let found = locate(path, exists);
         assert_eq!(found.as_ref().map(|found| (&*found.dir, found.role)), want, "{path}");

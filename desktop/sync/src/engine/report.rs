@@ -1,7 +1,7 @@
 //! Answers the user: the status, explanations, and exclusions.
 
 use proto::namespace::Kind;
-use rules::git::GitRole;
+use rules::git::{GitRole, REFTABLE_STAYS};
 use rules::ignore::IGNORE_FILE;
 use rules::refusal::explain;
 use types::{Error, ErrorKind, Result};
@@ -170,8 +170,12 @@ impl Engine {
     }
 
     fn explain(&self, path: &str) -> Result<Explanation> {
-        if self.locate_git(path).is_some_and(|found| found.role == GitRole::Local) {
-            return Ok(Explanation::not_synced("Git keeps this for each device, so it is not synced"));
+        match self.locate_git(path).map(|found| found.role) {
+            Some(GitRole::Local) => {
+                return Ok(Explanation::not_synced("Git keeps this for each device, so it is not synced"));
+            }
+            Some(GitRole::Unsupported) => return Ok(Explanation::not_synced(REFTABLE_STAYS)),
+            _ => {}
         }
         let id = match (self.walk(Side::Local, path)?, self.walk(Side::Remote, path)?) {
             ((id, None), _) | (_, (id, None)) => id,

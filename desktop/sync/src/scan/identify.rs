@@ -9,7 +9,7 @@ use env::volume::FileStatus;
 use proto::namespace::{Kind, mounted};
 use proto::saves::is_backup;
 use rules::database::{SIDE_FILE_IN_USE, SideFile};
-use rules::git::COMMON_DIR;
+use rules::git::{COMMON_DIR, REFTABLE, REFTABLE_STAYS};
 use rules::office::is_owner_file;
 use types::{Name, Nanos, Result};
 
@@ -44,9 +44,13 @@ impl Scan<'_> {
         for (listed, status) in found {
             let at = Location { parent: dir, name: rules.to_cluster(&listed.to_string_lossy()) };
             let is_link = local_kind(&status) == Some(Kind::Symlink);
-            if rules.collide(&at.name, STATE_DIR)
-                || is_gits && stays_local(self.folder, &format!("{prefix}{}", at.name), is_link)
-            {
+            if rules.collide(&at.name, STATE_DIR) {
+                continue;
+            }
+            if is_gits && stays_local(self.folder, &format!("{prefix}{}", at.name), is_link) {
+                if at.name == REFTABLE {
+                    self.scanner.skipped.insert(at, REFTABLE_STAYS.to_owned());
+                }
                 continue;
             }
             self.scanner.owner_files.extend(is_owner_file(&at.name).then(|| at.clone()));

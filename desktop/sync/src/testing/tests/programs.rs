@@ -153,6 +153,20 @@ fn a_directory_with_another_devices_configuration_becomes_no_repository() {
 }
 
 #[test]
+fn a_reftable_repository_stays_on_its_device_until_it_is_converted() {
+    with_pair(Ext4, async |pair| {
+        [".git", ".git/objects", ".git/reftable"].iter().for_each(|dir| pair.a.mkdir(dir));
+        [".git/HEAD", ".git/objects/1", ".git/reftable/list"].iter().for_each(|file| pair.a.write(file, "1"));
+        settle().await;
+        assert_eq!((pair.b.listing().as_str(), pair.a.status().state), (".git/", Attention));
+        assert!(pair.a.problems().starts_with(".git/reftable: "), "{}", pair.a.problems());
+        pair.a.remove(".git/reftable");
+        pair.expect(".git/ .git/HEAD:1 .git/objects/ .git/objects/1:1").await;
+        assert_eq!(pair.a.status().state, Synced);
+    });
+}
+
+#[test]
 fn a_branch_never_arrives_before_its_objects() {
     with_pair(Ext4, async |pair| {
         [".git", ".git/objects", ".git/refs", ".git/refs/heads"].iter().for_each(|dir| pair.a.mkdir(dir));
