@@ -21,7 +21,7 @@ mod update;
 pub use checkout::{clean_index, follow};
 pub use deletion::{DeletedBy, IndexBase, local_entries, outweighs_deletion};
 pub use files::{GitFiles, checkouts};
-pub use format::write_format;
+pub use format::{UNKNOWN_EXTENSION, has_unknown_extension, write_format};
 pub use objects::ObjectId;
 pub use reach::{is_whole, needed_files};
 pub use refs::{follow_rename, head, is_only_packed, keep_tip, loosen_branches, merge_packed_refs};

@@ -2,6 +2,7 @@
 //!
 //! The index follows when a program opens it, so a repository that nobody uses here costs nothing.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -125,6 +126,19 @@ impl MountedDrive {
             tracing::warn!("{dir}/{name} was also moved elsewhere: the commit from here is kept as {kept}");
         }
         Ok(())
+    }
+
+    /// Finds the repositories with unsent changes whose refs must stay here. Only a configuration that is here is read.
+    pub(super) async fn check_formats(self: &Arc<Self>) {
+        let mut unknown = BTreeSet::new();
+        for dir in self.with(|overlay| overlay.git_stages()).into_keys() {
+            let files = MountedGit(self.clone(), dir);
+            let has_config = self.with(|o| o.find_shown(&Dentry { dir, name: CONFIG.to_owned() })).is_some();
+            if has_config && Box::pin(git::has_unknown_extension(&files)).await == Ok(true) {
+                unknown.insert(dir);
+            }
+        }
+        self.with(|overlay| overlay.set_unknown_formats(unknown));
     }
 
     /// Keeps the branches checked out that have given way to another device's.

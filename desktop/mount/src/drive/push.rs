@@ -82,6 +82,7 @@ impl MountedDrive {
         let confirmed = confirmed.and(self.restore_repositories().await);
         self.follow_renamed_refs().await;
         self.examine_repositories(false).await;
+        self.check_formats().await;
         let renewal = self.lock_documents().await;
         let mut round = self.plan(STORE_COUNT_MAX - transfers.len());
         // An intent must be durable before its change is sent.

@@ -1,6 +1,6 @@
 //! Finds Git repositories among the entries, and sends their changes in order (decision 0072).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use proto::namespace::Kind;
 use rules::git::{
@@ -138,7 +138,7 @@ impl Overlay {
     }
 
     /// The earliest stage of each repository's unsent changes.
-    pub(super) fn git_stages(&self) -> BTreeMap<Ino, Stage> {
+    pub fn git_stages(&self) -> BTreeMap<Ino, Stage> {
         let mut stages = BTreeMap::new();
         for (dir, stage) in self.pending.iter().filter_map(|ino| self.git_stage(*ino)) {
             stages.entry(dir).and_modify(|earliest| *earliest = stage.min(*earliest)).or_insert(stage);
@@ -152,6 +152,11 @@ impl Overlay {
         inode.live.git.map(|(dir, role)| (dir, role.stage(inode.at.is_none())))
     }
 
+    /// Holds the refs in these Git directories, and releases those in all others.
+    pub fn set_unknown_formats(&mut self, dirs: BTreeSet<Ino>) {
+        self.local.unknown_formats = dirs;
+    }
+
     /// Why a file waits for Git on this computer, if it does.
     pub(super) fn git_operation(&self, ino: Ino) -> Option<&'static str> {
         let (dir, path) = self.git_place(ino)?;
@@ -160,6 +165,9 @@ impl Overlay {
             let is_removal = path.role == GitRole::Unsupported && self.inodes[&ino].at.is_none();
             let is_held = is_removal && self.find(&Dentry { dir, name: REFTABLE.to_owned() }).is_some();
             return is_held.then_some(REFTABLE_STAYS);
+        }
+        if self.local.unknown_formats.contains(&dir) {
+            return Some(git::UNKNOWN_EXTENSION);
         }
         let mut marks =
             OPERATION_MARKS.iter().filter_map(|name| self.find(&Dentry { dir, name: (*name).to_owned() }));

@@ -61,6 +61,8 @@ pub(super) struct LocalState {
     pub(super) unindexed: BTreeSet<Ino>,
     /// Those whose own work has changed since it was examined.
     pub(super) unexamined: BTreeSet<Ino>,
+    /// The Git directories with unsent changes whose configuration has an unknown extension.
+    pub(super) unknown_formats: BTreeSet<Ino>,
     /// The refs that have given way to another device's: the Git directory, the old path in it, and the new name.
     pub(super) renamed_refs: Vec<(Ino, String, String)>,
     /// By Git directory, how often a ref was replaced from elsewhere.

@@ -2,10 +2,42 @@
 
 use types::Result;
 
-use super::files::GitFiles;
+use super::files::{GitFiles, read};
 use super::role::CONFIG;
+use crate::limits::GIT_OBJECT_SIZE_MAX;
+
+/// Why refs wait in a repository that [`has_unknown_extension`].
+pub const UNKNOWN_EXTENSION: &str = "this Git repository has an unknown entry under [extensions] in its config, \
+    so its refs stay on this device";
+
+/// The beginnings of the extensions that change nothing in what travels, in lower case and without spaces.
+const KNOWN_EXTENSIONS: [&str; 8] = [
+    "noop",
+    "objectformat=sha1",
+    "objectformat=sha256",
+    "partialclone",
+    "preciousobjects",
+    "refstorage=files",
+    "relativeworktrees",
+    "worktreeconfig",
+];
 
 const SHA256_CONFIG: &str = "[core]\n\trepositoryformatversion = 1\n[extensions]\n\tobjectformat = sha256\n";
+
+/// Whether the repository has a format that other devices would misread, and whose changes may not combine.
+pub async fn has_unknown_extension(files: &dyn GitFiles) -> Result<bool> {
+    let config = read(files, CONFIG, GIT_OBJECT_SIZE_MAX).await?.unwrap_or_default();
+    let text = String::from_utf8_lossy(&config).to_lowercase().replace([' ', '\t', '"'], "");
+    let mut is_extension = false;
+    for line in text.lines().filter(|line| !line.is_empty() && !line.starts_with(['#', ';'])) {
+        if line.starts_with('[') {
+            is_extension = line.starts_with("[extensions]");
+        } else if is_extension && !KNOWN_EXTENSIONS.iter().any(|known| line.starts_with(known)) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
 
 /// Gives a repository that has come from another device the configuration without which Git could not read it. Only one
 /// with SHA-256 needs any, which shows in the names of its objects.

@@ -179,6 +179,20 @@ fn only_a_repository_with_sha256_is_given_a_configuration() {
 }
 
 #[test]
+fn an_extension_is_known_by_its_name_and_value() {
+    for (config, want) in [
+        ("[core]\n\tnovel = true\n", false),
+        ("[extensions]\n\t# novel\n\tobjectFormat = sha256\n[user]\n\tname = Ann\n", false),
+        ("[Extensions]\n\tnovel = true\n", true),
+        ("[extensions]\n\tworktreeConfig = true\n\trefStorage = novel\n", true),
+    ] {
+        let git = Memory::default();
+        git.set(CONFIG, config);
+        assert_eq!(run(has_unknown_extension(&git)), want, "{config}");
+    }
+}
+
+#[test]
 fn work_that_no_other_device_sees_is_known() {
     for (path, files, want) in [
         ("index", "a1 b1", false),

@@ -115,8 +115,12 @@ impl Engine {
             return Err(StepFailure::Held(WaitReason::GitObjects));
         }
         if path.role.is_tip() {
-            if GitDir::new(&self.folder, &path.dir).is_in_operation() {
+            let files = GitDir::new(&self.folder, &path.dir);
+            if files.is_in_operation() {
                 return Err(StepFailure::Blocked(OPERATION_IN_PROGRESS.to_owned()));
+            }
+            if run(git::has_unknown_extension(&files)).map_err(StepFailure::Failed)? {
+                return Err(StepFailure::Blocked(git::UNKNOWN_EXTENSION.to_owned()));
             }
             self.keep_branches_loose(item, &path)?;
             self.holds.git.unindexed.extend((side == Side::Remote).then_some(path.dir));

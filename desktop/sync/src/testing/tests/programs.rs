@@ -167,6 +167,18 @@ fn a_reftable_repository_stays_on_its_device_until_it_is_converted() {
 }
 
 #[test]
+fn no_ref_leaves_a_repository_with_an_unknown_extension() {
+    with_pair(Ext4, async |pair| {
+        pair.a.mkdir(".git");
+        pair.a.write(".git/config", "[extensions]\nnovel = true\n");
+        pair.a.write(".git/HEAD", "1");
+        settle().await;
+        assert_eq!(pair.b.listing(), ".git/");
+        assert!(pair.a.problems().contains("[extensions]"), "{}", pair.a.problems());
+    });
+}
+
+#[test]
 fn a_branch_never_arrives_before_its_objects() {
     with_pair(Ext4, async |pair| {
         [".git", ".git/objects", ".git/refs", ".git/refs/heads"].iter().for_each(|dir| pair.a.mkdir(dir));
