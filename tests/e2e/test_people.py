@@ -40,6 +40,7 @@ def test_accounts_sign_in_and_out(cluster, admin):
     eve = cluster.acting_as("eve").with_options("login", "ann", "--cluster", account.cluster, "--password-stdin")
     assert "wrong name or password" in eve.refusal(stdin="wrong horse"), "a wrong password is refused"
     assert "user/ann" in ann("whoami"), "whoami names the user"
+    assert "temporary password" in ann.refusal("passwd", "--password-stdin", stdin=f"{account.password}\n" * 2)
     passwords = f"{account.password}\nanother horse\n"
     assert ann("passwd", "--password-stdin", stdin=passwords), "ann changes her password"
     assert admin("admin", "user", "disable", "bob"), "an account is disabled"

@@ -268,12 +268,16 @@ impl Accounts {
             }
             AccountChange::ResetCodes => require_admin(vec![AccountEdit::SetCodes(None)]),
             AccountChange::ChangePassword { old, new } => {
-                let known = people::account(&self.server, partition, login).await?.password;
+                let Account { password: known, is_temporary, .. } =
+                    people::account(&self.server, partition, login).await?;
                 if known.is_empty() {
                     return Err(Error::conflict(format!(
                         "{login} signs in through a provider and has no password: an administrator can set one with \
                          `cloudsync admin user reset {login}`"
                     )));
+                }
+                if is_temporary && self.passwords.check(Some(known.clone()), new.clone()).await? {
+                    return Err(Error::invalid("somebody else knows the temporary password: choose another"));
                 }
                 // This may be a retry after a lost response, with the password already changed.
                 if !self.passwords.check(Some(known.clone()), old).await?

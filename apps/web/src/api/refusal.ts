@@ -147,6 +147,7 @@ const DETAILS: [RegExp, Words][] = [
   ],
   [/^wrong name or password/, 'Incorrect username or password.'],
   [/^the old password is wrong/, 'Your current password is incorrect.'],
+  [/^somebody else knows the temporary/, 'This is the temporary password. Choose one of your own.'],
   [/^a password must have .* has \d{3}/, 'This password is too long. Choose a shorter one.'],
   [/^a password (has|must have) (?<least>\d+) to/, 'Passwords must be at least {least} characters.'],
   [

@@ -11,6 +11,8 @@ export default {
     'Dorthin lässt sich das nicht wiederherstellen. Wähle einen anderen Ordner und verschiebe es danach.',
   'Incorrect username or password.': 'Der Name oder das Passwort stimmt nicht.',
   'Your current password is incorrect.': 'Das bisherige Passwort stimmt nicht.',
+  'This is the temporary password. Choose one of your own.':
+    'Das ist das vorläufige Passwort. Wähle ein eigenes.',
   'Passwords must be at least {least} characters.': 'Das Passwort muss mindestens {least} Zeichen lang sein.',
   'Too many attempts. Try again in {seconds} s.': 'Zu viele Versuche. In {seconds} s geht es weiter.',
   'Too many attempts. Try again in a minute.': 'Zu viele Versuche. In einer Minute geht es weiter.',
