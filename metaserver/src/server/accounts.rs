@@ -268,25 +268,7 @@ impl Accounts {
             }
             AccountChange::ResetCodes => require_admin(vec![AccountEdit::SetCodes(None)]),
             AccountChange::ChangePassword { old, new } => {
-                let Account { password: known, is_temporary, .. } =
-                    people::account(&self.server, partition, login).await?;
-                if known.is_empty() {
-                    return Err(Error::conflict(format!(
-                        "{login} signs in through a provider and has no password: an administrator can set one with \
-                         `cloudsync admin user reset {login}`"
-                    )));
-                }
-                if is_temporary && self.passwords.check(Some(known.clone()), new.clone()).await? {
-                    return Err(Error::invalid("somebody else knows the temporary password: choose another"));
-                }
-                // This may be a retry after a lost response, with the password already changed.
-                if !self.passwords.check(Some(known.clone()), old).await?
-                    && !self.passwords.check(Some(known), new.clone()).await?
-                {
-                    return Err(
-                        Error::denied("the old password is wrong").with_code(ErrorCode::WrongPassword)
-                    );
-                }
+                self.check_new_password(partition, login, &old, &new).await?;
                 let hash = self.passwords.hash(new, self.server.env.random.bytes()).await?;
                 let set = AccountEdit::SetPassword { hash, is_temporary: false };
                 Ok((vec![set, AccountEdit::SignOut { keep: device }], Vec::new()))
@@ -316,6 +298,34 @@ impl Accounts {
                 Ok((used.chain([AccountEdit::SetCodes(None)]).collect(), Vec::new()))
             }
         }
+    }
+
+    /// Refuses a change of password by somebody who does not know the old one, or who would keep a temporary one.
+    async fn check_new_password(
+        &self,
+        partition: PartitionId,
+        login: &Login,
+        old: &str,
+        new: &str,
+    ) -> Result<()> {
+        let Account { password: known, is_temporary, .. } =
+            people::account(&self.server, partition, login).await?;
+        if known.is_empty() {
+            return Err(Error::conflict(format!(
+                "{login} signs in through a provider and has no password: an administrator can set one with \
+                 `cloudsync admin user reset {login}`"
+            )));
+        }
+        if is_temporary && self.passwords.check(Some(known.clone()), new.to_owned()).await? {
+            return Err(Error::invalid("somebody else knows the temporary password: choose another"));
+        }
+        // This may be a retry after a lost response, with the password already changed.
+        if !self.passwords.check(Some(known.clone()), old.to_owned()).await?
+            && !self.passwords.check(Some(known), new.to_owned()).await?
+        {
+            return Err(Error::denied("the old password is wrong").with_code(ErrorCode::WrongPassword));
+        }
+        Ok(())
     }
 
     pub(super) async fn prepare_codes(&self, caller: &Caller, _: PrepareCodes) -> Result<CodesPrepared> {

@@ -155,12 +155,8 @@ pub async fn object(
     }
     let is_checksum = |name: &str| name.starts_with("x-amz-checksum-");
     if replaces_all {
-        let kept = |name: &str| {
-            is_checksum(name)
-                || [TAGGING, INHERITED, gate::ACL].contains(&name)
-                || encryption::is_encryption_field(name)
-        };
-        about.fields.retain(|name, _| kept(name));
+        let kept = |name: &str| is_checksum(name) || [TAGGING, INHERITED, gate::ACL].contains(&name);
+        about.fields.retain(|name, _| kept(name) || encryption::is_encryption_field(name));
         let declared = declared.fields.iter().filter(|(name, _)| *name != TAGGING);
         about.fields.extend(declared.map(|(name, value)| (name.clone(), value.clone())));
     }
