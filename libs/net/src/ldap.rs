@@ -17,7 +17,7 @@ use rustls::ClientConfig;
 use types::{Error, Result};
 
 use crate::limits::{LDAP_ANSWER_TIMEOUT, LDAP_PAGE_ENTRY_COUNT, LDAP_SEARCH_SIZE_MAX};
-use crate::web::{client_config, public_roots};
+use crate::web::client_config;
 
 /// The control of RFC 2696.
 const PAGING: &str = "1.2.840.113556.1.4.319";
@@ -108,7 +108,7 @@ impl LdapServer {
         if !Self::is_url(url) {
             return Err(Error::invalid(format!("{url:?} is not like \"ldaps://dc.example.org\"")));
         }
-        let tls = Arc::new(client_config(env, public_roots(authorities)?)?);
+        let tls = Arc::new(client_config(env, authorities, Vec::new())?);
         Ok(Self { url: url.to_owned(), tls, starts_tls: insists || !is_loopback(url) })
     }
 

@@ -20,14 +20,14 @@ use hyper::client::conn::http1;
 use hyper_util::client::legacy::Client;
 use hyper_util::rt::TokioIo;
 use rustls::pki_types::CertificateDer;
-use rustls::pki_types::pem::PemObject;
-use rustls::{ClientConfig, RootCertStore, version};
+use rustls::{ClientConfig, version};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::Semaphore;
 use types::limits::{WEB_REQUEST_COUNT_MAX, WEB_TIMEOUT};
 use types::{Error, Result};
 
 use crate::limits::{WEB_ANSWER_SIZE_MAX, WEB_LOOKUP_TIMEOUT, WEB_RETRY_MS};
+use crate::self_signed::SelfSignedVerifier;
 use crate::subnet::{Subnet, is_public};
 use crate::tls;
 use crate::web_connector::{Connector, host_and_port, look_up, no_answer};
@@ -78,7 +78,7 @@ impl fmt::Debug for WebClient {
 impl WebClient {
     /// Trusts the public web roots plus `authorities` (PEM), such as a company's own.
     pub fn new(env: &Env, reach: Reach, authorities: Option<&str>) -> Result<Self> {
-        let tls = Arc::new(client_config(env, public_roots(authorities)?)?).into();
+        let tls = Arc::new(client_config(env, authorities, Vec::new())?).into();
         let connector = Connector { tls, timeout: WEB_TIMEOUT };
         Ok(Self {
             pool: connector.pool(),
@@ -167,29 +167,19 @@ impl Web for WebClient {
     }
 }
 
-/// The public web roots plus `authorities` (PEM).
-pub(crate) fn public_roots(authorities: Option<&str>) -> Result<RootCertStore> {
-    let mut roots = RootCertStore { roots: webpki_roots::TLS_SERVER_ROOTS.to_vec() };
-    if let Some(text) = authorities {
-        let count = roots.len();
-        for certificate in CertificateDer::pem_slice_iter(text.as_bytes()) {
-            let added = certificate.map_err(|e| e.to_string());
-            let added = added.and_then(|one| roots.add(one).map_err(|e| e.to_string()));
-            added.map_err(|e| Error::invalid(format!("a certificate cannot be read: {e}")))?;
-        }
-        if roots.len() == count {
-            return Err(Error::invalid("there is no certificate in it (PEM)"));
-        }
-    }
-    Ok(roots)
-}
-
-pub(crate) fn client_config(env: &Env, roots: RootCertStore) -> Result<ClientConfig> {
+/// For every server outside the cluster. It trusts the public web roots, `authorities` (PEM) and the `installed` ones.
+pub(crate) fn client_config(
+    env: &Env,
+    authorities: Option<&str>,
+    installed: Vec<CertificateDer<'static>>,
+) -> Result<ClientConfig> {
+    let verifier = Arc::new(SelfSignedVerifier::new(authorities, installed)?);
     let provider = Arc::new(crate::tls::cryptography());
     Ok(ClientConfig::builder_with_details(provider, Arc::new(tls::Time(env.clock.clone())))
         .with_protocol_versions(&[&version::TLS13, &version::TLS12])
         .map_err(tls::internal)?
-        .with_root_certificates(roots)
+        .dangerous()
+        .with_custom_certificate_verifier(verifier)
         .with_no_client_auth())
 }
 

@@ -9,17 +9,15 @@ use std::sync::Arc;
 use bytes::Bytes;
 use env::Env;
 use http::{Request, Response, StatusCode, Uri, header};
-use rustls::client::WebPkiServerVerifier;
-use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, ServerName};
+use rustls::pki_types::ServerName;
 use tokio::sync::OnceCell;
 use tokio_rustls::TlsConnector;
 use types::{Error, Result, printable};
 
 use crate::limits::{TUNNEL_OPEN_TIMEOUT, WEB_ADDRESS_SIZE_MAX, WEB_ANSWER_SIZE_MAX};
 use crate::proxy::Proxy;
-use crate::self_signed::SelfSignedVerifier;
-use crate::web::{client_config, exchange, public_roots};
+use crate::self_signed::public_roots;
+use crate::web::{client_config, exchange};
 use crate::web_connector::{WebStream, dial, host_and_port, through};
 
 /// A web address with the means to reach it.
@@ -140,18 +138,10 @@ impl WebEntry {
     }
 
     async fn trust(&self) -> Result<TlsConnector> {
-        let (env, mut roots) = (self.env.clone(), public_roots(self.authority())?);
-        let given = CertificateDer::pem_slice_iter(self.authority().unwrap_or_default().as_bytes());
-        let mut authorities = Vec::from_iter(given.flatten());
+        let (env, authority) = (self.env.clone(), self.authority.clone());
         env::task::blocking(move || {
             let installed = rustls_native_certs::load_native_certs().certs;
-            roots.add_parsable_certificates(installed.iter().cloned());
-            authorities.extend(installed);
-            let mut config = client_config(&env, roots.clone())?;
-            let provider = config.crypto_provider().clone();
-            let usual = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), provider).build();
-            let usual = usual.map_err(|e| Error::internal(e.to_string()))?;
-            config.dangerous().set_certificate_verifier(Arc::new(SelfSignedVerifier { usual, authorities }));
+            let config = client_config(&env, authority.as_deref(), installed)?;
             Ok(Arc::new(config).into())
         })
         .await
