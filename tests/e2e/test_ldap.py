@@ -129,6 +129,20 @@ def test_nested_groups_count_and_a_circle_costs_nothing(directory, cluster):
     assert (status["summary"], sees_outer(ann)) == (UNCHANGED, True)
 
 
+def test_members_count_through_groups_that_the_filter_leaves_out(directory, cluster):
+    directory.add_people("ann", "bob", "cyd")
+    directory.add_group("north", "ann")
+    directory.add_group("sales", "north", "bob")
+    directory.add_group("files-sales", "sales")
+    directory.feed(cluster, "--no-search", groups="(cn=files-*)")
+    assert applied(cluster)["problems"] == []
+    assert [group["name"] for group in cluster.admin.json("group", "list") if group["source"]] == ["files-sales"]
+    assert members(cluster, "files-sales") == ["user/ann", "user/bob"]
+    directory.remove_member("sales", "north")
+    applied(cluster)
+    assert members(cluster, "files-sales") == ["user/bob"]
+
+
 def test_a_leaver_is_out_after_a_period_without_any_command(slapd, cluster):
     slapd.add_people("ann", "bob")
     slapd.feed(cluster, "--no-search", period=1)

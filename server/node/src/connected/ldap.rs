@@ -97,10 +97,26 @@ impl OwnDirectory {
         let groups_filter = format!("(&{}{})", dialect.groups, self.config.groups);
         let people = self.search(&mut connection, dialect, &people_filter, dialect.person_attributes).await?;
         let groups = self.search(&mut connection, dialect, &groups_filter, dialect.group_attributes).await?;
-        // A group names its members by where they are now, and somebody may have moved since the first search.
-        let either = format!("(|{people_filter}{groups_filter})");
-        let places = self.search(&mut connection, dialect, &either, &[dialect.id]).await?;
-        Ok(Reading { dialect, people, groups, places })
+        let either = format!("(|{people_filter}(&{}))", dialect.groups);
+        let mut reading = Reading { dialect, people, groups, left_out: Vec::new(), places: Vec::new() };
+        // Each round goes one level deeper into the groups that the filter leaves out.
+        loop {
+            // A group names its members by where they are now, and somebody may have moved since the first search.
+            reading.places = self.search(&mut connection, dialect, &either, &[dialect.id]).await?;
+            let find = move || reading.unread_members().map(|unread| (reading, unread));
+            let (same, unread) = env::task::blocking(find).await?;
+            reading = same;
+            let count = reading.left_out.len();
+            for id in unread {
+                let Some(is_it) = dialect.id_filter(&id) else { continue };
+                let filter = format!("(&{is_it}{})", dialect.groups);
+                let found = self.search(&mut connection, dialect, &filter, dialect.group_attributes).await?;
+                reading.left_out.extend(found);
+            }
+            if reading.left_out.len() == count {
+                return Ok(reading);
+            }
+        }
     }
 
     async fn search(

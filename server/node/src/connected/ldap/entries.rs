@@ -1,6 +1,6 @@
 //! What the entries of Active Directory and of other LDAP servers mean. Pure.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use client::roster::{Roster, RosterGroup, RosterPerson, RosterScope};
 use net::LdapEntry;
@@ -98,7 +98,9 @@ pub(super) struct Reading {
     pub dialect: &'static Dialect,
     pub people: Vec<LdapEntry>,
     pub groups: Vec<LdapEntry>,
-    /// Both kinds again, with only their ids.
+    /// The groups within those that the filter leaves out. They only pass their members on.
+    pub left_out: Vec<LdapEntry>,
+    /// The people again and all groups, with only their ids.
     pub places: Vec<LdapEntry>,
 }
 
@@ -138,6 +140,17 @@ impl Reading {
             roster.people.push(person);
         }
         let people = BTreeSet::from_iter(roster.people.iter().map(|person| &person.id));
+        let members_of = |entry: &LdapEntry| {
+            let named = entry.texts("memberuid").filter_map(|name| by_name.get(&name.to_lowercase()));
+            let primary = number_of(entry).and_then(|number| by_primary.get(&number));
+            let mut members = placed_members(entry, &by_place);
+            members.extend(named.chain(primary).flatten().cloned());
+            members
+        };
+        let mut left_out = IdsByKey::new();
+        for entry in &self.left_out {
+            left_out.insert(dialect.id_of(entry)?, members_of(entry));
+        }
         for entry in &self.groups {
             let mut group = RosterGroup::default();
             (group.id, group.label) = (dialect.id_of(entry)?, naming(entry, "cn"));
@@ -145,14 +158,22 @@ impl Reading {
             if people.contains(&group.id) {
                 continue;
             }
-            let unique = entry.texts("uniquemember").map(|dn| dn.rsplit_once("#'").map_or(dn, |(dn, _)| dn));
-            let placed = entry.texts("member").chain(unique).filter_map(|dn| by_place.get(&components(dn)));
-            let named = entry.texts("memberuid").filter_map(|name| by_name.get(&name.to_lowercase()));
-            let primary = number_of(entry).and_then(|number| by_primary.get(&number));
-            group.members.extend(placed.chain(named.chain(primary).flatten()).cloned());
+            group.members.extend(flattened(members_of(entry), &left_out));
             roster.groups.push(group);
         }
         Ok((roster, flaws))
+    }
+
+    /// The ids of the members of which only the place has been read.
+    pub(super) fn unread_members(&self) -> Result<BTreeSet<String>> {
+        let (by_place, mut unread) = (self.ids_by_place()?, BTreeSet::<String>::new());
+        for entry in self.groups.iter().chain(&self.left_out) {
+            unread.extend(placed_members(entry, &by_place));
+        }
+        for entry in self.people.iter().chain(&self.groups).chain(&self.left_out) {
+            unread.remove(&self.dialect.id_of(entry)?);
+        }
+        Ok(unread)
     }
 
     /// Fails if the searches disagree in a way that could cost somebody a membership, or give them another's.
@@ -164,7 +185,7 @@ impl Reading {
             ))
         };
         let mut by_place = BTreeMap::new();
-        for entry in self.people.iter().chain(&self.groups).chain(&self.places) {
+        for entry in self.people.iter().chain(&self.groups).chain(&self.left_out).chain(&self.places) {
             let id = self.dialect.id_of(entry)?;
             if *by_place.entry(components(&entry.dn)).or_insert_with(|| id.clone()) != id {
                 return Err(changed(entry));
@@ -174,8 +195,28 @@ impl Reading {
     }
 }
 
-/// The ids of people, by something that groups name them by.
+/// The ids of members, by something that groups name them by.
 type IdsByKey = BTreeMap<String, Vec<String>>;
+
+/// The ids of the members that a group names by their places.
+fn placed_members(group: &LdapEntry, by_place: &BTreeMap<Vec<String>, String>) -> Vec<String> {
+    let unique = group.texts("uniquemember").map(|dn| dn.rsplit_once("#'").map_or(dn, |(dn, _)| dn));
+    group.texts("member").chain(unique).filter_map(|dn| by_place.get(&components(dn))).cloned().collect()
+}
+
+/// Replaces each group that is left out by its members, at any depth.
+fn flattened(members: Vec<String>, left_out: &IdsByKey) -> Vec<String> {
+    let (mut found, mut seen, mut waiting) = (Vec::new(), BTreeSet::new(), VecDeque::from(members));
+    while let Some(id) = waiting.pop_front() {
+        if seen.insert(id.clone()) {
+            match left_out.get(&id) {
+                Some(inner) => waiting.extend(inner.iter().cloned()),
+                None => found.push(id),
+            }
+        }
+    }
+    found
+}
 
 fn hidden(entry: &LdapEntry, attribute: &str) -> Error {
     Error::conflict(format!(

@@ -17,8 +17,8 @@ fn entry(dn: &str, attributes: &str) -> LdapEntry {
 }
 
 fn members(dialect: &'static Dialect, [people, groups, places]: [&[LdapEntry]; 3]) -> Result<Vec<String>> {
-    let reading =
-        Reading { dialect, people: people.to_vec(), groups: groups.to_vec(), places: places.to_vec() };
+    let (people, groups, places) = (people.to_vec(), groups.to_vec(), places.to_vec());
+    let reading = Reading { dialect, people, groups, left_out: Vec::new(), places };
     Ok(reading.roster(NOW)?.0.groups.iter().map(|group| group.members.join(" ")).collect())
 }
 
@@ -69,6 +69,23 @@ fn members_are_named_in_four_ways() {
         entry("cn=i,o=x", "entryuuid:5 memberuid:b gidnumber:7"),
     ];
     assert_eq!(members(&STANDARD, [&people, &groups, &[]]).unwrap(), ["1 4", "2", "2 1"]);
+}
+
+#[test]
+fn a_group_that_the_filter_leaves_out_passes_its_members_on() {
+    let people = vec![entry("uid=a", "entryuuid:1 uid:a"), entry("uid=b", "entryuuid:2 gidnumber:7")];
+    let groups = vec![entry("cn=files", "entryuuid:3 member:cn=sales"), entry("cn=more", "entryuuid:4")];
+    let sales = entry("cn=sales", "entryuuid:5 member:cn=north member:cn=more memberuid:a");
+    let north = entry("cn=north", "entryuuid:6 member:cn=sales member:uid=a gidnumber:7");
+    let places = vec![sales.clone(), north.clone(), entry("cn=unrelated", "entryuuid:8")];
+    let mut reading = Reading { dialect: &STANDARD, people, groups, left_out: Vec::new(), places };
+    for (id, group) in [("5", sales), ("6", north)] {
+        assert_eq!(Vec::from_iter(reading.unread_members().unwrap()), [id]);
+        reading.left_out.push(group);
+    }
+    assert!(reading.unread_members().unwrap().is_empty());
+    let (roster, _) = reading.roster(NOW).unwrap();
+    assert_eq!(Vec::from_iter(roster.groups.iter().map(|group| group.members.join(" "))), ["4 1 2", ""]);
 }
 
 #[test]
