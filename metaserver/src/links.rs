@@ -68,6 +68,9 @@ pub trait Directory: Send + Sync + std::fmt::Debug + 'static {
     /// Whether it accepts this password for the person with this id. The password is never empty.
     async fn check_password(&self, id: &str, password: &str) -> Result<bool>;
 
+    /// Whether it has the person with this id now, and lets them in.
+    async fn is_active(&self, id: &str) -> Result<bool>;
+
     /// Reads all of it and applies the differences. Returns a summary, and the entries that were left out.
     async fn reconcile(&self) -> Result<(String, Vec<String>)>;
 }

@@ -172,6 +172,20 @@ def test_the_directory_alone_decides_about_an_account_that_it_took_over(slapd, c
     expect(Browser(cluster.web).open_session("ann", own), 200)
 
 
+def test_nobody_is_erased_whom_the_directory_would_create_again(slapd, cluster):
+    slapd.add_people("ann", "bob")
+    slapd.feed(cluster, "--no-search")
+    applied(cluster)
+    erase = cluster.admin.with_options("admin", "user", "erase", "ann")
+    for yes in ((), ("--yes",)):
+        assert "still comes from LDAP" in erase.refusal(*yes)
+    cluster.admin("admin", "user", "delete", "ann", "--yes")
+    assert "still comes from LDAP" in erase.refusal("--yes")
+    slapd.delete("ann")
+    erase("--yes")
+    assert (applied(cluster)["summary"], states(cluster)) == (UNCHANGED, {"bob": "active"})
+
+
 def test_a_directory_that_is_down_changes_nothing(slapd, cluster):
     slapd.add_people("ann")
     slapd.add_group("sales", "ann")

@@ -154,6 +154,7 @@ def test_a_provider_reaches_only_what_it_has_made(cluster, scim):
     for name in ("board", "cloudsync-administrators"):
         assert scim.members(scim.add_group(name, ann, "user-bob")) == [ann]
         assert members(cluster, f"{name}-2") == ["user/ann"], "it takes over no group"
+    assert "still comes from SCIM" in cluster.admin.refusal("admin", "user", "erase", "ann", "--yes")
     cluster.admin("admin", "user", "disable", "ann")
     expect(scim.send("PUT", f"{USERS}/{ann}", {"userName": "ann", "active": True, "title": "Dr"}), 200)
     assert states(cluster)["ann"] == "disabled", "it does not undo what an administrator did"

@@ -323,6 +323,8 @@ fn history_routes(routes: Routes<Services>) -> Routes<Services> {
         })
         .on_with_body(|s, caller, request, _| s.space.archive.fetch_archived(caller, request).boxed())
         .on(|s, caller, request| {
-            erasure::erase_person((&s.base.server, &s.base.revoker, &s.space.pruner), caller, request).boxed()
+            let ldap = s.people.sign_ins.directory();
+            erasure::erase_person((&s.base.server, &s.base.revoker, &s.space.pruner), ldap, caller, request)
+                .boxed()
         })
 }

@@ -86,6 +86,10 @@ impl SignIns {
         self.directory.is_some()
     }
 
+    pub(super) fn directory(&self) -> Option<&dyn Directory> {
+        self.directory.as_deref()
+    }
+
     pub(super) fn has_provider(&self) -> bool {
         self.provider.is_some()
     }

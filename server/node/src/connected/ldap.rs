@@ -43,18 +43,16 @@ impl Directory for OwnDirectory {
 
     async fn check_password(&self, id: &str, password: &str) -> Result<bool> {
         let check = async {
-            let (mut connection, dialect) = self.connect().await?;
-            let Some(is_theirs) = dialect.id_filter(id) else { return Ok(false) };
-            let filter = format!("(&{is_theirs}{}{})", dialect.people, self.config.people);
-            let found = connection.search(&self.config.base, &filter, dialect.person_attributes).await?;
-            match &found.entries[..] {
-                [entry] if !entries::is_disabled(entry, self.cluster.env.clock.wall()) => {
-                    connection.bind(&entry.dn, password).await
-                }
-                _ => Ok(false),
+            match self.find_active(id).await? {
+                Some((mut connection, dn)) => connection.bind(&dn, password).await,
+                None => Ok(false),
             }
         };
         within(LDAP_SIGN_IN_TIMEOUT, Box::pin(check)).await
+    }
+
+    async fn is_active(&self, id: &str) -> Result<bool> {
+        Ok(within(LDAP_SIGN_IN_TIMEOUT, Box::pin(self.find_active(id))).await?.is_some())
     }
 
     async fn reconcile(&self) -> Result<(String, Vec<String>)> {
@@ -89,6 +87,20 @@ impl OwnDirectory {
         }
         let dialect = Dialect::of(&connection.read("", &["supportedCapabilities"]).await?);
         Ok((connection, dialect))
+    }
+
+    /// The distinguished name of the person with this id, if they may sign in, and the connection that found it.
+    async fn find_active(&self, id: &str) -> Result<Option<(LdapConnection, String)>> {
+        let (mut connection, dialect) = self.connect().await?;
+        let Some(is_theirs) = dialect.id_filter(id) else { return Ok(None) };
+        let filter = format!("(&{is_theirs}{}{})", dialect.people, self.config.people);
+        let found = connection.search(&self.config.base, &filter, dialect.person_attributes).await?;
+        Ok(match &found.entries[..] {
+            [entry] if !entries::is_disabled(entry, self.cluster.env.clock.wall()) => {
+                Some((connection, entry.dn.clone()))
+            }
+            _ => None,
+        })
     }
 
     async fn read(&self) -> Result<Reading> {
