@@ -3,13 +3,16 @@
 use std::collections::BTreeMap;
 
 use futures::future::try_join_all;
+use futures::stream::{self, StreamExt, TryStreamExt};
 use proto::accounts::login_slot;
 use proto::directory::{FindPeople, Letter, PeopleQuery, PersonCard, ProofStep, ProveAddress};
 use proto::marks::{ChangeMarks, FetchMarks, MarkChange, Marks};
+use proto::roster::name_subject;
 use types::limits::ACCESS_CHANGE_COUNT_MAX;
 use types::{Error, Login, PartitionId, Principal, Result, TenantId};
 
 use crate::cluster::Cluster;
+use crate::limits::ROSTER_IN_FLIGHT_MAX;
 
 /// Whom a name or an email address stands for.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -63,6 +66,9 @@ impl Cluster {
                 let question = |logins| FindPeople { partition, tenant, query: query(logins) };
                 questions.extend(logins.chunks(ACCESS_CHANGE_COUNT_MAX).map(question));
             }
+        } else if let PeopleQuery::UserName(name) = query {
+            let partition = self.map().tree_partition(name_subject(name).slot());
+            questions.push(FindPeople { partition, tenant, query: query.clone() });
         } else {
             let question = |partition| FindPeople { partition, tenant, query: query.clone() };
             questions.extend(self.trees().into_iter().map(question));
@@ -72,38 +78,45 @@ impl Cluster {
         Ok(answers.into_iter().flatten().collect())
     }
 
-    /// Looks up the names that are email addresses. One that nobody has as their login stands for the person who has
-    /// proved it; if nobody has, it stays as it is.
+    /// Looks up logins, user names and proved addresses. One that stands for two people is refused, and one that stands
+    /// for nobody stays as it is.
     pub async fn find_addressees(&self, names: Vec<Principal>) -> Result<Vec<Result<Addressee>>> {
-        let address = |who: &Principal| match who {
-            Principal::User(login) if login.as_str().contains('@') => Some(login.clone()),
+        let logins = Vec::from_iter(names.iter().filter_map(|who| match who {
+            Principal::User(login) => Some(login.clone()),
             _ => None,
-        };
-        let accounts =
-            self.find_people(None, PeopleQuery::Logins(names.iter().filter_map(address).collect())).await?;
-        let mut found = Vec::new();
-        for who in names {
-            let Some(address) = address(&who) else {
-                found.push(Ok(Addressee { who, inviter: None }));
-                continue;
-            };
-            let cards = match accounts.iter().find(|card| card.login == address) {
-                Some(card) => vec![card.clone()],
-                None => self.find_people(None, PeopleQuery::Address(address.to_string())).await?,
-            };
-            found.push(match &cards[..] {
-                [] => Ok(Addressee { who, inviter: None }),
-                [card] => Ok(Addressee {
-                    who: Principal::User(card.login.clone()),
-                    inviter: card.invited_by.clone().filter(|_| card.is_pending),
-                }),
-                [first, second, ..] => Err(Error::conflict(format!(
-                    "{address} belongs to both {} and {}: name one of them",
-                    first.login, second.login
-                ))),
-            });
+        }));
+        let accounts = self.find_people(None, PeopleQuery::Logins(logins)).await?;
+        let lookups = Vec::from_iter(names.into_iter().map(|who| self.find_addressee(who, &accounts)));
+        stream::iter(lookups).buffered(ROSTER_IN_FLIGHT_MAX).try_collect().await
+    }
+
+    async fn find_addressee(&self, who: Principal, accounts: &[PersonCard]) -> Result<Result<Addressee>> {
+        let Principal::User(name) = &who else { return Ok(Ok(Addressee { who, inviter: None })) };
+        let mut cards = Vec::from_iter(accounts.iter().find(|card| card.login == *name).cloned());
+        if cards.is_empty() && name.as_str().contains('@') {
+            cards = self.find_people(None, PeopleQuery::Address(name.to_string())).await?;
         }
-        Ok(found)
+        for card in self.find_people(None, PeopleQuery::UserName(name.to_string())).await? {
+            if cards.iter().all(|known| known.login != card.login) {
+                cards.push(card);
+            }
+        }
+        Ok(match &cards[..] {
+            [] => Ok(Addressee { who, inviter: None }),
+            [card] => Ok(Addressee {
+                who: Principal::User(card.login.clone()),
+                inviter: card.invited_by.clone().filter(|_| card.is_pending),
+            }),
+            [first, second, ..] if first.login == *name => Err(Error::conflict(format!(
+                "{name} is one person's login and another's user name: name the first by their present user name or \
+                 their address, and the second as {}",
+                second.login
+            ))),
+            [first, second, ..] => Err(Error::conflict(format!(
+                "{name} belongs to both {} and {}: name one of them",
+                first.login, second.login
+            ))),
+        })
     }
 
     /// Takes a step in proving an account's email address.

@@ -113,6 +113,33 @@ def test_a_reused_name_inherits_nothing(directory, cluster):
     assert "diary" in cluster.admin("--namespace", "~ann", "ls", "/"), "the first one's files are kept"
 
 
+def test_a_name_that_stands_for_two_people_is_refused(slapd, cluster):
+    slapd.add_people("ann")
+    slapd.feed(cluster, "--no-search")
+    applied(cluster)
+    owner = Person.join(cluster, "owner")
+    owner.web.mkdir("/plans")
+    slapd.rename("ann", "anna")
+    slapd.add_people("ann", mail="newcomer@example.test")
+    assert applied(cluster)["problems"] == []
+    former, newcomer = signed_in(cluster, "anna"), signed_in(cluster, "ann")
+
+    for command in ("share", "unshare"):
+        assert "the second as ann-2" in owner.cli.refusal(command, "/plans", "ann")
+    namespace = share(owner, "/plans", "anna")
+    listing = f"/entries?ns={namespace}&path=/"
+    assert [each.request("GET", listing).status for each in (former, newcomer)] == [200, 403]
+    share(owner, "/plans", "ann", None)
+    assert former.request("GET", listing).status == 403, "the list of members goes by login"
+    again = owner.web.post("/access", {"ns": namespace, "changes": [{"who": "ann", "role": "viewer"}]})
+    assert not again.json()["results"][0]["ok"]
+    assert [each["login"] for each in owner.web.query("/people", q="anna")["people"]] == ["ann"]
+
+    for kind in ("user", "service"):
+        for name in ("anna", "newcomer@example.test"):
+            assert "somebody else signs in" in cluster.admin.refusal("admin", kind, "create", name)
+
+
 def test_nested_groups_count_and_a_circle_costs_nothing(directory, cluster):
     directory.add_people("ann", "bob")
     directory.add_group("inner", "ann")

@@ -184,7 +184,7 @@ impl Session {
         }
     }
 
-    /// The people that logins and email addresses stand for. Refuses somebody else's unconfirmed invitation.
+    /// The people that logins, user names and addresses stand for. Refuses somebody else's unconfirmed invitation.
     pub async fn grantees(&self, names: Vec<Principal>) -> Result<Vec<Principal>> {
         let (own, found) = (self.principal()?, self.cluster.find_addressees(names).await?);
         found.into_iter().map(|addressee| addressee?.confirmed_for(&own)).collect()

@@ -27,6 +27,8 @@ pub enum PeopleQuery {
     Address(String),
     /// By the beginnings of words in their names and logins. Nodes only.
     Words(String),
+    /// By a user name that is not their login. Any partition answers for all.
+    UserName(String),
 }
 
 /// What others may know about a person.

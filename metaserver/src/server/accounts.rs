@@ -78,6 +78,7 @@ impl Accounts {
         check_label(&name)?;
         check_label(&email)?;
         self.keys.wait_for_key(tenant).await?;
+        people::require_unused(&self.server, &login).await?;
         let generated = password.is_none().then(|| readable(&self.server.env.random.bytes()));
         let text = password.or(generated.clone()).expect("the password is either given or generated");
         let password = self.passwords.hash(text, self.server.env.random.bytes()).await?;

@@ -67,14 +67,26 @@ pub(super) async fn find_by_name(server: &Metaserver, name: &str) -> Result<Opti
     if own.as_ref().is_some_and(|own| own.is_called(name) && own.info.state == AccountState::Active) {
         return Ok(login);
     }
+    Ok(find_renamed(server, name).await?.or(own).map(|record| record.info.login))
+}
+
+/// The account that was given this user name, if it still has it.
+pub(super) async fn find_renamed(server: &Metaserver, name: &str) -> Result<Option<PersonRecord>> {
     let subject = name_subject(name);
     let noted = server.ask_slot(subject.slot(), &FindSubject { subject, login: None }).await?.login;
-    if let Some(noted) = noted
-        && record_of(server, &noted).await?.is_some_and(|record| record.is_called(name))
+    let Some(noted) = noted else { return Ok(None) };
+    Ok(record_of(server, &noted).await?.filter(|record| record.is_called(name)))
+}
+
+/// `Exists` if a new account with this login would take the name that somebody else signs in with.
+pub(super) async fn require_unused(server: &Metaserver, login: &Login) -> Result<()> {
+    if let Some(holder) = Box::pin(find_named(server, login.as_str())).await?
+        && holder != *login
+        && tenant_of(server, &holder).await?.is_some()
     {
-        return Ok(Some(noted));
+        return Err(Error::exists(format!("somebody else signs in as {login}: choose another name")));
     }
-    Ok(own.map(|own| own.info.login))
+    Ok(())
 }
 
 /// Like [`find_by_name`], or else the oldest enabled account that has proved this address.

@@ -24,6 +24,7 @@ use types::{Error, ErrorKind, Login, Name, NamespaceId, Path, RequestId, Result,
 use super::audit::actor;
 use super::core::Metaserver;
 use super::keys::ClusterKeys;
+use super::people;
 use super::revocations::Revoker;
 use crate::limits::{PLACE_TRY_COUNT_MAX, PLACING_COUNT_MAX};
 
@@ -61,6 +62,7 @@ impl Teams {
         }
         let path = Path::root().join(Name::parse(&name)?)?;
         self.keys.wait_for_key(tenant).await?;
+        people::require_unused(&self.server, &login).await?;
         let (email, password) = Default::default();
         let new = NewAccount { login: login.clone(), tenant, name, email, password, quota };
         self.commit(actor(caller), OrganisationChange::CreateOwner(new, kind)).await?;

@@ -8,7 +8,7 @@ use proto::links::LinkScope;
 use proto::roster::{AccountKind, PeopleFilter};
 use proto::shares::{AccessRole, ReachedNamespace};
 use serde_json::json;
-use types::{DeviceId, Error, Login, TenantId, counted, printable};
+use types::{DeviceId, Error, Login, Principal, TenantId, counted, printable};
 
 use super::report::{account_json, quota_text, reached_json, state_word};
 use super::{devices, key, link};
@@ -108,6 +108,8 @@ async fn list(session: &Session, kind: AccountKind, only_guests: bool) -> exit::
 /// Runs `admin user hand-over`.
 pub async fn hand_over(session: &Session, login: &Login, heir: &Login, yes: bool) -> exit::Result<Outcome> {
     let cluster = &session.cluster;
+    let named = session.members(vec![Principal::User(heir.clone())]).await?;
+    let heir = if let [Principal::User(found)] = &named[..] { found } else { heir };
     cluster.check_successor(login, heir).await?;
     if session.login().is_ok_and(|own| own == login) {
         return Err(

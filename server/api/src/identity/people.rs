@@ -117,6 +117,9 @@ pub async fn find(
 pub async fn suggest(app: &App, visitor: &Visitor, tenant: TenantId, text: &str) -> Result<Vec<PersonCard>> {
     let find = |query| app.config.cluster.find_people(Some(tenant), query);
     let mut cards = find(PeopleQuery::Logins(Login::parse(text).into_iter().collect())).await?;
+    if Login::parse(text).is_ok() && !visitor.scope().is_guest {
+        cards.extend(find(PeopleQuery::UserName(text.to_owned())).await?);
+    }
     if text.contains('@') && !visitor.scope().is_guest {
         cards.extend(find(PeopleQuery::Address(text.to_owned())).await?);
     }

@@ -181,14 +181,18 @@ pub async fn change_access(
     let mut addressees =
         visitor.cluster.find_addressees(read.iter().flatten().cloned().collect()).await?.into_iter();
     let mut members = Vec::new();
-    if addressees.as_slice().iter().flatten().any(|addressee| addressee.inviter.is_some()) {
+    if !addressees.as_slice().iter().all(|found| found.as_ref().is_ok_and(|it| it.inviter.is_none())) {
         let access = visitor.cluster.list_access(namespace).await;
         members.extend(access.into_iter().flat_map(|access| access.grants).map(|grant| grant.who));
     }
     let (mut results, mut changes, mut indexes) = (Vec::new(), Vec::new(), Vec::new());
     for (index, (read, RoleChange { role, .. })) in read.into_iter().zip(payload.changes).enumerate() {
-        let who = read.and_then(|_| {
-            let addressee = addressees.next().expect("one for each name that was read")?;
+        let who = read.and_then(|written| {
+            let addressee = match addressees.next().expect("one for each name that was read") {
+                // The list of members has logins, and one of them may be another's user name by now.
+                Err(_) if members.contains(&written) => return Ok(written),
+                found => found?,
+            };
             let is_allowed = payload.allow_unconfirmed || role.is_none() || members.contains(&addressee.who);
             visitor.accept(addressee, is_allowed)
         });

@@ -88,6 +88,8 @@ pub fn find_people(
                     None => Vec::new(),
                 }
             }
+            // The metaserver turns it into a login, since it is noted in another slot.
+            PeopleQuery::UserName(_) => Vec::new(),
         };
         let (mut cards, mut seen) = (Vec::new(), BTreeSet::new());
         for login in logins.into_iter().filter(|login| seen.insert(login.clone())) {
