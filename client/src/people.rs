@@ -130,7 +130,7 @@ impl Cluster {
         Ok(self.change(login_slot(login), &proto::approvals::AddDevice { name }).await?.token)
     }
 
-    /// Creates an API token for the caller.
+    /// Creates an API token that opens only the caller's files.
     pub async fn create_device(&self, login: &Login, new: CreateDevice) -> Result<DeviceToken> {
         Ok(self.ask(login_slot(login), &new).await?.token)
     }

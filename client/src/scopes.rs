@@ -2,7 +2,9 @@
 
 use proto::accounts::{CreateDevice, DeviceToken, login_slot};
 use proto::handouts::NotedHandout;
-use proto::scopes::{AccountScopes, CreateAppPassword, CredentialScope, FetchScopes, PromoteGuest};
+use proto::scopes::{
+    AccountScopes, CreateAccountToken, CreateAppPassword, CredentialScope, FetchScopes, PromoteGuest,
+};
 use types::{DeviceId, ErrorKind, Login, Result};
 
 use crate::cluster::Cluster;
@@ -28,6 +30,11 @@ impl Cluster {
         is_device: bool,
     ) -> Result<DeviceToken> {
         Ok(self.ask(login_slot(login), &CreateAppPassword { new, is_device }).await?.token)
+    }
+
+    /// Creates an API token that can do all that the caller can, within its bounds.
+    pub async fn create_account_token(&self, login: &Login, new: CreateDevice) -> Result<DeviceToken> {
+        Ok(self.ask(login_slot(login), &CreateAccountToken(new)).await?.token)
     }
 
     /// How far an account and its credentials reach.

@@ -252,6 +252,8 @@ def check_app_passwords(node, passwords):
     assert [app("GET", "/memo").body for app in (editor, viewer, phone)] == [content("memo")] * 3, "app passwords work"
     written = [app("PUT", "/from-an-app", b"new").status for app in (editor, viewer, phone, revoked)]
     assert written == [201, 403, 204, 401], "each with its rights"
+    as_token = Browser(node.cluster.web, authorization=f"Bearer {passwords['editor']}")
+    assert as_token.post("/tokens", {"name": "more"}).status == 403, "and only for files"
     assert phone.send("DELETE", "/ocs/v2.php/core/apppassword", ocs_apirequest="true").status == 200
     assert phone("GET", "/memo").status == 401, "an app signs out"
 

@@ -45,8 +45,12 @@ def invite(person, address, **more):
     return sign_in(Browser(person.web.url), address, url.rsplit(":", 1)[1])
 
 
-@pytest.mark.parametrize("make", [app_password, by_login_flow])
-def test_an_app_password_opens_files_and_nothing_else(ann, make):
+def script_token(browser):
+    return browser.post("/tokens", {"name": "backup"}).json()["token"]
+
+
+@pytest.mark.parametrize("make", [app_password, by_login_flow, script_token])
+def test_an_app_password_or_token_opens_files_and_nothing_else(ann, make):
     app = bearer(ann, make(ann.web))
     assert app.get("/secret").text == "secret"
     code = app.post("/approvals", {"secret": make.__name__ * 4, "device": "d"}).json()["code"]
@@ -75,6 +79,16 @@ def test_an_app_password_for_one_folder_sees_it_as_the_top(ann):
     expect(dav("PROPFIND", "/"), 404)
 
 
+def test_a_script_gets_more_than_files_only_by_asking(module_cluster, ann):
+    ann.cli("token", "create", "plain", "--out", "plain.cred")
+    ann.cli("token", "create", "wide", "--account", "--out", "wide.cred")
+    plain, wide = module_cluster.acting_as("plain"), module_cluster.acting_as("wide")
+    plain("put", "-", "/by-script", stdin="saved")
+    assert plain("cat", "/by-script").text == "saved"
+    assert "--account" in plain.refusal("admin", "user", "reset", "ann")
+    assert "ann" in wide("admin", "user", "list")
+
+
 def test_a_limited_token_neither_administers_nor_invites(ann):
     token = bearer(ann, ann.web.post("/tokens", {"name": "t", "role": "viewer"}).json()["token"])
     assert [token.post(*request).status for request in BEYOND_FILES] == [403] * 4
@@ -84,10 +98,11 @@ def test_a_limited_token_neither_administers_nor_invites(ann):
 
 
 def test_removing_a_device_names_what_it_has_made_and_can_end_that(ann):
-    laptop = ann.cli.json("token", "create", "laptop")
+    laptop = ann.cli.json("token", "create", "laptop", "--account")
     thief = bearer(ann, laptop["token"])
-    middle = thief.post("/tokens", {"name": "middle"}).json()
-    last = bearer(ann, bearer(ann, middle["token"]).post("/tokens", {"name": "hidden"}).json()["token"])
+    middle = thief.post("/tokens", {"name": "middle", "opens_account": True}).json()
+    hidden = bearer(ann, middle["token"]).post("/tokens", {"name": "hidden", "opens_account": True}).json()
+    last = bearer(ann, hidden["token"])
     expect(last.request("DELETE", f"/devices/{middle['id']}"), 204)
     link = link_prefix(last.post("/links", {"path": "/secret", "role": "viewer"}).json()["url"])
     assert "hidden" in ann.cli("device", "remove", laptop["device"])
@@ -119,7 +134,8 @@ def test_a_guest_has_only_what_was_shared_until_promoted(module_cluster, ann):
 
 def test_doctor_names_the_tokens_that_open_a_whole_account(module_cluster, ann):
     dee = Person.join(module_cluster, "dee")
-    dee.cli("token", "create", "notes")
+    dee.cli("token", "create", "notes", "--account")
+    dee.cli("token", "create", "files")
     dee.cli("token", "create", "reader", "--role", "viewer")
     app_password(dee.web)
     (line,) = (line for line in module_cluster.admin.attempt("doctor").text.splitlines() if "account of dee" in line)
@@ -128,7 +144,7 @@ def test_doctor_names_the_tokens_that_open_a_whole_account(module_cluster, ann):
 
 def test_what_a_device_has_given_to_others_is_named_and_ends_with_it(module_cluster, ann):
     fay, laptop = Person.join(module_cluster, "fay"), module_cluster.sign_in("ann", "stolen")
-    token = laptop.json("token", "create", "brief")
+    token = laptop.json("token", "create", "brief", "--account")
     thief = bearer(ann, token["token"])
     for folder, giver in [("/kept", ann.web), ("/taken", thief), ("/undone", thief)]:
         ann.web.mkdir(folder)

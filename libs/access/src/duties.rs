@@ -64,7 +64,7 @@ duties! {
     Entries("certificate."), Harmless: RenewCertificate IssueCertificate RevokeCertificates;
     Entries("cluster."), Harmless: ControlGrowth;
     Entries("device."), Harmless: CreateDevice RemoveDevice CreateKey ExpireDevice AddDevice CreateAppPassword
-        CreateServiceKey SetKeyAlias;
+        CreateAccountToken CreateServiceKey SetKeyAlias;
     Entries("disk."), Harmless: RemoveDisk;
     Entries("gc."), Harmless: ControlGc;
     Entries("group."), Harmless: ChangeGroup FollowProvider;

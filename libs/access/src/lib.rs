@@ -157,7 +157,7 @@ fn refusal(who: AuthSubject<'_>, action: Action<'_>) -> String {
     match (action, who.scope()) {
         (_, scope) if scope.needs_codes => return NEEDS_CODES.to_owned(),
         (Action::Ask(_) | Action::AdministerCluster, scope) if scope.is_app => {
-            return "an app password opens only files: sign in to do that".to_owned();
+            return "an app password or a limited token opens only files: sign in, or create a token with `--account`".to_owned();
         }
         (Action::Ask(_) | Action::UseNamespace(Privilege::Manage | Privilege::Own, _), scope)
             if scope.is_guest =>

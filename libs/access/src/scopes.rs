@@ -1,4 +1,5 @@
-//! The requests of app passwords and of guests (I-SCOPE). A new method is closed to both until it is listed here.
+//! The requests of credentials that open only files, and of guests (I-SCOPE). A new method is closed to both until it
+//! is listed here.
 
 use proto::Method;
 use types::NamespaceId;
@@ -17,7 +18,7 @@ const FILES: &[Method] = methods! {
     ListTrash ListRemoved ListDiscarded Purge PullJournal ListOwnChanges ListLocks
     Pin PinLocal Refer FetchFilter AnnounceChunks ListAnnounced OpenObject ListUploads ListParts
     Search ListPictures FindCopies FetchThumbnail FetchPreview FetchVideo FetchPlaceholders FetchTextGap ListComments ChangeComment
-    ExplainAccess RemoveDevice ForwardItems FollowFolder CheckPlaces WatchFolder WatchFolders
+    ExplainAccess RemoveDevice ForwardItems FollowFolder CheckPlaces WatchFolder WatchFolders ListManifests
 };
 
 /// What a drive shows around its files. An app password for one folder sees none of it.
@@ -33,7 +34,7 @@ const LINKS: &[Method] = methods!(CreateLink ChangeLink);
 const PERSON: &[Method] = methods! {
     BeginSignIn ChangeAccount PrepareCodes ProveAddress ListDevices AddDevice CreateAppPassword FetchScopes ChangePush
     FetchPush ListMentions ChangeMentions ListAlarms MeasureHistory CountChanges ListRewinds PreviewRewind
-    StartRewind ControlProtection ListManifests LookUp ExportFiles ListHandouts FetchInbox ChangeInbox
+    StartRewind ControlProtection LookUp ExportFiles ListHandouts FetchInbox ChangeInbox
 };
 
 /// Setting up a required second factor.

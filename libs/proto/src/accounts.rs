@@ -344,7 +344,7 @@ pub enum DeviceKind {
     Key,
 }
 
-/// Creates an API token for the caller.
+/// Creates an API token that opens only the caller's files.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateDevice {
     /// Display name.

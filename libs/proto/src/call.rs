@@ -420,6 +420,7 @@ calls! {
 
     FetchAcme = 500, META => acme::FetchAcme => Vec<acme::AcmeState>;
     ChangeAcme = 501, META => acme::ChangeAcme => ();
+    CreateAccountToken = 510, META => scopes::CreateAccountToken => accounts::DeviceCreated;
 }
 
 const META: Option<Role> = Some(Role::Meta);

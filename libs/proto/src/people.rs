@@ -14,8 +14,8 @@ use crate::handouts::NoteHandouts;
 use crate::holds::ChangeHold;
 use crate::hooks::HookChange;
 use crate::level::{
-    LEVEL_BUCKETS, LEVEL_KEEP, LEVEL_PEOPLE, LEVEL_PROVIDERS, LEVEL_PUSH, LEVEL_REWIND, LEVEL_SHARING,
-    LEVEL_TEAMS,
+    LEVEL_BUCKETS, LEVEL_KEEP, LEVEL_NEWEST, LEVEL_PEOPLE, LEVEL_PROVIDERS, LEVEL_PUSH, LEVEL_REWIND,
+    LEVEL_SHARING, LEVEL_TEAMS,
 };
 use crate::links::{LinkEdit, LinkTerms, UseLink};
 use crate::marks::ChangeMarks;
@@ -208,6 +208,15 @@ pub enum PeopleChange {
     NoteHandouts(NoteHandouts),
     /// Changes an organisation's rules, directory, teams or inboxes. Level 16.
     Organise(OrganisationChange),
+    /// Adds an API token to an account. Level 17.
+    AddToken {
+        /// The account's login name.
+        login: Login,
+        /// The new token.
+        device: NewDevice,
+        /// It opens more than files.
+        opens_account: bool,
+    },
 }
 
 impl PeopleChange {
@@ -217,9 +226,8 @@ impl PeopleChange {
             Self::Allot { .. } | Self::Provider(_) => LEVEL_PROVIDERS,
             Self::ChangePush(_) => LEVEL_PUSH,
             Self::ChangeHold(_) | Self::AddApp(..) | Self::NoteHandouts(_) | Self::Organise(_) => LEVEL_KEEP,
-            Self::EditAccount { edits, .. } if edits.contains(&AccountEdit::LeaveDirectory) => {
-                crate::level::LEVEL_NEWEST
-            }
+            Self::AddToken { .. } => LEVEL_NEWEST,
+            Self::EditAccount { edits, .. } if edits.contains(&AccountEdit::LeaveDirectory) => LEVEL_NEWEST,
             Self::EditAccount { edits, .. }
                 if edits
                     .iter()

@@ -15,6 +15,10 @@ pub struct CreateAppPassword {
     pub is_device: bool,
 }
 
+/// Creates an API token that can do all that the caller can, within its bounds.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CreateAccountToken(pub CreateDevice);
+
 /// Makes a guest a full member. Administrators only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PromoteGuest(pub Login);
@@ -61,6 +65,10 @@ pub struct CredentialScope {
     pub is_link: bool,
     /// It is an app password.
     pub is_app: bool,
+    /// It is an app password, or a token for which no more was asked.
+    pub opens_only_files: bool,
+    /// It is a token from before level 17, when it opened more than files.
+    pub is_narrowed: bool,
     /// The credential that made it, after those that made that. Empty for a sign-in, and before level 16.
     pub makers: Vec<DeviceId>,
 }

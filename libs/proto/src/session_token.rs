@@ -49,7 +49,7 @@ pub struct SessionToken {
 /// What keeps a session from the rest of the cluster (I-SCOPE). Level 16.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SessionScope {
-    /// Its credential is an app password.
+    /// Its credential opens only files: an app password, or a token for which no more was asked.
     pub is_app: bool,
     /// Its account is a guest's.
     pub is_guest: bool,

@@ -17,7 +17,7 @@ use proto::audit::Actor;
 use proto::people::{AccountEdit, CodeUsed, Codes, NewAccount, NewDevice, PeopleChange};
 use proto::revocations::About;
 use proto::roster::{AccountKind, CreateServiceKey, DirectoryFeed};
-use proto::scopes::CreateAppPassword;
+use proto::scopes::{CreateAccountToken, CreateAppPassword};
 use proto::session_token::DeviceBounds;
 use raft::State;
 use tree::namespace::{self, Account};
@@ -35,6 +35,15 @@ use super::sharing::authorize_for_link;
 use super::sign_in::{SignIns, check_label, code_purpose};
 use crate::limits::ACCOUNT_GRACE_MS;
 use crate::passwords::{Passwords, code_used, readable, recovery_codes};
+
+/// What somebody who is signed in can make.
+#[derive(Clone, Copy, Debug)]
+enum Credential {
+    Device,
+    Key,
+    AppPassword(DeviceKind),
+    Token { opens_account: bool },
+}
 
 /// Creates and edits accounts and their devices.
 #[derive(Debug)]
@@ -348,12 +357,20 @@ impl Accounts {
         caller: &Caller,
         request: CreateDevice,
     ) -> Result<DeviceCreated> {
-        self.create_of_kind(caller, (DeviceKind::Token, false), request).await
+        self.create_of_kind(caller, Credential::Token { opens_account: false }, request).await
+    }
+
+    pub(super) async fn create_account_token(
+        &self,
+        caller: &Caller,
+        request: CreateAccountToken,
+    ) -> Result<DeviceCreated> {
+        self.create_of_kind(caller, Credential::Token { opens_account: true }, request.0).await
     }
 
     pub(super) async fn add_device(&self, caller: &Caller, request: AddDevice) -> Result<DeviceCreated> {
         let device = CreateDevice { name: request.name, bounds: DeviceBounds::default(), valid_ms: None };
-        self.create_of_kind(caller, (DeviceKind::Device, false), device).await
+        self.create_of_kind(caller, Credential::Device, device).await
     }
 
     pub(super) async fn create_app_password(
@@ -362,13 +379,13 @@ impl Accounts {
         request: CreateAppPassword,
     ) -> Result<DeviceCreated> {
         let kind = if request.is_device { DeviceKind::Device } else { DeviceKind::Token };
-        self.create_of_kind(caller, (kind, true), request.new).await
+        self.create_of_kind(caller, Credential::AppPassword(kind), request.new).await
     }
 
     async fn create_of_kind(
         &self,
         caller: &Caller,
-        kind: (DeviceKind, bool),
+        kind: Credential,
         request: CreateDevice,
     ) -> Result<DeviceCreated> {
         let pass = caller
@@ -391,7 +408,7 @@ impl Accounts {
         let salt = self.server.env.random.u64();
         let secret = self.server.secret.key_secret(salt);
         let device = CreateDevice { name, bounds, valid_ms };
-        let id = self.make_token(caller, &pass.login, (DeviceKind::Key, false), secret, device);
+        let id = self.make_token(caller, &pass.login, Credential::Key, secret, device);
         Ok(KeyCreated { key: AccessKey { device: id.await?, salt }, secret })
     }
 
@@ -412,12 +429,12 @@ impl Accounts {
         }
         let (random, salt) = (self.server.env.random.bytes(), self.server.env.random.u64());
         let (kind, secret) = match is_token {
-            true => (DeviceKind::Token, random),
-            false => (DeviceKind::Key, self.server.secret.key_secret(salt)),
+            true => (Credential::Token { opens_account: true }, random),
+            false => (Credential::Key, self.server.secret.key_secret(salt)),
         };
         // It does not end with the administrator's device.
         let maker = Caller { pass: None, ..caller.clone() };
-        let device = self.make_token(&maker, &login, (kind, false), secret, new).await?;
+        let device = self.make_token(&maker, &login, kind, secret, new).await?;
         Ok(KeyCreated { key: AccessKey { device, salt }, secret })
     }
 
@@ -426,7 +443,7 @@ impl Accounts {
         &self,
         caller: &Caller,
         login: &Login,
-        (kind, is_app): (DeviceKind, bool),
+        kind: Credential,
         secret: [u8; 32],
         request: CreateDevice,
     ) -> Result<DeviceId> {
@@ -434,10 +451,18 @@ impl Accounts {
         check_label(&name)?;
         let hash = *blake3::hash(&secret).as_bytes();
         let expires = valid_ms.map(|ms| self.server.env.clock.wall().plus(ms));
-        let device = NewDevice { kind, name, hash, bounds, expires };
-        let add = match is_app {
-            true => PeopleChange::AddApp(login.clone(), device),
-            false => PeopleChange::AddDevice { login: login.clone(), device, code: None },
+        let (owner, new) = (login.clone(), |kind| NewDevice { kind, name, hash, bounds, expires });
+        let add = match kind {
+            Credential::Device => {
+                PeopleChange::AddDevice { login: owner, device: new(DeviceKind::Device), code: None }
+            }
+            Credential::Key => {
+                PeopleChange::AddDevice { login: owner, device: new(DeviceKind::Key), code: None }
+            }
+            Credential::AppPassword(listed_as) => PeopleChange::AddApp(owner, new(listed_as)),
+            Credential::Token { opens_account } => {
+                PeopleChange::AddToken { login: owner, device: new(DeviceKind::Token), opens_account }
+            }
         };
         self.server.add_credential(caller, actor(caller), login, add).await
     }

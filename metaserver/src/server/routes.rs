@@ -158,6 +158,7 @@ fn people_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.people.accounts.create_device(caller, request).boxed())
         .on(|s, caller, request| s.people.accounts.add_device(caller, request).boxed())
         .on(|s, caller, request| s.people.accounts.create_app_password(caller, request).boxed())
+        .on(|s, caller, request| s.people.accounts.create_account_token(caller, request).boxed())
         .on(|s, caller, request| scopes::fetch(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| handouts::note(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| handouts::list(&s.base.server, caller, request).boxed())

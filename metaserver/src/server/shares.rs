@@ -93,7 +93,7 @@ impl Shares {
             let group = self.server.group(self.server.partition_of(namespace))?;
             if self.server.read(&group, move |state: &State| namespace::is_home(state, namespace)).await? {
                 return Err(Error::denied(
-                    "an app password does not share all your files: choose a folder, or sign in",
+                    "an app password or a limited token does not share all your files: choose a folder, or sign in",
                 ));
             }
         }

@@ -324,8 +324,9 @@ fn permit_in_trash(
         });
     }
     if caller.pass.as_ref().is_some_and(|pass| pass.scope.is_app && pass.bounds.namespaces == [namespace]) {
-        let deleted =
-            Error::not_found("the folder of this app password was deleted: restore it from the trash");
+        let deleted = Error::not_found(
+            "the folder of this app password or token was deleted: restore it from the trash",
+        );
         return Ok(Permit { allowed: Err(deleted), is_shared: false });
     }
     let facts =

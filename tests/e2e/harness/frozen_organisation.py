@@ -87,7 +87,7 @@ def add_dora(node: FrozenNode) -> Json:
 
 def add_tablet(node: FrozenNode, dora: Browser, team: str) -> Json:
     """It makes a token, invites the guest into the team folder, and locks a file there."""
-    made = expect(dora.post("/tokens", {"name": "tablet"}), 200).json()
+    made = expect(dora.post("/tokens", {"name": "tablet", "opens_account": True}), 200).json()
     tablet = bearer(node, made["token"])
     script = expect(tablet.post("/tokens", {"name": "script"}), 200).json()["token"]
     url = expect(tablet.post("/invitations", {"email": GUEST}), 200).json()["url"]

@@ -117,10 +117,13 @@ pub enum DeviceCommand {
 /// Commands of `token`.
 #[derive(Debug, Subcommand)]
 pub enum TokenCommand {
-    /// Create a token for a script, optionally with restricted permissions
+    /// Create a token for a script; it opens only your files
     Create {
         /// Descriptive name
         name: String,
+        /// Let it do all that you can: change your account, make credentials, and administer
+        #[arg(long)]
+        account: bool,
         /// Restrict access to this role
         #[arg(long, value_enum)]
         role: Option<RoleName>,

@@ -1,11 +1,12 @@
-//! Names the tokens that open a whole account, since an app that only needs files should have an app password.
+//! Names the tokens that open a whole account, and those that did so in an earlier release.
 
 use client::Cluster;
 use device::Session;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use proto::accounts::DeviceKind;
+use proto::scopes::AccountScopes;
 use proto::session_token::DeviceBounds;
-use types::{ErrorKind, Login, Result};
+use types::{DeviceId, ErrorKind, Login, Result};
 
 use super::finding::Finding;
 use crate::limits::DOCTOR_ACCOUNT_COUNT_MAX;
@@ -37,13 +38,26 @@ async fn of_account(cluster: &Cluster, login: Login) -> Result<Vec<Finding>> {
             && token.bounds == DeviceBounds::default()
             && token.expires.is_none_or(|end| now < end)
     });
-    if !tokens.is_empty() {
-        let scopes = cluster.fetch_scopes(&login).await?;
-        tokens.retain(|token| !scopes.find(token.id).is_some_and(|scope| scope.is_app));
+    if tokens.is_empty() {
+        return Ok(Vec::new());
     }
-    let advice = "recommended if it only needs files: an app password";
-    let lines = tokens
-        .iter()
-        .map(|token| format!("{} ({}) opens the whole account of {login}; {advice}", token.name, token.id));
+    let scopes = cluster.fetch_scopes(&login).await?;
+    let lines = tokens.iter().filter_map(|token| describe(&scopes, token.id, &login));
     Ok(lines.map(|line| Finding::good("tokens", line)).collect())
+}
+
+/// A token's requests are not recorded, so only a credential that it has made proves a use beyond files.
+fn describe(scopes: &AccountScopes, id: DeviceId, login: &Login) -> Option<String> {
+    let token = scopes.find(id)?;
+    let name = format!("{} ({id})", token.name);
+    if !token.opens_only_files {
+        return Some(format!("{name} opens the whole account of {login}; replace it if it only needs files"));
+    }
+    let advice = match scopes.made_by(id).any(|made| !made.is_link) {
+        true => "it has made credentials, so replace it",
+        false => "if it needs more, replace it",
+    };
+    token.is_narrowed.then(|| {
+        format!("{name} of {login} opens only files since the upgrade; {advice}: cloudsync token create NAME --account")
+    })
 }

@@ -40,10 +40,12 @@ pub async fn device(session: &Session, command: DeviceCommand) -> exit::Result<O
 /// Runs a `token` subcommand.
 pub async fn token(session: &Session, command: TokenCommand) -> exit::Result<Outcome> {
     let login: Login = session.login()?.clone();
-    let (name, role, namespaces, valid, out) = match command {
+    let (name, account, role, namespaces, valid, out) = match command {
         TokenCommand::List => return devices(session, &login, &[DeviceKind::Token]).await,
         TokenCommand::Revoke { id } => return remove(session, &login, Some(DeviceId(id))).await,
-        TokenCommand::Create { name, role, namespaces, valid, out } => (name, role, namespaces, valid, out),
+        TokenCommand::Create { name, account, role, namespaces, valid, out } => {
+            (name, account, role, namespaces, valid, out)
+        }
     };
     let mut ids = Vec::new();
     for namespace in &namespaces {
@@ -51,7 +53,11 @@ pub async fn token(session: &Session, command: TokenCommand) -> exit::Result<Out
     }
     let bounds = DeviceBounds { role: role.map(Into::into), namespaces: ids, opened: None };
     let valid_ms = valid.map(|valid| valid.as_millis() as u64);
-    let token = session.cluster.create_device(&login, CreateDevice { name, bounds, valid_ms }).await?;
+    let new = CreateDevice { name, bounds, valid_ms };
+    let token = match account {
+        true => session.cluster.create_account_token(&login, new).await?,
+        false => session.cluster.create_device(&login, new).await?,
+    };
     let (id, token) = (token.id, token_line(&token));
     let Some(out) = out else {
         return Ok(Outcome::ok(token.clone(), json!({ "token": token, "device": id.0 })));
@@ -67,11 +73,12 @@ pub async fn devices(session: &Session, login: &Login, kinds: &[DeviceKind]) -> 
     let (all, scopes) =
         (session.cluster.list_devices(login).await?, session.cluster.fetch_scopes(login).await?);
     let is_app = |device: &DeviceInfo| scopes.find(device.id).is_some_and(|scope| scope.is_app);
+    let only_files = |id| scopes.find(id).is_some_and(|scope| scope.opens_only_files);
     let maker = |device: &DeviceInfo| scopes.find(device.id)?.makers.last().map(|id| id.0);
     let opens = |device: &DeviceInfo| match (&device.bounds, device.kind) {
         (bounds, _) if !bounds.namespaces.is_empty() => "chosen folders",
         (_, DeviceKind::Key) => "all buckets",
-        (bounds, _) if bounds.role.is_some() || is_app(device) => "files",
+        (bounds, _) if bounds.role.is_some() || only_files(device.id) => "files",
         _ => "whole account",
     };
     let devices: Vec<DeviceInfo> = all.into_iter().filter(|device| kinds.contains(&device.kind)).collect();

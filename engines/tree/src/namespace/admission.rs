@@ -71,6 +71,7 @@ fn slot_of_people(change: &PeopleChange) -> Option<Slot> {
         C::EditAccount { login, .. }
         | C::AddDevice { login, .. }
         | C::AddApp(login, _)
+        | C::AddToken { login, .. }
         | C::RemoveDevice { login, .. }
         | C::ExpireDevice { login, .. }
         | C::AddLink { login, .. }

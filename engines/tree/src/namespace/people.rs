@@ -40,6 +40,7 @@ use proto::hooks::HookChange;
 use proto::people::{CodeUsed, NewDevice};
 use proto::people::{NewSharedLink, PeopleChange, PeopleChanged, PeopleCommand};
 use proto::protection::{AlarmChange, ErasureStep, LegalHold, SetLegalHold};
+use proto::shares::CloseFolder;
 use types::{Login, NamespaceId, Result};
 
 use super::protection::{alarm, legal_hold};
@@ -80,7 +81,7 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
     let PeopleCommand { actor, change } = command;
     let by = actor.who.clone();
     let Some(change) = apply_unaudited(draft, change, &by)? else { return Ok(PeopleChanged::default()) };
-    let (mut index, is_app) = (draft.at.index, matches!(change, PeopleChange::AddApp(..)));
+    let (mut index, asked) = (draft.at.index, origins::asked(&change));
     let mut attempt = draft.attempt();
     let (changed, event) = match change {
         PeopleChange::CreateAccount(new) => {
@@ -95,7 +96,9 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
             (account::edit(&mut attempt, &login, edits)?, (action, login.to_string(), String::new()))
         }
         PeopleChange::AddDevice { login, device, code } => add_device(&mut attempt, &login, device, code)?,
-        PeopleChange::AddApp(login, device) => add_device(&mut attempt, &login, device, None)?,
+        PeopleChange::AddApp(login, device) | PeopleChange::AddToken { login, device, .. } => {
+            add_device(&mut attempt, &login, device, None)?
+        }
         PeopleChange::UseDevice(_)
         | PeopleChange::UseLink(_)
         | PeopleChange::Allot { .. }
@@ -109,12 +112,7 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
         | PeopleChange::Erase(..)
         | PeopleChange::NoteReads(..)) => return apply_control(draft, &actor, change),
         PeopleChange::Organise(change) => return organisation::apply(draft, actor, change),
-        PeopleChange::CloseFolder(request) => {
-            let action = if request.is_closed { "access.close" } else { "access.open" };
-            sharing::close(&mut attempt, request)?;
-            let target = format!("id:{}", request.namespace);
-            (PeopleChanged::default(), (action.to_owned(), target, String::new()))
-        }
+        PeopleChange::CloseFolder(request) => close_folder(&mut attempt, request)?,
         PeopleChange::ChangeHooks { namespace, change } => {
             let action = if matches!(change, HookChange::Remove(_)) { "hook.remove" } else { "hook.create" };
             index = hook::next_id(&attempt, namespace)?;
@@ -145,9 +143,8 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
             (group::change(&mut attempt, tenant, &group, change, &by)?, event)
         }
         PeopleChange::ChangeAccess { namespace, changes, until, partly } => {
-            let name = audited_name(&attempt, namespace)?;
-            let event =
-                ("access.change".to_owned(), format!("{name} (id:{namespace})"), access::detail(&changes));
+            let target = format!("{} (id:{namespace})", audited_name(&attempt, namespace)?);
+            let event = ("access.change".to_owned(), target, access::detail(&changes));
             let changed = access::change(&mut attempt, namespace, changes, until, &by)?;
             if !partly && changed.results.iter().any(Result::is_err) {
                 return Ok(PeopleChanged { about: Vec::new(), ..changed });
@@ -169,7 +166,7 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
             }
         },
     };
-    changed.device.map_or(Ok(()), |id| origins::note(&mut attempt, id, is_app))?;
+    changed.device.map_or(Ok(()), |id| origins::note(&mut attempt, id, asked))?;
     let (action, target, detail) = event;
     append_audit_event(&mut attempt, AuditEvent { time: draft.at.time, actor, action, target, detail })?;
     let changes = attempt.into_changes();
@@ -262,6 +259,17 @@ fn add_link(
     let event =
         ("link.create".to_owned(), login.to_string(), format!("id:{} {}", link.target.namespace, link.name));
     Ok((shared_link::add(draft, login, link, more)?, event))
+}
+
+/// Closes or opens a folder, and returns its audit action, target and detail too.
+fn close_folder(
+    draft: &mut Draft<'_>,
+    request: CloseFolder,
+) -> Result<(PeopleChanged, (String, String, String)), Failure> {
+    let action = if request.is_closed { "access.close" } else { "access.open" };
+    sharing::close(draft, request)?;
+    let target = format!("id:{}", request.namespace);
+    Ok((PeopleChanged::default(), (action.to_owned(), target, String::new())))
 }
 
 /// What the audit log calls a namespace.

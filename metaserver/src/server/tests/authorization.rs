@@ -140,6 +140,7 @@ fn check_cluster_permissions(table: &str) {
         CreateDevice .....s.vt. Entries("device.") Harmless
         AddDevice .....s.vt. Entries("device.") Harmless
         CreateAppPassword .....s.vt. Entries("device.") Harmless
+        CreateAccountToken .....s.vt. Entries("device.") Harmless
         FetchScopes 12Ao.s.... Nothing Harmless
         PromoteGuest ..A....... Entries("account.") Harmless
         TrackApproval 12........ Nothing Harmless

@@ -106,6 +106,7 @@ fn check_cluster_responses(table: &str) {
         CreateDevice Denied
         AddDevice Denied
         CreateAppPassword Denied
+        CreateAccountToken Denied
         FetchScopes StaleEpoch
         PromoteGuest Denied
         TrackApproval StaleEpoch

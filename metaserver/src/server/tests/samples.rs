@@ -533,6 +533,11 @@ fn account_requests() -> Vec<Request> {
             new: CreateDevice { name: "a".into(), bounds: Default::default(), valid_ms: None },
             is_device: false,
         }),
+        of(scopes::CreateAccountToken(CreateDevice {
+            name: "t".into(),
+            bounds: Default::default(),
+            valid_ms: None,
+        })),
         of(scopes::FetchScopes(Login::parse("ann").unwrap())),
         of(scopes::PromoteGuest(Login::parse("ann").unwrap())),
         of(TrackApproval::Poll { secret: [1; 32], device: "d".into(), from: [10, 0, 0, 9].into() }),

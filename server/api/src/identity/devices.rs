@@ -69,9 +69,10 @@ pub async fn of(visitor: &Visitor, login: &types::Login) -> Result<Vec<Device>> 
     let mut given = visitor.cluster.list_handouts(login, &ids).await?;
     given.retain(|noted| noted.makers.last() != Some(&visitor.device));
     let is_app = |id| scopes.find(id).is_some_and(|scope| scope.is_app);
+    let only_files = |id| scopes.find(id).is_some_and(|scope| scope.opens_only_files);
     let device = |device: proto::accounts::DeviceInfo| Device {
         is_app_password: is_app(device.id),
-        opens_account: !is_app(device.id)
+        opens_account: !only_files(device.id)
             && device.kind != DeviceKind::Key
             && device.bounds == Default::default(),
         made: scopes

@@ -34,6 +34,9 @@ pub struct KeyParameters {
     namespaces: Vec<String>,
     /// Lifetime in milliseconds. No expiry if omitted.
     valid_ms: Option<u64>,
+    /// Lets a token do all that you can, instead of opening only files. Not for keys.
+    #[serde(default)]
+    opens_account: bool,
 }
 
 impl KeyParameters {
@@ -69,6 +72,9 @@ pub async fn create_key(
     visitor: Visitor,
     JsonBody(params): JsonBody<KeyParameters>,
 ) -> Result<Json<NewKey>> {
+    if params.opens_account {
+        return Err(Problem::invalid("an access key opens only buckets: create a token instead"));
+    }
     let bounds = params.bounds(&visitor)?;
     let new = CreateKey { name: params.name, bounds, valid_ms: params.valid_ms };
     let created = visitor.cluster.create_key(&visitor.login, new).await?;
@@ -101,7 +107,10 @@ pub async fn create_token(
 ) -> Result<Json<NewToken>> {
     let bounds = params.bounds(&visitor)?;
     let new = CreateDevice { name: params.name, bounds, valid_ms: params.valid_ms };
-    let token = visitor.cluster.create_device(&visitor.login, new).await?;
+    let token = match params.opens_account {
+        true => visitor.cluster.create_account_token(&visitor.login, new).await?,
+        false => visitor.cluster.create_device(&visitor.login, new).await?,
+    };
     Ok(Json(NewToken { id: token.id.to_string(), token: token_line(&token) }))
 }
 

@@ -18,6 +18,11 @@ const ROLE_CHOICES: [Role | '', string][] = [
   ...(['viewer', 'uploader', 'editor'] as const).map((role): [Role, string] => [role, ROLES[role]]),
 ];
 
+const REACH_CHOICES = [
+  ['files', t('Only my files')],
+  ['account', t('My whole account')],
+] as const;
+
 const DAY = 24 * 60 * 60 * 1000;
 const EXPIRY_CHOICES = [
   ['', t('Never')],
@@ -32,6 +37,7 @@ export function KeyDialog({ kind, onClose }: { kind: KeyKind; onClose: () => voi
   const [name, setName] = useState('');
   const [folder, setFolder] = useState('');
   const [role, setRole] = useState<Role | ''>('');
+  const [reach, setReach] = useState<'files' | 'account'>('files');
   const [expiry, setExpiry] = useState<(typeof EXPIRY_CHOICES)[number][0]>('');
   const onSuccess = () => client.invalidateQueries({ queryKey: keys.devices });
   const key = useMutation({ mutationFn: createKey, onSuccess });
@@ -43,7 +49,8 @@ export function KeyDialog({ kind, onClose }: { kind: KeyKind; onClose: () => voi
     if (role !== '') params.role = role;
     if (expiry !== '') params.valid_ms = Number(expiry);
     if (folder.trim() !== '') params.folder = `/${folder.trim()}`;
-    create.mutate(params);
+    if (reach === 'account') token.mutate({ ...params, opens_account: true });
+    else create.mutate(params);
   };
   if (key.data) return <NewKeyDetails created={key.data} onClose={onClose} />;
   if (password.data) return <NewAppPassword password={password.data.token} onClose={onClose} />;
@@ -74,6 +81,9 @@ export function KeyDialog({ kind, onClose }: { kind: KeyKind; onClose: () => voi
           onChange={(event) => setFolder(event.target.value)}
           autoComplete="off"
         />
+      )}
+      {kind === 'token' && (
+        <Choice label={t('What it opens')} value={reach} choices={REACH_CHOICES} onChoose={setReach} />
       )}
       <Choice label={t('Maximum access')} value={role} choices={ROLE_CHOICES} onChoose={setRole} />
       <Choice label={t('Expires')} value={expiry} choices={EXPIRY_CHOICES} onChoose={setExpiry} />

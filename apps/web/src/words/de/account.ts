@@ -197,6 +197,9 @@ export default {
   'Only this folder': 'Nur dieser Ordner',
   'For example /Notes. Leave it empty for all your files.':
     'Zum Beispiel /Notizen. Leer lassen für alle deine Dateien.',
+  'What it opens': 'Was es öffnet',
+  'Only my files': 'Nur meine Dateien',
+  'My whole account': 'Mein ganzes Konto',
   'opens your whole account': 'öffnet dein ganzes Konto',
   'Keep them working': 'Weiter gelten lassen',
   'End them too': 'Auch beenden',

@@ -1,7 +1,8 @@
-//! Which credential has made each device, token, key and link, and which are app passwords (I-SCOPE).
+//! Which credential has made each device, token, key and link, and how much it opens (I-SCOPE).
 
 use kv::Read;
 use proto::command::LEVEL_KEEP;
+use proto::people::PeopleChange;
 use types::DeviceId;
 
 use super::key;
@@ -24,10 +25,21 @@ pub fn lineage(state: &dyn Read, id: DeviceId) -> Result<Vec<DeviceId>, Halt> {
     Ok(makers)
 }
 
+/// What a change asks for the credential that it makes.
+pub fn asked(change: &PeopleChange) -> CredentialRow {
+    match change {
+        PeopleChange::AddApp(..) => CredentialRow { is_app: true, ..CredentialRow::default() },
+        PeopleChange::AddToken { opens_account, .. } => {
+            CredentialRow { opens_account: Some(*opens_account), ..CredentialRow::default() }
+        }
+        _ => CredentialRow::default(),
+    }
+}
+
 /// Records that the command's device has made a credential.
-pub fn note(draft: &mut Draft<'_>, id: DeviceId, is_app: bool) -> Result<(), Halt> {
+pub fn note(draft: &mut Draft<'_>, id: DeviceId, asked: CredentialRow) -> Result<(), Halt> {
     let makers = draft.device.map_or(Ok(Vec::new()), |maker| lineage(draft, maker))?;
-    let row = CredentialRow { is_app, makers };
+    let row = CredentialRow { makers, ..asked };
     if draft.at.level >= LEVEL_KEEP && row != CredentialRow::default() {
         draft.put(key::of_credential(id), &row);
     }

@@ -26,7 +26,7 @@ use crate::row::{load, scan_page};
 /// An audit event's action and detail.
 pub(super) type Deed = (&'static str, String);
 
-fn profile(state: &dyn Read, login: &Login) -> Result<AccountProfile, Halt> {
+pub(super) fn profile(state: &dyn Read, login: &Login) -> Result<AccountProfile, Halt> {
     Ok(load(state, &key::of_profile(login))?.unwrap_or_default())
 }
 

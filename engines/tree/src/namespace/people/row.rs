@@ -3,6 +3,7 @@
 use kv::Read;
 use proto::accounts::{AccountState, DeviceKind};
 use proto::audit::AuditEvent;
+use proto::command::LEVEL_NEWEST;
 use proto::handouts::NotedHandout;
 use proto::inbox::InboxState;
 use proto::links::{LinkTerms, LinkUse};
@@ -24,7 +25,7 @@ use crate::failure::{Failure, Halt, refuse};
 use crate::namespace::key::table_of;
 use crate::namespace::row::Pointer;
 use crate::namespace::table::Table;
-use crate::row::{canonical, load, rows};
+use crate::row::{Row, canonical, load, rows};
 
 /// An account, whether active or not.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -124,6 +125,32 @@ pub struct CredentialRow {
     pub is_app: bool,
     /// The credential that made it, after those that made that.
     pub makers: Vec<types::DeviceId>,
+    /// Whether more than files was asked for a token. `None` for anything else, and before level 17.
+    pub opens_account: Option<bool>,
+}
+
+impl Row for CredentialRow {
+    const NAME: &'static str = "origins of credentials";
+    const VERSION: u8 = 2;
+
+    fn version_at(level: FeatureLevel) -> u8 {
+        if level < LEVEL_NEWEST { 1 } else { 2 }
+    }
+
+    fn to_plain(&self, version: u8) -> Vec<u8> {
+        match version {
+            1 => proto::encode_plain(&(self.is_app, &self.makers)),
+            _ => proto::encode_plain(self),
+        }
+    }
+
+    fn from_plain(version: u8, plain: &[u8]) -> types::Result<Self> {
+        if version > 1 {
+            return proto::decode_plain(plain);
+        }
+        let (is_app, makers) = proto::decode_plain(plain)?;
+        Ok(Self { is_app, makers, ..Self::default() })
+    }
 }
 
 /// A stored shared link. Never exposed in this form.
@@ -263,7 +290,6 @@ rows! {
     "marks" = Marks;
     "terms of links" = LinkTermsRow;
     "devices" = DeviceRow;
-    "origins of credentials" = CredentialRow;
     "handouts" = NotedHandout;
     "shared links" = SharedLinkRow;
     "uses of links" = Vec<LinkUse>;

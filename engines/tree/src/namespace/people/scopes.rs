@@ -1,7 +1,8 @@
 //! Reads how far an account and its credentials reach (I-SCOPE).
 
 use kv::Read;
-use proto::accounts::AccountState;
+use proto::accounts::{AccountState, DeviceKind};
+use proto::roster::AccountKind;
 use proto::scopes::{AccountScopes, CredentialScope};
 use proto::session_token::SessionScope;
 use types::Millis;
@@ -9,16 +10,18 @@ use types::{DeviceId, Login, Result};
 
 use super::account::is_guest;
 use super::device::list_devices;
-use super::origins;
-use super::row::{AccountRow, CredentialRow};
+use super::row::{AccountRow, DeviceRow};
 use super::shared_link::list_links;
+use super::{key, origins, roster};
+use crate::failure::Halt;
 use crate::namespace::read::client_read;
+use crate::row::load;
 
 /// What narrows a session of one of an account's devices.
 pub fn session_scope(state: &dyn Read, login: &Login, device: DeviceId) -> Result<SessionScope> {
     client_read(|| {
         Ok(SessionScope {
-            is_app: origins::of(state, device)?.is_app,
+            is_app: scope_of(state, device)?.opens_only_files,
             is_guest: is_guest(state, login)?,
             needs_codes: false,
         })
@@ -39,11 +42,26 @@ pub fn account_scopes(state: &dyn Read, login: &Login, now: Millis) -> Result<Ac
         (scopes.is_active, scopes.home) = (account.state == AccountState::Active, Some(account.home));
         scopes.is_guest = is_guest(state, login)?;
         for (id, name, is_link) in devices.chain(links) {
-            let (mut one, CredentialRow { is_app, makers }) =
-                (CredentialScope::default(), origins::of(state, id)?);
-            (one.id, one.name, one.is_link, one.is_app, one.makers) = (id, name, is_link, is_app, makers);
+            let mut one = scope_of(state, id)?;
+            (one.name, one.is_link) = (name, is_link);
             scopes.credentials.push(one);
         }
         Ok(scopes)
     })
+}
+
+/// A token opens only files unless more was asked for. Before level 17 nobody could ask, so of those tokens only a
+/// service account's open more: that account has just the powers that an administrator gave it for them.
+fn scope_of(state: &dyn Read, id: DeviceId) -> Result<CredentialScope, Halt> {
+    let (row, mut scope) = (origins::of(state, id)?, CredentialScope::default());
+    if let Some(device) = load::<DeviceRow>(state, &key::of_device(id))?
+        && device.kind == DeviceKind::Token
+        && !row.is_app
+        && row.opens_account.is_none()
+    {
+        scope.is_narrowed = roster::profile(state, &device.login)?.kind != AccountKind::Service;
+    }
+    scope.opens_only_files = row.is_app || row.opens_account == Some(false) || scope.is_narrowed;
+    (scope.id, scope.is_app, scope.makers) = (id, row.is_app, row.makers);
+    Ok(scope)
 }

@@ -148,6 +148,30 @@ fn a_device_expiry_is_never_extended() {
     }
 }
 
+fn new_device(kind: DeviceKind) -> NewDevice {
+    NewDevice { kind, name: "d".to_owned(), hash: [1; 32], bounds: DeviceBounds::default(), expires: None }
+}
+
+#[test]
+fn a_token_opens_only_files_unless_more_was_asked_for() {
+    let mut bench = Bench::at_level(16);
+    bench.create("ann").unwrap();
+    let old = |kind| PeopleChange::AddDevice { login: login("ann"), device: new_device(kind), code: None };
+    let device = new_device(DeviceKind::Token);
+    let new =
+        |opens_account| PeopleChange::AddToken { login: login("ann"), device: device.clone(), opens_account };
+    let app = PeopleChange::AddApp(login("ann"), device.clone());
+    let before = [old(DeviceKind::Device), old(DeviceKind::Key), old(DeviceKind::Token), app]
+        .map(|change| bench.at(2, change).unwrap().device.unwrap());
+    bench.apply(&Logged::set_level(FeatureLevel(17)));
+    let after = [new(false), new(true)].map(|change| bench.at(3, change).unwrap().device.unwrap());
+    let only_files = |id| session_scope(&bench.kv, &login("ann"), id).unwrap().is_app;
+    assert_eq!((before.map(only_files), after.map(only_files)), ([false, false, true, true], [true, false]));
+    let mut narrowed = account_scopes(&bench.kv, &login("ann"), Millis(3)).unwrap().credentials;
+    narrowed.retain(|one| one.is_narrowed);
+    assert_eq!(Vec::from_iter(narrowed.iter().map(|one| one.id)), [before[2]]);
+}
+
 fn add_link(target: LinkTarget, download_limit: Option<u32>) -> PeopleChange {
     let (hash, name) = ([1; 32], "l".to_owned());
     let link = NewSharedLink { hash, target, password: None, name, expires: None, download_limit };
