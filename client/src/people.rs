@@ -135,9 +135,15 @@ impl Cluster {
         Ok(self.ask(login_slot(login), &new).await?.token)
     }
 
-    /// Signs out a device, or all of them.
+    /// Removes a device with the credentials that it has made, and pauses its links. `None` removes all devices and links.
     pub async fn remove_device(&self, login: &Login, device: Option<DeviceId>) -> Result<AccountChanged> {
-        let question = RemoveDevice { login: login.clone(), device };
+        let question = RemoveDevice { login: login.clone(), device, keeps_made: false };
+        self.change(login_slot(login), &question).await
+    }
+
+    /// Like [`Self::remove_device`], but what the one device has made goes on working.
+    pub async fn sign_out_device(&self, login: &Login, device: Option<DeviceId>) -> Result<AccountChanged> {
+        let question = RemoveDevice { login: login.clone(), device, keeps_made: true };
         self.change(login_slot(login), &question).await
     }
 

@@ -63,7 +63,7 @@ impl Cluster {
         // Another device goes first, so that it gives out nothing more. The caller's own is needed until the end.
         let mut missing = None;
         if own != Some(id) {
-            match self.remove_device(login, Some(id)).await {
+            match self.sign_out_device(login, Some(id)).await {
                 Err(e) if e.kind() != ErrorKind::NotFound => return Err(e),
                 removed => missing = removed.err(),
             }
@@ -82,7 +82,7 @@ impl Cluster {
             }
         }
         if own == Some(id) {
-            self.remove_device(login, own).await?;
+            self.sign_out_device(login, own).await?;
         }
         Ok(ended)
     }
@@ -103,7 +103,7 @@ impl Cluster {
                 return Ok(removed);
             }
             for one in made {
-                match self.remove_device(login, Some(one.id)).await {
+                match self.sign_out_device(login, Some(one.id)).await {
                     Err(e) if e.kind() != ErrorKind::NotFound => return Err(e),
                     _ => removed.push(one),
                 }

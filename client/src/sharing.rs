@@ -148,7 +148,12 @@ impl Cluster {
 
     /// Changes a link and returns its token. A link whose token was not kept gets a second one, which can be listed.
     pub async fn change_link(&self, link: DeviceId, edit: LinkEdit) -> Result<DeviceToken> {
-        self.change(link.slot(), &ChangeLink { link, edit }).await
+        self.change(link.slot(), &ChangeLink { link, edit, resumes: false }).await
+    }
+
+    /// Like [`Self::change_link`], and lets a paused link work again. Only for its creator.
+    pub async fn resume_link(&self, link: DeviceId, edit: LinkEdit) -> Result<DeviceToken> {
+        self.change(link.slot(), &ChangeLink { link, edit, resumes: true }).await
     }
 
     async fn link_target(

@@ -97,19 +97,45 @@ def test_a_limited_token_neither_administers_nor_invites(ann):
     expect(token.request("DELETE", "/locks?path=/secret"), 403)
 
 
-def test_removing_a_device_names_what_it_has_made_and_can_end_that(ann):
+def test_removing_a_device_can_keep_what_it_has_made_and_end_that_later(ann):
     laptop = ann.cli.json("token", "create", "laptop", "--account")
     thief = bearer(ann, laptop["token"])
     middle = thief.post("/tokens", {"name": "middle", "opens_account": True}).json()
     hidden = bearer(ann, middle["token"]).post("/tokens", {"name": "hidden", "opens_account": True}).json()
     last = bearer(ann, hidden["token"])
-    expect(last.request("DELETE", f"/devices/{middle['id']}"), 204)
+    expect(last.request("DELETE", f"/devices/{middle['id']}?keep_made=true"), 204)
     link = link_prefix(last.post("/links", {"path": "/secret", "role": "viewer"}).json()["url"])
-    assert "hidden" in ann.cli("device", "remove", laptop["device"])
+    assert "hidden" in ann.cli("device", "remove", laptop["device"], "--keep-made")
     expect(last.get("/secret"), 200)
     assert len(ann.cli.json("device", "remove", laptop["device"], "--with-made")["made_ids"]) == 2
     expect(last.get("/secret"), 401)
     expect(Browser(ann.web.url).request("GET", link), 404)
+
+
+def test_a_removed_device_ends_its_tokens_and_pauses_its_links_but_signing_out_does_not(module_cluster, ann):
+    def make_token_and_link():
+        browser = Browser(ann.web.url)
+        expect(browser.open_session("ann", PASSWORD), 200)
+        link = browser.post("/links", {"path": "/secret", "role": "viewer"}).json()
+        return browser, bearer(ann, script_token(browser)), link
+
+    def statuses(token, link):
+        return token.get("/secret").status, Browser(ann.web.url).request("GET", link_prefix(link["url"])).status
+
+    browser, token, link = make_token_and_link()
+    expect(browser.request("DELETE", "/session"), 204)
+    assert statuses(token, link) == (200, 200)
+
+    browser, token, link = make_token_and_link()
+    assert statuses(token, link) == (200, 200)
+    (device,) = (each["id"] for each in browser.query("/devices")["devices"] if each["is_this"])
+    assert "link resume" in ann.cli("device", "remove", device)
+    assert statuses(token, link) == (401, 404)
+    assert [each["id"] for each in ann.web.query("/links")["links"] if each["is_paused"]] == [link["id"]]
+    ann.cli("token", "create", "narrow", "--out", "narrow.cred")
+    assert "can resume" in module_cluster.acting_as("narrow").refusal("link", "resume", link["id"])
+    ann.cli("link", "resume", link["id"])
+    assert statuses(token, link) == (401, 200)
 
 
 def test_a_guest_has_only_what_was_shared_until_promoted(module_cluster, ann):

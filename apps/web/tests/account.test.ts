@@ -175,14 +175,13 @@ test('storage use is totalled on demand, and the trash is one click away', async
   await page.getByRole('row', { name: /draft.txt/ }).waitFor();
 });
 
-test('signing a device out offers to end what it has made', async () => {
+test('signing a device out ends the tokens that it has made', async () => {
   await ann.api.post('/tokens', { name: 'Left behind' });
   await open();
   await page.getByRole('button', { name: /Sign out “Safari on iPhone/ }).click();
   const dialog = page.getByRole('dialog');
   await dialog.getByText(/It has made “Left behind”/).waitFor();
   await expectAccessible(page);
-  await dialog.getByLabel('Its devices, keys, links and shares').selectOption('end');
   await dialog.getByRole('button', { name: 'Sign out' }).click();
   await expect.poll(() => page.getByText(/Left behind/).count()).toBe(0);
 });

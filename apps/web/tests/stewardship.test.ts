@@ -67,7 +67,7 @@ test('a stolen device is signed out with what it has made', async () => {
   await bob.api.post('/tokens', { name: 'Back door' });
   await open(`people/${bob.login}`);
   await button('Sign out “Safari on iPhone”').click();
-  await page.getByLabel('Its devices, keys, links and shares').selectOption('End them too');
+  await page.getByLabel('Its devices, keys, links and shares').selectOption('End them all');
   await button('Sign out').click();
   await page.getByRole('region', { name: 'Devices' }).getByText('None').waitFor();
   expect((await detailsOf(bob.login)).devices).toEqual([]);

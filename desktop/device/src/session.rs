@@ -156,7 +156,7 @@ impl Session {
 
     /// Revokes this device, and deletes its credentials.
     pub async fn sign_out(&self) -> Result<()> {
-        self.cluster.remove_device(self.login()?, self.device()).await?;
+        self.cluster.sign_out_device(self.login()?, self.device()).await?;
         credentials::remove(&self.env, &self.path)?;
         if let Some(device) = self.device() {
             SessionTokenFile::for_credentials(&self.env, &self.path, device).forget();

@@ -92,7 +92,7 @@ pub use people::{
 };
 pub use people::{
     Erased, Hindsight, Trees, account_scopes, erased, erasure_steps, fetch_audit_chain, is_erased,
-    list_handouts, session_scope,
+    is_link_paused, list_handouts, session_scope,
 };
 pub use people::{
     affiliation, due_digests, fetch_inbox, fetch_rules, list_all_links, list_people, person, search_audit,

@@ -395,11 +395,13 @@ pub struct DeviceInfo {
     pub expires: Option<Millis>,
 }
 
-/// Permanently revokes a device. For administrators and the account's owner.
+/// Permanently revokes a device with the credentials that it has made, and pauses its links. For administrators and the account's owner.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RemoveDevice {
     /// The account's login.
     pub login: Login,
     /// The device; `None` for all.
     pub device: Option<DeviceId>,
+    /// What it has made goes on working, as after signing out.
+    pub keeps_made: bool,
 }

@@ -195,6 +195,8 @@ pub struct LinkDetails {
     pub granted: Option<Millis>,
     /// It does not work, because they have not.
     pub is_lapsed: bool,
+    /// It does not work until its creator resumes it, because the device that made it was removed.
+    pub is_paused: bool,
 }
 
 impl LinkInfo {
@@ -212,6 +214,8 @@ pub struct ChangeLink {
     pub link: DeviceId,
     /// The change to apply.
     pub edit: LinkEdit,
+    /// Also ends its pause. Only for its creator.
+    pub resumes: bool,
 }
 
 /// New values for a link. `None` keeps a value, and `Some(None)` clears it.

@@ -217,6 +217,18 @@ pub enum PeopleChange {
         /// It opens more than files.
         opens_account: bool,
     },
+    /// Revokes a device, which may be gone already, with the credentials that it has made, and pauses its links.
+    /// Level 17.
+    EndDevice {
+        /// The account's login name.
+        login: Login,
+        /// The target device.
+        device: DeviceId,
+        /// The device that asks. If the target has made it, it stays, and so does all that it has made.
+        asker: Option<DeviceId>,
+    },
+    /// Lets a paused link work again, as if the command's device had made it. Level 17.
+    ResumeLink(DeviceId),
 }
 
 impl PeopleChange {
@@ -226,7 +238,7 @@ impl PeopleChange {
             Self::Allot { .. } | Self::Provider(_) => LEVEL_PROVIDERS,
             Self::ChangePush(_) => LEVEL_PUSH,
             Self::ChangeHold(_) | Self::AddApp(..) | Self::NoteHandouts(_) | Self::Organise(_) => LEVEL_KEEP,
-            Self::AddToken { .. } => LEVEL_NEWEST,
+            Self::AddToken { .. } | Self::EndDevice { .. } | Self::ResumeLink(_) => LEVEL_NEWEST,
             Self::EditAccount { edits, .. } if edits.contains(&AccountEdit::LeaveDirectory) => LEVEL_NEWEST,
             Self::EditAccount { edits, .. }
                 if edits

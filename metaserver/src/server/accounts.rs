@@ -509,7 +509,7 @@ impl Accounts {
         caller: &Caller,
         request: RemoveDevice,
     ) -> Result<AccountChanged> {
-        let RemoveDevice { login, device } = request;
+        let RemoveDevice { login, device, keeps_made } = request;
         let (partition, slot) = (self.server.login_partition(&login), login_slot(&login));
         let app = caller.pass.as_ref().filter(|pass| pass.scope.is_app);
         match device.filter(|id| id.slot() == slot) {
@@ -521,8 +521,15 @@ impl Accounts {
             Some(id) => authorize_for_link(&self.server, caller, (&login, id), true).await?,
             None => authorize(caller.who(), Action::ActForAccount(&login))?,
         }
-        let gone = device.filter(|id| id.slot() == slot).map(About::Device);
-        let remove = PeopleChange::RemoveDevice { login, device };
+        let (gone, remove) = match device.filter(|id| id.slot() == slot) {
+            // An app may name a device that is gone, and must not reach what that has made.
+            Some(id) if !keeps_made && app.is_none() => {
+                let asker = caller.pass.as_ref().map(|pass| pass.device);
+                // A repeated request no longer knows what the first one has ended.
+                (Some(About::Account(login.clone())), PeopleChange::EndDevice { login, device: id, asker })
+            }
+            id => (id.map(About::Device), PeopleChange::RemoveDevice { login, device }),
+        };
         let changed = self.server.change_people(partition, actor(caller), remove).await;
         let changed = self.revoker.republish_if_not_found(partition, gone, changed).await?;
         Ok(AccountChanged {

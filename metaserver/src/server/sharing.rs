@@ -145,7 +145,7 @@ impl ShareLinks {
     }
 
     pub(super) async fn change_link(&self, caller: &Caller, request: ChangeLink) -> Result<DeviceToken> {
-        let ChangeLink { link: id, mut edit } = request;
+        let ChangeLink { link: id, mut edit, resumes } = request;
         let pass = caller
             .pass
             .as_ref()
@@ -154,6 +154,12 @@ impl ShareLinks {
         let link = load(&self.server, id).await?;
         if link.by != pass.login && !is_managed_by(&self.server, caller, &link).await? {
             return Err(no_link(id));
+        }
+        if resumes && (link.by != pass.login || pass.scope.is_app) {
+            return Err(Error::denied(format!(
+                "only {} can resume this link, on a signed-in device",
+                link.by
+            )));
         }
         if edit.target.is_none() {
             let now = tenures(&self.server, vec![(link.by.clone(), link.info.target())]).await?;
@@ -190,6 +196,9 @@ impl ShareLinks {
         let change = PeopleChange::EditLink { link: id, edit, salt: self.new_salt(), granted };
         let changed = self.server.change_people(partition, actor(caller), change).await?;
         self.revoker.publish_revocations(partition, &changed).await?;
+        if resumes && link.is_paused {
+            self.server.add_credential(caller, actor(caller), &link.by, PeopleChange::ResumeLink(id)).await?;
+        }
         load(&self.server, id).await?.token.ok_or_else(|| Error::internal("a changed link has no secret"))
     }
 
@@ -379,12 +388,17 @@ async fn collect(
     partition: PartitionId,
     scopes: Vec<LinkScope>,
 ) -> Result<Vec<LinkDetails>> {
-    let read = move |state: &State| namespace::collect_links(state, &scopes);
-    let describe = |(info, by, more): (LinkInfo, Login, Option<LinkTermsRow>)| {
+    let read = move |state: &State| {
+        let links = namespace::collect_links(state, &scopes)?;
+        let pauses = links.iter().map(|(info, ..)| namespace::is_link_paused(state, info.id));
+        let pauses = pauses.collect::<Result<Vec<bool>>>()?;
+        Ok(Vec::from_iter(links.into_iter().zip(pauses)))
+    };
+    let describe = |((info, by, more), is_paused): ((LinkInfo, Login, Option<LinkTermsRow>), bool)| {
         let granted = more.as_ref().map(|more| more.granted);
         let LinkTermsRow { terms, salt, .. } = more.unwrap_or_default();
         let token = salt.map(|salt| DeviceToken { id: info.id, secret: server.secret.link_secret(salt) });
-        LinkDetails { info, by, terms, token, granted, is_lapsed: false }
+        LinkDetails { info, by, terms, token, granted, is_lapsed: false, is_paused }
     };
     Ok(server.read_newest(&server.tree_group(partition)?, read).await?.into_iter().map(describe).collect())
 }

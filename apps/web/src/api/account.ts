@@ -71,10 +71,14 @@ export async function fetchDevices(): Promise<Device[]> {
   return (await callApi('get', '/devices')).devices;
 }
 
-export function removeDevice(id: string, withMade = false): Promise<void> {
-  return callApi('delete', '/devices/{id}', {
-    params: { path: { id }, query: withMade ? { with_made: true } : {} },
-  });
+/** Without either, the credentials that a device has made end with it, and its links pause. */
+export interface Removal {
+  with_made?: boolean;
+  keep_made?: boolean;
+}
+
+export function removeDevice(id: string, removal: Removal = {}): Promise<void> {
+  return callApi('delete', '/devices/{id}', { params: { path: { id }, query: removal } });
 }
 
 export function removeOtherDevices(): Promise<void> {

@@ -100,14 +100,17 @@ pub enum DeviceCommand {
         #[arg(long, value_name = "LOGIN", value_parser = login)]
         user: Option<Login>,
     },
-    /// Sign a device out immediately
+    /// Sign a device out immediately, end the credentials that it has made, and pause its links
     Remove {
         /// Device id, as listed, or `all`
         #[arg(value_parser = device)]
         device: DeviceSelector,
-        /// Also end the devices, tokens, keys, links and shares that it has made
+        /// Also end its links for good, and the shares that it has made
         #[arg(long)]
         with_made: bool,
+        /// Keep its credentials and links working
+        #[arg(long, conflicts_with = "with_made")]
+        keep_made: bool,
         /// Act on this user's devices (administrators only)
         #[arg(long, value_name = "LOGIN", value_parser = login)]
         user: Option<Login>,

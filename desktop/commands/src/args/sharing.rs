@@ -132,6 +132,11 @@ pub enum LinkCommand {
         /// Link id, as listed
         id: u64,
     },
+    /// Let a link work again that was paused when its device was removed
+    Resume {
+        /// Link id, as listed
+        id: u64,
+    },
     /// Revoke a link immediately
     Remove {
         /// Link id, as listed

@@ -11,7 +11,7 @@ use proto::scopes::CredentialScope;
 use proto::session_token::DeviceBounds;
 use serde_json::json;
 use types::ErrorKind;
-use types::{DeviceId, Login, counted};
+use types::{DeviceId, Error, Login, counted};
 
 use super::report;
 use crate::args::{DeviceCommand, DeviceSelector, TokenCommand};
@@ -25,13 +25,14 @@ pub async fn device(session: &Session, command: DeviceCommand) -> exit::Result<O
             let login = user.map_or_else(|| session.login().cloned(), Ok)?;
             devices(session, &login, &[DeviceKind::Device]).await
         }
-        DeviceCommand::Remove { device, with_made, user } => {
+        DeviceCommand::Remove { device, with_made, keep_made, user } => {
             let login = user.map_or_else(|| session.login().cloned(), Ok)?;
             let device: Option<DeviceId> =
                 if let DeviceSelector::Device(id) = device { Some(id) } else { None };
             match device {
                 Some(id) if with_made => remove_with_made(session, &login, id).await,
-                _ => remove(session, &login, device).await,
+                None if keep_made => Err(Error::invalid("`all` keeps nothing: name one device").into()),
+                _ => remove_one_or_all(session, &login, device, keep_made).await,
             }
         }
     }
@@ -103,26 +104,49 @@ pub async fn devices(session: &Session, login: &Login, kinds: &[DeviceKind]) -> 
     Ok(Outcome::ok(table.render(), devices.iter().map(json).collect()))
 }
 
-/// Revokes one device or all of them, and names what it has made.
+/// Revokes one device or all of them, and says what became of the things that it has made.
 pub async fn remove(session: &Session, login: &Login, device: Option<DeviceId>) -> exit::Result<Outcome> {
+    remove_one_or_all(session, login, device, false).await
+}
+
+async fn remove_one_or_all(
+    session: &Session,
+    login: &Login,
+    device: Option<DeviceId>,
+    keeps_made: bool,
+) -> exit::Result<Outcome> {
     // Beforehand, since it may be this device. A link's manager may remove it without seeing its creator's account.
     let scopes = match session.cluster.fetch_scopes(login).await {
         Err(e) if e.kind() == ErrorKind::Denied => Default::default(),
         scopes => scopes?,
     };
-    let made = Vec::from_iter(device.into_iter().flat_map(|id| scopes.made_by(id)).cloned());
+    let mut made = Vec::from_iter(device.into_iter().flat_map(|id| scopes.made_by(id)).cloned());
+    if let Some(own) = own_device(session)?.filter(|own| made.iter().any(|one| one.id == *own)) {
+        made.retain(|one| one.id != own && !one.makers.contains(&own));
+    }
     let given = match session.cluster.list_handouts(login, device.as_slice()).await {
         Err(e) if e.kind() == ErrorKind::Denied => Ok(Vec::new()),
         given => given,
     };
-    let told = session.cluster.remove_device(login, device).await?.told;
+    let told = match keeps_made {
+        true => session.cluster.sign_out_device(login, device).await?.told,
+        false => session.cluster.remove_device(login, device).await?.told,
+    };
     let mut text = format!("signed out; {} closed", counted(told.connections.into(), "connection"));
     // A folder that cannot be reached must not keep a stolen device signed in.
     let given = given.unwrap_or_else(|error| {
         text += &format!("\nits shares could not be listed: {error}");
         Vec::new()
     });
-    if let Some(id) = device.filter(|_| !made.is_empty() || !given.is_empty()) {
+    let (kept, stopped) = made.split_at(if keeps_made { made.len() } else { 0 });
+    let (paused, ended): (Vec<_>, Vec<_>) = stopped.iter().cloned().partition(|one| one.is_link);
+    if !ended.is_empty() {
+        text += &format!("\nended with it:{}", lines_of(&ended, &[]));
+    }
+    if !paused.is_empty() {
+        text += &format!("\npaused until {login} runs `cloudsync link resume ID`:{}", lines_of(&paused, &[]));
+    }
+    if let Some(id) = device.filter(|_| !kept.is_empty() || !given.is_empty()) {
         let user = if session.login().is_ok_and(|own| own == login) {
             String::new()
         } else {
@@ -130,7 +154,7 @@ pub async fn remove(session: &Session, login: &Login, device: Option<DeviceId>) 
         };
         text += &format!(
             "\nwhat it has made still works:{}\nend that too: cloudsync device remove {id} --with-made{user}",
-            lines_of(&made, &given)
+            lines_of(kept, &given)
         );
     }
     let mut json = report::enforcement_json(told);
@@ -141,8 +165,7 @@ pub async fn remove(session: &Session, login: &Login, device: Option<DeviceId>) 
 
 /// The device itself may be gone already.
 async fn remove_with_made(session: &Session, login: &Login, id: DeviceId) -> exit::Result<Outcome> {
-    let own = session.credentials.token.as_deref().map(token_of).transpose()?.map(|token| token.id);
-    let ended = session.cluster.remove_with_made(login, id, own).await?;
+    let ended = session.cluster.remove_with_made(login, id, own_device(session)?).await?;
     let mut text =
         format!("signed out, with what it has made{}", lines_of(&ended.credentials, &ended.handouts));
     if !ended.remaining.is_empty() {
@@ -154,6 +177,10 @@ async fn remove_with_made(session: &Session, login: &Login, id: DeviceId) -> exi
     let ids = Vec::from_iter(ended.credentials.iter().map(|one| one.id.0));
     let (handouts, remaining) = (names_of(&ended.handouts), names_of(&ended.remaining));
     Ok(Outcome::ok(text, json!({ "made_ids": ids, "handouts": handouts, "remaining": remaining })))
+}
+
+fn own_device(session: &Session) -> exit::Result<Option<DeviceId>> {
+    Ok(session.credentials.token.as_deref().map(token_of).transpose()?.map(|token| token.id))
 }
 
 fn lines_of(made: &[CredentialScope], given: &[NotedHandout]) -> String {

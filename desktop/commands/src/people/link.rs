@@ -3,7 +3,7 @@
 use client::NewLink;
 use client::line::token_line;
 use device::{NamespaceRef, Session};
-use proto::links::{LinkAction, LinkDetails, LinkInfo, LinkUse};
+use proto::links::{LinkAction, LinkDetails, LinkEdit, LinkInfo, LinkUse};
 use serde_json::{Value, json};
 use types::{DeviceId, Error, Login};
 
@@ -25,6 +25,10 @@ pub async fn link(session: &Session, command: LinkCommand) -> exit::Result<Outco
         LinkCommand::Log { id } => {
             let creator = session.cluster.link_creator(DeviceId(id), &login).await?;
             return Ok(log(&session.cluster.list_link_uses(&creator, DeviceId(id)).await?));
+        }
+        LinkCommand::Resume { id } => {
+            session.cluster.resume_link(DeviceId(id), LinkEdit::default()).await?;
+            return Ok(Outcome::ok(format!("link {id} is resumed"), json!({ "link": id })));
         }
         LinkCommand::Remove { id } => {
             let creator = session.cluster.link_creator(DeviceId(id), &login).await?;
@@ -70,7 +74,7 @@ pub async fn link(session: &Session, command: LinkCommand) -> exit::Result<Outco
 pub fn listing(links: &[LinkDetails], own: Option<&Login>) -> Outcome {
     let mut table =
         Table::new(&["id", "name", "opens", "as", "password", "downloads", "since", "ends", "by", "for"]);
-    for LinkDetails { info: link, by, terms, is_lapsed, .. } in links {
+    for LinkDetails { info: link, by, terms, is_lapsed, is_paused, .. } in links {
         table.row([
             link.id.to_string(),
             link.name.clone(),
@@ -83,7 +87,11 @@ pub fn listing(links: &[LinkDetails], own: Option<&Login>) -> Outcome {
                 (count, Some(limit)) => format!("{count} of {limit}"),
             },
             time(link.created),
-            if *is_lapsed { "ended".to_owned() } else { link.expires.map(time).unwrap_or_default() },
+            match (*is_lapsed, *is_paused) {
+                (true, _) => "ended".to_owned(),
+                (false, true) => "paused".to_owned(),
+                (false, false) => link.expires.map(time).unwrap_or_default(),
+            },
             if Some(by) == own { String::new() } else { by.to_string() },
             terms.recipient.as_ref().map(Login::to_string).unwrap_or_default(),
         ]);
@@ -94,6 +102,7 @@ pub fn listing(links: &[LinkDetails], own: Option<&Login>) -> Outcome {
         json["for"] = link.terms.recipient.as_ref().map(Login::as_str).into();
         json["token"] = link.token.as_ref().map(token_line).into();
         json["is_lapsed"] = link.is_lapsed.into();
+        json["is_paused"] = link.is_paused.into();
         json
     };
     Outcome::ok(

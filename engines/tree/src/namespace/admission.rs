@@ -73,6 +73,7 @@ fn slot_of_people(change: &PeopleChange) -> Option<Slot> {
         | C::AddApp(login, _)
         | C::AddToken { login, .. }
         | C::RemoveDevice { login, .. }
+        | C::EndDevice { login, .. }
         | C::ExpireDevice { login, .. }
         | C::AddLink { login, .. }
         | C::AddLinkWith { login, .. }
@@ -85,7 +86,7 @@ fn slot_of_people(change: &PeopleChange) -> Option<Slot> {
         C::ChangePush(request) => login_slot(&request.subscriber.login),
         C::NoteHandouts(request) => login_slot(&request.login),
         C::ChangeMarks(request) => login_slot(&request.login),
-        C::UseDevice(device) | C::EditLink { link: device, .. } => device.slot(),
+        C::UseDevice(device) | C::ResumeLink(device) | C::EditLink { link: device, .. } => device.slot(),
         C::Organise(change) => change.slot(),
         C::UseLink(used) => used.link.slot(),
         C::Provider(P::Remember { subject, .. }) => subject.slot(),

@@ -73,7 +73,9 @@ pub use quota_lease::{allotted, allotted_to, quota_lease};
 pub use roster::{list_people, person};
 pub use row::{LinkTermsRow, QuotaLeaseRow, SharedLinkRow, StandingRow};
 pub use scopes::{account_scopes, session_scope};
-pub use shared_link::{collect_links, link_terms, list_all_links, list_link_uses, list_links, shared_link};
+pub use shared_link::{
+    collect_links, is_link_paused, link_terms, list_all_links, list_link_uses, list_links, shared_link,
+};
 pub use tenant::{affiliation, fetch_rules};
 
 /// Applies a command and audits it. Rejected commands are not audited.
@@ -119,10 +121,6 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
             hook::change(&mut attempt, namespace, change, &by)?;
             (PeopleChanged::default(), (action.to_owned(), format!("id:{namespace}"), String::new()))
         }
-        PeopleChange::ExpireDevice { login, device, expires } => {
-            let event = ("device.expire".to_owned(), login.to_string(), device.to_string());
-            (device::expire(&mut attempt, &login, device, expires)?, event)
-        }
         PeopleChange::AddLink { login, link } => {
             add_link(&mut attempt, &login, link, LinkTermsRow::default())?
         }
@@ -133,11 +131,10 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
             let event = ("link.change".to_owned(), link.to_string(), String::new());
             (shared_link::edit(&mut attempt, link, edit, (salt, granted))?, event)
         }
-        PeopleChange::RemoveDevice { login, device } => {
-            let detail = device.map_or("all".to_owned(), |id| id.to_string());
-            let event = ("device.remove".to_owned(), login.to_string(), detail);
-            (device::remove(&mut attempt, &login, device)?, event)
-        }
+        change @ (PeopleChange::ExpireDevice { .. }
+        | PeopleChange::RemoveDevice { .. }
+        | PeopleChange::EndDevice { .. }
+        | PeopleChange::ResumeLink(_)) => change_lifetime(&mut attempt, change)?,
         PeopleChange::ChangeGroup { tenant, group, change } => {
             let event = (change.name().to_owned(), format!("group/{group}"), group::detail(&change));
             (group::change(&mut attempt, tenant, &group, change, &by)?, event)
@@ -247,6 +244,32 @@ fn add_device(
 ) -> Result<(PeopleChanged, (String, String, String)), Failure> {
     let event = ("device.add".to_owned(), login.to_string(), device.name.clone());
     Ok((device::add(draft, login, device, code)?, event))
+}
+
+/// Changes how long a credential works, and returns its audit action, target and detail too.
+fn change_lifetime(
+    draft: &mut Draft<'_>,
+    change: PeopleChange,
+) -> Result<(PeopleChanged, (String, String, String)), Failure> {
+    Ok(match change {
+        PeopleChange::ExpireDevice { login, device, expires } => {
+            let event = ("device.expire".to_owned(), login.to_string(), device.to_string());
+            (device::expire(draft, &login, device, expires)?, event)
+        }
+        PeopleChange::RemoveDevice { login, device } => {
+            let detail = device.map_or("all".to_owned(), |id| id.to_string());
+            let event = ("device.remove".to_owned(), login.to_string(), detail);
+            (device::remove(draft, &login, device)?, event)
+        }
+        PeopleChange::EndDevice { login, device, asker } => {
+            let event = ("device.remove".to_owned(), login.to_string(), device.to_string());
+            (device::end(draft, &login, device, asker)?, event)
+        }
+        PeopleChange::ResumeLink(link) => {
+            (shared_link::resume(draft, link)?, ("link.resume".to_owned(), link.to_string(), String::new()))
+        }
+        _ => unreachable!("the caller passes only these"),
+    })
 }
 
 /// Creates a link, and returns its audit action, target and detail too.

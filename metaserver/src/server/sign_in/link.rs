@@ -28,8 +28,10 @@ impl SignIns {
         from: Option<IpAddr>,
     ) -> Result<Authenticated> {
         let group = self.server.group(partition)?;
-        let read =
-            move |state: &State| Ok((namespace::shared_link(state, id)?, namespace::link_terms(state, id)?));
+        let read = move |state: &State| {
+            let (link, more) = (namespace::shared_link(state, id)?, namespace::link_terms(state, id)?);
+            Ok((link, more, namespace::is_link_paused(state, id)?))
+        };
         let now = self.server.env.clock.agreed();
         let is_good = |link: &SharedLinkRow, more: Option<&LinkTermsRow>| {
             let second = more.and_then(|more| more.salt).map(|salt| self.server.secret.link_secret(salt));
@@ -39,7 +41,10 @@ impl SignIns {
         };
         let ended = || Error::denied("this link has expired or was revoked: ask the sender for a new one");
         let (link, more) = match self.server.read_newest(&group, read).await {
-            Ok((link, more)) if is_good(&link, more.as_ref()) => (link, more),
+            Ok((link, more, false)) if is_good(&link, more.as_ref()) => (link, more),
+            Ok((link, more, true)) if is_good(&link, more.as_ref()) => {
+                return Err(Error::denied("this link is paused: ask the sender to resume it"));
+            }
             Err(e) if e.kind() != ErrorKind::NotFound => return Err(e),
             _ => return Err(ended()),
         };

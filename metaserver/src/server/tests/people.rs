@@ -368,7 +368,10 @@ async fn disabling_or_removing_ends_access_at_once() {
     );
 
     cluster
-        .ask_any(&ann.caller(), &RemoveDevice { login: name.clone(), device: Some(token.id) })
+        .ask_any(
+            &ann.caller(),
+            &RemoveDevice { login: name.clone(), device: Some(token.id), keeps_made: false },
+        )
         .await
         .unwrap();
     refused(cluster.ask(1, &backup.caller(), &stat_root(home)).await, ErrorKind::Denied, "sign in again");

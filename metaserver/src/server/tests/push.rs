@@ -110,7 +110,10 @@ async fn subscriptions_are_bounded_and_survive_a_stale_expiry() {
     );
 
     let Subscriber { login, device } = subscriber(&first);
-    cluster.administer(&proto::accounts::RemoveDevice { login, device: Some(device) }).await.unwrap();
+    cluster
+        .administer(&proto::accounts::RemoveDevice { login, device: Some(device), keeps_made: false })
+        .await
+        .unwrap();
     subscribe(&cluster, &last).await.expect("signing out frees a slot");
 }
 

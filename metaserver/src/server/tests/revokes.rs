@@ -77,7 +77,10 @@ async fn a_retried_revocation_is_announced_again() {
         // Simulates a node that fails before publishing the revocation.
         server.change_people(server.login_partition(&name), actor(&admin), remove).await.unwrap();
         cluster.ask(1, &ann.caller(), &stat_root(home)).await.unwrap();
-        let again = cluster.administer(&RemoveDevice { login: name.clone(), device }).await.map(drop);
+        let again = cluster
+            .administer(&RemoveDevice { login: name.clone(), device, keeps_made: false })
+            .await
+            .map(drop);
         assert!(again.is_ok() || again.unwrap_err().kind() == ErrorKind::NotFound);
         refused(cluster.ask(1, &ann.caller(), &stat_root(home)).await, ErrorKind::Denied, "sign in again");
     }

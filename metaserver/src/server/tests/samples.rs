@@ -321,7 +321,7 @@ fn team_requests() -> Vec<Request> {
         of(ChangeMarks { login: login.clone(), change: MarkChange::Disfavour(vec![]) }),
         of(FindLinks(LinkScope::Item(ANN_HOME, target.inode))),
         of(CollectLinks { partition, scopes: vec![] }),
-        of(ChangeLink { link: DeviceId(1), edit: LinkEdit::default() }),
+        of(ChangeLink { link: DeviceId(1), edit: LinkEdit::default(), resumes: false }),
         of(FetchTenures { slot: ANN_HOME.slot(), managers: vec![] }),
         of(WriteTogether { writes: vec![write] }),
     ]
@@ -542,7 +542,7 @@ fn account_requests() -> Vec<Request> {
         of(scopes::PromoteGuest(Login::parse("ann").unwrap())),
         of(TrackApproval::Poll { secret: [1; 32], device: "d".into(), from: [10, 0, 0, 9].into() }),
         of(ListDevices { login: login.clone() }),
-        of(RemoveDevice { login, device: None }),
+        of(RemoveDevice { login, device: None, keeps_made: false }),
         of(ChangeGroup { tenant, group: group.clone(), change: GroupChange::Create }),
         of(ListGroups { tenant, after: None }),
         of(ListMembers { tenant, group: group.clone(), after: None }),

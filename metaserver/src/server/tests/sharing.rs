@@ -153,7 +153,7 @@ async fn a_link_admits_a_visitor_without_an_account() {
         links.iter().map(|link| (link.info.id, link.info.has_password)).collect::<Vec<_>>(),
         [(token.id, true)]
     );
-    let remove = RemoveDevice { login: login("ann"), device: Some(token.id) };
+    let remove = RemoveDevice { login: login("ann"), device: Some(token.id), keeps_made: false };
     cluster.ask_any(&ann.caller(), &remove).await.unwrap();
     assert!(cluster.ask_any(&guest.caller(), &open(file)).await.is_err());
     refused(

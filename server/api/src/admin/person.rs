@@ -132,13 +132,16 @@ pub enum PersonAction {
         /// Any text.
         user_name: String,
     },
-    /// Signs one device out.
+    /// Signs one device out, ends the credentials that it has made, and pauses its links.
     SignOut {
         /// The `id` of one of the person's `devices`.
         device: String,
-        /// Also ends the credentials and links that it has made.
+        /// Also ends its links for good, and the shares that it has made.
         #[serde(default)]
         with_made: bool,
+        /// Keeps its credentials and links working, unless `with_made` is set.
+        #[serde(default)]
+        keep_made: bool,
     },
     /// Mails a link for choosing a password.
     Welcome,
@@ -212,7 +215,7 @@ pub async fn act(
             done.count = cluster.hand_over(&login, &heir).await? as u64;
         }
         PersonAction::Rename { user_name } => cluster.rename_person(&login, &user_name).await?,
-        PersonAction::SignOut { device, with_made } => {
+        PersonAction::SignOut { device, with_made, keep_made } => {
             let id = DeviceId(
                 device.parse().map_err(|_| Problem::not_found(format!("there is no device {device:?}")))?,
             );
@@ -221,6 +224,7 @@ pub async fn act(
                     let ended = cluster.remove_with_made(&login, id, Some(visitor.device)).await?;
                     done.remaining = ended.remaining.iter().map(|noted| noted.name()).collect();
                 }
+                false if keep_made => drop(cluster.sign_out_device(&login, Some(id)).await?),
                 false => drop(cluster.remove_device(&login, Some(id)).await?),
             }
         }

@@ -7,7 +7,7 @@ use proto::accounts::DeviceKind;
 use proto::handouts::{Handout, NotedHandout};
 use serde::Deserialize;
 use serde::Serialize;
-use types::DeviceId;
+use types::{DeviceId, ErrorKind};
 use utoipa::IntoParams;
 use utoipa::ToSchema;
 
@@ -100,12 +100,15 @@ pub async fn of(visitor: &Visitor, login: &types::Login) -> Result<Vec<Device>> 
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct RemovalParameters {
-    /// Also ends the devices, tokens, keys, links and shares that it has made. Invited accounts stay.
+    /// Also ends its links for good, and the shares that it has made. Invited accounts stay.
     #[serde(default)]
     with_made: bool,
+    /// Keeps its credentials and links working, unless `with_made` is set.
+    #[serde(default)]
+    keep_made: bool,
 }
 
-/// Signs a device out.
+/// Signs a device out, ends the credentials that it has made, and pauses its links.
 #[utoipa::path(
     delete, path = "/devices/{id}", tag = "session", params(("id" = String, Path, description = "Device id"), RemovalParameters),
     responses((status = 204, description = "The device is signed out"), Problem)
@@ -128,18 +131,24 @@ pub async fn remove(
             );
             return Err(Problem::new(Reason::Denied, text));
         }
+    } else if params.keep_made {
+        visitor.cluster.sign_out_device(&visitor.login, Some(DeviceId(id))).await?;
     } else {
         visitor.cluster.remove_device(&visitor.login, Some(DeviceId(id))).await?;
     }
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Signs out all other devices.
+/// Signs out all other devices, ends the credentials that they have made, and pauses their links.
 #[utoipa::path(delete, path = "/devices", tag = "session", responses((status = 204, description = "All other devices are signed out"), Problem))]
 pub async fn remove_others(visitor: Visitor) -> Result<StatusCode> {
     for device in visitor.cluster.list_devices(&visitor.login).await? {
         if device.id != visitor.device && device.kind == DeviceKind::Device {
-            visitor.cluster.remove_device(&visitor.login, Some(device.id)).await?;
+            // It may have ended with an earlier one.
+            match visitor.cluster.remove_device(&visitor.login, Some(device.id)).await {
+                Err(e) if e.kind() != ErrorKind::NotFound => return Err(e.into()),
+                _ => {}
+            }
         }
     }
     Ok(StatusCode::NO_CONTENT)

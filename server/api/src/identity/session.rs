@@ -121,7 +121,7 @@ pub async fn sign_out(
     headers: HeaderMap,
     visitor: Visitor,
 ) -> Result<Response> {
-    visitor.cluster.remove_device(&visitor.login, Some(visitor.device)).await?;
+    visitor.cluster.sign_out_device(&visitor.login, Some(visitor.device)).await?;
     let cookie = cookie::clear(&app.cookie_name(), is_secure(peer, &headers));
     // Earlier releases let browsers cache files. The app clears its storage itself, and keeps other people's unsent work.
     let cache = [("clear-site-data", "\"cache\"")];

@@ -105,7 +105,9 @@ impl Visitor {
             links => links?,
         };
         let now = self.cluster.env.clock.wall();
-        links.retain(|link| !link.is_lapsed && link.info.expires.is_none_or(|expires| now <= expires));
+        links.retain(|link| {
+            !link.is_lapsed && !link.is_paused && link.info.expires.is_none_or(|expires| now <= expires)
+        });
         Ok(links)
     }
 

@@ -142,6 +142,8 @@ pub struct Link {
     place: Option<ItemPlace>,
     /// It no longer works, because its creator has stopped managing its target.
     is_lapsed: bool,
+    /// It does not work until its creator resumes it, because the device that made it was removed.
+    is_paused: bool,
 }
 
 /// Links, oldest first.
@@ -169,7 +171,7 @@ pub async fn list(
     let cards = Cards::load(&app, people.collect()).await?;
     let places = ItemFinder::new(&visitor).places(links.iter().map(|link| link.info.inode).collect()).await?;
     let base = public_url_of(app.config.address.as_deref(), peer, &headers);
-    let link = |(LinkDetails { info, by, terms, token, is_lapsed, .. }, place)| Link {
+    let link = |(LinkDetails { info, by, terms, token, is_lapsed, is_paused, .. }, place)| Link {
         id: info.id.to_string(),
         path: info.name,
         role: info.role.into(),
@@ -186,6 +188,7 @@ pub async fn list(
         item: info.inode.to_string(),
         place,
         is_lapsed,
+        is_paused,
     };
     Ok(Json(Links { links: links.into_iter().zip(places).map(link).collect() }))
 }
@@ -221,6 +224,9 @@ pub struct LinkChanges {
     #[schema(value_type = Option<u32>)]
     download_limit: Option<Option<u32>>,
     message: Option<String>,
+    /// Lets a paused link work again. Only for its creator.
+    #[serde(default)]
+    resume: bool,
 }
 
 /// Tells `null` from a missing field.
@@ -249,7 +255,10 @@ pub async fn change(
         message: changes.message,
         target: None,
     };
-    let token = visitor.cluster.change_link(read_id(&id)?, edit).await?;
+    let token = match changes.resume {
+        true => visitor.cluster.resume_link(read_id(&id)?, edit).await?,
+        false => visitor.cluster.change_link(read_id(&id)?, edit).await?,
+    };
     let url = link_url(&public_url_of(app.config.address.as_deref(), peer, &headers), &token);
     Ok(Json(NewAddress { id, url }))
 }

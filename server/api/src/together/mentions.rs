@@ -46,7 +46,9 @@ pub async fn find_readers(
         .await?;
     if with_members || readers.len() < logins.len() {
         let mut links = cluster.find_links(LinkScope::Item(namespace, access.entry.inode)).await?;
-        links.retain(|link| !link.is_lapsed && link.info.expires.is_none_or(|end| now <= end));
+        links.retain(|link| {
+            !link.is_lapsed && !link.is_paused && link.info.expires.is_none_or(|end| now <= end)
+        });
         let recipients = links.into_iter().filter_map(|link| link.terms.recipient);
         readers.extend(recipients.filter(|login| with_members || logins.contains(login)));
     }

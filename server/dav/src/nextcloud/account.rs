@@ -72,7 +72,7 @@ pub async fn user(request: DavRequest) -> Result<OcsAnswer> {
 }
 
 pub async fn sign_out(visitor: Visitor) -> Result<OcsAnswer> {
-    visitor.cluster.remove_device(&visitor.login, Some(visitor.device)).await?;
+    visitor.cluster.sign_out_device(&visitor.login, Some(visitor.device)).await?;
     Ok(json!([]).into())
 }
 

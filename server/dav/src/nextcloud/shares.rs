@@ -98,7 +98,10 @@ async fn all(request: &DavRequest) -> Result<Vec<(OcsShare, Path)>> {
     let (visitor, cluster) = (&request.visitor, &request.visitor.cluster);
     let links = cluster.find_own_links(&visitor.login, visitor.home).await?;
     let mut shares = Vec::from_iter(
-        links.into_iter().filter(|link| !link.is_lapsed).map(|link| OcsShare::Link(link.into())),
+        links
+            .into_iter()
+            .filter(|link| !link.is_lapsed && !link.is_paused)
+            .map(|link| OcsShare::Link(link.into())),
     );
     let folders =
         cluster.list_shared(visitor.home).await?.into_iter().filter(|shared| shared.folder.grant_count > 0);

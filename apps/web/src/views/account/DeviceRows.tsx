@@ -1,7 +1,7 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { KeyRound, LogOut, Monitor, Smartphone, Terminal, Trash2 } from 'lucide-react';
 import { useState } from 'react';
-import { removeDevice } from '../../api/account';
+import { removeDevice, type Removal } from '../../api/account';
 import type { Device } from '../../api/schema';
 import { keys } from '../../state/keys';
 import { formatTime, quoted } from '../../text/text';
@@ -18,7 +18,7 @@ interface Props {
   devices: Device[];
   label: string;
   /** For another account's credentials. */
-  onRemove?: (id: string, withMade: boolean) => Promise<unknown>;
+  onRemove?: (id: string, removal: Removal) => Promise<unknown>;
 }
 
 /** A list of credentials, each with a revoke button. */
@@ -26,7 +26,7 @@ export function DeviceRows({ devices, label, onRemove = removeDevice }: Props) {
   const client = useQueryClient();
   const [asked, ask] = useState<Device>();
   const remove = useMutation({
-    mutationFn: ({ id, withMade }: { id: string; withMade: boolean }) => onRemove(id, withMade),
+    mutationFn: ({ id, removal }: { id: string; removal: Removal }) => onRemove(id, removal),
     onSuccess: () => ask(undefined),
     onSettled: () => client.invalidateQueries({ queryKey: keys.devices }),
   });
@@ -52,9 +52,7 @@ export function DeviceRows({ devices, label, onRemove = removeDevice }: Props) {
               {!is_this && (
                 <IconButton
                   label={signOutLabel || t('Revoke {name}', { name: quoted(name) })}
-                  onClick={() =>
-                    device.made.length > 0 ? ask(device) : remove.mutate({ id, withMade: false })
-                  }
+                  onClick={() => (device.made.length > 0 ? ask(device) : remove.mutate({ id, removal: {} }))}
                   disabled={remove.isPending}
                 >
                   <RemoveIcon />
@@ -69,7 +67,7 @@ export function DeviceRows({ devices, label, onRemove = removeDevice }: Props) {
           device={asked}
           isBusy={remove.isPending}
           error={remove.error}
-          onSubmit={(withMade) => remove.mutate({ id: asked.id, withMade })}
+          onSubmit={(removal) => remove.mutate({ id: asked.id, removal })}
           onClose={() => ask(undefined)}
         />
       ) : (

@@ -1,4 +1,5 @@
 import { useState } from 'react';
+import type { Removal } from '../../api/account';
 import type { Device } from '../../api/schema';
 import { quoted } from '../../text/text';
 import { Choice } from '../../ui/Field';
@@ -9,19 +10,20 @@ interface Props {
   device: Device;
   isBusy: boolean;
   error: unknown;
-  onSubmit: (withMade: boolean) => void;
+  onSubmit: (removal: Removal) => void;
   onClose: () => void;
 }
 
 const SHOWN_COUNT_MAX = 20;
 const CHOICES = [
+  ['pause', t('End devices and keys, pause links, keep shares')],
+  ['end', t('End them all')],
   ['keep', t('Keep them working')],
-  ['end', t('End them too')],
 ] as const;
 
 /** Asks whether what a device has made ends with it. */
 export function EndMade({ device: { name, made }, onSubmit, ...dialog }: Props) {
-  const [choice, choose] = useState<'keep' | 'end'>('keep');
+  const [choice, choose] = useState<'pause' | 'end' | 'keep'>('pause');
   const names =
     made
       .slice(0, SHOWN_COUNT_MAX)
@@ -32,10 +34,10 @@ export function EndMade({ device: { name, made }, onSubmit, ...dialog }: Props) 
       title={t('Sign out {name}', { name: quoted(name) })}
       submit={t('Sign out')}
       isDangerous
-      onSubmit={() => onSubmit(choice === 'end')}
+      onSubmit={() => onSubmit({ with_made: choice === 'end', keep_made: choice === 'keep' })}
       {...dialog}
     >
-      <p>{t('It has made {names}. If it was lost or stolen, end these too.', { names })}</p>
+      <p>{t('It has made {names}.', { names })}</p>
       <Choice
         label={t('Its devices, keys, links and shares')}
         value={choice}

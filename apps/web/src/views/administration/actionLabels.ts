@@ -63,6 +63,7 @@ const ACTION_LABELS: Record<string, string> = {
   'keys.destroy': t('Destroyed keys'),
   'keys.rotate': t('Rotated keys'),
   'link.change': t('Changed a link'),
+  'link.resume': t('Resumed a link'),
   'link.create': t('Created a link'),
   'lock.break': t('Ended a lock of somebody else'),
   'namespace.create': t('Created a shared folder'),

@@ -50,6 +50,7 @@ export function LinkRow({
             {t('This link no longer works, because your right to share this item ended.')}
           </span>
         )}
+        {!link.is_lapsed && link.is_paused && <Paused link={link} isOwn={link.by.login === login} />}
         {!link.is_lapsed && link.url === null && <NoAddress link={link} />}
         {!link.is_lapsed && <LinkLog link={link} />}
         <ProblemLine error={remove.error} />
@@ -89,6 +90,25 @@ function factsOf(link: Link, login: string, now: number): string[] {
     ...(link.has_password ? [t('password required')] : []),
     ...(link.role === 'uploader' ? [] : [use]),
   ];
+}
+
+function Paused({ link, isOwn }: { link: Link; isOwn: boolean }) {
+  const client = useQueryClient();
+  const resume = useMutation({
+    mutationFn: () => changeLink(link.id, { resume: true }),
+    onSuccess: () => client.invalidateQueries({ queryKey: keys.allLinks }),
+  });
+  return (
+    <div className="link-older">
+      <span className="soft">{t('This link is paused, because the device that made it was removed.')}</span>
+      {isOwn && (
+        <Button disabled={resume.isPending} onClick={() => resume.mutate()}>
+          {t('Resume this link')}
+        </Button>
+      )}
+      <ProblemLine error={resume.error} />
+    </div>
+  );
 }
 
 /** Earlier releases did not keep a link's address. */

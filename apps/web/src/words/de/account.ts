@@ -202,9 +202,10 @@ export default {
   'My whole account': 'Mein ganzes Konto',
   'opens your whole account': 'öffnet dein ganzes Konto',
   'Keep them working': 'Weiter gelten lassen',
-  'End them too': 'Auch beenden',
-  'It has made {names}. If it was lost or stolen, end these too.':
-    'Damit wurde erstellt: {names}. Beende das nach einem Verlust oder Diebstahl ebenfalls.',
+  'End devices and keys, pause links, keep shares':
+    'Geräte und Schlüssel beenden, Links pausieren, Freigaben behalten',
+  'End them all': 'Alle beenden',
+  'It has made {names}.': 'Damit wurde erstellt: {names}.',
   'Its devices, keys, links and shares': 'Seine Geräte, Schlüssel, Links und Freigaben',
   'Invited people keep their accounts until an administrator disables them.':
     'Eingeladene behalten ihr Konto, bis die Verwaltung es sperrt.',

@@ -61,6 +61,7 @@ export default {
   'Allowed removals by a directory': 'Hat einem Verzeichnis Deaktivierungen erlaubt',
   'Paused removals by a directory': 'Hat Deaktivierungen durch ein Verzeichnis angehalten',
   'Changed a group': 'Hat eine Gruppe geändert',
+  'Resumed a link': 'Hat einen Link wieder aktiviert',
   'Changed a link': 'Hat einen Link geändert',
   'Changed the rules': 'Hat die Regeln geändert',
   'Change username': 'Benutzernamen ändern',

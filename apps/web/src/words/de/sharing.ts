@@ -89,6 +89,9 @@ export default {
     'Ein Link funktioniert für alle, die ihn haben, auch ohne Konto.',
   'This older link cannot be copied again. It keeps working if you add a second address.':
     'Dieser ältere Link lässt sich nicht noch einmal kopieren. Er bleibt gültig, wenn du eine zweite Adresse hinzufügst.',
+  'This link is paused, because the device that made it was removed.':
+    'Dieser Link ist pausiert, weil das Gerät entfernt wurde, das ihn erstellt hat.',
+  'Resume this link': 'Diesen Link wieder aktivieren',
   'Add an address to copy': 'Adresse zum Kopieren hinzufügen',
   'In the trash or deleted, so the link does not work':
     'Im Papierkorb oder gelöscht, daher funktioniert der Link nicht',

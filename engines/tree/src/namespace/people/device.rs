@@ -9,7 +9,7 @@ use types::{DeviceId, Error, Login, Millis, Result};
 
 use super::device_id::next_device;
 use super::row::{AccountRow, DeviceRow};
-use super::{key, shared_link};
+use super::{key, origins, shared_link};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 use crate::limits::DEVICE_COUNT_MAX;
@@ -123,6 +123,29 @@ pub(super) fn remove(
             vec![forget(draft, login, id)]
         }
     };
+    Ok(PeopleChanged { about, ..PeopleChanged::default() })
+}
+
+/// Revokes a device with the credentials that it has made, and pauses its links. `NotFound` if nothing was left to do.
+pub(super) fn end(
+    draft: &mut Draft<'_>,
+    login: &Login,
+    id: DeviceId,
+    asker: Option<DeviceId>,
+) -> Result<PeopleChanged, Failure> {
+    let (devices, links) = (ids(draft, login)?, shared_link::ids(draft, login)?);
+    let made = origins::made_by(draft, [&devices[..], &links[..]].concat(), id, asker)?;
+    let mut about = Vec::new();
+    for device in devices.into_iter().filter(|device| *device == id || made.contains(device)) {
+        about.push(forget(draft, login, device));
+    }
+    for link in links.into_iter().filter(|link| made.contains(link)) {
+        about.extend(origins::pause(draft, link)?.then_some(About::Device(link)));
+    }
+    // The id may be a link's, or nothing's.
+    if about.is_empty() {
+        return remove(draft, login, Some(id));
+    }
     Ok(PeopleChanged { about, ..PeopleChanged::default() })
 }
 

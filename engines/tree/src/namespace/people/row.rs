@@ -127,6 +127,8 @@ pub struct CredentialRow {
     pub makers: Vec<types::DeviceId>,
     /// Whether more than files was asked for a token. `None` for anything else, and before level 17.
     pub opens_account: Option<bool>,
+    /// It is a link that does not work, because one of its makers was removed. Level 17.
+    pub is_paused: bool,
 }
 
 impl Row for CredentialRow {

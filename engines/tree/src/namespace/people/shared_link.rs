@@ -9,8 +9,8 @@ use proto::revocations::About;
 use types::{DeviceId, Error, Login, Millis, Result, Slot};
 
 use super::device_id::next_device;
-use super::key;
 use super::row::{AccountRow, LinkTermsRow, SharedLinkRow};
+use super::{key, origins};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 use crate::limits::{
@@ -45,6 +45,11 @@ pub fn list_links(state: &dyn Read, login: &Login) -> Result<Vec<LinkInfo>> {
 /// A link's terms; `None` if it has not been indexed yet.
 pub fn link_terms(state: &dyn Read, id: DeviceId) -> Result<Option<LinkTermsRow>> {
     client_read(|| Ok(load(state, &key::of_link_terms(id))?))
+}
+
+/// Whether a link waits for its creator to resume it.
+pub fn is_link_paused(state: &dyn Read, id: DeviceId) -> Result<bool> {
+    client_read(|| Ok(origins::of(state, id)?.is_paused))
 }
 
 /// This partition's links in any of the scopes, each with its creator and terms.
@@ -105,7 +110,7 @@ fn describe(id: DeviceId, row: SharedLinkRow) -> LinkInfo {
     }
 }
 
-fn ids(state: &dyn Read, login: &Login) -> Result<Vec<DeviceId>, Halt> {
+pub(super) fn ids(state: &dyn Read, login: &Login) -> Result<Vec<DeviceId>, Halt> {
     ids_in(state, &LinkScope::Creator(login.clone()), SHARED_LINK_COUNT_MAX)
 }
 
@@ -211,6 +216,15 @@ pub(super) fn add(
     if draft.at.level >= LEVEL_TEAMS {
         index(draft, id, target, &LinkTermsRow { granted: more.granted.max(draft.at.time), ..more });
     }
+    Ok(PeopleChanged { device: Some(id), ..PeopleChanged::default() })
+}
+
+/// Forgets a link's pause and its makers. The caller records the new ones, as for a link that was just made.
+pub(super) fn resume(draft: &mut Draft<'_>, id: DeviceId) -> Result<PeopleChanged, Failure> {
+    if load::<SharedLinkRow>(draft, &key::of_shared_link(id))?.is_none() {
+        return refuse(Error::not_found(format!("there is no link {id}")));
+    }
+    draft.delete(key::of_credential(id));
     Ok(PeopleChanged { device: Some(id), ..PeopleChanged::default() })
 }
 

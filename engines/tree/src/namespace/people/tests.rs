@@ -70,6 +70,16 @@ impl Bench {
         answer::decode(&self.apply(&Stamped { time: Millis(time), command }.encode()))
     }
 
+    /// Makes or resumes a credential from a device.
+    fn make(&mut self, maker: DeviceId, change: PeopleChange) -> Result<DeviceId> {
+        let actor = Actor { who: "user/ann".into(), from: None };
+        let inner = NamespaceCommand::People(Box::new(PeopleCommand { actor, change }));
+        let command = NamespaceCommand::OnDevice(maker, Box::new(inner));
+        let changed: Result<PeopleChanged> =
+            answer::decode(&self.apply(&Stamped { time: Millis(2), command }.encode()));
+        changed.map(|changed| changed.device.unwrap())
+    }
+
     pub fn create(&mut self, name: &str) -> Result<PeopleChanged> {
         let new = NewAccount {
             login: login(name),
@@ -176,6 +186,48 @@ fn add_link(target: LinkTarget, download_limit: Option<u32>) -> PeopleChange {
     let (hash, name) = ([1; 32], "l".to_owned());
     let link = NewSharedLink { hash, target, password: None, name, expires: None, download_limit };
     PeopleChange::AddLink { login: login("ann"), link }
+}
+
+#[test]
+fn a_device_takes_along_its_credentials_and_pauses_its_links() {
+    let mut bench = Bench::at_level(17);
+    bench.create("ann").unwrap();
+    let add = || PeopleChange::AddDevice {
+        login: login("ann"),
+        device: new_device(DeviceKind::Device),
+        code: None,
+    };
+    let end = |device, asker| PeopleChange::EndDevice { login: login("ann"), device, asker };
+    let (namespace, inode) = (NamespaceId(7), types::InodeId(5));
+    let target = LinkTarget { namespace, inode, is_file: true, role: AccessRole::Viewer };
+    let laptop = bench.at(2, add()).unwrap().device.unwrap();
+    let [child, phone] = [(); 2].map(|()| bench.make(laptop, add()).unwrap());
+    let sign_out = PeopleChange::RemoveDevice { login: login("ann"), device: Some(laptop) };
+    assert_eq!(
+        bench.at(2, sign_out).unwrap().about,
+        [About::Device(laptop)],
+        "signing out ends nothing else"
+    );
+    let [grandchild, watch] = [child, phone].map(|maker| bench.make(maker, add()).unwrap());
+    let [link, spared] = [grandchild, phone].map(|maker| bench.make(maker, add_link(target, None)).unwrap());
+
+    let about = bench.at(2, end(laptop, Some(phone))).unwrap().about;
+    assert_eq!(about.len(), 3);
+    assert!([child, grandchild, link].into_iter().all(|id| about.contains(&About::Device(id))));
+    let left = list_devices(&bench.kv, &login("ann")).unwrap().devices;
+    assert_eq!(BTreeSet::from_iter(left.iter().map(|device| device.id)), BTreeSet::from([phone, watch]));
+    assert_eq!([link, spared].map(|id| is_link_paused(&bench.kv, id).unwrap()), [true, false]);
+    assert_eq!(kind(bench.at(2, end(laptop, Some(phone)))), ErrorKind::NotFound);
+    assert_eq!(
+        bench.make(child, add()).unwrap_err().kind(),
+        ErrorKind::Denied,
+        "a late request makes nothing"
+    );
+
+    bench.make(watch, PeopleChange::ResumeLink(link)).unwrap();
+    assert!(!is_link_paused(&bench.kv, link).unwrap());
+    bench.at(2, end(watch, Some(phone))).unwrap();
+    assert!(is_link_paused(&bench.kv, link).unwrap(), "it belongs to the device that resumed it");
 }
 
 #[test]

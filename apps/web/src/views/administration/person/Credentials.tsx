@@ -1,4 +1,5 @@
 import { useState } from 'react';
+import type { Removal } from '../../../api/account';
 import { actOnAccount } from '../../../api/organisation';
 import type { Device, PersonLine } from '../../../api/schema';
 import { Button } from '../../../ui/Button';
@@ -14,8 +15,8 @@ export function Credentials({ account, devices }: { account: PersonLine; devices
   const refresh = useRefreshAccounts();
   const [remaining, setRemaining] = useState<string[]>([]);
   const [isCreating, setCreating] = useState(false);
-  const signOut = async (device: string, with_made: boolean) => {
-    const done = await actOnAccount(account.login, { action: 'sign_out', device, with_made }).finally(
+  const signOut = async (device: string, removal: Removal) => {
+    const done = await actOnAccount(account.login, { action: 'sign_out', device, ...removal }).finally(
       refresh,
     );
     setRemaining(done.remaining);

@@ -1,6 +1,7 @@
 //! What a restore keeps of people's credentials, memberships and grants.
 
 use proto::accounts::AccountState;
+use proto::command::LEVEL_NEWEST;
 use proto::groups::GroupChange;
 use proto::hooks::HookChange;
 use proto::shares::{AccessRole, LinkTarget};
@@ -11,9 +12,9 @@ use crate::draft::Draft;
 use crate::failure::{Failure, Halt};
 use crate::namespace::key::owner_of;
 use crate::namespace::people::row::{
-    AccessRow, AccountRow, DeviceRow, GroupRow, MemberRow, SharedLinkRow, StandingRow,
+    AccessRow, AccountRow, CredentialRow, DeviceRow, GroupRow, MemberRow, SharedLinkRow, StandingRow,
 };
-use crate::namespace::people::{self, LinkRow, access, directory, key, shared_link};
+use crate::namespace::people::{self, LinkRow, access, directory, key, origins, shared_link};
 use crate::namespace::row::bad_key;
 use crate::row::{decode, load};
 
@@ -69,9 +70,17 @@ pub fn link(draft: &mut Draft<'_>, later: &Trees<'_>, key: &[u8], value: &[u8]) 
             ..now
         })
     });
-    match kept {
-        Some(kept) => put_if_changed(draft, key, &row, kept),
-        None => drop(shared_link::remove(draft, &row.login, device_in(key)?)?),
+    let id = device_in(key)?;
+    let is_paused = later.load::<CredentialRow>(&key::of_credential(id))?.is_some_and(|now| now.is_paused);
+    // An earlier level cannot store a pause.
+    match kept.filter(|_| !is_paused || draft.at.level >= LEVEL_NEWEST) {
+        Some(kept) => {
+            put_if_changed(draft, key, &row, kept);
+            if is_paused {
+                origins::pause(draft, id)?;
+            }
+        }
+        None => drop(shared_link::remove(draft, &row.login, id)?),
     }
     Ok(())
 }
