@@ -108,8 +108,8 @@ async fn list(session: &Session, kind: AccountKind, only_guests: bool) -> exit::
 /// Runs `admin user hand-over`.
 pub async fn hand_over(session: &Session, login: &Login, heir: &Login, yes: bool) -> exit::Result<Outcome> {
     let cluster = &session.cluster;
-    let named = session.members(vec![Principal::User(heir.clone())]).await?;
-    let heir = if let [Principal::User(found)] = &named[..] { found } else { heir };
+    let heirs = session.members(vec![Principal::User(heir.clone())]).await?;
+    let heir = if let [Principal::User(found)] = &heirs[..] { found } else { heir };
     cluster.check_successor(login, heir).await?;
     if session.login().is_ok_and(|own| own == login) {
         return Err(
