@@ -218,6 +218,30 @@ def test_tags_close_new_content_but_do_not_open_it(gateway, s3, folders, files):
     assert statuses() == [403, 200, 200]
 
 
+def test_an_append_opens_nothing_and_keeps_the_metadata(gateway, s3, folders):
+    bucket = new_bucket(s3)
+    statement = {"Principal": "*", "Action": "s3:GetObject", "Resource": f"arn:aws:s3:::{bucket}/*"}
+    if_secret = {"StringEquals": {"s3:ExistingObjectTag/class": "secret"}}
+    policy = [{"Effect": "Allow", **statement}, {"Effect": "Deny", "Condition": if_secret, **statement}]
+    s3.put_bucket_policy(Bucket=bucket, Policy=json.dumps({"Statement": policy}))
+    append = {"Body": b"+", "WriteOffsetBytes": 3}
+    for key in ("secret", "plain"):
+        described = {"Tagging": f"class={key}", "ContentType": "text/x-log", "Metadata": {"m": "1"}}
+        s3.put_object(Bucket=bucket, Key=key, Body=b"one", **described)
+        for stated in ({"Tagging": "class=other"}, {"ACL": "private"}):
+            assert refusal(s3.put_object, Bucket=bucket, Key=key, **append, **stated) == ("InvalidArgument", 400)
+        s3.put_object(Bucket=bucket, Key=key, **append)
+    assert [gateway.fetch(f"/{bucket}/{key}").status for key in ("secret", "plain")] == [403, 200]
+    got = s3.get_object(Bucket=bucket, Key="plain")
+    assert (got["Body"].read(), got["ContentType"], got["Metadata"]) == (b"one+", "text/x-log", {"m": "1"})
+
+    s3.put_object(Bucket=bucket, Key="sealed", Body=b"one", ServerSideEncryption="aws:kms")
+    s3.put_object(Bucket=folders, Key="file", Body=b"one")
+    for name, key in ((bucket, "sealed"), (folders, "file")):
+        assert refusal(s3.put_object, Bucket=name, Key=key, **append)[1] == 400
+        assert read(s3, name, key) == b"one"
+
+
 @pytest.mark.slow
 def test_the_audit_log_names_whom_a_bucket_admits(request, module_cluster, gateway, s3, other_s3, either):
     """I-AUDIT"""

@@ -46,6 +46,12 @@ pub async fn put(
     if length.is_some_and(|length| length as u64 > PART_SIZE_MAX) {
         return Err(s3_error!(EntityTooLarge));
     }
+    if request.input.write_offset_bytes.is_some() && states_acl(&request.headers) {
+        return Err(s3_error!(
+            InvalidArgument,
+            "an append keeps the object's ACL: change it with PutObjectAcl"
+        ));
+    }
     let cipher =
         metadata::prepare(app, &request, (&request.input.bucket, &request.input.key), &mut about).await?;
     let source = request.input.body.take();
@@ -77,6 +83,12 @@ pub async fn put(
     );
     let output = PutObjectOutput { expiration, ..stored(done, &received) };
     Ok(S3Response::new(encrypted!(output, &fields)))
+}
+
+/// Whether an upload asks for an ACL, other than the one that every bucket accepts.
+fn states_acl(headers: &http::HeaderMap) -> bool {
+    headers.get("x-amz-acl").is_some_and(|acl| acl != "bucket-owner-full-control")
+        || headers.keys().any(|name| name.as_str().starts_with("x-amz-grant-"))
 }
 
 /// An appended object gets the ETag of the last append, to avoid re-reading earlier data.

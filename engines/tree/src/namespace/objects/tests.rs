@@ -12,7 +12,7 @@ use bytes::Bytes;
 use chunk::manifest::Manifest;
 use kv::{Durability, Kv, MemKv, Overlay};
 use proto::buckets::*;
-use proto::command::{LEVEL_GC, LEVEL_KEEP, Logged, NamespaceCommand, Stamped};
+use proto::command::{LEVEL_GC, LEVEL_KEEP, LEVEL_NEWEST, Logged, NamespaceCommand, Stamped};
 use proto::files::FileRef;
 use proto::namespace::{
     DirRef, Done, Freshness, ListDir, ListRemoved, Mode, Op, OrderBy, View, WriteNamespace, Written,
@@ -362,6 +362,50 @@ fn rename_and_append_work_only_in_unversioned_buckets() {
     bench.change(BucketChange::Versioning(Versioning::On)).unwrap();
     bench.refused(append(8, "!"), "keeps versions");
     bench.refused(rename("b", "a", Condition::default()), "keeps versions");
+}
+
+#[test]
+fn an_append_keeps_the_fields_of_its_object() {
+    let with = |names: &str| {
+        let field = |text: &str| {
+            let (name, value) = text.split_once('=').unwrap_or((text, ""));
+            (name.to_owned(), value.to_owned())
+        };
+        Details { fields: names.split_whitespace().map(field).collect(), ..about("e") }
+    };
+    for (is_newest, old, stated, want) in [
+        (false, "acl=ann x-amz-tagging=a", "acl=bob", Ok("acl=bob")),
+        (
+            true,
+            "acl=ann content-type=a withheld",
+            "acl=bob content-type=b",
+            Ok("acl=ann content-type=a withheld"),
+        ),
+        (true, "x-amz-checksum-sha1=a", "acl=bob", Ok("")),
+        (true, "x-amz-tagging=a", "", Ok("x-amz-tagging=a inherited")),
+        (true, "x-amz-tagging=a inherited", "x-amz-tagging=a", Ok("x-amz-tagging=a")),
+        (true, "x-amz-tagging=a", "x-amz-tagging=b", Err("keeps the object's tags")),
+        (true, "", "x-amz-tagging=b", Err("keeps the object's tags")),
+        (true, "x-amz-server-side-encryption=aws:kms", "", Err("encryption key")),
+    ] {
+        let mut bench = Bench::new(Vec::new());
+        if is_newest {
+            let _: Result<()> = bench.log(&Logged::set_level(LEVEL_NEWEST));
+        }
+        let condition = Condition::default();
+        bench
+            .apply(ObjectOp::Put { key: key("k"), condition, content: content("one"), about: with(old) })
+            .unwrap();
+        let append =
+            ObjectOp::Append { key: key("k"), offset: 3, content: content("two"), about: with(stated) };
+        match want {
+            Ok(want) => {
+                bench.apply(append).unwrap();
+                assert_eq!(bench.open("k", None, Span::Nothing).unwrap().fields, with(want).fields, "{old}");
+            }
+            Err(want) => bench.refused(append, want),
+        }
+    }
 }
 
 #[test]

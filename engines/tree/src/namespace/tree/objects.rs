@@ -5,7 +5,8 @@
 use std::collections::BTreeMap;
 
 use kv::Order;
-use proto::command::LEVEL_KEEP;
+use proto::command::{LEVEL_KEEP, LEVEL_NEWEST};
+use proto::expiry::TAGGING;
 use proto::import::Provenance;
 use proto::namespace::{Change, Done, ObjectAction, Record};
 use proto::objects::{ACL, Fields, INHERITED, WITHHELD};
@@ -29,6 +30,11 @@ use crate::namespace::protection::hidden::{self, Hidden};
 use crate::namespace::released::release;
 use crate::namespace::row::{Pointer, bad_key};
 use crate::row::scan_page;
+
+/// How the names begin of the fields that hold an object's checksums.
+const CHECKSUM_FIELDS: &str = "x-amz-checksum-";
+/// How the names begin of the fields of an object that has a key of its own.
+const ENCRYPTION_FIELDS: &str = "x-amz-server-side-encryption";
 
 /// A version with its row.
 type Found = (VersionId, ObjectRow);
@@ -298,7 +304,7 @@ impl Tree<'_, '_> {
         Ok(self.add_version(target, row, Some(&body), ObjectAction::Renamed)?)
     }
 
-    /// An append or a rename leaves nothing of an object's former metadata or key. Its bucket has no versions or locks.
+    /// An append or a rename leaves nothing of an object's former state or key. Its bucket has no versions or locks.
     fn check_alterable(&self) -> Result<(), Failure> {
         if self.state.at.level < LEVEL_KEEP {
             return Ok(());
@@ -328,12 +334,15 @@ impl Tree<'_, '_> {
             return self.store_object(bucket, key, about, (Body::Whole(content.manifest), more, 0));
         };
         self.check_alterable()?;
-        let BodyRow { content: before, .. } = body(self.state, self.namespace, key, version)?;
+        let BodyRow { content: before, fields: old, .. } = body(self.state, self.namespace, key, version)?;
+        let Details { etag, mut fields, lock } = about;
+        if self.state.at.level >= LEVEL_NEWEST {
+            fields = fields_after_append(old, fields).map_err(Failure::Refused)?;
+        }
         let parts = self.check_append(&before)?;
         self.check_quota(more, 0)?;
         let content = self.add_part(before, parts, content.manifest);
         self.delete_rows(key, version, &row);
-        let Details { etag, fields, lock } = about;
         let row = ObjectRow { size: size + more, modified: self.time, etag, ..row };
         let body = BodyRow { author: self.author.to_owned(), fields, lock, content };
         Ok(self.add_version(key, row, Some(&body), ObjectAction::Stored)?)
@@ -413,13 +422,35 @@ pub(super) fn change_fields(fields: &mut Fields, changes: BTreeMap<String, Optio
     if changes.contains_key(ACL) {
         fields.remove(WITHHELD);
     }
-    if changes.contains_key(proto::expiry::TAGGING) {
+    if changes.contains_key(TAGGING) {
         fields.remove(INHERITED);
     }
     for (name, value) in changes {
         fields.remove(&name);
         fields.extend(value.map(|value| (name, value)));
     }
+}
+
+/// An object keeps its fields, except the checksums. Its tags close the longer content, but open it only if the append
+/// states them again.
+fn fields_after_append(mut fields: Fields, stated: Fields) -> Result<Fields> {
+    if fields.keys().any(|name| name.starts_with(ENCRYPTION_FIELDS)) {
+        return Err(Error::invalid("an object with a separate encryption key cannot be appended to"));
+    }
+    if let Some(tags) = stated.get(TAGGING) {
+        if fields.get(TAGGING) != Some(tags) {
+            return Err(Error::invalid(
+                "an append keeps the object's tags: change them with PutObjectTagging",
+            ));
+        }
+        fields.remove(INHERITED);
+    } else if fields.contains_key(TAGGING) {
+        fields.insert(INHERITED.to_owned(), String::new());
+    }
+    fields.retain(|name, _| !name.starts_with(CHECKSUM_FIELDS));
+    fields.extend(stated.into_iter().filter(|(name, _)| name.starts_with(CHECKSUM_FIELDS)));
+    check_fields(&fields)?;
+    Ok(fields)
 }
 
 fn missing() -> Failure {
