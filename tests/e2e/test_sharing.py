@@ -83,7 +83,9 @@ def test_a_subfolder_is_shared_and_revoked_separately(cluster, work, ann, bob):
     assert bob("cat", "/from ann/large").stdout == LARGE, "bob has his access back"
     assert ann("cat", "/my/photos/large").stdout == LARGE, "ann can read it again"
 
-    ann("link", "create", "/my/photos/large")
+    created = ann("link", "create", "/my/photos/large")
+    assert len(created.text.split()) == 1, "standard output is the token alone"
+    assert b"public link" in created.stderr
     assert ann("export", "export"), "ann exports her data"
     assert len(list(work.glob("export/files/**/large"))) == 1, "the export has each file once, and her links"
     assert "viewer" in (work / "export/links.json").read_text()
@@ -99,11 +101,12 @@ def test_a_subfolder_is_shared_and_revoked_separately(cluster, work, ann, bob):
 def test_a_link_has_its_role_until_removed(cluster, ann, bob):
     ann("share", "/my/photos/2024", "bob")
     guest, create = cluster.acting_as("guest"), ann.with_options("link", "create")
-    assert create("/my/photos", "--out", "guest.cred"), "a link to a folder is created"
+    assert "public link" in create("/my/photos", "--out", "guest.cred"), "a link to a folder is created"
     assert guest("cat", "/large").stdout == LARGE, "the link works without an account"
     assert "may not" in guest.refusal("mkdir", "/x"), "the link cannot write"
     assert "may not" in guest.refusal("access", "reach"), "the link reveals nothing about ann"
     assert "viewer" in ann("link", "list"), "it is listed"
+    assert "the public" in ann("link", "list")
     assert ann("link", "remove", ann.json("link", "list")[0]["link"]), "the link is removed"
     assert "sign in again" in guest.refusal("ls", "/"), "the removed link is refused at once"
 

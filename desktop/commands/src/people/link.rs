@@ -61,13 +61,17 @@ pub async fn link(session: &Session, command: LinkCommand) -> exit::Result<Outco
     };
     let token = session.cluster.create_link(&login, new).await?;
     let (id, token) = (token.id, token_line(&token));
+    let created = format!("public link {id}, which works without an account");
     let Some(out) = out else {
-        return Ok(Outcome::ok(token.clone(), json!({ "token": token, "link": id.0 })));
+        // Scripts read the token from standard output.
+        let mut outcome = Outcome::ok(token.clone(), json!({ "token": token, "link": id.0 }));
+        outcome.warnings.push(format!("created {created}"));
+        return Ok(outcome);
     };
     let file = session.credentials_for(session.credentials.identity.clone(), Some(token));
     file.save(&*session.env.disk, &out)?;
     let shown = out.display().to_string();
-    Ok(Outcome::ok(format!("wrote {shown}"), json!({ "credentials": shown, "link": id.0 })))
+    Ok(Outcome::ok(format!("wrote {shown}: {created}"), json!({ "credentials": shown, "link": id.0 })))
 }
 
 /// A row for each link. `own` is not named as their creator.
@@ -93,7 +97,7 @@ pub fn listing(links: &[LinkDetails], own: Option<&Login>) -> Outcome {
                 (false, false) => link.expires.map(time).unwrap_or_default(),
             },
             if Some(by) == own { String::new() } else { by.to_string() },
-            terms.recipient.as_ref().map(Login::to_string).unwrap_or_default(),
+            terms.recipient.as_ref().map_or_else(|| "the public".to_owned(), Login::to_string),
         ]);
     }
     let json = |link: &LinkDetails| {
@@ -106,7 +110,7 @@ pub fn listing(links: &[LinkDetails], own: Option<&Login>) -> Outcome {
         json
     };
     Outcome::ok(
-        table.without_empty(&["password", "downloads", "ends", "by", "for"]).render(),
+        table.without_empty(&["password", "downloads", "ends", "by"]).render(),
         links.iter().map(json).collect(),
     )
 }
