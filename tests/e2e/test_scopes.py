@@ -131,6 +131,7 @@ def test_a_removed_device_ends_its_tokens_and_pauses_its_links_but_signing_out_d
     (device,) = (each["id"] for each in browser.query("/devices")["devices"] if each["is_this"])
     assert "link resume" in ann.cli("device", "remove", device)
     assert statuses(token, link) == (401, 404)
+    assert "is paused" in Browser(ann.web.url).request("GET", link_prefix(link["url"])).json()["detail"]
     assert [each["id"] for each in ann.web.query("/links")["links"] if each["is_paused"]] == [link["id"]]
     ann.cli("token", "create", "narrow", "--out", "narrow.cred")
     assert "can resume" in module_cluster.acting_as("narrow").refusal("link", "resume", link["id"])

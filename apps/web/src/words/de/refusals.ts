@@ -31,6 +31,8 @@ export default {
   'This link requires a password.': 'Dieser Link verlangt ein Passwort.',
   'This link has expired. Ask the sender for a new one.':
     'Dieser Link gilt nicht mehr. Lass dir einen neuen schicken.',
+  'This link is paused. Ask the sender to resume it.':
+    'Dieser Link ist pausiert. Bitte die Person, die ihn geschickt hat, ihn wieder zu aktivieren.',
   'This link has reached its download limit. Contact the sender.':
     'Dieser Link hat sein Download-Limit erreicht. Lass dir einen neuen schicken.',
   '{name} already exists. Choose another name.': '{name} gibt es schon. Wähle einen anderen Namen.',
