@@ -58,6 +58,7 @@ def test_an_app_password_or_token_opens_files_and_nothing_else(ann, make):
         *BEYOND_FILES,
         ("/app-passwords", {"name": "a"}),
         ("/access", {"ns": "home", "changes": [{"who": "group/cloudsync-administrators", "role": "viewer"}]}),
+        ("/access", {"ns": "home", "changes": [{"who": "group/cloudsync-administrators", "role": None}]}),
         (f"/approvals/{code}", {"approve": True}),
         ("/profile", {"name": "Eve", "email": "eve@example.org"}),
         ("/password", {"old": PASSWORD, "new": "another long password"}),

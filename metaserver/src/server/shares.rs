@@ -87,13 +87,16 @@ impl Shares {
         if changes.iter().any(|(who, _)| matches!(who, Principal::Admin(_))) {
             return Err(Error::invalid("an administrator gets access with `cloudsync admin break-glass`"));
         }
+        // Who has a whole home is a matter of its account. A member may still leave.
         if caller.pass.as_ref().is_some_and(|pass| pass.scope.is_app)
-            && changes.iter().any(|(_, role)| role.is_some())
+            && changes
+                .iter()
+                .any(|(who, role)| role.is_some() || principals(caller.who()).first() != Some(who))
         {
             let group = self.server.group(self.server.partition_of(namespace))?;
             if self.server.read(&group, move |state: &State| namespace::is_home(state, namespace)).await? {
                 return Err(Error::denied(
-                    "an app password or a limited token does not share all your files: choose a folder, or sign in",
+                    "an app password or a limited token does not share or unshare all your files: choose a folder, or sign in",
                 ));
             }
         }
