@@ -175,6 +175,19 @@ def test_downloads_of_a_link_are_counted(ann, bob, guest):
     expect(bob.request("GET", f"/links/{created['id']}"), 404, "not_found")
 
 
+def test_a_ticket_continues_one_version_and_not_for_ever(ann, guest):
+    def statuses(link, *spans):
+        return [guest.request("GET", f"{link}/content?path=/", range=f"bytes={span}").status for span in spans]
+
+    expect(ann.put("/ticketed", b"first"), 200)
+    repeated, outdated = (create_link(ann, path="/ticketed", role="viewer", download_limit=1) for _ in range(2))
+    assert statuses(repeated, "0-0", "0-", "0-", "0-", "1-") == [206, 206, 206, 403, 403]
+    assert statuses(create_link(ann, path="/ticketed", role="viewer"), *["0-"] * 5) == [206] * 5
+    assert statuses(outdated, "0-0") == [206]
+    expect(ann.put("/ticketed", b"later"), 200)
+    assert statuses(outdated, "1-") == [403]
+
+
 def test_large_thumbnails_count_against_a_link(ann, guest):
     ann.mkdir("/views")
     expect(ann.put("/views/sky.png", png(600, 1200)), 200)

@@ -68,6 +68,12 @@ pub const LOGO_SIZE_MAX: usize = MIB;
 pub const MAIL_TIMEOUT: Duration = Duration::from_secs(20);
 /// Window in which further reads through a shared link count as the same download.
 pub const LINK_READER_TIME: Duration = Duration::from_secs(1800);
+/// How many times a file's size one download through a limited link may take, since a resumed one loses what was in flight.
+pub const LINK_READER_COPY_COUNT: u64 = 2;
+/// How many times more for sound and video. A player drops what was in flight at each seek, which can be all of a short film.
+pub const LINK_PLAYER_COPY_COUNT: u64 = 16;
+/// The most that this adds: about fifty seeks, each of which drops a chunk and the network's buffers.
+pub const LINK_PLAYER_SIZE_MAX: u64 = 512 * MIB as u64;
 /// Minimum number of recent link downloads that a node tracks.
 pub const LINK_READER_COUNT_MAX: usize = 10_000;
 /// Maximum size of a message from a live client.

@@ -36,6 +36,7 @@ pub async fn read(
     }
     let counted = (method != Method::HEAD).then(|| visitor.logged_path(&path, &entry.name));
     let fetch = async { Ok(visitor.cluster.fetch_preview(space.namespace.id(), entry.inode).await?) };
-    let (content, pdf) = visitor.view(counted.as_deref(), fetch).await?;
+    let (content, pdf) =
+        visitor.view(counted.as_deref(), fetch, |(content, _): &(ChunkId, _)| *content).await?;
     Ok((validator(&content), [(header::CONTENT_TYPE, "application/pdf")], pdf).into_response())
 }

@@ -58,7 +58,8 @@ pub async fn read(
     let counted =
         (size > TILE_SIZE && method != Method::HEAD).then(|| visitor.logged_path(&path, &entry.name));
     let fetch = async { Ok(visitor.cluster.fetch_thumbnail(space.namespace.id(), entry.inode, size).await?) };
-    let (info, image) = visitor.view(counted.as_deref(), fetch).await?;
+    let (info, image) =
+        visitor.view(counted.as_deref(), fetch, |(info, _): &(ThumbnailInfo, _)| info.content_root).await?;
     // The file may have changed since it was looked up, so derive the headers from the content actually
     // rendered.
     Ok((validator(&info.content_root), [(header::CONTENT_TYPE, passive_type(&info))], image).into_response())

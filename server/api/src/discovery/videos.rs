@@ -116,7 +116,7 @@ async fn fetch(
             fetched => Ok(fetched?),
         }
     };
-    visitor.view(counted.as_deref(), fetch).await
+    visitor.view(counted.as_deref(), fetch, |(info, _): &(VideoInfo, _)| info.content_root).await
 }
 
 fn list_sizes(info: &VideoInfo, query: &str) -> String {

@@ -105,7 +105,7 @@ async fn respond(app: &App, visitor: Visitor, form: &[u8]) -> problem::Result<Re
         return Err(Problem::invalid("name at least one 'path'"));
     }
     let more = if paths.len() > 1 { format!(" and {} more", paths.len() - 1) } else { String::new() };
-    visitor.begin_download(&format!("{}{more}", paths[0]), false).await?;
+    visitor.count_download(&format!("{}{more}", paths[0])).await?;
     let (archive, response) = ZipStream::begin(&visitor, drive, &name);
     env::task::spawn(archive.run(selection));
     Ok(response)

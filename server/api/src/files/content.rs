@@ -32,6 +32,7 @@ use crate::problem::{Problem, Reason, Result};
 use crate::request::input::QueryParams;
 use crate::request::person::{Person, Space};
 use crate::request::visitor::Visitor;
+use crate::shares::recent_downloads::allowance;
 
 /// Selects a file version.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
@@ -142,16 +143,30 @@ pub async fn serve(
     };
     response.headers_mut().insert(header::CONTENT_LENGTH, HeaderValue::from(range.end - range.start));
     if method != Method::HEAD {
-        visitor.begin_download(&path, span.is_some()).await?;
+        let allowed = allowance(&path, size);
+        let sent_max = if span.is_some() { allowed } else { 0 };
+        let metered = visitor.begin_download(&path, opened.version.content_root, sent_max).await?;
         let (blocks, edges) = (visitor.blocks().clone(), &app.config.edges);
-        *response.body_mut() = match edges.wants_plan(headers) {
+        // What an edge sends from its cache cannot be metered here.
+        *response.body_mut() = match edges.wants_plan(headers).filter(|_| metered.is_none()) {
             Some(challenge) => {
                 let source = PlanSource::file(Download::open(blocks, opened, range.clone()).await?, range);
                 let plan = edges.open_plan(challenge, source, response.headers_mut()).await?;
                 response.headers_mut().insert(header::CONTENT_LENGTH, plan.len().into());
                 Body::from(plan)
             }
-            None => Body::from_stream(bytes_of(blocks, opened, range).await?),
+            None => {
+                // The last range may finish, but not any number of them that began together.
+                let cut = allowed.saturating_add(size);
+                let check = move |bytes: Result<Bytes, Error>| -> Result<Bytes, Error> {
+                    let bytes = bytes?;
+                    match metered.as_ref().is_some_and(|download| download.meter(bytes.len() as u64) >= cut) {
+                        true => Err(Error::denied("this download has taken all that it may: start another")),
+                        false => Ok(bytes),
+                    }
+                };
+                Body::from_stream(bytes_of(blocks, opened, range).await?.map(check))
+            }
         };
     }
     Ok(response)

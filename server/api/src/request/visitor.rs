@@ -14,7 +14,7 @@ use proto::files::{FileAccess, FindFile};
 use proto::links::{LinkAction, LinkDetails, LinkScope, UseLink, check_download_limit};
 use proto::session_token::SessionScope;
 use proto::shares::AccessRole;
-use types::{ErrorKind, Login, Path, TenantId};
+use types::{ChunkId, ErrorKind, Login, Path, TenantId};
 
 use crate::app::App;
 use crate::limits::LINK_USE_PATH_SIZE_MAX;
@@ -22,7 +22,7 @@ use crate::problem::{Problem, Reason, Result};
 use crate::request::followed::Followed;
 use crate::request::link_key::{LinkKey, open_link, signed_in};
 use crate::request::person::Person;
-use crate::shares::recent_downloads::{DownloadHolder, DownloadTicket};
+use crate::shares::recent_downloads::{CountedDownload, DownloadHolder, DownloadKey, DownloadTicket};
 
 /// The caller of a request in progress.
 pub struct Visitor {
@@ -187,41 +187,74 @@ impl Visitor {
     }
 
     /// Fetches a large rendering, which counts as a link download unless this visitor has just downloaded or viewed the
-    /// file. Without a `path` it is not counted.
-    pub async fn view<T>(&self, path: Option<&str>, fetch: impl Future<Output = Result<T>>) -> Result<T> {
+    /// content that it shows. Without a `path` it is not counted.
+    pub async fn view<T>(
+        &self,
+        path: Option<&str>,
+        fetch: impl Future<Output = Result<T>>,
+        content_of: fn(&T) -> ChunkId,
+    ) -> Result<T> {
         let Some(path) = path else { return fetch.await };
         self.check_download(path, true).await?;
         let rendering = fetch.await?;
-        self.begin_download(path, true).await.map(|()| rendering)
+        let content = content_of(&rendering);
+        self.begin_download(path, content, u64::MAX).await?;
+        Ok(rendering)
     }
 
-    /// Refuses what [`Self::begin_download`] would, before the file is opened and the audit log says that it was read.
+    /// Refuses what [`Self::begin_download`] surely would, before the file is opened and the audit log says that it was
+    /// read.
     pub async fn check_download(&self, path: &str, may_continue: bool) -> Result<()> {
-        if self.is_free(path, may_continue) {
+        if self.link_target.is_none()
+            || (may_continue && self.app.recent_downloads.find(&self.download_key(path)).is_some())
+        {
             return Ok(());
         }
         // If that fails, counting decides.
-        let links = self.app.config.cluster.find_links(LinkScope::Id(self.device)).await.unwrap_or_default();
-        Ok(links
-            .iter()
-            .try_for_each(|link| check_download_limit(link.info.download_limit, link.info.download_count))?)
+        let Some(link) = self.find_link().await else { return Ok(()) };
+        Ok(check_download_limit(link.info.download_limit, link.info.download_count)?)
     }
 
-    fn is_free(&self, path: &str, may_continue: bool) -> bool {
-        self.link_target.is_none()
-            || (may_continue
-                && self.app.recent_downloads.has_started(&(self.device, self.holder, path.to_owned())))
+    /// Counts a link download, rejecting it over the limit. Players and download managers fetch a file in ranges, so it
+    /// continues this visitor's recent download of the same content, if that has sent less than `sent_max` bytes.
+    /// Returns the download if its bytes must be metered.
+    pub async fn begin_download(
+        &self,
+        path: &str,
+        content: ChunkId,
+        sent_max: u64,
+    ) -> Result<Option<Arc<CountedDownload>>> {
+        if self.link_target.is_none() {
+            return Ok(None);
+        }
+        let recent = self.app.recent_downloads.find(&self.download_key(path));
+        let download = match recent.filter(|recent| recent.covers(content, sent_max)) {
+            Some(recent) => recent,
+            None => {
+                let is_limited = self.find_link().await.is_none_or(|link| link.info.download_limit.is_some());
+                self.count_download(path).await?;
+                let download = Arc::new(CountedDownload::new(content, is_limited));
+                self.app.recent_downloads.record(self.download_key(path), download.clone());
+                download
+            }
+        };
+        Ok(download.is_limited.then_some(download))
     }
 
-    /// Counts a link download, rejecting it over the limit. Players and download managers fetch a file in ranges, so a
-    /// range may continue a recent download that was counted under this visitor's ticket.
-    pub async fn begin_download(&self, path: &str, may_continue: bool) -> Result<()> {
-        if self.is_free(path, may_continue) {
+    /// Counts a link download that nothing continues, rejecting it over the limit.
+    pub async fn count_download(&self, path: &str) -> Result<()> {
+        if self.link_target.is_none() {
             return Ok(());
         }
-        self.use_link(LinkAction::Download, path).await?;
-        self.app.recent_downloads.record((self.device, self.holder, path.to_owned()));
-        Ok(())
+        self.use_link(LinkAction::Download, path).await
+    }
+
+    fn download_key(&self, path: &str) -> DownloadKey {
+        (self.device, self.holder, path.to_owned())
+    }
+
+    async fn find_link(&self) -> Option<LinkDetails> {
+        self.app.config.cluster.find_links(LinkScope::Id(self.device)).await.ok()?.pop()
     }
 
     /// Records an upload through a link, best effort.

@@ -1,16 +1,21 @@
 //! Tracks downloads through shared links, so that resuming or seeking does not count as another download.
 //!
 //! Only whoever began a download may continue it. An address would not tell: many people can share one.
+//! It continues only with the same content and, if the link has a download limit, for a bounded number of bytes.
 
-use std::collections::BTreeSet;
-use std::sync::Mutex;
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 
 use env::Random;
 use env::time::{Instant, now};
 use http::{HeaderMap, HeaderValue};
-use types::DeviceId;
+use types::{ChunkId, DeviceId};
 
-use crate::limits::{LINK_READER_COUNT_MAX, LINK_READER_TIME};
+use crate::limits::{
+    LINK_PLAYER_COPY_COUNT, LINK_PLAYER_SIZE_MAX, LINK_READER_COPY_COUNT, LINK_READER_COUNT_MAX,
+    LINK_READER_TIME,
+};
 use crate::request::cookie;
 
 const TICKET_COOKIE: &str = "cloudsync-download";
@@ -51,26 +56,60 @@ pub enum DownloadHolder {
 /// A download's link, holder and path.
 pub type DownloadKey = (DeviceId, DownloadHolder, String);
 
+/// A download that a link has counted.
+#[derive(Debug)]
+pub struct CountedDownload {
+    content: ChunkId,
+    /// Whether its link has a download limit. Only then are its bytes metered.
+    pub is_limited: bool,
+    sent: AtomicU64,
+}
+
+impl CountedDownload {
+    /// One that has sent nothing yet.
+    pub fn new(content: ChunkId, is_limited: bool) -> Self {
+        Self { content, is_limited, sent: AtomicU64::new(0) }
+    }
+
+    /// Whether it is of this content, and has sent less than `sent_max` bytes.
+    pub fn covers(&self, content: ChunkId, sent_max: u64) -> bool {
+        self.content == content && self.sent.load(Ordering::Relaxed) < sent_max
+    }
+
+    /// Meters bytes that are about to be sent, and returns how many came before them.
+    pub fn meter(&self, size: u64) -> u64 {
+        self.sent.fetch_add(size, Ordering::Relaxed)
+    }
+}
+
+/// After how many bytes a further range of a file is another download.
+pub fn allowance(path: &str, size: u64) -> u64 {
+    let media_type = mime_guess::from_path(path).first_raw().unwrap_or_default();
+    let is_played = media_type.starts_with("video/") || media_type.starts_with("audio/");
+    let seeking = if is_played { size.saturating_mul(LINK_PLAYER_COPY_COUNT) } else { 0 };
+    size.saturating_mul(LINK_READER_COPY_COUNT).saturating_add(seeking.min(LINK_PLAYER_SIZE_MAX))
+}
+
 /// The current and previous generation of downloads.
 #[derive(Debug, Default)]
 pub struct RecentDownloads(Mutex<DownloadGenerations>);
 
 #[derive(Debug, Default)]
 struct DownloadGenerations {
-    young: BTreeSet<DownloadKey>,
-    old: BTreeSet<DownloadKey>,
+    young: BTreeMap<DownloadKey, Arc<CountedDownload>>,
+    old: BTreeMap<DownloadKey, Arc<CountedDownload>>,
     started: Option<Instant>,
 }
 
 impl RecentDownloads {
     /// Records the start of a download.
-    pub fn record(&self, download: DownloadKey) {
-        self.current(|generations| generations.young.insert(download));
+    pub fn record(&self, key: DownloadKey, download: Arc<CountedDownload>) {
+        self.current(|generations| generations.young.insert(key, download));
     }
 
-    /// Whether this download started recently and may continue.
-    pub fn has_started(&self, download: &DownloadKey) -> bool {
-        self.current(|generations| generations.young.contains(download) || generations.old.contains(download))
+    /// The last download under this key, if it started recently.
+    pub fn find(&self, key: &DownloadKey) -> Option<Arc<CountedDownload>> {
+        self.current(|generations| generations.young.get(key).or(generations.old.get(key)).cloned())
     }
 
     fn current<T>(&self, action: impl FnOnce(&mut DownloadGenerations) -> T) -> T {
@@ -101,20 +140,32 @@ mod tests {
         assert_eq!(read(HeaderValue::from_static("cloudsync-download=")), None);
     }
 
+    #[test]
+    fn a_download_covers_its_own_content_up_to_an_allowance() {
+        let (content, sent_max) = (ChunkId([1; 32]), allowance("/a.zip", 10));
+        let download = CountedDownload::new(content, true);
+        assert!(!download.covers(ChunkId([2; 32]), sent_max));
+        assert_eq!((download.meter(19), download.covers(content, sent_max)), (0, true));
+        assert_eq!((download.meter(1), download.covers(content, sent_max)), (19, false));
+        assert_eq!(allowance("/a.mp3", 10), 180);
+        assert_eq!(allowance("/a.mp4", LINK_PLAYER_SIZE_MAX), 3 * LINK_PLAYER_SIZE_MAX);
+    }
+
     #[tokio::test(start_paused = true)]
     async fn a_started_download_may_continue_for_a_while() {
         let recent_downloads = RecentDownloads::default();
         let guest = |ticket| DownloadHolder::Guest(DownloadTicket(ticket));
         let download = |path: &str| (DeviceId(1), guest(1), path.to_owned());
-        recent_downloads.record(download("/a"));
+        let counted = Arc::new(CountedDownload::new(ChunkId([1; 32]), true));
+        recent_downloads.record(download("/a"), counted.clone());
         sleep(LINK_READER_TIME).await;
-        assert!(recent_downloads.has_started(&download("/a")));
-        assert!(!recent_downloads.has_started(&download("/b")));
-        assert!(!recent_downloads.has_started(&(DeviceId(1), guest(2), "/a".to_owned())));
+        assert!(recent_downloads.find(&download("/a")).is_some());
+        assert!(recent_downloads.find(&download("/b")).is_none());
+        assert!(recent_downloads.find(&(DeviceId(1), guest(2), "/a".to_owned())).is_none());
         sleep(LINK_READER_TIME).await;
-        assert!(!recent_downloads.has_started(&download("/a")));
+        assert!(recent_downloads.find(&download("/a")).is_none());
         (0..3 * LINK_READER_COUNT_MAX)
-            .for_each(|number| recent_downloads.record(download(&number.to_string())));
+            .for_each(|number| recent_downloads.record(download(&number.to_string()), counted.clone()));
         let generations = recent_downloads.0.lock().unwrap();
         assert!(generations.young.len() + generations.old.len() <= 2 * LINK_READER_COUNT_MAX);
     }

@@ -73,7 +73,7 @@ pub async fn connect(
     };
     let permit = app.live.clone().try_acquire_owned();
     let permit = permit.map_err(|_| Problem::new(Reason::Busy, "this node has too many live connections"))?;
-    visitor.begin_download(&format!("/{}", entry.name), true).await?;
+    visitor.begin_download(&format!("/{}", entry.name), entry.content_root, u64::MAX).await?;
     let author = author_of(&app, &person);
     let is_guest = author.starts_with("link/");
     let name = match is_guest {
