@@ -30,6 +30,8 @@ causes! {
     OtherProtocol = 103,
     /// The metadata disk of a partition's leader is full.
     LogIsFull = 104,
+    /// The link waits for its creator to resume it.
+    LinkIsPaused = 105,
 }
 
 impl ErrorCause {

@@ -5,6 +5,8 @@ import type { Reason } from './schema';
 
 export const USED_UP = 'This link has reached its download limit. Contact the sender.';
 
+export const IS_PAUSED = /^this link is paused/;
+
 export const NEEDS_CODES = /^your organisation requires two-factor authentication: /;
 
 /**
@@ -170,7 +172,7 @@ const DETAILS: [RegExp, Words][] = [
   ],
   [/^this link (asks for|has) a password/, 'This link requires a password.'],
   [/link has (ended|expired)/, 'This link has expired. Ask the sender for a new one.'],
-  [/^this link is paused/, 'This link is paused. Ask the sender to resume it.'],
+  [IS_PAUSED, 'This link is paused. Ask the sender to resume it.'],
   [/reached its download limit/, USED_UP],
   [/^this link is incomplete/, 'This link is incomplete. Copy the whole address.'],
   [/ may not look into /, 'You do not have access to this folder. Ask its owner for access.'],

@@ -43,7 +43,8 @@ impl SignIns {
         let (link, more) = match self.server.read_newest(&group, read).await {
             Ok((link, more, false)) if is_good(&link, more.as_ref()) => (link, more),
             Ok((link, more, true)) if is_good(&link, more.as_ref()) => {
-                return Err(Error::denied("this link is paused: ask the sender to resume it"));
+                return Err(Error::denied("this link is paused: ask the sender to resume it")
+                    .with_cause(types::ErrorCause::LinkIsPaused));
             }
             Err(e) if e.kind() != ErrorKind::NotFound => return Err(e),
             _ => return Err(ended()),

@@ -23,8 +23,6 @@ use crate::request::person::Person;
 pub const BASE: &str = "/api/v1";
 /// The path prefix of link requests.
 pub const LINK_PREFIX: &str = "/api/v1/link/";
-/// How the cluster refuses a paused link.
-const PAUSED: &str = "this link is paused: ask the sender to resume it";
 /// The endpoints available through a link.
 const LINK_ENDPOINTS: [&str; 15] = [
     "entry",
@@ -169,7 +167,9 @@ pub fn link_problem(error: types::Error, has_password: bool) -> Problem {
             Problem::not_found("the sender's organisation no longer allows this link: ask them for a new one")
         }
         ErrorKind::Conflict => Problem::new(Reason::WrongPassword, error.message()),
-        ErrorKind::Denied if error.message().contains(PAUSED) => Problem::not_found(PAUSED),
+        _ if error.finer_cause() == Some(types::ErrorCause::LinkIsPaused) => {
+            Problem::not_found("this link is paused: ask the sender to resume it")
+        }
         ErrorKind::Denied if has_password => Problem::new(Reason::WrongPassword, error.message()),
         ErrorKind::Denied => {
             Problem::not_found("this link has expired or was revoked: ask the sender for a new one")

@@ -3,6 +3,7 @@ import { Download } from 'lucide-react';
 import { use, useEffect, useState } from 'react';
 import { apiBaseOf } from '../../api/files';
 import { toProblem } from '../../api/problem';
+import { IS_PAUSED } from '../../api/refusal';
 import { fetchLinkTarget, openLink } from '../../api/sharing';
 import type { Opened } from '../../api/schema';
 import { ownerOf } from '../../collab/unsent';
@@ -67,10 +68,11 @@ function Target({ token, place, isOpen, onPersonal }: Props & { onPersonal: (isP
   }, [isPersonal, onPersonal]);
   if (error && code === 'wrong_password') return <Password token={token} reason={error.message} />;
   if (code === 'denied') return <SomebodyElse />;
-  if (code === 'not_found') {
+  if (error && code === 'not_found') {
+    const gone = t('This link has expired or does not exist. Ask the sender for a new one.');
     return (
       <ClosedGate title={t('Link unavailable')}>
-        <p>{t('This link has expired or does not exist. Ask the sender for a new one.')}</p>
+        <p>{IS_PAUSED.test(toProblem(error).detail) ? error.message : gone}</p>
       </ClosedGate>
     );
   }
