@@ -108,6 +108,17 @@ pub(crate) enum Kept {
     Reftable,
 }
 
+/// Who has written an entry, as far as this run of the mount knows.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Authorship {
+    #[default]
+    Foreign,
+    /// A program here has, and no other device has moved it since.
+    Own,
+    /// A program here has then made a repository around it, in which it is this device's alone.
+    Adopted,
+}
+
 /// State that is kept only in memory.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Live {
@@ -147,6 +158,7 @@ pub(crate) struct Live {
     pub is_unneeded: bool,
     /// The directory from whose latest listing it was left out.
     pub hidden_in: Option<Ino>,
+    pub authorship: Authorship,
 }
 
 /// A file, link or directory.
@@ -232,11 +244,17 @@ impl MountInode {
         self.kind() == Kind::File && self.remote().is_some_and(differs)
     }
 
-    /// Whether the cluster has yet to learn of a change.
+    /// Whether it is this device's alone, but its content has yet to come back from the cluster.
+    pub fn awaits_spool(&self) -> bool {
+        self.live.authorship == Authorship::Adopted && matches!(self.body, InodeBody::Stored(_))
+    }
+
+    /// Whether the cluster has yet to learn of a change, or to give content back.
     pub fn is_pending(&self) -> bool {
         match (&self.at, self.remote()) {
             _ if self.binding.sent.is_some() => true,
             (None, remote) => remote.is_some(),
+            _ if self.awaits_spool() => true,
             _ if self.stays_local() => false,
             (Some(_), None) => true,
             (Some(at), Some(remote)) => {

@@ -40,7 +40,7 @@ use rules::office::is_owner_file;
 use serde::{Deserialize, Serialize};
 use types::{InodeId, NamespaceId, Nanos};
 
-use crate::inode::{Binding, Dentry, Ino, InodeBody, Live, MountInode, MountVolume, SpoolId};
+use crate::inode::{Authorship, Binding, Dentry, Ino, InodeBody, Live, MountInode, MountVolume, SpoolId};
 use crate::inode::{StoredVersion, TOP, Upstream};
 pub(crate) use crossing::Crossing;
 use local_state::LocalState;
@@ -382,7 +382,11 @@ impl Overlay {
             match inode.remote().map(|remote| self.version_of(remote)) {
                 // The change in flight may be a removal, after which this content is needed.
                 _ if inode.binding.sent.is_some() => {}
+                _ if inode.live.authorship == Authorship::Adopted && inode.is_per_device() => {}
                 Some(stored) if inode.root() == Some(stored.root) => self.edit(ino, |inode| {
+                    if spool_of(inode).is_some() {
+                        inode.live.authorship = Authorship::Own;
+                    }
                     (inode.body, inode.binding.base) = (InodeBody::Stored(stored), Some(stored.root));
                     inode.live.prepared = None;
                 }),

@@ -6,7 +6,7 @@ use proto::namespace::Kind;
 use rules::git::COMMON_DIR;
 
 use super::Overlay;
-use crate::inode::{Dentry, Ino, InodeBody};
+use crate::inode::{Authorship, Dentry, Ino, InodeBody};
 
 impl Overlay {
     /// Whether programs must not see an entry.
@@ -16,7 +16,30 @@ impl Overlay {
             Some(InodeBody::Link(_)) if self.remote(ino).is_some() => true,
             _ => return false,
         };
-        self.git_place(ino).is_some_and(|(_, path)| path.is_hidden(is_link))
+        self.inodes[&ino].live.authorship != Authorship::Adopted
+            && self.git_place(ino).is_some_and(|(_, path)| path.is_hidden(is_link))
+    }
+
+    /// Keeps an entry from being hidden if it was written here, before a program here made a repository around it.
+    pub(super) fn adopt(&mut self, ino: Ino) {
+        let inode = &self.inodes[&ino];
+        let is_own = inode.live.authorship == Authorship::Own || matches!(inode.body, InodeBody::Spooled(_));
+        let (is_link, is_shared) =
+            (inode.kind() == Kind::Symlink, inode.remote().is_some() || self.pending.contains(&ino));
+        if is_own && is_shared && self.git_place(ino).is_some_and(|(_, path)| path.is_hidden(is_link)) {
+            self.edit(ino, |inode| inode.live.authorship = Authorship::Adopted);
+        }
+    }
+
+    /// Notes that another device has moved an entry. It could otherwise make a hook of any script that was written here.
+    pub(super) fn disown(&mut self, top: Ino) {
+        let mut next = vec![top];
+        while let Some(ino) = next.pop() {
+            next.extend(self.children(ino).map(|(_, child)| child));
+            if self.inodes[&ino].live.authorship == Authorship::Own {
+                self.update_live(ino, |live| live.authorship = Authorship::Foreign);
+            }
+        }
     }
 
     /// The entry that programs find under a name.

@@ -40,7 +40,12 @@ impl Overlay {
     /// Judges anew what was written into a directory before it was a repository, or had its present format.
     fn classify_repository(&mut self, dir: Ino) {
         let mut next = Vec::from_iter(self.children(dir).map(|(_, child)| child));
+        // This directory travels, but most of its files do not.
+        if let Some(info) = self.find(&Dentry { dir, name: "info".to_owned() }) {
+            next.extend(self.children(info).map(|(_, child)| child));
+        }
         while let Some(ino) = next.pop() {
+            self.adopt(ino);
             let was_kept = self.inodes[&ino].live.kept == Some(Kept::Reftable);
             if was_kept || self.git_place(ino).is_some_and(|(_, path)| path.stays_local(false)) {
                 next.extend(self.children(ino).map(|(_, child)| child));
@@ -76,6 +81,7 @@ impl Overlay {
         self.classify(top);
         if self.inodes[&top].kind() == Kind::Dir {
             self.classify_all(|overlay, ino| overlay.ancestors(ino).any(|above| above == top));
+            self.classify_repository(top);
         }
     }
 

@@ -7,7 +7,7 @@ use types::limits::{PATH_DEPTH_MAX, PATH_SIZE_MAX};
 
 use super::Overlay;
 use crate::fault::{CallError, CallResult};
-use crate::inode::{Dentry, Ino, InodeBody, MountInode, SpoolId, StoredVersion, TOP};
+use crate::inode::{Authorship, Dentry, Ino, InodeBody, MountInode, SpoolId, StoredVersion, TOP};
 use crate::limits::{SETTLE_TIME, TEMPORARY_TIME, VACATE_TIME};
 use crate::names::{RESERVED, looks_temporary};
 
@@ -43,7 +43,7 @@ impl Overlay {
         hidden.into_iter().for_each(|other| self.relocate(other, None));
         let mut inode = MountInode::new(Some(at.clone()), body, Attributes::at(self.wall));
         mode.into_iter().for_each(|mode| set_mode(&mut inode, mode));
-        (inode.live.lookups, inode.live.stamp) = (1, 1);
+        (inode.live.lookups, inode.live.stamp, inode.live.authorship) = (1, 1, Authorship::Own);
         inode.live.head = (inode.kind() == Kind::File).then(Vec::new);
         let ino = self.insert(inode);
         self.classify(ino);

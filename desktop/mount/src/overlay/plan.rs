@@ -238,6 +238,9 @@ impl Overlay {
             return Some(PushStep::List(dir));
         }
         let Some(at) = &inode.at else { return self.removal_step(ino, copied) };
+        if inode.awaits_spool() {
+            return Some(PushStep::Spool);
+        }
         let volume = self.volume_of(at.dir)?;
         if inode.remote().is_none() && self.awaits_rules(at) || self.in_use(ino).is_some() {
             return None;

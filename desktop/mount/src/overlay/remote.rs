@@ -224,6 +224,7 @@ impl Overlay {
         });
         self.invalidate_attributes(ino);
         if follows {
+            self.disown(ino);
             self.revive(at.dir);
             // If two moves would form a cycle, the entry stays, and its move is reverted in the cluster.
             if self.ancestors(at.dir).all(|above| above != ino) {

@@ -187,6 +187,47 @@ fn a_configuration_is_judged_anew_when_its_directory_becomes_a_repository() {
 }
 
 #[test]
+fn settings_that_were_sent_before_there_was_a_repository_stay_with_their_author() {
+    let marks = "mkdir b/objects; mkdir b/refs; write b/HEAD h";
+    // They are unsent, stored, in flight, or in the cluster.
+    for sending in ["", "round", "round; round", "round; round; round", "push"] {
+        let (mut server, mut here, mut there) = start("mkdir b; mkdir b/hooks; write b/hooks/t theirs");
+        run(
+            &mut here,
+            &mut server,
+            &format!("write b/config mine; write b/hooks/h mine; {sending}; {marks}"),
+        );
+        let own = "b/ b/HEAD:h b/config:mine b/hooks/ b/hooks/h:mine b/objects/ b/refs/";
+        for next in ["", "push", "restart; push"] {
+            run(&mut here, &mut server, next);
+            assert_eq!(here.show(&server), own, "{sending}; {next}");
+        }
+        there.pull(&server);
+        assert!(!there.show(&server).contains("mine"), "{sending}");
+        let path = Path::parse("/b/config").unwrap();
+        server.apply(Op::Remove { path, expect: Expect::Any, recursive: true });
+        here.pull(&server);
+        assert_eq!((here.show(&server).as_str(), here.overlay.pending_count()), (own, 0), "{sending}");
+    }
+}
+
+#[test]
+fn settings_stay_with_an_author_who_renames_their_directory_to_a_repository() {
+    let (mut server, mut here, _) = start("");
+    run(&mut here, &mut server, &format!("{GIT_SETTINGS}; push; restart"));
+    assert_eq!(here.show(&server), ".git/ .git/config:old .git/hooks/ .git/hooks/h:old");
+}
+
+#[test]
+fn another_device_makes_no_hook_of_a_script_that_was_written_here() {
+    let (mut server, mut here, mut there) = start("mkdir b");
+    run(&mut here, &mut server, "mkdir scripts; write scripts/h mine; push");
+    run(&mut there, &mut server, "pull; mv scripts b/hooks; push");
+    run(&mut here, &mut server, "pull; mkdir b/objects; mkdir b/refs; write b/HEAD h; push");
+    assert_eq!(here.show(&server), "b/ b/HEAD:h b/hooks/ b/objects/ b/refs/");
+}
+
+#[test]
 fn a_reftable_repository_stays_here_and_is_listed_as_unsent() {
     let (mut server, mut here, _) = start("");
     run(&mut here, &mut server, "mkdir .git; write .git/HEAD h; mkdir .git/reftable; push; restart; push");
