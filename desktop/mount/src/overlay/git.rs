@@ -16,17 +16,32 @@ use crate::inode::{Dentry, Ino};
 impl Overlay {
     /// The Git directory that a name is in, and its path there.
     pub fn git_place_at(&self, at: &Dentry) -> Option<(Ino, GitPath)> {
+        let (path, places) = self.places_of(at);
+        let found = git::locate(&path, |other| self.has_beside(&places, other))?;
+        Some((places[found.inner.matches('/').count()].dir, found))
+    }
+
+    /// The path of a name, and the names on it from the last to the first.
+    fn places_of<'a>(&'a self, at: &'a Dentry) -> (String, Vec<&'a Dentry>) {
         let places = std::iter::successors(Some(at), |at| self.shown_at(at.dir)).take(PATH_DEPTH_MAX);
         let places = Vec::from_iter(places);
-        let path = Vec::from_iter(places.iter().rev().map(|at| &*at.name)).join("/");
-        let dir_of = |inner: &str| places[inner.matches('/').count()].dir;
-        // It is asked only about the entries of directories on the path.
-        let exists = |other: &str| {
-            let start = other.rfind('/').map_or(0, |slash| slash + 1);
-            let at = Dentry { dir: dir_of(&path[start..]), name: other[start..].to_owned() };
-            self.visible.contains_key(&at) || self.stored.contains_key(&at)
-        };
-        git::locate(&path, exists).map(|found| (dir_of(&found.inner), found))
+        (Vec::from_iter(places.iter().rev().map(|at| &*at.name)).join("/"), places)
+    }
+
+    /// Whether a path exists, which must be that of an entry of a directory on the way to `places`.
+    fn has_beside(&self, places: &[&Dentry], path: &str) -> bool {
+        let dir = places[places.len() - 1 - path.matches('/').count()].dir;
+        let at = Dentry { dir, name: path.rsplit('/').next().unwrap_or(path).to_owned() };
+        self.visible.contains_key(&at) || self.stored.contains_key(&at)
+    }
+
+    /// See [`git::awaits_repository`].
+    fn awaits_repository(&self, ino: Ino) -> bool {
+        let new = self.get(ino).filter(|inode| inode.kind() == Kind::File && inode.remote().is_none());
+        new.and_then(|inode| inode.at.as_ref()).is_some_and(|at| {
+            let (path, places) = self.places_of(at);
+            git::awaits_repository(&path, |other| self.has_beside(&places, other))
+        })
     }
 
     pub fn git_place(&self, ino: Ino) -> Option<(Ino, GitPath)> {
@@ -149,7 +164,9 @@ impl Overlay {
     /// Removed directories have none, since they wait for their entries anyway.
     pub(super) fn git_stage(&self, ino: Ino) -> Option<(Ino, Stage)> {
         let inode = self.get(ino).filter(|inode| inode.at.is_some() || inode.kind() == Kind::File)?;
-        inode.live.git.map(|(dir, role)| (dir, role.stage(inode.at.is_none())))
+        // A submodule that is never completed must not hold back the repository around it.
+        let git = inode.live.git.filter(|(_, role)| *role != GitRole::Other || !self.awaits_repository(ino));
+        git.map(|(dir, role)| (dir, role.stage(inode.at.is_none())))
     }
 
     /// Holds the refs in these Git directories, and releases those in all others.
@@ -159,6 +176,9 @@ impl Overlay {
 
     /// Why a file waits for Git on this computer, if it does.
     pub(super) fn git_operation(&self, ino: Ino) -> Option<&'static str> {
+        if self.awaits_repository(ino) {
+            return Some(git::REPOSITORY_INCOMPLETE);
+        }
         let (dir, path) = self.git_place(ino)?;
         if !path.role.is_tip() {
             // Converting a repository removes the files of its refs, which other devices still need.

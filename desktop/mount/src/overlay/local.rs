@@ -2,6 +2,7 @@
 
 use libc::{EEXIST, EINVAL, EISDIR, ENAMETOOLONG, ENOENT, ENOTDIR, ENOTEMPTY, EPERM, ESTALE, EXDEV};
 use proto::namespace::{Attributes, Kind, check_link, mounted};
+use rules::git::configured_dir;
 use types::Nanos;
 use types::limits::{PATH_DEPTH_MAX, PATH_SIZE_MAX};
 
@@ -255,6 +256,11 @@ impl Overlay {
         let wait = match (&inode.at, inode.remote()) {
             (Some(at), Some(remote)) if *at == remote.at => SETTLE_TIME,
             (Some(at), _) if inode.kind() == Kind::File && looks_temporary(&at.name) => TEMPORARY_TIME,
+            (Some(_), None)
+                if inode.kind() != Kind::Dir && configured_dir(&self.shown_path(ino)).is_some() =>
+            {
+                TEMPORARY_TIME
+            }
             (Some(_), None) => SETTLE_TIME,
             _ => VACATE_TIME,
         };

@@ -228,6 +228,23 @@ fn another_device_makes_no_hook_of_a_script_that_was_written_here() {
 }
 
 #[test]
+fn settings_are_not_sent_from_a_directory_that_is_named_like_a_repository() {
+    for (above, dir) in [("", "b.git"), ("mkdir .git; mkdir .git/modules", ".git/modules/lib")] {
+        let (mut server, mut here, _) = start(above);
+        let script = "mkdir @; mkdir @/hooks; write @/hooks/h mine; write @/config mine; write @/HEAD h";
+        run(&mut here, &mut server, &format!("{}; restart", script.replace('@', dir)));
+        run(&mut here, &mut server, &"round;".repeat(8));
+        let details = Vec::from_iter(
+            here.overlay.unsent().into_iter().map(|ino| here.overlay.unsent_change(ino).detail),
+        );
+        assert_eq!(details, [rules::git::REPOSITORY_INCOMPLETE; 2]);
+        run(&mut here, &mut server, &"mkdir @/objects; mkdir @/refs; push".replace('@', dir));
+        assert!(!server.show(false).contains("mine"), "{dir}");
+        assert_eq!(here.show(&server).matches("mine").count(), 2, "{dir}");
+    }
+}
+
+#[test]
 fn a_reftable_repository_stays_here_and_is_listed_as_unsent() {
     let (mut server, mut here, _) = start("");
     run(&mut here, &mut server, "mkdir .git; write .git/HEAD h; mkdir .git/reftable; push; restart; push");

@@ -29,6 +29,9 @@ pub const OPERATION_MARKS: [&str; 7] = [
 /// Why a ref waits then.
 pub const OPERATION_IN_PROGRESS: &str =
     "a merge, rebase or bisection is unfinished here: finish or abort it to continue";
+/// Why a file waits that [`awaits_repository`].
+pub const REPOSITORY_INCOMPLETE: &str = "its directory is named like a Git repository, whose config and hooks stay on \
+    their device: complete the repository, or rename the directory to sync this";
 
 /// What a path inside a Git directory is to Git.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -164,6 +167,23 @@ pub fn is_setting(name: &str) -> bool {
 /// Whether an entry of this name can make a repository of the directory that it is in, or change its format.
 pub fn is_repository_mark(name: &str) -> bool {
     matches!(loose_key(name).as_str(), "head" | "objects" | "refs" | REFTABLE)
+}
+
+/// The directory whose configuration or hook a file is, should that become a repository. Git and most copies write these
+/// before what it is known by.
+pub fn configured_dir(path: &str) -> Option<&str> {
+    let (parent, name) = path.rsplit_once('/')?;
+    parent.strip_suffix("/hooks").or((name == CONFIG).then_some(parent))
+}
+
+/// Whether a new file is not sent yet, because it is such a one and the directory is named like a bare repository or a
+/// submodule's. A name proves nothing, so the file counts as unsent. `exists` is as for [`locate`].
+pub fn awaits_repository(path: &str, exists: impl Fn(&str) -> bool) -> bool {
+    let Some((dir, (parent, _))) = configured_dir(path).zip(path.rsplit_once('/')) else { return false };
+    let is_bare = dir.ends_with(".git") && !exists(&format!("{dir}/.git"));
+    // A branch or a submodule can have one of these names too.
+    (is_bare || dir.contains(".git/modules/"))
+        && locate(&format!("{parent}/{CONFIG}"), exists).is_none_or(|found| found.role == GitRole::Other)
 }
 
 fn is_local_name(name: &str) -> bool {

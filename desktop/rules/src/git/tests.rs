@@ -151,6 +151,31 @@ fn nothing_that_git_obeys_travels() {
 }
 
 #[test]
+fn settings_wait_in_a_directory_that_is_only_named_like_a_repository() {
+    let exists = |path: &str| match path.rsplit_once('/').unwrap_or_default() {
+        ("whole.git" | ".git/modules/whole" | ".git/modules/lib/hooks", "HEAD" | "objects" | "refs") => true,
+        (dir, name) => matches!((dir, name), ("new.git", "HEAD") | ("tree.git", ".git")),
+    };
+    for (path, want) in [
+        ("new.git/config", true),
+        ("a/new.git/hooks/update", true),
+        (".git/modules/new/config", true),
+        (".git/modules/whole/modules/a/new/hooks/update", true),
+        ("new.git/config.yaml", false),
+        ("new.git/config/routes", false),
+        ("tree.git/hooks/use.js", false),
+        ("site/config", false),
+        ("config", false),
+        (".git/config", false),
+        ("whole.git/hooks/update", false),
+        (".git/modules/whole/refs/heads/config", false),
+        (".git/modules/lib/hooks/description", false),
+    ] {
+        assert_eq!(awaits_repository(path, exists), want, "{path}");
+    }
+}
+
+#[test]
 fn what_stays_on_a_device_goes_with_head() {
     let git = Memory::default();
     for path in ["config", "hooks/a", "hooks/b", "info/attributes", "info/exclude", "modules/lib/config"] {

@@ -42,6 +42,15 @@ impl Engine {
         Ok(())
     }
 
+    /// Fails for a new file that [`git::awaits_repository`].
+    pub(super) fn check_git_departure(&self, id: ItemId, item: &Item) -> StepResult {
+        let exists = |path: &str| self.folder.volume.exists(&self.folder.path_of(path));
+        if item.kind == Kind::File && git::awaits_repository(&self.shown_path(id)?, exists) {
+            return Err(StepFailure::Blocked(git::REPOSITORY_INCOMPLETE.to_owned()));
+        }
+        Ok(())
+    }
+
     /// Moves what stays on this device to the trash, once `HEAD` has gone.
     pub(super) fn trash_git_files(&mut self, files: &GitDir) -> StepResult {
         for inner in run(git::local_entries(files)).map_err(StepFailure::Failed)? {

@@ -28,7 +28,10 @@ impl Engine {
             self.check_alarms(id, item)?;
         }
         match step {
-            Step::Create(Side::Remote) => self.check_rules(id, item)?,
+            Step::Create(Side::Remote) => {
+                self.check_rules(id, item)?;
+                self.check_git_departure(id, item)?;
+            }
             Step::Create(Side::Local) => self.check_git_arrival(id, item, &item.node(Side::Remote)?.at)?,
             Step::Move { side: Side::Local, to, .. } => self.check_git_arrival(id, item, to)?,
             Step::Rewrite(Rewrite::Revive) if item.remote.is_none() => self.check_readers(id, false)?,

@@ -153,6 +153,23 @@ fn a_directory_with_another_devices_configuration_becomes_no_repository() {
 }
 
 #[test]
+fn settings_are_not_sent_from_a_directory_that_is_named_like_a_repository() {
+    with_pair(Ext4, async |pair| {
+        ["x.git", "x.git/hooks"].iter().for_each(|dir| pair.a.mkdir(dir));
+        ["x.git/config", "x.git/hooks/update"].iter().for_each(|file| pair.a.write(file, "secret"));
+        settle().await;
+        assert_eq!(pair.b.listing(), "x.git/ x.git/hooks/");
+        assert!(pair.a.problems().contains("named like a Git repository"), "{}", pair.a.problems());
+        ["x.git/objects", "x.git/refs"].iter().for_each(|dir| pair.a.mkdir(dir));
+        pair.a.write("x.git/HEAD", "head");
+        settle().await;
+        let (own, other) = (pair.a.listing(), pair.b.listing());
+        assert!(other.contains("x.git/HEAD:head") && !other.contains("secret"), "{other}");
+        assert_eq!((own.matches("secret").count(), pair.a.status().state), (2, Synced));
+    });
+}
+
+#[test]
 fn a_reftable_repository_stays_on_its_device_until_it_is_converted() {
     with_pair(Ext4, async |pair| {
         [".git", ".git/objects", ".git/reftable"].iter().for_each(|dir| pair.a.mkdir(dir));
