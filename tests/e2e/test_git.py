@@ -94,6 +94,22 @@ def test_a_bare_repository_that_arrives_settings_first_sends_none(places, sandbo
     assert tips(git(sandbox, b.folder / "hub.git")) == ["start"]
 
 
+def test_a_working_tree_is_copied_with_its_index(places, sandbox, work):
+    a, b = places
+    a.git("clone", "-q", "--no-hardlinks", ".", work / "tree")
+    write(work / "tree/staged", "staged")
+    git(sandbox, work / "tree")("add", "staged")
+    # The index comes last, when the commit can be read.
+    names = sorted((f".git/{path.name}" for path in (work / "tree/.git").iterdir()), key=lambda name: "index" in name)
+    for place in places:
+        copy = place.folder / f"copy-{place.name}"
+        copy.mkdir()
+        sandbox.run("env", "-C", work / "tree", "cp", "-r", "--parents", "start", "staged", *names, copy)
+        assert git(sandbox, copy)("status", "--porcelain").text == "A  staged\n"
+    exchange(a, b)
+    assert git(sandbox, b.folder / "copy-a")("status", "--porcelain").text == "?? staged\n"
+
+
 def test_a_repository_with_sha256_works_without_its_configuration(places, sandbox):
     a, b = places
     git(sandbox, a.folder)("init", "-q", "-b", "main", "--object-format=sha256", "long")

@@ -140,8 +140,8 @@ impl FuseShell {
 #[rustfmt::skip] // One argument per line would triple the length.
 impl Filesystem for FuseShell {
     fn lookup(&self, request: &Request, dir: INodeNo, name: &OsStr, reply: ReplyEntry) {
-        let (at, user) = (self.dentry(dir, name), user(request));
-        serve!(shell = self, reply, shell.drive.lookup(at?).await, stat => shell.entry(reply, stat, user));
+        let (at, user, process) = (self.dentry(dir, name), user(request), request.pid());
+        serve!(shell = self, reply, shell.drive.lookup(at?, process).await, stat => shell.entry(reply, stat, user));
     }
 
     fn forget(&self, _: &Request, ino: INodeNo, count: u64) {
@@ -179,8 +179,8 @@ impl Filesystem for FuseShell {
         &self, request: &Request, dir: INodeNo, name: &OsStr, mode: Mode, _: Mode, _: Owner, _: &[SecurityContext<'_>],
         reply: ReplyEntry,
     ) {
-        let (at, user) = (self.dentry(dir, name), user(request));
-        serve!(shell = self, reply, shell.drive.create_entry(at?, InodeBody::Dir, Some(mode.bits())).await,
+        let (at, user, process) = (self.dentry(dir, name), user(request), request.pid());
+        serve!(shell = self, reply, shell.drive.create_entry(at?, InodeBody::Dir, Some(mode.bits()), process).await,
             stat => shell.entry(reply, stat, user));
     }
 
@@ -188,9 +188,9 @@ impl Filesystem for FuseShell {
         &self, request: &Request, dir: INodeNo, name: &OsStr, target: &Path, _: Owner, _: &[SecurityContext<'_>],
         reply: ReplyEntry,
     ) {
-        let (at, user) = (self.dentry(dir, name), user(request));
+        let (at, user, process) = (self.dentry(dir, name), user(request), request.pid());
         let body = target.to_str().map(|target| InodeBody::Link(target.to_owned())).ok_or(CallError(libc::EILSEQ));
-        serve!(shell = self, reply, shell.drive.create_entry(at?, body?, None).await,
+        serve!(shell = self, reply, shell.drive.create_entry(at?, body?, None, process).await,
             stat => shell.entry(reply, stat, user));
     }
 

@@ -159,6 +159,10 @@ pub(crate) struct Live {
     /// The directory from whose latest listing it was left out.
     pub hidden_in: Option<Ino>,
     pub authorship: Authorship,
+    /// The process that has made a directory.
+    pub maker: Option<u32>,
+    /// A program has begun to write an index in that directory.
+    pub has_own_index: bool,
 }
 
 /// A file, link or directory.

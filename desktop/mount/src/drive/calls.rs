@@ -50,9 +50,14 @@ impl MountedDrive {
         })
     }
 
-    pub async fn lookup(self: &Arc<Self>, at: Dentry) -> CallResult<InodeStat> {
+    pub async fn lookup(self: &Arc<Self>, at: Dentry, process: u32) -> CallResult<InodeStat> {
         self.enter_dir(at.dir).await?;
-        self.before_lookup(&at).await?;
+        // That also notes which commit a copied index is for.
+        let prepared = self.before_lookup(&at, process).await;
+        if self.with(|overlay| overlay.awaits_index(&at, process)) {
+            return Err(CallError(libc::ENOENT));
+        }
+        prepared?;
         if let Some((ino, version)) = self.with(|overlay| overlay.unseen_side_file(&at)) {
             let head = Box::pin(self.reader.read(version, 0..HEAD_SIZE as u64, false)).await?;
             self.change(|overlay| overlay.note_head(ino, head));
@@ -89,11 +94,13 @@ impl MountedDrive {
         at: Dentry,
         body: InodeBody,
         mode: Option<u16>,
+        process: u32,
     ) -> CallResult<InodeStat> {
         self.enter_dir(at.dir).await?;
         self.permit(at.dir, 0).await?;
         self.check_unlocked([Some(at.dir)])?;
         let ino = self.change(|overlay| overlay.create(at, body, mode))?;
+        self.with(|overlay| overlay.update_live(ino, |live| live.maker = Some(process)));
         self.save(false).await?;
         self.stat(ino)
     }
@@ -106,10 +113,7 @@ impl MountedDrive {
         let id = self.with(|overlay| overlay.new_spool_id());
         self.on_disk(move |drive| drive.state.open_spool(id, OpenMode::CreateNew)).await?;
         let created = self.with(|overlay| {
-            if !overlay.admits(&at, process) {
-                return Err(CallError(libc::EEXIST));
-            }
-            let ino = overlay.create(at, InodeBody::Spooled(id), Some(mode))?;
+            let ino = overlay.create_for(&at, InodeBody::Spooled(id), mode, process)?;
             overlay.open(ino, true).map(|()| ino)
         });
         let Ok(ino) = created else {
@@ -157,6 +161,7 @@ impl MountedDrive {
             Err(CallError(EXDEV)) => Box::pin(self.move_across(&source, &target)).await?,
             renamed => renamed?,
         }
+        self.with(|overlay| overlay.note_index(&target));
         Ok(self.save(false).await?)
     }
 

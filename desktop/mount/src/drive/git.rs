@@ -25,8 +25,10 @@ impl MountedDrive {
     /// Brings an index up to date that is being looked up, or makes a configuration that Git cannot do without.
     ///
     /// A failure shows when it is opened. If there is no index it shows now, since Git takes a missing one for empty.
-    pub(super) async fn before_lookup(self: &Arc<Self>, at: &Dentry) -> Result<()> {
+    pub(super) async fn before_lookup(self: &Arc<Self>, at: &Dentry, process: u32) -> Result<()> {
+        // Whoever makes a repository brings its configuration.
         if at.name == CONFIG
+            && !self.with(|overlay| overlay.is_maker(at, process))
             && let Some((dir, path)) = self.with(|overlay| overlay.git_place_at(at))
             && path.inner == CONFIG
             && let Err(error) = Box::pin(git::write_format(&MountedGit(self.clone(), dir))).await

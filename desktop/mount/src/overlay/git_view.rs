@@ -3,10 +3,12 @@
 
 use std::time::Duration;
 
+use proto::namespace::Kind;
 use rules::git::INDEX;
 
 use super::Overlay;
-use crate::inode::{Dentry, Ino};
+use crate::fault::{CallError, CallResult};
+use crate::inode::{Dentry, Ino, InodeBody};
 use crate::limits::{GIT_FINISH_TIME, GIT_START_TIME, INDEX_READER_COUNT_MAX};
 
 impl Overlay {
@@ -21,8 +23,42 @@ impl Overlay {
         }
     }
 
+    /// Whether a process has made the directory of a name. One that cannot be told from others has the number 0.
+    pub fn is_maker(&self, at: &Dentry, process: u32) -> bool {
+        process != 0 && self.get(at.dir).is_some_and(|dir| dir.live.maker == Some(process))
+    }
+
+    /// Whether a name is that of an index which a process has yet to copy. It must not find the one that the mount supplies.
+    pub fn awaits_index(&self, at: &Dentry, process: u32) -> bool {
+        at.name == INDEX
+            && self.is_maker(at, process)
+            && !self.inodes[&at.dir].live.has_own_index
+            && self.find(at).is_none_or(|ino| self.inodes[&ino].kind() == Kind::File)
+            && self.git_place_at(at).is_some_and(|(_, path)| path.inner == INDEX)
+    }
+
+    /// Notes that a program has put a file under a name, in case that is an index or its lock.
+    pub fn note_index(&mut self, at: &Dentry) {
+        if at.name.strip_suffix(".lock").unwrap_or(&at.name) == INDEX {
+            self.update_live(at.dir, |live| live.has_own_index = true);
+        }
+    }
+
+    /// Creates a file for a process, in place of an index that it [awaits](Self::awaits_index).
+    pub fn create_for(&mut self, at: &Dentry, body: InodeBody, mode: u16, process: u32) -> CallResult<Ino> {
+        if !self.admits(at, process) {
+            return Err(CallError(libc::EEXIST));
+        }
+        let supplied = self.find(at).filter(|_| self.awaits_index(at, process));
+        supplied.into_iter().for_each(|old| self.relocate(old, None));
+        let ino = self.create(at.clone(), body, Some(mode))?;
+        supplied.into_iter().for_each(|old| self.settle(old));
+        self.note_index(at);
+        Ok(ino)
+    }
+
     /// Whether a process may create a file. It may not lock an index after a ref has moved under it, but may try again.
-    pub fn admits(&mut self, at: &Dentry, process: u32) -> bool {
+    fn admits(&mut self, at: &Dentry, process: u32) -> bool {
         let is_lock = at.name.strip_suffix(".lock") == Some(INDEX);
         let Some((dir, _)) = is_lock.then(|| self.git_place_at(at)).flatten() else { return true };
         let (now, count, readers) = (self.now, self.tip_change_count(dir), &mut self.local.tip_readers);
