@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { pageErrors, screenshot, signIn } from './support/browser';
+import { waitUntilSignedOut } from './support/sign-out';
 import { cluster, page, setUpStage, startOwnCluster } from './support/stage';
 
 setUpStage({ serviceWorkers: 'allow' });
@@ -26,10 +27,7 @@ test('the last view is available offline until sign-out', async () => {
   await page.getByRole('button', { name: /Ann Lee/ }).click();
   await page.getByRole('menuitem', { name: 'Sign out' }).click();
   await page.getByRole('button', { name: 'Sign in' }).waitFor();
-  // A request that is refused meanwhile shows the same button and title in a dialog, before signing out has finished.
-  await page.waitForFunction(
-    () => document.title.startsWith('Sign in') && document.querySelector('.gate-cover') === null,
-  );
+  await waitUntilSignedOut(page);
   const left = () => page.evaluate(async () => (await (await caches.open('seen')).keys()).length);
   expect(await left()).toBe(0);
   expect(pageErrors.splice(0).filter((each) => !each.includes('Failed to fetch'))).toEqual([]);
@@ -44,6 +42,22 @@ async function signInWithWorker() {
   await page.getByRole('row', { name: 'a.txt' }).waitFor();
   return ann.home;
 }
+
+test('signing out has the browser erase its storage, and puts back the settings and the app', async () => {
+  await signInWithWorker();
+  // The app never deletes this cache, so only the browser can.
+  await page.evaluate(async () => {
+    localStorage.setItem('cloudsync.shape', 'tiles');
+    await caches.open('unknown');
+  });
+  await page.locator('button.me').click();
+  await page.getByRole('menuitem', { name: 'Sign out' }).click();
+  await waitUntilSignedOut(page);
+  expect(await page.evaluate(() => caches.has('unknown'))).toBe(false);
+  await expect.poll(() => page.evaluate(async () => (await caches.match('/')) !== undefined)).toBe(true);
+  await page.reload();
+  expect(await page.evaluate(() => localStorage.getItem('cloudsync.shape'))).toBe('tiles');
+});
 
 test('downloads do not pass through the service worker', async () => {
   await signInWithWorker();

@@ -6,6 +6,7 @@ import { Api } from './support/api';
 import { expectAccessible, screenshot, signIn } from './support/browser';
 import type { Person } from './support/cluster';
 import { holdNext } from './support/routes';
+import { waitUntilSignedOut } from './support/sign-out';
 import { cluster, files, page, setUpStage } from './support/stage';
 import { countUploaded } from './support/uploads';
 
@@ -116,6 +117,21 @@ test('unfinished uploads are private, and signing out clears them', async () => 
   const question = page.getByRole('dialog', { name: 'Sign out and lose unsaved changes?' });
   await question.getByText('“a”, “b”').waitFor();
   await question.getByRole('button', { name: 'Sign out' }).click();
-  await page.getByLabel('Password').waitFor();
+  await waitUntilSignedOut(page);
   await expectSaved([0, 0]);
+});
+
+test("signing out keeps another person's unfinished uploads", async () => {
+  const bob = await cluster.addPerson('bob');
+  const first = await holdNext(page, /^POST \/content\/batch/);
+  await choose(write('a', Buffer.from('a')), write('b', Buffer.from('b')));
+  await first.held;
+  await expectSaved([2, 2]);
+  await bob.api.lendTo(page);
+  await page.reload();
+  await page.getByText('This folder is empty').waitFor();
+  await page.locator('button.me').click();
+  await page.getByRole('menuitem', { name: 'Sign out' }).click();
+  await waitUntilSignedOut(page);
+  await expectSaved([2, 2]);
 });

@@ -32,8 +32,9 @@ export function signIn(credentials: Credentials): Promise<Session> {
   return callApi('post', '/session', { body: credentials });
 }
 
-export function signOut(): Promise<void> {
-  return callApi('delete', '/session');
+/** With `erases`, the answer makes the browser erase all that this origin has stored. */
+export function signOut(erases: boolean): Promise<void> {
+  return callApi('delete', '/session', { headers: erases ? { 'X-Erase-Storage': '1' } : {} });
 }
 
 /** Whether single sign-on is available. */

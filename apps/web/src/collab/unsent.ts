@@ -96,6 +96,10 @@ export async function unsentEdits(owner: string): Promise<string[]> {
   return records.map(({ file }) => file.name);
 }
 
+export async function ownersOfEdits(): Promise<string[]> {
+  return (await keysOf([])).map(([owner]) => owner);
+}
+
 export async function discardUnsent(owner: string): Promise<void> {
   for (const each of running) each.close();
   // Without storage there is nothing to discard.

@@ -32,14 +32,35 @@ export function unsentNames(login: string): string[] {
   return [...held, ...drafts.map(nameIn)];
 }
 
-/** Removes every key of the app that has no reason to stay. Other apps may share the origin. */
+/** Whether a key holds another person's unsent work, or belongs to another app on this origin. */
+function isOthers(login: string, home: string, key: string): boolean {
+  const isOwn = isDraftOf(login, key) || key.endsWith(`.${home}`);
+  return !key.startsWith('cloudsync.') || (WORK.test(key) && !isOwn);
+}
+
+export function hasOthersKeys(login: string, home: string): boolean {
+  return Object.keys(localStorage).some((key) => isOthers(login, home, key));
+}
+
+/** Returns a function that stores the present settings again. */
+export function saveSettings(): () => void {
+  const keys = Object.keys(localStorage).filter((key) => SETTINGS.test(key));
+  const settings = keys.map((key) => [key, localStorage.getItem(key) ?? ''] as const);
+  return () => {
+    for (const [key, value] of settings) {
+      // A tab hears late that the storage was erased, and until then skips a write that changes nothing.
+      localStorage.removeItem(key);
+      localStorage.setItem(key, value);
+    }
+  };
+}
+
+/** Removes every key that has no reason to stay. */
 export function forgetLeftovers(login: string, home: string) {
   for (const holder of holders) holder.forget?.();
-  const isOwn = (key: string) => isDraftOf(login, key) || key.endsWith(`.${home}`);
-  const stays = (key: string) => SETTINGS.test(key) || (WORK.test(key) && !isOwn(key));
   for (const storage of [localStorage, sessionStorage]) {
     for (const key of Object.keys(storage)) {
-      if (key.startsWith('cloudsync.') && !stays(key)) storage.removeItem(key);
+      if (!SETTINGS.test(key) && !isOthers(login, home, key)) storage.removeItem(key);
     }
   }
 }

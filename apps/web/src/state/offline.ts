@@ -23,9 +23,14 @@ export async function clearCachedResponses(): Promise<void> {
   if (isSupported) await caches.delete('seen');
 }
 
+/** Whether files that another app has shared are waiting. */
+export async function hasIncoming(): Promise<boolean> {
+  return isSupported && (await caches.has('incoming'));
+}
+
 /** Returns the files that another app has shared, and removes them from the cache. */
 export async function takeIncoming(): Promise<File[]> {
-  if (!isSupported || !(await caches.has('incoming'))) return [];
+  if (!(await hasIncoming())) return [];
   const cache = await caches.open('incoming');
   const files = await Promise.all(
     (await cache.keys()).map(async (request) => {

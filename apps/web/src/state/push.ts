@@ -43,12 +43,17 @@ export async function turnOffPush(): Promise<void> {
 export async function forgetPush(): Promise<void> {
   if (!isSupported || Notification.permission !== 'granted') return;
   try {
-    const registration = await navigator.serviceWorker.getRegistration();
-    for (const notification of (await registration?.getNotifications()) ?? []) notification.close();
+    await closeNotifications();
     await (await currentSubscription())?.unsubscribe();
   } catch {
     // The server has already stopped sending.
   }
+}
+
+export async function closeNotifications(): Promise<void> {
+  if (!isSupported || Notification.permission !== 'granted') return;
+  const registration = await navigator.serviceWorker.getRegistration();
+  for (const notification of (await registration?.getNotifications()) ?? []) notification.close();
 }
 
 /** Stores the texts in the current language for the service worker, which cannot load translations itself. */

@@ -1,6 +1,6 @@
 import { useQuery, useQueryClient, type Query, type QueryClient } from '@tanstack/react-query';
 import { createContext, use } from 'react';
-import { fetchSession, signOut } from '../api/account';
+import { fetchSession } from '../api/account';
 import type { Session } from '../api/schema';
 import { discardUnsent, unsentEdits } from '../collab/unsent';
 import { changeItems, keptItems } from '../kept/items';
@@ -11,6 +11,7 @@ import { replaceView } from '../places/router';
 import { quoted } from '../text/text';
 import { forgetUploads, uploadsElsewhere } from '../upload/saved';
 import { counted, t } from '../words/words';
+import { signOutAndErase } from './erase';
 import { forgetFirstScreen } from './first-screen';
 import { keys } from './keys';
 import { forgetLeftovers, unsentNames } from './leftovers';
@@ -72,7 +73,7 @@ export function useSignOut() {
     const hadCopies = keptItems.get().length > 0;
     changeItems(() => []);
     try {
-      await signOut();
+      await signOutAndErase(login, home);
     } catch (error) {
       await forgetFiles();
       if (hadCopies) notify(t('Your offline files were removed, but you are still signed in.'));

@@ -153,6 +153,10 @@ export async function uploadsElsewhere(owner: string): Promise<string[]> {
   return saved.flatMap(([[, page], { names }]) => (heldPages.has(page) ? [] : names.slice(-1)));
 }
 
+export async function ownersOfUploads(): Promise<string[]> {
+  return (await list('facts')).map(([[owner]]) => owner);
+}
+
 export async function forgetUploads(owner: string) {
   const all = IDBKeyRange.bound([owner], [owner, []]);
   await change(({ facts, files }) => [facts.delete(all), files.delete(all)]);

@@ -14,3 +14,10 @@ export function signOutDuringNext(page: Page, line: RegExp, live: LiveLine, othe
     await route.continue();
   });
 }
+
+/** A request that is refused meanwhile shows the same form and title in a dialog, before signing out has finished. */
+export async function waitUntilSignedOut(page: Page) {
+  await page.waitForFunction(
+    () => document.title.startsWith('Sign in') && document.querySelector('.gate-cover') === null,
+  );
+}

@@ -123,9 +123,10 @@ pub async fn sign_out(
 ) -> Result<Response> {
     visitor.cluster.sign_out_device(&visitor.login, Some(visitor.device)).await?;
     let cookie = cookie::clear(&app.cookie_name(), is_secure(peer, &headers));
-    // Earlier releases let browsers cache files. The app clears its storage itself, and keeps other people's unsent work.
-    let cache = [("clear-site-data", "\"cache\"")];
-    Ok((StatusCode::NO_CONTENT, [(header::SET_COOKIE, cookie)], cache).into_response())
+    // Earlier releases let browsers cache files. Only the app knows whether it stores others' unsent work.
+    let kinds = if headers.contains_key("x-erase-storage") { r#""cache", "storage""# } else { r#""cache""# };
+    let clear = [("clear-site-data", kinds)];
+    Ok((StatusCode::NO_CONTENT, [(header::SET_COOKIE, cookie)], clear).into_response())
 }
 
 /// A password change.
