@@ -6,6 +6,7 @@ import subprocess
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 
+from chaos.world.network import CLIENTS
 from chaos.world.site import Site
 from harness import Cluster, Process, Program
 from harness.machines import Machine
@@ -26,6 +27,9 @@ class Node(Machine):
         self.volume = site.new_volume(self.root)
         data, paths = self.root / "data", [self.root / f"disk{number + 1}" for number in range(disks)]
         listeners = {"native": self.native, "control": f"{address}:{port + 1}", "s3.listen": self.s3}
+        # The workloads speak plain HTTP, which another host may do only as a named proxy.
+        clients = [site.network.address(CLIENTS)] if site.network else []
+        settings = {"web.proxies": clients, "s3.proxies": clients, **settings}
         super().__init__(
             cluster, name, 0, {"data": data, "disks": paths, "web.listen": self.web, **listeners, **settings}
         )

@@ -21,7 +21,7 @@ use device::{Session, SessionOptions};
 use env::Env;
 use extract::{ExternalTool, ExtractError, OCR_LANGUAGES_DEFAULT, Sandbox, TOOL_SAMPLES};
 use futures::future::join_all;
-use node::config::NodeConfig;
+use node::config::{NodeConfig, PortSecurity};
 use proto::archive::{ArchiveStatus, ControlArchive};
 use proto::backup::BackupStatus;
 use proto::cluster::ClusterStatus;
@@ -258,7 +258,35 @@ fn node(env: &Env, config: &NodeConfig) -> Vec<Finding> {
     std::iter::once(directory("data", &config.data))
         .chain(disks)
         .chain(listen.into_iter().flatten().map(port))
+        .chain(http_ports(env, config))
         .collect()
+}
+
+/// Says who gets plain HTTP on the ports that carry secrets, and how to recognise the node's own certificate.
+fn http_ports(env: &Env, config: &NodeConfig) -> Vec<Finding> {
+    let own = serve::own_certificate(env, config).map_or_else(
+        || "made when it starts, and readable by its user".to_owned(),
+        |(path, fingerprint)| format!("{}, SHA-256 {fingerprint}", path.display()),
+    );
+    let mut findings = Vec::new();
+    for (subject, port, proxies) in [
+        ("web", config.web.listen.zip(config.web_security()), &config.web.proxies),
+        ("s3", config.s3.listen.zip(config.s3_security()), &config.s3.proxies),
+    ] {
+        let Some((address, security)) = port else { continue };
+        let proxies = String::from_iter(proxies.iter().map(|proxy| format!(" and {proxy}")));
+        let found = match security {
+            PortSecurity::Loopback => {
+                format!("{address} serves plain HTTP, which only this machine can reach")
+            }
+            PortSecurity::Own => format!(
+                "{address} serves HTTPS with the node's own certificate ({own}); plain HTTP only to loopback{proxies}"
+            ),
+            PortSecurity::Given => format!("{address} serves only HTTPS"),
+        };
+        findings.push(Finding::good(subject, found));
+    }
+    findings
 }
 
 fn port(address: SocketAddr) -> Finding {

@@ -13,7 +13,7 @@ use device::service::notify;
 use env::supervisor::{self, SupervisorEvent};
 use env::{Env, Stop};
 use net::ClientConfig;
-use node::config::{NodeConfig, UpFlags, overriding_variables, variables};
+use node::config::{NodeConfig, PortSecurity, UpFlags, overriding_variables, variables};
 use node::{Embedded, JoinToken, Node, RealPlatform};
 use proto::accounts::CreateAccount;
 use proto::cluster::FetchMap;
@@ -81,7 +81,7 @@ pub async fn up(env: Env, args: UpArgs) -> exit::Result<Outcome> {
     }
     let banner = match refusal(&node).await {
         Some(e) => format!("This node runs, but its cluster refuses it: {e}. Its log says what to do.\n"),
-        None => startup_banner(&node, &config, &data, created, first),
+        None => startup_banner(&env, &node, &config, &data, created, first),
     };
     write_out(banner.as_bytes())?;
     commands::log::end_quiet();
@@ -226,7 +226,15 @@ async fn serve(node: Node, mut stop: Stop) -> Result<()> {
     node.stop().await
 }
 
+/// The file and the fingerprint of the node's own certificate, if a port shows it and it can be read.
+pub fn own_certificate(env: &Env, config: &NodeConfig) -> Option<(PathBuf, String)> {
+    let path = config.own_certificate_file()?;
+    let pem = String::from_utf8(env.disk.read(&path).ok()?).ok()?;
+    Some((std::path::absolute(&path).unwrap_or(path), net::own_certificate::fingerprint(&pem)?))
+}
+
 fn startup_banner(
+    env: &Env,
     node: &Node,
     config: &NodeConfig,
     data: &Path,
@@ -239,13 +247,20 @@ fn startup_banner(
     let state = if created { "Created a new, empty" } else { "Found" };
     let program =
         env::process::current_exe().map_or_else(|_| "cloudsync".into(), |path| path.display().to_string());
-    let url = |address: SocketAddr, is_encrypted: bool| {
-        format!("{}://{address}", if is_encrypted { "https" } else { "http" })
+    let url = |mut address: SocketAddr, security: Option<PortSecurity>| {
+        if address.ip().is_unspecified() {
+            address.set_ip(config.announced(config.native).ip());
+        }
+        let scheme = if security.is_some_and(PortSecurity::is_encrypted) { "https" } else { "http" };
+        match config.https_names.first().filter(|_| security == Some(PortSecurity::Own)) {
+            Some(name) if !name.contains([':', '*']) => format!("{scheme}://{name}:{}", address.port()),
+            _ => format!("{scheme}://{address}"),
+        }
     };
-    let s3 = node.s3_address().map(|address| format!("; S3 on {}", url(address, config.is_s3_encrypted())));
+    let s3 = node.s3_address().map(|address| format!("; S3 on {}", url(address, config.s3_security())));
     let s3 = s3.unwrap_or_default();
     let web = node.web_address().map(|address| match &config.web.address[..] {
-        "" => url(address, config.is_web_encrypted()),
+        "" => url(address, config.web_security()),
         public => public.to_owned(),
     });
     let web = match (web, first) {
@@ -261,12 +276,19 @@ fn startup_banner(
         ),
         None => web,
     };
+    let trust = own_certificate(env, config).map_or_else(String::new, |(path, fingerprint)| {
+        format!(
+            "HTTPS uses this node's own certificate. Accept it in a browser if that shows the SHA-256 fingerprint\n  \
+             {fingerprint}\nFor `cloudsync login --ca-file`, `curl --cacert` and AWS_CA_BUNDLE, copy {}\n\n",
+            path.display()
+        )
+    });
     let credentials = data.join(ADMIN_FILE);
     let credentials = std::path::absolute(&credentials).unwrap_or(credentials);
     format!(
         "CloudSync is up: {nodes}, {} disks, profile {}, listening on {} (QUIC and TLS){s3}.\n\
          {state} cluster {} in {}.\n\n\
-         {web}On the command line, in another shell:\n\n  \
+         {web}{trust}On the command line, in another shell:\n\n  \
          export CLOUDSYNC_CREDENTIALS={}\n  \
          {program} put README.md /README.md\n  {program} ls -l /\n  {program} cat /README.md\n\n\
          Ctrl-C stops it; your data is kept for the next start.\n",

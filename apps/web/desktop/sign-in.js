@@ -90,19 +90,12 @@ function waiting({ url, code }) {
     'Approve this computer',
     soft('Sign in on the page that opens in your browser, and check that it shows this code.'),
     h('p', { class: 'code' }, code),
-    problem(isUnprotected(url) && 'this address has no HTTPS, so others on the network can read along'),
     h('p', { class: 'soft', role: 'status' }, 'Waiting for your approval…'),
     buttons(
       link('Open the page', url, 'main'),
       actionButton('cancel', 'Cancel', () => ask('cancel-sign-in', {})),
     ),
   );
-}
-
-/** @param {string} url */
-function isUnprotected(url) {
-  const { protocol, hostname } = new URL(url);
-  return protocol === 'http:' && !['localhost', '127.0.0.1', '[::1]'].includes(hostname);
 }
 
 /**

@@ -1,7 +1,9 @@
 //! An HTTP/1.1 and HTTP/2 server, plain or over TLS, for clients that do not use the native protocol.
 //!
-//! Owns: the port, TLS, the connection limit, and timing out slow clients.
+//! Owns: the port, TLS and who may do without it, the connection limit, and timing out slow clients.
 //! Knows nothing of: request contents, caller identity.
+
+pub(crate) mod plain;
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -34,6 +36,9 @@ use crate::limits::{
 use crate::server::bind_error;
 use crate::stall::StallGuard;
 use crate::{Counters, Slowdowns, Subnet};
+
+/// The first byte that a TLS client sends. No HTTP request begins with it.
+const TLS_HANDSHAKE: u8 = 0x16;
 
 /// A response body.
 pub type HttpBody = UnsyncBoxBody<Bytes, Box<dyn std::error::Error + Send + Sync>>;
@@ -99,13 +104,8 @@ impl HttpPeer {
             };
             return Self { is_relayed: headers.keys().any(|name| is_from_proxy(name.as_str())), ..self };
         }
-        let lines =
-            headers.get_all("x-forwarded-for").into_iter().map(|line| line.to_str().unwrap_or_default());
-        let forwarded: Vec<&str> = lines.flat_map(|line| line.split(',')).map(str::trim).collect();
-        let read = |text: &&str| {
-            text.parse().ok().or_else(|| text.parse::<SocketAddr>().ok().map(|address| address.ip()))
-        };
-        let known = forwarded.iter().rev().map_while(read);
+        let forwarded = forwarded_for(headers);
+        let known = forwarded.iter().rev().copied().map_while(parse_forwarded);
         let (mut last, mut count) = (self.address.ip(), 0);
         for ip in known {
             (last, count) = (ip, count + 1);
@@ -116,6 +116,16 @@ impl HttpPeer {
         let is_relayed = count == 0 || count < forwarded.len();
         Self { address: SocketAddr::new(last, self.address.port()), is_relayed, ..self }
     }
+}
+
+/// The client, and then the proxies on its way but the last.
+fn forwarded_for(headers: &HeaderMap) -> Vec<&str> {
+    let lines = headers.get_all("x-forwarded-for").into_iter().map(|line| line.to_str().unwrap_or_default());
+    lines.flat_map(|line| line.split(',')).map(str::trim).collect()
+}
+
+fn parse_forwarded(text: &str) -> Option<IpAddr> {
+    text.parse().ok().or_else(|| text.parse::<SocketAddr>().ok().map(|address| address.ip()))
 }
 
 /// What the clients of a port may take.
@@ -135,6 +145,16 @@ pub trait HttpService: Send + Sync + 'static {
     /// Handles one request. `None` closes the connection without a response.
     async fn answer(&self, from: HttpPeer, request: Request<Incoming>) -> Option<Response<HttpBody>>;
 
+    /// The named proxies, which may speak plain HTTP to it.
+    fn proxies(&self) -> &[Subnet] {
+        &[]
+    }
+
+    /// Whether requests or answers can carry a secret. If not, anybody may speak plain HTTP to it.
+    fn has_secrets(&self) -> bool {
+        true
+    }
+
     /// The limits of its port.
     fn limits(&self) -> HttpLimits {
         let (connection_count_max, head_size_max) =
@@ -145,13 +165,13 @@ pub trait HttpService: Send + Sync + 'static {
 
 /// Serves requests until dropped or stopped.
 pub struct HttpServer {
-    address: SocketAddr,
     port: Arc<Port>,
     serving: JoinHandle<()>,
 }
 
 /// What the connections of a server share.
 struct Port {
+    address: SocketAddr,
     service: Arc<dyn HttpService>,
     limits: HttpLimits,
     tls: Option<HttpsAcceptor>,
@@ -162,12 +182,15 @@ struct Port {
 
 impl std::fmt::Debug for HttpServer {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("HttpServer").field("address", &self.address).finish_non_exhaustive()
+        f.debug_struct("HttpServer").field("address", &self.port.address).finish_non_exhaustive()
     }
 }
 
 impl HttpServer {
     /// Listens on `address`; port 0 lets the system choose. `Unavailable` when the port is taken.
+    ///
+    /// Plain HTTP is served only on loopback and to named proxies, and to nobody if the certificate was chosen for
+    /// the port.
     pub async fn start(
         address: SocketAddr,
         certificate: Option<&HttpCertificate>,
@@ -178,13 +201,13 @@ impl HttpServer {
         let address = listener.local_addr().map_err(|e| bind_error(address, &e))?;
         let (limits, (is_full, is_stopping)) = (service.limits(), Default::default());
         let slots = Arc::new(Semaphore::new(limits.connection_count_max));
-        let port = Arc::new(Port { service, limits, tls, slots, is_full, is_stopping });
-        Ok(Self { address, serving: env::task::spawn(port.clone().accept(listener)), port })
+        let port = Arc::new(Port { address, service, limits, tls, slots, is_full, is_stopping });
+        Ok(Self { serving: env::task::spawn(port.clone().accept(listener)), port })
     }
 
     /// The listen address.
     pub fn address(&self) -> SocketAddr {
-        self.address
+        self.port.address
     }
 
     /// Stops accepting requests and briefly drains those in flight. Only the first call waits.
@@ -195,7 +218,7 @@ impl HttpServer {
         }
         let all = self.port.slots.acquire_many(self.port.limits.connection_count_max as u32);
         if time::timeout(GATEWAY_STOP_TIMEOUT, all).await.is_err() {
-            tracing::warn!(address = %self.address, "HTTP requests did not finish in time and will be cut off");
+            tracing::warn!(address = %self.port.address, "HTTP requests did not finish in time and will be cut off");
         }
     }
 }
@@ -244,9 +267,11 @@ impl Port {
     async fn connection(&self, socket: TcpStream, address: SocketAddr, may_stay: Arc<Notify>) {
         // Fails only on a broken socket, which its next use reports.
         let _ = socket.set_nodelay(true);
-        let socket = StallGuard::new(socket);
-        let peer = HttpPeer { address, is_secure: self.tls.is_some(), is_relayed: false };
-        match &self.tls {
+        let mut first = [0];
+        let is_secure =
+            self.tls.is_some() && socket.peek(&mut first).await.is_ok() && first == [TLS_HANDSHAKE];
+        let (socket, peer) = (StallGuard::new(socket), HttpPeer { address, is_secure, is_relayed: false });
+        match self.tls.as_ref().filter(|_| is_secure) {
             None => self.serve(socket, peer, may_stay).await,
             Some(tls) => {
                 if let Some(stream) = Box::pin(tls.accept(socket)).await {
@@ -264,18 +289,23 @@ impl Port {
     ) {
         let (service, HttpLimits { head_size_max, keeps_connections, .. }) =
             (self.service.clone(), self.limits);
+        let may_be_plain = self.tls.as_ref().is_none_or(HttpsAcceptor::is_own)
+            && plain::is_sheltered(self.address, peer.address, service.proxies());
         let usage = Arc::new(Usage::default());
         let weak_usage = Arc::downgrade(&usage);
         let answer = hyper::service::service_fn(move |request: Request<Incoming>| {
-            if keeps_connections {
+            let refusal =
+                if service.has_secrets() { plain::refusal(peer, may_be_plain, &request) } else { None };
+            if keeps_connections && refusal.is_none() {
                 may_stay.notify_one();
             }
             let (service, usage) = (service.clone(), weak_usage.upgrade());
             usage.iter().for_each(|usage| usage.was_used.store(true, Ordering::Relaxed));
             async move {
-                let response = match head_size(&request) > head_size_max {
-                    true => head_too_large(),
-                    false => service.answer(peer, request).await.ok_or(NoResponse)?,
+                let response = match refusal {
+                    Some(refusal) => refusal,
+                    None if head_size(&request) > head_size_max => head_too_large(),
+                    None => service.answer(peer, request).await.ok_or(NoResponse)?,
                 };
                 Ok::<_, NoResponse>(response.map(|body| holding(usage, body)))
             }

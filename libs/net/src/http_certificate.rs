@@ -32,6 +32,8 @@ pub struct HttpCertificate {
     env: Env,
     held: Arc<CurrentKey>,
     challenges: Option<Arc<dyn AcmeChallenges>>,
+    /// The node has made it, for want of another.
+    is_own: bool,
 }
 
 #[derive(Default)]
@@ -55,13 +57,23 @@ impl HttpCertificate {
         Ok(Self::of(env, certified(chain, key)?))
     }
 
+    /// The same for a [node's own](crate::own_certificate). Its ports also serve plain HTTP where that is sheltered.
+    pub fn own(env: &Env, certificate: &str, key: &str) -> Result<Self> {
+        Ok(Self { is_own: true, ..Self::new(env, certificate, key)? })
+    }
+
     fn of(env: &Env, key: Arc<CertifiedKey>) -> Self {
-        Self { env: env.clone(), held: Arc::new(CurrentKey(RwLock::new(Some(key)))), challenges: None }
+        Self {
+            env: env.clone(),
+            held: Arc::new(CurrentKey(RwLock::new(Some(key)))),
+            challenges: None,
+            is_own: false,
+        }
     }
 
     /// One that has yet to be ordered. Until it is replaced, its ports answer only the authority.
     pub fn awaited(env: &Env, challenges: Arc<dyn AcmeChallenges>) -> Self {
-        Self { env: env.clone(), held: Arc::default(), challenges: Some(challenges) }
+        Self { env: env.clone(), held: Arc::default(), challenges: Some(challenges), is_own: false }
     }
 
     /// Replaces the certificate for new connections.
@@ -115,6 +127,11 @@ pub(crate) struct HttpsAcceptor {
 }
 
 impl HttpsAcceptor {
+    /// Whether the node has made the certificate.
+    pub fn is_own(&self) -> bool {
+        self.certificate.is_own
+    }
+
     /// `None` after a failure, and after a challenge, which ends with its handshake.
     pub async fn accept<S: AsyncRead + AsyncWrite + Unpin>(&self, socket: S) -> Option<TlsStream<S>> {
         let start = LazyConfigAcceptor::new(Acceptor::default(), socket).await.ok()?;

@@ -33,6 +33,7 @@ mod ldap;
 mod limits;
 mod line;
 mod local;
+pub mod own_certificate;
 mod pacer;
 mod pages;
 mod permit_slot;

@@ -28,6 +28,8 @@ pub const REVOCATION_WAIT_MAX: Duration = Duration::from_secs(1);
 pub const WEB_ANSWER_SIZE_MAX: usize = MIB;
 /// Maximum size of a cluster's web address, with the path of a page that may have been pasted along.
 pub const WEB_ADDRESS_SIZE_MAX: usize = KIB;
+/// A node replaces its own HTTPS certificate at a start that finds less of its life left. Nodes restart more often.
+pub const OWN_CERTIFICATE_LIFE_MIN: Duration = Duration::from_secs(365 * 24 * 3600);
 /// How long the check of a new URL waits for its name. The request that asks for the check has a deadline too.
 pub const WEB_LOOKUP_TIMEOUT: Duration = Duration::from_secs(1);
 /// Retry delay when the web client has too many requests in flight.

@@ -63,6 +63,10 @@ impl HttpService for Pages {
         response.body(Full::from(text).map_err(Into::into).boxed_unsync()).ok()
     }
 
+    fn has_secrets(&self) -> bool {
+        false
+    }
+
     fn limits(&self) -> HttpLimits {
         let (connection_count_max, head_size_max) = (PAGE_CONNECTION_COUNT_MAX, PAGE_REQUEST_SIZE_MAX);
         HttpLimits { connection_count_max, head_size_max, keeps_connections: false }

@@ -128,9 +128,26 @@ pub(crate) async fn through(proxy: &Proxy, target: &str) -> Result<WebStream> {
 
 /// Connects to any address of a host.
 pub(crate) async fn dial(host: &str, port: u16) -> Result<TcpStream> {
+    connect_any(addresses_of(host, port).await?).await
+}
+
+/// The same for plain HTTP, which never leaves this machine.
+pub(crate) async fn dial_plain(host: &str, port: u16) -> Result<TcpStream> {
+    let mut addresses = addresses_of(host, port).await?;
+    addresses.retain(|address| may_reach(address.ip(), true));
+    if addresses.is_empty() {
+        return Err(Error::invalid(
+            "plain HTTP is used only on loopback, since others on the network could read along or take the server's \
+             place: sign in at its https:// address",
+        ));
+    }
+    connect_any(addresses).await
+}
+
+async fn addresses_of(host: &str, port: u16) -> Result<Vec<SocketAddr>> {
     let unknown =
         |_| Error::unavailable(format!("the name {host} cannot be found: check it, and the network"));
-    connect_any(tokio::net::lookup_host((host, port)).await.map_err(unknown)?.collect()).await
+    Ok(tokio::net::lookup_host((host, port)).await.map_err(unknown)?.collect())
 }
 
 /// Host, port, and whether to use plain HTTP.

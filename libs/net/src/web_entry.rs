@@ -14,11 +14,12 @@ use tokio::sync::OnceCell;
 use tokio_rustls::TlsConnector;
 use types::{Error, Result, printable};
 
+use crate::http::plain::PLAIN_REFUSED;
 use crate::limits::{TUNNEL_OPEN_TIMEOUT, WEB_ADDRESS_SIZE_MAX, WEB_ANSWER_SIZE_MAX};
 use crate::proxy::Proxy;
 use crate::self_signed::public_roots;
 use crate::web::{client_config, exchange};
-use crate::web_connector::{WebStream, dial, host_and_port, through};
+use crate::web_connector::{WebStream, dial, dial_plain, host_and_port, through};
 
 /// A web address with the means to reach it.
 #[derive(Clone)]
@@ -116,6 +117,10 @@ impl WebEntry {
     /// Looks the name up every time, so the address behind it may change.
     pub(crate) async fn connect(&self) -> Result<WebStream> {
         let (host, port, is_plain) = self.parts()?;
+        // The answer names the authority that all later connections trust, so even a request without secrets needs TLS.
+        if is_plain {
+            return Ok(Box::new(dial_plain(&host, port).await?));
+        }
         let target = if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") };
         // The computer may have left the network that needs it.
         let usual = async {
@@ -129,9 +134,6 @@ impl WebEntry {
                 None => Box::new(dial(&host, port).await?),
             },
         };
-        if is_plain {
-            return Ok(stream);
-        }
         let name = ServerName::try_from(host).map_err(|_| not_an_address(&self.address))?;
         let tls = self.tls.get_or_try_init(|| self.trust()).await?;
         Ok(Box::new(tls.connect(name, stream).await.map_err(|e| explain_tls(&e))?))
@@ -183,7 +185,8 @@ fn explain_tls(error: &std::io::Error) -> Error {
     Error::unavailable(match error.get_ref().and_then(|inner| inner.downcast_ref()) {
         Some(rustls::Error::InvalidCertificate(rustls::CertificateError::UnknownIssuer)) => format!(
             "its certificate is not from an authority that this machine trusts; {PORTAL}; install a private \
-             authority or a self-signed certificate on this machine, or sign in with --ca-file"
+             authority or the node's own certificate (https.pem, from your administrator) on this machine, or sign in \
+             with --ca-file"
         ),
         Some(why @ rustls::Error::InvalidCertificate(_)) => {
             format!(
@@ -192,7 +195,7 @@ fn explain_tls(error: &std::io::Error) -> Error {
         }
         Some(rustls::Error::InvalidMessage(_)) => {
             format!(
-                "it does not speak HTTPS; if it has no certificate, begin the address with http://; {PORTAL}"
+                "it does not speak HTTPS; if it listens only on this machine, begin the address with http://; {PORTAL}"
             )
         }
         _ => format!("the secure connection failed ({error}); {PORTAL}"),
@@ -217,6 +220,10 @@ pub(crate) fn unexpected(response: &Response<Vec<u8>>) -> Error {
             StatusCode::FORBIDDEN => "the administrator has turned the tunnel off".to_owned(),
             _ => format!("the server cannot serve this now ({status}): try again"),
         },
+        _ if status == PLAIN_REFUSED => {
+            "the server refuses plain HTTP: use https://; if you did, your administrator must name its proxy"
+                .to_owned()
+        }
         _ if status.is_server_error() && status != StatusCode::NETWORK_AUTHENTICATION_REQUIRED => {
             format!("the server behind it is not running ({status}): try again, or tell your administrator")
         }
@@ -251,6 +258,15 @@ mod tests {
             let message = normalized(typed).unwrap_err().message().to_owned();
             assert!(message.contains("not a web address") && !message.contains("secret"), "{message}");
         }
+    }
+
+    #[tokio::test]
+    async fn plain_http_goes_only_to_loopback_addresses() {
+        // No loopback address, though it would lead to this listener.
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = format!("http://0.0.0.0:{}", listener.local_addr().unwrap().port());
+        let web = WebEntry::new(&Env::simulated(1), &address, None).unwrap();
+        assert_eq!(web.fetch("/", None).await.unwrap_err().kind(), types::ErrorKind::Invalid);
     }
 
     #[test]

@@ -67,6 +67,10 @@ impl<P: Protocol> HttpService for Front<P> {
         }
         Some(response)
     }
+
+    fn proxies(&self) -> &[net::Subnet] {
+        &self.proxies
+    }
 }
 
 /// Holds a 503 back, and says when to return.

@@ -1,15 +1,16 @@
-//! A front end's HTTPS certificate, reloaded whenever its files change.
+//! A front end's HTTPS certificate: from files, which are reloaded whenever they change, or the node's own.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
 use env::Env;
 use env::task::JoinHandle;
-use net::{AcmeChallenges, HttpCertificate};
+use net::{AcmeChallenges, HttpCertificate, own_certificate};
 use tracing::{info, warn};
 use types::{Error, Millis, Result};
 
+use crate::config::NodeConfig;
 use crate::limits::WEB_CERTIFICATE_CHECK_PERIOD;
 
 /// The certificates of a node's front ends, by front end. Clones share state.
@@ -27,6 +28,50 @@ impl Certificates {
     pub(crate) fn expiries(&self) -> Vec<(&'static str, Millis)> {
         let all = self.0.lock().expect("lock poisoned");
         all.iter().filter_map(|(front_end, shown)| Some((*front_end, shown.expires()?))).collect()
+    }
+}
+
+/// The node's own certificate, if a port needs it. People pin it, so it is replaced only if it cannot serve.
+pub(crate) fn load_own(env: &Env, config: &NodeConfig) -> Result<Option<HttpCertificate>> {
+    let Some(path) = config.own_certificate_file() else { return Ok(None) };
+    let (key_path, names) =
+        (path.with_extension("key"), config.own_certificate_names(&env::process::host_name()));
+    let (mut pem, key) = (read_if_there(env, &path)?, read_if_there(env, &key_path)?);
+    let shown = match HttpCertificate::own(env, &pem, &key) {
+        Ok(shown) if own_certificate::is_fit(&pem, &names, env.clock.wall()) => shown,
+        _ => {
+            if !pem.is_empty() {
+                warn!(
+                    "replacing {}, which lacks one of the names {}, is near its end or is damaged: clients that trust \
+                     it need the new one",
+                    path.display(),
+                    names.join(", ")
+                );
+            }
+            let (new, key) = own_certificate::create(env, &names)?;
+            for (file, text) in [(&key_path, &key), (&path, &new)] {
+                env.disk
+                    .write_atomic(file, text.as_bytes())
+                    .map_err(|e| Error::from(e).context(file.display()))?;
+            }
+            pem = new;
+            HttpCertificate::own(env, &pem, &key)?
+        }
+    };
+    let fingerprint = own_certificate::fingerprint(&pem).unwrap_or_default();
+    info!(
+        "HTTPS uses this node's own certificate, {}, with the SHA-256 fingerprint {fingerprint}",
+        path.display()
+    );
+    Ok(Some(shown))
+}
+
+/// Empty if the file is missing. Any other failure must not cost a certificate that people trust.
+fn read_if_there(env: &Env, path: &Path) -> Result<String> {
+    match env.disk.read(path) {
+        Ok(bytes) => Ok(String::from_utf8_lossy(&bytes).into_owned()),
+        Err(e) if e.kind() == std::io::ErrorKind::NotFound => Ok(String::new()),
+        Err(e) => Err(Error::from(e).context(path.display())),
     }
 }
 

@@ -7,6 +7,7 @@
 mod acme;
 mod authorities;
 mod embedded;
+mod https;
 mod keys;
 mod ldap;
 mod mail;
@@ -30,6 +31,7 @@ use types::{Error, Result};
 
 use acme::ACME_KEYS;
 pub use embedded::UpFlags;
+pub use https::PortSecurity;
 pub use keys::role_name;
 use keys::{KEYS, Key, RawValue};
 use ldap::LDAP_KEYS;

@@ -18,8 +18,8 @@ use tokio::sync::watch;
 use types::Result;
 
 use crate::acme::Acme;
-use crate::certificate::{Certificate, Certificates};
-use crate::config::NodeConfig;
+use crate::certificate::{Certificate, Certificates, load_own};
+use crate::config::{NodeConfig, PortSecurity};
 use crate::home::Home;
 use crate::outbound::outbound;
 
@@ -55,6 +55,8 @@ pub struct Listeners {
     web: Option<WebListener>,
     /// The certificate of the front ends that have no files for one, and the challenges that all answer.
     ordered: Option<(HttpCertificate, Arc<dyn AcmeChallenges>)>,
+    /// That of the front ends beyond loopback that have no other.
+    own: Option<HttpCertificate>,
     renewals: Vec<JoinHandle<()>>,
 }
 
@@ -70,7 +72,8 @@ impl Listeners {
     ) -> Result<Self> {
         let acme = Acme::open(config, (&view.cluster, &view.home), &secret).await?;
         let ordered = acme.as_ref().map(Acme::for_ports);
-        let mut listeners = Self { s3: None, web: None, ordered, renewals: Vec::new() };
+        let mut listeners =
+            Self { s3: None, web: None, ordered, own: load_own(env, config)?, renewals: Vec::new() };
         if let Some(listen) = config.web.listen {
             let own = net::Credentials::from_pem(credentials)?;
             listeners.open_web(env, config, listen, web_app, own.trust(), secret.clone(), &view).await?;
@@ -88,13 +91,15 @@ impl Listeners {
         env: &Env,
         (front_end, all): (&'static str, &Certificates),
         (chain, key): (Option<&PathBuf>, Option<&PathBuf>),
+        security: Option<PortSecurity>,
     ) -> Result<Option<HttpCertificate>> {
         let (ordered, challenges) = self.ordered.clone().unzip();
         let read = match (Certificate::read(env, chain, key)?, challenges) {
             (Some(read), Some(challenges)) => Some(read.answering(challenges)?),
             (read, _) => read,
         };
-        let shown = read.as_ref().map(Certificate::shown).cloned().or(ordered);
+        let own = self.own.clone().filter(|_| security == Some(PortSecurity::Own));
+        let shown = read.as_ref().map(Certificate::shown).cloned().or(ordered).or(own);
         all.add(front_end, shown.as_ref());
         self.renewals.extend(read.map(Certificate::keep));
         Ok(shown)
@@ -116,11 +121,12 @@ impl Listeners {
             config.mail.open(env, &config.authorities(env)?)?.map(|mailer| mailer.of(cluster.clone()));
         let s3 = config.s3.listen.map(|listen| S3Endpoint {
             port: listen.port(),
-            is_encrypted: config.is_s3_encrypted(),
+            is_encrypted: config.s3_security().is_some_and(PortSecurity::is_encrypted),
             domain: Some(config.s3.domain.clone()).filter(|domain| !domain.is_empty()),
             region: config.s3.region.clone(),
         });
-        let (node_address, config) = (config.announced(config.native), &config.web);
+        let (node_address, security, config) =
+            (config.announced(config.native), config.web_security(), &config.web);
         let address = Some(config.address.clone()).filter(|address| !address.is_empty());
         let settings = api::Config {
             env: env.clone(),
@@ -146,7 +152,7 @@ impl Listeners {
             follower: view.follower.clone(),
         };
         let files = (config.certificate_file.as_ref(), config.key_file.as_ref());
-        let certificate = self.certificate(env, ("web", &view.certificates), files)?;
+        let certificate = self.certificate(env, ("web", &view.certificates), files, security)?;
         self.web = Some(WebListener::start(settings, dav::EXTENSION, listen, certificate.as_ref()).await?);
         Ok(())
     }
@@ -160,7 +166,7 @@ impl Listeners {
         secret: ClusterSecret,
         view: View,
     ) -> Result<()> {
-        let (authorities, config) = (config.authorities(env)?, &config.s3);
+        let (authorities, security, config) = (config.authorities(env)?, config.s3_security(), &config.s3);
         let some = |domain: &str| (!domain.is_empty()).then(|| domain.to_owned());
         let webhook =
             config.webhook(env, &authorities)?.map(|(url, web)| (url, outbound(&view.cluster, web)));
@@ -181,7 +187,7 @@ impl Listeners {
             domain: some(&config.domain),
         };
         let files = (config.certificate_file.as_ref(), config.key_file.as_ref());
-        let certificate = self.certificate(env, ("s3", &view.certificates), files)?;
+        let certificate = self.certificate(env, ("s3", &view.certificates), files, security)?;
         self.s3 = Some(Gateway::start(settings, listen, certificate.as_ref()).await?);
         Ok(())
     }

@@ -19,7 +19,8 @@ pub struct UpArgs {
     /// Number of disks; defaults to 6 for a new cluster, otherwise to the existing disks
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(2..=128))]
     pub disks: Option<u16>,
-    /// Listen address; defaults to 127.0.0.1:7400. Administration uses the next port
+    /// Listen address; defaults to 127.0.0.1:7400. Administration uses the next port. S3 and the web app
+    /// follow it, with HTTPS beyond loopback
     #[arg(long, value_name = "ADDR")]
     pub listen: Option<SocketAddr>,
     /// Address that clients and nodes connect to, when listening on 0.0.0.0 or [::]

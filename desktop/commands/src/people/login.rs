@@ -27,11 +27,6 @@ pub async fn login(env: &Env, options: &SessionOptions, request: LoginRequest) -
     credentials::check_replaceable(env, &path)?;
     let (entrance, login) = find_cluster(env, options, &request).await?;
     let device = request.device.clone().unwrap_or_else(env::process::host_name);
-    if entrance.web().is_some_and(|web| is_unprotected(web.address())) {
-        eprintln!(
-            "warning: this address has no HTTPS, so others on the network can take its place or read along"
-        );
-    }
     let signed = if login.is_some() || request.sso {
         let signed = match &login {
             Some(login) => with_password(&entrance, login, &device, &request).await?,
@@ -58,11 +53,6 @@ pub async fn login(env: &Env, options: &SessionOptions, request: LoginRequest) -
         outcome.warnings.push("this is an initial password: change it with `cloudsync passwd`".to_owned());
     }
     Ok(outcome)
-}
-
-fn is_unprotected(address: &str) -> bool {
-    let is_local = |rest: &str| ["127.0.0.1", "localhost", "[::1]"].iter().any(|host| rest.starts_with(host));
-    address.strip_prefix("http://").is_some_and(|rest| !is_local(rest))
 }
 
 /// The cluster that the arguments name, or else the current one; and the login, if a password is to be used.

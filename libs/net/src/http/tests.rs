@@ -57,6 +57,19 @@ async fn requests_are_answered() {
     assert_eq!(exchange(&server, b"GET /none HTTP/1.1\r\nhost: x\r\n\r\n").await, "");
 }
 
+#[tokio::test]
+async fn a_port_that_was_given_its_certificate_serves_no_plain_http() {
+    let env = env::Env::simulated(1);
+    let (pem, key) = crate::own_certificate::create(&env, &["localhost".to_owned()]).unwrap();
+    let (own, given) = (HttpCertificate::own(&env, &pem, &key), HttpCertificate::new(&env, &pem, &key));
+    for (certificate, want) in [(own.unwrap(), "HTTP/1.1 200"), (given.unwrap(), "HTTP/1.1 421")] {
+        let address = "127.0.0.1:0".parse().unwrap();
+        let server = HttpServer::start(address, Some(&certificate), Arc::new(Echo)).await.unwrap();
+        let answer = exchange(&server, b"GET / HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n").await;
+        assert!(answer.starts_with(want), "{answer}");
+    }
+}
+
 /// The clock is paused and advances when all tasks are idle.
 #[tokio::test(start_paused = true)]
 async fn idle_connections_are_closed() {

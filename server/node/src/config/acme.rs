@@ -68,16 +68,6 @@ impl AcmeConfig {
 }
 
 impl NodeConfig {
-    /// Whether the web port speaks HTTPS.
-    pub fn is_web_encrypted(&self) -> bool {
-        self.web.certificate_file.is_some() || !self.acme.names.is_empty()
-    }
-
-    /// Whether the S3 port does.
-    pub fn is_s3_encrypted(&self) -> bool {
-        self.s3.certificate_file.is_some() || !self.acme.names.is_empty()
-    }
-
     pub(super) fn check_acme(&self) -> Result<()> {
         let has_port = (self.web.listen.is_some() && self.web.certificate_file.is_none())
             || (self.s3.listen.is_some() && self.s3.certificate_file.is_none());

@@ -107,6 +107,15 @@ pub(super) const KEYS: &[Key] = &[
         show: |config| path_text(&config.ca_file),
     },
     Key {
+        name: "https_names",
+        allowed: "a list of host names or IP addresses, such as \"nas.local\" or \"192.168.1.5\"",
+        set: |config, raw| {
+            let name = |text: &str| net::own_certificate::is_name(text).then(|| text.to_owned());
+            store(&mut config.https_names, raw.list()?.into_iter().map(name).collect())
+        },
+        show: |config| list(config.https_names.iter()),
+    },
+    Key {
         name: "memory_mib",
         allowed: "a number of MiB from 512 to 4294967295",
         set: |config, raw| {

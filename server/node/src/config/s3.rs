@@ -55,7 +55,7 @@ pub(super) const S3_KEYS: &[Key] = &[
     },
     Key {
         name: "s3.certificate_file",
-        allowed: "the path of a certificate chain (PEM), or \"\" for plain HTTP",
+        allowed: "the path of a certificate chain (PEM), or \"\" for ACME or the node's own",
         set: |config, raw| store(&mut config.s3.certificate_file, raw.optional_path()),
         show: |config| path_text(&config.s3.certificate_file),
     },

@@ -47,6 +47,8 @@ pub struct NodeConfig {
     pub has_indexes_apart: bool,
     /// Private certificate authorities for all outbound TLS.
     pub ca_file: Option<PathBuf>,
+    /// Names for the node's own HTTPS certificate, in place of the host name and the advertised address.
+    pub https_names: Vec<String>,
     /// Settings for `init`. Joining nodes use only the passphrase.
     pub cluster: ClusterConfig,
     /// The identity provider; must match on all meta nodes.
@@ -154,7 +156,7 @@ pub struct S3Config {
     pub log_period: Duration,
     /// Trusted reverse proxies, whose forwarded client addresses are accepted.
     pub proxies: Vec<net::Subnet>,
-    /// The TLS certificate file. Without one, the endpoint serves plain HTTP.
+    /// The TLS certificate file. Without one, the endpoint uses ACME or the node's own.
     pub certificate_file: Option<PathBuf>,
     /// The certificate's private key file.
     pub key_file: Option<PathBuf>,
@@ -167,7 +169,7 @@ pub struct WebConfig {
     pub listen: Option<SocketAddr>,
     /// The public URL; empty to derive it from each request.
     pub address: String,
-    /// The TLS certificate file. Without one, the endpoint serves plain HTTP.
+    /// The TLS certificate file. Without one, the endpoint uses ACME or the node's own.
     pub certificate_file: Option<PathBuf>,
     /// The certificate's private key file.
     pub key_file: Option<PathBuf>,
@@ -306,6 +308,7 @@ impl Default for NodeConfig {
             disks: Vec::new(),
             has_indexes_apart: false,
             ca_file: None,
+            https_names: Vec::new(),
             cluster: ClusterConfig::default(),
             sign_in: SignInConfig::default(),
             s3: S3Config::default(),

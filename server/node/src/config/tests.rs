@@ -49,6 +49,7 @@ const EVERY_KEY: &str = r#"
     disks = ["/mnt/1", "two"]
     disk_index = "data"
     ca_file = "all.pem"
+    https_names = ["nas"]
     [cluster]
     profile = "6+3"
     pg_count = 64
@@ -100,6 +101,7 @@ fn every_key_is_read() {
         disks: vec![PathBuf::from("/mnt/1"), PathBuf::from("/etc/two")],
         has_indexes_apart: true,
         ca_file: Some(PathBuf::from("/etc/all.pem")),
+        https_names: vec!["nas".to_owned()],
         cluster: ClusterConfig {
             profile: Profile { k: 6, m: 3 },
             pg_count: 64,

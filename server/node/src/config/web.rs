@@ -1,5 +1,6 @@
 //! The `[web]` table: the web application and its API.
 
+use std::net::IpAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -37,13 +38,13 @@ pub(super) const WEB_KEYS: &[Key] = &[
         set: |config, raw| {
             let is_good =
                 |text: &str| text.is_empty() || text.starts_with("https://") || text.starts_with("http://");
-            store(&mut config.web.address, raw.word(is_good))
+            store(&mut config.web.address, raw.word(is_good).map(secured))
         },
         show: |config| text(&config.web.address),
     },
     Key {
         name: "web.certificate_file",
-        allowed: "the path of a certificate chain (PEM), or \"\" for plain HTTP",
+        allowed: "the path of a certificate chain (PEM), or \"\" for ACME or the node's own",
         set: |config, raw| store(&mut config.web.certificate_file, raw.optional_path()),
         show: |config| path_text(&config.web.certificate_file),
     },
@@ -131,6 +132,14 @@ pub(super) const WEB_KEYS: &[Key] = &[
         show: |config| path_text(&config.web.desktop_dir),
     },
 ];
+
+/// Links carry secrets, and plain HTTP is refused beyond loopback, so none may lead there.
+fn secured(address: String) -> String {
+    let url = address.parse::<http::Uri>().ok();
+    let host = url.as_ref().and_then(http::Uri::host).unwrap_or_default().trim_matches(['[', ']']);
+    let is_local = host == "localhost" || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback());
+    if address.starts_with("http://") && !is_local { address.replacen("http", "https", 1) } else { address }
+}
 
 /// Validates and normalises `host`, `host:port` or `*.domain`.
 fn host_pattern(text: &str) -> Option<String> {
