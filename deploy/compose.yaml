@@ -1,7 +1,7 @@
 # Three nodes on this machine, each with six directories as disks:
 #
 #   make deb && docker compose -f deploy/compose.yaml up --build
-#   docker compose -f deploy/compose.yaml logs node1 | grep 'Sign in'    # then open http://localhost:7490
+#   docker compose -f deploy/compose.yaml logs node1 | grep -E 'Sign in|fingerprint'    # then open https://localhost:7490
 #   docker compose -f deploy/compose.yaml exec node1 cloudsync admin cluster status
 #
 # The addresses are fixed so that nodes find each other after a full restart.
@@ -24,7 +24,7 @@ services:
   node1:
     <<: *node
     hostname: node1
-    # The web app and S3, in plain HTTP and so only for this machine.
+    # The web app and S3, with the node's own certificate. For other machines, also set CLOUDSYNC_HTTPS_NAMES.
     ports: ["127.0.0.1:7490:7490", "127.0.0.1:7480:7480"]
     volumes: ["data1:/var/lib/cloudsync", "join:/join:ro"]
     networks: { cluster: { ipv4_address: 172.30.74.11 } }

@@ -10,6 +10,7 @@ import pytest
 from harness import eventually
 from harness.containers import administrator, entry_point
 from harness.kubernetes import HOST, PORT, Kubernetes
+from harness.programs import ROOT
 from harness.trees import write
 from harness.web_api import Browser, expect, sign_in
 
@@ -68,6 +69,8 @@ def test_the_chart_installs_joins_and_grows(sandbox, work):
         "secretFiles.CLOUDSYNC_MAIL__PASSWORD_FILE.name=mail",
         "secretFiles.CLOUDSYNC_MAIL__PASSWORD_FILE.key=password",
     )
+    unnamed = kubernetes.helm("template", "store", ROOT / "deploy/helm/cloudsync", f"--set={settings[0]}")
+    assert "nginx.ingress.kubernetes.io/backend-protocol: HTTPS" in unnamed, "a controller that is not named uses TLS"
     assert "https://files.example.org" in kubernetes.install("store", *settings)
     rules = kubernetes.get("ingress", "store")["spec"]["rules"]
     backends = {rule["host"]: rule["http"]["paths"][0]["backend"]["service"]["port"]["name"] for rule in rules}

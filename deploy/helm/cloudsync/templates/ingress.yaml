@@ -5,7 +5,11 @@ kind: Ingress
 metadata:
   name: {{ $.Release.Name }}
   labels: {{- include "cloudsync.labels" $ | nindent 4 }}
-  {{- with .annotations }}
+  {{- $annotations := deepCopy (.annotations | default dict) }}
+  {{- if not .proxies }}
+  {{- $annotations = merge $annotations (include "cloudsync.httpsBackend" $ | fromYaml) }}
+  {{- end }}
+  {{- with $annotations }}
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:

@@ -70,6 +70,10 @@ spec:
             - { name: FIRST_HOST, value: "{{ .Release.Name }}-0" }
             - { name: FIRST_LOGIN, value: {{ .Values.firstLogin | quote }} }
             - { name: CLUSTER_SECRET, value: "{{ .Release.Name }}-cluster" }
+            {{- if not .Values.env.CLOUDSYNC_HTTPS_NAMES }}
+            {{- $service := printf "%s.%s" .Release.Name .Release.Namespace }}
+            - { name: CLOUDSYNC_HTTPS_NAMES, value: "{{ .Release.Name }},{{ $service }},{{ $service }}.svc,{{ $service }}.svc.cluster.local" }
+            {{- end }}
             {{- with .Values.ingress }}
             {{- if and .host (not $.Values.env.CLOUDSYNC_WEB__ADDRESS) }}
             - { name: CLOUDSYNC_WEB__ADDRESS, value: "https://{{ .host }}" }
