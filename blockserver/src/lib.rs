@@ -14,6 +14,7 @@ mod detours;
 mod disks;
 mod download_crowd;
 mod download_schedule;
+mod duplicates;
 mod excerpt;
 mod fetch;
 mod gather;

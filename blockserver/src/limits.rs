@@ -119,3 +119,5 @@ const _: () = assert!(ms(CHUNK_RELAY_TIMEOUT) + ms(REGION_CALL_TIMEOUT) < ms(CHU
 
 /// Maximum number of chunks whose shards' locations a node keeps in memory: 5 MB, for at least 2 GB of files.
 pub const LOCATED_CHUNK_COUNT_MAX: usize = 8192;
+/// The longest that a known chunk waits to look like a new one. A write that stalled must not slow all that follow.
+pub const DUPLICATE_DELAY_MAX: Duration = Duration::from_secs(1);

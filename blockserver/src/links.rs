@@ -6,7 +6,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use net::{Reply, Request};
 use proto::cluster::FilledSlot;
-use proto::index::{Amendment, ChunkList, KnownChunk, Registration};
+use proto::index::{Amendment, ChunkList, KnownChunk, Registration, SentChunk};
 use proto::keys::Keys;
 use proto::replication::Copies;
 use proto::seal::Receipt;
@@ -20,6 +20,8 @@ pub trait ClusterLinks: Send + Sync + 'static {
     /// Registers a durable chunk with the index. `None` means that its generation or profile is outdated, and it
     /// must be written again.
     async fn register(&self, chunk: Registration) -> Result<Option<Receipt>>;
+    /// Pins a chunk whose bytes have arrived, if this region has it already.
+    async fn pin_arrived(&self, chunk: SentChunk) -> Result<Option<Receipt>>;
     /// Replaces a generation's shards with durable ones of the current profile. False if the chunk has changed.
     async fn recode(&self, from: Generation, to: Registration) -> Result<bool>;
     /// Pins chunks, and returns the receipts of those that are stored in this many regions.

@@ -15,7 +15,7 @@ use env::mutant::Mutant;
 use futures::future::try_join;
 use net::Caller;
 use proto::block::{ChunkKind, ChunkStored, Layout, PutChunk, PutHashed, ShardKey, ShardMeta};
-use proto::index::{Locator, Registration, Sizes, StoredChunk};
+use proto::index::{Locator, Registration, SentMark, Sizes, StoredChunk};
 use proto::map::ClusterMap;
 use proto::replication::{Copies, Coverage};
 use proto::seal::Receipt;
@@ -24,6 +24,7 @@ use types::{ChunkKey, DiskId, Error, Generation, Possession, Result};
 
 use crate::scatter::Part;
 use crate::server::Blockserver;
+use crate::single_flight::Outcome;
 
 /// A chunk as received.
 pub(crate) struct Incoming {
@@ -33,7 +34,9 @@ pub(crate) struct Incoming {
     pub(crate) content_size: u64,
     pub(crate) body: Bytes,
     /// `None` until it is computed.
-    possession: Option<Possession>,
+    pub(crate) possession: Option<Possession>,
+    /// Lets its sender pin it afterwards.
+    pub(crate) mark: Option<SentMark>,
 }
 
 /// Verified facts about a chunk's content.
@@ -58,7 +61,7 @@ impl Incoming {
             ChunkKind::Data => body.len() as u64,
             ChunkKind::ManifestNode => parse_node(&body)?.size(),
         };
-        Ok(Self { chunk, kind, content_size, body, possession: None })
+        Ok(Self { chunk, kind, content_size, body, possession: None, mark: None })
     }
 }
 
@@ -110,14 +113,18 @@ impl Blockserver {
         if map.regions.all.get(&region).is_some_and(|region| region.is_evacuating) {
             return Err(Error::stale_epoch("this region is being evacuated: refresh the map"));
         }
-        let incoming = Incoming { chunk, kind: request.kind, content_size, body: body.clone(), possession };
+        // Nobody pins a manifest node, and a front end pins nothing.
+        let (kind, may_pin) = (request.kind, request.kind == ChunkKind::Data && !caller.is_in_process);
+        let sender = access::sender(caller.who()).filter(|_| may_pin);
+        let mark = sender.map(|sender| self.secret.sent_mark(&sender, &chunk));
+        let incoming = Incoming { chunk, kind, content_size, body: body.clone(), possession, mark };
         let export = async {
             match copies.min(map.copies_max()) {
                 Copies::One => Ok(None),
                 Copies::Two => self.export(&map, request, body).await.map(Some),
             }
         };
-        let (mut receipt, second) = try_join(self.store_once(incoming), export).await?;
+        let (mut receipt, second) = try_join(self.store_unless_known(incoming), export).await?;
         assert_eq!(receipt.size, content_size, "a chunk's bytes determine its size");
         // A receipt is no newer than those of the second copy and of a node's children, so a commit that needs newer ones
         // renews them all (I-GC).
@@ -163,22 +170,22 @@ impl Blockserver {
         Ok(VerifiedContent { children, content_size: node.size() })
     }
 
-    /// Stores a chunk, or waits for the outcome if the same one is being stored right now.
-    pub(crate) async fn store_once(&self, incoming: Incoming) -> Result<Receipt> {
+    /// Starts to store a chunk, or joins its running write. Returns the mark that this write records, and its outcome.
+    pub(crate) fn store_once(&self, incoming: Incoming) -> Result<(Option<SentMark>, Outcome<Receipt>)> {
         let server = self.handle()?;
-        self.writes.join(incoming.chunk, || ((), async move { server.store(incoming).await })).1.await
+        Ok(self.writes.join(incoming.chunk, || (incoming.mark, async move { server.store(incoming).await })))
     }
 
     /// Stores a chunk again from shards that were written after a restored index was saved. They would otherwise be deleted
     /// as orphans.
     pub(crate) async fn store_again(&self, chunk: ChunkKey, kind: ChunkKind) -> Result<()> {
         let body = self.read_chunk(chunk, None).await?;
-        self.store_once(Incoming::of(chunk, kind, body)?).await.map(drop)
+        self.store_once(Incoming::of(chunk, kind, body)?)?.1.await.map(drop)
     }
 
     async fn store(&self, incoming: Incoming) -> Result<Receipt> {
         let map = self.current_map();
-        let chunk = incoming.chunk;
+        let (chunk, mark) = (incoming.chunk, incoming.mark);
         let key = self.keys.current(chunk.scope.tenant()).await?;
         let Plan { meta, stored, parts } = self.plan(&map, incoming, &key, STRIPE_SIZE_MIN).await?;
         let homes: Vec<(u8, DiskId)> = parts.iter().map(|part| (part.key.slot, part.home)).collect();
@@ -186,7 +193,7 @@ impl Blockserver {
         if Mutant::LostException.is_planted() {
             durable = homes;
         }
-        self.links.register(Registration { stored, parts: durable }).await?.ok_or_else(|| {
+        self.links.register(Registration { stored, parts: durable, mark }).await?.ok_or_else(|| {
             Error::stale_epoch(format!(
                 "chunk {chunk} was overtaken by garbage collection or a change of profile: send it again"
             ))
@@ -201,7 +208,7 @@ impl Blockserver {
         key: &SealKey,
         stripe_size_min: usize,
     ) -> Result<Plan> {
-        let Incoming { chunk, kind, content_size: content, body, possession } = incoming;
+        let Incoming { chunk, kind, content_size: content, body, possession, .. } = incoming;
         let profile = map.profile;
         let slots: Vec<DiskId> = map.slots(map.pg(&chunk.id))?.iter().map(|slot| slot.disk).collect();
         let stripe = self.stripes.get(profile)?;

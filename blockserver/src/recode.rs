@@ -85,7 +85,7 @@ impl Blockserver {
             parts.iter().map(|part| self.put_shard_on(map, part.home, part.key, meta, part.bytes.clone()));
         try_join_all(Vec::from_iter(writes)).await?;
         let parts = parts.iter().map(|part| (part.key.slot, part.home)).collect();
-        match self.links.recode(old.generation, Registration { stored, parts }).await? {
+        match self.links.recode(old.generation, Registration { stored, parts, mark: None }).await? {
             true => Ok(Some(stored)),
             false => Err(Error::conflict("it has changed meanwhile")),
         }

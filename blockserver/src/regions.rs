@@ -54,7 +54,7 @@ impl Blockserver {
         Ok(self.imports.join(chunk, || {
             let fetched = async move { reader.fetch_elsewhere(chunk, kind).await }.boxed().shared();
             let body = fetched.clone();
-            let write = async move { writer.store_once(Incoming::of(chunk, kind, body.await?)?).await };
+            let write = async move { writer.store_once(Incoming::of(chunk, kind, body.await?)?)?.1.await };
             (fetched, write)
         }))
     }

@@ -14,6 +14,7 @@ use net::{Caller, Pacer, Reply, Request, Routes, Service};
 use proto::block::{DeleteShard, DistrustShard, GetShard, ListShards, PutShard, ShardList, ShardRead};
 use proto::cluster::DiskReport;
 use proto::disks::{ControlScrub, FetchHealing, Healing, ScrubStatus, Scrubbed};
+use proto::index::SentMark;
 use proto::map::ClusterMap;
 use proto::replication::{Copies, PutLocal};
 use proto::seal::ClusterSecret;
@@ -64,7 +65,9 @@ pub struct Blockserver {
     pub(crate) stripes: StripeCache,
     /// The newest map, reduced to this node's region.
     regional: Mutex<Option<Arc<ClusterMap>>>,
-    pub(crate) writes: SingleFlight<()>,
+    /// Each with the mark of its first sender.
+    pub(crate) writes: SingleFlight<Option<SentMark>>,
+    pub(crate) write_times: Mutex<crate::duplicates::WriteTimes>,
     pub(crate) imports: SingleFlight<Outcome<Bytes>>,
     pub(crate) reads_in_flight: SharedReads,
     pub(crate) recent: RecentChunks,
@@ -125,6 +128,7 @@ impl Blockserver {
             stripes: StripeCache::new(kernel),
             regional: Mutex::default(),
             writes: SingleFlight::default(),
+            write_times: Mutex::default(),
             imports: SingleFlight::default(),
             reads_in_flight: SharedReads::default(),
             recent: RecentChunks::default(),

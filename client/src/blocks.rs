@@ -1,5 +1,6 @@
 //! Chunk operations: existence checks, writes and reads.
 
+mod readable;
 mod stats;
 #[cfg(test)]
 mod tests;
@@ -60,6 +61,8 @@ pub struct Blocks {
     pub(crate) cluster: Arc<Cluster>,
     pins: Mutex<BTreeMap<(PartitionId, Copies), Arc<PinBatcher>>>,
     renewals: Mutex<BTreeMap<PartitionId, Arc<Batcher<HeldTicket, Ticket>>>>,
+    readable: readable::Queues,
+    home: Option<NamespaceId>,
     pub(crate) single_flight: SingleFlight,
     pub(crate) policies: PolicyCache,
     pub(crate) edge: Option<Arc<EdgeLink>>,
@@ -73,6 +76,8 @@ impl Blocks {
             cluster,
             pins: Mutex::default(),
             renewals: Mutex::default(),
+            readable: readable::Queues::default(),
+            home: None,
             single_flight: SingleFlight::default(),
             policies: PolicyCache::default(),
             edge: None,
@@ -90,6 +95,12 @@ impl Blocks {
     #[must_use]
     pub fn with_lan(self, lan: Option<Arc<LanPeers>>) -> Self {
         Self { lan, ..self }
+    }
+
+    /// Sends no copy of a large file that is in this namespace, or in a folder that is mounted there.
+    #[must_use]
+    pub fn with_home(self, home: Option<NamespaceId>) -> Self {
+        Self { home, ..self }
     }
 
     /// Any node can exchange tickets; the first chunk picks one nearby.
@@ -119,7 +130,7 @@ impl Blocks {
         batcher.call((chunk, ticket), size_of::<HeldTicket>()).await
     }
 
-    /// A receipt if the chunk is already stored; it cannot be collected before the receipt is too old for a commit.
+    /// A receipt if the caller has lately sent the chunk; it cannot be collected before the receipt is too old for a commit.
     pub async fn pin(&self, chunk: ChunkKey, possession: Possession) -> Result<Option<Receipt>> {
         self.pin_copies(chunk, possession, Copies::Two).await
     }
@@ -193,6 +204,11 @@ impl Blocks {
         };
         let reply = self.call_holders_with(&put.id, request, |_, reply| reply.answer::<PutChunk>()).await;
         Ok(reply.map_err(|e| e.context(format!("storing chunk {}", put.id)))?.receipt)
+    }
+
+    /// Whether this is a node's front end, which has its users' bytes already.
+    pub(crate) fn is_in_node(&self) -> bool {
+        self.cluster.dial.own_node().is_some()
     }
 
     fn is_own(&self, node: NodeId) -> bool {

@@ -1,7 +1,7 @@
 //! Transfers between open local files and versions, moving only the bytes that the other side lacks (decision 0047).
 //!
 //! Owns: the API that sync and the mount use. `scan`, `store`, `patch` and `nodes` upload; `fetch` and `prefetch` download; `remote`
-//! reads a version's chunk list; `chunk_map` relates two chunk lists; `pace` decides when bytes
+//! reads a version's chunk list; `readable` finds the files whose chunks need no sending; `chunk_map` relates two chunk lists; `pace` decides when bytes
 //! may be transferred.
 //! Knows nothing of: paths, commits, when a file is synced to disk.
 
@@ -16,6 +16,7 @@ mod outline;
 mod pace;
 mod patch;
 mod prefetch;
+mod readable;
 mod reading;
 mod remote;
 mod scan;
@@ -37,6 +38,7 @@ use crate::upload::Announcer;
 use context::TransferContext;
 pub use fetch::Basis;
 pub use outline::Outline;
+pub(crate) use readable::ReadableFiles;
 pub use store::{Previous, StoredFile};
 
 /// Uploads and downloads open files. All calls share its memory windows and bandwidth limits, so create one per

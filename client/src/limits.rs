@@ -309,3 +309,12 @@ pub const MASS_MEMBER_COUNT_MIN: usize = 10;
 pub const PREVIEW_IN_FLIGHT_MAX: usize = 16;
 /// Welcomes that are handed to the mail server at once.
 pub const WELCOME_IN_FLIGHT_MAX: usize = 4;
+
+/// A smaller file is sent in less time than it takes to look for a copy of it.
+pub const LOOKALIKE_SIZE_MIN: u64 = 128 * KIB as u64;
+/// An upload waits a second for the search index for each this many bytes, which is about the time to send them.
+pub const LOOKALIKE_WAIT_SIZE: u64 = 4 * MIB as u64;
+/// Enough for a few round trips between continents.
+pub const LOOKALIKE_WAIT_MIN: Duration = Duration::from_secs(1);
+/// A search index that has not answered by then is down.
+pub const LOOKALIKE_WAIT_MAX: Duration = Duration::from_secs(10);

@@ -78,7 +78,7 @@ impl Blocks {
         error.filter(|_| !chunks.is_empty()).map_or(Ok(found), Err)
     }
 
-    async fn receipts_in(
+    pub(crate) async fn receipts_in(
         &self,
         region: RegionId,
         chunks: Vec<Readable>,

@@ -208,7 +208,7 @@ impl Cluster {
     }
 
     /// Sends a request to live nodes in turn, this region's first, until one answers.
-    async fn call_any(&self, request: Request, timeout: Duration) -> Result<Reply> {
+    pub(crate) async fn call_any(&self, request: Request, timeout: Duration) -> Result<Reply> {
         let map = self.map();
         let mut nodes = Vec::from_iter(map.nodes.iter().map(|(id, node)| (*id, node.up)));
         let first = self.env.random.below(nodes.len().max(1) as u64) as usize;

@@ -1,11 +1,11 @@
-//! Uploads local files and trees, sending only chunks that the cluster lacks.
+//! Uploads local files and trees, without the chunks that the caller has lately sent or can read.
 //!
 //! Owns: the upload API. For a file, `plan` and `store` decide, `flow` executes, `source` and `cut` read, `send` sends.
 //! For a tree, `decide` classifies each entry, `tree` executes, `walk` scans the source and `target_listing`
 //! the target. `stream` uploads streams, and `quota` checks for space before anything is sent.
 //! Knows nothing of: chunk locations, request routing.
 //!
-//! Servers keep no upload session: an interrupted put is simply rerun, and pinning reveals which chunks exist
+//! Servers keep no upload session: an interrupted put is simply rerun, and pinning reveals which chunks it has sent
 //! (decision 0005). Clients that cannot chunk and hash, such as browsers, use `resume`.
 
 mod announce;

@@ -89,7 +89,7 @@ pub async fn run(session: &Session, command: Admin, format: Format) -> exit::Res
         Admin::Cluster(AdminCluster::Status) => {
             let status = health(session).await?;
             // An unresponsive index partition is reported as a health problem.
-            let chunks = session.blocks().stats().await.ok();
+            let chunks = session.blocks().stats().await.ok().filter(|chunks| !chunks.is_withheld);
             let backups = session.cluster.fetch_backup_status().await.ok();
             let archive = session.cluster.control_archive(ControlArchive::Show).await.ok();
             let slowdowns =

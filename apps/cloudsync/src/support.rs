@@ -53,7 +53,7 @@ pub async fn bundle(env: &Env, options: &SessionOptions, request: &BundleRequest
 async fn cluster(env: &Env, options: &SessionOptions) -> Result<[(&'static str, Value); 4]> {
     let session = Session::open(env, options, true).await?;
     let status = session.cluster.fetch_status().await?;
-    let chunks = session.blocks().stats().await.ok();
+    let chunks = session.blocks().stats().await.ok().filter(|chunks| !chunks.is_withheld);
     let backups = session.cluster.fetch_backup_status().await.ok();
     let healing = admin::heal(&session, &status).await;
     Ok([

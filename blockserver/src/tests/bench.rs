@@ -39,7 +39,7 @@ impl ClusterLinks for FakeLinks {
     }
 
     async fn register(&self, chunk: Registration) -> Result<Option<Receipt>> {
-        let Registration { stored, parts } = chunk;
+        let Registration { stored, parts, .. } = chunk;
         let map = self.0.map.lock().unwrap().as_ref().unwrap().borrow().clone();
         let slots = map.slots(map.pg(&stored.chunk.id)).unwrap();
         let mut known = KnownChunk { stored, state: ChunkState::Live, exceptions: Vec::new() };
@@ -51,6 +51,17 @@ impl ClusterLinks for FakeLinks {
         }
         self.0.index.lock().unwrap().insert(stored.chunk, known);
         Ok(Some(SECRET.receipt(&stored.chunk, stored.generation, GcEpoch(2), stored.sizes.content)))
+    }
+
+    async fn pin_arrived(&self, (chunk, shown, _): proto::index::SentChunk) -> Result<Option<Receipt>> {
+        let known = self.0.index.lock().unwrap().get(&chunk).cloned();
+        let is_pinned = |known: &KnownChunk| {
+            known.state != ChunkState::Lost
+                && known.stored.kind == ChunkKind::Data
+                && known.stored.possession == shown
+        };
+        let stored = known.filter(is_pinned).map(|known| known.stored);
+        Ok(stored.map(|stored| SECRET.receipt(&chunk, stored.generation, GcEpoch(2), stored.sizes.content)))
     }
 
     async fn recode(&self, from: types::Generation, to: Registration) -> Result<bool> {

@@ -37,6 +37,7 @@ fn add(a: IndexStats, b: IndexStats) -> IndexStats {
         lost: a.lost.saturating_add(b.lost),
         filter_negatives: a.filter_negatives.saturating_add(b.filter_negatives),
         filter_positives: a.filter_positives.saturating_add(b.filter_positives),
+        is_withheld: a.is_withheld || b.is_withheld,
     }
 }
 
@@ -57,6 +58,7 @@ mod tests {
             lost: n,
             filter_negatives: n,
             filter_positives: n,
+            is_withheld: false,
         }
     }
 

@@ -25,7 +25,7 @@ pub(super) struct PatchSender {
     pub context: Arc<TransferContext>,
     pub chunks: ChunkSender,
     /// The version that the upload replaces.
-    pub previous: Option<RemoteContent>,
+    pub previous: Option<Arc<RemoteContent>>,
     pub odds: PatchOdds,
 }
 
@@ -41,7 +41,7 @@ pub(super) struct ChunkPatch {
 }
 
 impl PatchSender {
-    /// Stores a chunk unless the cluster has it. `near` is where the previous version may have similar bytes.
+    /// Stores a chunk. `near` is where the previous version may have similar bytes.
     pub(super) async fn store(
         self: &Arc<Self>,
         cut: CutChunk,

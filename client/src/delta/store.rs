@@ -9,6 +9,7 @@ use chunk::split::SplitRule;
 use env::File;
 use futures::TryFutureExt;
 use futures::stream::{FuturesUnordered, StreamExt};
+use proto::lookalikes::FileLook;
 use proto::seal::Receipt;
 use tokio::sync::mpsc;
 use types::limits::{FILE_SIZE_MAX, INLINE_SIZE_MAX, PART_SIZE_MIN, UPLOAD_QUEUE_COUNT_MAX};
@@ -20,6 +21,7 @@ use super::nodes::ManifestWriter;
 use super::odds::PatchOdds;
 use super::outline::Outline;
 use super::patch::PatchSender;
+use super::readable::ReadableFiles;
 use super::reading::{changed, read_exact};
 use super::remote::RemoteContent;
 use super::scan::{FileScan, Scanned};
@@ -85,6 +87,17 @@ async fn store_chunked(
     let rule = previous.as_ref().map(|previous| previous.rule).or(hinted_rule);
     let rule = rule.and_then(|id| SplitRule::by_id(id).ok()).unwrap_or_else(|| SplitRule::for_size(size));
 
+    let readable = match &previous {
+        Some(previous) => Some(ReadableFiles::of(previous.clone())),
+        None => {
+            let stat = file.clone();
+            let modified =
+                env::task::blocking(move || Ok(stat.metadata().map(|found| found.modified))).await?;
+            let modified = modified.unwrap_or_default().millis();
+            ReadableFiles::like(&context.blocks, namespace, FileLook { size, modified })
+        }
+    };
+
     let state = context.state_of(namespace);
     if size >= PART_SIZE_MIN {
         // The cached quota may be days old.
@@ -93,7 +106,7 @@ async fn store_chunked(
     let _reserved = state.uploader.reserve(size.saturating_sub(replaced_size), 0).await?;
 
     let mut chunks = ChunkSender::new(&context.cluster, context.blocks.clone(), namespace).await?;
-    chunks.throttle = Some(context.upload_throttle.clone());
+    (chunks.throttle, chunks.readable) = (Some(context.upload_throttle.clone()), readable);
     let sender = Arc::new(PatchSender { context: context.clone(), chunks, previous, odds: PatchOdds::new() });
     // The chunks of a short list need receipts of their own, so nothing is gained by skipping them.
     let (nothing, tree) =
@@ -116,7 +129,7 @@ async fn open_previous(
     context: &TransferContext,
     namespace: &Arc<Namespace>,
     previous: Previous,
-) -> Result<(u64, Option<RemoteContent>)> {
+) -> Result<(u64, Option<Arc<RemoteContent>>)> {
     let opened = match context.open(namespace, previous.inode, previous.version).await {
         Ok(opened) => opened,
         Err(e) if e.is_transient() => return Err(e),
@@ -124,7 +137,7 @@ async fn open_previous(
     };
     let size = opened.manifest.size;
     let remote = RemoteContent::open(context.blocks.clone(), opened, &previous.outline.chunks()).await;
-    Ok((size, remote.ok().filter(|remote| !remote.map.chunks().is_empty())))
+    Ok((size, remote.ok().filter(|remote| !remote.map.chunks().is_empty()).map(Arc::new)))
 }
 
 /// Stores each distinct chunk whose bytes were read. Returns all chunks, and the receipts of the stored ones.

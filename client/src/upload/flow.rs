@@ -25,6 +25,7 @@ use super::send::ChunkSender;
 use super::source::{inspect, unreadable};
 use super::store::StorePlan;
 use super::{Uploaded, Uploader};
+use crate::delta::ReadableFiles;
 
 impl Uploader {
     /// Runs the plan to completion. Chunks upload concurrently within the memory window, and their results
@@ -33,7 +34,7 @@ impl Uploader {
         let mut in_flight: FuturesOrdered<BoxFuture<'_, Result<UploadFact>>> = FuturesOrdered::new();
         let mut pieces: Option<mpsc::Receiver<Result<Piece>>> = None;
         let mut cut: Option<Piece> = None;
-        let (mut reserved, mut announcer) = (None, None);
+        let (mut reserved, mut announcer, mut readable) = (None, None, None);
         let mut step = plan.begin();
         loop {
             match step {
@@ -42,6 +43,12 @@ impl Uploader {
                 UploadStep::Recheck => in_flight.push_back(self.recheck(source).boxed()),
                 UploadStep::Cut(params) => {
                     drop(reserved.take()); // Release the previous attempt's reservation.
+                    readable = match plan.replaced_chunks() {
+                        Some(inode) => ReadableFiles::replaced(&self.blocks, &self.namespace, inode),
+                        None => plan
+                            .look()
+                            .and_then(|look| ReadableFiles::like(&self.blocks, &self.namespace, look)),
+                    };
                     reserved = Some(self.reserve(params.size.saturating_sub(plan.replaced_size()), 0).await?);
                     pieces = Some(self.read(source, params).await);
                     announcer =
@@ -50,7 +57,7 @@ impl Uploader {
                 UploadStep::StoreChunk(chunk) => {
                     let piece = cut.take().expect("a chunk is stored right after it was cut");
                     let announcer = announcer.as_mut().map(|file| file.next_chunk(piece.bytes.len()));
-                    in_flight.push_back(self.store_piece(chunk, piece, announcer).boxed());
+                    in_flight.push_back(self.store_piece(chunk, piece, announcer, readable.clone()).boxed());
                 }
                 UploadStep::RepeatChunk => {
                     let piece = cut.take().expect("a repeat is reported right after the chunk is cut");
@@ -109,11 +116,12 @@ impl Uploader {
         chunk: StorePlan,
         piece: Piece,
         announcer: Option<Announcer>,
+        readable: Option<ReadableFiles>,
     ) -> Result<UploadFact> {
         let Piece { id, bytes, possession, permit } = piece;
         let size = bytes.len() as u64;
-        let receipt =
-            ChunkSender { announcer, ..self.sender().await? }.store(chunk, possession, bytes, None).await?;
+        let sender = ChunkSender { announcer, readable, ..self.sender().await? };
+        let receipt = sender.store(chunk, possession, bytes, None).await?;
         drop(permit); // Let the reader continue.
         self.progress.bytes_done.fetch_add(size, Ordering::Relaxed);
         Ok(UploadFact::Stored { id, receipt })

@@ -17,10 +17,11 @@ use bytes::Bytes;
 use chunk::manifest::{ChunkRef, Content, Manifest, content_root};
 use chunk::split::SplitRule;
 use env::Metadata;
+use proto::lookalikes::FileLook;
 use proto::namespace::{Attributes, Done, Entry, Expect, NewContent, Op};
 use proto::seal::Receipt;
-use types::limits::{FILE_SIZE_MAX, LARGE_FILE_SIZE_MIN, MANIFEST_INLINE_COUNT_MAX};
-use types::{ChunkId, Error, Path, Result};
+use types::limits::{FILE_SIZE_MAX, INLINE_SIZE_MAX, LARGE_FILE_SIZE_MIN, MANIFEST_INLINE_COUNT_MAX};
+use types::{ChunkId, Error, InodeId, Path, Result};
 
 use super::chunks::ChunkList;
 use super::cut::CutParams;
@@ -139,6 +140,17 @@ impl<'a> UploadPlan<'a> {
     /// Size of the file being replaced.
     pub(super) fn replaced_size(&self) -> u64 {
         self.seen.entry().map_or(0, |entry| entry.size)
+    }
+
+    /// The file being replaced, if it is large enough to have chunks.
+    pub(super) fn replaced_chunks(&self) -> Option<InodeId> {
+        self.seen.entry().filter(|entry| entry.size > INLINE_SIZE_MAX as u64).map(|entry| entry.inode)
+    }
+
+    /// The size and time of the file that is being cut.
+    pub(super) fn look(&self) -> Option<FileLook> {
+        let UploadState::Cutting { before, .. } = &self.state else { return None };
+        Some(FileLook { size: before.size, modified: before.modified.millis() })
     }
 
     /// The target, unless the file replaces another.

@@ -8,12 +8,13 @@ use futures::future::{BoxFuture, FutureExt};
 use proto::block::PutChunk;
 use proto::replication::Copies;
 use proto::seal::Receipt;
-use types::{Possession, Result, Scope};
+use types::{ChunkKey, Possession, Result, Scope};
 
 use super::announce::Announcer;
 use super::store::{StorePlan, StoreStep};
 use crate::blocks::Blocks;
 use crate::cluster::Cluster;
+use crate::delta::ReadableFiles;
 use crate::namespace::Namespace;
 use crate::throttle::Throttle;
 
@@ -26,9 +27,11 @@ pub(crate) struct ChunkSender {
     pub throttle: Option<Arc<Throttle>>,
     /// Set in the sender of a single chunk.
     pub announcer: Option<Announcer>,
+    /// Set in the sender of a file that others may share chunks with.
+    pub readable: Option<ReadableFiles>,
 }
 
-/// Tries to store a chunk as a patch. It is polled only if the cluster lacks the chunk.
+/// Tries to store a chunk as a patch. It is polled only if the chunk has to be sent.
 pub(crate) type PatchAttempt = BoxFuture<'static, Option<Receipt>>;
 
 impl ChunkSender {
@@ -40,10 +43,10 @@ impl ChunkSender {
     ) -> Result<Self> {
         let copies = blocks.policies.copies(cluster, namespace.id());
         let (scope, copies) = futures::future::join(namespace.scope(), copies).await;
-        Ok(Self { blocks, scope: scope?, copies, throttle: None, announcer: None })
+        Ok(Self { blocks, scope: scope?, copies, throttle: None, announcer: None, readable: None })
     }
 
-    /// Stores a chunk or node unless the cluster has it, or another upload of this process is sending it.
+    /// Stores a chunk or node, unless the caller has lately sent it, can read it, or is sending it in another upload.
     pub(crate) async fn store(
         self,
         plan: StorePlan,
@@ -53,7 +56,7 @@ impl ChunkSender {
     ) -> Result<Receipt> {
         let (blocks, chunk) = (self.blocks.clone(), plan.id().within(self.scope));
         let store = async move {
-            match plan.pinned(self.blocks.pin_copies(chunk, possession, self.copies).await?) {
+            match plan.pinned(self.pin(chunk, possession).await?) {
                 StoreStep::Keep(receipt) => Ok(receipt),
                 StoreStep::Put { kind, receipts } => {
                     if let Some(patch) = patch
@@ -71,6 +74,17 @@ impl ChunkSender {
             }
         };
         blocks.single_flight.once(chunk, || store.boxed()).await
+    }
+
+    async fn pin(&self, chunk: ChunkKey, possession: Possession) -> Result<Option<Receipt>> {
+        // The coordinator looks for the chunk anyway, and hides what it finds.
+        if self.blocks.is_in_node() {
+            return Ok(None);
+        }
+        Ok(match (self.blocks.pin_copies(chunk, possession, self.copies).await?, &self.readable) {
+            (None, Some(readable)) => readable.refer(&self.blocks, chunk.id).await,
+            (pinned, _) => pinned,
+        })
     }
 
     /// Sends a whole chunk or node.

@@ -425,7 +425,7 @@ pub enum Command {
     /// Show storage usage, including space used only by old versions and the trash
     ///
     /// `unique` counts shared data once. Files of up to 4 KiB are stored inline and not deduplicated: each counts in
-    /// full, and they are excluded from `whole cluster`.
+    /// full, and they are excluded from `whole cluster`, which only administrators see.
     Du {
         /// Skip figures that require scanning each file's versions
         #[arg(short = 'q', long)]

@@ -279,6 +279,8 @@ impl Session {
 
     /// A client for chunk operations.
     pub fn blocks(&self) -> Arc<Blocks> {
-        Arc::new(Blocks::new(self.cluster.clone()).with_edge(self.edge.clone()).with_lan(self.lan.clone()))
+        let blocks =
+            Blocks::new(self.cluster.clone()).with_edge(self.edge.clone()).with_lan(self.lan.clone());
+        Arc::new(blocks.with_home(self.signed.as_ref().map(|signed| signed.home)))
     }
 }

@@ -162,7 +162,7 @@ fn command<C: serde::de::DeserializeOwned>(logged: &[u8]) -> Option<C> {
 /// The chunks that a command of an index partition registers.
 pub fn registered(logged: &[u8]) -> Vec<(ChunkKey, ChunkKind)> {
     match command(logged) {
-        Some(IndexCommand::Register { chunks, .. }) => {
+        Some(IndexCommand::Register { chunks, .. } | IndexCommand::RegisterSent { chunks, .. }) => {
             chunks.iter().map(|(new, _)| (new.chunk, new.kind)).collect()
         }
         _ => Vec::new(),

@@ -8,6 +8,7 @@ mod golden;
 mod judge;
 mod moves;
 mod row;
+mod sent;
 
 #[cfg(test)]
 pub mod tests;
@@ -32,6 +33,7 @@ pub use moves::IndexRows;
 pub use row::Touch;
 pub(crate) use row::epoch_key;
 use row::{ChunkRow, FlagRow, TotalsRow};
+pub use sent::{PinGround, list_expired_marks};
 
 /// The result of a pin or registration; `None` means that the chunk must be uploaded.
 pub type Touched = Option<Touch>;
@@ -115,6 +117,15 @@ impl IndexMachine {
         match command {
             IndexCommand::Register { epoch, chunks } => answer::of(self.register(state, epoch, chunks)),
             IndexCommand::Pin(chunks) => answer::of(self.pin(state, &chunks)),
+            IndexCommand::RegisterSent { epoch, chunks, marks } => answer::of(
+                self.register(state, epoch, chunks).map(|touched| sent::note(state, touched, marks)),
+            ),
+            IndexCommand::PinSent(chunks) => {
+                let (chunks, marks): (Vec<_>, Vec<_>) =
+                    chunks.into_iter().map(|(chunk, proof, mark)| ((chunk, proof), mark)).unzip();
+                answer::of(self.pin(state, &chunks).map(|touched| sent::note(state, touched, marks)))
+            }
+            IndexCommand::ForgetSent(marks) => answer::of(sent::forget(state, &marks).map_err(Failure::from)),
             IndexCommand::Fence(epoch) => answer::of(row::raise_fence(state, epoch).map_err(Failure::from)),
             IndexCommand::Split(command) => answer::of(moves::advance_split(state, &self.filters, command)),
             IndexCommand::Recode { epoch, from, to } => {

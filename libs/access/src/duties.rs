@@ -98,7 +98,7 @@ duties! {
     Relayed, Harmless: NoteReads DeliverAudit;
     Upkeep, Harmless: Heartbeat RegisterDisks FinishSync ConfirmJoin RegisterStore Announce Raft Pin Register
         ListChunks Amend Refer Readmit ShareQuota ReturnQuota FetchQuota Collect Mark ChangePush PinLocal
-        LocateChunks AuditCopies PinCopies ReportTraffic TransferSlot OpenCheckpoints ChangeMarks
+        LocateChunks AuditCopies PinCopies PinArrived ReportTraffic TransferSlot OpenCheckpoints ChangeMarks
         ChangeMentions FollowProtection ChangeArchive FoundPartition AdvanceSplit Recode RelayHolds PreviewRewind ForwardItems
         NoteHandouts FollowFolder KeepOut OfferFolder ChangeInbox Notify ChangeAcme;
     Nothing, Harmless: FetchStatus FindNamespace FollowRevocations FetchDigest ListTokens ListCertificates
@@ -126,5 +126,5 @@ duties! {
         GetDelta IssueTickets ScheduleDownload Search FetchThumbnail FetchPlaceholders ControlJobs QueryIndex
         RenderThumbnail ReadPlaceholders ReportJobs AnnounceTunnel PutHashed GetCached ListPictures FindCopies
         QueryPictures QueryCopies FetchPreview FetchTextGap RenderPreview ReadTextGap WatchFolders
-        FetchVideo RenderVideo;
+        FetchVideo RenderVideo FindLookalikes QueryLookalikes;
 }

@@ -40,7 +40,7 @@ pub const NEEDS_CODES: &str = "your organisation requires two-factor authenticat
 pub enum Action<'a> {
     /// Acts on a namespace.
     UseNamespace(Privilege, NamespaceFacts<'a>),
-    /// Asks which chunks exist in a scope, or stores one.
+    /// Stores chunks in a scope, or pins those that the caller has sent.
     StoreChunks(Scope),
     /// Reads a chunk without a ticket for it.
     ReadAnyChunk,
@@ -48,6 +48,8 @@ pub enum Action<'a> {
     CreateBucket,
     /// Reads the map or the state of the cluster.
     ViewCluster,
+    /// Reads how much is stored, which after an upload tells whether the cluster had that content.
+    ViewTotals,
     /// Lists a tenant's groups and their members.
     ViewTenant(TenantId),
     /// Changes the cluster: tokens, namespaces, accounts.
@@ -96,11 +98,10 @@ pub fn authorize<'a>(who: impl Into<AuthSubject<'a>>, action: Action<'_>) -> Res
         (_, Action::UseNamespace(privilege, facts)) => roles::may(who, privilege, &facts),
         (Identity::Admin(_), Action::ActAsNode | Action::ActFor(_) | Action::ReadAnyChunk) => false,
         (Identity::Admin(_), _) => true,
-        (Identity::User(_), Action::AdministerCluster | Action::ActForAccount(_) | Action::ViewTenant(_))
-            if who.is_administrator() =>
-        {
-            true
-        }
+        (
+            Identity::User(_),
+            Action::AdministerCluster | Action::ActForAccount(_) | Action::ViewTenant(_) | Action::ViewTotals,
+        ) if who.is_administrator() => true,
         // Users cannot access other tenants' chunks.
         (Identity::User(_), Action::StoreChunks(scope)) => {
             scope == Scope::of(who.tenant()) && roles::may_store(who)
@@ -114,6 +115,19 @@ pub fn authorize<'a>(who: impl Into<AuthSubject<'a>>, action: Action<'_>) -> Res
         (Identity::User(_), _) => false,
     };
     if allowed { Ok(()) } else { Err(Error::denied(refusal(who, action))) }
+}
+
+/// The name under which the index remembers the chunks that the caller has sent. Those who share a name learn what
+/// each other has sent, so a limited credential has its own. A link has none, because strangers share it, and nor has
+/// a node, which may know of every chunk.
+pub fn sender<'a>(who: impl Into<AuthSubject<'a>>) -> Option<String> {
+    let who = who.into();
+    match (who.identity, who.pass) {
+        (Identity::Node(_), _) => None,
+        _ if links::link_target(who).is_some() => None,
+        (identity, Some(pass)) if !who.is_unrestricted() => Some(format!("{identity} {}", pass.device)),
+        (identity, _) => Some(identity.to_string()),
+    }
 }
 
 /// The calling node; `Denied` for any other caller.
@@ -198,7 +212,7 @@ fn refusal(who: AuthSubject<'_>, action: Action<'_>) -> String {
         Action::CreateBucket => "create a bucket: sign in, without a limited token".to_owned(),
         Action::ViewCluster => "view the cluster: sign in, or present a cluster certificate".to_owned(),
         Action::ViewTenant(tenant) => format!("see the groups of tenant {tenant}: only its users may"),
-        Action::AdministerCluster | Action::Provision(..) => {
+        Action::AdministerCluster | Action::Provision(..) | Action::ViewTotals => {
             "administer the cluster: use the credentials of an administrator".to_owned()
         }
         Action::ActForAccount(login) => {

@@ -16,7 +16,7 @@ const FILES: &[Method] = methods! {
     WriteNamespace WriteTogether Stat StatFile FindFile ListDir ListVolumes ListMounts Locate CheckMove StampFolders
     OpenVersion OpenFile OpenFiles CheckFiles RenewTickets ListVersions ListFileVersions ListPins FetchRetention
     ListTrash ListRemoved ListDiscarded Purge PullJournal ListOwnChanges ListLocks
-    Pin PinLocal Refer FetchFilter AnnounceChunks ListAnnounced OpenObject ListUploads ListParts
+    Pin PinLocal Refer FindLookalikes FetchFilter AnnounceChunks ListAnnounced OpenObject ListUploads ListParts
     Search ListPictures FindCopies FetchThumbnail FetchPreview FetchVideo FetchPlaceholders FetchTextGap ListComments ChangeComment
     ExplainAccess RemoveDevice ForwardItems FollowFolder CheckPlaces WatchFolder WatchFolders ListManifests
 };

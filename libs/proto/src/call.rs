@@ -421,6 +421,10 @@ calls! {
     FetchAcme = 500, META => acme::FetchAcme => Vec<acme::AcmeState>;
     ChangeAcme = 501, META => acme::ChangeAcme => ();
     CreateAccountToken = 510, META => scopes::CreateAccountToken => accounts::DeviceCreated;
+
+    PinArrived = 520, META => index::PinArrived => index::Pinned;
+    FindLookalikes = 521, None => lookalikes::FindLookalikes => Vec<Vec<pictures::IndexedFile>>;
+    QueryLookalikes = 522, None => lookalikes::QueryLookalikes => Vec<(u32, pictures::IndexedFile)>;
 }
 
 const META: Option<Role> = Some(Role::Meta);

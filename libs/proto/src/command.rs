@@ -567,6 +567,7 @@ impl Command for IndexCommand {
         match self {
             Self::Advance(_) | Self::Judge { .. } => LEVEL_GC,
             Self::Split(_) | Self::Recode { .. } => LEVEL_GROWTH,
+            Self::RegisterSent { .. } | Self::PinSent(_) | Self::ForgetSent(_) => LEVEL_NEWEST,
             Self::Register { .. } | Self::Pin(_) | Self::Fence(_) | Self::Amend(_) => FeatureLevel::FIRST,
         }
     }

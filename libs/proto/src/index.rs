@@ -6,8 +6,9 @@ use types::{ChunkId, ChunkKey, DiskId, Epoch, GcEpoch, Generation, PartitionId, 
 use crate::block::{ChunkKind, Layout};
 use crate::seal::Receipt;
 
-/// Asks which chunks exist and touches those that do, so that they cannot be collected before they are committed.
-/// All ids belong to one partition ([`crate::map::ClusterMap::chunk_partition`]).
+/// Asks which chunks the caller has sent lately, and touches those, so that they cannot be collected before they are
+/// committed. Only a node learns of chunks that others have sent. All ids belong to one partition
+/// ([`crate::map::ClusterMap::chunk_partition`]).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pin {
     /// The partition that all of them belong to.
@@ -19,7 +20,23 @@ pub struct Pin {
     pub chunks: Vec<(ChunkId, Possession)>,
 }
 
-/// Response to [`Pin`]: a receipt per chunk, or `None` if the chunk is absent or lost and must be uploaded.
+/// Stands for "this sender has sent this chunk" ([`crate::seal::ClusterSecret::sent_mark`]).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SentMark(#[serde(with = "serde_bytes")] pub [u8; 16]);
+
+/// A chunk to pin, and its sender's mark if it needs one.
+pub type SentChunk = (ChunkKey, Possession, Option<SentMark>);
+
+/// Pins the stored ones among chunks whose bytes have just arrived, and records their marks. Coordinators only.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PinArrived {
+    /// The partition that all of them belong to.
+    pub partition: PartitionId,
+    /// At most `PIN_COUNT_MAX`.
+    pub chunks: Vec<SentChunk>,
+}
+
+/// Response to [`Pin`]: a receipt per chunk, or `None` if the chunk must be uploaded.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pinned {
     /// In request order.
@@ -57,6 +74,8 @@ pub struct Registration {
     pub stored: StoredChunk,
     /// The slot and disk of each durable shard, in slot order.
     pub parts: Vec<(u8, DiskId)>,
+    /// Lets the sender pin the chunk for a while.
+    pub mark: Option<SentMark>,
 }
 
 /// A shard that is not on its slot's disk.
@@ -260,7 +279,7 @@ pub struct Recode {
     pub to: Registration,
 }
 
-/// Requests the totals of a partition.
+/// Requests the totals of a partition. A user gets only `epoch` and `lost`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FetchIndexStats {
     /// An index partition; `Invalid` for any other.
@@ -288,6 +307,8 @@ pub struct IndexStats {
     pub filter_negatives: u64,
     /// Lookups that passed the filter and read the index.
     pub filter_positives: u64,
+    /// The caller may not see the totals, which would tell it whether its upload was stored already.
+    pub is_withheld: bool,
 }
 
 /// Requests Bloom filter statistics from a partition's leader.

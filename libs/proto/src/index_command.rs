@@ -5,7 +5,7 @@ use types::{ChunkKey, Epoch, GcEpoch, Generation, Possession};
 
 use crate::gc::Verdict;
 use crate::growth::SplitCommand;
-use crate::index::{Amendment, Exception, StoredChunk};
+use crate::index::{Amendment, Exception, SentChunk, SentMark, StoredChunk};
 
 /// Commands of an index partition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -43,4 +43,17 @@ pub enum IndexCommand {
         /// The new shards, and their exceptions.
         to: (StoredChunk, Vec<Exception>),
     },
+    /// Like `Register`, and records who has sent the chunks. Level 17.
+    RegisterSent {
+        /// Epoch of the map against which the exceptions were determined.
+        epoch: Epoch,
+        /// The chunks, each with its exceptions.
+        chunks: Vec<(StoredChunk, Vec<Exception>)>,
+        /// One for each chunk.
+        marks: Vec<Option<SentMark>>,
+    },
+    /// Like `Pin`, and records who has sent the chunks. Level 17.
+    PinSent(Vec<SentChunk>),
+    /// Deletes those of these marks that have expired. Level 17.
+    ForgetSent(Vec<SentMark>),
 }

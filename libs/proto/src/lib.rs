@@ -55,6 +55,7 @@ mod limits;
 pub mod links;
 pub mod location;
 pub mod locks;
+pub mod lookalikes;
 pub mod map;
 pub mod marks;
 mod mount;

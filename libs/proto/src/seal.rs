@@ -13,6 +13,7 @@ use types::limits::{TICKET_MS_MAX, TICKET_STEP_MS};
 use types::{ChunkKey, Epoch, Error, GcEpoch, Generation, Millis, NamespaceId, Result, Scope, SecretId};
 
 use crate::coverage::Coverage;
+use crate::index::SentMark;
 use crate::limits::TICKET_RENEW_MS_MAX;
 use crate::regions::FIRST_REGION;
 
@@ -42,7 +43,7 @@ impl fmt::Debug for ClusterSecret {
 /// Proof that a chunk is stored and was in use in `epoch`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Receipt {
-    /// The chunk's generation.
+    /// Always 0, except in old logs: a chunk's generation would tell when somebody first stored it.
     pub generation: Generation,
     /// GC epoch in which it was written or pinned.
     pub epoch: GcEpoch,
@@ -119,6 +120,11 @@ impl ClusterSecret {
         found.ok_or_else(|| {
             Error::denied(format!("the receipt for chunk {chunk} was not made by this cluster"))
         })
+    }
+
+    /// The mark that `sender` leaves by sending a chunk. Without the secret, it names neither.
+    pub fn sent_mark(&self, sender: &str, chunk: &ChunkKey) -> SentMark {
+        SentMark(self.mac(&[b"sent", &chunk.to_bytes(), sender.as_bytes()]))
     }
 
     /// Creates a ticket for `reader` (the text of an identity), who may read `namespace`, in which the chunk is used.

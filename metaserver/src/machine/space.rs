@@ -29,7 +29,7 @@ impl SpaceUse for RootCommand {
 
 impl SpaceUse for IndexCommand {
     fn adds_data(&self) -> bool {
-        matches!(self, Self::Register { .. } | Self::Split(_))
+        matches!(self, Self::Register { .. } | Self::RegisterSent { .. } | Self::Split(_))
     }
 }
 

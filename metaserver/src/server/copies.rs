@@ -22,7 +22,7 @@ use proto::replication::{
 };
 use proto::seal::Receipt;
 use raft::{Group, State};
-use tree::index::{self, Pinning, Touched};
+use tree::index::{self, PinGround, Pinning, Touched};
 use tree::namespace::{self, References};
 use types::limits::PIN_COUNT_MAX;
 use types::{ChunkKey, Error, NamespaceId, PartitionId, Possession, RegionId, Result, Scope};
@@ -51,7 +51,7 @@ impl RegionCopies {
         Ok(Pinned { receipts: self.pin_remote(&request, &local.receipts).await? })
     }
 
-    /// Issues receipts for chunks that the caller can read. A ticket is as good as a proof of possession.
+    /// Issues receipts for chunks that the caller can read. A ticket is as good as having sent them.
     pub(super) async fn refer(&self, caller: &Caller, request: Refer) -> Result<Pinned> {
         authorize(caller.who(), Action::ViewCluster)?;
         let Refer { partition, chunks } = request;
@@ -76,7 +76,8 @@ impl RegionCopies {
         let none = Possession([0; 16]);
         let chunks = keys.iter().zip(proofs).map(|(key, proofs)| (key.id, proofs.unwrap_or(none))).collect();
         let pin = Pin { partition, scope, chunks };
-        let local = self.indexes.pin_local(caller, pin.clone()).await?.receipts;
+        let unmarked = pin.chunks.iter().map(|(id, proof)| (id.within(scope), *proof, None));
+        let local = self.indexes.pin(partition, unmarked.collect(), PinGround::Given).await?.receipts;
         // The caller has no bytes to upload, so a missing second copy is left to the commit.
         let both = self.pin_remote(&pin, &local).await?;
         Ok(Pinned { receipts: both.into_iter().zip(local).map(|(both, local)| both.or(local)).collect() })

@@ -157,6 +157,11 @@ impl FailureDetector {
             if *id == self.server.node {
                 last.iter_mut().for_each(|own| self.refresh(own));
             }
+            if authorize(caller.who(), Action::ViewTotals).is_err() {
+                for disk in last.iter_mut().flat_map(|last| last.disks.values_mut()) {
+                    (disk.used_bytes, disk.free_bytes, disk.records) = (0, 0, 0);
+                }
+            }
             let copy = liveness.as_ref().and_then(|liveness| liveness.copy_of(*id, now_ms));
             if let (Some(last), Some(copy)) = (&mut last, copy) {
                 last.disk_problems

@@ -10,7 +10,8 @@ use proto::command::IndexCommand;
 use proto::disks::{ListLost, LostPage};
 use proto::index::{
     Amend, Amended, ChunkList, ChunkState, Exception, FetchFilter, FetchIndexStats, FilterStats, IndexStats,
-    ListChunks, Locator, LookUp, LookedUp, Pin, Pinned, Recode, Register, Registered, Registration,
+    ListChunks, Locator, LookUp, LookedUp, Pin, PinArrived, Pinned, Recode, Register, Registered,
+    Registration, SentChunk,
 };
 use proto::map::ClusterMap;
 use proto::map::PartitionKind;
@@ -19,14 +20,16 @@ use proto::seal::Receipt;
 use raft::State;
 use tracing::debug;
 use tree::Replica;
-use tree::index::{self, IndexMachine, IndexRows, Pinning, Touch, Touched, list_chunks};
+use tree::index::{self, IndexMachine, IndexRows, PinGround, Pinning, Touch, Touched, list_chunks};
 use tree::moving::{self, Slotted};
 use types::limits::{BATCH_OP_COUNT_MAX, PIN_COUNT_MAX};
-use types::{ChunkId, ChunkKey, Epoch, Error, GcEpoch, PartitionId, Possession, RegionId, Result, SecretId};
+use types::{
+    ChunkId, ChunkKey, Epoch, Error, GcEpoch, Generation, PartitionId, Possession, RegionId, Result, SecretId,
+};
 
 use super::core::Metaserver;
 use super::restore;
-use crate::limits::FILTER_CHECK_PERIOD;
+use crate::limits::{FILTER_CHECK_PERIOD, GC_PAUSE};
 
 type IndexReplica = Arc<Replica<IndexMachine>>;
 
@@ -68,37 +71,58 @@ impl Indexes {
         Ok(())
     }
 
-    /// Answers most pins from the leader's state; only chunks not yet touched in this GC epoch go through the log.
+    /// Tells a caller other than a node only of the chunks that it has sent itself.
     pub(super) async fn pin_local(&self, caller: &Caller, request: Pin) -> Result<Pinned> {
         let Pin { partition, scope, chunks } = request;
         authorize(caller.who(), Action::StoreChunks(scope))?;
+        let may_read = authorize(caller.who(), Action::ReadAnyChunk).is_ok();
+        let sender = access::sender(caller.who());
+        let marked = |(id, proof): (ChunkId, Possession)| {
+            let chunk = id.within(scope);
+            (chunk, proof, sender.as_ref().map(|sender| self.server.secret.sent_mark(sender, &chunk)))
+        };
         check_count(chunks.len(), PIN_COUNT_MAX)?;
+        let ground = if may_read { PinGround::Given } else { PinGround::Mark };
+        self.pin(partition, chunks.into_iter().map(marked).collect(), ground).await
+    }
+
+    pub(super) async fn pin_arrived(&self, caller: &Caller, request: PinArrived) -> Result<Pinned> {
+        self.server.require_block_node(acting_node(&caller.identity)?)?;
+        check_count(request.chunks.len(), PIN_COUNT_MAX)?;
+        self.pin(request.partition, request.chunks.into(), PinGround::Given).await
+    }
+
+    /// Answers most pins from the leader's state; only chunks and marks from before this GC epoch go through the log.
+    pub(super) async fn pin(
+        &self,
+        partition: PartitionId,
+        chunks: Arc<[SentChunk]>,
+        ground: PinGround,
+    ) -> Result<Pinned> {
         let (group, rows) = (self.server.group(partition)?, self.index(partition)?);
         // The filter would answer for the chunks that have left, without a look at their slots.
         let map = self.server.map();
         let store = map.store_of(partition)?;
-        if let Some((id, _)) = chunks.iter().find(|(id, _)| store.partition(id) != partition) {
-            return Err(IndexRows::not_served(id.slot()));
+        if let Some((chunk, ..)) = chunks.iter().find(|(chunk, ..)| store.partition(&chunk.id) != partition) {
+            return Err(IndexRows::not_served(chunk.id.slot()));
         }
         self.catch_up(partition).await?;
-        let chunks: Arc<[(ChunkKey, Possession)]> =
-            chunks.into_iter().map(|(id, proof)| (ChunkKey { id, scope }, proof)).collect();
         let wanted = chunks.clone();
-        let look_up = move |state: &State| rows.machine().look_up(state, &wanted);
+        let look_up = move |state: &State| rows.machine().look_up_sent(state, &wanted, ground);
         let found = self.server.read_newest(&group, look_up).await?;
         assert_eq!(found.len(), chunks.len(), "the index returns a result for every chunk");
         let stale = chunks.iter().zip(&found).filter(|(_, pinning)| **pinning == Pinning::Stale);
-        let stale: Vec<(ChunkKey, Possession)> = stale.map(|(chunk, _)| *chunk).collect();
+        let stale: Vec<SentChunk> = stale.map(|(chunk, _)| *chunk).collect();
         let count = stale.len();
         let touched: Vec<Touched> = if stale.is_empty() {
             Vec::new()
         } else {
-            self.server.propose(partition, IndexCommand::Pin(stale)).await?
+            self.server.propose(partition, IndexCommand::PinSent(stale)).await?
         };
         assert_eq!(touched.len(), count, "a receipt goes to the chunk it was asked for (I-GC)");
         let mut touched = touched.into_iter();
         let secret = restore::receipt_id(&self.server);
-        let seal = |((chunk, _), pinning): (&(ChunkKey, Possession), Pinning)| {
+        let seal = |((chunk, ..), pinning): (&SentChunk, Pinning)| {
             let touch = match pinning {
                 Pinning::Absent => None,
                 Pinning::Touched(touch) => Some(touch),
@@ -107,6 +131,23 @@ impl Indexes {
             touch.map(|touch| self.receipt(chunk, touch, store.region, secret))
         };
         Ok(Pinned { receipts: chunks.iter().zip(found).map(seal).collect() })
+    }
+
+    /// Deletes the expired marks of senders, which only take space.
+    pub(super) async fn forget_senders(&self, partition: PartitionId) -> Result<()> {
+        let (group, mut after) = (self.server.group(partition)?, None);
+        loop {
+            let list = move |state: &State| index::list_expired_marks(state, after);
+            let (expired, next) = self.server.read(&group, list).await?;
+            if !expired.is_empty() {
+                let () = self.server.propose(partition, IndexCommand::ForgetSent(expired)).await?;
+            }
+            if next.is_none() {
+                return Ok(());
+            }
+            after = next;
+            env::time::sleep(GC_PAUSE).await;
+        }
     }
 
     pub(super) async fn register(&self, caller: &Caller, request: Register) -> Result<Registered> {
@@ -122,7 +163,8 @@ impl Indexes {
         let suitable = || request.chunks.iter().filter(|new| new.stored.suits(map.profile));
         let placed = suitable().map(|new| Ok((new.stored, exceptions(&map, region, new)?)));
         let chunks = placed.collect::<Result<Vec<_>>>()?;
-        let command = IndexCommand::Register { epoch: map.epoch, chunks };
+        let marks = suitable().map(|new| new.mark).collect();
+        let command = IndexCommand::RegisterSent { epoch: map.epoch, chunks, marks };
         let touched: Vec<Touched> = self.server.propose(request.partition, command).await?;
         assert_eq!(
             touched.len(),
@@ -207,7 +249,7 @@ impl Indexes {
     }
 
     fn receipt(&self, chunk: &ChunkKey, touch: Touch, region: RegionId, secret: SecretId) -> Receipt {
-        let mut receipt = self.server.secret.receipt(chunk, touch.generation, touch.epoch, touch.size);
+        let mut receipt = self.server.secret.receipt(chunk, Generation(0), touch.epoch, touch.size);
         receipt.secret = secret;
         self.server.secret.cover(chunk, receipt, Coverage::of(region))
     }
@@ -265,7 +307,16 @@ impl Indexes {
     ) -> Result<IndexStats> {
         authorize(&caller.identity, Action::ViewCluster)?;
         let (group, index) = (self.server.group(request.partition)?, self.index(request.partition)?);
-        self.server.read_newest(&group, move |state| index.machine().stats(state)).await
+        let stats = self.server.read_newest(&group, move |state| index.machine().stats(state)).await?;
+        Ok(match authorize(caller.who(), Action::ViewTotals) {
+            Ok(()) => stats,
+            Err(_) => IndexStats {
+                epoch: stats.epoch,
+                lost: stats.lost,
+                is_withheld: true,
+                ..IndexStats::default()
+            },
+        })
     }
 
     pub(super) async fn fetch_filter(&self, caller: &Caller, request: FetchFilter) -> Result<FilterStats> {

@@ -40,6 +40,7 @@ fn base_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.base.indexes.list_lost(caller, request).boxed())
         .on(|s, caller, request| s.base.indexes.register(caller, request).boxed())
         .on(|s, caller, request| s.base.indexes.fetch_index_stats(caller, request).boxed())
+        .on(|s, caller, request| s.base.indexes.pin_arrived(caller, request).boxed())
         .on(|s, caller, PinLocal(request)| s.base.indexes.pin_local(caller, request).boxed())
         .on(|s, caller, request| s.base.indexes.fetch_filter(caller, request).boxed())
         .on(|s, caller, request| s.base.keys.fetch_keys(caller, request).boxed())

@@ -13,8 +13,8 @@ use proto::Method;
 use proto::archive::FetchArchived;
 use proto::cluster::{FilledSlot, FinishSync};
 use proto::index::{
-    Amend, Amendment, ChunkList, FetchIndexStats, KnownChunk, ListChunks, LookUp, Pin, Recode, Register,
-    Registration,
+    Amend, Amendment, ChunkList, FetchIndexStats, KnownChunk, ListChunks, LookUp, Pin, PinArrived, Recode,
+    Register, Registration, SentChunk,
 };
 use proto::keys::{FetchKeys, Keys};
 use proto::map::ROOT;
@@ -176,13 +176,18 @@ impl metaserver::Links for MetaLinks {
     }
 }
 
-type Registrations = Batcher<Registration, Option<Receipt>>;
+/// The queues in front of one index partition.
+#[derive(Debug)]
+struct IndexQueues {
+    registrations: Batcher<Registration, Option<Receipt>>,
+    arrivals: Batcher<SentChunk, Option<Receipt>>,
+}
 
-/// The blockserver's access to other nodes and to its region's index. Batches chunk registrations.
+/// The blockserver's access to other nodes and to its region's index. Batches what each written chunk needs.
 #[derive(Debug)]
 pub struct BlockLinks {
     cluster: Arc<Cluster>,
-    registers: Mutex<BTreeMap<PartitionId, Arc<Registrations>>>,
+    registers: Mutex<BTreeMap<PartitionId, Arc<IndexQueues>>>,
 }
 
 impl BlockLinks {
@@ -195,12 +200,17 @@ impl BlockLinks {
         links
     }
 
-    fn batcher(&self, partition: PartitionId) -> Arc<Registrations> {
+    fn batcher(&self, partition: PartitionId) -> Arc<IndexQueues> {
         let start = || {
             let limits =
                 BatchLimits { count_max: BATCH_OP_COUNT_MAX, size_max: usize::MAX, in_flight_max: 2 };
-            let cluster = self.cluster.clone();
-            Arc::new(Batcher::start(limits, move |chunks| register(cluster.clone(), partition, chunks)))
+            let (cluster, other) = (self.cluster.clone(), self.cluster.clone());
+            Arc::new(IndexQueues {
+                registrations: Batcher::start(limits, move |chunks| {
+                    register(cluster.clone(), partition, chunks)
+                }),
+                arrivals: Batcher::start(limits, move |chunks| pin_arrived(other.clone(), partition, chunks)),
+            })
         };
         self.registers.lock().expect("lock poisoned").entry(partition).or_insert_with(start).clone()
     }
@@ -301,6 +311,16 @@ async fn register(
     Ok(registered.receipts.into_iter().map(Ok).collect())
 }
 
+async fn pin_arrived(
+    cluster: Arc<Cluster>,
+    partition: PartitionId,
+    chunks: Vec<SentChunk>,
+) -> Result<Vec<Result<Option<Receipt>>>> {
+    let pinned =
+        cluster.ask(partition, &PinArrived { partition, chunks }).await.map_err(mask_node_rejection)?;
+    Ok(pinned.receipts.into_iter().map(Ok).collect())
+}
+
 #[async_trait]
 impl blockserver::ClusterLinks for BlockLinks {
     async fn call_node(&self, node: NodeId, request: Request, timeout: Duration) -> Result<Reply> {
@@ -310,7 +330,14 @@ impl blockserver::ClusterLinks for BlockLinks {
     async fn register(&self, chunk: Registration) -> Result<Option<Receipt>> {
         let attempt = || async {
             let partition = self.partition(&chunk.stored.chunk.id)?;
-            self.batcher(partition).call(chunk.clone(), size_of::<Registration>()).await
+            self.batcher(partition).registrations.call(chunk.clone(), size_of::<Registration>()).await
+        };
+        self.cluster.ask_index(attempt).await
+    }
+
+    async fn pin_arrived(&self, chunk: SentChunk) -> Result<Option<Receipt>> {
+        let attempt = || async {
+            self.batcher(self.partition(&chunk.0.id)?).arrivals.call(chunk, size_of::<SentChunk>()).await
         };
         self.cluster.ask_index(attempt).await
     }

@@ -18,6 +18,7 @@ mod follower;
 mod indexer;
 mod jobs;
 mod limits;
+mod lookalikes;
 mod names;
 mod pictures;
 mod ranking;

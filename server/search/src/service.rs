@@ -1,5 +1,6 @@
 //! Answers requests for search and thumbnails: checks the caller's access, and asks the buckets' owners.
 
+mod lookalikes;
 mod pictures;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,6 +22,7 @@ use proto::indexing::{
     IndexMatch, IndexMatches, QueryIndex, ReadPlaceholders, ReadTextGap, RenderPreview, RenderThumbnail,
     ReportJobs, Requestor, VisibleFile,
 };
+use proto::lookalikes::QueryLookalikes;
 use proto::map::Role;
 use proto::namespace::Kind;
 use proto::pictures::{QueryCopies, QueryPictures};
@@ -118,6 +120,10 @@ impl SearchService {
             .on(|s, caller, request: QueryCopies| {
                 async { s.indexer(caller)?.query_copies(request).await }.boxed()
             })
+            .on(|s, caller, request| s.find_lookalikes(caller, request).boxed())
+            .on(|s, caller, request: QueryLookalikes| {
+                async { s.indexer(caller)?.query_lookalikes(request).await }.boxed()
+            })
             .on(|s, caller, request| s.report_jobs(caller, request).boxed());
         Self { node, cluster, workers, indexer, routes }
     }
@@ -129,7 +135,7 @@ impl SearchService {
             || matches!(method, QueryIndex | RenderThumbnail | ReadPlaceholders | ReportJobs)
             || matches!(method, ListPictures | FindCopies | QueryPictures | QueryCopies)
             || matches!(method, FetchPreview | FetchTextGap | RenderPreview | ReadTextGap)
-            || matches!(method, FetchVideo | RenderVideo)
+            || matches!(method, FetchVideo | RenderVideo | FindLookalikes | QueryLookalikes)
     }
 
     /// This node's progress, without the statistics that need disk access; `None` if it does not index.

@@ -265,8 +265,10 @@ fn disk(status: &ClusterStatus, id: DiskId) -> ([String; 13], Value, bool) {
         Some(node) if !node.up => format!("node {} is down", disk.node),
         _ => disk_trouble(status, id),
     };
+    // Only administrators are told how much is stored.
+    let space = report.filter(|r| r.used_bytes > 0 || r.free_bytes > 0 || r.state != DiskState::Healthy);
     // Relative to the space available to this disk, since the file system may be shared.
-    let fill = report.filter(|report| disk.capacity > 0 && report.state.is_readable()).map(|report| {
+    let fill = space.filter(|report| disk.capacity > 0 && report.state.is_readable()).map(|report| {
         100 - (u128::from(report.free_bytes) * 100 / u128::from(disk.capacity)).min(100) as u64
     });
     let path = report.map(|report| report.path.as_str()).unwrap_or_default();
@@ -275,11 +277,11 @@ fn disk(status: &ClusterStatus, id: DiskId) -> ([String; 13], Value, bool) {
         disk.node.to_string(),
         zone.to_owned(),
         if disk.is_out { format!("{state}, out") } else { state.to_owned() },
-        report.map(|r| size(r.used_bytes)).unwrap_or_default(),
-        report.map(|r| size(r.free_bytes)).unwrap_or_default(),
+        space.map(|r| size(r.used_bytes)).unwrap_or_default(),
+        space.map(|r| size(r.free_bytes)).unwrap_or_default(),
         size(disk.capacity),
         fill.map(|fill| format!("{fill}%")).unwrap_or_default(),
-        report.map(|r| r.records.to_string()).unwrap_or_default(),
+        space.map(|r| r.records.to_string()).unwrap_or_default(),
         slots.to_string(),
         report.filter(|r| r.read_micros > 0).map(|r| millis(r.read_micros)).unwrap_or_default(),
         path.to_owned(),
@@ -294,11 +296,11 @@ fn disk(status: &ClusterStatus, id: DiskId) -> ([String; 13], Value, bool) {
         "state": state,
         "out": disk.is_out,
         "path": path,
-        "used_bytes": report.map(|r| r.used_bytes),
-        "free_bytes": report.map(|r| r.free_bytes),
+        "used_bytes": space.map(|r| r.used_bytes),
+        "free_bytes": space.map(|r| r.free_bytes),
         "capacity": disk.capacity,
         "fill_percent": fill,
-        "records": report.map(|r| r.records),
+        "records": space.map(|r| r.records),
         "slots": slots,
         "read_micros": report.map(|r| r.read_micros),
         "sync_micros": report.map(|r| r.sync_micros),

@@ -151,6 +151,12 @@ pub async fn du(session: &Session, path: &Path, is_quick: bool) -> Result<Outcom
     let (namespace, at) = drive.resolve(path).await?;
     let blocks = session.blocks();
     let stats = blocks.stats().await?;
+    // Compression is not tracked per file, so use the cluster's ratio if it may be known.
+    let profile = session.cluster.map().profile;
+    let overhead = match stats.is_withheld {
+        true => profile.n() as f64 / f64::from(profile.k),
+        false => stats.disk_bytes as f64 / stats.plain_bytes.max(1) as f64,
+    };
     let found = match namespace.describe(&at).await {
         // An object bucket has totals, but no entries.
         Err(e) if at.is_root() && e.kind() == ErrorKind::Invalid => {
@@ -177,13 +183,13 @@ pub async fn du(session: &Session, path: &Path, is_quick: bool) -> Result<Outcom
             Err(e) => return Err(e),
         },
     };
-    Ok(usage_outcome(path, (files, dirs, bytes), usage.as_ref(), &stats))
+    Ok(usage_outcome(path, (files, dirs, bytes), usage.as_ref().map(|usage| (usage, overhead)), &stats))
 }
 
 fn usage_outcome(
     path: &Path,
     (files, dirs, bytes): (u64, u64, u64),
-    usage: Option<&Usage>,
+    usage: Option<(&Usage, f64)>,
     stats: &IndexStats,
 ) -> Outcome {
     let shown = |bytes: u64| format!("{bytes} ({})", size(bytes));
@@ -194,10 +200,8 @@ fn usage_outcome(
         ("bytes", shown(bytes)),
     ];
     let mut json = json!({ "path": path.to_string(), "files": files, "dirs": dirs, "bytes": bytes });
-    if let Some(Usage { newest, old, trash, purgeable }) = usage {
-        // Use the cluster-wide ratio, since compression is not tracked per file.
-        let share = stats.disk_bytes as f64 / stats.plain_bytes.max(1) as f64;
-        let disk_bytes = ((newest + purgeable) as f64 * share) as u64;
+    if let Some((Usage { newest, old, trash, purgeable }, overhead)) = usage {
+        let disk_bytes = ((newest + purgeable) as f64 * overhead) as u64;
         lines.extend([
             ("unique", shown(*newest)),
             ("only in old versions", shown(*old)),
@@ -210,6 +214,9 @@ fn usage_outcome(
         json["trash_bytes"] = (*trash).into();
         json["purgeable_bytes"] = (*purgeable).into();
         json["disk_bytes"] = disk_bytes.into();
+    }
+    if stats.is_withheld {
+        return Outcome::ok(describe(&lines), json);
     }
     lines.extend([
         ("whole cluster, unique", shown(stats.plain_bytes)),
@@ -300,7 +307,7 @@ mod tests {
         let stats =
             IndexStats { chunks: 3, plain_bytes: 12_000, disk_bytes: 18_000, ..IndexStats::default() };
         let usage = Usage { newest: 10_000, old: 500, trash: 200, purgeable: 1000 };
-        let outcome = usage_outcome(&Path::root(), (2, 1, 12_352), Some(&usage), &stats);
+        let outcome = usage_outcome(&Path::root(), (2, 1, 12_352), Some((&usage, 1.5)), &stats);
         expect![[r#"
             path                    /
             files                   2

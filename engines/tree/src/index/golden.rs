@@ -4,11 +4,13 @@
 use expect_test::expect;
 use proptest::prelude::*;
 use proto::block::{ChunkKind, Layout};
-use proto::index::{ChunkState, Exception, Locator, Sizes};
+use proto::index::{ChunkState, Exception, Locator, SentMark, Sizes};
 use types::{ChunkId, DiskId, Epoch, GcEpoch, Generation, Possession, Scope, Slot};
 
 use super::IndexMachine;
-use super::row::{ChunkRow, FlagRow, TotalsRow, chunk_key, epoch_key, fence_key, flag_key, totals_key};
+use super::row::{
+    ChunkRow, FlagRow, SentRow, TotalsRow, chunk_key, epoch_key, fence_key, flag_key, sent_key, totals_key,
+};
 use crate::golden::{self, GoldenRow, row};
 
 fn rows() -> Vec<GoldenRow> {
@@ -40,6 +42,7 @@ fn rows() -> Vec<GoldenRow> {
         row("flag", flag_key(&chunk), &FlagRow),
         row("GC epoch", epoch_key(), &GcEpoch(300)),
         row("fence", fence_key(), &Epoch(300)),
+        row("sent mark", sent_key(SentMark([0xbb; 16])), &SentRow(GcEpoch(300))),
     ]
 }
 

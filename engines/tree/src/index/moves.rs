@@ -44,12 +44,18 @@ impl Slotted for IndexRows {
 /// The slots that a command changes.
 pub fn slots_of(command: &IndexCommand) -> Vec<Slot> {
     match command {
-        IndexCommand::Register { chunks, .. } => chunks.iter().map(|(new, _)| new.chunk.id.slot()).collect(),
+        IndexCommand::Register { chunks, .. } | IndexCommand::RegisterSent { chunks, .. } => {
+            chunks.iter().map(|(new, _)| new.chunk.id.slot()).collect()
+        }
+        IndexCommand::PinSent(chunks) => chunks.iter().map(|(chunk, ..)| chunk.id.slot()).collect(),
         IndexCommand::Pin(chunks) => chunks.iter().map(|(chunk, _)| chunk.id.slot()).collect(),
         IndexCommand::Amend(amendments) => amendments.iter().map(|each| each.chunk.id.slot()).collect(),
         IndexCommand::Judge { verdicts, .. } => verdicts.iter().map(|each| each.chunk.id.slot()).collect(),
         IndexCommand::Recode { to: (new, _), .. } => vec![new.chunk.id.slot()],
-        IndexCommand::Fence(_) | IndexCommand::Advance(_) | IndexCommand::Split(_) => Vec::new(),
+        IndexCommand::Fence(_)
+        | IndexCommand::Advance(_)
+        | IndexCommand::Split(_)
+        | IndexCommand::ForgetSent(_) => Vec::new(),
     }
 }
 

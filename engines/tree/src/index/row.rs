@@ -2,7 +2,9 @@
 
 use kv::Read;
 use proto::block::ChunkKind;
-use proto::index::{ChunkState, Exception, Holder, KnownChunk, Locator, Sizes, StoredChunk, holder};
+use proto::index::{
+    ChunkState, Exception, Holder, KnownChunk, Locator, SentMark, Sizes, StoredChunk, holder,
+};
 use serde::{Deserialize, Serialize};
 use types::{ChunkId, ChunkKey, Epoch, FeatureLevel, GcEpoch, Generation, Possession, Result, Slot};
 
@@ -22,6 +24,8 @@ pub const TOTALS: u8 = b's';
 const EPOCH: u8 = b'g';
 /// Partition-wide; sorts after all slots.
 const FENCE: u8 = b'm';
+/// Partition-wide; sorts after all slots. Marks stay behind in a split, which costs their senders an upload.
+const SENT: u8 = b'u';
 
 /// The contents of a receipt: a chunk exists and was touched, which protects it from GC for a while.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -59,6 +63,10 @@ pub struct ChunkRow {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FlagRow;
 
+/// The GC epoch in which a sender last sent or pinned a chunk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SentRow(pub GcEpoch);
+
 /// Sums over all chunks of a slot.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TotalsRow {
@@ -82,6 +90,7 @@ rows! {
     "GC epoch" = GcEpoch;
     "flags" = FlagRow;
     "fence" = Epoch;
+    "sent marks" = SentRow;
 }
 
 impl ChunkRow {
@@ -172,6 +181,7 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Result<Vec
         [0xff, 0xff, EPOCH] => canonical::<GcEpoch>,
         [0xff, 0xff, FENCE] => canonical::<Epoch>,
         key if chunk_of_key(key).is_some() => canonical::<ChunkRow>,
+        key if mark_of_key(key).is_some() => canonical::<SentRow>,
         key if chunk_of_flag(key).is_some() => canonical::<FlagRow>,
         _ => return custody::canonical_of(key, value, level).unwrap_or_else(|| Err(unknown_table(key))),
     };
@@ -218,6 +228,23 @@ pub fn chunk_range_of(first: &ChunkId, last: &ChunkId) -> (Vec<u8>, Vec<u8>) {
 pub fn chunk_range(after: Option<ChunkKey>) -> (Vec<u8>, Vec<u8>) {
     let start = after.map_or_else(Vec::new, |after| [&chunk_key(&after)[..], &[0]].concat());
     (start, PARTITION.to_vec())
+}
+
+/// Key of a [`SentRow`].
+pub fn sent_key(mark: SentMark) -> Vec<u8> {
+    [&PARTITION[..], &[SENT], &mark.0].concat()
+}
+
+/// Mark in the key of a [`SentRow`].
+pub fn mark_of_key(key: &[u8]) -> Option<SentMark> {
+    key.strip_prefix(&PARTITION)?.strip_prefix(&[SENT])?.try_into().ok().map(SentMark)
+}
+
+/// Key range of all marks, or of those after a given one.
+pub fn sent_range(after: Option<SentMark>) -> (Vec<u8>, Vec<u8>) {
+    let table = [&PARTITION[..], &[SENT]].concat();
+    let end = kv::prefix_end(&table);
+    (after.map_or(table, |after| [&sent_key(after)[..], &[0]].concat()), end)
 }
 
 /// Key of a slot's [`TotalsRow`].

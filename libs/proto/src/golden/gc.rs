@@ -31,3 +31,17 @@ fn garbage_collection_commands_are_frozen() {
     "#]]
     .assert_eq(&lines.concat());
 }
+
+#[test]
+fn the_marks_of_senders_are_frozen() {
+    let mark = crate::index::SentMark([0xcc; 16]);
+    let lines = [
+        command(
+            "register",
+            IndexCommand::RegisterSent { epoch: Epoch(7), chunks: Vec::new(), marks: vec![Some(mark), None] },
+        ),
+        command("pin", IndexCommand::PinSent(vec![(CHUNK.within(SCOPE), POSSESSION, Some(mark))])),
+        command("forget", IndexCommand::ForgetSent(vec![mark])),
+    ];
+    expect![[""]].assert_eq(&lines.concat());
+}

@@ -22,6 +22,9 @@ impl GcSteps {
         let index = self.indexes.index(partition)?;
         let mut guard = self.gc.mark_sets.try_lock_state(partition)?;
         let _: GcEpoch = self.server.propose(partition, IndexCommand::Advance(cycle.next())).await?;
+        // If this fails, the next cycle makes up for it.
+        let indexes = self.indexes.clone();
+        env::task::spawn(async move { indexes.forget_senders(partition).await });
         let group = self.server.group(partition)?;
         let survey =
             move |state: &State| Ok((index.machine().stats(state)?.chunks, moving::holdings(state)?));

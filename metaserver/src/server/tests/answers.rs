@@ -93,6 +93,6 @@ async fn the_index_is_seen_before_a_batch_or_after_it() {
     // Look up the last entries first.
     let everything = (1..=READS).rev().flat_map(ids).collect();
     check(&world, &pin(INDEX, everything), commit).await;
-    let stats = world.ask(1, &ann(), &FetchIndexStats { partition: INDEX }).await.unwrap();
+    let stats = world.ask(1, &node(1), &FetchIndexStats { partition: INDEX }).await.unwrap();
     assert_eq!(stats.chunks, 4 * READS as u64);
 }

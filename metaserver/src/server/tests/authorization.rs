@@ -309,6 +309,7 @@ fn check_drive_permissions(table: &str) {
         ListLag ..A....... Nothing Harmless
         ListStranded ..A....... Nothing Harmless
         AuditCopies 1......... Upkeep Harmless
+        PinArrived 12........ Upkeep Harmless
         PinCopies 1......... Upkeep Harmless
         RenewWorkerLease 12........ Nothing Harmless
         ListHeads 12........ Nothing Harmless

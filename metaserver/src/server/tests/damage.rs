@@ -58,7 +58,7 @@ fn sample_requests(world: &World) -> Vec<(&'static str, PendingRequest<'_>)> {
         ("stats", ask(world, ann(), FetchNamespace { view })),
         ("write", ask(world, ann(), write)),
         ("pin", ask(world, ann(), pin)),
-        ("index stats", ask(world, ann(), FetchIndexStats { partition: INDEX })),
+        ("index stats", ask(world, node(1), FetchIndexStats { partition: INDEX })),
         ("status", ask(world, admin(), FetchStatus {})),
         ("digest", ask(world, admin(), FetchDigest { partition: ROOT })),
         ("find namespace", ask(world, admin(), FindNamespace { name: name() })),

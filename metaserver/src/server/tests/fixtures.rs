@@ -36,7 +36,8 @@ pub fn registration(id: ChunkId, generation: Generation, size: u32) -> Registrat
         possession: POSSESSION,
         sizes: Sizes { content: size.into(), plain: size, stored: size, disk: size + size / 2 },
     };
-    Registration { stored, parts: vec![(0, DiskId(1)), (1, DiskId(2))] }
+    let mark = Some(SECRET.sent_mark("user/ann", &stored.chunk));
+    Registration { stored, parts: vec![(0, DiskId(1)), (1, DiskId(2))], mark }
 }
 
 /// A pin request for the first tenant's chunks, with valid proofs.

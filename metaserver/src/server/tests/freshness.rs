@@ -299,6 +299,7 @@ fn check_drive_responses(table: &str) {
         ListLag Denied
         ListStranded Denied
         AuditCopies StaleEpoch
+        PinArrived StaleEpoch
         PinCopies StaleEpoch
         RenewWorkerLease StaleEpoch
         ListHeads StaleEpoch

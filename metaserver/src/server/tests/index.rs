@@ -1,6 +1,8 @@
 //! The chunk index: where each chunk is stored, and the receipts that prove it.
 
-use proto::index::{FetchIndexStats, Pin, Pinned, Register, Registered, Registration};
+use proto::index::{
+    FetchIndexStats, IndexStats, Pin, PinArrived, Pinned, Register, Registered, Registration, SentMark,
+};
 use proto::map::ROOT;
 use types::limits::{BATCH_OP_COUNT_MAX, PIN_COUNT_MAX};
 use types::{ChunkId, ErrorKind, GcEpoch, Generation, Identity, PartitionId, Possession, Result, Scope};
@@ -19,6 +21,10 @@ fn chunk(n: u32) -> ChunkId {
 
 fn new(n: u32, generation: Generation) -> Registration {
     registration(chunk(n), generation, 100)
+}
+
+fn mark(sender: &str, n: u32) -> SentMark {
+    SECRET.sent_mark(sender, &chunk(n).within(Scope::FIRST))
 }
 
 async fn register(world: &World, chunks: Vec<Registration>) -> Result<Registered> {
@@ -46,7 +52,7 @@ fn old() -> Generation {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_stored_chunk_is_known_to_every_caller() {
+async fn a_stored_chunk_is_known_to_its_sender() {
     let world = World::one().await;
     world.add_disks().await;
     let registered = register(&world, vec![new(1, old()), new(2, old())]).await.unwrap().receipts;
@@ -54,7 +60,7 @@ async fn a_stored_chunk_is_known_to_every_caller() {
     assert_eq!(pinned, [None, registered[1], registered[0], registered[1]], "in the order of the request");
     for (n, receipt) in [1, 2].into_iter().zip(registered) {
         let receipt = receipt.unwrap();
-        assert_eq!((receipt.generation, receipt.epoch, receipt.size), (old(), GcEpoch(0), 100));
+        assert_eq!((receipt.generation, receipt.epoch, receipt.size), (Generation(0), GcEpoch(0), 100));
         assert_eq!(SECRET.check_receipt(&chunk(n).within(Scope::FIRST), &receipt).map(drop), Ok(()));
         assert!(SECRET.check_receipt(&chunk(3).within(Scope::FIRST), &receipt).is_err());
     }
@@ -80,7 +86,7 @@ async fn a_chunk_is_visible_only_to_callers_with_its_bytes() {
     other.stored.chunk = chunk(1).within(Scope(2));
     register(&world, vec![other]).await.unwrap();
     assert_ne!(world.state(1), state, "both are kept");
-    let stats = world.ask(1, &ann(), &FetchIndexStats { partition: INDEX }).await.unwrap();
+    let stats = world.ask(1, &admin(), &FetchIndexStats { partition: INDEX }).await.unwrap();
     assert_eq!((stats.chunks, stats.plain_bytes), (2, 200));
 }
 
@@ -91,7 +97,7 @@ async fn a_chunk_that_is_stored_again_keeps_its_generation() {
     let later = Generation::new(GcEpoch(0), 2);
     let first = register(&world, vec![new(1, old())]).await.unwrap();
     assert_eq!(register(&world, vec![new(1, later)]).await, Ok(first));
-    let stats = world.ask(1, &ann(), &FetchIndexStats { partition: INDEX }).await.unwrap();
+    let stats = world.ask(1, &admin(), &FetchIndexStats { partition: INDEX }).await.unwrap();
     assert_eq!((stats.chunks, stats.plain_bytes, stats.disk_bytes), (1, 100, 150));
 }
 
@@ -103,8 +109,53 @@ async fn recent_pins_are_answered_without_the_log() {
     let before = world.state(1);
     pin(&world, vec![chunk(1), chunk(2)]).await.unwrap();
     assert_eq!(world.state(1), before);
-    let stats = world.ask(1, &ann(), &FetchIndexStats { partition: INDEX }).await.unwrap();
+    let stats = world.ask(1, &admin(), &FetchIndexStats { partition: INDEX }).await.unwrap();
+    assert_eq!(
+        (stats.filter_negatives, stats.filter_positives),
+        (0, 1),
+        "a chunk without a mark is not looked up"
+    );
+    pin_in(&world, &node(1), Scope::FIRST, vec![chunk(2)], POSSESSION).await.unwrap();
+    let stats = world.ask(1, &admin(), &FetchIndexStats { partition: INDEX }).await.unwrap();
     assert_eq!((stats.filter_negatives, stats.filter_positives), (1, 1));
+}
+
+#[tokio::test(start_paused = true)]
+async fn nobody_learns_of_a_chunk_that_another_has_sent() {
+    let world = World::one().await;
+    world.add_disks().await;
+    let first = register(&world, vec![new(1, old())]).await.unwrap().receipts;
+    let bob = Identity::User("bob".into());
+    let ask =
+        async |who: &Identity| pin_in(&world, who, Scope::FIRST, vec![chunk(1)], POSSESSION).await.unwrap();
+    assert_eq!([ask(&bob).await.receipts, ask(&admin()).await.receipts], [[None], [None]]);
+    let stats = world.ask(1, &bob, &FetchIndexStats { partition: INDEX }).await.unwrap();
+    assert_eq!(stats, IndexStats { is_withheld: true, ..IndexStats::default() });
+
+    let sent = |n| (chunk(n).within(Scope::FIRST), POSSESSION, Some(mark("user/bob", n)));
+    let arrived = PinArrived { partition: INDEX, chunks: vec![sent(1), sent(2)] };
+    refused(world.ask(1, &bob, &arrived).await, ErrorKind::Denied, "act as a node");
+    assert_eq!(world.ask(1, &node(1), &arrived).await.unwrap().receipts, [first[0], None]);
+    assert_eq!(ask(&bob).await.receipts, first, "he has sent it too");
+    register(&world, vec![new(2, old())]).await.unwrap();
+    let pinned = pin_in(&world, &bob, Scope::FIRST, vec![chunk(2)], POSSESSION).await.unwrap();
+    assert_eq!(pinned.receipts, [None], "a chunk that was not stored left no mark");
+}
+
+/// Otherwise a sender could delete a guess, wait, and ask whether somebody else keeps it alive.
+#[tokio::test(start_paused = true)]
+async fn a_mark_ends_before_an_unused_chunk_would() {
+    let world = World::one().await;
+    world.add_disks().await;
+    register(&world, vec![new(1, old()), new(2, old())]).await.unwrap();
+    let known = async |chunks: Vec<ChunkId>| {
+        Vec::from_iter(pin(&world, chunks).await.unwrap().receipts.iter().map(Option::is_some))
+    };
+    world.set_gc_epoch(INDEX, GcEpoch(2)).await;
+    pin_in(&world, &node(1), Scope::FIRST, vec![chunk(1), chunk(2)], POSSESSION).await.unwrap();
+    assert_eq!(known(vec![chunk(1)]).await, [true]);
+    world.set_gc_epoch(INDEX, GcEpoch(3)).await;
+    assert_eq!(known(vec![chunk(1), chunk(2)]).await, [true, false], "only her own pin renews her mark");
 }
 
 /// In a new GC epoch, a pin touches its own chunks once, and no others.

@@ -290,6 +290,7 @@ fn sharing_requests() -> Vec<Request> {
         of(ListLag { partition: PartitionId(1), after: None }),
         of(ListStranded(ANN_HOME, None)),
         of(AuditCopies { epoch: Epoch(0), from: Default::default(), last: Default::default() }),
+        of(proto::index::PinArrived { partition: PartitionId(3), chunks: Vec::new() }),
         of(PinCopies(LocateChunks { partition: PartitionId(3), chunks: Vec::new() })),
         of(RenewWorkerLease { is_worker: false, known: Vec::new() }),
         of(ListHeads { partition: PartitionId(1), after: None }),
@@ -582,5 +583,5 @@ fn registration() -> Registration {
         possession: types::Possession([1; 16]),
         sizes: Default::default(),
     };
-    Registration { stored, parts: Vec::new() }
+    Registration { stored, parts: Vec::new(), mark: None }
 }

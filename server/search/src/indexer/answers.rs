@@ -9,6 +9,7 @@ use follow::{JobLane, Ownership};
 use proto::indexing::{
     IndexMatches, QueryIndex, ReadPlaceholders, ReadTextGap, RenderPreview, RenderThumbnail, SearchScope,
 };
+use proto::lookalikes::QueryLookalikes;
 use proto::pictures::{IndexedFile, PictureTimeline, QueryCopies, QueryPictures};
 use proto::search::{FailedJob, IndexProgress, NodeJobs, Placeholder};
 use proto::video::{RenderVideo, VideoInfo};
@@ -62,6 +63,13 @@ impl Indexer {
             Ok(found)
         })
         .await
+    }
+
+    pub async fn query_lookalikes(
+        &self,
+        QueryLookalikes { scopes, files }: QueryLookalikes,
+    ) -> Result<Vec<(u32, IndexedFile)>> {
+        self.read(scopes, Vec::new(), 0, move |views, _| crate::lookalikes::find(views, &files)).await
     }
 
     /// Runs a query on the scopes' buckets. They count as partial if they are more than `lag_max` records behind.

@@ -352,6 +352,8 @@ impl FakeCluster {
                 };
                 proto::encode(&Pinned { receipts: chunks.iter().map(pinned).collect() })
             }
+            // Every caller can pin every chunk here, so it needs no other file.
+            Method::OpenFile | Method::FindLookalikes => return Err(Error::denied("not in this cluster")),
             // The fake cluster has no quotas.
             Method::FetchQuota => proto::encode(&QuotaLeft { bytes: None }),
             Method::PutChunk => proto::encode(&self.put_chunk(&proto::decode(&header)?, body)),

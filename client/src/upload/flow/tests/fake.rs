@@ -264,6 +264,8 @@ impl Service for FakeServer {
                 let OpenVersion { path, .. } = proto::decode(&request.header)?;
                 proto::encode(&state.open_version(&reader, &path)?)
             }
+            // Every caller can pin every chunk here, so it needs no other file.
+            Method::OpenFile | Method::FindLookalikes => return Err(Error::denied("not in this cluster")),
             // Sent only if the upload takes long enough.
             Method::AnnounceChunks => proto::encode(&()),
             other => panic!("{other:?} is not part of a transfer"),
