@@ -236,7 +236,6 @@ def test_only_a_complete_read_is_applied(slapd, cluster):
     before = states(cluster)
     assert len(before) == len(members(cluster, "all")) == 510, "all pages are read"
 
-    # Too few are missing for the guard against a mass removal to notice.
     slapd.server.stop()
     slapd.configure(total="500")
     slapd.start()
@@ -261,16 +260,17 @@ def test_members_come_in_ranges_and_an_answer_that_breaks_off_is_not_applied(clu
         assert set(states(cluster).values()) == {"active"}
 
 
-def test_a_mass_removal_pauses_until_an_administrator_allows_it(slapd, cluster):
+def test_a_mass_removal_suspends_and_raises_an_alarm(slapd, cluster):
     names = [f"person{number}" for number in range(10)]
     slapd.add_people(*names)
     slapd.feed(cluster, "--no-search")
     applied(cluster)
     slapd.delete(*names[:6])
-    assert "allow-removals" in read_now(cluster)["failure"]
-    assert set(states(cluster).values()) == {"active"}
+    status = applied(cluster)
+    assert (status["is_paused"], status["removal_count"]) == (True, 6)
+    assert [states(cluster)[name] for name in names] == ["disabled"] * 6 + ["active"] * 4
     cluster.admin("admin", "directory", "allow-removals")
-    assert "6 disabled" in applied(cluster)["summary"]
+    assert not applied(cluster)["is_paused"]
     slapd.delete(*names[6:])
     assert "shows no people" in read_now(cluster)["failure"], "an empty directory is never believed"
 

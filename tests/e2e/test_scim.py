@@ -197,21 +197,28 @@ def test_requests_at_once_neither_duplicate_a_user_nor_bring_one_back(cluster, s
 
 
 @pytest.mark.slow
-def test_a_mass_removal_pauses_until_an_administrator_allows_it(cluster, scim):
-    users = [scim.add_user(f"person{number}") for number in range(22)]
-    assert [scim.patch(f"{USERS}/{user}", LEAVE).status for user in users] == [200] * 20 + [429] * 2
-    assert "allow-removals" in scim.send("DELETE", f"{USERS}/{users[-1]}").json()["detail"]
-    assert cluster.report("directory", "status")["is_paused"]
-    assert scim.add_user("newcomer"), "other changes go on"
+def test_a_mass_removal_suspends_everybody_and_can_be_undone(cluster, scim):
+    _, ann = take_over(cluster, scim, "ann")
+    employee = Employee.start(cluster, "ann", PASSWORD)
+    users = [*(scim.add_user(f"person{number}") for number in range(20)), ann]
+    assert [scim.patch(f"{USERS}/{user}", LEAVE).status for user in users] == [200] * 21
+    assert employee.open_ways() == ()
+    for command in (["admin", "directory", "status"], ["doctor"]):
+        told = cluster.admin.attempt(*command)
+        assert told.code != 0
+        assert "has suspended 21 accounts" in told
+
+    expect(scim.patch(f"{USERS}/{ann}", {"op": "replace", "value": {"active": True}}), 200)
+    expect(employee.web.get("/box/report.txt"), 200)
+    eventually(lambda: employee.open_ways() == Employee.WAYS)
+    assert (employee.device.folder / "report.txt").read_text() == "figures"
     cluster.admin("admin", "directory", "allow-removals")
-    assert [scim.patch(f"{USERS}/{user}", LEAVE).status for user in users[20:]] == [200] * 2
+    assert cluster.admin("admin", "directory", "status"), "the alarm has ended"
 
 
 @pytest.mark.slow
 @pytest.mark.environment("scim")
 def test_the_public_tester_passes(cluster, scim):
-    # It deletes all that it creates.
-    cluster.admin("admin", "directory", "allow-removals")
     tester = cluster.sandbox.program(environments.program("scim", "scim2"), "--url", scim.url)
     result = tester.with_env(SCIM_CLI_HEADERS=f"Authorization: Bearer {scim.token}").attempt("test")
     verdicts = result.text.replace("\n  ", ": ").splitlines()[1:]

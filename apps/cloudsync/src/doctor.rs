@@ -85,6 +85,9 @@ pub async fn run_checks(env: &Env, options: &SessionOptions, config: Option<&Pat
             policies::check(&session.cluster).await.into_iter().map(|found| Finding::good("policies", found)),
         );
         findings.extend(wide_tokens(session).await);
+        let rules = session.cluster.fetch_rules(types::TenantId::FIRST).await.ok();
+        let alarm = rules.and_then(|(_, removals)| removals.alarm());
+        findings.extend(alarm.map(|(found, remedy)| Finding::bad("directory", found, remedy)));
     }
     let config = config.map(|path| serve::load(env, path));
     let languages =

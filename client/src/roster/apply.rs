@@ -33,12 +33,12 @@ impl Cluster {
         self.apply_roster(RosterPlan::new(roster, &known)?).await
     }
 
-    /// `Conflict`, with nothing changed, for a mass removal. An entry that is refused does not stop the others, and neither
-    /// does a failure: the next plan has what is left.
+    /// A directory's mass removal is applied and raises an alarm; an account list's is a `Conflict`, with nothing changed.
+    /// An entry that is refused does not stop the others, and neither does a failure: the next plan has what is left.
     pub async fn apply_roster(&self, plan: RosterPlan) -> Result<RosterReport> {
         let RosterPlan { feed, tenant, removal_count, people, groups, mut principals, problems, warnings } =
             plan;
-        if removal_count > 0 {
+        if feed == DirectoryFeed::List && removal_count > 0 {
             let counted = self.provision(tenant, RosterStep::CountRemovals(removal_count)).await?;
             counted.results.into_iter().collect::<Result<()>>()?;
         }
@@ -59,6 +59,11 @@ impl Cluster {
                     (false, false) => report.changed.extend((!is_silent).then_some(login)),
                 }
             }
+        }
+        let (count, is_mass) = (report.disabled.len() as u32, removal_count == u32::MAX);
+        if feed != DirectoryFeed::List && (count > 0 || is_mass) {
+            let noted = self.provision(tenant, RosterStep::NoteRemovals(count, is_mass)).await;
+            report.note(noted, "the count of removals");
         }
         self.apply_groups(tenant, groups, principals, &mut report).await;
         Ok(report)

@@ -303,6 +303,12 @@ impl RosterPlan {
             label: profile.label.clone(),
             ..Default::default()
         }));
+        // Their memberships open nothing meanwhile, and without them their links would end for good.
+        let leavers = known.people.iter().filter(|record| {
+            !matches!(record.info.state, AccountState::Deleted(_))
+                && self.source(record).is_some_and(|source| !self.principals.contains_key(&source.id))
+        });
+        let leavers = BTreeSet::from_iter(leavers.map(|record| Principal::User(record.info.login.clone())));
         let (mut granted, mut removed) = (0, 0);
         for group in roster.groups.iter().chain(&gone) {
             let (old, mut source) = (own.get(&group.id), DirectorySource::new(self.feed, group.id.clone()));
@@ -320,9 +326,8 @@ impl RosterPlan {
             let has = BTreeSet::from_iter(members.iter().map(|member| &member.who));
             let stay = BTreeSet::from_iter(wanted.iter().filter_map(|id| self.principals.get(*id)));
             let theirs = Vec::from_iter(members.iter().filter(|member| member.by == self.feed.grantor()));
-            let remove = Vec::from_iter(
-                theirs.iter().map(|member| &member.who).filter(|who| !stay.contains(who)).cloned(),
-            );
+            let ending = theirs.iter().map(|member| &member.who).filter(|who| !stay.contains(who));
+            let remove = Vec::from_iter(ending.filter(|who| !leavers.contains(*who)).cloned());
             let is_missing = |id: &&String| {
                 self.principals.get(*id).map_or(coming.contains(*id), |who| !has.contains(who))
             };

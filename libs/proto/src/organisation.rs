@@ -89,10 +89,21 @@ pub struct RemovalCount {
     pub since: Millis,
     /// The people who were disabled in it.
     pub count: u32,
-    /// No more are disabled until an administrator allows it.
+    /// They were too many. Until an administrator allows it, this is reported, and no account list disables anybody.
     pub is_paused: bool,
     /// Until this time, any number may be.
     pub allowed_until: Millis,
+}
+
+impl RemovalCount {
+    /// What administrators are told, and what they can do about it; `None` unless there were too many.
+    pub fn alarm(&self) -> Option<(String, &'static str)> {
+        let remedy = "mend the directory if that is a mistake, and its people return; either way, then run \
+                      `cloudsync admin directory allow-removals`";
+        let accounts = types::counted(self.count.into(), "account");
+        let found = format!("a mass removal of people or memberships has suspended {accounts}");
+        self.is_paused.then_some((found, remedy))
+    }
 }
 
 /// Reads a tenant's rules. For its members and administrators.
@@ -144,7 +155,7 @@ pub enum OrganisationChange {
     Profile(Login, ProfileEdit),
     /// Replaces the rules.
     SetRules(TenantId, Box<OrganisationRules>),
-    /// Counts people who are about to be disabled. Its result is a refusal if they are too many.
+    /// Counts people whom an account list is about to disable. Its result is a refusal if they are too many.
     CountRemovals(TenantId, u32),
     /// Lifts that limit for an hour.
     AllowRemovals(TenantId),
@@ -152,6 +163,8 @@ pub enum OrganisationChange {
     Offer(OfferFolder),
     /// Changes an account's inbox.
     Inbox(Login, InboxChange),
+    /// Counts people who have been disabled, and says whether the loss is too large whatever the limit. Level 17.
+    NoteRemovals(TenantId, u32, bool),
 }
 
 impl OrganisationChange {
@@ -166,6 +179,7 @@ impl OrganisationChange {
             | Self::SetRules(tenant, _)
             | Self::CountRemovals(tenant, _)
             | Self::AllowRemovals(tenant)
+            | Self::NoteRemovals(tenant, ..)
             | Self::Offer(OfferFolder { tenant, .. }) => group_slot(*tenant),
         }
     }

@@ -235,6 +235,7 @@ impl PeopleChange {
     /// The feature level that this requires.
     pub fn level(&self) -> FeatureLevel {
         match self {
+            Self::Organise(OrganisationChange::NoteRemovals(..)) => LEVEL_NEWEST,
             Self::Allot { .. } | Self::Provider(_) => LEVEL_PROVIDERS,
             Self::ChangePush(_) => LEVEL_PUSH,
             Self::ChangeHold(_) | Self::AddApp(..) | Self::NoteHandouts(_) | Self::Organise(_) => LEVEL_KEEP,

@@ -304,10 +304,12 @@ pub enum RosterStep {
     Group(GroupEntry),
     /// Gives a person another name to sign in with. Administrators only.
     Rename(Login, String),
-    /// Announces that so many people will be disabled; `Conflict` if they are too many.
+    /// Announces that an account list will disable so many people; `Conflict` if they are too many.
     CountRemovals(u32),
     /// Lifts that limit for an hour. Administrators only.
     AllowRemovals,
+    /// Reports that so many people were disabled, and whether the loss is too large whatever the limit.
+    NoteRemovals(u32, bool),
 }
 
 impl Provision {
@@ -315,9 +317,10 @@ impl Provision {
     pub fn slot(&self) -> Slot {
         match &self.1 {
             RosterStep::Person(PersonEntry { login, .. }) | RosterStep::Rename(login, _) => login_slot(login),
-            RosterStep::Group(_) | RosterStep::CountRemovals(_) | RosterStep::AllowRemovals => {
-                group_slot(self.0)
-            }
+            RosterStep::Group(_)
+            | RosterStep::CountRemovals(_)
+            | RosterStep::AllowRemovals
+            | RosterStep::NoteRemovals(..) => group_slot(self.0),
         }
     }
 }

@@ -98,8 +98,10 @@ impl Provisioning {
         let feed = match &step {
             RosterStep::Person(entry) => Some(entry.source.feed),
             RosterStep::Group(entry) => entry.profile.source.as_ref().map(|source| source.feed),
-            RosterStep::CountRemovals(_) if caller.identity.is_node() => Some(DirectoryFeed::Ldap),
-            RosterStep::CountRemovals(_) => Some(DirectoryFeed::Scim),
+            RosterStep::CountRemovals(_) | RosterStep::NoteRemovals(..) if caller.identity.is_node() => {
+                Some(DirectoryFeed::Ldap)
+            }
+            RosterStep::CountRemovals(_) | RosterStep::NoteRemovals(..) => Some(DirectoryFeed::Scim),
             RosterStep::Rename(..) | RosterStep::AllowRemovals => None,
         };
         authorize(
@@ -128,6 +130,9 @@ impl Provisioning {
                 OrganisationChange::Profile(login, ProfileEdit::Rename(name.trim().to_owned()))
             }
             RosterStep::CountRemovals(count) => OrganisationChange::CountRemovals(tenant, count),
+            RosterStep::NoteRemovals(count, is_mass) => {
+                OrganisationChange::NoteRemovals(tenant, count, is_mass)
+            }
             RosterStep::AllowRemovals => OrganisationChange::AllowRemovals(tenant),
         };
         let by = match feed.filter(|_| caller.identity.is_node()) {

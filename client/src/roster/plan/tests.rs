@@ -114,13 +114,13 @@ fn people_join_move_and_leave() {
     check("", "1=O'Brien 2=bob! g:1,2,unknown", "create obrien; g +user/obrien");
     check("1=ann g:1 h:", "1=ann g: h:1", "g -user/ann; h +user/ann");
     check("1=ann 2=bob g:1,2", "1=ann! 2=bob g:1,2", "disable ann");
-    check("1=ann 2=bob g:1,2", "2=bob g:1,2", "disable ann; g -user/ann");
+    check("1=ann 2=bob g:1,2", "2=bob g:1,2", "disable ann");
     check("1=ann g:1", "1=ann", "g -user/ann");
 }
 
 #[test]
 fn a_reused_name_inherits_nothing() {
-    check("1=ann g:1", "2=ann g:", "create ann-2; disable ann; g -user/ann");
+    check("1=ann g:1", "2=ann g:", "create ann-2; disable ann");
     check("1=ann g:1", "1=anna 2=ann g:1", "change ann; create ann-2");
     check("1=ann g:1", "2=ANN 1=ann g:1,2", "skip 2");
 }
@@ -136,7 +136,9 @@ fn names_can_be_swapped() {
 fn somebody_who_returns_has_their_account_again() {
     let mut known = cluster("1=ann 2=bob g:1");
     sync(&mut known, &directory("2=bob g:"));
-    assert_eq!(sync(&mut known, &directory("1=ann 2=bob g:1")), "change ann; g +user/ann");
+    assert_eq!(sync(&mut known, &directory("1=ann 2=bob g:1")), "change ann", "she has kept her groups");
+    sync(&mut known, &directory("2=bob g:"));
+    assert_eq!(sync(&mut known, &directory("1=ann 2=bob g:")), "change ann; g -user/ann");
 }
 
 #[test]

@@ -94,11 +94,11 @@ pub enum AdminLink {
 /// Commands of `admin directory`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Subcommand)]
 pub enum AdminDirectory {
-    /// Show how the LDAP server was last read; exit code 3 if that failed, or removals are paused
+    /// Show how the LDAP server was last read; exit code 3 if that failed, or after a mass removal
     Status,
     /// Read the LDAP server now
     Sync,
-    /// Let directories and lists disable any number of people for an hour
+    /// End the alarm about a mass removal, and let lists disable any number of people for an hour
     AllowRemovals,
     /// Create a token for an identity provider's SCIM requests
     ScimToken,
@@ -143,7 +143,7 @@ pub struct RuleChanges {
     /// To whom no rule applies: `nobody`, or groups separated by commas
     #[arg(long, value_name = "WHO", value_parser = exempt)]
     pub exempt: Option<Permitted>,
-    /// How many people directories may disable within an hour, or `none` for the default
+    /// How many people can be disabled within an hour before that is a mass removal, or `none` for the default
     #[arg(long, value_name = "COUNT", value_parser = bound)]
     pub removals: Option<Bound>,
     /// Apply the change; by default, only show what it would stop

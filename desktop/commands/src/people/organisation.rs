@@ -171,30 +171,30 @@ pub async fn directory(session: &Session, command: AdminDirectory) -> exit::Resu
         }
         AdminDirectory::AllowRemovals => {
             cluster.allow_removals(TenantId::FIRST).await?;
-            let text = "for an hour, directories and lists may disable any number of people";
+            let text = "for an hour, removals raise no alarm, and lists may disable any number of people";
             return Ok(Outcome::ok(text, json!({ "is_paused": false })));
         }
         AdminDirectory::Status | AdminDirectory::Sync => {}
     }
     let status = cluster.control_directory(command == AdminDirectory::Sync).await?;
-    let is_paused = cluster.fetch_rules(TenantId::FIRST).await?.1.is_paused;
+    let removals = cluster.fetch_rules(TenantId::FIRST).await?.1;
     let mut lines =
         vec![("server", if status.server.is_empty() { "none".to_owned() } else { status.server.clone() })];
     lines.extend(status.applied.map(|at| ("applied", format!("{}: {}", time(at), status.summary))));
     lines.extend(status.failure.iter().map(|failure| ("failed", failure.clone())));
     lines.extend(status.problems.iter().map(|problem| ("left out", problem.clone())));
-    let paused = "are paused: if they are meant, run `cloudsync admin directory allow-removals`";
-    lines.extend(is_paused.then(|| ("removals", paused.to_owned())));
+    lines.extend(removals.alarm().map(|(found, remedy)| ("alarm", format!("{found}: {remedy}"))));
     let json = json!({
         "server": status.server,
         "applied": status.applied.map(|at| at.0),
         "failure": status.failure,
         "summary": status.summary,
         "problems": status.problems,
-        "is_paused": is_paused,
+        "is_paused": removals.is_paused,
+        "removal_count": removals.count,
     });
     let mut outcome = Outcome::ok(describe(&lines), json);
-    if is_paused || status.failure.is_some() {
+    if removals.is_paused || status.failure.is_some() {
         outcome.exit = Exit::Degraded;
     }
     Ok(outcome)

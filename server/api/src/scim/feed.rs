@@ -1,11 +1,10 @@
 //! A provider's view of its tenant: the people and groups that it has made, their ids, and the way to the reconciler.
 
 use client::roster::{KnownRoster, Roster, RosterPlan, RosterReport, RosterScope};
-use http::StatusCode;
 use proto::accounts::AccountState;
 use proto::roster::{DirectoryFeed, DirectorySource, PersonRecord};
 use serde_json::{Value, json};
-use types::{ErrorKind, GroupName, Login, Millis, Principal, TenantId, hex};
+use types::{GroupName, Login, Millis, Principal, TenantId, hex};
 
 use super::refusal::{Refusal, Result};
 use super::schema::{CORE, ENTERPRISE, ResourceKind};
@@ -100,13 +99,7 @@ impl Feed {
 
     /// Plans and applies. Fails with the first problem, after doing what could be done.
     pub async fn reconcile(&self, roster: &Roster, known: &KnownRoster) -> Result<RosterReport> {
-        let report = match self.visitor.cluster.apply_roster(RosterPlan::new(roster, known)?).await {
-            // A mass removal. Providers repeat a request after this status, but take 409 for a duplicate.
-            Err(e) if e.kind() == ErrorKind::Conflict => {
-                return Err(Problem::from(e).with_status(StatusCode::TOO_MANY_REQUESTS).into());
-            }
-            report => report?,
-        };
+        let report = self.visitor.cluster.apply_roster(RosterPlan::new(roster, known)?).await?;
         match report.problems.iter().find(|problem| problem.is_transient()).or(report.problems.first()) {
             Some(problem) => Err(problem.clone().into()),
             None => Ok(report),

@@ -49,6 +49,10 @@ pub(super) fn apply(
             let has_paused = changed.results[0].is_err() && attempt.change_count() > 0;
             has_paused.then(|| (format!("tenant {tenant}"), ("directory.pause", String::new())))
         }
+        OrganisationChange::NoteRemovals(tenant, count, is_mass) => {
+            let is_raised = tenant::note_removals(&mut attempt, tenant, count, is_mass)?;
+            is_raised.then(|| (format!("tenant {tenant}"), ("directory.alarm", String::new())))
+        }
         OrganisationChange::AllowRemovals(tenant) => {
             tenant::allow_removals(&mut attempt, tenant)?;
             Some((format!("tenant {tenant}"), ("directory.allow-removals", String::new())))

@@ -72,8 +72,8 @@ pub(super) fn set_rules(
     Ok(PeopleChanged { about, ..PeopleChanged::default() })
 }
 
-/// One change that is too large is refused by itself, so that a directory which recovers needs no help. Many small ones
-/// pause all further ones.
+/// For an account list, whose administrator sees the refusal. One change that is too large is refused by itself. Many
+/// small ones pause all further ones.
 pub(super) fn count_removals(
     draft: &mut Draft<'_>,
     tenant: TenantId,
@@ -99,6 +99,28 @@ pub(super) fn count_removals(
     let verdict = if removals.is_paused { too_many } else { Ok(()) };
     draft.put(key::of_tenant_row(tenant), &row);
     Ok(verdict)
+}
+
+/// A directory is never refused, since its leavers would keep their access. Returns whether this raises the alarm.
+pub(super) fn note_removals(
+    draft: &mut Draft<'_>,
+    tenant: TenantId,
+    count: u32,
+    is_mass: bool,
+) -> Result<bool, Halt> {
+    let (mut row, now) = (row(draft, tenant)?, draft.at.time);
+    let (limit, removals) = (row.rules.removal_count_max.unwrap_or(REMOVAL_COUNT_DEFAULT), &mut row.removals);
+    if now <= removals.allowed_until {
+        return Ok(false);
+    }
+    if !removals.is_paused && now.since(removals.since) > REMOVAL_PERIOD_MS {
+        (removals.since, removals.count) = (now, 0);
+    }
+    removals.count = removals.count.saturating_add(count);
+    let is_raised = !removals.is_paused && (is_mass || removals.count > limit);
+    removals.is_paused |= is_raised;
+    draft.put(key::of_tenant_row(tenant), &row);
+    Ok(is_raised)
 }
 
 pub(super) fn allow_removals(draft: &mut Draft<'_>, tenant: TenantId) -> Result<(), Halt> {
