@@ -212,6 +212,12 @@ pub const PROVIDER_REFRESH_PAUSE: Duration = Duration::from_secs(10);
 pub const PROVIDER_TEXT_SIZE_MAX: usize = 4 * KIB;
 /// Maximum number of groups read from a provider; the rest are ignored.
 pub const PROVIDER_GROUP_COUNT_MAX: usize = 1_000;
+/// Maximum length of a refresh token, which is stored with its account. Those of Entra ID take about 2 KiB.
+pub const REFRESH_TOKEN_SIZE_MAX: usize = 16 * KIB;
+/// How often within `sign_in.period` a leader looks for accounts that are due, which bounds how late each is asked about.
+pub const RECHECK_ROUND_COUNT: u32 = 4;
+/// How long a sign-in counts if the provider cannot be asked about its user. Each such person must sign in that often.
+pub const UNCONFIRMED_MS_MAX: u64 = 30 * DAY_MS;
 /// How long an account stays open for linking to a provider identity.
 pub const LINK_OPEN_MS: u64 = 7 * DAY_MS;
 

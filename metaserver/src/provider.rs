@@ -1,4 +1,4 @@
-//! The OpenID Connect client: provider discovery and code exchange.
+//! The OpenID Connect client: provider discovery, code exchange, and asking about a user again.
 //!
 //! Owns: which provider claims are trusted, and when signing keys are refreshed.
 //! Knows nothing of: accounts; sockets.
@@ -22,16 +22,34 @@ use env::time::{Duration, Instant, now};
 use net::Web;
 use openidconnect::http::{Request, Response, header};
 use openidconnect::url::{Url, form_urlencoded};
-use proto::provider::{BeginSignIn, Returned};
+use proto::provider::{BeginSignIn, RefreshToken, Returned};
 use serde_json::Value;
 use types::{Error, Result};
 
-use crate::limits::{PROVIDER_CACHE_TIME, PROVIDER_REFRESH_PAUSE, PROVIDER_TEXT_SIZE_MAX};
+use crate::limits::{
+    PROVIDER_CACHE_TIME, PROVIDER_REFRESH_PAUSE, PROVIDER_TEXT_SIZE_MAX, REFRESH_TOKEN_SIZE_MAX,
+};
 
 pub use claims::Person;
 pub use config::ProviderConfig;
 use discovery::Discovery;
 use token::TokenError;
+
+/// The scope that asks for a refresh token which outlasts the user's session (OpenID Connect Core, 11).
+const OFFLINE_SCOPE: &str = "offline_access";
+/// It refuses that scope, and has parameters instead.
+const GOOGLE: &str = "https://accounts.google.com";
+/// The errors of a refresh that concern the user rather than this client. The second is Entra ID's.
+const USER_REFUSALS: [&str; 3] = ["invalid_grant", "interaction_required", "access_denied"];
+
+/// What the provider says of a user whom it still knows.
+#[derive(Debug)]
+pub struct Renewal {
+    /// The token for the next time.
+    pub token: RefreshToken,
+    /// `None` without a usable ID token, which is optional here.
+    pub person: Option<Person>,
+}
 
 /// The cached discovery result, including keys, or its error.
 struct CachedDiscovery {
@@ -70,9 +88,18 @@ impl Provider {
         let BeginSignIn { redirect, state, nonce, challenge } = begin;
         check_texts([redirect, state, nonce, challenge])?;
         self.check_redirect(redirect)?;
-        let mut url = self.describe(PROVIDER_CACHE_TIME).await?.authorization.clone();
-        let scopes: Vec<&str> =
+        let discovery = self.describe(PROVIDER_CACHE_TIME).await?;
+        let mut url = discovery.authorization.clone();
+        let mut scopes: Vec<&str> =
             std::iter::once("openid").chain(self.config.scopes.iter().map(|scope| &scope[..])).collect();
+        if self.is_offline(&discovery) {
+            if self.config.issuer == GOOGLE {
+                // Without a consent, only a user's very first sign-in gets a token.
+                url.query_pairs_mut().extend_pairs([("access_type", "offline"), ("prompt", "consent")]);
+            } else if !scopes.contains(&OFFLINE_SCOPE) {
+                scopes.push(OFFLINE_SCOPE);
+            }
+        }
         url.query_pairs_mut().extend_pairs([
             ("response_type", "code"),
             ("client_id", &self.config.client_id),
@@ -86,6 +113,34 @@ impl Provider {
         Ok(url.into())
     }
 
+    fn is_offline(&self, discovery: &Discovery) -> bool {
+        let is_offered = discovery.has_offline_scope || self.config.issuer == GOOGLE;
+        (self.config.is_offline && is_offered)
+            || self.config.scopes.iter().any(|scope| scope == OFFLINE_SCOPE)
+    }
+
+    /// Fails unless the provider has answered lately.
+    pub async fn reach(&self) -> Result<()> {
+        self.describe(PROVIDER_REFRESH_PAUSE).await.map(drop)
+    }
+
+    /// Asks about a user again (RFC 6749, 6). `None` if the provider refuses them; an error says nothing about the user.
+    pub async fn refresh(&self, token: RefreshToken) -> Result<Option<Renewal>> {
+        let discovery = self.describe(PROVIDER_CACHE_TIME).await?;
+        let grant = [("grant_type", "refresh_token"), ("refresh_token", token.0.as_str())];
+        let answer = self.ask_for_tokens(&discovery, &grant).await?;
+        let body: Value = serde_json::from_slice(answer.body()).unwrap_or_default();
+        let error = body["error"].as_str().unwrap_or_default();
+        if answer.status().is_client_error() && USER_REFUSALS.contains(&error) {
+            return Ok(None);
+        }
+        if !answer.status().is_success() || !body["access_token"].is_string() {
+            return Err(self.config_error(format!("it refreshes no token ({} {error})", answer.status())));
+        }
+        let person = self.identify(&discovery, &body, None).await.ok();
+        Ok(Some(Renewal { token: refresh_token_in(&body).unwrap_or(token), person }))
+    }
+
     /// Exchanges an authorization code for the user's identity. `Denied` if the code is invalid.
     pub async fn exchange(&self, returned: &Returned) -> Result<Person> {
         let Returned { code, verifier, nonce, redirect, device: _ } = returned;
@@ -93,6 +148,16 @@ impl Provider {
         self.check_redirect(redirect)?;
         let discovery = self.describe(PROVIDER_CACHE_TIME).await?;
         let answer = self.redeem_code(&discovery, returned).await?;
+        let person = self.identify(&discovery, &answer, Some(nonce.as_str())).await?;
+        // A token that ends with the user's session, or before it is used, would suspend somebody who has not left.
+        let needed = 1..2 * self.config.period.as_secs();
+        let is_brief = answer["refresh_expires_in"].as_u64().is_some_and(|seconds| needed.contains(&seconds));
+        let refresh_token = refresh_token_in(&answer).filter(|_| self.is_offline(&discovery) && !is_brief);
+        Ok(Person { refresh_token, ..person })
+    }
+
+    /// The user whom a token response describes.
+    async fn identify(&self, discovery: &Discovery, answer: &Value, nonce: Option<&str>) -> Result<Person> {
         let token = answer["id_token"].as_str().ok_or_else(|| {
             self.config_error("it returned no ID token: allow the scope `openid` for this client")
         })?;
@@ -111,7 +176,7 @@ impl Provider {
             && let (Some(endpoint), Some(access_token)) =
                 (&discovery.user_info, answer["access_token"].as_str())
         {
-            match self.fetch_user_info(endpoint, access_token, &discovery).await {
+            match self.fetch_user_info(endpoint, access_token, discovery).await {
                 Ok(more) => claims::add(&mut claims, more),
                 // The account cannot be determined without the login claim.
                 Err(e) if claims[&self.config.login_claim].is_null() => return Err(e),
@@ -125,21 +190,18 @@ impl Provider {
         claims::person(&claims, &self.config)
     }
 
-    /// Builds the token request (RFC 6749, 4.1.3).
+    /// Builds a token request (RFC 6749, 4.1.3 and 6).
     fn token_request(
         &self,
         discovery: &Discovery,
-        returned: &Returned,
+        grant: &[(&str, &str)],
         client_secret: Option<&String>,
     ) -> Result<Request<Vec<u8>>> {
         let client_id = &self.config.client_id;
         let mut form = form_urlencoded::Serializer::new(String::new());
-        form.extend_pairs([
-            ("grant_type", "authorization_code"),
-            ("code", &returned.code),
-            ("redirect_uri", &returned.redirect),
-            ("code_verifier", &returned.verifier),
-        ]);
+        for (name, value) in grant {
+            form.append_pair(name, value);
+        }
         let mut request = Request::post(&discovery.token)
             .header(header::ACCEPT, "application/json")
             .header(header::CONTENT_TYPE, "application/x-www-form-urlencoded");
@@ -159,18 +221,29 @@ impl Provider {
         request.map_err(|e| self.config_error(format!("it has no token endpoint ({e})")))
     }
 
-    async fn redeem_code(&self, discovery: &Discovery, returned: &Returned) -> Result<Value> {
-        let ask = async |secret| {
-            self.web
-                .fetch(self.token_request(discovery, returned, secret)?)
-                .await
-                .map_err(|e| self.unreachable(&e))
-        };
-        let mut answer = ask(self.config.client_secret.as_ref()).await?;
+    async fn ask_for_tokens(
+        &self,
+        discovery: &Discovery,
+        grant: &[(&str, &str)],
+    ) -> Result<Response<Vec<u8>>> {
+        let request = self.token_request(discovery, grant, self.config.client_secret.as_ref())?;
+        let answer = self.web.fetch(request).await.map_err(|e| self.unreachable(&e))?;
         // Entra ID wants the secret for the web app's redirect URI, and rejects it for the command line's.
-        if !answer.status().is_success() && String::from_utf8_lossy(answer.body()).contains("AADSTS700025") {
-            answer = ask(None).await?;
+        if answer.status().is_success() || !String::from_utf8_lossy(answer.body()).contains("AADSTS700025") {
+            return Ok(answer);
         }
+        let request = self.token_request(discovery, grant, None)?;
+        self.web.fetch(request).await.map_err(|e| self.unreachable(&e))
+    }
+
+    async fn redeem_code(&self, discovery: &Discovery, returned: &Returned) -> Result<Value> {
+        let grant = [
+            ("grant_type", "authorization_code"),
+            ("code", returned.code.as_str()),
+            ("redirect_uri", returned.redirect.as_str()),
+            ("code_verifier", returned.verifier.as_str()),
+        ];
+        let answer = self.ask_for_tokens(discovery, &grant).await?;
         let body: Option<Value> = serde_json::from_slice(answer.body()).ok();
         match body {
             Some(body) if body["error"].is_string() => Err(self.explain(&body)),
@@ -299,6 +372,12 @@ impl Provider {
     fn config_error(&self, what: impl fmt::Display) -> Error {
         Error::conflict(format!("the provider {} cannot be used: {what}", self.config.issuer))
     }
+}
+
+fn refresh_token_in(answer: &Value) -> Option<RefreshToken> {
+    let token = answer["refresh_token"].as_str();
+    let token = token.filter(|token| (1..=REFRESH_TOKEN_SIZE_MAX).contains(&token.len()));
+    token.map(|token| RefreshToken(token.to_owned()))
 }
 
 fn check_texts<const N: usize>(texts: [&String; N]) -> Result<()> {

@@ -10,7 +10,7 @@ import requests
 from harness import ROOT, eventually
 from harness.provider import Provider
 from harness.scim import USERS, Scim
-from harness.web_api import expect
+from harness.web_api import PASSWORD, Browser, expect, new_user
 
 pytestmark = pytest.mark.slow
 
@@ -19,7 +19,7 @@ pytestmark = pytest.mark.slow
 def provider(cluster, sandbox, work):
     """Bob has an account with a password."""
     provider = Provider(sandbox)
-    settings = f'[sign_in]\nissuer = "{provider.issuer}"\nclient_id = "cloudsync"\ncreate = true\n'
+    settings = f'[sign_in]\nissuer = "{provider.issuer}"\nclient_id = "cloudsync"\ncreate = true\nperiod = 1\n'
     (work / "sign-in.toml").write_text(settings)
     cluster.up("--sign-in", "sign-in.toml")
     assert cluster.create_account("bob"), "an account with a password is created"
@@ -92,6 +92,31 @@ def test_the_first_sign_in_creates_an_account(cluster, provider):
     _, output = sign_in_by_paste(cluster, "carl", forged_redirect)
     assert "cannot be reached" in output, "an unreachable provider is reported"
     assert ann("ls", "/"), "existing sessions keep working"
+
+
+def test_a_leaver_is_suspended_until_they_sign_in_again(cluster, provider):
+    for subject, name in (("7", "ann"), ("9", "dora")):
+        provider.knows_visitor_as(subject, name)
+        assert sign_in_with_browser(cluster, name)[0] == 0
+    ann = cluster.acting_as("ann")
+    ann("put", "-", "/note", stdin="mine")
+    provider.dismiss("7")
+    eventually(lambda: "is suspended" in ann.attempt("cat", "/note"))
+    assert cluster.acting_as("dora")("ls", "/"), "the others go on"
+
+    provider.knows_visitor_as("7", "ann")
+    assert sign_in_with_browser(cluster, "ann2")[0] == 0
+    assert "mine" in ann("cat", "/note"), "her first device continues"
+
+
+def test_a_providers_account_has_no_password_here(cluster, provider):
+    for name in ("cy", "dee"):
+        new_user(cluster, name, "--email", f"{name}@example.test")
+    cluster.admin("admin", "user", "link", "cy", "--subject", 8)
+    Scim(cluster).add_user("dee")
+    for name in ("cy", "dee"):
+        expect(Browser(cluster.web).open_session(name, PASSWORD), 401, "wrong_password")
+        assert "comes from the identity provider" in cluster.admin.refusal("admin", "user", "reset", name)
 
 
 def test_an_existing_account_is_linked_by_provider_id(cluster, provider):

@@ -101,7 +101,8 @@ impl<'a> Ruling<'a> {
 
     /// Whether the person must have an authenticator. A provider asks for its own second factor.
     pub fn needs_codes(&self, person: &PersonRecord) -> bool {
-        let has_password = person.has_password || person.profile.is_from(DirectoryFeed::Ldap);
+        let has_password = (person.has_password && !person.belongs_to_provider(false))
+            || person.profile.is_from(DirectoryFeed::Ldap);
         self.has(|rules| rules.needs_second_factor)
             && person.profile.kind == AccountKind::Person
             && has_password

@@ -235,12 +235,19 @@ impl PeopleChange {
     /// The feature level that this requires.
     pub fn level(&self) -> FeatureLevel {
         match self {
-            Self::Organise(OrganisationChange::NoteRemovals(..)) => LEVEL_NEWEST,
+            Self::Organise(OrganisationChange::NoteRemovals(..))
+            | Self::Provider(ProviderChange::Confirm { .. } | ProviderChange::Suspend { .. }) => LEVEL_NEWEST,
             Self::Allot { .. } | Self::Provider(_) => LEVEL_PROVIDERS,
             Self::ChangePush(_) => LEVEL_PUSH,
             Self::ChangeHold(_) | Self::AddApp(..) | Self::NoteHandouts(_) | Self::Organise(_) => LEVEL_KEEP,
             Self::AddToken { .. } | Self::EndDevice { .. } | Self::ResumeLink(_) => LEVEL_NEWEST,
-            Self::EditAccount { edits, .. } if edits.contains(&AccountEdit::LeaveDirectory) => LEVEL_NEWEST,
+            Self::EditAccount { edits, .. }
+                if edits
+                    .iter()
+                    .any(|edit| matches!(edit, AccountEdit::LeaveDirectory | AccountEdit::LeaveProvider)) =>
+            {
+                LEVEL_NEWEST
+            }
             Self::EditAccount { edits, .. }
                 if edits
                     .iter()
@@ -331,6 +338,8 @@ pub enum AccountEdit {
     SignOutIfUsed,
     /// Takes the account out of its directory. Level 17.
     LeaveDirectory,
+    /// Unlinks the account from the identity provider, and ends a suspension by it. Level 17.
+    LeaveProvider,
 }
 
 /// Two-factor authentication state.

@@ -3,6 +3,7 @@
 //! The user authenticates at the provider and returns with an authorization code. The cluster exchanges it
 //! for their identity and signs them in to the linked account.
 
+use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use types::{GroupName, Login, Millis, Slot, TenantId};
 
@@ -67,6 +68,10 @@ pub struct Returned {
     pub device: String,
 }
 
+/// Lets the cluster ask the provider about a user who is not present.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RefreshToken(pub String);
+
 /// Verified provider claims, forwarded to the node that leads the account's slot. Trusted only from nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Vouched {
@@ -80,6 +85,8 @@ pub struct Vouched {
     pub groups: Option<Vec<GroupName>>,
     /// The new device's name.
     pub device: String,
+    /// `None` unless the provider has issued one that outlasts the user's session there.
+    pub refresh_token: Option<RefreshToken>,
 }
 
 /// The basis for matching the user to the account.
@@ -176,6 +183,32 @@ pub enum ProviderChange {
         /// The groups currently listed.
         groups: Vec<GroupName>,
     },
+    /// Records that the provider knows an account's user. Level 17.
+    Confirm {
+        /// The account's login name.
+        login: Login,
+        /// The confirmation that this renews; nothing changes if there is a later one. `None` for a sign-in, which also
+        /// ends a suspension.
+        renews: Option<Millis>,
+        /// The refresh token, encrypted with the tenant's key.
+        token: Option<Bytes>,
+        /// A hash of the groups that the account has been made to follow; 0 if unknown.
+        groups: u64,
+    },
+    /// Disables an account until its user signs in through the provider. Level 17.
+    Suspend {
+        /// The account's login name.
+        login: Login,
+        /// The confirmation that could not be renewed; nothing changes if there is a later one.
+        confirmed: Millis,
+    },
+}
+
+impl std::fmt::Debug for RefreshToken {
+    /// Omits the secret.
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("RefreshToken")
+    }
 }
 
 impl std::fmt::Debug for BeginSignIn {

@@ -145,6 +145,8 @@ pub struct PersonRecord {
     pub has_password: bool,
     /// It is linked to somebody at the identity provider.
     pub is_linked: bool,
+    /// It is disabled only until they sign in through that provider.
+    pub is_suspended: bool,
 }
 
 impl PersonRecord {
@@ -159,12 +161,19 @@ impl PersonRecord {
             is_email_proved: false,
             has_password: false,
             is_linked: false,
+            is_suspended: false,
         }
     }
 
     /// The name that they sign in with.
     pub fn user_name(&self) -> &str {
         if self.profile.user_name.is_empty() { self.info.login.as_str() } else { &self.profile.user_name }
+    }
+
+    /// Whether the identity provider decides who they are, so that no password here counts. SCIM has no sign-in of its own, so
+    /// its people need a cluster that has a provider. A pending account may have been linked by its inviter.
+    pub fn belongs_to_provider(&self, has_provider: bool) -> bool {
+        !self.is_pending && (self.is_linked || (has_provider && self.profile.is_from(DirectoryFeed::Scim)))
     }
 
     /// Whether they have this name now.

@@ -1,6 +1,6 @@
 //! Maps provider claims to a user. Pure.
 
-use proto::provider::Subject;
+use proto::provider::{RefreshToken, Subject};
 use serde_json::Value;
 use types::limits::LABEL_SIZE_MAX;
 use types::{Error, GroupName, Login, Result};
@@ -23,6 +23,8 @@ pub struct Person {
     pub email: String,
     /// The valid group names; `None` if the provider does not manage groups.
     pub groups: Option<Vec<GroupName>>,
+    /// With which to ask about them again.
+    pub refresh_token: Option<RefreshToken>,
 }
 
 /// The default for `login_claim`.
@@ -76,7 +78,8 @@ pub(super) fn person(claims: &Value, config: &ProviderConfig) -> Result<Person> 
     let user_name = if is_usable { text(claim).to_owned() } else { String::new() };
     let groups = groups(claims, &config.groups_claim);
     let subject = Subject { issuer: config.issuer.clone(), id: id.to_owned() };
-    Ok(Person { subject, login, user_name, name: label(text("name")), email: label(text(EMAIL)), groups })
+    let (name, email) = (label(text("name")), label(text(EMAIL)));
+    Ok(Person { subject, login, user_name, name, email, groups, refresh_token: None })
 }
 
 /// Describes the source of a name, for error messages.

@@ -1,6 +1,7 @@
 //! Identity provider configuration.
 
 use std::fmt;
+use std::time::Duration;
 
 use types::TenantId;
 
@@ -19,6 +20,10 @@ pub struct ProviderConfig {
     pub groups_claim: String,
     /// Scopes requested in addition to `openid`.
     pub scopes: Vec<String>,
+    /// Whether to request refresh tokens from a provider that offers them.
+    pub is_offline: bool,
+    /// How often the provider is asked about each user.
+    pub period: Duration,
     /// Whether to create accounts on first sign-in.
     pub create: bool,
     /// The tenant of those accounts.

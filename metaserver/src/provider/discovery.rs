@@ -17,6 +17,8 @@ pub struct Discovery {
     pub keys_url: String,
     /// The provider expects the client secret in the request body rather than a header.
     pub is_secret_in_body: bool,
+    /// The provider lists the scope `offline_access`.
+    pub has_offline_scope: bool,
     /// The signing keys.
     pub keys: Vec<CoreJsonWebKey>,
 }
@@ -36,7 +38,10 @@ impl Discovery {
         let methods = document["token_endpoint_auth_methods_supported"].as_array();
         let is_secret_in_body =
             methods.is_some_and(|methods| !methods.iter().any(|method| method == "client_secret_basic"));
+        let scopes = document["scopes_supported"].as_array();
         Ok(Self {
+            has_offline_scope: scopes
+                .is_some_and(|scopes| scopes.iter().any(|scope| scope == super::OFFLINE_SCOPE)),
             authorization,
             token: needed("token_endpoint")?,
             user_info: text("userinfo_endpoint"),

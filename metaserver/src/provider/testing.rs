@@ -36,6 +36,8 @@ pub fn config_with_user_chosen_names() -> ProviderConfig {
         login_claim: "preferred_username".to_owned(),
         groups_claim: "groups".to_owned(),
         scopes: vec!["profile".to_owned()],
+        is_offline: true,
+        period: std::time::Duration::from_secs(3600),
         create: true,
         tenant: TenantId::FIRST,
         web_address: None,
@@ -64,6 +66,10 @@ struct State {
     /// The published keys.
     keys: Vec<Value>,
     grants: BTreeMap<String, Grant>,
+    /// The refresh tokens, each of which works once, with their claims.
+    refreshable: BTreeMap<String, Value>,
+    /// Number of token responses.
+    issued_count: usize,
     is_down: bool,
     /// The UserInfo response; null for none.
     user_info: Value,
@@ -104,6 +110,8 @@ impl FakeProvider {
             key,
             keys: vec![public],
             grants: BTreeMap::new(),
+            refreshable: BTreeMap::new(),
+            issued_count: 0,
             is_down: false,
             user_info: Value::Null,
             extra_fields: json!({}),
@@ -130,6 +138,16 @@ impl FakeProvider {
         self.lock().is_down = is_down;
     }
 
+    /// Changes a claim of everybody who has signed in.
+    pub fn set_claim(&self, name: &str, value: &Value) {
+        self.lock().refreshable.values_mut().for_each(|claims| claims[name] = value.clone());
+    }
+
+    /// Refuses all refresh tokens so far.
+    pub fn dismiss_all(&self) {
+        self.lock().refreshable.clear();
+    }
+
     /// Sets the UserInfo response and the extra token response fields.
     pub fn set_responses(&self, user_info: Value, extra_fields: Value) {
         let mut state = self.lock();
@@ -152,7 +170,7 @@ impl FakeProvider {
         assert_eq!((params["client_id"].as_str(), params["response_type"].as_str()), ("cloudsync", "code"));
         assert_eq!(
             (params["scope"].as_str(), params["code_challenge_method"].as_str()),
-            ("openid profile", "S256")
+            ("openid profile offline_access", "S256")
         );
         let mut state = self.lock();
         let code = format!("code-{}", state.grants.len());
@@ -166,6 +184,13 @@ impl FakeProvider {
         if request.headers().get("authorization").is_none_or(|shown| shown != basic.as_str()) {
             return (401, json!({ "error": "invalid_client" }));
         }
+        if let Some(token) = params.get("refresh_token") {
+            let claims = self.lock().refreshable.remove(token);
+            return match claims {
+                Some(claims) => (200, self.issue(&claims, None)),
+                None => (400, json!({ "error": "invalid_grant" })),
+            };
+        }
         let challenge = URL_SAFE_NO_PAD.encode(digest(&SHA256, params["code_verifier"].as_bytes()));
         let grant = self.lock().grants.remove(&params["code"]);
         let is_good = |grant: &Grant| {
@@ -173,19 +198,28 @@ impl FakeProvider {
                 && grant.params["redirect_uri"] == params["redirect_uri"]
         };
         let Some(grant) = grant.filter(is_good) else { return (400, json!({ "error": "invalid_grant" })) };
+        (200, self.issue(&grant.claims, grant.params.get("nonce")))
+    }
+
+    fn issue(&self, granted: &Value, nonce: Option<&String>) -> Value {
         let now = self.clock.wall().0 / 1000;
         let mut claims = json!({
-            "iss": ISSUER, "aud": "cloudsync", "iat": now, "exp": now + 300, "nonce": grant.params["nonce"],
+            "iss": ISSUER, "aud": "cloudsync", "iat": now, "exp": now + 300, "nonce": nonce,
         });
-        for (name, value) in grant.claims.as_object().unwrap() {
+        for (name, value) in granted.as_object().unwrap() {
             claims[name] = value.clone();
         }
         let mut answer =
             json!({ "access_token": "a", "token_type": "Bearer", "id_token": self.sign(&claims) });
-        for (name, value) in self.lock().extra_fields.as_object().unwrap() {
+        let mut state = self.lock();
+        state.issued_count += 1;
+        let token = format!("refresh-{}", state.issued_count);
+        answer["refresh_token"] = json!(token);
+        state.refreshable.insert(token, granted.clone());
+        for (name, value) in state.extra_fields.as_object().unwrap() {
             answer[name] = value.clone();
         }
-        (200, answer)
+        answer
     }
 
     fn sign(&self, claims: &Value) -> String {
@@ -213,6 +247,7 @@ impl Web for FakeProvider {
                     "authorization_endpoint": format!("{ISSUER}/authorize"),
                     "token_endpoint": format!("{ISSUER}/token"),
                     "jwks_uri": format!("{ISSUER}/keys"),
+                    "scopes_supported": ["openid", "profile", "offline_access"],
                     "response_types_supported": ["code"],
                     "subject_types_supported": ["public"],
                     "id_token_signing_alg_values_supported": ["ES256"],

@@ -124,6 +124,30 @@ async fn provider_errors_are_named() {
     refused(elsewhere.exchange(json!({ "sub": "7" })).await, ErrorKind::Conflict, "cannot be used");
 }
 
+#[tokio::test(start_paused = true)]
+async fn only_an_answer_about_the_user_refuses_them() {
+    let bench = bench(config());
+    let first = bench.exchange(json!({ "sub": "7" })).await.unwrap().refresh_token.unwrap();
+    let next = bench.provider.refresh(first.clone()).await.unwrap().unwrap();
+    assert_eq!(next.person.unwrap().subject.id, "7");
+    assert!(bench.provider.refresh(first).await.unwrap().is_none(), "it was used");
+
+    let other = super::tests::bench(ProviderConfig { client_secret: Some("other".to_owned()), ..config() });
+    refused(other.provider.refresh(next.token.clone()).await, ErrorKind::Conflict, "invalid_client");
+    bench.fake.set_down(true);
+    refused(bench.provider.refresh(next.token).await, ErrorKind::Unavailable, "cannot be reached");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_refresh_token_that_ends_before_its_use_is_not_kept() {
+    let bench = bench(config());
+    for (seconds, is_kept) in [(1800, false), (0, true), (86_400, true)] {
+        bench.fake.set_responses(Value::Null, json!({ "refresh_expires_in": seconds }));
+        let ann = bench.exchange(json!({ "sub": "7" })).await.unwrap();
+        assert_eq!(ann.refresh_token.is_some(), is_kept, "{seconds}");
+    }
+}
+
 /// Covers the quirks of real providers' responses.
 #[tokio::test(start_paused = true)]
 async fn provider_quirks_are_tolerated() {

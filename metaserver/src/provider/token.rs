@@ -64,11 +64,11 @@ pub fn open(token: &str, keys: &[CoreJsonWebKey]) -> Result<Value, TokenError> {
 }
 
 /// Checks that signed claims come from `issuer`, match `client` and `nonce`, and have not expired (OpenID
-/// Connect Core, 3.1.3.7).
+/// Connect Core, 3.1.3.7). A refreshed token has no nonce to match (12.2).
 pub fn check(
     claims: &Value,
     (issuer, client): (&str, &str),
-    nonce: &str,
+    nonce: Option<&str>,
     now: Millis,
 ) -> Result<(), TokenError> {
     let text = |name: &str| claims[name].as_str();
@@ -85,7 +85,7 @@ pub fn check(
     if seconds(&claims["exp"]).is_none_or(|end| now.0 as f64 / 1000.0 >= end) {
         return Err(TokenError::Expired);
     }
-    if text("nonce") != Some(nonce) {
+    if nonce.is_some() && text("nonce") != nonce {
         return Err(TokenError::Nonce);
     }
     Ok(())
@@ -112,7 +112,7 @@ mod tests {
         let check = |change: Value| {
             let mut claims = json!({ "iss": "i", "aud": "us", "exp": 2, "nonce": "n" });
             change.as_object().unwrap().iter().for_each(|(name, value)| claims[name] = value.clone());
-            check(&claims, ("i", "us"), "n", Millis(1_500))
+            check(&claims, ("i", "us"), Some("n"), Millis(1_500))
         };
         for good in [
             json!({}),

@@ -196,10 +196,13 @@ impl Accounts {
                      tokens and keys, and `cloudsync device remove all --user {login}` ends them"
                 )))
             }
-            (AccountChange::Reset | AccountChange::ChangePassword { .. }, Some(DirectoryFeed::Ldap))
-                if self.sign_ins.has_directory() =>
-            {
-                Err(Error::conflict(format!("the password of {login} comes from LDAP: change it there")))
+            (AccountChange::Reset | AccountChange::ChangePassword { .. }, _) => {
+                match self.sign_ins.authority_of(&person) {
+                    Some(authority) => Err(Error::conflict(format!(
+                        "the password of {login} comes from {authority}: change it there"
+                    ))),
+                    None => Ok(()),
+                }
             }
             (AccountChange::Describe { name, email }, Some(feed))
                 if name.as_ref().is_some_and(|it| *it != person.info.name)
@@ -264,13 +267,15 @@ impl Accounts {
                 let is_break_in = change == AccountChange::Secure;
                 edits.extend(is_break_in.then_some(AccountEdit::SignOutIfUsed));
                 let record = people::record_of(&self.server, login).await?;
-                let is_from_ldap = record.is_some_and(|record| record.profile.is_from(DirectoryFeed::Ldap));
+                let is_from_ldap = record.as_ref().is_some_and(|it| it.profile.is_from(DirectoryFeed::Ldap));
+                let is_linked = record.as_ref().is_some_and(|it| it.is_linked);
                 // While the old password works, the codes are all that keeps an intruder out.
-                if !(is_from_ldap && self.sign_ins.has_directory()) {
+                if record.as_ref().is_none_or(|it| self.sign_ins.authority_of(it).is_none()) {
                     edits.extend(is_break_in.then_some(AccountEdit::SetCodes(None)));
                     let password = readable(&self.server.env.random.bytes());
                     let hash = self.passwords.hash(password.clone(), self.server.env.random.bytes()).await?;
                     edits.extend(is_from_ldap.then_some(AccountEdit::LeaveDirectory));
+                    edits.extend(is_linked.then_some(AccountEdit::LeaveProvider));
                     edits.push(AccountEdit::SetPassword { hash, is_temporary: true });
                     secrets.push(password);
                 }

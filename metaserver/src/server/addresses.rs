@@ -14,6 +14,7 @@ use types::{DeviceId, Error, Login, Result};
 
 use super::audit::actor;
 use super::core::Metaserver;
+use super::people;
 use super::revocations::Revoker;
 use crate::passwords::Passwords;
 
@@ -94,9 +95,10 @@ pub(super) async fn issue(
 }
 
 async fn read(server: &Metaserver, login: &Login) -> Result<(Account, StandingRow)> {
-    let name = login.clone();
+    let (name, has_provider) = (login.clone(), server.has_provider);
     let read = move |state: &State| {
-        Ok((namespace::account(state, &name)?, namespace::standing(state, &name)?.unwrap_or_default()))
+        let account = people::read_account(state, &name, has_provider)?;
+        Ok((account, namespace::standing(state, &name)?.unwrap_or_default()))
     };
     server.read_newest(&server.group(server.login_partition(login))?, read).await
 }

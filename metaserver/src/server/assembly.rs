@@ -97,7 +97,9 @@ impl Services {
         let provider = config.provider.map(|(settings, web)| Provider::new(settings, web, env.clock.clone()));
         let push_sender = PushSender::new(env.clone(), config.push, config.secret.vapid_seed());
         let Config { host, secret, links, revocation_cache, known_time, core_count, jobs, .. } = config;
-        let core = CoreConfig { host, secret, links, revocation_cache, known_time, core_count, jobs };
+        let has_provider = provider.is_some();
+        let core =
+            CoreConfig { host, secret, links, revocation_cache, known_time, core_count, jobs, has_provider };
         let base = Base::new(Arc::new(Metaserver::new(env, core, map)), config.unlocking);
         let cluster = Cluster::new(&base, config.signer, config.down_out, config.leader_stay);
         let people =
@@ -159,6 +161,9 @@ impl Services {
         }
         if people.directory_reader.is_configured() {
             spawn(people.directory_reader.clone().run());
+        }
+        if people.sign_ins.has_provider() {
+            spawn(people.sign_ins.clone().recheck_accounts());
         }
     }
 }

@@ -56,6 +56,7 @@ pub(super) struct CoreConfig {
     pub known_time: Option<Millis>,
     pub core_count: usize,
     pub jobs: JobBoard,
+    pub has_provider: bool,
 }
 
 /// This node's replicas, the cluster map, and the read and write paths.
@@ -70,6 +71,8 @@ pub(super) struct Metaserver {
     pub readers: Readers,
     pub jobs: JobBoard,
     pub board: Arc<Board>,
+    /// Whether an identity provider is configured.
+    pub has_provider: bool,
     /// For each namespace whose locks were checked: the newest revocation at that time, and when the next check is due.
     pub checked_locks: Mutex<BTreeMap<NamespaceId, (RevocationId, env::time::Instant)>>,
     /// For each tenant, the lookups of people's groups.
@@ -82,7 +85,8 @@ pub(super) struct Metaserver {
 
 impl Metaserver {
     pub(super) fn new(env: Env, config: CoreConfig, map: watch::Sender<Arc<ClusterMap>>) -> Self {
-        let CoreConfig { host, secret, links, revocation_cache, known_time, core_count, jobs } = config;
+        let CoreConfig { host, secret, links, revocation_cache, known_time, core_count, jobs, has_provider } =
+            config;
         Self {
             // Not from the random source, whose draws the simulator's seeds depend on.
             board: Arc::new(Board::new(env.clock.wall().0 << 20 ^ host.replica().node().0 << 56)),
@@ -96,6 +100,7 @@ impl Metaserver {
             revocation_cache,
             readers: Readers::new(core_count),
             jobs,
+            has_provider,
             map,
             known_time,
             retired: AtomicBool::new(false),

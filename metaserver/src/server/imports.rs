@@ -206,8 +206,9 @@ async fn set_password(
     note: NoteChange,
 ) -> Result<()> {
     let (login, partition) = (permit.owner.clone(), server.login_partition(&permit.owner));
+    let has_provider = server.has_provider;
     let read = move |state: &raft::State| {
-        Ok((namespace::account(state, &login)?, namespace::person(state, &login)?))
+        Ok((super::people::read_account(state, &login, has_provider)?, namespace::person(state, &login)?))
     };
     let (account, person) = server.read_newest(&server.group(partition)?, read).await?;
     let is_untouched = match note.before {

@@ -9,7 +9,7 @@ use proto::groups::{FindGroups, FindGroupsOf, ListMembers, group_slot};
 use proto::map::PartitionKind;
 use proto::organisation::Affiliation;
 use proto::provider::FindSubject;
-use proto::roster::{AccountKind, ListPeople, PeopleSelection, PersonRecord, name_subject};
+use proto::roster::{AccountKind, DirectoryFeed, ListPeople, PeopleSelection, PersonRecord, name_subject};
 use raft::State;
 use tree::namespace::{self, Account};
 use types::{Error, ErrorKind, GroupName, Login, PartitionId, Principal, Result, TenantId};
@@ -19,10 +19,18 @@ use crate::batches::Batches;
 use crate::limits::GROUP_LOOKUP_COUNT_MAX;
 
 pub(super) async fn account(server: &Metaserver, partition: PartitionId, login: &Login) -> Result<Account> {
-    let login = login.clone();
-    server
-        .read_newest(&server.group(partition)?, move |state: &State| namespace::account(state, &login))
-        .await
+    let (login, has_provider) = (login.clone(), server.has_provider);
+    let read = move |state: &State| read_account(state, &login, has_provider);
+    server.read_newest(&server.group(partition)?, read).await
+}
+
+/// An account, without its password if LDAP or the identity provider decides who its user is.
+pub(super) fn read_account(state: &State, login: &Login, has_provider: bool) -> Result<Account> {
+    let (account, person) = (namespace::account(state, login)?, namespace::person(state, login)?);
+    match person.profile.is_from(DirectoryFeed::Ldap) || person.belongs_to_provider(has_provider) {
+        true => Ok(Account { password: String::new(), is_temporary: false, ..account }),
+        false => Ok(account),
+    }
 }
 
 /// The tenant of an account in any partition.

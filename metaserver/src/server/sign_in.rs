@@ -4,6 +4,7 @@
 
 mod link;
 mod provider;
+mod recheck;
 mod ruled;
 
 use std::net::IpAddr;
@@ -17,7 +18,7 @@ use proto::accounts::{AccountState, DeviceKind, DeviceToken, Proof, SignIn, Sign
 use proto::audit::Actor;
 use proto::people::{AccountEdit, CodeUsed, NewDevice, PeopleChange};
 use proto::provider::Vouched;
-use proto::roster::DirectoryFeed;
+use proto::roster::{DirectoryFeed, PersonRecord};
 use proto::session_token::{DeviceBounds, SessionToken};
 use raft::State;
 use tree::namespace::{self, Account, Device};
@@ -94,6 +95,14 @@ impl SignIns {
         self.provider.is_some()
     }
 
+    /// Who checks a person's password instead of this cluster; `None` also if that is no longer configured.
+    pub(super) fn authority_of(&self, person: &PersonRecord) -> Option<&'static str> {
+        if self.has_directory() && person.profile.is_from(DirectoryFeed::Ldap) {
+            return Some("LDAP");
+        }
+        (self.has_provider() && person.belongs_to_provider(true)).then_some("the identity provider")
+    }
+
     /// Any metaserver accepts the request and forwards it to the leader of the account's slot.
     pub(super) async fn sign_in(&self, caller: &Caller, mut request: SignIn) -> Result<SignedIn> {
         if let Proof::Link { is_counted, .. } = &mut request.proof {
@@ -148,7 +157,7 @@ impl SignIns {
     ) -> Result<SignedIn> {
         self.admit(&proof, from)?;
         if let Proof::Vouched(vouched) = &proof {
-            self.provision(partition, vouched, from).await?;
+            Box::pin(self.provision(partition, vouched, from)).await?;
         }
         // All later reads are at least as recent as the revocations known now.
         self.server.revocation_cache.freshen(Default::default()).await?;
@@ -172,17 +181,16 @@ impl SignIns {
         };
         let Authenticated { login, device, bounds, expires, token, means } = authenticated;
         let opened = bounds.opened;
-        let name = login.clone();
+        let (name, has_provider) = (login.clone(), self.has_provider());
         let read = move |state: &State| {
             let scope = namespace::session_scope(state, &name, device)?;
-            Ok((namespace::person(state, &name)?, namespace::account(state, &name)?.is_temporary, scope))
+            let is_temporary = people::read_account(state, &name, has_provider)?.is_temporary;
+            Ok((namespace::person(state, &name)?, is_temporary, scope))
         };
         let (person, is_temporary, mut scope) =
             self.server.read_newest(&self.server.group(partition)?, read).await?;
         let info = &person.info;
-        if info.state != AccountState::Active {
-            return Err(Error::denied(format!("the account {login} is disabled: ask an administrator")));
-        }
+        require_active(&person)?;
         let tenant = info.tenant;
         let found = people::affiliation_of(&self.server, tenant, &Principal::User(login.clone())).await?;
         let expires = Box::pin(self.obey((&person, &found), &means, &mut scope)).await?.or(expires);
@@ -348,12 +356,16 @@ impl SignIns {
 
     /// Decrypts an authenticator secret with the tenant's key.
     pub(super) fn open_code_secret(&self, login: &Login, sealed: &[u8]) -> Result<Bytes> {
+        self.unseal(&code_purpose(login), sealed)
+    }
+
+    fn unseal(&self, purpose: &str, sealed: &[u8]) -> Result<Bytes> {
         let (tenant, id) = sealed_by(sealed)?;
         let keys = self.keys.unlocked()?;
         let key = keys.find(tenant, id)?.ok_or_else(|| {
             Error::stale_epoch(format!("node {} does not know key {id} yet: ask another", self.server.node))
         })?;
-        open_secret(key, &code_purpose(login), sealed)
+        open_secret(key, purpose, sealed)
     }
 
     async fn check_token(
@@ -396,6 +408,18 @@ impl SignIns {
             token: None,
             means,
         })
+    }
+}
+
+fn require_active(person: &PersonRecord) -> Result<()> {
+    let login = &person.info.login;
+    match person.info.state {
+        AccountState::Active => Ok(()),
+        _ if person.is_suspended => Err(Error::denied(format!(
+            "the account {login} is suspended until the identity provider confirms it: sign in through the provider \
+             once, in the web app or with `cloudsync login`, and all your devices continue"
+        ))),
+        _ => Err(Error::denied(format!("the account {login} is disabled: ask an administrator"))),
     }
 }
 

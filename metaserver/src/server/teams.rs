@@ -131,14 +131,14 @@ impl Teams {
         GatherHome(login, heir): GatherHome,
     ) -> Result<Option<NamespaceId>> {
         authorize(caller.who(), Action::AdministerCluster)?;
-        let PersonRecord { info, profile, .. } = self.person(&login).await?;
+        let PersonRecord { info, profile, is_suspended, .. } = self.person(&login).await?;
         if info.state == AccountState::Active {
             return Err(Error::conflict(format!("{login} can still sign in: disable the account first")));
         }
         let (home, owner, mut target) = (info.home, format!("user/{login}"), None);
         let group = self.server.group(self.server.partition_of(home))?;
-        // As an administrator's decision, which no directory undoes.
-        if profile.is_disabled_by_source {
+        // As an administrator's decision, which no directory or provider undoes.
+        if profile.is_disabled_by_source || is_suspended {
             let (action, edits) = ("account.disable".to_owned(), vec![AccountEdit::SetState(info.state)]);
             let disable = PeopleChange::EditAccount { login: login.clone(), action, edits };
             self.server.change_people(self.server.login_partition(&login), actor(caller), disable).await?;

@@ -146,6 +146,10 @@ pub const RUNNING_COUNT_PER_CORE: usize = 8;
 /// Names of archived chunks that a node holds for each MiB of its memory, while it prunes or drills: an eighth of it.
 pub const ARCHIVED_NAME_COUNT_PER_MIB: u64 = 4096;
 
+/// How often the identity provider is asked about each person. Some end a refresh token after 90 minutes without use.
+pub const SIGN_IN_PERIOD_DEFAULT: Duration = Duration::from_secs(3600);
+/// The seconds that key `sign_in.period` accepts.
+pub const SIGN_IN_PERIOD_RANGE: std::ops::RangeInclusive<u32> = 1..=86_400;
 /// How often an LDAP directory is read, and so how long a leaver may keep access.
 pub const LDAP_PERIOD_DEFAULT: Duration = Duration::from_secs(300);
 /// The seconds that key `ldap.period` accepts.

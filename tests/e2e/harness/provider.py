@@ -31,11 +31,17 @@ class Provider:
         self.user_info: dict[str, Any] = {}
         self._key = rsa.generate_private_key(65537, 2048)
         self._grants: dict[str, dict[str, str]] = {}
+        # The subject of each refresh token.
+        self._refreshable: dict[str, str] = {}
         self._server = HttpServer(sandbox, self._respond)
         self.issuer = self._server.url
 
     def knows_visitor_as(self, subject: str, name: str, *groups: str) -> None:
         self.claims = {"sub": subject, "preferred_username": name, **({"groups": groups} if groups else {})}
+
+    def dismiss(self, subject: str) -> None:
+        """Refuses the refresh tokens that this user has so far."""
+        self._refreshable = {token: owner for token, owner in self._refreshable.items() if owner != subject}
 
     def close(self) -> None:
         self._server.close()
@@ -63,6 +69,7 @@ class Provider:
             "token_endpoint": f"{self.issuer}/token",
             "jwks_uri": f"{self.issuer}/keys",
             "userinfo_endpoint": f"{self.issuer}/userinfo",
+            "scopes_supported": ["openid", "profile", "email", "offline_access"],
             "response_types_supported": ["code"],
             "subject_types_supported": ["public"],
             "id_token_signing_alg_values_supported": ["RS256"],
@@ -75,6 +82,8 @@ class Provider:
         return Reply(302, headers={"Location": f"{grant['redirect_uri']}?{query}"})
 
     def _issue_token(self, form: dict[str, str]) -> Reply:
+        if form["grant_type"] == "refresh_token":
+            return self._refresh(form["refresh_token"])
         grant = self._grants.pop(form["code"], None)
         challenge = base64.urlsafe_b64encode(hashlib.sha256(form["code_verifier"].encode()).digest()).rstrip(b"=")
         if grant is None or grant["code_challenge"] != challenge.decode():
@@ -82,4 +91,13 @@ class Provider:
         now = int(time.time())
         claims = {"iss": self.issuer, "aud": grant["client_id"], "iat": now, "exp": now + 300, "nonce": grant["nonce"]}
         token = jwt.encode(claims | self.claims, self._key, "RS256", {"kid": "1"})
-        return json_reply({"access_token": ACCESS_TOKEN, "token_type": "Bearer", "id_token": token})
+        answer = {"access_token": ACCESS_TOKEN, "token_type": "Bearer", "id_token": token}
+        if "offline_access" in grant["scope"].split():
+            answer["refresh_token"] = secrets.token_hex(8)
+            self._refreshable[answer["refresh_token"]] = self.claims["sub"]
+        return json_reply(answer)
+
+    def _refresh(self, token: str) -> Reply:
+        if token not in self._refreshable:
+            return json_reply({"error": "invalid_grant"}, 400)
+        return json_reply({"access_token": ACCESS_TOKEN, "token_type": "Bearer"})

@@ -139,7 +139,8 @@ async fn secure(session: &Session, login: &Login) -> exit::Result<Outcome> {
     );
     let mut outcome = change_account(session, login, AccountChange::Secure, text).await?;
     if outcome.json["password"].is_null() {
-        outcome.text += "\nThe password comes from LDAP and still works: change it there";
+        outcome.text +=
+            "\nThe password comes from LDAP or the identity provider, and still works: change it there";
         outcome.exit = exit::Exit::Error;
     } else {
         outcome.text += "\nTwo-factor authentication is off";

@@ -6,7 +6,9 @@ use super::*;
 use crate::accounts::{AccountState, DeviceKind};
 use crate::audit::Actor;
 use crate::groups::GroupChange;
+use crate::organisation::OrganisationChange;
 use crate::people::{AccountEdit, CodeUsed, Codes, NewAccount, NewDevice, PeopleChange, PeopleCommand};
+use crate::provider::ProviderChange;
 use crate::revocations::{About, FollowRevocations, Revocation};
 use crate::session_token::{DeviceBounds, SessionToken};
 use crate::shares::AccessRole;
@@ -102,6 +104,49 @@ fn account_commands_are_frozen() {
         announce 0101020000000100010801010902ac02
         follow 010003ac0202
         pass 010003616e6e020901000101010664657369676eac020405
+    "#]]
+    .assert_eq(&lines.concat());
+}
+
+#[test]
+fn commands_of_level_17_are_frozen() {
+    let (ann, namespaces) = (|| Login::parse("ann").unwrap(), vec![NamespaceId(1)]);
+    let device = NewDevice {
+        kind: DeviceKind::Token,
+        name: "t".into(),
+        hash: [0xaa; 32],
+        bounds: DeviceBounds { role: Some(AccessRole::Viewer), namespaces, opened: None },
+        expires: Some(Millis(5)),
+    };
+    let edit = |edit| PeopleChange::EditAccount { login: ann(), action: "e".into(), edits: vec![edit] };
+    let token = Some(Bytes::from_static(b"s"));
+    let confirm = ProviderChange::Confirm { login: ann(), renews: Some(Millis(5)), token, groups: 300 };
+    let suspend = ProviderChange::Suspend { login: ann(), confirmed: Millis(5) };
+    let lines = [
+        people("add_token", PeopleChange::AddToken { login: ann(), device, opens_account: true }),
+        people(
+            "end_device",
+            PeopleChange::EndDevice { login: ann(), device: DeviceId(9), asker: Some(DeviceId(8)) },
+        ),
+        people("resume_link", PeopleChange::ResumeLink(DeviceId(9))),
+        people("leave_directory", edit(AccountEdit::LeaveDirectory)),
+        people("leave_provider", edit(AccountEdit::LeaveProvider)),
+        people("confirm", PeopleChange::Provider(confirm)),
+        people("suspend", PeopleChange::Provider(suspend)),
+        people(
+            "note_removals",
+            PeopleChange::Organise(OrganisationChange::NoteRemovals(TenantId(2), 6, true)),
+        ),
+    ];
+    expect![[r#"
+        add_token 0101110000000100010408757365722f616e6e01000a0000011e03616e6e01017420(chunk)01000101010501
+        end_device 0101110000000100010408757365722f616e6e01000a0000011f03616e6e090108
+        resume_link 0101110000000100010408757365722f616e6e01000a0000012009
+        leave_directory 0101110000000100010408757365722f616e6e01000a0000010103616e6e0165010c
+        leave_provider 0101110000000100010408757365722f616e6e01000a0000010103616e6e0165010d
+        confirm 0101110000000100010408757365722f616e6e01000a0000010a0503616e6e0105010173ac02
+        suspend 0101110000000100010408757365722f616e6e01000a0000010a0603616e6e05
+        note_removals 0101110000000100010408757365722f616e6e01000a0000011d09020601
     "#]]
     .assert_eq(&lines.concat());
 }

@@ -31,7 +31,7 @@ fn provider_messages_are_frozen() {
     };
     let vouched = |claim| {
         let (subject, login, groups) = (subject.clone(), login.clone(), Some(groups.clone()));
-        Proof::Vouched(Vouched { subject, login, claim, groups, device: "d".into() })
+        Proof::Vouched(Vouched { subject, login, claim, groups, device: "d".into(), refresh_token: None })
     };
     let begin =
         BeginSignIn { redirect: "r".into(), state: "s".into(), nonce: "n".into(), challenge: "c".into() };
@@ -57,9 +57,9 @@ fn provider_messages_are_frozen() {
         follow 0101030000000100010408757365722f616e6e01000a0000010a040203616e6e010664657369676e
         begin 010001720173016e0163
         returned 01000201630176016e0172016400
-        known 0100030968747470733a2f2f61013703616e6e0001010664657369676e016400
-        named 0100030968747470733a2f2f61013703616e6e0101010664657369676e016400
-        new 0100030968747470733a2f2f61013703616e6e020201410361406201010664657369676e016400
+        known 0100030968747470733a2f2f61013703616e6e0001010664657369676e01640000
+        named 0100030968747470733a2f2f61013703616e6e0101010664657369676e01640000
+        new 0100030968747470733a2f2f61013703616e6e020201410361406201010664657369676e01640000
         find 01000968747470733a2f2f6101370103616e6e
         hash 15f5b72af6274a0a679c0ff557c7e85167e5dc19fd18f8a327bcac5561c23b23
     "#]].assert_eq(&lines.concat());

@@ -27,7 +27,7 @@ use crate::server::audit::actor;
 use crate::server::people;
 
 impl SignIns {
-    fn provider(&self) -> Result<&Provider> {
+    pub(super) fn provider(&self) -> Result<&Provider> {
         // Another node may have a provider configured.
         self.provider.as_ref().ok_or_else(|| {
             Error::unavailable(format!(
@@ -78,10 +78,11 @@ impl SignIns {
         config: &ProviderConfig,
         from: Option<IpAddr>,
     ) -> Result<SignedIn> {
-        let Person { subject, login, user_name, name, email, groups } = person;
+        let Person { subject, login, user_name, name, email, groups, refresh_token } = person;
         let vouch = |login: &Login, claim| {
             let (subject, login, device) = (subject.clone(), login.clone(), device.to_owned());
-            Proof::Vouched(Vouched { subject, login, claim, groups: groups.clone(), device })
+            let (groups, refresh_token) = (groups.clone(), refresh_token.clone());
+            Proof::Vouched(Vouched { subject, login, claim, groups, device, refresh_token })
         };
         let find = FindSubject { subject: subject.clone(), login: None };
         if let Some(known) = self.server.ask_slot(subject.slot(), &find).await?.login {
@@ -123,7 +124,8 @@ impl SignIns {
             .answer::<SignIn>()
     }
 
-    /// Ensures that the account exists, is linked to the user and is active, and synchronizes its groups.
+    /// Ensures that the account exists, is linked to the user and is active. Keeps its refresh token, and synchronizes
+    /// its groups.
     pub(super) async fn provision(
         &self,
         partition: PartitionId,
@@ -141,9 +143,14 @@ impl SignIns {
             }
             return Err(e);
         }
-        let Some(groups) = vouched.groups.clone() else { return Ok(()) };
         let (login, subject) = (vouched.login.clone(), vouched.subject.clone());
         let tenant = people::account(&self.server, partition, &login).await?.info.tenant;
+        self.keys.wait_for_key(tenant).await?;
+        let token =
+            vouched.refresh_token.as_ref().map(|token| self.seal_token(tenant, &login, token)).transpose()?;
+        let confirm = ProviderChange::Confirm { login: login.clone(), renews: None, token, groups: 0 };
+        self.server.change_people(partition, provider, PeopleChange::Provider(confirm)).await?;
+        let Some(groups) = vouched.groups.clone() else { return Ok(()) };
         self.server.ask_slot(group_slot(tenant), &FollowProvider { tenant, login, subject, groups }).await
     }
 
@@ -151,7 +158,11 @@ impl SignIns {
         let Vouched { subject, login, claim, .. } = vouched;
         let name = login.clone();
         let read = move |state: &State| match namespace::account(state, &name) {
-            Ok(account) => Ok(Some((account.info.state, namespace::link(state, &name)?))),
+            Ok(account) => {
+                let link = namespace::link(state, &name)?;
+                // This sign-in ends a suspension.
+                Ok(Some((if link.is_suspended { AccountState::Active } else { account.info.state }, link)))
+            }
             Err(e) if e.kind() == ErrorKind::NotFound => Ok(None),
             Err(e) => Err(e),
         };

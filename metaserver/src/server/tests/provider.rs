@@ -3,6 +3,7 @@
 //! Method: full clusters with a fake identity provider. Token validation is tested in `provider::tests`.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use proto::accounts::{AccountChange, ChangeAccount, Proof, SignedIn};
 use proto::groups::{ChangeGroup, GroupChange, ListMembers};
@@ -97,7 +98,7 @@ async fn the_first_sign_in_creates_a_permanent_account() {
     refused(
         bench.cluster.ask_any(&guest.caller(), &change).await.map(drop),
         ErrorKind::Conflict,
-        "admin user reset",
+        "comes from the identity provider",
     );
 }
 
@@ -113,7 +114,14 @@ async fn an_existing_account_must_be_linked_first() {
     assert_eq!(bench.sign_in(person("7", "ann")).await.unwrap().home, home);
     // Linking works once: the next identity with that name is a different user.
     refused(bench.sign_in(person("8", "ann")).await.map(drop), ErrorKind::Denied, "admin user link ann");
-    bench.cluster.sign_in("ann").await;
+    // From now on the provider alone decides.
+    refused(
+        bench.cluster.authenticate(password("ann", PASSWORD)).await.map(drop),
+        ErrorKind::Denied,
+        "wrong name or password",
+    );
+    let reset = ChangeAccount { login: login("ann"), change: AccountChange::Reset };
+    refused(bench.cluster.administer(&reset).await.map(drop), ErrorKind::Conflict, "the identity provider");
     // Relinking moves the account to the other identity. The first gets a new account under its current name.
     bench.change("ann", AccountChange::Link).await;
     assert_eq!(bench.sign_in(person("8", "ann")).await.unwrap().home, home);
@@ -168,6 +176,30 @@ async fn groups_are_those_that_the_provider_names() {
     assert_eq!(bench.members("board").await, [("user/ann".to_owned(), "admin/admin".to_owned())]);
 }
 
+#[tokio::test(start_paused = true)]
+async fn whoever_the_provider_refuses_is_suspended_until_they_sign_in() {
+    let period = Duration::from_secs(8);
+    let bench = Bench::with(ProviderConfig { period, ..config() }).await;
+    bench.group("design", GroupChange::Create).await;
+    let ann = Guest { signed: bench.sign_in(person("7", "ann")).await.unwrap() };
+    bench.fake.set_claim("groups", &json!(["design"]));
+    env::time::sleep(period * 4).await;
+    bench.cluster.sign_in_again(&ann).await;
+    assert_eq!(bench.members("design").await.len(), 1, "her groups follow, and each token leads to the next");
+
+    bench.fake.set_down(true);
+    bench.fake.dismiss_all();
+    env::time::sleep(period * 2).await;
+    bench.cluster.sign_in_again(&ann).await;
+    bench.fake.set_down(false);
+    env::time::sleep(period * 2).await;
+    let device = Proof::Token(ann.signed.token.unwrap());
+    refused(bench.cluster.authenticate(device).await.map(drop), ErrorKind::Denied, "is suspended");
+
+    bench.sign_in(person("7", "ann")).await.unwrap();
+    bench.cluster.sign_in_again(&ann).await;
+}
+
 /// I-AUTH: only nodes may assert a provider-verified identity.
 #[tokio::test(start_paused = true)]
 async fn users_cannot_vouch_for_themselves() {
@@ -180,6 +212,7 @@ async fn users_cannot_vouch_for_themselves() {
         claim: Claim::Known,
         groups: None,
         device: "d".into(),
+        refresh_token: None,
     };
     let ann = bench
         .cluster

@@ -12,7 +12,7 @@ use types::{Error, Profile, Result, TenantId};
 
 use crate::limits::{
     ACCESS_LOG_PERIOD_DEFAULT, BACKUP_KEPT_COUNT_DEFAULT, DOWNLOAD_MBPS_DEFAULT, GC_GRACE_DEFAULT,
-    LDAP_PERIOD_DEFAULT, PG_COUNT_DEFAULT, STRIPE_AFTER_DEFAULT,
+    LDAP_PERIOD_DEFAULT, PG_COUNT_DEFAULT, SIGN_IN_PERIOD_DEFAULT, STRIPE_AFTER_DEFAULT,
 };
 
 /// Directory below `data` for automatic backups.
@@ -120,6 +120,10 @@ pub struct SignInConfig {
     pub groups_claim: String,
     /// Scopes requested in addition to `openid`.
     pub scopes: Vec<String>,
+    /// Whether to request refresh tokens from a provider that offers them.
+    pub is_offline: bool,
+    /// How often the provider is asked about each person.
+    pub period: Duration,
     /// Whether to create accounts on first sign-in.
     pub create: bool,
     /// The tenant of those accounts.
@@ -381,6 +385,8 @@ impl Default for SignInConfig {
             login_claim: "preferred_username".to_owned(),
             groups_claim: "groups".to_owned(),
             scopes: vec!["profile".to_owned(), "email".to_owned()],
+            is_offline: true,
+            period: SIGN_IN_PERIOD_DEFAULT,
             create: false,
             tenant: TenantId::FIRST.0,
             ca_file: None,

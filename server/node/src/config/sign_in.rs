@@ -12,6 +12,7 @@ use types::{Error, Result, TenantId};
 use super::authorities::Authorities;
 use super::keys::{Key, list, number, path_text, store, text};
 use super::settings::SignInConfig;
+use crate::limits::SIGN_IN_PERIOD_RANGE;
 
 /// The table's configuration keys.
 pub(super) const SIGN_IN_KEYS: &[Key] = &[
@@ -53,6 +54,18 @@ pub(super) const SIGN_IN_KEYS: &[Key] = &[
             store::<Vec<String>>(&mut config.sign_in.scopes, scopes)
         },
         show: |config| list(config.sign_in.scopes.iter()),
+    },
+    Key {
+        name: "sign_in.offline",
+        allowed: "true to request refresh tokens, or false for a provider that refuses them to this client",
+        set: |config, raw| store(&mut config.sign_in.is_offline, raw.flag()),
+        show: |config| toml::Value::Boolean(config.sign_in.is_offline),
+    },
+    Key {
+        name: "sign_in.period",
+        allowed: "a number of seconds from 1 to 86400",
+        set: |config, raw| store(&mut config.sign_in.period, raw.seconds(&SIGN_IN_PERIOD_RANGE)),
+        show: |config| number(config.sign_in.period.as_secs() as i64),
     },
     Key {
         name: "sign_in.create",
@@ -138,6 +151,8 @@ impl SignInConfig {
             login_claim: self.login_claim.clone(),
             groups_claim: self.groups_claim.clone(),
             scopes: self.scopes.clone(),
+            is_offline: self.is_offline,
+            period: self.period,
             create: self.create,
             tenant: TenantId(self.tenant),
             web_address: Some(web_address.to_owned()).filter(|address| !address.is_empty()),

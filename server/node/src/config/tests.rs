@@ -70,6 +70,8 @@ const EVERY_KEY: &str = r#"
     login_claim = "upn"
     groups_claim = ""
     scopes = []
+    offline = false
+    period = 60
     create = true
     tenant = 2
     ca_file = "/etc/ca.pem"
@@ -121,6 +123,8 @@ fn every_key_is_read() {
             login_claim: "upn".into(),
             groups_claim: String::new(),
             scopes: vec![],
+            is_offline: false,
+            period: Duration::from_secs(60),
             create: true,
             tenant: 2,
             ca_file: Some(PathBuf::from("/etc/ca.pem")),

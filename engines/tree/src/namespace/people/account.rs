@@ -6,12 +6,12 @@ use proto::command::LEVEL_KEEP;
 use proto::command::{LEVEL_PROVIDERS, LEVEL_TEAMS};
 use proto::people::{AccountEdit, NewAccount, PeopleChanged};
 use proto::revocations::About;
-use proto::roster::{AccountProfile, DirectoryFeed};
+use proto::roster::AccountProfile;
 use types::{Error, Login, Millis, NamespaceId, Result, TenantId};
 
 use super::access::quota;
 use super::row::{AccountRow, QuotaLeaseRow, StandingRow};
-use super::{access, device, directory, key, link, quota_lease, shared_link};
+use super::{access, device, directory, key, link, provider, quota_lease, shared_link};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 use crate::limits::ACCOUNT_PAGE_COUNT_MAX;
@@ -26,7 +26,7 @@ use crate::row::{load, scan_page};
 pub struct Account {
     /// The non-secret details.
     pub info: AccountInfo,
-    /// Hash of the password, in the PHC string format. Empty if there is none, or if LDAP decides.
+    /// Hash of the password, in the PHC string format. Empty if there is none.
     pub password: String,
     /// The password was assigned to the user, so another person knows it.
     pub is_temporary: bool,
@@ -43,12 +43,6 @@ pub fn account(state: &dyn Read, login: &Login) -> Result<Account> {
     client_read(|| {
         let row = AccountRow::find(state, login)?;
         let AccountRow { password, is_temporary, codes, failures, failed, .. } = row.clone();
-        let profile: AccountProfile = load(state, &key::of_profile(login))?.unwrap_or_default();
-        let (password, is_temporary) = if profile.is_from(DirectoryFeed::Ldap) {
-            (String::new(), false)
-        } else {
-            (password, is_temporary)
-        };
         Ok(Account { info: describe(state, login, row)?, password, is_temporary, codes, failures, failed })
     })
 }
@@ -259,6 +253,7 @@ pub(super) fn edit(
                     gate::clear(draft, Loss::Account(login))?;
                 }
                 row.state = state;
+                provider::forget_suspension(draft, login)?;
                 change_profile(draft, login, |profile| profile.is_disabled_by_source = false)?;
                 if state != AccountState::Active {
                     changed.about.push(About::Account(login.clone()));
@@ -267,6 +262,12 @@ pub(super) fn edit(
             AccountEdit::LeaveDirectory => change_profile(draft, login, |profile| {
                 (profile.source, profile.is_disabled_by_source) = (None, false);
             })?,
+            AccountEdit::LeaveProvider => {
+                if provider::forget_suspension(draft, login)? && row.state == AccountState::Disabled {
+                    row.state = AccountState::Active;
+                }
+                draft.delete(link::of_link(login));
+            }
             AccountEdit::Promote => promote(draft, login, &row)?,
             AccountEdit::SetCodes(codes) => row.codes = codes,
             AccountEdit::UseCode(code) => row.use_code(code)?,

@@ -1,13 +1,15 @@
 //! Rows that link accounts to provider identities. Format: `docs/internals/formats/metadata-rows.md`.
 
+use bytes::Bytes;
 use proto::accounts::login_slot;
+use proto::command::LEVEL_NEWEST;
 use proto::provider::Subject;
 use serde::{Deserialize, Serialize};
-use types::{Login, Millis};
+use types::{FeatureLevel, Login, Millis};
 
 use crate::namespace::key::key;
 use crate::namespace::table::Table;
-use crate::row::rows;
+use crate::row::{Row, rows};
 
 /// An account's provider link and linking window.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -16,6 +18,38 @@ pub struct LinkRow {
     pub subject: Option<Subject>,
     /// Until this time, a provider sign-in under this name becomes the linked subject.
     pub open: Millis,
+    /// When the provider last vouched for the subject; 0 if that is not recorded. This and the rest are of level 17.
+    pub confirmed: Millis,
+    /// The subject's refresh token, encrypted with the tenant's key.
+    pub token: Option<Bytes>,
+    /// A hash of the groups that the account has been made to follow; 0 if unknown.
+    pub groups: u64,
+    /// The account is disabled, and only because the provider has not confirmed the subject.
+    pub is_suspended: bool,
+}
+
+impl Row for LinkRow {
+    const NAME: &'static str = "links";
+    const VERSION: u8 = 2;
+
+    fn version_at(level: FeatureLevel) -> u8 {
+        if level < LEVEL_NEWEST { 1 } else { 2 }
+    }
+
+    fn to_plain(&self, version: u8) -> Vec<u8> {
+        match version {
+            1 => proto::encode_plain(&(&self.subject, self.open)),
+            _ => proto::encode_plain(self),
+        }
+    }
+
+    fn from_plain(version: u8, plain: &[u8]) -> types::Result<Self> {
+        if version > 1 {
+            return proto::decode_plain(plain);
+        }
+        let (subject, open) = proto::decode_plain(plain)?;
+        Ok(Self { subject, open, ..Self::default() })
+    }
 }
 
 /// The account that a provider subject last signed in to.
@@ -26,7 +60,6 @@ pub struct SubjectRow {
 }
 
 rows! {
-    "links" = LinkRow;
     "subjects" = SubjectRow;
 }
 

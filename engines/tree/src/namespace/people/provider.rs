@@ -6,9 +6,11 @@
 #[cfg(test)]
 mod tests;
 
+use bytes::Bytes;
 use kv::Read;
+use proto::accounts::AccountState;
 use proto::groups::GroupChange;
-use proto::people::{NewAccount, PeopleChanged};
+use proto::people::{AccountEdit, NewAccount, PeopleChanged};
 use proto::provider::{ProviderChange, Subject};
 use proto::revocations::About;
 use proto::roster::GroupProfile;
@@ -51,7 +53,8 @@ pub(super) fn change(draft: &mut Draft<'_>, change: ProviderChange, by: &str) ->
                     "the account {login} is not open for linking to a provider"
                 )));
             }
-            draft.put(of_link(&login), &LinkRow { subject: Some(subject.clone()), open: Millis(0) });
+            let (linked, is_suspended) = (Some(subject.clone()), row.is_suspended);
+            draft.put(of_link(&login), &LinkRow { subject: linked, is_suspended, ..LinkRow::default() });
             Ok((nothing, Some(("account.linked", login.to_string(), subject.id))))
         }
         ProviderChange::Create { login, tenant, name, email, subject } => {
@@ -59,7 +62,7 @@ pub(super) fn change(draft: &mut Draft<'_>, change: ProviderChange, by: &str) ->
             let (password, quota) = (String::new(), None);
             let new = NewAccount { login: login.clone(), tenant, name, email, password, quota };
             let created = account::create(draft, new, None)?;
-            draft.put(of_link(&login), &LinkRow { subject: Some(subject.clone()), open: Millis(0) });
+            draft.put(of_link(&login), &LinkRow { subject: Some(subject.clone()), ..LinkRow::default() });
             Ok((created, Some(("account.create", login.to_string(), subject.id))))
         }
         // Not audited, since linking the account already is.
@@ -75,7 +78,55 @@ pub(super) fn change(draft: &mut Draft<'_>, change: ProviderChange, by: &str) ->
             let event = (!detail.is_empty()).then(|| ("group.follow", who.to_string(), detail));
             Ok((PeopleChanged { about, ..nothing }, event))
         }
+        ProviderChange::Confirm { login, renews, token, groups } => {
+            confirm(draft, &login, renews, token, groups)
+        }
+        ProviderChange::Suspend { login, confirmed } => suspend(draft, &login, confirmed),
     }
+}
+
+fn confirm(
+    draft: &mut Draft<'_>,
+    login: &Login,
+    renews: Option<Millis>,
+    token: Option<Bytes>,
+    groups: u64,
+) -> Result<Done, Failure> {
+    let mut row: LinkRow = load(draft, &of_link(login))?.unwrap_or_default();
+    if row.subject.is_none() || renews.is_some_and(|time| time != row.confirmed) {
+        return Ok((PeopleChanged::default(), None));
+    }
+    let is_back = renews.is_none()
+        && row.is_suspended
+        && AccountRow::find(draft, login)?.state == AccountState::Disabled;
+    if is_back {
+        account::edit(draft, login, vec![AccountEdit::SetState(AccountState::Active)])?;
+        row.is_suspended = false;
+    }
+    let confirmed = draft.at.time.max(row.confirmed.plus(1));
+    draft.put(of_link(login), &LinkRow { confirmed, token, groups, ..row });
+    Ok((PeopleChanged::default(), is_back.then(|| ("account.enable", login.to_string(), String::new()))))
+}
+
+/// The confirmation stays as old as it is, so that somebody whom an administrator enables is checked again.
+fn suspend(draft: &mut Draft<'_>, login: &Login, confirmed: Millis) -> Result<Done, Failure> {
+    let row: LinkRow = load(draft, &of_link(login))?.unwrap_or_default();
+    let is_active = AccountRow::find(draft, login)?.state == AccountState::Active;
+    if !is_active || row.subject.is_none() || row.confirmed != confirmed {
+        return Ok((PeopleChanged::default(), None));
+    }
+    let changed = account::edit(draft, login, vec![AccountEdit::SetState(AccountState::Disabled)])?;
+    draft.put(of_link(login), &LinkRow { is_suspended: true, ..row });
+    Ok((changed, Some(("account.disable", login.to_string(), "until the next single sign-on".to_owned()))))
+}
+
+/// Leaves the account's state to whoever changes it now. Returns whether it was suspended.
+pub(super) fn forget_suspension(draft: &mut Draft<'_>, login: &Login) -> Result<bool, Halt> {
+    let Some(row) = load::<LinkRow>(draft, &of_link(login))?.filter(|row| row.is_suspended) else {
+        return Ok(false);
+    };
+    draft.put(of_link(login), &LinkRow { is_suspended: false, ..row });
+    Ok(true)
 }
 
 /// Synchronizes only provider-granted memberships, and describes the changes.

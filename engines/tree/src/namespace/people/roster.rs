@@ -37,7 +37,8 @@ fn record(state: &dyn Read, login: &Login, row: AccountRow) -> Result<PersonReco
     (record.has_password, record.is_email_proved) = (has_password, is_proved);
     record.is_guest = account::is_guest(state, login)?;
     (record.invited_by, record.is_pending) = (standing.invited_by, standing.is_pending);
-    record.is_linked = load::<LinkRow>(state, &of_link(login))?.is_some_and(|link| link.subject.is_some());
+    let link: LinkRow = load(state, &of_link(login))?.unwrap_or_default();
+    (record.is_linked, record.is_suspended) = (link.subject.is_some(), link.is_suspended);
     Ok(record)
 }
 
@@ -128,7 +129,7 @@ pub(super) fn provision(
         };
         account::create(draft, new, None)?;
         if source.feed != DirectoryFeed::List {
-            draft.put(of_link(&login), &LinkRow { subject: None, open: Millis(u64::MAX) });
+            draft.put(of_link(&login), &LinkRow { open: Millis(u64::MAX), ..LinkRow::default() });
         }
     }
     let known = record(draft, &login, AccountRow::find(draft, &login)?)?;
@@ -138,6 +139,8 @@ pub(super) fn provision(
     }
     let state = match (known.info.state, source.is_active()) {
         (AccountState::Active, false) => Some(AccountState::Disabled),
+        // Or a sign-in through the provider would bring them back.
+        (AccountState::Disabled, false) if known.is_suspended => Some(AccountState::Disabled),
         (AccountState::Disabled, true) if known.profile.is_disabled_by_source => Some(AccountState::Active),
         _ => None,
     };

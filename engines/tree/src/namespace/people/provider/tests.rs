@@ -93,9 +93,43 @@ fn memberships_granted_by_others_are_left_alone() {
     assert_eq!(follow(&mut bench, &[]), ["a", "c"]);
 }
 
+#[test]
+fn a_sign_in_ends_a_suspension_and_nothing_else() {
+    let (mut bench, ann) = (Bench::at_level(17), || login("ann"));
+    let (name, email) = Default::default();
+    let create = ProviderChange::Create { login: ann(), tenant: TENANT, name, email, subject: subject("7") };
+    change(&mut bench, 1, create).unwrap();
+    let confirm =
+        |renews: Option<Millis>| ProviderChange::Confirm { login: ann(), renews, token: None, groups: 0 };
+    let suspend = |time: u64| ProviderChange::Suspend { login: ann(), confirmed: Millis(time) };
+    let is_active_after = |bench: &mut Bench, time: u64, step: ProviderChange| {
+        change(bench, time, step).unwrap();
+        account(&bench.kv, &ann()).unwrap().info.state == AccountState::Active
+    };
+    assert!(is_active_after(&mut bench, 2, confirm(None)));
+    assert!(is_active_after(&mut bench, 3, suspend(1)), "she has signed in meanwhile");
+    assert!(!is_active_after(&mut bench, 4, suspend(2)));
+    assert!(!is_active_after(&mut bench, 5, confirm(Some(Millis(2)))), "only a sign-in ends it");
+    assert!(is_active_after(&mut bench, 6, confirm(None)));
+
+    assert!(!is_active_after(&mut bench, 7, suspend(6)));
+    let edits = vec![AccountEdit::SetState(AccountState::Disabled)];
+    bench.at(8, PeopleChange::EditAccount { login: ann(), action: "e".into(), edits }).unwrap();
+    assert!(!is_active_after(&mut bench, 9, confirm(None)), "an administrator has disabled her");
+}
+
+#[test]
+fn a_link_of_level_17_is_frozen() {
+    let (open, confirmed, token) = (Millis(1), Millis(300), Some(Bytes::from_static(b"s")));
+    let link = LinkRow { subject: Some(subject("7")), open, confirmed, token, groups: 5, is_suspended: true };
+    let bytes = crate::row::encode(&link, types::FeatureLevel(17));
+    assert_eq!(types::hex(&bytes), "020100010968747470733a2f2f61013701ac020101730501");
+    assert_eq!(crate::row::decode::<LinkRow>(&bytes), Ok(link));
+}
+
 fn rows() -> Vec<GoldenRow> {
     let (ann, subject) = (login("ann"), subject("7"));
-    let link = LinkRow { subject: Some(subject.clone()), open: Millis(300) };
+    let link = LinkRow { subject: Some(subject.clone()), open: Millis(300), ..LinkRow::default() };
     assert_eq!(of_link(&ann)[..2], login_slot(&ann).to_bytes());
     vec![
         golden::row("link", of_link(&ann), &link),
