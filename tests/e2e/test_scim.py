@@ -71,6 +71,13 @@ def test_a_leaver_comes_back_neither_as_somebody_else_nor_after_a_hand_over(clus
     for other in ({"externalId": "second"}, {}):
         newcomer = scim.send("PUT", f"{USERS}/{ann}", {"userName": "ann", "active": True, **other})
         assert refusal(newcomer) == (409, "uniqueness")
+    expect(scim.patch(f"{USERS}/{ann}", {"op": "replace", "value": {"active": True}}), 200)
+    renumber = {"op": "replace", "path": "externalId", "value": "second"}
+    assert refusal(scim.patch(f"{USERS}/{ann}", renumber)) == (409, "uniqueness"), "nor in two steps"
+    assert "fixedExternalId" not in scim.get(f"{USERS}/{ann}")
+    expect(scim.patch(f"{USERS}/{ann}", renumber, LEAVE), 200)
+    assert states(cluster)["ann"] == "disabled", "another id keeps no leaver in"
+    assert scim.patch(f"{USERS}/{ann}", {"op": "replace", "value": {"active": True}}).status == 409
     cluster.admin("admin", "user", "hand-over", "ann", "--to", "bob", "--yes")
     expect(scim.send("PUT", f"{USERS}/{ann}", {"userName": "ann", "active": True, "externalId": "first"}), 200)
     assert states(cluster)["ann"] == "disabled"

@@ -14,6 +14,9 @@ use super::refusal::Result;
 use super::schema::ResourceKind::User;
 use super::schema::values;
 
+/// Stored among a user's attributes, and never shown: the `externalId` that the account belongs to for good.
+const FIXED_ID: &str = "fixedExternalId";
+
 /// The provider's users among whom are all that pass a filter, by login. An id or a user name is looked up.
 pub async fn candidates(feed: &Feed, filter: Option<&Filter>) -> Result<Vec<PersonRecord>> {
     let required = |name| filter.and_then(|filter| filter.required(name));
@@ -50,6 +53,9 @@ pub fn resource(feed: &Feed, record: &PersonRecord) -> Value {
 /// A leaver is disabled even if the rest of their request is refused.
 fn attributes(source: &DirectorySource) -> Value {
     let mut attributes = stored(source);
+    if let Some(all) = attributes.as_object_mut() {
+        all.remove(FIXED_ID);
+    }
     if source.is_disabled && attributes["active"] == true {
         attributes["active"] = false.into();
     }
@@ -64,16 +70,11 @@ pub async fn change(feed: &Feed, id: Option<&str>, edit: &Edit) -> Result<String
     };
     let source = old.as_ref().and_then(|record| feed.source_of(record));
     let before = source.map(attributes).unwrap_or_default();
-    let after = edit.apply(User, before.clone())?;
-    let mut person = person(&after, source);
-    let is_leaver = old.as_ref().is_some_and(|record| record.info.state != AccountState::Active);
-    let is_only_removed = after["externalId"].is_null() && person.is_disabled;
-    if is_leaver && after["externalId"] != before["externalId"] && !is_only_removed {
-        return Err(Error::exists(
-            "this user has left, and another externalId is somebody else: create a user",
-        )
-        .into());
+    let mut after = edit.apply(User, before.clone())?;
+    if let Some((record, source)) = old.as_ref().zip(source) {
+        keep_identity(record, source, &mut after)?;
     }
+    let mut person = person(&after, source);
     person.id = source.map_or_else(|| feed.new_source_id(), |source| source.id.clone());
     let (mut roster, mut known) = (feed.roster(RosterScope::Changes), KnownRoster::default());
     if old.as_ref().is_none_or(|record| !record.is_called(&person.user_name)) {
@@ -87,6 +88,27 @@ pub async fn change(feed: &Feed, id: Option<&str>, edit: &Edit) -> Result<String
         report.created.into_iter().map(|(login, _)| login).chain(report.changed).chain(report.disabled);
     let new = logins.map(|login| id_of(&Principal::User(login))).next();
     Ok(id.map(str::to_owned).or(new).ok_or_else(|| Error::internal("the user was not created"))?)
+}
+
+/// Refuses another `externalId` once somebody has left, even after their return, or has used an account that no subject at
+/// the provider identifies. Other users' may change, since that of Entra ID is a nickname.
+fn keep_identity(record: &PersonRecord, source: &DirectorySource, after: &mut Value) -> Result<()> {
+    let before = stored(source);
+    let (old, new) = (&before["externalId"], &after["externalId"]);
+    let has_left = record.info.state != AccountState::Active || source.is_disabled;
+    let is_only_proof = record.info.signed_in.is_some() && !record.is_linked && !old.is_null();
+    let Some(fixed) = before.get(FIXED_ID).or((has_left || is_only_proof).then_some(old)) else {
+        return Ok(());
+    };
+    let is_disabled = person(after, Some(source)).is_disabled;
+    let is_unnamed = new.is_null() && (is_disabled || !has_left || old.is_null());
+    // A refusal would keep a leaver in.
+    let is_leaving = is_disabled && record.info.state == AccountState::Active;
+    if new != fixed && !is_unnamed && !is_leaving {
+        return Err(Error::exists("another externalId is somebody else: create a user").into());
+    }
+    after[FIXED_ID] = fixed.clone();
+    Ok(())
 }
 
 /// What an account takes from a user's attributes. Without `active`, it stays as it is.
