@@ -93,7 +93,7 @@ impl UserSession {
         self.current().pass.clone()
     }
 
-    /// Whether the user was signed out and must authenticate again.
+    /// Whether the last renewal was refused.
     pub fn has_ended(&self) -> bool {
         self.has_ended.load(Ordering::Relaxed)
     }
@@ -114,6 +114,7 @@ impl UserSession {
             }
         })?;
         *self.current() = CurrentSessionToken { pass: signed.pass, expires: signed.expires };
+        self.has_ended.store(false, Ordering::Relaxed);
         Ok(())
     }
 }

@@ -67,7 +67,7 @@ pub struct CredentialScope {
     pub is_app: bool,
     /// It is an app password, or a token for which no more was asked.
     pub opens_only_files: bool,
-    /// It is a token from before level 17, when it opened more than files.
+    /// It is a token from before level 17, or a Nextcloud app from before level 16, when it opened more than files.
     pub is_narrowed: bool,
     /// The credential that made it, after those that made that. Empty for a sign-in, and before level 16.
     pub makers: Vec<DeviceId>,

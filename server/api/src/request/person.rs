@@ -80,13 +80,15 @@ impl SessionCache {
             let signed_in = self.node.admit(proof.clone(), Some(from)).await?;
             Ok::<_, Error>(Person::new(&self.node, proof, signed_in))
         };
-        let found = self.sessions.find(key, admit).await;
-        let found = found.and_then(|person| match person.user_session.has_ended() {
-            true => Err(Error::not_found(
-                "your session or token is no longer valid: get a new token, or sign in again",
-            )),
-            false => Ok(person),
-        });
+        let mut found = self.sessions.find(key, admit).await;
+        let ended = found.as_ref().ok().map(|person| person.user_session.clone()).filter(|it| it.has_ended());
+        // The account may have been enabled again.
+        if let Some(session) = ended
+            && let Err(e) = session.renew(&session.pass()).await
+        {
+            let text = "your session or token is no longer valid: get a new token, or sign in again";
+            found = Err(if e.is_transient() { e } else { Error::not_found(text) });
+        }
         if found.as_ref().is_err_and(|e| [ErrorKind::Denied, ErrorKind::NotFound].contains(&e.kind())) {
             self.sessions.remove(&key);
         }

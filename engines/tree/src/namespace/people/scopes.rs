@@ -17,6 +17,18 @@ use crate::failure::Halt;
 use crate::namespace::read::client_read;
 use crate::row::load;
 
+/// Before level 16, a Nextcloud app was stored like any device, and only its name tells it apart. That is its user agent, or
+/// the last of these if it sent none.
+const APP_MARKS: [&str; 7] = [
+    "mirall/",
+    "(Desktop Client - ",
+    "Nextcloud-android/",
+    " (Android)",
+    "Nextcloud-iOS/",
+    "(Nextcloud iOS)",
+    "Nextcloud app",
+];
+
 /// What narrows a session of one of an account's devices.
 pub fn session_scope(state: &dyn Read, login: &Login, device: DeviceId) -> Result<SessionScope> {
     client_read(|| {
@@ -55,11 +67,14 @@ pub fn account_scopes(state: &dyn Read, login: &Login, now: Millis) -> Result<Ac
 fn scope_of(state: &dyn Read, id: DeviceId) -> Result<CredentialScope, Halt> {
     let (row, mut scope) = (origins::of(state, id)?, CredentialScope::default());
     if let Some(device) = load::<DeviceRow>(state, &key::of_device(id))?
-        && device.kind == DeviceKind::Token
         && !row.is_app
         && row.opens_account.is_none()
     {
-        scope.is_narrowed = roster::profile(state, &device.login)?.kind != AccountKind::Service;
+        scope.is_narrowed = match device.kind {
+            DeviceKind::Token => roster::profile(state, &device.login)?.kind != AccountKind::Service,
+            DeviceKind::Device => APP_MARKS.iter().any(|mark| device.name.contains(mark)),
+            DeviceKind::Key => false,
+        };
     }
     scope.opens_only_files = row.is_app || row.opens_account == Some(false) || scope.is_narrowed;
     (scope.id, scope.is_app, scope.makers) = (id, row.is_app, row.makers);

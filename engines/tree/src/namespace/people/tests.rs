@@ -182,6 +182,23 @@ fn a_token_opens_only_files_unless_more_was_asked_for() {
     assert_eq!(Vec::from_iter(narrowed.iter().map(|one| one.id)), [before[2]]);
 }
 
+#[test]
+fn a_nextcloud_app_that_was_stored_as_a_device_opens_only_files() {
+    let mut bench = Bench::at_level(15);
+    bench.create("ann").unwrap();
+    for (name, is_app) in [
+        ("Mozilla/5.0 (Linux) mirall/3.7.3", true),
+        ("laptop (Desktop Client - Linux)", true),
+        ("Chrome on Android", false),
+        ("nextcloud-host", false),
+    ] {
+        let device = NewDevice { name: name.to_owned(), ..new_device(DeviceKind::Device) };
+        let add = PeopleChange::AddDevice { login: login("ann"), device, code: None };
+        let id = bench.at(2, add).unwrap().device.unwrap();
+        assert_eq!(session_scope(&bench.kv, &login("ann"), id).unwrap().is_app, is_app, "{name}");
+    }
+}
+
 fn add_link(target: LinkTarget, download_limit: Option<u32>) -> PeopleChange {
     let (hash, name) = ([1; 32], "l".to_owned());
     let link = NewSharedLink { hash, target, password: None, name, expires: None, download_limit };
