@@ -24,7 +24,7 @@ pub struct DirectoryState {
     summary: String,
     /// The entries that it left out, each with the reason.
     problems: Vec<String>,
-    /// Too many people were disabled within an hour, so no more are until you allow it.
+    /// There was a mass removal. Until you allow it, account lists disable nobody.
     is_paused: bool,
     /// A new token for SCIM, if one was asked for. Returned only once.
     #[schema(required = true)]
@@ -58,7 +58,7 @@ pub async fn show(visitor: Visitor) -> Result<Json<DirectoryState>> {
 pub enum DirectoryAction {
     /// Reads the LDAP server now.
     Sync,
-    /// Lets directories and lists disable any number of people for an hour.
+    /// Ends the alarm about a mass removal, and lets lists disable any number of people for an hour.
     AllowRemovals,
     /// Makes a token for an identity provider's SCIM requests.
     ScimToken,

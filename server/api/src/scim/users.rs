@@ -70,7 +70,7 @@ pub async fn change(feed: &Feed, id: Option<&str>, edit: &Edit) -> Result<String
     };
     let source = old.as_ref().and_then(|record| feed.source_of(record));
     let before = source.map(attributes).unwrap_or_default();
-    let mut after = edit.apply(User, before.clone())?;
+    let mut after = edit.apply(User, before)?;
     if let Some((record, source)) = old.as_ref().zip(source) {
         keep_identity(record, source, &mut after)?;
     }
