@@ -79,19 +79,20 @@ def test_hooks_and_configuration_stay_on_their_device(places, work):
     assert not (a.folder / "code").exists(), "they do not keep a deleted repository"
 
 
-def test_a_bare_repository_that_arrives_settings_first_sends_none(places, sandbox, work):
+@pytest.mark.parametrize("name", ["hub.git", "hub"])
+def test_a_bare_repository_that_arrives_settings_first_sends_none(places, sandbox, work, name):
     a, b = places
-    a.git("clone", "-q", "--mirror", "--no-hardlinks", ".", work / "hub.git")
-    write(work / "hub.git/hooks/update", "#!/bin/sh\n", mode=0o755)
-    hub, settings = a.folder / "hub.git", ["config", "hooks/update"]
+    a.git("clone", "-q", "--mirror", "--no-hardlinks", ".", work / name)
+    write(work / name / "hooks/update", "#!/bin/sh\n", mode=0o755)
+    hub, settings = a.folder / name, ["config", "hooks/update"]
     hub.mkdir()
-    sandbox.run("cp", "-r", work / "hub.git/config", work / "hub.git/hooks", hub)
-    eventually(lambda: "named like a Git repository" in a.text())
-    sandbox.run("cp", "-r", *(work / "hub.git" / name for name in ("HEAD", "objects", "refs", "packed-refs")), hub)
+    sandbox.run("cp", "-r", work / name / "config", work / name / "hooks", hub)
+    eventually(lambda: "incomplete Git repository" in a.text())
+    sandbox.run("cp", "-r", *(work / name / part for part in ("HEAD", "objects", "refs", "packed-refs")), hub)
     exchange(a, b)
-    assert [name for name in settings if a.cloudsync.attempt("stat", f"/box/hub.git/{name}")] == []
-    assert [name for name in settings if (hub / name).read_text()] == settings
-    assert tips(git(sandbox, b.folder / "hub.git")) == ["start"]
+    assert [file for file in settings if a.cloudsync.attempt("stat", f"/box/{name}/{file}")] == []
+    assert [file for file in settings if (hub / file).read_text()] == settings
+    assert tips(git(sandbox, b.folder / name)) == ["start"]
 
 
 def test_a_working_tree_is_copied_with_its_index(places, sandbox, work):

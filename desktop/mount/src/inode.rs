@@ -7,7 +7,8 @@ use std::time::Duration;
 use chunk::manifest::Manifest;
 use proto::namespace::{Attributes, Entry, Kind};
 use proto::seal::Receipt;
-use rules::git::GitRole;
+use rules::database::HEAD_SIZE;
+use rules::git::{GitRole, is_configuration};
 use serde::{Deserialize, Serialize};
 use types::{ChunkId, InodeId, NamespaceId, Nanos, Seq, VersionId};
 
@@ -150,6 +151,8 @@ pub(crate) struct Live {
     pub changed: Option<Nanos>,
     /// The first bytes of a file, where they have been seen.
     pub head: Option<Vec<u8>>,
+    /// See [`is_configuration`]. Found out with `head`.
+    pub is_git_config: bool,
     /// Found out whenever the entry is changed here, like the next field.
     pub kept: Option<Kept>,
     /// The Git directory that it is in, and what it is there.
@@ -178,6 +181,14 @@ pub(crate) struct MountInode {
     pub is_listed: bool,
     #[serde(skip)]
     pub live: Live,
+}
+
+impl Live {
+    /// Records what the beginning of a file tells about it.
+    pub fn set_head(&mut self, head: &[u8]) {
+        self.head = Some(head[..head.len().min(HEAD_SIZE)].to_vec());
+        self.is_git_config = is_configuration(head);
+    }
 }
 
 impl MountInode {

@@ -24,8 +24,7 @@ pub const ALLOWANCE_POLL_PAUSE: Duration = Duration::from_secs(15);
 pub const QUOTA_STEP_SIZE: u64 = 64 * MIB as u64;
 /// Maximum number of changes that a status lists. Even with the longest paths, they fit into a control message.
 pub const SHOWN_CHANGE_COUNT_MAX: usize = 1000;
-/// How long a name that looks temporary waits, or like that of Git's configuration or hooks. Most such files are gone by
-/// then, or their repository is complete.
+/// How long a name that looks temporary waits. Most such files are gone by then.
 pub const TEMPORARY_TIME: Duration = Duration::from_secs(5);
 /// How long renames may block each other before one entry is moved out of the way.
 pub const DEADLOCK_TIME: Duration = Duration::from_millis(500);

@@ -112,7 +112,8 @@ impl Overlay {
             if let Some(InodeBody::Spooled(id)) = overlay.get(ino).map(|inode| &inode.body) {
                 match spooled(*id) {
                     Some((size, head)) => {
-                        overlay.update_live(ino, |live| (live.size, live.head) = (size, Some(head)))
+                        overlay.update_live(ino, |live| live.size = size);
+                        overlay.update_live(ino, |live| live.set_head(&head));
                     }
                     // A file that was never closed or synced was lost in a power cut.
                     None => overlay.discard(ino),

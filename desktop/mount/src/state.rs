@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use env::{Disk, Env, File, OpenMode};
-use rules::database::HEAD_SIZE;
+use rules::limits::GIT_CONFIG_HEAD_SIZE;
 use types::{ChunkId, Error, Result, printable};
 
 use crate::inode::SpoolId;
@@ -251,7 +251,7 @@ impl StateDir {
 
 /// The first bytes of a spool file, which tell what it is.
 pub(crate) fn head_of(file: &dyn File) -> io::Result<Vec<u8>> {
-    let mut head = vec![0; HEAD_SIZE];
+    let mut head = vec![0; GIT_CONFIG_HEAD_SIZE];
     let count = file.read_at(&mut head, 0)?;
     head.truncate(count);
     Ok(head)

@@ -27,8 +27,8 @@ pub use reach::{is_whole, needed_files};
 pub use refs::{follow_rename, head, is_only_packed, keep_tip, loosen_branches, merge_packed_refs};
 pub use role::{
     COMMON_DIR, CONFIG, GitPath, GitRole, INDEX, OPERATION_IN_PROGRESS, OPERATION_MARKS, PACKED_REFS,
-    REFTABLE, REFTABLE_STAYS, REPOSITORY_INCOMPLETE, Stage, awaits_repository, configured_dir,
-    is_repository_mark, is_setting, locate,
+    REFTABLE, REFTABLE_STAYS, REPOSITORY_DOUBTFUL, REPOSITORY_INCOMPLETE, Stage, awaits_repository,
+    is_configuration, is_repository_mark, is_setting, locate,
 };
 pub use stashes::{STASH_LOG, merge_stashes};
 pub use update::{finish_update, prepare_update};

@@ -8,6 +8,7 @@ use client::IgnoreFiles;
 use env::{FileKind, OpenMode};
 use futures::FutureExt;
 use rules::git::{self, GitFiles, GitPath, OPERATION_MARKS};
+use rules::limits::GIT_CONFIG_HEAD_SIZE;
 use types::{Error, Result};
 
 use crate::local::LocalFolder;
@@ -31,6 +32,12 @@ pub fn run<T>(rule: impl Future<Output = Result<T>>) -> Result<T> {
 /// The repository that a path is in, by what is on disk.
 pub fn locate_on_disk(folder: &LocalFolder, path: &str) -> Option<GitPath> {
     git::locate(path, |other| folder.volume.exists(&folder.path_of(other)))
+}
+
+/// Whether the file at a path [`git::is_configuration`].
+pub fn is_config(folder: &LocalFolder, path: &str) -> bool {
+    let head = run(GitDir::new(folder, "").read_at(path, 0, GIT_CONFIG_HEAD_SIZE));
+    head.ok().flatten().is_some_and(|head| git::is_configuration(&head))
 }
 
 /// Whether an entry is one of those that Git keeps for this device alone.

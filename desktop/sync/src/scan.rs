@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 use client::{IgnoreFiles, NameRules};
 use env::volume::{FileStatus, Watcher};
 use proto::namespace::Kind;
-use rules::git::REFTABLE;
+use rules::git::{CONFIG, REFTABLE, is_repository_mark};
 use rules::ignore::{IGNORE_FILE, check_size, default_rules, with_file};
 use types::{Nanos, Result};
 
@@ -199,7 +199,10 @@ impl Scan<'_> {
     }
 
     fn examine_names(&mut self, dir: ItemId, names: BTreeSet<OsString>) -> Result<()> {
-        if names.iter().any(|name| name == IGNORE_FILE || name == REFTABLE) {
+        // These settle whether the directory is a repository, and so what was skipped in it.
+        let is_proof = |name: &OsString| name == CONFIG || is_repository_mark(&name.to_string_lossy());
+        let is_settled = names.iter().any(is_proof) && self.scanner.skipped.keys().any(|at| at.parent == dir);
+        if is_settled || names.iter().any(|name| name == IGNORE_FILE || name == REFTABLE) {
             self.scanner.trees.insert(dir);
         }
         let (mut known, mut found, path) = (Vec::new(), Vec::new(), self.folder.path(self.store, dir)?);

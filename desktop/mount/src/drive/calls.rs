@@ -7,6 +7,7 @@ use env::{File, OpenMode};
 use libc::{EACCES, EFBIG, EINVAL, EISDIR, ESTALE, EXDEV};
 use proto::namespace::Kind;
 use rules::database::HEAD_SIZE;
+use rules::limits::GIT_CONFIG_HEAD_SIZE;
 use types::Nanos;
 use types::limits::{CHUNK_SIZE_MAX, FILE_SIZE_MAX};
 
@@ -302,7 +303,7 @@ impl MountedDrive {
         let work = move |drive: &Self| {
             let file = drive.state.open_spool(id, OpenMode::ReadWrite)?;
             edit(&*file)?;
-            (!has_head || offset < HEAD_SIZE as u64).then(|| head_of(&*file)).transpose()
+            (!has_head || offset < GIT_CONFIG_HEAD_SIZE as u64).then(|| head_of(&*file)).transpose()
         };
         let mut edited = self.on_disk(work).await;
         self.with(|overlay| {
@@ -318,14 +319,18 @@ impl MountedDrive {
     /// Saves a file as the mount's own doing.
     pub(super) async fn put_file(self: &Arc<Self>, at: Dentry, bytes: Vec<u8>) -> CallResult<()> {
         let (id, size) = (self.with(|overlay| overlay.new_spool_id()), bytes.len() as u64);
+        let is_git_config = at.name == rules::git::CONFIG && rules::git::is_configuration(&bytes);
         let write = move |drive: &Self| {
             drive.state.open_spool(id, OpenMode::CreateNew)?.write_at(&[&bytes], 0)?;
             drive.state.sync_spool(id)
         };
         let written = self.on_disk(write).await.map_err(CallError::from);
-        if let Err(error) = written.and_then(|()| self.change(|overlay| overlay.replace(at, id, size))) {
-            self.remove_spool(id).await;
-            return Err(error);
+        match written.and_then(|()| self.change(|overlay| overlay.replace(at, id, size))) {
+            Ok(ino) => self.with(|o| o.update_live(ino, |live| live.is_git_config = is_git_config)),
+            Err(error) => {
+                self.remove_spool(id).await;
+                return Err(error);
+            }
         }
         Ok(self.save(true).await?)
     }

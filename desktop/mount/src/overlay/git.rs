@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use proto::namespace::Kind;
 use rules::git::{
-    self, GitPath, GitRole, INDEX, OPERATION_IN_PROGRESS, OPERATION_MARKS, ObjectId, REFTABLE,
+    self, CONFIG, GitPath, GitRole, INDEX, OPERATION_IN_PROGRESS, OPERATION_MARKS, ObjectId, REFTABLE,
     REFTABLE_STAYS, Stage,
 };
 use types::limits::PATH_DEPTH_MAX;
@@ -28,20 +28,45 @@ impl Overlay {
         (Vec::from_iter(places.iter().rev().map(|at| &*at.name)).join("/"), places)
     }
 
-    /// Whether a path exists, which must be that of an entry of a directory on the way to `places`.
-    fn has_beside(&self, places: &[&Dentry], path: &str) -> bool {
+    /// The name at a path, which must be that of an entry of a directory on the way to `places`.
+    fn beside(places: &[&Dentry], path: &str) -> Dentry {
         let dir = places[places.len() - 1 - path.matches('/').count()].dir;
-        let at = Dentry { dir, name: path.rsplit('/').next().unwrap_or(path).to_owned() };
+        Dentry { dir, name: path.rsplit('/').next().unwrap_or(path).to_owned() }
+    }
+
+    fn has_beside(&self, places: &[&Dentry], path: &str) -> bool {
+        let at = Self::beside(places, path);
         self.visible.contains_key(&at) || self.stored.contains_key(&at)
     }
 
+    fn is_git_config(&self, at: &Dentry) -> bool {
+        self.find(at).is_some_and(|ino| self.inodes[&ino].live.is_git_config)
+    }
+
     /// See [`git::awaits_repository`].
+    fn awaits_repository_at(&self, at: &Dentry) -> bool {
+        let (path, places) = self.places_of(at);
+        let is_config = |other: &str| self.is_git_config(&Self::beside(&places, other));
+        git::awaits_repository(&path, |other| self.has_beside(&places, other), is_config)
+    }
+
     fn awaits_repository(&self, ino: Ino) -> bool {
-        let new = self.get(ino).filter(|inode| inode.kind() == Kind::File && inode.remote().is_none());
-        new.and_then(|inode| inode.at.as_ref()).is_some_and(|at| {
-            let (path, places) = self.places_of(at);
-            git::awaits_repository(&path, |other| self.has_beside(&places, other))
-        })
+        let edited = self.get(ino).filter(|inode| inode.is_edited());
+        edited.and_then(|inode| inode.at.as_ref()).is_some_and(|at| self.awaits_repository_at(at))
+    }
+
+    /// Whether an entry is, or holds, a file of this device's that would be sent if another device could move it.
+    pub(super) fn is_own_setting(&self, ino: Ino, at: &Dentry) -> bool {
+        let is_edited = |ino: Ino| self.inodes[&ino].is_edited();
+        (is_edited(ino) || self.children(ino).any(|(_, child)| is_edited(child)))
+            && (self.is_gits_local_place(at) || self.awaits_repository_at(at))
+    }
+
+    /// Why the user has to hear of a file that is kept for Git's sake, unless that goes without saying.
+    pub(super) fn git_doubt(&self, ino: Ino) -> Option<&'static str> {
+        let Some((dir, path)) = self.git_place(ino) else { return Some(git::REPOSITORY_INCOMPLETE) };
+        let is_certain = path.is_certain(|_| self.is_git_config(&Dentry { dir, name: CONFIG.to_owned() }));
+        (!is_certain).then_some(git::REPOSITORY_DOUBTFUL)
     }
 
     pub fn git_place(&self, ino: Ino) -> Option<(Ino, GitPath)> {

@@ -148,7 +148,7 @@ impl Overlay {
 
     /// Records a file's first bytes.
     pub fn note_head(&mut self, ino: Ino, head: Vec<u8>) {
-        self.update_live(ino, |live| live.head = Some(head));
+        self.update_live(ino, |live| live.set_head(&head));
         if self.database_beside(ino).is_some() {
             self.classify(ino);
         }

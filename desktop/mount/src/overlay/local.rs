@@ -2,7 +2,6 @@
 
 use libc::{EEXIST, EINVAL, EISDIR, ENAMETOOLONG, ENOENT, ENOTDIR, ENOTEMPTY, EPERM, ESTALE, EXDEV};
 use proto::namespace::{Attributes, Kind, check_link, mounted};
-use rules::git::configured_dir;
 use types::Nanos;
 use types::limits::{PATH_DEPTH_MAX, PATH_SIZE_MAX};
 
@@ -56,7 +55,7 @@ impl Overlay {
     }
 
     /// Puts a durable spool file under a name without a system call, as a save of any file there.
-    pub fn replace(&mut self, at: Dentry, content: SpoolId, size: u64) -> CallResult<()> {
+    pub fn replace(&mut self, at: Dentry, content: SpoolId, size: u64) -> CallResult<Ino> {
         let old = self.find(&at);
         self.check_name(&at).and(old.map_or(Ok(()), |old| self.check_removable(old, false)))?;
         old.into_iter().for_each(|old| self.relocate(old, None));
@@ -64,7 +63,7 @@ impl Overlay {
         let ino = self.create(at, InodeBody::Spooled(content), None)?;
         self.update_live(ino, |live| (live.lookups, live.size, live.synced) = (0, size, live.stamp));
         old.into_iter().for_each(|old| self.settle(old));
-        Ok(())
+        Ok(ino)
     }
 
     /// `ESTALE` makes the kernel look the name up again, if a newer version has replaced this inode or it is hidden now.
@@ -256,11 +255,6 @@ impl Overlay {
         let wait = match (&inode.at, inode.remote()) {
             (Some(at), Some(remote)) if *at == remote.at => SETTLE_TIME,
             (Some(at), _) if inode.kind() == Kind::File && looks_temporary(&at.name) => TEMPORARY_TIME,
-            (Some(_), None)
-                if inode.kind() != Kind::Dir && configured_dir(&self.shown_path(ino)).is_some() =>
-            {
-                TEMPORARY_TIME
-            }
             (Some(_), None) => SETTLE_TIME,
             _ => VACATE_TIME,
         };

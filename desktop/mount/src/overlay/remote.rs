@@ -189,13 +189,17 @@ impl Overlay {
     }
 
     /// Whether a known entry is better treated as new: a link with another target, or an untouched file that lands on
-    /// the name of a local one, which is a conflict between the two. So is a repository that returns to its place.
+    /// the name of a local one, which is a conflict between the two. So is a repository that returns to its place,
+    /// and a moved entry in whose place this device has a setting of Git's.
     fn is_replacement(&self, ino: Ino, new: &Upstream) -> bool {
         let inode = &self.inodes[&ino];
         let is_new_file =
             |other: Ino| self.remote(other).is_none() && self.inodes[&other].resembles(&new.entry);
         let is_restored = |other: Ino| self.remote(other).is_none() && self.awaits_restore(other);
-        inode.remote().is_some_and(|old| old.entry.target != new.entry.target)
+        let leaves_setting = |old: &Upstream| {
+            old.at != new.at && inode.at.as_ref() == Some(&old.at) && self.is_own_setting(ino, &old.at)
+        };
+        inode.remote().is_some_and(|old| old.entry.target != new.entry.target || leaves_setting(old))
             || inode.kind() == Kind::Dir && !inode.is_pending() && self.find(&new.at).is_some_and(is_restored)
             || inode.kind() == Kind::File
                 && !inode.is_pending()

@@ -227,21 +227,55 @@ fn another_device_makes_no_hook_of_a_script_that_was_written_here() {
     assert_eq!(here.show(&server), "b/ b/HEAD:h b/hooks/ b/objects/ b/refs/");
 }
 
+fn unsent_details(device: &Device) -> Vec<String> {
+    device.overlay.unsent().into_iter().map(|ino| device.overlay.unsent_change(ino).detail).collect()
+}
+
 #[test]
-fn settings_are_not_sent_from_a_directory_that_is_named_like_a_repository() {
-    for (above, dir) in [("", "b.git"), ("mkdir .git; mkdir .git/modules", ".git/modules/lib")] {
+fn settings_are_not_sent_from_an_incomplete_repository() {
+    for (above, dir) in [("", "b"), ("", "b.git"), ("mkdir .git; mkdir .git/modules", ".git/modules/lib")] {
         let (mut server, mut here, _) = start(above);
-        let script = "mkdir @; mkdir @/hooks; write @/hooks/h mine; write @/config mine; write @/HEAD h";
-        run(&mut here, &mut server, &format!("{}; restart", script.replace('@', dir)));
+        let script =
+            "mkdir @; mkdir @/hooks; write @/hooks/h mine; write @/config mine,repositoryformatversion";
+        run(&mut here, &mut server, &format!("{script}; write @/HEAD h; restart").replace('@', dir));
         run(&mut here, &mut server, &"round;".repeat(8));
-        let details = Vec::from_iter(
-            here.overlay.unsent().into_iter().map(|ino| here.overlay.unsent_change(ino).detail),
-        );
-        assert_eq!(details, [rules::git::REPOSITORY_INCOMPLETE; 2]);
+        assert_eq!(unsent_details(&here), [rules::git::REPOSITORY_INCOMPLETE; 2]);
         run(&mut here, &mut server, &"mkdir @/objects; mkdir @/refs; push".replace('@', dir));
         assert!(!server.show(false).contains("mine"), "{dir}");
-        assert_eq!(here.show(&server).matches("mine").count(), 2, "{dir}");
+        assert_eq!(
+            (here.show(&server).matches("mine").count(), unsent_details(&here).len()),
+            (2, 0),
+            "{dir}"
+        );
     }
+}
+
+#[test]
+fn another_device_moves_no_setting_to_where_it_is_sent() {
+    for moves in [vec![(".git", "x")], vec![(".git/config", "c"), (".git/hooks", "h")]] {
+        let (mut server, mut here, _) = start(GIT_SETTINGS);
+        run(
+            &mut here,
+            &mut server,
+            "write .git/config mine,repositoryformatversion; write .git/hooks/h mine",
+        );
+        for (from, to) in &moves {
+            let [source, target] = [from, to].map(|name| Path::parse(&format!("/{name}")).unwrap());
+            server
+                .apply(Op::Rename { source, expect: Expect::Any, target, replace: Expect::Absent })
+                .unwrap();
+        }
+        run(&mut here, &mut server, &format!("pull; restart; {}", "round;".repeat(8)));
+        assert!(!server.show(false).contains("mine") && server.conflicts.is_empty(), "{moves:?}");
+        assert_eq!(here.show(&server).matches("mine").count(), 2, "{moves:?}");
+    }
+}
+
+#[test]
+fn what_stays_in_a_directory_that_only_resembles_a_repository_is_named() {
+    let (mut server, mut here, _) = start("mkdir b; mkdir b/objects; mkdir b/refs; write b/HEAD h");
+    run(&mut here, &mut server, "write b/config mine; push");
+    assert_eq!(unsent_details(&here), [rules::git::REPOSITORY_DOUBTFUL]);
 }
 
 #[test]

@@ -16,6 +16,7 @@ impl Overlay {
     pub fn unsent(&self) -> Vec<Ino> {
         let is_unsent = |ino: &Ino| match self.inodes[ino].live.kept {
             Some(Kept::Unfinished | Kept::Unjudged(_) | Kept::Reftable) => true,
+            Some(Kept::Git) => self.inodes[ino].is_edited() && self.git_doubt(*ino).is_some(),
             Some(Kept::SideFile) => {
                 self.inodes[ino].is_edited() && self.side_file(*ino) == Some(SideFile::Live)
             }
@@ -70,6 +71,7 @@ impl Overlay {
                 _ if inode.stays_local() => match &inode.live.kept {
                     Some(Kept::Unjudged(cause)) => (UnsentReason::Refused, cause.as_str()),
                     Some(Kept::Reftable) => (UnsentReason::Refused, REFTABLE_STAYS),
+                    Some(Kept::Git) => (UnsentReason::Refused, self.git_doubt(ino).unwrap_or_default()),
                     Some(Kept::SideFile) => (UnsentReason::Waiting, SIDE_FILE_IN_USE),
                     _ => (UnsentReason::LocalName, "rename it to upload it"),
                 },

@@ -30,8 +30,11 @@ pub const OPERATION_MARKS: [&str; 7] = [
 pub const OPERATION_IN_PROGRESS: &str =
     "a merge, rebase or bisection is unfinished here: finish or abort it to continue";
 /// Why a file waits that [`awaits_repository`].
-pub const REPOSITORY_INCOMPLETE: &str = "its directory is named like a Git repository, whose config and hooks stay on \
-    their device: complete the repository, or rename the directory to sync this";
+pub const REPOSITORY_INCOMPLETE: &str = "it looks like a setting or hook of an incomplete Git repository, and these stay \
+    on their device: complete the repository, or give this another name to sync it";
+/// Why a file stays on its device in a directory that is not [certainly](GitPath::is_certain) a repository.
+pub const REPOSITORY_DOUBTFUL: &str = "Git would take a directory with HEAD, objects and refs for a repository, in which \
+    this stays on its device: run `git init --bare` there if it is one, or else rename one of the three";
 
 /// What a path inside a Git directory is to Git.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -90,6 +93,11 @@ impl GitPath {
     pub fn is_hidden(&self, is_link: bool) -> bool {
         // The index is replaced before it is read.
         is_link || GitRole::of(&self.inner) == GitRole::Local && self.inner != INDEX
+    }
+
+    /// Whether what stays on its device here needs no mention. `is_config` is as for [`awaits_repository`].
+    pub fn is_certain(&self, is_config: impl Fn(&str) -> bool) -> bool {
+        self.dir.contains(".git/") || is_config(&format!("{}{CONFIG}", self.dir))
     }
 
     /// Whether the repository has a working tree, and so needs an index.
@@ -169,21 +177,35 @@ pub fn is_repository_mark(name: &str) -> bool {
     matches!(loose_key(name).as_str(), "head" | "objects" | "refs" | REFTABLE)
 }
 
-/// The directory whose configuration or hook a file is, should that become a repository. Git and most copies write these
-/// before what it is known by.
-pub fn configured_dir(path: &str) -> Option<&str> {
-    let (parent, name) = path.rsplit_once('/')?;
-    parent.strip_suffix("/hooks").or((name == CONFIG).then_some(parent))
+/// Whether a file that begins with these [`crate::limits::GIT_CONFIG_HEAD_SIZE`] bytes is a repository's configuration. One
+/// that `git remote add` has begun on a second device names no format.
+pub fn is_configuration(head: &[u8]) -> bool {
+    let text = String::from_utf8_lossy(head);
+    text.contains("repositoryformatversion") || text.contains("[remote \"")
 }
 
-/// Whether a new file is not sent yet, because it is such a one and the directory is named like a bare repository or a
-/// submodule's. A name proves nothing, so the file counts as unsent. `exists` is as for [`locate`].
-pub fn awaits_repository(path: &str, exists: impl Fn(&str) -> bool) -> bool {
-    let Some((dir, (parent, _))) = configured_dir(path).zip(path.rsplit_once('/')) else { return false };
-    let is_bare = dir.ends_with(".git") && !exists(&format!("{dir}/.git"));
-    // A branch or a submodule can have one of these names too.
-    (is_bare || dir.contains(".git/modules/"))
-        && locate(&format!("{parent}/{CONFIG}"), exists).is_none_or(|found| found.role == GitRole::Other)
+/// Whether an entry is not sent, because it is a setting beside Git's configuration in a directory that is no repository: one
+/// that is still being copied, or has been taken apart. Hooks can come first, so for them the directory's name is enough.
+///
+/// `exists` is as for [`locate`]. `is_config` says whether the file at such a path [`is_configuration`].
+pub fn awaits_repository(
+    path: &str,
+    exists: impl Fn(&str) -> bool,
+    is_config: impl Fn(&str) -> bool,
+) -> bool {
+    let is_awaited = splits(path).any(|(dir, inner)| {
+        let first = inner.split('/').next().unwrap_or(inner);
+        let is_named = || first == "hooks" && dir.ends_with(".git/") && !exists(&format!("{dir}.git"));
+        is_setting(first)
+            && !GitRole::of(inner).travels()
+            && (is_named() || is_config(&format!("{dir}{CONFIG}")))
+    });
+    is_awaited && locate(path, exists).is_none_or(|found| found.role == GitRole::Other)
+}
+
+/// Each directory above a path with the rest of the path, the nearest first.
+fn splits(path: &str) -> impl Iterator<Item = (&str, &str)> {
+    path.rmatch_indices('/').map(|(slash, _)| slash + 1).chain([0]).map(move |start| path.split_at(start))
 }
 
 fn is_local_name(name: &str) -> bool {
@@ -201,8 +223,7 @@ fn is_local_name(name: &str) -> bool {
 
 /// The repository that a path is in. `exists` is asked about other paths from the same top, rarely for one in none.
 pub fn locate(path: &str, exists: impl Fn(&str) -> bool) -> Option<GitPath> {
-    let starts = path.rmatch_indices('/').map(|(slash, _)| slash + 1).chain([0]);
-    starts.map(|start| path.split_at(start)).find_map(|(dir, inner)| {
+    splits(path).find_map(|(dir, inner)| {
         let (role, has) = (GitRole::of(inner), |name| exists(&format!("{dir}{name}")));
         let is_repository = match dir.strip_suffix(".git/") {
             Some(above) if above.is_empty() || above.ends_with('/') => true,

@@ -151,13 +151,35 @@ fn nothing_that_git_obeys_travels() {
 }
 
 #[test]
-fn settings_wait_in_a_directory_that_is_only_named_like_a_repository() {
+fn a_configuration_is_known_by_its_content() {
+    for (text, want) in [
+        ("[core]\n\trepositoryformatversion = 0\n", true),
+        ("[core]\n\tbare = true\n\trepositoryformatversion = 0\n", true),
+        ("[user]\n\tname = Ann\n[remote \"origin\"]\n", true),
+        ("[core]\n    remote = store\n['remote \"store\"']\n", false),
+        ("Host *\n", false),
+    ] {
+        assert_eq!(is_configuration(text.as_bytes()), want, "{text}");
+    }
+}
+
+#[test]
+fn settings_wait_in_a_directory_that_is_no_whole_repository() {
     let exists = |path: &str| match path.rsplit_once('/').unwrap_or_default() {
         ("whole.git" | ".git/modules/whole" | ".git/modules/lib/hooks", "HEAD" | "objects" | "refs") => true,
         (dir, name) => matches!((dir, name), ("new.git", "HEAD") | ("tree.git", ".git")),
     };
+    let is_config = |path: &str| {
+        let dirs = ["hub", ".git", "whole.git", ".git/modules/new", ".git/modules/whole/modules/a/new"];
+        path.strip_suffix("/config").is_some_and(|dir| dirs.contains(&dir))
+    };
     for (path, want) in [
-        ("new.git/config", true),
+        ("hub/config", true),
+        ("hub/config.worktree", true),
+        ("hub/hooks", true),
+        ("hub/hooks/lib/token", true),
+        ("hub/info/exclude", false),
+        ("hub/objects/ab/cd", false),
         ("a/new.git/hooks/update", true),
         (".git/modules/new/config", true),
         (".git/modules/whole/modules/a/new/hooks/update", true),
@@ -165,13 +187,24 @@ fn settings_wait_in_a_directory_that_is_only_named_like_a_repository() {
         ("new.git/config/routes", false),
         ("tree.git/hooks/use.js", false),
         ("site/config", false),
+        ("site/hooks/deploy", false),
         ("config", false),
         (".git/config", false),
         ("whole.git/hooks/update", false),
         (".git/modules/whole/refs/heads/config", false),
         (".git/modules/lib/hooks/description", false),
     ] {
-        assert_eq!(awaits_repository(path, exists), want, "{path}");
+        assert_eq!(awaits_repository(path, exists, is_config), want, "{path}");
+    }
+}
+
+#[test]
+fn a_repository_is_certain_by_its_name_or_configuration() {
+    for (dir, want) in [(".git", true), ("hub.git", true), ("hub", true), ("thesis", false)] {
+        let exists =
+            |path: &str| ["HEAD", "objects", "refs"].iter().any(|name| path == format!("{dir}/{name}"));
+        let found = locate(&format!("{dir}/hooks"), exists).unwrap();
+        assert_eq!(found.is_certain(|path| path == "hub/config"), want, "{dir}");
     }
 }
 

@@ -235,6 +235,11 @@ impl Engine {
         let from = if is_edit { self.git_path(id)? } else { None };
         let name = to.name.clone();
         self.applier().rename(id, item, to, is_edit)?;
+        // What was left alone beside it may be in no repository now.
+        if let Some(old) = item.local.as_ref().filter(|old| git::is_repository_mark(&old.at.name)) {
+            let beside = self.store.subtree(Side::Remote, old.at.parent)?;
+            self.schedule.wake(&beside[1..]);
+        }
         if let Some(from) = from.filter(|path| path.role == GitRole::Ref) {
             let files = GitDir::new(&self.folder, &from.dir);
             let changed = run(git::follow_rename(&files, &from.inner, &name)).map_err(StepFailure::Failed)?;

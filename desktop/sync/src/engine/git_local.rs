@@ -5,8 +5,9 @@ use rules::git::{self, COMMON_DIR};
 
 use super::Engine;
 use crate::failure::{StepFailure, StepResult};
-use crate::git::{GitDir, run};
+use crate::git::{GitDir, is_config, run};
 use crate::item::{Item, ItemId, Location, Side};
+use crate::plan::Step;
 use crate::trees::Trees;
 
 impl Engine {
@@ -42,10 +43,16 @@ impl Engine {
         Ok(())
     }
 
-    /// Fails for a new file that [`git::awaits_repository`].
-    pub(super) fn check_git_departure(&self, id: ItemId, item: &Item) -> StepResult {
-        let exists = |path: &str| self.folder.volume.exists(&self.folder.path_of(path));
-        if item.kind == Kind::File && git::awaits_repository(&self.shown_path(id)?, exists) {
+    /// Fails for an entry that [`git::awaits_repository`], if the step would send it, or give it a name under which it is sent.
+    pub(super) fn check_git_departure(&self, id: ItemId, item: &Item, step: &Step) -> StepResult {
+        let exposes = match step {
+            Step::Create(Side::Remote) | Step::Update(Side::Remote) | Step::Reconcile => true,
+            Step::Move { side: Side::Local, .. } => item.kind == Kind::Dir || item.local != item.base,
+            _ => false,
+        };
+        let folder = &self.folder;
+        let exists = |path: &str| folder.volume.exists(&folder.path_of(path));
+        if exposes && git::awaits_repository(&self.shown_path(id)?, exists, |path| is_config(folder, path)) {
             return Err(StepFailure::Blocked(git::REPOSITORY_INCOMPLETE.to_owned()));
         }
         Ok(())

@@ -27,11 +27,9 @@ impl Engine {
         if step.side() == Some(Side::Local) {
             self.check_alarms(id, item)?;
         }
+        self.check_git_departure(id, item, step)?;
         match step {
-            Step::Create(Side::Remote) => {
-                self.check_rules(id, item)?;
-                self.check_git_departure(id, item)?;
-            }
+            Step::Create(Side::Remote) => self.check_rules(id, item)?,
             Step::Create(Side::Local) => self.check_git_arrival(id, item, &item.node(Side::Remote)?.at)?,
             Step::Move { side: Side::Local, to, .. } => self.check_git_arrival(id, item, to)?,
             Step::Rewrite(Rewrite::Revive) if item.remote.is_none() => self.check_readers(id, false)?,

@@ -9,14 +9,14 @@ use env::volume::FileStatus;
 use proto::namespace::{Kind, mounted};
 use proto::saves::is_backup;
 use rules::database::{SIDE_FILE_IN_USE, SideFile};
-use rules::git::{COMMON_DIR, REFTABLE, REFTABLE_STAYS};
+use rules::git::{COMMON_DIR, GitPath, REFTABLE, REFTABLE_STAYS, REPOSITORY_DOUBTFUL};
 use rules::office::is_owner_file;
 use types::{Name, Nanos, Result};
 
 use super::evidence::Arrival;
 use super::{Scan, is_file_of};
 use crate::database::side_file;
-use crate::git::{locate_on_disk, stays_local};
+use crate::git::{is_config, locate_on_disk, stays_local};
 use crate::item::{Data, Fingerprint, Item, ItemId, Location, Side, TreeNode, local_kind};
 use crate::limits::CLOCK_SETBACK_MAX;
 use crate::local::STATE_DIR;
@@ -39,7 +39,7 @@ impl Scan<'_> {
             present.filter_map(|(id, item)| Some((name_of(&item)?, (id, item)))).collect();
         let mut arrivals = Vec::new();
         let prefix = format!("{}/", self.store.path(Side::Local, dir)?).trim_start_matches('/').to_owned();
-        let is_gits = locate_on_disk(self.folder, &format!("{prefix}{COMMON_DIR}")).is_some();
+        let repository = locate_on_disk(self.folder, &format!("{prefix}{COMMON_DIR}"));
         found.sort_unstable_by(|a, b| a.0.cmp(&b.0));
         for (listed, status) in found {
             let at = Location { parent: dir, name: rules.to_cluster(&listed.to_string_lossy()) };
@@ -47,10 +47,10 @@ impl Scan<'_> {
             if rules.collide(&at.name, STATE_DIR) {
                 continue;
             }
-            if is_gits && stays_local(self.folder, &format!("{prefix}{}", at.name), is_link) {
-                if at.name == REFTABLE {
-                    self.scanner.skipped.insert(at, REFTABLE_STAYS.to_owned());
-                }
+            if let Some(repository) = &repository
+                && stays_local(self.folder, &format!("{prefix}{}", at.name), is_link)
+            {
+                self.note_gits(at, repository);
                 continue;
             }
             self.scanner.owner_files.extend(is_owner_file(&at.name).then(|| at.clone()));
@@ -116,6 +116,15 @@ impl Scan<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Reports an entry that stays on its device for Git's sake, unless that goes without saying.
+    fn note_gits(&mut self, at: Location, repository: &GitPath) {
+        if at.name == REFTABLE {
+            self.scanner.skipped.insert(at, REFTABLE_STAYS.to_owned());
+        } else if !repository.is_certain(|path| is_config(self.folder, path)) {
+            self.scanner.skipped.insert(at, REPOSITORY_DOUBTFUL.to_owned());
+        }
     }
 
     /// Whether an entry that the cluster has not heard of stays out of the tree: a database's side file, or one that

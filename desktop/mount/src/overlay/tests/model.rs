@@ -220,6 +220,7 @@ impl Device {
         }
         let InodeBody::Spooled(id) = self.overlay.get(ino).unwrap().body else { panic!("not a file") };
         self.spool.insert(id, text.to_owned());
+        self.overlay.note_head(ino, text.into());
         self.overlay.wrote(ino, |_| text.len() as u64);
     }
 
@@ -259,7 +260,9 @@ impl Device {
         self.log.push(postcard::to_vec(&self.overlay.take_delta(false).0).unwrap());
         let deltas: Vec<StateDelta> =
             self.log.iter().map(|bytes| postcard::from_bytes(bytes).unwrap()).collect();
-        self.overlay = Overlay::restore(deltas, |id| Some((self.spool.get(&id)?.len() as u64, Vec::new())));
+        self.overlay = Overlay::restore(deltas, |id| {
+            self.spool.get(&id).map(|text| (text.len() as u64, text.clone().into()))
+        });
     }
 
     /// Runs one round and leaves its outcome unconfirmed. If `is_lost`, its requests never arrive.

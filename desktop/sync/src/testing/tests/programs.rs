@@ -10,6 +10,7 @@ use crate::FolderState::{Attention, Synced};
 use crate::testing::Personality::Ext4;
 
 const DATABASE: &str = "SQLite format 3\0";
+const GIT_CONFIG: &str = "[core]\n\trepositoryformatversion = 0\n\tnote = secret\n";
 
 #[test]
 fn an_open_file_is_neither_replaced_nor_deleted() {
@@ -117,11 +118,11 @@ fn gits_hooks_and_configuration_stay_on_their_device_and_go_to_its_trash() {
             pair.a.mkdir(top);
             ["hooks", "objects", "refs"].iter().for_each(|dir| pair.a.mkdir(&at(dir)));
             pair.a.write(&at("HEAD"), "head");
-            ["config", "hooks/update"].iter().for_each(|file| pair.a.write(&at(file), "a"));
+            ["config", "hooks/update"].iter().for_each(|file| pair.a.write(&at(file), GIT_CONFIG));
             let own = pair.a.listing();
             settle().await;
             assert_eq!(pair.b.listing(), format!("{top}/ {top}/HEAD:head {top}/objects/ {top}/refs/"));
-            pair.b.write(&at("config"), "b");
+            pair.b.write(&at("config"), "[remote \"b\"]\n");
             settle().await;
             assert_eq!(
                 (pair.a.listing(), pair.a.status().state, pair.b.status().state),
@@ -129,7 +130,7 @@ fn gits_hooks_and_configuration_stay_on_their_device_and_go_to_its_trash() {
             );
             pair.b.remove(top);
             pair.expect("").await;
-            assert_eq!(pair.a.trash().iter().filter(|text| *text == "a").count(), 2, "{top}");
+            assert_eq!(pair.a.trash().iter().filter(|text| *text == GIT_CONFIG).count(), 2, "{top}");
         });
     }
 }
@@ -153,19 +154,57 @@ fn a_directory_with_another_devices_configuration_becomes_no_repository() {
 }
 
 #[test]
-fn settings_are_not_sent_from_a_directory_that_is_named_like_a_repository() {
+fn settings_are_not_sent_from_a_repository_that_is_copied_slowly() {
+    for (top, files) in [("x.git", ["hooks/update", "config"]), ("hub", ["config", "hooks/update"])] {
+        with_pair(Ext4, async |pair| {
+            let at = |inner: &str| format!("{top}/{inner}");
+            pair.a.mkdir(top);
+            for file in files {
+                file.split_once('/').into_iter().for_each(|(dir, _)| pair.a.mkdir(&at(dir)));
+                pair.a.write(&at(file), if file == "config" { GIT_CONFIG } else { "secret" });
+                settle().await;
+                assert_eq!(pair.b.listing(), at(""));
+                assert!(pair.a.problems().contains("incomplete Git repository"), "{}", pair.a.problems());
+            }
+            ["objects", "refs"].iter().for_each(|dir| pair.a.mkdir(&at(dir)));
+            pair.a.write(&at("HEAD"), "head");
+            settle().await;
+            let (own, other) = (pair.a.listing(), pair.b.listing());
+            assert!(other.contains(&at("HEAD:head")) && !other.contains("secret"), "{other}");
+            assert_eq!((own.matches("secret").count(), pair.a.status().state), (2, Synced));
+        });
+    }
+}
+
+#[test]
+fn settings_are_not_sent_from_a_repository_that_another_device_takes_apart() {
     with_pair(Ext4, async |pair| {
-        ["x.git", "x.git/hooks"].iter().for_each(|dir| pair.a.mkdir(dir));
-        ["x.git/config", "x.git/hooks/update"].iter().for_each(|file| pair.a.write(file, "secret"));
+        [".git", ".git/hooks"].iter().for_each(|dir| pair.a.mkdir(dir));
+        [".git/config", ".git/hooks/update"].iter().for_each(|file| pair.a.write(file, GIT_CONFIG));
         settle().await;
-        assert_eq!(pair.b.listing(), "x.git/ x.git/hooks/");
-        assert!(pair.a.problems().contains("named like a Git repository"), "{}", pair.a.problems());
-        ["x.git/objects", "x.git/refs"].iter().for_each(|dir| pair.a.mkdir(dir));
-        pair.a.write("x.git/HEAD", "head");
+        pair.b.rename(".git", "x");
         settle().await;
-        let (own, other) = (pair.a.listing(), pair.b.listing());
-        assert!(other.contains("x.git/HEAD:head") && !other.contains("secret"), "{other}");
-        assert_eq!((own.matches("secret").count(), pair.a.status().state), (2, Synced));
+        pair.b.write("x/config", "b");
+        pair.b.mkdir("x/hooks");
+        settle().await;
+        [("x/config", "c"), ("x/hooks", "h")].iter().for_each(|(from, to)| pair.b.rename(from, to));
+        settle().await;
+        assert_eq!((pair.b.listing().as_str(), pair.b.status().open_conflicts), ("c:b h/ x/", 0));
+        assert_eq!(pair.a.listing().matches("secret").count(), 2);
+        assert!(pair.a.problems().contains("x/config: "), "{}", pair.a.problems());
+    });
+}
+
+#[test]
+fn what_stays_in_a_directory_that_only_resembles_a_repository_is_named() {
+    with_pair(Ext4, async |pair| {
+        ["x", "x/objects", "x/refs"].iter().for_each(|dir| pair.a.mkdir(dir));
+        ["x/HEAD", "x/config"].iter().for_each(|file| pair.a.write(file, "1"));
+        settle().await;
+        assert!(pair.a.problems().starts_with("x/config: Git would take"), "{}", pair.a.problems());
+        pair.a.rename("x/HEAD", "x/top");
+        pair.expect("x/ x/config:1 x/objects/ x/refs/ x/top:1").await;
+        assert_eq!(pair.a.status().state, Synced);
     });
 }
 
