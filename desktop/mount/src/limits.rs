@@ -52,8 +52,6 @@ pub const SIGN_IN_PAUSE: Duration = Duration::from_secs(1);
 pub const INDEX_READER_COUNT_MAX: usize = 1024;
 /// How long after reading a ref a Git command is expected to lock the index.
 pub const GIT_START_TIME: Duration = Duration::from_secs(10);
-/// How long after writing the index it is expected to write its refs.
-pub const GIT_FINISH_TIME: Duration = Duration::from_secs(1);
 /// Maximum number of changes per round. Each may carry an inline file, and need two premises.
 pub const ROUND_OP_COUNT_MAX: usize = 170;
 /// Maximum number of concurrent uploads.

@@ -24,7 +24,9 @@ pub use files::{GitFiles, checkouts};
 pub use format::{UNKNOWN_EXTENSION, has_unknown_extension, write_format};
 pub use objects::ObjectId;
 pub use reach::{is_whole, needed_files};
-pub use refs::{follow_rename, head, is_only_packed, keep_tip, loosen_branches, merge_packed_refs};
+pub use refs::{
+    follow_rename, head, is_only_packed, keep_tip, lock_refusal, loosen_branches, merge_packed_refs,
+};
 pub use role::{
     COMMON_DIR, CONFIG, GitPath, GitRole, INDEX, OPERATION_IN_PROGRESS, OPERATION_MARKS, PACKED_REFS,
     REFTABLE, REFTABLE_STAYS, REPOSITORY_DOUBTFUL, REPOSITORY_INCOMPLETE, Stage, awaits_repository,

@@ -34,6 +34,8 @@ const _: () = assert!(2 * OFFICE_LOCK_PERIOD.as_secs() < OFFICE_LOCK_TIME.as_sec
 /// Maximum number of locks that a status lists.
 pub const SHOWN_LOCK_COUNT_MAX: usize = 100;
 
+/// How long after writing the index a Git command is expected to write its refs. None is replaced meanwhile.
+pub const GIT_FINISH_TIME: Duration = Duration::from_secs(1);
 /// How many bytes of a file tell whether it is Git's configuration. What shows that is in its first sections.
 pub const GIT_CONFIG_HEAD_SIZE: usize = 1024;
 /// Maximum size of one of Git's commits, trees or lists of refs, and of the trees that are kept in memory.

@@ -5,11 +5,12 @@ use std::time::Duration;
 
 use proto::namespace::Kind;
 use rules::git::INDEX;
+use rules::limits::GIT_FINISH_TIME;
 
 use super::Overlay;
 use crate::fault::{CallError, CallResult};
 use crate::inode::{Dentry, Ino, InodeBody};
-use crate::limits::{GIT_FINISH_TIME, GIT_START_TIME, INDEX_READER_COUNT_MAX};
+use crate::limits::{GIT_START_TIME, INDEX_READER_COUNT_MAX};
 
 impl Overlay {
     /// Notes which refs a process has begun with, if the file is one.

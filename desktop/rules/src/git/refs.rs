@@ -158,9 +158,12 @@ pub(super) async fn take_lock(files: &dyn GitFiles, path: &str, note: &str) -> R
     {
         return Ok(());
     }
-    Err(Error::conflict(format!(
-        "Git is using this repository: if no Git command is running, delete its file {path}"
-    )))
+    Err(Error::conflict(lock_refusal(path)))
+}
+
+/// Why a ref waits for the lock at this path.
+pub fn lock_refusal(path: &str) -> String {
+    format!("Git is using this repository: if no Git command is running, delete its file {path}")
 }
 
 /// The note in a lock that this device has taken.

@@ -8,7 +8,8 @@ use proto::namespace::{Attributes, Expect, Kind, Mode};
 use rules::git::{
     self, DeletedBy, GitPath, GitRole, INDEX, IndexBase, OPERATION_IN_PROGRESS, PACKED_REFS, Stage,
 };
-use types::{ErrorKind, Result};
+use rules::limits::GIT_FINISH_TIME;
+use types::{ErrorKind, Nanos, Result};
 
 use super::push::commit;
 use super::{Engine, Event};
@@ -122,8 +123,28 @@ impl Engine {
             if run(git::has_unknown_extension(&files)).map_err(StepFailure::Failed)? {
                 return Err(StepFailure::Blocked(git::UNKNOWN_EXTENSION.to_owned()));
             }
+            if side == Side::Local {
+                self.check_git_is_quiet(&files)?;
+            }
             self.keep_branches_loose(item, &path)?;
             self.holds.git.unindexed.extend((side == Side::Remote).then_some(path.dir));
+        }
+        Ok(())
+    }
+
+    /// Fails while a command may be between reading the refs and writing them. `git switch` locks only the index for most of
+    /// that time, and not the branch that it goes to.
+    fn check_git_is_quiet(&self, files: &GitDir) -> StepResult {
+        let (now, quiet) = (Nanos::from(self.env.clock.wall()), GIT_FINISH_TIME + self.folder.tick);
+        for checkout in run(git::checkouts(files)).map_err(StepFailure::Failed)? {
+            let lock = format!("{checkout}{INDEX}.lock");
+            if files.has(&lock) {
+                return Err(StepFailure::Blocked(git::lock_refusal(&lock)));
+            }
+            let index = self.folder.volume.stat(&files.path(&format!("{checkout}{INDEX}")));
+            if index.is_ok_and(|index| u128::from(index.modified.0.abs_diff(now.0)) < quiet.as_nanos()) {
+                return Err(StepFailure::Later(self.now + quiet));
+            }
         }
         Ok(())
     }

@@ -3,6 +3,7 @@
 use env::Disk;
 use env::time::{Duration, sleep};
 use env::volume::Volume;
+use rules::limits::GIT_FINISH_TIME;
 use types::Nanos;
 
 use super::pair::{path, settle, with_pair};
@@ -231,6 +232,26 @@ fn no_ref_leaves_a_repository_with_an_unknown_extension() {
         settle().await;
         assert_eq!(pair.b.listing(), ".git/");
         assert!(pair.a.problems().contains("[extensions]"), "{}", pair.a.problems());
+    });
+}
+
+#[test]
+fn no_ref_arrives_while_git_switches_branches() {
+    with_pair(Ext4, async |pair| {
+        [".git", ".git/refs"].iter().for_each(|dir| pair.a.mkdir(dir));
+        pair.a.write(".git/refs/topic", "old");
+        settle().await;
+        pair.b.write(".git/index.lock", "DIRC");
+        pair.a.write(".git/refs/topic", "new");
+        settle().await;
+        assert!(pair.b.problems().contains("Git is using"), "{}", pair.b.problems());
+        pair.b.write(".git/index", "DIRC");
+        pair.b.remove(".git/index.lock");
+        sleep(GIT_FINISH_TIME / 2).await;
+        assert!(pair.b.listing().contains("topic:old"), "HEAD has yet to be written");
+        settle().await;
+        assert!(pair.b.listing().contains("topic:new"));
+        assert_eq!(pair.b.status().state, Synced);
     });
 }
 
