@@ -19,7 +19,7 @@ mod tests;
 mod update;
 
 pub use checkout::{clean_index, follow};
-pub use deletion::{DeletedBy, IndexBase, local_entries, outweighs_deletion};
+pub use deletion::{DeletedBy, GOES_WITH_HEAD, IndexBase, local_entries, outweighs_deletion};
 pub use files::{GitFiles, checkouts};
 pub use format::{UNKNOWN_EXTENSION, has_unknown_extension, write_format};
 pub use objects::ObjectId;

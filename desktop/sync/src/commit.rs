@@ -22,6 +22,8 @@ pub enum BatchPurpose {
     Changes,
     /// One item's move from another namespace.
     Crossing,
+    /// The removal of a Git repository's `HEAD` and refs, atomically.
+    Repository,
     /// One file's local version and the merge, atomically.
     Merge,
     /// A conflict record for one file's local content, which lost the conflict.
@@ -127,6 +129,14 @@ impl Commits {
         batch.ops.extend(ops);
         batch.items.push(id);
         self.busy.insert(id);
+    }
+
+    /// Names the other items that are changed by the operations that were just added.
+    pub fn add_companions(&mut self, id: ItemId, others: &[ItemId]) {
+        if let Some(batch) = self.batches.values_mut().find(|batch| batch.items == [id]) {
+            batch.items.extend(others);
+            self.busy.extend(others);
+        }
     }
 
     /// Names the copies of what goes with the deletion that was just added.

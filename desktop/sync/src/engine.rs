@@ -9,6 +9,7 @@ mod conflicts;
 mod content;
 mod doubts;
 mod git;
+mod git_deletion;
 mod git_local;
 mod guards;
 mod holds;

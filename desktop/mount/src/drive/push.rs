@@ -16,7 +16,7 @@ use env::time::{now, sleep, timeout, timeout_at};
 use proto::namespace::{Done, Mode, Op};
 use rules::ignore::check_size;
 use rules::limits::IGNORE_FILE_SIZE_MAX;
-use rules::refusal::Refusal;
+use rules::refusal::{Refusal, outcome};
 use types::{Error, InodeId, NamespaceId, Path, Result, Seq};
 
 use super::MountedDrive;
@@ -121,8 +121,15 @@ impl MountedDrive {
             }
         }
         saved?;
-        for (volume, batch) in batches {
-            self.send(volume, batch, round.premises.remove(&volume).unwrap_or_default()).await;
+        for (volume, mut batch) in batches {
+            let heads = Vec::from_iter(batch.extract_if(.., |(ino, _)| round.companions.contains_key(ino)));
+            for (head, op) in heads {
+                let ops = std::iter::once(op).chain(round.companions.remove(&head).unwrap_or_default());
+                Box::pin(self.remove_repository(volume, head, ops.collect())).await;
+            }
+            if !batch.is_empty() {
+                self.send(volume, batch, round.premises.remove(&volume).unwrap_or_default()).await;
+            }
         }
         self.save_verdicts().await?;
         for (group, dir) in round.uncounted {
@@ -220,14 +227,26 @@ impl MountedDrive {
             batch.into_iter().map(|(ino, op)| ((ino, can_undo(&op)), op)).unzip();
         let results = self.write_if(volume, premises, ops).await;
         let results = results.unwrap_or_else(|error| vec![Err(error); entries.len()]);
-        let refusal = |result: &Result<Done>| result.as_ref().err().map(Refusal::of);
+        self.answered(entries, results.into_iter().map(|result| result.map(drop)).collect()).await;
+    }
+
+    /// Sends the removal of a `HEAD` with its companions. If a ref has come first, the journal brings it.
+    async fn remove_repository(&self, volume: Ino, head: Ino, ops: Vec<Op>) {
+        let result =
+            async { outcome(self.namespace(volume).await?.apply_all(Mode::Atomic, ops).await?) }.await;
+        self.answered(vec![(head, true)], vec![result]).await;
+    }
+
+    /// Takes in what has become of the changes to some entries, each with whether it can be undone.
+    async fn answered(&self, entries: Vec<(Ino, bool)>, results: Vec<Result<()>>) {
+        let refusal = |result: &Result<()>| result.as_ref().err().map(Refusal::of);
         let is_denied = results.iter().any(|result| refusal(result) == Some(Refusal::Denied));
         if is_denied && self.check_sign_in().await {
             return entries.into_iter().for_each(|(ino, _)| _ = self.with(|overlay| overlay.failed(ino)));
         }
         for ((ino, can_undo), result) in entries.into_iter().zip(results) {
             let undoes = refusal(&result).is_some_and(Refusal::undoes);
-            self.finished(ino, result.map(drop));
+            self.finished(ino, result);
             if undoes && can_undo {
                 self.change(|overlay| overlay.undo(ino));
             }

@@ -1,13 +1,17 @@
 //! Notes the repositories that another device has deleted although there is work in them here, until they are restored.
+//! Puts a condition on a deletion that is sent from here.
 
 use std::collections::BTreeSet;
 use std::iter::successors;
 
-use rules::git::Stage;
+use proto::namespace::{Kind, Op};
+use rules::git::{GOES_WITH_HEAD, Stage};
 use types::Seq;
+use types::limits::BATCH_OP_COUNT_MAX;
 
 use super::Overlay;
 use super::local_state::DeletedRepository;
+use super::plan::expect;
 use crate::inode::{Dentry, Ino};
 
 impl Overlay {
@@ -63,6 +67,54 @@ impl Overlay {
             });
             deleted.removal = removed.map(|path| (path, seq));
         }
+    }
+
+    /// The `HEAD` of a Git directory, if it was removed here and the cluster still has it.
+    pub(super) fn removed_head(&self, dir: Ino) -> Option<Ino> {
+        let at = Dentry { dir, name: "HEAD".to_owned() };
+        self.stored
+            .get(&at)
+            .copied()
+            .filter(|head| self.inodes[head].at.is_none() && self.find(&at).is_none())
+    }
+
+    /// The cluster's entries of what [`GOES_WITH_HEAD`], each before its directory.
+    fn stored_refs(&self, dir: Ino) -> Vec<Ino> {
+        let stored = |name: &str| self.stored.get(&Dentry { dir, name: name.to_owned() }).copied();
+        let (mut next, mut all) = (Vec::from_iter(GOES_WITH_HEAD.into_iter().filter_map(stored)), Vec::new());
+        while let Some(ino) = next.pop() {
+            next.extend(self.stored_children(ino));
+            all.push(ino);
+        }
+        all.reverse();
+        all
+    }
+
+    /// Whether a repository has a ref that was not removed with its `HEAD`, which may have come after that was judged.
+    pub(super) fn has_live_ref(&self, dir: Ino) -> bool {
+        self.stored_refs(dir).into_iter().any(|ino| {
+            let inode = &self.inodes[&ino];
+            inode.kind() == Kind::File
+                && inode.at.as_ref() == inode.remote().map(|remote| &remote.at)
+                && self.git_place(ino).is_some_and(|(own, path)| own == dir && path.role.is_tip())
+        })
+    }
+
+    /// The removals that go in one atomic request with an entry's. `None` unless that is a removed `HEAD`.
+    pub(super) fn removals_with(&self, ino: Ino) -> Option<Vec<Op>> {
+        let (dir, _) = self.git_stage(ino).filter(|(_, stage)| *stage == Stage::Removals)?;
+        self.removed_head(dir).filter(|head| *head == ino)?;
+        let (refs, copied) = (self.stored_refs(dir), self.copy_sources());
+        let removal = |other: &Ino| {
+            let (inode, remote) = (&self.inodes[other], self.remote(*other)?);
+            let is_gone =
+                inode.at.is_none() && !self.is_unjudged(*other) && !copied.contains(&remote.entry.inode);
+            let is_known = inode.volume.is_none() && (inode.kind() != Kind::Dir || inode.is_listed);
+            let path =
+                self.path(&remote.at).filter(|_| is_gone && is_known && refs.len() < BATCH_OP_COUNT_MAX)?;
+            Some(Op::Remove { path, expect: expect(remote), recursive: false })
+        };
+        refs.iter().map(removal).collect()
     }
 
     pub fn deleted_repository(&self) -> Option<(Ino, DeletedRepository)> {

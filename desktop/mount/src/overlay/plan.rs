@@ -54,6 +54,8 @@ pub(crate) struct PushRound {
     pub steps: Vec<(Ino, PushStep)>,
     /// What the changes to each volume depend on.
     pub premises: BTreeMap<Ino, Premises>,
+    /// By the `HEAD` of a deleted repository, the removals that are sent atomically with its own.
+    pub companions: BTreeMap<Ino, Vec<Op>>,
     /// How long until a postponed change is due.
     pub wait: Option<Duration>,
     /// As in [`Review`].
@@ -111,6 +113,7 @@ impl Overlay {
                     .entry(send.1.volume)
                     .or_default()
                     .extend(self.premises(*ino, &send.0, &send.1));
+                round.companions.extend(self.removals_with(*ino).map(|ops| (*ino, ops)));
             }
             self.begin(*ino, step);
         }
@@ -215,12 +218,17 @@ impl Overlay {
             Some((dir, stage)) if self.needs_check(dir, stage) && !inode.live.is_unneeded => {
                 Some(PushStep::CheckObjects(dir))
             }
+            Some((dir, Stage::Removals)) => match self.removed_head(dir) {
+                Some(head) if head != ino => None,
+                Some(_) if self.has_live_ref(dir) => Some(PushStep::CheckObjects(dir)),
+                _ => Some(step),
+            },
             _ => Some(step),
         }
     }
 
     /// The files in the cluster that pending files take their content from.
-    fn copy_sources(&self) -> BTreeSet<InodeId> {
+    pub(super) fn copy_sources(&self) -> BTreeSet<InodeId> {
         let source = |ino| match &self.inodes[ino] {
             inode @ MountInode { body: InodeBody::Stored(stored), at: Some(_), .. } if inode.is_edited() => {
                 Some(stored.inode)

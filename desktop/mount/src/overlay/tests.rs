@@ -9,7 +9,9 @@ use expect_test::{Expect as Snapshot, expect};
 use proto::namespace::{Expect, Op};
 use types::Path;
 
+use super::PushStep;
 use crate::fault::CallError;
+use crate::inode::TOP;
 use model::{Device, Server};
 
 fn run(device: &mut Device, server: &mut Server, script: &str) {
@@ -288,6 +290,37 @@ fn a_reftable_repository_stays_here_and_is_listed_as_unsent() {
     assert_eq!(details, [rules::git::REFTABLE_STAYS; 2]);
     run(&mut here, &mut server, "rmdir .git/reftable; mkdir .git/refs; push");
     assert_eq!(server.show(false), ".git/ .git/HEAD:h .git/refs/");
+}
+
+#[test]
+fn a_repository_is_deleted_only_with_the_refs_that_were_seen() {
+    let dirs = "mkdir .git; mkdir .git/refs; mkdir .git/refs/tags";
+    let (mut server, mut here, mut there) =
+        start(&format!("{dirs}; write .git/HEAD h; write .git/description d; write .git/refs/tags/v1 1"));
+    let [dir, head] = [".git", ".git/HEAD"].map(|path| {
+        let at = here.locate(&server, path).unwrap();
+        here.overlay.find(&at).unwrap()
+    });
+    let removals =
+        "rm .git/refs/tags/v1; rmdir .git/refs/tags; rmdir .git/refs; rm .git/HEAD; rm .git/description";
+    run(&mut here, &mut server, &format!("{removals}; round; round"));
+    let removed = here.overlay.removed_objects(dir);
+    here.overlay.judge_objects(removed, false);
+    run(&mut there, &mut server, "write .git/refs/tags/v2 2; push");
+
+    let mut round = here.overlay.plan(usize::MAX, true);
+    assert!(
+        matches!(round.steps[..], [(ino, PushStep::Send(_))] if ino == head),
+        "the rest waits: {round:?}"
+    );
+    let ops = round.companions.remove(&head).unwrap();
+    assert!(ops.iter().all(|op| matches!(op, Op::Remove { recursive: false, .. })) && ops.len() == 3);
+
+    // The cluster refuses them all, since `refs/tags` is not empty.
+    here.pull(&server);
+    here.overlay.confirm(TOP);
+    let round = here.overlay.plan(usize::MAX, true);
+    assert!(matches!(round.steps[..], [(_, PushStep::CheckObjects(_))]), "it is judged again: {round:?}");
 }
 
 #[test]

@@ -10,8 +10,12 @@ use super::files::{GitFiles, checkouts, list_all, read};
 use super::index::GitIndex;
 use super::objects::ObjectId;
 use super::refs::head;
-use super::role::{GitRole, INDEX, OPERATION_MARKS};
+use super::role::{GitRole, INDEX, OPERATION_MARKS, PACKED_REFS};
 use crate::limits::GIT_INDEX_SIZE_MAX;
+
+/// What is removed from the cluster in one atomic request with `HEAD`, entry by entry, before anything else in the repository.
+/// So a ref that has come first fails the deletion, and a later one finds no directory.
+pub const GOES_WITH_HEAD: [&str; 2] = ["refs", PACKED_REFS];
 
 /// What a repository's index was made for.
 #[derive(Clone, Copy, Debug)]

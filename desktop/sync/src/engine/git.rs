@@ -345,7 +345,7 @@ impl Engine {
     }
 
     /// Whether one side has a file in a Git directory that has yet to reach the other.
-    fn has_changes_in(&self, top: ItemId, side: Side) -> Result<bool> {
+    pub(super) fn has_changes_in(&self, top: ItemId, side: Side) -> Result<bool> {
         for id in self.store.subtree(side, top)? {
             let item = self.store.item(id)?;
             let is_same =

@@ -142,6 +142,9 @@ impl Engine {
         if !self.deletions.approved.contains(&id) {
             return Err(StepFailure::Held(WaitReason::Deletion));
         }
+        if self.push_git_deletion(id, item)? {
+            return Ok(());
+        }
         let (namespace, path) = self.target(&item.node(Side::Remote)?.at)?;
         let forwards = self.forwards(id, item)?;
         // If the file is put back from now on, it is a new one, which this deletion does not concern.
@@ -218,7 +221,7 @@ impl Engine {
     }
 
     /// Like [`Engine::locate`], once a request can take another operation.
-    fn target(&self, at: &Location) -> StepResult<(NamespaceId, Path)> {
+    pub(super) fn target(&self, at: &Location) -> StepResult<(NamespaceId, Path)> {
         let (namespace, path) = self.locate(at)?;
         if self.commits.has_capacity(namespace) {
             Ok((namespace, path))
@@ -282,7 +285,7 @@ impl Engine {
             self.schedule.succeed(id);
             self.activity.confirm(id, self.env.clock.wall());
             match &purpose {
-                BatchPurpose::Changes | BatchPurpose::Crossing => {}
+                BatchPurpose::Changes | BatchPurpose::Crossing | BatchPurpose::Repository => {}
                 BatchPurpose::Merge => self.merge_count += 1,
                 BatchPurpose::Conflict(mine) => {
                     self.conflict_count += 1;

@@ -37,6 +37,8 @@ pub(super) struct Tree {
     pub epoch: u64,
     /// A path that cannot be removed.
     pub protected: Option<Path>,
+    /// Another device's change, which arrives just before the first request that removes this path.
+    pub overtaking: Option<(Path, Op)>,
 }
 
 #[derive(Debug, Default)]
@@ -351,9 +353,16 @@ impl Remote for Link {
             };
             *path = within(namespace, path);
         }
-        self.call(|tree| match mode {
-            Mode::Atomic => Ok(tree.apply_all(ops)),
-            Mode::PerItem => Ok(ops.into_iter().flat_map(|op| tree.apply_all(vec![op])).collect()),
+        self.call(|tree| {
+            let is_removed =
+                |doomed: &Path| ops.iter().any(|op| matches!(op, Op::Remove { path, .. } if path == doomed));
+            if let Some((_, op)) = tree.overtaking.take_if(|(path, _)| is_removed(path)) {
+                tree.apply(op)?;
+            }
+            match mode {
+                Mode::Atomic => Ok(tree.apply_all(ops)),
+                Mode::PerItem => Ok(ops.into_iter().flat_map(|op| tree.apply_all(vec![op])).collect()),
+            }
         })
         .await
     }

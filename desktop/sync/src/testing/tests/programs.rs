@@ -1,8 +1,10 @@
 //! Programs keep their files: open writers, mappings, databases and Git.
 
+use chunk::manifest::Manifest;
 use env::Disk;
 use env::time::{Duration, sleep};
 use env::volume::Volume;
+use proto::namespace::{Attributes, Expect, NewContent, Op};
 use rules::limits::GIT_FINISH_TIME;
 use types::Nanos;
 
@@ -329,6 +331,29 @@ fn a_commit_elsewhere_at_any_moment_of_a_slow_deletion_leaves_the_repository_who
             assert!(found == whole || may_go && !found.contains(":old"), "{case:?}: {found}");
         });
     }
+}
+
+#[test]
+fn a_tag_that_overtakes_the_deletion_of_its_repository_keeps_it_whole() {
+    with_pair(Ext4, async |pair| {
+        [".git", ".git/objects", ".git/refs", ".git/refs/tags"].iter().for_each(|dir| pair.a.mkdir(dir));
+        let files = ["HEAD", "description", "objects/1", "refs/main", "refs/tags/v1"];
+        files.iter().for_each(|file| pair.a.write(&format!(".git/{file}"), "1"));
+        settle().await;
+        let whole = format!("{} .git/refs/tags/v2:2", pair.a.listing());
+        let remote = |inner: &str| types::Path::parse(&format!("/synced/.git/{inner}")).unwrap();
+        let tag = Op::CommitVersion {
+            path: remote("refs/tags/v2"),
+            expect: Expect::Absent,
+            content: NewContent::File { manifest: Manifest::inline("2".into()), receipts: Vec::new() },
+            attributes: Attributes::at(Nanos(0)),
+        };
+        pair.cloud.tree().overtaking = Some((remote("HEAD"), tag));
+        pair.a.remove(".git");
+        pair.expect(&whole).await;
+        pair.a.remove(".git");
+        pair.expect("").await;
+    });
 }
 
 #[test]
