@@ -82,7 +82,8 @@ export interface Change {
     | 'conflict'
     | 'kept-both'
     | 'sharing-ended'
-    | 'sharing-unknown';
+    | 'sharing-unknown'
+    | 'set-aside';
 }
 
 export type Guard =

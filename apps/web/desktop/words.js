@@ -85,6 +85,7 @@ export const ACTIVITY = {
   'kept-both': 'Kept beside the server’s file',
   'sharing-ended': 'Moved here, which ended links or shares',
   'sharing-unknown': 'Moved here, which ends any links and shares that others had made',
+  'set-aside': 'Renamed, since somebody else wrote this Git hook or setting',
 };
 
 const MISMATCHES = {

@@ -169,6 +169,7 @@ fn activity(kind: ActivityKind) -> &'static str {
         ActivityKind::KeptBoth => "both kept, this device's as",
         ActivityKind::SharingEnded => "links or shares have ended with the move to",
         ActivityKind::SharingUnknown => "any links and shares that others had made end with the move to",
+        ActivityKind::SetAside => "a Git hook or setting that somebody else wrote is switched off, as",
     }
 }
 

@@ -27,8 +27,9 @@ impl Uplink {
     pub async fn open(env: &Env, options: &SessionOptions) -> Result<Self> {
         let session = Session::open(env, options, false).await?;
         let transfers = Arc::new(FileTransfers::new(session.cluster.clone(), session.blocks()));
+        let remote = ClusterRemote::new(session.cluster.clone(), transfers.clone());
         Ok(Self {
-            remote: Arc::new(ClusterRemote::new(session.cluster.clone(), transfers.clone())),
+            remote: Arc::new(remote.with_login(session.login().ok().cloned())),
             transfers,
             cluster: session.cluster.map().cluster.to_string(),
             device: session.device_name().await,

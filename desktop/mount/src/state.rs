@@ -22,6 +22,8 @@ const MAGIC: &[u8; 8] = b"CSMOUNT\x01";
 const HISTORY_FILE: &str = "history";
 const VERDICTS_MAGIC: &[u8; 8] = b"CSVERDI\x01";
 const VERDICTS_FILE: &str = "verdicts";
+/// Empty file that says that the Git settings from an earlier release have been dealt with.
+const PARTED_FILE: &str = "git-settings";
 const MOUNT_POINT_FILE: &str = "mountpoint";
 const CHECKSUM_SIZE: usize = 8;
 
@@ -160,8 +162,18 @@ impl StateDir {
             let (verdicts, rules) = self.load_verdicts().unwrap_or_default();
             overlay.resume(verdicts);
             overlay.resume_rules(rules);
+            if self.disk.exists(&self.dir.join(PARTED_FILE)) {
+                overlay.set_parted();
+            } else {
+                overlay.note_inherited();
+            }
         }
         Ok(overlay)
+    }
+
+    /// See [`Overlay::may_part`].
+    pub fn save_parted(&self) -> io::Result<()> {
+        self.disk.write_atomic(&self.dir.join(PARTED_FILE), &[])
     }
 
     /// Keeps a spool file that a damaged part of the log may have referred to.

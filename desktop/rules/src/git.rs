@@ -9,6 +9,7 @@ mod deletion;
 mod files;
 mod format;
 mod index;
+mod inherited;
 mod objects;
 mod reach;
 mod refs;
@@ -22,6 +23,7 @@ pub use checkout::{clean_index, follow};
 pub use deletion::{DeletedBy, GOES_WITH_HEAD, IndexBase, local_entries, outweighs_deletion};
 pub use files::{GitFiles, checkouts};
 pub use format::{UNKNOWN_EXTENSION, has_unknown_extension, write_format};
+pub use inherited::{SET_ASIDE_SUFFIX, has_credentials, is_written_by};
 pub use objects::ObjectId;
 pub use reach::{is_whole, needed_files};
 pub use refs::{

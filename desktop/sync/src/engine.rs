@@ -10,6 +10,7 @@ mod content;
 mod doubts;
 mod git;
 mod git_deletion;
+mod git_inherited;
 mod git_local;
 mod guards;
 mod holds;
@@ -35,6 +36,7 @@ use futures::future::{BoxFuture, FutureExt};
 use proto::namespace::{Attributes, Done};
 use proto::notices::NoticeUpdate;
 use proto::streaming::JournalNews;
+use rules::git::GitPath;
 use tokio::sync::oneshot;
 use types::{NamespaceId, Result};
 
@@ -101,6 +103,8 @@ pub enum Event {
     Followed(QueryId, NamespaceId, JournalNews, NoticeUpdate),
     /// The cluster has been sent the index of this Git directory.
     Indexed(String, Result<()>),
+    /// It has said whether somebody else has written this setting of Git's.
+    Traced(ItemId, GitPath, Result<bool>),
     /// This upload's chunks are no longer being downloaded.
     Prefetched(u64),
     /// The cluster has answered a commit request.
@@ -348,6 +352,7 @@ impl Engine {
                 self.receive(id, Ok(Reply::Pulled(page)))?;
                 self.note_uploads((id.0, namespace), uploads)?;
             }
+            Event::Traced(id, found, is_foreign) => self.traced(id, &found, is_foreign)?,
             Event::Prefetched(upload) => self.prefetches.ended(upload, self.now),
             Event::Committed(number, results) => self.committed(number, results)?,
             Event::Prepared(id, result) => self.transferred(id, result)?,
@@ -437,6 +442,7 @@ impl Engine {
         let is_working = self.schedule.has_work(true) || self.commits.len() > 0 || !self.transfers.is_empty();
         let is_working = is_working || !self.counting.is_empty() || !self.holds.git.indexing.is_empty();
         let is_working = is_working || self.notices.settling.is_some() || self.holds.sharing_count > 0;
+        let is_working = is_working || !self.holds.git.tracing.is_empty();
         let is_scanning = !self.scanner.trees.is_empty() || self.debouncer.next_due(self.now).is_some();
         let is_deleting =
             !self.schedule.held(WaitReason::Deletion).is_empty() && self.deletions.guard.is_none();

@@ -26,6 +26,8 @@ pub struct GitSteps {
     pub unindexed: BTreeSet<String>,
     /// Those whose index is being sent.
     pub indexing: BTreeSet<String>,
+    /// The settings whose author is being looked up.
+    pub tracing: BTreeSet<ItemId>,
     /// The last `packed-refs` whose branches were given files.
     pub loosened: Option<Fingerprint>,
 }

@@ -19,7 +19,7 @@ use proto::namespace::{
 use proto::notices::{NoticeCursor, NoticeUpdate};
 use proto::streaming::JournalNews;
 use types::limits::LIST_PAGE_COUNT_MAX;
-use types::{DeviceId, Error, InodeId, NamespaceId, Path, Result, Seq, VersionId};
+use types::{DeviceId, Error, InodeId, Login, NamespaceId, Path, Result, Seq, VersionId};
 
 use crate::limits::{IN_USE_TIME, JOURNAL_WAIT_MIN};
 
@@ -86,6 +86,11 @@ pub trait Remote: Send + Sync + Debug {
     async fn compare(&self, version: VersionRef, file: Arc<dyn File>) -> Result<Option<Outline>>;
     /// See [`client::conflicts::count_conflicts`].
     async fn count_conflicts(&self, namespace: NamespaceId, top: &Path) -> Result<usize>;
+
+    /// The signed-in person. This default is for a certificate.
+    fn login(&self) -> Option<Login> {
+        None
+    }
 
     /// See [`Namespace::watch_folder`]. This default announces no uploads and has no notices.
     async fn watch_folder(
@@ -169,12 +174,18 @@ pub struct ClusterRemote {
     namespaces: Mutex<BTreeMap<NamespaceId, Arc<Namespace>>>,
     /// When a change was last sent, which shows that the device is in use.
     written: Mutex<Option<Instant>>,
+    login: Option<Login>,
 }
 
 impl ClusterRemote {
     /// Uses an established connection.
     pub fn new(cluster: Arc<Cluster>, transfers: Arc<FileTransfers>) -> Self {
-        Self { cluster, transfers, namespaces: Mutex::default(), written: Mutex::default() }
+        Self { cluster, transfers, namespaces: Mutex::default(), written: Mutex::default(), login: None }
+    }
+
+    /// Names the person who has signed in, if one has.
+    pub fn with_login(self, login: Option<Login>) -> Self {
+        Self { login, ..self }
     }
 
     fn report_use(&self) {
@@ -190,6 +201,10 @@ impl ClusterRemote {
 
 #[async_trait]
 impl Remote for ClusterRemote {
+    fn login(&self) -> Option<Login> {
+        self.login.clone()
+    }
+
     async fn open(
         &self,
         namespace: NamespaceId,

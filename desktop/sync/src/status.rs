@@ -123,6 +123,8 @@ pub enum ActivityKind {
     SharingEnded,
     /// Likewise, if it had any: only the managers of its old folder could see them.
     SharingUnknown,
+    /// It is a hook or setting of Git's that somebody else has written, and was given this name so that Git ignores it.
+    SetAside,
 }
 
 impl ActivityKind {
@@ -130,7 +132,12 @@ impl ActivityKind {
     pub fn is_notable(self) -> bool {
         matches!(
             self,
-            Self::Merged | Self::Conflict | Self::KeptBoth | Self::SharingEnded | Self::SharingUnknown
+            Self::Merged
+                | Self::Conflict
+                | Self::KeptBoth
+                | Self::SharingEnded
+                | Self::SharingUnknown
+                | Self::SetAside
         )
     }
 }

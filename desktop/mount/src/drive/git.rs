@@ -8,6 +8,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use chunk::manifest::content_root;
 use libc::ESTALE;
+use proto::files::FileRef;
 use proto::namespace::{Attributes, Expect, Kind, Mode, NewContent, Op};
 use rules::git::{self, CONFIG, GitFiles, GitPath, GitRole, INDEX, ObjectId};
 use rules::refusal::outcome;
@@ -141,6 +142,29 @@ impl MountedDrive {
             }
         }
         self.with(|overlay| overlay.set_unknown_formats(unknown));
+    }
+
+    /// Takes back this person's settings and hooks, which an earlier release has kept only in the cluster.
+    pub(super) async fn take_back_settings(self: &Arc<Self>) -> Result<()> {
+        while let Some((ino, stored)) = self.with(|overlay| overlay.next_inherited()) {
+            let login = self.origin.connection().await?.0.login.clone();
+            let namespace = self.origin.namespace(stored.namespace).await?;
+            let is_own = match namespace.list_file_versions(&FileRef::Inode(stored.inode), None).await {
+                Err(error) if error.is_transient() => return Err(error),
+                page => page.ok().zip(login).is_some_and(|(page, login)| {
+                    page.versions
+                        .first()
+                        .is_some_and(|last| git::is_written_by(&login, &page.versions, last.id))
+                }),
+            };
+            self.change(|overlay| overlay.judge_inherited(ino, is_own));
+        }
+        if self.with(|overlay| overlay.may_part()) {
+            self.save(true).await?;
+            self.on_disk(|drive| drive.state.save_parted()).await?;
+            self.with(|overlay| overlay.set_parted());
+        }
+        Ok(())
     }
 
     /// Keeps the branches checked out that have given way to another device's.

@@ -80,6 +80,7 @@ impl MountedDrive {
         let confirmed =
             self.confirm().await.and(self.read_rule_files().await).and(self.publish_indexes().await);
         let confirmed = confirmed.and(self.restore_repositories().await);
+        let confirmed = confirmed.and(Box::pin(self.take_back_settings()).await);
         self.follow_renamed_refs().await;
         self.examine_repositories(false).await;
         self.check_formats().await;

@@ -6,7 +6,7 @@ use proto::namespace::Kind;
 use rules::git::COMMON_DIR;
 
 use super::Overlay;
-use crate::inode::{Authorship, Dentry, Ino, InodeBody};
+use crate::inode::{Authorship, Dentry, Ino, InodeBody, StoredVersion};
 
 impl Overlay {
     /// Whether programs must not see an entry.
@@ -31,11 +31,50 @@ impl Overlay {
         }
     }
 
+    /// Notes the settings that programs here could see under an earlier release.
+    pub fn note_inherited(&mut self) {
+        let is_obeyed = |ino: &Ino| self.git_place(*ino).is_some_and(|(_, path)| path.is_obeyed());
+        self.local.inherited = self.visible.values().copied().filter(is_obeyed).collect();
+    }
+
+    /// The next of those that is hidden. It stays until [`Self::judge_inherited`].
+    pub fn next_inherited(&mut self) -> Option<(Ino, StoredVersion)> {
+        loop {
+            let ino = *self.local.inherited.last()?;
+            match self.get(ino).map(|inode| &inode.body) {
+                Some(InodeBody::Stored(version)) if self.is_hidden(ino) => return Some((ino, *version)),
+                _ => _ = self.local.inherited.pop(),
+            }
+        }
+    }
+
+    /// Takes it back into the spool if nobody else has written it.
+    pub fn judge_inherited(&mut self, ino: Ino, is_own: bool) {
+        let is_listed = self.local.inherited.pop_if(|last| *last == ino).is_some();
+        if is_own && is_listed && self.is_hidden(ino) {
+            self.update_live(ino, |live| live.authorship = Authorship::Own);
+            self.adopt(ino);
+            self.classify(ino);
+        }
+    }
+
+    /// Whether the state directory has yet to say that all of that is done, although it is.
+    pub fn may_part(&self) -> bool {
+        !self.local.has_parted
+            && self.local.inherited.is_empty()
+            && !self.pending.iter().any(|ino| self.inodes[ino].awaits_spool())
+    }
+
+    pub fn set_parted(&mut self) {
+        self.local.has_parted = true;
+    }
+
     /// Notes that another device has moved an entry. It could otherwise make a hook of any script that was written here.
     pub(super) fn disown(&mut self, top: Ino) {
         let mut next = vec![top];
         while let Some(ino) = next.pop() {
             next.extend(self.children(ino).map(|(_, child)| child));
+            self.local.inherited.retain(|other| *other != ino);
             if self.inodes[&ino].live.authorship == Authorship::Own {
                 self.update_live(ino, |live| live.authorship = Authorship::Foreign);
             }

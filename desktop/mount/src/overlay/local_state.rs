@@ -63,6 +63,10 @@ pub(super) struct LocalState {
     pub(super) unexamined: BTreeSet<Ino>,
     /// The Git directories with unsent changes whose configuration has an unknown extension.
     pub(super) unknown_formats: BTreeSet<Ino>,
+    /// The hidden settings that this mount knew under an earlier release, and has yet to ask about.
+    pub(super) inherited: Vec<Ino>,
+    /// The state directory says that there are none.
+    pub(super) has_parted: bool,
     /// The refs that have given way to another device's: the Git directory, the old path in it, and the new name.
     pub(super) renamed_refs: Vec<(Ino, String, String)>,
     /// By Git directory, how often a ref was replaced from elsewhere.

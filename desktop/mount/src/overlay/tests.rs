@@ -168,6 +168,21 @@ fn gits_hooks_and_configuration_stay_on_their_device() {
 }
 
 #[test]
+fn settings_from_an_earlier_release_come_back_to_their_author_only() {
+    let (mut server, mut here, _) = start(GIT_SETTINGS);
+    here.overlay.note_inherited();
+    while let Some((ino, _)) = here.overlay.next_inherited() {
+        let is_own = here.overlay.describe(ino).ends_with("config");
+        here.overlay.judge_inherited(ino, is_own);
+    }
+    assert!(!here.overlay.may_part(), "the content is still in the cluster");
+    run(&mut here, &mut server, "push");
+    assert!(here.overlay.may_part());
+    run(&mut here, &mut server, "restart; push");
+    assert_eq!(here.show(&server), ".git/ .git/config:old .git/hooks/");
+}
+
+#[test]
 fn hidden_files_go_with_their_directory_and_none_is_moved_among_them() {
     let (mut server, mut here, _) = start(&format!("write f 1; {GIT_SETTINGS}"));
     assert_eq!(here.run(&server, "mv f .git/hooks/f"), Err(CallError(libc::EXDEV)));

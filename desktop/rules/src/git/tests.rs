@@ -209,6 +209,27 @@ fn a_repository_is_certain_by_its_name_or_configuration() {
 }
 
 #[test]
+fn what_git_obeys_and_what_holds_a_token_is_known() {
+    for (inner, want) in [
+        ("config", true),
+        ("hooks/pre-commit", true),
+        ("hooks/pre-commit.sample", false),
+        ("hooks/pre-commit.from-sync", false),
+        ("info/refs", false),
+    ] {
+        assert_eq!(locate(&format!(".git/{inner}"), |_| false).unwrap().is_obeyed(), want, "{inner}");
+    }
+    for (config, want) in [
+        ("url = https://ann:secret@git.invalid/code\n", true),
+        ("extraHeader = Authorization: Bearer secret\n", true),
+        ("url = https://git.invalid\nemail = ann@git.invalid\n", false),
+        ("url = ssh://git@git.invalid/code\n", false),
+    ] {
+        assert_eq!(has_credentials(config.as_bytes()), want, "{config}");
+    }
+}
+
+#[test]
 fn what_stays_on_a_device_goes_with_head() {
     let git = Memory::default();
     for path in ["config", "hooks/a", "hooks/b", "info/attributes", "info/exclude", "modules/lib/config"] {

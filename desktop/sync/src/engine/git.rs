@@ -45,7 +45,12 @@ impl Engine {
         let Some(at) = item.remote.as_ref().map(|node| &node.at) else { return Ok(false) };
         let (path, is_deleted) =
             (self.store.path(Side::Remote, id)?, |item: &Item| item.local.is_none() && item.base.is_some());
-        if self.locate_git(&path).is_some_and(|found| found.stays_local(item.kind == Kind::Symlink)) {
+        if let Some(found) =
+            self.locate_git(&path).filter(|found| found.stays_local(item.kind == Kind::Symlink))
+        {
+            if self.traces_setting(id, &item, &found)? {
+                return Ok(true);
+            }
             let goes = at.parent != ROOT && is_deleted(&*self.store.item(at.parent)?);
             let base = item.remote.clone().filter(|_| goes);
             if item.base != base {

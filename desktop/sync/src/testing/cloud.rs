@@ -15,7 +15,7 @@ use proto::namespace::{
     Place, Record, Version,
 };
 use tokio::sync::watch;
-use types::{ChunkId, Error, InodeId, Millis, Name, NamespaceId, Path, Result, Seq};
+use types::{ChunkId, Error, InodeId, Login, Millis, Name, NamespaceId, Path, Result, Seq};
 
 use crate::digest::read_whole;
 use crate::{Remote, RemoteRoot, VersionRef};
@@ -217,7 +217,8 @@ impl Tree {
         if old.kind != kind {
             return Err(Error::exists("another kind"));
         }
-        let (inode, id, author, committed) = (old.inode, old.version.next(), String::new(), Millis(0));
+        let (inode, id, author, committed) =
+            (old.inode, old.version.next(), "user/ann".to_owned(), Millis(0));
         let version = Version {
             inode,
             id,
@@ -296,6 +297,10 @@ impl Link {
 
 #[async_trait]
 impl Remote for Link {
+    fn login(&self) -> Option<Login> {
+        Login::parse("ann").ok()
+    }
+
     async fn open(
         &self,
         namespace: NamespaceId,

@@ -10,6 +10,7 @@ use types::Nanos;
 
 use super::pair::{path, settle, with_pair};
 use crate::FolderState::{Attention, Synced};
+use crate::status::ActivityKind;
 use crate::testing::Personality::Ext4;
 
 const DATABASE: &str = "SQLite format 3\0";
@@ -208,6 +209,36 @@ fn what_stays_in_a_directory_that_only_resembles_a_repository_is_named() {
         pair.a.rename("x/HEAD", "x/top");
         pair.expect("x/ x/config:1 x/objects/ x/refs/ x/top:1").await;
         assert_eq!(pair.a.status().state, Synced);
+    });
+}
+
+#[test]
+fn a_synced_setting_is_set_aside_if_somebody_else_wrote_it_and_an_own_token_leaves_the_cluster() {
+    const TOKEN: &str = "https://ann:secret@host/";
+    with_pair(Ext4, async |pair| {
+        ["x", "x/hooks"].iter().for_each(|dir| pair.a.mkdir(dir));
+        ["edited", "foreign", "own"].iter().for_each(|hook| pair.a.write(&format!("x/hooks/{hook}"), hook));
+        pair.a.write("x/config", TOKEN);
+        settle().await;
+        pair.a.kill().await;
+        pair.b.kill().await;
+        let cloud = pair.cloud.clone();
+        let remote = |path: &str| cloud.tree().find(&types::Path::parse(&format!("/synced/{path}")).unwrap());
+        for hook in ["edited", "foreign"] {
+            let inode = remote(&format!("x/hooks/{hook}")).unwrap().inode;
+            pair.cloud.tree().versions.get_mut(&inode).unwrap()[0].author = "user/bob".to_owned();
+        }
+        // The state is then as after an upgrade: these files are synced, and in a repository.
+        ["x/objects", "x/refs"].iter().for_each(|dir| pair.b.mkdir(dir));
+        pair.b.write("x/HEAD", "head");
+        pair.b.write("x/hooks/edited", "mine");
+        pair.b.start().await;
+        settle().await;
+        let hooks = "x/hooks/ x/hooks/edited:mine x/hooks/foreign.from-sync:foreign x/hooks/own:own";
+        assert_eq!(pair.b.listing(), format!("x/ x/HEAD:head x/config:{TOKEN} {hooks} x/objects/ x/refs/"));
+        let told = pair.b.status().recent.into_iter().filter(|change| change.kind == ActivityKind::SetAside);
+        assert_eq!(Vec::from_iter(told.map(|change| change.path)), ["x/hooks/foreign.from-sync"]);
+        assert_eq!([remote("x/config").is_some(), remote("x/hooks/own").is_some()], [false, true]);
     });
 }
 
