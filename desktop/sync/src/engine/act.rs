@@ -133,7 +133,9 @@ impl Engine {
 
     /// Drops the state kept for an idle item.
     fn forget(&mut self, id: ItemId) -> Result<()> {
-        self.schedule.succeed(id);
+        if !self.holds.git.tracing.contains(&id) {
+            self.schedule.succeed(id);
+        }
         self.prepared.remove(&id);
         self.torn_reads.remove(&id);
         self.uncrossable.remove(&id);

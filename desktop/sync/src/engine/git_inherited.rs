@@ -14,7 +14,7 @@ use types::{InodeId, Login, NamespaceId, Path, Result};
 use super::{Engine, Event};
 use crate::config::Direction;
 use crate::git::{GitDir, run};
-use crate::item::{Data, Item, ItemId, Side};
+use crate::item::{Data, Item, ItemId, Side, local_kind};
 use crate::remote::Remote;
 use crate::status::ActivityKind;
 use crate::trees::Trees;
@@ -39,11 +39,14 @@ impl Engine {
         let (volume, path) =
             (self.folder.volume.clone(), GitDir::new(&self.folder, &found.dir).path(&found.inner));
         let login = self.remote.login().filter(|_| self.config.direction != Direction::Upload);
-        let (Some(login), Ok((namespace, target)), Ok(_)) =
+        let (Some(login), Ok((namespace, target)), Ok(status)) =
             (login, self.locate(&item.node(Side::Remote)?.at), volume.stat(&path))
         else {
             return Ok(false);
         };
+        if local_kind(&status) != Some(item.kind) {
+            return Ok(false);
+        }
         if self.holds.git.tracing.insert(id) {
             let removable =
                 (found.inner == CONFIG && self.config.direction == Direction::Both).then_some(target);
