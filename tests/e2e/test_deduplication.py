@@ -52,8 +52,11 @@ def test_neither_waiting_nor_a_narrow_token_tells(cluster, work):
     ann("put", "guess", "/secret")
     wait_until_indexed(ann, "secret")
     ann("mkdir", "/drop")
-    ann("token", "create", "drop", "--only", "/drop", "--out", work / "drop.cred")
-    assert sent(cluster.acting_as("drop"), "guess", "/guess") > SIZE, "its holder cannot read her home"
+    drop = f"id:{ann.json('share', '/drop', 'bob')['namespace']}"
+    ann("token", "create", "drop", "--only", drop, "--out", work / "drop.cred")
+    holder = cluster.acting_as("drop").with_options("--namespace", drop)
+    assert sent(holder, "guess", "/guess") > SIZE, "its holder cannot read her home"
+    holder("rm", "/guess")
 
     assert sent(bob, "guess", "/guess") > SIZE
     bob("rm", "/guess")

@@ -423,8 +423,8 @@ calls! {
     CreateAccountToken = 510, META => scopes::CreateAccountToken => accounts::DeviceCreated;
 
     PinArrived = 520, META => index::PinArrived => index::Pinned;
-    FindLookalikes = 521, None => lookalikes::FindLookalikes => Vec<Vec<pictures::IndexedFile>>;
-    QueryLookalikes = 522, None => lookalikes::QueryLookalikes => Vec<(u32, pictures::IndexedFile)>;
+    FindLookalikes = 521, None => crate::lookalikes::FindLookalikes => Vec<Vec<pictures::IndexedFile>>;
+    QueryLookalikes = 522, None => crate::lookalikes::QueryLookalikes => Vec<(u32, pictures::IndexedFile)>;
 }
 
 const META: Option<Role> = Some(Role::Meta);

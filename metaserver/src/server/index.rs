@@ -22,14 +22,14 @@ use tracing::debug;
 use tree::Replica;
 use tree::index::{self, IndexMachine, IndexRows, PinGround, Pinning, Touch, Touched, list_chunks};
 use tree::moving::{self, Slotted};
-use types::limits::{BATCH_OP_COUNT_MAX, PIN_COUNT_MAX};
+use types::limits::{BATCH_OP_COUNT_MAX, GC_PAUSE, PIN_COUNT_MAX};
 use types::{
     ChunkId, ChunkKey, Epoch, Error, GcEpoch, Generation, PartitionId, Possession, RegionId, Result, SecretId,
 };
 
 use super::core::Metaserver;
 use super::restore;
-use crate::limits::{FILTER_CHECK_PERIOD, GC_PAUSE};
+use crate::limits::FILTER_CHECK_PERIOD;
 
 type IndexReplica = Arc<Replica<IndexMachine>>;
 

@@ -79,6 +79,7 @@ fn slot_of_people(change: &PeopleChange) -> Option<Slot> {
         | C::AddLinkWith { login, .. }
         | C::IndexAccount { login, .. }
         | C::Allot { login, step: Q::Give { .. } | Q::Settle(_), .. }
+        | C::Provider(P::Confirm { login, .. } | P::Suspend { login, .. })
         | C::Provider(P::Expect { login, .. } | P::Link { login, .. } | P::Create { login, .. }) => {
             login_slot(login)
         }
