@@ -73,6 +73,7 @@ def test_what_one_can_read_is_not_sent(cluster, work):
     ann, bob = cluster.user("ann"), cluster.user("bob")
     content = os.urandom(SIZE)
     write(work / "film", content)
+    ann("mkdir", "/team")
     ann("put", "film", "/team/film")
     ann("share", "/team", "bob", "--role", "editor")
     bob("shared", "add", f"id:{bob.json('shared')[0]['namespace_str']}", "/team")
