@@ -51,14 +51,15 @@ fn index_rows_are_frozen() {
     golden::check::<IndexMachine>(
         &rows(),
         expect![[r#"
-        live: 2aaa68(hash)00000102 = 010100ac020400000000040210(id)ac02ad02ae02af0200
-        lost: 2aaa68(hash)00000102 = 010100ac02040101000110(id)ac02ad02ae02af02020101070500
-        condemned: 2aaa68(hash)00000102 = 010100ac02040209000000040210(id)ac02ad02ae02af0200
-        totals: ffff730102 = 01010001ac0203040506
-        flag: ffff66(hash)00000102 = 010100
-        GC epoch: ffff67 = 010100ac02
-        fence: ffff6d = 010100ac02
-    "#]],
+            live: 2aaa68(hash)00000102 = 010100ac020400000000040210(id)ac02ad02ae02af0200
+            lost: 2aaa68(hash)00000102 = 010100ac02040101000110(id)ac02ad02ae02af02020101070500
+            condemned: 2aaa68(hash)00000102 = 010100ac02040209000000040210(id)ac02ad02ae02af0200
+            totals: ffff730102 = 01010001ac0203040506
+            flag: ffff66(hash)00000102 = 010100
+            GC epoch: ffff67 = 010100ac02
+            fence: ffff6d = 010100ac02
+            sent mark: ffff75(id) = 010100ac02
+        "#]],
     );
 }
 

@@ -43,5 +43,9 @@ fn the_marks_of_senders_are_frozen() {
         command("pin", IndexCommand::PinSent(vec![(CHUNK.within(SCOPE), POSSESSION, Some(mark))])),
         command("forget", IndexCommand::ForgetSent(vec![mark])),
     ];
-    expect![[""]].assert_eq(&lines.concat());
+    expect![[r#"
+        register 010111000000010001080700020110cccccccccccccccccccccccccccccccc00
+        pin 010111000000010001090120(chunk)0110bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb0110cccccccccccccccccccccccccccccccc
+        forget 0101110000000100010a0110cccccccccccccccccccccccccccccccc
+    "#]].assert_eq(&lines.concat());
 }
