@@ -5,6 +5,7 @@ import { expectAccessible, pageErrors, screenshot, signIn } from './support/brow
 import { pdf } from './support/pdf';
 import { openInstalled, PHONE } from './support/phone';
 import { heic, office, png, wav } from './support/samples';
+import { privateValues } from './support/sign-out';
 import { cluster, files, page, setUpStage, startOwnCluster } from './support/stage';
 
 setUpStage(PHONE);
@@ -151,7 +152,7 @@ test('copies open while the connection hangs, and after a proxy has answered in 
   await context.route('**', () => undefined);
   await openPlan();
   // The copy must not vouch for itself.
-  const kept = () => page.evaluate(() => localStorage.getItem('cloudsync.kept'));
+  const kept = async () => (await privateValues(page))['cloudsync.kept'];
   const before = await kept();
   await context.route(/\/(site|assets\.txt)$/, (route) => route.continue());
   await context.route(/\/entr(y|ies)\?/, (route) => route.abort());

@@ -59,6 +59,23 @@ test('signing out has the browser erase its storage, and puts back the settings 
   expect(await page.evaluate(() => localStorage.getItem('cloudsync.shape'))).toBe('tiles');
 });
 
+test('after signing out and in again, other tabs respect the locks of this one', async () => {
+  await signInWithWorker();
+  await page.locator('button.me').click();
+  await page.getByRole('menuitem', { name: 'Sign out' }).click();
+  await waitUntilSignedOut(page);
+  const { login } = await cluster.addPerson('bob');
+  const loaded = page.waitForEvent('load');
+  await signIn(page, login);
+  await loaded;
+  await page.evaluate(() => void navigator.locks.request('mine', () => new Promise(() => undefined)));
+  const other = await page.context().newPage();
+  await other.goto('/');
+  const held = () =>
+    other.evaluate(async () => (await navigator.locks.query()).held?.map(({ name }) => name));
+  await expect.poll(held).toContain('mine');
+});
+
 test('downloads do not pass through the service worker', async () => {
   await signInWithWorker();
   expect((await page.reload())?.fromServiceWorker()).toBe(true);

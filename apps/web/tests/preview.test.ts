@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import type { BrowserContextOptions } from 'playwright-core';
 import { beforeEach, expect, test } from 'vitest';
 import { expectAccessible, screenshot, signIn } from './support/browser';
@@ -7,7 +8,7 @@ import { LiveLine } from './support/live';
 import { pdf } from './support/pdf';
 import { logRequests, refuseNext } from './support/routes';
 import { office, png, wav } from './support/samples';
-import { signOutDuringNext } from './support/sign-out';
+import { privateValues, signOutDuringNext } from './support/sign-out';
 import { cluster, files, page, reopen, setUpStage } from './support/stage';
 import type { Tree } from './support/tree';
 
@@ -337,8 +338,10 @@ test('signing out asks about a draft, and then leaves nothing of the user in any
   await view().getByRole('button', { name: 'Edit' }).click();
   await editor().click();
   await page.keyboard.type('secret');
-  const stored = () => page.evaluate(() => Object.keys(localStorage).sort());
+  const stored = async () => Object.keys(await privateValues(page));
   await expect.poll(async () => (await stored()).join()).toContain('notes.md');
+  expect(await page.evaluate(() => JSON.stringify(localStorage))).not.toMatch(/notes|secret/);
+  // As an earlier release has left it.
   const othersDraft = 'cloudsync.draft:["other",null,null,"/theirs.txt"]';
   await page.evaluate((key) => localStorage.setItem(key, '{}'), othersDraft);
 
@@ -346,13 +349,19 @@ test('signing out asks about a draft, and then leaves nothing of the user in any
   await other.goto('/files');
   await other.locator('button.me').click();
   await other.getByRole('menuitem', { name: 'Sign out' }).click();
-  const question = other.getByRole('dialog', { name: 'Sign out and lose unsaved changes?' });
-  await question.getByText('Your changes to “notes.md” have not').waitFor();
-  await question.getByRole('button', { name: 'Sign out' }).click();
+  const question = other.getByRole('dialog', { name: 'You are still signed in' });
+  await question.getByText('Your draft of “notes.md” is only').waitFor();
+  await expect.poll(async () => Object.values(await privateValues(other)).join()).toContain('secret');
+  await expectAccessible(other);
+  const download = other.waitForEvent('download');
+  await question.getByRole('button', { name: 'Save as a file' }).click();
+  expect(readFileSync(await (await download).path(), 'utf8')).toContain('secret');
+  await question.getByRole('button', { name: 'Sign out', exact: true }).click();
   await page.locator('.cm-content').waitFor({ state: 'detached' });
   await page.reload();
   await page.getByLabel('Password').waitFor();
   expect(await stored()).toEqual([othersDraft]);
+  expect(await page.evaluate(() => Object.keys(localStorage))).toEqual([]);
 });
 
 test('without live editing, typed text survives a failure, a reload and an expired session', async () => {

@@ -114,11 +114,23 @@ test('unfinished uploads are private, and signing out clears them', async () => 
   await page.keyboard.press('Control+K');
   await page.keyboard.type('Sign out');
   await page.keyboard.press('Enter');
-  const question = page.getByRole('dialog', { name: 'Sign out and lose unsaved changes?' });
+  const question = page.getByRole('dialog', { name: 'You are still signed in' });
   await question.getByText('“a”, “b”').waitFor();
-  await question.getByRole('button', { name: 'Sign out' }).click();
+  await question.getByRole('button', { name: 'Discard and sign out' }).click();
   await waitUntilSignedOut(page);
   await expectSaved([0, 0]);
+});
+
+test('signing out waits for an upload', async () => {
+  const first = await holdNext(page, /^POST \/content\/batch/);
+  await choose(write('a', Buffer.from('a')), write('b', Buffer.from('b')));
+  await first.held;
+  await page.locator('button.me').click();
+  await page.getByRole('menuitem', { name: 'Sign out' }).click();
+  await page.getByRole('dialog', { name: 'You are still signed in' }).getByText('“a”, “b”').waitFor();
+  await (await first.held).continue();
+  await waitUntilSignedOut(page);
+  expect(await ann.home.names('/')).toEqual(['a', 'b']);
 });
 
 test("signing out keeps another person's unfinished uploads", async () => {

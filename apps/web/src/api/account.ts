@@ -34,7 +34,7 @@ export function signIn(credentials: Credentials): Promise<Session> {
 
 /** With `erases`, the answer makes the browser erase all that this origin has stored. */
 export function signOut(erases: boolean): Promise<void> {
-  return callApi('delete', '/session', { headers: erases ? { 'X-Erase-Storage': '1' } : {} });
+  return callApi('delete', '/session', { params: { header: erases ? { 'X-Erase-Storage': '1' } : {} } });
 }
 
 /** Whether single sign-on is available. */

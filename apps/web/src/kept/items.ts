@@ -1,6 +1,7 @@
 /** The files and folders that the user has chosen to keep on this device. */
 import type { Kind } from '../api/schema';
 import type { Place } from '../places/place';
+import { privateStorage } from '../state/private-storage';
 import { Store } from '../state/store';
 import { covers } from './copy';
 
@@ -19,22 +20,22 @@ export interface KeptItem {
 
 const KEY = 'cloudsync.kept';
 
-const read = () => JSON.parse(localStorage.getItem(KEY) ?? '[]') as KeptItem[];
+const read = () => JSON.parse(privateStorage.getItem(KEY) ?? '[]') as KeptItem[];
 
 export const keptItems = new Store<readonly KeptItem[]>([]);
 
 /** Reads the items, and follows the changes that other tabs make. */
 export function loadKeptItems() {
   keptItems.set(read());
-  addEventListener('storage', ({ key }) => {
+  privateStorage.follow((key) => {
     if (key === KEY) keptItems.set(read());
   });
 }
 
 export function changeItems(change: (items: readonly KeptItem[]) => KeptItem[]) {
   const items = change(read());
-  if (items.length > 0) localStorage.setItem(KEY, JSON.stringify(items));
-  else localStorage.removeItem(KEY);
+  if (items.length > 0) privateStorage.setItem(KEY, JSON.stringify(items));
+  else privateStorage.removeItem(KEY);
   keptItems.set(items);
 }
 

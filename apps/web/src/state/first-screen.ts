@@ -3,6 +3,7 @@
  * that takes over a second.
  */
 import './first-screen.css';
+import { privateStorage } from './private-storage';
 
 interface Label {
   text: string;
@@ -19,7 +20,7 @@ const screenId = () => JSON.stringify([location.pathname, innerWidth]);
 
 /** Resolves once they have been painted. */
 export async function showFirstScreen(root: HTMLElement): Promise<void> {
-  const saved = JSON.parse(localStorage.getItem(KEY) ?? 'null') as { id: string; labels: Label[] } | null;
+  const saved = JSON.parse(privateStorage.getItem(KEY) ?? 'null') as { id: string; labels: Label[] } | null;
   if (saved?.id !== screenId() || document.hidden) return;
   const screen = Object.assign(document.createElement('div'), { className: 'first-screen' });
   for (const { text, href, left, top, width, size } of saved.labels) {
@@ -49,12 +50,12 @@ export function saveFirstScreen() {
       return { text: element.textContent, href: element.getAttribute('href'), left, top, width, size };
     },
   );
-  localStorage.setItem(
+  privateStorage.setItem(
     KEY,
     JSON.stringify({ id: screenId(), labels: labels.filter(({ top }) => top < bottom) }),
   );
 }
 
 export function forgetFirstScreen() {
-  localStorage.removeItem(KEY);
+  privateStorage.removeItem(KEY);
 }

@@ -1,10 +1,20 @@
 /** What a user leaves in this browser. Signing out removes it; a sign-in that expires keeps what is unsent. */
+import { privateStorage } from './private-storage';
 
 /** Something in this tab's memory that belongs to the user. */
 export interface Holder {
   /** The names of the files whose changes only it has. */
   unsent?: () => string[];
+  /** Stores its draft now. */
+  keep?: () => void;
   forget?: () => void;
+}
+
+export interface NamedDraft {
+  key: string;
+  /** Of its file. */
+  name: string;
+  text: string;
 }
 
 export const holders = new Set<Holder>();
@@ -21,15 +31,17 @@ function isDraftOf(login: string, key: string): boolean {
   return key.startsWith(`${DRAFT_PREFIX}[${JSON.stringify(login)},`);
 }
 
-/** The names of the files with unsent changes in this tab, or with a draft of this user. */
-export function unsentNames(login: string): string[] {
-  const held = [...holders].flatMap((holder) => holder.unsent?.() ?? []);
-  const drafts = Object.keys(localStorage).filter((key) => isDraftOf(login, key));
-  const nameIn = (key: string) => {
+export function keepDrafts() {
+  for (const holder of holders) holder.keep?.();
+}
+
+export function draftsOf(login: string): NamedDraft[] {
+  const keys = privateStorage.keys().filter((key) => isDraftOf(login, key));
+  return keys.map((key) => {
     const path = (JSON.parse(key.slice(DRAFT_PREFIX.length)) as string[]).at(-1) ?? '';
-    return path.slice(path.lastIndexOf('/') + 1);
-  };
-  return [...held, ...drafts.map(nameIn)];
+    const { text = '' } = JSON.parse(privateStorage.getItem(key) ?? '{}') as { text?: string };
+    return { key, name: path.slice(path.lastIndexOf('/') + 1), text };
+  });
 }
 
 /** Whether a key holds another person's unsent work, or belongs to another app on this origin. */
@@ -39,7 +51,7 @@ function isOthers(login: string, home: string, key: string): boolean {
 }
 
 export function hasOthersKeys(login: string, home: string): boolean {
-  return Object.keys(localStorage).some((key) => isOthers(login, home, key));
+  return [...Object.keys(localStorage), ...privateStorage.keys()].some((key) => isOthers(login, home, key));
 }
 
 /** Returns a function that stores the present settings again. */
@@ -58,9 +70,9 @@ export function saveSettings(): () => void {
 /** Removes every key that has no reason to stay. */
 export function forgetLeftovers(login: string, home: string) {
   for (const holder of holders) holder.forget?.();
+  const isLeft = (key: string) => !SETTINGS.test(key) && !isOthers(login, home, key);
   for (const storage of [localStorage, sessionStorage]) {
-    for (const key of Object.keys(storage)) {
-      if (!SETTINGS.test(key) && !isOthers(login, home, key)) storage.removeItem(key);
-    }
+    for (const key of Object.keys(storage).filter(isLeft)) storage.removeItem(key);
   }
+  for (const key of privateStorage.keys().filter(isLeft)) privateStorage.removeItem(key);
 }

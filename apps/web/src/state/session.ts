@@ -1,30 +1,27 @@
 import { useQuery, useQueryClient, type Query, type QueryClient } from '@tanstack/react-query';
-import { createContext, use } from 'react';
+import { createContext, use, useEffect } from 'react';
 import { fetchSession } from '../api/account';
 import type { Session } from '../api/schema';
-import { discardUnsent, unsentEdits } from '../collab/unsent';
+import { discardUnsent } from '../collab/unsent';
 import { changeItems, keptItems } from '../kept/items';
 import { dropCopies } from '../kept/keeper';
 import { forgetBackup } from '../photos/progress';
 import type { View } from '../places/address';
 import { replaceView } from '../places/router';
-import { quoted } from '../text/text';
-import { forgetUploads, uploadsElsewhere } from '../upload/saved';
-import { counted, t } from '../words/words';
+import { forgetUploads } from '../upload/saved';
+import { t } from '../words/words';
 import { signOutAndErase } from './erase';
 import { forgetFirstScreen } from './first-screen';
 import { keys } from './keys';
-import { forgetLeftovers, unsentNames } from './leftovers';
+import { forgetLeftovers } from './leftovers';
 import { notify, notifyProblem } from './notices';
 import { clearCachedResponses } from './offline';
 import { forgetPush } from './push';
-import { confirm } from './questions';
 import { SITE_KEY } from './site';
+import { awaitedWork, waitForUnsent } from './unsent-work';
 
 /** Tells the other tabs the home of the user who has signed out. */
 const SIGN_OUT_CHANNEL = 'cloudsync.sign-out';
-/** More files are only counted in the question before signing out. */
-const NAME_COUNT_MAX = 10;
 
 /**
  * `isExpired` means that the page is waiting for the user to sign in again, and `isRestored` that the server has not
@@ -32,10 +29,16 @@ const NAME_COUNT_MAX = 10;
  */
 type CachedSession = Session & { isExpired?: boolean; isRestored?: boolean };
 
+/**
+ * Once its storage is erased, a page's locks no longer hold against new tabs and workers, which would send its uploads
+ * too. So it loads again for the next user.
+ */
+let hasLeft = false;
+
 /** The session: `null` if signed out, `undefined` while loading. */
 export function useSessionQuery() {
   const client = useQueryClient();
-  return useQuery({
+  const query = useQuery({
     queryKey: keys.session,
     queryFn: async ({ signal }): Promise<CachedSession | null> => {
       const session = await fetchSession(signal);
@@ -52,6 +55,11 @@ export function useSessionQuery() {
     // The user may sign in from another tab.
     refetchInterval: ({ state }) => (state.data?.isExpired ? 5000 : false),
   });
+  const isSignedIn = Boolean(query.data);
+  useEffect(() => {
+    if (isSignedIn && hasLeft) location.reload();
+  }, [isSignedIn]);
+  return query;
 }
 
 export const SessionContext = createContext<Session | undefined>(undefined);
@@ -63,13 +71,13 @@ export function useSession(): Session {
   return session;
 }
 
-/** Signs this browser out, and removes all that it has of the user. It asks first if that includes unsent work. */
+/** Signs this browser out, and removes all that it has of the user. It waits for unsent work first. */
 export function useSignOut() {
   const client = useQueryClient();
   return async () => {
     const session = client.getQueryData<Session | null>(keys.session);
     const [login, home] = [session?.login ?? '', session?.home ?? ''];
-    if (!(await mayLoseUnsent(login, home))) return;
+    if (!(await waitForUnsent(login, home))) return;
     const hadCopies = keptItems.get().length > 0;
     changeItems(() => []);
     try {
@@ -93,29 +101,15 @@ export function followSignOut(client: QueryClient) {
   };
 }
 
-async function mayLoseUnsent(login: string, home: string): Promise<boolean> {
-  // Without storage, nothing is stored.
-  const stored = [unsentEdits(login), uploadsElsewhere(home)].map((names) => names.catch(() => []));
-  const names = [...new Set([...(await Promise.all(stored)).flat(), ...unsentNames(login)])];
-  if (names.length === 0) return true;
-  const files = names.length > NAME_COUNT_MAX ? counted(names.length, 'file') : names.map(quoted).join(', ');
-  return confirm({
-    title: t('Sign out and lose unsaved changes?'),
-    text: t(
-      'Your changes to {files} have not reached the server. Signing out removes them from this browser.',
-      { files },
-    ),
-    submit: t('Sign out'),
-  });
-}
-
 async function leave(client: QueryClient, login: string, home: string) {
+  awaitedWork.get()?.answer(false);
   forgetBackup();
   void forgetPush();
   await discardUnsent(login);
   await forgetUploads(home).catch(() => undefined);
   await forgetFiles();
   forgetLeftovers(login, home);
+  hasLeft = true;
   client.setQueryData(keys.session, null);
   client.removeQueries({ predicate: isUserQuery });
 }

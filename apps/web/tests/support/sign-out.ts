@@ -21,3 +21,16 @@ export async function waitUntilSignedOut(page: Page) {
     () => document.title.startsWith('Sign in') && document.querySelector('.gate-cover') === null,
   );
 }
+
+/** What the app has in its private storage. It must have started. */
+export function privateValues(page: Page): Promise<Record<string, string>> {
+  return page.evaluate(async () => {
+    const resultOf = <T>(request: IDBRequest<T>) =>
+      new Promise<T>((done) => (request.onsuccess = () => done(request.result)));
+    const database = await resultOf(indexedDB.open('cloudsync.private'));
+    const store = database.transaction('values').objectStore('values');
+    const [keys, values] = await Promise.all([resultOf(store.getAllKeys()), resultOf(store.getAll())]);
+    database.close();
+    return Object.fromEntries(keys.map((key, index) => [key as string, values[index] as string]));
+  });
+}

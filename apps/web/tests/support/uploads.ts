@@ -16,7 +16,7 @@ export function storedFileCount(page: Page): Promise<number> {
   return page.evaluate(async () => {
     const resultOf = <T>(request: IDBRequest<T>) =>
       new Promise<T>((done) => (request.onsuccess = () => done(request.result)));
-    if ((await indexedDB.databases()).length === 0) return 0;
+    if (!(await indexedDB.databases()).some(({ name }) => name === 'cloudsync.uploads')) return 0;
     const database = await resultOf(indexedDB.open('cloudsync.uploads'));
     return resultOf(database.transaction('files').objectStore('files').count());
   });

@@ -114,7 +114,11 @@ pub async fn show(State(app): State<Arc<App>>, visitor: Visitor) -> Result<Json<
 }
 
 /// Signs this browser out.
-#[utoipa::path(delete, path = "/session", tag = "session", responses((status = 204, description = "You are signed out"), Problem))]
+#[utoipa::path(
+    delete, path = "/session", tag = "session",
+    params(("X-Erase-Storage" = Option<String>, Header, description = "Any value has the browser erase the site's storage too")),
+    responses((status = 204, description = "You are signed out"), Problem)
+)]
 pub async fn sign_out(
     State(app): State<Arc<App>>,
     Extension(peer): Extension<HttpPeer>,

@@ -8,12 +8,12 @@ import { keys } from '../../state/keys';
 import { useSession, useSignOut } from '../../state/session';
 import { formatFullTime } from '../../text/text';
 import { Button } from '../../ui/Button';
-import { Confirmation } from '../../ui/Confirmation';
 import { Field } from '../../ui/Field';
 import { Name } from '../../ui/Name';
 import { Failed, Loading, ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
 import { ClosedGate, Gate } from '../sign-in/Gate';
+import { SigningOut } from '../sign-in/SigningOut';
 import { formatCode } from './code';
 import './desktop.css';
 
@@ -104,7 +104,7 @@ function Approval({ code }: { code: string }) {
       <button type="button" className="gate-link" onClick={() => void signOut()}>
         {t('Use another account')}
       </button>
-      <Confirmation />
+      <SigningOut />
     </ClosedGate>
   );
 }

@@ -15,7 +15,6 @@ import { SessionContext, useSignOut } from '../../state/session';
 import { useTitle } from '../../state/site';
 import { Brand } from '../../ui/Brand';
 import { Button } from '../../ui/Button';
-import { Confirmation } from '../../ui/Confirmation';
 import { PasswordField } from '../../ui/PasswordField';
 import { Notices } from '../../ui/Notices';
 import { Failed, Loading } from '../../ui/States';
@@ -29,6 +28,7 @@ import { SignedIn } from '../shell/SignedIn';
 import { UnsentEdits } from '../shell/UnsentEdits';
 import { ClosedGate, Gate } from '../sign-in/Gate';
 import { UploadPanel } from '../uploads/UploadPanel';
+import { SigningOut } from '../sign-in/SigningOut';
 import { FilePage } from './FilePage';
 import { LinkNotes, senderOf } from './LinkNotes';
 import { PersonalFile } from './PersonalFile';
@@ -108,7 +108,7 @@ function SomebodyElse() {
         {t('This link opens only for the person it was made for. Ask the sender to share the file with you.')}
       </p>
       <Button onClick={signOut}>{t('Sign in with another account')}</Button>
-      <Confirmation />
+      <SigningOut />
       <Notices />
     </ClosedGate>
   );

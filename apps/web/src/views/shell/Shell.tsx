@@ -23,6 +23,7 @@ import { PaletteKey } from '../palette/Palette';
 import { Alarms } from '../rewind/Alarms';
 import { useSearchKey } from '../search/useSearchKey';
 import { UploadPanel } from '../uploads/UploadPanel';
+import { SigningOut } from '../sign-in/SigningOut';
 import { Incoming } from './Incoming';
 import { ItemView } from './ItemView';
 import { OfflineBanner } from './OfflineBanner';
@@ -80,6 +81,7 @@ export function Shell() {
           <PaletteKey />
           {isDrawn && <Background />}
           <Confirmation />
+          <SigningOut />
           <Notices />
         </div>
       </UploadsContext>

@@ -1,9 +1,9 @@
 import { useSignOut } from '../../state/session';
 import { Button } from '../../ui/Button';
-import { Confirmation } from '../../ui/Confirmation';
 import { Notices } from '../../ui/Notices';
 import { t } from '../../words/words';
 import { NewCodes } from '../account/NewCodes';
+import { SigningOut } from './SigningOut';
 import { ClosedGate } from './Gate';
 
 interface Props {
@@ -27,7 +27,7 @@ export function RequireCodes({ isEnrolling, onEnrolling }: Props) {
       </Button>
       <Button onClick={signOut}>{t('Sign out')}</Button>
       {isEnrolling && <NewCodes onClose={() => onEnrolling(false)} />}
-      <Confirmation />
+      <SigningOut />
       <Notices />
     </ClosedGate>
   );

@@ -69,9 +69,12 @@ export default {
   'The server could not read your changes.': 'Der Server konnte deine Änderungen nicht lesen.',
   'Your last changes to {name} were not saved': 'Deine letzten Änderungen an {name} wurden nicht gespeichert',
   'Your text, to copy': 'Dein Text, zum Kopieren',
-  'Sign out and lose unsaved changes?': 'Abmelden und ungespeicherte Änderungen verlieren?',
-  'Your changes to {files} have not reached the server. Signing out removes them from this browser.':
-    'Deine Änderungen ({files}) sind noch nicht beim Server. Beim Abmelden werden sie aus diesem Browser entfernt.',
+  'You are still signed in': 'Du bist noch angemeldet',
+  'Waiting for your changes to {files} to reach the server. If an upload has stopped, cancel and see what it needs.':
+    'Deine Änderungen ({files}) sind noch nicht beim Server. Steht ein Upload still, brich hier ab und sieh nach, was ihm fehlt.',
+  'Your draft of {name} is only in this browser.': 'Deinen Entwurf von {name} gibt es nur in diesem Browser.',
+  'Then you will be signed out.': 'Sobald alles dort ist, wirst du abgemeldet.',
+  'Discard and sign out': 'Verwerfen und abmelden',
   'A commented passage is no longer in the text: {quotes}':
     'Eine kommentierte Stelle steht nicht mehr im Text: {quotes}',
   'Commented passages are no longer in the text: {quotes}':

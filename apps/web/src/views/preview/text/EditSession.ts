@@ -54,7 +54,7 @@ export class EditSession {
     if (draft !== undefined) this.#write(draft.text);
     this.#view.focus();
     // Closing would store the draft again after signing out has removed it.
-    this.#holder = { unsent: () => (this.isChanged ? [name] : []), forget: () => this.discard() };
+    this.#holder = { keep: () => this.isChanged && this.saveDraft(), forget: () => this.discard() };
     holders.add(this.#holder);
   }
 
@@ -100,7 +100,7 @@ export class EditSession {
     this.#view.dispatch({ effects: this.#difference.reconfigure(shown) });
   }
 
-  /** Returns false if browser storage is full. */
+  /** Returns false if the browser is known not to store it. */
   saveDraft(): boolean {
     clearTimeout(this.#timer);
     this.#timer = undefined;

@@ -1,6 +1,7 @@
 import { use } from 'react';
 import { isSame, type Place } from '../../../places/place';
 import { DRAFT_PREFIX } from '../../../state/leftovers';
+import { privateStorage } from '../../../state/private-storage';
 import { SessionContext } from '../../../state/session';
 
 /** Unsaved editor content. */
@@ -17,23 +18,18 @@ export function useDraftKey({ link, ns, path }: Place): string {
   return JSON.stringify([login, link, ns, path]);
 }
 
-/** Returns false if browser storage is full. */
+/** Returns false if the browser is known not to store it. */
 export function storeDraft(key: string, draft: Draft): boolean {
-  try {
-    localStorage.setItem(DRAFT_PREFIX + key, JSON.stringify(draft));
-    return true;
-  } catch {
-    return false;
-  }
+  return privateStorage.setItem(DRAFT_PREFIX + key, JSON.stringify(draft));
 }
 
 export function readDraft(key: string): Draft | undefined {
-  const stored = localStorage.getItem(DRAFT_PREFIX + key);
-  return stored === null ? undefined : (JSON.parse(stored) as Draft);
+  const stored = privateStorage.getItem(DRAFT_PREFIX + key);
+  return stored === undefined ? undefined : (JSON.parse(stored) as Draft);
 }
 
 export function dropDraft(key: string) {
-  localStorage.removeItem(DRAFT_PREFIX + key);
+  privateStorage.removeItem(DRAFT_PREFIX + key);
 }
 
 /** The file that was just created, which opens in the editor. */
