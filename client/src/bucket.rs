@@ -3,6 +3,7 @@
 //! Reads are linearizable: each sees every write acknowledged before it began. Applications that share a
 //! bucket rely on this.
 
+mod direct;
 mod join;
 mod nested;
 

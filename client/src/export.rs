@@ -1,17 +1,22 @@
-//! Lists everything that a person owns: files, their older versions, the trash and comments.
+//! Lists everything that a person owns: files, their older versions, the trash, comments and objects.
 
 use std::collections::VecDeque;
+use std::fmt::Display;
 use std::sync::Arc;
 
 use futures::future::try_join_all;
+use proto::buckets::{BucketInfo, Listed, ObjectEntry, ObjectMark, ObjectOpened, Span};
 use proto::comments::{Comment, CommentBody, ListComments};
 use proto::export::{ExportFiles, ExportedVersion};
 use proto::files::FindFile;
 use proto::namespace::{HIDDEN_DIR, Opened};
 use proto::usage::{ListManifests, ManifestPlace, Top};
 use serde_json::{Value, json};
+use types::limits::OBJECT_PAGE_COUNT_MAX;
 use types::{ErrorKind, Login, Path, Principal, Result, Seq};
 
+use crate::blocks::Blocks;
+use crate::bucket::Bucket;
 use crate::cluster::Cluster;
 use crate::drive::Drive;
 use crate::namespace::Namespace;
@@ -19,7 +24,7 @@ use crate::namespace::Namespace;
 /// A file of an export.
 #[derive(Debug)]
 pub struct ExportItem {
-    /// Its path in the export, which begins with `files`, `versions`, `trash` or `comments`.
+    /// Its path in the export, which begins with `files`, `versions`, `trash`, `comments`, `buckets` or `bucket-versions`.
     pub names: Vec<String>,
     /// What it holds.
     pub content: ExportContent,
@@ -30,6 +35,8 @@ pub struct ExportItem {
 pub enum ExportContent {
     /// A version of a file.
     File(Box<Opened>),
+    /// A version of an object, for [`Bucket::read`].
+    Object(Arc<Bucket>, Box<ObjectOpened>),
     /// A document in JSON, ready to be saved.
     Text(String),
 }
@@ -37,9 +44,10 @@ pub enum ExportContent {
 /// An export in progress.
 #[derive(Debug)]
 pub struct Export {
+    blocks: Arc<Blocks>,
     todo: Vec<(Source, Part)>,
     ready: VecDeque<ExportItem>,
-    /// The namespaces that it leaves out, each with the reason.
+    /// The namespaces and objects that it leaves out, each with the reason.
     pub omitted: Vec<String>,
 }
 
@@ -52,17 +60,25 @@ enum Part {
     Trash(Option<Seq>),
     /// A trash entry, with the path that it had.
     Removed(Seq, Path, Option<ManifestPlace>),
+    Objects(Box<BucketInfo>, Option<ObjectMark>),
+    /// The path of its source ends with its key.
+    Object(Arc<Bucket>, ObjectEntry),
 }
 
 impl Export {
     /// Finds the namespaces that a person owns.
-    pub async fn of(cluster: &Arc<Cluster>, login: &Login) -> Result<Self> {
+    pub async fn of(cluster: &Arc<Cluster>, blocks: Arc<Blocks>, login: &Login) -> Result<Self> {
         let (who, home) = (Principal::User(login.clone()), cluster.fetch_account(login).await?.home);
         let nested = Drive::of(Arc::new(Namespace::of(cluster.clone(), home))).shared_folders().await?;
         let mut todo = Vec::new();
         for owned in
             cluster.list_reach(&who).await?.into_iter().rev().filter(|found| found.owner == who.to_string())
         {
+            let namespace = Arc::new(Namespace::of(cluster.clone(), owned.id));
+            if let Some(bucket) = cluster.find_object_bucket(&owned.name).await? {
+                todo.push(((namespace, vec![owned.name]), Part::Objects(Box::new(bucket), None)));
+                continue;
+            }
             let names = match nested.iter().find(|folder| folder.id == owned.id) {
                 Some(folder) => joined(&["home".to_owned()], &folder.path),
                 None if owned.id == home => vec!["home".to_owned()],
@@ -70,9 +86,9 @@ impl Export {
                     vec![format!("{}-{}", if owned.name.is_empty() { "id" } else { &owned.name }, owned.id)]
                 }
             };
-            todo.push(((Arc::new(Namespace::of(cluster.clone(), owned.id)), names), Part::Files(None)));
+            todo.push(((namespace, names), Part::Files(None)));
         }
-        Ok(Self { todo, ready: VecDeque::new(), omitted: Vec::new() })
+        Ok(Self { blocks, todo, ready: VecDeque::new(), omitted: Vec::new() })
     }
 
     /// The next file.
@@ -80,7 +96,7 @@ impl Export {
         while self.ready.is_empty() {
             let Some((source, part)) = self.todo.pop() else { break };
             match self.read(&source, part).await {
-                // A bucket has no files, and an administrator may not read a person's.
+                // Some objects open only through S3, and an administrator may not read a person's files.
                 Err(e) if matches!(e.kind(), ErrorKind::Invalid | ErrorKind::Denied) => {
                     self.omitted.push(format!("{}: {}", source.1.join("/"), e.message()));
                 }
@@ -147,27 +163,67 @@ impl Export {
                     self.ready.push_back(item(joined(&under(&folder, &path), &found.path), found));
                 }
             }
+            Part::Objects(found, after) => self.list_objects(source, found, after).await?,
+            Part::Object(bucket, entry) => {
+                let opened =
+                    bucket.open_plain(&entry.key, Some(entry.which()), Span::Range(0, u64::MAX)).await?;
+                let folder = if entry.is_newest { "buckets" } else { "bucket-versions" };
+                let mut names = under(&[folder.into()], &Path::root());
+                if !entry.is_newest {
+                    add_version(&mut names, entry.version);
+                }
+                let content = ExportContent::Object(bucket, Box::new(opened));
+                self.ready.push_back(ExportItem { names, content });
+            }
         }
         Ok(())
     }
+
+    async fn list_objects(
+        &mut self,
+        source: &Source,
+        found: Box<BucketInfo>,
+        after: Option<ObjectMark>,
+    ) -> Result<()> {
+        let (namespace, top) = source;
+        let bucket = Bucket::direct(namespace.cluster().clone(), self.blocks.clone(), &found)?;
+        let page = bucket.list(("", ""), after, (true, OBJECT_PAGE_COUNT_MAX as u32)).await?;
+        self.todo.extend(page.next.map(|next| (source.clone(), Part::Objects(found, Some(next)))));
+        for listed in page.lines.into_iter().rev() {
+            let Listed::Object(entry) = listed else { continue };
+            // Consoles make an empty object to show a folder.
+            let is_folder = entry.size == 0 && entry.key.as_str().ends_with('/');
+            if !entry.is_marker && !is_folder {
+                let names = Vec::from_iter(top.iter().cloned().chain(names_of_key(entry.key.as_str())));
+                self.todo.push(((namespace.clone(), names), Part::Object(bucket.clone(), entry)));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// A key is any text, but no name in an export may be empty or lead out of its folder.
+fn names_of_key(key: &str) -> impl Iterator<Item = String> {
+    key.split('/')
+        .map(|name| if matches!(name, "" | "." | "..") { format!("%{name}%") } else { name.to_owned() })
 }
 
 fn joined(top: &[String], path: &Path) -> Vec<String> {
     top.iter().cloned().chain(path.names().iter().map(ToString::to_string)).collect()
 }
 
-/// Older versions are numbered files in a folder with the file's name.
 fn item(mut names: Vec<String>, found: ExportedVersion) -> ExportItem {
     if !found.is_newest {
-        let extension =
-            names.last().and_then(|name| name.rsplit_once('.')).filter(|(_, end)| end.len() <= 16);
-        names.push(format!(
-            "{}{}",
-            found.opened.version.id,
-            extension.map_or(String::new(), |(_, end)| format!(".{end}"))
-        ));
+        add_version(&mut names, found.opened.version.id);
     }
     ExportItem { names, content: ExportContent::File(Box::new(found.opened)) }
+}
+
+/// Older versions are numbered files in a folder with the file's name.
+fn add_version(names: &mut Vec<String>, version: impl Display) {
+    let extension = names.last().and_then(|name| name.rsplit_once('.')).filter(|(_, end)| end.len() <= 16);
+    let extension = extension.map_or(String::new(), |(_, end)| format!(".{end}"));
+    names.push(format!("{version}{extension}"));
 }
 
 async fn comments(namespace: &Namespace, found: &ExportedVersion) -> Result<Option<String>> {
@@ -186,4 +242,16 @@ async fn comments(namespace: &Namespace, found: &ExportedVersion) -> Result<Opti
         })
     };
     Ok((!list.is_empty()).then(|| format!("{:#}\n", Value::from_iter(list.iter().map(as_json)))))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_key_leads_out_of_its_folder() {
+        for (key, want) in [("a/b.txt", "a|b.txt"), ("../a", "%..%|a"), ("/a/./", "%%|a|%.%|%%")] {
+            assert_eq!(Vec::from_iter(names_of_key(key)).join("|"), want);
+        }
+    }
 }

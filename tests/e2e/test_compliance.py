@@ -67,6 +67,29 @@ def test_the_command_exports_history_too(cluster, work):
     assert found == {"files": b"second", "versions": b"first", "trash": b"deleted"}
 
 
+@pytest.mark.slow
+def test_an_export_has_objects_and_fails_for_those_that_it_leaves_out(cluster, work):
+    cluster.up("--no-search")
+    ann = cluster.user("ann")
+    s3 = announced_gateway(cluster, ann).client()
+    bucket, large = new_bucket(s3), b"second" * 100_000
+    s3.put_bucket_versioning(Bucket=bucket, VersioningConfiguration={"Status": "Enabled"})
+    for key, data in (("a/b.txt", b"first"), ("a/b.txt", large), ("a/", b""), ("empty", b"")):
+        s3.put_object(Bucket=bucket, Key=key, Body=data)
+    for _ in range(2):
+        ann("export", "out")
+    current = {f"buckets/{bucket}/a/b.txt": large, f"buckets/{bucket}/empty": b""}
+    saved = {str(path): data for path, data in contents(work / "out").items() if len(path.parts) > 1}
+    (older,) = saved.keys() - current.keys()
+    assert older.startswith(f"bucket-versions/{bucket}/a/b.txt/")
+    assert saved == current | {older: b"first"}
+    with zipfile.ZipFile(io.BytesIO(expect(browser(cluster, "ann").request("GET", "/export"), 200).body)) as archive:
+        assert {name: archive.read(name) for name in archive.namelist() if "/" in name} == saved
+
+    s3.put_object(Bucket=bucket, Key="sealed", Body=b"x", ServerSideEncryption="aws:kms")
+    assert f"{bucket}/sealed: this object is encrypted" in ann.refusal("export", "out")
+
+
 def test_an_erased_person_stays_erased(cluster, work):
     cluster.up()
     admin, eve, bob = cluster.admin, cluster.user("eve"), cluster.user("bob")

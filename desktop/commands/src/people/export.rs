@@ -1,13 +1,16 @@
 //! `export`: a user's data in open formats.
 
+use std::collections::BTreeSet;
 use std::path::Path as LocalPath;
 use std::sync::Arc;
 
 use client::{
-    Downloader, Export, ExportContent, ExportItem, Namespace, Progress, TransferOptions, TreeReport,
-    download_file, local_name,
+    Downloader, Export, ExportContent, ExportItem, NameRules, Namespace, ObjectStream, Progress,
+    TransferOptions, TreeReport, download_file, local_name,
 };
 use device::Session;
+use env::{Disk, OpenMode};
+use futures::TryStreamExt;
 use proto::audit::AuditEvent;
 use proto::groups::GroupMember;
 use proto::shares::ReachedNamespace;
@@ -59,9 +62,11 @@ pub async fn export(session: &Session, dir: &LocalPath, user: Option<Login>) -> 
     }
     let mut report = TreeReport::default();
     for namespace in reached.iter().filter(|namespace| namespace.owner == who.to_string()) {
-        report.add(files(session, namespace, &dir.join("files")).await);
+        if cluster.find_object_bucket(&namespace.name).await?.is_none() {
+            report.add(files(session, namespace, &dir.join("files")).await);
+        }
     }
-    warnings.extend(history(session, &login, dir, &mut report).await?);
+    history(session, &login, dir, &mut report).await?;
     let mut outcome =
         download_outcome(&report, false, session.received_bytes(), start.elapsed().as_secs_f64());
     let documents = counted(documents.len() as u64, "file");
@@ -70,26 +75,33 @@ pub async fn export(session: &Session, dir: &LocalPath, user: Option<Login>) -> 
     Ok(outcome)
 }
 
-/// Downloads older versions, the trash and comments. Returns a warning for each namespace that is left out.
-async fn history(
-    session: &Session,
-    login: &Login,
-    dir: &LocalPath,
-    report: &mut TreeReport,
-) -> Result<Vec<String>> {
+/// Downloads older versions, the trash, comments and objects. Whatever is left out is a failure in the report.
+async fn history(session: &Session, login: &Login, dir: &LocalPath, report: &mut TreeReport) -> Result<()> {
     let (disk, blocks, progress) = (&session.env.disk, session.blocks(), Progress::default());
-    let mut export = match Export::of(&session.cluster, login).await {
+    let mut export = match Export::of(&session.cluster, blocks.clone(), login).await {
         Err(e) if e.kind() == ErrorKind::Denied => {
-            return Ok(vec![format!("versions, trash and comments: {}", e.message())]);
+            report.fail(dir.to_owned(), e.context("versions, trash, comments and objects"));
+            return Ok(());
         }
         export => export?,
     };
+    let (mut objects, mut object_count, mut object_bytes) = (BTreeSet::new(), 0_u64, 0_u64);
     while let Some(ExportItem { names, content }) = export.next().await? {
         let path = names.iter().fold(dir.to_owned(), |path, name| path.join(local_name(name)));
         let save = async {
             disk.create_dir_all(path.parent().unwrap_or(dir))?;
             match content {
                 ExportContent::Text(text) => Ok(disk.write_atomic(&path, text.as_bytes())?),
+                ExportContent::Object(bucket, opened) => {
+                    if !objects.insert(NameRules::NATIVE.key(&names.join("/")).into_owned()) {
+                        return Err(Error::invalid(
+                            "another key has this name here: download it with an S3 client",
+                        ));
+                    }
+                    object_bytes += save_object(&**disk, bucket.read(*opened, None), dir, &path).await?;
+                    object_count += 1;
+                    Ok(())
+                }
                 ExportContent::File(_) if disk.exists(&path) => Ok(()),
                 ExportContent::File(opened) => {
                     download_file(disk.clone(), blocks.clone(), *opened, &path, &progress).await.map(drop)
@@ -102,7 +114,38 @@ async fn history(
             report.fail(path, e);
         }
     }
-    Ok(export.omitted.iter().map(|what| format!("no versions, trash or comments of {what}")).collect())
+    report.files += object_count;
+    report.bytes += object_bytes;
+    for what in export.omitted {
+        report.fail(dir.to_owned(), Error::denied(what));
+    }
+    Ok(())
+}
+
+/// Returns its size. It gets its name only when it is whole.
+async fn save_object(
+    disk: &dyn Disk,
+    mut bytes: ObjectStream,
+    dir: &LocalPath,
+    path: &LocalPath,
+) -> Result<u64> {
+    let (unfinished, mut size) = (dir.join(".unfinished"), 0_u64);
+    let saved = async {
+        let file = disk.open(&unfinished, OpenMode::Create)?;
+        file.set_len(0)?;
+        while let Some(piece) = bytes.try_next().await? {
+            file.write_at(&[&piece[..]], size)?;
+            size += piece.len() as u64;
+        }
+        file.sync_data()?;
+        drop(file);
+        Ok::<_, Error>(disk.rename(&unfinished, path)?)
+    }
+    .await;
+    if saved.is_err() {
+        let _ = disk.remove_file(&unfinished); // The first error says more.
+    }
+    saved.map(|()| size)
 }
 
 /// Whether the user is the actor or a subject. Details name users as `user/ann` or `user/ann=viewer`.

@@ -13,7 +13,7 @@ use axum::response::Response;
 use bytes::Bytes;
 use client::drive::{DriveEntry, EntryKind};
 use client::{Blocks, Drive};
-use futures::stream::{self, StreamExt};
+use futures::stream::{self, BoxStream, StreamExt};
 use serde::Deserialize;
 use tokio::sync::mpsc;
 use types::{Error, Path, Result};
@@ -193,9 +193,19 @@ impl ZipStream {
 
     async fn add_file(&mut self, opened: proto::namespace::Opened, name: &str, modified: i64) -> Result<()> {
         let size = opened.version.size;
+        let bytes = bytes_of(self.blocks.clone(), opened, 0..size).await?.boxed();
+        self.add_stream(name, modified, size, bytes).await
+    }
+
+    async fn add_stream(
+        &mut self,
+        name: &str,
+        modified: i64,
+        size: u64,
+        mut bytes: BoxStream<'static, Result<Bytes>>,
+    ) -> Result<()> {
         let (head, mut file) = self.writer.begin(name, modified, size);
         self.send(head).await?;
-        let mut bytes = bytes_of(self.blocks.clone(), opened, 0..size).await?.boxed();
         while let Some(bytes) = bytes.next().await {
             let encoded = self.writer.add(&mut file, &bytes?);
             self.send(encoded).await?;

@@ -5,17 +5,15 @@ use std::sync::Arc;
 use axum::Json;
 use axum::body::Body;
 use axum::response::Response;
-use client::{Bucket, NONCE};
+use client::Bucket;
 use front::{Conditions, Validators};
 use futures::stream::{self, StreamExt, TryStreamExt};
 use http::{HeaderMap, HeaderValue, StatusCode, header};
 use proto::buckets::{Listed, ObjectMark, Span};
-use proto::objects::{Fields, POLICY};
 use proto::shares::ReachedNamespace;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 use types::limits::OBJECT_PAGE_COUNT_MAX;
-use types::{Error, ErrorKind, NamespaceName, ObjectKey, Principal};
+use types::{NamespaceName, ObjectKey, Principal};
 use utoipa::{IntoParams, ToSchema};
 
 use super::content::{changed, insert, serve_safely};
@@ -38,12 +36,8 @@ pub struct BucketLine {
 pub async fn list(visitor: Visitor) -> Result<Json<Vec<BucketLine>>> {
     let cluster = &visitor.cluster;
     let line = |ReachedNamespace { name, owner, .. }| async move {
-        let Ok(parsed) = NamespaceName::parse(&name) else { return Ok(None) };
-        match cluster.fetch_bucket(&parsed).await {
-            Err(e) if [ErrorKind::NotFound, ErrorKind::Denied].contains(&e.kind()) => Ok(None),
-            found => found
-                .map(|it| (!it.objects.has_files).then_some(BucketLine { name, owner: login_of(&owner) })),
-        }
+        let found = cluster.find_object_bucket(&name).await;
+        found.map(|found| found.map(|_| BucketLine { name, owner: login_of(&owner) }))
     };
     let reached = cluster.list_reach(&Principal::User(visitor.login.clone())).await?;
     let lines = stream::iter(reached).map(line).buffered(WEB_LOOKUP_IN_FLIGHT_MAX);
@@ -139,15 +133,9 @@ pub async fn read(
     headers: HeaderMap,
 ) -> Result<Response> {
     let (bucket, key) = (open(&visitor, &bucket).await?, ObjectKey::parse(&key)?);
-    let found = bucket.open(&key, None, Span::Nothing).await?;
+    let found = bucket.open_plain(&key, None, Span::Nothing).await?;
     if found.entry.is_marker {
         return Err(Problem::not_found("this object was deleted"));
-    }
-    if has_own_key(&found.fields) {
-        return Err(Error::invalid(
-            "this object is encrypted with a key of its own: download it with an S3 client",
-        )
-        .into());
     }
     let (entry, conditions) = (found.entry, Conditions::of(&headers));
     let span = conditions
@@ -176,31 +164,10 @@ pub async fn read(
     Ok(response)
 }
 
-/// With the caller's own role. Only S3 knows whom and what a policy denies, so no other way may go around it.
 async fn open(visitor: &Visitor, name: &str) -> Result<Arc<Bucket>> {
     let found = visitor.cluster.fetch_bucket(&NamespaceName::parse(name)?).await?;
     if found.objects.has_files {
         return Err(Problem::not_found(format!("{name} has files and folders, not objects")));
     }
-    if found.objects.settings.get(POLICY).is_some_and(|policy| may_deny(policy)) {
-        return Err(Error::denied(
-            "this bucket's policy denies some requests, so only S3 clients can open it",
-        )
-        .into());
-    }
-    Ok(Arc::new(Bucket::of(visitor.cluster.clone(), visitor.blocks().clone(), found.id)))
-}
-
-fn may_deny(policy: &[u8]) -> bool {
-    let policy: Value = serde_json::from_slice(policy).unwrap_or_default();
-    let all =
-        policy["Statement"].as_array().map_or(std::slice::from_ref(&policy["Statement"]), Vec::as_slice);
-    all.iter().any(|statement| statement["Effect"] != "Allow")
-}
-
-fn has_own_key(fields: &Fields) -> bool {
-    fields.iter().any(|(name, value)| match name.strip_prefix("x-amz-server-side-encryption") {
-        Some(rest) => !rest.is_empty() || value != "AES256",
-        None => name == NONCE,
-    })
+    Ok(Bucket::direct(visitor.cluster.clone(), visitor.blocks().clone(), &found)?)
 }

@@ -29,7 +29,10 @@ pub async fn download(
     QueryParams(params): QueryParams<ExportParameters>,
 ) -> problem::Result<Response> {
     let login = params.user.map_or(Ok(visitor.login.clone()), |login| Login::parse(&login))?;
-    let (account, export) = (account(&visitor, &login).await?, Export::of(&visitor.cluster, &login).await?);
+    let (account, export) = (
+        account(&visitor, &login).await?,
+        Export::of(&visitor.cluster, visitor.blocks().clone(), &login).await?,
+    );
     let now = (visitor.cluster.env.clock.wall().0 / 1000) as i64;
     let (mut archive, response) =
         ZipStream::begin(&visitor, visitor.drive(None)?, &format!("cloudsync-{login}.zip"));
@@ -68,6 +71,10 @@ impl ZipStream {
             let name = self.names.add("", &item.names.join("/"));
             match item.content {
                 ExportContent::Text(text) => self.add_text(&name, now, &text).await?,
+                ExportContent::Object(bucket, opened) => {
+                    let (size, modified) = (opened.entry.size, (opened.entry.modified.0 / 1000) as i64);
+                    self.add_stream(&name, modified, size, bucket.read(*opened, None)).await?;
+                }
                 ExportContent::File(opened) => {
                     let modified = opened.version.attributes.modified.0.div_euclid(1_000_000_000);
                     self.add_file(*opened, &name, modified).await?;
@@ -77,10 +84,7 @@ impl ZipStream {
         if export.omitted.is_empty() {
             return Ok(());
         }
-        let text = format!(
-            "These are not in the export. Download a bucket with an S3 client.\n\n{}\n",
-            export.omitted.join("\n")
-        );
+        let text = format!("These are not in the export.\n\n{}\n", export.omitted.join("\n"));
         self.add_text("not-included.txt", now, &text).await
     }
 
