@@ -96,6 +96,7 @@ pub use permit_slot::{in_turn, without_permit};
 pub use pki::{Authority, Credentials, KeyPair, Terms, Trust};
 pub use reroute::rerouted;
 pub use revocation_cache::{Guest, RevocationCache};
+pub use self_signed::ServerTrust;
 pub use server::{Server, ServerConfig};
 pub use slowdowns::Slowdowns;
 pub use subnet::{Subnet, is_public};

@@ -4,11 +4,13 @@
 
 use std::sync::Arc;
 
+use env::{Clock, Env};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{WebPkiServerVerifier, verify_server_name};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
+use rustls::time_provider::TimeProvider;
 use rustls::{CertificateError, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
 
 use crate::tls;
@@ -74,6 +76,41 @@ impl ServerCertVerifier for SelfSignedVerifier {
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
         self.usual.supported_verify_schemes()
+    }
+}
+
+/// The same trust, for a library that does its own handshake and takes no verifier.
+pub struct ServerTrust {
+    verifier: SelfSignedVerifier,
+    clock: Clock,
+}
+
+impl ServerTrust {
+    /// Trusts the public web roots plus `authorities` (PEM).
+    pub fn new(env: &Env, authorities: Option<&str>) -> types::Result<Self> {
+        Ok(Self { verifier: SelfSignedVerifier::new(authorities, Vec::new())?, clock: env.clock.clone() })
+    }
+
+    /// Checks the chain (DER) that `host` has shown. The handshake must have proved that it has the first one's key.
+    pub fn check(&self, host: &str, chain: Vec<Vec<u8>>) -> types::Result<()> {
+        let verify = || {
+            let name = ServerName::try_from(host).map_err(|e| Error::General(e.to_string()))?;
+            let chain = Vec::from_iter(chain.into_iter().map(CertificateDer::from));
+            let (own, rest) = chain.split_first().ok_or(Error::NoCertificatesPresented)?;
+            let now = tls::Time(self.clock.clone()).current_time().ok_or(Error::FailedToGetCurrentTime)?;
+            self.verifier.verify_server_cert(own, rest, &name, &[], now).map(drop)
+        };
+        verify().map_err(|e: Error| {
+            types::Error::unavailable(format!(
+                "its certificate could not be verified ({e}); a private CA must be configured"
+            ))
+        })
+    }
+}
+
+impl std::fmt::Debug for ServerTrust {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("ServerTrust")
     }
 }
 

@@ -5,6 +5,7 @@ import email.policy
 import queue
 import re
 import socketserver
+import ssl
 import threading
 
 from harness.programs import Sandbox
@@ -12,7 +13,7 @@ from harness.waiting import DEADLINE_SECONDS
 
 
 class Mailbox:
-    def __init__(self, sandbox: Sandbox, skips: str = "^$") -> None:
+    def __init__(self, sandbox: Sandbox, skips: str = "^$", tls: ssl.SSLContext | None = None) -> None:
         """`skips` matches the subjects of notices that are sent in the background, and so in no certain order."""
         self._skips = skips
         self._received: queue.Queue[bytes] = queue.Queue()
@@ -29,13 +30,19 @@ class Mailbox:
 
         server = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Handler)
         server.daemon_threads = True
+        if tls:
+            server.socket = tls.wrap_socket(server.socket, server_side=True)
         self.variables = {
-            "CLOUDSYNC_MAIL__SERVER": f"smtp://127.0.0.1:{server.server_address[1]}",
+            "CLOUDSYNC_MAIL__SERVER": f"{'smtps' if tls else 'smtp'}://127.0.0.1:{server.server_address[1]}",
             "CLOUDSYNC_MAIL__FROM": "files@example.org",
         }
         threading.Thread(target=server.serve_forever, daemon=True).start()
         sandbox.cleanup.callback(server.server_close)
         sandbox.cleanup.callback(server.shutdown)
+
+    @property
+    def is_empty(self) -> bool:
+        return self._received.empty()
 
     def next_text(self, to: str) -> str:
         """The text of the next email, which must be to this address."""

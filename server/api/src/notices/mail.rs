@@ -5,15 +5,16 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use client::Cluster;
-use env::Random;
 use env::time::timeout;
+use env::{Env, Random};
 use lettre::message::Mailbox;
 use lettre::message::header::{ContentType, MIME_VERSION_1_0};
-use lettre::transport::smtp::authentication::Credentials;
-use lettre::transport::smtp::client::{Certificate, Tls, TlsParameters};
+use lettre::transport::smtp::authentication::{Credentials, DEFAULT_MECHANISMS};
+use lettre::transport::smtp::client::{AsyncSmtpConnection, Tls, TlsParameters};
 use lettre::transport::smtp::extension::ClientId;
 use lettre::transport::smtp::{self, SMTP_PORT, SUBMISSION_PORT, SUBMISSIONS_PORT};
-use lettre::{Address, AsyncSmtpTransport, AsyncTransport, Message, Tokio1Executor};
+use lettre::{Address, Message};
+use net::ServerTrust;
 use types::{Error, Result};
 
 use crate::limits::MAIL_TIMEOUT;
@@ -33,7 +34,11 @@ pub struct MailServer {
 
 /// Sends email.
 pub struct Mailer {
-    transport: AsyncSmtpTransport<Tokio1Executor>,
+    host: String,
+    port: u16,
+    tls: Tls,
+    trust: ServerTrust,
+    login: Option<Credentials>,
     from: Mailbox,
     random: Random,
     /// The cluster that it sends for, unless that is a rehearsal.
@@ -48,7 +53,7 @@ impl fmt::Debug for Mailer {
 
 impl Mailer {
     /// `Invalid` for malformed settings. Does not connect until the first email.
-    pub fn new(random: Random, server: MailServer) -> Result<Self> {
+    pub fn new(env: &Env, server: MailServer) -> Result<Self> {
         let MailServer { address, login, from, authorities } = server;
         let from: Mailbox = from
             .parse()
@@ -62,7 +67,11 @@ impl Mailer {
             _ => (authority, None),
         };
         let host = host.trim_matches(['[', ']']);
-        let tls = || tls_parameters(host, authorities.as_deref()).map_err(|e| bad().context(e));
+        // The library takes no verifier, so `submit` checks the certificate. The handshake's signature is still checked.
+        let tls = || {
+            let builder = TlsParameters::builder(host.to_owned()).dangerous_accept_invalid_certs(true);
+            builder.build().map_err(|e| bad().context(e))
+        };
         let (tls, default_port) = match scheme {
             "smtps" => (Tls::Wrapper(tls()?), SUBMISSIONS_PORT),
             "smtp" if host == "localhost" || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback()) => {
@@ -71,15 +80,16 @@ impl Mailer {
             "smtp" => (Tls::Required(tls()?), SUBMISSION_PORT),
             _ => return Err(bad()),
         };
-        // Servers distrust a client that greets them as `[127.0.0.1]`, the library's default.
-        let mut builder = AsyncSmtpTransport::<Tokio1Executor>::builder_dangerous(host)
-            .tls(tls)
-            .port(port.unwrap_or(default_port))
-            .hello_name(ClientId::Domain(from.email.domain().to_owned()));
-        if let Some((name, password)) = login {
-            builder = builder.credentials(Credentials::new(name, password));
-        }
-        Ok(Self { transport: builder.build(), from, random, cluster: None })
+        Ok(Self {
+            host: host.to_owned(),
+            port: port.unwrap_or(default_port),
+            tls,
+            trust: ServerTrust::new(env, authorities.as_deref())?,
+            login: login.map(|(name, password)| Credentials::new(name, password)),
+            from,
+            random: env.random.clone(),
+            cluster: None,
+        })
     }
 
     /// Sends only what this cluster may.
@@ -100,21 +110,36 @@ impl Mailer {
         let email =
             email.message_id(Some(id)).header(MIME_VERSION_1_0).header(ContentType::TEXT_PLAIN).body(text);
         let email = email.map_err(|e| Error::internal(format!("cannot compose the email: {e}")))?;
-        // The library's own timeout covers only connecting.
         let late = |_| {
             Error::unavailable(format!("the mail server did not answer within {} s", MAIL_TIMEOUT.as_secs()))
         };
-        let sent = timeout(MAIL_TIMEOUT, self.transport.send(email)).await.map_err(late)?;
-        sent.map(drop)
-            .map_err(|e| Error::unavailable(format!("the mail server did not accept the email: {e}")))
+        timeout(MAIL_TIMEOUT, self.submit(email)).await.map_err(late)?
     }
-}
 
-fn tls_parameters(host: &str, authorities: Option<&str>) -> Result<TlsParameters, smtp::Error> {
-    let builder = TlsParameters::builder(host.to_owned());
-    match authorities {
-        Some(pem) => builder.add_root_certificate(Certificate::from_pem(pem.as_bytes())?).build(),
-        None => builder.build(),
+    async fn submit(&self, email: Message) -> Result<()> {
+        let refused =
+            |e: smtp::Error| Error::unavailable(format!("the mail server did not accept the email: {e}"));
+        // Servers distrust a client that greets them as `[127.0.0.1]`, the library's default.
+        let hello = ClientId::Domain(self.from.email.domain().to_owned());
+        let wrapper = if let Tls::Wrapper(tls) = &self.tls { Some(tls.clone()) } else { None };
+        let server = (self.host.as_str(), self.port);
+        let mut connection = AsyncSmtpConnection::connect_tokio1(server, None, &hello, wrapper, None)
+            .await
+            .map_err(refused)?;
+        if let Tls::Required(tls) = &self.tls {
+            connection.starttls(tls.clone(), &hello).await.map_err(refused)?;
+        }
+        // Nothing but the greeting may be sent before this.
+        if !matches!(self.tls, Tls::None) {
+            let chain = connection.certificate_chain().map_err(refused)?;
+            self.trust.check(&self.host, chain).map_err(|e| e.context("the mail server"))?;
+        }
+        if let Some(login) = &self.login {
+            connection.auth(DEFAULT_MECHANISMS, login).await.map_err(refused)?;
+        }
+        connection.send(email.envelope(), &email.formatted()).await.map_err(refused)?;
+        connection.abort().await;
+        Ok(())
     }
 }
 
@@ -141,7 +166,7 @@ mod tests {
     }
 
     fn mailer(server: MailServer) -> Result<Mailer> {
-        Mailer::new(Random::seeded(1), server)
+        Mailer::new(&Env::simulated(1), server)
     }
 
     #[tokio::test]

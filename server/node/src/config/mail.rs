@@ -73,6 +73,6 @@ impl MailConfig {
         let login = (!self.user.is_empty()).then(|| (self.user.clone(), password));
         let authorities = authorities.pem().map(str::to_owned);
         let server = MailServer { address: self.server.clone(), login, authorities, from: self.from.clone() };
-        Mailer::new(env.random.clone(), server).map(Some).map_err(|e| e.context("table `[mail]`"))
+        Mailer::new(env, server).map(Some).map_err(|e| e.context("table `[mail]`"))
     }
 }
