@@ -6,7 +6,7 @@ use axum::Json;
 use axum::extract::State;
 use client::health::{Health, Slots, disk_problem, disk_report, node_problem};
 use proto::cluster::ClusterStatus;
-use proto::map::{ClusterMap, Role as NodeRole};
+use proto::map::{ClusterMap, DiskState, Role as NodeRole};
 use proto::overload::ListSlowdowns;
 use proto::upkeep::{JobProgress, ListUpkeep};
 use serde::Serialize;
@@ -143,15 +143,7 @@ fn node(app: &App, status: &ClusterStatus, id: NodeId) -> NodeView {
     let (map, info) = (&status.map, &status.map.nodes[&id]);
     let last = status.nodes.get(&id).and_then(|node| node.last.as_ref());
     let problem = node_problem(status, id);
-    let mut disks = Vec::from_iter(disks_of(map, id).map(|disk| self::disk(status, disk)));
-    for disk in
-        disks.iter_mut().filter(|disk| info.native == app.config.node_address && disk.problem.is_none())
-    {
-        // With the trailing dot, a link to a directory is followed.
-        if let Ok(found) = app.config.env.disk.metadata(&std::path::Path::new(&disk.path).join(".")) {
-            disk.device = format!("{id}/{}", found.device);
-        }
-    }
+    let disks = Vec::from_iter(disks_of(map, id).map(|disk| self::disk(app, status, id, disk)));
     NodeView {
         id: id.to_string(),
         address: info.native.to_string(),
@@ -170,11 +162,17 @@ fn disks_of(map: &ClusterMap, node: NodeId) -> impl Iterator<Item = DiskId> + '_
     map.disks.iter().filter(move |(_, disk)| disk.node == node).map(|(id, _)| *id)
 }
 
-fn disk(status: &ClusterStatus, id: DiskId) -> DiskView {
+fn disk(app: &App, status: &ClusterStatus, node: NodeId, id: DiskId) -> DiskView {
     let report = disk_report(status, id).cloned().unwrap_or_default();
+    let is_here = status.map.nodes[&node].native == app.config.node_address;
+    // A failed disk may hang whoever looks at it. One that is slow, full or being compared does not.
+    let answers = is_here && !report.path.is_empty() && report.state < DiskState::Failed;
+    // With the trailing dot, a link to a directory is followed.
+    let directory = std::path::Path::new(&report.path).join(".");
+    let found = answers.then(|| app.config.env.disk.metadata(&directory).ok()).flatten();
     DiskView {
         id: id.to_string(),
-        device: id.to_string(),
+        device: found.map_or_else(|| id.to_string(), |found| format!("{node}/{}", found.device)),
         problem: disk_problem(status, id),
         path: report.path,
         used: report.used_bytes,
