@@ -12,6 +12,7 @@ x-node: &node
     dockerfile: ../deploy/Containerfile
   restart: unless-stopped
   stop_grace_period: 15s
+  pids_limit: 4096
   environment: &environment
     FIRST_HOST: node1
     CLOUDSYNC_ZONE: zone1

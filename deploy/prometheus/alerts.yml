@@ -191,5 +191,5 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $labels.instance }} is overloaded ({{ $labels.reason }}), and is slowing down {{ $labels.who }}"
-          description: "`cloudsync admin cluster status` says who else. Find out what they run, or add nodes."
+          summary: "{{ $labels.instance }} is overloaded ({{ $labels.reason }})"
+          description: "`cloudsync admin cluster status` says whom it slows down. Find out what they run, or add nodes."

@@ -190,3 +190,15 @@ def test_what_a_device_has_given_to_others_is_named_and_ends_with_it(module_clus
     assert ended["remaining"] == ["invitation of gus@example.org"]
     assert [fay.run("ls", folder) == 0 for folder in ("/kept", "/taken")] == [True, False]
     assert not fay.web.query("/session")["is_admin"]
+
+
+@pytest.mark.slow
+def test_a_support_bundle_names_nobody_unless_asked(cluster, work):
+    cluster.up()
+    cluster.user("annabel")("token", "create", "wide", "--account")
+    bundle = ("support", "bundle", "--out", work / "bundle.json")
+    cluster.admin(*bundle, "--names")
+    assert "annabel" in (work / "bundle.json").read_text(), "the doctor names her token"
+    cluster.admin(*bundle)
+    assert not any(name in (work / "bundle.json").read_text() for name in ("annabel", str(work)))
+    assert "--names" in cluster.admin.refusal(*bundle, "--log", work / "bundle.json")

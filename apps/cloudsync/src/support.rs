@@ -24,8 +24,12 @@ const SENSITIVE_FIELDS: [&str; 10] =
 
 /// Collects and writes the bundle, recording an error for each source that fails.
 pub async fn bundle(env: &Env, options: &SessionOptions, request: &BundleRequest) -> Result<Outcome> {
-    let findings =
+    let mut findings =
         commands::doctor::report(&doctor::run_checks(env, options, request.config.as_deref()).await).json;
+    // Their texts may name anybody and anything, as may a log.
+    for finding in findings.as_array_mut().into_iter().flatten().filter(|_| !request.names) {
+        *finding = json!({ "subject": finding["subject"], "good": finding["good"] });
+    }
     let mut bundle = json!({
         "made": time(env.clock.wall()),
         "version": env!("CARGO_PKG_VERSION"),
@@ -45,8 +49,8 @@ pub async fn bundle(env: &Env, options: &SessionOptions, request: &BundleRequest
         serde_json::to_vec_pretty(&with_strings(bundle)).map_err(|e| Error::internal(e.to_string()))?;
     let out = request.out.display();
     env.disk.write_atomic(&request.out, &text).map_err(|e| Error::from(e).context(&out))?;
-    let hidden = if request.names { "names are not redacted" } else { "without names" };
-    let summary = format!("{out}: {}, {hidden}; read it before you send it", size(text.len() as u64));
+    let hidden = if request.names { "with names, paths and addresses" } else { "without names" };
+    let summary = format!("{out}: {}, {hidden}", size(text.len() as u64));
     Ok(Outcome::ok(summary, json!({ "file": request.out, "bytes": text.len() })))
 }
 

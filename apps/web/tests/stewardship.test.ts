@@ -245,11 +245,11 @@ test('a mass removal by a complete list is refused or paused until it is allowed
   await importComplete(['a1', 'a2', 'a3'], 'Disabled: 1.');
   await importComplete(['a1', 'a2'], 'allow removals under “Directory”');
   await page.getByRole('link', { name: 'Directory' }).click();
-  await text('Removals are paused');
+  await text('Many people have left at once');
   await screenshot(page, 'directory-paused');
   await button('Allow removals').click();
   await page.getByRole('dialog').getByRole('button', { name: 'Allow removals' }).click();
-  await page.getByText('Removals are paused').waitFor({ state: 'detached' });
+  await page.getByText('Many people have left at once').waitFor({ state: 'detached' });
 
   await button('New SCIM token').click();
   const headers = { Authorization: `Bearer ${await shown('Token')}` };

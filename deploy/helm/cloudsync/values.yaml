@@ -30,7 +30,7 @@ ingress:
   className: ""
   tlsSecret: ""  # the release's name with -tls
   annotations: {}
-  # The controller's addresses or network, such as 10.244.0.0/16. Whoever is in it may speak plain HTTP to the nodes and
+  # The addresses of the controller, and of no other pod. They may speak plain HTTP to the nodes and
   # name any visitor's address. If empty, the controller is asked to use HTTPS.
   proxies: []
 

@@ -66,7 +66,8 @@ impl DaemonReport {
         } else if self.folders.is_empty() {
             text += NO_FOLDERS;
         }
-        text.extend(self.page.iter().map(|url| format!("Status page: {url}\n")));
+        // The page's address controls sync, and people paste this text into bug reports.
+        text.extend(self.page.iter().map(|_| "Status page: cloudsync sync app\n"));
         text
     }
 }

@@ -184,10 +184,11 @@ fn add_slowdowns(text: &mut Metrics, slowdowns: &Slowdowns) {
     for shortage in Shortage::ALL {
         text.add(&format!("reason=\"{}\"", shortage.name()), slowdowns.total(shortage));
     }
-    text.family("slowed_recently", "gauge", "Those of the last ten seconds, for whoever had the most");
-    for slowdown in slowdowns.recent() {
-        let who = slowdown.who.replace(['\\', '"', '\n'], "_");
-        text.add(&format!("reason=\"{}\",who=\"{who}\"", slowdown.shortage.name()), slowdown.count);
+    // This page has no sign-in, so it names nobody.
+    text.family("slowed_recently", "gauge", "Those of the last ten seconds");
+    for same in slowdowns.recent().chunk_by(|a, b| a.shortage == b.shortage) {
+        let count: u64 = same.iter().map(|slowdown| slowdown.count).sum();
+        text.add(&format!("reason=\"{}\"", same[0].shortage.name()), count);
     }
 }
 

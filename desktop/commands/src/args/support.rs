@@ -20,10 +20,10 @@ pub struct BundleRequest {
     /// Include the local node that uses this configuration file
     #[arg(long, value_name = "FILE")]
     pub config: Option<PathBuf>,
-    /// Include the tail of this log file; can be repeated
-    #[arg(long = "log", value_name = "FILE")]
+    /// Include the tail of this log file, which has names; can be repeated
+    #[arg(long = "log", value_name = "FILE", requires = "names")]
     pub logs: Vec<PathBuf>,
-    /// Do not redact names, paths and addresses
+    /// Keep names, paths, addresses and the text of the doctor's findings
     #[arg(long)]
     pub names: bool,
 }

@@ -65,15 +65,15 @@ function Removals({ isPaused }: { isPaused: boolean }) {
   };
   return (
     <Section
-      title={isPaused ? t('Removals are paused') : t('Mass removals')}
+      title={isPaused ? t('Many people have left at once') : t('Mass removals')}
       note={t(
-        'A directory or list that would disable many people at once is refused. The limit is under “Rules”.',
+        'If many people leave at once, a directory suspends them and raises an alarm, and a list is refused. The limit is under “Rules”.',
       )}
     >
       {isPaused && (
         <p className="alike">
           {t(
-            'A directory or list wanted to disable more people than the rules allow in an hour. Those people can still sign in.',
+            'More people have left in an hour than the rules expect. Those from a directory are suspended until it has them again. Those from a list can still sign in.',
           )}
         </p>
       )}

@@ -47,6 +47,7 @@ const ACTION_LABELS: Record<string, string> = {
   'device.expire': t('Set an expiry date for a key'),
   'device.remove': t('Signed out'),
   'directory.allow-removals': t('Allowed removals by a directory'),
+  'directory.alarm': t('Raised an alarm over many leavers'),
   'directory.pause': t('Paused removals by a directory'),
   'disk.remove': t('Removed a disk'),
   'group.add': t('Added to a group'),

@@ -94,8 +94,8 @@ export default {
   'Turn off two-factor authentication for {who}?': 'Anmeldung mit Codes für {who} ausschalten?',
   'Their password alone will sign them in, until they set up a new authenticator.':
     'Das Passwort allein genügt, bis die Person eine neue Authenticator-App einrichtet.',
-  'They are signed out, but their password comes from LDAP and still works. Change it there.':
-    'Die Person ist abgemeldet, aber ihr Passwort kommt aus LDAP und gilt weiter. Ändere es dort.',
+  'They are signed out, but their password comes from LDAP or the identity provider and still works. Change it there.':
+    'Die Person ist abgemeldet, aber ihr Passwort kommt aus LDAP oder vom Identitätsanbieter und gilt weiter. Ändere es dort.',
   'Secure after a break-in': 'Nach einem Einbruch sichern',
   'Secure the account of {who}?': 'Konto von {who} sichern?',
   'Generate password': 'Neues Passwort erzeugen',

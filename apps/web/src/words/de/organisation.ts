@@ -14,11 +14,11 @@ export default {
   'Removals are allowed for an hour. Import the list or read the directory again.':
     'Deaktivierungen sind für eine Stunde erlaubt. Importiere die Liste oder lies das Verzeichnis noch einmal.',
   'Mass removals': 'Massenhafte Deaktivierung',
-  'A directory or list that would disable many people at once is refused. The limit is under “Rules”.':
-    'Ein Verzeichnis oder eine Liste, die viele Personen auf einmal deaktivieren würde, wird abgewiesen. Die Grenze steht unter „Regeln“.',
-  'Removals are paused': 'Deaktivierungen sind angehalten',
-  'A directory or list wanted to disable more people than the rules allow in an hour. Those people can still sign in.':
-    'Ein Verzeichnis oder eine Liste wollte mehr Personen deaktivieren, als die Regeln in einer Stunde erlauben. Diese können sich weiter anmelden.',
+  'If many people leave at once, a directory suspends them and raises an alarm, and a list is refused. The limit is under “Rules”.':
+    'Gehen viele Personen auf einmal, sperrt ein Verzeichnis sie und schlägt Alarm, und eine Liste wird abgewiesen. Die Grenze steht unter „Regeln“.',
+  'Many people have left at once': 'Viele Personen sind auf einmal gegangen',
+  'More people have left in an hour than the rules expect. Those from a directory are suspended until it has them again. Those from a list can still sign in.':
+    'In einer Stunde sind mehr Personen gegangen, als die Regeln erwarten. Wer aus einem Verzeichnis kommt, ist gesperrt, bis es die Person wieder führt. Wer aus einer Liste kommt, kann sich weiter anmelden.',
   'LDAP or Active Directory': 'LDAP oder Active Directory',
   'People and groups are read from it regularly. Whoever leaves it is disabled, never deleted.':
     'Personen und Gruppen werden regelmäßig daraus gelesen. Wer dort fehlt, wird deaktiviert, aber nie gelöscht.',
@@ -59,6 +59,7 @@ export default {
   'Handed over a person’s files': 'Hat die Dateien einer Person übergeben',
   'Changed a username': 'Hat einen Benutzernamen geändert',
   'Allowed removals by a directory': 'Hat einem Verzeichnis Deaktivierungen erlaubt',
+  'Raised an alarm over many leavers': 'Hat wegen vieler Abgänge Alarm geschlagen',
   'Paused removals by a directory': 'Hat Deaktivierungen durch ein Verzeichnis angehalten',
   'Changed a group': 'Hat eine Gruppe geändert',
   'Resumed a link': 'Hat einen Link wieder aktiviert',
