@@ -105,6 +105,7 @@ fn shards_under_a_key_that_the_restore_lost_do_not_hide_a_new_upload() {
         let (bench, chunks) = (Bench::new(), [noise(44, 5000), noise(45, 300_000)]);
         for (version, keys, epoch) in [(2, vec![key(2), key(4)], 5), (3, vec![key(2)], 2)] {
             bench.set_keys(version, keys, vec![]);
+            bench.fake.index.lock().unwrap().clear();
             bench.change_map(|map| map.gc_epoch = GcEpoch(epoch));
             env::time::sleep(2 * crate::limits::KEYS_REFRESH_PERIOD).await;
             for bytes in &chunks {

@@ -138,7 +138,10 @@ fn an_unfinished_write_does_not_hide_a_complete_one() {
             bench.put(1, &bytes).await.unwrap();
             bench.set_keys(2, vec![key(2), key(4), key(rest)], vec![]);
             bench.offline(&[3, 4, 5, 6, 7, 8]);
+            // The two writes race: the second has asked the index before the first registered.
+            let registered = std::mem::take(&mut *bench.fake.index.lock().unwrap());
             assert_eq!(bench.put(2, &bytes).await.unwrap_err().kind(), ErrorKind::Unavailable);
+            *bench.fake.index.lock().unwrap() = registered;
             bench.offline(&[]);
             for reader in [1, 2, 6, 8] {
                 assert_eq!(
@@ -148,5 +151,19 @@ fn an_unfinished_write_does_not_hide_a_complete_one() {
                 );
             }
         }
+    });
+}
+
+#[test]
+fn a_known_chunk_is_not_written_again_unless_a_new_one_could_be_refused() {
+    run_simulated(1, async {
+        let (bench, bytes) = (Bench::new(), noise(24, 300_000));
+        bench.put(1, &bytes).await.unwrap();
+        bench.offline(&[3, 4, 5, 6, 7, 8]);
+        bench.put(2, &bytes).await.unwrap();
+        bench.change_map(|map| {
+            map.disks.values_mut().for_each(|disk| disk.state = proto::map::DiskState::Full)
+        });
+        assert!(bench.put(2, &bytes).await.unwrap_err().message().contains("no space"));
     });
 }
