@@ -1,4 +1,4 @@
-//! Thumbnails, previews, videos and extracted text on the node's disk: encrypted, named by content, and bounded. Every call blocks.
+//! Thumbnails, previews, videos and extracted text on the node's disk: encrypted, named by file and content, and bounded. Every call blocks.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -13,7 +13,7 @@ use types::{Nanos, Result, TenantId};
 
 use crate::directory::Storage;
 use crate::limits::{CACHE_FILE_SIZE_MIN, CACHE_GRACE, FAILURE_LIFETIME};
-use crate::source::{ContentId, REVISION};
+use crate::source::{CacheKey, REVISION};
 
 /// The outcome of a task.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -65,8 +65,8 @@ impl DerivedCache {
     }
 
     /// `None` if it is missing, damaged or an old failure.
-    pub fn get(&self, tenant: TenantId, content: ContentId, task: Task) -> Option<Derived> {
-        let path = self.path_of(content, task);
+    pub fn get(&self, tenant: TenantId, key: CacheKey, task: Task) -> Option<Derived> {
+        let path = self.path_of(key, task);
         let plain = self.storage.vault.decrypt(tenant, self.storage.disk.read(&path).ok()?).ok()?;
         let (checksum, body) = plain.split_first_chunk::<32>()?;
         if checksum != checksum_of(&path, body).as_bytes() {
@@ -84,20 +84,20 @@ impl DerivedCache {
     }
 
     /// Whether it has a file, which may yet be damaged.
-    pub fn has(&self, content: ContentId, task: Task) -> bool {
-        self.storage.disk.exists(&self.path_of(content, task))
+    pub fn has(&self, key: CacheKey, task: Task) -> bool {
+        self.storage.disk.exists(&self.path_of(key, task))
     }
 
     /// The fullest text that is cached.
-    pub fn text(&self, tenant: TenantId, content: ContentId) -> Option<String> {
-        [Task::Recognize, Task::Text].into_iter().find_map(|task| match self.get(tenant, content, task)? {
+    pub fn text(&self, tenant: TenantId, key: CacheKey) -> Option<String> {
+        [Task::Recognize, Task::Text].into_iter().find_map(|task| match self.get(tenant, key, task)? {
             Derived::Text(found) => Some(found.text),
             _ => None,
         })
     }
 
-    pub fn put(&self, tenant: TenantId, content: ContentId, task: Task, derived: &Derived) -> Result<()> {
-        let path = self.path_of(content, task);
+    pub fn put(&self, tenant: TenantId, key: CacheKey, task: Task, derived: &Derived) -> Result<()> {
+        let path = self.path_of(key, task);
         let body = zstd::bulk::compress(&proto::encode(derived), 1)?;
         let file =
             self.storage.vault.encrypt(tenant, [checksum_of(&path, &body).as_bytes(), &body[..]].concat())?;
@@ -114,21 +114,21 @@ impl DerivedCache {
     }
 
     /// Forgets the cached failures for this content, so that it is tried again.
-    pub fn forget_failures(&self, tenant: TenantId, content: ContentId) {
+    pub fn forget_failures(&self, tenant: TenantId, key: CacheKey) {
         for task in proto::search::THUMBNAIL_SIZES.map(Task::Thumbnail).into_iter().chain([
             Task::Text,
             Task::Recognize,
             Task::Preview,
             Task::Video,
         ]) {
-            if matches!(self.get(tenant, content, task), Some(Derived::Failed(_))) {
+            if matches!(self.get(tenant, key, task), Some(Derived::Failed(_))) {
                 // If it stays, the job fails again at once and is listed again.
-                let _ = self.storage.disk.remove_file(&self.path_of(content, task));
+                let _ = self.storage.disk.remove_file(&self.path_of(key, task));
             }
         }
     }
 
-    /// Deletes the files of all content that is not `needed` ([`ContentId::short`]), then the least recently used
+    /// Deletes the files of all content that is not `needed` ([`crate::source::ContentId::short`]), then the least recently used
     /// until a tenth of the space is free. Videos go first while they take more than half of it.
     pub fn sweep(&self, needed: Option<&BTreeSet<u64>>) {
         let Ok(_guard) = self.sweeping.try_lock() else { return };
@@ -172,8 +172,8 @@ impl DerivedCache {
         let _ = self.storage.disk.set_attributes(path, None, Some(now));
     }
 
-    fn path_of(&self, content: ContentId, task: Task) -> PathBuf {
-        let name = types::hex(content.0);
+    fn path_of(&self, key: CacheKey, task: Task) -> PathBuf {
+        let name = format!("{:016x}{:016x}", key.0, key.1);
         let kind = match task {
             Task::Text => "text".to_owned(),
             Task::Thumbnail(size) => size.to_string(),

@@ -49,13 +49,13 @@ impl Deriver {
     }
 
     pub async fn cached(&self, file: &SourceFile, task: Task) -> Result<Option<Derived>> {
-        let (cache, tenant, content) = (self.cache.clone(), file.tenant, file.content());
-        blocking(move || Ok(cache.get(tenant, content, task))).await
+        let (cache, tenant, key) = (self.cache.clone(), file.tenant, file.cache_key());
+        blocking(move || Ok(cache.get(tenant, key, task))).await
     }
 
     pub async fn is_cached(&self, file: &SourceFile, task: Task) -> Result<bool> {
-        let (cache, content) = (self.cache.clone(), file.content());
-        blocking(move || Ok(cache.has(content, task))).await
+        let (cache, key) = (self.cache.clone(), file.cache_key());
+        blocking(move || Ok(cache.has(key, task))).await
     }
 
     /// With `is_last_attempt`, a crash is the final outcome.
@@ -75,7 +75,7 @@ impl Deriver {
         (task, given): (Task, Option<Vec<Range<u64>>>),
         is_last_attempt: bool,
     ) -> Result<Derived, DeriveError> {
-        let lock = &self.conversions[file.content().short() as usize % CONVERSION_LOCK_COUNT];
+        let lock = &self.conversions[file.cache_key().1 as usize % CONVERSION_LOCK_COUNT];
         let _turn = if task == Task::Preview { Some(lock.lock().await) } else { None };
         if let Some(derived) = self.cached(file, task).await? {
             return Ok(derived);
@@ -124,9 +124,9 @@ impl Deriver {
         {
             return Ok(derived);
         }
-        let (cache, tenant, content) = (self.cache.clone(), file.tenant, file.content());
+        let (cache, tenant, key) = (self.cache.clone(), file.tenant, file.cache_key());
         let keep = move || {
-            if let Err(e) = cache.put(tenant, content, task, &derived) {
+            if let Err(e) = cache.put(tenant, key, task, &derived) {
                 debug!("cannot cache derived data: {e}");
             }
             Ok(derived)

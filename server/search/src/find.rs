@@ -140,6 +140,6 @@ fn passage(
     let passage = snippet(&content.text, StemLanguage(content.language), &terms);
     let source =
         file.source(view.tenant).filter(|_| passage.is_empty() && !content.is_whole_text && may_read_more);
-    let whole = source.and_then(|file| cache.text(view.tenant, file.content()));
+    let whole = source.and_then(|file| cache.text(view.tenant, file.cache_key()));
     Ok(whole.map_or(passage, |text| snippet(&text, StemLanguage(content.language), &terms)))
 }

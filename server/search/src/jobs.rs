@@ -19,7 +19,7 @@ use crate::derive::{DeriveError, Deriver};
 use crate::limits::{
     BULK_FILE_COUNT, CRASH_COUNT_MAX, JOB_COUNT_MAX, PENDING_TEXT_KIB_MAX, RENDER_TIMEOUT, RESERVED_JOB_COUNT,
 };
-use crate::source::{ContentId, SourceFile};
+use crate::source::{CacheKey, SourceFile};
 
 enum Purpose {
     /// The file's text and tile, for this bucket.
@@ -40,7 +40,7 @@ struct Job {
 struct State {
     queue: JobQueue<Job>,
     /// The requests that wait for each thumbnail. Each entry has exactly one job.
-    viewers: BTreeMap<(ContentId, Task), Vec<oneshot::Sender<Result<Derived>>>>,
+    viewers: BTreeMap<(CacheKey, Task), Vec<oneshot::Sender<Result<Derived>>>>,
     running: u32,
     done: u64,
 }
@@ -121,7 +121,7 @@ impl Jobs {
         let (viewer, result) = oneshot::channel();
         {
             let mut state = self.state();
-            let viewers = state.viewers.entry((file.content(), task)).or_default();
+            let viewers = state.viewers.entry((file.cache_key(), task)).or_default();
             viewers.push(viewer);
             if viewers.len() == 1 {
                 let job = Job { file, purpose: Purpose::Render(task), crashes: 0 };
@@ -204,7 +204,7 @@ impl Jobs {
         task: Task,
         is_last_attempt: bool,
     ) -> Result<(), DeriveError> {
-        let key = (file.content(), task);
+        let key = (file.cache_key(), task);
         {
             let mut state = self.state();
             if state.viewers.get(&key).into_iter().flatten().all(oneshot::Sender::is_closed) {

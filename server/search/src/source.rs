@@ -22,6 +22,11 @@ pub struct SourceFile {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ContentId(pub [u8; 16]);
 
+/// Names what is derived from one file's content. If copies shared it, a quick answer would tell that somebody else
+/// has the content. It begins with [`ContentId::short`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct CacheKey(pub u64, pub u64);
+
 impl ContentId {
     pub fn new(tenant: TenantId, name: &str, content_root: &ChunkId) -> Self {
         // The extension chooses the decoder.
@@ -57,5 +62,32 @@ impl SourceFile {
 
     pub fn content(&self) -> ContentId {
         ContentId::new(self.tenant, &self.name, &self.content_root)
+    }
+
+    /// A file keeps it when it is renamed, moved or shared.
+    pub fn cache_key(&self) -> CacheKey {
+        let content = self.content();
+        let hash = blake3::hash(&[&b"file"[..], &content.0, &self.inode.0.to_le_bytes()].concat());
+        CacheKey(content.short(), u64::from_be_bytes(*hash.as_bytes().first_chunk().expect("8 of 32 bytes")))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_keeps_its_cache_when_it_is_shared_but_a_copy_has_its_own() {
+        let file = |namespace, inode, name| {
+            SourceFile::new(
+                TenantId::FIRST,
+                NamespaceId(namespace),
+                Entry::new(name, InodeId(inode), Kind::File),
+            )
+        };
+        let (own, shared, copy) = (file(1, 7, "a.jpg"), file(2, 7, "b.JPG"), file(1, 8, "a.jpg"));
+        assert_eq!(own.cache_key(), shared.cache_key());
+        assert_ne!(own.cache_key(), copy.cache_key());
+        assert_eq!(copy.cache_key().0, own.content().short(), "a sweep keeps both");
     }
 }

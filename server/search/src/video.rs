@@ -15,7 +15,7 @@ use crate::cache::Derived;
 use crate::derive::DeriveError;
 use crate::jobs::Jobs;
 use crate::limits::{RENDER_TIMEOUT, SEGMENT_AHEAD_COUNT};
-use crate::source::{ContentId, SourceFile};
+use crate::source::{CacheKey, SourceFile};
 
 /// A task, and the bytes that it needs if it cannot say so itself.
 type Conversion = (Task, Option<Vec<Range<u64>>>);
@@ -26,7 +26,7 @@ pub struct Videos {
     jobs: Arc<Jobs>,
     turns: Arc<Semaphore>,
     /// Whoever holds one converts, and the others then find the result in the cache.
-    locks: Mutex<BTreeMap<(ContentId, Task), Weak<Lock>>>,
+    locks: Mutex<BTreeMap<(CacheKey, Task), Weak<Lock>>>,
 }
 
 impl Videos {
@@ -116,7 +116,7 @@ impl Videos {
     }
 
     fn lock_of(&self, file: &SourceFile, task: Task) -> Arc<Lock> {
-        let (mut locks, key) = (self.locks.lock().expect("lock poisoned"), (file.content(), task));
+        let (mut locks, key) = (self.locks.lock().expect("lock poisoned"), (file.cache_key(), task));
         locks.retain(|_, lock| lock.strong_count() > 0);
         let lock = locks.get(&key).and_then(Weak::upgrade).unwrap_or_default();
         locks.insert(key, Arc::downgrade(&lock));

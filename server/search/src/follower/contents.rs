@@ -45,7 +45,7 @@ impl BucketFollower {
             for address in with_term(&contents, &failed_term(), if needs_retry { usize::MAX } else { 0 })? {
                 let key = ContentRecord::load(&contents, address)?.key;
                 deleted.push(key);
-                again.extend(file(key)?.inspect(|file| cache.forget_failures(tenant, file.content())));
+                again.extend(file(key)?.inspect(|file| cache.forget_failures(tenant, file.cache_key())));
             }
             for job in finished {
                 match job.document {

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use extract::FileText;
+use extract::{FileText, Task};
+use proto::search::THUMBNAIL_SIZES;
+use types::limits::INLINE_SIZE_MAX;
 use types::{Result, TextGap};
 
 use crate::bucket::Shards;
@@ -26,6 +28,7 @@ pub fn take_over_texts(shards: &Shards, cache: &DerivedCache, files: Vec<SourceF
     for file in files {
         let key = file.content().within(file.namespace);
         if let Some(address) = known[&file.content().short()]
+            && was_read(cache, &file)
             && ContentRecord::find(&contents, key)?.is_none()
         {
             let fields = [CONTENTS.taken, CONTENTS.gap, CONTENTS.ocr, CONTENTS.revision];
@@ -41,7 +44,7 @@ pub fn take_over_texts(shards: &Shards, cache: &DerivedCache, files: Vec<SourceF
             let text = record
                 .is_whole_text
                 .then_some(record.text)
-                .or_else(|| cache.text(file.tenant, file.content()));
+                .or_else(|| cache.text(file.tenant, file.cache_key()));
             if let Some(text) = text.filter(|_| record.failure.is_none() && revision >= REVISION) {
                 let text = FileText { text, gap: TextGap::from_number(gap) };
                 let (placeholder, date, ocr) = (record.placeholder, DateColumn(date), OcrColumn(ocr));
@@ -53,4 +56,10 @@ pub fn take_over_texts(shards: &Shards, cache: &DerivedCache, files: Vec<SourceF
         }
         Ok(())
     })
+}
+
+/// Whether this very file has been read, and not only somebody else's copy. The smallest files leave nothing in the cache.
+fn was_read(cache: &DerivedCache, file: &SourceFile) -> bool {
+    let tasks = [Task::Text, Task::Recognize, Task::Thumbnail(THUMBNAIL_SIZES[0])];
+    file.size <= INLINE_SIZE_MAX as u64 || tasks.into_iter().any(|task| cache.has(file.cache_key(), task))
 }
