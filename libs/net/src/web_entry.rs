@@ -188,6 +188,14 @@ fn explain_tls(error: &std::io::Error) -> Error {
              authority or the node's own certificate (https.pem, from your administrator) on this machine, or sign in \
              with --ca-file"
         ),
+        Some(
+            why @ rustls::Error::InvalidCertificate(rustls::CertificateError::NotValidForNameContext {
+                ..
+            }),
+        ) => format!(
+            "its certificate is not accepted ({why}); use one of those names, or have the administrator add this one \
+             to `https_names`; {PORTAL}"
+        ),
         Some(why @ rustls::Error::InvalidCertificate(_)) => {
             format!(
                 "its certificate is not accepted ({why}); check the address and this machine's clock; {PORTAL}"
