@@ -102,6 +102,8 @@ pub const GROWTH_DISK_COUNT_MIN: usize = 64;
 pub const SLOTS_PER_DISK_MIN: usize = 64;
 /// The balancer considers this many of the busiest slots, which bounds its computation.
 pub const BALANCE_SLOT_COUNT: usize = 128;
+/// When no move helps, the balancer looks for a second one after this many. Each costs as much as its first search.
+pub const BALANCE_DETOUR_COUNT: usize = 16;
 /// After a move, the new nodes must have less work than the old ones had, by this share of the busiest one's.
 pub const BALANCE_MARGIN_PERCENT: i64 = 10;
 /// A slot with a smaller share of a node's work is not worth a range in the map.

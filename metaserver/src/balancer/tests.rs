@@ -106,8 +106,9 @@ fn modelled_throughput_per_node() {
         let trial = |_| {
             let rates = Vec::from_iter((0..slots).map(|_| (random.below(Slot::COUNT.into()) as u16, 100)));
             let (mut map, load) = (grown.clone(), load(&rates));
-            let percent =
-                |map: &ClusterMap| load.len() as i64 * 10_000 / 3 / work(map, &load).values().max().unwrap();
+            let percent = |map: &ClusterMap| {
+                load.len() as i64 * 10_000 / 3 / work(map, &places(map, &load)).values().max().unwrap()
+            };
             while let Some((slot, target)) = choose_move(&map, &load, 0) {
                 map.tree.assign(slot, target);
             }
