@@ -358,7 +358,9 @@ impl Provider {
             ("http", Some("127.0.0.1" | "[::1]")) => Ok(()),
             _ if own.is_some_and(|own| own.origin() == url.origin()) => Ok(()),
             _ => Err(Error::invalid(format!(
-                "the redirect URI must be on http://127.0.0.1 or at `web.address`, not {text:?}"
+                "single sign-on does not work at this address: open the web app at `web.address`, or ask an \
+                 administrator to set that in the nodes' configuration. The redirect URI must be there or on \
+                 http://127.0.0.1, not {text:?}"
             ))),
         }
     }

@@ -109,7 +109,8 @@ def test_a_reused_name_inherits_nothing(directory, cluster):
     for name in ("ann", "ann@example.test"):
         second = signed_in(cluster, name)
         assert (second.query("/session")["login"], second.names("/"), sees_board(second)) == ("ann-2", [], False)
-    cluster.admin("admin", "user", "enable", "ann")
+    assert "enable them there" in cluster.admin.refusal("admin", "user", "enable", "ann")
+    assert first.get("/diary").status == 401
     assert "diary" in cluster.admin("--namespace", "~ann", "ls", "/"), "the first one's files are kept"
 
 

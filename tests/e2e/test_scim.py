@@ -95,8 +95,9 @@ def test_a_providers_group_neither_makes_nor_appoints_an_administrator(cluster, 
     assert browser.query("/session")["is_admin"] is False
 
 
-@pytest.mark.slow
-def test_a_user_signs_in_through_the_provider(cluster, sandbox, work):
+@pytest.fixture
+def single_sign_on(cluster, sandbox, work):
+    """SCIM, and a function that signs in and returns the login, or None."""
     provider = Provider(sandbox)
     settings = f'[sign_in]\nissuer = "{provider.issuer}"\nclient_id = "cloudsync"\nlogin_claim = "upn"\n'
     cluster.up("--no-search", "--sign-in", write(work / "sign-in.toml", settings))
@@ -109,6 +110,73 @@ def test_a_user_signs_in_through_the_provider(cluster, sandbox, work):
         sandbox.run("curl", "--silent", "--location", url)
         return None if login.wait() else re.search(r"user/(\S+)", cluster.acting_as(subject)("whoami").text)[1]
 
+    return scim, login_of
+
+
+@pytest.mark.slow
+def test_a_deleted_user_who_returns_has_their_account_after_their_own_sign_in(cluster, single_sign_on):
+    scim, login_of = single_sign_on
+    fay = scim.add_user("fay", externalId="7")
+    group = scim.add_group("Board", fay)
+    assert login_of("1", "fay") == "fay"
+    expect(scim.send("DELETE", f"{USERS}/{fay}"), 204)
+    assert scim.add_user("fay", externalId="7") == fay
+    assert (scim.members(group), members(cluster, "board")) == ([], []), "her groups ended with the deletion"
+    for is_active in (False, True):
+        expect(scim.patch(f"{USERS}/{fay}", {"op": "replace", "value": {"active": is_active}}), 200)
+        assert cluster.acting_as("1").refusal("ls", "/"), "the id alone wakes no device"
+    assert login_of("2", "fay") is None
+    assert "single sign-on" in cluster.admin.refusal("admin", "user", "enable", "fay")
+    assert login_of("1", "fay") == "fay"
+
+    expect(scim.send("DELETE", f"{USERS}/{fay}"), 204)
+    cluster.admin("admin", "user", "disable", "fay")
+    assert scim.add_user("fay", externalId="7") != fay, "an administrator has closed it"
+    assert (login_of("1", "fay"), states(cluster)["fay"]) == (None, "disabled")
+
+
+@pytest.mark.slow
+def test_an_external_id_that_is_a_name_identifies_nobody(single_sign_on):
+    scim, login_of = single_sign_on
+    first = scim.add_user("gus@example.test", externalId="Gus", emails=[])
+    assert login_of("1", "gus@example.test") == "gus@example.test"
+    expect(scim.send("DELETE", f"{USERS}/{first}"), 204)
+    scim.add_user("gus@example.test", externalId="Gus", emails=[])
+    scim.add_user("gus@elsewhere.test", externalId="Gus", emails=[])
+    assert login_of("2", "gus@example.test") == "gus@example.test-2"
+
+
+@pytest.mark.slow
+def test_two_users_cannot_have_one_external_id(cluster, scim):
+    ann, bob = scim.add_user("ann", externalId="1"), scim.add_user("bob", externalId="2")
+    assert refusal(scim.send("POST", "/Users", {"userName": "cy", "externalId": "1"})) == (409, "uniqueness")
+    renumber = {"op": "replace", "path": "externalId", "value": "1"}
+    assert refusal(scim.patch(f"{USERS}/{bob}", renumber)) == (409, "uniqueness")
+    expect(scim.patch(f"{USERS}/{bob}", renumber, LEAVE), 200)
+    assert states(cluster)["bob"] == "disabled", "that keeps no leaver in"
+    expect(scim.send("DELETE", f"{USERS}/{ann}"), 204)
+    assert scim.add_user("ann", externalId="1") != ann, "no subject could tell whether it is her"
+
+
+@pytest.mark.slow
+def test_an_administrator_enables_a_leaver_only_once_scim_is_given_up(cluster, scim):
+    browser, ann = take_over(cluster, scim, "ann")
+    expect(scim.patch(f"{USERS}/{ann}", LEAVE), 200)
+    assert "enable them there" in cluster.admin.refusal("admin", "user", "enable", "ann")
+    assert browser.get("/").status == 401
+    cluster.admin("admin", "user", "delete", "ann", "--yes")
+    assert "admin user disable ann" in cluster.admin.refusal("admin", "user", "enable", "ann")
+    cluster.admin("admin", "user", "disable", "ann")
+    assert states(cluster)["ann"] == "disabled", "a deletion can still be undone"
+    cluster.admin("group", "remove", "cloudsync-provisioners", "cloudsync-scim-1")
+    cluster.admin("admin", "user", "enable", "ann")
+    expect(browser.open_session("ann", PASSWORD), 200)
+    assert refusal(Scim(cluster).send("GET", f"{USERS}/{ann}")) == (404, None), "she has left the directory"
+
+
+@pytest.mark.slow
+def test_a_user_signs_in_through_the_provider(single_sign_on):
+    scim, login_of = single_sign_on
     first = scim.add_user("Ann@example.test", emails=[])
     assert login_of("1", "ann@example.test") == "ann@example.test"
     expect(scim.send("DELETE", f"{USERS}/{first}"), 204)

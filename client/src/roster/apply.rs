@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use futures::stream::{self, StreamExt, TryStreamExt};
+use proto::provider::{FindSubject, Subject};
 use proto::roster::{DirectoryFeed, GroupEntry, PeopleFilter, PersonEntry, RosterStep};
 use types::limits::ACCESS_CHANGE_COUNT_MAX;
 use types::{Error, ErrorKind, Login, Principal, Result, TenantId};
@@ -25,6 +26,31 @@ impl Cluster {
         }));
         let groups = stream::iter(with_members).buffered(ROSTER_IN_FLIGHT_MAX).try_collect().await?;
         Ok(KnownRoster { people, groups })
+    }
+
+    /// The account that was last noted for one of a directory's own ids, after noting `login`, if any. Only a hint. For nodes.
+    pub async fn note_external_id(
+        &self,
+        (feed, tenant): (DirectoryFeed, TenantId),
+        id: &str,
+        login: Option<Login>,
+    ) -> Result<Option<Login>> {
+        let subject = Subject { issuer: format!("{}/{tenant}", feed.grantor()), id: id.to_owned() };
+        Ok(self.ask(subject.slot(), &FindSubject { subject, login }).await?.login)
+    }
+
+    /// Ends the memberships that a directory has given to somebody. Reads all of its groups.
+    pub async fn leave_groups(&self, feed: DirectoryFeed, tenant: TenantId, who: &Principal) -> Result<()> {
+        for (info, profile) in self.list_groups(tenant).await? {
+            if profile.source.as_ref().is_some_and(|source| source.feed == feed)
+                && self.list_members(tenant, &info.name).await?.iter().any(|member| member.who == *who)
+            {
+                let (group, add, remove) = (info.name, Vec::new(), vec![who.clone()]);
+                self.provision_group(tenant, GroupEntry { group, is_new: false, profile, add, remove })
+                    .await?;
+            }
+        }
+        Ok(())
     }
 
     /// Reads, plans and applies.

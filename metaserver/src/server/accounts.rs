@@ -16,7 +16,7 @@ use proto::approvals::AddDevice;
 use proto::audit::Actor;
 use proto::people::{AccountEdit, CodeUsed, Codes, NewAccount, NewDevice, PeopleChange};
 use proto::revocations::About;
-use proto::roster::{AccountKind, CreateServiceKey, DirectoryFeed};
+use proto::roster::{AccountKind, CreateServiceKey, DirectoryFeed, PersonRecord};
 use proto::scopes::{CreateAccountToken, CreateAppPassword};
 use proto::session_token::DeviceBounds;
 use raft::State;
@@ -167,6 +167,11 @@ impl Accounts {
         Ok(AccountChanged { secrets, told: self.revoker.publish_revocations(partition, &changed).await? })
     }
 
+    async fn person(&self, login: &Login) -> Result<PersonRecord> {
+        let (group, name) = (self.server.group(self.server.login_partition(login))?, login.clone());
+        self.server.read_newest(&group, move |state| namespace::person(state, &name)).await
+    }
+
     /// Refuses what the kind of account, the rules or the need for an administrator forbid.
     async fn check_change(
         &self,
@@ -175,9 +180,7 @@ impl Accounts {
         change: &AccountChange,
         is_admin: bool,
     ) -> Result<()> {
-        let (server, name) = (&*self.server, login.clone());
-        let group = server.group(server.login_partition(login))?;
-        let person = server.read_newest(&group, move |state| namespace::person(state, &name)).await?;
+        let (server, person) = (&*self.server, self.person(login).await?);
         let feed = person
             .profile
             .source
@@ -185,6 +188,17 @@ impl Accounts {
             .map(|source| source.feed)
             .filter(|feed| *feed != DirectoryFeed::List);
         match (change, feed) {
+            (AccountChange::Disable, _)
+                if is_admin && matches!(person.info.state, AccountState::Deleted(_)) =>
+            {
+                match self.sign_ins.barrier(&person).await? {
+                    // It cannot be enabled, so nothing else would keep it.
+                    Some(_) => Ok(()),
+                    None => Err(Error::conflict(format!(
+                        "{login} is deleted and cannot sign in: enable the account to keep it"
+                    ))),
+                }
+            }
             (AccountChange::Disable | AccountChange::Delete, _) if is_admin => {
                 administrators::keep_one(server, caller, person.info.tenant, Departure::Account(login)).await
             }
@@ -249,14 +263,11 @@ impl Accounts {
                 Ok(([AccountEdit::Describe { name, email }].into_iter().chain(proof).collect(), Vec::new()))
             }
             AccountChange::SetQuota(limit) => require_admin(vec![AccountEdit::SetQuota(limit)]),
-            AccountChange::Disable => match people::account(&self.server, partition, login).await?.info.state
-            {
-                AccountState::Deleted(_) if is_admin => Err(Error::conflict(format!(
-                    "{login} is deleted and cannot sign in: enable the account to keep it"
-                ))),
-                _ => require_admin(vec![AccountEdit::SetState(AccountState::Disabled)]),
-            },
-            AccountChange::Enable => require_admin(vec![AccountEdit::SetState(AccountState::Active)]),
+            AccountChange::Disable => require_admin(vec![AccountEdit::SetState(AccountState::Disabled)]),
+            AccountChange::Enable if is_admin => {
+                Ok((self.sign_ins.enabling(&self.person(login).await?).await?, Vec::new()))
+            }
+            AccountChange::Enable => require_admin(Vec::new()),
             AccountChange::Delete => {
                 let until = self.server.env.clock.wall().plus(ACCOUNT_GRACE_MS);
                 let state = AccountEdit::SetState(AccountState::Deleted(until));

@@ -2,6 +2,7 @@
 //!
 //! Every failure gives the same error after the same delay, to prevent account enumeration.
 
+mod leavers;
 mod link;
 mod provider;
 mod recheck;

@@ -1,7 +1,7 @@
 //! SCIM 2.0 (RFC 7643 and 7644), through which an identity provider feeds the reconciler (I-ROSTER).
 //!
 //! Owns: the protocol's routes, and the order of this node's changes to one resource.
-//! Knows nothing of: what a directory may change. Each request runs with its token's permissions.
+//! Knows nothing of: what a directory may change. Each request reads and changes accounts with its token's permissions.
 
 mod feed;
 mod filter;
@@ -80,7 +80,7 @@ impl Scim {
             return Err(Problem::new(Reason::Denied, no_token().detail()).into());
         }
         let url = public_url_of(self.app.config.address.as_deref(), peer, &head.headers) + PREFIX;
-        Ok(Feed { visitor, tenant: claims.tenant, url })
+        Ok(Feed { visitor, node: self.app.config.cluster.clone(), tenant: claims.tenant, url })
     }
 
     async fn route(&self, feed: &Feed, head: &Parts, path: &str, body: Body) -> Result<Response> {

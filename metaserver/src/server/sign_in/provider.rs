@@ -181,7 +181,21 @@ impl SignIns {
                 ProviderChange::Link { login: login.clone(), subject: subject.clone() }
             }
             (Some((_, link)), _) if is_linked || is_linkable(link.open) => {
-                return Err(Error::denied(format!("the account {login} is disabled: ask an administrator")));
+                return Err(Error::denied(format!(
+                    "the account {login} is disabled: ask an administrator. If you have left and were given a new \
+                     account, they can run `cloudsync admin user link NEW --subject {}`",
+                    subject.id
+                )));
+            }
+            (Some((_, link)), _)
+                if link.is_suspended
+                    && link.subject.as_ref().is_some_and(|it| it.issuer == subject.issuer) =>
+            {
+                return Err(Error::denied(format!(
+                    "the account {login} is not linked to you, but to somebody who may have left: ask an administrator \
+                     to disable it, and to delete and create your user at the provider. Your ID there is {}",
+                    subject.id
+                )));
             }
             (Some(_), _) => {
                 return Err(Error::denied(format!(

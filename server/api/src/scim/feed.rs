@@ -1,5 +1,8 @@
 //! A provider's view of its tenant: the people and groups that it has made, their ids, and the way to the reconciler.
 
+use std::sync::Arc;
+
+use client::Cluster;
 use client::roster::{KnownRoster, Roster, RosterPlan, RosterReport, RosterScope};
 use proto::accounts::AccountState;
 use proto::roster::{DirectoryFeed, DirectorySource, PersonRecord};
@@ -16,6 +19,8 @@ use crate::request::visitor::Visitor;
 pub struct Feed {
     /// The service account that its token belongs to.
     pub visitor: Visitor,
+    /// With this node's permissions, only for the notes of who has an `externalId`.
+    pub node: Arc<Cluster>,
     /// Whose directory it is.
     pub tenant: TenantId,
     /// Where it reaches SCIM.
@@ -85,6 +90,11 @@ impl Feed {
         }
         found.retain(|record| self.source_of(record).is_some());
         Ok(found)
+    }
+
+    /// The account that last had this `externalId`, after noting `login`, if any. Only a hint.
+    pub async fn note(&self, id: &str, login: Option<Login>) -> Result<Option<Login>> {
+        Ok(self.node.note_external_id((DirectoryFeed::Scim, self.tenant), id, login).await?)
     }
 
     /// What the reconciler will know a new entry by. An `externalId` would not do: Entra's is a nickname, which is reused.

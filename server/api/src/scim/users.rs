@@ -2,7 +2,7 @@
 
 use client::roster::{KnownRoster, RosterPerson, RosterScope};
 use proto::accounts::AccountState;
-use proto::roster::{DirectorySource, PeopleFilter, PersonRecord};
+use proto::roster::{DirectoryFeed, DirectorySource, PeopleFilter, PersonRecord, folded};
 use serde_json::Value;
 use types::limits::LABEL_SIZE_MAX;
 use types::{Error, Principal};
@@ -74,20 +74,64 @@ pub async fn change(feed: &Feed, id: Option<&str>, edit: &Edit) -> Result<String
     if let Some((record, source)) = old.as_ref().zip(source) {
         keep_identity(record, source, &mut after)?;
     }
+    let identity = identity_of(&after);
+    let bearer = bearer_of(feed, identity.as_deref()).await?;
+    let is_taken = bearer.as_ref().is_some_and(|it| feed.source_of(it).is_some());
+    // Two who have it already keep it, and a refusal would keep a leaver in.
+    let is_kept = source.is_some_and(|source| identity_of(&stored(source)) == identity);
+    if is_taken && !is_kept && !(source.is_some() && person(&after, source).is_disabled) {
+        return Err(Error::exists("another user has this externalId").into());
+    }
+    let returner = bearer.filter(|it| old.is_none() && may_return(it));
+    if let Some(record) = &returner {
+        after[FIXED_ID] = after["externalId"].clone();
+        let who = Principal::User(record.info.login.clone());
+        feed.visitor.cluster.leave_groups(DirectoryFeed::Scim, feed.tenant, &who).await?;
+    }
     let mut person = person(&after, source);
-    person.id = source.map_or_else(|| feed.new_source_id(), |source| source.id.clone());
+    let former = returner.as_ref().and_then(|record| record.profile.source.as_ref());
+    person.id = source.or(former).map_or_else(|| feed.new_source_id(), |source| source.id.clone());
     let (mut roster, mut known) = (feed.roster(RosterScope::Changes), KnownRoster::default());
     if old.as_ref().is_none_or(|record| !record.is_called(&person.user_name)) {
         known.people = holders(feed, &person.user_name).await?;
     }
-    known.people.extend(old);
+    let login = old.as_ref().map(|record| record.info.login.clone());
+    known.people.extend(old.or(returner));
     roster.people.push(person);
     let report = feed.reconcile(&roster, &known).await?;
     // An account that was taken over counts as changed.
-    let logins =
+    let mut logins =
         report.created.into_iter().map(|(login, _)| login).chain(report.changed).chain(report.disabled);
-    let new = logins.map(|login| id_of(&Principal::User(login))).next();
-    Ok(id.map(str::to_owned).or(new).ok_or_else(|| Error::internal("the user was not created"))?)
+    let login = login.or(logins.next()).ok_or_else(|| Error::internal("the user was not created"))?;
+    if let Some(identity) = identity.filter(|_| !is_taken) {
+        feed.note(&identity, Some(login.clone())).await?;
+    }
+    Ok(id_of(&Principal::User(login)))
+}
+
+/// A user's `externalId`, unless it only repeats their name, as that of Entra ID does: a namesake would have it too.
+fn identity_of(user: &Value) -> Option<String> {
+    let id = user.get(FIXED_ID).unwrap_or(&user["externalId"]).as_str()?;
+    let (RosterPerson { user_name, email, .. }, plain) = (person(user, None), folded(id));
+    let repeats = |name: &str| name == plain || name.split('@').next() == Some(plain.as_str());
+    (!plain.is_empty() && !repeats(&folded(&user_name)) && !repeats(&folded(&email))).then(|| id.to_owned())
+}
+
+/// The provider's user who has this identity, or had it last and was deleted.
+async fn bearer_of(feed: &Feed, identity: Option<&str>) -> Result<Option<PersonRecord>> {
+    let Some(id) = identity else { return Ok(None) };
+    let Some(login) = feed.note(id, None).await? else { return Ok(None) };
+    let has_it = |it: &DirectorySource| {
+        it.feed == DirectoryFeed::Scim && identity_of(&stored(it)).as_deref() == identity
+    };
+    let found = feed.visitor.cluster.fetch_people(&[login]).await?.pop();
+    Ok(found.filter(|it| it.info.tenant == feed.tenant && it.profile.source.as_ref().is_some_and(has_it)))
+}
+
+/// Whether only the provider has closed an account, and a subject can prove that its owner is back. Until that signs in, the
+/// account is suspended.
+fn may_return(record: &PersonRecord) -> bool {
+    record.info.state == AccountState::Disabled && record.profile.is_disabled_by_source && record.is_linked
 }
 
 /// Refuses another `externalId` once somebody has left, even after their return, or has used an account that no subject at
@@ -133,6 +177,13 @@ fn person(user: &Value, old: Option<&DirectorySource>) -> RosterPerson {
 /// Disables the account and frees its user name. Its files stay.
 pub async fn remove(feed: &Feed, id: &str) -> Result<()> {
     let mut known = KnownRoster::default();
-    known.people.push(fetch(feed, id).await?.ok_or_else(|| missing(User))?);
+    let record = fetch(feed, id).await?.ok_or_else(|| missing(User))?;
+    // An earlier release has noted nobody.
+    if let Some(identity) = feed.source_of(&record).and_then(|source| identity_of(&stored(source)))
+        && bearer_of(feed, Some(identity.as_str())).await?.is_none()
+    {
+        feed.note(&identity, Some(record.info.login.clone())).await?;
+    }
+    known.people.push(record);
     feed.reconcile(&feed.roster(RosterScope::Complete), &known).await.map(drop)
 }

@@ -108,6 +108,22 @@ fn confirm(
     Ok((PeopleChanged::default(), is_back.then(|| ("account.enable", login.to_string(), String::new()))))
 }
 
+/// Stands for a confirmation that no longer counts. Unlike 0, it gives no time to sign in.
+const LAPSED: Millis = Millis(1);
+
+/// Has a linked account wait for its subject's next sign-in, whatever a directory says meanwhile.
+pub(super) fn lapse(draft: &mut Draft<'_>, login: &Login) -> Result<(), Halt> {
+    if let Some(LinkRow { subject: subject @ Some(_), .. }) = load::<LinkRow>(draft, &of_link(login))? {
+        draft.put(of_link(login), &LinkRow { subject, confirmed: LAPSED, ..LinkRow::default() });
+    }
+    Ok(())
+}
+
+/// Suspends an account that a directory has just enabled, if it waits for its subject. Returns whether it does.
+pub(super) fn suspend_if_lapsed(draft: &mut Draft<'_>, login: &Login) -> Result<bool, Failure> {
+    Ok(suspend(draft, login, LAPSED)?.1.is_some())
+}
+
 /// The confirmation stays as old as it is, so that somebody whom an administrator enables is checked again.
 fn suspend(draft: &mut Draft<'_>, login: &Login, confirmed: Millis) -> Result<Done, Failure> {
     let row: LinkRow = load(draft, &of_link(login))?.unwrap_or_default();

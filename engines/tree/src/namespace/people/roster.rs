@@ -2,6 +2,7 @@
 
 use kv::{Order, Read};
 use proto::accounts::AccountState;
+use proto::command::LEVEL_NEWEST;
 use proto::directory::{has_beginnings, words};
 use proto::groups::{GroupChange, gives_power};
 use proto::organisation::ProfileEdit;
@@ -15,7 +16,7 @@ use types::{Error, Login, Millis, Principal, Result, TenantId};
 
 use super::link::{LinkRow, of_link};
 use super::row::{AccountRow, MemberRow, StandingRow};
-use super::{account, group, key};
+use super::{account, group, key, provider};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 use crate::limits::{ACCOUNT_PAGE_COUNT_MAX, OFFER_COUNT_MAX, PEOPLE_SCAN_COUNT_MAX};
@@ -109,7 +110,8 @@ fn is_same(one: Option<&DirectorySource>, other: Option<&DirectorySource>) -> bo
     one.map(|it| (it.feed, &it.id)) == other.map(|it| (it.feed, &it.id))
 }
 
-/// A directory enables only whom it has disabled itself, and disables again whom an administrator has enabled.
+/// A directory enables only whom it has disabled itself. Somebody whom SCIM has deleted and creates again stays suspended until
+/// their subject signs in, since a provider may give an `externalId` twice.
 pub(super) fn provision(
     draft: &mut Draft<'_>,
     tenant: TenantId,
@@ -137,6 +139,11 @@ pub(super) fn provision(
     if known.info.tenant != tenant || !(is_own || known.may_be_adopted(source.feed, &email)) {
         return refuse(Error::exists(format!("the account {login} does not belong to {}", source.feed)));
     }
+    let was_gone = known.profile.source.as_ref().is_some_and(|old| old.is_gone);
+    let needs_subject = source.feed == DirectoryFeed::Scim && draft.at.level >= LEVEL_NEWEST;
+    if needs_subject && is_own && was_gone && !source.is_gone {
+        provider::lapse(draft, &login)?;
+    }
     let state = match (known.info.state, source.is_active()) {
         (AccountState::Active, false) => Some(AccountState::Disabled),
         // Or a sign-in through the provider would bring them back.
@@ -156,6 +163,8 @@ pub(super) fn provision(
     edits.extend((known.is_guest && source.feed != DirectoryFeed::List).then_some(AccountEdit::Promote));
     edits.extend(state.map(AccountEdit::SetState));
     let mut changed = account::edit(draft, &login, edits)?;
+    let waits =
+        needs_subject && state == Some(AccountState::Active) && provider::suspend_if_lapsed(draft, &login)?;
     if changed.about.is_empty() && (!source.is_active() || known.is_guest) && !is_created {
         changed.about.push(About::Account(login.clone()));
     }
@@ -167,6 +176,7 @@ pub(super) fn provision(
     draft.put(key::of_profile(&login), &profile);
     let action = match state {
         _ if is_created => "account.create",
+        _ if waits => "account.describe",
         Some(AccountState::Active) => "account.enable",
         Some(_) => "account.disable",
         None => "account.describe",
