@@ -111,6 +111,49 @@ def test_a_working_tree_is_copied_with_its_index(places, sandbox, work):
     assert git(sandbox, b.folder / "copy-a")("status", "--porcelain").text == "?? staged\n"
 
 
+@pytest.mark.parametrize("is_link", [True, False])
+def test_a_git_directory_of_another_name_gets_an_index(places, sandbox, is_link):
+    a, b = places
+    here, there = (git(sandbox, place.folder / "apart") for place in places)
+    git(sandbox, a.folder)("init", "-q", "-b", "main", "apart")
+    (a.folder / "apart/.git").rename(a.folder / "apart/gd")
+    if is_link:
+        (a.folder / "apart/.git").symlink_to("gd")
+    else:
+        write(a.folder / "apart/.git", "gitdir: gd\n")
+    for name in ("one", "two"):
+        write(a.folder / "apart" / name, name)
+        here("add", name)
+        here("commit", "-qm", name)
+        exchange(a, b)
+        assert there("status", "--porcelain", "-uno").text == ""
+
+
+def test_a_repository_that_is_taken_apart_and_put_together_has_an_index(places):
+    a, b = places
+    b.git("status")
+    moves = [
+        (a.folder / "code/.git/HEAD", a.folder / "code/.git/HEAD.x"),
+        (a.folder / "code/.git", a.folder / "code/old"),
+    ]
+    for old, new in moves:
+        old.rename(new)
+    for place in (a, b, a):
+        place.settle()
+    for old, new in reversed(moves):
+        new.rename(old)
+    for place in (a, b, a):
+        place.settle()
+    # Meanwhile these were ordinary files, which a synced folder does not take into a repository.
+    if (b.folder / "code/old").exists():
+        assert "Git would then obey code/old/" in b.text()
+        for name in ("index", "COMMIT_EDITMSG"):
+            (b.folder / "code/old" / name).unlink(missing_ok=True)
+    for place in places:
+        eventually(lambda place=place: place.git("status", "--porcelain").text == "")
+        assert tips(place.git) == ["start"]
+
+
 def test_a_repository_with_sha256_works_without_its_configuration(places, sandbox):
     a, b = places
     git(sandbox, a.folder)("init", "-q", "-b", "main", "--object-format=sha256", "long")

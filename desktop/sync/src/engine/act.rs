@@ -90,7 +90,7 @@ impl Engine {
             return Ok(());
         }
         match if self.skips_git_file(id)? { Plan::Idle } else { self.plan(id)? } {
-            Plan::Idle => match self.sync_time(id) {
+            Plan::Idle => match self.heed_index(id).and_then(|()| self.sync_time(id)) {
                 Ok(()) => self.forget(id)?,
                 Err(failure) => self.failed(id, id, failure)?,
             },

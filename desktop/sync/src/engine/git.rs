@@ -6,7 +6,7 @@ use std::sync::atomic::AtomicU64;
 use futures::future::FutureExt;
 use proto::namespace::{Attributes, Expect, Kind, Mode};
 use rules::git::{
-    self, DeletedBy, GitPath, GitRole, INDEX, IndexBase, OPERATION_IN_PROGRESS, PACKED_REFS, Stage,
+    self, DeletedBy, GitFiles, GitPath, GitRole, INDEX, IndexBase, OPERATION_IN_PROGRESS, PACKED_REFS, Stage,
 };
 use rules::limits::GIT_FINISH_TIME;
 use types::{ErrorKind, Nanos, Result};
@@ -15,7 +15,7 @@ use super::push::commit;
 use super::{Engine, Event};
 use crate::config::Direction;
 use crate::failure::{StepFailure, StepResult};
-use crate::git::{GitDir, finish_update, run, stays_local};
+use crate::git::{GitDir, finish_update, locate_on_disk, run, stays_local};
 use crate::item::{Item, ItemId, Location, ROOT, Side, TreeNode};
 use crate::limits::HINT_DELAY;
 use crate::plan::Step;
@@ -231,10 +231,45 @@ impl Engine {
             }
         } else if finished.is_ok() && is_staged {
             run(git::write_format(&files)).map_err(StepFailure::Failed)?;
+            if let (index, None) = self.walk(Side::Remote, &format!("{}{INDEX}", path.dir))? {
+                self.schedule.wake(&[index]);
+            }
         } else if finished.is_ok() && path.role == GitRole::Head {
             self.trash_git_files(&files)?;
         }
         finished
+    }
+
+    /// If an item is the cluster's index, that tells a Git directory of any name from a bare one. In a `.git`, the index comes
+    /// with the refs, and is missing on purpose after `git clone --no-checkout`.
+    pub(super) fn heed_index(&self, id: ItemId) -> StepResult {
+        let Some(item) = self.store.find(id)? else { return Ok(()) };
+        if let Some(TreeNode { at, .. }) = item.remote.as_ref().filter(|node| node.at.name == INDEX)
+            && (at.parent == ROOT || self.store.item(at.parent)?.local.is_some())
+            && self.git_path(id)?.is_some_and(|path| !path.has_work_tree())
+        {
+            self.supply_index(at.parent)?;
+        }
+        Ok(())
+    }
+
+    /// Makes an index for a repository that has one only in the cluster. Git takes a missing one for the deletion of all files.
+    fn supply_index(&self, parent: ItemId) -> StepResult {
+        let at = Location { parent, name: INDEX.to_owned() };
+        let path = format!("{}/{INDEX}", self.store.path(Side::Local, parent)?);
+        let found = locate_on_disk(&self.folder, path.trim_start_matches('/'));
+        let Some(found) = found.filter(|found| found.inner == INDEX) else { return Ok(()) };
+        let files = GitDir::new(&self.folder, &found.dir);
+        if files.has(INDEX) || self.store.occupants(Side::Remote, &at, self.folder.rules)?.is_empty() {
+            return Ok(());
+        }
+        let supplied = run(async {
+            let Some(bytes) = git::clean_index(&files, git::head(&files, "").await?).await? else {
+                return Ok(());
+            };
+            files.create(INDEX, &bytes).await.map(drop)
+        });
+        supplied.map_err(StepFailure::Failed)
     }
 
     /// The number of objects that go if the held removals of whole repositories are approved.
@@ -259,12 +294,15 @@ impl Engine {
     /// Renames an entry on disk. If it is a branch that gives way to another device's, `HEAD` follows.
     pub(super) fn pull_move(&mut self, id: ItemId, item: &Item, to: Location, is_edit: bool) -> StepResult {
         let from = if is_edit { self.git_path(id)? } else { None };
-        let name = to.name.clone();
+        let Location { parent, name } = to.clone();
         self.applier().rename(id, item, to, is_edit)?;
         // What was left alone beside it may be in no repository now.
         if let Some(old) = item.local.as_ref().filter(|old| git::is_repository_mark(&old.at.name)) {
             let beside = self.store.subtree(Side::Remote, old.at.parent)?;
             self.schedule.wake(&beside[1..]);
+        }
+        if name == "HEAD" {
+            self.supply_index(parent)?;
         }
         if let Some(from) = from.filter(|path| path.role == GitRole::Ref) {
             let files = GitDir::new(&self.folder, &from.dir);
