@@ -126,7 +126,8 @@ def test_a_git_directory_of_another_name_gets_an_index(places, sandbox, is_link)
         here("add", name)
         here("commit", "-qm", name)
         exchange(a, b)
-        assert there("status", "--porcelain", "-uno").text == ""
+        eventually(lambda: there("status", "--porcelain", "-uno").text == "")
+    exchange(a, b)
 
 
 def test_a_repository_that_is_taken_apart_and_put_together_has_an_index(places):

@@ -319,7 +319,7 @@ impl MountedDrive {
     /// Saves a file as the mount's own doing.
     pub(super) async fn put_file(self: &Arc<Self>, at: Dentry, bytes: Vec<u8>) -> CallResult<()> {
         let (id, size) = (self.with(|overlay| overlay.new_spool_id()), bytes.len() as u64);
-        let is_git_config = at.name == rules::git::CONFIG && rules::git::is_configuration(&bytes);
+        let is_git_config = rules::git::is_configuration(&bytes);
         let write = move |drive: &Self| {
             drive.state.open_spool(id, OpenMode::CreateNew)?.write_at(&[&bytes], 0)?;
             drive.state.sync_spool(id)

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use proto::namespace::Kind;
 use rules::git::{
-    self, CONFIG, GitPath, GitRole, INDEX, OPERATION_IN_PROGRESS, OPERATION_MARKS, ObjectId, REFTABLE,
+    self, GitPath, GitRole, INDEX, OPERATION_IN_PROGRESS, OPERATION_MARKS, ObjectId, REFTABLE,
     REFTABLE_STAYS, Stage,
 };
 use types::limits::PATH_DEPTH_MAX;
@@ -65,8 +65,9 @@ impl Overlay {
     /// Why the user has to hear of a file that is kept for Git's sake, unless that goes without saying.
     pub(super) fn git_doubt(&self, ino: Ino) -> Option<&'static str> {
         let Some((dir, path)) = self.git_place(ino) else { return Some(git::REPOSITORY_INCOMPLETE) };
-        let is_certain = path.is_certain(|_| self.is_git_config(&Dentry { dir, name: CONFIG.to_owned() }));
-        (!is_certain).then_some(git::REPOSITORY_DOUBTFUL)
+        let is_config =
+            |other: &str| self.is_git_config(&Dentry { dir, name: other[path.dir.len()..].to_owned() });
+        (!path.is_certain(is_config)).then_some(git::REPOSITORY_DOUBTFUL)
     }
 
     pub fn git_place(&self, ino: Ino) -> Option<(Ino, GitPath)> {

@@ -97,7 +97,8 @@ impl GitPath {
 
     /// Whether what stays on its device here needs no mention. `is_config` is as for [`awaits_repository`].
     pub fn is_certain(&self, is_config: impl Fn(&str) -> bool) -> bool {
-        self.dir.contains(".git/") || is_config(&format!("{}{CONFIG}", self.dir))
+        self.dir.contains(".git/")
+            || [CONFIG, INDEX].iter().any(|name| is_config(&format!("{}{name}", self.dir)))
     }
 
     /// Whether the repository has a working tree, and so needs an index.
@@ -178,10 +179,10 @@ pub fn is_repository_mark(name: &str) -> bool {
 }
 
 /// Whether a file that begins with these [`crate::limits::GIT_CONFIG_HEAD_SIZE`] bytes is a repository's configuration. One
-/// that `git remote add` has begun on a second device names no format.
+/// that `git remote add` has begun on a second device names no format. An index counts too, since such a device may have no other.
 pub fn is_configuration(head: &[u8]) -> bool {
     let text = String::from_utf8_lossy(head);
-    text.contains("repositoryformatversion") || text.contains("[remote \"")
+    text.contains("repositoryformatversion") || text.contains("[remote \"") || head.starts_with(b"DIRC\0")
 }
 
 /// Whether an entry is not sent, because it is a setting beside Git's configuration in a directory that is no repository: one

@@ -158,6 +158,8 @@ fn a_configuration_is_known_by_its_content() {
         ("[user]\n\tname = Ann\n[remote \"origin\"]\n", true),
         ("[core]\n    remote = store\n['remote \"store\"']\n", false),
         ("Host *\n", false),
+        ("DIRC\0\0\0\x02", true),
+        ("DIRCE, a tragedy\n", false),
     ] {
         assert_eq!(is_configuration(text.as_bytes()), want, "{text}");
     }
@@ -199,12 +201,13 @@ fn settings_wait_in_a_directory_that_is_no_whole_repository() {
 }
 
 #[test]
-fn a_repository_is_certain_by_its_name_or_configuration() {
-    for (dir, want) in [(".git", true), ("hub.git", true), ("hub", true), ("thesis", false)] {
+fn a_repository_is_certain_by_its_name_configuration_or_index() {
+    for (dir, want) in [(".git", true), ("hub.git", true), ("hub", true), ("apart", true), ("thesis", false)]
+    {
         let exists =
             |path: &str| ["HEAD", "objects", "refs"].iter().any(|name| path == format!("{dir}/{name}"));
         let found = locate(&format!("{dir}/hooks"), exists).unwrap();
-        assert_eq!(found.is_certain(|path| path == "hub/config"), want, "{dir}");
+        assert_eq!(found.is_certain(|path| matches!(path, "hub/config" | "apart/index")), want, "{dir}");
     }
 }
 
