@@ -50,7 +50,7 @@ impl Scan<'_> {
             if let Some(repository) = &repository
                 && stays_local(self.folder, &format!("{prefix}{}", at.name), is_link)
             {
-                self.note_gits(at, repository);
+                self.note_gits(at, &path.join(&listed), repository);
                 continue;
             }
             self.scanner.owner_files.extend(is_owner_file(&at.name).then(|| at.clone()));
@@ -119,10 +119,11 @@ impl Scan<'_> {
     }
 
     /// Reports an entry that stays on its device for Git's sake, unless that goes without saying.
-    fn note_gits(&mut self, at: Location, repository: &GitPath) {
+    fn note_gits(&mut self, at: Location, path: &Path, repository: &GitPath) {
+        let is_empty = || self.folder.volume.list(path).is_ok_and(|entries| entries.is_empty());
         if at.name == REFTABLE {
             self.scanner.skipped.insert(at, REFTABLE_STAYS.to_owned());
-        } else if !repository.is_certain(|path| is_config(self.folder, path)) {
+        } else if !repository.is_certain(|path| is_config(self.folder, path)) && !is_empty() {
             self.scanner.skipped.insert(at, REPOSITORY_DOUBTFUL.to_owned());
         }
     }
