@@ -44,6 +44,7 @@ mod task;
 mod throttle;
 mod transfer;
 mod verify;
+mod write_times;
 
 pub use cold::run_striping;
 pub use disks::{BEING_COMPARED, Disks, report_of};

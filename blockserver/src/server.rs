@@ -67,7 +67,7 @@ pub struct Blockserver {
     regional: Mutex<Option<Arc<ClusterMap>>>,
     /// Each with the mark of its first sender.
     pub(crate) writes: SingleFlight<Option<SentMark>>,
-    pub(crate) write_times: Mutex<crate::duplicates::WriteTimes>,
+    pub(crate) write_times: Mutex<crate::write_times::WriteTimes>,
     pub(crate) imports: SingleFlight<Outcome<Bytes>>,
     pub(crate) reads_in_flight: SharedReads,
     pub(crate) recent: RecentChunks,

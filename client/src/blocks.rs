@@ -6,14 +6,16 @@ mod stats;
 mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use bytes::Bytes;
 use net::Request;
 use proto::block::{ChunkKind, GetChunk, PutChunk, PutHashed};
 use proto::edge::{EdgeTicket, ExchangeTickets};
 use proto::index::Pin;
+use proto::lookalikes::FileLook;
 use proto::namespace::{Freshness, RenewTickets, View};
+use proto::pictures::IndexedFile;
 use proto::replication::{Copies, PinLocal, PutLocal};
 use proto::seal::{Receipt, Ticket};
 use types::limits::{
@@ -55,13 +57,17 @@ pub enum Wanted {
 /// A ticket, and the chunk that it is for.
 type HeldTicket = (ChunkId, Ticket);
 
+/// A file, and the namespace that it is going to.
+type Upload = (NamespaceId, FileLook);
+
 /// The chunk client. Batches pins across files.
 #[derive(Debug)]
 pub struct Blocks {
     pub(crate) cluster: Arc<Cluster>,
     pins: Mutex<BTreeMap<(PartitionId, Copies), Arc<PinBatcher>>>,
     renewals: Mutex<BTreeMap<PartitionId, Arc<Batcher<HeldTicket, Ticket>>>>,
-    readable: readable::Queues,
+    lookalikes: OnceLock<Batcher<Upload, Vec<IndexedFile>>>,
+    referrals: OnceLock<Batcher<HeldTicket, Option<Receipt>>>,
     home: Option<NamespaceId>,
     pub(crate) single_flight: SingleFlight,
     pub(crate) policies: PolicyCache,
@@ -76,7 +82,8 @@ impl Blocks {
             cluster,
             pins: Mutex::default(),
             renewals: Mutex::default(),
-            readable: readable::Queues::default(),
+            lookalikes: OnceLock::new(),
+            referrals: OnceLock::new(),
             home: None,
             single_flight: SingleFlight::default(),
             policies: PolicyCache::default(),

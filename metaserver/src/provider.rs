@@ -32,12 +32,10 @@ use crate::limits::{
 
 pub use claims::Person;
 pub use config::ProviderConfig;
-use discovery::Discovery;
+use discovery::{Discovery, OFFLINE_SCOPE};
 use token::TokenError;
 
-/// The scope that asks for a refresh token which outlasts the user's session (OpenID Connect Core, 11).
-const OFFLINE_SCOPE: &str = "offline_access";
-/// It refuses that scope, and has parameters instead.
+/// It refuses [`OFFLINE_SCOPE`], and has parameters instead.
 const GOOGLE: &str = "https://accounts.google.com";
 /// The errors of a refresh that concern the user rather than this client. The second is Entra ID's.
 const USER_REFUSALS: [&str; 3] = ["invalid_grant", "interaction_required", "access_denied"];

@@ -39,7 +39,8 @@ def test_an_upload_does_not_tell_what_others_have(cluster, work):
     assert all(sent(bob, f"l{salary}", f"/l{salary}") > size for salary in (61, 62, 63))
     assert stored(cluster) == 3 * size, "her letter is stored once"
     usage = bob.json("du", "/")
-    assert usage["unique_bytes"] == 3 * size and "cluster" not in usage, "nor do the totals tell"
+    assert usage["unique_bytes"] == 3 * size
+    assert "cluster" not in usage, "nor do the totals tell"
     assert sent(bob, "l62", "/again") < size / 2, "he knows what he has sent"
     assert bob("cat", "/again").stdout == ann("cat", "/letter").stdout
 
@@ -63,8 +64,7 @@ def test_neither_waiting_nor_a_narrow_token_tells(cluster, work):
     let_marks_expire(cluster)
     assert sent(bob, "guess", "/later") > SIZE, "the chunks' survival would tell that somebody has them"
     assert stored(cluster) == SIZE
-    status = bob.json("admin", "disk", "list")
-    assert status and all(disk["used_bytes"] is None for disk in status), "nor do the disks"
+    assert {disk["used_bytes"] for disk in bob.json("admin", "disk", "list")} == {None}, "nor do the disks"
 
 
 @pytest.mark.slow
@@ -82,7 +82,7 @@ def test_what_one_can_read_is_not_sent(cluster, work):
 
     assert sent(ann, "film", "/copy") < LITTLE, "a copy of her own old file"
     write(work / "edited", content[:-1] + b"!")
-    assert SIZE / 2 > sent(bob, "edited", "/team/film"), "an edit of a colleague's file sends the changed chunk"
+    assert sent(bob, "edited", "/team/film") < SIZE / 2, "an edit of a colleague's file sends the changed chunk"
     assert sent(bob, "edited", "/mine") < LITTLE, "a copy of a colleague's file"
     assert bob("cat", "/mine").stdout == content[:-1] + b"!"
     assert ann("cat", "/copy").stdout == content

@@ -1,7 +1,7 @@
 //! The batched requests with which an upload uses content that its sender can read.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use net::Request;
@@ -12,20 +12,10 @@ use proto::transfer::TicketedChunk;
 use types::limits::LEADER_ATTEMPT_TIMEOUT;
 use types::{ChunkId, NamespaceId, Result};
 
-use super::{Blocks, HeldTicket, PIN_LIMITS};
+use super::{Blocks, HeldTicket, PIN_LIMITS, Upload};
 use crate::batch::{BatchLimits, Batcher};
 use crate::cluster::Cluster;
 use crate::limits::SEARCH_TIMEOUT;
-
-/// A file, and the namespace that it is going to.
-type Wanted = (NamespaceId, FileLook);
-
-/// Each is started by its first use.
-#[derive(Debug, Default)]
-pub(super) struct Queues {
-    lookalikes: OnceLock<Batcher<Wanted, Vec<IndexedFile>>>,
-    referrals: OnceLock<Batcher<HeldTicket, Option<Receipt>>>,
-}
 
 impl Blocks {
     /// Readable files that may have the content of one that is going to `namespace`.
@@ -39,7 +29,7 @@ impl Blocks {
             let limits = BatchLimits { count_max: LOOKALIKE_QUESTION_COUNT_MAX, ..PIN_LIMITS };
             Batcher::start(limits, move |wanted| find_lookalikes(cluster.clone(), home, wanted))
         };
-        self.readable.lookalikes.get_or_init(start).call((namespace, file), size_of::<Wanted>()).await
+        self.lookalikes.get_or_init(start).call((namespace, file), size_of::<Upload>()).await
     }
 
     /// Exchanges a ticket for a receipt. `None` if the nearest region lacks the chunk, which an upload then repairs.
@@ -51,14 +41,14 @@ impl Blocks {
             let blocks = Arc::new(Self::new(self.cluster.clone()));
             Batcher::start(PIN_LIMITS, move |held| refer(blocks.clone(), held))
         };
-        self.readable.referrals.get_or_init(start).call((id, ticket), size_of::<HeldTicket>()).await
+        self.referrals.get_or_init(start).call((id, ticket), size_of::<HeldTicket>()).await
     }
 }
 
 async fn find_lookalikes(
     cluster: Arc<Cluster>,
     home: Option<NamespaceId>,
-    wanted: Vec<Wanted>,
+    wanted: Vec<Upload>,
 ) -> Result<Vec<Result<Vec<IndexedFile>>>> {
     let mut found = vec![Ok(Vec::new()); wanted.len()];
     for namespace in BTreeSet::from_iter(wanted.iter().map(|(namespace, _)| *namespace)) {

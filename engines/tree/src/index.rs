@@ -16,7 +16,9 @@ pub mod tests;
 use bytes::Bytes;
 use kv::{Order, Read};
 use proto::command::{IndexCommand, LEVEL_GROWTH};
-use proto::index::{Amendment, ChunkEvent, ChunkState, Exception, IndexStats, KnownChunk, StoredChunk};
+use proto::index::{
+    Amendment, ChunkEvent, ChunkState, Exception, IndexStats, KnownChunk, SentChunk, StoredChunk,
+};
 use types::limits::PIN_COUNT_MAX;
 use types::{ChunkId, ChunkKey, Epoch, Error, FeatureLevel, GcEpoch, Generation, Possession, Result, Slot};
 
@@ -32,7 +34,7 @@ pub use judge::{GcCandidate, explain, list_candidates};
 pub use moves::IndexRows;
 pub use row::Touch;
 pub(crate) use row::epoch_key;
-use row::{ChunkRow, FlagRow, TotalsRow};
+use row::{ChunkRow, FlagRow, SentRow, TotalsRow};
 pub use sent::{PinGround, list_expired_marks};
 
 /// The result of a pin or registration; `None` means that the chunk must be uploaded.
@@ -75,6 +77,32 @@ impl IndexMachine {
             })
         };
         chunks.iter().zip(candidates).map(look_up_one).collect()
+    }
+
+    /// Like [`IndexMachine::look_up`]. A chunk is also stale if its mark is. Without ground the chunk's row is not read,
+    /// since a pin can be repeated until even that shows in its time.
+    pub fn look_up_sent(
+        &self,
+        state: &dyn Read,
+        chunks: &[SentChunk],
+        ground: PinGround,
+    ) -> Result<Vec<Pinning>> {
+        let epoch = row::epoch(state).map_err(Halt::into_error)?;
+        let mut found = vec![Pinning::Absent; chunks.len()];
+        let mut wanted: Vec<(ChunkKey, Possession)> = Vec::new();
+        let mut places: Vec<(usize, bool)> = Vec::new();
+        for (at, (chunk, proof, mark)) in chunks.iter().enumerate() {
+            let sent = mark.map_or(Ok(None), |mark| load::<SentRow>(state, &row::sent_key(mark)));
+            let sent = sent.map_err(Halt::into_error)?;
+            if ground == PinGround::Given || sent.is_some_and(|sent| !sent.has_expired(epoch)) {
+                wanted.push((*chunk, *proof));
+                places.push((at, mark.is_some() && sent != Some(SentRow(epoch))));
+            }
+        }
+        for ((at, is_mark_stale), pinning) in places.into_iter().zip(self.look_up(state, &wanted)?) {
+            found[at] = if is_mark_stale && pinning != Pinning::Absent { Pinning::Stale } else { pinning };
+        }
+        Ok(found)
     }
 
     /// The proofs of possession of these chunks; `None` for absent or lost ones. The caller must have checked

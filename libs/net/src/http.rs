@@ -3,9 +3,10 @@
 //! Owns: the port, TLS and who may do without it, the connection limit, and timing out slow clients.
 //! Knows nothing of: request contents, caller identity.
 
+mod peer;
 pub(crate) mod plain;
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
@@ -14,7 +15,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use env::task::JoinHandle;
 use env::time;
-use http::{HeaderMap, Request, Response};
+use http::{Request, Response};
 use http_body_util::BodyExt;
 use http_body_util::combinators::UnsyncBoxBody;
 use hyper::body::Incoming;
@@ -36,6 +37,7 @@ use crate::limits::{
 use crate::server::bind_error;
 use crate::stall::StallGuard;
 use crate::{Counters, Slowdowns, Subnet};
+pub use peer::HttpPeer;
 
 /// The first byte that a TLS client sends. No HTTP request begins with it.
 const TLS_HANDSHAKE: u8 = 0x16;
@@ -79,53 +81,6 @@ impl HttpCounters {
     pub fn micros(&self) -> u64 {
         self.micros.load(Ordering::Relaxed)
     }
-}
-
-/// An unauthenticated HTTP peer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct HttpPeer {
-    /// Where the connection comes from.
-    pub address: SocketAddr,
-    /// Whether the connection is encrypted.
-    pub is_secure: bool,
-    /// The address is that of a proxy, and the client's is unknown.
-    pub is_relayed: bool,
-}
-
-impl HttpPeer {
-    /// The client behind trusted proxies: the last forwarded address that is not itself a trusted proxy.
-    /// What any other peer says about its clients shows only that it is a proxy.
-    #[must_use]
-    pub fn behind(self, proxies: &[Subnet], headers: &HeaderMap) -> Self {
-        let is_ours = |ip: IpAddr| proxies.iter().any(|network| network.contains(ip));
-        if !is_ours(self.address.ip()) {
-            let is_from_proxy = |name: &str| {
-                name.starts_with("x-forwarded-") || ["forwarded", "via", "x-real-ip"].contains(&name)
-            };
-            return Self { is_relayed: headers.keys().any(|name| is_from_proxy(name.as_str())), ..self };
-        }
-        let forwarded = forwarded_for(headers);
-        let known = forwarded.iter().rev().copied().map_while(parse_forwarded);
-        let (mut last, mut count) = (self.address.ip(), 0);
-        for ip in known {
-            (last, count) = (ip, count + 1);
-            if !is_ours(ip) {
-                break;
-            }
-        }
-        let is_relayed = count == 0 || count < forwarded.len();
-        Self { address: SocketAddr::new(last, self.address.port()), is_relayed, ..self }
-    }
-}
-
-/// The client, and then the proxies on its way but the last.
-fn forwarded_for(headers: &HeaderMap) -> Vec<&str> {
-    let lines = headers.get_all("x-forwarded-for").into_iter().map(|line| line.to_str().unwrap_or_default());
-    lines.flat_map(|line| line.split(',')).map(str::trim).collect()
-}
-
-fn parse_forwarded(text: &str) -> Option<IpAddr> {
-    text.parse().ok().or_else(|| text.parse::<SocketAddr>().ok().map(|address| address.ip()))
 }
 
 /// What the clients of a port may take.
@@ -303,7 +258,7 @@ impl Port {
             usage.iter().for_each(|usage| usage.was_used.store(true, Ordering::Relaxed));
             async move {
                 let response = match refusal {
-                    Some(refusal) => refusal,
+                    Some(refusal) => refusal.map(|text| text.map_err(Into::into).boxed_unsync()),
                     None if head_size(&request) > head_size_max => head_too_large(),
                     None => service.answer(peer, request).await.ok_or(NoResponse)?,
                 };

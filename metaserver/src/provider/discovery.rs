@@ -4,6 +4,9 @@ use openidconnect::core::CoreJsonWebKey;
 use openidconnect::url::Url;
 use serde_json::Value;
 
+/// The scope that asks for a refresh token which outlasts the user's session (OpenID Connect Core, 11).
+pub const OFFLINE_SCOPE: &str = "offline_access";
+
 /// A provider's endpoints and keys.
 #[derive(Clone, Debug)]
 pub struct Discovery {
@@ -40,8 +43,7 @@ impl Discovery {
             methods.is_some_and(|methods| !methods.iter().any(|method| method == "client_secret_basic"));
         let scopes = document["scopes_supported"].as_array();
         Ok(Self {
-            has_offline_scope: scopes
-                .is_some_and(|scopes| scopes.iter().any(|scope| scope == super::OFFLINE_SCOPE)),
+            has_offline_scope: scopes.is_some_and(|scopes| scopes.iter().any(|scope| scope == OFFLINE_SCOPE)),
             authorization,
             token: needed("token_endpoint")?,
             user_info: text("userinfo_endpoint"),

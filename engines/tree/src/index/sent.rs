@@ -3,11 +3,10 @@
 //! A mark lasts as long as a chunk that nobody refers to. If it lasted longer, a pin would tell whether somebody does.
 
 use kv::{Order, Read};
-use proto::index::{SentChunk, SentMark};
-use types::{ChunkKey, GcEpoch, Possession, Result};
+use proto::index::SentMark;
+use types::{GcEpoch, Result};
 
-use super::row::{self, SentRow};
-use super::{IndexMachine, Pinning, Touched};
+use super::row::{self, SentRow, Touch};
 use crate::draft::Draft;
 use crate::failure::Halt;
 use crate::limits::FILTER_PAGE_COUNT;
@@ -25,45 +24,17 @@ pub enum PinGround {
 
 impl SentRow {
     /// The chunk is condemned two epochs later, and can be swept in the next.
-    fn has_expired(self, epoch: GcEpoch) -> bool {
+    pub(super) fn has_expired(self, epoch: GcEpoch) -> bool {
         self.0.next().next() < epoch
-    }
-}
-
-impl IndexMachine {
-    /// Like [`IndexMachine::look_up`]. A chunk is also stale if its mark is. Without ground the chunk's row is not read,
-    /// since a pin can be repeated until even that shows in its time.
-    pub fn look_up_sent(
-        &self,
-        state: &dyn Read,
-        chunks: &[SentChunk],
-        ground: PinGround,
-    ) -> Result<Vec<Pinning>> {
-        let epoch = row::epoch(state).map_err(Halt::into_error)?;
-        let mut found = vec![Pinning::Absent; chunks.len()];
-        let mut wanted: Vec<(ChunkKey, Possession)> = Vec::new();
-        let mut places: Vec<(usize, bool)> = Vec::new();
-        for (at, (chunk, proof, mark)) in chunks.iter().enumerate() {
-            let sent = mark.map_or(Ok(None), |mark| load::<SentRow>(state, &row::sent_key(mark)));
-            let sent = sent.map_err(Halt::into_error)?;
-            if ground == PinGround::Given || sent.is_some_and(|sent| !sent.has_expired(epoch)) {
-                wanted.push((*chunk, *proof));
-                places.push((at, mark.is_some() && sent != Some(SentRow(epoch))));
-            }
-        }
-        for ((at, is_mark_stale), pinning) in places.into_iter().zip(self.look_up(state, &wanted)?) {
-            found[at] = if is_mark_stale && pinning != Pinning::Absent { Pinning::Stale } else { pinning };
-        }
-        Ok(found)
     }
 }
 
 /// Records the marks of the chunks that were touched.
 pub(super) fn note(
     state: &mut Draft<'_>,
-    touched: Vec<Touched>,
+    touched: Vec<Option<Touch>>,
     marks: impl IntoIterator<Item = Option<SentMark>>,
-) -> Vec<Touched> {
+) -> Vec<Option<Touch>> {
     for (touch, mark) in touched.iter().zip(marks).filter_map(|(touch, mark)| touch.zip(mark)) {
         state.put(row::sent_key(mark), &SentRow(touch.epoch));
     }

@@ -4,11 +4,12 @@
 
 use std::net::{IpAddr, SocketAddr};
 
+use bytes::Bytes;
 use http::uri::Authority;
 use http::{HeaderMap, Method, Request, Response, StatusCode, header};
-use http_body_util::{BodyExt, Full};
+use http_body_util::Full;
 
-use super::{HttpBody, HttpPeer, forwarded_for, parse_forwarded};
+use super::peer::{HttpPeer, forwarded_for, parse_forwarded};
 use crate::Subnet;
 
 /// The status of a refusal, which no service uses, so that our clients can explain it.
@@ -24,7 +25,7 @@ pub(super) fn refusal<B>(
     peer: HttpPeer,
     may_be_plain: bool,
     request: &Request<B>,
-) -> Option<Response<HttpBody>> {
+) -> Option<Response<Full<Bytes>>> {
     let (text, location) = if is_plain_before_proxy(request.headers()) {
         // No redirect: it would never end if a further proxy has ended TLS.
         let text = "Plain HTTP is refused: use https://. A proxy on the way says that this request came without it \
@@ -40,7 +41,7 @@ pub(super) fn refusal<B>(
         );
         (text, secure_page(request).filter(|_| !peer.behind(&[], request.headers()).is_relayed))
     };
-    let mut response = Response::new(Full::from(text).map_err(Into::into).boxed_unsync());
+    let mut response = Response::new(Full::from(text));
     *response.status_mut() = if location.is_some() { StatusCode::TEMPORARY_REDIRECT } else { PLAIN_REFUSED };
     let headers = response.headers_mut();
     headers.insert(header::CONTENT_TYPE, header::HeaderValue::from_static("text/plain; charset=utf-8"));

@@ -1,6 +1,7 @@
 //! The HTTP server on real sockets.
 
 use futures::stream::{self, StreamExt};
+use http::HeaderMap;
 use http_body_util::{Full, StreamBody};
 use hyper::body::Frame;
 use hyper::client::conn::http2;

@@ -81,7 +81,9 @@ function Recovery({
     return (
       <Dialog title={wording.title} onClose={onClose}>
         <p>
-          {t('They are signed out, but their password comes from LDAP or the identity provider and still works. Change it there.')}
+          {t(
+            'They are signed out, but their password comes from LDAP or the identity provider and still works. Change it there.',
+          )}
         </p>
       </Dialog>
     );

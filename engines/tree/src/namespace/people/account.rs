@@ -11,7 +11,7 @@ use types::{Error, Login, Millis, NamespaceId, Result, TenantId};
 
 use super::access::quota;
 use super::row::{AccountRow, QuotaLeaseRow, StandingRow};
-use super::{access, device, directory, key, link, provider, quota_lease, shared_link};
+use super::{access, device, directory, key, link, quota_lease, shared_link};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 use crate::limits::ACCOUNT_PAGE_COUNT_MAX;
@@ -253,7 +253,7 @@ pub(super) fn edit(
                     gate::clear(draft, Loss::Account(login))?;
                 }
                 row.state = state;
-                provider::forget_suspension(draft, login)?;
+                link::forget_suspension(draft, login)?;
                 change_profile(draft, login, |profile| profile.is_disabled_by_source = false)?;
                 if state != AccountState::Active {
                     changed.about.push(About::Account(login.clone()));
@@ -263,7 +263,7 @@ pub(super) fn edit(
                 (profile.source, profile.is_disabled_by_source) = (None, false);
             })?,
             AccountEdit::LeaveProvider => {
-                if provider::forget_suspension(draft, login)? && row.state == AccountState::Disabled {
+                if link::forget_suspension(draft, login)? && row.state == AccountState::Disabled {
                     row.state = AccountState::Active;
                 }
                 draft.delete(link::of_link(login));

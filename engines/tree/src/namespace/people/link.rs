@@ -7,9 +7,11 @@ use proto::provider::Subject;
 use serde::{Deserialize, Serialize};
 use types::{FeatureLevel, Login, Millis};
 
+use crate::draft::Draft;
+use crate::failure::Halt;
 use crate::namespace::key::key;
 use crate::namespace::table::Table;
-use crate::row::{Row, rows};
+use crate::row::{Row, load, rows};
 
 /// An account's provider link and linking window.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -71,4 +73,13 @@ pub fn of_link(login: &Login) -> Vec<u8> {
 /// Key of a [`SubjectRow`].
 pub fn of_subject(subject: &Subject) -> Vec<u8> {
     key(subject.slot(), Table::Subject, &[&subject.hash()])
+}
+
+/// Leaves the account's state to whoever changes it now. Returns whether it was suspended.
+pub(super) fn forget_suspension(draft: &mut Draft<'_>, login: &Login) -> Result<bool, Halt> {
+    let Some(row) = load::<LinkRow>(draft, &of_link(login))?.filter(|row| row.is_suspended) else {
+        return Ok(false);
+    };
+    draft.put(of_link(login), &LinkRow { is_suspended: false, ..row });
+    Ok(true)
 }

@@ -136,15 +136,6 @@ fn suspend(draft: &mut Draft<'_>, login: &Login, confirmed: Millis) -> Result<Do
     Ok((changed, Some(("account.disable", login.to_string(), "until the next single sign-on".to_owned()))))
 }
 
-/// Leaves the account's state to whoever changes it now. Returns whether it was suspended.
-pub(super) fn forget_suspension(draft: &mut Draft<'_>, login: &Login) -> Result<bool, Halt> {
-    let Some(row) = load::<LinkRow>(draft, &of_link(login))?.filter(|row| row.is_suspended) else {
-        return Ok(false);
-    };
-    draft.put(of_link(login), &LinkRow { is_suspended: false, ..row });
-    Ok(true)
-}
-
 /// Synchronizes only provider-granted memberships, and describes the changes.
 fn follow(
     draft: &mut Draft<'_>,
