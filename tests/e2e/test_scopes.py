@@ -202,3 +202,19 @@ def test_a_support_bundle_names_nobody_unless_asked(cluster, work):
     cluster.admin(*bundle)
     assert not any(name in (work / "bundle.json").read_text() for name in ("annabel", str(work)))
     assert "--names" in cluster.admin.refusal(*bundle, "--log", work / "bundle.json")
+
+
+@pytest.mark.slow
+def test_replacing_a_temporary_password_ends_only_what_it_let_in(cluster, work):
+    cluster.up()
+    laptop = cluster.user("ann")
+    laptop("passwd", "--password-stdin", stdin=f"{cluster.accounts['ann'].password}\n{PASSWORD}\n")
+    temporary = cluster.admin.json("admin", "user", "reset", "ann")["password"]
+    cluster.accounts["ann"] = replace(cluster.accounts["ann"], password=temporary)
+    laptop("token", "create", "backup", "--out", work / "backup.cred")
+    helper, phone = cluster.sign_in("ann", "helper"), cluster.sign_in("ann", "phone")
+    phone("passwd", "--password-stdin", stdin=f"{temporary}\nanother {PASSWORD}\n")
+    assert all(program("ls", "/") for program in (laptop, cluster.acting_as("backup"), phone))
+    assert helper.refusal("ls", "/"), "whoever else knew the temporary password is signed out"
+    phone("passwd", "--password-stdin", stdin=f"another {PASSWORD}\na third {PASSWORD}\n")
+    assert laptop.refusal("ls", "/"), "an ordinary change signs all others out"

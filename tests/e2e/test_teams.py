@@ -187,7 +187,7 @@ def test_a_password_is_reset_by_mail_once(site, mailbox, ann, guest):
     expect(guest.post("/password/reset", {**reset, "password": "short"}), 400)
     expect(guest.post("/password/reset", reset), 204)
     expect(guest.post("/password/reset", reset), 403)
-    expect(gus.web.request("GET", "/entries"), 401)
+    expect(gus.web.request("GET", "/entries"), 200)
     assert guest.query(prefix)["name"] == "a", "his links stay"
     expect(guest.open_session("gus", "a third horse"), 200)
 

@@ -94,7 +94,12 @@ async fn passwd(session: &Session, args: PasswordArgs) -> exit::Result<Outcome> 
         return Err(Failure::usage(Error::invalid("the new passwords do not match")));
     }
     let changed = session.cluster.change_account(&login, AccountChange::ChangePassword { old, new }).await?;
-    let text = format!("changed the password of {login} and revoked all other devices, keys and tokens");
+    let since = match session.has_temporary_password() {
+        true => " that the temporary one had let in",
+        false => "",
+    };
+    let text =
+        format!("changed the password of {login} and revoked all other devices, keys and tokens{since}");
     Ok(Outcome::ok(text, report::enforcement_json(changed.told)))
 }
 

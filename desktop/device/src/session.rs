@@ -133,6 +133,11 @@ impl Session {
         matches!(&self.name, NamespaceRef::Name(name) if name.as_str() == HOME)
     }
 
+    /// Whether the signed-in user's password was given to them.
+    pub fn has_temporary_password(&self) -> bool {
+        self.signed.as_ref().is_some_and(|signed| signed.is_temporary)
+    }
+
     /// The signed-in user's login; `Invalid` if there is none.
     pub fn login(&self) -> Result<&Login> {
         let signed = self.signed.as_ref().map(|signed| &signed.login);

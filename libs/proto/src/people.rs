@@ -241,11 +241,7 @@ impl PeopleChange {
             Self::ChangePush(_) => LEVEL_PUSH,
             Self::ChangeHold(_) | Self::AddApp(..) | Self::NoteHandouts(_) | Self::Organise(_) => LEVEL_KEEP,
             Self::AddToken { .. } | Self::EndDevice { .. } | Self::ResumeLink(_) => LEVEL_NEWEST,
-            Self::EditAccount { edits, .. }
-                if edits
-                    .iter()
-                    .any(|edit| matches!(edit, AccountEdit::LeaveDirectory | AccountEdit::LeaveProvider)) =>
-            {
+            Self::EditAccount { edits, .. } if edits.iter().any(AccountEdit::is_of_newest_level) => {
                 LEVEL_NEWEST
             }
             Self::EditAccount { edits, .. }
@@ -340,6 +336,22 @@ pub enum AccountEdit {
     LeaveDirectory,
     /// Unlinks the account from the identity provider, and ends a suspension by it. Level 17.
     LeaveProvider,
+    /// Notes that the present devices are from before a reset of the password. Level 17.
+    NoteReset,
+    /// Like `SignOut`, but spares those devices, what they have made, and all links. Level 17.
+    SignOutSinceReset {
+        /// A further device to keep.
+        keep: Option<DeviceId>,
+    },
+}
+
+impl AccountEdit {
+    fn is_of_newest_level(&self) -> bool {
+        matches!(
+            self,
+            Self::LeaveDirectory | Self::LeaveProvider | Self::NoteReset | Self::SignOutSinceReset { .. }
+        )
+    }
 }
 
 /// Two-factor authentication state.

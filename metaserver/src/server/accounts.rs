@@ -287,6 +287,9 @@ impl Accounts {
                     let hash = self.passwords.hash(password.clone(), self.server.env.random.bytes()).await?;
                     edits.extend(is_from_ldap.then_some(AccountEdit::LeaveDirectory));
                     edits.extend(is_linked.then_some(AccountEdit::LeaveProvider));
+                    // A second reset spares nothing that the first one's password has let in.
+                    let is_chosen = !people::account(&self.server, partition, login).await?.is_temporary;
+                    edits.extend((is_chosen && !is_break_in).then_some(AccountEdit::NoteReset));
                     edits.push(AccountEdit::SetPassword { hash, is_temporary: true });
                     secrets.push(password);
                 }
@@ -294,10 +297,10 @@ impl Accounts {
             }
             AccountChange::ResetCodes => require_admin(vec![AccountEdit::SetCodes(None)]),
             AccountChange::ChangePassword { old, new } => {
-                self.check_new_password(partition, login, &old, &new).await?;
+                let sign_out = self.check_new_password(partition, login, (&old, &new), device).await?;
                 let hash = self.passwords.hash(new, self.server.env.random.bytes()).await?;
                 let set = AccountEdit::SetPassword { hash, is_temporary: false };
-                Ok((vec![set, AccountEdit::SignOut { keep: device }], Vec::new()))
+                Ok((vec![set, sign_out], Vec::new()))
             }
             AccountChange::Link => unreachable!("handled by link_account()"),
             AccountChange::UseCodes { code, sealed } => {
@@ -327,13 +330,14 @@ impl Accounts {
     }
 
     /// Refuses a change of password by somebody who does not know the old one, or who would keep a temporary one.
+    /// Returns whom the change signs out: replacing a temporary password only completes a reset.
     async fn check_new_password(
         &self,
         partition: PartitionId,
         login: &Login,
-        old: &str,
-        new: &str,
-    ) -> Result<()> {
+        (old, new): (&str, &str),
+        keep: Option<DeviceId>,
+    ) -> Result<AccountEdit> {
         let Account { password: known, is_temporary, .. } =
             people::account(&self.server, partition, login).await?;
         if known.is_empty() {
@@ -346,12 +350,15 @@ impl Accounts {
             return Err(Error::invalid("somebody else knows the temporary password: choose another"));
         }
         // This may be a retry after a lost response, with the password already changed.
-        if !self.passwords.check(Some(known.clone()), old.to_owned()).await?
-            && !self.passwords.check(Some(known), new.to_owned()).await?
-        {
+        let is_retry = !self.passwords.check(Some(known.clone()), old.to_owned()).await?;
+        if is_retry && !self.passwords.check(Some(known), new.to_owned()).await? {
             return Err(Error::denied("the old password is wrong").with_code(ErrorCode::WrongPassword));
         }
-        Ok(())
+        Ok(if is_temporary || is_retry {
+            AccountEdit::SignOutSinceReset { keep }
+        } else {
+            AccountEdit::SignOut { keep }
+        })
     }
 
     pub(super) async fn prepare_codes(&self, caller: &Caller, _: PrepareCodes) -> Result<CodesPrepared> {

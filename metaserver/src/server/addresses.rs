@@ -10,7 +10,7 @@ use proto::directory::{Letter, LetterClaim, LetterPurpose, ProofStep, ProveAddre
 use proto::people::{AccountEdit, PeopleChange};
 use raft::State;
 use tree::namespace::{self, Account, StandingRow};
-use types::{DeviceId, Error, Login, Result};
+use types::{Error, Login, Result};
 
 use super::audit::actor;
 use super::core::Metaserver;
@@ -68,8 +68,9 @@ impl Addresses {
                 let mut edits = vec![AccountEdit::SetPassword { hash, is_temporary: false }, proof];
                 match standing.is_pending {
                     true => edits.extend([AccountEdit::Reclaim, AccountEdit::SignOut { keep: None }]),
-                    // No device has this id, but keeping one also keeps the account's links.
-                    false => edits.push(AccountEdit::SignOut { keep: Some(DeviceId(0)) }),
+                    false => edits.extend(
+                        account.is_temporary.then_some(AccountEdit::SignOutSinceReset { keep: None }),
+                    ),
                 }
                 (Actor { who: format!("user/{login}"), from: None }, "account.password", edits)
             }

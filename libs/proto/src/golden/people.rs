@@ -131,6 +131,8 @@ fn commands_of_level_17_are_frozen() {
         people("resume_link", PeopleChange::ResumeLink(DeviceId(9))),
         people("leave_directory", edit(AccountEdit::LeaveDirectory)),
         people("leave_provider", edit(AccountEdit::LeaveProvider)),
+        people("note_reset", edit(AccountEdit::NoteReset)),
+        people("sign_out_since_reset", edit(AccountEdit::SignOutSinceReset { keep: Some(DeviceId(9)) })),
         people("confirm", PeopleChange::Provider(confirm)),
         people("suspend", PeopleChange::Provider(suspend)),
         people(

@@ -134,7 +134,7 @@ pub struct PasswordReset {
     password: String,
 }
 
-/// Sets a new password and signs all devices out. Two-factor codes still apply.
+/// Sets a new password. Devices stay signed in. Two-factor codes still apply.
 #[utoipa::path(
     post, path = "/password/reset", tag = "session", request_body = PasswordReset,
     responses((status = 204, description = "Updated"), Problem)

@@ -55,7 +55,10 @@ export function Reset() {
   return (
     <Gate
       title={t('Choose your password')}
-      note={t('This changes the password of {login} and signs that account out everywhere.', { login })}
+      note={t(
+        'This changes the password of {login}. If somebody else has got in, change it again under Account, which signs out all other devices.',
+        { login },
+      )}
       submit={t('Save and continue')}
       isBusy={reset.isPending}
       error={reset.error}

@@ -159,8 +159,8 @@ export default {
     'Wenn {login} zu einem Konto mit bestätigter Adresse gehört, bekommst du einen Link, der eine Stunde gilt.',
   'If nothing arrives, look in your spam folder or ask an administrator.':
     'Kommt nichts an, sieh im Spam-Ordner nach oder wende dich an die Verwaltung.',
-  'This changes the password of {login} and signs that account out everywhere.':
-    'Damit änderst du das Passwort von {login} und meldest das Konto überall ab.',
+  'This changes the password of {login}. If somebody else has got in, change it again under Account, which signs out all other devices.':
+    'Damit änderst du das Passwort von {login}. Hatte jemand anderes Zugang, ändere es danach unter „Konto“ noch einmal: Das meldet alle anderen Geräte ab.',
   'Your password has been changed.': 'Dein Passwort ist geändert.',
   'This link no longer works': 'Dieser Link gilt nicht mehr',
   'It has been used or has expired. You can ask for a new one.':

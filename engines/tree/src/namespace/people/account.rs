@@ -230,6 +230,10 @@ pub(super) fn edit(
                 (row.password, row.is_temporary, row.failures) = (hash, is_temporary, 0);
             }
             AccountEdit::SignOut { keep } => changed.about.extend(device::remove_others(draft, login, keep)?),
+            AccountEdit::NoteReset => device::note_reset(draft, login)?,
+            AccountEdit::SignOutSinceReset { keep } => {
+                changed.about.extend(device::remove_since_reset(draft, login, keep)?);
+            }
             AccountEdit::SignOutIfUsed => {
                 let is_used = row.signed_in.is_some() || !device::ids(draft, login)?.is_empty();
                 changed.about.extend(match is_used {

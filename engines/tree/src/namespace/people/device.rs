@@ -8,7 +8,7 @@ use types::limits::DAY_MS;
 use types::{DeviceId, Error, Login, Millis, Result};
 
 use super::device_id::next_device;
-use super::row::{AccountRow, DeviceRow};
+use super::row::{AccountRow, CredentialRow, DeviceRow};
 use super::{key, origins, shared_link};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
@@ -182,6 +182,34 @@ pub(super) fn remove_others(
     let mut about: Vec<About> = gone.into_iter().map(|id| forget(draft, login, id)).collect();
     if keep.is_none() {
         about.extend(shared_link::remove_all(draft, login)?);
+    }
+    // Publish even if nothing was removed: an earlier attempt may not have reached every node.
+    about.push(About::Account(login.clone()));
+    Ok(about)
+}
+
+/// Notes that all present devices are from before a reset of the password.
+pub(super) fn note_reset(draft: &mut Draft<'_>, login: &Login) -> Result<(), Halt> {
+    for id in ids(draft, login)? {
+        let row = CredentialRow { predates_reset: true, ..origins::of(draft, id)? };
+        draft.put(key::of_credential(id), &row);
+    }
+    Ok(())
+}
+
+/// Revokes what a temporary password may have let in, since somebody else knew it.
+pub(super) fn remove_since_reset(
+    draft: &mut Draft<'_>,
+    login: &Login,
+    keep: Option<DeviceId>,
+) -> Result<Vec<About>, Halt> {
+    let mut about = Vec::new();
+    for id in ids(draft, login)?.into_iter().filter(|id| Some(*id) != keep) {
+        let mut is_older = false;
+        for maker in origins::lineage(draft, id)? {
+            is_older |= origins::of(draft, maker)?.predates_reset;
+        }
+        about.extend((!is_older).then(|| forget(draft, login, id)));
     }
     // Publish even if nothing was removed: an earlier attempt may not have reached every node.
     about.push(About::Account(login.clone()));

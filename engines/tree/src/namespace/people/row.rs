@@ -129,6 +129,8 @@ pub struct CredentialRow {
     pub opens_account: Option<bool>,
     /// It is a link that does not work, because one of its makers was removed. Level 17.
     pub is_paused: bool,
+    /// It is older than the latest reset of the password, so it owes nothing to the temporary one. Level 17.
+    pub predates_reset: bool,
 }
 
 impl Row for CredentialRow {
