@@ -90,6 +90,19 @@ def test_an_export_has_objects_and_fails_for_those_that_it_leaves_out(cluster, w
     assert f"{bucket}/sealed: this object is encrypted" in ann.refusal("export", "out")
 
 
+@pytest.mark.slow
+def test_an_archive_unpacks_when_a_key_is_also_a_folder(cluster, work):
+    cluster.up("--no-search")
+    s3 = announced_gateway(cluster, cluster.user("ann")).client()
+    bucket = new_bucket(s3)
+    for key in ("p", "p/q", "p/r"):
+        s3.put_object(Bucket=bucket, Key=key, Body=key.encode())
+    with zipfile.ZipFile(io.BytesIO(expect(browser(cluster, "ann").request("GET", "/export"), 200).body)) as archive:
+        archive.extractall(work / "out")
+    found = {path.as_posix(): data for path, data in contents(work / "out" / "buckets" / bucket).items()}
+    assert found == {"p": b"p", "p (2)/q": b"p/q", "p (2)/r": b"p/r"}
+
+
 def test_an_erased_person_stays_erased(cluster, work):
     cluster.up()
     admin, eve, bob = cluster.admin, cluster.user("eve"), cluster.user("bob")

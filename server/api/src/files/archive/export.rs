@@ -68,7 +68,7 @@ impl ZipStream {
     async fn add_export(&mut self, mut export: Export, account: &Value, now: i64) -> Result<()> {
         self.add_text("account.json", now, &format!("{account:#}\n")).await?;
         while let Some(item) = export.next().await? {
-            let name = self.names.add("", &item.names.join("/"));
+            let name = self.names.add_path(&item.names);
             match item.content {
                 ExportContent::Text(text) => self.add_text(&name, now, &text).await?,
                 ExportContent::Object(bucket, opened) => {
