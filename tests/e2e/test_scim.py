@@ -272,6 +272,48 @@ def test_requests_at_once_neither_duplicate_a_user_nor_bring_one_back(cluster, s
 
 
 @pytest.mark.slow
+def test_requests_at_once_give_an_external_id_to_one_user(scim):
+    users = [{"userName": f"person{number}", "externalId": "x"} for number in range(8)]
+    others = [scim.add_user(f"other{number}") for number in range(8)]
+    renumber = {"op": "replace", "path": "externalId", "value": "y"}
+    with ThreadPoolExecutor(8) as pool:
+        created = pool.map(lambda user: scim.send("POST", USERS, user).status, users)
+        assert sorted(created) == [201] + [409] * 7
+        changed = pool.map(lambda user: scim.patch(f"{USERS}/{user}", renumber).status, others)
+        assert sorted(changed) == [200] + [409] * 7
+
+
+@pytest.mark.slow
+def test_a_deleted_group_returns_by_its_external_id(cluster, scim):
+    (_, ann), bob = take_over(cluster, scim, "ann"), scim.add_user("bob")
+    ops = scim.add_group("Ops", ann, bob, externalId="7")
+    staff = scim.add_group("Staff", ops)
+    cluster.admin("admin", "team", "create", "Plans", "--editor", "group/ops")
+    browser = Browser(cluster.web)
+    expect(browser.open_session("ann", PASSWORD), 200)
+    eventually(lambda: browser.put("/Plans/note", b"ours").status == 200)
+    expect(scim.send("DELETE", f"/Groups/{ops}"), 204)
+    eventually(lambda: browser.get("/Plans/note").status != 200)
+
+    assert scim.add_group("Ops", externalId="8") != ops
+    assert refusal(scim.send("POST", "/Groups", {"displayName": "Ops", "externalId": "7"})) == (409, "uniqueness")
+    assert scim.add_group("Operations", ann, externalId="7") == ops
+    assert (scim.members(ops), scim.members(staff)) == ([ann], []), "its memberships ended with the deletion"
+    eventually(lambda: browser.get("/Plans/note").body == b"ours")
+
+
+@pytest.mark.slow
+def test_a_group_does_not_return_by_a_name_or_a_shared_external_id(scim):
+    twin = scim.add_group("Twin", externalId="7")
+    for attributes in ({}, {"externalId": "Big Board"}, {"externalId": "big-board"}, {"externalId": "7"}):
+        made = []
+        for _ in range(2):
+            made.append(scim.add_group("Big Board", **attributes))
+            expect(scim.send("DELETE", f"/Groups/{made[-1]}"), 204)
+        assert len({twin, *made}) == 3, attributes
+
+
+@pytest.mark.slow
 def test_a_mass_removal_suspends_everybody_and_can_be_undone(cluster, scim):
     _, ann = take_over(cluster, scim, "ann")
     employee = Employee.start(cluster, "ann", PASSWORD)

@@ -301,6 +301,8 @@ impl RosterPlan {
         let gone = Vec::from_iter(gone.map(|(id, (_, profile, _))| RosterGroup {
             id: (*id).clone(),
             label: profile.label.clone(),
+            // The directory may know it again by them.
+            details: profile.source.as_ref().map(|source| source.details.clone()).unwrap_or_default(),
             ..Default::default()
         }));
         // Their memberships open nothing meanwhile, and without them their links would end for good.

@@ -6,6 +6,7 @@
 mod feed;
 mod filter;
 mod groups;
+mod locks;
 mod patch;
 mod refusal;
 mod schema;
@@ -23,17 +24,16 @@ use axum::response::{IntoResponse, Response};
 use http::request::Parts;
 use http::{HeaderValue, StatusCode, header};
 use net::HttpPeer;
-use proto::roster::folded;
 use serde_json::{Value, json};
-use tokio::sync::{Mutex, MutexGuard};
 
 use crate::app::App;
-use crate::limits::{SCIM_LOCK_COUNT, WEB_JSON_SIZE_MAX};
+use crate::limits::WEB_JSON_SIZE_MAX;
 use crate::problem::{Problem, Reason};
 use crate::request::input::read_body;
 use crate::request::origin::public_url_of;
 use crate::request::visitor::Visitor;
 use feed::Feed;
+use locks::Locks;
 use patch::Edit;
 use refusal::{Refusal, Result, reply};
 use schema::{ResourceKind, field};
@@ -44,12 +44,13 @@ const PREFIX: &str = "/scim/v2";
 struct Scim {
     app: Arc<App>,
     /// A change reads a resource and writes it whole, so two at once could enable a leaver again.
-    locks: [Mutex<()>; SCIM_LOCK_COUNT],
+    resources: Locks,
+    identities: Arc<Locks>,
 }
 
 /// All routes below `/scim/v2`.
 pub fn router(app: Arc<App>) -> Router {
-    let scim = Arc::new(Scim { app, locks: std::array::from_fn(|_| Mutex::new(())) });
+    let scim = Arc::new(Scim { app, resources: Locks::default(), identities: Arc::default() });
     Router::new().route(&format!("{PREFIX}/{{*rest}}"), axum::routing::any(respond)).with_state(scim)
 }
 
@@ -80,7 +81,8 @@ impl Scim {
             return Err(Problem::new(Reason::Denied, no_token().detail()).into());
         }
         let url = public_url_of(self.app.config.address.as_deref(), peer, &head.headers) + PREFIX;
-        Ok(Feed { visitor, node: self.app.config.cluster.clone(), tenant: claims.tenant, url })
+        let (node, identities) = (self.app.config.cluster.clone(), self.identities.clone());
+        Ok(Feed { visitor, node, identities, tenant: claims.tenant, url })
     }
 
     async fn route(&self, feed: &Feed, head: &Parts, path: &str, body: Body) -> Result<Response> {
@@ -123,7 +125,7 @@ impl Scim {
                 search.show(feed, kind, id).await?
             }
             ("DELETE", Some(id)) => {
-                let _lock = self.lock(id).await;
+                let _lock = self.resources.lock(id).await;
                 match kind {
                     ResourceKind::User => users::remove(feed, id).await?,
                     ResourceKind::Group => groups::remove(feed, id).await?,
@@ -141,15 +143,11 @@ impl Scim {
             Edit::Whole(resource) => field(resource, kind.naming()).as_str(),
             Edit::Patch(_) => None,
         };
-        let _lock = self.lock(id.or(name).unwrap_or_default()).await;
+        let _lock = self.resources.lock(id.or(name).unwrap_or_default()).await;
         match kind {
             ResourceKind::User => users::change(feed, id, &edit).await,
             ResourceKind::Group => groups::change(feed, id, edit).await,
         }
-    }
-
-    async fn lock(&self, key: &str) -> MutexGuard<'_, ()> {
-        self.locks[crc32fast::hash(folded(key).as_bytes()) as usize % SCIM_LOCK_COUNT].lock().await
     }
 }
 

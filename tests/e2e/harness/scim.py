@@ -35,8 +35,9 @@ class Scim:
         user = {"userName": name, "active": True, "emails": [{"type": "work", "value": f"{name}@example.test"}]}
         return self._add("User", user | attributes)
 
-    def add_group(self, name: str, *members: str) -> str:
-        return self._add("Group", {"displayName": name, "members": [{"value": member} for member in members]})
+    def add_group(self, name: str, *members: str, **attributes: Any) -> str:
+        group = {"displayName": name, "members": [{"value": member} for member in members]}
+        return self._add("Group", group | attributes)
 
     def members(self, group: str) -> list[str]:
         return [member["value"] for member in self.get(f"/Groups/{group}")["members"]]

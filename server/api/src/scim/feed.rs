@@ -5,10 +5,12 @@ use std::sync::Arc;
 use client::Cluster;
 use client::roster::{KnownRoster, Roster, RosterPlan, RosterReport, RosterScope};
 use proto::accounts::AccountState;
-use proto::roster::{DirectoryFeed, DirectorySource, PersonRecord};
+use proto::roster::{DirectoryFeed, DirectorySource, PersonRecord, folded};
 use serde_json::{Value, json};
+use tokio::sync::MutexGuard;
 use types::{GroupName, Login, Millis, Principal, TenantId, hex};
 
+use super::locks::Locks;
 use super::refusal::{Refusal, Result};
 use super::schema::{CORE, ENTERPRISE, ResourceKind};
 use crate::limits::SCIM_PAGE_COUNT_MAX;
@@ -21,6 +23,8 @@ pub struct Feed {
     pub visitor: Visitor,
     /// With this node's permissions, only for the notes of who has an `externalId`.
     pub node: Arc<Cluster>,
+    /// By `externalId`. Taken after the lock of the resource.
+    pub identities: Arc<Locks>,
     /// Whose directory it is.
     pub tenant: TenantId,
     /// Where it reaches SCIM.
@@ -41,14 +45,17 @@ pub fn principal_of(id: &str) -> Option<Principal> {
     }
 }
 
-/// The source of a person or a group, if SCIM has made it and has not deleted it.
-pub fn own(source: &Option<DirectorySource>) -> Option<&DirectorySource> {
-    source.as_ref().filter(|source| source.feed == DirectoryFeed::Scim && !source.is_gone)
-}
-
 /// The attributes that were stored with a source.
 pub fn stored(source: &DirectorySource) -> Value {
     serde_json::from_str(&source.details).ok().filter(Value::is_object).unwrap_or_else(|| json!({}))
+}
+
+/// An `externalId`, unless it only repeats a name, as that of Entra ID's users does: a namesake would have it too.
+pub fn identity(external_id: &Value, names: &[&str]) -> Option<String> {
+    let id = external_id.as_str()?;
+    let plain = folded(id);
+    let repeats = |name: String| name == plain || name.split('@').next() == Some(plain.as_str());
+    (!plain.is_empty() && !names.iter().any(|name| repeats(folded(name)))).then(|| id.to_owned())
 }
 
 /// For an id that stands for nothing.
@@ -79,7 +86,7 @@ impl Feed {
     pub fn source_of<'a>(&self, record: &'a PersonRecord) -> Option<&'a DirectorySource> {
         let is_there =
             record.info.tenant == self.tenant && !matches!(record.info.state, AccountState::Deleted(_));
-        own(&record.profile.source).filter(|_| is_there)
+        record.profile.source.as_ref().filter(|it| is_there && it.feed == DirectoryFeed::Scim && !it.is_gone)
     }
 
     /// Those of some accounts that are this provider's users.
@@ -90,6 +97,11 @@ impl Feed {
         }
         found.retain(|record| self.source_of(record).is_some());
         Ok(found)
+    }
+
+    /// Keeps this node's other requests from finding out who has an identity, until this one has settled that.
+    pub async fn lock_identity(&self, identity: Option<&str>) -> Option<MutexGuard<'_, ()>> {
+        Some(self.identities.lock(identity?).await)
     }
 
     /// The account that last had this `externalId`, after noting `login`, if any. Only a hint.

@@ -2,12 +2,12 @@
 
 use client::roster::{KnownRoster, RosterPerson, RosterScope};
 use proto::accounts::AccountState;
-use proto::roster::{DirectoryFeed, DirectorySource, PeopleFilter, PersonRecord, folded};
+use proto::roster::{DirectoryFeed, DirectorySource, PeopleFilter, PersonRecord};
 use serde_json::Value;
 use types::limits::LABEL_SIZE_MAX;
 use types::{Error, Principal};
 
-use super::feed::{Feed, id_of, missing, principal_of, stored};
+use super::feed::{Feed, id_of, identity, missing, principal_of, stored};
 use super::filter::Filter;
 use super::patch::Edit;
 use super::refusal::Result;
@@ -75,6 +75,7 @@ pub async fn change(feed: &Feed, id: Option<&str>, edit: &Edit) -> Result<String
         keep_identity(record, source, &mut after)?;
     }
     let identity = identity_of(&after);
+    let _lock = feed.lock_identity(identity.as_deref()).await;
     let bearer = bearer_of(feed, identity.as_deref()).await?;
     let is_taken = bearer.as_ref().is_some_and(|it| feed.source_of(it).is_some());
     // Two who have it already keep it, and a refusal would keep a leaver in.
@@ -109,12 +110,10 @@ pub async fn change(feed: &Feed, id: Option<&str>, edit: &Edit) -> Result<String
     Ok(id_of(&Principal::User(login)))
 }
 
-/// A user's `externalId`, unless it only repeats their name, as that of Entra ID does: a namesake would have it too.
+/// A user's `externalId`, if it identifies them.
 fn identity_of(user: &Value) -> Option<String> {
-    let id = user.get(FIXED_ID).unwrap_or(&user["externalId"]).as_str()?;
-    let (RosterPerson { user_name, email, .. }, plain) = (person(user, None), folded(id));
-    let repeats = |name: &str| name == plain || name.split('@').next() == Some(plain.as_str());
-    (!plain.is_empty() && !repeats(&folded(&user_name)) && !repeats(&folded(&email))).then(|| id.to_owned())
+    let RosterPerson { user_name, email, .. } = person(user, None);
+    identity(user.get(FIXED_ID).unwrap_or(&user["externalId"]), &[user_name.as_str(), email.as_str()])
 }
 
 /// The provider's user who has this identity, or had it last and was deleted.
