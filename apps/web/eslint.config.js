@@ -22,4 +22,18 @@ export default tseslint.config(
       'react-hooks/incompatible-library': 'off',
     },
   },
+  {
+    files: ['src/**/*.tsx'],
+    ignores: ['src/ui/Input.tsx'],
+    rules: {
+      'no-restricted-syntax': [
+        'error',
+        {
+          selector:
+            'JSXOpeningElement[name.name=/^(input|textarea)$/]:not(:has(JSXAttribute[name.name="type"][value.value=/^(checkbox|radio|range|hidden)$/]))',
+          message: 'Use Input or TextArea of ui/Input, whose text the browser does not save.',
+        },
+      ],
+    },
+  },
 );

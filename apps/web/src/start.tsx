@@ -11,6 +11,7 @@ import { registerServiceWorker } from './state/offline';
 import { saveNotificationTexts } from './state/push';
 import { followSignOut } from './state/session';
 import { ErrorBoundary } from './ui/ErrorBoundary';
+import { guardForeignFields } from './ui/Input';
 import { loadLaterViews } from './views/later';
 
 /** By then the first screen has its data. */
@@ -19,6 +20,7 @@ const LATER_MS = 2000;
 export function start(root: HTMLElement, lastSeen: LastSeen | undefined) {
   registerServiceWorker();
   loadKeptItems();
+  guardForeignFields();
   // The language may have changed. If storage is unavailable, the previous texts remain in use.
   saveNotificationTexts().catch(() => undefined);
   // A view that is opened reports a failure.

@@ -199,3 +199,24 @@ test('a picture gets a comment on a phone', async () => {
   await expectAccessible(page);
   expect(await page.locator('.preview').evaluate(({ scrollWidth }) => scrollWidth)).toBe(390);
 });
+
+test('signing out asks about an unposted comment, and the browser may save no field', async () => {
+  const forAnn = await openAsAnn();
+  await selectPassage(forAnn);
+  await forAnn.keyboard.type('Not yet');
+  await editorIn(forAnn).focus();
+  await forAnn.keyboard.press('Control+f');
+  await forAnn.keyboard.type('pier');
+  const typedIn = await forAnn
+    .locator('input, textarea')
+    .evaluateAll((all: HTMLInputElement[]) => all.map(({ value, autocomplete }) => [value, autocomplete]));
+  expect(typedIn).toContainEqual(['Not yet', 'off']);
+  expect(typedIn).toContainEqual(['pier', 'off']);
+
+  await button(forAnn, 'Back to folder').click();
+  await forAnn.locator('button.me').click();
+  await forAnn.getByRole('menuitem', { name: 'Sign out' }).click();
+  await forAnn.getByText('You have typed a comment and not posted it.').waitFor();
+  await button(forAnn, 'Discard and sign out').click();
+  await button(forAnn, 'Sign in').waitFor();
+});

@@ -5,6 +5,8 @@ import { privateStorage } from './private-storage';
 export interface Holder {
   /** The names of the files whose changes only it has. */
   unsent?: () => string[];
+  /** The comments that a user has typed and not posted. */
+  unposted?: (login: string) => NamedDraft[];
   /** Stores its draft now. */
   keep?: () => void;
   forget?: () => void;
@@ -15,6 +17,7 @@ export interface NamedDraft {
   /** Of its file. */
   name: string;
   text: string;
+  isComment?: boolean;
 }
 
 export const holders = new Set<Holder>();

@@ -42,5 +42,6 @@ async function findUnsent(login: string, home: string): Promise<UnsentWork> {
   const stored = [unsentEdits(login), uploadsElsewhere(home)].map((names) => names.catch(() => []));
   const elsewhere = (await Promise.all(stored)).flat();
   const held = [...holders].flatMap((holder) => holder.unsent?.() ?? []);
-  return { sending: [...new Set([...elsewhere, ...held])], drafts: draftsOf(login) };
+  const unposted = [...holders].flatMap((holder) => holder.unposted?.(login) ?? []);
+  return { sending: [...new Set([...elsewhere, ...held])], drafts: [...draftsOf(login), ...unposted] };
 }

@@ -1,4 +1,5 @@
 import { useId, type ComponentProps, type ReactNode } from 'react';
+import { Input } from './Input';
 import './field.css';
 
 interface Props {
@@ -13,7 +14,7 @@ export function Field({ label, note, first, ...props }: Props & ComponentProps<'
   return (
     <div className="field">
       <label htmlFor={id}>{label}</label>
-      <input id={id} data-first={first} aria-describedby={note ? `${id}-note` : undefined} {...props} />
+      <Input id={id} data-first={first} aria-describedby={note ? `${id}-note` : undefined} {...props} />
       {note && (
         <p id={`${id}-note`} className="field-note">
           {note}

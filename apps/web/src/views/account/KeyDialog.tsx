@@ -70,7 +70,6 @@ export function KeyDialog({ kind, onClose }: { kind: KeyKind; onClose: () => voi
         value={name}
         onChange={(event) => setName(event.target.value)}
         first="all"
-        autoComplete="off"
         required
       />
       {kind === 'password' && (
@@ -79,7 +78,6 @@ export function KeyDialog({ kind, onClose }: { kind: KeyKind; onClose: () => voi
           note={t('For example /Notes. Leave it empty for all your files.')}
           value={folder}
           onChange={(event) => setFolder(event.target.value)}
-          autoComplete="off"
         />
       )}
       {kind === 'token' && (

@@ -25,19 +25,12 @@ export function Describe({ account, onClose }: { account: PersonLine; onClose: (
       onSubmit={() => change.mutate({ step: { change: 'describe', ...profile }, changed })}
       onClose={onClose}
     >
-      <Field
-        label={t('Name')}
-        value={name}
-        onChange={(event) => setName(event.target.value)}
-        first="all"
-        autoComplete="off"
-      />
+      <Field label={t('Name')} value={name} onChange={(event) => setName(event.target.value)} first="all" />
       <Field
         label={t('Email')}
         type="email"
         value={email}
         onChange={(event) => setEmail(event.target.value)}
-        autoComplete="off"
       />
     </ConfirmDialog>
   );

@@ -18,7 +18,6 @@ export function NameField({ label, value, onChange }: Props) {
       first="all"
       maxLength={64}
       autoCapitalize="none"
-      autoComplete="off"
       spellCheck={false}
       required
     />

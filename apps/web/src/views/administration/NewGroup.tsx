@@ -39,7 +39,6 @@ export function NewGroup({ onClose, onCreated }: Props) {
         value={name}
         onChange={({ target }) => setName(target.value)}
         first="all"
-        autoComplete="off"
         required
       />
     </ConfirmDialog>

@@ -51,18 +51,12 @@ export function NewPerson({ onClose }: { onClose: () => void }) {
       onClose={onClose}
     >
       <NameField label={t('Username')} value={login} onChange={setLogin} />
-      <Field
-        label={t('Full name')}
-        value={name}
-        onChange={(event) => setName(event.target.value)}
-        autoComplete="off"
-      />
+      <Field label={t('Full name')} value={name} onChange={(event) => setName(event.target.value)} />
       <Field
         label={t('Email')}
         type="email"
         value={email}
         onChange={(event) => setEmail(event.target.value)}
-        autoComplete="off"
       />
       <QuotaField value={gigabytes} onChange={setGigabytes} />
     </ConfirmDialog>

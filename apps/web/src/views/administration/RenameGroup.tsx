@@ -35,7 +35,6 @@ export function RenameGroup({ group, label, onClose }: Props) {
         value={typed}
         onChange={({ target }) => setTyped(target.value)}
         first="all"
-        autoComplete="off"
         required
       />
     </ConfirmDialog>

@@ -1,4 +1,5 @@
 import { Search as SearchIcon } from 'lucide-react';
+import { Input } from '../../ui/Input';
 import './search.css';
 
 interface Props {
@@ -11,14 +12,13 @@ export function Search({ label, value, onChange }: Props) {
   return (
     <label className="search">
       <SearchIcon aria-hidden />
-      <input
+      <Input
         type="search"
         aria-label={label}
         placeholder={label}
         value={value}
         onChange={(event) => onChange(event.target.value)}
         autoCapitalize="none"
-        autoComplete="off"
         spellCheck={false}
       />
     </label>

@@ -5,6 +5,7 @@ import { keys } from '../../state/keys';
 import { holders } from '../../state/leftovers';
 import { SessionContext } from '../../state/session';
 import { Button } from '../../ui/Button';
+import { TextArea } from '../../ui/Input';
 import { Name } from '../../ui/Name';
 import { ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
@@ -14,7 +15,13 @@ const CHOICE_COUNT_MAX = 6;
 
 /** What was typed and not sent, until the page is left. */
 const drafts = new Map<string, string>();
-holders.add({ forget: () => drafts.clear() });
+holders.add({
+  unposted: (login) =>
+    [...drafts]
+      .filter(([key, text]) => (JSON.parse(key) as unknown[])[0] === login && text.trim() !== '')
+      .map(([key, text]) => ({ key, name: 'comment.txt', text, isComment: true })),
+  forget: () => drafts.clear(),
+});
 
 interface Props {
   file: string;
@@ -71,7 +78,7 @@ export function Composer(props: Props) {
   };
   return (
     <div className="composer">
-      <textarea
+      <TextArea
         ref={field}
         aria-label={label}
         placeholder={label}

@@ -39,7 +39,6 @@ function EnterCode({ unknown }: { unknown?: string }) {
         label={t('Code')}
         value={typed}
         onChange={(event) => setTyped(event.target.value)}
-        autoComplete="off"
         autoCapitalize="characters"
         spellCheck={false}
         autoFocus

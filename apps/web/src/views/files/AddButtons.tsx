@@ -3,6 +3,7 @@ import { useRef, type ChangeEvent, type RefObject } from 'react';
 import type { Place } from '../../places/place';
 import { usePaletteActions } from '../../state/offers';
 import { Button } from '../../ui/Button';
+import { Input } from '../../ui/Input';
 import { Menu } from '../../ui/Menu';
 import { pickChosen } from '../../upload/pick';
 import { t } from '../../words/words';
@@ -74,8 +75,8 @@ export function AddButtons({ add, canCreate }: { add: Add; canCreate: boolean })
           </Button>
         </Menu>
       )}
-      <input ref={files} type="file" multiple hidden onChange={onChosen} aria-label={t('Files to upload')} />
-      <input
+      <Input ref={files} type="file" multiple hidden onChange={onChosen} aria-label={t('Files to upload')} />
+      <Input
         ref={folder}
         type="file"
         webkitdirectory=""

@@ -1,5 +1,6 @@
 import { Search, X } from 'lucide-react';
 import { useEffect, useRef } from 'react';
+import { Input } from '../../ui/Input';
 import { t } from '../../words/words';
 
 interface Props {
@@ -27,13 +28,12 @@ export function FilterField({ label = t('Find in this folder'), text, onText }: 
   return (
     <div className="filter" role="search">
       <Search aria-hidden />
-      <input
+      <Input
         ref={field}
         type="text"
         value={text}
         placeholder={label}
         aria-label={label}
-        autoComplete="off"
         spellCheck={false}
         onChange={(event) => onText(event.target.value)}
         onKeyDown={(event) => {

@@ -35,7 +35,6 @@ export function NameDialog({ title, submit, name = '', proposal = name, onClose,
           onChange={(event) => setTyped(event.target.value)}
           first="stem"
           note={hasSlash && t('Names cannot contain a slash.')}
-          autoComplete="off"
           spellCheck={false}
           dir="auto"
           required

@@ -1,5 +1,6 @@
 import { ChevronLeft, ChevronRight, History } from 'lucide-react';
 import { useState, type SubmitEvent } from 'react';
+import { Input } from '../../ui/Input';
 import { t } from '../../words/words';
 import { Button } from '../../ui/Button';
 import { formatAgo, formatMoment, fromField, quickMoments, toField } from './moment';
@@ -66,7 +67,7 @@ function MomentField({ time, onChoose }: Pick<Props, 'time' | 'onChoose'>) {
   };
   return (
     <form className="moment-field" onSubmit={send}>
-      <input
+      <Input
         type="datetime-local"
         aria-label={t('Date and time')}
         value={typed}

@@ -5,6 +5,7 @@ import { nameOf, type Place } from '../../places/place';
 import { downloadFile } from '../../state/downloads';
 import { formatSize, initialOf } from '../../text/text';
 import { Button, IconButton } from '../../ui/Button';
+import { Input } from '../../ui/Input';
 import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
 import { useNames } from '../sharing/useNames';
@@ -113,7 +114,7 @@ function PinForm({ onPin, onDone }: Pick<Props, 'onPin'> & { onDone: () => void 
   };
   return (
     <form className="version-pin field" onSubmit={send}>
-      <input
+      <Input
         aria-label={t('Version label')}
         placeholder={t('Label, such as “Sent to the printer”')}
         value={name}

@@ -6,6 +6,7 @@ import { notifyProblem } from '../../state/notices';
 import { Brand } from '../../ui/Brand';
 import { Button } from '../../ui/Button';
 import { Field } from '../../ui/Field';
+import { Input } from '../../ui/Input';
 import { Name } from '../../ui/Name';
 import { Notices } from '../../ui/Notices';
 import { signedName } from '../../upload/names';
@@ -116,7 +117,7 @@ function RequestForm({ place, target }: Props) {
           </div>
         )}
         <p className="gate-hint">{t('Other visitors of this page cannot see your files.')}</p>
-        <input
+        <Input
           ref={files}
           type="file"
           multiple
@@ -124,7 +125,7 @@ function RequestForm({ place, target }: Props) {
           onChange={onChosen}
           aria-label={t('Files to upload')}
         />
-        <input
+        <Input
           ref={folder}
           type="file"
           webkitdirectory=""

@@ -28,6 +28,7 @@ import { useSignOut } from '../../state/session';
 import { allPaletteActions } from '../../state/offers';
 import { Dialog } from '../../ui/Dialog';
 import { EntryIcon } from '../../ui/Icons';
+import { Input } from '../../ui/Input';
 import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
 import { foldForSearch, quoted } from '../../text/text';
@@ -100,7 +101,7 @@ function Palette({ onClose }: { onClose: () => void }) {
     <Dialog title={t('Quick actions')} onClose={onClose} isWide>
       <div className="palette">
         <Search aria-hidden />
-        <input
+        <Input
           data-first
           type="text"
           role="combobox"
@@ -110,7 +111,6 @@ function Palette({ onClose }: { onClose: () => void }) {
           aria-label={t('What are you looking for?')}
           placeholder={t('What are you looking for?')}
           value={text}
-          autoComplete="off"
           spellCheck={false}
           onChange={(event) => {
             setText(event.target.value);

@@ -8,6 +8,7 @@ import { confirm } from '../../state/questions';
 import { useStore } from '../../state/store';
 import { formatSize } from '../../text/text';
 import { Button, IconButton } from '../../ui/Button';
+import { Input } from '../../ui/Input';
 import { ProblemLine } from '../../ui/States';
 import { useUploads } from '../../upload/useUploads';
 import { counted, t } from '../../words/words';
@@ -44,7 +45,7 @@ export function BackupButton({ folder }: { folder: Place }) {
         <CloudUpload aria-hidden />
         {t('Back up photos')}
       </Button>
-      <input
+      <Input
         ref={input}
         type="file"
         accept={ACCEPTED}

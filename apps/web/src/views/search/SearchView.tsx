@@ -10,6 +10,7 @@ import { hasFilter, writeTerms, type Terms } from '../../places/terms';
 import { keys } from '../../state/keys';
 import { useTitle } from '../../state/site';
 import { Button } from '../../ui/Button';
+import { Input } from '../../ui/Input';
 import { Empty, Failed, Loading } from '../../ui/States';
 import { counted, t } from '../../words/words';
 import { DeletedHit } from './DeletedHit';
@@ -52,7 +53,7 @@ export function SearchView({ terms, folder }: { terms: Terms; folder: Place }) {
       <div role="search">
         <label className="finder-box">
           <Search aria-hidden />
-          <input
+          <Input
             type="search"
             value={text}
             aria-label={t('Search names and text')}
@@ -60,7 +61,6 @@ export function SearchView({ terms, folder }: { terms: Terms; folder: Place }) {
             maxLength={TEXT_LENGTH_MAX}
             autoFocus
             autoCapitalize="none"
-            autoComplete="off"
             spellCheck={false}
             onChange={(event) => setDraft(event.target.value)}
           />

@@ -1,4 +1,5 @@
 import { useId } from 'react';
+import { TextArea } from '../../ui/Input';
 import { t } from '../../words/words';
 
 const MESSAGE_SIZE_MAX = 1000;
@@ -18,7 +19,7 @@ export function MessageField({ value, placeholder, note, onChange }: Props) {
   return (
     <div className="field share-message">
       <label htmlFor={id}>{t('Message (optional)')}</label>
-      <textarea
+      <TextArea
         ref={(field) => field?.setCustomValidity(isLong ? t('This message is too long. Shorten it.') : '')}
         id={id}
         rows={2}

@@ -72,7 +72,6 @@ export function ReasonsForm({ ns }: { ns: string }) {
           value={typed}
           onChange={(event) => setTyped(event.target.value)}
           autoCapitalize="none"
-          autoComplete="off"
           spellCheck={false}
           required
         />

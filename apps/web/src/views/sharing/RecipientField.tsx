@@ -1,6 +1,7 @@
 import { X } from 'lucide-react';
 import { useId, useRef, useState, type ClipboardEvent, type KeyboardEvent } from 'react';
 import { quoted } from '../../text/text';
+import { Input } from '../../ui/Input';
 import { Name } from '../../ui/Name';
 import { ProblemLine } from '../../ui/States';
 import { counted, t } from '../../words/words';
@@ -60,7 +61,7 @@ export function RecipientField({ label, value, onChange, hasGroups = true }: Pro
       <label htmlFor={id}>{label}</label>
       {chosen.length > 0 && <Chips chosen={chosen} onRemove={remove} />}
       <div className="whom-input">
-        <input
+        <Input
           ref={input}
           id={id}
           role="combobox"
@@ -80,7 +81,6 @@ export function RecipientField({ label, value, onChange, hasGroups = true }: Pro
           onPaste={onPaste}
           onBlur={() => setOpen(false)}
           autoCapitalize="none"
-          autoComplete="off"
           spellCheck={false}
           data-first
         />

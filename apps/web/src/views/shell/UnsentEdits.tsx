@@ -5,6 +5,7 @@ import { useObstacle } from '../../state/locks';
 import { quoted } from '../../text/text';
 import { Button } from '../../ui/Button';
 import { Dialog } from '../../ui/Dialog';
+import { TextArea } from '../../ui/Input';
 import { t } from '../../words/words';
 import { saveText } from '../account/saveText';
 import { copyText } from '../sharing/copy';
@@ -50,7 +51,7 @@ function Rescue({ stranded }: { stranded: Stranded }) {
       isWide
     >
       <p>{lock ?? (typeof reason === 'string' ? REASONS[reason] : reason.message)}</p>
-      <textarea aria-label={t('Your text, to copy')} rows={10} value={text} readOnly data-first />
+      <TextArea aria-label={t('Your text, to copy')} rows={10} value={text} readOnly data-first />
       <div className="dialog-footer">
         <Button onClick={() => void discard().then(close)}>{t('Discard changes')}</Button>
         <Button onClick={() => void copyText(text).then(setCopied)}>

@@ -40,7 +40,9 @@ function Waiting({ sending, drafts, answer }: UnsentWork & { answer: (leaves: bo
       )}
       {drafts.map((draft) => (
         <p key={draft.key}>
-          {t('Your draft of {name} is only in this browser.', { name: quoted(draft.name) })}{' '}
+          {draft.isComment
+            ? t('You have typed a comment and not posted it.')
+            : t('Your draft of {name} is only in this browser.', { name: quoted(draft.name) })}{' '}
           <Button onClick={() => save(draft)}>{t('Save as a file')}</Button>
         </p>
       ))}

@@ -3,6 +3,7 @@ import { ChevronDown, ChevronUp, CircleCheck, Pause, Play, X } from 'lucide-reac
 import { useRef, useState } from 'react';
 import { childOf } from '../../places/place';
 import { formatDuration, formatSize, quoted } from '../../text/text';
+import { Input } from '../../ui/Input';
 import { counted, t } from '../../words/words';
 import { Button, IconButton } from '../../ui/Button';
 import { EntryIcon } from '../../ui/Icons';
@@ -164,7 +165,7 @@ function ChooseAgain({ upload: { folder, names } }: { upload: Upload }) {
       <Button aria-label={t('Choose {name} again', { name })} onClick={() => input.current?.click()}>
         {t('Choose')}
       </Button>
-      <input ref={input} type="file" hidden onChange={({ target }) => resume(target.files?.[0])} />
+      <Input ref={input} type="file" hidden onChange={({ target }) => resume(target.files?.[0])} />
     </>
   );
 }

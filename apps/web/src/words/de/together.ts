@@ -73,6 +73,7 @@ export default {
   'Waiting for your changes to {files} to reach the server. If an upload has stopped, cancel and see what it needs.':
     'Deine Änderungen ({files}) sind noch nicht beim Server. Steht ein Upload still, brich hier ab und sieh nach, was ihm fehlt.',
   'Your draft of {name} is only in this browser.': 'Deinen Entwurf von {name} gibt es nur in diesem Browser.',
+  'You have typed a comment and not posted it.': 'Du hast einen Kommentar geschrieben, aber nicht gesendet.',
   'Then you will be signed out.': 'Sobald alles dort ist, wirst du abgemeldet.',
   'Discard and sign out': 'Verwerfen und abmelden',
   'A commented passage is no longer in the text: {quotes}':

@@ -1,6 +1,7 @@
 import { FileSpreadsheet, X } from 'lucide-react';
 import { useId, useRef } from 'react';
 import { Button, IconButton } from '../../../ui/Button';
+import { Input, TextArea } from '../../../ui/Input';
 import { Name } from '../../../ui/Name';
 import { t } from '../../../words/words';
 import './import.css';
@@ -29,7 +30,7 @@ export function ListField({ list, onChange }: { list: List; onChange: (list: Lis
   return (
     <div className="field import-list">
       <label htmlFor={id}>{t('Paste a list from a spreadsheet')}</label>
-      <textarea
+      <TextArea
         id={id}
         rows={5}
         wrap="off"
@@ -48,7 +49,7 @@ export function ListField({ list, onChange }: { list: List; onChange: (list: Lis
         <FileSpreadsheet aria-hidden />
         {t('Choose a CSV file')}
       </Button>
-      <input
+      <Input
         ref={chooser}
         type="file"
         accept=".csv,.tsv,.txt,text/csv"

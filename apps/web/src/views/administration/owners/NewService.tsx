@@ -28,12 +28,7 @@ export function NewService({ onClose }: { onClose: () => void }) {
       onClose={onClose}
     >
       <NameField label={t('Username')} value={typed} onChange={setTyped} />
-      <Field
-        label={t('Application')}
-        value={name}
-        onChange={({ target }) => setName(target.value)}
-        autoComplete="off"
-      />
+      <Field label={t('Application')} value={name} onChange={({ target }) => setName(target.value)} />
       <QuotaField value={gigabytes} onChange={setGigabytes} />
     </ConfirmDialog>
   );

@@ -47,7 +47,6 @@ export function NewServiceKey({ login, onClose }: { login: string; onClose: () =
         value={name}
         onChange={({ target }) => setName(target.value)}
         first="all"
-        autoComplete="off"
         required
       />
       <Choice label={t('Kind')} value={kind} choices={KINDS} onChoose={setKind} />

@@ -62,7 +62,6 @@ export function NewTeam({ from, onClose }: Props) {
           value={name}
           onChange={({ target }) => setName(target.value)}
           first="all"
-          autoComplete="off"
           required
         />
       )}

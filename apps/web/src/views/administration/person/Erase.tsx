@@ -57,7 +57,6 @@ export function Erase({ account, onClose }: AccountDialogProps) {
             value={typed}
             onChange={({ target }) => setTyped(target.value)}
             autoCapitalize="none"
-            autoComplete="off"
             spellCheck={false}
           />
         </>

@@ -10,7 +10,6 @@ export function ReasonField({ value, onChange }: { value: string; onChange: (val
       onChange={({ target }) => onChange(target.value)}
       first="all"
       pattern=".*\S.*"
-      autoComplete="off"
       required
     />
   );

@@ -26,7 +26,6 @@ export function Rename({ account, onClose }: AccountDialogProps) {
         onChange={({ target }) => setName(target.value)}
         first="all"
         autoCapitalize="none"
-        autoComplete="off"
         spellCheck={false}
         required
       />

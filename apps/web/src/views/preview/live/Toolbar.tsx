@@ -16,6 +16,7 @@ import {
 } from 'lucide-react';
 import { useRef, type RefObject } from 'react';
 import { IconButton } from '../../../ui/Button';
+import { Input } from '../../../ui/Input';
 import { t } from '../../../words/words';
 import * as formats from './formatting';
 import type { LiveEditor } from './LiveEditor';
@@ -59,7 +60,7 @@ export function Toolbar({ editor }: { editor: RefObject<LiveEditor | undefined> 
       <IconButton label={t('Insert image')} onClick={() => chooser.current?.click()}>
         <Image />
       </IconButton>
-      <input
+      <Input
         ref={chooser}
         type="file"
         accept="image/*"

@@ -2,6 +2,7 @@ import { ChevronDown, ChevronUp, X } from 'lucide-react';
 import type { PDFDocumentProxy } from 'pdfjs-dist';
 import { useEffect, useEffectEvent, useState, type KeyboardEvent, type Ref } from 'react';
 import { IconButton } from '../../../ui/Button';
+import { Input } from '../../../ui/Input';
 import { t } from '../../../words/words';
 import { findIn } from './find';
 
@@ -54,7 +55,7 @@ export function FindBar({ document, onMatch, onClose, ref }: Props) {
   };
   return (
     <div className="pdf-find" role="search" onKeyDown={onKey}>
-      <input
+      <Input
         ref={ref}
         aria-label={t('Find in this document')}
         placeholder={t('Find in this document')}

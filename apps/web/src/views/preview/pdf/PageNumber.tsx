@@ -1,4 +1,5 @@
 import { useState } from 'react';
+import { Input } from '../../../ui/Input';
 import { t } from '../../../words/words';
 
 interface Props {
@@ -23,7 +24,7 @@ export function PageNumber({ page, count, onPage }: Props) {
         go();
       }}
     >
-      <input
+      <Input
         inputMode="numeric"
         aria-label={t('Page')}
         value={typed ?? String(page)}

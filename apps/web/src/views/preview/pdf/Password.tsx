@@ -24,7 +24,6 @@ export function Password({
       <Field
         label={t('Document password')}
         type="password"
-        autoComplete="off"
         autoFocus
         required
         value={password}
