@@ -319,6 +319,7 @@ def test_a_mass_removal_suspends_everybody_and_can_be_undone(cluster, scim):
     employee = Employee.start(cluster, "ann", PASSWORD)
     users = [*(scim.add_user(f"person{number}") for number in range(20)), ann]
     assert [scim.patch(f"{USERS}/{user}", LEAVE).status for user in users] == [200] * 21
+    cookie = employee.web.cookie
     assert employee.open_ways() == ()
     for command in (["admin", "directory", "status"], ["doctor"]):
         told = cluster.admin.attempt(*command)
@@ -326,6 +327,8 @@ def test_a_mass_removal_suspends_everybody_and_can_be_undone(cluster, scim):
         assert "has suspended 21 accounts" in told
 
     expect(scim.patch(f"{USERS}/{ann}", {"op": "replace", "value": {"active": True}}), 200)
+    # A browser that was refused has been told to forget it.
+    employee.web.cookie = cookie
     expect(employee.web.get("/box/report.txt"), 200)
     eventually(lambda: employee.open_ways() == Employee.WAYS)
     assert (employee.device.folder / "report.txt").read_text() == "figures"
