@@ -13,6 +13,7 @@ from harness import eventually
 from harness.ransomware import contents
 from harness.repeating import Repeating
 from harness.s3 import announced_gateway, new_bucket, read
+from harness.twins import Person
 from harness.web_api import Browser, expect, sign_in
 
 
@@ -70,8 +71,8 @@ def test_the_command_exports_history_too(cluster, work):
 @pytest.mark.slow
 def test_an_export_has_objects_and_fails_for_those_that_it_leaves_out(cluster, work):
     cluster.up("--no-search")
-    ann = cluster.user("ann")
-    s3 = announced_gateway(cluster, ann).client()
+    person = Person.join(cluster, "ann")
+    ann, s3 = person.cli, announced_gateway(cluster, person.cli).client()
     bucket, large = new_bucket(s3), b"second" * 100_000
     s3.put_bucket_versioning(Bucket=bucket, VersioningConfiguration={"Status": "Enabled"})
     for key, data in (("a/b.txt", b"first"), ("a/b.txt", large), ("a/", b""), ("empty", b"")):
@@ -83,7 +84,7 @@ def test_an_export_has_objects_and_fails_for_those_that_it_leaves_out(cluster, w
     (older,) = saved.keys() - current.keys()
     assert older.startswith(f"bucket-versions/{bucket}/a/b.txt/")
     assert saved == current | {older: b"first"}
-    with zipfile.ZipFile(io.BytesIO(expect(browser(cluster, "ann").request("GET", "/export"), 200).body)) as archive:
+    with zipfile.ZipFile(io.BytesIO(expect(person.web.request("GET", "/export"), 200).body)) as archive:
         assert {name: archive.read(name) for name in archive.namelist() if "/" in name} == saved
 
     s3.put_object(Bucket=bucket, Key="sealed", Body=b"x", ServerSideEncryption="aws:kms")

@@ -47,9 +47,11 @@ def test_a_video_is_converted_once_for_all_who_may_read_it(cluster):
         expect(ann.web.put(path, content), 200)
     folder = share(ann, "/films", "bob", "viewer")
     assert ann.web.query("/video", path="/copy.mov")["sides"] == [360]
-    stream, done = watch(ann.web, "/video/playlist.m3u8?path=/copy.mov"), jobs_done(cluster)
+    stream, first = watch(ann.web, "/video/playlist.m3u8?path=/copy.mov"), jobs_done(cluster)
 
     shared = f"/video/playlist.m3u8?ns={folder}&path=/a%20%26%20b.mov"
+    assert watch(ann.web, shared) == stream
+    assert (done := jobs_done(cluster)) > first, "a copy that played at once would tell that somebody has the film"
     made = expect(ann.web.post("/links", {"path": "/copy.mov", "role": "viewer", "download_limit": 2}), 200).json()
     visitor, public = Browser(ann.web.url), f"{link_prefix(made['url'])}/video/playlist.m3u8?path=/"
     last = segments(bob.web, shared)[-1], segments(visitor, public)[-1]

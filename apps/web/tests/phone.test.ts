@@ -107,6 +107,7 @@ test('a start reuses the compiled code of the app', async () => {
   const { api, home } = await cluster.addPerson('ann');
   await home.mkdir('/Known');
   await openInstalled(page, api);
+  await page.getByRole('row', { name: 'Known' }).waitFor();
   // Another process, which has nothing in its memory.
   const tab = await page.context().newPage();
   await browser.startTracing(tab, { categories: ['v8'] });
