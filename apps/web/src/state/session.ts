@@ -29,6 +29,9 @@ const SIGN_OUT_CHANNEL = 'cloudsync.sign-out';
  */
 type CachedSession = Session & { isExpired?: boolean; isRestored?: boolean };
 
+/** Storage that is erased during a request may never answer it, but has nothing left to remove either. */
+const REMOVAL_WAIT_MS = 3000;
+
 /**
  * Once its storage is erased, a page's locks no longer hold against new tabs and workers, which would send its uploads
  * too. So it loads again for the next user.
@@ -105,9 +108,8 @@ async function leave(client: QueryClient, login: string, home: string) {
   awaitedWork.get()?.answer(false);
   forgetBackup();
   void forgetPush();
-  await discardUnsent(login);
-  await forgetUploads(home).catch(() => undefined);
-  await forgetFiles();
+  const removed = Promise.allSettled([discardUnsent(login), forgetUploads(home), forgetFiles()]);
+  await Promise.race([removed, new Promise((done) => setTimeout(done, REMOVAL_WAIT_MS))]);
   forgetLeftovers(login, home);
   hasLeft = true;
   client.setQueryData(keys.session, null);
