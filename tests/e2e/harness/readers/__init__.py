@@ -1,0 +1,1 @@
+"""Random people take ordinary steps, and after each one everybody reads all that they can."""
