@@ -10,6 +10,7 @@ class Atlas:
     def __init__(self) -> None:
         # A folder that somebody has only added to their files is not below the folder that shows it.
         self.parents: dict[str, str] = {}
+        self.ever_around: dict[str, set[str]] = defaultdict(set)
         self.owners: dict[str, str] = {}
         self.closed: set[str] = set()
         self.live: set[str] = set()
@@ -29,6 +30,8 @@ class Atlas:
                     self.held[place].add(write)
         self.readers |= readers
         self.live = set(readers)
+        for place in self.live:
+            self.ever_around[place].update(self.chain(place))
 
     def chain(self, place: str) -> list[str]:
         """The place and the folders around it, innermost first."""

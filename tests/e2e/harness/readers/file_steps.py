@@ -20,7 +20,8 @@ from harness.waiting import eventually
 from harness.web_api import PATCH_HEADERS, Upload
 
 # With more files and folders than this, nothing is copied and no folder is made: each one slows every step.
-PLACE_COUNT_MAX = 45
+PLACE_COUNT_MAX = 60
+COPY_SIZE_MAX = 10
 
 
 def now() -> int:
@@ -119,6 +120,8 @@ def carry(turn: Turn) -> None:
     if not is_move:
         need_room(turn)
     source = pick_entry(turn, EDITORS if is_move else ())
+    if not is_move and len(turn.world.atlas.below(source.place)) > COPY_SIZE_MAX:
+        raise Impossible
     reader = source.reader
     folder, path = turn.pick_target(source, crosses=turn.is_route)
     turn.say(turn.name(source), turn.name(folder, path))

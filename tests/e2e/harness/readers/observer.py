@@ -90,9 +90,11 @@ class Observer:
         self.looks: dict[str, Look] = {}
         self.has_conflicts = False
         self._spaces: dict[str, Space] = {}
+        # The namespace and the size of each.
+        self._files: dict[str, tuple[str, int]] = {}
         self._open: dict[str, list[str]] = defaultdict(list)
         self._ever_open: dict[str, set[str]] = defaultdict(set)
-        # The namespaces of which it knows the owner, and whether they are closed.
+        # The namespaces whose owner, and whether they are closed, need not be asked.
         self._settled: set[str] = set()
         # It rises whenever somebody's rights may have changed.
         self._epoch = 0
@@ -122,6 +124,7 @@ class Observer:
         if suspects := suspects | self._namespaces_below(moved) | set(self.namespaces[known:]):
             self._epoch += 1
             self._poll([person for person in persons if person not in polled], suspects)
+        self._settled = set(self.roots)
         self._map()
         self.looks = {person.name: self._look(person, was_open.get(person.name, set())) for person in persons}
         self.looks |= {link.name: self._look_through(link) for link in self.people.links}
@@ -132,7 +135,7 @@ class Observer:
     def role(self, spot: Spot) -> str:
         """As of the last step that was about the reader's rights. It only guides choices."""
         if spot.reader.prefix:
-            return str(self._ask(spot.reader, self._epoch, "/entry", path="/").get("role", ""))
+            return str(self._answers[spot.reader.name]["/entry", "/"][1].get("role", ""))
         return str(self._ask(spot.reader, None, "/entry", ns=spot.ns, path="/").get("role", ""))
 
     def _ask(self, reader: Reader, state: Hashable, endpoint: str, **parameters: str | int) -> Json:
@@ -163,7 +166,7 @@ class Observer:
         shared = self._ask(person, None, "/shared")
         for namespace in sorted(shared["namespaces"], key=lambda row: (row["name"], row["owner"])):
             self._discover(namespace["ns"])
-        person.file_shares += {link_prefix(file["url"]) for file in shared["files"]} - {*person.file_shares}
+        person.file_shares |= {link_prefix(file["url"]): file["item"] for file in shared["files"]}
 
     def _poll(self, persons: list[Reader], wanted: Collection[str]) -> None:
         """Finds which of these namespaces each person opens, and lists them. That may reveal more."""
@@ -207,13 +210,14 @@ class Observer:
                 yield from self._list(person, ns, path, entry["id"])
 
     def _map(self) -> None:
-        atlas = self.atlas
+        atlas, self._files = self.atlas, {}
         for ns in self.namespaces:
             if ns not in self._spaces or not any(ns in opened for opened in self._open.values()):
                 continue
             owner = atlas.owners.setdefault(self.roots[ns], "")
             for _, parent, entry in self._spaces[ns].items:
                 if not entry["shared"]:
+                    self._files[entry["id"]] = ns, entry["size"]
                     atlas.parents[entry["id"]], atlas.owners[entry["id"]] = parent, owner
                 elif (root := self.roots.get(entry.get("ns", ""))) and atlas.owners.get(root) == owner:
                     atlas.parents[root] = parent
@@ -239,8 +243,9 @@ class Observer:
             self._read_activity(look, self._ask(person, None, "/activity", ns=ns, path="/"))
         for ns in set(self.namespaces) - set(opened):
             self._answers[person.name].pop(("/activity", ns, "/"), None)
-        for prefix in person.file_shares:
-            if entry := self._ask(person, self._state(), f"{prefix}/entry", path="/"):
+        for prefix, place in person.file_shares.items():
+            if entry := self._ask(person, (self._epoch, self._files.get(place)), f"{prefix}/entry", path="/"):
+                person.file_shares[prefix] = entry["id"]
                 look.add(entry["size"], Route.FILE, entry["id"])
         is_sweep = self._reach == Reach.SWEEP
         if (lost := (self._ever_open[person.name] if is_sweep else was_open) - set(opened)) or is_sweep:
@@ -248,9 +253,6 @@ class Observer:
             for hit in person.ask("/search", q=WORD, limit=1000).get("hits", []):
                 look.add(hit["entry"]["size"], Route.SEARCH, hit["entry"]["id"])
         return look
-
-    def _state(self) -> Hashable:
-        return self._epoch, *(space.position for space in self._spaces.values())
 
     def _walk(
         self, look: Look, reader: Reader, top: str, base: str, ns: str, opens: Callable[[str, str], bool]
@@ -332,9 +334,10 @@ class Observer:
             look.seen |= {seen._replace(place=self.roots[ns]) for seen in shown.seen}
 
     def _look_through(self, link: Reader) -> Look:
-        look, is_file = Look(), link.target in self.atlas.current
-        if not (entry := self._ask(link, self._state() if is_file else self._epoch, "/entry", path="/")):
+        look = Look()
+        if not (entry := self._ask(link, (self._epoch, self._files.get(link.target)), "/entry", path="/")):
             return look
+        link.target = entry["id"]
         if entry["kind"] == "file":
             look.add(entry["size"], Route.FILE, entry["id"])
             return look

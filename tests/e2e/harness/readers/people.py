@@ -27,11 +27,9 @@ class KeptBrowser(Browser):
     def __init__(self, url: str, cookie: str = "") -> None:
         super().__init__(url)
         self.cookie = cookie
-        self.request_count = 0
         self.connection = http.client.HTTPConnection(self.host, timeout=self.timeout)
 
     def request(self, method: str, path: str, body: bytes | None = None, **headers: str) -> Response:
-        self.request_count += 1
         try:
             return self._exchange(method, path, body, headers)
         except ConnectionError:
@@ -57,8 +55,8 @@ class Reader:
     maker: str = ""
     target: str = ""
     s3: Gateway | None = None
-    # The prefixes of all files that were ever shared with this person.
-    file_shares: list[str] = field(default_factory=list)
+    # All files that were ever shared with this person, by the path below which the API serves them.
+    file_shares: dict[str, str] = field(default_factory=dict)
 
     def address(self, endpoint: str, **parameters: str | int) -> str:
         query = urllib.parse.urlencode({name: value for name, value in parameters.items() if value != ""})

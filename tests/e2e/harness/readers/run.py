@@ -1,7 +1,7 @@
 """A seeded run: it takes steps, records and forgives each violation, and tells the history behind it."""
 
+import contextlib
 import random
-from collections import Counter
 from dataclasses import dataclass
 from typing import NamedTuple
 
@@ -46,7 +46,6 @@ class Run:
         self.seed, self.world = seed, World(People(cluster))
         self.records: list[Record] = []
         self.findings: dict[Kind, Finding] = {}
-        self.taken: Counter[str] = Counter()
         # Each run has a mix of its own, so that a rare series of steps is common in some.
         mix = random.Random(seed)
         factors = {operation: mix.choice((0.3, 1, 1, 3)) for operation in dict.fromkeys(s.operation for s in STEPS)}
@@ -67,7 +66,8 @@ class Run:
         return self
 
     def report(self) -> str:
-        lines = [f"seed {self.seed}: {len(self.records)} steps, {len(self.findings)} kinds of violation"]
+        lines = [record.text for record in self.records]
+        lines.append(f"seed {self.seed}: {len(self.records)} steps, {len(self.findings)} kinds of violation")
         for kind, finding in sorted(self.findings.items()):
             lines.append(f"{', '.join(kind)}: {finding.count} times from step {finding.first_step} of seed {self.seed}")
             lines += (f"    {line}" for line in finding.history)
@@ -86,16 +86,13 @@ class Run:
             step: Step = chance.choices(STEPS, self._weights)[0]
             if opening in (None, step.operation):
                 turn = self._turn(Claim(step.operation), step.how, chance)
-                try:
+                with contextlib.suppress(Impossible):
                     step.take(turn)
                     break
-                except Impossible:
-                    continue
         claim = turn.claim
         words = " ".join(filter(None, turn.words))
         text = f"{number}. {claim.actor}: {step.operation} {words} ({step.how}){'' if claim.is_done else ' FAILED'}"
         self.records.append(Record(text, turn.places, turn.writes, claim.is_done or claim.is_piecemeal))
-        self.taken[step.how] += 1
         if turn.reach != Reach.NOTHING:
             self._judge(turn)
         replica_steps.note_lapses(world)
@@ -138,7 +135,7 @@ class Run:
         atlas = self.world.atlas
         holders = {violation.place, *(place for place, writes in atlas.held.items() if violation.write in writes)}
         homes = {self.world.observer.roots[member.home] for member in self.world.people.members}
-        related = {link for place in holders for link in atlas.chain(place)} - homes
+        related = {link for place in holders for link in atlas.ever_around[place]} - homes
         writes = {violation.write, *atlas.held.get(violation.place, ())}
         *earlier, last = self.records
         lines = [r.text for r in earlier if r.is_done and (r.places & related or r.writes & writes)]

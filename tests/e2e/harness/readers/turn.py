@@ -24,6 +24,8 @@ DEPTH_MAX = 3
 NEAR_CHANCE = 0.65
 # How often the actor is chosen without regard to their role.
 CARELESS_CHANCE = 0.1
+# These take a whole tree along, so half of them prefer a folder that has a shared one in it.
+TREE_OPERATIONS = ("copy", "move", "remove", "rewind")
 EDITORS = ("editor", "manager", "owner")
 MANAGERS = ("manager", "owner")
 
@@ -107,6 +109,11 @@ class Turn:
     ) -> Spot:
         """Somebody's spot, mostly with one of these roles. That person becomes the actor."""
         spots = [spot for spot in (self.world.spots() if among is None else among) if self.can_use(spot) and fits(spot)]
+        if self.claim.operation in TREE_OPERATIONS and not self.claim.actor and self.chance(0.5):
+            atlas = self.world.atlas
+            shared = (root for root in self.world.observer.roots.values() if root in atlas.live)
+            around = {atlas.parents.get(root) for root in shared}
+            spots = [spot for spot in spots if spot.place in around and spot.place in atlas.parents] or spots
         spots = self.prefer_near(spots, lambda spot: spot.place)
         tried = self.random.sample(spots, min(len(spots), 5))
         if roles and not self.chance(CARELESS_CHANCE):
