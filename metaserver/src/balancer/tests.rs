@@ -129,7 +129,7 @@ fn modelled_throughput_per_node() {
         64+4 partitions, 9 slots: 42 69 -> 100 100
         16+4 partitions, 45 slots: 53 68 -> 97 99
         32+4 partitions, 45 slots: 57 78 -> 97 99
-        16+16 partitions, 9 slots: 42 63 -> 75 97
+        16+16 partitions, 9 slots: 42 63 -> 100 100
         16+16 partitions, 45 slots: 52 75 -> 88 91
     "#]]
     .assert_eq(&table);
