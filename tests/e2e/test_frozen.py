@@ -122,9 +122,10 @@ def check_frozen(node, manifest):
         for tree in manifest["trees"].values():
             count_shared_folders(tree)
     for item in manifest["namespaces"].values():
-        if item["owner"].startswith("user/") and item["name"] in manifest["trees"]:
+        name = item["name"] or f"id:{item['namespace']}"
+        if item["owner"].startswith("user/") and name in manifest["trees"]:
             # An estimate from the cluster's totals, which a user is not told.
-            for totals in manifest["trees"][item["name"]]["totals"].values():
+            for totals in manifest["trees"][name]["totals"].values():
                 totals.pop("disk_bytes", None)
     line = manifest.get("line", "")
     aspects = [*TREE_ASPECTS, "namespaces", "keys"]
