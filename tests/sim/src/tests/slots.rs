@@ -301,7 +301,7 @@ fn commits_per_node_hold_from_three_nodes_to_nine() {
         let mut namespaces = Vec::new();
         for number in 1..=9 {
             let id =
-                admin.create_namespace(&NamespaceName::parse(&format!("crew{number}")).unwrap(), None).await;
+                admin.create_namespace(&NamespaceName::parse(&format!("team{number}")).unwrap(), None).await;
             namespaces.push(Arc::new(Namespace::of(admin.clone(), id.unwrap())));
         }
         let three = rate_per_node(&admin, &namespaces, 20).await;
