@@ -178,12 +178,18 @@ fn text_is_found_in_its_language_and_read_once() {
         assert!(snippet.iter().any(|part| part.is_match && part.text == "zebra"), "{snippet:?}");
 
         // Copies, moves and sharing read nothing again; an edit replaces the text.
+        put(&ann, "/d/own.txt", &long.replace("zebra", "okapi")).await;
+        settle(&admin).await;
         let runs = run_count(&world);
         put(&ann, "/a/b/copy.txt", &long).await;
         change(&ann.home(), rename("/a", "/c")).await;
-        ann.cluster.share(ann.signed.home, &p("/c")).await.unwrap();
+        ann.cluster.share(ann.signed.home, &p("/d")).await.unwrap();
         settle(&admin).await;
         assert_eq!(run_count(&world), runs);
+        // In another namespace a copy is read, or its speed would tell that somebody has the original.
+        ann.cluster.share(ann.signed.home, &p("/c")).await.unwrap();
+        settle(&admin).await;
+        assert_eq!(run_count(&world), runs + 1);
         put(&ann, "/long.txt", "only a horse").await;
         settle(&admin).await;
         assert_eq!(find(&ann, "zebra").await, ["/c/b/copy.txt"]);
