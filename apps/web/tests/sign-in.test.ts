@@ -102,7 +102,7 @@ test('a forgotten password is replaced by mail, once', async () => {
   await choosePassword(CHOSEN);
   await page.getByText('This folder is empty').waitFor();
   expect(new URL(page.url()).hash).toBe('');
-  await expect(ann.api.session()).rejects.toThrow('sign_in_needed');
+  await expect(ann.api.session(), 'her other devices stay signed in').resolves.toBeDefined();
   await expect(Api.signIn(cluster.address, ann.login, PASSWORD)).rejects.toThrow('wrong_password');
 
   await follow(link);
