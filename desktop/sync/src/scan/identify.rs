@@ -50,7 +50,8 @@ impl Scan<'_> {
             if let Some(repository) = &repository
                 && stays_local(self.folder, &format!("{prefix}{}", at.name), is_link)
             {
-                self.note_gits(at, &path.join(&listed), repository);
+                let dir = (local_kind(&status) == Some(Kind::Dir)).then(|| path.join(&listed));
+                self.note_gits(at, dir.as_deref(), repository);
                 continue;
             }
             self.scanner.owner_files.extend(is_owner_file(&at.name).then(|| at.clone()));
@@ -119,8 +120,8 @@ impl Scan<'_> {
     }
 
     /// Reports an entry that stays on its device for Git's sake, unless that goes without saying.
-    fn note_gits(&mut self, at: Location, path: &Path, repository: &GitPath) {
-        let is_empty = || self.folder.volume.list(path).is_ok_and(|entries| entries.is_empty());
+    fn note_gits(&mut self, at: Location, dir: Option<&Path>, repository: &GitPath) {
+        let is_empty = || dir.is_some_and(|dir| self.folder.volume.list(dir).is_ok_and(|all| all.is_empty()));
         if at.name == REFTABLE {
             self.scanner.skipped.insert(at, REFTABLE_STAYS.to_owned());
         } else if !repository.is_certain(|path| is_config(self.folder, path)) && !is_empty() {
