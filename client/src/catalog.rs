@@ -1,10 +1,13 @@
 //! The namespace catalog: look up, create, list, transfer and delete namespaces.
 
+use std::collections::BTreeMap;
+
 use proto::catalog::{
     CreateNamespace, DeleteNamespace, FindNamespace, ListNamespaces, NamespaceInfo, SetOwner, name_slot,
 };
-use types::limits::NAMESPACE_PAGE_COUNT_MAX;
-use types::{NamespaceId, NamespaceName, Result};
+use proto::quotas::FetchUse;
+use types::limits::{ACCESS_CHANGE_COUNT_MAX, NAMESPACE_PAGE_COUNT_MAX};
+use types::{Login, NamespaceId, NamespaceName, Result};
 
 use crate::cluster::Cluster;
 
@@ -43,6 +46,26 @@ impl Cluster {
         let mut found = self.list_trees(list).await?;
         found.sort_by(|a, b| (&a.name, a.id).cmp(&(&b.name, b.id)));
         Ok(found)
+    }
+
+    /// The bytes that count against each account's quota, in all that it owns.
+    pub async fn stored_bytes(&self, logins: &[Login]) -> Result<BTreeMap<Login, u64>> {
+        let mut all = BTreeMap::<Login, u64>::new();
+        for some in logins.chunks(ACCESS_CHANGE_COUNT_MAX) {
+            let ask = |partition| async move {
+                self.ask(partition, &FetchUse { partition, logins: some.to_vec() }).await
+            };
+            let parts = self.list_between_moves(|| self.list_trees(ask)).await?;
+            for (login, part) in some.iter().cycle().zip(parts) {
+                *all.entry(login.clone()).or_default() += part.bytes;
+            }
+        }
+        Ok(all)
+    }
+
+    /// Like [`Cluster::stored_bytes`], for one account.
+    pub async fn stored_by(&self, login: &Login) -> Result<u64> {
+        Ok(self.stored_bytes(std::slice::from_ref(login)).await?.into_values().sum())
     }
 
     /// Transfers ownership of a namespace.

@@ -1,13 +1,13 @@
 //! Sync conflicts: recording, listing and resolving them.
 //!
-//! Owns: the rule that the losing side of a conflict is stored in the cluster, where every device sees it. It
-//! is an ordinary file in a hidden directory, so servers know nothing of conflicts (docs/internals/formats/conflict.md).
+//! Owns: the rule that the losing side of a conflict is stored in the cluster, where every device sees it
+//! (docs/internals/formats/conflict.md).
 //! Knows nothing of: conflict detection, local files.
 
 mod list;
 mod record;
 mod resolve;
 
-pub use list::{count_conflicts, has_conflict, list_conflicts};
+pub use list::{conflicts_in, list_conflicts};
 pub use record::{HIDDEN_DIR, SyncConflict, copied_name, copy_name, record_ops};
 pub use resolve::{Resolution, resolve_conflict};

@@ -18,13 +18,15 @@ use types::{ErrorKind, Login, Path, Principal, Result, Seq};
 use crate::blocks::Blocks;
 use crate::bucket::Bucket;
 use crate::cluster::Cluster;
+use crate::conflicts::conflicts_in;
 use crate::drive::Drive;
 use crate::namespace::Namespace;
 
 /// A file of an export.
 #[derive(Debug)]
 pub struct ExportItem {
-    /// Its path in the export, which begins with `files`, `versions`, `trash`, `comments`, `buckets` or `bucket-versions`.
+    /// Its path in the export, which begins with `files`, `versions`, `trash`, `conflicts`, `comments`,
+    /// `buckets` or `bucket-versions`.
     pub names: Vec<String>,
     /// What it holds.
     pub content: ExportContent,
@@ -118,6 +120,7 @@ impl Export {
         match part {
             Part::Files(from) => {
                 let mut page = list(Top::Path(Path::root()), from).await?;
+                let is_last = page.next.is_none();
                 page.versions.retain(|found| {
                     found.path.names().first().is_none_or(|name| name.as_str() != HIDDEN_DIR)
                 });
@@ -125,6 +128,16 @@ impl Export {
                     source.clone(),
                     page.next.map_or(Part::Trash(None), |next| Part::Files(Some(next))),
                 ));
+                for conflict in if is_last { conflicts_in(namespace, None).await? } else { Vec::new() } {
+                    // It may have been resolved meanwhile.
+                    let opened =
+                        match namespace.open_version(&conflict.holder, Some(conflict.mine.version)).await {
+                            Err(e) if e.kind() == ErrorKind::NotFound => continue,
+                            opened => opened?,
+                        };
+                    let found = ExportedVersion { path: conflict.path, is_newest: false, opened };
+                    self.ready.push_back(item(under(&["conflicts".into()], &found.path), found));
+                }
                 let newest = Vec::from_iter(page.versions.iter().filter(|found| found.is_newest));
                 let texts =
                     try_join_all(Vec::from_iter(newest.iter().map(|found| comments(namespace, found))))

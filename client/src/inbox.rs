@@ -3,7 +3,8 @@
 use futures::stream::{self, StreamExt};
 use proto::accounts::login_slot;
 use proto::inbox::{ChangeInbox, FetchInbox, InboxChange, InboxState, SendWelcome};
-use types::{Error, Login, Result};
+use proto::known::{AllowApp, ListWaitingApps, SyncingApp, WaitingApp};
+use types::{DeviceId, Error, Login, Path, Result};
 
 use crate::cluster::Cluster;
 use crate::limits::WELCOME_IN_FLIGHT_MAX;
@@ -34,7 +35,17 @@ impl Cluster {
         self.ask(login_slot(login), &FetchInbox(login.clone())).await
     }
 
-    /// Marks it as read, or chooses its emails.
+    /// The folders for which an account's syncing apps wait.
+    pub async fn list_waiting_apps(&self, login: &Login) -> Result<Vec<WaitingApp>> {
+        self.ask(login_slot(login), &ListWaitingApps(login.clone())).await
+    }
+
+    /// Lets one of them write into such a folder.
+    pub async fn allow_app(&self, login: &Login, device: DeviceId, path: Path) -> Result<()> {
+        self.ask(login_slot(login), &AllowApp(SyncingApp { login: login.clone(), device }, path)).await
+    }
+
+    /// Marks the inbox as read, or chooses its emails.
     pub async fn change_inbox(&self, login: &Login, change: InboxChange) -> Result<()> {
         self.ask(login_slot(login), &ChangeInbox(login.clone(), change)).await
     }

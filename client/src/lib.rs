@@ -54,6 +54,7 @@ mod retention;
 mod retry;
 pub mod roster;
 mod route;
+mod routes;
 mod rules;
 mod scopes;
 mod search;
@@ -101,6 +102,7 @@ pub use namespace::Namespace;
 pub use past::Past;
 pub use plan_source::PlanSource;
 pub use route::Route;
+pub use routes::RoutesEnded;
 pub use rules::RulePreview;
 pub use scopes::EndedWithDevice;
 pub use seeds::{entry_points, first_live};
@@ -109,7 +111,7 @@ pub use sharing::{NewLink, SharedWithMe};
 pub use sign_in::{SignedDial, sign_in};
 pub use teams::{Belongings, NewTeam};
 pub use transfer::{
-    Change, Filter, HARD_LINK_ATTRIBUTE, IgnoreFiles, Item, TransferOptions, TreeReport, looks_equal,
+    Change, Filter, HARD_LINK_ATTRIBUTE, IgnoreFiles, Item, KnownFiles, TransferOptions, TreeReport,
 };
 pub use upload::{FileState, Keeper, Kept, Progress, Resumed, Uploaded, Uploader, has_bytes};
 pub use usage::{Usage, own_bytes, usage};

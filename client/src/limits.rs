@@ -151,12 +151,8 @@ pub const HOLE_CHUNK_COUNT_MAX: usize = 1024;
 pub const IGNORE_FILE_SIZE_MAX: u64 = MIB as u64;
 /// Maximum number of skipped entries a transfer reports by name; the rest are only counted.
 pub const TRANSFER_FAILURE_COUNT_MAX: usize = 10_000;
-/// Maximum number of conflicts in one listing. Each costs a few requests.
-pub const CONFLICT_LIST_COUNT_MAX: usize = 1000;
 /// Maximum number of concurrent requests while listing conflicts.
 pub const CONFLICT_READ_COUNT_MAX: usize = 16;
-/// Maximum number of entries searched for a conflicted file that has moved: a few seconds of listing.
-pub const CONFLICT_SEARCH_COUNT_MAX: usize = 200_000;
 /// Maximum number of names tried for a conflicted copy.
 pub const CONFLICT_COPY_COUNT_MAX: usize = 100;
 /// Maximum number of index partitions queried concurrently for statistics.
@@ -318,3 +314,12 @@ pub const LOOKALIKE_WAIT_SIZE: u64 = 4 * MIB as u64;
 pub const LOOKALIKE_WAIT_MIN: Duration = Duration::from_secs(1);
 /// A search index that has not answered by then is down.
 pub const LOOKALIKE_WAIT_MAX: Duration = Duration::from_secs(10);
+
+/// The clock that dates files advances at least this often, so two writes within this time may get the same date.
+pub const FILE_CLOCK_TICK_NANOS: i64 = 20_000_000;
+/// A change time that is a multiple of this proves nothing: FAT, exFAT and SFTP only repeat a rounded modification time.
+pub const COARSE_TIME_NANOS: i64 = 10_000_000;
+/// Opening a file takes about as long as reading this many bytes.
+pub const KNOWN_FILE_COST: u64 = 64 * KIB as u64;
+/// Fewer bytes are read again faster than a cache is written.
+pub const KNOWN_SIZE_MIN: u64 = MIB as u64;

@@ -105,8 +105,8 @@ impl Mirror {
             }
             Change::Removed { entry, .. } | Change::Split { entry, .. } => self.remove(entry.inode),
             Change::Base { .. } => drop(self.unlisted.insert(self.root)),
-            // Buckets have no tree to mirror.
-            Change::Object { .. } => {}
+            // Neither changes a tree.
+            Change::Object { .. } | Change::Conflicted { .. } => {}
         }
         Ok(())
     }

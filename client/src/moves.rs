@@ -142,9 +142,7 @@ impl Namespace {
         (source, path): (&Self, &Path),
         (target, replace): (&Path, Expect),
     ) -> Result<Done> {
-        if replace != Expect::Absent {
-            source.check_removable(path).await?;
-        }
+        source.check_removable(path).await?;
         let cargo = Cargo::survey(source, path).await?;
         let done = self.carry(blocks, (source, path), &cargo, (target, replace)).await?;
         let left = "it was moved, but not all of its links and members followed";
@@ -283,16 +281,23 @@ impl Namespace {
             Ok::<_, Error>((below, piece, copy))
         });
         let copies: Vec<_> = copies.buffer_unordered(COPY_FILE_COUNT_MAX).try_collect().await?;
+        if copies.iter().any(|(_, piece, _)| piece.entry.version > VersionId(1)) {
+            or_none(self.apply_one(Op::Arrive { path: temporary.clone() }).await.map(drop))?;
+        }
         ids.extend(copies.iter().map(|(below, _, copy)| (below.clone(), *copy)));
         cargo.forward(self.cluster(), &ids).await?;
         // Last, to notice typing that began during the copy.
         let comments = stream::iter(copies).map(|(_, piece, copy)| async move {
-            FileComments::read_unless_edited(&piece.volume, &piece.path, &piece.entry)
-                .await?
-                .add_to(self, copy)
-                .await
+            let comments = FileComments::read_unless_edited(&piece.volume, &piece.path, &piece.entry).await?;
+            let has_comments = !comments.is_empty();
+            comments.add_to(self, copy).await.map(|()| has_comments)
         });
-        comments.buffer_unordered(COPY_FILE_COUNT_MAX).try_collect().await
+        let brought: Vec<bool> = comments.buffer_unordered(COPY_FILE_COUNT_MAX).try_collect().await?;
+        // Their quotes are part of the past, also that of a file with one version.
+        if brought.contains(&true) {
+            or_none(self.apply_one(Op::Arrive { path: temporary.clone() }).await.map(drop))?;
+        }
+        Ok(())
     }
 
     /// Whether a file has old versions, pins or comments to bring along. A caller who may only add files brings none.

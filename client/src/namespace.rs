@@ -1,9 +1,10 @@
 //! Operations on one namespace: batched changes, listings, versions and the journal.
 
 mod journal;
+mod replica;
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use proto::Call;
@@ -15,6 +16,7 @@ use proto::namespace::{
     TrashPage, Versions, View, WriteNamespace,
 };
 use proto::retention::{ListPins, VersionPin};
+use proto::seen::{Seen, WriteSeen};
 use proto::usage::{ListManifests, ManifestPage, ManifestPlace, Top};
 use tokio::sync::OnceCell;
 use types::limits::{
@@ -45,6 +47,8 @@ pub struct Namespace {
     scope: OnceCell<Scope>,
     /// Presented with every write.
     tokens: Arc<[LockToken]>,
+    /// Likewise, for a replica.
+    access: Arc<Mutex<Option<Seen>>>,
 }
 
 impl std::fmt::Debug for Namespace {
@@ -71,11 +75,14 @@ impl Namespace {
         let limits =
             BatchLimits { count_max: BATCH_OP_COUNT_MAX, size_max: BATCH_SIZE_MAX, in_flight_max: 4 };
         let (writer, writer_seen, writer_tokens) = (cluster.clone(), seen.clone(), tokens.clone());
+        let access = Arc::new(Mutex::new(None::<Seen>));
+        let writer_access = access.clone();
         let writes = Batcher::start(limits, move |ops| {
+            let access = *writer_access.lock().expect("lock poisoned");
             let (cluster, seen, tokens) = (writer.clone(), writer_seen.clone(), writer_tokens.clone());
             async move {
                 let request = RequestId(cluster.env.random.bytes());
-                write_namespace(&cluster, id, (request, Mode::PerItem), ops, &tokens, &seen).await
+                write_namespace(&cluster, id, (request, Mode::PerItem, access), ops, &tokens, &seen).await
             }
         });
         Self {
@@ -87,6 +94,7 @@ impl Namespace {
             is_always_newest: false,
             scope: OnceCell::new(),
             tokens,
+            access,
         }
     }
 
@@ -146,7 +154,14 @@ impl Namespace {
         ops: Vec<Op>,
     ) -> Result<Vec<Result<Done>>> {
         let request = request.unwrap_or_else(|| RequestId(self.cluster.env.random.bytes()));
-        write_namespace(&self.cluster, self.id, (request, mode), ops, &self.tokens, &self.seen).await
+        let access = *self.access.lock().expect("lock poisoned");
+        write_namespace(&self.cluster, self.id, (request, mode, access), ops, &self.tokens, &self.seen).await
+    }
+
+    /// Like [`Namespace::apply_all`], but fails with `AccessEnded` unless the caller has had access ever since `seen`.
+    pub async fn apply_all_seen(&self, seen: Seen, mode: Mode, ops: Vec<Op>) -> Result<Vec<Result<Done>>> {
+        let terms = (RequestId(self.cluster.env.random.bytes()), mode, Some(seen));
+        write_namespace(&self.cluster, self.id, terms, ops, &self.tokens, &self.seen).await
     }
 
     /// Applies changes atomically; the error is that of the change that was refused.
@@ -407,7 +422,7 @@ impl Namespace {
 async fn write_namespace(
     cluster: &Cluster,
     namespace: NamespaceId,
-    (request, mode): (RequestId, Mode),
+    (request, mode, access): (RequestId, Mode, Option<Seen>),
     mut ops: Vec<Op>,
     tokens: &[LockToken],
     seen: &AtomicU64,
@@ -422,8 +437,11 @@ async fn write_namespace(
         ops.insert(0, Op::PresentTokens(tokens.to_vec()));
     }
     let count = ops.len();
-    let mut written =
-        cluster.ask(namespace.slot(), &WriteNamespace { namespace, request, mode, ops }).await?;
+    let write = WriteNamespace { namespace, request, mode, ops };
+    let mut written = match access {
+        Some(seen) => cluster.ask(namespace.slot(), &WriteSeen { seen, write }).await?,
+        None => cluster.ask(namespace.slot(), &write).await?,
+    };
     seen.fetch_max(written.seq.0, Ordering::Relaxed);
     if written.results.len() != count {
         return Err(Error::internal(format!("{} answers to {count} changes", written.results.len())));

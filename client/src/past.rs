@@ -14,7 +14,7 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use futures::{StreamExt, TryStreamExt, stream};
 use proto::files::FileRef;
-use proto::namespace::{Attributes, DirRef, Entry, Expect, Op, OrderBy, Record};
+use proto::namespace::{Attributes, DirRef, Entry, Expect, HIDDEN_DIR, Op, OrderBy, Record};
 use proto::usage::{ManifestPlace, Top};
 use types::limits::LIST_PAGE_COUNT_MAX;
 use types::{Error, ErrorKind, InodeId, Millis, Name, NamespaceId, Path, Result, Seq, VersionId};
@@ -39,11 +39,12 @@ pub struct Past {
     since: RecentChanges,
     /// Position of the last change included.
     seq: Seq,
+    time: Millis,
 }
 
 impl Past {
     /// Opens the view of a namespace and its nested shared folders at a given time. `NotFound` if a journal no longer
-    /// reaches back that far; `Invalid` if too much has changed since.
+    /// reaches back that far; `Invalid` if too much has changed since. Before the caller's access, it shows what they were given.
     pub async fn open(namespace: Arc<Namespace>, time: Millis) -> Result<Self> {
         Ok(Drive::of(namespace).past(&Path::root(), time).await?.0)
     }
@@ -100,7 +101,12 @@ impl Past {
     }
 
     async fn find_dir(&mut self, path: &Path) -> Result<InodeId> {
-        let mut dir = self.root();
+        Ok(self.find_dirs(path).await?.pop().unwrap_or(self.root()))
+    }
+
+    /// The directory that each name of a path stood for.
+    async fn find_dirs(&mut self, path: &Path) -> Result<Vec<InodeId>> {
+        let (mut dir, mut dirs) = (self.root(), Vec::new());
         for name in path.names() {
             let entries = self.past_entries(dir).await?;
             let found = entries.into_iter().find_map(|(known, previous)| match previous {
@@ -109,8 +115,9 @@ impl Past {
             });
             dir =
                 found.ok_or_else(|| Error::not_found(format!("there was no folder {path} at that time")))?;
+            dirs.push(dir);
         }
-        Ok(dir)
+        Ok(dirs)
     }
 
     async fn list_dir(&mut self, dir: InodeId) -> Result<Vec<Entry>> {
@@ -223,22 +230,69 @@ impl Past {
     }
 
     /// Recursively restores the named entries of a folder to their past content. Newer entries are kept,
-    /// except that a file occupying the name of a restored one moves to the trash.
+    /// except that a file occupying the name of a restored one moves to the trash. A received folder's content is
+    /// restored only if it is named, since that changes it for all its members.
     pub async fn restore(&mut self, folder: &Path, names: &[Name]) -> Result<Vec<Result<()>>> {
-        let dir = self.find_dir(folder).await?;
+        let (dir, entries) = self.prepare(folder).await?;
+        let (mut left, mut done) = (PAST_ENTRY_COUNT_MAX, Vec::new());
+        for name in names {
+            let entry = entries.iter().find(|entry| entry.name == name.as_str()).cloned();
+            done.push(self.restore_named((dir, entry), folder.join(name.clone())?, &mut left).await);
+        }
+        Ok(done)
+    }
+
+    /// Restores as much as it can of all that a folder held, and returns the first failure.
+    pub async fn restore_all(&mut self, folder: &Path) -> Result<()> {
+        let (dir, entries) = self.prepare(folder).await?;
+        let (mut left, mut outcome) = (PAST_ENTRY_COUNT_MAX, Ok(()));
+        for entry in entries {
+            // Resolved conflicts stay resolved.
+            if entry.name != HIDDEN_DIR {
+                let target = folder.join(Name::parse(&entry.name)?)?;
+                let done = self.restore_entry((dir, entry), target, &mut left).await;
+                outcome = outcome.and(done);
+            }
+        }
+        outcome
+    }
+
+    async fn restore_named(
+        &mut self,
+        (dir, entry): (InodeId, Option<Entry>),
+        target: Path,
+        left: &mut usize,
+    ) -> Result<()> {
+        if let Some(entry) = entry {
+            let is_received = !entry.is_dir() && entry.mount().is_some();
+            self.restore_entry((dir, entry), target.clone(), left).await?;
+            if !is_received {
+                return Ok(());
+            }
+        } else {
+            // A received folder is older than its place in this drive.
+            let mount = self.drive.stat(&target).await?.and_then(|now| now.stored().mount());
+            if mount.is_none_or(|id| self.volumes.get(id).is_some()) {
+                let name = target.names().last().map_or("", |name| name.as_str());
+                return Err(Error::not_found(format!("there was no {name} at that time")));
+            }
+        }
+        let (mut received, top) = self.drive.past(&target, self.time).await?;
+        received.restore_all(&top).await
+    }
+
+    /// Makes a folder exist again, and returns its directory and entries at that time.
+    async fn prepare(&mut self, folder: &Path) -> Result<(InodeId, Vec<Entry>)> {
+        let (mut dir, mut path) = (self.root(), Path::root());
+        for (inner, name) in self.find_dirs(folder).await?.into_iter().zip(folder.names()) {
+            (dir, path) = (inner, path.join(name.clone())?);
+            self.check_stands_for(&path, dir)?;
+        }
         let entries = self.list_dir(dir).await?;
         if !folder.is_root() {
             self.mkdir(folder).await?;
         }
-        let (mut left, mut done) = (PAST_ENTRY_COUNT_MAX, Vec::new());
-        for name in names {
-            let entry = entries.iter().find(|entry| entry.name == name.as_str()).cloned();
-            done.push(match entry {
-                Some(entry) => self.restore_entry((dir, entry), folder.join(name.clone())?, &mut left).await,
-                None => Err(Error::not_found(format!("there was no {name} at that time"))),
-            });
-        }
-        Ok(done)
+        Ok((dir, entries))
     }
 
     fn restore_entry<'a>(
@@ -270,6 +324,7 @@ impl Past {
                     let missing = || Error::conflict(format!("{target} was moved to an unknown location"));
                     // The current content remains as an older version.
                     let (source, expect) = (path.ok_or_else(missing)?, Expect::Any);
+                    self.check_stays_closed(&source, &target)?;
                     return self
                         .apply(Op::Copy { source, version: Some(entry.version), target, expect })
                         .await;
@@ -277,6 +332,7 @@ impl Past {
                 EntryLocation::Tree(_) => {}
             }
             if entry.is_dir() {
+                self.check_stands_for(&target, entry.inode)?;
                 self.mkdir(&target).await?;
                 for child in self.list_dir(entry.inode).await? {
                     let path = target.join(Name::parse(&child.name)?)?;
@@ -290,6 +346,37 @@ impl Past {
             }
             self.apply(Op::RestoreVersion { path: target, expect: Expect::Any, version: entry.version }).await
         })
+    }
+
+    /// A directory's past content returns by path. That must not give it another folder's members, or open it.
+    fn check_stands_for(&self, path: &Path, dir: InodeId) -> Result<()> {
+        for mount in &self.volumes.mounts {
+            let is_same = self.volumes.get(mount.target).is_some_and(|volume| volume.root == dir);
+            let is_there = mount.trashed.is_none() && mount.path == *path;
+            if is_there && !is_same {
+                return Err(Error::conflict(format!(
+                    "{path} is another folder now, which other people read: move it away first"
+                )));
+            }
+            if is_same && mount.is_closed && !is_there {
+                return Err(Error::conflict(format!(
+                    "{path} is a closed folder that has been moved or deleted: put it back first"
+                )));
+            }
+        }
+        Ok(())
+    }
+
+    /// As in a rewind, nothing leaves a closed folder.
+    fn check_stays_closed(&self, source: &Path, target: &Path) -> Result<()> {
+        let mut closed =
+            self.volumes.mounts.iter().filter(|mount| mount.is_closed && mount.trashed.is_none());
+        if closed.any(|mount| source.is_within(&mount.path) && !target.is_within(&mount.path)) {
+            return Err(Error::conflict(format!(
+                "{target} is in a closed folder now, as {source}: move it yourself if more people may read it"
+            )));
+        }
+        Ok(())
     }
 
     /// Moves any file that now has the name to the trash.
@@ -328,9 +415,9 @@ impl Drive {
                         return Ok((id, history.head));
                     }
                     match last_until(&namespace, time, (history.floor, history.head)).await? {
-                        seq if seq == history.floor && seq > Seq(0) => Err(Error::not_found(
-                            "history does not reach back to that time: choose a later one",
-                        )),
+                        seq if seq == history.floor && seq > Seq(0) && !history.begins_with_access => Err(
+                            Error::not_found("history does not reach back to that time: choose a later one"),
+                        ),
                         seq => Ok((id, seq)),
                     }
                 }
@@ -345,8 +432,15 @@ impl Drive {
             )));
         }
         let seq = cursors[&volumes.top().id];
-        let mut past =
-            Past { drive, volumes, purged: BTreeMap::new(), cursors, since: RecentChanges::default(), seq };
+        let mut past = Past {
+            drive,
+            volumes,
+            purged: BTreeMap::new(),
+            cursors,
+            since: RecentChanges::default(),
+            seq,
+            time,
+        };
         past.catch_up().await?;
         Ok((past, path))
     }

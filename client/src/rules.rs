@@ -2,20 +2,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use access::{Acl, LinkFacts, Policy, Ruling};
+use access::{Acl, Policy, Ruling};
 use futures::stream::{self, StreamExt, TryStreamExt};
 use proto::accounts::AccountState;
 use proto::groups::group_slot;
 use proto::links::LinkDetails;
 use proto::organisation::{FetchRules, OrganisationRules, RemovalCount, SetRules};
 use proto::roster::{AccountKind, PeopleFilter};
-use types::{Error, ErrorKind, GroupName, Login, NamespaceName, Principal, Result, TenantId};
+use types::{Error, ErrorKind, GroupName, Login, Millis, NamespaceName, Principal, Result, TenantId};
 
 use crate::cluster::Cluster;
 use crate::limits::PREVIEW_IN_FLIGHT_MAX;
 use crate::teams::Belongings;
 
-/// What new rules would stop or change, beyond what the present ones do.
+/// What new rules would stop, reopen or change, beyond what the present ones do.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RulePreview {
@@ -23,6 +23,10 @@ pub struct RulePreview {
     pub stopped_links: Vec<LinkDetails>,
     /// Those that would end sooner.
     pub shortened_links: Vec<LinkDetails>,
+    /// Those that a rule has stopped, and that would work again.
+    pub reopened_links: Vec<LinkDetails>,
+    /// Those that would end later.
+    pub lengthened_links: Vec<LinkDetails>,
     /// Whose devices would stop until they set up an authenticator.
     pub without_codes: Vec<Login>,
     /// Whose devices would stop until they sign in through the provider.
@@ -31,6 +35,8 @@ pub struct RulePreview {
     pub former_inviters: Vec<Login>,
     /// Whose buckets could no longer be public, if they have any.
     pub former_publishers: Vec<Login>,
+    /// Whose buckets could be public again.
+    pub new_publishers: Vec<Login>,
     /// Whose quota would change.
     pub with_other_quota: Vec<Login>,
 }
@@ -44,6 +50,13 @@ impl Cluster {
     /// Replaces the rules that were fetched. It returns once they hold everywhere. Administrators only.
     pub async fn set_rules(&self, tenant: TenantId, rules: OrganisationRules) -> Result<()> {
         self.change(group_slot(tenant), &SetRules(tenant, rules)).await
+    }
+
+    /// Whether the public links of somebody in these groups need a password, and how many days they last at most.
+    pub async fn link_demands(&self, tenant: TenantId, groups: &[GroupName]) -> Result<(bool, Option<u32>)> {
+        let rules = self.fetch_rules(tenant).await?.0;
+        let ruling = Ruling::of(&rules, groups);
+        Ok((ruling.needs_link_password(), ruling.link_days_max()))
     }
 
     /// Asks the rules' own judge about every account and link. Administrators only.
@@ -65,6 +78,7 @@ impl Cluster {
         for person in &people {
             let ((old, new), is_member) = (rulings(&person.info.login), !person.is_guest);
             let is_person = person.profile.kind == AccountKind::Person;
+            let has_buckets = is_member && person.profile.kind != AccountKind::Team;
             let lists = [
                 (
                     &mut preview.without_codes,
@@ -78,13 +92,8 @@ impl Cluster {
                     &mut preview.former_inviters,
                     is_person && is_member && new.invite().is_err() && old.invite().is_ok(),
                 ),
-                (
-                    &mut preview.former_publishers,
-                    is_member
-                        && person.profile.kind != AccountKind::Team
-                        && !new.may_publish()
-                        && old.may_publish(),
-                ),
+                (&mut preview.former_publishers, has_buckets && !new.may_publish() && old.may_publish()),
+                (&mut preview.new_publishers, has_buckets && new.may_publish() && !old.may_publish()),
                 (&mut preview.with_other_quota, new.quota(person) != old.quota(person)),
             ];
             lists
@@ -94,23 +103,21 @@ impl Cluster {
         }
         let active = BTreeSet::from_iter(people.iter().map(|person| &person.info.login));
         for link in self.list_all_links().await? {
-            let ((old, new), info) = (rulings(&link.by), &link.info);
-            let facts =
-                LinkFacts { created: info.created, expires: info.expires, has_password: info.has_password };
-            let Ok(before) = old.link_end(facts, now) else { continue };
-            if link.is_lapsed
-                || link.terms.recipient.is_some()
-                || before.is_some_and(|end| end < now)
-                || !active.contains(&link.by)
-            {
+            if link.is_lapsed || !link.kind().is_public() || !active.contains(&link.by) {
                 continue;
             }
-            match new.link_end(facts, now) {
-                Err(_) => preview.stopped_links.push(link),
-                Ok(Some(end)) if before.is_none_or(|before| end < before) => {
-                    preview.shortened_links.push(link)
-                }
-                Ok(_) => {}
+            let (old, new) = rulings(&link.by);
+            // `None` for a link that does not work.
+            let end_by = |ruling: Ruling<'_>| {
+                let end = ruling.link_end((&link.info).into(), now).ok()?.unwrap_or(Millis(u64::MAX));
+                (now <= end).then_some(end)
+            };
+            match (end_by(old), end_by(new)) {
+                (Some(_), None) => preview.stopped_links.push(link),
+                (None, Some(_)) => preview.reopened_links.push(link),
+                (Some(before), Some(after)) if after < before => preview.shortened_links.push(link),
+                (Some(before), Some(after)) if after > before => preview.lengthened_links.push(link),
+                _ => {}
             }
         }
         Ok(preview)

@@ -4,9 +4,11 @@
 //! Knows nothing of: servers, files.
 
 mod filter;
+mod known;
 mod pattern;
 
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use proto::namespace::{Attributes, Kind};
 use types::{Error, Nanos};
@@ -15,6 +17,7 @@ use crate::limits::TRANSFER_FAILURE_COUNT_MAX;
 
 pub(crate) use filter::IGNORE_FILE;
 pub use filter::{Filter, IgnoreFiles};
+pub use known::KnownFiles;
 
 /// Attribute that marks hard links uploaded with `hard_links`. Its value identifies the file on the source
 /// machine: entries under one top with equal value and content are links to one file. It is stored with the
@@ -24,8 +27,10 @@ pub const HARD_LINK_ATTRIBUTE: &str = "cloudsync.hard-link";
 /// How a tree is transferred.
 #[derive(Clone, Debug, Default)]
 pub struct TransferOptions {
-    /// Compare contents, not only sizes and times.
+    /// Read even the files that are known to be unchanged.
     pub checksum: bool,
+    /// What earlier transfers have found out about the local files.
+    pub known: Arc<KnownFiles>,
     /// Delete target entries absent from the source, except those that the filter excludes.
     pub delete: bool,
     /// Report changes without making them.
@@ -141,9 +146,8 @@ impl TreeReport {
     }
 }
 
-/// Whether two files of equal size count as unchanged without being read. Compares modification times, like
-/// rsync.
-pub fn looks_equal(a: (u64, &Attributes), b: (u64, &Attributes)) -> bool {
+/// Whether two files have the same size and modification time, which says nothing yet about their content.
+pub(crate) fn looks_equal(a: (u64, &Attributes), b: (u64, &Attributes)) -> bool {
     a.0 == b.0 && is_same_mtime(a.1.modified, b.1.modified)
 }
 

@@ -26,7 +26,7 @@ use crate::limits::{VERIFY_MEMORY_COUNT_MAX, VERIFY_READ_COUNT_MAX, VERIFY_ROUND
 pub struct Verified {
     /// All namespaces.
     pub namespaces: BTreeMap<NamespaceId, NamespaceInfo>,
-    /// Number of versions of files and objects, outside the trash.
+    /// Number of versions of files and objects, also in the trash.
     pub total: u64,
     /// Number of them that were read.
     pub checked: u64,

@@ -243,6 +243,16 @@ pub const DIGEST_CHECK_COUNT: u32 = 24;
 pub const PLACE_TRY_COUNT_MAX: u64 = 100;
 /// Homes in which a node puts folders at once.
 pub const PLACING_COUNT_MAX: usize = 16;
+/// Folders in one question about lost access, at a few reads each.
+pub const LOST_QUESTION_COUNT_MAX: usize = 1000;
+/// How long a sign-in waits for that answer. Without one, the folders stay until a later sign-in.
+pub const LOST_QUESTION_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long a home counts as tidy while its owner's rights are unchanged. An expiry or a purge announces nothing.
+pub const TIDY_HOME_TIME: Duration = Duration::from_secs(600);
+/// Homes that a node remembers as tidy, at some 100 bytes each. A forgotten one is checked again.
+pub const TIDY_HOME_COUNT_MAX: usize = 50_000;
+/// Links' creators whose rules are looked up at once.
+pub const LINK_MAKER_IN_FLIGHT_MAX: usize = 32;
 /// How long after a sign-in its device can set up a required second factor.
 pub const ENROLMENT_MS_MAX: u64 = 3600 * 1000;
 /// Size of what a directory may store with a person or a group.

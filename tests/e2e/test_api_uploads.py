@@ -208,3 +208,13 @@ def test_an_upload_survives_a_killed_server(cluster, film):
         assert upload.exception() is None, "the upload resumes by itself"
     assert proxy.cuts == 0
     assert ann.get("/film").body == film.read_bytes(), "the second file is intact"
+
+
+@pytest.mark.slow
+def test_an_upload_leaves_the_history_of_folders_readable(ann):
+    ann.mkdir("/reports")
+    expect(ann.put("/reports/one", b"1"), 200)
+    then = ann.query("/activity", path="/reports")["activities"][0]["time"]
+    upload = Upload(ann, "/in-parts.bin", 2)
+    expect(upload.send(0, b"a"), 204)
+    assert [entry["name"] for entry in ann.query("/past", path="/reports", time=then)["entries"]] == ["one"]

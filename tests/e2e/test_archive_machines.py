@@ -102,4 +102,5 @@ def test_three_machines_restore_the_rows_that_a_release_did(cluster, work):
     together = slot_rows(work / "together", [each["id"] for each in cluster.report("slot", "list")["partitions"]])
     print(len(alone), "rows in", len({tree for tree, _ in alone}), "partitions")
     assert len(alone) > 100
-    assert together == alone
+    # The upgrade to the present level marks the slots whose ACLs it has checked.
+    assert {row: value for row, value in together.items() if not row[1].endswith(b"earlier-acls")} == alone

@@ -49,8 +49,8 @@ def texts(person, address):
 def test_threads_follow_their_file(people, top, address):
     ann, bob, _ = people
     passage = {"quote": "<b>", "start": "AA==", "end": "AQ=="}
-    thread = comment(ann, address, "Too dark?", passage=passage)["id"]
     share(ann, top, "bob", "commenter")
+    thread = comment(ann, address, "Too dark?", passage=passage)["id"]
     answer = comment(bob, address, "Yes", thread=thread)["id"]
     comment(bob, address, "Another")
     expect(bob.web.request_json("PATCH", f"{address}/{answer}", {"text": "Yes, a little"}), 204)

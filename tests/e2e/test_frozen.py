@@ -13,7 +13,14 @@ from harness.dav import Dav
 from harness.editor import Editor
 from harness.frozen_files import FROZEN, frozen_names, manifest_of, unpack
 from harness.frozen_node import FrozenNode, content, fixed_ports
-from harness.frozen_state import TREE_ASPECTS, Inspector, changes, count_shared_folders, differences
+from harness.frozen_state import (
+    TREE_ASPECTS,
+    Inspector,
+    changes,
+    count_shared_folders,
+    differences,
+    take_conflict_files,
+)
 from harness.frozen_sync import adopt
 from harness.pictures import png
 from harness.trees import open_to_others
@@ -101,6 +108,7 @@ def test_a_frozen_cluster_is_restored(cluster, work, name, source):
     assert cluster.cloudsync("admin", source, "restore", source, "--data", "data", *options), "this build restores it"
     node.start()
     inspector = Inspector(cluster, manifest["line"])
+    check_conflicts(inspector, manifest)
     restored = inspector.describe()
     # A restore may change the profile, and so the estimates among the totals.
     for aspect in ("entries", "history", "contents", "trash", "journal", "namespaces", "people"):
@@ -113,6 +121,12 @@ def test_a_frozen_cluster_is_restored(cluster, work, name, source):
     check_locked_objects(node, inspector.s3_key, manifest["locked_objects"])
     if "organisation" in manifest:
         frozen_organisation.check_organisation(node, manifest["organisation"])
+
+
+def check_conflicts(inspector, manifest):
+    for name in manifest["trees"]:
+        if kept := take_conflict_files(manifest, name):
+            assert inspector.read_conflicts(name) == kept, "what was a hidden file is a conflict with the same bytes"
 
 
 def check_frozen(node, manifest):
@@ -134,6 +148,7 @@ def check_frozen(node, manifest):
     inspector = Inspector(cluster, line)
 
     assert node.start(), "this build starts on it"
+    check_conflicts(inspector, manifest)
     opened = inspector.describe()
     for aspect in aspects:
         assert changes(manifest, opened, aspect) == [], f"its {aspect} are unchanged"

@@ -71,10 +71,12 @@ class OldSystem:
 
 
 def report(admin, *arguments, code=0):
-    """The counts that are not 0, and under each kind of finding its text."""
+    """The counts that are not 0, and under each kind of finding its text. Whatever is left out means code 1."""
     done = admin.attempt("-o", "json", "admin", "import", *arguments)
-    assert done.code == code, done
+    assert done.stdout, done
     found = {name: count for name, count in done.json()["counts"].items() if count}
+    is_left_out = done.json()["finding_counts"]["kept"] or ("skipped" in found and "--verify" not in arguments)
+    assert done.code == (code or int(bool(is_left_out))), done
     for finding in done.json()["findings"]:
         found[finding["kind"]] = found.get(finding["kind"], "") + f"{finding['subject']}: {finding['text']}\n"
     return found
@@ -85,6 +87,11 @@ def tree(person):
     target = person.sandbox.directory / os.urandom(4).hex()
     person("get", "/", target)
     return {str(it.relative_to(target)): it.read_text() for it in target.rglob("*") if it.is_file()}
+
+
+def links_and_shares(person):
+    routes = person.json("access", "who", "/")["routes"]
+    return person.json("link", "list") + [route for route in routes if route["kind"] == "file-share"]
 
 
 def reach(person):
@@ -194,7 +201,7 @@ def test_the_organisations_rules_stop_a_link_and_a_hold_keeps_what_the_source_re
     old.admin("admin", "rules", "set", "--link-password", "required", "--yes")
     assert "password" in old.run(code=1)["failed"]
     ann = old.sign_in("ann")
-    assert len(ann.json("link", "list")) == 1
+    assert len(links_and_shares(ann)) == 1
     old.admin("admin", "hold", "set", "~ann", "--reason", "case 7")
     del old.lines["kept"], old.lines["open"]
     old.run("--yes")
@@ -220,12 +227,12 @@ def test_securing_keeps_imported_links_and_shared_files_until_the_account_is_use
     password = reset()
     old.run()
     ann = old.sign_in("ann", password)
-    assert len(ann.json("link", "list")) == 2
+    assert len(links_and_shares(ann)) == 2
     assert old.run("--verify")["unchanged"] == 1
-    assert len(old.sign_in("ann", reset("reset")).json("link", "list")) == 2, "a forgotten password ends nothing"
+    assert len(links_and_shares(old.sign_in("ann", reset("reset")))) == 2, "a forgotten password ends nothing"
     # An intruder who has signed out again still knows the addresses.
     ann("logout")
-    assert old.sign_in("ann", reset()).json("link", "list") == []
+    assert links_and_shares(old.sign_in("ann", reset())) == []
 
 
 @pytest.mark.slow
@@ -301,7 +308,7 @@ def test_the_links_of_a_disabled_account_wait_until_it_is_enabled(old):
     assert old.run()["kept"].count("its owner is disabled here") == 2
     old.admin("admin", "user", "enable", "ann")
     old.run()
-    assert len(old.sign_in("ann").json("link", "list")) == 2
+    assert len(links_and_shares(old.sign_in("ann"))) == 2
     old.run("--verify")
 
 
@@ -414,7 +421,7 @@ def test_no_pass_shows_anybody_more_than_the_source_does(old):
     assert "later" not in reach(bob)
     old.run("--yes")
     assert reach(bob) == {"team": ["team.txt"], "later": ["later.txt"], "mine (2)": []}
-    assert (reach(cy), ann.json("link", "list")) == ({}, [])
+    assert (reach(cy), links_and_shares(ann)) == ({}, [])
     team = next(it["namespace"] for it in bob.json("shared") if it["name"] == "team")
     assert bob.refusal("--namespace", f"id:{team}", "put", "-", "/late", stdin="text")
     old.lines["bob"]["disabled"] = True
@@ -475,7 +482,7 @@ def test_what_was_changed_here_opens_nothing_and_is_opened_by_nothing(old):
     for _ in range(2):
         assert old.run("--yes", code=1)["failed"].count("it would open inner/dropped") == 2
     assert tree(ann) == {"team/doc2": "first", "later/inner/dropped": "ours"}
-    assert (reach(bob), reach(cy), ann.json("link", "list")) == ({"team": ["doc2", "sub2"]}, {}, [])
+    assert (reach(bob), reach(cy), links_and_shares(ann)) == ({"team": ["doc2", "sub2"]}, {}, [])
     bob("--namespace", f"id:{bob.json('shared')[0]['namespace']}", "put", "-", "/by bob", stdin="an editor")
     ann("mv", "/team/doc2", "/private/doc")
     ann("rm", "/later/inner/dropped")
@@ -539,10 +546,10 @@ def test_what_was_put_or_edited_here_gets_no_new_readers(old, way):
         else:
             old.lines[name].update(parent="team", **({"inherits": True} if kind == "folder" else {}))
     assert old.run(code=1)["failed"].count("it would open") == 3
-    assert (seen_by(bob), ann.json("link", "list")) == (set(), [])
+    assert (seen_by(bob), links_and_shares(ann)) == (set(), [])
     ann("mv", f"{above}/added/new", "/new")
     assert old.run(code=1)["failed"].count("it would open") == 2
-    assert (seen_by(bob), len(ann.json("link", "list"))) == ((set(), 1) if way == "link" else ({"theirs"}, 0))
+    assert (seen_by(bob), len(links_and_shares(ann))) == ((set(), 1) if way == "link" else ({"theirs"}, 0))
 
 
 @pytest.mark.slow
@@ -609,7 +616,7 @@ def test_roles_that_were_given_here_end_with_the_sources_and_never_return(old):
     assert sorted(tree(ann)) == ["file (2)", "folder (2)/inside", "moved (2)"]
     ann("unshare", "/team", "bob")
     old.run()
-    assert bob.json("shared") == ann.json("link", "list") == []
+    assert bob.json("shared") == links_and_shares(ann) == []
 
 
 @pytest.mark.slow

@@ -111,9 +111,9 @@ def test_a_conflict_keeps_both_sides(admin, a, b):
         file.write(b" mine")
         store(admin, "/docs/note", "theirs")
     assert shows(note, "theirs"), "after a conflict the mount shows the other side"
-    [kept] = admin.json("ls", "/.cloudsync/conflicts")
-    assert admin("cat", kept["path"]).text == "one mine", "and the cluster keeps this side"
-    assert names(b.path) == "docs pinned team", "in a directory that is hidden"
+    [kept] = [conflict["mine"] for conflict in admin.json("sync", "conflicts")]
+    assert admin("cat", "--version", kept["version"], kept["path"]).text == "one mine", "the cluster keeps this side"
+    assert names(b.path) == "docs pinned team", "and lists no file for it"
 
 
 def test_a_folder_is_shared_while_it_is_mounted(cluster, admin, a, b, sandbox):

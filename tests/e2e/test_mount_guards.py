@@ -193,9 +193,8 @@ def test_rights_are_checked_when_the_write_happens(ann, bob, sandbox, work):
         file.write(b" mine")
         ann("unshare", "/team", "bob")
         assert eventually(lambda: failure(os.pwrite, file.fileno(), b"!", 0) == errno.EACCES), "so is a revocation"
-    assert reasons(mount) == {"/box/team/a": "refused"}
-    assert mount.status("--export", work / "saved", "--drop")["pending"] == 0
-    assert (work / "saved/box/team/a").read_text().startswith("a mine"), "the edit can be rescued"
+    assert eventually(lambda: mount.status()["pending"] == 0 and not team.exists()), "the folder leaves"
+    assert (mount.state / "Unsent/team/a").read_text().startswith("a mine"), "the edit is set aside"
     assert mount.stop() == 0
 
 

@@ -109,7 +109,9 @@ def test_an_editor_cannot_end_a_folder_that_is_closed_to_him(ann, bob, eve, gues
     (refused,) = bob.web.change({"op": "move", "path": "/team/notes", "to": "/taken"}, ns=outer)
     assert not refused["ok"]
     done(bob, {"op": "mkdir", "path": "/above"}, ns=outer)
-    done(bob, {"op": "move", "path": "/team", "to": "/above/team"}, ns=outer)
+    move = {"op": "move", "path": "/team", "to": "/above/team"}
+    assert "the folder team is closed to you" in str(bob.web.change(move, ns=outer))
+    done(ann, move, ns=outer)
     for path in ("/above/team", "/above"):
         removal = {"changes": [{"op": "remove", "path": path}]}
         for answer in (
@@ -119,9 +121,9 @@ def test_an_editor_cannot_end_a_folder_that_is_closed_to_him(ann, bob, eve, gues
             assert "the folder team is closed to you" in answer.text
     share(ann, f"{top}/above/team", "bob")
     done(bob, {"op": "remove", "path": "/above"}, ns=outer)
+    assert eve.ask("/entries", ns=inner) == "denied", "it is in the trash for all its members"
+    bob.cli("--namespace", f"id:{outer}", "restore", "/above")
     assert eve.web.names("/", ns=inner) == ["notes"]
-    (listed,) = (one for one in ann.web.query("/shares")["shares"] if one["ns"] == inner)
-    assert (listed["path"], listed["members"]) == (None, 2), "its owner can still find it"
 
 
 def test_a_file_keeps_its_versions_when_it_moves_to_another_owner(ann, bob, top):
@@ -130,8 +132,9 @@ def test_a_file_keeps_its_versions_when_it_moves_to_another_owner(ann, bob, top)
         expect(bob.web.put(top, content), 200)
     done(bob, {"op": "pin", "path": top, "version": 2, "name": "sent"})
     done(bob, {"op": "move", "path": top, "to": "/draft", "to_ns": ns})
-    versions = ann.web.query("/versions", path=f"{top}/team/draft")["versions"]
+    versions = bob.web.query("/versions", ns=ns, path="/draft")["versions"]
     assert [(one["size"], one["pin"]) for one in versions] == [(5, None), (4, "sent"), (3, None)]
+    assert len(ann.web.query("/versions", path=f"{top}/team/draft")["versions"]) == 1, "the past stays the mover's"
 
 
 def test_a_move_needs_no_free_quota(module_cluster, ann):
@@ -288,7 +291,9 @@ def test_a_folder_with_shared_folders_moves_to_another_owner(ann, bob, eve, gues
     assert all(guest.query(prefix) for prefix in links)
     before = received(eve)
     done(ann, {"op": "move", "path": top, "to": "/moved", "to_ns": destination})
-    assert [one["size"] for one in bob.web.query("/versions", path=f"{top}/moved/team/notes")["versions"]] == [6, 5]
+    for person, sizes in ((ann, [6, 5]), (bob, [6])):
+        versions = person.web.query("/versions", ns=destination, path="/moved/team/notes")["versions"]
+        assert [one["size"] for one in versions] == sizes
     expect(bob.web.put(f"{top}/moved/team/notes", b"third"), 200)
     answers = [guest.request("GET", f"{prefix}/content?path=/notes") for prefix in links]
     new = [eve.web.names("/", ns=ns) for ns in received(eve) if ns not in before]
@@ -525,3 +530,12 @@ def test_a_region_policy_reaches_shared_folders(module_cluster, ann):
     assert policy() == "one-region"
     module_cluster.admin("admin", "region", "policy", "~local", "region-safe")
     assert policy() == "region-safe"
+
+
+@pytest.mark.slow
+def test_use_is_what_is_stored_in_all_that_one_owns(module_cluster, ann):
+    gus = Person.join(module_cluster, "gus")
+    expect(gus.web.put("/own", bytes(300)), 200)
+    module_cluster.admin("admin", "namespace", "create", "second", "--owner", "user/gus")
+    gus.cli("--namespace", "second", "put", "-", "/far", stdin="12345")
+    assert (gus.web.query("/session")["used"], gus.cli.json("whoami")["used"]) == (305, 305)

@@ -141,7 +141,7 @@ def test_members_keep_the_folder_where_they_have_it(module_cluster, people, plac
         assert Browser(ann.web.url).request("GET", f"{prefix}/content?path=/sub/a").text == target
         eve.cli("sync", "--once", laptop, box)
         assert ((laptop / "mine/sub/a").read_text(), ann.web.names(target)) == (target, ["sub"])
-    assert (laptop / "mine (2)/draft").read_text() == "unsent"
+    assert (laptop / "Unsent/mine/draft").read_text() == "unsent"
 
 
 @pytest.mark.parametrize(("role", "loss"), [("editor", "unknown"), ("manager", "certain")])
@@ -181,6 +181,8 @@ def test_a_share_that_has_moved_ends_with_its_device(module_cluster, people, pla
     if then == "move-again":
         bob.cli("mv", f"{own}/sub", f"{team}/second")
     assert eve.web.names(f"{own}-sub") == ["a"]
+    moved = next(it["ns"] for it in eve.web.query("/entries")["entries"] if f"/{it['name']}" == f"{own}-sub")
     (device,) = (each["device"] for each in ann.cli.json("device", "list") if each["name"] == then)
     ann.cli("device", "remove", device, "--with-made")
-    assert eve.ask("/entries", path=f"{own}-sub") == "denied"
+    assert eve.ask("/entries", path=f"{own}-sub") == "not_found"
+    assert eve.ask("/entries", ns=moved, path="/") == "denied"

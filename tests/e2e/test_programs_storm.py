@@ -190,8 +190,9 @@ def test_git_and_sqlite_lose_nothing(private_network, cluster, sandbox, work, se
     assert len({developer.git("show-ref", "--head").text for developer in developers}) == 1, "all have the same refs"
     for developer in developers:
         check_repository(developer, developers)
-    conflicts = [each["mine"]["path"] for each in ann.json("sync", "conflicts") if each["path"] == "/box/n.db"]
-    lost = [write(work / f"lost-{number}.db", ann("cat", path).stdout) for number, path in enumerate(conflicts)]
+    conflicts = [each["mine"] for each in ann.json("sync", "conflicts") if each["path"] == "/box/n.db"]
+    contents = [ann("cat", "--version", side["version"], side["path"]).stdout for side in conflicts]
+    lost = [write(work / f"lost-{number}.db", content) for number, content in enumerate(contents)]
     found = set()
     for database in [place.folder / "n.db" for place in places] + lost:
         verdict, *rows = sandbox.run("sqlite3", database, "PRAGMA integrity_check; SELECT mark FROM notes").text.split()

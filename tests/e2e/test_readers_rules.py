@@ -102,6 +102,14 @@ def test_what_was_deleted_must_be_in_a_trash_until_one_is_emptied(judge, destroy
     assert [(violation.operation, violation.write) for violation in judge.finish()] == expected
 
 
+def test_a_lesser_access_may_hide_only_old_versions_and_only_until_the_past_is_opened(judge):
+    assert not found(judge, Claim("revoke", narrows=True), ann=FILE)
+    assert [violation.write for violation in judge.finish()] == [1]
+    assert not found(judge, Claim("share with history", gifts=[Gift({1}, {"ann"}, with_past=True)]), ann=ALL)
+    assert not judge.finish()
+    assert found(judge, Claim("revoke", narrows=True), ann=NOTHING) == [("loss", "gone", "", 2)]
+
+
 def test_a_deleted_folder_comes_back_to_those_around_it_unless_it_was_closed():
     atlas = Atlas()
     atlas.parents = {"inner": "outer"}

@@ -132,7 +132,9 @@ def test_a_rewind_crosses_shared_folders_and_keeps_colleagues_edits(cluster):
     assert ann("rewind", "/office", "--to", then, "--dry-run")
     assert texts(ann, "/office") == after
 
-    job = ann.json("rewind", "/office", "--to", then, "--yes")
+    partly = ann.attempt("-o", "json", "rewind", "/office", "--to", then, "--yes")
+    assert partly.code == 1, "a colleague's edit stays"
+    job = partly.json()
     assert texts(ann, "/office") == before | {"/office/team/both": "3", "/office/plans/bobs": "3"}
     assert ann("cat", "/outside").text == "2"
     assert [row["path"] for row in ann.json("trash", "list")] == ["/office/new"], "a later addition is in the trash"

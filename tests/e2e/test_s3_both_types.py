@@ -276,3 +276,26 @@ def test_the_audit_log_names_whom_a_bucket_admits(request, module_cluster, gatew
 def test_a_default_key_that_files_would_not_get_is_refused(s3, folders):
     rules = {"Rules": [{"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms"}}]}
     assert 501 in refusal(s3.put_bucket_encryption, Bucket=folders, ServerSideEncryptionConfiguration=rules)
+
+
+@pytest.mark.slow
+def test_a_member_neither_publishes_nor_keeps_what_he_wrote(gateway, s3_owners, s3, other_s3, either):
+    """I-READERS"""
+    access = s3_owners.ann.with_options("--namespace", either, "access")
+    s3.put_object(Bucket=either, Key="hers", Body=b"x")
+    access("grant", "editor", "bob")
+    other_s3.put_object(Bucket=either, Key="his", Body=b"x", ACL="private")
+    public = {"Bucket": either, "Key": "hers", "ACL": "public-read"}
+    assert "AccessDenied" in refusal(other_s3.put_object_acl, **public)
+    assert "AccessDenied" in refusal(other_s3.put_object, **public, Body=b"y")
+    assert "AccessDenied" in refusal(other_s3.copy_object, **public, CopySource=f"{either}/his")
+    assert "AccessDenied" in refusal(other_s3.create_multipart_upload, **public)
+    assert gateway.fetch(f"/{either}/hers").status == 403
+
+    access("grant", "manager", "bob")
+    other_s3.put_object(**public, Body=b"y")
+    access("revoke", "bob")
+    assert gateway.fetch(f"/{either}/hers").body == b"y", "a manager has published it"
+    assert "AccessDenied" in refusal(other_s3.get_object, Bucket=either, Key="his")
+    for key in ("his", "hers"):
+        assert "AccessDenied" in refusal(other_s3.put_object_acl, **{**public, "Key": key})

@@ -186,13 +186,10 @@ def test_a_completion_must_name_the_parts_as_they_are_and_can_be_repeated(s3, an
     assert "NoSuchUpload" in refusal(complete_with, s3, aborted, {1: new})
 
 
-def test_a_file_that_asks_for_a_named_key_stays_readable_outside_s3(node, ann, s3):
+def test_a_file_gets_no_named_key(node, ann, s3):
     name, named = new_folder_bucket(node), {"ServerSideEncryption": "aws:kms", "SSEKMSKeyId": "k1"}
-    assert s3.put_object(Bucket=name, Key="whole", Body=b"hello", **named)["ServerSideEncryption"] == "AES256"
-    upload = begin_upload(s3, name, "parts", **named)
-    complete(s3, upload, s3.upload_part(**upload, PartNumber=1, Body=b"hello"))
-    for key in ("whole", "parts"):
-        assert ann("--namespace", name, "cat", f"/{key}").text == "hello"
+    assert 501 in refusal(s3.put_object, Bucket=name, Key="whole", Body=b"hello", **named)
+    assert 501 in refusal(begin_upload, s3, name, "parts", **named)
     own = {"SSECustomerAlgorithm": "AES256", "SSECustomerKey": "k" * 32}
     assert 501 in refusal(begin_upload, s3, name, "secret", **own), "before any part is sent"
     s3.put_object(Bucket=name, Key="secret", Body=b"hello", **own)

@@ -9,6 +9,7 @@ import pytest
 
 from harness import eventually
 from harness.dav import share
+from harness.devices import losing_side
 from harness.ransomware import contents, encrypt, write_documents
 from harness.trees import write
 from harness.twins import Person
@@ -61,7 +62,7 @@ def test_a_database_travels_whole_and_the_other_side_is_listed(cluster, ann, san
     exchange(b, a)
     assert [rows(place.folder / "n.db") for place in (a, b)] == [["ok", "a"]] * 2
     [conflict] = ann.cli.json("sync", "conflicts")
-    ann.cli("get", conflict["mine"]["path"], work / "lost.db")
+    ann.cli("get", *losing_side(conflict), work / "lost.db")
     assert (conflict["device"], rows(work / "lost.db")) == ("b", ["ok", "b"])
 
 
@@ -108,8 +109,8 @@ def test_a_logger_loses_no_line_to_another_devices_edit(cluster, ann, kinds):
         a.settle()
         log.write("b 2\n")
     exchange(b, a)
-    paths = ["/box/service.log", *(conflict["mine"]["path"] for conflict in ann.cli.json("sync", "conflicts"))]
-    assert {"b 1", "b 2", "replaced"} <= {line for path in paths for line in ann.cli("cat", path).text.splitlines()}
+    sides = [["/box/service.log"], *map(losing_side, ann.cli.json("sync", "conflicts"))]
+    assert {"b 1", "b 2", "replaced"} <= {line for side in sides for line in ann.cli("cat", *side).text.splitlines()}
     assert (a.folder / "service.log").read_text() == (b.folder / "service.log").read_text()
 
 

@@ -87,7 +87,8 @@ def test_conflicts_are_listed_and_resolved(cluster, pair, work):
     web = Browser(cluster.web, authorization=f"Bearer {token_in(work / 'a.cred')}")
     [last] = web.query("/conflicts")["conflicts"]
     assert last["path"] == "/box/web.bin", "the web API lists the last one"
-    download = urllib.parse.urlencode({"path": last["mine"]["path"], "download": 1, "name": "web.bin"})
+    side = {"path": last["mine"]["path"], "version": last["mine"]["version"]}
+    download = urllib.parse.urlencode(side | {"download": 1, "name": "web.bin"})
     headers = expect(web.request("HEAD", f"/content?{download}"), 200).headers
     assert "web.bin" in headers["content-disposition"], "it serves the losing side under the file's name"
     choice = {"id": str(last["id"]), "keep": "mine"}

@@ -9,7 +9,7 @@ import time
 import pytest
 
 from harness import eventually
-from harness.devices import Device, agree, exchange, new_pair, settle, synced_pair
+from harness.devices import Device, agree, exchange, losing_side, new_pair, settle, synced_pair
 from harness.mounts import mount_small_disk
 from harness.random_user import snapshot
 from harness.trees import write, write_sparse
@@ -86,7 +86,7 @@ def test_a_program_keeps_the_file_that_it_writes(cluster):
         assert a.sync.attempt("status", "--strict").code == 1
         log.write(b"LATER\n")
     [conflict] = eventually(a.conflicts)
-    assert a.cloudsync("cat", conflict["mine"]["path"]).text == "a\nLATER\n", "the later line is kept"
+    assert a.cloudsync("cat", *losing_side(conflict)).text == "a\nLATER\n", "the later line is kept"
     assert agree(a, b)
     assert (a.folder / "log").read_text() == "a\nb\n"
 
@@ -137,7 +137,7 @@ def test_a_database_is_never_paired_with_another_log(cluster, sandbox, work):
     exchange(b, a)
     assert [check(ours), check(theirs)] == [["ok", "250"]] * 2, "one side wins whole"
     [conflict] = a.conflicts()
-    a.cloudsync("get", conflict["mine"]["path"], work / "lost.db")
+    a.cloudsync("get", *losing_side(conflict), work / "lost.db")
     assert check(work / "lost.db") == ["ok", "1000"], "and the other is listed"
 
 

@@ -125,14 +125,20 @@ def versions(cloudsync, top, sizes):
         return {content for contents in found for content in contents}
 
 
-def find_contents(devices, missing, shared_folders=()):
+def losing_contents(cloudsync, is_wanted):
+    """The losing side of each listed conflict whose size is wanted."""
+    for side in (conflict["mine"] for conflict in cloudsync.json("sync", "conflicts")):
+        if is_wanted(side["size"]):
+            namespace = f"id:{side['namespace']}"
+            yield cloudsync("--namespace", namespace, "cat", "--version", side["version"], side["path"]).stdout
+
+
+def find_contents(devices, missing):
     """Counts the missing contents that each place has, and removes them from `missing`."""
     cloudsync = devices[0].cloudsync
 
     def conflict_lists():
-        return set().union(
-            *(versions(cloudsync, f"{top}/.cloudsync/conflicts", sizes()) for top in ("", *shared_folders))
-        )
+        return {digest(content) for content in losing_contents(cloudsync, sizes().__contains__)}
 
     def sizes():
         return {size for size, _ in missing.values()}
@@ -197,15 +203,11 @@ def test_three_devices_converge_and_lose_nothing(is_isolated, cluster, work, nod
 
 def stored_databases(cloudsync):
     """The content of every version of the database, and of every one in the conflict list."""
-    paths = [f"{REMOTE}/{PROGRAMS_DIR}/{writers.Database.name}"]
-    if cloudsync.attempt("stat", "/.cloudsync/conflicts"):
-        listed = cloudsync.json("ls", "-R", "/.cloudsync/conflicts")
-        paths += [entry["path"] for entry in listed if entry["kind"] == "file" and entry["size"] % 4096 == 0]
-    for path in paths:
-        for version in cloudsync.json("history", path):
-            content = cloudsync("cat", "--version", version["version"], path).stdout
-            if path == paths[0] or content.startswith(b"SQLite"):
-                yield content
+    path = f"{REMOTE}/{PROGRAMS_DIR}/{writers.Database.name}"
+    for version in cloudsync.json("history", path):
+        yield cloudsync("cat", "--version", version["version"], path).stdout
+    losers = losing_contents(cloudsync, lambda size: size % 4096 == 0)
+    yield from (content for content in losers if content.startswith(b"SQLite"))
 
 
 @pytest.mark.slow

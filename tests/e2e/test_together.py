@@ -10,7 +10,7 @@ from pycrdt import Doc, Map, Text
 from harness import eventually
 from harness.editor import STEP_1, UPDATE, Closed, Editor
 from harness.twins import Person, done, link, share
-from harness.web_api import Browser, expect
+from harness.web_api import Browser, expect, link_prefix
 
 MIB = 2**20
 
@@ -44,7 +44,8 @@ def edit(person, path, content):
 def conflicts(person, path):
     """The losing contents."""
     found = [each["mine"] for each in person.web.query("/conflicts")["conflicts"] if each["path"] == path]
-    return [person.web.request("GET", f"/content?ns={side['ns']}&path={side['path']}").body for side in found]
+    addresses = [f"/content?ns={side['ns']}&path={side['path']}&version={side['version']}" for side in found]
+    return [person.web.request("GET", address).body for address in addresses]
 
 
 def test_typing_reaches_the_others_and_the_file(ann, bob, top):
@@ -382,3 +383,45 @@ def test_a_lock_does_not_let_a_late_edit_past_the_rules(ann, bob, top):
     assert away.connect().was_denied
     expect(ann.web.request("DELETE", f"/locks?path={path}"), 204)
     assert (away.connect().wait_for_file().text, conflicts(ann, path)) == ("375 each", [b"250 each"])
+
+
+def lose(browser, prefix, file, text):
+    outcome = browser.post(f"{prefix}/collab/{file}", {"base": "100 each", "text": text}).json()
+    assert outcome == {"outcome": "conflict"}
+
+
+@pytest.mark.slow
+def test_a_conflict_is_closed_with_its_folder_and_discarded_by_name(module_cluster, ann, bob, top):
+    ann.web.mkdir(f"{top}/hr")
+    outer = share(ann, top, "bob", "viewer")
+    lose(ann.web, "", create(ann, f"{top}/hr/pay.txt", b"900 each"), "250 each")
+    assert len(bob.web.query("/conflicts", ns=outer)["conflicts"]) == 1
+    module_cluster.create_account("hal")
+    ann.cli("share", f"{top}/hr", "hal", "--only")
+    assert bob.web.query("/conflicts", ns=outer)["conflicts"] == []
+    assert conflicts(ann, f"{top}/hr/pay.txt") == [b"250 each"]
+
+    [found] = [each for each in ann.web.query("/conflicts")["conflicts"] if each["path"].startswith(top)]
+    expect(ann.web.post("/conflicts", {"id": found["id"], "keep": "theirs"}), 200)
+    [row] = ann.trash(top)
+    assert row["path"].startswith(f"{top}/hr/pay (conflict, ann, ")
+    assert ann.web.names(f"{top}/hr") == ["pay.txt"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_file", [True, False])
+def test_a_visitor_who_edits_reaches_only_their_own_conflicts(ann, bob, top, is_file):
+    path, visitor = f"{top}/pay.txt", bob.web if is_file else Browser(ann.web.url)
+    file = create(ann, path, b"900 each")
+    if is_file:
+        shared = expect(ann.web.post("/links", {"path": path, "role": "editor", "with": "bob"}), 200).json()
+        editing, inner = link_prefix(shared["url"]), "/"
+    else:
+        editing, inner = link(ann, top, "editor"), "/pay.txt"
+    lose(ann.web, "", file, "375 each")
+    lose(visitor, editing, file, "250 each")
+    [own] = visitor.query(f"{editing}/collab/{file}")["own_conflicts"]
+    assert visitor.request("GET", f"{editing}/content?path={inner}&version={own}").body == b"250 each"
+    listed = {each["mine"]["version"] for each in ann.web.query("/conflicts")["conflicts"] if each["path"] == path}
+    [other] = listed - {own}
+    expect(visitor.request("GET", f"{editing}/content?path={inner}&version={other}"), 404)

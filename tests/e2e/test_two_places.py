@@ -6,16 +6,11 @@ import uuid
 
 import pytest
 
-from harness.dav import Dav, NextcloudClient, share
+from harness.dav import Dav, DesktopApp, NextcloudClient, share
 from harness.devices import Device
 from harness.mounts import Mount
 from harness.twins import Person, done
 from harness.web_api import expect
-
-
-class DesktopApp(Dav):
-    def headers(self, **more):
-        return super().headers(user_agent="Mozilla/5.0 (Linux) mirall/3.7.3", **more)
 
 
 @pytest.fixture(scope="module")
@@ -66,20 +61,20 @@ def test_sync_moves_the_folder_with_its_unsent_work(ann, bob, team, removed, lef
 @pytest.mark.parametrize("loss", ["move", "unshare"])
 def test_sync_goes_on_in_the_other_place_when_the_first_is_lost(ann, bob, team, loss):
     laptop, login, place = Device(bob.cli, f"laptop-{loss}"), bob.web.query("/session")["login"], f"{team}/sub"
-    share(ann.web, team, bob.web, "editor", "/box/team")
+    outer = share(ann.web, team, bob.web, "editor", "/box/team")
     laptop.once()
     (laptop.folder / "team/sub/b").write_text("unsent")
     if loss == "move":
         ann.cli("mv", place, place := f"{team}-sub")
     else:
-        ann.cli("unshare", team, login)
+        ann.cli("--namespace", f"id:{outer}", "access", "revoke", login)
     laptop.sync.attempt("--once", laptop.folder, "/box")
     assert (files_in(laptop.folder), ann.web.names(place)) == (["sub/a", "sub/b"], ["a", "b"])
     if loss == "move":
         assert ann.web.names(team) == []
         ann.cli("mv", place, f"{team}/sub")
     else:
-        ann.cli("share", team, login)
+        share(ann.web, team, bob.web, "editor", "/box/team")
     laptop.once()
     assert files_in(laptop.folder) == ["team/sub/a", "team/sub/b"]
 
@@ -138,7 +133,7 @@ def test_a_mount_reads_both_places(ann, bob, team):
     mount = Mount(bob.cli, "mount").start("/box")
     assert [(mount.path / place / "a").read_text() for place in ("sub", "team/sub", "sub")] == ["one"] * 3
     ann.cli("rm", "-r", f"{team}/sub")
-    with pytest.raises(PermissionError):
+    with pytest.raises((PermissionError, FileNotFoundError)):
         list((Mount(bob.cli, "later").start("/box").path / "sub").iterdir())
 
 
@@ -164,7 +159,8 @@ def test_a_deleted_folder_is_closed_in_both_places_but_keeps_its_history(ann, bo
     ann.cli("rm", "-r", f"{team}/sub")
     for command in [("ls", "/box/sub"), ("cat", "/box/sub/a"), ("restore", "/box/sub/a")]:
         assert "was deleted" in bob.cli.refusal(*command)
-    assert "was deleted" in laptop.problems()["sub"], "as for any member, its copy stays"
+    laptop.once()
+    assert files_in(laptop.folder) == [], "as for any member, its copy leaves"
     assert Dav.of(bob.web).names("/box") == ["team"]
     assert "earlier" in str(bob.web.query("/trash", path="/box/team"))
     assert [each["name"] for each in bob.web.query("/past", path="/box/team/sub", time=before)["entries"]] == ["a"]

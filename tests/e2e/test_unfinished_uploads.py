@@ -81,7 +81,7 @@ def test_parts_end_with_their_senders_access(cluster, ann):
         assert send(dav, "u", 20_000, destination=dav.address(f"/team/{login}")) == [201]
     cluster.admin("group", "add", "staff", "cyd")
     ann.cli("share", "/team", "group/staff", "--role", "editor")
-    ann.cli("unshare", "/team", "bob", "cyd")
+    assert "cyd still has access" in ann.cli.refusal("unshare", "/team", "bob", "cyd")
     assert ann.web.query("/session")["used"] == 40_000
     cluster.admin("group", "remove", "staff", "cyd")
     assert [each["name"] for each in ann.cli.json("uploads")] == ["dee"]

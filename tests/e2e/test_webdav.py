@@ -64,7 +64,7 @@ def test_only_an_app_password_opens_it(ann, dav):
 
 def test_a_password_that_is_revoked_during_an_upload_stores_nothing(ann, dav):
     with unfinished_put(dav, "/a", os.urandom(2 * MIB), 2 * MIB + 3) as connection:
-        (token,) = (device for device in ann.query("/devices")["devices"] if device["kind"] == "token")
+        (token,) = (device for device in ann.query("/devices")["devices"] if device["kind"] == "app_password")
         expect(ann.request("DELETE", f"/devices/{token['id']}"), 204)
         connection.send(b"end")
         expect(Response.read(connection.getresponse()), 401)

@@ -1,5 +1,6 @@
 """What particular WebDAV and Nextcloud clients rely on."""
 
+import hashlib
 import io
 import os
 import uuid
@@ -53,8 +54,9 @@ def test_a_whole_tree_is_listed(ann, dav, top):
 
 def test_a_checksum_lasts_as_long_as_its_content(ann, dav, top):
     ask = b'<propfind xmlns="DAV:"><prop><checksums xmlns="http://owncloud.org/ns"/></prop></propfind>'
-    expect(dav("PUT", f"{top}/a", b"two", oc_checksum="SHA1:ab12"), 204)
-    assert "SHA1:ab12" in dav("PROPFIND", f"{top}/a", ask).text
+    stated = f"SHA1:{hashlib.sha1(b'two').hexdigest()}"
+    expect(dav("PUT", f"{top}/a", b"two", oc_checksum=stated), 204)
+    assert stated in dav("PROPFIND", f"{top}/a", ask).text
     expect(dav("PUT", f"{top}/a", b"six"), 204)
     assert "SHA1" not in dav("PROPFIND", f"{top}/a", ask).text
 

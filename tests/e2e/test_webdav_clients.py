@@ -14,7 +14,7 @@ import threading
 import pytest
 
 from harness import ROOT, eventually
-from harness.dav import Dav, NextcloudClient, litmus, share
+from harness.dav import Dav, NextcloudClient, allow_apps, litmus, share
 from harness.devices import Device
 from harness.network import free_port
 from harness.proxies import start_nginx
@@ -232,6 +232,9 @@ def test_two_nextcloud_clients_and_sync_converge(cluster):
     ours, rng = Device.join(cluster, "ann", "ours"), random.Random(int(os.environ.get("SEED", 1)))
     syncs = [*(client.sync for client in clients), lambda: ours.sync.attempt("--once", ours.folder, REMOTE)]
     assert all(sync() for sync in syncs)
+    for folder in shared_folders:
+        write(clients[0].folder / folder.removeprefix(f"{REMOTE}/") / "first", "allowed")
+    clients[0].join(ann)
     users = [NextcloudUser(device.folder, rng, makes_links=False) for device in (*clients, ours)]
     step_count, dav, listings = max(20, OPERATIONS // 120), clients[0].dav.as_nextcloud(), {}
     for number in range(-(-OPERATIONS // (3 * step_count))):
@@ -256,6 +259,7 @@ def test_two_nextcloud_clients_and_sync_converge(cluster):
         # looks again only when something there changes.
         for folder in check_etags(dav, REMOTE, listings):
             dav("PUT", f"{folder}/nudge", str(next(NextcloudUser.seconds)).encode())
+        allow_apps(ann)
         results = [sync() for sync in syncs * 2][len(syncs) :]
         assert all(results), results
         assert tree_of(users[0].root) == tree_of(users[1].root) == tree_of(users[2].root)
@@ -266,5 +270,5 @@ def test_two_nextcloud_clients_and_sync_converge(cluster):
     for row in ours.cloudsync.json("trash", "list", f"{REMOTE}/shared back"):
         ours.cloudsync("trash", "restore", row["id"], f"{REMOTE}/shared back/{row['id']}")
     missing = {content: origin for user in users for content, origin in user.expected.items()}
-    print(len(missing), "contents must survive; found in:", find_contents([ours], missing, shared_folders))
+    print(len(missing), "contents must survive; found in:", find_contents([ours], missing))
     assert not missing, "no content is lost"

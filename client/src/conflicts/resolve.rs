@@ -3,10 +3,10 @@
 use chunk::manifest::Manifest;
 use proto::namespace::{Attributes, Entry, Expect, Kind, Mode, NewContent, Op};
 use proto::seal::Receipt;
-use types::{Error, Name, Nanos, Path, Result};
+use types::{Error, ErrorKind, Name, Nanos, Path, Result};
 
-use super::record::{SyncConflict, copy_name, unlabelled};
-use crate::blocks::Blocks;
+use super::list::or_empty;
+use super::record::{SyncConflict, copy_name};
 use crate::limits::CONFLICT_COPY_COUNT_MAX;
 use crate::namespace::Namespace;
 
@@ -15,79 +15,65 @@ use crate::namespace::Namespace;
 pub enum Resolution {
     /// The losing content becomes the file's newest version. A removed file is created again.
     Mine,
-    /// The file stays as it is.
+    /// The file stays as it is, and the losing content goes to the trash as a conflicted copy.
     Theirs,
     /// The losing content becomes a conflicted copy beside the file.
     Both,
-    /// This uploaded content becomes the file's newest version.
+    /// This uploaded content becomes the file's newest version, and the losing content goes to the trash.
     Merged(Manifest, Vec<Receipt>),
 }
 
-/// Resolves a conflict and moves its record to the trash. Returns the path that was written, or the file's
-/// for `Theirs`. Fails with `Conflict` if either side has changed since it was listed.
+/// Resolves a conflict. Returns the path that was written, or the file's for `Theirs`. Fails with `Conflict` if either side
+/// has changed since it was listed.
 ///
 /// `namespace` is any handle to the cluster.
 pub async fn resolve_conflict(
     namespace: &Namespace,
-    blocks: &Blocks,
     conflict: &SyncConflict,
     resolution: Resolution,
 ) -> Result<Path> {
-    let (records, files) =
-        (namespace.for_namespace(conflict.mine_at.0), namespace.for_namespace(conflict.theirs_at.0));
-    let (record, mut target) = (conflict.mine_at.1.clone(), conflict.theirs_at.1.clone());
-    let remove = Op::Remove { path: record, expect: unchanged(Some(&conflict.mine)), recursive: false };
-    let mut expect = unchanged(conflict.theirs.as_ref());
-    let mut attributes = unlabelled(conflict.mine.attributes.clone());
-    let (manifest, receipts) = match resolution {
-        Resolution::Theirs => return apply(&records, vec![remove]).await.map(|()| conflict.path.clone()),
-        Resolution::Mine => losing_content(&records, blocks, conflict).await?,
-        Resolution::Both => {
-            (target, expect) = (free_copy_path(&files, conflict).await?, Expect::Absent);
-            losing_content(&records, blocks, conflict).await?
-        }
-        Resolution::Merged(manifest, receipts) => {
-            attributes.modified = Nanos::from(namespace.env().clock.wall());
-            (manifest, receipts)
-        }
-    };
-    if expect != Expect::Absent && conflict.theirs.as_ref().is_some_and(|entry| entry.kind != Kind::File) {
+    let (files, path) = (namespace.for_namespace(conflict.theirs_at.0), conflict.theirs_at.1.clone());
+    let (mine, expect, dir) = (&conflict.mine, unchanged(conflict.theirs.as_ref()), split(&path)?.0);
+    let is_replaced = matches!(resolution, Resolution::Mine | Resolution::Merged(..));
+    if is_replaced && conflict.theirs.as_ref().is_some_and(|entry| entry.kind != Kind::File) {
         return Err(Error::exists(format!("{} is not a file now: keep both instead", conflict.path)));
     }
-    let (dir, name) = split(&target)?;
-    let shown = split(&conflict.path)?.0.join(name.clone())?;
-    let mkdir = Op::Mkdir { path: dir, parents: true, attributes: Attributes::at(attributes.modified) };
-    let content = NewContent::File { manifest, receipts };
-    let commit = Op::CommitVersion { path: target, expect, content, attributes };
-    if records.id() == files.id() {
-        // Removing first frees the quota that the commit needs.
-        apply(&files, vec![remove, mkdir, commit]).await?;
-    } else {
-        // No batch spans namespaces. In this order, a crash leaves the conflict listed and loses nothing.
-        apply(&files, vec![mkdir, commit]).await?;
-        apply(&records, vec![remove]).await?;
-    }
-    Ok(shown)
-}
-
-async fn losing_content(
-    records: &Namespace,
-    blocks: &Blocks,
-    conflict: &SyncConflict,
-) -> Result<(Manifest, Vec<Receipt>)> {
-    let opened = records.open_version(&conflict.mine_at.1, Some(conflict.mine.version)).await?;
-    let receipts = blocks.refer(&[(&opened.manifest, &opened.tickets)]).await?.remove(0);
-    Ok((opened.manifest, receipts))
+    let end = |path, commit| Op::ResolveConflict { holder: mine.inode, conflict: mine.version, path, commit };
+    let mkdir =
+        Op::Mkdir { path: dir.clone(), parents: true, attributes: Attributes::at(mine.attributes.modified) };
+    let mut shown = conflict.path.clone();
+    let ops = match resolution {
+        Resolution::Mine => vec![mkdir, end(path, Some(expect))],
+        Resolution::Both => {
+            let copy = free_copy_path(&files, &dir, conflict).await?;
+            shown = split(&conflict.path)?.0.join(split(&copy)?.1.clone())?;
+            vec![mkdir, end(copy, Some(Expect::Absent))]
+        }
+        // Unlike the file's, the holder's directory always exists.
+        Resolution::Theirs => {
+            let holder = &conflict.mine_at.1;
+            let dir = if *holder == path { &dir } else { holder };
+            vec![end(free_copy_path(&files, dir, conflict).await?, None)]
+        }
+        Resolution::Merged(manifest, receipts) => {
+            let modified = Nanos::from(namespace.env().clock.wall());
+            let attributes = Attributes { modified, ..mine.attributes.clone() };
+            let (content, copy) =
+                (NewContent::File { manifest, receipts }, free_copy_path(&files, &dir, conflict).await?);
+            vec![mkdir, Op::CommitVersion { path, expect, content, attributes }, end(copy, None)]
+        }
+    };
+    apply(&files, ops).await.map(|()| shown)
 }
 
 /// A free path for a conflicted copy. Copies from one device in the same minute are numbered.
-async fn free_copy_path(files: &Namespace, conflict: &SyncConflict) -> Result<Path> {
-    let (dir, name) = split(&conflict.theirs_at.1)?;
+async fn free_copy_path(files: &Namespace, dir: &Path, conflict: &SyncConflict) -> Result<Path> {
+    let (_, name) = split(&conflict.theirs_at.1)?;
     for number in 1..=CONFLICT_COPY_COUNT_MAX {
         let device =
             if number == 1 { conflict.device.clone() } else { format!("{} {number}", conflict.device) };
         let path = dir.join(Name::parse(&copy_name(name.as_str(), &device, conflict.mine.changed))?)?;
-        if files.stat(&path).await?.is_none() {
+        if or_empty(files.stat(&path).await)?.is_none() {
             return Ok(path);
         }
     }
@@ -103,5 +89,10 @@ fn split(path: &Path) -> Result<(Path, &Name)> {
 }
 
 async fn apply(namespace: &Namespace, ops: Vec<Op>) -> Result<()> {
-    namespace.apply_all(Mode::Atomic, ops).await?.into_iter().try_for_each(|done| done.map(drop))
+    // The changes that a refusal has undone only point to it, with a plain `Conflict`.
+    let errors = namespace.apply_all(Mode::Atomic, ops).await?.into_iter().filter_map(Result::err);
+    errors
+        .rev()
+        .min_by_key(|error| (error.kind(), error.code()) == (ErrorKind::Conflict, None))
+        .map_or(Ok(()), Err)
 }

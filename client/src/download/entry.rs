@@ -59,7 +59,8 @@ pub(super) struct FileJob {
     pub local_path: PathBuf,
     pub entry: Entry,
     pub step: FileStep,
-    pub exists: bool,
+    /// The file that was at the destination.
+    pub found: Option<Box<Metadata>>,
     leftovers: Arc<[OsString]>,
 }
 
@@ -108,7 +109,7 @@ impl DownloadContext {
 
     /// Downloads the missing content of a file and returns the change made.
     pub(super) async fn fetch(self: &Arc<Self>, file: &FileJob) -> Result<Option<Change>, DownloadError> {
-        let change = Some(if file.exists { Change::Replace } else { Change::Create });
+        let change = Some(if file.found.is_some() { Change::Replace } else { Change::Create });
         match file.step {
             FileStep::Keep => return self.refresh(file).await,
             FileStep::Fetch if self.options.dry_run => return Ok(change),
@@ -119,10 +120,20 @@ impl DownloadContext {
         let download = Download::open(self.source.blocks.clone(), opened, 0..u64::MAX).await;
         let download = download.map_err(DownloadError::from_remote)?;
         if file.step == FileStep::Compare && self.writer.is_equal(&download, &file.local_path).await? {
+            if let Some(found) = &file.found {
+                self.options.known.learn(found, &file.entry.content_root);
+            }
             return self.refresh(file).await;
         }
         if !self.options.dry_run {
             self.writer.write(&download, file.to_write(), &self.progress).await?;
+            // Another program's write would have changed the time, which this download has set.
+            let path = file.local_path.clone();
+            if let Ok(Some(found)) = self.disk.submit(move |disk| existing_metadata(disk, &path)).await
+                && is_same_mtime(found.modified, file.entry.attributes.modified)
+            {
+                self.options.known.learn(&found, &file.entry.content_root);
+            }
         }
         Ok(change)
     }
@@ -232,7 +243,8 @@ impl<S: Send + Sync + 'static> DownloadContext<S> {
             self.note(&mut page.report, change, Kind::Symlink, &local_path);
             return Ok(());
         }
-        let step = file_step(&entry, found.as_ref(), self.options.checksum)?;
+        let is_known = found.is_some_and(|found| self.options.known.has(&found, &entry.content_root));
+        let step = file_step(&entry, found.as_ref(), is_known && !self.options.checksum)?;
         let has_more = (Xattrs::of(&self.options) != Xattrs::None && !entry.attributes.xattrs.is_empty())
             || (self.options.hard_links && hard_link_key(&entry).is_some());
         let job = FileJob {
@@ -241,7 +253,7 @@ impl<S: Send + Sync + 'static> DownloadContext<S> {
             local_path,
             entry,
             step,
-            exists: found.is_some(),
+            found: found.map(Box::new),
             leftovers: leftovers.clone(),
         };
         if step == FileStep::Keep && !has_more {

@@ -28,14 +28,15 @@ pub(super) enum FileStep {
     Fetch,
 }
 
-/// Chooses the action for a file given its destination; `Exists` if the destination is unusable.
-pub(super) fn file_step(wanted: &Entry, found: Option<&Metadata>, checksum: bool) -> Result<FileStep> {
+/// Chooses the action for a file given its destination; `Exists` if the destination is unusable. `is_known` says that
+/// the destination is known to have the wanted content.
+pub(super) fn file_step(wanted: &Entry, found: Option<&Metadata>, is_known: bool) -> Result<FileStep> {
     check_destination(Kind::File, found)?;
     let Some(found) = found else { return Ok(FileStep::Fetch) };
     let there = Attributes { modified: found.modified, ..Attributes::default() };
     Ok(match () {
         () if wanted.size != found.size => FileStep::Fetch,
-        () if !checksum && looks_equal((wanted.size, &wanted.attributes), (found.size, &there)) => {
+        () if is_known && looks_equal((wanted.size, &wanted.attributes), (found.size, &there)) => {
             FileStep::Keep
         }
         () => FileStep::Compare,

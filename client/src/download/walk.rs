@@ -150,7 +150,7 @@ async fn fetch(
     content: BoxStream<'static, Result<Bytes>>,
 ) -> FetchedFile {
     let work = async {
-        if !file.exists {
+        if file.found.is_none() {
             dir.touch();
             context.writer.write_stream(content, file.to_write(), file.entry.size).await?;
             return Ok(Some(Change::Create));

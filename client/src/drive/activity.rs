@@ -147,7 +147,10 @@ fn in_drive(mut record: Record, volume: &Path) -> Record {
 fn concerns(record: &Record, under: &Path) -> bool {
     let is_within = |path: &str| Path::parse(path).is_ok_and(|path| path.is_within(under));
     match &record.change {
-        Change::Attributed { .. } | Change::Base { .. } | Change::Object { .. } => false,
+        Change::Attributed { .. }
+        | Change::Base { .. }
+        | Change::Object { .. }
+        | Change::Conflicted { .. } => false,
         Change::Moved { source_path, .. } => is_within(source_path) || is_within(&record.path),
         _ => is_within(&record.path),
     }

@@ -94,8 +94,12 @@ impl Drive {
             Op::CommitVersion { path, .. }
             | Op::SetAttributes { path, .. }
             | Op::PatchAttributes { path, .. }
+            | Op::RecordConflict { path, .. }
+            | Op::ResolveConflict { path, .. }
             | Op::Remove { path, .. }
             | Op::Undelete { path }
+            | Op::MkdirClosed { path, .. }
+            | Op::Arrive { path }
             | Op::Split { path, .. } => {
                 let (volume, inner) = self.resolve_entry(path).await?;
                 let paths = vec![(inner.clone(), std::mem::replace(path, inner))];

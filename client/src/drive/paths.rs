@@ -46,7 +46,7 @@ impl Drive {
     }
 
     /// A drive for a caller that has only a namespace.
-    pub(crate) fn of(top: Arc<Namespace>) -> Self {
+    pub fn of(top: Arc<Namespace>) -> Self {
         let blocks = Arc::new(Blocks::new(top.cluster().clone()));
         Self::new(top, blocks)
     }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use env::mutant::Mutant;
 use proto::drive::Leaving;
 use proto::namespace::{Done, Expect, Mode, Op};
 use types::{Error, ErrorKind, Name, Path, Result, Seq};
@@ -241,6 +242,16 @@ impl TrashRestorer<'_> {
         let is_inside = |mount: &proto::drive::DriveMount| {
             top.concat(&mount.path).is_ok_and(|mount| mount.is_within(&row.path))
         };
+        let closed =
+            volumes.mounts.iter().filter(|mount| mount.is_closed && !Mutant::RestoreByName.is_planted());
+        if let Some(closed) = closed
+            .flat_map(|mount| top.concat(&mount.path))
+            .find(|closed| closed.is_within(&row.path) && path.is_within(closed) && path != closed)
+        {
+            return Err(Error::conflict(format!(
+                "{path} was in a closed folder, and others could read it without that: restore {closed}"
+            )));
+        }
         if volume.id() == row.volume && !volumes.mounts.iter().any(is_inside) {
             let wanted = inner.concat(&path.below(&row.path).expect("the row holds the path"))?;
             let ops = volume.extraction(&wanted, &inner, row.removed.seq, occupant.is_some())?;

@@ -1,10 +1,14 @@
 //! The volumes of a drive, and numbers that name a journal position in any of them.
 
+use std::sync::Arc;
+
 use proto::drive::{DriveMount, ListVolumes, VolumeHistory, VolumePage};
 use proto::namespace::{Contents, Totals};
 use types::{Error, ErrorKind, InodeId, Millis, NamespaceId, Path, Result, Seq};
 
 use super::Drive;
+use crate::cluster::Cluster;
+use crate::namespace::Namespace;
 
 /// Set in an id that names its volume. Ids stay below 2^53, which JSON carries exactly.
 const NAMES_VOLUME: u64 = 1 << 52;
@@ -115,25 +119,25 @@ pub(super) fn add_mounts<'a>(own: Contents, mounts: impl Iterator<Item = &'a Dri
     }
 }
 
-impl Drive {
-    /// The id of a journal position in one of the drive's volumes, as the trash and the activity use it. In the top it
-    /// is the position itself.
-    pub fn id_of(&self, volume: NamespaceId, seq: Seq) -> u64 {
-        if volume == self.top.id() { seq.0 } else { in_volume(volume, seq) }
+impl Cluster {
+    /// Whether `folder` is a closed folder that is nested in `outer`.
+    pub async fn is_closed_in(self: &Arc<Self>, outer: NamespaceId, folder: NamespaceId) -> Result<bool> {
+        // A new handle reads the newest state. Closing a folder writes no record that an older one would wait for.
+        let page = Namespace::of(self.clone(), outer).list_volumes(&Path::root(), false).await?;
+        Ok(page.is_some_and(|page| page.mounts.iter().any(|mount| mount.target == folder && mount.is_closed)))
     }
+}
 
-    /// All mounts below a path of the top; `None` if the top is a bucket.
-    pub(super) async fn list_mounts(&self, under: &Path, with_history: bool) -> Result<Option<VolumePage>> {
+impl Namespace {
+    async fn list_volumes(&self, under: &Path, with_history: bool) -> Result<Option<VolumePage>> {
         let (mut mounts, mut after) = (Vec::new(), None);
         loop {
-            let page = match self
-                .top
-                .read(|view| ListVolumes { view, under: under.clone(), with_history, after })
-                .await
-            {
-                Err(e) if e.kind() == ErrorKind::Invalid => return Ok(None),
-                page => page?,
-            };
+            let page =
+                match self.read(|view| ListVolumes { view, under: under.clone(), with_history, after }).await
+                {
+                    Err(e) if e.kind() == ErrorKind::Invalid => return Ok(None),
+                    page => page?,
+                };
             mounts.extend(page.mounts);
             match page.next {
                 None => return Ok(Some(VolumePage { mounts, ..page })),
@@ -143,6 +147,19 @@ impl Drive {
                 next => after = next,
             }
         }
+    }
+}
+
+impl Drive {
+    /// The id of a journal position in one of the drive's volumes, as the trash and the activity use it. In the top it
+    /// is the position itself.
+    pub fn id_of(&self, volume: NamespaceId, seq: Seq) -> u64 {
+        if volume == self.top.id() { seq.0 } else { in_volume(volume, seq) }
+    }
+
+    /// All mounts below a path of the top; `None` if the top is a bucket.
+    pub(super) async fn list_mounts(&self, under: &Path, with_history: bool) -> Result<Option<VolumePage>> {
+        self.top.list_volumes(under, with_history).await
     }
 
     pub(crate) async fn volumes(&self) -> Result<Volumes> {
@@ -157,6 +174,7 @@ impl Drive {
             let stats = self.top.fetch_namespace().await?;
             let history = VolumeHistory {
                 floor: stats.floor,
+                begins_with_access: false,
                 head: stats.seq,
                 changed: Millis(u64::MAX),
                 has_trash: true,

@@ -201,14 +201,14 @@ async fn members_of(
     let page = volume
         .read(|view| ListVolumes { view, under: under.clone(), with_history: false, after: None })
         .await?;
+    if page.mounts.iter().any(|mount| mount.target == id && mount.is_closed) {
+        return Err(refusal("is closed to the people around it"));
+    }
     let is_listed = page.mounts.iter().any(|mount| mount.target == id && mount.volume.is_some());
     if !is_listed {
         return Err(refusal("is somebody else's shared folder"));
     }
-    match or_none(volume.cluster().list_access(id).await.map(Some))? {
-        Some(access) if access.is_closed == Some(true) => Err(refusal("is closed to the people around it")),
-        access => Ok(access.map(|access| access.grants).unwrap_or_default()),
-    }
+    or_none(volume.cluster().list_access(id).await.map(|access| access.grants))
 }
 
 async fn target_at(top: &Arc<Namespace>, path: &Path, is_file: bool) -> Result<(NamespaceId, InodeId)> {

@@ -69,13 +69,12 @@ impl RecentChanges {
                     self.put(*dir, entry);
                     self.gone.remove(&entry.inode);
                 }
-                Change::Split { .. } => {}
+                Change::Split { .. } | Change::Object { .. } | Change::Conflicted { .. } => {}
                 Change::Base { .. } => {
                     return Err(Error::not_found(
                         "the folder was part of another one at that time: view that folder's history",
                     ));
                 }
-                Change::Object { .. } => return Err(Error::invalid("an object bucket is not a folder")),
             }
         }
         self.records.extend(records);
@@ -243,6 +242,13 @@ mod tests {
         ]);
         assert_eq!(show(since.undo(DIR, now())), "away=4 gone=2 kept=1 saved=1");
         assert_eq!(show(since.undo(ROOT, vec![file(10, "away", 4)])), "there=1");
+    }
+
+    #[test]
+    fn the_uploads_that_earlier_releases_journaled_are_skipped() {
+        let deed = proto::namespace::ObjectAction::PartStored;
+        let since = since(vec![Change::Object { deed, version: VersionId(1), size: 9, etag: String::new() }]);
+        assert_eq!(show(since.undo(DIR, vec![file(5, "kept", 1)])), "kept=1");
     }
 
     #[test]

@@ -11,9 +11,10 @@ use std::path::{Path as LocalPath, PathBuf};
 use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
+use chunk::manifest::{ChunkRef, root_of_chunks};
 use chunk::split::{SplitRule, Splitter};
 use env::budget::Loan;
-use env::{Disk, File};
+use env::{Disk, File, Metadata};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use types::limits::{INLINE_SIZE_MAX, UPLOAD_QUEUE_COUNT_MAX, UPLOAD_READ_SIZE};
 use types::{ChunkId, Possession, Result};
@@ -232,6 +233,20 @@ impl Cutter {
         }
         Ok(has_ended)
     }
+}
+
+/// The content root that a file would get, and its metadata after the read. Blocking.
+pub(super) fn root_of_file(disk: &dyn Disk, source: &LocalPath) -> Result<(ChunkId, Metadata)> {
+    let (file, found) = open(disk, source)?;
+    // One byte more shows up a file that misreports its size.
+    let params = CutParams { rule: SplitRule::for_size(found.size), size: found.size, end: found.size + 1 };
+    let (mut next, mut all) = (Some(Cutter::new(source.to_owned(), params)), Vec::new());
+    while let Some(cutter) = next {
+        let (rest, chunks) = cutter.read_from(file.clone())?;
+        all.extend(chunks.into_iter().map(|(id, _, bytes)| ChunkRef { id, size: bytes.len() as u32 }));
+        next = rest;
+    }
+    Ok((root_of_chunks(&all), disk.metadata(source).map_err(unreadable)?))
 }
 
 fn hash_chunk(bytes: Bytes) -> CutChunk {

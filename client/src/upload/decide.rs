@@ -26,6 +26,8 @@ pub(super) struct SourceEntry {
     pub link: String,
     /// Extended attributes, if they are wanted.
     pub xattrs: BTreeMap<String, Bytes>,
+    /// It is a file that was found to have its target's content.
+    pub is_stored: bool,
 }
 
 /// The action for an entry.
@@ -74,7 +76,7 @@ pub(super) fn decide(
         Kind::Symlink => remote.target == entry.link,
         Kind::File => {
             let (local, remote) = ((entry.metadata.size, &wanted), (remote.size, &remote.attributes));
-            !options.checksum && looks_equal(local, remote)
+            entry.is_stored && !options.checksum && looks_equal(local, remote)
         }
     };
     Ok(match (is_same, kind) {

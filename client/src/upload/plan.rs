@@ -13,6 +13,8 @@
 #[cfg(test)]
 mod tests;
 
+use std::sync::Arc;
+
 use bytes::Bytes;
 use chunk::manifest::{ChunkRef, Content, Manifest, content_root};
 use chunk::split::SplitRule;
@@ -31,6 +33,7 @@ use super::source::Inspection;
 use super::store::StorePlan;
 use super::tree_plan::TreePlan;
 use crate::limits::UPLOAD_TRY_COUNT_MAX;
+use crate::transfer::KnownFiles;
 
 /// The result of a step.
 #[derive(Debug)]
@@ -110,6 +113,8 @@ pub(super) struct FileOptions {
     pub kept: Option<Attributes>,
     /// Upload a growing file up to its size when opened.
     pub allow_growing: bool,
+    /// Learns what the file was found to hold.
+    pub known: Arc<KnownFiles>,
 }
 
 /// The upload of one file.
@@ -309,6 +314,7 @@ impl<'a> UploadPlan<'a> {
 
     fn commit_version(&mut self, before: Metadata, manifest: Manifest, receipts: Vec<Receipt>) -> UploadStep {
         let (size, inline_size) = (manifest.size, inline_size(&manifest));
+        self.file_options.known.learn(&before, &content_root(&manifest));
         let attributes =
             attributes(&before, self.file_options.kept.as_ref().unwrap_or(&Attributes::default()));
         if let Some(entry) = self.seen.entry().filter(|entry| is_content_of(&manifest, entry)) {

@@ -4,6 +4,7 @@
 //! Knows nothing of: per-entry decisions, single-file uploads.
 
 mod again;
+mod compare;
 mod mirror;
 mod shared;
 #[cfg(test)]
@@ -118,7 +119,10 @@ impl Uploader {
         let options = Arc::new(TransferOptions { checksum, ..options.clone() });
         let (path, rules) = (source.to_owned(), options.clone());
         let examined = self.cluster.env.disk.submit(move |disk| examine_top(disk, path, &rules)).await;
-        let (entry, path) = examined.map_err(|e| e.context(printable(source)))?;
+        let (mut entry, path) = examined.map_err(|e| e.context(printable(source)))?;
+        if !checksum && let Some(stored) = &existing {
+            entry.is_stored = self.is_stored(&options.known, (path.as_path(), entry.metadata), stored).await;
+        }
         let mut transfer = Transfer {
             uploader: self,
             options,
@@ -146,7 +150,7 @@ impl Uploader {
         Ok(report)
     }
 
-    /// Whether some content may be lost, or stranded in a region. If so, the size-and-time check is skipped, so
+    /// Whether some content may be lost, or stranded in a region. If so, no file counts as stored, so
     /// that uploading a file again repairs it.
     async fn is_anything_lost(&self) -> Result<bool> {
         let map = self.cluster.map();
@@ -164,13 +168,21 @@ impl Uploader {
     async fn scan_page(&self, options: &Arc<TransferOptions>, visit: Visit) -> Result<UploadPage> {
         let Visit { dir, target, listing } = visit;
         let (rules, file_permit) = (options.clone(), self.file_permit().await);
-        let (dir, found) = self.cluster.env.disk.submit(move |disk| dir.read(disk, &rules)).await?;
+        let (dir, mut found) = self.cluster.env.disk.submit(move |disk| dir.read(disk, &rules)).await?;
         drop(file_permit);
         let count = found.len() + dir.left();
         let mut listing = listing.examine(&self.namespace, &target, count, options.delete).await?;
         let names: Vec<Option<Name>> = found.iter().map(|(name, _)| Name::parse_os(name).ok()).collect();
         let mut extra = Vec::new();
         let existing = listing.find(&self.namespace, &target, &names, &mut extra).await?;
+        for ((_, found), stored) in found.iter_mut().zip(&existing) {
+            if !options.checksum
+                && let (Found::Entry(entry, path), Some(stored)) = (found, stored)
+            {
+                entry.is_stored =
+                    self.is_stored(&options.known, (path.as_path(), entry.metadata), stored).await;
+            }
+        }
         let mut has_more = dir.left() > 0;
         if !has_more && options.delete {
             has_more = listing.rest(&self.namespace, &target, &mut extra).await?;
@@ -191,7 +203,8 @@ impl Uploader {
         let stored = |size, is_new, next| Effect::Stored { kind, size, is_new, next };
         let outcome = match work {
             Work::Upload(seen, kept) => {
-                let file_options = FileOptions { kept: Some(kept), allow_growing: options.allow_growing };
+                let (allow_growing, known) = (options.allow_growing, options.known.clone());
+                let file_options = FileOptions { kept: Some(kept), allow_growing, known };
                 let uploaded = self.upload_with_retries(&source, &target, &seen, file_options).await;
                 uploaded.map(|uploaded| stored(uploaded.size, uploaded.seq.is_some(), None))
             }

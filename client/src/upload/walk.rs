@@ -220,7 +220,7 @@ pub(super) fn examine(
     // Symlinks have no extended attributes of their own.
     let has_xattrs = options.xattrs && metadata.kind != FileKind::Symlink;
     let xattrs = if has_xattrs { xattrs(disk, &path)? } else { BTreeMap::new() };
-    Ok(Found::Entry(SourceEntry { metadata, link, xattrs }, path))
+    Ok(Found::Entry(SourceEntry { metadata, link, xattrs, is_stored: false }, path))
 }
 
 /// Whether this is a node's data directory. Uploading it would make it grow with every run.

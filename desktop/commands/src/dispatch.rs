@@ -10,6 +10,7 @@ use crate::args::{Command, LinkCommand, ReadArgs, RemoteOrLocal, ShareRequest};
 use crate::exit::{self, Failure};
 use crate::interrupt::until_stopped;
 use crate::invocation::Invocation;
+use crate::known::known_files;
 use crate::output::Outcome;
 use crate::{doctor, files, manual, people, sync};
 
@@ -38,15 +39,22 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
         Command::Sync(args) => Box::pin(sync::run(env, options, args)).await?,
         Command::Put { paths, transfer, one_file_system, follow_links, allow_growing } => {
             let options = transfer.options().map_err(Failure::usage)?;
-            let options = TransferOptions { one_file_system, follow_links, allow_growing, ..options };
-            files::put(&session().await?, &paths, &options).await?
+            let known = paths.sources.first().map(|first| known_files(env, first)).unwrap_or_default();
+            let options = TransferOptions { known, one_file_system, follow_links, allow_growing, ..options };
+            let done = files::put(&session().await?, &paths, &options).await;
+            options.known.save(&*env.disk, done.is_ok());
+            done?
         }
         Command::Get { path, dest, version, allow_empty, system_xattrs, transfer, read } => {
             let options = transfer.options().map_err(Failure::usage)?;
-            let options = TransferOptions { system_xattrs, ..options };
+            let known = known_files(env, &dest);
+            let options = TransferOptions { known: known.clone(), system_xattrs, ..options };
             refuse_stale_delete(&options, read)?;
             let fetch = files::Fetch { path: path.path, version, allow_empty, options };
-            until_stopped(async { files::get(&patient(reader(read).await?), fetch, &dest).await }).await?
+            let get = async { files::get(&patient(reader(read).await?), fetch, &dest).await };
+            let done = until_stopped(get).await;
+            known.save(&*env.disk, done.is_ok());
+            done?
         }
         Command::Ls { long, recursive, null, sort, reverse, ago, path, read } => {
             let list_options = files::ListOptions { long, recursive, null, sort, reverse, ago };

@@ -17,6 +17,7 @@ mod dispatch;
 mod files;
 mod interrupt;
 mod invocation;
+pub mod known;
 mod lan;
 mod limits;
 mod manual;

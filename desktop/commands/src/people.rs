@@ -16,6 +16,7 @@ mod link;
 mod login;
 mod organisation;
 mod report;
+mod routes;
 mod rules;
 mod share;
 mod webhook;
@@ -50,7 +51,7 @@ pub async fn run(session: &Session, command: Command) -> exit::Result<Outcome> {
         Command::Group(command) => group::group(session, command).await,
         Command::Access(command) => access::access(session, command).await,
         Command::Share(request) => share::share(session, request).await,
-        Command::Unshare(request) => share::unshare(session, request).await,
+        Command::Unshare(request) => routes::unshare(session, request).await,
         Command::Shared { command } => share::shared(session, command).await,
         Command::Link(command) => link::link(session, command).await,
         Command::Webhook(command) => webhook::webhook(session, command).await,
@@ -72,7 +73,7 @@ async fn whoami(session: &Session) -> exit::Result<Outcome> {
         return Ok(Outcome::ok(identity.clone(), json!({ "identity": identity })));
     };
     let account = session.cluster.fetch_account(login).await?;
-    let used = report::used(session).await.get(login).copied();
+    let used = session.cluster.stored_by(login).await.ok();
     let (text, json) = accounts::describe(session, &account, used).await;
     Ok(Outcome::ok(text, json))
 }

@@ -41,7 +41,7 @@ pub async fn keep(session: &Session, conflict: &SyncConflict, side: KeptSide) ->
         KeptSide::Theirs => Resolution::Theirs,
         KeptSide::Both => Resolution::Both,
     };
-    resolve_conflict(&namespace, &session.blocks(), conflict, resolution).await
+    resolve_conflict(&namespace, conflict, resolution).await
 }
 
 /// The conflicts of the session's namespace and of all synced folders.
@@ -68,7 +68,7 @@ pub async fn gather(session: &Session, profile: &SyncProfile) -> Result<Vec<Plac
                 )
             });
             // A shared folder can be reached from several namespaces.
-            match all.iter_mut().find(|known| known.conflict.mine_at == conflict.mine_at) {
+            match all.iter_mut().find(|known| known.conflict.mine.name == conflict.mine.name) {
                 Some(known) => known.local = known.local.take().or(local),
                 None => all.push(PlacedConflict { conflict, local }),
             }

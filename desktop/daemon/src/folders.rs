@@ -28,6 +28,8 @@ pub struct FolderChoices {
     pub direction: Option<Direction>,
     /// Directories to leave out from the first sync on.
     pub exclude: Vec<PathBuf>,
+    /// Has the first sync combine local directories with the shared folders of their names.
+    pub join: bool,
 }
 
 /// Adds a folder, or updates the options of a known one. Only a new folder needs the cluster.
@@ -59,6 +61,7 @@ pub async fn add(
         folder.conflicted_copies = choices.conflicted_copies.unwrap_or(folder.conflicted_copies);
         folder.never_merge = choices.never_merge.unwrap_or(folder.never_merge);
         folder.direction = choices.direction.unwrap_or(folder.direction);
+        folder.join |= choices.join;
         folder.excluded_at_first.clone_from(&wanted.excluded_at_first);
         Ok(folder.clone())
     });
@@ -175,5 +178,6 @@ async fn bind(
         never_merge: false,
         direction: Direction::Both,
         excluded_at_first: Vec::new(),
+        join: false,
     })
 }

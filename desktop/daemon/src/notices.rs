@@ -1,4 +1,4 @@
-//! Desktop notifications for alarms, conflicts, guards and a full quota.
+//! Desktop notifications for alarms, conflicts, guards, a full quota and files that had to leave their folder.
 //!
 //! Owns: telling the user once of each, and never more than one of a kind per `SYNC_NOTICE_PAUSE`.
 //! Knows nothing of: how a desktop shows them.
@@ -10,12 +10,12 @@ use std::sync::Arc;
 use device::system;
 use env::time::{self, Instant};
 use futures::future::OptionFuture;
-use sync::{FolderState, FolderStatus};
+use sync::{ActivityKind, FolderState, FolderStatus, RecentChange};
 use types::{counted, printable};
 
 use crate::daemon::SyncDaemon;
 use crate::limits::{SYNC_DISPLAY_PAUSE, SYNC_NOTICE_PAUSE};
-use crate::report::FolderReport;
+use crate::report::{FolderReport, change_line};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Topic {
@@ -23,6 +23,7 @@ enum Topic {
     Guard,
     Quota,
     Conflicts,
+    Departures,
 }
 
 /// What the user has been told. Pure.
@@ -57,7 +58,7 @@ impl Notices {
     ) -> (Vec<(&'static str, String)>, Option<Instant>) {
         self.told.retain(|(_, dir), _| folders.iter().any(|folder| folder.dir == *dir));
         let (mut news, mut waits) = (Vec::new(), Vec::new());
-        for topic in [Topic::Alarm, Topic::Guard, Topic::Quota, Topic::Conflicts] {
+        for topic in [Topic::Alarm, Topic::Guard, Topic::Quota, Topic::Conflicts, Topic::Departures] {
             let quiet_until = self.quiet_until.get(&topic).copied().filter(|end| now < *end);
             let mut affected = Vec::new();
             for folder in folders {
@@ -88,6 +89,12 @@ fn is_complete(status: &FolderStatus) -> bool {
     matches!(status.state, FolderState::Synced | FolderState::Attention) && !is_stopped
 }
 
+/// The files that sync has taken out of their folder for the sake of its readers, newest first.
+fn departures(status: &FolderStatus) -> impl Iterator<Item = &RecentChange> {
+    use ActivityKind::{AccessEnded, KeptApart, Unsent};
+    status.recent.iter().filter(|change| matches!(change.kind, AccessEnded | Unsent | KeptApart))
+}
+
 impl Topic {
     fn count(self, status: &FolderStatus) -> u64 {
         match self {
@@ -95,6 +102,7 @@ impl Topic {
             Topic::Guard => status.guard.is_some().into(),
             Topic::Quota => status.is_over_quota.into(),
             Topic::Conflicts => status.open_conflicts,
+            Topic::Departures => departures(status).next().map_or(0, |change| change.time.0),
         }
     }
 
@@ -120,6 +128,11 @@ impl Topic {
                 "A file was changed on two devices",
                 format!("{} to resolve", counted(*open_conflicts, "conflict")),
                 "Open CloudSync to choose which version to keep.",
+            ),
+            Topic::Departures => (
+                "Files have left a shared folder on this computer",
+                departures(&folder.status).next().map(change_line).unwrap_or_default(),
+                "Open CloudSync to see the latest changes.",
             ),
         };
         let others = match other_count {

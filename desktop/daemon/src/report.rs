@@ -124,7 +124,7 @@ impl FolderReport {
             .iter()
             .filter(|change| change.kind.is_notable() && change.kind != ActivityKind::Conflict)
         {
-            let line = format!("{}: {}", activity(change.kind), change.path);
+            let line = change_line(change);
             if !lines.contains(&line) {
                 lines.push(line);
             }
@@ -158,6 +158,11 @@ fn progress(transfer: &ActiveTransfer) -> String {
     format!("{verb} {} ({percent}% of {}{left})", transfer.path, size(transfer.size))
 }
 
+/// What was done, and to which path.
+pub(crate) fn change_line(change: &sync::RecentChange) -> String {
+    format!("{}: {}", activity(change.kind), change.path)
+}
+
 fn activity(kind: ActivityKind) -> &'static str {
     match kind {
         ActivityKind::Uploaded => "uploaded",
@@ -171,6 +176,9 @@ fn activity(kind: ActivityKind) -> &'static str {
         ActivityKind::SharingEnded => "links or shares have ended with the move to",
         ActivityKind::SharingUnknown => "any links and shares that others had made end with the move to",
         ActivityKind::SetAside => "a Git hook or setting that somebody else wrote is switched off, as",
+        ActivityKind::AccessEnded => "removed from this device, since your access has ended",
+        ActivityKind::Unsent => "not sent, and only on this device in",
+        ActivityKind::KeptApart => "a shared folder has the name of yours, whose own files are now in",
     }
 }
 
@@ -191,6 +199,10 @@ fn advice(guard: &Guard) -> &'static [&'static str] {
         Guard::ReplacedByLink { .. } => &[
             "to bring the directory back: cloudsync sync resume --restore DIR",
             "to delete its files everywhere and sync the link: cloudsync sync resume --delete DIR",
+        ],
+        Guard::FolderRestored | Guard::MachineCloned => &[
+            "to bring it up to date, keeping your changes: cloudsync sync resume --restore DIR",
+            "to stop syncing it: cloudsync sync remove DIR",
         ],
         _ => &[
             "to combine both sides, deleting nothing: cloudsync sync resume --restore DIR",

@@ -66,6 +66,9 @@ pub struct FolderEntry {
     /// Directories, relative to the folder, that its first sync leaves out. From then on its database has the list.
     #[serde(default, skip_serializing_if = "is_default")]
     pub excluded_at_first: Vec<String>,
+    /// Its first sync combines a local directory with the shared folder of the same name.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub join: bool,
 }
 
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {

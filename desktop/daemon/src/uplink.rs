@@ -60,6 +60,7 @@ impl Uplink {
             merges: !entry.never_merge,
             direction: entry.direction,
             excluded_at_first: entry.excluded_at_first.clone(),
+            joins: entry.join,
             is_paused: true,
             database: None,
         };

@@ -37,6 +37,10 @@ impl ChunkCache {
         self.0.touch(&id.0, &(0..u32::MAX)).then(|| self.0.read(&id.0, verify).ok())?
     }
 
+    pub fn remove(&self, id: ChunkId) {
+        self.get(id, |_| false);
+    }
+
     /// Does nothing if pinned files fill the cache or the disk is full. Callers that need the file check
     /// [`Self::contains`].
     pub fn put(&self, id: ChunkId, bytes: &[u8]) {

@@ -2,12 +2,15 @@
 //!
 //! Owns: locking and saving the overlay. `calls` serves programs, `follow` reads the cluster, `push` writes to it,
 //! `allowance` asks it for rights and quota, `pin` fills the cache, and `rescue` saves what a restore has lost.
-//! `conflict` settles two edits, `git` keeps indexes current, and `sign_in` continues after a sign-out.
+//! `conflict` settles two edits, `git` keeps indexes current, `sign_in` continues after a sign-out, and `endings`
+//! after a loss of access.
 
 mod allowance;
 mod calls;
+mod closed_copies;
 mod conflict;
 mod cross;
+mod endings;
 mod follow;
 mod git;
 mod git_removals;

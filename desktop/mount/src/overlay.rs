@@ -3,11 +3,13 @@
 //! Owns: the entries and their indexes. `local` applies system calls, `remote` applies listings and journal records,
 //! and `plan` derives what to send from the difference. Nothing is queued, so a restart only plans again.
 //! `guard` holds deletions back, `rights` and `notices` know what may be written, `kept` and `git` apply the rules for
-//! files, and `unsent` lists what has not been sent.
+//! files, `unsent` lists what has not been sent, and `endings` clears away what the user has lost.
 //! Knows nothing of: the kernel, disks, connections. Pure.
 
+mod closed_copies;
 mod crossing;
 mod departed;
+mod endings;
 mod git;
 mod git_deletion;
 mod git_local;
@@ -44,7 +46,7 @@ use crate::inode::{Authorship, Binding, Dentry, Ino, InodeBody, Live, MountInode
 use crate::inode::{StoredVersion, TOP, Upstream};
 pub(crate) use crossing::Crossing;
 use local_state::LocalState;
-pub(crate) use local_state::{DeletedRepository, SavedRules};
+pub(crate) use local_state::{DeletedRepository, SavedAccess, SavedRules};
 pub(crate) use plan::{LostEdit, PushRound, PushStep};
 pub(crate) use remote::DirSnapshot;
 use verdicts::DeletionGuard;
@@ -272,6 +274,7 @@ impl Overlay {
         if let Some(remote) = inode.remote() {
             self.stored.insert(remote.at.clone(), ino);
             self.by_id.insert((remote.volume, remote.entry.inode), ino);
+            self.local.closed.extend(remote.entry.is_closed().then_some(ino));
         }
         self.sent.extend(inode.binding.sent.as_ref().map(|sent| (sent.at.clone(), ino)));
         self.volumes.extend(inode.volume.and_then(|volume| volume.position).map(|_| ino));
@@ -288,6 +291,7 @@ impl Overlay {
         if let Some(remote) = inode.remote() {
             self.stored.remove(&remote.at);
             self.by_id.remove(&(remote.volume, remote.entry.inode));
+            self.local.closed.remove(&ino);
         }
         if let Some(sent) = &inode.binding.sent {
             self.sent.remove(&sent.at);

@@ -95,6 +95,22 @@ impl ChunkReader {
         Ok(true)
     }
 
+    /// Takes a version out of the cache.
+    pub async fn evict(&self, version: StoredVersion) -> Result<()> {
+        let mut ids = vec![version.root];
+        for index in 0..version.size.div_ceil(PAGE_SIZE) {
+            let key = page_key(version.root, index);
+            let page = self.cached_page(key).await?.unwrap_or_default();
+            ids.extend(page.iter().map(|(_, chunk)| chunk.id).chain([key]));
+        }
+        let cache = self.cache.clone();
+        blocking(move || {
+            ids.into_iter().for_each(|id| cache.remove(id));
+            Ok(())
+        })
+        .await
+    }
+
     /// Brings a whole version into the cache and pins it. Once the disk has refused a file, only pins what is there.
     pub async fn pin(&self, version: StoredVersion, pins: &mut PinnedFiles) -> Result<()> {
         let mut pin = |id| {

@@ -11,11 +11,12 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use env::{Disk, Env, File, OpenMode};
 use rules::limits::GIT_CONFIG_HEAD_SIZE;
+use rules::names::UNSENT_DIR;
 use types::{ChunkId, Error, Result, printable};
 
 use crate::inode::SpoolId;
 use crate::limits::{LOG_FRAME_ROW_COUNT, LOG_SLACK_SIZE};
-use crate::overlay::{Overlay, SavedRules, StateDelta, Verdicts};
+use crate::overlay::{Overlay, SavedAccess, SavedRules, StateDelta, Verdicts};
 
 const MAGIC: &[u8; 8] = b"CSMOUNT\x01";
 /// File that holds the [`types::Epoch::history`] of the journal cursors; absent until the first restore.
@@ -95,8 +96,11 @@ impl StateDir {
     }
 
     pub fn encode_verdicts(overlay: &Overlay) -> Vec<u8> {
-        let rules = Some(overlay.saved_rules()).filter(|rules| **rules != SavedRules::default());
-        [VERDICTS_MAGIC.to_vec(), encode(overlay.verdicts()), rules.map(encode).unwrap_or_default()].concat()
+        let access = Some(overlay.saved_access()).filter(|access| **access != SavedAccess::default());
+        let rules =
+            Some(overlay.saved_rules()).filter(|rules| access.is_some() || **rules != SavedRules::default());
+        let optional = [rules.map(encode), access.map(encode)].into_iter().flatten();
+        [VERDICTS_MAGIC.to_vec(), encode(overlay.verdicts())].into_iter().chain(optional).flatten().collect()
     }
 
     /// Durably saves the result of [`Self::encode_verdicts`], if it has changed.
@@ -111,11 +115,13 @@ impl StateDir {
     }
 
     /// Without them, the guard and the cluster decide again.
-    fn load_verdicts(&self) -> Option<(Verdicts, SavedRules)> {
+    fn load_verdicts(&self) -> Option<(Verdicts, SavedRules, SavedAccess)> {
         let bytes = self.disk.read(&self.dir.join(VERDICTS_FILE)).ok()?;
         let (verdicts, rest) = split_frame(bytes.strip_prefix(VERDICTS_MAGIC)?)?;
-        let rules = split_frame(rest).and_then(|(rules, _)| postcard::from_bytes(rules).ok());
-        Some((postcard::from_bytes(verdicts).ok()?, rules.unwrap_or_default()))
+        let (rules, rest) = split_frame(rest).unwrap_or_default();
+        let access = split_frame(rest).and_then(|(access, _)| postcard::from_bytes(access).ok());
+        let rules = postcard::from_bytes(rules).unwrap_or_default();
+        Some((postcard::from_bytes(verdicts).ok()?, rules, access.unwrap_or_default()))
     }
 
     /// The [`types::Epoch::history`] that the journal cursors belong to.
@@ -136,6 +142,11 @@ impl StateDir {
     /// Holds the cached files that restores have lost.
     pub fn rescue_dir(&self) -> PathBuf {
         self.dir.join("rescued")
+    }
+
+    /// Holds the unsent files of the folders that have left this computer.
+    pub fn unsent_dir(&self) -> PathBuf {
+        self.dir.join(UNSENT_DIR)
     }
 
     /// The saved overlay, if there is one. Clears spool files that it does not refer to.
@@ -159,7 +170,8 @@ impl StateDir {
             if is_intact { self.disk.remove_file(&self.spool_path(id))? } else { self.rescue(id)? }
         }
         if let Some(overlay) = &mut overlay {
-            let (verdicts, rules) = self.load_verdicts().unwrap_or_default();
+            let (verdicts, rules, access) = self.load_verdicts().unwrap_or_default();
+            overlay.resume_access(access);
             overlay.resume(verdicts);
             overlay.resume_rules(rules);
             if self.disk.exists(&self.dir.join(PARTED_FILE)) {
@@ -352,6 +364,15 @@ mod tests {
         state.disk.write_atomic(&dir.join(VERDICTS_FILE), &bytes[..bytes.len() - 1]).unwrap();
         let overlay = state.load().unwrap().unwrap();
         assert_eq!((overlay.is_read_only(TOP), overlay.pending_count()), (false, 2));
+    }
+
+    #[test]
+    fn access_is_remembered_but_has_to_be_confirmed_again() {
+        let dir = temp_dir();
+        let ((state, mut overlay), seen) = (two_files(&dir), proto::seen::Seen(types::Millis(7)));
+        overlay.confirm_access(TOP, seen);
+        state.save_verdicts(|| StateDir::encode_verdicts(&overlay)).unwrap();
+        assert_eq!(state.load().unwrap().unwrap().access(TOP), (Some(seen), false));
     }
 
     #[test]

@@ -66,6 +66,9 @@ pub struct MountStatus {
     /// The directory with the cached files that the restored cluster lacks, if there were any.
     #[serde(default)]
     pub rescued: Option<String>,
+    /// The directory with the unsent files of folders that have left this computer, until the user has emptied it.
+    #[serde(default)]
+    pub set_aside: Option<String>,
     /// Number of files that are not uploaded because they are ignored. They do not count as changes.
     #[serde(default)]
     pub ignored: u64,
@@ -202,8 +205,17 @@ pub(crate) fn serve(
         disk.sync_dir(marker.parent().expect("it is in the state directory"))?;
     }
     let rescued = Some(state.rescue_dir()).filter(|dir| disk.exists(dir)).map(printable);
+    let is_used = |dir: &PathBuf| disk.read_dir(dir).is_ok_and(|names| !names.is_empty());
+    let set_aside = Some(state.unsent_dir()).filter(is_used).map(printable);
     let status = summarize(&lock(), &request.only);
-    Ok(MountStatus { exported, affected, cluster_restored: disk.exists(&marker), rescued, ..status })
+    Ok(MountStatus {
+        exported,
+        affected,
+        cluster_restored: disk.exists(&marker),
+        rescued,
+        set_aside,
+        ..status
+    })
 }
 
 pub(crate) fn summarize(overlay: &Overlay, only: &[String]) -> MountStatus {
@@ -250,7 +262,7 @@ fn act(overlay: &mut Overlay, action: UnsentAction, mut inos: Vec<Ino>) -> u64 {
 }
 
 /// Makes a durable copy. Returns false for an entry that has no content outside the cluster.
-fn export(
+pub(crate) fn export(
     disk: &Arc<dyn Disk>,
     state: &StateDir,
     body: &InodeBody,

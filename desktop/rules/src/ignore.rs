@@ -15,21 +15,23 @@ pub const IGNORE_FILE: &str = ".cloudsyncignore";
 const UNFINISHED: &str = "\
 ~$*
 .~lock.*#
-lu*.tmp
+lu[0-9]*.tmp
 ~WR*.tmp
 .*.sw[a-px]
 .goutputstream-*
 *.crdownload
 *.part
+*~
+\\#*#
 .org.chromium.*
 .com.google.Chrome.*
 ";
 
 /// The other files that make no sense on another computer.
 const LITTER: &str = "\
-*~
+!*.part/
+!*~/
 .\\#*
-\\#*#
 *.moved-away
 .nfs*
 .fuse_hidden*
@@ -52,6 +54,23 @@ static DEFAULT_RULES: LazyLock<IgnoreFiles> =
 /// The built-in rules, which an ignore file can override with `!`.
 pub fn default_rules() -> IgnoreFiles {
     DEFAULT_RULES.clone()
+}
+
+/// The built-in rules of a device that can wait for a [provisional](is_provisional) file to rest.
+pub fn waiting_rules() -> IgnoreFiles {
+    DEFAULT_RULES.with("", "!*.part\n!*~").expect("the built-in patterns are valid")
+}
+
+/// Whether both people and programs at work give this name to files.
+pub fn is_provisional(name: &str) -> bool {
+    name.ends_with('~') || name.ends_with(".part")
+}
+
+/// Whether a synced file stays synced under this name, which the built-in rules match. Not so under a name by which a file
+/// system hides an open file that was deleted.
+pub fn stays_synced_as(name: &str) -> bool {
+    is_junk(name)
+        && !(name.starts_with(".nfs") || name.starts_with(".fuse_hidden") || name.ends_with(".moved-away"))
 }
 
 /// Whether a new entry is uploaded. A pattern can leave out a whole repository, but none of its objects or refs. `git`
@@ -100,6 +119,9 @@ mod tests {
             assert!(rules.takes(path, false), "{path}");
         }
         assert!(rules.with("", "!*.part").unwrap().takes("engine.part", false));
+        assert!(rules.takes("engine.part", true) && rules.takes("lunch.tmp", false));
+        assert!(["gear.part", "a.txt~"].into_iter().all(|name| waiting_rules().takes(name, false)));
+        assert!(stays_synced_as("~$a.docx") && !stays_synced_as(".nfs0001"));
     }
 
     #[test]

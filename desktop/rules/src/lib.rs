@@ -3,6 +3,7 @@
 //! Owns: what is ignored, what travels together, what merges, what is held back, and what a refusal means.
 //! Knows nothing of: trees, disks, connections, time. It is given names, bytes and answers.
 
+pub mod closed_copies;
 pub mod database;
 pub mod deletions;
 pub mod git;

@@ -1,6 +1,6 @@
 //! What it means when the cluster does not take a change.
 
-use types::{Error, ErrorCode, ErrorKind, Result};
+use types::{Error, ErrorCause, ErrorCode, ErrorKind, Result};
 
 /// The kinds of refusal that a device treats differently.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,6 +42,11 @@ impl Refusal {
     pub fn is_passing(self) -> bool {
         matches!(self, Self::Offline | Self::Race)
     }
+}
+
+/// Whether the user has lost a shared folder, so that its files leave the device. No other refusal removes anything.
+pub fn ends_access(error: &Error) -> bool {
+    error.finer_cause() == Some(ErrorCause::AccessEnded)
 }
 
 /// Why a whole folder cannot be followed, for its user.

@@ -180,7 +180,8 @@ impl Applier<'_> {
             }
             for (name, status) in entries {
                 let entry = path.join(name);
-                volume.rename_new(&entry, &self.trash.place(self.folder, &entry, &status, self.now)?)?;
+                volume
+                    .rename_new(&entry, &self.trash.place_unsent(self.folder, &entry, &status, self.now)?)?;
             }
             volume.remove_dir(&path)?;
         } else {

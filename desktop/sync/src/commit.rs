@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Excluded, Unbounded};
 
 use client::premises::{Premises, write_if};
+use env::mutant::Mutant;
 use proto::namespace::{Done, Mode, Op};
+use proto::seen::Seen;
 use types::limits::KIB;
 use types::{InodeId, NamespaceId, Path, Result, Seq};
 
@@ -33,7 +35,8 @@ pub enum BatchPurpose {
 /// A request that is ready to be sent.
 #[derive(Debug)]
 pub struct Request {
-    namespace: NamespaceId,
+    /// The namespace that it changes.
+    pub namespace: NamespaceId,
     mode: Mode,
     parents: Premises,
     ops: Vec<Op>,
@@ -190,13 +193,15 @@ impl Batch {
 }
 
 impl Request {
-    /// Sends the operations, if their directories are the expected ones, and returns a result for each.
-    pub async fn send(self, remote: &dyn Remote) -> Result<Vec<Result<Done>>> {
+    /// Sends the operations, if their directories are the expected ones and access has lasted since `seen`. Returns a
+    /// result for each.
+    pub async fn send(self, remote: &dyn Remote, seen: Seen) -> Result<Vec<Result<Done>>> {
         let Self { namespace, mode, parents, ops, forwards } = self;
         for (holder, pairs) in forwards {
             remote.forward(holder, pairs).await?;
         }
-        write_if(parents, mode, ops, |mode, ops| remote.write(namespace, mode, ops)).await
+        let parents = if Mutant::WriteByName.is_planted() { Premises::new() } else { parents };
+        write_if(parents, mode, ops, |mode, ops| remote.write_seen((namespace, seen), mode, ops)).await
     }
 }
 
@@ -207,6 +212,7 @@ fn paths_of(op: &Op) -> Vec<&Path> {
         | Op::Mkdir { path, .. }
         | Op::CommitVersion { path, .. }
         | Op::SetAttributes { path, .. }
+        | Op::RecordConflict { path, .. }
         | Op::Remove { path, .. } => vec![path],
         _ => Vec::new(),
     }

@@ -26,10 +26,19 @@ pub struct FolderConfig {
     pub direction: Direction,
     /// Directories, relative to the folder, that the first sync excludes before it downloads anything.
     pub excluded_at_first: Vec<String>,
+    /// The first sync combines a local directory with the shared folder of its name, whose members then get its files.
+    pub joins: bool,
     /// Starts paused.
     pub is_paused: bool,
     /// Overrides the location of the SQLite database, which is otherwise inside the folder. For simulations.
     pub database: Option<PathBuf>,
+}
+
+impl FolderConfig {
+    /// What the whole folder is called when it is set aside.
+    pub(crate) fn name(&self) -> String {
+        self.root.file_name().map_or_else(|| "folder".to_owned(), |name| name.to_string_lossy().into_owned())
+    }
 }
 
 /// The way in which a folder's changes travel.

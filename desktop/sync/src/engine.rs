@@ -5,9 +5,12 @@
 //! Knows nothing of: tasks and timers, which `folder` runs. Blocking.
 
 mod act;
+mod closed_copies;
 mod conflicts;
 mod content;
+mod crossing;
 mod doubts;
+mod endings;
 mod git;
 mod git_deletion;
 mod git_inherited;
@@ -15,6 +18,7 @@ mod git_local;
 mod guards;
 mod holds;
 mod housekeeping;
+mod namesakes;
 mod notices;
 mod one_way;
 mod owners;
@@ -32,7 +36,7 @@ use env::Env;
 use env::mutant::Mutant;
 use env::time::Instant;
 use env::volume::{HintSink, Volume};
-use futures::future::{BoxFuture, FutureExt};
+use futures::future::{BoxFuture, FutureExt, try_join};
 use proto::namespace::{Attributes, Done};
 use proto::notices::NoticeUpdate;
 use proto::streaming::JournalNews;
@@ -49,8 +53,8 @@ use crate::deletions::Deletions;
 use crate::doubts::Doubts;
 use crate::failure::{EngineStop, StepResult};
 use crate::hints::{Debouncer, Hints};
-use crate::holds::{Asked, Holds};
-use crate::item::{ItemId, ROOT, Side};
+use crate::holds::{Asked, Departure, Holds};
+use crate::item::{Data, Fingerprint, ItemId, ROOT, Side};
 use crate::journal::{Journal, Query, QueryId, Reply};
 use crate::limits::{PROGRESS_PERIOD, RECONNECT_DELAY_MAX};
 use crate::local::LocalFolder;
@@ -81,6 +85,14 @@ pub enum Event {
     Counted(ItemId, Result<usize>),
     /// The cluster has said whether nobody else reads the folder.
     Privacy(bool),
+    /// It has said whether a shared folder is a closed one.
+    Closedness(ItemId, Result<bool>),
+    /// It has said whether an item was moved to other readers.
+    Moved(ItemId, Result<bool>),
+    /// It has said why a folder has to leave this device.
+    Departed(ItemId, Departure),
+    /// These files of a local directory hold the same as their namesakes in a shared folder.
+    Compared(ItemId, Result<Vec<(ItemId, Fingerprint, Data)>>),
     /// It has listed the entries of a namespace that have links.
     Linked(NamespaceId, Result<LinkedItems>),
     /// It has examined an item that is to go to another owner.
@@ -201,7 +213,7 @@ impl Engine {
         sink: HintSink,
         restores: bool,
     ) -> Result<Self, EngineStop> {
-        let (folder, mut store) = open(volume, &config, restores)?;
+        let (folder, mut store) = open(volume, &config, restores.then(|| env.clock.wall().into()))?;
         if let Err(error) = crate::git::finish_update(&folder) {
             tracing::warn!(%error, "cannot finish the update of a Git repository");
         }
@@ -282,6 +294,7 @@ impl Engine {
         self.sync_downloads();
         // A scan of a folder that was just unmounted has seen nothing but deletions.
         self.check_presence()?;
+        self.end_pairings()?;
         self.work()?;
         self.commit()?;
         self.tend_locks()?;
@@ -306,6 +319,14 @@ impl Engine {
         match event {
             Event::Timer => {}
             Event::Privacy(answer) => self.holds.privacy = Some(Asked::answered(answer, self.now)),
+            Event::Closedness(id, answer) => {
+                _ = self.holds.closedness.insert(id, Asked::answered(answer, self.now))
+            }
+            Event::Moved(id, answer) => _ = self.holds.moved.insert(id, Asked::answered(answer, self.now)),
+            Event::Departed(id, departure) => {
+                self.holds.departures.entry(id).and_modify(|known| *known = Some(departure));
+            }
+            Event::Compared(id, equal) => self.compared(id, equal)?,
             Event::Linked(id, answer) => _ = self.holds.linked.insert(id, Asked::answered(answer, self.now)),
             Event::Surveyed(id, answer) => {
                 _ = self.holds.surveys.insert(id, Asked::answered(answer, self.now))
@@ -417,11 +438,21 @@ impl Engine {
         let (remote, attributes) = (self.remote.clone(), Attributes::at(self.env.clock.wall().into()));
         let (known, top) = (self.prefetches.known(id.0), self.journal.top_inode(id.0));
         let seen = self.notices.boards.get(&id.0).map(|board| board.seen()).unwrap_or_default();
+        let access = self.journal.pairing(namespace).seen.filter(|_| !Mutant::RegainReplays.is_planted());
         let reply = async move {
             let reply = match query {
                 Query::Open { path, creates } => {
                     remote.open(namespace, &path, creates.then_some(attributes)).await.map(Reply::Opened)
                 }
+                Query::Confirm => {
+                    let both =
+                        try_join(remote.confirm_access(namespace, access), remote.fetch_history(namespace));
+                    both.await.map(|(access, history)| Reply::Confirmed(access, history))
+                }
+                Query::Probe(path) => match remote.confirm_access(namespace, None).await {
+                    Ok(_) => remote.open(namespace, &path, None).await.map(|_| Reply::Reached),
+                    Err(error) => Err(error),
+                },
                 Query::List(dir, after) => remote.list_dir(namespace, dir, after).await.map(Reply::Listed),
                 Query::Pull(after, wait) => {
                     match remote.watch_folder(namespace, (after, wait, known), top, seen).await {
@@ -439,6 +470,9 @@ impl Engine {
         if self.journal.is_offline() {
             return true;
         }
+        if self.holds.is_ending || self.journal.is_closed(ROOT) {
+            return !self.holds.is_ending && self.journal.is_idle();
+        }
         let is_working = self.schedule.has_work(true) || self.commits.len() > 0 || !self.transfers.is_empty();
         let is_working = is_working || !self.counting.is_empty() || !self.holds.git.indexing.is_empty();
         let is_working = is_working || self.notices.settling.is_some() || self.holds.sharing_count > 0;
@@ -451,7 +485,8 @@ impl Engine {
     }
 
     fn next_due(&self) -> Option<Instant> {
-        let is_planning = self.journal.is_settled() && self.first_sync != FirstSync::Choosing;
+        let is_planning =
+            self.journal.is_settled() && !self.holds.is_ending && self.first_sync != FirstSync::Choosing;
         let has_work =
             !self.scanner.trees.is_empty() || (is_planning && self.schedule.has_work(self.takes_backlog()));
         let planning = [self.schedule.next_due(), self.deletions_due()].into_iter().filter(|_| is_planning);

@@ -106,6 +106,11 @@ impl Debouncer {
         self.ready.all.insert(path);
     }
 
+    /// Has a path scanned after a quiet time, as if it had just been written.
+    pub fn add_later(&mut self, now: Instant, path: PathBuf) {
+        self.writing.insert(path, (now, now));
+    }
+
     /// Removes and returns the paths that are due.
     pub fn take_due(&mut self, now: Instant) -> DuePaths {
         let mut paths = std::mem::take(&mut self.ready);

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use client::LeavingShares;
 use env::time::Instant;
+use rules::closed_copies::CopyFinder;
 use types::{NamespaceId, Result};
 
 use crate::git_steps::GitSteps;
@@ -25,6 +26,20 @@ pub struct Holds {
     pub git: GitSteps,
     /// Whether nobody else reads the folder.
     pub privacy: Option<Asked<bool>>,
+    /// Whether shared folders are closed ones.
+    pub closedness: BTreeMap<ItemId, Asked<Result<bool>>>,
+    /// For the local tree as it was last scanned.
+    pub copy_finder: Option<CopyFinder<ItemId>>,
+    /// Whether items that have left the cluster were moved to other readers.
+    pub moved: BTreeMap<ItemId, Asked<Result<bool>>>,
+    /// Why items have to leave the disk; `None` while the cluster is asked.
+    pub departures: BTreeMap<ItemId, Option<Departure>>,
+    /// Nothing is planned until those have gone.
+    pub is_ending: bool,
+    /// The shared folders that the user cannot open.
+    pub closed: BTreeSet<ItemId>,
+    /// The local directories whose files are compared with a shared folder's, and whether that is done.
+    pub compared: BTreeMap<ItemId, bool>,
     /// By namespace, the entries with links.
     pub linked: BTreeMap<NamespaceId, Asked<Result<LinkedItems>>>,
     /// Whether an item may go to another owner, and what it has to take along.
@@ -33,6 +48,15 @@ pub struct Holds {
     pub leaving: BTreeMap<ItemId, (ItemId, LeavingShares)>,
     /// The number of copies that are being shared.
     pub sharing_count: usize,
+}
+
+/// The circumstances under which a folder leaves this device.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Departure {
+    /// The user's access has ended, so no copy goes to the local trash.
+    pub is_lost: bool,
+    /// The cluster was restored since it had the files, so all count as unsent.
+    pub is_restored: bool,
 }
 
 /// A question to the cluster.
@@ -56,6 +80,7 @@ impl Holds {
     pub fn forget(&mut self, id: ItemId) {
         self.blocked.remove(&id);
         self.surveys.remove(&id);
+        self.moved.remove(&id);
         self.git.forget(id);
     }
 }

@@ -4,6 +4,7 @@
 //! runs concurrently with writers, so the journal is then replayed from where it began, as in `client::Mirror`.
 //! Knows nothing of: the local tree, connections. Requests go out and replies come in as values.
 
+mod access;
 mod follower;
 mod replay;
 mod second_places;
@@ -13,9 +14,12 @@ use std::collections::BTreeMap;
 use client::NameRules;
 use env::time::Instant;
 use proto::namespace::{JournalPage, Listing};
+use proto::seen::Seen;
+use rules::refusal::ends_access;
+use serde::{Deserialize, Serialize};
 use types::{Error, ErrorKind, InodeId, Name, NamespaceId, Path, Result, Seq};
 
-use self::follower::{Follower, Purpose};
+use self::follower::{Follower, Purpose, Standing};
 pub use self::follower::{Position, Query};
 use self::replay::Replay;
 use crate::failure::EngineStop;
@@ -28,6 +32,21 @@ use crate::trees::Trees;
 /// The setting that holds the followers' positions.
 pub const POSITIONS: &str = "positions";
 
+/// The setting that holds the [`Pairings`].
+pub const PAIRINGS: &str = "pairings";
+
+/// The access under which a namespace's files came to this device.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Pairing {
+    /// The latest confirmation of it.
+    pub seen: Option<Seen>,
+    /// The [`types::Epoch::history`] in which the cluster has those files.
+    pub history: u64,
+}
+
+/// One for each namespace that is followed, or whose files are still on disk.
+pub type Pairings = BTreeMap<NamespaceId, Pairing>;
+
 /// Matches a reply to its query: the follower, and a number that is never reused.
 pub type QueryId = (ItemId, u64);
 
@@ -36,6 +55,10 @@ pub type QueryId = (ItemId, u64);
 pub enum Reply {
     /// `None` if the directory is missing.
     Opened(Option<RemoteRoot>),
+    /// Access has lasted, and the cluster is in this history.
+    Confirmed(Seen, u64),
+    /// Access is back.
+    Reached,
     /// A page of a directory.
     Listed(Listing),
     /// A page of the journal.
@@ -50,6 +73,9 @@ pub struct Journal {
     pub creating: BTreeMap<Location, ItemId>,
     /// The files whose time has changed in the cluster while their content has not.
     pub retimed: Vec<ItemId>,
+    /// The items that may have to be cleared from the disk, each with the namespace that it came from.
+    pub ending: BTreeMap<ItemId, NamespaceId>,
+    pairings: Pairings,
     query_count: u64,
 }
 
@@ -59,19 +85,23 @@ impl Journal {
         let mut positions: BTreeMap<ItemId, Position> = store.setting(POSITIONS)?.unwrap_or_default();
         positions.entry(ROOT).or_insert_with(|| Position::new(namespace, path.clone()));
         let followers = positions.into_iter().map(|(top, position)| (top, Follower::new(position))).collect();
-        let mut creating = BTreeMap::new();
+        let (mut creating, mut ending) = (BTreeMap::new(), BTreeMap::new());
         for id in dirty {
-            if let Some(Sent::Create(node)) = &store.item(*id)?.sent {
+            let item = store.item(*id)?;
+            if let Some(Sent::Create(node)) = &item.sent {
                 creating.insert(node.at.clone(), *id);
             }
+            ending.extend(item.mount().filter(|_| item.has_departed()).map(|namespace| (*id, namespace)));
         }
-        Ok(Self { followers, creating, retimed: Vec::new(), query_count: 0 })
+        let pairings = store.setting(PAIRINGS)?.unwrap_or_default();
+        Ok(Self { followers, creating, retimed: Vec::new(), ending, pairings, query_count: 0 })
     }
 
     /// Stores the positions, in the same transaction as the tree.
     pub fn save(&self, store: &mut Store) -> Result<()> {
         let positions: BTreeMap<_, _> =
             self.followers.iter().map(|(top, follower)| (*top, &follower.position)).collect();
+        store.set_setting(PAIRINGS, &self.pairings)?;
         store.set_setting(POSITIONS, &positions)
     }
 
@@ -110,8 +140,10 @@ impl Journal {
         else {
             return Ok(());
         };
-        let Self { followers, creating, retimed, .. } = self;
-        let mut replay = Replay { followers, creating, retimed, store, top };
+        let Self { followers, creating, retimed, ending, pairings, .. } = self;
+        let mut replay = Replay { followers, creating, retimed, ending, store, top, splits: Vec::new() };
+        // A folder whose remote side was never reached has no pairing that could end.
+        let is_paired = top != ROOT || replay.follower().position.inode.is_some();
         let reply = match reply {
             // A missing shared folder is reported separately and does not block anything else.
             Ok(Reply::Opened(None)) if top != ROOT => {
@@ -121,6 +153,26 @@ impl Journal {
         };
         match (purpose, reply) {
             (Purpose::Open, Ok(Reply::Opened(root))) => replay.opened(root)?,
+            (Purpose::Confirm, Ok(Reply::Confirmed(seen, history))) => {
+                let follower = replay.follower();
+                (follower.needs_access, follower.confirmed) = (false, Some((seen, history)));
+                // An earlier one stays for now: the folders that were split off since then inherit it.
+                let pairing =
+                    pairings.entry(follower.position.namespace).or_insert(Pairing { seen: None, history });
+                pairing.seen = pairing.seen.or(Some(seen));
+                return Ok(()); // An error lasts until the journal can be read.
+            }
+            (Purpose::Probe, Ok(Reply::Reached)) => replay.end(Standing::Returning)?,
+            (Purpose::Probe, Err(e)) if ends_access(&e) => {
+                replay.follower().stay_closed(delay);
+                return Ok(());
+            }
+            (_, Err(e)) if ends_access(&e) && is_paired => {
+                if top != ROOT {
+                    replay.shut_out()?;
+                }
+                replay.end(Standing::Ended)?;
+            }
             (Purpose::List(dir), Ok(Reply::Listed(page))) => replay.listed(dir, page)?,
             // A later record removes it.
             (Purpose::List(dir), Err(e)) if e.kind() == ErrorKind::NotFound => {
@@ -140,7 +192,18 @@ impl Journal {
             }
             (_, Ok(_)) => return Err(Error::internal("a reply does not match its query").into()),
         }
-        replay.follower().succeed();
+        for (outer, inner) in std::mem::take(&mut replay.splits) {
+            if let Some(pairing) = pairings.get(&outer).copied() {
+                pairings.entry(inner).or_insert(pairing);
+            }
+        }
+        let follower = replay.follower();
+        follower.succeed();
+        if follower.is_settled()
+            && let Some((seen, history)) = follower.confirmed.take()
+        {
+            pairings.insert(follower.position.namespace, Pairing { seen: Some(seen), history });
+        }
         Ok(())
     }
 
@@ -176,7 +239,7 @@ impl Journal {
 
     /// Whether every follower is settled or waits for its next attempt.
     pub fn is_idle(&self) -> bool {
-        self.followers.values().all(|follower| follower.is_settled() || follower.retry_at.is_some())
+        self.followers.values().all(Follower::is_idle)
     }
 
     /// Whether the folder's own follower has failed and waits for its next attempt.
@@ -184,9 +247,9 @@ impl Journal {
         self.followers[&ROOT].retry_at.is_some()
     }
 
-    /// The number of followers that are not settled.
+    /// The number of followers that are neither settled nor closed.
     pub fn unsettled_count(&self) -> usize {
-        self.followers.values().filter(|follower| !follower.is_settled()).count()
+        self.followers.values().filter(|follower| follower.is_awaited()).count()
     }
 
     /// Whether the shared folders around an item are settled.
@@ -209,8 +272,9 @@ impl Journal {
     /// Whether nothing will be planned on a state before this position: the tree reflects it, no longer includes
     /// the namespace, or has to hear from the cluster first anyway.
     pub fn has_reached(&self, namespace: NamespaceId, seq: Seq) -> bool {
-        let is_behind = |Follower { position, error, .. }: &Follower| {
-            position.namespace == namespace && position.cursor < seq && error.is_none()
+        let is_behind = |Follower { position, error, standing, .. }: &Follower| {
+            let is_followed = error.is_none() && *standing == Standing::Open;
+            position.namespace == namespace && position.cursor < seq && is_followed
         };
         !self.followers.values().any(is_behind)
     }
@@ -228,6 +292,11 @@ impl Journal {
     /// The folder's own namespace.
     pub fn top_namespace(&self) -> NamespaceId {
         self.followers[&ROOT].position.namespace
+    }
+
+    /// The followers' top items.
+    pub fn tops(&self) -> impl Iterator<Item = ItemId> {
+        self.followers.keys().copied()
     }
 
     /// Whether a follower has this top item.

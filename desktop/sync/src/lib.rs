@@ -9,6 +9,7 @@ mod apply;
 mod checks;
 mod commit;
 mod config;
+mod copied;
 mod copies;
 mod database;
 mod deletions;
@@ -44,6 +45,7 @@ pub mod testing;
 mod transfer;
 mod trash;
 mod trees;
+mod unsent;
 mod withdrawn;
 
 pub use checks::{VolumeCheck, check_volume, require_safe_volume};

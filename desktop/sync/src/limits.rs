@@ -14,6 +14,10 @@ pub const HINT_COUNT_MAX: usize = 50_000;
 pub const WRITE_QUIET_TIME: Duration = Duration::from_secs(2);
 /// or after this long if the writes go on.
 pub const WRITE_WAIT_MAX: Duration = Duration::from_secs(30);
+/// A partial file that is still open has rested after this long, which outlasts a download's stalls.
+pub const OPEN_REST_TIME: Duration = Duration::from_secs(60);
+/// A program's working file that nobody has touched for this long was left behind, and is reported.
+pub const ABANDONED_TIME: Duration = Duration::from_secs(24 * 3600);
 /// Timestamp resolution of most file systems: two kernel ticks at 100 Hz.
 pub const FINE_TICK: Duration = Duration::from_millis(20);
 /// Timestamp resolution of FAT, the coarsest in use.
@@ -145,3 +149,5 @@ pub const PREFETCH_KEEP_TIME: Duration = Duration::from_secs(30);
 
 /// How long the cluster's answer about a folder's readers counts.
 pub const CONSENT_AGE_MAX: Duration = Duration::from_secs(5);
+/// A step that waits for a background job is woken by its end. It also looks this often.
+pub const JOB_CHECK_PERIOD: Duration = Duration::from_secs(5);

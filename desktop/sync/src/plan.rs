@@ -9,6 +9,8 @@ mod model;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeSet;
+
 use client::NameRules;
 use env::mutant::Mutant;
 use proto::namespace::Kind;
@@ -82,8 +84,8 @@ pub struct Planner<'a, T> {
     pub rules: NameRules,
     /// If false, entries that only the cluster has are left there, as if they were excluded.
     pub downloads: bool,
-    /// This is a first sync, in which a new directory is taken for a copy of the shared folder of its name.
-    pub is_combining: bool,
+    /// The shared folders that the user cannot open. They are left out too.
+    pub closed: &'a BTreeSet<ItemId>,
 }
 
 /// A plan before deadlocks are resolved.
@@ -158,7 +160,7 @@ impl<T: Trees> Planner<'_, T> {
             return Ok(Plan::Wait(*mount).into());
         }
         let is_excluded = item.is_excluded || above.iter().any(|(_, dir)| dir.is_excluded);
-        let is_left_out = is_excluded || !self.downloads;
+        let is_left_out = is_excluded || !self.downloads || self.closed.contains(&id);
         let plan = match (&item.base, above.first()) {
             (Some(_), _) if is_excluded => rewrite(id, Rewrite::Revive),
             // The user has not seen what is left out, so deleting its parent does not delete it.
@@ -220,7 +222,7 @@ impl<T: Trees> Planner<'_, T> {
         // A child that is left out never changes, so it cannot be waited for.
         if let Some(child) = child.filter(|_| side == Side::Remote)
             && self.trees.item(child)?.base.is_none()
-            && (!self.downloads || self.trees.is_excluded(child)?)
+            && (!self.downloads || self.closed.contains(&child) || self.trees.is_excluded(child)?)
         {
             return Ok(rewrite(id, Rewrite::Revive));
         }
@@ -310,7 +312,7 @@ impl<T: Trees> Planner<'_, T> {
         to: &Location,
     ) -> Result<Draft> {
         let (local, remote) = if side == Side::Local { (other, own) } else { (own, other) };
-        if are_twins(local.1, remote.1) && !self.would_share(local.0, remote.1)? {
+        if are_twins(local.1, remote.1) {
             return Ok(rewrite(remote.0, Rewrite::Adopt(local.0)).into());
         }
         let is_there = |at: &Location| at.parent == to.parent && self.rules.collide(&at.name, &to.name);
@@ -326,19 +328,6 @@ impl<T: Trees> Planner<'_, T> {
             false => self.rename(local.0, Side::Local, true),
         }
         .map(Draft::from)
-    }
-
-    /// Whether joining a new directory with a remote one would show its files to a shared folder's members.
-    fn would_share(&self, local: ItemId, remote: &Item) -> Result<bool> {
-        if remote.mount().is_some() && !self.is_combining {
-            // An interrupted run may have made directories and links there.
-            for id in self.trees.subtree(Side::Local, local)? {
-                if self.trees.item(id)?.kind == Kind::File {
-                    return Ok(true);
-                }
-            }
-        }
-        Ok(false)
     }
 
     /// Moves an item to a numbered name that is free on both sides.
@@ -369,7 +358,7 @@ fn are_twins(local: &Item, remote: &Item) -> bool {
 }
 
 /// The three-way decision for content, then for the executable bit.
-fn content_step(local: &TreeNode, remote: &TreeNode, base: &TreeNode) -> Option<Step> {
+pub fn content_step(local: &TreeNode, remote: &TreeNode, base: &TreeNode) -> Option<Step> {
     match (local.data.is_same(&base.data), remote.data.is_same(&base.data)) {
         (true, false) => Some(Step::Update(Side::Local)),
         (false, true) => Some(Step::Update(Side::Remote)),

@@ -12,14 +12,16 @@ use client::{
 use env::File;
 use env::time::{Duration, Instant, now};
 use futures::future::BoxFuture;
+use proto::conflicts::OpenConflict;
 use proto::files::FileRef;
 use proto::namespace::{
     Attributes, DirRef, Done, JournalPage, Listing, Mode, Op, OrderBy, PageToken, Version,
 };
 use proto::notices::{NoticeCursor, NoticeUpdate};
+use proto::seen::Seen;
 use proto::streaming::JournalNews;
 use types::limits::LIST_PAGE_COUNT_MAX;
-use types::{DeviceId, Error, InodeId, Login, NamespaceId, Path, Result, Seq, VersionId};
+use types::{DeviceId, Error, InodeId, Login, Millis, NamespaceId, Path, Result, Seq, VersionId};
 
 use crate::limits::{IN_USE_TIME, JOURNAL_WAIT_MIN};
 
@@ -84,8 +86,8 @@ pub trait Remote: Send + Sync + Debug {
     ) -> Result<Outline>;
     /// See [`FileTransfers::compare`].
     async fn compare(&self, version: VersionRef, file: Arc<dyn File>) -> Result<Option<Outline>>;
-    /// See [`client::conflicts::count_conflicts`].
-    async fn count_conflicts(&self, namespace: NamespaceId, top: &Path) -> Result<usize>;
+    /// See [`client::conflicts::conflicts_in`].
+    async fn list_conflicts(&self, namespace: NamespaceId) -> Result<Vec<OpenConflict>>;
 
     /// The signed-in person. This default is for a certificate.
     fn login(&self) -> Option<Login> {
@@ -102,6 +104,31 @@ pub trait Remote: Send + Sync + Debug {
     ) -> Result<(JournalNews, NoticeUpdate)> {
         let page = self.pull_journal(namespace, after, wait).await?;
         Ok((JournalNews { page, uploads: Vec::new() }, NoticeUpdate::default()))
+    }
+
+    /// See [`Namespace::confirm_access`]. This default is for a cluster with one user.
+    async fn confirm_access(&self, _namespace: NamespaceId, _seen: Option<Seen>) -> Result<Seen> {
+        Ok(Seen(Millis(0)))
+    }
+
+    /// See [`Namespace::apply_all_seen`]. This default is for a cluster with one user.
+    async fn write_seen(
+        &self,
+        (namespace, _): (NamespaceId, Seen),
+        mode: Mode,
+        ops: Vec<Op>,
+    ) -> Result<Vec<Result<Done>>> {
+        self.write(namespace, mode, ops).await
+    }
+
+    /// See [`Namespace::has_moved_away`]. This default is for a cluster with one user.
+    async fn has_moved_away(&self, _namespace: NamespaceId, _item: InodeId) -> Result<bool> {
+        Ok(false)
+    }
+
+    /// See [`Cluster::fetch_history`]. This default is for a cluster that was never restored.
+    async fn fetch_history(&self, _namespace: NamespaceId) -> Result<u64> {
+        Ok(0)
     }
 
     /// See [`Cluster::dismiss_alarm`]. This default is for a cluster that raises none.
@@ -132,6 +159,11 @@ pub trait Remote: Send + Sync + Debug {
     /// See [`Cluster::is_private`]. This default is for a cluster with one user.
     async fn is_private(&self, _namespace: NamespaceId) -> Result<bool> {
         Ok(true)
+    }
+
+    /// See [`Cluster::is_closed_in`]. This default is for a cluster with one user.
+    async fn is_closed_in(&self, _outer: NamespaceId, _folder: NamespaceId) -> Result<bool> {
+        Ok(false)
     }
 
     /// See [`Namespace::are_vacated`]. This default is for a cluster with one user.
@@ -241,8 +273,34 @@ impl Remote for ClusterRemote {
         self.namespace(namespace).pull_journal(after, wait.max(JOURNAL_WAIT_MIN)).await
     }
 
+    async fn confirm_access(&self, namespace: NamespaceId, seen: Option<Seen>) -> Result<Seen> {
+        self.namespace(namespace).confirm_access(seen).await
+    }
+
+    async fn write_seen(
+        &self,
+        (namespace, seen): (NamespaceId, Seen),
+        mode: Mode,
+        ops: Vec<Op>,
+    ) -> Result<Vec<Result<Done>>> {
+        *self.written.lock().expect("lock poisoned") = Some(now());
+        self.namespace(namespace).apply_all_seen(seen, mode, ops).await
+    }
+
+    async fn has_moved_away(&self, namespace: NamespaceId, item: InodeId) -> Result<bool> {
+        self.namespace(namespace).has_moved_away(item).await
+    }
+
+    async fn fetch_history(&self, namespace: NamespaceId) -> Result<u64> {
+        self.cluster.fetch_history(namespace.slot()).await
+    }
+
     async fn is_private(&self, namespace: NamespaceId) -> Result<bool> {
         self.cluster.is_private(namespace).await
+    }
+
+    async fn is_closed_in(&self, outer: NamespaceId, folder: NamespaceId) -> Result<bool> {
+        self.cluster.is_closed_in(outer, folder).await
     }
 
     async fn check_leaving(&self, namespace: NamespaceId, path: &Path) -> Result<Option<LeavingShares>> {
@@ -342,7 +400,7 @@ impl Remote for ClusterRemote {
         self.transfers.compare(&self.namespace(namespace), inode, version, file).await
     }
 
-    async fn count_conflicts(&self, namespace: NamespaceId, top: &Path) -> Result<usize> {
-        client::conflicts::count_conflicts(&self.namespace(namespace), top).await
+    async fn list_conflicts(&self, namespace: NamespaceId) -> Result<Vec<OpenConflict>> {
+        client::conflicts::conflicts_in(&self.namespace(namespace), None).await
     }
 }

@@ -7,6 +7,7 @@
 mod evidence;
 mod identify;
 mod renumbered;
+mod working_files;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
@@ -17,7 +18,7 @@ use client::{IgnoreFiles, NameRules};
 use env::volume::{FileStatus, Watcher};
 use proto::namespace::Kind;
 use rules::git::{CONFIG, REFTABLE, is_repository_mark};
-use rules::ignore::{IGNORE_FILE, check_size, default_rules, with_file};
+use rules::ignore::{IGNORE_FILE, check_size, waiting_rules, with_file};
 use types::{Nanos, Result};
 
 use self::evidence::Evidence;
@@ -43,6 +44,8 @@ pub struct Scanner {
     pub retimed: Vec<ItemId>,
     /// The other names of files that have changed. A write is reported only under the name that it used.
     pub linked: Vec<PathBuf>,
+    /// The paths to scan again shortly, because a program may not be done with them.
+    pub resting: Vec<PathBuf>,
     /// The owner files of office programs that were seen. They may have gone since.
     pub owner_files: BTreeSet<Location>,
     defaults: IgnoreFiles,
@@ -63,7 +66,8 @@ impl Scanner {
             retimed,
             linked,
             owner_files,
-            defaults: default_rules(),
+            resting: Vec::new(),
+            defaults: waiting_rules(),
         }
     }
 
@@ -107,7 +111,17 @@ impl Scanner {
         dir: ItemId,
         dropped: Option<&Path>,
     ) -> Result<Result<(IgnoreFiles, String)>> {
-        let (mut rules, mut prefix, mut path) = (self.defaults.clone(), String::new(), folder.root.clone());
+        Self::rules_above(self.defaults.clone(), (folder, store), dir, dropped)
+    }
+
+    /// Adds the ignore files to some built-in rules.
+    fn rules_above(
+        mut rules: IgnoreFiles,
+        (folder, store): (&LocalFolder, &Store),
+        dir: ItemId,
+        dropped: Option<&Path>,
+    ) -> Result<Result<(IgnoreFiles, String)>> {
+        let (mut prefix, mut path) = (String::new(), folder.root.clone());
         let relative = store.path(Side::Local, dir)?;
         let mut names = relative.split('/').filter(|name| !name.is_empty());
         loop {

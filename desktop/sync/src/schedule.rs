@@ -38,6 +38,7 @@ struct Retry {
     problem: Option<String>,
     /// A quota caused the latest failure.
     lacks_room: bool,
+    is_blocked: bool,
 }
 
 /// The items that need attention, by what they wait for.
@@ -139,7 +140,8 @@ impl Schedule {
     /// Retries an item after a growing delay. A lost race or a network error is reported only if it persists.
     pub fn fail(&mut self, id: ItemId, now: Instant, error: &Error) {
         let retry = self.retries.entry(id).or_default();
-        retry.failures += 1;
+        // The time that an item has waited for something else does not lengthen its next delays.
+        retry.failures = if std::mem::take(&mut retry.is_blocked) { 1 } else { retry.failures + 1 };
         let refusal = Refusal::of(error);
         let (is_quiet, is_locked) = (refusal.is_passing(), refusal == Refusal::Locked);
         retry.lacks_room = refusal == Refusal::NoRoom;
@@ -148,6 +150,13 @@ impl Schedule {
         let due =
             now + backoff(retry.failures, if is_locked { LOCKED_RETRY_DELAY_MAX } else { RETRY_DELAY_MAX });
         self.set_due(id, Some(due));
+    }
+
+    /// Like [`Schedule::fail`], for an item that waits for a user or another program.
+    pub fn block(&mut self, id: ItemId, now: Instant, text: String) {
+        self.retries.entry(id).or_default().is_blocked = false;
+        self.fail(id, now, &Error::conflict(text));
+        self.retries.entry(id).or_default().is_blocked = true;
     }
 
     /// Forgets an item's failures.

@@ -125,6 +125,12 @@ pub enum ActivityKind {
     SharingUnknown,
     /// It is a hook or setting of Git's that somebody else has written, and was given this name so that Git ignores it.
     SetAside,
+    /// The user has lost access to this shared folder, so its synced files were removed.
+    AccessEnded,
+    /// Work that could not be sent to its own readers was moved to this path, which is not synced.
+    Unsent,
+    /// A shared folder has the name of a local one, whose own files were moved to this path.
+    KeptApart,
 }
 
 impl ActivityKind {
@@ -138,6 +144,9 @@ impl ActivityKind {
                 | Self::SharingEnded
                 | Self::SharingUnknown
                 | Self::SetAside
+                | Self::AccessEnded
+                | Self::Unsent
+                | Self::KeptApart
         )
     }
 }
@@ -195,7 +204,7 @@ impl Guard {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum GuardAnswer {
-    /// Combine the folder and the cluster as in a first sync: nothing is deleted, and missing files return.
+    /// Combine the folder and the cluster: nothing is deleted in the cluster, and missing files return.
     Restore,
     /// Delete or empty the files in the cluster too. See [`Guard::takes_delete`].
     Delete,

@@ -12,7 +12,7 @@ use crate::local::LocalFolder;
 use crate::store::Store;
 
 /// The setting that holds [`LocalTrash::spare_since`].
-const SPARE_SINCE: &str = "spare trash since";
+const SPARE_SINCE: &str = "only spare trash since";
 
 /// Allocates paths in the trash.
 #[derive(Debug)]
@@ -41,13 +41,35 @@ impl LocalTrash {
         status: &FileStatus,
         now: Millis,
     ) -> io::Result<PathBuf> {
+        self.place_in("", folder, path, status, now)
+    }
+
+    /// The same for an entry that the cluster has not had. Its batch is no number, so it is never purged.
+    pub fn place_unsent(
+        &mut self,
+        folder: &LocalFolder,
+        path: &Path,
+        status: &FileStatus,
+        now: Millis,
+    ) -> io::Result<PathBuf> {
+        self.place_in("unsent-", folder, path, status, now)
+    }
+
+    fn place_in(
+        &mut self,
+        prefix: &str,
+        folder: &LocalFolder,
+        path: &Path,
+        status: &FileStatus,
+        now: Millis,
+    ) -> io::Result<PathBuf> {
         let relative = path.strip_prefix(&folder.root).map_err(io::Error::other)?;
         self.growth += status.size;
         self.batch = self.batch.max(now.0);
         // A file that is newer than its batch counts as written in the trash, and the clock may have been set back.
         let mut number = self.batch.max(status.modified.min(status.changed).millis().0);
         loop {
-            let batch = folder.state("trash").join(number.to_string());
+            let batch = folder.state("trash").join(format!("{prefix}{number}"));
             let target = batch.join(relative);
             let is_dir =
                 |dir: &Path| folder.volume.stat(dir).map_or(true, |found| found.kind == FileKind::Dir);

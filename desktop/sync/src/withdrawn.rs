@@ -9,12 +9,13 @@ use env::FileKind;
 use env::volume::Volume;
 use proto::drive::RESTORE_AUTHOR;
 use proto::namespace::Change;
+use rules::refusal::ends_access;
 use types::{InodeId, Millis, Path, Result, Seq};
 use types::{NamespaceId, VersionId};
 
 use crate::config::FolderConfig;
 use crate::item::{Fingerprint, ItemId, ROOT, Side};
-use crate::journal::{Journal, POSITIONS, Position};
+use crate::journal::{Journal, PAIRINGS, POSITIONS, Pairings, Position};
 use crate::limits::JOURNAL_WAIT;
 use crate::local::LocalFolder;
 use crate::open::open;
@@ -22,6 +23,7 @@ use crate::remote::Remote;
 use crate::store::Store;
 use crate::trash::LocalTrash;
 use crate::trees::Trees;
+use crate::unsent;
 
 /// It needs the state from before the restore, so it comes before that is forgotten.
 pub async fn clear_withdrawn(
@@ -30,15 +32,21 @@ pub async fn clear_withdrawn(
     config: FolderConfig,
     now: Millis,
 ) -> Result<()> {
-    let top = (config.namespace, config.path.clone());
+    let (top, own_name) = ((config.namespace, config.path.clone()), config.name());
     // A state that belongs to another folder or account says nothing about these files.
-    let Ok((folder, mut store)) = env::task::blocking(move || Ok(open(volume, &config, false))).await? else {
+    let Ok((folder, mut store)) = env::task::blocking(move || Ok(open(volume, &config, None))).await? else {
         return Ok(());
     };
     let (positions, mut departed): (BTreeMap<ItemId, Position>, _) =
         (store.setting(POSITIONS)?.unwrap_or_default(), Vec::new());
-    let mut versions = BTreeMap::new();
-    for position in positions.values() {
+    let pairings: Pairings = store.setting(PAIRINGS)?.unwrap_or_default();
+    let (mut versions, mut lost) = (BTreeMap::new(), Vec::new());
+    for (id, position) in &positions {
+        let seen = pairings.get(&position.namespace).and_then(|pairing| pairing.seen);
+        match remote.confirm_access(position.namespace, seen).await {
+            Err(e) if e.is_transient() => return Err(e),
+            confirmed => lost.extend(confirmed.is_err_and(|e| ends_access(&e)).then_some(*id)),
+        }
         match departures(remote, position, &mut versions).await {
             Err(e) if e.is_transient() => return Err(e),
             // The restored cluster may not have that shared folder.
@@ -46,6 +54,14 @@ pub async fn clear_withdrawn(
         }
     }
     let (folder, renamed) = env::task::blocking(move || {
+        // The cluster may lack any of their files.
+        for id in lost {
+            let local = store.find(id)?.and_then(|item| item.local.clone());
+            let name = local.map(|node| folder.rules.to_disk(&node.at.name).into_owned());
+            if let Some(name) = name.or_else(|| (id == ROOT).then(|| own_name.clone())) {
+                unsent::set_aside(&folder, &store, &folder.path(&store, id)?, &name)?;
+            }
+        }
         let mut trash = LocalTrash::open(&mut store, now)?;
         for (inode, dir) in departed {
             let Some(id) = store.with_remote_inode(inode)? else { continue };

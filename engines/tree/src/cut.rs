@@ -191,6 +191,7 @@ pub fn added_content(logged: &[u8]) -> References {
     while let Some(command) = next.take() {
         let ops = match command {
             NamespaceCommand::OnDevice(_, inner)
+            | NamespaceCommand::AsAccessor(_, inner)
             | NamespaceCommand::Audited(_, inner)
             | NamespaceCommand::Import(.., inner) => {
                 next = Some(*inner);

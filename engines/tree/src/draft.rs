@@ -1,7 +1,10 @@
 //! The uncommitted changes of one command.
 
+use std::sync::Arc;
+
 use bytes::Bytes;
 use kv::{Changes, Order, Overlay, Read, Visit};
+use proto::sharing::Accessor;
 use types::{DeviceId, FeatureLevel, Millis, Result};
 
 use crate::row::{self, Row};
@@ -25,17 +28,19 @@ pub struct Draft<'a> {
     pub at: At,
     /// The device that the command came from, if it says so.
     pub device: Option<DeviceId>,
+    /// The person whose reach limits the command, if it says so.
+    pub accessor: Option<Arc<Accessor>>,
 }
 
 impl<'a> Draft<'a> {
     /// Creates a draft without changes.
     pub fn new(state: &'a dyn Read, at: At) -> Self {
-        Self { rows: Overlay::new(state), at, device: None }
+        Self { rows: Overlay::new(state), at, device: None, accessor: None }
     }
 
     /// Starts a nested draft, for work that may be rolled back.
     pub fn attempt(&self) -> Draft<'_> {
-        Draft { device: self.device, ..Draft::new(self, self.at) }
+        Draft { device: self.device, accessor: self.accessor.clone(), ..Draft::new(self, self.at) }
     }
 
     /// Merges the changes of a nested draft.

@@ -90,6 +90,10 @@ pub const DEVICE_COUNT_MAX: usize = 200;
 pub const DIRECTORY_SCAN_COUNT_MAX: usize = 2_000;
 /// Number of recent items that are remembered.
 pub const RECENT_COUNT_MAX: usize = 50;
+/// Number of removed file requests that stay in an inbox. Each takes under 1 KiB of a row that is often read.
+pub const ENDED_REQUEST_COUNT_MAX: usize = 20;
+/// Number of lost team folders whose places are remembered. Any others return to the top of the home.
+pub const LOST_PLACE_COUNT_MAX: usize = 50;
 /// Number of folders, and of files, that are remembered as noticed. Any others stay new.
 pub const NOTICED_COUNT_MAX: usize = 10_000;
 /// Maximum number of links that a partition returns at once: at 2 kB each, they fit a message.
@@ -246,3 +250,21 @@ pub const HANDOUT_PAGE_COUNT_MAX: usize = 200;
 pub const ACME_SUBJECT_COUNT_MAX: usize = 32;
 /// Bytes of one such certificate with its state. A chain of three takes about 6,000.
 pub const ACME_STATE_SIZE_MAX: usize = 24 << 10;
+
+/// The places that an entry remembers having come from. Older ones hide its past from everybody but its owner.
+pub const ARRIVAL_COUNT_MAX: usize = 16;
+
+/// How many moves of shared folders are followed back to find since when somebody has reached an entry. Two folders can
+/// each have come from the other.
+pub const ARRIVAL_HOP_COUNT_MAX: usize = 2;
+
+/// Maximum size of the paths that are stored for one app that syncs by path: some 20,000 shared folders. They are one
+/// row, and one command may carry them all, so this is well below `COMMAND_SIZE_MAX`.
+pub const KNOWN_SIZE_MAX: usize = types::limits::MIB;
+
+/// What its restorer deletes again or turns back within this time was restored only on the way to something else, which
+/// takes a few requests.
+pub const BORROWED_MS_MAX: u64 = 10_000;
+
+/// The same for a rewind, which restores all its entries before it turns any back.
+pub const REWIND_BORROWED_MS_MAX: u64 = 6 * 60 * 60 * 1000;

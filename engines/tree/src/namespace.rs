@@ -10,6 +10,7 @@ mod canonical;
 mod catalog;
 mod clean;
 mod comments;
+mod conflicts;
 mod content;
 mod documents;
 mod drive;
@@ -43,6 +44,7 @@ mod stamps;
 mod stored;
 pub(crate) mod table;
 mod tree;
+mod upgrade;
 mod withdrawn;
 
 #[cfg(test)]
@@ -52,15 +54,16 @@ pub use crate::limits::REWIND_SKIP_COUNT;
 pub use catalog::{
     count_files, find_namespace, given_bytes, is_bucket, last_owner, list_heads, list_namespaces,
 };
-pub use comments::{list_comments, list_mentions};
+pub use comments::{list_comments, list_mentions, reads_quotes_since};
+pub use conflicts::{list_conflicts, open_conflict};
 pub use content::{ContentPage, audit_page, content_page, path_of_row};
 pub use documents::{
     StoredDocument, changed_files, document_tail, due_in, has_due_change, is_being_edited, list_unsaved,
     open_document,
 };
 pub use drive::{
-    closed_below, drive_around, file_count_below, holder_of, is_nested_in, list_discarded, list_volumes,
-    locate_in_drive,
+    drive_around, file_count_below, holder_of, is_closed_at, is_nested_in, link_origins, list_discarded,
+    list_volumes, locate_in_drive,
 };
 pub use fence::gc_fence;
 pub use forwards::{forward_of, forward_of_folder, is_vacated, trace_folder};
@@ -74,6 +77,7 @@ pub use manifests::{FoundManifest, VersionBelow, list_manifests, list_versions_b
 pub use moves::TreeRows;
 pub use names::label_of_row;
 pub use notices::{NoticeReader, changed_alarms, folder_notices};
+pub use objects::find_bucket;
 pub use objects::{
     ExpiryAction, IdleUpload, KeySweepState, fate, fetch_bucket, has_setting, idle_uploads, inspect_objects,
     list_objects, list_parts, list_uploads, next_expiring, open_object, translate_versions,
@@ -81,7 +85,7 @@ pub use objects::{
 pub use origin::list_own_changes;
 pub(crate) use people::append_audit_event;
 pub(crate) use people::carry;
-pub use people::quota_lease::charged_namespaces;
+pub use people::quota_lease::{charged_namespaces, stored_bytes};
 pub use people::{
     Account, Device, DueHook, HookId, LinkRow, LinkTermsRow, QuotaLeaseRow, SharedLinkRow, StandingRow,
     account, allotted, allotted_to, are_members, collect_links, device, due_hooks, find_groups, find_people,
@@ -97,6 +101,7 @@ pub use people::{
 pub use people::{
     affiliation, due_digests, fetch_inbox, fetch_rules, list_all_links, list_people, person, search_audit,
 };
+pub use people::{known_folders, unmigrated_apps, waiting_apps};
 pub(crate) use protection::restored::erase_again as erase_person_again;
 pub use protection::{
     HiddenPage, HistoryContent, alarms_about, correct_held_people, expired_alarms, find_obstacles,
@@ -114,12 +119,16 @@ pub use retention::{
     overdue, retention,
 };
 pub use rewind::{RewindPlan, count_changes, list_rewinds, plan_rewind, rewind_scope, running_rewinds};
+pub use sharing::reach::{ReachJudge, ReachPurpose};
 pub use sharing::row::TrashedRow;
+pub use sharing::survey::{Around, ItemSurvey, survey};
+pub use sharing::teams::{team_of, tied_to};
 pub use sharing::trashed::trashed;
 pub use sharing::unfolded::Unfolded;
+pub use sharing::veil::{Veil, needs_veil};
 pub use sharing::{
-    direct_mounts, folder_name, inherited_principals, is_shared, list_mounts, list_shared, namespaces_above,
-    shown_name,
+    direct_mounts, folder_name, inherited_principals, is_shared, list_mounts, list_reached, list_shared,
+    namespaces_above, shown_name,
 };
 pub use stamps::stamp_folders;
 pub use stored::list_stored;

@@ -21,8 +21,8 @@ pub trait Machine: Send + Sync + 'static {
     /// command.
     fn carry_out(&self, draft: &mut Draft<'_>, command: Self::Command) -> Result<Bytes, Halt>;
 
-    /// Adapts the rows to the feature level that the partition has just reached. Must be deterministic.
-    fn raised(&self, _draft: &mut Draft<'_>) -> Result<(), Halt> {
+    /// Adapts the rows to the feature level that the partition has just reached from another. Must be deterministic.
+    fn raised(&self, _draft: &mut Draft<'_>, _from: FeatureLevel) -> Result<(), Halt> {
         Ok(())
     }
 
@@ -86,7 +86,7 @@ impl<M: Machine> Replica<M> {
                 draft.put(LEVEL, &reached);
                 if reached > level {
                     draft.at.level = reached;
-                    self.machine.raised(&mut draft)?;
+                    self.machine.raised(&mut draft, level)?;
                 }
                 Ok((draft.into_changes(), answer::encode(&Ok(reached))))
             }

@@ -3,6 +3,10 @@
 use std::fmt;
 use std::str::FromStr;
 
+use proto::buckets::ObjectBucket;
+use proto::objects::{ACL, ACL_GIVER, EARLIER_ACLS, Fields};
+use proto::routes::Audience;
+use proto::shares::AccessRole;
 use types::{Error, Login};
 
 /// An ACL permission.
@@ -68,6 +72,56 @@ impl Acl {
     pub fn private(owner: Option<Login>) -> Self {
         let own = owner.clone().map(|owner| (Grantee::Person(owner), Permission::FullControl));
         Self { owner, grants: own.into_iter().collect() }
+    }
+
+    /// The ACL that is in force for a bucket with this owner.
+    pub fn of_bucket(bucket: &ObjectBucket, owner: Option<&Login>) -> Result<Self, Error> {
+        match bucket.settings.get(ACL) {
+            Some(text) => Ok(String::from_utf8_lossy(text).parse::<Self>()?.passed_to(owner)),
+            None => Ok(Self::private(owner.cloned())),
+        }
+    }
+
+    /// The ACL that is in force for one of its objects: no more than a manager gave (I-READERS). All files belong to
+    /// the bucket's owner.
+    pub fn of_object(fields: &Fields, bucket: &ObjectBucket, owner: Option<&Login>) -> Result<Self, Error> {
+        let has_giver = fields.contains_key(ACL_GIVER);
+        let text = fields.get(ACL).filter(|_| has_giver || bucket.settings.contains_key(EARLIER_ACLS));
+        Ok(match text.map(|text| text.parse::<Self>()).transpose()? {
+            Some(acl) if !bucket.has_files || acl.owner.as_ref() == owner => acl,
+            Some(acl) if has_giver => acl.passed_to(owner),
+            _ => Self::private(owner.cloned()),
+        })
+    }
+
+    /// What a former owner had goes to the present one.
+    fn passed_to(mut self, owner: Option<&Login>) -> Self {
+        if self.owner.as_ref() != owner {
+            let former = self.owner.take().map(Grantee::Person);
+            self.grants.retain(|(grantee, _)| Some(grantee) != former.as_ref());
+            self.grants.extend(Self::private(owner.cloned()).grants);
+            self.owner = owner.cloned();
+        }
+        self
+    }
+
+    /// Whom it admits, each with the nearest role. Whoever may change it can give themselves anything.
+    pub fn audiences(&self) -> Vec<(Audience, AccessRole)> {
+        let admitted = |(grantee, permission): &(Grantee, Permission)| {
+            let who = match grantee {
+                Grantee::Anyone => Audience::Everybody,
+                Grantee::SignedIn => Audience::SignedIn,
+                Grantee::Person(login) => Audience::Person(login.clone()),
+                Grantee::LogDelivery => return None,
+            };
+            match permission {
+                Permission::Read => Some((who, AccessRole::Viewer)),
+                Permission::Write => Some((who, AccessRole::Editor)),
+                Permission::WriteAcl | Permission::FullControl => Some((who, AccessRole::Manager)),
+                Permission::ReadAcl => None,
+            }
+        };
+        self.grants.iter().filter_map(admitted).collect()
     }
 
     /// Whether a user, or an anonymous caller (`None`), has a permission.
@@ -167,6 +221,37 @@ mod tests {
         assert_eq!(acl.without_public().to_string(), text);
         for text in ["ann;WRITE #", "ann;FULL_CONTROL *"] {
             assert!(!text.parse::<Acl>().unwrap().allows_log_delivery(), "{text}");
+        }
+    }
+
+    #[test]
+    fn an_objects_acl_gives_no_more_than_a_manager_gave() {
+        let (private, public) = ("ann;FULL_CONTROL ann", "ann;READ *;FULL_CONTROL ann");
+        let bobs = "bob;READ *;FULL_CONTROL bob";
+        // The stored list, whether it names its giver, is in a bucket that never had members, and is a file's.
+        for (text, has_giver, is_trusted, has_files, want) in [
+            (public, true, false, true, public),
+            (public, false, true, true, public),
+            (public, false, false, true, private),
+            (bobs, false, false, false, private),
+            (bobs, false, true, true, private),
+            (bobs, false, true, false, bobs),
+            (bobs, true, false, false, bobs),
+            (bobs, true, false, true, public),
+        ] {
+            let mut fields = Fields::from([(ACL.to_owned(), text.to_owned())]);
+            fields.extend(has_giver.then(|| (ACL_GIVER.to_owned(), "user/bob".to_owned())));
+            let bucket = ObjectBucket {
+                versioning: proto::objects::Versioning::On,
+                is_lockable: false,
+                has_files,
+                settings: is_trusted
+                    .then(|| (EARLIER_ACLS.to_owned(), Default::default()))
+                    .into_iter()
+                    .collect(),
+            };
+            let found = Acl::of_object(&fields, &bucket, Some(&login("ann"))).unwrap();
+            assert_eq!(found.to_string(), want, "{text} {has_giver} {is_trusted} {has_files}");
         }
     }
 

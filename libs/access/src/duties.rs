@@ -51,7 +51,7 @@ macro_rules! duties {
 }
 
 duties! {
-    Entries("access."), Harmless: ChangeAccess BreakGlass CloseFolder;
+    Entries("access."), Harmless: ChangeAccess BreakGlass CloseFolder ShareFolder;
     Entries("account. device. group. sign-in."), Harmless: SignIn;
     Entries("account."), Harmless: CreateAccount Invite FindSubject ProveAddress PromoteGuest CreateOwner GatherHome;
     Entries("account. group. directory."), Harmless: Provision;
@@ -63,8 +63,10 @@ duties! {
     Entries("bucket."), Harmless: ChangeBucket;
     Entries("certificate."), Harmless: RenewCertificate IssueCertificate RevokeCertificates;
     Entries("cluster."), Harmless: ControlGrowth;
-    Entries("device."), Harmless: CreateDevice RemoveDevice CreateKey ExpireDevice AddDevice CreateAppPassword
-        CreateAccountToken CreateServiceKey SetKeyAlias;
+    Entries("device."), Harmless: ExpireDevice AddDevice SetKeyAlias AllowApp;
+    Entries("api-token. app-password. device. key."), Harmless: CreateDevice CreateKey CreateAppPassword
+        CreateAccountToken CreateServiceKey;
+    Entries("api-token. app-password. device. key. link. share."), Harmless: RemoveDevice;
     Entries("disk."), Harmless: RemoveDisk;
     Entries("gc."), Harmless: ControlGc;
     Entries("group."), Harmless: ChangeGroup FollowProvider;
@@ -74,7 +76,7 @@ duties! {
     Entries("keys."), Harmless: RotateKeys ChangeUnlockKey;
     Entries("keys."), Refused: DestroyKeys;
     Entries("layout."), Harmless: ControlLayout;
-    Entries("link."), Harmless: CreateLink ChangeLink;
+    Entries("link. share."), Harmless: CreateLink ChangeLink;
     Entries("namespace."), Follows: CreateNamespace SetOwner GiveFolder;
     Entries("namespace."), Harmless: UndeleteNamespace;
     Entries("namespace."), Refused: DeleteNamespace;
@@ -90,8 +92,8 @@ duties! {
     Entries("tenant."), Harmless: CreateTenant;
     Entries("token."), Harmless: CreateToken RevokeToken;
     Authored(""), Harmless: UseLink AppendUpdates SaveDocument;
-    Authored("access. account. bucket. link. object."), Refused: Import;
-    Authored("alarm. lock. object."), Refused: WriteNamespace WriteTogether;
+    Authored("access. account. bucket. link. object. share."), Refused: Import;
+    Authored("alarm. lock. object."), Refused: WriteNamespace WriteTogether WriteSeen;
     Authored("comment."), Refused: ChangeComment;
     Reads("file."), Harmless: OpenVersion OpenFile OpenFiles CheckFiles FindFile ExportFiles;
     Reads("object."), Harmless: OpenObject;
@@ -100,7 +102,8 @@ duties! {
         ListChunks Amend Refer Readmit ShareQuota ReturnQuota FetchQuota Collect Mark ChangePush PinLocal
         LocateChunks AuditCopies PinCopies PinArrived ReportTraffic TransferSlot OpenCheckpoints ChangeMarks
         ChangeMentions FollowProtection ChangeArchive FoundPartition AdvanceSplit Recode RelayHolds PreviewRewind ForwardItems
-        NoteHandouts FollowFolder KeepOut OfferFolder ChangeInbox Notify ChangeAcme;
+        NoteKnown
+        NoteHandouts FollowFolder KeepOut OfferFolder ChangeInbox Notify ChangeAcme FoundTeam TieShare;
     Nothing, Harmless: FetchStatus FindNamespace FollowRevocations FetchDigest ListTokens ListCertificates
         Stat ListDir ListVersions PullJournal FetchNamespace ListTrash RenewTickets InspectVersion
         ListNamespaces ListObjects ListUploads ListParts FetchBucket FetchIndexStats LookUp ListLost
@@ -112,14 +115,16 @@ duties! {
         Locate CheckMove FetchPush FindSubscribers FetchContentPolicy ListLag ListStranded FetchSlotLoad
         FetchSlotEpoch RenewWorkerLease ListHeads CheckNamespaces FindPeople FetchMarks FindLinks CollectLinks
         FetchTenures OpenDocument FollowDocuments SharePresence ListDue ListComments
-        FindReaders ListMentions MeasureHidden ListAlarms FetchAuditChain
+        FetchUse ListConflicts FindReaders ListMentions MeasureHidden ListAlarms FetchAuditChain
         ListRewinds CountChanges CheckArchive FetchArchived ReadLog ListReferences TrackApproval
         AnnounceChunks ListAnnounced ListLocks StampFolders ListOwnChanges ListHolds
         FindObstacles MeasureHistory FetchRestores CheckUnlockKey FetchScopes FetchForwards ListHandouts CheckPlaces
+        HasMovedAway
         TraceFolder WatchFolder WatchPartition FindGroupsOf ReportSlowdowns ListSlowdowns ListUpkeep
         WriteBackupPart ArchiveChunks RefillPartition MeasurePartitions PruneArchive FetchRules MayPublish FindNamed
+        FetchKnown ListWaitingApps
         ListPeople ControlDirectory ListAllLinks SearchAudit FetchInbox SendWelcome DelegateTask
-        ListImported FetchAcme InspectObjects TranslateVersions FetchKeyAlias;
+        ListImported FetchAcme InspectObjects TranslateVersions FetchKeyAlias ConfirmAccess ListRoutes FindLost;
     Elsewhere, Harmless: FetchMap AdoptDisk PutChunk GetChunk PutShard GetShard ListShards DeleteShard
         DistrustShard ControlScrub FetchHealing VerifyChunk AskFor PutLocal GetLocal ImportChunk
         RenewEdgeLease ExchangeTickets ContinuePlan ClosePlan FetchChallenge GetEdgeChunk SignChunk PatchChunk

@@ -8,7 +8,8 @@ use crate::subject::AuthSubject;
 
 /// Methods for folder links. Excludes the journal, trash and old versions, which reveal authors and deleted
 /// data.
-const FOLDER_LINK_METHODS: [Method; 23] = [
+const FOLDER_LINK_METHODS: [Method; 24] = [
+    Method::ListConflicts,
     Method::WriteNamespace,
     Method::WriteTogether,
     Method::Stat,
@@ -35,7 +36,8 @@ const FOLDER_LINK_METHODS: [Method; 23] = [
 ];
 
 /// Methods for file links.
-const FILE_LINK_METHODS: [Method; 8] = [
+const FILE_LINK_METHODS: [Method; 9] = [
+    Method::ListConflicts,
     Method::StatFile,
     Method::FindFile,
     Method::OpenFile,

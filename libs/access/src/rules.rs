@@ -1,5 +1,6 @@
 //! What an organisation's rules allow (I-RULES). Each is decided when something is used, so it also holds for what is older.
 
+use proto::links::{LinkInfo, LinkRule};
 use proto::organisation::OrganisationRules;
 use proto::roster::{AccountKind, DirectoryFeed, PersonRecord};
 use types::limits::DAY_MS;
@@ -24,6 +25,12 @@ pub struct LinkFacts {
     pub has_password: bool,
 }
 
+impl From<&LinkInfo> for LinkFacts {
+    fn from(link: &LinkInfo) -> Self {
+        Self { created: link.created, expires: link.expires, has_password: link.has_password }
+    }
+}
+
 impl<'a> Ruling<'a> {
     /// For an account with these direct and indirect groups.
     pub fn of(rules: &'a OrganisationRules, groups: &'a [GroupName]) -> Self {
@@ -42,29 +49,47 @@ impl<'a> Ruling<'a> {
         self.rules.is_some_and(rule)
     }
 
+    /// Whether the account's public links work only with a password.
+    pub fn needs_link_password(&self) -> bool {
+        self.has(|rules| rules.needs_link_password)
+    }
+
+    /// How many days the account's public links last at most.
+    pub fn link_days_max(&self) -> Option<u32> {
+        self.rules.and_then(|rules| rules.link_days_max)
+    }
+
+    /// The rule that stops a public link of the account now, and the end that is in force for it.
+    pub fn judge_link(&self, link: LinkFacts, now: Millis) -> (Option<LinkRule>, Option<Millis>) {
+        let end = self.link_days_max().map(|days| link.created.plus(u64::from(days) * DAY_MS));
+        let broken = [
+            (LinkRule::Makers, !self.is_among(|rules| &rules.link_makers)),
+            (LinkRule::Age, end.is_some_and(|end| now > end)),
+            (LinkRule::Password, self.needs_link_password() && !link.has_password),
+        ];
+        let rule = broken.into_iter().find_map(|(rule, is_broken)| is_broken.then_some(rule));
+        (rule, link.expires.into_iter().chain(end).min())
+    }
+
     /// When a public link of the account ends; `Denied` if it does not work now.
     pub fn link_end(&self, link: LinkFacts, now: Millis) -> Result<Option<Millis>> {
-        if !self.is_among(|rules| &rules.link_makers) {
-            return Err(Error::denied(
+        match self.judge_link(link, now) {
+            (None, end) => Ok(end),
+            (Some(LinkRule::Makers), _) => Err(Error::denied(
                 "your organisation does not allow you public links: share with people instead",
-            ));
+            )),
+            (Some(LinkRule::Password), _) => {
+                Err(Error::denied("your organisation requires a password for public links: set one"))
+            }
+            (Some(LinkRule::Age), _) => Err(too_long(self.link_days_max().unwrap_or_default())),
         }
-        if self.has(|rules| rules.needs_link_password) && !link.has_password {
-            return Err(Error::denied("your organisation requires a password for public links: set one"));
-        }
-        let Some(days) = self.rules.and_then(|rules| rules.link_days_max) else { return Ok(link.expires) };
-        let end = link.created.plus(u64::from(days) * DAY_MS);
-        if now > end {
-            return Err(too_long(days));
-        }
-        Ok(Some(link.expires.map_or(end, |own| own.min(end))))
     }
 
     /// Like [`Self::link_end`], for settings that somebody has just chosen.
     pub fn new_link_end(&self, link: LinkFacts, now: Millis) -> Result<Option<Millis>> {
         let end = self.link_end(link, now)?;
         // The end of the last day is still that day.
-        match (link.expires.zip(end), self.rules.and_then(|rules| rules.link_days_max)) {
+        match (link.expires.zip(end), self.link_days_max()) {
             (Some((own, end)), Some(days)) if own > end.plus(DAY_MS) => Err(too_long(days)),
             _ => Ok(end),
         }

@@ -13,18 +13,19 @@ macro_rules! methods {
 /// Files, as far as the caller's role and bounds reach.
 const FILES: &[Method] = methods! {
     SignIn FetchMap FetchRestores FetchStatus FindNamespace FetchNamespace FetchQuota FetchIndexStats FetchContentPolicy
-    WriteNamespace WriteTogether Stat StatFile FindFile ListDir ListVolumes ListMounts Locate CheckMove StampFolders
+    WriteNamespace WriteTogether Stat StatFile FindFile ListDir ListVolumes ListMounts ListConflicts Locate CheckMove StampFolders
     OpenVersion OpenFile OpenFiles CheckFiles RenewTickets ListVersions ListFileVersions ListPins FetchRetention
     ListTrash ListRemoved ListDiscarded Purge PullJournal ListOwnChanges ListLocks
     Pin PinLocal Refer FindLookalikes FetchFilter AnnounceChunks ListAnnounced OpenObject ListUploads ListParts
     Search ListPictures FindCopies FetchThumbnail FetchPreview FetchVideo FetchPlaceholders FetchTextGap ListComments ChangeComment
-    ExplainAccess RemoveDevice ForwardItems FollowFolder CheckPlaces WatchFolder WatchFolders ListManifests
+    ExplainAccess RemoveDevice ForwardItems FollowFolder CheckPlaces HasMovedAway WatchFolder WatchFolders ListManifests
+    ConfirmAccess WriteSeen
 };
 
 /// What a drive shows around its files. An app password for one folder sees none of it.
 const DRIVE: &[Method] = methods! {
-    FetchAccount FetchMarks ChangeMarks ListShared ListReach ListNamespaces FindLinks FindPeople ListAccess
-    ChangeAccess
+    FetchAccount FetchUse FetchMarks ChangeMarks ListShared ListReach ListNamespaces FindLinks FindPeople ListAccess
+    ChangeAccess ListRoutes ShareFolder
 };
 
 /// Phone apps share files by link.
@@ -34,7 +35,7 @@ const LINKS: &[Method] = methods!(CreateLink ChangeLink);
 const PERSON: &[Method] = methods! {
     BeginSignIn ChangeAccount PrepareCodes ProveAddress ListDevices AddDevice CreateAppPassword FetchScopes ChangePush
     FetchPush ListMentions ChangeMentions ListAlarms MeasureHistory CountChanges ListRewinds PreviewRewind
-    StartRewind ControlProtection LookUp ExportFiles ListHandouts FetchInbox ChangeInbox
+    StartRewind ControlProtection LookUp ExportFiles ListHandouts FetchInbox ChangeInbox ListWaitingApps AllowApp
 };
 
 /// Setting up a required second factor.

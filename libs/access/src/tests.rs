@@ -21,6 +21,7 @@ fn pass(name: &str, tenant: u32, bounds: DeviceBounds) -> (Identity, Option<Sess
         device: DeviceId(1),
         bounds,
         groups: vec![GroupName::parse("design").unwrap()],
+        joined: vec![Millis(1)],
         noticed: RevocationId(1),
         changed: RevocationId(0),
         expires: Millis(u64::MAX),

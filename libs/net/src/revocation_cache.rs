@@ -275,6 +275,7 @@ mod tests {
             device: DeviceId(1),
             bounds: DeviceBounds::default(),
             groups: vec![GroupName::parse("design").unwrap()],
+            joined: vec![Millis(1)],
             noticed: RevocationId(noticed),
             changed: RevocationId(0),
             expires: Millis(u64::MAX),

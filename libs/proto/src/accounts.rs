@@ -342,6 +342,20 @@ pub enum DeviceKind {
     Token,
     /// An S3 access key. Level 4.
     Key,
+    /// A password that a person has made for an app. Only in answers: it is stored as a token with a mark.
+    AppPassword,
+}
+
+impl DeviceKind {
+    /// Display name.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Device => "device",
+            Self::Token => "token",
+            Self::Key => "key",
+            Self::AppPassword => "app-password",
+        }
+    }
 }
 
 /// Creates an API token that opens only the caller's files.

@@ -425,6 +425,21 @@ calls! {
     PinArrived = 520, META => index::PinArrived => index::Pinned;
     FindLookalikes = 521, None => crate::lookalikes::FindLookalikes => Vec<Vec<pictures::IndexedFile>>;
     QueryLookalikes = 522, None => crate::lookalikes::QueryLookalikes => Vec<(u32, pictures::IndexedFile)>;
+    ConfirmAccess = 530, META => crate::seen::ConfirmAccess => crate::seen::Seen;
+    WriteSeen = 531, META => crate::seen::WriteSeen => namespace::Written;
+    ListRoutes = 532, META => crate::routes::ListRoutes => crate::routes::RouteList;
+    ShareFolder = 533, META => shares::ShareFolder => shares::AccessChanged;
+    FoundTeam = 534, META => crate::sharing::FoundTeam => ();
+    TieShare = 535, META => crate::sharing::TieShare => ();
+    HasMovedAway = 540, META => forwards::HasMovedAway => bool;
+    FetchUse = 550, META => quotas::FetchUse => Vec<quotas::AccountUse>;
+    ListConflicts = 551, META => namespace::ListConflicts => Vec<crate::conflicts::OpenConflict>;
+
+    FetchKnown = 555, META => crate::known::FetchKnown => crate::known::KnownFolders;
+    NoteKnown = 556, META => crate::known::NoteKnown => ();
+    ListWaitingApps = 557, META => crate::known::ListWaitingApps => Vec<crate::known::WaitingApp>;
+    AllowApp = 558, META => crate::known::AllowApp => ();
+    FindLost = 560, META => crate::homes::FindLost => Vec<types::NamespaceId>;
 }
 
 const META: Option<Role> = Some(Role::Meta);

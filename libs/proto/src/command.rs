@@ -475,6 +475,8 @@ pub enum NamespaceCommand {
     Import(NamespaceId, Vec<Option<NoteChange>>, Box<NamespaceCommand>),
     /// Changes a note of this home. Level 16.
     NoteImport(NamespaceId, NoteChange),
+    /// Applies a write as far as its author reaches the past and the closed folders that it names. Level 17.
+    AsAccessor(crate::sharing::Accessor, Box<NamespaceCommand>),
 }
 
 impl Command for RootCommand {
@@ -558,6 +560,7 @@ impl Command for NamespaceCommand {
             Self::Mentions(ChangeMentions { change: MentionChange::Answer(_), .. }) => LEVEL_KEEP,
             Self::Append(_) | Self::SaveDocument(_) | Self::Comment(_) | Self::Mentions(_) => LEVEL_DOCUMENTS,
             Self::Split(_) => LEVEL_GROWTH,
+            Self::AsAccessor(..) => LEVEL_NEWEST,
         }
     }
 }

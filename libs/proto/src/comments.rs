@@ -71,8 +71,8 @@ pub struct CommentBody {
     pub mentions: Vec<Login>,
 }
 
-/// A part of a text.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// A part of a text. It is empty for a reader whose access is younger than the comment (I-READERS).
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Passage {
     /// Its words when the comment was written.
     pub quote: String,
@@ -113,7 +113,7 @@ pub struct ChangeComment {
 pub enum CommentChange<T> {
     /// Adds it to the thread with this id, or starts one if the id is its own.
     Add(u64, T),
-    /// Replaces what it says. For its author.
+    /// Replaces what it says, but not its passage. For its author.
     Edit(T),
     /// Resolves or reopens the thread that it starts.
     Resolve(bool),

@@ -44,6 +44,8 @@ pub struct PersonCard {
     pub is_pending: bool,
     /// The account's email address has been proved, or was set by an administrator.
     pub is_email_proved: bool,
+    /// The account is a guest's.
+    pub is_guest: bool,
 }
 
 /// A step in proving an account's email address.

@@ -77,6 +77,8 @@ pub struct DriveMount {
     pub trashed: Option<(NamespaceId, Seq)>,
     /// `None` unless the target is nested here and the caller may see it.
     pub volume: Option<VolumeStats>,
+    /// The target is nested here, and inherits no access.
+    pub is_closed: bool,
 }
 
 /// One namespace of a drive.
@@ -93,8 +95,10 @@ pub struct VolumeStats {
 /// The extent of a volume's journal and trash.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VolumeHistory {
-    /// Records up to here have been trimmed.
+    /// Records up to here have been trimmed, or are from before the caller's access.
     pub floor: Seq,
+    /// The floor is where the caller's access began, so its state is what they were given.
+    pub begins_with_access: bool,
     /// The newest position.
     pub head: Seq,
     /// The time of the newest record.

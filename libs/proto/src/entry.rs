@@ -55,7 +55,7 @@ pub struct Entry {
     pub target: String,
     /// Client-supplied attributes.
     pub attributes: Attributes,
-    /// Reserved for mounts, locks and restrictions.
+    /// What it is to the caller, such as [`Entry::IS_CLOSED`]. Always 0 in the journal.
     pub flags: u32,
 }
 
@@ -125,6 +125,14 @@ impl Attributes {
 }
 
 impl Entry {
+    /// The flag of a shared folder at its own place that the caller cannot open.
+    pub const IS_CLOSED: u32 = 1;
+
+    /// Whether this is a folder that is closed to the caller.
+    pub fn is_closed(&self) -> bool {
+        self.flags & Self::IS_CLOSED != 0
+    }
+
     /// Creates an empty entry without a version.
     pub fn new(name: &str, inode: InodeId, kind: Kind) -> Self {
         Self {

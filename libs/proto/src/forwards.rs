@@ -42,6 +42,15 @@ pub struct CheckPlaces {
     pub paths: Vec<Path>,
 }
 
+/// Asks whether an item that has left a namespace was moved to other readers, rather than deleted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HasMovedAway {
+    /// The namespace that it was in.
+    pub namespace: NamespaceId,
+    /// Its id there.
+    pub item: InodeId,
+}
+
 /// Asks for the shared folder with this root, and for the root's copies, also if the original is back. For nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TraceFolder(pub InodeId);

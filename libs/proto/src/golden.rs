@@ -14,6 +14,7 @@ mod organisation;
 mod people;
 mod provider;
 mod push;
+mod readers;
 mod regions;
 mod restore;
 mod retention;

@@ -78,6 +78,8 @@ pub struct CheckNamespaces {
     pub requestor: Requestor,
     /// At most `SEARCH_NAMESPACE_COUNT_MAX`.
     pub namespaces: Vec<NamespaceId>,
+    /// Also looks for links and files' shares, which takes a question to every partition.
+    pub with_links: bool,
 }
 
 /// A namespace that the requestor may see.
@@ -91,10 +93,12 @@ pub struct VisibleNamespace {
     pub head: Seq,
     /// The requestor may also read content.
     pub may_read: bool,
-    /// Others have access too.
+    /// Others reach all of it too. A link to it, or to a folder around it, counts only `with_links`.
     pub is_shared: bool,
     /// Each mounted namespace with its path.
     pub mounts: Vec<(NamespaceId, Path)>,
+    /// Unless it is shared as a whole, its files that have a link or a share. Only `with_links`.
+    pub shared_files: Vec<InodeId>,
 }
 
 /// Asks which of these files the requestor may see now, and where they are. The response is in request order.
@@ -145,6 +149,8 @@ pub struct QueryIndex {
     pub scopes: Vec<SearchScope>,
     /// The path or name of each shared folder among them.
     pub folder_names: Vec<(NamespaceId, String)>,
+    /// For the filter's `is_shared`: the namespaces in which only some files are shared, each with those.
+    pub shared_files: Vec<(NamespaceId, Vec<InodeId>)>,
 }
 
 /// Response to [`QueryIndex`].

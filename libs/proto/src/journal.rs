@@ -113,6 +113,7 @@ pub enum Change {
         seq: Seq,
     },
     /// An object event, the only kind of change in a bucket. The record's path is the key. Level 4.
+    /// Below level 17, a tree's journal has them for unfinished uploads, and its readers skip them.
     Object {
         /// The event type.
         deed: ObjectAction,
@@ -122,6 +123,14 @@ pub enum Change {
         size: u64,
         /// The entity tag.
         etag: String,
+    },
+    /// A conflict was recorded or resolved, which changes no entry. The record has its file's path, and the root's inode.
+    /// Level 17.
+    Conflicted {
+        /// The entry that holds it.
+        holder: InodeId,
+        /// It stands in for a version's when the losing side is opened.
+        conflict: VersionId,
     },
 }
 

@@ -197,6 +197,63 @@ pub struct LinkDetails {
     pub is_lapsed: bool,
     /// It does not work until its creator resumes it, because the device that made it was removed.
     pub is_paused: bool,
+    /// The rule of its creator's organisation that keeps it from working.
+    pub stopped_by: Option<LinkRule>,
+    /// Its own end, or the earlier one that a rule gives it.
+    pub until: Option<Millis>,
+}
+
+/// A rule that can stop a public link.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum LinkRule {
+    /// Its creator may have none.
+    Makers,
+    /// It needs a password.
+    Password,
+    /// It is too old.
+    Age,
+}
+
+/// What a stored link is to its users. A file request stays one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LinkKind<'a> {
+    /// It opens an item for whoever has its address.
+    Link,
+    /// It takes files from whoever has its address, and shows none.
+    FileRequest,
+    /// It opens one file for this person.
+    FileShare(&'a Login),
+}
+
+impl<'a> LinkKind<'a> {
+    /// The kind of a link with this role and these terms.
+    pub fn of(role: AccessRole, terms: &'a LinkTerms) -> Self {
+        match &terms.recipient {
+            Some(recipient) => Self::FileShare(recipient),
+            None if role == AccessRole::Uploader => Self::FileRequest,
+            None => Self::Link,
+        }
+    }
+
+    /// Whether its address is enough.
+    pub fn is_public(self) -> bool {
+        !matches!(self, Self::FileShare(_))
+    }
+}
+
+impl LinkDetails {
+    /// What it is to its users.
+    pub fn kind(&self) -> LinkKind<'_> {
+        LinkKind::of(self.info.role, &self.terms)
+    }
+
+    /// Whether it lets anybody in, provided that its creator's account is active.
+    pub fn works(&self, now: Millis) -> bool {
+        !self.is_lapsed
+            && !self.is_paused
+            && self.stopped_by.is_none()
+            && self.until.is_none_or(|end| now <= end)
+    }
 }
 
 impl LinkInfo {
@@ -248,7 +305,34 @@ pub struct FetchTenures {
     /// The slot of all the targets.
     pub slot: Slot,
     /// The people and their targets.
-    pub managers: Vec<(Login, LinkTarget)>,
+    pub managers: Vec<TenureQuestion>,
+}
+
+/// One question of [`FetchTenures`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TenureQuestion {
+    /// Whose tenure is asked for, such as the creator of a link.
+    pub manager: Login,
+    /// What they are to manage.
+    pub target: LinkTarget,
+    /// When their link was made. Where the target was before does not matter.
+    pub created: Millis,
+    /// For a file's share, its recipient. The answer is `None` if the share has ended with their membership of a team.
+    pub recipient: Option<Login>,
+}
+
+impl TenureQuestion {
+    /// The question about a person alone.
+    pub fn of(manager: Login, target: LinkTarget) -> Self {
+        Self { manager, target, created: Millis(0), recipient: None }
+    }
+}
+
+impl From<&LinkDetails> for TenureQuestion {
+    fn from(link: &LinkDetails) -> Self {
+        let (created, recipient) = (link.info.created, link.terms.recipient.clone());
+        Self { manager: link.by.clone(), target: link.info.target(), created, recipient }
+    }
 }
 
 impl ClusterSecret {

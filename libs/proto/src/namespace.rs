@@ -10,10 +10,11 @@ use types::{
     VersionId,
 };
 
+use crate::conflicts::LosingEdit;
 use crate::drive::Leaving;
 pub use crate::entry::{Attributes, Contents, Entry, HIDDEN_DIR, Kind, Place, Totals, check_link};
 pub use crate::journal::{Change, JournalPage, ListOwnChanges, ObjectAction, PullJournal, Record};
-use crate::level::{LEVEL_BUCKETS, LEVEL_DRIVES, LEVEL_GC, LEVEL_LOCKS, LEVEL_SHARING};
+use crate::level::{LEVEL_BUCKETS, LEVEL_DRIVES, LEVEL_GC, LEVEL_LOCKS, LEVEL_NEWEST, LEVEL_SHARING};
 use crate::locks::{LockOp, LockToken};
 pub use crate::mount::{mount_target, mounted};
 use crate::objects::ObjectOp;
@@ -192,6 +193,41 @@ pub enum Op {
         /// Extended attributes to set or, with `None`, to remove.
         xattrs: BTreeMap<String, Option<Bytes>>,
     },
+    /// Creates a closed folder, to copy another one into. Level 17.
+    MkdirClosed {
+        /// The path to create. Its parent must exist.
+        path: Path,
+        /// The closed folder that is copied, whose members it may get.
+        like: NamespaceId,
+        /// Attributes of the new folder.
+        attributes: Attributes,
+    },
+    /// Says that the author has brought an entry from another owner, so that others do not read its earlier versions.
+    /// That is not journaled. Level 17.
+    Arrive {
+        /// The file or folder.
+        path: Path,
+    },
+    /// Keeps an edit that lost under its file. The same content of the same authors is kept once. Level 17.
+    RecordConflict {
+        /// The file's path.
+        path: Path,
+        /// The file that must be there; otherwise `Conflict`.
+        file: InodeId,
+        /// The side that lost, with who made it.
+        edit: Box<LosingEdit>,
+    },
+    /// Ends a conflict. Its content becomes a version or a trash entry, so it is never lost. Level 17.
+    ResolveConflict {
+        /// The entry that holds it.
+        holder: InodeId,
+        /// As in the conflict's listing.
+        conflict: VersionId,
+        /// Where its content goes. The parent must exist.
+        path: Path,
+        /// The precondition for a version there. With `None`, it becomes a trash entry with that path, which must be free.
+        commit: Option<Expect>,
+    },
 }
 
 impl Op {
@@ -203,6 +239,8 @@ impl Op {
             Self::Share { .. } => LEVEL_SHARING,
             Self::MoveFrom { .. } => LEVEL_DRIVES,
             Self::Lock { .. } | Self::PresentTokens(_) | Self::PatchAttributes { .. } => LEVEL_LOCKS,
+            Self::MkdirClosed { .. } | Self::Arrive { .. } => LEVEL_NEWEST,
+            Self::RecordConflict { .. } | Self::ResolveConflict { .. } => LEVEL_NEWEST,
             _ => FeatureLevel::FIRST,
         }
     }
@@ -213,6 +251,7 @@ impl Op {
             Self::CommitVersion { content: NewContent::File { manifest, receipts }, .. } => {
                 Some((manifest, receipts))
             }
+            Self::RecordConflict { edit, .. } => Some((&edit.manifest, &edit.receipts[..])),
             Self::Object(op) => op.content().map(|content| (&content.manifest, &content.receipts[..])),
             _ => None,
         }
@@ -222,6 +261,10 @@ impl Op {
     pub fn content_mut(&mut self) -> Option<(&mut Manifest, &mut Vec<Receipt>)> {
         match self {
             Self::CommitVersion { content: NewContent::File { manifest, receipts }, .. } => {
+                Some((manifest, receipts))
+            }
+            Self::RecordConflict { edit, .. } => {
+                let LosingEdit { manifest, receipts, .. } = &mut **edit;
                 Some((manifest, receipts))
             }
             Self::Object(op) => {
@@ -473,6 +516,16 @@ pub struct Versions {
     pub versions: Vec<Version>,
     /// Older versions follow.
     pub more: bool,
+}
+
+/// Requests the unresolved conflicts of the files that are in a namespace now, at most `CONFLICT_LIST_COUNT_MAX`. A link's
+/// session needs the right to edit, and gets only those that hold its own text.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ListConflicts {
+    /// The namespace and required freshness.
+    pub view: View,
+    /// Only those of this file.
+    pub file: Option<InodeId>,
 }
 
 /// Requests the totals of a namespace.

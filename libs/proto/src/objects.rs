@@ -32,6 +32,15 @@ pub const NOT_AT_END: &str = "the object does not end there";
 
 /// The field that holds an object's owner and ACL. An object without it is private.
 pub const ACL: &str = "acl";
+/// The field that names who gave an object its ACL, with a manager's right or leave. Level 17.
+pub const ACL_GIVER: &str = "acl-giver";
+/// The setting of a bucket that had never had members when level 17 was reached. Only there does an ACL count without
+/// [`ACL_GIVER`], since earlier releases let any writer set one.
+pub const EARLIER_ACLS: &str = "earlier-acls";
+/// The setting that holds a bucket's public access block, in S3's format.
+pub const PUBLIC_ACCESS_BLOCK: &str = "public-access-block";
+/// The setting that holds a bucket's ownership controls, in S3's format.
+pub const OWNERSHIP: &str = "ownership";
 /// The field of an object that was brought back or copied, and that its bucket's policy does not open. It counts if the
 /// policy goes by tags, or a restore has given the bucket a setting of this name.
 pub const WITHHELD: &str = "withheld";

@@ -123,6 +123,8 @@ pub struct MayPublish(pub Login);
 pub struct Affiliation {
     /// Direct and indirect, in name order.
     pub groups: Vec<GroupName>,
+    /// Since when they have been in each of those.
+    pub joined: Vec<types::Millis>,
     /// Those of the tenant.
     pub rules: OrganisationRules,
     /// The folders that belong in their home.

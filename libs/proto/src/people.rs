@@ -229,6 +229,10 @@ pub enum PeopleChange {
     },
     /// Lets a paused link work again, as if the command's device had made it. Level 17.
     ResumeLink(DeviceId),
+    /// Changes what grants mean. Level 17.
+    Sharing(crate::sharing::SharingChange),
+    /// Changes which folders an app that syncs by path may write into. Level 17.
+    ChangeKnown(crate::known::SyncingApp, crate::known::KnownChange),
 }
 
 impl PeopleChange {
@@ -237,10 +241,16 @@ impl PeopleChange {
         match self {
             Self::Organise(OrganisationChange::NoteRemovals(..))
             | Self::Provider(ProviderChange::Confirm { .. } | ProviderChange::Suspend { .. }) => LEVEL_NEWEST,
+            Self::ChangeMarks(request) if matches!(request.change, crate::marks::MarkChange::Lost(..)) => {
+                LEVEL_NEWEST
+            }
             Self::Allot { .. } | Self::Provider(_) => LEVEL_PROVIDERS,
             Self::ChangePush(_) => LEVEL_PUSH,
+            Self::ChangeKnown(..) => LEVEL_NEWEST,
             Self::ChangeHold(_) | Self::AddApp(..) | Self::NoteHandouts(_) | Self::Organise(_) => LEVEL_KEEP,
-            Self::AddToken { .. } | Self::EndDevice { .. } | Self::ResumeLink(_) => LEVEL_NEWEST,
+            Self::AddToken { .. } | Self::EndDevice { .. } | Self::ResumeLink(_) | Self::Sharing(_) => {
+                LEVEL_NEWEST
+            }
             Self::EditAccount { edits, .. } if edits.iter().any(AccountEdit::is_of_newest_level) => {
                 LEVEL_NEWEST
             }

@@ -2,7 +2,7 @@
 //! account owns data (decision 0029).
 
 use serde::{Deserialize, Serialize};
-use types::{Login, NamespaceId, Slot};
+use types::{Login, NamespaceId, PartitionId, Slot};
 
 /// Error message for an exhausted quota lease. The command has no effect and its response is not cached; the
 /// proposer extends the lease and retries.
@@ -64,6 +64,7 @@ pub struct FetchQuota {
     /// The target namespace.
     pub namespace: NamespaceId,
     /// Bytes about to be uploaded. Up to this much unused quota is moved from the owner's other namespaces.
+    /// With 0 nothing is moved, and the answer is what the whole account has left.
     pub wanted: u64,
 }
 
@@ -72,4 +73,22 @@ pub struct FetchQuota {
 pub struct QuotaLeft {
     /// Remaining bytes; `None` if unlimited.
     pub bytes: Option<u64>,
+}
+
+/// Requests what some accounts store in one partition. Allowed to each account itself, administrators and nodes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FetchUse {
+    /// A tree partition.
+    pub partition: PartitionId,
+    /// At most `ACCESS_CHANGE_COUNT_MAX`. The answer has their order.
+    pub logins: Vec<Login>,
+}
+
+/// An account's part in the response to [`FetchUse`].
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AccountUse {
+    /// The bytes that count against its quota.
+    pub bytes: u64,
+    /// Its quota, if it has one and the account is in this partition.
+    pub quota: Option<u64>,
 }

@@ -147,6 +147,8 @@ pub struct PersonRecord {
     pub is_linked: bool,
     /// It is disabled only until they sign in through that provider.
     pub is_suspended: bool,
+    /// When it was last enabled after being disabled or deleted; 0 if never, or before level 17.
+    pub returned: types::Millis,
 }
 
 impl PersonRecord {
@@ -162,6 +164,7 @@ impl PersonRecord {
             has_password: false,
             is_linked: false,
             is_suspended: false,
+            returned: types::Millis(0),
         }
     }
 

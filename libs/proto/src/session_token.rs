@@ -32,6 +32,8 @@ pub struct SessionToken {
     pub bounds: DeviceBounds,
     /// Direct and indirect group memberships.
     pub groups: Vec<GroupName>,
+    /// Since when the user has been in each of those.
+    pub joined: Vec<Millis>,
     /// The revocation log position at which these claims held.
     pub noticed: RevocationId,
     /// The latest revocation affecting these claims at that position, or 0. Older tickets are invalid.
@@ -151,7 +153,7 @@ impl ClusterSecret {
             sealed.extend(crate::encode_plain(&pass.scope));
         }
         let pass = sealed;
-        let mac = self.mac(&[b"pass", &pass]);
+        let mac = self.mac(&[b"session", &pass]);
         crate::encode_plain(&SealedSessionToken { pass, secret: self.id, mac }).into()
     }
 
@@ -167,7 +169,7 @@ impl ClusterSecret {
         if secret != self.id {
             return Err(unknown());
         }
-        seal::check(self.mac(&[b"pass", &pass]), mac, String::new).map_err(|_| unknown())?;
+        seal::check(self.mac(&[b"session", &pass]), mac, String::new).map_err(|_| unknown())?;
         let (mut pass, rest): (SessionToken, _) = postcard::take_from_bytes(&pass).map_err(|_| unknown())?;
         // A link's target is longer than a scope.
         if rest.len() == size_of::<SessionScope>() {
@@ -201,6 +203,7 @@ mod tests {
                 opened: None,
             },
             groups: vec![GroupName::parse("design").unwrap()],
+            joined: vec![Millis(1)],
             noticed: RevocationId(5),
             changed: RevocationId(3),
             expires: Millis(6),

@@ -90,6 +90,19 @@ pub struct ChangeAccess {
     pub message: String,
 }
 
+/// Like [`ChangeAccess`], with more changes. Nothing is granted unless the caller may make them all.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ShareFolder {
+    /// The new grants.
+    pub change: ChangeAccess,
+    /// Also closes the folder to the members of those around it.
+    pub closes: bool,
+    /// The named members also read the versions, trash and activity from before their access. For those who could close it.
+    pub with_history: bool,
+    /// Those who have a grant keep it as it is.
+    pub keeps_grants: bool,
+}
+
 /// Response to [`ChangeAccess`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AccessChanged {
@@ -239,6 +252,8 @@ pub struct SharedFolder {
     pub roles: Vec<(Principal, AccessRole)>,
     /// Number of users and groups with a grant.
     pub grant_count: u64,
+    /// Since when the caller has had access without a break.
+    pub since: Millis,
 }
 
 /// Sets how many bytes a namespace may hold. Administrators only.

@@ -5,7 +5,7 @@ use types::{ChunkId, ChunkKey, NamespaceId, Scope, Slot, VersionId};
 
 use crate::block::ChunkKind;
 
-/// Lists a page of the stored versions of all files and objects in a slot, except the trash.
+/// Lists a page of the stored versions of all files and objects in a slot.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListStored {
     /// The slot of one or more namespaces.
@@ -43,6 +43,8 @@ pub struct StoredVersion {
     pub version: VersionId,
     /// Whether this is the current version.
     pub is_newest: bool,
+    /// It is in the trash, or was purged within the protection window. A deleted file's path begins at the deleted entry.
+    pub is_removed: bool,
     /// Size in bytes.
     pub size: u64,
     /// The scope of its chunks.

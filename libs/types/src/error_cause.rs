@@ -32,6 +32,9 @@ causes! {
     LogIsFull = 104,
     /// The link waits for its creator to resume it.
     LinkIsPaused = 105,
+    /// A signed-in person does not reach a shared folder: they were removed from it, or it is closed to them or deleted.
+    /// No other error means that.
+    AccessEnded = 106,
 }
 
 impl ErrorCause {

@@ -40,9 +40,10 @@ impl SpaceUse for NamespaceCommand {
             Self::WriteTogether { writes, .. } => {
                 !writes.iter().flat_map(|write| &write.ops).all(serves_deletion)
             }
-            Self::OnDevice(_, command) | Self::Audited(_, command) | Self::Import(.., command) => {
-                command.adds_data()
-            }
+            Self::OnDevice(_, command)
+            | Self::AsAccessor(_, command)
+            | Self::Audited(_, command)
+            | Self::Import(.., command) => command.adds_data(),
             Self::Comment(command) => !matches!(command.change, CommentChange::Remove),
             Self::People(command) => matches!(
                 command.change,

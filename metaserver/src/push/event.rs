@@ -33,12 +33,16 @@ pub struct Audience {
 }
 
 impl Audience {
-    /// Reads the access lists of a folder and of the folders that enclose it.
-    pub fn read(state: &dyn Read, folder: NamespaceId) -> Result<Self> {
+    /// Reads the access lists of a folder and of the folders that enclose it, without the grants that have `ended`.
+    pub fn read(
+        state: &dyn Read,
+        folder: NamespaceId,
+        ended: &BTreeSet<(NamespaceId, Principal)>,
+    ) -> Result<Self> {
         let mut all = Vec::new();
         for id in [folder].into_iter().chain(namespace::namespaces_above(state, folder)?) {
             let AccessList { owner, grants, .. } = namespace::list_access(state, id)?;
-            all.extend(grants);
+            all.extend(grants.into_iter().filter(|grant| !ended.contains(&(id, grant.who.clone()))));
             if let Ok(who) = Principal::parse(&owner) {
                 all.push(AccessGrant {
                     who,
@@ -135,7 +139,11 @@ pub fn recent_changes(
     announced: Option<Seq>,
     now: Millis,
 ) -> Result<Option<(FolderEvent, Seq)>> {
-    if Audience::read(state, folder)?.grants.iter().all(|grant| grant.role == AccessRole::Owner) {
+    if Audience::read(state, folder, &BTreeSet::new())?
+        .grants
+        .iter()
+        .all(|grant| grant.role == AccessRole::Owner)
+    {
         return Ok(None);
     }
     let journal = namespace::fetch_namespace(state, folder)?;

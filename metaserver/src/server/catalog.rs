@@ -148,6 +148,11 @@ impl Catalog {
         let command = NamespaceCommand::GiveFolder(id, owner.clone(), stays);
         let command = AuditLog::audited(caller, what, command);
         let () = self.quotas.propose_with_quota(id.slot(), &owner, bytes, command).await?;
+        if found.profile.kind == AccountKind::Team && found.profile.folder == Some(id) {
+            let team =
+                proto::sharing::FoundTeam { folder: id, team: found.info.login, founded: found.info.created };
+            server.ask_slot(id.slot(), &team).await?;
+        }
         self.revoker.revoke_former_access(partition, head.tenant, &former_users).await?;
         if is_bucket || found.profile.kind != AccountKind::Person {
             return Ok(());

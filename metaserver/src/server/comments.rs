@@ -8,24 +8,26 @@ use net::Caller;
 use proto::accounts::AccountState;
 use proto::command::NamespaceCommand;
 use proto::comments::{
-    ChangeComment, ChangeMentions, CommentBody, CommentChange, CommentCommand, CommentList, CommentProof,
-    FindReaders, ListComments, ListMentions, Mention, MentionChange,
+    ChangeComment, ChangeMentions, Comment, CommentBody, CommentChange, CommentCommand, CommentList,
+    CommentProof, FindReaders, ListComments, ListMentions, Mention, MentionChange, Passage,
 };
 use proto::files::{FileAccess, FindFile};
+use proto::links::LinkScope;
 use raft::State;
-use tree::namespace;
+use tree::namespace::{self, ReachJudge};
 use types::limits::{COMMENT_SIZE_MAX, MENTION_COUNT_MAX, QUOTE_SIZE_MAX};
-use types::{Error, Login, Principal, Result};
+use types::{Error, Login, Millis, Principal, Result};
 
+use super::accessors;
 use super::audit::{AuditLog, author};
 use super::core::Metaserver;
 use super::forwards::Forwards;
 use super::holder::read_file;
 use super::index::check_count;
 use super::keys::ClusterKeys;
+use super::link_rows::collect_everywhere;
 use super::people::groups_of;
 use super::push::Notifier;
-use crate::push::Audience;
 
 /// Keeps comments, and tells people of mentions.
 #[derive(Debug)]
@@ -51,23 +53,54 @@ impl Comments {
         caller: &Caller,
         ListComments(file): ListComments,
     ) -> Result<CommentList> {
-        let read = move |state: &State, _: &FileAccess| {
-            Ok((namespace::list_comments(state, file.inode)?, namespace::is_being_edited(state, file.inode)?))
+        let (who, now) = (accessors::of_caller(caller), self.server.env.clock.agreed());
+        let read = move |state: &State, access: &FileAccess| {
+            let sealed = namespace::list_comments(state, file.inode)?;
+            let since = match who.is_person() && !sealed.is_empty() {
+                true => namespace::reads_quotes_since(
+                    ReachJudge { state, who: &who, now },
+                    file.inode,
+                    access.namespace,
+                )?,
+                false => Some(Millis(0)),
+            };
+            Ok((sealed, since, namespace::is_being_edited(state, file.inode)?))
         };
-        let (access, (sealed, is_being_edited)) = read_file(&self.server, caller, file, read).await?;
+        let (access, (sealed, since, is_being_edited)) = read_file(&self.server, caller, file, read).await?;
+        let shared = if sealed.is_empty() { None } else { self.shared_since(caller).await? };
+        let since = since.zip(shared).map(|(reached, shared)| reached.max(shared));
         let mut comments = Vec::new();
         for comment in sealed {
-            let comment = comment.map_body(|body| proto::decode(&self.keys.open_salted(body)?))?;
+            let mut comment: Comment<CommentBody> =
+                comment.map_body(|body| proto::decode(&self.keys.open_salted(body)?))?;
+            if since.is_none_or(|since| since > Millis(0) && comment.created <= since) {
+                // Its ends hold the text around it.
+                comment.body.passage = comment.body.passage.map(|_| Passage::default());
+            }
             let proof = CommentProof::new(&self.server.secret, access.entry.content_root, &comment);
             comments.push((comment, proof));
         }
         Ok(CommentList { access, comments, is_being_edited })
     }
 
+    /// When the file's share that the caller uses was made; 0 without a link, and `None` for any other link.
+    async fn shared_since(&self, caller: &Caller) -> Result<Option<Millis>> {
+        let Some(pass) = caller.pass.as_ref().filter(|pass| pass.bounds.opened.is_some()) else {
+            return Ok(Some(Millis(0)));
+        };
+        let Some(recipient) = pass.recipient.clone() else { return Ok(None) };
+        let shares = collect_everywhere(&self.server, vec![LinkScope::Recipient(recipient)]).await?;
+        Ok(shares.iter().find(|share| share.info.id == pass.device).map(|share| share.info.created))
+    }
+
     pub(super) async fn change_comment(&self, caller: &Caller, request: ChangeComment) -> Result<()> {
         let ChangeComment { file, id, change } = request;
-        let read = |state: &State, access: &FileAccess| namespace::head(state, access.namespace);
-        let (access, head) = read_file(&self.server, caller, file, read).await?;
+        let is_edit = matches!(change, CommentChange::Edit(_));
+        let read = move |state: &State, access: &FileAccess| {
+            let all = if is_edit { namespace::list_comments(state, file.inode)? } else { Vec::new() };
+            Ok((namespace::head(state, access.namespace)?, all.into_iter().find(|comment| comment.id == id)))
+        };
+        let (access, (head, old)) = read_file(&self.server, caller, file, read).await?;
         if !access.can_comment {
             return Err(Error::denied("you may read this file, but not comment on it: ask its owner"));
         }
@@ -76,7 +109,14 @@ impl Comments {
         };
         let change = match change {
             CommentChange::Add(thread, body) => CommentChange::Add(thread, seal(body)?),
-            CommentChange::Edit(body) => CommentChange::Edit(seal(body)?),
+            CommentChange::Edit(mut body) => {
+                // The passage stays, also if it is withheld from its author by now.
+                if let Some(old) = old {
+                    let old: CommentBody = proto::decode(&self.keys.open_salted(old.body)?)?;
+                    body.passage = old.passage;
+                }
+                CommentChange::Edit(seal(body)?)
+            }
             CommentChange::Resolve(is_resolved) => CommentChange::Resolve(is_resolved),
             CommentChange::Remove => CommentChange::Remove,
             CommentChange::Adopt(original, _) if !access.can_edit || original.id != id => {
@@ -107,8 +147,7 @@ impl Comments {
         authorize(caller.who(), Action::ActAsNode)?;
         let FindReaders { namespace, logins, with_members } = request;
         check_count(logins.len(), MENTION_COUNT_MAX)?;
-        let group = self.server.group(self.server.partition_of(namespace))?;
-        let audience = self.server.read_newest(&group, move |state| Audience::read(state, namespace)).await?;
+        let audience = super::ties::audience(&self.server, namespace).await?;
         let now = self.server.env.clock.agreed();
         let mut readers = if with_members { audience.named_readers(now) } else { BTreeSet::new() };
         for login in logins {

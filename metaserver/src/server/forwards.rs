@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use access::{Action, Privilege, authorize};
 use net::Caller;
 use proto::command::NamespaceCommand;
-use proto::forwards::{FetchForwards, ForwardItems, KeepOut, TraceFolder};
+use proto::forwards::{FetchForwards, ForwardItems, HasMovedAway, KeepOut, TraceFolder};
+use proto::namespace::{Freshness, View};
 use raft::State;
 use tree::namespace;
 use types::limits::BATCH_OP_COUNT_MAX;
@@ -82,6 +83,20 @@ pub(super) async fn fetch(
     let copies = Vec::from_iter(pairs.iter().map(|(_, copy)| *copy));
     let further = Forwards::after(server, copies, hop_count + 1).await;
     Ok(pairs.into_iter().map(|(item, copy)| (item, further.present(copy))).collect())
+}
+
+pub(super) async fn has_moved_away(
+    server: &Metaserver,
+    caller: &Caller,
+    HasMovedAway { namespace: id, item }: HasMovedAway,
+) -> Result<bool> {
+    let view = View { namespace: id, freshness: Freshness::Linearizable };
+    let check = move |state: &State, _| -> Result<bool> {
+        Ok(item.slot() == id.slot()
+            && (namespace::forward_of(state, item)?.is_some()
+                || namespace::holder_of(state, item)?.is_some_and(|holder| holder != id)))
+    };
+    server.ask_namespace(caller, Privilege::See, view, check).await
 }
 
 pub(super) async fn trace(

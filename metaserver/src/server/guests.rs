@@ -73,6 +73,7 @@ pub(super) fn check_change(state: &State, (link, id): (LinkTarget, NamespaceId),
         Op::RestoreVersion { .. }
         | Op::Undelete { .. }
         | Op::RestoreRemoved { .. }
+        | Op::ResolveConflict { .. }
         | Op::MoveFrom { source: Leaving::Removed(_), .. } => return past(),
         Op::Copy { source, version: Some(version), .. }
             if !namespace::stat(state, id, source).is_ok_and(|(entry, _)| entry.version == *version) =>
@@ -88,11 +89,16 @@ pub(super) fn check_change(state: &State, (link, id): (LinkTarget, NamespaceId),
         | Op::CommitVersion { path, .. }
         | Op::SetAttributes { path, .. }
         | Op::PatchAttributes { path, .. }
+        | Op::RecordConflict { path, .. }
         | Op::Remove { path, .. }
         | Op::Split { path, .. }
+        | Op::Arrive { path }
         | Op::PinVersion { path, .. } => vec![path.clone()],
         Op::Share { .. } | Op::PresentTokens(_) => Vec::new(),
         Op::Lock { .. } => return Err(Error::denied("a link does not allow locking: sign in")),
+        Op::MkdirClosed { .. } => {
+            return Err(Error::denied("a link does not allow closing folders: sign in"));
+        }
         Op::Object(op) => return check_object(op),
     };
     let reserved = |_| Error::denied(format!("the name {HIDDEN_DIR} is reserved: choose another"));

@@ -5,19 +5,66 @@ use std::sync::Arc;
 
 use access::{Action, Privilege, authorize};
 use net::{Caller, Web};
+use proto::accounts::AccountState;
 use proto::handouts::Handout;
 use proto::hooks::{CreateHook, HookChange, HookCreated, HookInfo, HookList, ListHooks, RemoveHook};
+use proto::links::LinkTarget;
 use proto::people::PeopleChange;
+use proto::shares::AccessRole;
+use proto::sharing::Accessor;
 use raft::{Group, State};
 use tracing::{debug, warn};
-use tree::namespace::{self, DueHook};
-use types::{Error, ErrorKind, NamespaceId, Result};
+use tree::namespace::{self, DueHook, ReachJudge, ReachPurpose};
+use types::{Error, ErrorKind, Millis, NamespaceId, Principal, Result};
 
 use super::audit::actor;
 use super::core::Metaserver;
-use super::handouts;
+use super::tenure::tenure;
+use super::{handouts, people};
 use crate::hooks::{Attempts, given_url, origin_of, signed_request, stored_url};
 use crate::limits::{HOOK_PERIOD, HOOK_URL_SIZE_MAX};
+
+/// Whether a webhook is told of changes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum HookState {
+    Live,
+    /// Its maker is suspended until their next single sign-on.
+    Paused,
+    /// Its maker has not managed the folder ever since, whatever they may do now.
+    Ended,
+}
+
+/// Judges a webhook of a partition that this node leads by its maker, and the time at which they made it.
+pub(super) async fn state_of(
+    server: &Metaserver,
+    id: NamespaceId,
+    (by, created): (&str, Millis),
+) -> Result<HookState> {
+    let Ok(maker) = Principal::parse(by) else { return Ok(HookState::Live) };
+    let group = server.group(server.partition_of(id))?;
+    let (since, account) = match maker {
+        Principal::User(login) => {
+            let root = move |state: &State| Ok(namespace::fetch_namespace(state, id)?.root);
+            let inode = server.read(&group, root).await?;
+            let target = LinkTarget { namespace: id, inode, is_file: false, role: AccessRole::Viewer };
+            (tenure(server, &login, target).await?, people::record_of(server, &login).await?)
+        }
+        other => {
+            let (who, now) = (Accessor::of(other, []), server.env.clock.agreed());
+            let read = move |state: &State| {
+                ReachJudge { state, who: &who, now }.since_in(id, ReachPurpose::Management(created))
+            };
+            (server.read_newest(&group, read).await?, None)
+        }
+    };
+    Ok(match account {
+        _ if since.is_none_or(|since| since > created) => HookState::Ended,
+        Some(account) if account.returned > created => HookState::Ended,
+        Some(account) if account.is_suspended => HookState::Paused,
+        Some(account) if account.info.state != AccountState::Active => HookState::Ended,
+        _ => HookState::Live,
+    })
+}
 
 /// Manages webhooks and delivers their events.
 #[derive(Debug)]
@@ -66,10 +113,16 @@ impl Webhooks {
             result => result.map(|_| true)?,
         };
         let group = self.server.group(self.server.partition_of(namespace))?;
-        let hooks = self
+        let stored = self
             .server
             .read_newest(&group, move |state: &State| namespace::list_hooks(state, namespace))
             .await?;
+        let mut hooks = Vec::new();
+        for hook in stored {
+            if state_of(&self.server, namespace, (&hook.by, hook.created)).await? != HookState::Ended {
+                hooks.push(hook);
+            }
+        }
         let shown = |hook: HookInfo| match is_manager {
             true => {
                 let problem = self.hooks.problem((namespace, hook.id));
@@ -125,6 +178,11 @@ impl Webhooks {
     }
 
     async fn send_webhook(&self, due: &DueHook) -> Result<()> {
+        match state_of(&self.server, due.namespace, (&due.row.by, due.row.created)).await? {
+            HookState::Live => {}
+            HookState::Paused => return Err(Error::unavailable("it waits until its maker signs in again")),
+            HookState::Ended => return self.note(due, HookChange::Remove(due.id)).await,
+        }
         let request = signed_request(
             due,
             self.server.map().epoch.history(),
@@ -135,8 +193,12 @@ impl Webhooks {
         if !status.is_success() {
             return Err(Error::unavailable(format!("it responded with {status}")));
         }
-        let delivered = HookChange::Delivered(due.id, due.seq);
-        let change = PeopleChange::ChangeHooks { namespace: due.namespace, change: delivered };
+        self.note(due, HookChange::Delivered(due.id, due.seq)).await
+    }
+
+    /// Changes a webhook in this node's name.
+    async fn note(&self, due: &DueHook, change: HookChange) -> Result<()> {
+        let change = PeopleChange::ChangeHooks { namespace: due.namespace, change };
         let by = proto::audit::Actor { who: format!("node/{}", self.server.node), from: None };
         self.server.change_people(self.server.partition_of(due.namespace), by, change).await.map(drop)
     }

@@ -16,7 +16,6 @@ use types::{Login, Millis, NamespaceId, ObjectKey, Principal, RequestId, Result,
 use super::core::Metaserver;
 use super::{duty, people};
 use crate::limits::{SETTLE_TIME_MAX, UPLOAD_IDLE_MS_MAX};
-use crate::push::Audience;
 
 /// An account's stalled uploads in a slot, oldest first.
 pub(super) struct IdleUploads(Vec<(NamespaceId, String, IdleUpload)>);
@@ -88,9 +87,8 @@ pub(super) async fn end_lapsed(server: &Metaserver, id: NamespaceId) {
             let sender = Principal::User(login.clone());
             let groups = people::groups_of(server, head.tenant, &sender).await?;
             let scopes = server.ask_slot(login_slot(&login), &FetchScopes(login.clone())).await?;
-            let read =
-                move |state: &State| Ok(Audience::read(state, id)?.may(Privilege::Add, &login, &groups, now));
-            let may_add = sender.to_string() == head.owner || server.read_newest(&group, read).await?;
+            let may_add = sender.to_string() == head.owner
+                || super::ties::audience(server, id).await?.may(Privilege::Add, &login, &groups, now);
             for (key, IdleUpload { ids, device, .. }) in uploads {
                 if !may_add || device.is_some_and(|device| !scopes.is_active || scopes.find(device).is_none())
                 {

@@ -1,7 +1,7 @@
 //! Serves the nodes that index files: leases, journal heads, and access checks for their users.
 
-use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
 use access::{Action, Privilege, acting_node, authorize};
@@ -12,17 +12,22 @@ use proto::indexing::{
     CHECKPOINTS, CheckFiles, CheckNamespaces, HeadPage, ListHeads, OpenCheckpoints, RenewWorkerLease,
     Requestor, VisibleFile, VisibleNamespace,
 };
+use proto::links::LinkScope;
 use proto::map::ROOT;
 use proto::search::SEARCH_NAMESPACE_COUNT_MAX;
 use raft::State;
 use tree::namespace::{self, Head};
 use types::limits::MIB;
-use types::{Error, ErrorKind, Identity, InodeId, Millis, NamespaceId, NamespaceName, NodeId, Result};
+use types::{
+    Error, ErrorKind, Identity, InodeId, Millis, NamespaceId, NamespaceName, NodeId, PartitionId, Result,
+};
 
 use super::audit::AuditLog;
 use super::catalog::Catalog;
 use super::core::Metaserver;
 use super::guests::{self, link_of};
+use super::link_rows::{collect_everywhere, judge};
+use super::tenure::holder;
 use super::view::permit;
 use crate::limits::WORKER_LEASE;
 
@@ -81,10 +86,64 @@ impl Indexing {
         caller: &Caller,
         request: CheckNamespaces,
     ) -> Result<Vec<Option<VisibleNamespace>>> {
-        let CheckNamespaces { partition, requestor, namespaces } = request;
-        let check = self.check(caller, requestor, namespaces.len())?;
-        let read = move |state: &State| check.namespaces(state, &namespaces);
-        self.server.read_newest(&self.server.tree_group(partition)?, read).await
+        let CheckNamespaces { partition, requestor, namespaces, with_links } = request;
+        let (check, ids) = (self.check(caller, requestor, namespaces.len())?, namespaces.clone());
+        let read = move |state: &State| check.namespaces(state, &ids);
+        let found = self.server.read_newest(&self.server.tree_group(partition)?, read).await?;
+        match with_links {
+            true => self.add_links(partition, namespaces.into_iter().zip(found).collect()).await,
+            false => Ok(found),
+        }
+    }
+
+    /// Notes what links and files' shares open. As among an item's routes, one that is only paused or stopped counts.
+    async fn add_links(
+        &self,
+        partition: PartitionId,
+        found: Vec<(NamespaceId, Option<VisibleNamespace>)>,
+    ) -> Result<Vec<Option<VisibleNamespace>>> {
+        let (server, group) = (&*self.server, self.server.tree_group(partition)?);
+        let private = found.iter().filter(|(_, visible)| visible.as_ref().is_some_and(|it| !it.is_shared));
+        let private = Vec::from_iter(private.map(|(id, _)| *id));
+        // A file's link is indexed under the namespace that it was made in, which may be any of its drive.
+        let drives = move |state: &State| {
+            let mut all = BTreeSet::new();
+            for id in private {
+                if !all.contains(&id) {
+                    all.extend(namespace::link_origins(state, id)?);
+                }
+            }
+            Ok(Vec::from_iter(all.into_iter().map(LinkScope::Namespace)))
+        };
+        let scopes = server.read(&group, drives).await?;
+        let mut links =
+            if scopes.is_empty() { Vec::new() } else { collect_everywhere(server, scopes).await? };
+        judge(server, &mut links).await?;
+        let now = server.env.clock.agreed();
+        links.retain(|link| !link.is_lapsed && link.info.expires.is_none_or(|end| now <= end));
+        let mark = move |state: &State| {
+            let (mut folders, mut files) = (BTreeSet::new(), BTreeMap::<NamespaceId, Vec<InodeId>>::new());
+            for link in links {
+                if link.info.is_file {
+                    files.entry(holder(state, link.info.target())?).or_default().push(link.info.inode);
+                } else {
+                    folders.insert(link.info.namespace);
+                }
+            }
+            let mut marked = Vec::new();
+            for (id, mut visible) in found {
+                if let Some(visible) = visible.as_mut().filter(|visible| !visible.is_shared) {
+                    let above = namespace::namespaces_above(state, id)?;
+                    visible.is_shared = above.iter().chain([&id]).any(|id| folders.contains(id));
+                    if !visible.is_shared {
+                        visible.shared_files = files.get(&id).cloned().unwrap_or_default();
+                    }
+                }
+                marked.push(visible);
+            }
+            Ok(marked)
+        };
+        server.read(&group, mark).await
     }
 
     pub(super) async fn check_files(
@@ -152,7 +211,15 @@ impl Check {
             let Some((Head { owner, tenant, seq, .. }, may_read)) = access else { return Ok(None) };
             let (is_shared, mounts) =
                 (namespace::is_shared(state, *id)?, mounts.remove(id).unwrap_or_default());
-            Ok(Some(VisibleNamespace { tenant, owner, head: seq, may_read, is_shared, mounts }))
+            Ok(Some(VisibleNamespace {
+                tenant,
+                owner,
+                head: seq,
+                may_read,
+                is_shared,
+                mounts,
+                shared_files: Vec::new(),
+            }))
         };
         ids.iter().zip(access).map(describe).collect()
     }

@@ -16,7 +16,6 @@ use types::{Login, NamespaceId, Principal, Result};
 use super::core::Metaserver;
 use super::{duty, people};
 use crate::limits::{LOCK_CHECK_COUNT_MAX, LOCK_CHECK_PERIOD, LOCK_CHECK_RETRY_PAUSE, SETTLE_TIME_MAX};
-use crate::push::Audience;
 
 /// Checks the locks around a namespace. They stay while that is impossible. False if no check was due.
 pub(super) async fn end(server: &Metaserver, id: NamespaceId) -> bool {
@@ -73,17 +72,14 @@ async fn lapsed(
     let scopes = server.ask_slot(proto::accounts::login_slot(&login), &FetchScopes(login.clone())).await?;
     let tenant = server.read(&group, move |state: &State| namespace::head(state, id)).await?.tenant;
     let groups = people::groups_of(server, tenant, &Principal::User(login.clone())).await?;
-    let read = move |state: &State| {
-        let (mut lapsed, mut can_edit) = (Vec::new(), BTreeMap::new());
-        for id in BTreeSet::from_iter(locks.iter().map(|lock| lock.namespace)) {
-            can_edit.insert(id, Audience::read(state, id)?.may(Privilege::Edit, &login, &groups, time));
-        }
-        for lock in locks {
-            let can_sign_in =
-                scopes.is_active && lock.device.is_none_or(|device| scopes.find(device).is_some());
-            lapsed.extend((!can_sign_in || !can_edit[&lock.namespace]).then_some(lock));
-        }
-        Ok(lapsed)
-    };
-    server.read_newest(&group, read).await
+    let (mut lapsed, mut can_edit) = (Vec::new(), BTreeMap::new());
+    for id in BTreeSet::from_iter(locks.iter().map(|lock| lock.namespace)) {
+        can_edit
+            .insert(id, super::ties::audience(server, id).await?.may(Privilege::Edit, &login, &groups, time));
+    }
+    for lock in locks {
+        let can_sign_in = scopes.is_active && lock.device.is_none_or(|device| scopes.find(device).is_some());
+        lapsed.extend((!can_sign_in || !can_edit[&lock.namespace]).then_some(lock));
+    }
+    Ok(lapsed)
 }

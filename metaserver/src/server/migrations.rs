@@ -10,10 +10,12 @@ use proto::audit::Actor;
 use proto::command::RootCommand;
 use proto::map::{PartitionKind, ROOT};
 use proto::people::PeopleChange;
+use proto::roster::AccountKind;
+use proto::sharing::FoundTeam;
 use raft::{Group, State};
 use tracing::debug;
 use tree::{namespace, root};
-use types::{Login, Result};
+use types::{ErrorKind, Login, Result};
 
 use super::core::Metaserver;
 use crate::limits::MIGRATION_CHECK_PERIOD;
@@ -39,7 +41,11 @@ async fn migrate_partition(server: &Metaserver, group: &Arc<Group>) -> Result<()
     server.raise_level(group).await?;
     match server.kind_of(group.id())? {
         PartitionKind::Root => date_history(server, group).await,
-        PartitionKind::Tree => index_accounts(server, group).await,
+        PartitionKind::Tree => {
+            index_accounts(server, group).await?;
+            found_teams(server, group).await?;
+            super::known::migrate(server, group).await
+        }
         PartitionKind::Index => Ok(()),
     }
 }
@@ -78,6 +84,37 @@ async fn index_accounts(server: &Metaserver, group: &Arc<Group>) -> Result<()> {
             server
                 .change_people(group.id(), actor, PeopleChange::IndexAccount { login, is_email_proved })
                 .await?;
+        }
+        after = next;
+        if after.is_none() {
+            return Ok(());
+        }
+    }
+}
+
+/// Makes the folders of the teams from before level 17 known as such.
+async fn found_teams(server: &Metaserver, group: &Arc<Group>) -> Result<()> {
+    let mut after: Option<Login> = None;
+    loop {
+        let read = move |state: &State| {
+            let (page, mut teams) = (namespace::list_accounts(state, after.as_ref())?, Vec::new());
+            for account in page.accounts {
+                let profile = namespace::person(state, &account.login)?.profile;
+                let folder = profile.folder.filter(|_| profile.kind == AccountKind::Team);
+                teams.extend(folder.map(|folder| FoundTeam {
+                    folder,
+                    team: account.login,
+                    founded: account.created,
+                }));
+            }
+            Ok((teams, page.next))
+        };
+        let (teams, next) = server.read_newest(group, read).await?;
+        for team in teams {
+            match server.ask_slot(team.folder.slot(), &team).await {
+                Err(e) if e.kind() == ErrorKind::NotFound => {}
+                done => done?,
+            }
         }
         after = next;
         if after.is_none() {

@@ -2,27 +2,29 @@
 
 use std::sync::Arc;
 
-use access::{Action, Privilege, authorize, principals};
+use access::{Action, Privilege, authorize};
 use bytes::Bytes;
 use chunk::manifest::{Content, Manifest};
 use net::Caller;
+use proto::conflicts::is_conflict;
 use proto::export::{ExportFiles, ExportPage, ExportedVersion};
 use proto::files::{FileRef, ListFileVersions, OpenFile, StatFile};
 use proto::namespace::{
-    DirRef, FetchNamespace, Found, Freshness, InspectVersion, ListDir, ListRemoved, ListTrash, ListVersions,
-    Listing, NamespaceStats, OpenVersion, Opened, RenewTickets, Stat, TicketsRenewed, Totals, TrashPage,
-    Version, Versions, View,
+    DirRef, Entry, FetchNamespace, Found, Freshness, InspectVersion, ListDir, ListRemoved, ListTrash,
+    ListVersions, Listing, NamespaceStats, OpenVersion, Opened, RenewTickets, Stat, TicketsRenewed, Totals,
+    TrashPage, Version, Versions, View,
 };
 use proto::seal::{Ticket, inspector};
 use proto::shares::{ListMounts, ListShared, MountList, SharedPage};
 use proto::transfer::{OPEN_FILE_COUNT_MAX, OpenFiles};
 use proto::usage::Top;
 use raft::State;
-use tree::namespace::{self, VersionBelow};
+use tree::namespace::{self, ReachJudge, VersionBelow};
 use types::limits::TICKET_RENEW_COUNT_MAX;
 use types::{ChunkId, ChunkKey, Error, ErrorKind, NamespaceId, Result, Scope, Seq};
 
 use super::audit::{AuditLog, name_of};
+use super::conflicts::only_author;
 use super::core::Metaserver;
 use super::guests::{self, link_of};
 use super::index::check_count;
@@ -47,9 +49,11 @@ impl Files {
         link_of(caller).map_or(Ok(()), |_| guests::check_path(&path))?;
         // A restore looks up the entry that it takes out of a deleted folder.
         let subject = if path.is_root() { Subject::Present(view) } else { Subject::History(view) };
+        let mark = self.closed_marker(caller);
         self.server
             .ask_namespace(caller, Privilege::See, subject, move |state, seq| {
-                let (entry, contents) = namespace::stat(state, view.namespace, &path)?;
+                let (mut entry, contents) = namespace::stat(state, view.namespace, &path)?;
+                mark(state, &mut entry)?;
                 Ok(Found { seq, entry, contents })
             })
             .await
@@ -59,12 +63,14 @@ impl Files {
         let StatFile { view, file } = request;
         authorize_file(caller, &file)?;
         let (view, has_link) = (self.follow_link(caller, view).await?, link_of(caller).is_some());
+        let mark = self.closed_marker(caller);
         self.server
             .ask_namespace(caller, Privilege::See, view, move |state, seq| {
                 if has_link {
                     guests::check_file(state, view.namespace, &file)?;
                 }
-                let (entry, contents) = namespace::stat_file(state, view.namespace, &file)?;
+                let (mut entry, contents) = namespace::stat_file(state, view.namespace, &file)?;
+                mark(state, &mut entry)?;
                 Ok(Found { seq, entry, contents })
             })
             .await
@@ -77,11 +83,31 @@ impl Files {
             DirRef::Path(_) => Subject::Present(request.view),
             DirRef::Inode(_) => Subject::History(request.view),
         };
-        let list = move |state: &State, _| match has_link {
-            true => guests::list_dir(state, &request),
-            false => namespace::list_dir(state, &request),
+        let mark = self.closed_marker(caller);
+        let list = move |state: &State, _| {
+            let list = if has_link {
+                guests::list_dir(state, &request)
+            } else {
+                namespace::list_dir(state, &request)
+            };
+            let mut page = list?;
+            page.entries.iter_mut().try_for_each(|entry| mark(state, entry)).map(|()| page)
         };
         self.server.ask_namespace(caller, Privilege::See, view, list).await
+    }
+
+    /// Flags an entry if it is a folder that is closed to the caller.
+    fn closed_marker(&self, caller: &Caller) -> impl Fn(&State, &mut Entry) -> Result<()> + use<> {
+        let (caller, now) = (caller.clone(), self.server.env.clock.agreed());
+        move |state, entry| {
+            if let Some(id) = entry.mount()
+                && namespace::is_closed_at(state, entry)?
+                && !may(state, &caller, id, Privilege::See, now)?
+            {
+                entry.flags |= Entry::IS_CLOSED;
+            }
+            Ok(())
+        }
     }
 
     pub(super) async fn list_trash(&self, caller: &Caller, request: ListTrash) -> Result<TrashPage> {
@@ -166,6 +192,8 @@ impl Files {
     ) -> Result<Opened> {
         let OpenFile { view, file, version } = request;
         let (view, has_link) = (self.follow_link(caller, view).await?, link_of(caller).is_some());
+        let (conflict, only) = (version.filter(|version| is_conflict(*version)), only_author(caller));
+        let needed = if has_link && conflict.is_some() { Privilege::Edit } else { privilege };
         let open = move |state: &State, seq| {
             if has_link {
                 guests::check_file(state, view.namespace, &file)?;
@@ -173,14 +201,18 @@ impl Files {
             let scope = Scope::of(namespace::head(state, view.namespace)?.tenant);
             // Link holders can see only the current version.
             let wanted = version.filter(|_| !has_link);
-            let (found, manifest) = namespace::open_file(state, view.namespace, &file, wanted)?;
+            let (found, manifest) = match conflict {
+                Some(number) => {
+                    namespace::open_conflict(state, view.namespace, (&file, number), only.as_deref())?
+                }
+                None => namespace::open_file(state, view.namespace, &file, wanted)?,
+            };
             if version.is_some_and(|version| version != found.id) {
                 return Err(Error::not_found("the file now has another version: reload it"));
             }
             Ok((seq, scope, found, manifest))
         };
-        let (seq, scope, version, manifest) =
-            self.server.ask_namespace(caller, privilege, view, open).await?;
+        let (seq, scope, version, manifest) = self.server.ask_namespace(caller, needed, view, open).await?;
         if privilege == Privilege::Read {
             self.note_reads(caller, view.namespace, vec![&version]).await?;
         }
@@ -328,8 +360,10 @@ impl Files {
     /// Lists the folders shared by or with the caller.
     pub(super) async fn list_shared(&self, caller: &Caller, request: ListShared) -> Result<SharedPage> {
         let ListShared { partition, after } = request;
-        let (group, who) = (self.server.tree_group(partition)?, principals(caller.who()));
-        self.server.read_newest(&group, move |state: &State| namespace::list_shared(state, &who, after)).await
+        let (group, who) = (self.server.tree_group(partition)?, super::accessors::of_caller(caller));
+        let now = self.server.env.clock.agreed();
+        let list = move |state: &State| namespace::list_shared(&ReachJudge { state, who: &who, now }, after);
+        self.server.read_newest(&group, list).await
     }
 }
 

@@ -13,7 +13,7 @@ use proto::command::NamespaceCommand;
 use proto::namespace::{Freshness, View};
 use raft::State;
 use tree::namespace::{self, Unfolded};
-use types::{ChunkKey, ErrorKind, Result, Scope, Seq, TenantId};
+use types::{ChunkKey, ErrorKind, ObjectVersion, Result, Scope, Seq, TenantId};
 
 use super::audit::AuditLog;
 use super::core::Metaserver;
@@ -110,8 +110,9 @@ impl Buckets {
     }
 
     pub(super) async fn open_object(&self, caller: &Caller, request: OpenObject) -> Result<ObjectOpened> {
-        let (view, key, has_content) =
-            (request.view, request.key.clone(), request.span != proto::buckets::Span::Nothing);
+        let is_upload = matches!(request.version, Some(ObjectVersion::Upload(_)));
+        let view = if is_upload { for_uploads(request.view) } else { request.view };
+        let (key, has_content) = (request.key.clone(), request.span != proto::buckets::Span::Nothing);
         let open = move |state: &dyn kv::Read, seq| {
             let scope = Scope::of(namespace::head(state, view.namespace)?.tenant);
             Ok((scope, namespace::open_object(state, &request, seq)?))
@@ -137,7 +138,7 @@ impl Buckets {
     }
 
     pub(super) async fn list_uploads(&self, caller: &Caller, request: ListUploads) -> Result<UploadPage> {
-        let view = request.view;
+        let view = for_uploads(request.view);
         if request.prefix == RESUMABLE_PREFIX && request.after.is_none() {
             self.server.ask_namespace(caller, Privilege::See, view, |_, _| Ok(())).await?;
             idle_uploads::end_lapsed(&self.server, view.namespace).await;
@@ -147,8 +148,16 @@ impl Buckets {
     }
 
     pub(super) async fn list_parts(&self, caller: &Caller, request: ListParts) -> Result<PartPage> {
-        let view = request.view;
+        let view = for_uploads(request.view);
         let list = move |state: &State, seq| namespace::list_parts(state, &request, seq);
         self.server.ask_namespace(caller, Privilege::See, view, list).await
+    }
+}
+
+/// No journal position says how far an upload has come.
+fn for_uploads(view: View) -> View {
+    match view.freshness {
+        Freshness::AtLeast(_) => View { freshness: Freshness::Linearizable, ..view },
+        _ => view,
     }
 }

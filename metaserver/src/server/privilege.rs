@@ -3,7 +3,7 @@
 use access::Privilege;
 use proto::locks::LockOp;
 use proto::namespace::{Expect, Op};
-use proto::objects::{Condition, ObjectOp};
+use proto::objects::{ACL, Condition, ObjectOp};
 
 /// The permission that a whole batch requires. Only adding files or objects needs no read access.
 pub(super) fn needed(ops: &[Op]) -> Privilege {
@@ -47,6 +47,10 @@ fn ability_for(op: &Op) -> Privilege {
         | Op::RestoreRemoved { .. }
         | Op::Lock { .. }
         | Op::PatchAttributes { .. }
+        | Op::MkdirClosed { .. }
+        | Op::Arrive { .. }
+        | Op::RecordConflict { .. }
+        | Op::ResolveConflict { .. }
         | Op::MoveFrom { .. } => Privilege::Edit,
         Op::PinVersion { .. } | Op::Share { .. } => Privilege::Manage,
         Op::Split { .. } => Privilege::Own,
@@ -57,6 +61,15 @@ fn ability_for(op: &Op) -> Privilege {
 fn object_ability(op: &ObjectOp) -> Privilege {
     let is_new = |condition: &Condition| condition.none_matches.as_deref() == Some("*");
     match op {
+        // An ACL lets others in (I-READERS).
+        ObjectOp::Put { about, .. }
+        | ObjectOp::BeginUpload { about, .. }
+        | ObjectOp::CompleteUpload { about, .. }
+            if about.fields.contains_key(ACL) =>
+        {
+            Privilege::Manage
+        }
+        ObjectOp::Describe { fields, .. } if fields.contains_key(ACL) => Privilege::Manage,
         ObjectOp::Put { condition, .. } | ObjectOp::CompleteUpload { condition, .. } if is_new(condition) => {
             Privilege::Add
         }

@@ -264,8 +264,7 @@ impl Notifier {
     }
 
     async fn audience(&self, folder: NamespaceId) -> Result<Audience> {
-        let group = self.server.group(self.server.partition_of(folder))?;
-        self.server.read_newest(&group, move |state: &State| Audience::read(state, folder)).await
+        super::ties::audience(&self.server, folder).await
     }
 
     async fn subscribers_among(&self, logins: Vec<Login>) -> Result<Vec<Subscriber>> {

@@ -5,16 +5,21 @@ use std::sync::Arc;
 
 use access::{Action, Privilege, authorize};
 use env::time::timeout;
+use futures::future::try_join_all;
 use net::Caller;
 use proto::accounts::login_slot;
 use proto::audit::Actor;
 use proto::command::NamespaceCommand;
+use proto::map::PartitionKind;
 use proto::namespace::{Freshness, Op, View};
 use proto::people::PeopleChange;
-use proto::quotas::{FetchQuota, QuotaLease, QuotaLeaseStep, QuotaLeft, ReturnQuota, ShareQuota};
+use proto::quotas::{
+    AccountUse, FetchQuota, FetchUse, QuotaLease, QuotaLeaseStep, QuotaLeft, ReturnQuota, ShareQuota,
+};
 use raft::State;
 use serde::de::DeserializeOwned;
 use tree::namespace::{self, QuotaLeaseRow};
+use types::limits::ACCESS_CHANGE_COUNT_MAX;
 use types::{Error, ErrorCode, Login, PartitionId, Principal, Result, Slot};
 
 use super::core::Metaserver;
@@ -86,6 +91,7 @@ impl Quotas {
             self.histories.admit(&owner, namespace.slot(), 0).await?;
         }
         let owner_quota = match Principal::parse(&owner) {
+            Ok(Principal::User(login)) if wanted == 0 => self.unused_quota(&login, namespace.slot()).await?,
             Ok(Principal::User(login)) => {
                 self.make_room(&login, namespace.slot(), wanted, &[]).await?;
                 self.free_quota_of(&login, namespace.slot(), wanted).await?
@@ -93,6 +99,47 @@ impl Quotas {
             _ => None,
         };
         Ok(QuotaLeft { bytes: own.into_iter().chain(owner_quota).min() })
+    }
+
+    pub(super) async fn fetch_use(&self, caller: &Caller, request: FetchUse) -> Result<Vec<AccountUse>> {
+        let FetchUse { partition, logins } = request;
+        if authorize(caller.who(), Action::ActAsNode).is_err() {
+            logins.iter().try_for_each(|login| authorize(caller.who(), Action::ActForAccount(login)))?;
+        }
+        if logins.len() > ACCESS_CHANGE_COUNT_MAX {
+            return Err(Error::invalid(format!("{} names in one request", logins.len())));
+        }
+        let are_here =
+            Vec::from_iter(logins.iter().map(|login| self.server.login_partition(login) == partition));
+        let read = move |state: &State| -> Result<Vec<AccountUse>> {
+            let mut all = Vec::new();
+            for (login, is_here) in logins.iter().zip(are_here) {
+                let own =
+                    if is_here { namespace::quota_lease(state, login_slot(login), login)? } else { None };
+                let bytes = namespace::stored_bytes(state, login)?;
+                all.push(AccountUse { bytes, quota: own.map(|own| own.limit) });
+            }
+            Ok(all)
+        };
+        self.server.read_newest(&self.server.tree_group(partition)?, read).await
+    }
+
+    /// An account's quota less what it stores. If a partition does not answer, only what this slot can count on.
+    async fn unused_quota(&self, login: &Login, slot: Slot) -> Result<Option<u64>> {
+        let map = self.server.map();
+        let Some(lease) = self.quota_lease(map.tree_partition(slot), slot, login)? else { return Ok(None) };
+        if lease.limit == u64::MAX || (slot == login_slot(login) && lease.given == 0) {
+            return Ok(Some(lease.remaining_quota()));
+        }
+        let mut answers = Vec::new();
+        for partition in map.of_kind(PartitionKind::Tree) {
+            let question = FetchUse { partition, logins: vec![login.clone()] };
+            answers.push(async move { self.server.ask_partition(partition, &question).await });
+        }
+        let parts: Vec<AccountUse> = try_join_all(answers).await.unwrap_or_default().concat();
+        let used: u64 = parts.iter().map(|part| part.bytes).sum();
+        let quota = parts.iter().find_map(|part| part.quota);
+        Ok(Some(quota.map_or(lease.remaining_quota(), |quota| quota.saturating_sub(used))))
     }
 
     /// Drops stalled uploads if that lets `wanted` bytes fit. `u64::MAX` stands for an unknown size.
@@ -272,7 +319,9 @@ fn ops_of(command: &NamespaceCommand) -> Option<&[Op]> {
     match command {
         NamespaceCommand::Write { write, .. } | NamespaceCommand::Deposit { write, .. } => Some(&write.ops),
         NamespaceCommand::WriteTogether { .. } | NamespaceCommand::SaveDocument(_) => Some(&[]),
-        NamespaceCommand::OnDevice(_, command) | NamespaceCommand::Import(.., command) => ops_of(command),
+        NamespaceCommand::OnDevice(_, command)
+        | NamespaceCommand::AsAccessor(_, command)
+        | NamespaceCommand::Import(.., command) => ops_of(command),
         _ => None,
     }
 }

@@ -218,7 +218,10 @@ impl Pruner {
         action: &str,
     ) -> Result<Purged> {
         self.server.authorize_newest(caller, namespace, Privilege::Manage).await?;
-        let command = NamespaceCommand::Retention(command);
+        let command = super::accessors::limit(
+            super::accessors::of_caller(caller),
+            NamespaceCommand::Retention(command),
+        );
         self.audit_log.commit(caller, (action, format!("id:{namespace}")), namespace.slot(), command).await
     }
 

@@ -14,8 +14,8 @@ use proto::rewind::{
 use raft::{Group, State};
 use tokio::sync::{Notify, Semaphore};
 use tracing::{debug, info};
-use tree::namespace::{self, RewindPlan};
-use types::{Error, ErrorCode, NamespaceId, Result};
+use tree::namespace::{self, ReachJudge, ReachPurpose, RewindPlan};
+use types::{Error, ErrorCode, Millis, NamespaceId, Result};
 
 use super::audit::actor;
 use super::core::Metaserver;
@@ -123,9 +123,15 @@ impl Rewinder {
         let caller = caller.clone();
         let read = move |state: &State| {
             let may = |id, privilege| Ok(is_for_owner || may(state, &caller, id, privilege, now)?);
-            namespace::rewind_scope(state, (request, own), &|id| may(id, Privilege::Edit), &|id| {
-                may(id, Privilege::Manage)
-            })
+            let who = super::accessors::of_caller(&caller);
+            let since = |id| match is_for_owner || !who.is_person() {
+                true => Ok(Millis(0)),
+                false => Ok(ReachJudge { state, who: &who, now }
+                    .since_in(id, ReachPurpose::History(""))?
+                    .unwrap_or(now)),
+            };
+            let (may_edit, may_recover) = (|id| may(id, Privilege::Edit), |id| may(id, Privilege::Manage));
+            namespace::rewind_scope(state, (request, own), &may_edit, &may_recover, &since)
         };
         self.server.read_newest(&self.group_of(id)?, read).await
     }

@@ -8,8 +8,8 @@ use proto::replication::PinLocal;
 use super::assembly::Services;
 use super::usage::list_manifests;
 use super::verify::list_stored;
-use super::{acme, forwards, imports, key_aliases, remount, roster, rules, scopes};
-use super::{directory, drives, erasure, handouts, holder, holds, marks, tenure};
+use super::{acme, conflicts, forwards, imports, key_aliases, known, remount, roster, rules, scopes};
+use super::{directory, drives, erasure, handouts, holder, holds, homes, marks, tenure};
 
 /// All methods that a metaserver serves.
 pub(super) fn routes() -> Routes<Services> {
@@ -53,6 +53,7 @@ fn base_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.base.quotas.share_quota(caller, request).boxed())
         .on(|s, caller, request| s.base.quotas.return_quota(caller, request).boxed())
         .on(|s, caller, request| s.base.quotas.fetch_quota(caller, request).boxed())
+        .on(|s, caller, request| s.base.quotas.fetch_use(caller, request).boxed())
         .on_request(Method::Raft, |s, caller, request| s.base.replicas.handle_raft(caller, request).boxed())
 }
 
@@ -116,9 +117,11 @@ fn data_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.data.files.open_files(caller, request).boxed())
         .on(|s, caller, request| s.data.files.list_file_versions(caller, request).boxed())
         .on(|s, caller, request| s.data.files.list_mounts(caller, request).boxed())
+        .on(|s, caller, request| conflicts::list(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| s.data.files.list_shared(caller, request).boxed())
         .on(|s, caller, request| forwards::add(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| forwards::fetch(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| forwards::has_moved_away(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| forwards::trace(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| forwards::keep_out(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| {
@@ -144,6 +147,7 @@ fn data_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.data.replicator.list_stranded(caller, request).boxed())
         .on_with_body(|s, caller, request, origin| s.data.traffic.write_from(caller, request, origin).boxed())
         .on(|s, caller, request| s.data.writer.write_together(caller, request).boxed())
+        .on(|s, caller, request| s.data.writer.write_seen(caller, request).boxed())
         .on(|s, caller, request| s.data.traffic.report_traffic(caller, request).boxed())
         .on(|s, caller, request| list_stored(&s.base.server, &s.base.keys, caller, request).boxed())
         .on(|s, caller, request| list_manifests(&s.base.server, caller, request).boxed())
@@ -161,6 +165,10 @@ fn people_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.people.accounts.create_app_password(caller, request).boxed())
         .on(|s, caller, request| s.people.accounts.create_account_token(caller, request).boxed())
         .on(|s, caller, request| scopes::fetch(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| known::fetch(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| known::note(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| known::list_waiting(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| known::allow(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| handouts::note(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| handouts::list(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| scopes::promote(&s.base.server, &s.base.revoker, caller, request).boxed())
@@ -181,6 +189,7 @@ fn people_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| marks::fetch_marks(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| marks::change_marks(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| tenure::fetch_tenures(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| homes::find_lost(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| s.people.share_links.find_links(caller, request).boxed())
         .on(|s, caller, request| s.people.share_links.collect_links(caller, request).boxed())
         .on(|s, caller, request| s.people.share_links.change_link(caller, request).boxed())
@@ -192,6 +201,11 @@ fn people_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.people.shares.find_groups_of(caller, request).boxed())
         .on(|s, caller, request| s.people.shares.find_groups(caller, request).boxed())
         .on(|s, caller, request| s.people.shares.change_access(caller, request).boxed())
+        .on(|s, caller, request| s.people.shares.share_folder(caller, request).boxed())
+        .on(|s, caller, request| super::item_routes::list_routes(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| super::seen::confirm_access(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| super::ties::found_team(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| super::ties::tie_share(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| s.people.shares.list_access(caller, request).boxed())
         .on(|s, caller, request| s.people.shares.explain_access(caller, request).boxed())
         .on(|s, caller, request| s.people.shares.list_reach(caller, request).boxed())

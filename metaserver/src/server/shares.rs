@@ -18,12 +18,13 @@ use proto::revocations::About;
 use proto::roster::DirectoryFeed;
 use proto::shares::{
     AccessChanged, AccessExplained, AccessGrant, AccessList, AccessRole, ChangeAccess, CloseFolder,
-    ExplainAccess, ListAccess, ListReach, ReachPage, SetQuota, Told,
+    ExplainAccess, ListAccess, ListReach, ReachPage, SetQuota, ShareFolder, Told,
 };
+use proto::sharing::{Accessor, SharingChange};
 use raft::State;
-use tree::namespace::{self, Head};
+use tree::namespace::{self, Head, ReachJudge};
 use types::limits::{ACCESS_CHANGE_COUNT_MAX, LABEL_SIZE_MAX};
-use types::{Error, GroupName, NamespaceId, PartitionId, Principal, Result, TenantId};
+use types::{Error, ErrorKind, GroupName, NamespaceId, PartitionId, Principal, Result, TenantId};
 
 use super::administrators::{self, Departure};
 use super::audit::actor;
@@ -31,7 +32,8 @@ use super::core::Metaserver;
 use super::mail::{Announcement, Postman};
 use super::origin::Origin;
 use super::revocations::Revoker;
-use super::{handouts, idle_uploads, people};
+use super::ties::{self, Ties};
+use super::{accessors, handouts, idle_uploads, people};
 use crate::limits::BREAK_GLASS_MS_MAX;
 use crate::push::Backlog;
 
@@ -72,7 +74,95 @@ impl Shares {
             }
             _ => self.server.authorize_steward(caller, namespace, Privilege::Manage).await?,
         };
-        self.grant(caller, &head, request, Origin::Person).await
+        let own = principals(caller.who());
+        let is_joining = changes.iter().any(|(who, role)| role.is_some() && own.contains(who))
+            && self.server.authorize_newest(caller, namespace, Privilege::See).await.is_err();
+        let changed = self.grant(caller, &head, request, Origin::Person).await?;
+        if is_joining && changed.results.iter().any(Result::is_ok) {
+            self.announce_joining(caller, namespace, &head).await?;
+        }
+        Ok(changed)
+    }
+
+    pub(super) async fn share_folder(&self, caller: &Caller, request: ShareFolder) -> Result<AccessChanged> {
+        let ShareFolder { mut change, closes, with_history, keeps_grants } = request;
+        let (namespace, partly) = (change.namespace, change.partly);
+        // Judged once, since the change may lower the caller's own role.
+        let mut head = None;
+        if closes || with_history {
+            let allowed =
+                self.server.authorize_steward(caller, namespace, Privilege::Own).await.map_err(|e| {
+                    match e.kind() {
+                        ErrorKind::Denied if !closes => e.reworded(
+                            "only its owner, or a manager of its team, opens a folder's past".to_owned(),
+                        ),
+                        _ => e,
+                    }
+                });
+            head = Some(allowed?);
+        }
+        if closes && self.stored_access(namespace).await?.is_closed.is_none() {
+            return Err(Error::invalid("it is not inside another folder, so it inherits no access"));
+        }
+        let named = Vec::from_iter(change.changes.iter().map(|(who, _)| who.clone()));
+        let mut kept = BTreeSet::new();
+        if keeps_grants {
+            let (grants, now) = (
+                self.list_access(caller, ListAccess { namespace }).await?.grants,
+                self.server.env.clock.agreed(),
+            );
+            kept.extend(
+                grants.into_iter().filter(|it| it.until.is_none_or(|until| now <= until)).map(|it| it.who),
+            );
+            change.changes.retain(|(who, _)| !kept.contains(who));
+        }
+        let mut changed = match change.changes.is_empty() && !kept.is_empty() {
+            true => AccessChanged { results: Vec::new(), told: Told::default() },
+            false => self.change_access(caller, change).await?,
+        };
+        let mut done = changed.results.into_iter();
+        changed.results = named
+            .iter()
+            .map(|who| if kept.contains(who) { Ok(()) } else { done.next().unwrap_or(Ok(())) })
+            .collect();
+        if !partly && changed.results.iter().any(Result::is_err) {
+            return Ok(changed);
+        }
+        if with_history {
+            self.open_history(caller, namespace, named).await?;
+        }
+        if let Some(head) = head.filter(|_| closes) {
+            changed.told =
+                self.close_staying(caller, head, CloseFolder { namespace, is_closed: true }).await?;
+        }
+        Ok(changed)
+    }
+
+    async fn open_history(&self, caller: &Caller, id: NamespaceId, who: Vec<Principal>) -> Result<()> {
+        let change = PeopleChange::Sharing(SharingChange::OpenHistory(id, who));
+        self.server.change_people(self.server.partition_of(id), actor(caller), change).await.map(drop)
+    }
+
+    /// Tells a closed folder's members that somebody who controls it has let themselves in.
+    async fn announce_joining(&self, caller: &Caller, id: NamespaceId, head: &Head) -> Result<()> {
+        let group = self.server.group(self.server.partition_of(id))?;
+        let name = self.server.read(&group, move |state| namespace::shown_name(state, id)).await?;
+        let members = ties::in_force(&self.server, id, self.stored_access(id).await?.grants).await?;
+        self.postman.announce(Announcement {
+            tenant: head.tenant,
+            to: members.into_iter().map(|grant| grant.who).collect(),
+            by: Some(caller.identity.to_string()),
+            sentence: format!("joined the closed folder {name}"),
+            path: format!("/shared/{id}"),
+            message: String::new(),
+            is_urgent: true,
+        });
+        Ok(())
+    }
+
+    async fn stored_access(&self, id: NamespaceId) -> Result<AccessList> {
+        let group = self.server.group(self.server.partition_of(id))?;
+        self.server.read_newest(&group, move |state: &State| namespace::list_access(state, id)).await
     }
 
     /// Changes the grants of a namespace that the caller may manage.
@@ -126,10 +216,16 @@ impl Shares {
             .filter(|change| change.1.is_some() && !lasting.contains(change))
             .map(|(who, _)| Handout::Share(namespace, who.clone()));
         handouts::declare(&self.server, caller, given.collect()).await?;
+        let people = known.iter().filter_map(|change| match change {
+            (Principal::User(login), Some(_)) => Some(login.clone()),
+            _ => None,
+        });
+        let ties = Ties::prepare(&self.server, (namespace, tenant), people.collect()).await?;
         let change = PeopleChange::ChangeAccess { namespace, changes: known, until, partly };
         let is_announced = origin.is_announced();
         let changed: PeopleChanged = self.server.propose(partition, origin.command(caller, change)).await?;
         let told = self.revoker.publish_revocations(partition, &changed).await?;
+        ties.finish(&self.server).await?;
         if !changed.about.is_empty() {
             idle_uploads::end_lapsed(&self.server, namespace).await;
         }
@@ -182,16 +278,21 @@ impl Shares {
     pub(super) async fn list_access(&self, caller: &Caller, request: ListAccess) -> Result<AccessList> {
         let namespace = request.namespace;
         if authorize(caller.who(), Action::AdministerCluster).is_err() {
-            self.server.authorize_newest(caller, namespace, Privilege::Manage).await?;
+            self.server.authorize_steward(caller, namespace, Privilege::Manage).await?;
         }
-        let group = self.server.group(self.server.partition_of(namespace))?;
-        self.server.read_newest(&group, move |state: &State| namespace::list_access(state, namespace)).await
+        let list = self.stored_access(namespace).await?;
+        Ok(AccessList { grants: ties::in_force(&self.server, namespace, list.grants).await?, ..list })
     }
 
     /// When closing a folder, returns only once inherited access is revoked.
     pub(super) async fn close_folder(&self, caller: &Caller, request: CloseFolder) -> Result<Told> {
+        let head = self.server.authorize_steward(caller, request.namespace, Privilege::Own).await?;
+        self.close_staying(caller, head, request).await
+    }
+
+    /// Like [`Self::close`], and a team's manager who could open the folder stays its member.
+    async fn close_staying(&self, caller: &Caller, head: Head, request: CloseFolder) -> Result<Told> {
         let (namespace, partition) = (request.namespace, self.server.partition_of(request.namespace));
-        let head = self.server.authorize_steward(caller, namespace, Privilege::Own).await?;
         if let Some(pass) =
             caller.pass.as_ref().filter(|_| request.is_closed && head.owner != caller.identity.to_string())
             && self.server.authorize_newest(caller, namespace, Privilege::Manage).await.is_ok()
@@ -200,7 +301,10 @@ impl Shares {
             // Or a team's manager would lock everybody out, themselves included.
             let changes = vec![(Principal::User(pass.login.clone()), Some(AccessRole::Manager))];
             let keep = PeopleChange::ChangeAccess { namespace, changes, until: None, partly: false };
+            let ties =
+                Ties::prepare(&self.server, (namespace, head.tenant), vec![pass.login.clone()]).await?;
             self.server.change_people(partition, actor(caller), keep).await?;
+            ties.finish(&self.server).await?;
         }
         self.close(caller, &head, request).await
     }
@@ -224,45 +328,48 @@ impl Shares {
         let ExplainAccess { namespace, who } = request;
         let is_own = principals(caller.who()).contains(&who);
         if !is_own && authorize(caller.who(), Action::AdministerCluster).is_err() {
-            self.server.authorize_newest(caller, namespace, Privilege::Manage).await?;
+            self.server.authorize_steward(caller, namespace, Privilege::Manage).await?;
         }
-        let group = self.server.group(self.server.partition_of(namespace))?;
+        let tenant = self.server.newest_head(namespace).await?.tenant;
+        let question = FindMemberships { tenant, who: who.clone() };
+        let found = self.server.ask_slot(group_slot(tenant), &question).await?;
+        let (accessor, now) = (Accessor::of(who.clone(), found.dates), self.server.env.clock.agreed());
         let read = move |state: &State| {
-            let mut access = namespace::list_access(state, namespace)?;
+            let (reach, head) =
+                (ReachJudge { state, who: &accessor, now }, namespace::head(state, namespace)?);
+            let mut access =
+                AccessList { owner: head.owner.clone(), grants: reach.grants(namespace)?, is_closed: None };
             for above in namespace::namespaces_above(state, namespace)? {
-                let AccessList { owner, grants, .. } = namespace::list_access(state, above)?;
-                let since = namespace::head(state, above)?.created;
+                let Head { owner, created: since, .. } = namespace::head(state, above)?;
                 let owns =
                     |who| AccessGrant { who, role: AccessRole::Owner, by: owner.clone(), since, until: None };
                 let other = Principal::parse(&owner).ok().filter(|_| owner != access.owner);
-                access.grants.extend(grants.into_iter().chain(other.map(owns)));
+                access.grants.extend(reach.grants(above)?.into_iter().chain(other.map(owns)));
             }
-            Ok((namespace::head(state, namespace)?, access))
+            Ok((head, access))
         };
-        let (head, access) = self.server.read_newest(&group, read).await?;
-        let question = FindMemberships { tenant: head.tenant, who: who.clone() };
-        let found = self.server.ask_slot(group_slot(head.tenant), &question).await?;
-        let now = self.server.env.clock.agreed();
+        let (head, access) =
+            self.server.read_newest(&self.server.group(self.server.partition_of(namespace))?, read).await?;
         let reasons = explain(&who, &access, head.created, &found.memberships, now);
         Ok(AccessExplained { reasons })
     }
 
     pub(super) async fn list_reach(&self, caller: &Caller, request: ListReach) -> Result<ReachPage> {
         let ListReach { partition, who, after } = request;
-        let own = principals(caller.who());
-        let all = if own.contains(&who) {
-            own
+        let who = if principals(caller.who()).contains(&who) {
+            accessors::of_caller(caller)
         } else {
             authorize(caller.who(), Action::AdministerCluster)?;
             let tenant = match &who {
                 Principal::User(login) => people::tenant_of(&self.server, login).await?,
                 _ => None,
             };
-            let groups = people::groups_of(&self.server, tenant.unwrap_or(TenantId::FIRST), &who).await?;
-            std::iter::once(who).chain(groups.into_iter().map(Principal::Group)).collect()
+            let found = people::affiliation_of(&self.server, tenant.unwrap_or(TenantId::FIRST), &who).await?;
+            Accessor::of(who, found.groups.into_iter().zip(found.joined))
         };
-        let group = self.server.tree_group(partition)?;
-        self.server.read_newest(&group, move |state: &State| namespace::list_reach(state, &all, after)).await
+        let (group, now) = (self.server.tree_group(partition)?, self.server.env.clock.agreed());
+        let list = move |state: &State| namespace::list_reached(&ReachJudge { state, who: &who, now }, after);
+        self.server.read_newest(&group, list).await
     }
 
     pub(super) async fn set_quota(&self, caller: &Caller, request: SetQuota) -> Result<()> {
@@ -290,10 +397,16 @@ impl Shares {
             detail: reason,
         };
         self.server.change_people(partition, actor(caller), note).await?;
-        let changes = vec![(who, Some(AccessRole::Viewer))];
+        let changes = vec![(who.clone(), Some(AccessRole::Viewer))];
         let change = PeopleChange::ChangeAccess { namespace, changes, until, partly: false };
         let changed = self.server.change_people(partition, actor(caller), change).await?;
-        changed.results.into_iter().collect::<Result<Vec<()>>>().map(drop)
+        changed.results.into_iter().collect::<Result<Vec<()>>>()?;
+        // An administrator's certificate reads the past as it is.
+        if matches!(who, Principal::User(_)) {
+            self.open_history(caller, namespace, vec![who]).await
+        } else {
+            Ok(())
+        }
     }
 
     pub(super) async fn change_group(&self, caller: &Caller, request: ChangeGroup) -> Result<GroupChanged> {
@@ -412,7 +525,7 @@ impl Shares {
             let groups = |who| match namespace::affiliation(state, tenant, who) {
                 Ok(found) => Ok(Ok(found)),
                 // Such as a slot that has moved, which concerns them all.
-                Err(e) if e.is_transient() || e.kind() == types::ErrorKind::Corrupt => Err(e),
+                Err(e) if e.is_transient() || e.kind() == ErrorKind::Corrupt => Err(e),
                 Err(e) => Ok(Err(e)),
             };
             who.iter().map(groups).collect()

@@ -1,35 +1,33 @@
 //! Requests about share links.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use access::{Action, LinkFacts, Privilege, Ruling, authorize};
 use net::Caller;
 use proto::accounts::{DeviceToken, login_slot};
 use proto::links::{
-    ChangeLink, CollectLinks, CreateLink, FindLinks, LinkAction, LinkCreated, LinkDetails, LinkInfo,
-    LinkScope, LinkTarget, LinkUses, ListLinkUses, UseLink,
+    ChangeLink, CollectLinks, CreateLink, FindLinks, LinkAction, LinkCreated, LinkDetails, LinkScope,
+    LinkTarget, LinkUses, ListLinkUses, TenureQuestion, UseLink,
 };
-use proto::map::PartitionKind;
 use proto::people::{NewSharedLink, PeopleChange};
 use proto::roster::ListAllLinks;
+use proto::routes::RouteItem;
 use proto::shares::AccessRole;
+use proto::sharing::TieShare;
 use raft::State;
-use tree::namespace::{self, LinkTermsRow};
+use tree::namespace;
 use types::limits::LINK_MESSAGE_SIZE_MAX;
-use types::{
-    DeviceId, Error, ErrorKind, Login, Millis, NamespaceId, PartitionId, Principal, Result, TenantId,
-};
+use types::{DeviceId, Error, ErrorKind, Login, Millis, NamespaceId, Principal, Result, TenantId};
 
 use super::audit::actor;
 use super::core::Metaserver;
+use super::link_rows::{collect, collect_everywhere, judge};
 use super::mail::{Announcement, Postman};
 use super::origin::Origin;
 use super::revocations::Revoker;
 use super::sign_in::check_label;
-use super::tenure::{holder, tenure, tenures};
+use super::tenure::{has_lapsed, holder, tenure, tenures};
 use super::{people, view};
-use crate::limits::FOUND_LINK_COUNT_MAX;
 use crate::passwords::Passwords;
 
 /// Creates, finds and changes share links, and records their use.
@@ -102,7 +100,12 @@ impl ShareLinks {
             is_urgent: false,
         });
         let link = NewSharedLink { hash, target, password, name, expires, download_limit };
-        let granted = tenure(&self.server, creator, target).await?.unwrap_or_default();
+        let granted = tenure(&self.server, creator, target).await?;
+        if let Some(recipient) = terms.recipient.clone().filter(|_| granted.is_some()) {
+            let tie = TieShare(RouteItem { namespace: target.namespace, inode: target.inode }, recipient);
+            self.server.ask_slot(target.namespace.slot(), &tie).await?;
+        }
+        let granted = granted.unwrap_or_default();
         let change = PeopleChange::AddLinkWith { login: creator.clone(), link, terms, salt, granted };
         let id = self.server.propose_credential(caller, creator, origin.command(caller, change)).await?;
         announcement.into_iter().for_each(|it| self.postman.announce(it));
@@ -136,11 +139,8 @@ impl ShareLinks {
         let (server, group) = (&*self.server, self.server.tree_group(partition)?);
         let ids = server.read_newest(&group, move |state| namespace::list_all_links(state, after)).await?;
         let mut links = collect(server, partition, ids.into_iter().map(LinkScope::Id).collect()).await?;
-        let since =
-            tenures(server, links.iter().map(|link| (link.by.clone(), link.info.target())).collect()).await?;
-        for (link, since) in links.iter_mut().zip(since) {
-            (link.is_lapsed, link.token) = (has_lapsed(link.granted, since), None);
-        }
+        judge(server, &mut links).await?;
+        links.iter_mut().for_each(|link| link.token = None);
         Ok(links)
     }
 
@@ -162,7 +162,7 @@ impl ShareLinks {
             )));
         }
         if edit.target.is_none() {
-            let now = tenures(&self.server, vec![(link.by.clone(), link.info.target())]).await?;
+            let now = tenures(&self.server, vec![TenureQuestion::from(&link)]).await?;
             if has_lapsed(link.granted, now.into_iter().next().flatten()) {
                 return Err(Error::conflict("this link has ended: create a new one"));
             }
@@ -182,8 +182,9 @@ impl ShareLinks {
         }
         let mut granted = Millis(0);
         if let Some((namespace, inode)) = edit.target {
-            let (old, new) = (link.info.target(), LinkTarget { namespace, inode, ..link.info.target() });
-            let asked = vec![(link.by.clone(), old), (link.by.clone(), new), (pass.login.clone(), new)];
+            let new = LinkTarget { namespace, inode, ..link.info.target() };
+            let of = |manager: &Login| TenureQuestion::of(manager.clone(), new);
+            let asked = vec![TenureQuestion::from(&link), of(&link.by), of(&pass.login)];
             granted = match tenures(&self.server, asked).await?[..] {
                 [before, Some(since), Some(_)] if !has_lapsed(link.granted, before) => since,
                 _ => return Err(Error::denied("a link can lead only to what its creator manages")),
@@ -244,12 +245,8 @@ impl ShareLinks {
                 self.find_managed(caller, *id, scope.clone()).await?
             }
         };
-        let since =
-            tenures(server, links.iter().map(|link| (link.by.clone(), link.info.target())).collect()).await?;
-        for (link, since) in links.iter_mut().zip(since) {
-            link.is_lapsed = has_lapsed(link.granted, since);
-            link.token = link.token.filter(|_| may_open);
-        }
+        judge(server, &mut links).await?;
+        links.iter_mut().for_each(|link| link.token = link.token.filter(|_| may_open));
         links.sort_by_key(|link| (link.info.created, link.info.id));
         Ok(links)
     }
@@ -269,7 +266,7 @@ impl ShareLinks {
             // A file's link is indexed under the namespace that it was made in.
             _ => {
                 let drive = server
-                    .read_newest(&group, move |state: &State| namespace::drive_around(state, id))
+                    .read_newest(&group, move |state: &State| namespace::link_origins(state, id))
                     .await?;
                 drive.into_iter().map(LinkScope::Namespace).collect()
             }
@@ -361,11 +358,6 @@ pub(super) async fn authorize_for_link(
     }
 }
 
-/// Whether a link no longer works, given since when its creator has managed its target.
-pub(super) fn has_lapsed(granted: Option<Millis>, since: Option<Millis>) -> bool {
-    since.is_none_or(|since| granted.is_some_and(|granted| since > granted))
-}
-
 async fn is_concerned(server: &Metaserver, caller: &Caller, link: &LinkDetails) -> Result<bool> {
     let is_party = |login: &Login| link.by == *login || link.terms.recipient.as_ref() == Some(login);
     Ok(caller.pass.as_ref().is_some_and(|pass| is_party(&pass.login))
@@ -381,38 +373,6 @@ async fn is_managed_by(server: &Metaserver, caller: &Caller, link: &LinkDetails)
 async fn load(server: &Metaserver, id: DeviceId) -> Result<LinkDetails> {
     let partition = server.map().tree_partition(id.slot());
     collect(server, partition, vec![LinkScope::Id(id)]).await?.pop().ok_or_else(|| no_link(id))
-}
-
-async fn collect(
-    server: &Metaserver,
-    partition: PartitionId,
-    scopes: Vec<LinkScope>,
-) -> Result<Vec<LinkDetails>> {
-    let read = move |state: &State| {
-        let links = namespace::collect_links(state, &scopes)?;
-        let pauses = links.iter().map(|(info, ..)| namespace::is_link_paused(state, info.id));
-        let pauses = pauses.collect::<Result<Vec<bool>>>()?;
-        Ok(Vec::from_iter(links.into_iter().zip(pauses)))
-    };
-    let describe = |((info, by, more), is_paused): ((LinkInfo, Login, Option<LinkTermsRow>), bool)| {
-        let granted = more.as_ref().map(|more| more.granted);
-        let LinkTermsRow { terms, salt, .. } = more.unwrap_or_default();
-        let token = salt.map(|salt| DeviceToken { id: info.id, secret: server.secret.link_secret(salt) });
-        LinkDetails { info, by, terms, token, granted, is_lapsed: false, is_paused }
-    };
-    Ok(server.read_newest(&server.tree_group(partition)?, read).await?.into_iter().map(describe).collect())
-}
-
-/// Links are stored with their creators, who may be in any partition.
-async fn collect_everywhere(server: &Metaserver, scopes: Vec<LinkScope>) -> Result<Vec<LinkDetails>> {
-    let partitions = Vec::from_iter(server.map().of_kind(PartitionKind::Tree));
-    let ask = async |partition| {
-        server.ask_partition(partition, &CollectLinks { partition, scopes: scopes.clone() }).await
-    };
-    let found = futures::future::try_join_all(partitions.into_iter().map(ask)).await?;
-    // A slot that moves meanwhile may answer twice.
-    let links = BTreeMap::from_iter(found.into_iter().flatten().map(|link| (link.info.id, link)));
-    Ok(links.into_values().take(FOUND_LINK_COUNT_MAX).collect())
 }
 
 fn no_link(id: DeviceId) -> Error {

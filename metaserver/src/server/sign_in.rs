@@ -213,6 +213,7 @@ impl SignIns {
             device,
             bounds,
             groups: found.groups,
+            joined: found.joined,
             noticed,
             changed: RevocationId(0),
             expires,

@@ -8,6 +8,7 @@ mod authorization;
 mod backup;
 mod cluster;
 mod comments;
+mod conflicts;
 mod damage;
 mod digest;
 mod duties;

@@ -13,9 +13,10 @@ use proto::namespace::{Freshness, View};
 use proto::shares::AccessGrant;
 use raft::{Group, State};
 use tokio::sync::watch;
-use tree::namespace::{self, Head, TrashedRow};
-use types::{Error, ErrorKind, Millis, NamespaceId, PartitionId, Principal, Result, Seq};
+use tree::namespace::{self, Head, ReachJudge, TrashedRow, Veil};
+use types::{Error, ErrorCause, ErrorKind, Millis, NamespaceId, PartitionId, Principal, Result, Seq};
 
+use super::accessors;
 use super::core::Metaserver;
 use super::guests::link_of;
 use super::served::served_as;
@@ -147,6 +148,13 @@ impl Metaserver {
             Err(e) if e.kind() == ErrorKind::Denied => e,
             head => return head,
         };
+        let (who, now) = (caller.clone(), self.env.clock.agreed());
+        let control = move |state: &State| {
+            controls(state, &who, id, now)?.then(|| namespace::head(state, id)).transpose()
+        };
+        if let Some(head) = self.read_newest(&self.group(self.partition_of(id))?, control).await? {
+            return Ok(head);
+        }
         let head = match authorize(caller.who(), Action::AdministerCluster) {
             Ok(()) => self.newest_head(id).await,
             Err(_) if privilege == Privilege::Own => {
@@ -252,7 +260,12 @@ fn try_read<T>(
             head.seq
         ))));
     }
-    Ok(ReadAttempt::Answered(answer(question(state, head.seq))?))
+    let who = accessors::of_caller(caller);
+    let found = match namespace::needs_veil(state, &who, *namespace, &head.owner)? {
+        true => question(&state.through(|state| Veil::new(state, who, *namespace, *now)), head.seq),
+        false => question(state, head.seq),
+    };
+    Ok(ReadAttempt::Answered(answer(found)?))
 }
 
 /// An authorization decision for a namespace.
@@ -283,8 +296,9 @@ pub(super) fn permit(
     if own.is_ok() {
         return Ok(Permit { allowed: own, is_shared: false });
     }
-    let who = principals(caller.who());
-    let mut grants = namespace::grants(state, namespace, &who)?;
+    let who = accessors::of_caller(caller);
+    let reach = ReachJudge { state, who: &who, now };
+    let mut grants = reach.grants(namespace)?;
     let mut allowed = decide(&head.owner, &grants, &[]);
     let mut owner = head.owner.clone();
     if allowed.is_err() {
@@ -293,7 +307,7 @@ pub(super) fn permit(
             false => namespace::namespaces_above(state, namespace)?,
         };
         for id in &above {
-            grants.extend(namespace::grants(state, *id, &who)?);
+            grants.extend(reach.grants(*id)?);
             // A folder's owner can access the folders nested in it, regardless of who owns those.
             let other = namespace::head(state, *id)?.owner;
             if other == caller.identity.to_string() {
@@ -302,8 +316,14 @@ pub(super) fn permit(
         }
         allowed = decide(&owner, &grants, &above);
     }
-    if allowed.is_err() && Mutant::MountAsRight.is_planted() && has_mounted(state, &who, namespace)? {
+    if allowed.is_err()
+        && Mutant::MountAsRight.is_planted()
+        && has_mounted(state, &principals(caller.who()), namespace)?
+    {
         allowed = Ok(());
+    }
+    if grants.is_empty() && !who.is(&owner) && who.is_person() && link_of(caller).is_none() {
+        allowed = allowed.map_err(|e| e.with_cause(ErrorCause::AccessEnded));
     }
     Ok(Permit { allowed, is_shared: !grants.is_empty() || owner != head.owner })
 }
@@ -334,7 +354,14 @@ fn permit_in_trash(
     if authorize(caller.who(), Action::UseNamespace(privilege, facts)).is_ok() {
         return Ok(Permit { allowed: Ok(()), is_shared: false });
     }
-    let is_allowed = !trashed.is_closed && may(state, caller, trashed.holder, privilege, now)?;
+    let who = accessors::of_caller(caller);
+    let is_known = |who| {
+        Veil::new(kv::Keyspace::new(state, Vec::new()), who, trashed.holder, now)
+            .shows_removal(trashed.holder, trashed.removed)
+    };
+    let is_allowed = !trashed.is_closed
+        && may(state, caller, trashed.holder, privilege, now)?
+        && (!who.is_person() || is_known(who)?);
     Ok(Permit { allowed: is_allowed.then_some(()).ok_or_else(|| deleted(state, namespace)), is_shared: true })
 }
 
@@ -345,6 +372,18 @@ fn deleted(state: &dyn kv::Read, namespace: NamespaceId) -> Error {
         }
         _ => "this shared folder was deleted by its owner: ask them for it, or remove it",
     })
+    .with_cause(ErrorCause::AccessEnded)
+}
+
+/// Refuses a shared folder that is in the trash, also to those who could restore it.
+pub(super) fn refuse_if_deleted(state: &dyn kv::Read, namespace: NamespaceId) -> Result<()> {
+    namespace::trashed(state, namespace)?.map_or(Ok(()), |_| Err(deleted(state, namespace)))
+}
+
+/// Whether the caller manages the team that a namespace belongs to. That lets them read nothing in it.
+pub(super) fn controls(state: &dyn kv::Read, caller: &Caller, id: NamespaceId, now: Millis) -> Result<bool> {
+    let Some(team) = namespace::team_of(state, id)? else { return Ok(false) };
+    Ok(!accessors::of_caller(caller).is_confined && may(state, caller, team, Privilege::Manage, now)?)
 }
 
 /// Whether a namespace exists and the caller has a permission on it.

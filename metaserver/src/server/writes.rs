@@ -15,11 +15,13 @@ use proto::locks::LockOp;
 use proto::namespace::{Expect, Mode, Op, WriteNamespace, Written};
 use proto::replication::Coverage;
 use proto::seal::Receipt;
+use proto::seen::{ConfirmAccess, Seen, WriteSeen};
+use proto::sharing::Accessor;
 use raft::{Group, State};
 use tree::namespace::{self, Head};
 use types::ErrorKind;
 use types::limits::BATCH_OP_COUNT_MAX;
-use types::{ChunkKey, Error, ErrorCode, Millis, NamespaceId, Path, RequestId, Result, Scope};
+use types::{ChunkKey, Error, ErrorCode, NamespaceId, RequestId, Result, Scope};
 
 use super::alarms::{Alarms, Observed};
 use super::audit::author;
@@ -36,7 +38,7 @@ use super::restore;
 use super::revocations::Revoker;
 use super::served::served;
 use super::view;
-use super::{lapsed_locks, typing};
+use super::{accessors, lapsed_locks, seen, typing};
 use crate::bursts::Act;
 
 /// A write that may be proposed.
@@ -73,15 +75,24 @@ impl Writer {
     }
 
     pub(super) async fn write_namespace(&self, caller: &Caller, write: WriteNamespace) -> Result<Written> {
+        self.write(caller, write, None).await
+    }
+
+    pub(super) async fn write_seen(&self, caller: &Caller, request: WriteSeen) -> Result<Written> {
+        self.write(caller, request.write, Some(request.seen)).await
+    }
+
+    async fn write(&self, caller: &Caller, write: WriteNamespace, seen: Option<Seen>) -> Result<Written> {
         tracing::trace!(target: "commit", "received");
-        let Prepared { write, owner, is_deposit, observed } = self.prepare(caller, write).await?;
+        let Prepared { write, owner, is_deposit, observed } = self.prepare(caller, write, seen).await?;
+        let is_judged = names_past_or_place(&write);
         let (namespace, more, shares) = (write.namespace, added_bytes(&write.ops), are_shares(&write));
         let author = author(caller);
         let command = match is_deposit {
             true => NamespaceCommand::Deposit { author, write },
             false => NamespaceCommand::Write { author, write },
         };
-        let command = on_device(caller, command);
+        let command = of_caller(caller, command, is_judged, seen);
         let written: Written =
             self.quotas.propose_with_quota(namespace.slot(), &owner, more, command).await?;
         self.alarms.observe(caller, observed, &written);
@@ -103,7 +114,7 @@ impl Writer {
         };
         let (mut writes, mut owners, mut observed) = (Vec::new(), BTreeSet::new(), Vec::new());
         for write in request.writes {
-            let prepared = self.prepare(caller, WriteNamespace { mode: Mode::Atomic, ..write }).await?;
+            let prepared = self.prepare(caller, WriteNamespace { mode: Mode::Atomic, ..write }, None).await?;
             if prepared.is_deposit {
                 return Err(Error::denied("you may only add files there: send one change at a time"));
             }
@@ -114,8 +125,9 @@ impl Writer {
         let owner = owners.pop_first().filter(|_| owners.is_empty()).ok_or_else(apart)?;
         let more = writes.iter().map(|write| added_bytes(&write.ops)).fold(0, u64::saturating_add);
         let parts = Vec::from_iter(writes.iter().map(|write| (write.namespace, are_shares(write))));
+        let is_judged = writes.iter().any(names_past_or_place);
         let command = NamespaceCommand::WriteTogether { author: author(caller), writes };
-        let command = on_device(caller, command);
+        let command = of_caller(caller, command, is_judged, None);
         let written: Vec<Written> = self.quotas.propose_with_quota(slot, &owner, more, command).await?;
         observed
             .into_iter()
@@ -174,7 +186,7 @@ impl Writer {
     ) -> Result<String> {
         let (namespace, ops) = (checkpoint.namespace, std::mem::take(&mut checkpoint.ops));
         let write = WriteNamespace { namespace, request: RequestId([0; 16]), mode: Mode::Atomic, ops };
-        let Prepared { write, owner, .. } = self.prepare(caller, write).await?;
+        let Prepared { write, owner, .. } = self.prepare(caller, write, None).await?;
         checkpoint.ops = write.ops;
         if let Some((snapshot, receipts)) = &mut checkpoint.snapshot {
             let tenant = group.read(|state| namespace::head(&served(state), namespace))?.tenant;
@@ -188,7 +200,12 @@ impl Writer {
     }
 
     /// Authorizes a write, and makes it ready to be proposed.
-    async fn prepare(&self, caller: &Caller, mut write: WriteNamespace) -> Result<Prepared> {
+    async fn prepare(
+        &self,
+        caller: &Caller,
+        mut write: WriteNamespace,
+        seen: Option<Seen>,
+    ) -> Result<Prepared> {
         let partition = self.server.partition_of(write.namespace);
         let group = self.server.group(partition)?;
         if !group.is_leader() {
@@ -197,9 +214,9 @@ impl Writer {
                 self.server.node
             )));
         }
-        let (head, is_deposit) = match self.permit_write(caller, &group, &write).await {
+        let (head, is_deposit) = match self.permit_write(caller, &group, &write, seen).await {
             Err(e) if e.kind() == ErrorKind::Denied && only_if_new(&mut write.ops) => {
-                self.permit_write(caller, &group, &write).await.map_err(|_| e)?
+                self.permit_write(caller, &group, &write, seen).await.map_err(|_| e)?
             }
             permitted => permitted?,
         };
@@ -263,6 +280,7 @@ impl Writer {
         caller: &Caller,
         group: &Group,
         write: &WriteNamespace,
+        seen: Option<Seen>,
     ) -> Result<(Head, bool)> {
         let (namespace, privilege, now) =
             (write.namespace, needed(&write.ops), self.server.env.clock.agreed());
@@ -271,6 +289,9 @@ impl Writer {
             let head = namespace::head(state, namespace)?;
             let permit = view::permit(state, caller, namespace, &head, privilege, now)?;
             permit.allowed?;
+            if seen.is_some() {
+                seen::confirm(state, caller, ConfirmAccess { namespace, seen }, now)?;
+            }
             if privilege == Privilege::See {
                 // A viewer can end their own lock, but not with a credential that only reads.
                 authorize(caller.who(), Action::StoreChunks(Scope::of(head.tenant))).map_err(|e| {
@@ -280,11 +301,6 @@ impl Writer {
             let mut is_shared = permit.is_shared;
             for op in &write.ops {
                 link_of(caller).map_or(Ok(()), |link| guests::check_change(state, (link, namespace), op))?;
-                if let Op::Remove { path, .. } = op
-                    && (permit.is_shared || link_of(caller).is_some())
-                {
-                    check_removal(state, caller, (namespace, path), now)?;
-                }
                 // The state machine refuses a source in another slot.
                 if let Op::MoveFrom { from, .. } = op
                     && from.slot() == namespace.slot()
@@ -360,33 +376,32 @@ impl Writer {
     }
 }
 
-/// Lets the journal remember the caller's device.
-fn on_device(caller: &Caller, command: NamespaceCommand) -> NamespaceCommand {
+/// Lets the journal remember the caller's device. If `is_judged`, the command reaches only what the caller does.
+fn of_caller(
+    caller: &Caller,
+    command: NamespaceCommand,
+    is_judged: bool,
+    seen: Option<Seen>,
+) -> NamespaceCommand {
+    let who = || Accessor { is_replica: seen.is_some(), ..accessors::of_caller(caller) };
+    let command = if is_judged { accessors::limit(who(), command) } else { command };
     match &caller.pass {
         Some(pass) => NamespaceCommand::OnDevice(pass.device, Box::new(command)),
         None => command,
     }
 }
 
-/// Nobody takes a folder out of its owner's files who may not change what is in it.
-fn check_removal(
-    state: &dyn kv::Read,
-    caller: &Caller,
-    (id, path): (NamespaceId, &Path),
-    now: Millis,
-) -> Result<()> {
-    for (closed, name) in namespace::closed_below(state, id, path)? {
-        if !view::may(state, caller, closed, Privilege::Edit, now)? {
-            return Err(Error::denied(format!(
-                "the folder {name} is closed to you: ask its owner to delete it"
-            )));
-        }
-    }
-    Ok(())
+/// False if a write only adds folders and versions, which needs neither the past nor a closed folder.
+fn names_past_or_place(write: &WriteNamespace) -> bool {
+    !write.ops.iter().all(|op| matches!(op, Op::Mkdir { .. } | Op::CommitVersion { .. }))
 }
 
 fn are_shares(write: &WriteNamespace) -> Vec<bool> {
-    write.ops.iter().map(|op| matches!(op, Op::Share { .. } | Op::Split { .. })).collect()
+    write
+        .ops
+        .iter()
+        .map(|op| matches!(op, Op::Share { .. } | Op::Split { .. } | Op::MkdirClosed { .. }))
+        .collect()
 }
 
 fn uploaded_bytes(ops: &[Op]) -> u64 {
@@ -400,6 +415,7 @@ fn added_bytes(ops: &[Op]) -> u64 {
         | Op::RestoreVersion { .. }
         | Op::Undelete { .. }
         | Op::RestoreRemoved { .. }
+        | Op::ResolveConflict { commit: Some(_), .. }
         | Op::MoveFrom { .. } => u64::MAX,
         op => op.content().map_or(0, |(manifest, _)| manifest.size),
     };

@@ -13,6 +13,7 @@ pub use crate::limits::{
 pub use crate::problem::{Problem, Reason, Result};
 pub use crate::recovery::history::login_of;
 pub use crate::recovery::trash::purge_own;
+pub use crate::request::checksums::StatedChecksums;
 pub use crate::request::cookie::token_in;
 pub use crate::request::input::read_body;
 pub use crate::request::origin::public_url_of;

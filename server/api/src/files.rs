@@ -6,6 +6,7 @@ pub mod changes;
 pub mod conflicts;
 pub mod content;
 pub mod entries;
+pub mod folders;
 pub mod items;
 pub mod locks;
 pub mod marks;

@@ -4,6 +4,9 @@ use std::time::Duration;
 
 use types::limits::{GIB, KIB, MANIFEST_INLINE_COUNT_MAX, MIB, PART_COUNT_MAX};
 
+/// How long a session waits for every partition to say what its account stores there: about one election.
+pub const USE_WAIT_MAX: Duration = Duration::from_secs(3);
+
 /// Maximum path length in a link's access log. Longer paths are truncated.
 pub const LINK_USE_PATH_SIZE_MAX: usize = 256;
 
@@ -24,6 +27,8 @@ pub const WEB_CHANGE_COUNT_MAX: usize = 500;
 pub const WEB_BATCH_FILE_COUNT_MAX: usize = 500;
 /// Maximum size of a file in a batch. Larger files gain nothing from batching.
 pub const WEB_BATCH_FILE_SIZE_MAX: usize = 256 * KIB;
+/// Maximum size of a file that one request stores at an anchor, and holds in memory. The web app sends larger ones in parts.
+pub const WEB_ANCHORED_SIZE_MAX: usize = 8 * MIB;
 /// Maximum number of files in a batch that are stored concurrently, and thus held in memory.
 pub const WEB_BATCH_IN_FLIGHT_MAX: usize = 64;
 /// Maximum number of entries per folder page.

@@ -5,7 +5,7 @@ use axum::response::{IntoResponse, Response};
 use client::drive::reword;
 use http::{HeaderValue, StatusCode, header};
 use serde::Serialize;
-use types::{Advice, Error, ErrorCode, ErrorKind, Path};
+use types::{Advice, Error, ErrorCause, ErrorCode, ErrorKind, Path};
 use utoipa::ToSchema;
 
 /// A handler's result.
@@ -107,6 +107,14 @@ pub struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     link: Option<String>,
+    /// With `exists` and `changed`, the ETag of the file that stands in an upload's way.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, value_type = Option<String>)]
+    etag: Option<Box<str>>,
+    /// With `denied`: you no longer reach this shared folder, or not by the access that an anchor was made under.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    is_access_ended: Option<bool>,
 }
 
 impl Problem {
@@ -121,6 +129,8 @@ impl Problem {
             detail: detail.into(),
             retry_after_ms: None,
             link: None,
+            etag: None,
+            is_access_ended: None,
         }
     }
 
@@ -154,6 +164,11 @@ impl Problem {
         Self { link: Some(token), ..self }
     }
 
+    /// Names the content that a caller would have to replace.
+    pub fn with_etag(self, etag: Option<String>) -> Self {
+        Self { etag: etag.map(String::into_boxed_str), ..self }
+    }
+
     /// Uses a more specific status than the code's own.
     pub fn with_status(self, status: StatusCode) -> Self {
         Self { status: status.as_u16(), ..self }
@@ -168,6 +183,11 @@ impl Problem {
     /// What a program reacts to.
     pub fn code(&self) -> Reason {
         self.code
+    }
+
+    /// Whether the caller does not reach a shared folder at all.
+    pub fn is_access_ended(&self) -> bool {
+        self.is_access_ended.is_some()
     }
 
     /// That of the HTTP response.
@@ -205,7 +225,8 @@ impl From<Error> for Problem {
             Advice::RefreshMap => Some(100),
             Advice::AskUser | Advice::GiveUp => None,
         };
-        Self { retry_after_ms, ..Self::new(code, error.message()) }
+        let is_access_ended = (error.finer_cause() == Some(ErrorCause::AccessEnded)).then_some(true);
+        Self { retry_after_ms, is_access_ended, ..Self::new(code, error.message()) }
     }
 }
 
@@ -242,6 +263,8 @@ mod tests {
             let json = serde_json::to_value(Problem::from(error)).unwrap();
             assert_eq!((json["code"].as_str(), json["status"].as_u64()), (Some(code), Some(status)));
         }
+        assert!(Problem::from(Error::denied("no").with_cause(ErrorCause::AccessEnded)).is_access_ended());
+        assert!(!Problem::from(Error::denied("no")).is_access_ended());
         let response = Problem::from(Error::busy("full", 5001)).into_response();
         assert_eq!(response.headers()[header::RETRY_AFTER], "6");
         assert_eq!(response.headers()[header::CONTENT_TYPE], "application/problem+json");

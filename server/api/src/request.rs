@@ -1,5 +1,7 @@
 //! What every handler needs of a request: who sends it, from where, and which place it means.
 
+pub mod anchor;
+pub mod checksums;
 pub mod cookie;
 pub mod followed;
 pub mod input;

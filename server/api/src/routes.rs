@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::Router;
+use http::{Extensions, HeaderMap, StatusCode, Version};
 use tower_http::CompressionLevel;
-use tower_http::compression::CompressionLayer;
+use tower_http::compression::{CompressionLayer, DefaultPredicate, Predicate};
 use utoipa::OpenApi;
 use utoipa::openapi::security::{Http, HttpAuthScheme, SecurityRequirement, SecurityScheme};
 use utoipa::openapi::{ContentBuilder, Ref, RefOr, Response, ResponseBuilder, Server};
@@ -19,8 +20,8 @@ use crate::app::App;
 use crate::brand;
 use crate::discovery::{photos, previews, search, thumbnails, videos};
 use crate::files::{
-    archive, buckets, changes, conflicts, content, entries, items, locks, marks, moves, unfinished, uploads,
-    usage, whole,
+    archive, buckets, changes, conflicts, content, entries, folders, items, locks, marks, moves, unfinished,
+    uploads, usage, whole,
 };
 use crate::identity::{
     account, addresses, approvals, devices, groups, invitations, keys, people, provider, session,
@@ -31,7 +32,7 @@ use crate::problem::Problem;
 use crate::recovery::{history, past, rewinds, trash};
 use crate::request::link_key::BASE;
 use crate::request::sub_path::SubPath;
-use crate::shares::{link_page, links, shared, sharing};
+use crate::shares::{item_routes, link_page, links, shared, sharing};
 use crate::together::{comments, documents, mentions};
 
 /// The operations that need no token.
@@ -83,7 +84,10 @@ fn lists() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(buckets::objects))
         .routes(routes!(videos::playlist))
         .routes(routes!(photos::list));
-    lists.layer(CompressionLayer::new().quality(CompressionLevel::Fastest))
+    // The layers around this one reword errors, so those stay plain.
+    let is_success = |status: StatusCode, _: Version, _: &HeaderMap, _: &Extensions| status.is_success();
+    let is_wanted = DefaultPredicate::new().and(is_success);
+    lists.layer(CompressionLayer::new().quality(CompressionLevel::Fastest).compress_when(is_wanted))
 }
 
 fn renderings() -> OpenApiRouter<Arc<App>> {
@@ -109,10 +113,12 @@ fn organisation() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(admin::links::list))
         .routes(routes!(directory::show, directory::act))
         .routes(routes!(inbox::list, inbox::change))
+        .routes(routes!(inbox::allow))
 }
 
-fn api() -> OpenApiRouter<Arc<App>> {
-    let routes = OpenApiRouter::new()
+/// Signing in, and what is shown before that.
+fn entrance() -> OpenApiRouter<Arc<App>> {
+    OpenApiRouter::new()
         .routes(routes!(session::show, session::sign_in, session::sign_out))
         .routes(routes!(session::change_password))
         .routes(routes!(addresses::forgot))
@@ -124,6 +130,10 @@ fn api() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(provider::methods))
         .routes(routes!(provider::start))
         .routes(routes!(provider::callback))
+}
+
+fn api() -> OpenApiRouter<Arc<App>> {
+    let routes = entrance()
         .routes(routes!(devices::list, devices::remove_others))
         .routes(routes!(devices::remove))
         .routes(routes!(approvals::connection))
@@ -141,6 +151,7 @@ fn api() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(account::drop_codes))
         .routes(routes!(entries::show))
         .routes(routes!(changes::apply))
+        .routes(routes!(folders::prepare))
         .routes(routes!(content::read, content::write))
         .routes(routes!(content::batch::write))
         .routes(routes!(content::pieces::list))
@@ -181,6 +192,8 @@ fn api() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(invitations::invite))
         .routes(routes!(sharing::access, sharing::change_access))
         .routes(routes!(sharing::explain))
+        .routes(routes!(item_routes::list, item_routes::end))
+        .routes(routes!(links::demands))
         .routes(routes!(groups::list, groups::create))
         .routes(routes!(groups::members, groups::change, groups::remove))
         .routes(routes!(accounts::list, accounts::create))

@@ -1,5 +1,6 @@
 //! Shared folders and links.
 
+pub mod item_routes;
 pub mod link_page;
 pub mod links;
 pub mod recent_downloads;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use axum::Router;
-use axum::body::Body;
+use axum::body::{Body, HttpBody as _};
 use axum::handler::Handler;
 use axum::response::{IntoResponse, Response};
 use front::{LimitKey, Protocol, RequestBody};
@@ -15,8 +15,10 @@ use net::{HttpBody, HttpPeer};
 use tower_service::Service;
 
 use crate::app::{App, Config};
+use crate::files::content::upload_bytes;
 use crate::files::uploads;
 use crate::problem::{Problem, Reason};
+use crate::request::checksums::StatedChecksums;
 use crate::request::sub_path::SubPath;
 use crate::request::{cookie, link_key, origin};
 use crate::shares::recent_downloads::DownloadTicket;
@@ -67,6 +69,10 @@ impl Site {
         {
             return problem.into_response();
         }
+        let body = match checked(&head, body) {
+            Ok(body) => body,
+            Err(e) => return Problem::from(e).into_response(),
+        };
 
         let new_ticket = self.attach_ticket(&mut head);
         link_key::extract_key(&mut head);
@@ -114,6 +120,19 @@ impl Site {
         let token = cookie::token_in(headers, &self.app.cookie_name());
         token.is_some_and(|token| self.app.sessions.is_signed_out(&token))
     }
+}
+
+/// Makes a body fail at its end unless it matches the stated checksums. Those of a `MOVE` are for the file that it completes.
+fn checked(head: &Parts, body: Body) -> types::Result<Body> {
+    let sums = StatedChecksums::of(&head.headers)?;
+    if sums.is_empty() || head.method.as_str() == "MOVE" {
+        return Ok(body);
+    }
+    // Nobody may ever read an empty one.
+    if body.is_end_stream() {
+        return sums.finish().map(|()| body);
+    }
+    Ok(Body::from_stream(sums.check(upload_bytes(body))))
 }
 
 /// Adds default security headers: no foreign scripts, no framing, and no cached copy, which would outlive the sign-in.

@@ -14,6 +14,7 @@ mod late;
 mod limits;
 mod message;
 mod presence;
+mod recent;
 mod replica;
 mod rescue;
 mod room;

@@ -47,6 +47,12 @@ pub const SAVE_IN_FLIGHT_MAX: usize = 16;
 pub const NEAR_SAVE_IN_FLIGHT_MAX: usize = 4;
 /// Maximum size of the list of a version's contributors.
 pub const CONTRIBUTORS_SIZE_MAX: usize = KIB;
+/// Number of changes that a room remembers: seconds of a crowd's typing. An edit that has missed more may collide anywhere.
+pub const RECENT_CHANGE_COUNT_MAX: usize = 2048;
+/// Likewise one that has missed changes at more places than this, each of which takes a walk through the document to find.
+pub const MISSED_PLACE_COUNT_MAX: usize = 256;
+/// Changes that are further apart are not in one word, in UTF-16 code units. Longer than most addresses.
+pub const WORD_LENGTH_MAX: usize = 256;
 /// Attempts to merge a rescued text into a file that keeps changing.
 pub const RESCUE_ATTEMPT_COUNT: usize = 5;
 

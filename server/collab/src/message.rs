@@ -1,4 +1,4 @@
-//! The messages of y-protocols, and our two additions (`docs/reference/collab.md`). Pure.
+//! The messages of y-protocols, and our additions (`docs/reference/collab.md`). Pure.
 
 use bytes::Bytes;
 
@@ -14,6 +14,8 @@ pub mod kind {
     pub const DENIED: &[u8] = &[2, 0];
     pub const ACKNOWLEDGEMENT: &[u8] = &[102];
     pub const STATUS: &[u8] = &[103];
+    pub const STAMP: &[u8] = &[104];
+    pub const CONFLICT: &[u8] = &[105];
 }
 
 /// A client's message.
@@ -29,6 +31,8 @@ pub enum Message {
     Awareness(Bytes),
     QueryAwareness,
     Acknowledgement(Bytes),
+    /// The state that the following edits were made on.
+    Stamp(u64),
     /// A kind that this release does not know.
     Other,
 }
@@ -46,6 +50,7 @@ impl Message {
             (1, _) => Self::Awareness(payload()?),
             (3, _) => Self::QueryAwareness,
             (102, _) => Self::Acknowledgement(payload().filter(|token| token.len() <= TOKEN_SIZE_MAX)?),
+            (104, _) => Self::Stamp(str::from_utf8(&payload()?).ok()?.parse().ok()?),
             _ => Self::Other,
         })
     }

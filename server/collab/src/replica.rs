@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
+use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use merge::Hunk;
@@ -12,11 +13,12 @@ use yrs::types::Delta;
 use yrs::updates::decoder::Decode;
 use yrs::updates::encoder::Encode;
 use yrs::{
-    ClientID, Doc, GetString, In, OffsetKind, Options, ReadTxn, StateVector, Text, TextRef, Transact, Update,
+    Assoc, ClientID, Doc, GetString, ID, In, OffsetKind, Options, ReadTxn, StateVector, StickyIndex, Text,
+    TextRef, Transact, Update,
 };
 
 use crate::limits::{REWRITE_COPY_SIZE, REWRITE_EDIT_COUNT};
-use crate::update::{Clocks, ROOT};
+use crate::update::{Clocks, Letters, ROOT};
 
 /// A generation is the id of the client that wrote its first text. These bits tell it from an editor's.
 const GENERATION_MARK: u64 = 0xc5d0c << GENERATION_BITS;
@@ -36,6 +38,11 @@ pub fn has_other_generation(clocks: &Clocks, generation: u64) -> bool {
     clocks.keys().any(|client| {
         client >> GENERATION_BITS == GENERATION_MARK >> GENERATION_BITS && *client != generation
     })
+}
+
+/// Whether this client has merged a save from outside.
+pub fn is_merger(client: u64) -> bool {
+    client >> GENERATION_BITS == MERGE_MARK >> GENERATION_BITS
 }
 
 /// What a client lacks.
@@ -133,6 +140,17 @@ impl TextReplica {
         self.text.len(&self.doc.transact())
     }
 
+    /// Where letters are in the text, in UTF-16 code units. It is empty for a deleted one, and `None` for an unknown one.
+    pub fn span(&self, [first, last]: Letters) -> Option<Range<u32>> {
+        let txn = self.doc.transact();
+        let find = |(client, clock): (u64, u32), side: Assoc| {
+            let position = StickyIndex::from_id(ID::new(ClientID::new(client), clock), side);
+            position.get_offset(&txn).map(|offset| offset.index)
+        };
+        let (start, end) = (find(first, Assoc::After)?, find(last, Assoc::Before)?);
+        Some(start.min(end)..start.max(end))
+    }
+
     /// Looks up the next clock of a client.
     pub fn clocks(&self) -> impl Fn(u64) -> u32 + use<> {
         let vector = self.doc.transact().state_vector();
@@ -146,10 +164,7 @@ impl TextReplica {
     pub fn missed_by(&self, clocks: &Clocks) -> MissedChanges {
         let mut missed = self.all_clocks();
         missed.retain(|client, clock| clocks.get(client) < Some(clock));
-        MissedChanges {
-            has_any: !missed.is_empty(),
-            has_save: missed.keys().any(|client| client >> GENERATION_BITS == MERGE_MARK >> GENERATION_BITS),
-        }
+        MissedChanges { has_any: !missed.is_empty(), has_save: missed.keys().copied().any(is_merger) }
     }
 
     pub fn state_vector(&self) -> Vec<u8> {

@@ -20,6 +20,7 @@ use types::{InodeId, NamespaceId, VersionId};
 use crate::closing::Closing;
 use crate::limits::{FILE_SIZE_MAX, REPEAT_PERIOD};
 use crate::message::{Message, encode, kind};
+use crate::recent::RecentChanges;
 use crate::replica::{TextReplica, generation_of, has_other_generation};
 use crate::seat::Greeting;
 use crate::seat::{Occupant, SeatEvent, SeatId};
@@ -46,8 +47,9 @@ struct Room {
     /// The head of the log after its last append.
     appended: u64,
     replica: TextReplica,
+    recent: RecentChanges,
     audience: RoomAudience,
-    /// Updates and requests for acknowledgement, in the order of their arrival.
+    /// Updates, stamps and requests for acknowledgement, in the order of their arrival.
     waiting: VecDeque<(SeatId, Message, OwnedSemaphorePermit)>,
     /// The rounds that are not stored yet, and their appends.
     sent: VecDeque<SentRound>,
@@ -106,6 +108,7 @@ impl Room {
             heard: (version, head),
             appended: 0,
             replica: TextReplica::new(0),
+            recent: RecentChanges::default(),
             audience: RoomAudience::new(),
             waiting: VecDeque::new(),
             sent: VecDeque::new(),
@@ -139,6 +142,14 @@ impl Room {
             new.extend(self.replica.apply(&update.content)?);
         }
         Ok(new)
+    }
+
+    /// Passes on what the replica has gained from the cluster.
+    fn pass_on(&mut self, updates: impl IntoIterator<Item = Vec<u8>>) {
+        for update in updates {
+            self.recent.push(None, &update);
+            self.audience.publish(Some(update));
+        }
     }
 
     async fn serve(&mut self, events: &mut mpsc::Receiver<SeatEvent>) -> Result<()> {
@@ -263,7 +274,7 @@ impl Room {
                     return Ok(());
                 }
                 (occupant.is_synced, occupant.greeting) = (true, Greeting::Done);
-                self.send_when_stored(seat, kind::STEP_2, self.replica.state_since(&clocks).into());
+                self.send_state(seat, self.replica.state_since(&clocks));
             }
             Message::Update { .. } if !occupant.visit.can_edit => {
                 // Its edit is not stored, so nothing that follows may be acknowledged.
@@ -272,6 +283,10 @@ impl Room {
             }
             Message::Update { .. } | Message::Acknowledgement(_) => {
                 occupant.greeting = Greeting::Done;
+                self.waiting.push_back((seat, message, permit));
+            }
+            Message::Stamp(_) => {
+                occupant.stamp.get_or_insert(0);
                 self.waiting.push_back((seat, message, permit));
             }
             Message::Awareness(states) => {
@@ -306,7 +321,8 @@ impl Room {
             (Some(_), Some(updates)) => {
                 for update in updates {
                     self.recognise(&update);
-                    self.audience.publish(self.replica.apply(&update)?);
+                    let new = self.replica.apply(&update)?;
+                    self.pass_on(new);
                 }
             }
             (Some(_), None) => {
@@ -314,14 +330,15 @@ impl Room {
                 if opened.namespace != self.namespace {
                     return Err(Closing::Again);
                 }
-                self.load(&opened).await?.into_iter().for_each(|update| self.audience.publish(Some(update)));
+                let new = self.load(&opened).await?;
+                self.pass_on(new);
             }
             (None, _) if self.heard.1.is_some() => return Err(Closing::OtherGeneration),
             (None, _) if version == self.heard.0 || !self.sent.is_empty() => return Ok(()),
             (None, _) if self.audience.seats.is_empty() => return Err(Closing::OtherGeneration),
             // A save from outside reaches the clients only through a document.
             (None, _) => {
-                self.append(None, None);
+                self.append(None, None, self.recent.stamp());
                 return Ok(());
             }
         }
@@ -377,7 +394,9 @@ impl Room {
     }
 
     fn flush(&mut self) -> Result<()> {
-        if self.audience.flush(now())? {
+        let unpublished = self.sent.iter().find(|sent| sent.edits.is_some());
+        let stamp = unpublished.map_or(self.recent.stamp(), |sent| sent.stamp);
+        if self.audience.flush(now(), stamp)? {
             let report = self.audience.cursors.report();
             if report != self.told.1 {
                 self.uplink.share(self.file, report.clone());

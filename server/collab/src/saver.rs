@@ -145,9 +145,11 @@ impl Saver {
         let (author, people) = authorship(opened);
         match plan.conflict {
             Some(Loser::File(bytes)) => {
-                ops = self.0.conflict_ops(opened, &opened.version.author, bytes).await?
+                ops = self.0.conflict_ops(opened, (opened.version.author.as_str(), &[]), bytes).await?
             }
-            Some(Loser::Document(bytes)) => ops = self.0.conflict_ops(opened, author.identity, bytes).await?,
+            Some(Loser::Document(bytes)) => {
+                ops = self.0.conflict_ops(opened, (author.identity, &people[..]), bytes).await?
+            }
             None => {}
         }
         if let Some(bytes) = plan.version {

@@ -80,6 +80,8 @@ pub struct Occupant {
     /// One of its updates was dropped, and the room has asked for all that it lacks.
     pub is_asked: bool,
     pub greeting: Greeting,
+    /// The state that its next edit was made on; `None` for a client that does not say.
+    pub stamp: Option<u64>,
     messages: mpsc::Sender<Bytes>,
     shared: Arc<Shared>,
 }
@@ -98,6 +100,7 @@ impl Seat {
             is_synced: false,
             is_asked: false,
             greeting: Greeting::New,
+            stamp: None,
             messages: sender,
             shared: shared.clone(),
         };

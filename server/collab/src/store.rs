@@ -4,13 +4,14 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use chunk::manifest::Manifest;
-use client::conflicts::record_ops;
 use client::{Blocks, Cluster, Download, Namespace, Uploader};
 use futures::stream::{self, TryStreamExt};
+use proto::conflicts::LosingEdit;
 use proto::documents::{DocumentOpened, OpenDocument};
 use proto::namespace::Mode;
 use proto::namespace::{Attributes, Expect, NewContent, Op};
 use proto::seal::{Receipt, Ticket};
+use types::limits::CONFLICT_AUTHOR_COUNT_MAX;
 use types::{Error, InodeId, NamespaceId, Nanos, Result};
 
 use crate::limits::SAVED_SIZE_MAX;
@@ -92,21 +93,30 @@ impl DocumentStore {
 
     /// Puts an author's bytes in the file's conflict list, where guests may not write themselves.
     pub async fn add_conflict(&self, opened: &DocumentOpened, author: &str, bytes: Vec<u8>) -> Result<()> {
-        let ops = self.conflict_ops(opened, author, bytes).await?;
+        let ops = self.conflict_ops(opened, (author, &[]), bytes).await?;
         let results =
             Namespace::of(self.cluster.clone(), opened.namespace).apply_all(Mode::Atomic, ops).await?;
         results.into_iter().rev().try_for_each(|done| done.map(drop))
     }
 
-    /// Stores an author's bytes, and returns the operations that put them in the file's conflict list.
+    /// Stores the bytes of an author and of `others`, and returns the operations that put them in the file's conflict list.
     pub async fn conflict_ops(
         &self,
         opened: &DocumentOpened,
-        author: &str,
+        (author, others): (&str, &[&str]),
         bytes: Vec<u8>,
     ) -> Result<Vec<Op>> {
         let (manifest, receipts) = self.put(opened.namespace, bytes).await?;
-        let name = author.strip_prefix("user/").unwrap_or("a guest");
-        record_ops(opened.version.inode, &opened.path, name, manifest, receipts, self.next_attributes(opened))
+        let device = author.strip_prefix("user/").unwrap_or("a guest").to_owned();
+        let authors = [author].into_iter().chain(others.iter().copied().filter(|other| *other != author));
+        let authors = authors.take(CONFLICT_AUTHOR_COUNT_MAX).map(str::to_owned).collect();
+        let edit = Box::new(LosingEdit {
+            device,
+            authors,
+            attributes: self.next_attributes(opened),
+            manifest,
+            receipts,
+        });
+        Ok(vec![Op::RecordConflict { path: opened.path.clone(), file: opened.version.inode, edit }])
     }
 }

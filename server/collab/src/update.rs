@@ -19,6 +19,9 @@ const HAS_ORIGIN: u8 = 0x80;
 /// The next clock of each client.
 pub type Clocks = BTreeMap<u64, u32>;
 
+/// The first and the last of a client's consecutive letters, each by that client and its clock.
+pub type Letters = [(u64, u32); 2];
+
 /// What a well-formed update of plain text holds and needs.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct UpdateOutline {
@@ -100,6 +103,16 @@ impl UpdateOutline {
             .iter()
             .flat_map(|range| self.origins.range(range.clone()))
             .any(|origin| *origin != (generation, 0))
+    }
+
+    pub fn has_deletions(&self) -> bool {
+        !self.deleted.is_empty()
+    }
+
+    /// What it deletes, and the letters beside which it inserts.
+    pub fn places(&self) -> impl Iterator<Item = Letters> {
+        let deleted = self.deleted.iter().map(|range| [range.start, (range.end.0, range.end.1 - 1)]);
+        deleted.chain(self.origins.iter().map(|origin| [*origin; 2]))
     }
 
     /// Whether it has items that such a document lacks.

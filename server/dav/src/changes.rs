@@ -15,8 +15,8 @@ use crate::content::now;
 use crate::properties::file_id;
 use crate::request::{DavRequest, DavTarget, changed, has_lost_race};
 use crate::resource::DavReader;
-use crate::safe_save;
 use crate::second_place::move_aside;
+use crate::{known, safe_save};
 
 pub async fn make_folder(request: &DavRequest, mut target: DavTarget, body: Body) -> Result<Response> {
     if upload_bytes(body).try_next().await?.is_some_and(|bytes| !bytes.is_empty()) {
@@ -40,9 +40,13 @@ pub async fn make_folder(request: &DavRequest, mut target: DavTarget, body: Body
     }
     request.check(&target).await?;
     refuse_vacated(request, path).await?;
+    known::admit(request, path).await?;
     let op = Op::Mkdir { path: path.clone(), parents: false, attributes: Attributes::at(now(request)) };
     match request.drive.apply(op).await {
-        Ok(done) => Ok((StatusCode::CREATED, [("oc-fileid", file_id(done.inode))]).into_response()),
+        Ok(done) => {
+            known::note_made(request, path, done.inode).await?;
+            Ok((StatusCode::CREATED, [("oc-fileid", file_id(done.inode))]).into_response())
+        }
         Err(e) if e.kind() == ErrorKind::Exists => Err(exists()),
         Err(e) => Err(request.explain(path, e).await),
     }
@@ -70,10 +74,13 @@ pub async fn delete(request: &DavRequest, target: DavTarget) -> Result<Response>
     refuse_top(&target.path)?;
     refuse_unseen(request, &target).await?;
     let (path, expect) = (target.path.clone(), request.check(&target).await?);
+    known::admit_removal(request, &path).await?;
     match request.drive.apply(Op::Remove { path, expect, recursive: target.is_folder() }).await {
-        Err(e) if has_lost_race(&e) => Err(changed(&target.path)),
-        done => Ok(done.map(|_| StatusCode::NO_CONTENT.into_response())?),
-    }
+        Err(e) if has_lost_race(&e) => return Err(changed(&target.path)),
+        done => done?,
+    };
+    known::note_gone(request, &target, None).await?;
+    Ok(StatusCode::NO_CONTENT.into_response())
 }
 
 /// A client does not delete what it cannot see. Removing a received folder only leaves it.
@@ -125,10 +132,23 @@ pub async fn transfer(request: &DavRequest, source: DavTarget) -> Result<Respons
         entry,
         target: &target,
     };
-    match if request.method == "MOVE" { transfer.rename().await } else { transfer.copy().await } {
-        Ok(done) => Ok((target.status_of_write(), [("oc-fileid", file_id(done.inode))]).into_response()),
+    let is_move = request.method == "MOVE";
+    if is_move {
+        known::admit_removal(request, &source.path).await?;
+    }
+    known::admit(request, &target.path).await?;
+    match if is_move { transfer.rename().await } else { transfer.copy().await } {
+        Ok(done) => {
+            if is_move {
+                known::note_gone(request, &source, Some(&target.path)).await?;
+            }
+            Ok((target.status_of_write(), [("oc-fileid", file_id(done.inode))]).into_response())
+        }
         Err(e) if has_lost_race(&e) => Err(Problem::new(Reason::Changed, e.message())),
-        Err(e) => Err(request.explain(&target.path, e).await),
+        Err(e) => match e.kind() == ErrorKind::NotFound && request.look_up(&source.path).await?.is_none() {
+            true => Err(e.into()),
+            false => Err(request.explain(&target.path, e).await),
+        },
     }
 }
 
@@ -238,7 +258,9 @@ impl DavTransfer<'_> {
                 .await;
         }
         let copied = drive.copy_folder(drive.entry(&self.source.path).await?, drive, &path).await?;
-        let Some(failure) = copied.failures.into_iter().next() else { return Ok(copied.top) };
+        let Some(failure) = copied.failures.into_iter().next() else {
+            return Ok(copied.top);
+        };
         drive.apply(Op::Remove { path, expect: Expect::Inode(copied.top.inode), recursive: true }).await?;
         Err(failure)
     }

@@ -19,8 +19,8 @@ use crate::limits::{DAV_ATTEMPT_COUNT, DAV_QUOTA_CHECK_SIZE, DAV_SMALL_BODY_SIZE
 use crate::properties::CHECKSUM_ATTRIBUTE;
 use crate::properties::{file_id, last_modified};
 use crate::request::{DavRequest, DavTarget, above, file_etag, has_lost_race};
-use crate::safe_save;
 use crate::second_place::move_aside;
+use crate::{known, safe_save};
 
 pub async fn get(request: &DavRequest, target: DavTarget) -> Result<Response> {
     let found = target.existing()?;
@@ -70,6 +70,7 @@ pub async fn put(request: &DavRequest, mut target: DavTarget, body: Body) -> Res
     let replaced = file_at(request, &target)?.map_or(0, |file| file.size);
     request.check(&target).await?;
     if request.header("x-nc-webdav-auto-mkcol") == Some("1") && target.found.is_none() {
+        known::admit(request, &target.path).await?;
         let attributes = Attributes::at(now(request));
         request.drive.apply(Op::Mkdir { path: above(&target.path, 1), parents: true, attributes }).await?;
     }
@@ -92,7 +93,7 @@ fn announced_size(request: &DavRequest) -> Option<u64> {
 
 /// Refuses an upload that is bound to fail before its body is sent. The commit decides all of this again.
 pub async fn check_early(request: &DavRequest, target: &DavTarget, size: u64) -> Result<()> {
-    let (volume, inner) = request.drive.resolve_entry(&target.path).await?;
+    let (volume, inner) = known::admit(request, &target.path).await?;
     match Stamper::standing(&volume, &above(&inner, 1)).await {
         // The caller may be allowed to add files without seeing any.
         Err(e) if e.kind() == ErrorKind::Denied => {}
@@ -190,7 +191,7 @@ async fn commit(
     (content, modified): (&Content, Nanos),
     first: Option<&(NamespaceId, Op)>,
 ) -> types::Result<Done> {
-    let (volume, inner) = request.drive.resolve_entry(&target.path).await?;
+    let (volume, inner) = known::admit(request, &target.path).await?;
     let version = |expect, attributes| {
         let Content { manifest, receipts } = content.clone();
         Op::CommitVersion {

@@ -6,11 +6,13 @@
 mod address;
 mod changes;
 mod content;
+mod copy_map;
 mod cors;
 #[cfg(any(test, fuzzing))]
 pub mod fuzz;
 mod gate;
 mod if_header;
+mod known;
 mod limits;
 mod locks;
 mod methods;

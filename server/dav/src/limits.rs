@@ -51,3 +51,9 @@ pub const APP_PAGE_COUNT_DEFAULT: usize = 100;
 pub const INDEX_ATTEMPT_COUNT: u32 = 25;
 /// The pause between those attempts. An index commits names several times a second.
 pub const INDEX_RETRY_PAUSE: Duration = Duration::from_millis(200);
+
+/// How many bytes of paths are stored for a syncing app before its ordinary folders are left out: some 1,000 folders. Each
+/// of its listings and changes reads them all. One that was left out needs an approval once it is shared.
+pub const APP_KNOWN_SIZE: usize = 48 * KIB;
+/// Folders up to this depth are the likeliest to be shared, so they may fill twice as much.
+pub const APP_KNOWN_DEPTH: usize = 3;

@@ -9,6 +9,7 @@ use proto::quotas::FetchQuota;
 use types::{Error, ErrorKind, NamespaceId};
 use types::{Name, Path};
 
+use crate::known;
 use crate::limits::DAV_TREE_COUNT_MAX;
 use crate::limits::DAV_WRITE_SIZE;
 use crate::properties::{DavContext, DavSelection};
@@ -48,6 +49,12 @@ pub async fn find(request: DavRequest, target: DavTarget, body: Body) -> Result<
     if is_deep {
         let rest = tree_below(request, target, reader, selection.has("d:lockdiscovery"));
         return Ok(respond(selection, context, stream::iter([Ok(first)]).chain(rest)));
+    }
+    if request.is_syncing() {
+        while let Some(page) = reader.next_page().await? {
+            first.extend(page);
+        }
+        known::note_listing(&request, &target, &mut first).await?;
     }
     first.extend(reader.next_page().await?.into_iter().flatten());
     // The request counts as being in progress until its last page.

@@ -246,14 +246,22 @@ impl DavRequest {
     /// Explains why nothing could be put at a path. A missing folder is a conflict in WebDAV.
     pub async fn explain(&self, path: &Path, error: Error) -> Problem {
         let Some((parent, _)) = path.split_last() else { return error.into() };
-        let may_lack_folder = [ErrorKind::NotFound, ErrorKind::Invalid].contains(&error.kind());
-        let is_no_folder =
-            |found: Option<DriveEntry>| found.is_none_or(|found| found.kind() != EntryKind::Folder);
-        match may_lack_folder && self.look_up(&parent).await.is_ok_and(is_no_folder) {
-            true => {
+        if ![ErrorKind::NotFound, ErrorKind::Invalid].contains(&error.kind()) {
+            return error.into();
+        }
+        match self
+            .look_up(&parent)
+            .await
+            .map(|found| found.is_some_and(|found| found.kind() == EntryKind::Folder))
+        {
+            Ok(false) => {
                 Problem::new(Reason::Conflict, format!("the folder {parent} does not exist: create it first"))
             }
-            false => error.into(),
+            // Another request has made the folder since.
+            Ok(true) if error.kind() == ErrorKind::NotFound && error.code().is_none() => {
+                Problem::new(Reason::Conflict, format!("{}: send it again", error.message()))
+            }
+            _ => error.into(),
         }
     }
 }

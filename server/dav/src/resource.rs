@@ -103,14 +103,15 @@ impl DavReader {
         })
     }
 
-    /// `None` at the end. Symbolic links and shared folders that are out of reach are left out.
+    /// `None` at the end. Symbolic links, and shared folders that are closed or out of reach, are left out.
     pub async fn next_page(&mut self) -> Result<Option<Vec<DavResource>>> {
         let Some(after) = self.cursor.take() else { return Ok(None) };
         let mut page = self.volume.list_dir(&self.inner, after).await?;
         self.cursor = page.next.map(Some);
         page.entries
             .retain(|entry| entry.name != HIDDEN_DIR && (entry.kind == Kind::File || entry.is_folder()));
-        page.entries.retain(|entry| !(self.is_syncing && self.stamper.is_second_place(entry)));
+        page.entries
+            .retain(|entry| !(entry.is_closed() || (self.is_syncing && self.stamper.is_second_place(entry))));
         let folders = Vec::from_iter(page.entries.iter().filter(|entry| entry.is_folder()));
         let mut stamps = self.stamper.entries(&self.volume, &self.inner, &folders).await?.into_iter();
         let (standing, top) = (Arc::new(self.resource.own_standing().clone()), &self.resource);

@@ -164,13 +164,13 @@ fn updates_of(record: Record) -> Vec<TreeUpdate> {
             replaced.map(TreeUpdate::Remove).into_iter().chain([put(dir, entry, true)]).collect()
         }
         Change::Removed { entry, .. } | Change::Split { entry, .. } => vec![TreeUpdate::Remove(entry.inode)],
-        // Resumable uploads into a tree write these records too.
+        // They change no object. Below level 17, uploads into a tree wrote them too.
         Change::Object {
             deed: ObjectAction::UploadBegun | ObjectAction::PartStored | ObjectAction::UploadAborted,
             ..
         } => Vec::new(),
         // Only buckets hold objects: in a tree, an S3 request changes files.
         Change::Object { .. } => vec![TreeUpdate::Objects],
-        Change::Base { .. } => Vec::new(),
+        Change::Base { .. } | Change::Conflicted { .. } => Vec::new(),
     }
 }

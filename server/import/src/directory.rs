@@ -76,6 +76,7 @@ impl DirectoryReader {
                 version.attributes =
                     Some(Attributes { mode: found.mode, executable, ..version.attributes() });
                 (version.size, version.path) = (found.size, Some(path.to_owned()));
+                version.found = Some(found);
                 id("file")
             }
             FileKind::Symlink => {

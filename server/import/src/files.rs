@@ -122,6 +122,15 @@ impl Transfer<'_> {
             let kind = if pass.verifies() { FindingKind::Differs } else { FindingKind::Adapted };
             pass.note(kind, subject, "it has a version here that the source no longer has");
         }
+        let may_be_rewritten = left.is_empty() && here.version == note.version && !pass.verifies();
+        let left = match file.versions.last() {
+            Some(newest)
+                if may_be_rewritten && Box::pin(verify::is_rewritten(pass, newest, &here)).await? =>
+            {
+                std::slice::from_ref(newest)
+            }
+            _ => left,
+        };
         match (left, here.version == note.version) {
             ([], false) => pass.differs(subject, "it was changed here"),
             ([], true) if pass.verifies() => {
@@ -215,6 +224,9 @@ impl Transfer<'_> {
         let _room = pass.contents.room_for(version.size).await;
         let stored = home.uploader()?.store_stream(version.size, pass.contents.read(version)).boxed().await;
         let (manifest, receipts) = stored.map_err(|e| verify::in_version(e, version))?;
+        if let Some(found) = &version.found {
+            pass.options.known.learn(found, &content_root(&manifest));
+        }
         Ok(NewContent::File { manifest, receipts })
     }
 

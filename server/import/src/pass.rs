@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use client::{Blocks, Cluster, Progress};
+use client::{Blocks, Cluster, KnownFiles, Progress};
 use futures::future::BoxFuture;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use proto::accounts::AccountState;
@@ -50,6 +50,8 @@ pub struct ImportOptions {
     pub may_remove: bool,
     /// The variables that give access to the source's buckets.
     pub variables: Vec<(String, String)>,
+    /// What earlier passes have found out about a directory's files.
+    pub known: Arc<KnownFiles>,
 }
 
 /// What all steps of a pass share.

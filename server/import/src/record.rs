@@ -109,6 +109,9 @@ pub struct SourceVersion {
     /// That of a directory's symbolic link.
     #[serde(skip)]
     pub target: Option<String>,
+    /// The state in which a directory's file was listed.
+    #[serde(skip)]
+    pub found: Option<env::Metadata>,
 }
 
 #[derive(Debug, Deserialize)]

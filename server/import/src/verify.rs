@@ -42,6 +42,17 @@ pub async fn file(
     Ok(())
 }
 
+/// Whether a directory's file has other content than here, though its size and time are as they were.
+pub async fn is_rewritten(pass: &Pass, version: &SourceVersion, here: &Whereabouts) -> Result<bool> {
+    let known = &pass.options.known;
+    let Some(found) = version.found.filter(|found| !known.has(found, &here.content_root)) else {
+        return Ok(false);
+    };
+    let root = root_of_version(pass, version).await?;
+    known.learn(&found, &root);
+    Ok(root != here.content_root)
+}
+
 /// Names the version, if the source numbers them.
 pub fn in_version(error: Error, version: &SourceVersion) -> Error {
     if version.attributes.is_some() { error } else { error.context(format!("version {}", version.number)) }

@@ -7,7 +7,7 @@ use proto::indexing::{IndexMatch, SearchScope, VisibleFile, VisibleNamespace};
 use proto::namespace::{Entry, Kind};
 use proto::pictures::IndexedFile;
 use proto::search::{SEARCH_NAMESPACE_COUNT_MAX, Search, SearchFilter, SearchHit};
-use types::{Error, NamespaceId, Path, Result, Seq, TenantId};
+use types::{Error, InodeId, NamespaceId, Path, Result, Seq, TenantId};
 
 use crate::rights::Rights;
 
@@ -24,6 +24,8 @@ pub struct Coverage {
     pub namespaces: BTreeMap<NamespaceId, Covered>,
     /// There are more namespaces than one search covers.
     pub is_truncated: bool,
+    /// The namespaces in which only some files are shared, each with those, if the search asks about that.
+    pub shared_files: Vec<(NamespaceId, Vec<InodeId>)>,
     start: NamespaceId,
     /// The path of the folder to which the search is confined.
     folder: Path,
@@ -38,13 +40,19 @@ impl Coverage {
             Some(dir) => rights.files(&[(start, dir)]).await?.pop().flatten().ok_or_else(denied)?.path,
             None => Path::root(),
         };
-        let mut coverage = Self { namespaces: BTreeMap::new(), is_truncated: false, start, folder };
+        let mut coverage = Self {
+            namespaces: BTreeMap::new(),
+            is_truncated: false,
+            shared_files: Vec::new(),
+            start,
+            folder,
+        };
         let (mut level, mut seen) = (vec![(start, Some(Path::root()))], BTreeSet::from([start]));
-        let mut others = search.others.iter();
+        let (mut others, with_links) = (search.others.iter(), search.query.filter.is_shared.is_some());
         while !level.is_empty() {
             let ids = Vec::from_iter(level.iter().map(|(id, _)| *id));
             let mut next = Vec::new();
-            for ((id, mount), visible) in level.into_iter().zip(rights.namespaces(&ids).await?) {
+            for ((id, mount), visible) in level.into_iter().zip(rights.namespaces(&ids, with_links).await?) {
                 let visible = match visible {
                     Some(visible) => visible,
                     None if id == start => return Err(denied()),
@@ -56,7 +64,8 @@ impl Coverage {
                     next.push((*below, mount.as_ref().and_then(|mount| joined(mount, path))));
                 }
                 if passes(&search.query.filter, &visible) {
-                    let VisibleNamespace { tenant, owner, head, may_read, .. } = visible;
+                    let VisibleNamespace { tenant, owner, head, may_read, shared_files, .. } = visible;
+                    coverage.shared_files.extend((!shared_files.is_empty()).then_some((id, shared_files)));
                     let folder = search.folder.filter(|_| id == start);
                     let scope = SearchScope { namespace: id, tenant, head, may_read, folder };
                     coverage.namespaces.insert(id, Covered { scope, owner, mount });
@@ -155,7 +164,9 @@ fn passes(filter: &SearchFilter, namespace: &VisibleNamespace) -> bool {
         wanted.eq_ignore_ascii_case(name) || *wanted == namespace.owner
     };
     filter.owner.as_ref().is_none_or(is_owner)
-        && filter.is_shared.is_none_or(|wanted| wanted == namespace.is_shared)
+        && filter
+            .is_shared
+            .is_none_or(|wanted| wanted == namespace.is_shared || !namespace.shared_files.is_empty())
 }
 
 fn joined(above: &Path, below: &Path) -> Option<Path> {
@@ -164,8 +175,16 @@ fn joined(above: &Path, below: &Path) -> Option<Path> {
 
 /// What [`Mutant::SearchUnfiltered`] assumes.
 fn unchecked() -> VisibleNamespace {
-    let (owner, mounts) = Default::default();
-    VisibleNamespace { tenant: TenantId::FIRST, owner, head: Seq(0), may_read: true, is_shared: true, mounts }
+    let (owner, mounts, shared_files) = Default::default();
+    VisibleNamespace {
+        tenant: TenantId::FIRST,
+        owner,
+        head: Seq(0),
+        may_read: true,
+        is_shared: true,
+        mounts,
+        shared_files,
+    }
 }
 
 /// What [`Mutant::HitsUnchecked`] assumes.

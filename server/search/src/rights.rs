@@ -16,11 +16,16 @@ pub struct Rights<'a> {
 
 impl Rights<'_> {
     /// In request order; `None` for a namespace that is missing or may not be seen.
-    pub async fn namespaces(&self, ids: &[NamespaceId]) -> Result<Vec<Option<VisibleNamespace>>> {
+    pub async fn namespaces(
+        &self,
+        ids: &[NamespaceId],
+        with_links: bool,
+    ) -> Result<Vec<Option<VisibleNamespace>>> {
         let ask = |partition, namespaces| CheckNamespaces {
             partition,
             requestor: self.requestor.clone(),
             namespaces,
+            with_links,
         };
         self.check(ids, |id| *id, ask).await
     }

@@ -187,7 +187,8 @@ impl SearchService {
         let limit = query.limit as usize;
         let query = SearchQuery { limit: query.limit + spare, ..query.clone() };
         let ask = |(node, scopes)| {
-            let question = QueryIndex { query: query.clone(), scopes, folder_names: names.to_vec() };
+            let (folder_names, shared_files) = (names.to_vec(), coverage.shared_files.clone());
+            let question = QueryIndex { query: query.clone(), scopes, folder_names, shared_files };
             self.ask(caller, node, question, PEER_TIMEOUT)
         };
         let (mut results, mut notes) = (SearchResults::default(), SearchNotes::default());
@@ -305,7 +306,7 @@ impl SearchService {
                 "ask for at most {PLACEHOLDER_COUNT_MAX} placeholders at a time"
             )));
         }
-        let visible = self.rights(caller)?.namespaces(&[namespace]).await?.pop().flatten();
+        let visible = self.rights(caller)?.namespaces(&[namespace], false).await?.pop().flatten();
         let tenant = visible.filter(|visible| visible.may_read).map(|visible| visible.tenant);
         let tenant = tenant
             .ok_or_else(|| Error::denied("you may not read these files: ask their owner for access"))?;

@@ -1,6 +1,6 @@
 //! The part of one bucket that a caller may search, and walking its matches. Every call blocks.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use proto::indexing::SearchScope;
@@ -9,7 +9,7 @@ use proto::search::SearchFilter;
 use tantivy::query::{Bm25StatisticsProvider, DisjunctionMaxQuery, EnableScoring, Query, Weight};
 use tantivy::schema::Field;
 use tantivy::{DocAddress, DocId, DocSet, Searcher, SegmentReader, Term};
-use types::{ChunkId, NamespaceId, Result, TenantId, TextGap};
+use types::{ChunkId, InodeId, NamespaceId, Result, TenantId, TextGap};
 
 use crate::bucket::Shards;
 use crate::contents::{self, CONTENTS};
@@ -37,6 +37,8 @@ pub struct BucketView {
     legible: Box<dyn Weight>,
     /// The namespace that is searched only in part, with the directories of that part.
     folder: Option<(u64, BTreeSet<u64>)>,
+    /// The namespaces in which only some files are shared, each with those.
+    shared_files: BTreeMap<u64, BTreeSet<u64>>,
 }
 
 impl BucketView {
@@ -71,7 +73,15 @@ impl BucketView {
             readable,
             legible,
             folder,
+            shared_files: BTreeMap::new(),
         })
+    }
+
+    /// Lets the filter's `is_shared` tell apart the files of these namespaces.
+    pub fn set_shared_files(&mut self, shared: &[(NamespaceId, Vec<InodeId>)]) {
+        let own = shared.iter().filter(|(id, _)| self.namespaces.binary_search(id).is_ok());
+        self.shared_files =
+            own.map(|(id, files)| (id.0, files.iter().map(|file| file.0).collect())).collect();
     }
 
     pub fn has_texts(&self) -> bool {
@@ -93,6 +103,7 @@ impl BucketView {
 
     fn is_filtered(&self, filter: &SearchFilter) -> bool {
         self.folder.is_some()
+            || (filter.is_shared.is_some() && !self.shared_files.is_empty())
             || *filter
                 != SearchFilter {
                     owner: filter.owner.clone(),
@@ -101,7 +112,8 @@ impl BucketView {
                 }
     }
 
-    /// Tells whether a name of this segment passes the filter. The coordinator has applied `owner` and `is_shared`.
+    /// Tells whether a name of this segment passes the filter. The coordinator has applied `owner`, and `is_shared` to
+    /// whole namespaces.
     fn filter<'a>(
         &'a self,
         segment: &SegmentReader,
@@ -110,13 +122,16 @@ impl BucketView {
         if !self.is_filtered(filter) {
             return Ok(Box::new(|_| true));
         }
-        let values = self
-            .columns
-            .of(segment, [NAMES.category, NAMES.size, NAMES.modified, NAMES.parent, NAMES.namespace])?;
+        let values = self.columns.of(
+            segment,
+            [NAMES.category, NAMES.size, NAMES.modified, NAMES.parent, NAMES.namespace, NAMES.inode],
+        )?;
         Ok(Box::new(move |doc| {
-            let [category, size, modified, parent, namespace] = values(doc);
+            let [category, size, modified, parent, namespace, inode] = values(doc);
+            let is_shared = self.shared_files.get(&namespace).map(|files| files.contains(&inode));
             (filter.categories.is_empty()
                 || filter.categories.iter().any(|wanted| *wanted as u64 == category))
+                && filter.is_shared.zip(is_shared).is_none_or(|(wanted, is_shared)| wanted == is_shared)
                 && filter.size_min.is_none_or(|min| size >= min)
                 && filter.size_max.is_none_or(|max| size <= max)
                 && filter.modified_after.is_none_or(|after| modified >= after.0)

@@ -4,6 +4,7 @@ import base64
 import contextlib
 import http.client
 import re
+import sqlite3
 import urllib.parse
 from collections.abc import Iterator
 from xml.etree import ElementTree
@@ -35,6 +36,14 @@ def share(owner: Browser, path: str, member: Browser, role: str, place: str) -> 
     results += member.change({"op": "mount", "path": place, "shared": namespace})
     assert all(result["ok"] for result in results), results
     return namespace
+
+
+def allow_apps(owner: Browser) -> list[str]:
+    """Approves all folders for which the user's apps wait, and returns their paths."""
+    items = [item for item in owner.query("/inbox")["items"] if item["device"]]
+    for item in items:
+        expect(owner.post("/inbox/allow", {"device": item["device"], "folder": item["name"]}), 204)
+    return sorted(item["name"] for item in items)
 
 
 def document(name: str, content: str) -> bytes:
@@ -132,6 +141,13 @@ class Dav:
         return str(response.headers["lock-token"])
 
 
+class DesktopApp(Dav):
+    """Sends single requests as Nextcloud's desktop app."""
+
+    def headers(self, **more: str) -> dict[str, str]:
+        return super().headers(user_agent="Mozilla/5.0 (Linux) mirall/3.7.3", **more)
+
+
 def litmus(sandbox: Sandbox, dav: Dav) -> tuple[int, int]:
     """Runs WebDAV's compliance suite, and returns the number of its tests that ran and that passed."""
     output = sandbox.program("litmus").attempt("--keep-going", dav.address("/"), dav.login, dav.password).output
@@ -153,3 +169,15 @@ class NextcloudClient:
 
     def sync(self) -> Result:
         return self._program.attempt("-u", self.dav.login, "-p", self.dav.password, self.folder, self.dav.url)
+
+    def retry(self) -> Result:
+        """As "Retry all uploads" does. Otherwise the time since an error decides what is sent."""
+        for journal in self.folder.glob(".sync_*.db"):
+            with contextlib.closing(sqlite3.connect(journal)) as database, database:
+                database.execute("DELETE FROM blacklist")
+        return self.sync()
+
+    def join(self, owner: Browser) -> None:
+        """Syncs, with the owner's leave for the shared folders that it writes into."""
+        while not (result := self.retry()):
+            assert allow_apps(owner), result

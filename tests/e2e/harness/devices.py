@@ -76,6 +76,11 @@ class Device:
         return self.cloudsync.json("sync", "conflicts")
 
 
+def losing_side(conflict: Any) -> list[Argument]:
+    """The arguments with which `cat` and `get` read the edit that lost."""
+    return ["--version", conflict["mine"]["version"], conflict["mine"]["path"]]
+
+
 def settle(*devices: Device) -> bool:
     """Syncs the devices one after the other."""
     return all(device.settle() for device in devices)

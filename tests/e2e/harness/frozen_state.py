@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from harness.cluster import Cluster
+from harness.devices import losing_side
 from harness.programs import Program
 
 # Programs parse these commands' JSON output, so its fields must stay.
@@ -173,6 +174,12 @@ class Inspector:
             }
         return described
 
+    def read_conflicts(self, name: str) -> list[str]:
+        """The digests of the edits that lost in a namespace."""
+        owner = self.inside(name, self._namespaces()[name]["owner"])
+        sides = map(losing_side, ask(owner, "sync", "conflicts"))
+        return sorted(hashlib.sha256(owner("cat", *side).stdout).hexdigest() for side in sides)
+
     def read_versions(self, versions: dict[str, dict[str, dict[str, str]]], target: str) -> dict[str, Any]:
         """The digests of these versions, by namespace, path and number. It copies each one into `target`."""
         namespaces = self._namespaces()
@@ -214,6 +221,23 @@ def count_shared_folders(tree: dict[str, Any]) -> None:
                 totals.update({key: totals[key] + value for key, value in more.items()})
                 # An estimate from the bytes.
                 totals.pop("disk_bytes", None)
+
+
+def take_conflict_files(manifest: dict[str, Any], name: str) -> list[str]:
+    """Takes out the hidden files in which older builds kept a namespace's conflicts, and returns their digests."""
+    tree = manifest["trees"][name]
+    hidden = [path for path in tree["entries"] if path.split("/")[1] == ".cloudsync"]
+    found = sorted(tree["contents"][path] for path in hidden if path in tree["contents"])
+    if hidden:
+        gone = {key: tree["totals"]["/.cloudsync"][key] for key in ("files", "dirs", "bytes", "unique_bytes")}
+        gone["dirs"] += 1
+        for totals in [tree["totals"]["/"], *(it for it in manifest["namespaces"].values() if it["name"] == name)]:
+            totals.update({key: totals[key] - value for key, value in gone.items() if key in totals})
+        # Those builds also counted room that was only leased.
+        manifest["people"]["accounts"][name.removeprefix("~")]["used"] = tree["totals"]["/"]["bytes"]
+    for aspect in ("entries", "totals", "history", "contents"):
+        tree[aspect] = {path: value for path, value in tree[aspect].items() if path not in hidden}
+    return found
 
 
 def changes(want: dict[str, Any], now: dict[str, Any], aspect: str) -> list[str]:

@@ -86,6 +86,7 @@ impl EntryChange {
             Change::Split { dir, entry, .. } => Self::Split { at: at(dir, entry) },
             Change::Base { .. } => Self::Begun,
             Change::Object { .. } => panic!("a file namespace has no objects"),
+            Change::Conflicted { .. } => panic!("the workload records no conflicts"),
         }
     }
 

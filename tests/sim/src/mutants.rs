@@ -38,7 +38,16 @@ const KEEPING: [Mutant; 4] =
 
 /// Bugs that random runs are too short or too gentle to expose, each with its scenario test: crate, target
 /// and name.
-const SCENARIOS: [(Mutant, [&str; 4]); 69] = [
+const SCENARIOS: [(Mutant, [&str; 4]); 85] = [
+    (Mutant::RouteUnlisted, ["sim", "--lib", "--", "a_route_on_a_folder_above_is_listed"]),
+    (Mutant::UnshareOneRoute, ["sim", "--lib", "--", "unsharing_ends_the_routes_below"]),
+    (Mutant::HistoryFromZero, ["sim", "--lib", "--", "a_new_member_reads_no_earlier_version"]),
+    (Mutant::TrashByNamespace, ["sim", "--lib", "--", "the_trash_of_a_folder_is_closed_with_it"]),
+    (Mutant::RestoreByName, ["sim", "--lib", "--", "a_restore_takes_no_file_out_of_its_closed_folder"]),
+    (Mutant::CopyOpens, ["sim", "--lib", "--", "a_copy_opens_no_closed_folder"]),
+    (Mutant::RewindWidens, ["sim", "--lib", "--", "a_rewind_takes_no_file_out_of_its_closed_folder"]),
+    (Mutant::InnerGrantOutlivesTeam, ["sim", "--lib", "--", "leaving_a_team_ends_the_grants_inside_it"]),
+    (Mutant::ConflictByNamespace, ["metaserver", "--lib", "--", "a_conflict_is_read_where_its_file_is_now"]),
     (Mutant::RuleOnlyWhenMade, ["metaserver", "--lib", "--", "a_tighter_rule_stops_an_old_link"]),
     (Mutant::RestoredAlone, ["sim", "--lib", "--", "machines_restore_the_same_rows_as_one"]),
     (Mutant::PrunedUnmarked, ["sim", "--lib", "--", "a_node_that_misses_marks_has_nothing_pruned"]),
@@ -95,6 +104,18 @@ const SCENARIOS: [(Mutant, [&str; 4]); 69] = [
         Mutant::MassDeleteUnguarded,
         ["sync", "--lib", "--", "a_mass_deletion_waits_for_an_answer_while_other_changes_flow"],
     ),
+    (Mutant::FirstSyncJoins, ["sync", "--lib", "--", "a_first_sync_shares_only_what_the_members_have"]),
+    (Mutant::RegainReplays, ["sync", "--lib", "--", "nothing_is_replayed_when_access_returns"]),
+    (
+        Mutant::LossDeletesUnsent,
+        ["sync", "--lib", "--", "lost_access_removes_synced_files_and_sets_the_rest_aside"],
+    ),
+    (
+        Mutant::WriteByName,
+        ["sync", "--lib", "--", "an_upload_lands_in_its_directory_whenever_another_device_swaps_two"],
+    ),
+    (Mutant::RemakeByName, ["sync", "--lib", "--", "a_shared_folder_that_has_gone_is_not_made_again"]),
+    (Mutant::IdsRenewedOnRetry, ["sync", "--lib", "--", "a_gap_that_no_read_has_noticed_stops_the_write"]),
     (Mutant::SingleRegionAck, ["sim", "--lib", "--", "each_policy_gets_its_copies_and_readers_keep_theirs"]),
     (Mutant::PinInOneRegion, ["sim", "--lib", "--", "each_policy_gets_its_copies_and_readers_keep_theirs"]),
     (
@@ -175,6 +196,7 @@ const SCENARIOS: [(Mutant, [&str; 4]); 69] = [
         Mutant::LookupJoinedLate,
         ["metaserver", "--lib", "--", "a_lookup_is_answered_by_a_batch_that_is_sent_after_it"],
     ),
+    (Mutant::ApprovalOutlivesPath, ["dav", "--lib", "--", "an_approval_ends_when_path_and_folder_part"]),
     (Mutant::DroppedNote, ["segments", "--lib", "--", "tombstones_last_as_long_as_their_targets"]),
     (Mutant::TrimAhead, ["raft", "--test=replicas", "--", "a_node_catches_up_under_load"]),
 ];

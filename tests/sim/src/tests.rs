@@ -8,6 +8,7 @@ mod folders;
 mod growth;
 mod life;
 mod outage;
+mod readers;
 mod regions;
 mod scale;
 mod search;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use client::Progress;
 use commands::args::ImportArgs;
 use commands::exit::{self, Exit, Failure};
+use commands::known::known_files;
 use commands::output::{Outcome, describe, size};
 use commands::progress::Bar;
 use device::Session;
@@ -46,6 +47,7 @@ pub async fn run(session: &Session, args: ImportArgs) -> exit::Result<Outcome> {
     if people_only && source.to_string_lossy().contains("://") {
         return Err(Failure::usage(Error::invalid("a bucket has no people: leave out --people-only")));
     }
+    let known = known_files(&session.env, &source);
     let source = Source::open(&session.env, &source, into).await?;
     let mode = if verify {
         ImportMode::Verify
@@ -55,12 +57,20 @@ pub async fn run(session: &Session, args: ImportArgs) -> exit::Result<Outcome> {
         ImportMode::Apply
     };
     let variables = super::archive::access("s3://")?.1;
-    let options = ImportOptions { mode, users, is_people_only: people_only, may_remove: yes, variables };
+    let options = ImportOptions {
+        mode,
+        users,
+        is_people_only: people_only,
+        may_remove: yes,
+        variables,
+        known: known.clone(),
+    };
     let progress = Arc::<Progress>::default();
     let bar = Bar::start(0, 0, progress.clone());
     let report =
         Box::pin(import::run((session.cluster.clone(), session.blocks()), source, options, progress)).await;
     bar.finish();
+    known.save(&*session.env.disk, !verify && report.as_ref().is_ok_and(|report| report.stopped.is_none()));
     Ok(outcome(&report?, mode))
 }
 
@@ -83,6 +93,7 @@ fn outcome(report: &ImportReport, mode: ImportMode) -> Outcome {
     text += &describe(&Vec::from_iter(COUNTS.into_iter().filter_map(shown)));
     let (failed, pending) = (count_of(FindingKind::Failed), count_of(FindingKind::Pending));
     let differences = count_of(FindingKind::Differs) + pending;
+    let left = count_of(FindingKind::Kept) + report.counts.get(&Count::Skipped).copied().unwrap_or(0);
     let (exit, verdict) = match (&report.stopped, mode) {
         (Some(e), _) => {
             (Exit::Error, format!("The import has stopped: {}. Run it again to resume.", e.message()))
@@ -96,14 +107,14 @@ fn outcome(report: &ImportReport, mode: ImportMode) -> Outcome {
             ),
         ),
         (_, ImportMode::Verify) => (Exit::Ok, "No difference was found.".to_owned()),
-        (_, ImportMode::Preview) => (
-            if failed > 0 { Exit::Error } else { Exit::Ok },
-            "Nothing was changed, and no content was read.".to_owned(),
-        ),
+        (_, ImportMode::Preview) => {
+            (if failed + left > 0 { Exit::Error } else { Exit::Ok }, "Nothing was changed.".to_owned())
+        }
         _ if failed > 0 => {
             (Exit::Error, format!("{} failed: mend that, and run it again.", counted(failed, "item")))
         }
         _ if pending > 0 => (Exit::Unsafe, format!("The source no longer has {}.", counted(pending, "item"))),
+        _ if left > 0 => (Exit::Error, format!("This pass has left out {}.", counted(left, "item"))),
         _ => (Exit::Ok, "This pass is complete.".to_owned()),
     };
     let counts = COUNTS

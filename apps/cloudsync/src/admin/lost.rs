@@ -35,7 +35,9 @@ pub async fn list(session: &Session, status: &ClusterStatus) -> exit::Result<Out
         let namespace =
             others.namespaces.get(&one.namespace).map(|info| info.name.clone()).unwrap_or_default();
         // What was destroyed on purpose is no loss.
-        !named.contains(&(namespace, one.path.clone(), one.version)) && has_key(one.scope.tenant())
+        !one.is_removed
+            && !named.contains(&(namespace, one.path.clone(), one.version))
+            && has_key(one.scope.tenant())
     });
     let listed = with_missing(with_others(listed, &others), missing_chunks(&status.map));
     if listed.exit != Exit::Ok || !status.map.epoch.is_restored() {

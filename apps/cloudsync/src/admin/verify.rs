@@ -17,7 +17,9 @@ pub async fn run(session: &Session, sample: Option<u32>) -> exit::Result<Outcome
 pub fn listing(Verified { namespaces, unreadable, .. }: &Verified) -> (Table, Vec<serde_json::Value>) {
     let mut table = Table::new(&["owner", "namespace", ">version", ">size", "path", "problem"]);
     let mut files = Vec::new();
-    for StoredVersion { namespace: id, path, version, is_newest, size: bytes, problem, .. } in unreadable {
+    for StoredVersion { namespace: id, path, version, is_newest, is_removed, size: bytes, problem, .. } in
+        unreadable
+    {
         let (owner, name) = namespaces.get(id).map_or(("", ""), |info| (&info.owner, &info.name));
         // A shared folder has no name.
         let name = if name.is_empty() { format!("id:{id}") } else { name.to_owned() };
@@ -28,10 +30,20 @@ pub fn listing(Verified { namespaces, unreadable, .. }: &Verified) -> (Table, Ve
             "path": path,
             "version": version.0,
             "newest": is_newest,
+            "deleted": is_removed,
             "size": bytes,
             "problem": problem,
         }));
-        let version = format!("{version}{}", if *is_newest { "" } else { " (old)" });
+        let version = format!(
+            "{version}{}",
+            if *is_removed {
+                " (deleted)"
+            } else if *is_newest {
+                ""
+            } else {
+                " (old)"
+            }
+        );
         let problem = problem.clone().unwrap_or_default();
         table.row([owner.to_owned(), name, version, size(*bytes), printable(path.clone()), problem]);
     }

@@ -9,6 +9,7 @@ fn found(kind: FileKind, size: u64, modified: i64) -> Metadata {
         kind,
         size,
         modified: Nanos(modified),
+        changed: Nanos(0),
         mode: None,
         stamp: (0, 0),
         device: 0,
@@ -21,16 +22,16 @@ fn found(kind: FileKind, size: u64, modified: i64) -> Metadata {
 fn files_are_skipped_compared_or_fetched() {
     let mut wanted = Entry::new("f", InodeId(2), Kind::File);
     (wanted.size, wanted.attributes.modified) = (10, Nanos(5));
-    for (there, checksum, want) in [
+    for (there, is_known, want) in [
         (None, false, FileStep::Fetch),
-        (Some((10, 5)), false, FileStep::Keep),
-        (Some((10, 5)), true, FileStep::Compare),
-        (Some((10, 6)), false, FileStep::Compare),
+        (Some((10, 5)), true, FileStep::Keep),
+        (Some((10, 5)), false, FileStep::Compare),
+        (Some((10, 6)), true, FileStep::Compare),
         (Some((9, 5)), false, FileStep::Fetch),
         (Some((9, 5)), true, FileStep::Fetch),
     ] {
         let there = there.map(|(size, modified)| found(FileKind::File, size, modified));
-        assert_eq!(file_step(&wanted, there.as_ref(), checksum), Ok(want), "{there:?}, {checksum}");
+        assert_eq!(file_step(&wanted, there.as_ref(), is_known), Ok(want), "{there:?}, {is_known}");
     }
 }
 

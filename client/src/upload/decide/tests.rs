@@ -9,6 +9,7 @@ fn local(kind: FileKind) -> SourceEntry {
         kind,
         size: if kind == FileKind::File { 5 } else { 0 },
         modified: Nanos(-7),
+        changed: Nanos(0),
         mode: Some(0o4751),
         stamp: (0, 9),
         device: 16,
@@ -16,7 +17,7 @@ fn local(kind: FileKind) -> SourceEntry {
         is_own: true,
     };
     let link = if kind == FileKind::Symlink { "../a" } else { "" };
-    SourceEntry { metadata, link: link.to_owned(), xattrs: BTreeMap::new() }
+    SourceEntry { metadata, link: link.to_owned(), xattrs: BTreeMap::new(), is_stored: true }
 }
 
 /// The same entry in its stored form.
@@ -76,6 +77,7 @@ fn changed_entries_are_detected() {
         (FileKind::File, touch, &options, "upload"),
         (FileKind::File, |e| e.metadata.size = 6, &options, "upload"),
         (FileKind::File, |_| {}, &checksum, "upload"),
+        (FileKind::File, |e| e.is_stored = false, &options, "upload"),
         (FileKind::Symlink, chmod, &options, "keep"),
         (FileKind::Symlink, touch, &options, "set 1 0"),
         (FileKind::Symlink, |e| e.link = "b".to_owned(), &options, "make the link"),

@@ -54,6 +54,7 @@ fn metadata(text: &str) -> Metadata {
         kind: FileKind::File,
         size: size.parse().unwrap(),
         modified: Nanos(stamp as i64),
+        changed: Nanos(0),
         mode: None,
         stamp: (stamp, 1),
         device: 0,

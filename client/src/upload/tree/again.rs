@@ -6,11 +6,9 @@
 use std::path::Path as LocalPath;
 
 use env::Disk;
-use proto::namespace::Attributes;
 use types::{ErrorKind, Path, Result};
 
 use crate::limits::UPLOAD_ATTEMPT_COUNT_MAX;
-use crate::transfer::looks_equal;
 use crate::upload::plan::{FileOptions, UploadPlan};
 use crate::upload::source::unreadable;
 use crate::upload::{FileState, Uploaded, Uploader};
@@ -36,21 +34,25 @@ impl Uploader {
             }
             // The commit may have succeeded and its response been lost.
             let may_be_ours = matches!(error.kind(), ErrorKind::Conflict | ErrorKind::Exists) && attempt > 1;
-            let stored = if may_be_ours { self.find_stored(source, target).await? } else { None };
+            let stored =
+                if may_be_ours { self.find_stored(source, target, &file_options).await? } else { None };
             return stored.ok_or(error);
         }
         unreachable!("the loop ends by returning")
     }
 
-    /// The target's version, if it appears to match the source.
-    async fn find_stored(&self, source: &LocalPath, target: &Path) -> Result<Option<Uploaded>> {
-        let source = source.to_owned();
-        let stat = move |disk: &dyn Disk| disk.metadata(&source).map_err(unreadable);
+    /// The target's version, if it has the source's time and content.
+    async fn find_stored(
+        &self,
+        source: &LocalPath,
+        target: &Path,
+        options: &FileOptions,
+    ) -> Result<Option<Uploaded>> {
+        let path = source.to_owned();
+        let stat = move |disk: &dyn Disk| disk.metadata(&path).map_err(unreadable);
         let found = self.cluster.env.disk.submit(stat).await?;
-        let local = Attributes { modified: found.modified, ..Attributes::default() };
-        let remote = self.namespace.look_for(target).await?;
-        let remote =
-            remote.filter(|remote| looks_equal((found.size, &local), (remote.size, &remote.attributes)));
-        Ok(remote.map(|remote| Uploaded { version: remote.version, size: remote.size, seq: None }))
+        let Some(remote) = self.namespace.look_for(target).await? else { return Ok(None) };
+        let is_stored = self.is_stored(&options.known, (source, found), &remote).await;
+        Ok(is_stored.then_some(Uploaded { version: remote.version, size: remote.size, seq: None }))
     }
 }

@@ -164,9 +164,8 @@ async fn only_changes_are_stored() {
     .await;
 }
 
-/// A file with the same size and time counts as unchanged unless content comparison is requested.
 #[tokio::test]
-async fn contents_are_compared_on_request() {
+async fn size_and_time_do_not_stand_for_content() {
     let forge = |disk: &SimDisk| {
         write(disk, "a", b"ONE");
         set(disk, "a", 0o640, 100);
@@ -176,12 +175,12 @@ async fn contents_are_compared_on_request() {
         &TransferOptions::default(),
         expect![[r#"
         0755 1 /t/
-        0640 100 /t/a "one"
+        0640 100 /t/a "ONE"
         0640 101 /t/b "two"
         0640 102 /t/d/
         0640 103 /t/d/c "three"
         0000 104 /t/l -> a
-        [3, 3, 2, 1, 0]"#]],
+        [3, 2, 2, 1, 0]"#]],
     )
     .await;
     check_changes(

@@ -6,8 +6,7 @@
 pub const PUT_HELP: &str = "\
 The contents of DIR go into PATH, with or without a trailing '/' on either. FILE is stored as PATH, or inside it if \
 PATH is a directory or ends with '/'. Multiple sources go into the directory PATH under their own names. \
-Permissions, times and symbolic links are preserved. Files with the same size and time are skipped unless you pass \
---checksum.
+Permissions, times and symbolic links are preserved. Files whose content is already there are skipped.
 
 A .cloudsyncignore file excludes entries in and below its directory, using .gitignore syntax; --exclude and \
 --include take precedence. If the file is unreadable, its directory is skipped. Entries that cannot be stored are \
@@ -23,7 +22,7 @@ Examples:
 /// The end of `cloudsync get --help`.
 pub const GET_HELP: &str = "\
 The contents of the directory PATH go into DEST, which is created if necessary. A file is saved as DEST, or inside \
-it if DEST is a directory. Files with the same size and time are skipped, and for other files only the changes are \
+it if DEST is a directory. Files whose content is already there are skipped, and for other files only the changes are \
 downloaded. An interrupted download resumes.
 
 New files get their stored permissions and time, but not their owner or setuid and setgid bits. A replaced file \

@@ -100,6 +100,15 @@ pub enum DeviceCommand {
         #[arg(long, value_name = "LOGIN", value_parser = login)]
         user: Option<Login>,
     },
+    /// List the folders into which Nextcloud's desktop app may not write until you allow it
+    Waiting,
+    /// Let Nextcloud's desktop app send its changes to a folder for which it waits
+    Allow {
+        /// Device id, as listed by `device waiting`
+        device: u64,
+        /// The folder, as listed there
+        path: String,
+    },
     /// Sign a device out immediately, end the credentials that it has made, and pause its links
     Remove {
         /// Device id, as listed, or `all`
@@ -248,6 +257,12 @@ impl From<RoleName> for AccessRole {
 pub enum AccessCommand {
     /// List who has access to the namespace
     List,
+    /// List who reaches a file or folder, or anything in it, and by which route
+    Who {
+        /// File or folder
+        #[arg(value_parser = super::values::remote())]
+        path: super::values::Remote,
+    },
     /// Grant access to users or groups
     Grant {
         /// Role to grant

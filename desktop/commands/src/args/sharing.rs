@@ -20,9 +20,9 @@ pub struct ShareRequest {
     /// Login names, confirmed email addresses, or group/NAME
     #[arg(required = true, value_parser = principal)]
     pub who: Vec<Principal>,
-    /// Role to grant
-    #[arg(long, value_enum, default_value_t = RoleName::Viewer)]
-    pub role: RoleName,
+    /// Role to grant; viewer by default, but with --history a member keeps theirs
+    #[arg(long, value_enum)]
+    pub role: Option<RoleName>,
     /// Lifetime of the grant, such as 12h or 30d; unlimited by default
     #[arg(long, value_parser = duration)]
     pub valid: Option<Duration>,
@@ -32,6 +32,9 @@ pub struct ShareRequest {
     /// Do not inherit access from parent folders
     #[arg(long)]
     pub only: bool,
+    /// Also show them the old versions, trash and activity from before their access
+    #[arg(long)]
+    pub history: bool,
     /// A message for the new members' emails
     #[arg(long, default_value = "", hide_default_value = true)]
     pub message: String,

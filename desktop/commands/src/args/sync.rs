@@ -92,6 +92,10 @@ pub struct FolderBinding {
     /// Leave out this directory, relative to the folder, from the first sync on; may be repeated
     #[arg(long, value_name = "DIR", requires = "dir")]
     pub exclude: Vec<PathBuf>,
+    /// In the first sync, combine each local directory with the shared folder of its name, whose members then get
+    /// your files
+    #[arg(long, requires = "dir")]
+    pub join: bool,
 }
 
 /// Which way a folder's changes travel.
@@ -188,7 +192,7 @@ pub enum SyncCommand {
     Resume {
         /// A synced folder; defaults to all
         dir: Option<PathBuf>,
-        /// Answer a guard by merging both sides: nothing is deleted, and missing files are restored
+        /// Answer a guard by merging both sides: nothing is deleted in the cluster, and missing files are restored
         #[arg(long, requires = "dir")]
         restore: bool,
         /// Answer a guard about deleted or emptied files by making the same change in the cluster

@@ -7,7 +7,7 @@ use types::Result;
 /// Options shared by uploads and downloads.
 #[derive(Clone, Debug, Default, Args)]
 pub struct TransferArgs {
-    /// Compare content even if size and modification time match
+    /// Read even the files that are known to be unchanged
     #[arg(short = 'c', long)]
     pub checksum: bool,
     /// Delete entries that are not in the source; excluded entries are kept

@@ -93,9 +93,13 @@ async fn copy_one(
         return Err(Failure::from(Error::invalid(text)));
     }
     let copied = drive.copy_folder(folder, drive, &target).await?;
-    let warnings = Vec::from_iter(copied.failures.iter().map(|e| e.message().to_owned()));
-    let json = json!({ "path": shown, "entries": copied.count, "failures": warnings });
+    let mut warnings = Vec::from_iter(copied.failures.iter().map(|e| e.message().to_owned()));
+    let closed = Vec::from_iter(copied.closed.iter().map(Path::to_string));
+    let json = json!({ "path": shown, "entries": copied.count, "failures": warnings, "closed": closed });
     let exit = if warnings.is_empty() { Exit::Ok } else { Exit::Error };
+    warnings.extend(
+        closed.iter().map(|path| format!("{} is closed to you, and was left out", types::printable(path))),
+    );
     Ok(Outcome { text: String::new(), json, warnings, exit })
 }
 

@@ -6,7 +6,7 @@ use client::drive::reword;
 use client::{Namespace, Usage, mount_of};
 use device::Session;
 use proto::index::IndexStats;
-use proto::namespace::{DirRef, Entry, HIDDEN_DIR, Kind, OrderBy};
+use proto::namespace::{DirRef, Entry, Kind, OrderBy};
 use serde_json::json;
 use types::limits::LIST_PAGE_COUNT_MAX;
 use types::{Error, ErrorKind, Millis, Name, Path, Result, printable};
@@ -68,16 +68,12 @@ pub async fn restore_past(session: &Session, path: &Path, ago: Duration) -> Resu
     let (parent, name) = path.split_last().unzip();
     let drive = session.drive().await?;
     let (mut past, parent) = drive.past(&parent.unwrap_or_default(), time_ago(session, ago)).await?;
-    let names = match name {
-        Some(name) => vec![name.clone()],
-        // Resolved conflicts stay resolved.
-        None => {
-            let entries = past.list(&parent).await?.into_iter().filter(|entry| entry.name != HIDDEN_DIR);
-            entries.map(|entry| Name::parse(&entry.name)).collect::<Result<_>>()?
+    match name {
+        Some(name) => {
+            past.restore(&parent, std::slice::from_ref(name)).await?.into_iter().collect::<Result<()>>()?;
         }
-    };
-    let done = past.restore(&parent, &names).await?;
-    done.into_iter().collect::<Result<Vec<()>>>()?;
+        None => past.restore_all(&parent).await?,
+    }
     let text = format!("restored {} to its earlier state", printable(path.to_string()));
     Ok(Outcome::ok(text, json!({ "path": path.to_string() })))
 }

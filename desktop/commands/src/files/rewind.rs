@@ -70,6 +70,8 @@ async fn run(session: &Session, path: &Path, args: &RewindArgs) -> Result<Outcom
         _ if args.everyone => Undoing::Everyone,
         _ => Undoing::Own,
     };
+    // What other people changed is no part of undoing one person, device or rewind.
+    let is_for_all = matches!(undoing, Undoing::Own | Undoing::Everyone);
     let me = login.map_or_else(|| session.principal(), |login| Ok(Principal::User(login)))?;
     let (rewind, path) = (drive.rewind(path, at, undoing, &me.to_string()).await?, shown);
     let effects = if rewind.is_of_bucket() { BUCKET_EFFECTS } else { EFFECTS };
@@ -81,7 +83,8 @@ async fn run(session: &Session, path: &Path, args: &RewindArgs) -> Result<Outcom
             time(at),
             changes(&preview.tally)
         );
-        return Ok(Outcome::ok(describe(&title, &preview, effects), as_json(&path, at, &preview)));
+        let outcome = Outcome::ok(describe(&title, &preview, effects), as_json(&path, at, &preview));
+        return Ok(if args.dry_run { outcome } else { with_verdict(outcome, &preview.tally, is_for_all) });
     }
     let jobs = rewind.start().await?.finish(&session.cluster).await?;
     let (summary, id) = (jobs.summary(), jobs.first().id);
@@ -92,8 +95,19 @@ async fn run(session: &Session, path: &Path, args: &RewindArgs) -> Result<Outcom
         text +=
             &format!("To take it back, run this command with `--undo {id} --yes` in place of the time.\n");
     }
-    let exit = if summary.tally.of(RewindAction::Skip) > 0 { Exit::Error } else { Exit::Ok };
-    Ok(Outcome { exit, ..Outcome::ok(text, job_json(&jobs)) })
+    Ok(with_verdict(Outcome::ok(text, job_json(&jobs)), &summary.tally, is_for_all))
+}
+
+/// Fails a rewind that leaves anything otherwise than it was.
+fn with_verdict(mut outcome: Outcome, tally: &RewindTally, is_for_all: bool) -> Outcome {
+    let kept = if is_for_all { tally.of(RewindAction::Keep) } else { 0 };
+    if kept > 0 {
+        outcome.text += "To undo other people's changes too, use --everyone or --by.\n";
+    }
+    if kept + tally.of(RewindAction::Skip) + tally.of(RewindAction::RevertOlder) > 0 {
+        outcome.exit = Exit::Error;
+    }
+    outcome
 }
 
 /// The person whose files these are: an administrator names them with `--namespace`.

@@ -155,6 +155,7 @@ fn action(change: &Change) -> (&'static str, Option<&Entry>) {
         Change::Returned { entry, .. } => ("restored", Some(entry)),
         Change::Split { entry, .. } => ("split", Some(entry)),
         Change::Base { .. } => ("begun", None),
+        Change::Conflicted { .. } => ("conflict", None),
         Change::Object { deed: action, .. } => (object_action(*action), None),
     }
 }
@@ -218,7 +219,10 @@ fn record_json(record: &Record, cursor: u64, word: &str, entry: Option<&Entry>) 
             json["etag"] = etag.as_str().into();
         }
         Change::Base { namespace, seq } => json["split_from"] = json!([namespace.0, seq.0]),
-        Change::Created { .. } | Change::Attributed { .. } | Change::Removed { .. } => {}
+        Change::Created { .. }
+        | Change::Attributed { .. }
+        | Change::Removed { .. }
+        | Change::Conflicted { .. } => {}
     }
     json
 }

@@ -90,6 +90,9 @@ pub fn advice(status: &MountStatus, state: &Path, is_running: bool) -> Vec<Strin
             saved.unwrap_or_default()
         ));
     }
+    lines.extend(status.set_aside.iter().map(|dir| {
+        format!("Unsent files of a folder that has gone, or that you can no longer open, are in {dir}")
+    }));
     if status.refused > 0 {
         let (changes, paths) =
             (counted(status.refused, "change"), named(UnsentReason::Refused, status.refused));

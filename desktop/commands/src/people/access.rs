@@ -17,25 +17,12 @@ pub async fn access(session: &Session, command: AccessCommand) -> exit::Result<O
         let who = who.map_or_else(|| session.principal(), Ok)?;
         return reach(session, &who).await;
     }
+    if let AccessCommand::Who { path } = command {
+        return super::routes::who(session, &path.path).await;
+    }
     let namespace = session.namespace_id().await?;
     match command {
-        AccessCommand::List => {
-            let access = cluster.list_access(namespace).await?;
-            let mut table = Table::new(&["who", "role", "since", "until", "by"]);
-            table.row([access.owner.clone(), "owner".into(), String::new(), String::new(), String::new()]);
-            for grant in &access.grants {
-                let until = grant.until.map(time).unwrap_or_default();
-                table.row([
-                    grant.who.to_string(),
-                    grant.role.to_string(),
-                    time(grant.since),
-                    until,
-                    grant.by.clone(),
-                ]);
-            }
-            let grants: Vec<Value> = access.grants.iter().map(grant_json).collect();
-            Ok(Outcome::ok(table.render(), json!({ "owner": access.owner, "grants": grants })))
-        }
+        AccessCommand::List => list(session, namespace).await,
         AccessCommand::Grant { role, who, valid, partly } => {
             let who = session.grantees(who).await?;
             let changes = who.iter().map(|who| (who.clone(), Some(role.into()))).collect();
@@ -52,7 +39,7 @@ pub async fn access(session: &Session, command: AccessCommand) -> exit::Result<O
             let changes = who.iter().map(|who| (who.clone(), None)).collect();
             let change = ChangeAccess { namespace, changes, valid_ms: None, partly, message: String::new() };
             let changed = cluster.change_access(change).await?;
-            let what = format!("cannot use {} any more", described(session, namespace).await);
+            let what = format!("has no grant on {} any more", described(session, namespace).await);
             report_results(&who, &changed.results, changed.told, &what, partly)
         }
         AccessCommand::Give { owner, yes } => {
@@ -83,7 +70,9 @@ pub async fn access(session: &Session, command: AccessCommand) -> exit::Result<O
             let reasons = cluster.explain_access(namespace, &who).await?;
             if reasons.is_empty() {
                 return Ok(Outcome::ok(
-                    format!("{who} may not use it"),
+                    format!(
+                        "{who} may not use it by any grant: `cloudsync access who` lists links and S3 too"
+                    ),
                     json!({ "who": who.to_string(), "reasons": [] }),
                 ));
             }
@@ -108,8 +97,28 @@ pub async fn access(session: &Session, command: AccessCommand) -> exit::Result<O
             let json = json!({ "who": who.to_string(), "reasons": json.collect::<Vec<_>>() });
             Ok(Outcome::ok(text, json))
         }
-        AccessCommand::Reach { .. } => unreachable!("handled above, without a namespace"),
+        AccessCommand::Reach { .. } | AccessCommand::Who { .. } => {
+            unreachable!("handled above, without a namespace")
+        }
     }
+}
+
+async fn list(session: &Session, namespace: NamespaceId) -> exit::Result<Outcome> {
+    let access = session.cluster.list_access(namespace).await?;
+    let mut table = Table::new(&["who", "role", "since", "until", "by"]);
+    table.row([access.owner.clone(), "owner".into(), String::new(), String::new(), String::new()]);
+    for grant in &access.grants {
+        let until = grant.until.map(time).unwrap_or_default();
+        table.row([
+            grant.who.to_string(),
+            grant.role.to_string(),
+            time(grant.since),
+            until,
+            grant.by.clone(),
+        ]);
+    }
+    let grants: Vec<Value> = access.grants.iter().map(grant_json).collect();
+    Ok(Outcome::ok(table.render(), json!({ "owner": access.owner, "grants": grants })))
 }
 
 /// Describes the namespace with its owner, as a reminder of the current identity: `the home of user/ann`.

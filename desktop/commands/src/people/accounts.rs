@@ -165,7 +165,7 @@ async fn export(session: &Session, format: Format) -> exit::Result<Outcome> {
 
 async fn show(session: &Session, login: Login) -> exit::Result<Outcome> {
     let cluster = &session.cluster;
-    let (account, used) = (cluster.fetch_account(&login).await?, used(session).await.get(&login).copied());
+    let (account, used) = (cluster.fetch_account(&login).await?, cluster.stored_by(&login).await.ok());
     let (mut text, mut json) = describe(session, &account, used).await;
     let person = cluster.fetch_person(&login).await?;
     let source = person.profile.source.as_ref().map(|source| source.feed.to_string());
@@ -201,7 +201,8 @@ async fn link_subject(session: &Session, login: Login, id: String) -> exit::Resu
 }
 
 async fn list(session: &Session) -> exit::Result<Outcome> {
-    let (accounts, used) = (session.cluster.list_accounts().await?, used(session).await);
+    let accounts = session.cluster.list_accounts().await?;
+    let used = used(session, Vec::from_iter(accounts.iter().map(|account| account.login.clone()))).await;
     let used = |account: &AccountInfo| used.get(&account.login).copied();
     let mut table = Table::new(&["login", "name", "e-mail", "state", ">tenant", ">quota", "signed in"]);
     for account in &accounts {

@@ -23,7 +23,14 @@ pub async fn device(session: &Session, command: DeviceCommand) -> exit::Result<O
     match command {
         DeviceCommand::List { user } => {
             let login = user.map_or_else(|| session.login().cloned(), Ok)?;
-            devices(session, &login, &[DeviceKind::Device]).await
+            devices(session, &login, &[DeviceKind::Device, DeviceKind::AppPassword]).await
+        }
+        DeviceCommand::Waiting => waiting(session).await,
+        DeviceCommand::Allow { device, path } => {
+            let path = types::Path::parse(&path)?;
+            session.cluster.allow_app(session.login()?, DeviceId(device), path.clone()).await?;
+            let text = format!("device {device} may now write into {path}");
+            Ok(Outcome::ok(text, json!({ "device": device, "path": path.to_string() })))
         }
         DeviceCommand::Remove { device, with_made, keep_made, user } => {
             let login = user.map_or_else(|| session.login().cloned(), Ok)?;
@@ -38,11 +45,31 @@ pub async fn device(session: &Session, command: DeviceCommand) -> exit::Result<O
     }
 }
 
+/// Lists the folders for which the user's syncing apps wait.
+async fn waiting(session: &Session) -> exit::Result<Outcome> {
+    let (mut table, mut rows) = (Table::new(&["id", "name", "folder", "since", "why"]), Vec::new());
+    for app in session.cluster.list_waiting_apps(session.login()?).await? {
+        let why = match app.has_lapsed {
+            true => "it may have changes from before your access ended",
+            false => "other people may read it",
+        };
+        let path = app.path.to_string();
+        table.row([app.device.to_string(), app.name.clone(), path.clone(), time(app.since), why.to_owned()]);
+        rows.push(json!({
+            "device": app.device.0, "name": app.name, "path": path, "since_ms": app.since.0,
+            "has_lapsed": app.has_lapsed,
+        }));
+    }
+    Ok(Outcome::ok(table.render(), serde_json::Value::from(rows)))
+}
+
 /// Runs a `token` subcommand.
 pub async fn token(session: &Session, command: TokenCommand) -> exit::Result<Outcome> {
     let login: Login = session.login()?.clone();
     let (name, account, role, namespaces, valid, out) = match command {
-        TokenCommand::List => return devices(session, &login, &[DeviceKind::Token]).await,
+        TokenCommand::List => {
+            return devices(session, &login, &[DeviceKind::Token, DeviceKind::AppPassword]).await;
+        }
         TokenCommand::Revoke { id } => return remove(session, &login, Some(DeviceId(id))).await,
         TokenCommand::Create { name, account, role, namespaces, valid, out } => {
             (name, account, role, namespaces, valid, out)
@@ -83,11 +110,13 @@ pub async fn devices(session: &Session, login: &Login, kinds: &[DeviceKind]) -> 
         _ => "whole account",
     };
     let devices: Vec<DeviceInfo> = all.into_iter().filter(|device| kinds.contains(&device.kind)).collect();
-    let mut table = Table::new(&["id", "name", "since", "last used", "ends", "at most", "opens", "made by"]);
+    let mut table =
+        Table::new(&["id", "name", "kind", "since", "last used", "ends", "at most", "opens", "made by"]);
     for device in &devices {
         table.row([
             device.id.to_string(),
             device.name.clone(),
+            device.kind.name().to_owned(),
             time(device.created),
             day(device.used),
             device.expires.map(time).unwrap_or_default(),

@@ -18,7 +18,6 @@ use serde_json::{Value, json};
 use types::{Error, ErrorKind, GroupName, Login, Path, Principal, Result, TenantId, counted};
 
 use super::link::link_json;
-use super::report::used;
 use super::report::{account_json, audit_event_json, device_json, reached_json};
 use crate::exit;
 use crate::files::download_outcome;
@@ -34,7 +33,7 @@ pub async fn export(session: &Session, dir: &LocalPath, user: Option<Login>) -> 
     let devices = cluster.list_devices(&login).await?;
     let groups = groups(session, account.tenant, &who).await?;
     let mut documents = vec![
-        ("account.json", account_json(&account, used(session).await.get(&login).copied())),
+        ("account.json", account_json(&account, session.cluster.stored_by(&login).await.ok())),
         ("devices.json", devices.iter().map(device_json).collect()),
         ("groups.json", groups.into()),
         ("access.json", reached.iter().map(reached_json).collect()),

@@ -3,7 +3,7 @@
 use client::NewLink;
 use client::line::token_line;
 use device::{NamespaceRef, Session};
-use proto::links::{LinkAction, LinkDetails, LinkEdit, LinkInfo, LinkUse};
+use proto::links::{LinkAction, LinkDetails, LinkEdit, LinkInfo, LinkRule, LinkUse};
 use serde_json::{Value, json};
 use types::{DeviceId, Error, Login};
 
@@ -20,7 +20,9 @@ pub async fn link(session: &Session, command: LinkCommand) -> exit::Result<Outco
     let (path, role, valid, name, out, password, download_limit) = match command {
         LinkCommand::List => {
             let home = session.find(&NamespaceRef::Home(login.clone())).await?;
-            return Ok(listing(&session.cluster.find_own_links(&login, home).await?, Some(&login)));
+            let mut links = session.cluster.find_own_links(&login, home).await?;
+            links.retain(|link| link.kind().is_public());
+            return Ok(listing(&links, Some(&login)));
         }
         LinkCommand::Log { id } => {
             let creator = session.cluster.link_creator(DeviceId(id), &login).await?;
@@ -78,7 +80,7 @@ pub async fn link(session: &Session, command: LinkCommand) -> exit::Result<Outco
 pub fn listing(links: &[LinkDetails], own: Option<&Login>) -> Outcome {
     let mut table =
         Table::new(&["id", "name", "opens", "as", "password", "downloads", "since", "ends", "by", "for"]);
-    for LinkDetails { info: link, by, terms, is_lapsed, is_paused, .. } in links {
+    for LinkDetails { info: link, by, terms, is_lapsed, is_paused, stopped_by, until, .. } in links {
         table.row([
             link.id.to_string(),
             link.name.clone(),
@@ -91,10 +93,11 @@ pub fn listing(links: &[LinkDetails], own: Option<&Login>) -> Outcome {
                 (count, Some(limit)) => format!("{count} of {limit}"),
             },
             time(link.created),
-            match (*is_lapsed, *is_paused) {
-                (true, _) => "ended".to_owned(),
-                (false, true) => "paused".to_owned(),
-                (false, false) => link.expires.map(time).unwrap_or_default(),
+            match (*is_lapsed, *is_paused, *stopped_by) {
+                (true, ..) => "ended".to_owned(),
+                (false, true, _) => "paused".to_owned(),
+                (false, false, Some(rule)) => format!("stopped: {}", explain(rule).1),
+                (false, false, None) => until.map(time).unwrap_or_default(),
             },
             if Some(by) == own { String::new() } else { by.to_string() },
             terms.recipient.as_ref().map_or_else(|| "the public".to_owned(), Login::to_string),
@@ -107,12 +110,23 @@ pub fn listing(links: &[LinkDetails], own: Option<&Login>) -> Outcome {
         json["token"] = link.token.as_ref().map(token_line).into();
         json["is_lapsed"] = link.is_lapsed.into();
         json["is_paused"] = link.is_paused.into();
+        json["stopped_by"] = link.stopped_by.map(|rule| explain(rule).0).into();
+        json["expires_ms"] = link.until.map(|end| end.0).into();
         json
     };
     Outcome::ok(
         table.without_empty(&["password", "downloads", "ends", "by"]).render(),
         links.iter().map(json).collect(),
     )
+}
+
+/// A rule's name in `admin rules`, and what it holds against a link.
+fn explain(rule: LinkRule) -> (&'static str, &'static str) {
+    match rule {
+        LinkRule::Makers => ("links", "its creator may have no public links"),
+        LinkRule::Password => ("link-password", "it needs a password"),
+        LinkRule::Age => ("link-days", "it is too old"),
+    }
 }
 
 fn log(uses: &[LinkUse]) -> Outcome {

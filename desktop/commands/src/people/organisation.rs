@@ -81,7 +81,9 @@ pub async fn guests(session: &Session) -> exit::Result<Outcome> {
 async fn list(session: &Session, kind: AccountKind, only_guests: bool) -> exit::Result<Outcome> {
     let mut filter = PeopleFilter::default();
     (filter.kind, filter.only_guests) = (Some(kind), only_guests);
-    let (found, used) = (session.cluster.list_people(&filter).await?, super::report::used(session).await);
+    let found = session.cluster.list_people(&filter).await?;
+    let logins = Vec::from_iter(found.iter().map(|record| record.info.login.clone()));
+    let used = super::report::used(session, logins).await;
     let (mut table, mut values) =
         (Table::new(&["login", "name", "state", ">quota", "folder", "invited by"]), Vec::new());
     for record in found {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use device::Session;
-use proto::accounts::{AccountInfo, AccountState, DeviceInfo, DeviceKind};
+use proto::accounts::{AccountInfo, AccountState, DeviceInfo};
 use proto::audit::AuditEvent;
 use proto::shares::{AccessRole, ReachedNamespace, Told};
 use serde_json::{Value, json};
@@ -12,16 +12,9 @@ use types::{Error, Login, Principal, Result};
 
 use crate::output::{size, time};
 
-/// Bytes owned by each user, as far as the caller can see.
-pub async fn used(session: &Session) -> BTreeMap<Login, u64> {
-    let mut used = BTreeMap::new();
-    // Accounts are still listed if usage is unavailable.
-    for namespace in session.cluster.list_namespaces().await.unwrap_or_default() {
-        if let Ok(Principal::User(login)) = Principal::parse(&namespace.owner) {
-            *used.entry(login).or_default() += namespace.bytes;
-        }
-    }
-    used
+/// The bytes that each of these accounts stores. Accounts are still listed if that is unavailable.
+pub async fn used(session: &Session, logins: Vec<Login>) -> BTreeMap<Login, u64> {
+    session.cluster.stored_bytes(&logins).await.unwrap_or_default()
 }
 
 pub fn state_word(state: AccountState) -> &'static str {
@@ -85,7 +78,7 @@ pub fn account_json(account: &AccountInfo, used: Option<u64>) -> Value {
 pub fn device_json(device: &DeviceInfo) -> Value {
     json!({
         "device": device.id.0,
-        "kind": if device.kind == DeviceKind::Token { "token" } else { "device" },
+        "kind": device.kind.name(),
         "name": device.name,
         "created_ms": device.created.0,
         "used_ms": device.used.0,

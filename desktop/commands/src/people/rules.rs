@@ -19,6 +19,7 @@ pub async fn rules(session: &Session, command: AdminRules) -> exit::Result<Outco
     let (yes, new) = (changes.yes, changed(old, *changes));
     let found = cluster.preview_rules(tenant, &new).await?;
     let buckets = cluster.list_public_buckets(cluster, &found.former_publishers).await?;
+    let opened = cluster.list_public_buckets(cluster, &found.new_publishers).await?;
     let links = |links: &[LinkDetails]| {
         Vec::from_iter(
             links.iter().map(|link| format!("{} ({} of {})", link.info.id, link.info.name, link.by)),
@@ -29,6 +30,13 @@ pub async fn rules(session: &Session, command: AdminRules) -> exit::Result<Outco
         ("stopped_links", "links that stop", links(&found.stopped_links)),
         ("shortened_links", "links that end sooner", links(&found.shortened_links)),
         ("closed_buckets", "buckets that close", buckets.iter().map(ToString::to_string).collect()),
+        ("reopened_links", "links that work again", links(&found.reopened_links)),
+        ("lengthened_links", "links that end later", links(&found.lengthened_links)),
+        (
+            "reopened_buckets",
+            "buckets that are public again",
+            opened.iter().map(ToString::to_string).collect(),
+        ),
         ("without_codes", "people who must set up an authenticator", names(&found.without_codes)),
         ("without_provider", "people who must sign in through the provider", names(&found.without_provider)),
         ("former_inviters", "people who can no longer invite", names(&found.former_inviters)),

@@ -1,30 +1,31 @@
-//! `share`, `unshare` and `shared`: shared folders.
+//! `share` and `shared`: shared folders.
 
-use client::{NewLink, SharedWithMe};
+use client::drive::DriveEntry;
+use client::{Drive, NewLink, SharedWithMe};
 use device::Session;
-use proto::links::{LinkScope, LinkTerms};
+use proto::links::LinkTerms;
 use proto::namespace::{Attributes, DirRef, Expect, Kind, NewContent, Op, mount_target};
-use proto::shares::{AccessRole, ChangeAccess};
+use proto::shares::{AccessRole, ChangeAccess, ShareFolder};
 use serde_json::{Value, json};
 use types::{Error, NamespaceId, Nanos, Path, Principal, counted, printable};
 
 use super::access::report_results;
-use crate::args::{ShareRequest, SharedCommand, UnshareRequest};
+use crate::args::{ShareRequest, SharedCommand};
 use crate::exit;
 use crate::output::{Outcome, Table};
 use crate::sync::at_path;
 
-/// Maximum number of revoked users who are individually checked for remaining access.
-const ACCESS_CHECK_COUNT_MAX: usize = 20;
-
 /// Shares a folder in place, or one file.
 pub async fn share(session: &Session, request: ShareRequest) -> exit::Result<Outcome> {
-    let ShareRequest { path, who, role, valid, partly, only, message } = request;
+    let ShareRequest { path, who, role, valid, partly, only, history, message } = request;
     let who = session.grantees(who).await?;
-    let (role, valid_ms) = (AccessRole::from(role), valid.map(|valid| valid.as_millis() as u64));
+    let keeps_grants = history && role.is_none() && valid.is_none();
+    let (role, valid_ms) =
+        (role.map_or(AccessRole::Viewer, AccessRole::from), valid.map(|valid| valid.as_millis() as u64));
     let file = at_path(session, &path, async |session, path| {
-        let (namespace, at) = session.namespace().await?.follow(path).await?;
-        let file = namespace.stat(&at).await?.filter(|entry| entry.kind == Kind::File);
+        let file = Drive::of(session.namespace().await?).stat(path).await?;
+        let Some(DriveEntry { volume: namespace, .. }) = &file else { return Ok(None) };
+        let file = file.as_ref().map(DriveEntry::stored).filter(|entry| entry.kind == Kind::File);
         let (namespace, name) = (namespace.id(), path.to_string());
         Ok(file.map(|file| NewLink {
             namespace,
@@ -37,19 +38,33 @@ pub async fn share(session: &Session, request: ShareRequest) -> exit::Result<Out
         }))
     });
     if let Some(new) = file.await? {
+        if history {
+            return Err(
+                Error::invalid("a file's share shows only its present version: share its folder").into()
+            );
+        }
         return share_file(session, new, &who, message).await;
     }
     let shared = at_path(session, &path, async |session, path| {
-        Ok((session.namespace().await?.share(DirRef::Path(path.clone())).await?, path.clone()))
+        let top = session.namespace().await?;
+        // A team's manager shares a closed folder without opening it.
+        let id = match Drive::of(top.clone()).stat(path).await?.and_then(|found| found.stored().mount()) {
+            Some(id) => id,
+            None => top.share(DirRef::Path(path.clone())).await?,
+        };
+        Ok((id, path.clone()))
     });
     let (namespace, path) = shared.await?;
     let changes = who.iter().map(|who| (who.clone(), Some(role))).collect();
     let change = ChangeAccess { namespace, changes, valid_ms, partly, message };
-    let changed = session.cluster.change_access(change).await?;
-    if only && (partly || changed.results.iter().all(|result| result.is_ok())) {
-        session.cluster.close_folder(namespace, true).await?;
-    }
-    let what = format!("can use {} as {role}", printable(path.to_string()));
+    let changed = session
+        .cluster
+        .share_folder(ShareFolder { change, closes: only, with_history: history, keeps_grants })
+        .await?;
+    let what = match keeps_grants {
+        true => format!("can read {} with its past", printable(path.to_string())),
+        false => format!("can use {} as {role}", printable(path.to_string())),
+    };
     let mut outcome = report_results(&who, &changed.results, changed.told, &what, partly)?;
     outcome.json["namespace"] = namespace.0.into();
     Ok(outcome)
@@ -74,77 +89,6 @@ async fn share_file(
     }
     let what = format!("can use {} as {}", printable(&new.name), new.role);
     report_results(who, &results, Default::default(), &what, true)
-}
-
-/// Ends the links that open for these people, or for anybody in particular.
-async fn unshare_file(
-    session: &Session,
-    file: LinkScope,
-    who: Vec<Principal>,
-    shown: &str,
-) -> exit::Result<Outcome> {
-    let (mut ended, mut results) = (Vec::new(), Vec::new());
-    for link in session.cluster.find_links(file).await? {
-        let recipient = link.terms.recipient.map(Principal::User);
-        if let Some(recipient) = recipient.filter(|it| who.is_empty() || who.contains(it)) {
-            results.push(session.cluster.remove_device(&link.by, Some(link.info.id)).await.map(drop));
-            ended.push(recipient);
-        }
-    }
-    if ended.is_empty() {
-        return Err(
-            Error::not_found(format!("{shown} is not shared that way: see `cloudsync link list`")).into()
-        );
-    }
-    report_results(&ended, &results, Default::default(), &format!("no longer has a share of {shown}"), true)
-}
-
-/// Revokes access for the named principals, or for everyone but the owner.
-pub async fn unshare(session: &Session, request: UnshareRequest) -> exit::Result<Outcome> {
-    let UnshareRequest { path, who } = request;
-    let mut who = session.members(who).await?;
-    let (path, shown) = (path.path.clone(), printable(path.path.to_string()));
-    let (namespace, at) = session.namespace().await?.follow(&path).await?;
-    if let Some(file) = namespace.stat(&at).await.ok().flatten().filter(|entry| entry.kind == Kind::File) {
-        return unshare_file(session, LinkScope::Item(namespace.id(), file.inode), who, &shown).await;
-    }
-    if !at.is_root() || path.is_root() {
-        return Err(Error::not_found(format!("{shown} is not shared: see `cloudsync shared`")).into());
-    }
-    let (namespace, mut open_links) = (namespace.id(), None);
-    if who.is_empty() {
-        let links = session.cluster.find_links(LinkScope::Namespace(namespace)).await.unwrap_or_default();
-        let count = links.iter().filter(|link| !link.is_lapsed).count() as u64;
-        open_links = (count > 0)
-            .then(|| format!("{shown} still has {}: see `cloudsync link list`", counted(count, "link")));
-        let access = session.cluster.list_access(namespace).await?;
-        who = access.grants.into_iter().map(|grant| grant.who).collect();
-        if who.is_empty() {
-            let mut outcome = Outcome::ok(format!("{shown} has no direct grants"), json!({ "done": 0 }));
-            outcome.warnings.extend(open_links);
-            return Ok(outcome);
-        }
-    }
-    let changes = who.iter().map(|who| (who.clone(), None)).collect();
-    let change = ChangeAccess { namespace, changes, valid_ms: None, partly: false, message: String::new() };
-    let changed = session.cluster.change_access(change).await?;
-    let ended = counted(changed.told.connections.into(), "session");
-    let what = format!("cannot use {shown} any more; {ended} ended");
-    let mut outcome = report_results(&who, &changed.results, changed.told, &what, false)?;
-    outcome.warnings.extend(open_links);
-    for who in who.iter().take(ACCESS_CHECK_COUNT_MAX) {
-        let reasons = session.cluster.explain_access(namespace, who).await.unwrap_or_default();
-        if let Some(reason) = reasons.first() {
-            let role = reason.grant.role;
-            let through = if reason.grant.who == *who {
-                "of a parent folder".to_owned()
-            } else {
-                format!("of {}", reason.grant.who)
-            };
-            outcome.warnings.push(format!("{who} still has access as {role}, because {through}"));
-        }
-    }
-    Ok(outcome)
 }
 
 /// Lists incoming and outgoing shares, or mounts or leaves one.
@@ -231,6 +175,7 @@ mod tests {
                 owner: "user/ann".into(),
                 roles: vec![(who("bob"), AccessRole::Viewer), (who("group/family"), AccessRole::Editor)],
                 grant_count: 2,
+                since: types::Millis(0),
             },
             places: vec![Path::parse("/from ann").unwrap()],
         }];

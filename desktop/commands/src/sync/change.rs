@@ -28,6 +28,7 @@ impl From<FolderBinding> for FolderChoices {
                 SyncDirection::Download => Direction::Download,
             }),
             exclude: binding.exclude,
+            join: binding.join,
         }
     }
 }

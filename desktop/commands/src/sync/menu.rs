@@ -141,12 +141,13 @@ async fn copy_address(url: &str, kind: &str, access: &str) -> Vec<String> {
 }
 
 /// Whether a link is what the menu would create, so that handing it out grants neither more nor less.
-fn is_plain(LinkDetails { info, terms, is_lapsed, is_paused, .. }: &LinkDetails) -> bool {
+fn is_plain(LinkDetails { info, terms, is_lapsed, is_paused, stopped_by, .. }: &LinkDetails) -> bool {
     let is_limited = info.has_password || info.expires.is_some() || info.download_limit.is_some();
     info.role == AccessRole::Viewer
         && !is_limited
         && !is_lapsed
         && !is_paused
+        && stopped_by.is_none()
         && *terms == LinkTerms::default()
 }
 

@@ -86,5 +86,5 @@ async fn commit(session: &Session, conflict: &SyncConflict, merged: &LocalPath) 
     let uploader =
         Uploader::new(session.cluster.clone(), namespace.clone(), session.blocks(), Arc::default());
     let (manifest, receipts) = uploader.store_stream(size, pieces.boxed()).await?;
-    resolve_conflict(&namespace, &session.blocks(), conflict, Resolution::Merged(manifest, receipts)).await
+    resolve_conflict(&namespace, conflict, Resolution::Merged(manifest, receipts)).await
 }

@@ -10,7 +10,7 @@ use env::Space;
 use env::time::{now, sleep, timeout};
 use libc::{EACCES, EDQUOT};
 use proto::quotas::FetchQuota;
-use types::{ErrorKind, Path, Principal, Result};
+use types::{ErrorKind, Path, Result};
 
 use super::MountedDrive;
 use crate::allowance::Allowance;
@@ -31,7 +31,7 @@ impl MountedDrive {
         if known.expiry.is_none_or(|expiry| expiry <= now()) || known.room.is_some_and(|room| room < growth) {
             Box::pin(self.renew_allowance(volume, growth)).await;
         }
-        if self.with(|overlay| overlay.is_read_only(volume)) {
+        if self.with(|overlay| overlay.is_read_only(volume) || overlay.is_ending(dir)) {
             return Err(CallError(EACCES));
         }
         if let Some(room) = &mut self.allowances().entry(volume).or_default().room {
@@ -59,6 +59,9 @@ impl MountedDrive {
             self.allowances().retain(|volume, _| volumes.contains(volume));
             for volume in volumes {
                 self.examine(volume).await;
+            }
+            for volume in self.with(|overlay| overlay.closed_volumes()) {
+                self.try_closed(volume).await;
             }
             sleep(ALLOWANCE_POLL_PAUSE).await;
         }
@@ -143,9 +146,7 @@ impl MountedDrive {
         if let Some(login) = connection.login.as_ref().filter(|_| group == TOP) {
             let account = connection.cluster.fetch_account(login).await?;
             if let Some(total) = account.quota.filter(|_| account.home == namespace.id()) {
-                let owner = Principal::User(login.clone()).to_string();
-                let all = connection.cluster.list_namespaces().await?;
-                let used: u64 = all.iter().filter(|one| one.owner == owner).map(|one| one.bytes).sum();
+                let used = connection.cluster.stored_by(login).await?;
                 return Ok(Space { total, free: total.saturating_sub(used.saturating_add_signed(unsent)) });
             }
         }

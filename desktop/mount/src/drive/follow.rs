@@ -10,6 +10,7 @@ use env::time::sleep;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use proto::namespace::{Change, DirRef, JournalPage, OrderBy, Record};
+use rules::refusal::ends_access;
 use types::limits::LIST_PAGE_COUNT_MAX;
 use types::{Error, ErrorKind, InodeId, Path, Result, Seq};
 
@@ -59,10 +60,11 @@ impl MountedDrive {
     }
 
     pub(super) async fn namespace(&self, volume: Ino) -> Result<Arc<Namespace>> {
-        let volume = self.with(|overlay| overlay.volume(volume));
-        self.origin
-            .namespace(volume.ok_or_else(|| Error::not_found("the folder was removed"))?.namespace)
-            .await
+        let found = self.with(|overlay| overlay.volume(volume));
+        let id = found.ok_or_else(|| Error::not_found("the folder was removed"))?.namespace;
+        let namespace = self.origin.namespace(id).await?;
+        self.confirm_access(volume, &namespace).await?;
+        Ok(namespace)
     }
 
     async fn follow_volume(self: Arc<Self>, volume: Ino) -> Ino {
@@ -90,7 +92,10 @@ impl MountedDrive {
                 failures = 0;
                 continue;
             };
-            if failures == 0 {
+            self.with(|overlay| overlay.doubt_access(Some(volume)));
+            if ends_access(&error) {
+                self.change(|overlay| overlay.lose_access(volume));
+            } else if failures == 0 {
                 tracing::warn!("cannot follow changes in {}/: {error}", self.with(|o| o.describe(volume)));
             }
             if matches!(error.kind(), ErrorKind::Denied | ErrorKind::NotFound) {
@@ -171,7 +176,7 @@ impl MountedDrive {
     }
 
     /// Starts over in all volumes after a restore from backup, since their positions now stand for other changes.
-    async fn enter_history(&self, current: u64) -> Result<()> {
+    pub(super) async fn enter_history(&self, current: u64) -> Result<()> {
         let mut history = self.history.lock().await;
         if *history == current {
             return Ok(());

@@ -16,12 +16,12 @@ use env::time::{now, sleep, timeout, timeout_at};
 use proto::namespace::{Done, Mode, Op};
 use rules::ignore::check_size;
 use rules::limits::IGNORE_FILE_SIZE_MAX;
-use rules::refusal::{Refusal, outcome};
+use rules::refusal::{Refusal, ends_access, outcome};
 use types::{Error, InodeId, NamespaceId, Path, Result, Seq};
 
 use super::MountedDrive;
 use crate::fault::CallError;
-use crate::inode::{Dentry, Ino, InodeBody, MountInode, Prepared, TOP};
+use crate::inode::{Dentry, Ino, InodeBody, MountInode, Prepared};
 use crate::limits::{DRAIN_TIMEOUT, ROUND_PAUSE, STORE_COUNT_MAX, TRASH_SEARCH_PAGE_COUNT_MAX, retry_time};
 use crate::names::moved_aside;
 use crate::overlay::{PushRound, PushStep};
@@ -79,6 +79,7 @@ impl MountedDrive {
     async fn round(self: &Arc<Self>, transfers: &mut JoinSet<()>) -> Result<Option<Duration>> {
         let confirmed =
             self.confirm().await.and(self.read_rule_files().await).and(self.publish_indexes().await);
+        let confirmed = confirmed.and(Box::pin(self.end_pairings()).await);
         let confirmed = confirmed.and(self.restore_repositories().await);
         let confirmed = confirmed.and(Box::pin(self.take_back_settings()).await);
         self.follow_renamed_refs().await;
@@ -92,7 +93,14 @@ impl MountedDrive {
         let wait = if is_idle { round.wait.into_iter().chain(renewal).min() } else { Some(Duration::ZERO) };
         let (mut batches, mut unlistable) = (BTreeMap::<Ino, Vec<(Ino, Op)>>::new(), BTreeSet::new());
         let mut checked = BTreeMap::new();
+        let mut held = Box::pin(self.closed_copies(&round.steps)).await?;
         for (ino, step) in round.steps {
+            if let Some(error) = held.remove(&ino) {
+                self.with(|overlay| overlay.withhold(ino));
+                self.with(|overlay| overlay.update_live(ino, |live| live.is_busy = false));
+                self.finished(ino, Err(error));
+                continue;
+            }
             match step {
                 PushStep::Store(namespace) => transfers.spawn(self.clone().transfer(ino, Some(namespace))),
                 PushStep::Spool => transfers.spawn(self.clone().transfer(ino, None)),
@@ -111,13 +119,13 @@ impl MountedDrive {
                     }
                     self.finished(ino, checked[&dir].clone());
                 }
-                PushStep::Send(send) if self.would_publish(ino, send.1.volume).await => {
-                    let text = "it was deleted or moved, and other people could read it here now: move your changed \
-                                files elsewhere, and remove what is left";
-                    self.with(|overlay| overlay.withhold(ino));
-                    self.finished(ino, Err(Error::invalid(text)));
-                }
-                PushStep::Send(send) => batches.entry(send.1.volume).or_default().push((ino, send.0)),
+                PushStep::Send(send) => match Box::pin(self.check_readers(ino, send.1.volume)).await {
+                    Ok(()) => batches.entry(send.1.volume).or_default().push((ino, send.0)),
+                    refusal => {
+                        self.with(|overlay| overlay.withhold(ino));
+                        self.finished(ino, refusal);
+                    }
+                },
                 PushStep::Undo => self.change(|o| tracing::warn!("a move to {} was undone", o.describe(ino))),
             }
         }
@@ -179,15 +187,6 @@ impl MountedDrive {
             _ = self.write_if(volume, Premises::default(), vec![op]).await;
         }
         renewal
-    }
-
-    /// Whether sending an entry would bring back what has departed, where others may read it.
-    async fn would_publish(&self, ino: Ino, volume: Ino) -> bool {
-        let is_private = async {
-            let id = self.namespace(volume).await?.id();
-            self.origin.connection().await?.0.cluster.is_private(id).await
-        };
-        self.with(|overlay| overlay.has_departed(ino)) && (volume != TOP || is_private.await != Ok(true))
     }
 
     fn plan(&self, transfers: usize) -> PushRound {
@@ -265,6 +264,9 @@ impl MountedDrive {
                 overlay.set_refusal(ino, None);
                 return overlay.update_live(ino, |live| live.failures = 0);
             };
+            if ends_access(&error) {
+                overlay.doubt_access(None);
+            }
             // A lost race is resolved by the journal, so it is logged only if it persists.
             let refusal = Refusal::of(&error);
             let (failures, tolerated) = (overlay.failed(ino), if refusal == Refusal::Race { 3 } else { 0 });

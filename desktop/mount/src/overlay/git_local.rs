@@ -83,7 +83,7 @@ impl Overlay {
 
     /// The entry that programs find under a name.
     pub fn find_shown(&self, at: &Dentry) -> Option<Ino> {
-        self.find(at).filter(|ino| !self.is_hidden(*ino))
+        self.find(at).filter(|ino| !self.is_hidden(*ino) && !self.is_closed(*ino))
     }
 
     /// The entries that programs find in a directory, by name. The others are noted for [`Self::hidden_entries`].
@@ -94,7 +94,7 @@ impl Overlay {
         entries.retain(|(ino, ..)| {
             let is_hidden = is_gits && self.is_hidden(*ino);
             self.update_live(*ino, |live| live.hidden_in = is_hidden.then_some(dir));
-            !is_hidden
+            !is_hidden && !self.is_closed(*ino)
         });
         entries
     }

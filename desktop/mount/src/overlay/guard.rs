@@ -121,6 +121,7 @@ impl Overlay {
     /// Forgets what was decided about changes that are over.
     pub fn prune_verdicts(&mut self) {
         self.prune_rules();
+        self.prune_access();
         let groups = self.unjudged();
         let Self { verdicts, inodes, pending, guard, .. } = self;
         guard.bursts.retain(|group, _| groups.contains_key(group));

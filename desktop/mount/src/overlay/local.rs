@@ -1,6 +1,6 @@
 //! Applies system calls. None waits for the cluster; the caller lists the directories first.
 
-use libc::{EEXIST, EINVAL, EISDIR, ENAMETOOLONG, ENOENT, ENOTDIR, ENOTEMPTY, EPERM, ESTALE, EXDEV};
+use libc::{EACCES, EEXIST, EINVAL, EISDIR, ENAMETOOLONG, ENOENT, ENOTDIR, ENOTEMPTY, EPERM, ESTALE, EXDEV};
 use proto::namespace::{Attributes, Kind, check_link, mounted};
 use types::Nanos;
 use types::limits::{PATH_DEPTH_MAX, PATH_SIZE_MAX};
@@ -35,6 +35,7 @@ impl Overlay {
         self.check_name(&at)?;
         match &body {
             _ if self.find_shown(&at).is_some() => return Err(CallError(EEXIST)),
+            _ if self.find(&at).is_some_and(|other| self.is_closed(other)) => return Err(CallError(EACCES)),
             InodeBody::Link(target) if check_link(target).is_err() => return Err(CallError(ENAMETOOLONG)),
             InodeBody::Link(target) if mounted(target).is_some() => return Err(CallError(EPERM)),
             _ => {}

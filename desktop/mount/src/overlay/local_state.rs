@@ -4,13 +4,15 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use client::IgnoreFiles;
+use proto::seen::Seen;
+use rules::closed_copies::HeldCopies;
 use rules::git::ObjectId;
 use rules::notices::NoticeBoard;
 use rules::office::OfficeLocks;
 use serde::{Deserialize, Serialize};
-use types::{Path, Result, Seq};
+use types::{InodeId, NamespaceId, Path, Result, Seq};
 
-use crate::inode::Ino;
+use crate::inode::{Ino, StoredVersion};
 
 /// The part that is saved after the verdicts (docs/internals/formats/mount.md).
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,6 +31,16 @@ pub(crate) struct SavedRules {
     pub(super) deleted: BTreeMap<Ino, DeletedRepository>,
 }
 
+/// The part that is saved after that.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct SavedAccess {
+    /// By volume, the latest confirmation of the access under which it was entered. It outlasts a removal elsewhere.
+    pub(super) seen: BTreeMap<Ino, Seen>,
+    /// The entries that have outlasted their removal elsewhere, with the ids that they had.
+    pub(super) removed: BTreeMap<Ino, (NamespaceId, InodeId)>,
+    pub(super) held_copies: HeldCopies<Ino>,
+}
+
 /// What to take from the trash for one repository.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct DeletedRepository {
@@ -43,10 +55,19 @@ pub(crate) struct DeletedRepository {
 /// The directories above an entry that have ignore files, with their paths.
 pub(super) type RuleChain = Vec<(Ino, String)>;
 
-/// Only `saved` outlasts a restart: the rest is derived again.
+/// Only `saved` and `access` outlast a restart: the rest is derived again.
 #[derive(Debug, Default)]
 pub(super) struct LocalState {
     pub(super) saved: SavedRules,
+    pub(super) access: SavedAccess,
+    /// The volumes whose access was confirmed since the connection last failed.
+    pub(super) confirmed_volumes: BTreeSet<Ino>,
+    /// The volumes that the user has lost, and the entries that were moved to other readers, until they are cleared away.
+    pub(super) ended: BTreeSet<Ino>,
+    /// The volumes that the user cannot open.
+    pub(super) closed: BTreeSet<Ino>,
+    /// The files of the volumes that have gone, which may be cached.
+    pub(super) dropped: Vec<StoredVersion>,
     /// The visible ignore files.
     pub(super) rule_files: BTreeSet<Ino>,
     /// By directory, the ignore file that was read and its stamp then.

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use proto::namespace::{Change, Entry, Kind, Record};
+use proto::seen::Seen;
 use types::{InodeId, NamespaceId, Seq};
 
 use super::{Invalidation, Overlay, departed};
@@ -141,7 +142,12 @@ impl Overlay {
                     self.put(volume, dir, entry, matches!(change, Change::Created { .. }));
                 }
                 (Change::Split { namespace, .. }, _, Some(ino)) => match link {
-                    Some(link) if link.mount() == Some(*namespace) => self.share(ino, *namespace, link),
+                    Some(link) if link.mount() == Some(*namespace) => {
+                        self.share(ino, *namespace, link);
+                        // The outer access may have been confirmed since, which says nothing about this folder.
+                        let seen = self.access(volume).0.map(|seen| seen.min(Seen(record.time)));
+                        self.local.access.seen.extend(seen.map(|seen| (ino, seen)));
+                    }
                     _ => self.remove(ino),
                 },
                 (Change::Removed { .. }, _, Some(ino)) => {
@@ -207,7 +213,9 @@ impl Overlay {
                 && self.find(&new.at).is_some_and(is_new_file)
     }
 
-    fn update(&mut self, ino: Ino, new: Upstream) {
+    fn update(&mut self, ino: Ino, mut new: Upstream) {
+        // The journal does not say that.
+        new.entry.flags |= if self.local.closed.contains(&ino) { Entry::IS_CLOSED } else { 0 };
         let inode = &self.inodes[&ino];
         let (old, sent) = (inode.remote().expect("it was found by its id"), inode.binding.sent.as_ref());
         let is_own_move = old.at != new.at && sent.is_some_and(|sent| sent.at == new.at);
@@ -277,6 +285,7 @@ impl Overlay {
     /// Records that an entry has left the known part of the tree. Files and links that were edited or renamed here stay
     /// and are created again.
     pub(super) fn remove(&mut self, ino: Ino) {
+        self.note_departure(ino);
         self.stored_children(ino).into_iter().for_each(|child| self.remove(child));
         self.drop_leftovers(ino);
         let inode = &self.inodes[&ino];
@@ -293,6 +302,9 @@ impl Overlay {
             self.relocate(ino, None);
         }
         self.settle(ino);
+        if self.get(ino).is_none_or(|inode| inode.at.is_none()) {
+            self.local.access.removed.remove(&ino);
+        }
     }
 
     /// Turns a directory into a shared folder in place, so that open files and pending changes in it carry on.

@@ -1,5 +1,6 @@
 //! Runs overlays against a model of the cluster: scripted saves and races, then random work with crashes.
 
+mod endings;
 mod guard;
 mod model;
 

@@ -1,6 +1,7 @@
 //! Plans the scheduled items and dispatches their steps.
 
 use proto::namespace::Kind;
+use rules::refusal::ends_access;
 use types::{Error, Result};
 
 use super::{DOWNLOADS, Engine};
@@ -9,7 +10,6 @@ use crate::config::Direction;
 use crate::failure::{StepFailure, StepResult};
 use crate::item::{ItemId, ROOT, Sent, Side, TreeNode};
 use crate::limits::{LARGE_TRANSFER_COUNT_MAX, SMALL_TRANSFER_COUNT_MAX, STEP_ITEM_COUNT_MAX};
-use crate::open::FirstSync;
 use crate::plan::{Plan, Planner, Step};
 use crate::rewrite::Rewrite;
 use crate::schedule::WaitReason;
@@ -17,7 +17,8 @@ use crate::trees::Trees;
 
 impl Engine {
     pub(super) fn work(&mut self) -> Result<()> {
-        if !self.journal.is_settled() || !self.choose_directories()? {
+        self.holds.copy_finder = None;
+        if !self.journal.is_settled() || self.holds.is_ending || !self.choose_directories()? {
             return Ok(());
         }
         for _ in 0..STEP_ITEM_COUNT_MAX {
@@ -25,6 +26,9 @@ impl Engine {
                 Some(id) => self.process_item(id)?,
                 None if self.find_work()? => {}
                 None => return Ok(()),
+            }
+            if self.holds.is_ending {
+                return Ok(());
             }
         }
         self.find_work().map(drop)
@@ -39,6 +43,7 @@ impl Engine {
             let Some(item) = self.store.find(id)?.filter(|item| item.remote.is_some()) else { continue };
             if let Plan::Take(target, Step::Rewrite(rewrite @ (Rewrite::Agree | Rewrite::Adopt(_)))) =
                 self.plan(id)?
+                && (rewrite == Rewrite::Agree || self.store.item(target)?.mount().is_none())
             {
                 rewrite.apply(&mut self.store, target)?;
                 pending.extend(
@@ -77,8 +82,8 @@ impl Engine {
 
     pub(super) fn plan(&self, id: ItemId) -> Result<Plan> {
         let downloads = self.config.direction != Direction::Upload;
-        let is_combining = self.first_sync != FirstSync::Done;
-        Planner { trees: &self.store, rules: self.folder.rules, downloads, is_combining }.plan(id)
+        Planner { trees: &self.store, rules: self.folder.rules, downloads, closed: &self.holds.closed }
+            .plan(id)
     }
 
     fn process_item(&mut self, id: ItemId) -> Result<()> {
@@ -167,6 +172,11 @@ impl Engine {
         match failure {
             StepFailure::Later(due) => self.schedule.postpone(id, due),
             StepFailure::Held(shortage) => self.schedule.hold(id, shortage),
+            // The item is probably about to leave with its folder, so this is reported only if it lasts.
+            StepFailure::Failed(error) if ends_access(&error) => {
+                self.journal.doubt_access();
+                self.schedule.fail(id, self.now, &Error::conflict(error.message()));
+            }
             StepFailure::Failed(error) => self.schedule.fail(id, self.now, &error),
             StepFailure::After(other) => self.schedule.wait(id, other),
             StepFailure::Blocked(text) => self.block(id, text)?,
@@ -192,10 +202,13 @@ impl Engine {
         Ok(())
     }
 
-    fn take(&mut self, id: ItemId, step: Step) -> StepResult {
+    pub(super) fn take(&mut self, id: ItemId, step: Step) -> StepResult {
         let item = self.store.item(id)?;
         tracing::debug!(id = id.0, ?step, ?item, "taking a step");
         let Some(step) = self.one_way(id, &item, step)? else { return Ok(()) };
+        if let Some(top) = self.awaited_crossing(id, &step)? {
+            return self.await_crossing(id, &item, top);
+        }
         self.check_holds(id, &item, &step)?;
         // Recovery needs the remote tree that a local change was made for. Downloads start only after a commit.
         let is_download = item.kind == Kind::File && matches!(step, Step::Create(_) | Step::Update(_));
@@ -207,6 +220,7 @@ impl Engine {
                 self.push_crossing(id, &item)
             }
             Step::Rewrite(Rewrite::Detach) => self.detach(id, &item),
+            Step::Rewrite(Rewrite::Adopt(twin)) if item.mount().is_some() => self.meet(id, &item, twin),
             Step::Rewrite(rewrite) => Ok(rewrite.apply(&mut self.store, id)?),
             Step::Read => self.read(id, &item),
             Step::Reconcile => self.reconcile(id, &item),

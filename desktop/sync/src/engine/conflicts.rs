@@ -134,7 +134,10 @@ impl Engine {
         for (top, position) in self.journal.take_uncounted(|top| !self.counting.contains(&top)) {
             let remote = self.remote.clone();
             self.counting.insert(top);
-            let count = async move { remote.count_conflicts(position.namespace, &position.path).await };
+            let count = async move {
+                let all = remote.list_conflicts(position.namespace).await;
+                all.map(|all| all.iter().filter(|conflict| conflict.path.is_within(&position.path)).count())
+            };
             self.jobs.push(count.map(move |count| Event::Counted(top, count)).boxed());
         }
     }

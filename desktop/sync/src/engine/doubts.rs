@@ -27,6 +27,7 @@ impl Engine {
             }
             self.holds.has_new_rules = false;
             self.scanner.linked.drain(..).for_each(|path| self.debouncer.add_path(path));
+            self.scanner.resting.drain(..).for_each(|path| self.debouncer.add_later(self.now, path));
             self.retimed.extend(self.scanner.retimed.drain(..).map(|id| (id, Side::Local)));
         }
         if is_complete

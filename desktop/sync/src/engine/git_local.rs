@@ -63,7 +63,7 @@ impl Engine {
         for inner in run(git::local_entries(files)).map_err(StepFailure::Failed)? {
             let (path, now) = (files.path(&inner), self.env.clock.wall());
             let status = self.folder.volume.stat(&path)?;
-            let trashed = self.trash.place(&self.folder, &path, &status, now)?;
+            let trashed = self.trash.place_unsent(&self.folder, &path, &status, now)?;
             self.folder.volume.rename_new(&path, &trashed)?;
         }
         Ok(())

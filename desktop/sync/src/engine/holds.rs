@@ -5,7 +5,7 @@ use std::path::Path;
 
 use proto::namespace::Kind;
 use rules::ignore::IGNORE_FILE;
-use types::{Error, Result};
+use types::Result;
 
 use super::Engine;
 use crate::apply::check_unused;
@@ -18,8 +18,10 @@ use crate::limits::HINT_DELAY;
 use crate::local::STATE_DIR;
 use crate::plan::Step;
 use crate::rewrite::Rewrite;
+use crate::schedule::WaitReason;
 use crate::status::ActivityKind;
 use crate::trees::Trees;
+use crate::unsent;
 
 impl Engine {
     /// Fails if the step has to wait.
@@ -29,9 +31,16 @@ impl Engine {
         }
         self.check_git_departure(id, item, step)?;
         match step {
-            Step::Create(Side::Remote) => self.check_rules(id, item)?,
-            Step::Create(Side::Local) => self.check_git_arrival(id, item, &item.node(Side::Remote)?.at)?,
-            Step::Move { side: Side::Local, to, .. } => self.check_git_arrival(id, item, to)?,
+            Step::Create(Side::Remote) => {
+                self.check_rules(id, item)?;
+                self.check_closed_copy(id, item)?;
+            }
+            // It may turn out to be closed.
+            Step::Create(Side::Local) if self.journal.is_awaited(id) => {
+                return Err(StepFailure::Held(WaitReason::Journal));
+            }
+            Step::Create(Side::Local) => self.check_arrival(id, item, &item.node(Side::Remote)?.at)?,
+            Step::Move { side: Side::Local, to, .. } => self.check_arrival(id, item, to)?,
             Step::Rewrite(Rewrite::Revive) if item.remote.is_none() => self.check_readers(id, false)?,
             Step::Rewrite(Rewrite::ReviveTree(Side::Local)) => self.check_readers(id, true)?,
             Step::Update(Side::Local) | Step::Delete(Side::Local) if item.kind == Kind::File => {
@@ -42,6 +51,11 @@ impl Engine {
         self.check_git(id, item, step)
     }
 
+    fn check_arrival(&mut self, id: ItemId, item: &Item, at: &Location) -> StepResult {
+        unsent::make_way(&self.folder, at)?;
+        self.check_git_arrival(id, item, at)
+    }
+
     /// Reports an item as waiting, and tries it again when something changes nearby.
     pub(super) fn block(&mut self, id: ItemId, text: String) -> Result<()> {
         let local = self.store.find(id)?.and_then(|item| item.local.clone());
@@ -50,7 +64,7 @@ impl Engine {
             None => self.folder.path(&self.store, local.map_or(ROOT, |node| node.at.parent))?,
         };
         self.holds.blocked.insert(id, dir);
-        self.schedule.fail(id, self.now, &Error::conflict(text));
+        self.schedule.block(id, self.now, text);
         Ok(())
     }
 

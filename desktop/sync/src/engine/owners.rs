@@ -20,6 +20,11 @@ impl Engine {
     /// Turns a move into a copy and a deletion, unless that would open a closed or received folder to others.
     pub(super) fn detach(&mut self, id: ItemId, item: &Item) -> StepResult {
         let stored = BTreeSet::from_iter(self.store.subtree(Side::Remote, id)?);
+        // The user cannot move a closed folder out of the way, so the move is undone.
+        if !stored.is_disjoint(&self.holds.closed) {
+            self.uncrossable.remove(&id);
+            return Ok(Rewrite::Yield.apply(&mut self.store, id)?);
+        }
         // The cluster judges what it has there, so a shared folder that is only here has to arrive or go first.
         for other in self.store.subtree(Side::Local, id)?.into_iter().filter(|other| !stored.contains(other))
         {

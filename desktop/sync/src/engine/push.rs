@@ -4,17 +4,16 @@ use chunk::manifest::content_root;
 use client::StoredFile;
 use env::mutant::Mutant;
 use futures::future::FutureExt;
-use proto::drive::Leaving;
 use proto::namespace::{Attributes, Done, Expect, Kind, NewContent, Op};
-use rules::refusal::{Refusal, outcome};
-use types::{Error, ErrorKind, InodeId, NamespaceId, Nanos, Path, Result, Seq};
+use proto::seen::Seen;
+use rules::refusal::{Refusal, ends_access, outcome};
+use types::{Error, ErrorKind, InodeId, Millis, NamespaceId, Nanos, Path, Result, Seq};
 
 use super::{Engine, Event};
 use crate::commit::{BatchPurpose, ItemForwards};
 use crate::failure::{StepFailure, StepResult};
 use crate::item::{Data, Item, ItemId, Location, ROOT, Sent, Side, TreeNode};
 use crate::limits::COMMIT_OP_COUNT_MAX;
-use crate::plan::{Plan, Step};
 use crate::rewrite::Rewrite;
 use crate::schedule::WaitReason;
 use crate::status::ActivityKind;
@@ -94,47 +93,6 @@ impl Engine {
         };
         self.push(namespace, id, (!is_edit).then(|| Sent::Move(to.clone())), op, Some(&to))?;
         Ok(self.note_arrival(id, &to, ActivityKind::Moved)?)
-    }
-
-    /// Moves the item to another namespace, with its history. If the cluster refuses, it is detached instead.
-    pub(super) fn push_crossing(&mut self, id: ItemId, item: &Item) -> StepResult {
-        let to = item.node(Side::Local)?.at.clone();
-        let ((from, source), (namespace, target)) =
-            (self.locate(&item.node(Side::Remote)?.at)?, self.locate(&to)?);
-        if from.slot() != namespace.slot() {
-            return self.detach(id, item);
-        }
-        if let Some(other) = self.change_below(id)? {
-            return Err(StepFailure::After(other));
-        }
-        let is_overtaking = self.commits.is_using(from, &source) || self.commits.is_using(namespace, &target);
-        if is_overtaking || !self.commits.has_capacity(namespace) {
-            return Err(StepFailure::Held(WaitReason::Commit));
-        }
-        let source = Leaving::Entry(source, Expect::Inode(item.remote_entry()?.inode));
-        let parent = self.parent_of(&to)?;
-        self.set_sent(id, Some(Sent::Move(to)))?;
-        let op = Op::MoveFrom { from, source, target, replace: Expect::Absent };
-        self.commits.add(namespace, id, BatchPurpose::Crossing, vec![op], parent);
-        self.note_sending(id, ActivityKind::Moved)?;
-        Ok(())
-    }
-
-    /// An item below `top` whose change can be sent now. It must go first: a crossing takes the items out of the
-    /// remote tree for a moment, and a deletion would be forgotten with them.
-    fn change_below(&self, top: ItemId) -> Result<Option<ItemId>> {
-        for id in self.store.subtree(Side::Remote, top)?.into_iter().skip(1).rev() {
-            if self.store.item(id)?.is_synced() || self.schedule.has_problem(id) {
-                continue;
-            }
-            let is_sendable = |step: &Step| step.side() != Some(Side::Local);
-            if self.commits.is_busy(id)
-                || matches!(self.plan(id)?, Plan::Take(target, step) if target == id && is_sendable(&step))
-            {
-                return Ok(Some(id));
-            }
-        }
-        Ok(None)
     }
 
     /// Never recursive, so that it cannot delete an edit that this device has not seen.
@@ -243,8 +201,11 @@ impl Engine {
 
     pub(super) fn send_commits(&mut self) {
         for (number, request) in self.commits.take_unsent() {
+            // Without a confirmation, only an access that has always been there will do.
+            let seen = self.journal.pairing(request.namespace).seen.unwrap_or(Seen(Millis(0)));
             let remote = self.remote.clone();
-            self.jobs.push(async move { Event::Committed(number, request.send(&*remote).await) }.boxed());
+            self.jobs
+                .push(async move { Event::Committed(number, request.send(&*remote, seen).await) }.boxed());
         }
     }
 
@@ -253,6 +214,13 @@ impl Engine {
             self.commits.batch(number).is_some_and(|batch| batch.purpose == BatchPurpose::Crossing);
         let results = match results {
             Ok(results) => results,
+            Err(error) if ends_access(&error) => {
+                for id in self.finish_commit(number) {
+                    self.set_sent(id, None)?;
+                    self.failed(id, id, StepFailure::Failed(error.clone()))?;
+                }
+                return Ok(());
+            }
             // The caller may not change both namespaces, or they are too far apart for one command.
             Err(error) if is_crossing && matches!(error.kind(), ErrorKind::Denied | ErrorKind::Invalid) => {
                 vec![Err(error)]

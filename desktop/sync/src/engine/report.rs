@@ -19,6 +19,7 @@ use crate::rewrite::Rewrite;
 use crate::schedule::WaitReason;
 use crate::status::{ActivityKind, Explanation, FolderState, FolderStatus, RecentChange, SyncProblem};
 use crate::trees::Trees;
+use crate::unsent;
 
 impl Engine {
     pub(super) fn status(&self, is_idle: bool) -> Result<FolderStatus> {
@@ -36,7 +37,10 @@ impl Engine {
         let text =
             "a program wrote to it after sync had replaced it, so this is the only copy: move or delete it";
         let late = late.map(|path| (ROOT, &**path, text));
-        let mut all = unwatched.chain(mounts).chain(items).chain(skipped).chain(late);
+        let text =
+            "you no longer have access to this folder, so what is in it is not sent: move it elsewhere";
+        let closed = self.closed_with_files()?.into_iter().map(|top| (top, "", text));
+        let mut all = unwatched.chain(mounts).chain(closed).chain(items).chain(skipped).chain(late);
         let problem = |(id, name, message): (ItemId, &str, &str)| {
             let path = [&*self.shown_path(id)?, name].join("/").trim_matches('/').to_owned();
             Ok(SyncProblem { path, message: message.to_owned() })
@@ -45,7 +49,8 @@ impl Engine {
         let (guard, alarms) = (self.deletion_guard(), self.alarms());
         let mut transfers: Vec<_> = self.transfers.values().collect();
         transfers.sort_by_key(|transfer| std::cmp::Reverse(transfer.size));
-        let pending = self.schedule.len() + self.commits.len() + transfers.len();
+        let scheduled = if self.journal.is_closed(ROOT) { 0 } else { self.schedule.len() };
+        let pending = scheduled + self.commits.len() + transfers.len();
         Ok(FolderStatus {
             state: match error {
                 Some(error) if error.is_transient() => FolderState::Offline,
@@ -85,6 +90,15 @@ impl Engine {
                 .map(|id| self.store.path(Side::Remote, *id))
                 .collect::<Result<_>>()?,
         })
+    }
+
+    /// The closed folders that are on disk: the whole one, or those in a folder that only uploads.
+    fn closed_with_files(&self) -> Result<Vec<ItemId>> {
+        let mut found = Vec::new();
+        for top in self.holds.closed.iter().filter(|_| !self.holds.is_ending) {
+            found.extend((!self.store.children(Side::Local, *top, 1)?.is_empty()).then_some(*top));
+        }
+        Ok(found)
     }
 
     pub(super) fn answer(&mut self, request: Request) -> Result<()> {
@@ -183,6 +197,11 @@ impl Engine {
                 return self.explain_unknown(Location { parent: dir, name: name.to_owned() });
             }
         };
+        if self.journal.is_closed(id) {
+            return Ok(Explanation::not_synced(
+                "it is closed to you, and is synced once you are given access",
+            ));
+        }
         let unreadable = self.scanner.skipped.get(&Location { parent: id, name: String::new() });
         let mut problems =
             self.schedule.problems().chain(self.journal.errors().map(|(top, error)| (top, error.message())));
@@ -249,6 +268,11 @@ impl Engine {
             )));
         }
         let path = self.folder.path_at(&self.store, &at)?;
+        if unsent::is_unsent_dir(&self.folder, &at) {
+            return Ok(Explanation::not_synced(
+                "it holds work that was set aside: move out what you want to sync",
+            ));
+        }
         let Ok(status) = self.folder.volume.stat(&path) else {
             return Ok(Explanation::not_synced("it exists neither here nor in the cluster"));
         };

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use env::time::{Duration, Instant};
 use proto::namespace::PageToken;
+use proto::seen::Seen;
 use serde::{Deserialize, Serialize};
 use types::{Error, InodeId, Millis, NamespaceId, Path, Result, Seq};
 
@@ -35,6 +36,19 @@ impl Position {
     }
 }
 
+/// Whether the user reaches a follower's namespace.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Standing {
+    /// As far as is known.
+    Open,
+    /// Access has ended, and the engine has yet to clear the disk.
+    Ended,
+    /// It has done that. The follower only asks whether access is back.
+    Closed,
+    /// Access is back, and the engine has yet to clear away what was written meanwhile.
+    Returning,
+}
+
 /// A request to the cluster.
 #[derive(Debug)]
 pub enum Query {
@@ -45,6 +59,10 @@ pub enum Query {
         /// Creates it if it is missing.
         creates: bool,
     },
+    /// Asks whether access has lasted.
+    Confirm,
+    /// Asks whether the user can reach the top directory again.
+    Probe(Path),
     /// Lists a page of a directory.
     List(InodeId, Option<PageToken>),
     /// Pulls the records after a position, waiting this long for the first.
@@ -55,6 +73,8 @@ pub enum Query {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Purpose {
     Open,
+    Confirm,
+    Probe,
     List(ItemId),
     /// Carries the number of the refresh that it answers. A long poll answers none.
     Pull {
@@ -73,7 +93,13 @@ pub(super) struct DirListing {
 #[derive(Debug)]
 pub(super) struct Follower {
     pub position: Position,
+    pub standing: Standing,
     pub needs_open: bool,
+    /// Nothing is read or planned until the cluster has confirmed that access has lasted.
+    pub needs_access: bool,
+    /// That confirmation and the cluster's history then, until the journal is known to fit it and has been read that far.
+    pub confirmed: Option<(Seen, u64)>,
+    /// The directories that have yet to be listed.
     pub unlisted: BTreeSet<ItemId>,
     pub listing: BTreeMap<ItemId, DirListing>,
     /// The directories among those whose known subdirectories need no listing.
@@ -94,7 +120,10 @@ pub(super) struct Follower {
 impl Follower {
     pub(super) fn new(position: Position) -> Self {
         Self {
+            standing: Standing::Open,
             needs_open: !position.is_listed,
+            needs_access: true,
+            confirmed: None,
             head: position.cursor,
             position,
             unlisted: BTreeSet::new(),
@@ -114,12 +143,41 @@ impl Follower {
     }
 
     pub(super) fn is_settled(&self) -> bool {
-        !self.is_listing() && self.refreshes.0 == self.refreshes.1 && self.position.cursor >= self.head
+        let has_heard = !self.needs_access && self.refreshes.0 == self.refreshes.1;
+        has_heard && !self.is_listing() && self.position.cursor >= self.head
+    }
+
+    /// Whether it is settled, or waits for something other than a reply.
+    pub(super) fn is_idle(&self) -> bool {
+        match self.standing {
+            _ if self.retry_at.is_some() => true,
+            Standing::Open => self.is_settled(),
+            Standing::Closed => self.refreshes.0 == self.refreshes.1,
+            Standing::Ended | Standing::Returning => true,
+        }
+    }
+
+    /// Whether its part of the tree is yet to become usable. That of a closed folder stays empty.
+    pub(super) fn is_awaited(&self) -> bool {
+        self.standing != Standing::Closed && !self.is_settled()
+    }
+
+    /// Forgets all but the top directory, so that regained access is a new download.
+    pub(super) fn end(&mut self, standing: Standing) {
+        let Position { namespace, path, inode, .. } = self.position.clone();
+        *self = Self { standing, ..Self::new(Position { inode, ..Position::new(namespace, path) }) };
+    }
+
+    /// Records that the folder is still closed, which is no error.
+    pub(super) fn stay_closed(&mut self, delay: impl FnOnce(u32) -> Instant) {
+        self.failures += 1;
+        (self.error, self.retry_at, self.refreshes.1) = (None, Some(delay(self.failures)), self.refreshes.0);
     }
 
     pub(super) fn refresh(&mut self) {
         self.refreshes.0 += 1;
-        self.outstanding.retain(|_, purpose| *purpose != Purpose::Pull { refresh: None });
+        self.outstanding
+            .retain(|_, purpose| !matches!(purpose, Purpose::Pull { refresh: None } | Purpose::Probe));
     }
 
     /// Schedules a directory to be listed before any further record is applied.
@@ -148,6 +206,7 @@ impl Follower {
         (self.error, self.retry_at) = (Some(error), Some(delay(self.failures)));
         self.unlisted.extend(std::mem::take(&mut self.listing).into_keys());
         self.outstanding.clear();
+        self.needs_access = true;
         self.refresh();
     }
 
@@ -166,8 +225,16 @@ impl Follower {
     ) -> Result<Option<Query>> {
         self.retry_at.take_if(|due| *due <= now);
         let Position { path, inode, cursor, .. } = self.position.clone();
-        let (purpose, query) = if self.retry_at.is_some() {
+        let is_asked = |wanted: Purpose| self.outstanding.values().any(|purpose| *purpose == wanted);
+        let (is_probing, is_confirming) = (is_asked(Purpose::Probe), is_asked(Purpose::Confirm));
+        let (purpose, query) = if self.retry_at.is_some() || is_probing || is_confirming {
             return Ok(None);
+        } else if self.standing == Standing::Closed {
+            (Purpose::Probe, Query::Probe(path))
+        } else if self.standing != Standing::Open {
+            return Ok(None);
+        } else if self.needs_access && !self.needs_open {
+            (Purpose::Confirm, Query::Confirm)
         } else if let Some(listing) = self.next_listing(trees, top)? {
             listing
         } else if !self.outstanding.is_empty() {

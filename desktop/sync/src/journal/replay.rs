@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use client::{NameRules, loose_key};
 use env::mutant::Mutant;
 use proto::namespace::{Change, Entry, JournalPage, Kind, Listing, Record};
-use types::{Error, InodeId, Name, Path, Result};
+use types::{Error, InodeId, Name, NamespaceId, Path, Result};
 
-use super::follower::{Follower, Position};
+use super::follower::{Follower, Position, Standing};
 use super::second_places;
 use crate::failure::EngineStop;
 use crate::item::{Item, ItemId, Location, ROOT, RemoteEntry, Sent, Side, TreeNode, kind_of};
@@ -23,8 +23,11 @@ pub(super) struct Replay<'a> {
     pub followers: &'a mut BTreeMap<ItemId, Follower>,
     pub creating: &'a mut BTreeMap<Location, ItemId>,
     pub retimed: &'a mut Vec<ItemId>,
+    pub ending: &'a mut BTreeMap<ItemId, NamespaceId>,
     pub store: &'a mut Store,
     pub top: ItemId,
+    /// The namespaces from which files on this device were split off, each with the new one.
+    pub splits: Vec<(NamespaceId, NamespaceId)>,
 }
 
 impl Replay<'_> {
@@ -41,10 +44,13 @@ impl Replay<'_> {
         if root.namespace == old.namespace && root.seq < old.cursor {
             return Err(EngineStop::Guard(Guard::ClusterRestored));
         }
+        let split = (old.inode.is_some() && old.namespace != root.namespace)
+            .then_some((old.namespace, root.namespace));
         let position = Position::new(root.namespace, root.path);
         *follower = Follower::new(Position { inode: Some(root.inode), cursor: root.seq, ..position });
         follower.needs_open = false;
         follower.list(top);
+        self.splits.extend(split);
         Ok(())
     }
 
@@ -112,9 +118,11 @@ impl Replay<'_> {
                 break;
             }
             self.apply(record, next)?;
-            let is_hidden = |path: &str| path.split('/').nth(1) == Some(STATE_DIR);
-            self.follower().needs_count |= is_hidden(&record.path)
-                || matches!(&record.change, Change::Moved { source_path, .. } if is_hidden(source_path));
+            // Conflicts also come and go with their files.
+            self.follower().needs_count |= !matches!(
+                record.change,
+                Change::Created { .. } | Change::Versioned { .. } | Change::Attributed { .. }
+            );
             let position = &mut self.follower().position;
             (position.cursor, position.time) = (record.seq, Some(record.time));
         }
@@ -165,6 +173,8 @@ impl Replay<'_> {
                         if mount.mount() == Some(*namespace)
                             && self.store.with_remote_inode(mount.inode)?.is_none() =>
                     {
+                        let outer = self.follower().position.namespace;
+                        self.splits.push((outer, *namespace));
                         self.store.edit(id, |item| item.entry = Some(RemoteEntry::from(mount)))
                     }
                     _ => self.remove_inode(entry.inode),
@@ -176,7 +186,7 @@ impl Replay<'_> {
                 }
                 self.remove_inode(entry.inode)
             }
-            Change::Base { .. } | Change::Object { .. } => Ok(()),
+            Change::Base { .. } | Change::Object { .. } | Change::Conflicted { .. } => Ok(()),
         }
     }
 
@@ -242,10 +252,7 @@ impl Replay<'_> {
         }
         let id = match known {
             Some(id) => id,
-            None => self
-                .own_creation(&node)?
-                .or(self.remnant(&node.at, entry)?)
-                .unwrap_or_else(|| self.store.new_id()),
+            None => self.own_creation(&node)?.or(self.remnant(entry)?).unwrap_or_else(|| self.store.new_id()),
         };
         let mut item = self.store.find(id)?.map_or_else(|| Item::new(kind_of(entry)), |item| (*item).clone());
         let is_moved_dir =
@@ -295,14 +302,15 @@ impl Replay<'_> {
         second_places::note(self.store, entry.inode, None).map(|()| true)
     }
 
-    /// What is left on disk of a shared folder that is added again in its old place.
-    fn remnant(&self, at: &Location, entry: &Entry) -> Result<Option<ItemId>> {
+    /// A shared folder that returns before it has been cleared from the disk.
+    fn remnant(&self, entry: &Entry) -> Result<Option<ItemId>> {
         let Some(target) = entry.mount() else { return Ok(None) };
-        let occupants = self.store.occupants(Side::Local, at, NameRules::default())?;
-        Ok(occupants
-            .iter()
-            .find(|(_, item)| item.remote.is_none() && item.mount() == Some(target))
-            .map(|(id, _)| *id))
+        for id in self.ending.keys() {
+            if self.store.find(*id)?.is_some_and(|item| item.has_departed() && item.mount() == Some(target)) {
+                return Ok(Some(*id));
+            }
+        }
+        Ok(None)
     }
 
     /// The item that this device asked the cluster to create as `node`.
@@ -360,6 +368,15 @@ impl Replay<'_> {
         Ok(())
     }
 
+    /// Empties this follower's part of the tree, which drops the pending deletions in it, and has the engine clear the disk.
+    pub(super) fn end(&mut self, standing: Standing) -> Result<()> {
+        let (top, follower) = (self.top, self.follower());
+        follower.end(standing);
+        let namespace = follower.position.namespace;
+        self.ending.insert(top, namespace);
+        self.store.children(Side::Remote, top, usize::MAX)?.into_iter().try_for_each(|id| self.remove(id))
+    }
+
     /// False unless an item is a shared folder in `gone` that has a free place outside it.
     fn take_second_place(&mut self, id: ItemId, gone: ItemId) -> Result<bool> {
         let Some(follower) = self.followers.get(&id) else { return Ok(false) };
@@ -398,7 +415,7 @@ impl Replay<'_> {
             for id in
                 self.store.subtree(Side::Remote, top)?.into_iter().filter(|id| ![ROOT, self.top].contains(id))
             {
-                self.followers.remove(&id);
+                self.ending.extend(self.followers.remove(&id).map(|gone| (id, gone.position.namespace)));
             }
         }
         // A shared folder that has gone may have a second place, which was left out.

@@ -157,7 +157,7 @@ impl Model {
 
     /// Plans an item and takes the step. Returns the plan.
     pub fn process_item(&mut self, id: ItemId) -> Plan {
-        let plan = Planner { trees: self, rules: self.rules, downloads: true, is_combining: false }
+        let plan = Planner { trees: self, rules: self.rules, downloads: true, closed: &Default::default() }
             .plan(id)
             .unwrap();
         if let Plan::Take(id, step) = plan.clone() {

@@ -10,6 +10,7 @@ use proto::namespace::{Kind, mounted};
 use proto::saves::is_backup;
 use rules::database::{SIDE_FILE_IN_USE, SideFile};
 use rules::git::{COMMON_DIR, GitPath, REFTABLE, REFTABLE_STAYS, REPOSITORY_DOUBTFUL};
+use rules::ignore::{is_provisional, stays_synced_as};
 use rules::office::is_owner_file;
 use types::{Name, Nanos, Result};
 
@@ -21,6 +22,7 @@ use crate::item::{Data, Fingerprint, Item, ItemId, Location, Side, TreeNode, loc
 use crate::limits::CLOCK_SETBACK_MAX;
 use crate::local::STATE_DIR;
 use crate::trees::Trees;
+use crate::unsent::is_unsent_dir;
 
 impl Scan<'_> {
     /// Compares entries of a directory with the items that the same names referred to.
@@ -112,7 +114,7 @@ impl Scan<'_> {
         }
         for arrival in arrivals {
             let is_wanted = self.is_wanted(&arrival)?;
-            if is_wanted || matches!(self.rules, Some((_, Err(_)))) {
+            if is_wanted || self.may_be_renamed(&arrival) {
                 self.evidence.defer(arrival, path, is_wanted);
             }
         }
@@ -129,9 +131,12 @@ impl Scan<'_> {
         }
     }
 
-    /// Whether an entry that the cluster has not heard of stays out of the tree: a database's side file, or one that
-    /// `is_known` from before the rules that ignore it.
+    /// Whether an entry that the cluster has not heard of stays out of the tree: work that was set aside, a
+    /// database's side file, or one that `is_known` from before the rules that ignore it.
     fn is_left_out(&mut self, at: &Location, path: &Path, kind: Kind, is_known: bool) -> Result<bool> {
+        if kind == Kind::Dir && is_unsent_dir(self.folder, at) {
+            return Ok(true);
+        }
         if let Some(side) = side_file(&*self.folder.volume, path, path) {
             if side == SideFile::Live && !self.is_database_ignored(at)? {
                 self.scanner.skipped.insert(at.clone(), SIDE_FILE_IN_USE.to_owned());
@@ -170,9 +175,10 @@ impl Scan<'_> {
         let mut unknown = Vec::new();
         for arrival in rest {
             let is_wanted = arrival.predecessor.is_some() || self.is_wanted(&arrival)?;
-            // A bad ignore file holds back what is new, but must not turn a rename into a deletion.
-            let may_move = is_wanted || matches!(self.rules, Some((_, Err(_))));
-            match if may_move { self.moved_item(&arrival)? } else { None } {
+            let may_move = is_wanted || self.may_be_renamed(&arrival);
+            let moved = if may_move { self.moved_item(&arrival)? } else { None };
+            match moved {
+                Some(id) if !is_wanted && self.awaits_save(id, &arrival)? => {}
                 Some(id) => {
                     self.scanner.skipped.remove(&arrival.at);
                     self.claim(id, arrival, path, true)?;
@@ -205,8 +211,21 @@ impl Scan<'_> {
 
     /// Ignore rules apply only to names that the cluster does not have.
     fn is_wanted(&mut self, arrival: &Arrival) -> Result<bool> {
-        Ok(!self.is_ignored(&arrival.at, arrival.kind == Kind::Dir)?
-            || !self.store.occupants(Side::Remote, &arrival.at, self.folder.rules)?.is_empty())
+        let is_ignored = self.is_ignored(&arrival.at, arrival.kind == Kind::Dir)?;
+        let is_doubtful = is_ignored || (arrival.kind == Kind::File && is_provisional(&arrival.at.name));
+        if !is_doubtful || !self.store.occupants(Side::Remote, &arrival.at, self.folder.rules)?.is_empty() {
+            return Ok(true);
+        }
+        if is_ignored {
+            return self.note_abandoned(arrival).map(|()| false);
+        }
+        Ok(!self.is_resting(arrival)?)
+    }
+
+    /// A bad ignore file or a built-in rule holds back what is new, but must not turn a rename into a deletion.
+    fn may_be_renamed(&self, arrival: &Arrival) -> bool {
+        matches!(self.rules, Some((_, Err(_))))
+            || (arrival.kind != Kind::Dir && stays_synced_as(&arrival.at.name))
     }
 
     /// A bad ignore file excludes everything new, since it may have been meant to keep secrets.

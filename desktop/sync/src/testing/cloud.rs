@@ -10,12 +10,16 @@ use chunk::manifest::{Content, Manifest, content_root};
 use client::{Basis, Outline, Previous, StoredFile};
 use env::time::{Duration, sleep, timeout};
 use env::{File, Random};
+use proto::conflicts::{CONFLICT_NUMBER_MIN, OpenConflict, conflict_id};
 use proto::namespace::{
     Attributes, Change, Done, Entry, Expect, JournalPage, Kind, Listing, Mode, NewContent, Op, PageToken,
     Place, Record, Version,
 };
+use proto::seen::Seen;
 use tokio::sync::watch;
-use types::{ChunkId, Error, InodeId, Login, Millis, Name, NamespaceId, Path, Result, Seq};
+use types::{
+    ChunkId, Error, ErrorCause, InodeId, Login, Millis, Name, NamespaceId, Path, Result, Seq, VersionId,
+};
 
 use crate::digest::read_whole;
 use crate::{Remote, RemoteRoot, VersionRef};
@@ -31,6 +35,8 @@ pub(super) struct Tree {
     entries: BTreeMap<(InodeId, String), Entry>,
     pub versions: BTreeMap<InodeId, Vec<Version>>,
     contents: BTreeMap<ChunkId, Bytes>,
+    /// The losing contents, by the file that won and their root, each with that file's path at the time.
+    conflicts: BTreeMap<(InodeId, ChunkId), (Path, VersionId, Bytes)>,
     pub journal: Vec<Record>,
     pub floor: Seq,
     /// Stands in for the time of new records.
@@ -39,6 +45,16 @@ pub(super) struct Tree {
     pub protected: Option<Path>,
     /// Another device's change, which arrives just before the first request that removes this path.
     pub overtaking: Option<(Path, Op)>,
+    /// The user has no access to the shared folder.
+    pub is_shut_out: bool,
+    /// How often that access has begun anew. It stands in for a time.
+    pub tenure: u64,
+    /// The entries that have gone to other readers.
+    pub moved_away: Vec<InodeId>,
+    /// Others read the user's own namespace too.
+    pub has_members: bool,
+    /// The shared folder is a closed one.
+    pub is_closed: bool,
 }
 
 #[derive(Debug, Default)]
@@ -73,6 +89,14 @@ impl Cloud {
 impl Tree {
     fn head(&self) -> Seq {
         Seq(self.journal.len() as u64)
+    }
+
+    fn admit(&self, namespace: NamespaceId, seen: Option<Seen>) -> Result<Seen> {
+        let now = Seen(Millis(self.tenure));
+        match namespace == SHARED && (self.is_shut_out || seen.is_some_and(|seen| seen < now)) {
+            true => Err(Error::denied("no access").with_cause(ErrorCause::AccessEnded)),
+            false => Ok(now),
+        }
     }
 
     pub(super) fn find(&self, path: &Path) -> Option<Entry> {
@@ -190,6 +214,16 @@ impl Tree {
                     Ok(self.record(&path, dir, entry, |dir, entry| Change::Removed { dir, entry }))
                 }
             },
+            Op::RecordConflict { path, file, edit } => {
+                let (dir, entry) = self.take(&path, Expect::Inode(file))?;
+                let Content::Inline(bytes) = &edit.manifest.content else {
+                    panic!("the model stores content inline")
+                };
+                let conflict = VersionId(CONFLICT_NUMBER_MIN + new.0);
+                self.conflicts
+                    .insert((file, content_root(&edit.manifest)), (path.clone(), conflict, bytes.clone()));
+                Ok(self.record(&path, dir, entry, |_, _| Change::Conflicted { holder: file, conflict }))
+            }
             other => panic!("sync does not send {other:?}"),
         }
     }
@@ -255,6 +289,9 @@ impl Tree {
     }
 
     fn content(&self, (_, inode, version): VersionRef) -> Result<Bytes> {
+        if let Some((.., bytes)) = self.conflicts.values().find(|(_, number, _)| *number == version) {
+            return Ok(bytes.clone());
+        }
         let found = self.versions.get(&inode).and_then(|all| all.iter().find(|found| found.id == version));
         let found =
             found.filter(|_| self.is_reachable(inode)).ok_or_else(|| Error::not_found("no version"))?;
@@ -308,6 +345,7 @@ impl Remote for Link {
         create: Option<Attributes>,
     ) -> Result<Option<RemoteRoot>> {
         self.call(|tree| {
+            tree.admit(namespace, None)?;
             create
                 .map(|attributes| tree.apply(Op::Mkdir { path: path.clone(), parents: true, attributes }))
                 .transpose()?;
@@ -335,10 +373,44 @@ impl Remote for Link {
         .await
     }
 
-    async fn pull_journal(&self, _: NamespaceId, after: Seq, wait: Duration) -> Result<JournalPage> {
+    async fn confirm_access(&self, namespace: NamespaceId, seen: Option<Seen>) -> Result<Seen> {
+        match namespace {
+            SHARED => self.call(|tree| tree.admit(namespace, seen)).await,
+            _ => Ok(Seen(Millis(0))),
+        }
+    }
+
+    async fn write_seen(
+        &self,
+        (namespace, seen): (NamespaceId, Seen),
+        mode: Mode,
+        ops: Vec<Op>,
+    ) -> Result<Vec<Result<Done>>> {
+        self.cloud.tree().admit(namespace, Some(seen))?;
+        self.write(namespace, mode, ops).await
+    }
+
+    async fn fetch_history(&self, _: NamespaceId) -> Result<u64> {
+        Ok(self.cloud.tree().epoch)
+    }
+
+    async fn has_moved_away(&self, _: NamespaceId, item: InodeId) -> Result<bool> {
+        self.call(|tree| Ok(tree.moved_away.contains(&item))).await
+    }
+
+    async fn is_private(&self, _: NamespaceId) -> Result<bool> {
+        Ok(!self.cloud.tree().has_members)
+    }
+
+    async fn is_closed_in(&self, _: NamespaceId, _: NamespaceId) -> Result<bool> {
+        self.call(|tree| Ok(tree.is_closed)).await
+    }
+
+    async fn pull_journal(&self, namespace: NamespaceId, after: Seq, wait: Duration) -> Result<JournalPage> {
         let mut head = self.cloud.head.subscribe();
         let _ = timeout(wait, head.wait_for(|head| *head as u64 != after.0)).await.map(drop);
         self.call(|tree| {
+            tree.admit(namespace, None)?;
             let rest =
                 tree.journal.get(after.0 as usize..).ok_or_else(|| Error::invalid("beyond the end"))?;
             let records =
@@ -353,7 +425,9 @@ impl Remote for Link {
             return Ok(vec![Err(Error::invalid("the model's shared folder has another owner")); ops.len()]);
         }
         for op in ops.iter_mut().filter(|_| namespace == SHARED) {
-            let (Op::Remove { path, .. } | Op::CommitVersion { path, .. }) = op else {
+            let (Op::Remove { path, .. } | Op::CommitVersion { path, .. } | Op::RecordConflict { path, .. }) =
+                op
+            else {
                 panic!("the model's shared folder does not support {op:?}")
             };
             *path = within(namespace, path);
@@ -410,8 +484,24 @@ impl Remote for Link {
         Ok((read_whole(&*file, file.len()?)? == bytes).then(Outline::default))
     }
 
-    async fn count_conflicts(&self, namespace: NamespaceId, _: &Path) -> Result<usize> {
-        let records = within(namespace, &Path::parse("/.cloudsync/conflicts")?);
-        self.call(|tree| Ok(tree.find(&records).map_or(0, |dir| tree.children(dir.inode).count()))).await
+    async fn list_conflicts(&self, namespace: NamespaceId) -> Result<Vec<OpenConflict>> {
+        let top = within(namespace, &Path::root());
+        self.call(|tree| {
+            let mut found = Vec::new();
+            for ((file, _), (path, number, _)) in &tree.conflicts {
+                let Some(path) = path.below(&top) else { continue };
+                let mine =
+                    Entry { version: *number, ..Entry::new(&conflict_id(*file, *number), *file, Kind::File) };
+                found.push(OpenConflict {
+                    holder: path.clone(),
+                    path,
+                    device: String::new(),
+                    mine,
+                    theirs: None,
+                });
+            }
+            Ok(found)
+        })
+        .await
     }
 }

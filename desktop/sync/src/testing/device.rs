@@ -53,6 +53,7 @@ impl SimDevice {
             merges: true,
             direction: Direction::Both,
             excluded_at_first: Vec::new(),
+            joins: false,
             is_paused: false,
             database: Some(database.clone().into()),
         };

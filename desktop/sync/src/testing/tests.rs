@@ -8,6 +8,7 @@ mod one_way;
 mod only_copies;
 mod pair;
 mod programs;
+mod readers;
 mod weak_disks;
 mod windows;
 

@@ -105,11 +105,12 @@ impl Disk for SimVolume {
     }
 
     fn metadata(&self, path: &Path) -> io::Result<Metadata> {
-        let FileStatus { id, kind, size, modified, mode, .. } = self.stat(path)?;
+        let FileStatus { id, kind, size, modified, changed, mode } = self.stat(path)?;
         Ok(Metadata {
             kind,
             size,
             modified,
+            changed,
             mode: Some(mode),
             stamp: (modified.0 as u64, id.inode),
             device: 1 + u64::from(self.machine().mount_points.contains(&id.inode)),

@@ -118,8 +118,14 @@ impl SyncWorld {
     /// The violations after [`SyncWorld::settle`], and a summary by which two runs can be compared.
     pub async fn check(&self) -> Result<(Vec<String>, String)> {
         let (tree, mut violations) = self.read_cluster("/synced").await?;
-        let (conflicts, torn) = self.read_cluster(&format!("/{STATE_DIR}/conflicts")).await?;
-        violations.extend(torn);
+        let mut conflicts = Snapshot::new();
+        for conflict in self.observer.list_conflicts(self.namespace).await? {
+            let bytes = self.read(&conflict.mine, conflict.mine.version).await?;
+            violations.extend(
+                (!is_intact(&bytes)).then(|| format!("I-SYNC: a conflict of {} is torn", conflict.path)),
+            );
+            conflicts.insert(conflict.mine.name, (FileKind::File, bytes));
+        }
         for (at, device) in self.devices.iter().enumerate() {
             let (status, own) = (device.status(), device.snapshot());
             let differing: BTreeSet<_> =

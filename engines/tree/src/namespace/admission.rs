@@ -51,7 +51,9 @@ fn slot_of(command: &NamespaceCommand) -> Option<Slot> {
         C::Retention(R::Undelete(namespace)) | C::Rewind(namespace, _) => namespace.slot(),
         C::EndLocks(locks) => locks.first()?.0.slot(),
         C::DeliverAudit(..) => Slot::default(),
-        C::OnDevice(_, command) | C::Audited(_, command) => return slot_of(command),
+        C::OnDevice(_, command) | C::Audited(_, command) | C::AsAccessor(_, command) => {
+            return slot_of(command);
+        }
         C::People(command) => return slot_of_people(&command.change),
         C::SaveDocument(save) => save.inode.slot(),
         C::Comment(command) => command.file.inode.slot(),
@@ -86,8 +88,10 @@ fn slot_of_people(change: &PeopleChange) -> Option<Slot> {
         C::Allot { slot, step: Q::Take(_) | Q::Return { .. }, .. } => *slot,
         C::ChangePush(request) => login_slot(&request.subscriber.login),
         C::NoteHandouts(request) => login_slot(&request.login),
+        C::ChangeKnown(app, _) => login_slot(&app.login),
         C::ChangeMarks(request) => login_slot(&request.login),
         C::UseDevice(device) | C::ResumeLink(device) | C::EditLink { link: device, .. } => device.slot(),
+        C::Sharing(change) => change.slot(),
         C::Organise(change) => change.slot(),
         C::UseLink(used) => used.link.slot(),
         C::Provider(P::Remember { subject, .. }) => subject.slot(),

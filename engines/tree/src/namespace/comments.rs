@@ -3,7 +3,7 @@
 use chunk::manifest::Manifest;
 use kv::{Order, Read};
 use proto::comments::{ChangeMentions, Comment, CommentChange, CommentCommand, Mention, MentionChange};
-use types::{Error, InodeId, Login, Result};
+use types::{Error, InodeId, Login, Millis, NamespaceId, Result};
 
 use super::documents::row::{MentionsRow, of_comment, of_mentions};
 use super::holder::find_in_place;
@@ -11,6 +11,9 @@ use super::key::rows_of_inode;
 use super::people::row::AccountRow;
 use super::protection::gate::{self, Clearance, Loss};
 use super::read::client_read;
+use super::sharing::past::{Stop, trail};
+use super::sharing::reach::{ReachJudge, ReachPurpose};
+use super::sharing::row::Source;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 use crate::limits::{COMMENT_COUNT_MAX, COMMENTS_SIZE_MAX, NOTICE_COUNT_MAX};
@@ -20,6 +23,19 @@ use crate::row::{decode, load, scan_page};
 /// A file's comments, oldest first.
 pub fn list_comments(state: &dyn Read, file: InodeId) -> Result<Vec<Comment<Manifest>>> {
     client_read(|| Ok(all(state, file)?))
+}
+
+/// The time after which a comment's quote is part of somebody's past of a file; `None` if no quote is (I-READERS).
+pub fn reads_quotes_since(reach: ReachJudge<'_>, file: InodeId, hint: NamespaceId) -> Result<Option<Millis>> {
+    let mut since = reach.since(file, hint, ReachPurpose::History(""))?;
+    // Whoever has brought the file along has brought its comments too, whoever wrote them.
+    for stop in trail(reach.state, file, hint).map_err(Halt::into_error)? {
+        if let Stop::Arrived(Source::Mover(mover), _) = stop {
+            let moved = reach.since(file, hint, ReachPurpose::History(&mover))?;
+            since = since.zip(moved).map(|(one, other)| one.max(other));
+        }
+    }
+    Ok(since)
 }
 
 pub(super) fn all(state: &dyn Read, file: InodeId) -> Result<Vec<Comment<Manifest>>, Halt> {

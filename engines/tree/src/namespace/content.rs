@@ -156,6 +156,7 @@ fn row_of(id: NamespaceId, record: &Record) -> Option<Vec<u8>> {
         Change::Created { entry, .. } | Change::Versioned { entry, .. } => {
             Some(key::of_version(record.inode, entry.version))
         }
+        Change::Conflicted { holder, conflict } => Some(key::of_conflict(*holder, *conflict)),
         Change::Object { deed: ObjectAction::Stored | ObjectAction::Renamed, version, .. } => {
             Some(of_body(id, &record.path, *version))
         }

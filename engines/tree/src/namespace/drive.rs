@@ -7,15 +7,15 @@ use proto::drive::{
     Discarded, DiscardedPage, DriveMount, ListDiscarded, ListVolumes, Located, VolumeHistory, VolumePage,
     VolumeStats,
 };
-use proto::namespace::Record;
+use proto::namespace::{Entry, Record};
 use types::limits::TRASH_PAGE_COUNT_MAX;
-use types::{Error, InodeId, Millis, Name, NamespaceId, Path, Result, Seq};
+use types::{Error, InodeId, Millis, NamespaceId, Path, Result, Seq};
 
 use super::key;
-use super::read::{below, client_read, describe_removed, namespace_row, page, stat, tree_row};
+use super::read::{below, client_read, describe_removed, journal_floor, namespace_row, page, tree_row};
 use super::row::{NamespaceRow, RemovedRow, bad_key};
 use super::sharing::key::of_root;
-use super::sharing::nesting::{enclosing, mounts_below, origins, position};
+use super::sharing::nesting::{enclosing, mounts_below, nested_at, origins, position};
 use super::sharing::row::RootRow;
 use super::sharing::{folder_name, trashed};
 use crate::failure::{Failure, Halt, refuse};
@@ -39,7 +39,7 @@ pub fn list_volumes(state: &dyn Read, request: &ListVolumes, may_see: MaySee<'_>
         let Some(path) = Path::try_from(mount.names).ok().filter(|_| visible.contains(&mount.holder)) else {
             continue;
         };
-        let mut volume = None;
+        let (mut volume, is_closed) = (None, mount.nested.as_ref().is_some_and(|nested| nested.is_closed));
         if let Some(nested) = mount.nested
             && may_see(mount.target)?
         {
@@ -47,7 +47,14 @@ pub fn list_volumes(state: &dyn Read, request: &ListVolumes, may_see: MaySee<'_>
             visible.insert(mount.target);
             holders.push((mount.target, path.clone()));
         }
-        mounts.push(DriveMount { inode: mount.inode, target: mount.target, path, trashed: None, volume });
+        mounts.push(DriveMount {
+            inode: mount.inode,
+            target: mount.target,
+            path,
+            trashed: None,
+            volume,
+            is_closed,
+        });
     }
     while let Some((holder, above)) = holders.pop().filter(|_| *with_history) {
         for (target, row, found) in client_read(|| Ok(trashed::held_by(state, holder, None)?))? {
@@ -56,7 +63,14 @@ pub fn list_volumes(state: &dyn Read, request: &ListVolumes, may_see: MaySee<'_>
             {
                 let (trashed, volume) = (Some((holder, found.removed)), Some(describe(target, &row)?));
                 holders.push((target, path.clone()));
-                mounts.push(DriveMount { inode: found.mount, target, path, trashed, volume });
+                mounts.push(DriveMount {
+                    inode: found.mount,
+                    target,
+                    path,
+                    trashed,
+                    volume,
+                    is_closed: found.is_closed,
+                });
             }
         }
     }
@@ -64,16 +78,10 @@ pub fn list_volumes(state: &dyn Read, request: &ListVolumes, may_see: MaySee<'_>
     Ok(VolumePage { top: describe(id, &row)?, mounts, next })
 }
 
-/// The closed shared folders at or below a path, with their names.
-pub fn closed_below(state: &dyn Read, id: NamespaceId, under: &Path) -> Result<Vec<(NamespaceId, Name)>> {
-    if !stat(state, id, under).is_ok_and(|(entry, _)| entry.is_folder()) {
-        return Ok(Vec::new());
-    }
-    let root = client_read(|| namespace_row(state, id))?.root;
-    let found = client_read(|| Ok(mounts_below(state, (id, root), under, &origins(state, id, root)?)?))?;
-    let closed =
-        found.into_iter().filter(|mount| mount.nested.as_ref().is_some_and(|nested| nested.is_closed));
-    Ok(closed.filter_map(|mut mount| Some((mount.target, mount.names.pop()?))).collect())
+/// Whether an entry is the mount of a closed folder at its own place.
+pub fn is_closed_at(state: &dyn Read, entry: &Entry) -> Result<bool> {
+    let Some(target) = entry.mount() else { return Ok(false) };
+    client_read(|| Ok(nested_at(state, entry.inode, target)?.is_some_and(|nested| nested.is_closed)))
 }
 
 /// Keeps the page that follows a cursor, and returns the next cursor.
@@ -101,7 +109,9 @@ fn volume(
         let (start, end) = key::removed_before(id, None);
         let (changed, has_trash) =
             (last.map_or(row.created, |last| last.time), first_key(state, &start, &end)?.is_some());
-        history = VolumeHistory { floor: row.floor, head: row.seq, changed, has_trash };
+        let floor = journal_floor(state, id, row)?;
+        history =
+            VolumeHistory { floor, begins_with_access: floor > row.floor, head: row.seq, changed, has_trash };
     }
     let contents = if super::read::is_hidden(state, id)? {
         Default::default()
@@ -181,6 +191,14 @@ pub fn drive_around(state: &dyn Read, id: NamespaceId) -> Result<Vec<NamespaceId
         let mounts = mounts_below(state, (top, namespace_row(state, top)?.root), &Path::root(), &[top])?;
         let nested = mounts.into_iter().filter(|mount| mount.nested.is_some()).map(|mount| mount.target);
         Ok(nested.chain([top]).collect())
+    })
+}
+
+/// The namespaces under which a link to a file of that drive may be indexed: also those in its trash.
+pub fn link_origins(state: &dyn Read, id: NamespaceId) -> Result<Vec<NamespaceId>> {
+    client_read(|| {
+        let top = enclosing(state, namespace_row(state, id)?.root)?.last().map_or(id, |(top, _)| *top);
+        volumes_within(state, top)
     })
 }
 

@@ -134,9 +134,14 @@ pub fn of_version(id: InodeId, version: VersionId) -> Vec<u8> {
     inode(id, Table::Version, &[&(!version.0).to_be_bytes()])
 }
 
-/// File in the key of a [`super::row::VersionRow`], or of its document's snapshot.
+/// Key of a [`super::row::ConflictRow`]. [`version_of`] reads its number.
+pub fn of_conflict(holder: InodeId, number: VersionId) -> Vec<u8> {
+    inode(holder, Table::Conflict, &[&(!number.0).to_be_bytes()])
+}
+
+/// File in the key of a [`super::row::VersionRow`], of a conflict, or of its document's snapshot.
 pub fn file_of(key: &[u8]) -> Option<InodeId> {
-    inode_in(key, &[Table::Version, Table::Snapshot])
+    inode_in(key, &[Table::Version, Table::Snapshot, Table::Conflict])
 }
 
 /// The inode that a key of one of these tables starts with.
@@ -170,6 +175,11 @@ pub fn versions(id: InodeId, before: Option<VersionId>) -> (Vec<u8>, Vec<u8>) {
 /// Key of a journal record.
 pub fn of_record(id: NamespaceId, seq: Seq) -> Vec<u8> {
     namespace(id, Table::Journal, &[&seq.0.to_be_bytes()])
+}
+
+/// Key of the last position of a journal that is hidden from the reader. No store has it: a veil answers for it.
+pub fn of_hidden_floor(id: NamespaceId) -> Vec<u8> {
+    namespace(id, Table::Journal, &[])
 }
 
 /// Key of a [`super::row::RemovedRow`]; the most recent sorts first.

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use kv::Read;
 use proto::audit::Remember;
-use proto::command::NamespaceCommand;
+use proto::command::{LEVEL_NEWEST, NamespaceCommand};
 use proto::documents::Checkpoint;
 use proto::documents::Typist;
 use proto::import::NoteChange;
@@ -15,8 +15,11 @@ use types::{Error, ErrorCode, FeatureLevel, NamespaceId, Result};
 use super::answers::{AnswerLimits, CacheKey};
 use super::canonical::canonical;
 use super::clean::CleanNamespaces;
+use super::key::namespace_of;
 use super::moves::TreeRows;
-use super::read::namespace_row;
+use super::read::{each_in_table, namespace_row};
+use super::row::{NamespaceRow, bad_key};
+use super::table::Table;
 use super::tree::Tree;
 use super::{
     admission, catalog, comments, documents, fence, moves, objects, people, protection, replication,
@@ -28,6 +31,7 @@ use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse, split_refusal};
 use crate::moving::admit_to;
 use crate::replica::Machine;
+use crate::row::decode;
 
 /// How a write applies each of its changes.
 type Apply<'a> = &'a mut dyn FnMut(&mut Tree<'_, '_>, Op) -> Result<Done, Failure>;
@@ -156,6 +160,20 @@ impl NamespaceMachine {
         }
     }
 
+    fn convert_conflict_files(&self, draft: &mut Draft<'_>) -> Result<(), Halt> {
+        let mut all = Vec::<(NamespaceId, NamespaceRow)>::new();
+        each_in_table(draft, Table::Namespace, |key, value| {
+            all.push((namespace_of(key).ok_or_else(bad_key::<NamespaceRow>)?, decode(value)?));
+            Ok(())
+        })?;
+        for (id, row) in all {
+            admit_to::<TreeRows>(draft, [id.slot()], |draft| {
+                answer::of(Tree::convert_conflict_files(draft, (id, row), &self.clean))
+            })?;
+        }
+        Ok(())
+    }
+
     fn dispatch_audited(
         &self,
         draft: &mut Draft<'_>,
@@ -266,6 +284,10 @@ impl NamespaceMachine {
                 draft.device = Some(device);
                 self.dispatch(draft, *command)
             }
+            NamespaceCommand::AsAccessor(who, command) => {
+                draft.accessor = Some(who.into());
+                self.dispatch(draft, *command)
+            }
             NamespaceCommand::Audited(entry, command) => self.dispatch_audited(draft, *entry, *command),
             NamespaceCommand::DeliverAudit(number, event) => {
                 answer::of(people::deliver_audit_event(draft, number, *event).map_err(Failure::Halted))
@@ -301,8 +323,12 @@ impl Machine for NamespaceMachine {
         admission::admit(draft, command, apply)
     }
 
-    fn raised(&self, draft: &mut Draft<'_>) -> Result<(), Halt> {
-        protection::legal_hold::complete(draft)
+    fn raised(&self, draft: &mut Draft<'_>, from: FeatureLevel) -> Result<(), Halt> {
+        if from < proto::command::LEVEL_NEWEST && draft.at.level >= proto::command::LEVEL_NEWEST {
+            super::upgrade::note_earlier(draft)?;
+        }
+        protection::legal_hold::complete(draft)?;
+        if draft.at.level == LEVEL_NEWEST { self.convert_conflict_files(draft) } else { Ok(()) }
     }
 
     fn restored(&self, _state: &dyn Read) -> Result<(), Halt> {

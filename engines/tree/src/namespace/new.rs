@@ -7,6 +7,7 @@ use types::{InodeId, NamespaceId, Slot, TenantId, VersionId};
 use super::key;
 use super::people::access::add_reach;
 use super::row::{Below, InodeRow, NamespaceRow};
+use super::table::Table;
 use crate::draft::Draft;
 use crate::failure::Halt;
 use crate::limits::RESTORE_IDS_PER_STEP;
@@ -20,6 +21,14 @@ pub fn next_inode(state: &mut Draft<'_>, slot: Slot) -> Result<InodeId, Halt> {
 /// Assigns the next namespace id of a slot.
 pub fn next_namespace(state: &mut Draft<'_>, slot: Slot) -> Result<NamespaceId, Halt> {
     Ok(NamespaceId::new(slot, next(state, key::of_namespace_count(slot))?))
+}
+
+/// Above the ids that come from journal positions.
+pub const UNJOURNALED_UPLOAD_ID_MIN: u64 = 1 << 52;
+
+/// Assigns the id of an upload into a namespace of files.
+pub fn next_upload(state: &mut Draft<'_>, slot: Slot) -> Result<VersionId, Halt> {
+    Ok(VersionId(UNJOURNALED_UPLOAD_ID_MIN + next(state, key::start_of(slot, Table::UploadCount))?))
 }
 
 /// Advances an id counter.

@@ -18,7 +18,7 @@ pub mod row;
 #[cfg(test)]
 mod tests;
 
-pub use bucket::{bucket_of, change_bucket, create_bucket, fetch_bucket, has_setting};
+pub use bucket::{bucket_of, change_bucket, create_bucket, fetch_bucket, find_bucket, has_setting};
 pub use expiry::{ExpiryAction, KeySweepState, fate, next_expiring};
 pub use idle::{IdleUpload, idle_uploads};
 pub use imported::{inspect_objects, translate_versions};

@@ -8,6 +8,7 @@ pub(super) mod access;
 mod account;
 mod audit;
 mod carry;
+mod deeds;
 mod device;
 mod device_id;
 mod directory;
@@ -18,6 +19,7 @@ mod handouts;
 mod hook;
 mod inbox;
 pub(super) mod key;
+pub(super) mod known;
 mod link;
 mod marks;
 mod organisation;
@@ -33,21 +35,25 @@ mod tenant;
 #[cfg(test)]
 mod tests;
 
+use proto::accounts::login_slot;
 use proto::audit::{Actor, AuditEvent};
 use proto::command::{LEVEL_KEEP, LEVEL_TEAMS};
 use proto::holds::ChangeHold;
 use proto::hooks::HookChange;
+use proto::known::KnownChange;
+use proto::links::LinkEdit;
 use proto::people::{CodeUsed, NewDevice};
 use proto::people::{NewSharedLink, PeopleChange, PeopleChanged, PeopleCommand};
 use proto::protection::{AlarmChange, ErasureStep, LegalHold, SetLegalHold};
 use proto::shares::CloseFolder;
-use types::{Login, NamespaceId, Result};
+use proto::sharing::SharingChange;
+use types::{DeviceId, Login, Millis, NamespaceId, Principal, Result};
 
 use super::protection::{alarm, legal_hold};
 use super::read::namespace_row;
 use super::sharing;
 use crate::draft::Draft;
-use crate::failure::Failure;
+use crate::failure::{Failure, Halt};
 pub(super) use access::{copy_access, keep_access, move_reach};
 pub use access::{grants, list_access, list_reach, quota, remaining_quota};
 pub use account::{Account, account, find_tenant, list_accounts};
@@ -55,6 +61,7 @@ pub use audit::{
     append_audit_event, deliver_audit_event, fetch_audit_chain, list_audit_events, search_audit,
 };
 pub use carry::{Erased, Hindsight, Trees, carry, erased};
+use deeds::Step;
 pub use device::{Device, device, list_devices};
 pub(super) use device_id::next_device;
 pub use directory::{find_people, standing};
@@ -65,6 +72,7 @@ pub use group::{
 pub use handouts::list_handouts;
 pub use hook::{DueHook, HookId, due_hooks, list_hooks};
 pub use inbox::{due_digests, fetch_inbox};
+pub use known::{known_folders, unmigrated_apps, waiting_apps};
 pub use link::LinkRow;
 pub use marks::marks;
 pub use provider::{find_subject, link};
@@ -84,6 +92,7 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
     let by = actor.who.clone();
     let Some(change) = apply_unaudited(draft, change, &by)? else { return Ok(PeopleChanged::default()) };
     let (mut index, asked) = (draft.at.index, origins::asked(&change));
+    let (ended, is_new) = (ending(draft, &change)?, !matches!(change, PeopleChange::ResumeLink(_)));
     let mut attempt = draft.attempt();
     let (changed, event) = match change {
         PeopleChange::CreateAccount(new) => {
@@ -101,12 +110,17 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
         PeopleChange::AddApp(login, device) | PeopleChange::AddToken { login, device, .. } => {
             add_device(&mut attempt, &login, device, None)?
         }
+        PeopleChange::ChangeKnown(app, KnownChange::Allow(path)) => {
+            (PeopleChanged::default(), known::allow(&mut attempt, &app, path)?)
+        }
         PeopleChange::UseDevice(_)
+        | PeopleChange::ChangeKnown(..)
         | PeopleChange::UseLink(_)
         | PeopleChange::Allot { .. }
         | PeopleChange::IndexAccount { .. }
         | PeopleChange::ChangeMarks(_)
         | PeopleChange::NoteHandouts(_)
+        | PeopleChange::Sharing(SharingChange::FoundTeam(_) | SharingChange::Tie { .. })
         | PeopleChange::ChangePush(_) => unreachable!("it was applied above"),
         change @ (PeopleChange::SetLegalHold(_)
         | PeopleChange::ChangeHold(_)
@@ -114,6 +128,9 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
         | PeopleChange::Erase(..)
         | PeopleChange::NoteReads(..)) => return apply_control(draft, &actor, change),
         PeopleChange::Organise(change) => return organisation::apply(draft, actor, change),
+        PeopleChange::Sharing(SharingChange::OpenHistory(namespace, who)) => {
+            open_history(&mut attempt, namespace, &who)?
+        }
         PeopleChange::CloseFolder(request) => close_folder(&mut attempt, request)?,
         PeopleChange::ChangeHooks { namespace, change } => {
             let action = if matches!(change, HookChange::Remove(_)) { "hook.remove" } else { "hook.create" };
@@ -128,8 +145,7 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
             add_link(&mut attempt, &login, link, LinkTermsRow { terms, salt: Some(salt), granted })?
         }
         PeopleChange::EditLink { link, edit, salt, granted } => {
-            let event = ("link.change".to_owned(), link.to_string(), String::new());
-            (shared_link::edit(&mut attempt, link, edit, (salt, granted))?, event)
+            edit_link(&mut attempt, link, edit, (salt, granted))?
         }
         change @ (PeopleChange::ExpireDevice { .. }
         | PeopleChange::RemoveDevice { .. }
@@ -148,11 +164,7 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
             }
             (changed, event)
         }
-        PeopleChange::SetQuota { namespace, limit } => {
-            access::set_quota(&mut attempt, namespace, limit)?;
-            let detail = limit.map_or("none".to_owned(), |limit| limit.to_string());
-            (PeopleChanged::default(), ("quota.set".to_owned(), format!("id:{namespace}"), detail))
-        }
+        PeopleChange::SetQuota { namespace, limit } => set_quota(&mut attempt, namespace, limit)?,
         PeopleChange::Note { action, target, detail } => (PeopleChanged::default(), (action, target, detail)),
         PeopleChange::Provider(change) => match provider::change(&mut attempt, change, &by)? {
             (changed, Some((action, target, detail))) => (changed, (action.to_owned(), target, detail)),
@@ -164,11 +176,38 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
         },
     };
     changed.device.map_or(Ok(()), |id| origins::note(&mut attempt, id, asked))?;
-    let (action, target, detail) = event;
+    let made =
+        changed.device.filter(|_| is_new).map_or(Ok(None), |id| deeds::of(&attempt, id, Step::Made))?;
+    let (action, target, detail) = ended.or(made).unwrap_or(event);
     append_audit_event(&mut attempt, AuditEvent { time: draft.at.time, actor, action, target, detail })?;
     let changes = attempt.into_changes();
     draft.absorb(changes);
     Ok(PeopleChanged { index, ..changed })
+}
+
+/// Describes the one credential or link that a change is about to remove.
+fn ending(draft: &Draft<'_>, change: &PeopleChange) -> Result<Option<deeds::Deed>, Halt> {
+    match change {
+        PeopleChange::RemoveDevice { login, device: Some(id) }
+        | PeopleChange::EndDevice { login, device: id, .. }
+            if id.slot() == login_slot(login) =>
+        {
+            deeds::of(draft, *id, Step::Ended)
+        }
+        _ => Ok(None),
+    }
+}
+
+/// Changes a link, and returns its audit action, target and detail too.
+fn edit_link(
+    draft: &mut Draft<'_>,
+    link: DeviceId,
+    edit: LinkEdit,
+    more: (u128, Millis),
+) -> Result<(PeopleChanged, deeds::Deed), Failure> {
+    let changed = shared_link::edit(draft, link, edit, more)?;
+    let former = ("link.change".to_owned(), link.to_string(), String::new());
+    Ok((changed, deeds::of(draft, link, Step::Changed)?.unwrap_or(former)))
 }
 
 /// Applies a change for compliance or protection, which has any number of audit events.
@@ -284,6 +323,17 @@ fn add_link(
     Ok((shared_link::add(draft, login, link, more)?, event))
 }
 
+/// Limits a namespace's size, and returns its audit action, target and detail too.
+fn set_quota(
+    draft: &mut Draft<'_>,
+    namespace: NamespaceId,
+    limit: Option<u64>,
+) -> Result<(PeopleChanged, deeds::Deed), Failure> {
+    access::set_quota(draft, namespace, limit)?;
+    let detail = limit.map_or("none".to_owned(), |limit| limit.to_string());
+    Ok((PeopleChanged::default(), ("quota.set".to_owned(), format!("id:{namespace}"), detail)))
+}
+
 /// Closes or opens a folder, and returns its audit action, target and detail too.
 fn close_folder(
     draft: &mut Draft<'_>,
@@ -293,6 +343,18 @@ fn close_folder(
     sharing::close(draft, request)?;
     let target = format!("id:{}", request.namespace);
     Ok((PeopleChanged::default(), (action.to_owned(), target, String::new())))
+}
+
+/// Opens a namespace's past to some members, and returns its audit action, target and detail too.
+fn open_history(
+    draft: &mut Draft<'_>,
+    id: NamespaceId,
+    who: &[Principal],
+) -> Result<(PeopleChanged, (String, String, String)), Failure> {
+    access::open_history(draft, id, who)?;
+    let target = format!("{} (id:{id})", audited_name(draft, id)?);
+    let detail = access::listed(who.iter().map(Principal::to_string));
+    Ok((PeopleChanged::default(), ("access.history".to_owned(), target, detail)))
 }
 
 /// What the audit log calls a namespace.
@@ -320,8 +382,15 @@ fn apply_unaudited(
         PeopleChange::IndexAccount { login, is_email_proved } => {
             drop(account::index(draft, &login, is_email_proved)?)
         }
+        PeopleChange::ChangeKnown(app, change @ (KnownChange::Note(_) | KnownChange::Migrate(_))) => {
+            known::change(draft, &app, change)?;
+        }
         PeopleChange::NoteHandouts(request) => handouts::note(draft, request)?,
         PeopleChange::ChangeMarks(request) => marks::change(draft, request)?,
+        PeopleChange::Sharing(SharingChange::FoundTeam(team)) => sharing::teams::found(draft, team)?,
+        PeopleChange::Sharing(SharingChange::Tie { item, team, people }) => {
+            sharing::teams::tie(draft, item, team, &people)
+        }
         other => return Ok(Some(other)),
     }
     Ok(None)

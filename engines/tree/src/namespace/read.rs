@@ -50,7 +50,8 @@ pub fn changed(changes: &Overlay<'_>) -> Vec<NamespaceId> {
 /// Newest position and totals of a namespace.
 pub fn fetch_namespace(state: &dyn Read, namespace: NamespaceId) -> Result<NamespaceStats> {
     client_read(|| {
-        let NamespaceRow { seq, floor, root, tenant, .. } = namespace_row(state, namespace)?;
+        let row = namespace_row(state, namespace)?;
+        let (floor, NamespaceRow { seq, root, tenant, .. }) = (journal_floor(state, namespace, &row)?, row);
         Ok(NamespaceStats {
             seq,
             floor,
@@ -213,7 +214,8 @@ pub fn list_file_versions(
 /// the journal's end.
 pub fn pull_journal(state: &dyn Read, namespace: NamespaceId, after: Seq, limit: u32) -> Result<JournalPage> {
     client_read(|| {
-        let NamespaceRow { seq: head, floor, .. } = namespace_row(state, namespace)?;
+        let row = namespace_row(state, namespace)?;
+        let (head, floor) = (row.seq, journal_floor(state, namespace, &row)?);
         if after > head {
             return refuse(Error::invalid(format!(
                 "position {after} is ahead of the journal of namespace {namespace}, which ends at {head}: \
@@ -241,6 +243,11 @@ pub fn pull_journal(state: &dyn Read, namespace: NamespaceId, after: Seq, limit:
         }
         Ok(JournalPage { records, head, floor })
     })
+}
+
+/// The last record that is trimmed, or hidden from the reader.
+pub(super) fn journal_floor(state: &dyn Read, id: NamespaceId, row: &NamespaceRow) -> Result<Seq, Halt> {
+    Ok(row.floor.max(Seq(load(state, &key::of_hidden_floor(id))?.unwrap_or(0))))
 }
 
 /// The halt for a journal gap, which must never be hidden from clients (I-JRN).

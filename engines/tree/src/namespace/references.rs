@@ -15,7 +15,7 @@ use super::documents::row::SnapshotRow;
 use super::key::{head_of, namespace_of, split, start_of, table_range};
 use super::objects::row::{Body, BodyRow, PartRow};
 use super::protection::hidden::HiddenRow;
-use super::row::{NamespaceRow, VersionContent, VersionRow};
+use super::row::{ConflictRow, NamespaceRow, VersionContent, VersionRow};
 use crate::failure::Halt;
 use crate::namespace::names::namespace_of_row;
 use crate::namespace::table::{OnCollection, Table};
@@ -82,6 +82,7 @@ pub(super) fn manifest_in(at: Table, value: &[u8]) -> Result<Option<Manifest>, H
         },
         OnCollection::Snapshot => Some(decode::<SnapshotRow>(value)?.0),
         OnCollection::Hidden => decode::<HiddenRow>(value)?.item.manifest().cloned(),
+        OnCollection::Conflict => Some(decode::<ConflictRow>(value)?.manifest),
         OnCollection::Part => Some(decode::<PartRow>(value)?.manifest),
         OnCollection::Version => match decode::<VersionRow>(value)?.content {
             VersionContent::File(manifest) => Some(manifest),

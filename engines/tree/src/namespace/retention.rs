@@ -179,6 +179,7 @@ fn purge_removed(
     let Some(removed) = load::<RemovedRow>(draft, &at)? else {
         return refuse(Error::not_found(format!("the trash has no entry removed at position {seq}")));
     };
+    super::sharing::control::check_removed(draft, namespace, seq)?;
     let by_path = of_removed_path(namespace, &removed.path, seq);
     if clearance.hides() {
         let is_dir = removed.dirent.kind == Kind::Dir;

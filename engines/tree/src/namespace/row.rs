@@ -2,6 +2,7 @@
 
 use chunk::manifest::{Manifest, content_root};
 use proto::command::{LEVEL_DRIVES, LEVEL_LOCKS};
+use proto::conflicts::CONFLICT_NUMBER_MIN;
 use proto::namespace::{Attributes, Contents, Done, Entry, Kind, Record, Version, Written, mounted};
 use serde::{Deserialize, Serialize};
 use types::{
@@ -72,6 +73,8 @@ impl DirentRow {
     pub const HAS_OWN_IDS: u32 = 1;
     /// The directory was made only because an S3 key leads through it. Level 16.
     pub const IS_IMPLICIT: u32 = 2;
+    /// The trash entry is the discarded side of a conflict, and `changed` is when that arose. Level 17.
+    pub const IS_DISCARDED: u32 = 4;
 
     /// The namespace that this entry mounts, if any.
     pub fn mount(&self) -> Option<NamespaceId> {
@@ -260,6 +263,47 @@ impl VersionRow {
     }
 }
 
+/// An edit that lost, under its file or, while that is gone, under the directory that it was in. Level 17.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ConflictRow {
+    /// When it was recorded, by the leader's clock.
+    pub created: Millis,
+    /// The file that it was last under.
+    pub file: InodeId,
+    /// That file's path from the entry that holds the row: `/` under the file itself.
+    pub below: Path,
+    /// What people are told about its origin.
+    pub device: String,
+    /// The identities whose text it holds, as far as they are known.
+    pub authors: Vec<String>,
+    /// Client-supplied attributes.
+    pub attributes: Attributes,
+    /// The bytes that lost, or their chunks.
+    pub manifest: Manifest,
+}
+
+impl ConflictRow {
+    /// The number that it gets when it is recorded. A repeated attempt gets the same.
+    pub fn number(&self) -> VersionId {
+        let same = proto::encode_plain(&(self.file, content_root(&self.manifest), &self.authors));
+        let hash =
+            chunk::chunk_id(&same).0.iter().take(8).fold(0u64, |all, byte| all << 8 | u64::from(*byte));
+        VersionId(CONFLICT_NUMBER_MIN + hash % CONFLICT_NUMBER_MIN)
+    }
+
+    /// Its content as a file's first version.
+    pub fn into_version(self) -> VersionRow {
+        VersionRow {
+            base: None,
+            author: self.authors.into_iter().next().unwrap_or_default(),
+            committed: self.created,
+            attributes: self.attributes,
+            content: VersionContent::File(self.manifest),
+            saved: None,
+        }
+    }
+}
+
 /// An entry that was removed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RemovedRow {
@@ -338,6 +382,7 @@ rows! {
     "namespaces by name" = NamespaceId;
     "directory entries" = DirentRow;
     "journal" = Record;
+    "conflicts" = ConflictRow;
     "trash by path" = Pointer;
     "answers by age" = AnswerRow;
     "remembered answers" = AnswersRow;
@@ -380,6 +425,7 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Result<Vec
         Some(Table::Dirent) => canonical::<DirentRow>,
         Some(Table::Inode) => canonical::<InodeRow>,
         Some(Table::Version) => canonical::<VersionRow>,
+        Some(Table::Conflict) => canonical::<ConflictRow>,
         Some(Table::Journal) => canonical::<Record>,
         Some(Table::Trash) => canonical::<RemovedRow>,
         Some(Table::TrashPath | Table::Doomed) => canonical::<Pointer>,
@@ -389,9 +435,9 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Result<Vec
         Some(Table::Request) => canonical::<RequestRow>,
         Some(Table::Answer) => canonical::<AnswerRow>,
         Some(Table::Answers) => canonical::<AnswersRow>,
-        Some(Table::InodeCount | Table::NamespaceCount | Table::Released | Table::IdFloor) => {
-            canonical::<u64>
-        }
+        Some(
+            Table::InodeCount | Table::NamespaceCount | Table::UploadCount | Table::Released | Table::IdFloor,
+        ) => canonical::<u64>,
         Some(Table::Imported) => canonical::<proto::import::ImportNote>,
         Some(Table::VersionName) => canonical::<super::objects::imported::VersionNameRow>,
         Some(Table::Fence) => canonical::<GcEpoch>,

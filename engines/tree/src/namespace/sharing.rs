@@ -4,18 +4,26 @@
 //! nested folder copies no grants and revoking above takes effect below at once (I-ACL).
 //! Knows nothing of: grants (`people`), mounts in other partitions.
 
+pub(super) mod control;
 mod golden;
 pub(super) mod key;
 pub(super) mod nesting;
+pub(super) mod past;
+pub(super) mod reach;
 pub(super) mod row;
+pub(super) mod survey;
+pub(super) mod teams;
 pub(super) mod trashed;
 pub(super) mod unfolded;
+pub(super) mod veil;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kv::{Order, Read};
+use kv::Read;
 use proto::namespace::mounted;
-use proto::shares::{AccessList, CloseFolder, ReachPage, ReachedNamespace, SharedFolder, SharedPage};
+use proto::shares::{
+    AccessList, AccessRole, CloseFolder, ReachPage, ReachedNamespace, SharedFolder, SharedPage,
+};
 use types::limits::{MOUNT_DEPTH_MAX, PATH_DEPTH_MAX};
 use types::{Error, InodeId, Name, NamespaceId, Path, Principal, Result};
 
@@ -24,11 +32,12 @@ use super::objects::bucket_of;
 use super::people::key::of_access_count;
 use super::people::{list_access, list_reach};
 use super::read::{client_read, namespace_row, root_above};
-use super::row::{DirentRow, InodeRow, Pointer, bad_key};
+use super::row::{DirentRow, InodeRow};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse, split_refusal};
 use crate::limits::MOUNT_COUNT_MAX;
-use crate::row::{damaged, load, scan_page};
+use crate::row::{damaged, load};
+use nesting::mounts_created_in;
 use row::RootRow;
 
 /// The enclosing namespaces, nearest first. Empty if the namespace is not nested or its mount is in the
@@ -96,6 +105,9 @@ pub(super) fn close(draft: &mut Draft<'_>, request: CloseFolder) -> Result<(), F
     let Some(row) = load::<RootRow>(draft, &key)?.filter(|row| row.mount.is_some()) else {
         return refuse(Error::invalid("it is not inside another folder, so it inherits no access"));
     };
+    if let Some(mount) = row.mount.filter(|_| row.is_closed && !is_closed) {
+        past::arrive(draft, mount, row::Source::Private)?;
+    }
     draft.put(key, &RootRow { is_closed, ..row });
     Ok(())
 }
@@ -115,9 +127,21 @@ fn name_of(state: &dyn Read, row: &RootRow) -> Result<String, Halt> {
     Ok(mount.map_or_else(|| row.name.clone(), |mount| mount.name))
 }
 
-/// A page of this partition's namespaces that any of these principals shares or has been granted.
-pub fn list_shared(state: &dyn Read, who: &[Principal], after: Option<NamespaceId>) -> Result<SharedPage> {
-    let ReachPage { namespaces, next } = list_reach(state, who, after)?;
+/// A page of this partition's namespaces that somebody owns, or on which they have a grant that is in force.
+pub fn list_reached(reach: &reach::ReachJudge<'_>, after: Option<NamespaceId>) -> Result<ReachPage> {
+    let who = Vec::from_iter(reach.who.principals.iter().map(|(who, _)| who.clone()));
+    let mut page = list_reach(reach.state, &who, after)?;
+    for found in &mut page.namespaces {
+        let held = reach.grants(found.id)?;
+        found.roles.retain(|(who, role)| *role == AccessRole::Owner || held.iter().any(|it| it.who == *who));
+    }
+    page.namespaces.retain(|found| !found.roles.is_empty());
+    Ok(page)
+}
+
+/// Those of them that are shared folders.
+pub fn list_shared(reach: &reach::ReachJudge<'_>, after: Option<NamespaceId>) -> Result<SharedPage> {
+    let (ReachPage { namespaces, next }, state) = (list_reached(reach, after)?, reach.state);
     let mut folders = Vec::new();
     for ReachedNamespace { id, name, owner, roles } in namespaces {
         if trashed::trashed(state, id)?.is_some() {
@@ -131,7 +155,8 @@ pub fn list_shared(state: &dyn Read, who: &[Principal], after: Option<NamespaceI
             && client_read(|| Ok(bucket_of(state, id)?))?.is_none();
         if grant_count > 0 || folder.is_some() || is_beside_home {
             let name = folder.unwrap_or(name);
-            folders.push(SharedFolder { id, name, owner, roles, grant_count });
+            let since = reach.since_in(id, self::reach::ReachPurpose::Presence)?.unwrap_or_default();
+            folders.push(SharedFolder { id, name, owner, roles, grant_count, since });
         }
     }
     Ok(SharedPage { folders, next })
@@ -199,21 +224,6 @@ pub fn direct_mounts(
         }
         Ok(found)
     })
-}
-
-/// The targets and inodes of the mounts that were ever made in a namespace.
-fn mounts_created_in(
-    state: &dyn Read,
-    namespace: NamespaceId,
-    limit: usize,
-) -> Result<Vec<(NamespaceId, InodeId)>, Halt> {
-    let (start, end) = key::mounts(namespace);
-    let mut known = Vec::new();
-    scan_page(state, (&start, &end, Order::Forward), limit, |key, _| {
-        known.push(key::mount_of(key).ok_or_else(bad_key::<Pointer>)?);
-        Ok(())
-    })?;
-    Ok(known)
 }
 
 /// A mount's path below a root, and the nested shared folders on it; `None` if it was removed or retargeted.

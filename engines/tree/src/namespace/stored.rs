@@ -6,16 +6,18 @@ use chunk::manifest::{Content, Manifest};
 use kv::{Order, Read};
 use proto::block::ChunkKind;
 use proto::verify::{StoredCursor, StoredPage, StoredVersion};
-use types::{NamespaceId, Result, Scope, Slot, VersionId};
+use types::{InodeId, NamespaceId, Result, Scope, Slot, VersionId};
 
 use super::content::path_of_row;
 use super::key;
 use super::moves::TreeRows;
 use super::objects::key::{object_of, of_object, part_of, parts, versions_of};
 use super::objects::row::{Body, BodyRow, ObjectRow, PartRow};
-use super::read::{client_read, root_above};
+use super::protection::hidden::{Hidden, HiddenRow};
+use super::protection::tops::{top_of, tops};
+use super::read::client_read;
 use super::references::scan;
-use super::row::{NamespaceRow, VersionContent, VersionRow, bad_key};
+use super::row::{ConflictRow, InodeRow, NamespaceRow, VersionContent, VersionRow, bad_key};
 use crate::failure::{Failure, Halt};
 use crate::limits::CONTENT_PAGE_COUNT;
 use crate::moving::custody::must_serve;
@@ -41,12 +43,26 @@ pub fn list_stored(
             rows.push((at, key.to_vec(), value.to_vec()));
             Ok(())
         })?;
-        let mut page =
-            Page { state, open, namespaces: namespaces(state, slot)?, part_count: 0, versions: Vec::new() };
+        let mut page = Page {
+            state,
+            open,
+            namespaces: namespaces(state, slot)?,
+            removed: None,
+            part_count: 0,
+            versions: Vec::new(),
+        };
         for (at, key, value) in rows {
             let after = if key == start { part } else { 0 };
             match at {
-                Table::Version => page.add_file(&key, decode(&value)?)?,
+                Table::Version => page.add_file(&key, decode(&value)?, false)?,
+                Table::Conflict => {
+                    page.add_file(&key, decode::<ConflictRow>(&value)?.into_version(), false)?
+                }
+                Table::Hidden => {
+                    if let Hidden::Version(file, version, row) = decode::<HiddenRow>(&value)?.item {
+                        page.add_file(&key::of_version(file, version), row, true)?;
+                    }
+                }
                 Table::Body => {
                     if let Some(part) = page.add_object(&key, decode(&value)?, after)? {
                         return Ok(StoredPage {
@@ -75,28 +91,54 @@ fn namespaces(state: &dyn Read, slot: Slot) -> Result<BTreeMap<NamespaceId, Name
     Ok(found)
 }
 
+/// The path of a file in the trash, from the deleted entry on.
+fn removed_path(state: &dyn Read, mut at: InodeId) -> Result<String, Halt> {
+    let mut names = Vec::new();
+    while let Some(row) = load::<InodeRow>(state, &key::of_inode(at))?.filter(|row| row.parent != at) {
+        at = row.parent;
+        names.insert(0, row.name);
+    }
+    Ok(names.join("/"))
+}
+
 struct Page<'a> {
     state: &'a dyn Read,
     open: OpenInline<'a>,
     namespaces: BTreeMap<NamespaceId, NamespaceRow>,
+    /// The namespace of each entry in the trash, also a purged one, once this page has needed it.
+    removed: Option<BTreeMap<InodeId, NamespaceId>>,
     part_count: usize,
     versions: Vec<StoredVersion>,
 }
 
 impl Page<'_> {
-    fn add_file(&mut self, key: &[u8], row: VersionRow) -> Result<(), Failure> {
+    fn add_file(&mut self, key: &[u8], row: VersionRow, is_purged: bool) -> Result<(), Failure> {
         let VersionContent::File(manifest) = row.content else { return Ok(()) };
         let (file, version) =
             key::file_of(key).zip(key::version_of(key)).ok_or_else(bad_key::<VersionRow>)?;
-        let root = root_above(self.state, file)?;
-        let Some((id, _)) = self.namespaces.iter().find(|(_, row)| Some(row.root) == root) else {
-            return Ok(());
-        };
-        let path = path_of_row(self.state, key).map_err(Failure::Refused)?.unwrap_or_default();
+        let Some(id) = self.namespace_of(top_of(self.state, file)?)? else { return Ok(()) };
+        let path = path_of_row(self.state, key).map_err(Failure::Refused)?;
+        let is_removed = is_purged || path.is_none();
+        let path = path.map_or_else(|| removed_path(self.state, file), Ok)?;
         let (start, end) = key::versions(file, None);
         let is_newest = first_key(self.state, &start, &end)?.is_some_and(|first| first == key);
-        self.begin(*id, path, (version, is_newest), manifest.size);
+        self.begin(id, path, (version, is_newest, is_removed), manifest.size);
         self.add_content(manifest)
+    }
+
+    /// `None` for what can no longer be brought back.
+    fn namespace_of(&mut self, top: InodeId) -> Result<Option<NamespaceId>, Halt> {
+        if let Some((id, _)) = self.namespaces.iter().find(|(_, row)| row.root == top) {
+            return Ok(Some(*id));
+        }
+        if self.removed.is_none() {
+            let mut removed = BTreeMap::new();
+            for (id, row) in &self.namespaces {
+                removed.extend(tops(self.state, *id, row)?.into_keys().map(|top| (top, *id)));
+            }
+            self.removed = Some(removed);
+        }
+        Ok(self.removed.as_ref().and_then(|removed| removed.get(&top)).copied())
     }
 
     /// Adds an object with its parts after the given one. Returns the last part added if the page is full.
@@ -107,7 +149,7 @@ impl Page<'_> {
         let Some(ObjectRow { size, .. }) = object else { return Ok(None) };
         let (start, end) = versions_of(id, name);
         let is_newest = first_key(self.state, &start, &end)? == Some(at);
-        self.begin(id, name.to_owned(), (version, is_newest), size);
+        self.begin(id, name.to_owned(), (version, is_newest, false), size);
         let upload = match row.content {
             Body::Whole(manifest) => return self.add_content(manifest).map(|()| None),
             Body::Parts { upload, .. } => upload,
@@ -128,7 +170,7 @@ impl Page<'_> {
         &mut self,
         namespace: NamespaceId,
         path: String,
-        (version, is_newest): (VersionId, bool),
+        (version, is_newest, is_removed): (VersionId, bool, bool),
         size: u64,
     ) {
         let (scope, chunks) = (Scope::of(self.namespaces[&namespace].tenant), Vec::new());
@@ -137,6 +179,7 @@ impl Page<'_> {
             path,
             version,
             is_newest,
+            is_removed,
             size,
             scope,
             chunks,

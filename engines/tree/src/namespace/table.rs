@@ -13,6 +13,7 @@ pub enum OnCollection {
     Part,
     Snapshot,
     Hidden,
+    Conflict,
 }
 
 /// Which slot a row moves with (I-SLOT). All but `InSlot` are partition-wide, and sort after all slots.
@@ -251,7 +252,15 @@ tables! {
     Offer = b'\\':         Ignored,  InSlot,      Past,      Spared,  Free, Remains;
     Imported = 0x1e:       Ignored,  InSlot,      Past,      Spared,  Free, InSpace(0);
     VersionName = 0x1d:    Ignored,  InSlot,      Past,      Spared,  Free, InSpace(0);
+    Conflict = 0x10:       Conflict, InSlot,      Past,      Written, Free, InFile(0);
+    UploadCount = 0x11:    Ignored,  InSlot,      Past,      Spared,  Free, Remains;
     Inbox = b' ':          Ignored,  InSlot,      Past,      Spared,  Free, WithLogin;
+    Past = 0x14:           Ignored,  InSlot,      Past,      Written, Free, WithFile;
+    Clock = 0x15:          Ignored,  InSlot,      Past,      Written, Free, Remains;
+    Team = 0x16:           Ignored,  InSlot,      Past,      Spared,  Free, WithSpace;
+    Tie = 0x17:            Ignored,  InSlot,      Past,      Spared,  Free, InFile(8);
+    Known          = 0x18:  Ignored,     InSlot,       Derived,     Spared,   Free,  ByRule;
+    Returned       = 0x19:  Ignored,     InSlot,       Past,        Spared,   Free,  WithLogin;
 }
 
 impl Table {

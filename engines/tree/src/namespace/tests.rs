@@ -22,6 +22,7 @@ use crate::{Halt, Replica, answer};
 
 mod catalog;
 mod changes;
+mod conflicts;
 mod documents;
 mod drive;
 mod holds;
@@ -40,6 +41,7 @@ mod rows;
 mod sharing;
 mod stored;
 mod transfer;
+mod uploads;
 
 /// The namespace `ns`.
 pub const NS: NamespaceId = NamespaceId(0x3d9b_0000_0000_0001);

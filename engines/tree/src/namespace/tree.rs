@@ -4,6 +4,9 @@
 
 mod across;
 mod audited;
+mod closed;
+mod conflict_files;
+mod conflicts;
 mod content;
 mod deposit;
 mod earlier;
@@ -31,7 +34,7 @@ use super::people::row::QuotaLeaseRow;
 use super::read::{below, namespace_row, not_a_directory};
 use super::row::{Below, DirentRow, InodeRow, NamespaceRow, VersionContent};
 use super::sharing::nesting::{MountBelow, nested_at};
-use super::sharing::trashed;
+use super::sharing::{past, trashed};
 use super::withdrawn;
 use super::{fence, imports, key, locks, origin, people};
 use crate::draft::Draft;
@@ -50,6 +53,8 @@ pub struct Tree<'a, 'b> {
     /// The journal position at which the namespace was opened, and the number of records added since.
     opened: Seq,
     recorded: u64,
+    /// The number of steps of uploads that have no record.
+    unrecorded: u64,
     author: &'a str,
     time: Millis,
     /// Cached parent of the last operation, so that commits to one directory resolve its path once.
@@ -74,6 +79,8 @@ pub struct Tree<'a, 'b> {
     tokens: Vec<LockToken>,
     /// That of the version that is being imported.
     provenance: Option<Provenance>,
+    /// For how long what the author restores counts as borrowed.
+    pub borrowed_ms: u64,
     clean: &'a CleanNamespaces,
 }
 
@@ -105,6 +112,15 @@ impl<'a, 'b> Tree<'a, 'b> {
     ) -> Result<Self, Failure> {
         let row = namespace_row(state, namespace)?;
         trashed::must_be_live(state, namespace)?;
+        Self::open_row(state, (namespace, row), author, clean)
+    }
+
+    fn open_row(
+        state: &'a mut Draft<'b>,
+        (namespace, row): (NamespaceId, NamespaceRow),
+        author: &'a str,
+        clean: &'a CleanNamespaces,
+    ) -> Result<Self, Failure> {
         let (opened, time, sums) = (row.seq, state.at.time, Sums::default());
         let lease = match people::quota_lease::of_owner(state, namespace.slot(), &row.owner)? {
             Some((lease, is_home)) => {
@@ -123,6 +139,7 @@ impl<'a, 'b> Tree<'a, 'b> {
             row,
             opened,
             recorded,
+            unrecorded: 0,
             author,
             time,
             last_dir,
@@ -135,6 +152,7 @@ impl<'a, 'b> Tree<'a, 'b> {
             has_locks,
             tokens: Vec::new(),
             provenance: None,
+            borrowed_ms: crate::limits::BORROWED_MS_MAX,
             clean,
         })
     }
@@ -147,6 +165,7 @@ impl<'a, 'b> Tree<'a, 'b> {
         assert_eq!(grown, self.recorded, "the journal grows by a position per record (I-JRN)");
         if grown > 0 && self.state.at.level >= proto::command::LEVEL_REWIND {
             origin::note(self.state, self.namespace, self.opened.next())?;
+            past::tick(self.state, self.namespace.slot())?;
         }
         if let Some(lease) = &self.lease {
             let row = lease.at(below(self.state, self.row.root)?.contents.totals.bytes);
@@ -187,7 +206,7 @@ impl<'a, 'b> Tree<'a, 'b> {
         done.inspect(|done| imports::record(self.state, home, note, (done.inode.0, done.version)))
     }
 
-    fn change(&mut self, op: Op) -> Result<Done, Failure> {
+    fn change(&mut self, mut op: Op) -> Result<Done, Failure> {
         if self.bucket.is_some() && !matches!(op, Op::Object(_)) {
             return refuse(Error::invalid(
                 "this is a bucket of objects: it has keys, not files and directories",
@@ -197,6 +216,7 @@ impl<'a, 'b> Tree<'a, 'b> {
             fence::check(self.state, receipts)?;
         }
         self.check_mount(&op)?;
+        self.drop_new_acl(&mut op)?;
         if !matches!(op, Op::Remove { .. }) {
             self.mounts = None;
         }
@@ -224,6 +244,10 @@ impl<'a, 'b> Tree<'a, 'b> {
             Op::Split { path, expect } => self.split(&path, expect),
             Op::Share { dir } => self.share(dir),
             Op::PinVersion { path, version, pin } => self.pin_version(&path, version, pin),
+            Op::RecordConflict { path, file, edit } => self.record_conflict(&path, file, *edit),
+            Op::ResolveConflict { holder, conflict, path, commit } => {
+                self.resolve_conflict((holder, conflict), &path, commit)
+            }
             Op::Lock { path, op } => self.change_locks(&path, op),
             Op::PresentTokens(tokens) => {
                 self.tokens = tokens;
@@ -232,6 +256,8 @@ impl<'a, 'b> Tree<'a, 'b> {
             Op::PatchAttributes { path, expect, modified, xattrs } => {
                 self.patch_attributes(&path, expect, modified, xattrs)
             }
+            Op::MkdirClosed { path, like, attributes } => self.mkdir_closed(&path, like, attributes),
+            Op::Arrive { path } => self.arrive(&path),
         }
     }
 
@@ -309,6 +335,9 @@ impl<'a, 'b> Tree<'a, 'b> {
         if let Some(id) = row.mount().filter(|_| from.name != to.name) {
             self.vacate_name(&from.name, nested_at(self.state, row.inode, id)?.as_ref());
         }
+        if from.dir != to.dir {
+            past::settle(self.state, row.inode, from.dir)?;
+        }
         let below = self.unlink(&from, &row)?;
         let row = DirentRow { changed: self.time, ..row };
         self.link(&to, &row, below);
@@ -352,6 +381,7 @@ impl<'a, 'b> Tree<'a, 'b> {
     /// Unlinks an entry and returns its aggregates, with all pending totals flushed.
     fn unlink(&mut self, at: &Place, row: &DirentRow) -> Result<Option<Below>, Halt> {
         let below = self.inode(row.inode)?.below;
+        super::conflicts::take_along(self.state, row, at)?;
         self.sums.subtract(at, row, below.as_ref());
         self.state.delete(key::of_dirent(at.dir, at.name.as_str()));
         Ok(below)

@@ -1,5 +1,7 @@
 //! Policy evaluation.
 
+use proto::routes::Audience;
+use proto::shares::AccessRole;
 use types::Login;
 
 use super::condition::Condition;
@@ -116,6 +118,40 @@ impl Policy {
     /// Whether it uses a condition key with this prefix.
     pub fn uses_condition_key(&self, fact: &str) -> bool {
         self.facts().any(|key| key.starts_with(fact))
+    }
+
+    /// Whom it may admit to an object (`bucket/key`), or else to any, each with the nearest role. Conditions count as
+    /// met, and denials as avoidable.
+    pub fn audiences(&self, object: Option<&str>) -> Vec<(Audience, AccessRole)> {
+        let (facts, mut found) = (Facts::new(), Vec::new());
+        for statement in self.statements.iter().filter(|statement| statement.allows) {
+            let resources = &statement.resources;
+            let may_vary = resources.patterns.iter().any(|pattern| pattern.variables().next().is_some());
+            if object.is_some_and(|object| !may_vary && !resources.matches_text(object, &facts)) {
+                continue;
+            }
+            let has = |actions: &[&str]| actions.iter().any(|it| statement.actions.matches_text(it, &facts));
+            let reads =
+                has(&["s3:getobject", "s3:getobjectversion", "s3:listbucket", "s3:listbucketversions"]);
+            let role = match (reads, has(&["s3:putobject", "s3:deleteobject"])) {
+                _ if has(&["s3:putobjectacl", "s3:putbucketacl", "s3:putbucketpolicy"]) => {
+                    AccessRole::Manager
+                }
+                (true, true) => AccessRole::Editor,
+                (true, false) => AccessRole::Viewer,
+                (false, true) => AccessRole::Uploader,
+                (false, false) => continue,
+            };
+            let Who::Only(named) = &statement.who else {
+                found.push((Audience::Everybody, role));
+                continue;
+            };
+            found.extend(named.iter().filter_map(|one| match one {
+                Named::Person(login) => Some((Audience::Person(login.clone()), role)),
+                Named::Service(_) => None,
+            }));
+        }
+        found
     }
 }
 

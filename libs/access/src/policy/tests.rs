@@ -229,3 +229,19 @@ fn unsupported_policies_are_refused() {
     "#]]
     .assert_eq(&messages);
 }
+
+#[test]
+fn a_policy_names_whom_it_may_admit() {
+    let text = r#"{"Statement": [
+        {"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::b/site/*"},
+        {"Effect": "Allow", "Principal": {"AWS": "bob"}, "Action": "s3:PutObject", "Resource": "arn:aws:s3:::b/*"},
+        {"Effect": "Deny", "Principal": {"AWS": "eve"}, "Action": "s3:*", "Resource": "*"}
+    ]}"#;
+    let policy = super::Policy::parse(text).unwrap();
+    let named = |object: Option<&str>| {
+        Vec::from_iter(policy.audiences(object).iter().map(|(who, role)| format!("{who} {role:?}")))
+    };
+    assert_eq!(named(None), ["everybody Viewer", "user/bob Uploader"]);
+    assert_eq!(named(Some("b/site/index.html")), named(None));
+    assert_eq!(named(Some("b/pay")), ["user/bob Uploader"]);
+}

@@ -28,6 +28,8 @@ pub struct Metadata {
     pub size: u64,
     /// Last change of the content.
     pub modified: Nanos,
+    /// Last change of content, attributes or name, which programs cannot set; 0 if it is not recorded.
+    pub changed: Nanos,
     /// Permission bits, where the file system has them.
     pub mode: Option<u16>,
     /// Last change with the full resolution of the file system, and the inode: equal values mean "not replaced or

@@ -268,6 +268,7 @@ pub(super) fn describe(entry: &fs::File) -> io::Result<(Metadata, Nanos, bool)> 
         kind,
         size: join(found.nFileSizeHigh, found.nFileSizeLow),
         modified,
+        changed: if times.ChangeTime == 0 { Nanos(0) } else { nanos(times.ChangeTime) },
         mode: None,
         stamp: (modified.0 as u64, join(found.nFileIndexHigh, found.nFileIndexLow)),
         device: found.dwVolumeSerialNumber.into(),

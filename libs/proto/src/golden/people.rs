@@ -61,6 +61,7 @@ fn account_commands_are_frozen() {
         device: DeviceId(9),
         bounds,
         groups: vec![group.clone()],
+        joined: vec![Millis(1)],
         noticed: RevocationId(300),
         changed: RevocationId(4),
         expires: Millis(5),
@@ -103,7 +104,7 @@ fn account_commands_are_frozen() {
         note 0101020000000100010408757365722f616e6e01000a00000108016101740164
         announce 0101020000000100010801010902ac02
         follow 010003ac0202
-        pass 010003616e6e020901000101010664657369676eac020405
+        pass 010003616e6e020901000101010664657369676e0101ac020405
     "#]]
     .assert_eq(&lines.concat());
 }

@@ -117,15 +117,34 @@ fn messages_between_nodes() {
         hex("open_checkpoints", &OpenCheckpoints { create: true }),
         hex(
             "check_namespaces",
-            &CheckNamespaces { partition, requestor: requestor(), namespaces: vec![namespace] },
+            &CheckNamespaces {
+                partition,
+                requestor: requestor(),
+                namespaces: vec![namespace],
+                with_links: false,
+            },
         ),
-        hex("namespace", &VisibleNamespace { tenant, owner, head, may_read: true, is_shared: false, mounts }),
+        hex(
+            "namespace",
+            &VisibleNamespace {
+                tenant,
+                owner,
+                head,
+                may_read: true,
+                is_shared: false,
+                mounts,
+                shared_files: Vec::new(),
+            },
+        ),
         hex(
             "check_files",
             &CheckFiles { partition, requestor: requestor(), files: vec![(namespace, INODE)] },
         ),
         hex("file", &VisibleFile { path: path(), entry: entry(), tenant, may_read: true }),
-        hex("query_index", &QueryIndex { query: query(), scopes, folder_names: Vec::new() }),
+        hex(
+            "query_index",
+            &QueryIndex { query: query(), scopes, folder_names: Vec::new(), shared_files: Vec::new() },
+        ),
         hex("matches", &IndexMatches { matches, progress: PROGRESS, notes: Default::default() }),
         hex("render_thumbnail", &RenderThumbnail { namespace, tenant, entry: entry(), size: 256 }),
         hex("read_placeholders", &ReadPlaceholders { namespace, tenant, files: vec![("n".into(), CHUNK)] }),
@@ -136,11 +155,11 @@ fn messages_between_nodes() {
         list_heads 0100040101
         heads 010001010500
         open_checkpoints 010001
-        check_namespaces 010004000600000101
-        namespace 010003016f0501000107010170
+        check_namespaces 01000400060000010100
+        namespace 010003016f050100010701017000
         check_files 01000400060000010102
         file 0100010170016e0601ac02070220(chunk)000901a0030103612f620106757365722e780179000301
-        query_index 01000171020b0102030405060708090a0001016f01010101010201030104050101030501010200
+        query_index 01000171020b0102030405060708090a0001016f0101010101020103010405010103050101020000
         matches 0100010102016e0120(chunk)000000000000f03f01017301010405000000
         render_thumbnail 01000103016e0601ac02070220(chunk)000901a0030103612f620106757365722e780179008002
         read_placeholders 0100010301016e20(chunk)

@@ -137,6 +137,7 @@ fn sharing_messages_are_frozen() {
         owner: "user/ann".into(),
         roles: vec![(Principal::User(login.clone()), AccessRole::Owner)],
         grant_count: 300,
+        since: Millis(3),
     };
     let info = LinkInfo {
         id,
@@ -190,7 +191,7 @@ fn sharing_messages_are_frozen() {
         list_mounts 01000100
         mounts 01000101010161
         list_shared 0100030101
-        shared 01000101016108757365722f616e6e0108757365722f616e6e05ac0200
+        shared 01000101016108757365722f616e6e0108757365722f616e6e05ac020300
         create_link 010001ac02000301017001ac02016c01030000
         link 01000920(chunk)
         link_info 01000901ac02000301016c030000ac02

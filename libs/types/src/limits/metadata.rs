@@ -20,6 +20,10 @@ pub const LIST_PAGE_COUNT_MAX: usize = 2000;
 pub const JOURNAL_PAGE_COUNT_MAX: usize = 2000;
 /// Versions per history page.
 pub const HISTORY_PAGE_COUNT_MAX: usize = 1000;
+/// Maximum number of conflicts in one listing. The rest appear as those are resolved.
+pub const CONFLICT_LIST_COUNT_MAX: usize = 1000;
+/// Maximum number of people whose text one conflict names: more than ever type in a document at once.
+pub const CONFLICT_AUTHOR_COUNT_MAX: usize = 64;
 /// Maximum time a backup may pause a partition's commands. It needs two round trips to every partition.
 pub const COMMAND_PAUSE_MAX: Duration = Duration::from_secs(2);
 /// Namespaces per page.

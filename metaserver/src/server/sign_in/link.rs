@@ -5,16 +5,15 @@ use std::net::IpAddr;
 use access::LinkFacts;
 use env::mutant::Mutant;
 use proto::accounts::DeviceToken;
-use proto::links::LinkTarget;
+use proto::links::{LinkTarget, TenureQuestion};
 use proto::session_token::DeviceBounds;
 use proto::shares::AccessRole;
 use raft::State;
 use tree::namespace::{self, LinkTermsRow, SharedLinkRow};
-use types::{DeviceId, Error, ErrorKind, PartitionId, Result};
+use types::{DeviceId, Error, ErrorCode, ErrorKind, PartitionId, Result};
 
 use super::{Authenticated, Means, SignIns};
-use crate::server::sharing::has_lapsed;
-use crate::server::tenure::tenure;
+use crate::server::tenure::{has_lapsed, tenures};
 
 impl SignIns {
     /// Verifies a link's secret and any password. A link with a download limit or a recipient works only
@@ -49,10 +48,12 @@ impl SignIns {
             Err(e) if e.kind() != ErrorKind::NotFound => return Err(e),
             _ => return Err(ended()),
         };
-        if let Some(more) = &more
-            && has_lapsed(Some(more.granted), tenure(&self.server, &link.login, link.target).await?)
-        {
-            return Err(ended());
+        if let Some(more) = &more {
+            let (manager, recipient) = (link.login.clone(), more.terms.recipient.clone());
+            let question = TenureQuestion { manager, target: link.target, created: link.created, recipient };
+            if has_lapsed(Some(more.granted), tenures(&self.server, vec![question]).await?.pop().flatten()) {
+                return Err(ended());
+            }
         }
         if link.download_limit.is_some() && !is_counted {
             return Err(Error::denied("downloads of this link are counted: open it in a browser"));
@@ -95,6 +96,6 @@ impl SignIns {
         }
         self.passwords.count_guess(from);
         self.passwords.count_failure(known_as, now);
-        Err(Error::denied("wrong password"))
+        Err(Error::denied("wrong password").with_code(ErrorCode::WrongPassword))
     }
 }

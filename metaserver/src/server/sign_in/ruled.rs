@@ -49,7 +49,7 @@ impl SignIns {
             }
             scope.needs_codes = true;
         } else if person.profile.kind != AccountKind::Team {
-            self.teams.place(person, &found.offers).await;
+            self.teams.place(person, found).await;
         }
         Ok(None)
     }

@@ -26,6 +26,7 @@ pub fn guest(name: &str, tenant: TenantId, role: Option<AccessRole>) -> Caller {
         device: DeviceId(1),
         bounds: DeviceBounds { role, namespaces: vec![], opened: None },
         groups: vec![],
+        joined: vec![],
         noticed: RevocationId(0),
         changed: RevocationId(0),
         expires: Millis(u64::MAX),
@@ -137,15 +138,15 @@ fn check_cluster_permissions(table: &str) {
         FindAccounts 12........ Nothing Harmless
         ChangeAccount ..Ao.s.... Entries("account.") Refused
         PrepareCodes .....s.vt. Nothing Harmless
-        CreateDevice .....s.vt. Entries("device.") Harmless
+        CreateDevice .....s.vt. Entries("api-token. app-password. device. key.") Harmless
         AddDevice .....s.vt. Entries("device.") Harmless
-        CreateAppPassword .....s.vt. Entries("device.") Harmless
-        CreateAccountToken .....s.vt. Entries("device.") Harmless
+        CreateAppPassword .....s.vt. Entries("api-token. app-password. device. key.") Harmless
+        CreateAccountToken .....s.vt. Entries("api-token. app-password. device. key.") Harmless
         FetchScopes 12Ao.s.... Nothing Harmless
         PromoteGuest ..A....... Entries("account.") Harmless
         TrackApproval 12........ Nothing Harmless
         ListDevices ..Ao.s.... Nothing Harmless
-        RemoveDevice ..Ao.s.... Entries("device.") Harmless
+        RemoveDevice ..Ao.s.... Entries("api-token. app-password. device. key. link. share.") Harmless
         ChangeGroup ..A....... Entries("group.") Harmless
         ListGroups 12Aousrv.. Nothing Harmless
         ListMembers 12A....... Nothing Harmless
@@ -160,6 +161,7 @@ fn check_cluster_permissions(table: &str) {
         ShareQuota 12........ Upkeep Harmless
         ReturnQuota 12........ Upkeep Harmless
         FetchQuota 12.o.s.... Upkeep Harmless
+        FetchUse 12Ao.s.... Nothing Harmless
         BeginSignIn 12Aousrvt- Nothing Harmless
         FindSubject 12........ Entries("account.") Harmless
         FollowProvider 12........ Entries("group.") Harmless
@@ -216,7 +218,7 @@ fn check_history_permissions(table: &str) {
         SetKeyAlias .......... Entries("device.") Harmless
         FetchKeyAlias 12........ Nothing Harmless
         ListImported ..A....... Nothing Harmless
-        Import .......... Authored("access. account. bucket. link. object.") Refused
+        Import .......... Authored("access. account. bucket. link. object. share.") Refused
     "#]]
     .assert_eq(table);
 }
@@ -231,7 +233,7 @@ fn check_data_permissions(table: &str) {
         ListUploads 12Ao.sr... Nothing Harmless
         ListParts 12Ao.sr... Nothing Harmless
         Refer 12Aousrvt. Upkeep Harmless
-        CreateKey .....s.vt. Entries("device.") Harmless
+        CreateKey .....s.vt. Entries("api-token. app-password. device. key.") Harmless
         ExpireDevice .....s.vt. Entries("device.") Harmless
         ControlSlots ..A....... Entries("slot.") Harmless
         TransferSlot 1......... Upkeep Harmless
@@ -267,6 +269,7 @@ fn check_drive_permissions(table: &str) {
         OpenFile 12.o.sr... Reads("file.") Harmless
         ListFileVersions 12Ao.sr... Nothing Harmless
         ListMounts 12Ao.sr... Nothing Harmless
+        ListConflicts 12Ao.sr... Nothing Harmless
         ListVolumes 12Ao.sr... Nothing Harmless
         ListDiscarded 12Ao.sr... Nothing Harmless
         Locate 12Ao.sr... Nothing Harmless
@@ -275,6 +278,7 @@ fn check_drive_permissions(table: &str) {
         FetchForwards 12........ Nothing Harmless
         FollowFolder 12.o.s.... Upkeep Harmless
         CheckPlaces 12Ao.sr... Nothing Harmless
+        HasMovedAway 12Ao.sr... Nothing Harmless
         TraceFolder 12........ Nothing Harmless
         KeepOut 12........ Upkeep Harmless
         WatchFolder 12Ao.sr... Nothing Harmless
@@ -289,7 +293,7 @@ fn check_drive_permissions(table: &str) {
         AnnounceChunks 12.o.s.... Nothing Harmless
         ListAnnounced 12.o.sr... Nothing Harmless
         ListShared 12Aousrvt- Nothing Harmless
-        CreateLink .....s.vt. Entries("link.") Harmless
+        CreateLink .....s.vt. Entries("link. share.") Harmless
         UseLink 12........ Authored("") Harmless
         ListLinkUses ..Ao.s.... Nothing Harmless
         CreateHook 12.o.s.... Entries("hook.") Harmless
@@ -322,8 +326,9 @@ fn check_drive_permissions(table: &str) {
         ChangeMarks ..Ao.s.... Upkeep Harmless
         FindLinks 12.o.s.... Nothing Harmless
         CollectLinks 12........ Nothing Harmless
-        ChangeLink .....s.vt. Entries("link.") Harmless
+        ChangeLink .....s.vt. Entries("link. share.") Harmless
         FetchTenures 12........ Nothing Harmless
+        FindLost 12........ Nothing Harmless
         WriteTogether 12.o.s.... Authored("alarm. lock. object.") Refused
         FindFile 12.o.sr... Reads("file.") Harmless
         OpenDocument 12........ Nothing Harmless
@@ -352,7 +357,7 @@ fn check_organisation_permissions(table: &str) {
         Provision ..A....... Entries("account. group. directory.") Harmless
         ControlDirectory ..A....... Nothing Harmless
         CreateOwner ..A....... Entries("account.") Harmless
-        CreateServiceKey ..A....... Entries("device.") Harmless
+        CreateServiceKey ..A....... Entries("api-token. app-password. device. key.") Harmless
         GatherHome ..A....... Entries("account.") Harmless
         GiveFolder ..A....... Entries("namespace.") Follows
         ListAllLinks ..A....... Nothing Harmless
@@ -361,6 +366,16 @@ fn check_organisation_permissions(table: &str) {
         ChangeInbox ..Ao.s.... Upkeep Harmless
         Notify 1......... Upkeep Harmless
         SendWelcome ..A....... Nothing Harmless
+        FetchKnown 12........ Nothing Harmless
+        NoteKnown 12........ Upkeep Harmless
+        ListWaitingApps ..Ao.s.... Nothing Harmless
+        AllowApp ..Ao.s.... Entries("device.") Harmless
+        ConfirmAccess 12Ao.sr... Nothing Harmless
+        WriteSeen 12.o.s.... Authored("alarm. lock. object.") Refused
+        ListRoutes 12Ao.sr... Nothing Harmless
+        ShareFolder ...o.s.... Entries("access.") Harmless
+        FoundTeam 12........ Upkeep Harmless
+        TieShare 12........ Upkeep Harmless
     "#]]
     .assert_eq(table);
 }

@@ -20,6 +20,7 @@ use proto::namespace::{Expect, Mode, Op, WriteNamespace};
 use proto::objects::{BucketChange, Condition, Content, Details, ObjectOp};
 use proto::protection::ErasePerson;
 use proto::retention::Purge;
+use proto::seen::{Seen, WriteSeen};
 use proto::{Call, Method};
 use tree::namespace;
 use types::{ErrorKind, Millis, NamespaceName, ObjectKey, TenantId};
@@ -138,6 +139,7 @@ async fn each_method_that_destroys_is_refused_under_a_hold() {
     let (held, before) = ("legal hold", cluster.events().await);
     let tried = BTreeSet::from([
         check_refusal(&cluster, &ann, put(), held).await,
+        check_refusal(&cluster, &ann, WriteSeen { seen: Seen(Millis(0)), write: put() }, held).await,
         check_refusal(&cluster, &admin, import(), held).await,
         check_refusal(&cluster, &ann, WriteTogether { writes: vec![put()] }, held).await,
         check_refusal(&cluster, &ann, DeleteNamespace { namespace, force: true }, held).await,

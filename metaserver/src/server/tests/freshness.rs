@@ -126,6 +126,7 @@ fn check_cluster_responses(table: &str) {
         ShareQuota StaleEpoch
         ReturnQuota StaleEpoch
         FetchQuota StaleEpoch
+        FetchUse StaleEpoch
         BeginSignIn Unavailable
         FindSubject StaleEpoch
         FollowProvider StaleEpoch
@@ -207,6 +208,16 @@ fn check_organisation_responses(table: &str) {
         ChangeInbox Denied
         Notify StaleEpoch
         SendWelcome Denied
+        FetchKnown StaleEpoch
+        NoteKnown StaleEpoch
+        ListWaitingApps Denied
+        AllowApp Denied
+        ConfirmAccess StaleEpoch
+        WriteSeen StaleEpoch
+        ListRoutes StaleEpoch
+        ShareFolder StaleEpoch
+        FoundTeam StaleEpoch
+        TieShare StaleEpoch
     "#]]
     .assert_eq(table);
 }
@@ -257,6 +268,7 @@ fn check_drive_responses(table: &str) {
         OpenFile StaleEpoch
         ListFileVersions StaleEpoch
         ListMounts StaleEpoch
+        ListConflicts StaleEpoch
         ListVolumes StaleEpoch
         ListDiscarded StaleEpoch
         Locate StaleEpoch
@@ -265,6 +277,7 @@ fn check_drive_responses(table: &str) {
         FetchForwards StaleEpoch
         FollowFolder StaleEpoch
         CheckPlaces StaleEpoch
+        HasMovedAway StaleEpoch
         TraceFolder StaleEpoch
         KeepOut StaleEpoch
         WatchFolder ok
@@ -314,6 +327,7 @@ fn check_drive_responses(table: &str) {
         CollectLinks Invalid
         ChangeLink Denied
         FetchTenures StaleEpoch
+        FindLost StaleEpoch
         WriteTogether StaleEpoch
         FindFile StaleEpoch
         OpenDocument StaleEpoch

@@ -8,13 +8,15 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use http::{Request, Response};
 use net::Web;
+use proto::accounts::{AccountChange, ChangeAccount};
 use proto::hooks::{CreateHook, ListHooks, RemoveHook};
+use proto::shares::AccessRole;
 use proto::waiting::{FeedCursor, WatchPartition};
 use ring::hmac;
 use types::{ErrorKind, Result, Seq};
 
 use super::fixtures::{mkdir, node, refused};
-use super::people::UserCluster;
+use super::people::{UserCluster, login};
 use super::world::World;
 
 /// A fake webhook receiver that accepts deliveries or returns a set status.
@@ -87,6 +89,37 @@ async fn a_web_server_is_notified_of_changes() {
     cluster.change(&ann, home, 3, mkdir("/c")).await;
     env::time::sleep(crate::limits::HOOK_PERIOD * 5).await;
     assert_eq!(webhook_receiver.count(), 0);
+}
+
+/// I-READERS: also if nothing changes while its maker is away.
+#[tokio::test(start_paused = true)]
+async fn a_webhook_ends_for_good_with_its_makers_right() {
+    for is_revoked in [true, false] {
+        let cluster = UserCluster(World::one().await);
+        let home = cluster.create("ann").await;
+        cluster.create("bob").await;
+        let ann = cluster.sign_in("ann").await;
+        let give = async |role| drop(cluster.share(&ann.caller(), home, &[("user/bob", role)]).await);
+        let list =
+            async || cluster.ask_any(&ann.caller(), &ListHooks { namespace: home }).await.unwrap().hooks;
+        give(Some(AccessRole::Manager)).await;
+        let create = CreateHook { namespace: home, url: "https://example.org/hook".to_owned() };
+        cluster.ask_any(&cluster.sign_in("bob").await.caller(), &create).await.unwrap();
+        assert_eq!(list().await.len(), 1);
+        env::time::sleep(crate::limits::HOOK_PERIOD).await;
+        if is_revoked {
+            give(None).await;
+            give(Some(AccessRole::Manager)).await;
+        } else {
+            for change in [AccountChange::Disable, AccountChange::Enable] {
+                cluster.administer(&ChangeAccount { login: login("bob"), change }).await.unwrap();
+            }
+        }
+        assert!(list().await.is_empty());
+        cluster.change(&ann, home, 1, mkdir("/a")).await;
+        env::time::sleep(crate::limits::HOOK_PERIOD * 5).await;
+        assert_eq!(cluster.0.webhook_receiver.count(), 0);
+    }
 }
 
 /// One request covers all namespaces of a partition.

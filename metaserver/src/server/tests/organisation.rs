@@ -7,6 +7,7 @@ use proto::accounts::{AccountChange, ChangeAccount, CreateDevice, Proof};
 use proto::audit::SearchAudit;
 use proto::groups::{ADMINISTRATORS, ChangeGroup, GroupChange};
 use proto::inbox::{ChangeInbox, FetchInbox, InboxChange, MailNotice, Notify, SendWelcome};
+use proto::known::{AllowApp, FetchKnown, ListWaitingApps, NoteKnown, SyncingApp};
 use proto::links::{CreateLink, LinkTarget};
 use proto::map::PartitionKind;
 use proto::namespace::{DirRef, Op, Stat};
@@ -37,6 +38,7 @@ pub fn organisation_requests() -> Vec<Request> {
     let (ann, partition, namespace) = (|| login("ann"), PartitionId(1), ANN_HOME);
     let new = CreateDevice { name: "k".into(), bounds: Default::default(), valid_ms: None };
     let (notice, message) = (MailNotice::default(), String::new());
+    let app = || SyncingApp { login: ann(), device: types::DeviceId(0) };
     vec![
         of(FetchRules(TENANT)),
         of(SetRules(TENANT, OrganisationRules::default())),
@@ -56,6 +58,10 @@ pub fn organisation_requests() -> Vec<Request> {
         of(ChangeInbox(ann(), InboxChange::Read(Millis(1)))),
         of(Notify { login: ann(), notice, message, is_urgent: false }),
         of(SendWelcome(ann())),
+        of(FetchKnown(app())),
+        of(NoteKnown(app(), vec![])),
+        of(ListWaitingApps(ann())),
+        of(AllowApp(app(), p("/team"))),
     ]
 }
 

@@ -479,6 +479,9 @@ async fn free_space_is_known_before_anything_is_sent() {
         // One namespace's unused quota lease is available to the other.
         for namespace in [design, home, design] {
             assert_eq!(remaining(namespace, 1000).await, Some(40));
+            for shown in [home, design] {
+                assert_eq!(remaining(shown, 0).await, Some(40), "a lease is not use");
+            }
         }
         cluster.administer(&SetQuota { namespace: home, limit: Some(65) }).await.unwrap();
         assert_eq!(remaining(home, 1000).await, Some(5), "the smaller of two quotas");

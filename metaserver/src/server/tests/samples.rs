@@ -32,7 +32,7 @@ use proto::documents::{
 };
 use proto::drive::{CheckMove, ListDiscarded, ListVolumes, Locate, WriteTogether};
 use proto::files::{FileRef, FindFile, ListFileVersions, OpenFile, StatFile};
-use proto::forwards::{CheckPlaces, FetchForwards, FollowFolder, ForwardItems, TraceFolder};
+use proto::forwards::{CheckPlaces, FetchForwards, FollowFolder, ForwardItems, HasMovedAway, TraceFolder};
 use proto::gc::{Collect, ControlGc, ExplainChunk, GcStep, Mark};
 use proto::groups::{ChangeGroup, FindGroups, FindMemberships, GroupChange, ListGroups, ListMembers};
 use proto::growth::{AdvanceSplit, ControlGrowth, FoundPartition, SplitCommand};
@@ -58,7 +58,7 @@ use proto::namespace::{
 };
 use proto::provider::{FindSubject, FollowProvider, Subject};
 use proto::push::{ChangePush, FetchPush, FindSubscribers, PushChange, Subscriber};
-use proto::quotas::{FetchQuota, ReturnQuota, ShareQuota};
+use proto::quotas::{FetchQuota, FetchUse, ReturnQuota, ShareQuota};
 use proto::regions::{ChangeRegions, FIRST_REGION, RegionChange};
 use proto::replication::{
     AuditCopies, ContentPolicy, FetchContentPolicy, ListLag, ListStranded, LocateChunks, PinCopies, PinLocal,
@@ -165,6 +165,7 @@ pub async fn sample_requests(world: &World) -> Vec<Request> {
     .chain(hold_requests())
     .chain(import_requests())
     .chain(super::organisation::organisation_requests())
+    .chain(reader_requests())
     .collect()
 }
 
@@ -221,6 +222,7 @@ fn sharing_requests() -> Vec<Request> {
         of(OpenFile { view, file: file.clone(), version: None }),
         of(ListFileVersions { view, file, before: None, limit: 1 }),
         of(ListMounts { view }),
+        of(proto::namespace::ListConflicts { view, file: None }),
         of(ListVolumes { view, under: p("/"), with_history: true, after: None }),
         of(ListDiscarded { view, drive: ANN_HOME, before: None, until: None, limit: 1 }),
         of(Locate { view, inode: types::InodeId(1) }),
@@ -229,6 +231,7 @@ fn sharing_requests() -> Vec<Request> {
         of(FetchForwards { items: vec![types::InodeId(ANN_HOME.0)], ..Default::default() }),
         of(FollowFolder { old: ANN_HOME, new: ANN_HOME, after: None }),
         of(CheckPlaces { namespace: ANN_HOME, paths: Vec::new() }),
+        of(HasMovedAway { namespace: ANN_HOME, item: types::InodeId(1) }),
         of(TraceFolder(types::InodeId(ANN_HOME.0))),
         of(proto::forwards::KeepOut { namespace: ANN_HOME, marks: Vec::new() }),
         of(proto::notices::WatchFolder {
@@ -299,6 +302,7 @@ fn sharing_requests() -> Vec<Request> {
             partition: PartitionId(1),
             requestor: Requestor::new((&ann(), None)),
             namespaces: vec![ANN_HOME],
+            with_links: false,
         }),
         of(CheckFiles {
             partition: PartitionId(1),
@@ -324,6 +328,11 @@ fn team_requests() -> Vec<Request> {
         of(CollectLinks { partition, scopes: vec![] }),
         of(ChangeLink { link: DeviceId(1), edit: LinkEdit::default(), resumes: false }),
         of(FetchTenures { slot: ANN_HOME.slot(), managers: vec![] }),
+        of(proto::homes::FindLost {
+            partition: PartitionId(1),
+            who: Default::default(),
+            folders: vec![ANN_HOME],
+        }),
         of(WriteTogether { writes: vec![write] }),
     ]
 }
@@ -564,6 +573,7 @@ fn account_requests() -> Vec<Request> {
         of(ShareQuota { login: other.clone(), slot, want: 1 }),
         of(ReturnQuota { login: other, slot, stamp: 0 }),
         of(FetchQuota { namespace, wanted: 1 }),
+        of(FetchUse { partition, logins: vec![Login::parse("ann").unwrap()] }),
         of(begin),
         of(FindSubject { subject: subject.clone(), login: None }),
         of(FollowProvider { tenant, login: name, subject, groups: vec![] }),
@@ -584,4 +594,37 @@ fn registration() -> Registration {
         sizes: Default::default(),
     };
     Registration { stored, parts: Vec::new(), mark: None }
+}
+
+/// Requests about who reaches what.
+fn reader_requests() -> Vec<Request> {
+    let item = proto::routes::RouteItem { namespace: ANN_HOME, inode: types::InodeId(ANN_HOME.0) };
+    let team = types::Login::parse("team").unwrap();
+    vec![
+        of(proto::seen::ConfirmAccess { namespace: ANN_HOME, seen: None }),
+        of(proto::seen::WriteSeen {
+            seen: proto::seen::Seen(types::Millis(1)),
+            write: proto::namespace::WriteNamespace {
+                namespace: ANN_HOME,
+                request: types::RequestId([77; 16]),
+                mode: proto::namespace::Mode::Atomic,
+                ops: vec![super::fixtures::mkdir("/seen")],
+            },
+        }),
+        of(proto::routes::ListRoutes { item, with_below: true, about: Vec::new() }),
+        of(proto::shares::ShareFolder {
+            change: ChangeAccess {
+                namespace: ANN_HOME,
+                changes: vec![],
+                valid_ms: None,
+                partly: false,
+                message: String::new(),
+            },
+            closes: false,
+            with_history: true,
+            keeps_grants: false,
+        }),
+        of(proto::sharing::FoundTeam { folder: ANN_HOME, team: team.clone(), founded: types::Millis(1) }),
+        of(proto::sharing::TieShare(item, team)),
+    ]
 }

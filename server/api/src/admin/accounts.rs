@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use axum::extract::{Path, State};
 use axum::{Extension, Json};
-use client::{Blocks, Drive, Namespace};
 use futures::stream::{self, StreamExt};
 use http::HeaderMap;
 use net::HttpPeer;
@@ -75,17 +74,13 @@ pub struct AccountLine {
 }
 
 impl AccountLine {
-    /// The node asks for the size, since a web administrator may not look into other people's files.
-    async fn of(app: &App, cards: &Cards, info: AccountInfo) -> Self {
+    async fn of(app: &App, cards: &Cards, info: AccountInfo, used: Option<u64>) -> Self {
         let cluster = &app.config.cluster;
-        let home = Arc::new(Namespace::of(cluster.clone(), info.home));
-        let contents =
-            Drive::new(home, Arc::new(Blocks::new(cluster.clone()))).contents(&types::Path::root()).await;
         let was_invited = cards.card(info.login.as_str()).is_some_and(|card| card.invited_by.is_some());
         Self {
             is_guest: was_invited
                 && cluster.fetch_scopes(&info.login).await.is_ok_and(|scopes| scopes.is_guest),
-            used: contents.ok().flatten().map(|contents| contents.totals.bytes),
+            used,
             invited_by: cards.inviter(info.login.as_str()).map(Login::to_string),
             is_email_confirmed: cards.card(info.login.as_str()).is_some_and(|card| card.is_email_proved),
             login: info.login.to_string(),
@@ -145,7 +140,12 @@ pub async fn list(
         None => partitions.next().map(|next| format!("{next}/")),
     };
     let cards = Cards::load(&app, page.accounts.iter().map(|info| info.login.to_string()).collect()).await?;
-    let lines = stream::iter(page.accounts).map(|info| AccountLine::of(&app, &cards, info));
+    let logins = Vec::from_iter(page.accounts.iter().map(|info| info.login.clone()));
+    let stored = app.config.cluster.stored_bytes(&logins).await.unwrap_or_default();
+    let lines = stream::iter(page.accounts).map(|info| {
+        let used = stored.get(&info.login).copied();
+        AccountLine::of(&app, &cards, info, used)
+    });
     Ok(Json(Accounts { accounts: lines.buffered(WEB_LOOKUP_IN_FLIGHT_MAX).collect().await, next }))
 }
 

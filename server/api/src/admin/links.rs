@@ -17,6 +17,7 @@ use crate::limits::LINK_PAGE_COUNT;
 use crate::problem::{Problem, Result};
 use crate::request::input::QueryParams;
 use crate::request::visitor::Visitor;
+use crate::shares::links::StoppingRule;
 
 /// A link, as administrators see it: without its address.
 #[derive(Serialize, ToSchema)]
@@ -33,12 +34,18 @@ pub struct LinkLine {
     with: Option<NamedPerson>,
     /// Creation time, in milliseconds since 1970.
     created: u64,
+    /// Its own end, or the earlier one that a rule gives it.
     #[schema(required = true)]
     expires: Option<u64>,
     has_password: bool,
     download_count: u32,
     /// It has expired, or its creator is disabled or has stopped managing its target.
     has_ended: bool,
+    /// The rule that keeps it from working.
+    #[schema(required = true)]
+    stopped_by: Option<StoppingRule>,
+    /// It waits for its creator to resume it.
+    is_paused: bool,
 }
 
 /// Describes links to an administrator.
@@ -52,7 +59,7 @@ pub async fn describe(app: &App, links: Vec<LinkDetails>) -> Result<Vec<LinkLine
         records.into_iter().filter(|it| it.info.state == AccountState::Active).map(|it| it.info.login),
     );
     let now = app.config.env.clock.wall();
-    let line = |LinkDetails { info, by, terms, is_lapsed, .. }| LinkLine {
+    let line = |LinkDetails { info, by, terms, is_lapsed, is_paused, stopped_by, until, .. }| LinkLine {
         id: info.id.to_string(),
         name: info.name,
         is_file: info.is_file,
@@ -60,10 +67,12 @@ pub async fn describe(app: &App, links: Vec<LinkDetails>) -> Result<Vec<LinkLine
         by: cards.person(by.as_str()),
         with: terms.recipient.map(|login| cards.person(login.as_str())),
         created: info.created.0,
-        expires: info.expires.map(|end| end.0),
+        expires: until.map(|end| end.0),
         has_password: info.has_password,
         download_count: info.download_count,
         has_ended: is_lapsed || !active.contains(&by) || info.expires.is_some_and(|end| end < now),
+        stopped_by: stopped_by.map(StoppingRule::from),
+        is_paused,
     };
     Ok(links.into_iter().map(line).collect())
 }

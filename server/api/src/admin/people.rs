@@ -4,8 +4,6 @@ use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::State;
-use client::{Blocks, Drive, Namespace};
-use futures::stream::{self, StreamExt};
 use proto::roster::{AccountKind, DirectoryFeed, PeopleFilter, PersonRecord};
 use serde::{Deserialize, Serialize};
 use types::Login;
@@ -13,7 +11,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::admin::accounts::Condition;
 use crate::app::App;
-use crate::limits::{PEOPLE_PAGE_COUNT, WEB_LOOKUP_IN_FLIGHT_MAX};
+use crate::limits::PEOPLE_PAGE_COUNT;
 use crate::problem::{Problem, Result};
 use crate::request::input::QueryParams;
 use crate::request::visitor::Visitor;
@@ -80,7 +78,7 @@ pub struct PersonLine {
     /// In bytes. A default quota shows from the account's next use.
     #[schema(required = true)]
     quota: Option<u64>,
-    /// Bytes in its home, or in a team's folder; `null` if they cannot be read now.
+    /// Bytes in all that it owns; `null` if they cannot be read now.
     #[schema(required = true)]
     used: Option<u64>,
     /// The namespace id of a team's folder.
@@ -89,13 +87,14 @@ pub struct PersonLine {
 }
 
 impl PersonLine {
-    /// The node asks for the size, since a web administrator may not look into other people's files.
     pub async fn of(app: &App, record: PersonRecord) -> Self {
-        let (cluster, user_name) = (&app.config.cluster, record.user_name().to_owned());
+        let used = app.config.cluster.stored_by(&record.info.login).await.ok();
+        Self::with_use(record, used)
+    }
+
+    fn with_use(record: PersonRecord, used: Option<u64>) -> Self {
+        let user_name = record.user_name().to_owned();
         let (info, profile) = (record.info, record.profile);
-        let top = Arc::new(Namespace::of(cluster.clone(), profile.folder.unwrap_or(info.home)));
-        let contents =
-            Drive::new(top, Arc::new(Blocks::new(cluster.clone()))).contents(&types::Path::root()).await;
         Self {
             login: info.login.to_string(),
             user_name,
@@ -116,7 +115,7 @@ impl PersonLine {
             created: info.created.0,
             signed_in: info.signed_in.map(|time| time.0),
             quota: info.quota,
-            used: contents.ok().flatten().map(|contents| contents.totals.bytes),
+            used,
             folder: profile.folder.map(|id| id.to_string()),
         }
     }
@@ -171,6 +170,11 @@ pub async fn list(
     let has_more = found.len() > PEOPLE_PAGE_COUNT as usize;
     found.truncate(PEOPLE_PAGE_COUNT as usize);
     let next = found.last().filter(|_| has_more).map(|record| record.info.login.to_string());
-    let lines = stream::iter(found).map(|record| PersonLine::of(&app, record));
-    Ok(Json(PersonLines { people: lines.buffered(WEB_LOOKUP_IN_FLIGHT_MAX).collect().await, next }))
+    let logins = Vec::from_iter(found.iter().map(|record| record.info.login.clone()));
+    let stored = app.config.cluster.stored_bytes(&logins).await.unwrap_or_default();
+    let line = |record: PersonRecord| {
+        let used = stored.get(&record.info.login).copied();
+        PersonLine::with_use(record, used)
+    };
+    Ok(Json(PersonLines { people: found.into_iter().map(line).collect(), next }))
 }

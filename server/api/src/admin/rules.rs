@@ -101,6 +101,12 @@ pub struct RuleEffects {
     stopped_links: Vec<LinkLine>,
     /// Those that would end sooner.
     shortened_links: Vec<LinkLine>,
+    /// Those that a rule has stopped, and that would work again.
+    reopened_links: Vec<LinkLine>,
+    /// Those that would end later.
+    lengthened_links: Vec<LinkLine>,
+    /// The buckets that would be public again by their policy or ACL. Public objects open too.
+    reopened_buckets: Vec<String>,
     /// Whose devices would stop until they set up an authenticator.
     without_codes: Vec<String>,
     /// Whose devices would stop until they sign in through the provider.
@@ -127,9 +133,13 @@ pub async fn preview(
     let found = visitor.cluster.preview_rules(TenantId::FIRST, &rules.read()?).await?;
     let texts = |logins: Vec<Login>| Vec::from_iter(logins.iter().map(Login::to_string));
     let buckets = visitor.cluster.list_public_buckets(&app.config.cluster, &found.former_publishers).await?;
+    let reopened = visitor.cluster.list_public_buckets(&app.config.cluster, &found.new_publishers).await?;
     Ok(Json(RuleEffects {
         stopped_links: links::describe(&app, found.stopped_links).await?,
         shortened_links: links::describe(&app, found.shortened_links).await?,
+        reopened_links: links::describe(&app, found.reopened_links).await?,
+        lengthened_links: links::describe(&app, found.lengthened_links).await?,
+        reopened_buckets: reopened.iter().map(ToString::to_string).collect(),
         without_codes: texts(found.without_codes),
         without_provider: texts(found.without_provider),
         former_inviters: texts(found.former_inviters),

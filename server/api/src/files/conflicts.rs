@@ -124,7 +124,7 @@ pub async fn resolve(
         KeptSide::Theirs => Resolution::Theirs,
         KeptSide::Both => Resolution::Both,
     };
-    let path = resolve_conflict(&space.namespace, visitor.blocks(), conflict, resolution).await?;
+    let path = resolve_conflict(&space.namespace, conflict, resolution).await?;
     Ok(Json(ResolvedConflict { path: path.to_string() }))
 }
 

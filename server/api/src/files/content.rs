@@ -28,7 +28,10 @@ use utoipa::IntoParams;
 
 use crate::app::App;
 use crate::files::entries::{Entry, etag};
+use crate::limits::WEB_ANCHORED_SIZE_MAX;
 use crate::problem::{Problem, Reason, Result};
+use crate::request::anchor::Anchor;
+use crate::request::checksums::mismatch_in;
 use crate::request::input::QueryParams;
 use crate::request::person::{Person, Space};
 use crate::request::visitor::Visitor;
@@ -230,7 +233,7 @@ pub async fn bytes_of(
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct Target {
-    /// Namespace id. Defaults to `home`, the caller's own files.
+    /// Namespace id or anchor. Defaults to `home`, the caller's own files.
     ns: Option<String>,
     /// Absolute path of the file; the folder must exist.
     path: String,
@@ -264,6 +267,8 @@ pub async fn write(
     if let Some(link) = visitor.link_target.filter(|link| link.is_file) {
         return write_shared_file(&app, &visitor, link.inode, (&target, &headers), body).await;
     }
+    let is_anchored = target.ns.as_ref().is_some_and(|ns| ns.parse::<Anchor>().is_ok());
+    let body = if is_anchored { receive_whole(body).await? } else { body };
     let (space, path) = visitor.find(target.ns.as_deref(), Some(&target.path)).await?;
     let existing = check_target(&space, &path, &headers).await?;
     let declared = UploadMetadata {
@@ -281,6 +286,20 @@ pub async fn write(
         check_conditions(&headers, &path, Some(now))?;
     }
     Ok(Json(entry_of((&space, &path), uploaded?, visible_entry?).await?.into()))
+}
+
+/// A folder may move while a file is on its way, so it is looked for only once all has arrived.
+async fn receive_whole(body: Body) -> Result<Body> {
+    let (mut pieces, mut whole) = (upload_bytes(body), Vec::new());
+    while let Some(piece) = pieces.try_next().await? {
+        if whole.len() + piece.len() > WEB_ANCHORED_SIZE_MAX {
+            let text =
+                format!("with an anchor, this takes at most {WEB_ANCHORED_SIZE_MAX} bytes: use /uploads");
+            return Err(Problem::new(Reason::TooLarge, text));
+        }
+        whole.extend_from_slice(&piece);
+    }
+    Ok(Body::from(whole))
 }
 
 /// Describes the version that an upload stored. The `current` entry may be a later writer's, whose ETag would let the
@@ -314,10 +333,12 @@ async fn entry_of(
     Ok(FileEntry { version, size, ..FileEntry::new(&name, InodeId(0), Kind::File) })
 }
 
-/// An upload's bytes. `Unavailable` if it is cut off or stalls.
+/// An upload's bytes. `Unavailable` if it is cut off or stalls; `Invalid` at its end if a checksum is wrong.
 pub fn upload_bytes(body: Body) -> BoxStream<'static, Result<Bytes, Error>> {
     body.into_data_stream()
-        .map_err(|e| Error::unavailable(format!("the upload was interrupted: {e}")))
+        .map_err(|e| {
+            mismatch_in(&e).unwrap_or_else(|| Error::unavailable(format!("the upload was interrupted: {e}")))
+        })
         .boxed()
 }
 
@@ -414,10 +435,17 @@ fn declared_type(headers: &HeaderMap) -> &str {
 /// Evaluates `If-Match` and `If-None-Match`.
 fn check_conditions(headers: &HeaderMap, path: &Path, existing: Option<&FileEntry>) -> Result<()> {
     let tag = existing.map(|entry| etag(&entry.content_root));
-    Conditions::of(headers).check_write(tag.as_deref()).map_err(|unmet| match unmet {
+    Conditions::of(headers).check_write(tag.as_deref()).map_err(|unmet| refusal(unmet, path, existing))
+}
+
+/// Why an upload may not replace what is there.
+fn refusal(unmet: Unmet, path: &Path, existing: Option<&FileEntry>) -> Problem {
+    let problem = match unmet {
         Unmet::Unchanged => Problem::new(Reason::Exists, format!("{path} exists")),
         Unmet::Changed => changed(path),
-    })
+    };
+    problem
+        .with_etag(existing.filter(|entry| entry.kind == Kind::File).map(|entry| etag(&entry.content_root)))
 }
 
 /// The entry that an upload would replace, if the request's conditions hold for it.

@@ -17,6 +17,7 @@ use utoipa::{IntoParams, ToSchema};
 use crate::app::App;
 use crate::limits::{WEB_ENTRY_COUNT_DEFAULT, WEB_ENTRY_COUNT_MAX, WEB_PLACEHOLDER_TIMEOUT};
 use crate::problem::{Problem, Result};
+use crate::request::anchor::Anchor;
 use crate::request::input::QueryParams;
 use crate::request::person::Person;
 use crate::request::place::{Place, name_of, read_path};
@@ -56,6 +57,10 @@ pub struct Entry {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     ns: Option<String>,
+    /// Present for a shared folder that is closed to you.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    closed: Option<bool>,
     /// Only in listings, and only if the thumbnail already exists.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -98,6 +103,7 @@ impl From<proto::namespace::Entry> for Entry {
             etag: if mount.is_some() { String::new() } else { etag(&entry.content_root) },
             shared: mount.is_some(),
             ns: mount,
+            closed: entry.is_closed().then_some(true),
             picture: None,
             name: entry.name,
         }
@@ -287,6 +293,10 @@ pub struct Details {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     bytes: Option<u64>,
+    /// For a folder, what an upload can send as `ns` to reach it wherever it is by then.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    anchor: Option<String>,
     /// Your role there.
     role: Role,
 }
@@ -298,14 +308,18 @@ pub async fn show(
     visitor: Visitor,
     QueryParams(place): QueryParams<Place>,
 ) -> Result<Json<Details>> {
-    let (drive, path) = (visitor.drive(place.ns.as_deref())?, read_path(place.path.as_deref())?);
+    let path = read_path(place.path.as_deref())?;
     let (space, inner) = visitor.find(place.ns.as_deref(), place.path.as_deref()).await?;
     let namespace = space.namespace.id();
     // The root of a shared folder or of another user's namespace.
     let mounted = (inner.is_root() && namespace != visitor.home).then(|| namespace.to_string());
     let found = visitor.describe_file(&space, inner.clone()).await?;
     let mut found = found.ok_or_else(|| Problem::not_found(format!("{path} does not exist")))?;
+    let mut anchor = None;
     if let Some(own) = found.contents {
+        let drive = visitor.drive(place.ns.as_deref())?;
+        // Without one, an upload asks for it and is told why.
+        anchor = Anchor::of(&visitor, namespace, found.entry.inode).await.ok();
         found.contents = Some(drive.totals(namespace, &inner, own).await?);
         if inner.is_root() && !path.is_root() {
             let mount = drive.entry(&path).await?.stored().clone();
@@ -322,6 +336,7 @@ pub async fn show(
         files: of(|contents| contents.totals.files),
         dirs: of(|contents| contents.totals.dirs),
         bytes: of(|contents| contents.totals.bytes),
+        anchor: anchor.map(|anchor| anchor.to_string()),
         role,
         entry: Entry { shared: mounted.is_some(), ns: mounted, ..found.entry.into() },
     }))

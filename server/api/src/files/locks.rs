@@ -31,6 +31,14 @@ pub struct HeldLock {
     expires: u64,
 }
 
+impl HeldLock {
+    /// `cards` must have its holder.
+    pub fn new(cards: &Cards, name: String, FileLock { terms, holder, taken, expires }: FileLock) -> Self {
+        let by_program = terms.kind == LockKind::Program;
+        Self { name, holder: cards.person(&holder), by_program, taken: taken.0, expires: expires.0 }
+    }
+}
+
 /// The locks at a path.
 #[derive(Serialize, ToSchema)]
 pub struct HeldLocks {
@@ -49,13 +57,7 @@ pub async fn list(
     let all =
         Vec::from_iter(list.covering.into_iter().map(|(_, lock)| (String::new(), lock)).chain(list.entries));
     let cards = Cards::load(&app, all.iter().map(|(_, lock)| lock.holder.clone()).collect()).await?;
-    let describe = |(name, FileLock { terms, holder, taken, expires })| HeldLock {
-        name,
-        holder: cards.person(&holder),
-        by_program: terms.kind == LockKind::Program,
-        taken: taken.0,
-        expires: expires.0,
-    };
+    let describe = |(name, lock)| HeldLock::new(&cards, name, lock);
     Ok(Json(HeldLocks { locks: all.into_iter().map(describe).collect() }))
 }
 

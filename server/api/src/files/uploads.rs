@@ -31,6 +31,8 @@ use crate::app::App;
 use crate::files::content::{attributes, bytes_of, check_quota, check_target, length_of, open, upload_bytes};
 use crate::limits::RESUMABLE_SIZE_MAX;
 use crate::problem::{Problem, Reason, Result};
+use crate::request::anchor::Anchor;
+use crate::request::checksums::StatedChecksums;
 use crate::request::input::JsonBody;
 use crate::request::link_key::{BASE, LinkKey};
 use crate::request::person::{Person, Space};
@@ -335,6 +337,7 @@ async fn receive(
     headers: HeaderMap,
     body: Body,
 ) -> Result<HeaderMap> {
+    StatedChecksums::refuse(&headers)?;
     // The request is cancelled with its connection, but the data received must still be persisted.
     let receive = async move {
         let added = add(&app, &visitor, (id, offset), length_of(&headers), upload_bytes(body)).await;
@@ -402,7 +405,9 @@ async fn commit(
     let (space, path) = visitor.find(target.ns.as_deref(), Some(&target.path)).await?;
     if space.namespace.id() != stored_upload.namespace {
         let text = format!("{path} is now in a different shared folder: start a new upload");
-        return Err(Problem::new(Reason::Conflict, text));
+        // Its anchor leads a new upload there, which a client starts by itself when the old one is not found.
+        let is_anchored = target.ns.as_ref().is_some_and(|ns| ns.parse::<Anchor>().is_ok());
+        return Err(Problem::new(if is_anchored { Reason::NotFound } else { Reason::Conflict }, text));
     }
     let existing = check_target(&space, &path, &headers).await?;
     let attributes = attributes(visitor, existing.as_ref(), target.modified, &target.media_type);

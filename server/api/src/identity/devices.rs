@@ -25,6 +25,8 @@ pub enum SignedInKind {
     Token,
     /// An S3 access key.
     Key,
+    /// A password that was made for an app.
+    AppPassword,
 }
 
 /// A device, token or access key.
@@ -88,6 +90,7 @@ pub async fn of(visitor: &Visitor, login: &types::Login) -> Result<Vec<Device>> 
             DeviceKind::Device => SignedInKind::Device,
             DeviceKind::Token => SignedInKind::Token,
             DeviceKind::Key => SignedInKind::Key,
+            DeviceKind::AppPassword => SignedInKind::AppPassword,
         },
         created: device.created.0,
         used: device.used.0,

@@ -9,6 +9,7 @@ use net::HttpPeer;
 use proto::directory::{LetterPurpose, PeopleQuery, ProofStep};
 use serde::{Deserialize, Serialize};
 use types::Login;
+use types::limits::LINK_MESSAGE_SIZE_MAX;
 use utoipa::ToSchema;
 
 use crate::app::App;
@@ -27,6 +28,10 @@ pub struct Invitation {
     email: String,
     /// Invites a full member instead of a guest. Administrators only.
     as_member: Option<bool>,
+    /// The name of the file or folder that is about to be shared, for the email.
+    item: Option<String>,
+    /// Goes into the email; at most 1,000 bytes.
+    message: Option<String>,
 }
 
 /// The result of an invitation.
@@ -39,6 +44,8 @@ pub struct Invited {
     url: String,
     /// Whether the URL was emailed. If not, send it yourself.
     is_sent: bool,
+    /// The mail server did not take the email.
+    has_failed: bool,
 }
 
 /// Creates a guest's account for an invitee. Fails with `denied` if only administrators may invite.
@@ -51,7 +58,7 @@ pub async fn invite(
     Extension(peer): Extension<HttpPeer>,
     headers: HeaderMap,
     visitor: Visitor,
-    JsonBody(Invitation { email, as_member }): JsonBody<Invitation>,
+    JsonBody(Invitation { email, as_member, item, message }): JsonBody<Invitation>,
 ) -> Result<Json<Invited>> {
     if !app.config.can_invite || visitor.link_target.is_some() {
         return Err(Problem::new(
@@ -69,7 +76,7 @@ pub async fn invite(
     if as_member && !visitor.is_administrator() {
         return Err(Problem::new(Reason::Denied, "only an administrator can invite a full member"));
     }
-    let email = email.trim();
+    let (email, offer) = (email.trim(), describe_offer(item, message)?);
     read_address(email)?;
     let login = Login::parse(email)?;
     if let Some(known) =
@@ -89,21 +96,37 @@ pub async fn invite(
     }
     let url =
         format!("{}/join#{login}:{password}", public_url_of(app.config.address.as_deref(), peer, &headers));
-    let sent = send(&app, &visitor.login, (&login, email), &url).await;
+    let sent = send(&app, &visitor.login, (&login, email), (&url, &offer)).await;
+    let has_failed = sent.is_err();
     let is_sent =
         sent.inspect_err(|problem| tracing::warn!(?problem, "an invitation was not sent")).unwrap_or(false);
-    Ok(Json(Invited { login: login.to_string(), url, is_sent }))
+    Ok(Json(Invited { login: login.to_string(), url, is_sent, has_failed }))
+}
+
+/// The paragraphs that say what is shared, and why.
+fn describe_offer(item: Option<String>, message: Option<String>) -> Result<String> {
+    if item.iter().chain(&message).any(|text| text.len() > LINK_MESSAGE_SIZE_MAX) {
+        return Err(Problem::invalid(format!("a message must have at most {LINK_MESSAGE_SIZE_MAX} bytes")));
+    }
+    let item = item.map(|name| format!("Shared with you: {}", types::printable(name)));
+    let parts = item.into_iter().chain(message).filter(|text| !text.trim().is_empty());
+    Ok(parts.map(|text| text.trim().to_owned() + "\n\n").collect())
 }
 
 /// Mails an invitation, if emails can be sent. Only the email has the token that proves the address.
-async fn send(app: &App, by: &Login, (login, email): (&Login, &str), url: &str) -> Result<bool> {
+async fn send(
+    app: &App,
+    by: &Login,
+    (login, email): (&Login, &str),
+    (url, offer): (&str, &str),
+) -> Result<bool> {
     let Some((mailer, address)) = app.mail() else { return Ok(false) };
     let issue = ProofStep::Issue(LetterPurpose::Reset, CONFIRMATION_LETTER_TIME.as_millis() as u64);
     let letter = app.config.cluster.prove_address(login, issue).await.ok().flatten();
     let token = letter.map(|letter| format!(":{}", letter.token)).unwrap_or_default();
     let by = Cards::load(app, vec![by.to_string()]).await?.name(by.as_str());
     let text = format!(
-        "{by} invites you to share files on {address}.\n\nOpen this address and choose a password:\n\n  {url}{token}\n\n\
+        "{by} invites you to share files on {address}.\n\n{offer}Open this address and choose a password:\n\n  {url}{token}\n\n\
          From then on you sign in as {login}.\n"
     );
     mailer.send(email, &format!("{by} invites you"), text).await?;

@@ -28,6 +28,10 @@ pub struct NamedPerson {
     /// The inviter's name, while the person has not confirmed the address that is their login.
     #[schema(required = true)]
     pub invited_by: Option<String>,
+    /// Present for a guest, who shares with nobody, whatever their role.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub is_guest: Option<bool>,
 }
 
 /// The cards of some people and of their inviters.
@@ -69,6 +73,7 @@ impl Cards {
             login: login_of(identity),
             name: self.card(identity).map(|card| card.name.clone()).unwrap_or_default(),
             invited_by: self.inviter(identity).map(|by| self.name(by.as_str())),
+            is_guest: self.card(identity).is_some_and(|card| card.is_guest).then_some(true),
         }
     }
 }

@@ -10,13 +10,13 @@ use client::{Drive, line};
 use http::{HeaderMap, StatusCode, header};
 use net::HttpPeer;
 use proto::accounts::{AccountChange, Proof};
-use proto::quotas::FetchQuota;
 use serde::{Deserialize, Serialize};
 use types::{ErrorKind, Login, Path};
 use utoipa::ToSchema;
 
 use crate::app::App;
 use crate::identity::people::{Cards, NamedPerson};
+use crate::limits::USE_WAIT_MAX;
 use crate::problem::{Problem, Reason, Result};
 use crate::request::cookie;
 use crate::request::input::JsonBody;
@@ -156,23 +156,19 @@ pub async fn change_password(
 }
 
 impl Person {
+    /// What the account stores. Signing in does not depend on other partitions, so without them only the home counts.
+    async fn stored(&self) -> Result<u64> {
+        if let Ok(Ok(bytes)) = env::time::timeout(USE_WAIT_MAX, self.cluster.stored_by(&self.login)).await {
+            return Ok(bytes);
+        }
+        let drive = Drive::new(self.space(self.home).namespace.clone(), self.blocks().clone());
+        Ok(drive.contents(&Path::root()).await?.unwrap_or_default().totals.bytes)
+    }
+
     async fn describe(&self, app: &App) -> Result<Session> {
         let account = self.cluster.fetch_account(&self.login).await?;
-        let drive = Drive::new(self.space(self.home).namespace.clone(), self.blocks().clone());
-        let stored =
-            async || Ok::<_, Problem>(drive.contents(&Path::root()).await?.unwrap_or_default().totals.bytes);
         let needs_codes = app.session_claims(self).is_some_and(|claims| claims.scope.needs_codes);
-        let used = match account.quota {
-            _ if needs_codes => 0,
-            None => stored().await?,
-            Some(quota) => {
-                let request = FetchQuota { namespace: self.home, wanted: 0 };
-                match self.cluster.ask(self.home.slot(), &request).await?.bytes {
-                    Some(left) => quota.saturating_sub(left),
-                    None => stored().await?,
-                }
-            }
-        };
+        let used = if needs_codes { 0 } else { self.stored().await? };
         let login = self.login.to_string();
         let cards = Cards::load(app, vec![login.clone()]).await?;
         Ok(Session {

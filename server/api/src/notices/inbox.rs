@@ -9,10 +9,11 @@ use axum::extract::State;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use http::StatusCode;
 use proto::inbox::{InboxChange, MailChoice};
-use proto::links::{LinkAction, LinkScope};
+use proto::links::{LinkKind, LinkScope};
+use proto::marks::Arrival;
 use proto::shares::AccessRole;
 use serde::{Deserialize, Serialize};
-use types::{Millis, Principal};
+use types::{DeviceId, Millis, Path, Principal};
 use utoipa::ToSchema;
 
 use crate::app::App;
@@ -38,6 +39,10 @@ pub enum InboxKind {
     Received,
     /// A device has destroyed many of your files.
     Alarm,
+    /// An app waits for your leave to write into a shared folder.
+    AppWaits,
+    /// An app waits for your leave to send changes from before your access to a folder ended.
+    AppOutdated,
 }
 
 /// One thing in an inbox.
@@ -50,14 +55,17 @@ pub struct InboxItem {
     /// `null` for a link's visitor and for an administrator without an account.
     #[schema(required = true)]
     by: Option<NamedPerson>,
-    /// The name of the folder or file; for an alarm, of one of its files.
+    /// The name of the folder or file; for an alarm, of one of its files; for an app, the folder's path.
     name: String,
-    /// A comment, the message with a shared file, or the name of the last file that has arrived.
+    /// A comment, the message with a shared file, the name of the last file that has arrived, or an app's name.
     text: String,
     /// The files that have arrived since you last looked, or that an alarm is about.
     count: u64,
     /// Its page, below the web app's address.
     path: String,
+    /// The id of the app that waits.
+    #[schema(required = true)]
+    device: Option<String>,
 }
 
 /// How somebody is told by email.
@@ -84,10 +92,11 @@ pub struct Inbox {
 type Found = (InboxItem, String);
 
 fn item(kind: InboxKind, (time, by): (Millis, String), name: String, path: String) -> Found {
-    (InboxItem { kind, time: time.0, is_new: false, by: None, name, text: String::new(), count: 0, path }, by)
+    let text = String::new();
+    (InboxItem { kind, time: time.0, is_new: false, by: None, name, text, count: 0, path, device: None }, by)
 }
 
-/// Lists shares, mentions, answers, requested files and alarms.
+/// Lists shares, mentions, answers, requested files, alarms and waiting apps.
 #[utoipa::path(get, path = "/inbox", tag = "together", responses((status = 200, body = Inbox), Problem))]
 pub async fn list(State(app): State<Arc<App>>, visitor: Visitor) -> Result<Json<Inbox>> {
     let state = visitor.cluster.fetch_inbox(&visitor.login).await?;
@@ -107,6 +116,13 @@ pub async fn list(State(app): State<Arc<App>>, visitor: Visitor) -> Result<Json<
         let path = format!("/item/{}?comment={}", mention.file.inode, mention.thread);
         let (item, by) = item(kind, (comment.created, comment.author), name, path);
         found.push((InboxItem { text: comment.body.text, ..item }, by));
+    }
+    for waiting in visitor.cluster.list_waiting_apps(&visitor.login).await? {
+        let kind = if waiting.has_lapsed { InboxKind::AppOutdated } else { InboxKind::AppWaits };
+        let (item, by) =
+            item(kind, (waiting.since, String::new()), waiting.path.to_string(), "/account".to_owned());
+        found
+            .push((InboxItem { text: waiting.name, device: Some(waiting.device.0.to_string()), ..item }, by));
     }
     found.sort_by_key(|(item, _)| std::cmp::Reverse(item.time));
     found.truncate(INBOX_COUNT_MAX);
@@ -182,20 +198,17 @@ async fn shared_files(app: &App, visitor: &Visitor) -> Result<Vec<Found>> {
 async fn arrivals(visitor: &Visitor, read: Millis) -> Result<Vec<Found>> {
     let (cluster, mut found) = (&visitor.cluster, Vec::new());
     let links = cluster.find_links(LinkScope::Creator(visitor.login.clone())).await?;
-    for link in
-        links.into_iter().rev().filter(|link| link.info.role == AccessRole::Uploader).take(INBOX_COUNT_MAX)
-    {
-        let mut uses = cluster.list_link_uses(&visitor.login, link.info.id).await?;
-        uses.retain(|used| used.action == LinkAction::Upload);
-        let count = uses.iter().filter(|used| used.time > read).count() as u64;
-        let Some(last) = uses.pop() else { continue };
-        let (item, by) = item(
-            InboxKind::Received,
-            (last.time, String::new()),
-            link.info.name,
-            format!("/item/{}", link.info.inode),
-        );
-        found.push((InboxItem { count, text: last.path.trim_start_matches('/').to_owned(), ..item }, by));
+    let mut arrivals = cluster.fetch_marks(&visitor.login).await?.arrivals;
+    let requests = links.into_iter().rev().filter(|link| link.kind() == LinkKind::FileRequest);
+    for link in Vec::from_iter(requests.take(INBOX_COUNT_MAX)) {
+        let uses = cluster.list_link_uses(&visitor.login, link.info.id).await?;
+        arrivals.extend(Arrival::of(link.info.name, link.info.inode, uses));
+    }
+    for Arrival { name, folder, times, last } in arrivals {
+        let count = times.iter().filter(|time| **time > read).count() as u64;
+        let time = times.last().copied().unwrap_or_default();
+        let (item, by) = item(InboxKind::Received, (time, String::new()), name, format!("/item/{folder}"));
+        found.push((InboxItem { count, text: last.trim_start_matches('/').to_owned(), ..item }, by));
     }
     Ok(found)
 }
@@ -224,5 +237,25 @@ pub async fn change(
     {
         visitor.cluster.change_inbox(&visitor.login, change).await?;
     }
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// A folder for which an app waits, as its item names it.
+#[derive(Deserialize, ToSchema)]
+pub struct AppLeave {
+    /// The item's `device`.
+    device: String,
+    /// The item's `name`.
+    folder: String,
+}
+
+/// Lets an app that syncs by path send its changes to a folder.
+#[utoipa::path(post, path = "/inbox/allow", tag = "together", request_body = AppLeave, responses((status = 204, description = "Allowed"), Problem))]
+pub async fn allow(
+    visitor: Visitor,
+    JsonBody(AppLeave { device, folder }): JsonBody<AppLeave>,
+) -> Result<StatusCode> {
+    let device = device.parse().map_err(|_| Problem::invalid("a device's id is a number"))?;
+    visitor.cluster.allow_app(&visitor.login, DeviceId(device), Path::parse(&folder)?).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -181,7 +181,10 @@ fn to_activity(client::drive::Activity { id, record }: client::drive::Activity) 
         Change::Removed { .. } => (ActivityKind::Removed, None),
         Change::Returned { .. } => (ActivityKind::Restored, None),
         Change::Split { .. } => (ActivityKind::Shared, None),
-        Change::Attributed { .. } | Change::Base { .. } | Change::Object { .. } => return None,
+        Change::Attributed { .. }
+        | Change::Base { .. }
+        | Change::Object { .. }
+        | Change::Conflicted { .. } => return None,
     };
     Some(Activity {
         seq: id,

@@ -10,6 +10,7 @@ use serde::de::DeserializeOwned;
 
 use crate::limits::WEB_JSON_SIZE_MAX;
 use crate::problem::{Problem, Reason, Result};
+use crate::request::checksums::mismatch_in;
 
 /// The query parameters.
 pub struct QueryParams<T>(pub T);
@@ -48,11 +49,12 @@ fn is_json(headers: &HeaderMap) -> bool {
 /// A whole body of at most this size.
 pub async fn read_body(body: Body, size_max: usize) -> Result<Bytes> {
     let body = Limited::new(body, size_max).collect().await;
-    let body = body.map_err(|_| {
-        Problem::new(
+    let body = body.map_err(|e| match mismatch_in(&*e) {
+        Some(mismatch) => Problem::from(mismatch),
+        None => Problem::new(
             Reason::TooLarge,
             format!("the request body is incomplete or larger than {size_max} bytes"),
-        )
+        ),
     })?;
     Ok(body.to_bytes())
 }

@@ -12,7 +12,7 @@ use http::{HeaderMap, Uri};
 use net::HttpPeer;
 use proto::accounts::{DeviceToken, Proof};
 use proto::links::LinkScope;
-use types::{ErrorKind, Login};
+use types::{ErrorCode, ErrorKind, Login};
 
 use crate::app::App;
 use crate::problem::{Problem, Reason, Result};
@@ -24,7 +24,7 @@ pub const BASE: &str = "/api/v1";
 /// The path prefix of link requests.
 pub const LINK_PREFIX: &str = "/api/v1/link/";
 /// The endpoints available through a link.
-const LINK_ENDPOINTS: [&str; 15] = [
+const LINK_ENDPOINTS: [&str; 16] = [
     "entry",
     "entries",
     "content",
@@ -38,6 +38,7 @@ const LINK_ENDPOINTS: [&str; 15] = [
     "sizes",
     "zip",
     "changes",
+    "folders",
     "live",
     "uploads",
 ];
@@ -98,9 +99,8 @@ pub async fn authenticate(
     let value =
         cookie::value_in(headers, &cookie_name(&token)).and_then(|value| URL_SAFE_NO_PAD.decode(value).ok());
     let password = value.and_then(|value| String::from_utf8(value).ok());
-    let has_password = password.is_some();
     let (proof, from) = (Proof::Link { token, password, is_counted: true }, peer.address.ip());
-    let guest = open_link(app, proof, from).await.map_err(|e| link_problem(e, has_password))?;
+    let guest = open_link(app, proof, from).await.map_err(|e| link_problem(e, false))?;
     if let Some(recipient) = recipient_of(app, &guest).await? {
         let person = signed_in(app, peer, headers).await?;
         // The session may be cached although it has ended.
@@ -159,9 +159,8 @@ pub async fn signed_in(app: &App, peer: HttpPeer, headers: &HeaderMap) -> Result
     })
 }
 
-/// Explains a rejected link. If no password is needed or none was tried, the link has expired or been
-/// revoked.
-pub fn link_problem(error: types::Error, has_password: bool) -> Problem {
+/// Explains a rejected link. A password that `is_typed` comes from the visitor now, and not from their cookie.
+pub fn link_problem(error: types::Error, is_typed: bool) -> Problem {
     match error.kind() {
         _ if error.finer_cause() == Some(types::ErrorCause::AgainstRules) => {
             Problem::not_found("the sender's organisation no longer allows this link: ask them for a new one")
@@ -170,7 +169,10 @@ pub fn link_problem(error: types::Error, has_password: bool) -> Problem {
         _ if error.finer_cause() == Some(types::ErrorCause::LinkIsPaused) => {
             Problem::not_found("this link is paused: ask the sender to resume it")
         }
-        ErrorKind::Denied if has_password => Problem::new(Reason::WrongPassword, error.message()),
+        _ if error.code() == Some(ErrorCode::WrongPassword) => Problem::new(
+            Reason::WrongPassword,
+            if is_typed { error.message() } else { "this link asks for a password" },
+        ),
         ErrorKind::Denied => {
             Problem::not_found("this link has expired or was revoked: ask the sender for a new one")
         }

@@ -70,9 +70,9 @@ impl Person {
 }
 
 impl Visitor {
-    /// Like [`Person::find`], and the request's error will name the path as it was sent.
+    /// Like [`Visitor::resolve`], and the request's error will name the path as it was sent.
     pub async fn find(&self, ns: Option<&str>, path: Option<&str>) -> Result<(Arc<Space>, Path)> {
-        let (space, inner) = self.person.find(ns, path).await?;
+        let (space, inner) = self.resolve(ns, path).await?;
         self.followed.note(&inner, read_path(path)?);
         Ok((space, inner))
     }

@@ -19,9 +19,10 @@ use types::{ChunkId, ErrorKind, Login, Path, TenantId};
 use crate::app::App;
 use crate::limits::LINK_USE_PATH_SIZE_MAX;
 use crate::problem::{Problem, Reason, Result};
+use crate::request::anchor::Anchor;
 use crate::request::followed::Followed;
 use crate::request::link_key::{LinkKey, open_link, signed_in};
-use crate::request::person::Person;
+use crate::request::person::{Person, Space};
 use crate::shares::recent_downloads::{CountedDownload, DownloadHolder, DownloadKey, DownloadTicket};
 
 /// The caller of a request in progress.
@@ -64,6 +65,16 @@ impl FromRequestParts<Arc<App>> for Visitor {
 }
 
 impl Visitor {
+    /// Like [`Person::find`], but `ns` may be an anchor. A path that starts at one enters no shared folder.
+    pub async fn resolve(&self, ns: Option<&str>, path: Option<&str>) -> Result<(Arc<Space>, Path)> {
+        let Some(anchor) = ns.and_then(|ns| ns.parse::<Anchor>().ok()) else {
+            return self.person.find(ns, path).await;
+        };
+        let below = Path::parse(path.unwrap_or("/"))?;
+        let (space, folder) = anchor.find(&self.app.config.cluster, &self.person).await?;
+        Ok((space, folder.concat(&below)?))
+    }
+
     /// The caller's tenant.
     pub fn tenant(&self) -> TenantId {
         self.app.session_claims(&self.person).map_or(TenantId::FIRST, |claims| claims.tenant)
@@ -105,9 +116,7 @@ impl Visitor {
             links => links?,
         };
         let now = self.cluster.env.clock.wall();
-        links.retain(|link| {
-            !link.is_lapsed && !link.is_paused && link.info.expires.is_none_or(|expires| now <= expires)
-        });
+        links.retain(|link| link.works(now));
         Ok(links)
     }
 

@@ -70,7 +70,7 @@ pub async fn show(
     let downloads_left = link
         .as_ref()
         .and_then(|link| Some(link.info.download_limit?.saturating_sub(link.info.download_count)));
-    let is_personal = link.as_ref().is_some_and(|link| link.terms.recipient.is_some());
+    let is_personal = link.as_ref().is_some_and(|link| !link.kind().is_public());
     let (owner, message) =
         (person.login.to_string(), link.map(|link| link.terms.message).unwrap_or_default());
     let owner_name = Cards::load(&app, vec![owner.clone()]).await?.name(&owner);

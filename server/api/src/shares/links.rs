@@ -8,7 +8,7 @@ use client::{NewLink, line};
 use http::{HeaderMap, StatusCode};
 use net::HttpPeer;
 use proto::accounts::DeviceToken;
-use proto::links::{LinkAction, LinkDetails, LinkEdit, LinkScope, LinkTerms, LinkUse};
+use proto::links::{LinkAction, LinkDetails, LinkEdit, LinkKind, LinkRule, LinkScope, LinkTerms, LinkUse};
 use serde::{Deserialize, Deserializer, Serialize};
 use types::{DeviceId, ErrorKind, Login, Millis, Principal};
 use utoipa::ToSchema;
@@ -17,7 +17,7 @@ use crate::app::App;
 use crate::files::entries::Role;
 use crate::files::items::{ItemFinder, ItemPlace};
 use crate::identity::people::{Cards, NamedPerson};
-use crate::problem::{Problem, Result};
+use crate::problem::{Problem, Reason, Result};
 use crate::request::input::{JsonBody, QueryParams};
 use crate::request::origin::public_url_of;
 use crate::request::place::Place;
@@ -46,6 +46,9 @@ pub struct LinkParameters {
     /// Accepts a person whom somebody else has invited, and who has not confirmed their address.
     #[serde(default)]
     allow_unconfirmed: bool,
+    /// Answers `exists` instead of changing the role of a person who has the file already.
+    #[serde(default)]
+    only_new: bool,
 }
 
 /// A link's address.
@@ -97,6 +100,14 @@ pub async fn create(
         Some(Principal::User(login)) => Some(login),
         _ => None,
     };
+    if let Some(login) = recipient.as_ref().filter(|_| params.only_new) {
+        let links = visitor.cluster.find_links(LinkScope::Item(new.namespace, new.inode)).await?;
+        let now = visitor.cluster.env.clock.wall();
+        let held = links.iter().find(|link| link.kind() == LinkKind::FileShare(login) && link.works(now));
+        if let Some(role) = held.map(|link| link.info.role).filter(|role| *role != new.role) {
+            return Err(Problem::new(Reason::Exists, format!("{login} already has access as {role}")));
+        }
+    }
     let terms = LinkTerms { message: params.message, recipient };
     let token = visitor.cluster.create_link_with(&visitor.login, new, terms).await?;
     let url = link_url(&public_url_of(app.config.address.as_deref(), peer, &headers), &token);
@@ -108,15 +119,80 @@ pub fn link_url(base: &str, token: &DeviceToken) -> String {
     format!("{base}/s/{}", line::to_line("", token))
 }
 
+/// What a link is to its users.
+#[derive(Clone, Copy, Serialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum ShareKind {
+    /// It opens an item for whoever has its address.
+    Link,
+    /// It takes files and shows none, for good.
+    FileRequest,
+    /// It opens one file for one person.
+    FileShare,
+}
+
+impl From<LinkKind<'_>> for ShareKind {
+    fn from(kind: LinkKind<'_>) -> Self {
+        match kind {
+            LinkKind::Link => Self::Link,
+            LinkKind::FileRequest => Self::FileRequest,
+            LinkKind::FileShare(_) => Self::FileShare,
+        }
+    }
+}
+
+/// A rule of the organisation that stops a public link.
+#[derive(Clone, Copy, Serialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum StoppingRule {
+    /// Its creator may have none.
+    Makers,
+    /// It needs a password.
+    Password,
+    /// It is too old.
+    Age,
+}
+
+impl From<LinkRule> for StoppingRule {
+    fn from(rule: LinkRule) -> Self {
+        match rule {
+            LinkRule::Makers => Self::Makers,
+            LinkRule::Password => Self::Password,
+            LinkRule::Age => Self::Age,
+        }
+    }
+}
+
+/// What the organisation's rules ask of your public links.
+#[derive(Serialize, ToSchema)]
+pub struct LinkDemands {
+    needs_password: bool,
+    /// A link ends this many days after it was made.
+    #[schema(required = true)]
+    days_max: Option<u32>,
+}
+
+/// Says what the organisation's rules ask of your public links.
+#[utoipa::path(get, path = "/link-rules", tag = "sharing", responses((status = 200, body = LinkDemands), Problem))]
+pub async fn demands(State(app): State<Arc<App>>, visitor: Visitor) -> Result<Json<LinkDemands>> {
+    // Any request renews a session whose groups have changed.
+    visitor.cluster.fetch_account(&visitor.login).await?;
+    let groups = app.session_claims(&visitor).map(|claims| claims.groups).unwrap_or_default();
+    let (needs_password, days_max) = visitor.cluster.link_demands(visitor.tenant(), &groups).await?;
+    Ok(Json(LinkDemands { needs_password, days_max }))
+}
+
 /// A link, with its settings and its present target.
 #[derive(Serialize, ToSchema)]
 pub struct Link {
     id: String,
+    kind: ShareKind,
     /// The target's path when the link was created.
     path: String,
     role: Role,
     /// Creation time, in milliseconds since 1970.
     created: u64,
+    /// Its own end, or the earlier one that a rule gives it.
     #[schema(required = true)]
     expires: Option<u64>,
     has_password: bool,
@@ -144,6 +220,9 @@ pub struct Link {
     is_lapsed: bool,
     /// It does not work until its creator resumes it, because the device that made it was removed.
     is_paused: bool,
+    /// The rule that keeps it from working.
+    #[schema(required = true)]
+    stopped_by: Option<StoppingRule>,
 }
 
 /// Links, oldest first.
@@ -171,25 +250,28 @@ pub async fn list(
     let cards = Cards::load(&app, people.collect()).await?;
     let places = ItemFinder::new(&visitor).places(links.iter().map(|link| link.info.inode).collect()).await?;
     let base = public_url_of(app.config.address.as_deref(), peer, &headers);
-    let link = |(LinkDetails { info, by, terms, token, is_lapsed, is_paused, .. }, place)| Link {
-        id: info.id.to_string(),
-        path: info.name,
-        role: info.role.into(),
-        created: info.created.0,
-        expires: info.expires.map(|expires| expires.0),
-        has_password: info.has_password,
-        download_limit: info.download_limit,
-        download_count: info.download_count,
-        url: token.map(|token| link_url(&base, &token)),
-        message: terms.message,
-        by: cards.person(by.as_str()),
-        with: terms.recipient.map(|login| cards.person(login.as_str())),
-        is_file: info.is_file,
-        item: info.inode.to_string(),
-        place,
-        is_lapsed,
-        is_paused,
-    };
+    let link =
+        |(LinkDetails { info, by, terms, token, is_lapsed, is_paused, stopped_by, until, .. }, place)| Link {
+            id: info.id.to_string(),
+            kind: LinkKind::of(info.role, &terms).into(),
+            path: info.name,
+            role: info.role.into(),
+            created: info.created.0,
+            expires: until.map(|until| until.0),
+            has_password: info.has_password,
+            download_limit: info.download_limit,
+            download_count: info.download_count,
+            url: token.map(|token| link_url(&base, &token)),
+            message: terms.message,
+            by: cards.person(by.as_str()),
+            with: terms.recipient.map(|login| cards.person(login.as_str())),
+            is_file: info.is_file,
+            item: info.inode.to_string(),
+            place,
+            is_lapsed,
+            is_paused,
+            stopped_by: stopped_by.map(StoppingRule::from),
+        };
     Ok(Json(Links { links: links.into_iter().zip(places).map(link).collect() }))
 }
 

@@ -10,7 +10,7 @@ use futures::stream::{self, StreamExt};
 use http::{HeaderMap, StatusCode};
 use net::HttpPeer;
 use proto::links::LinkDetails;
-use proto::marks::{MarkChange, Noticed};
+use proto::marks::{MarkChange, Marks, Noticed};
 use proto::shares::ChangeAccess;
 use serde::Serialize;
 use types::{ErrorKind, Principal};
@@ -25,6 +25,7 @@ use crate::recovery::history::login_of;
 use crate::request::origin::public_url_of;
 use crate::request::place::name_of;
 use crate::request::visitor::Visitor;
+use crate::shares::item_routes::role_in_force;
 use crate::shares::links::link_url;
 
 /// A shared folder.
@@ -81,19 +82,26 @@ pub async fn list(
 ) -> Result<Json<Shared>> {
     let (own, folders, links) =
         (format!("user/{}", visitor.login), folders(&visitor).await?, visitor.shared_files().await?);
-    let noticed = unless_limited(visitor.cluster.fetch_marks(&visitor.login).await)?.noticed;
+    let Marks { noticed, noticed_at, .. } =
+        unless_limited(visitor.cluster.fetch_marks(&visitor.login).await)?;
+    let is_guest = visitor.scope().is_guest;
     let owners = folders.iter().map(|shared| shared.folder.owner.clone());
     let cards =
         Cards::load(&app, owners.chain(links.iter().map(|link| link.by.to_string())).collect()).await?;
     let folder = |SharedWithMe { folder, places }| {
         let role = folder.roles.iter().map(|(_, role)| *role).max()?;
+        let is_new = match noticed.folders.contains(&folder.id) {
+            // Access has ended since, and begun anew.
+            true => noticed_at.0 > 0 && folder.since > noticed_at,
+            false => places.is_empty(),
+        };
         Some(SharedFolder {
             ns: folder.id.to_string(),
             name: folder.name,
             owner: login_of(&folder.owner),
             owner_name: cards.name(&folder.owner),
-            role: role.into(),
-            is_new: folder.owner != own && places.is_empty() && !noticed.folders.contains(&folder.id),
+            role: role_in_force(role, is_guest),
+            is_new: is_new && folder.owner != own,
             places: places.iter().map(ToString::to_string).collect(),
         })
     };

@@ -1,11 +1,12 @@
 //! Sharing a folder, and who has access to it.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::State;
 use proto::namespace::DirRef;
-use proto::shares::ChangeAccess;
+use proto::shares::{AccessGrant, AccessRole, ChangeAccess, ShareFolder};
 use serde::{Deserialize, Serialize};
 use types::{GroupName, Principal};
 use utoipa::{IntoParams, ToSchema};
@@ -13,7 +14,7 @@ use utoipa::{IntoParams, ToSchema};
 use crate::app::App;
 use crate::files::entries::Role;
 use crate::identity::people::{Cards, NamedPerson};
-use crate::problem::{Problem, Result};
+use crate::problem::{Problem, Reason, Result};
 use crate::recovery::history::login_of;
 use crate::request::input::{JsonBody, QueryParams};
 use crate::request::visitor::Visitor;
@@ -98,8 +99,8 @@ pub async fn access(
     let has_groups = list.grants.iter().any(|grant| matches!(grant.who, Principal::Group(_)));
     let groups =
         if has_groups { app.config.cluster.list_groups(visitor.tenant()).await? } else { Vec::new() };
-    let grant = |grant: proto::shares::AccessGrant| {
-        let NamedPerson { login: who, name, invited_by } = cards.person(&grant.who.to_string());
+    let grant = |grant: AccessGrant| {
+        let NamedPerson { login: who, name, invited_by, .. } = cards.person(&grant.who.to_string());
         let group = groups
             .iter()
             .find(|(info, _)| matches!(&grant.who, Principal::Group(group) if *group == info.name));
@@ -140,6 +141,12 @@ pub struct AccessChanges {
     allow_unconfirmed: bool,
     /// Goes into the new members' emails; at most 1,000 bytes.
     message: Option<String>,
+    /// The named members also read the versions, trash and activity from before their access.
+    #[serde(default)]
+    with_history: bool,
+    /// Answers `exists` instead of changing the role or the end of somebody who is a member already.
+    #[serde(default)]
+    only_new: bool,
 }
 
 /// The result of one change.
@@ -180,21 +187,36 @@ pub async fn change_access(
     let read = Vec::from_iter(payload.changes.iter().map(|change| read_principal(&change.who)));
     let mut addressees =
         visitor.cluster.find_addressees(read.iter().flatten().cloned().collect()).await?.into_iter();
-    let mut members = Vec::new();
-    if !addressees.as_slice().iter().all(|found| found.as_ref().is_ok_and(|it| it.inviter.is_none())) {
-        let access = visitor.cluster.list_access(namespace).await;
-        members.extend(access.into_iter().flat_map(|access| access.grants).map(|grant| grant.who));
+    let (mut members, now) = (BTreeMap::new(), visitor.cluster.env.clock.wall());
+    let are_known =
+        addressees.as_slice().iter().all(|found| found.as_ref().is_ok_and(|it| it.inviter.is_none()));
+    if payload.only_new || !are_known {
+        let grants = match visitor.cluster.list_access(namespace).await {
+            Err(e) if payload.only_new => return Err(e.into()),
+            access => access.map(|access| access.grants).unwrap_or_default(),
+        };
+        members.extend(grants.into_iter().map(|grant| (grant.who, (grant.role, grant.until))));
     }
     let (mut results, mut changes, mut indexes) = (Vec::new(), Vec::new(), Vec::new());
     for (index, (read, RoleChange { role, .. })) in read.into_iter().zip(payload.changes).enumerate() {
         let who = read.and_then(|written| {
             let addressee = match addressees.next().expect("one for each name that was read") {
                 // The list of members has logins, and one of them may be another's user name by now.
-                Err(_) if members.contains(&written) => return Ok(written),
+                Err(_) if members.contains_key(&written) => return Ok(written),
                 found => found?,
             };
-            let is_allowed = payload.allow_unconfirmed || role.is_none() || members.contains(&addressee.who);
+            let is_allowed =
+                payload.allow_unconfirmed || role.is_none() || members.contains_key(&addressee.who);
             visitor.accept(addressee, is_allowed)
+        });
+        let who = who.and_then(|who| match members.get(&who) {
+            Some((held, until))
+                if payload.only_new
+                    && until.map_or(role.map(AccessRole::from) != Some(*held), |until| now <= until) =>
+            {
+                Err(Problem::new(Reason::Exists, format!("{who} already has access as {held}")))
+            }
+            _ => Ok(who),
         });
         results.push(AccessOutcome { ok: false, problem: who.as_ref().err().cloned() });
         if let Ok(who) = who {
@@ -203,12 +225,16 @@ pub async fn change_access(
         }
     }
     let mut sessions = 0;
-    if let Some(is_closed) = payload.closed {
-        sessions += visitor.cluster.close_folder(namespace, is_closed).await?.connections;
+    if payload.closed == Some(false) {
+        sessions += visitor.cluster.close_folder(namespace, false).await?.connections;
     }
     let message = payload.message.unwrap_or_default().trim().to_owned();
-    let request = ChangeAccess { namespace, changes, valid_ms: payload.valid_ms, partly: true, message };
-    let changed = visitor.cluster.change_access(request).await?;
+    let (closes, with_history) = (payload.closed == Some(true), payload.with_history && !changes.is_empty());
+    let change = ChangeAccess { namespace, changes, valid_ms: payload.valid_ms, partly: true, message };
+    let changed = visitor
+        .cluster
+        .share_folder(ShareFolder { change, closes, with_history, keeps_grants: false })
+        .await?;
     sessions += changed.told.connections;
     for (index, done) in indexes.into_iter().zip(changed.results) {
         results[index] = done.into();

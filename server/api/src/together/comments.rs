@@ -90,6 +90,7 @@ pub async fn list(
         people.extend(comment.body.mentions.iter().map(Login::to_string));
     }
     let (cards, mut threads) = (Cards::load(&app, people.into_iter().collect()).await?, Vec::new());
+    let acting = visitor.acting();
     for (Comment { id, thread, author, created, edited, resolved, body, .. }, _) in comments {
         if id == thread {
             let passage =
@@ -98,7 +99,7 @@ pub async fn list(
                 resolved.map(|(by, time)| ThreadResolution { by: cards.person(&by), time: time.0 });
             threads.push((id, CommentThread { id: id.to_string(), passage, resolved, comments: Vec::new() }));
         }
-        let is_own = login_of(&author) == visitor.login.as_str();
+        let is_own = login_of(&author) == acting.as_str();
         let comment = FileComment {
             id: id.to_string(),
             author: cards.person(&author),

@@ -9,19 +9,25 @@ use axum::extract::ws::rejection::WebSocketUpgradeRejection;
 use axum::extract::ws::{CloseFrame, Message, WebSocket, WebSocketUpgrade};
 use axum::extract::{Path as Address, State};
 use axum::response::{IntoResponse, Response};
-use client::conflicts::has_conflict;
+use client::Namespace;
+use client::conflicts::conflicts_in;
 use collab::{Closing, MESSAGE_SIZE_MAX, Rescued, RoomVisit, Seat};
 use env::time::{sleep, timeout};
 use net::Guest;
 use proto::files::{FileAccess, FindFile};
+use proto::locks::{FileLock, LockKind};
+use proto::namespace::Entry;
 use serde::{Deserialize, Serialize};
+use types::NamespaceId;
 use types::limits::LIVE_REPEAT_PERIOD;
 use utoipa::{IntoParams, ToSchema};
 
 use crate::app::App;
+use crate::files::locks::HeldLock;
 use crate::identity::people::Cards;
 use crate::limits::{LIVE_BUFFER_SIZE, LIVE_SEND_TIMEOUT, REAUTHORIZE_TIMEOUT};
 use crate::problem::{Problem, Reason, Result};
+use crate::request::anchor::locate;
 use crate::request::input::{JsonBody, QueryParams};
 use crate::request::person::Person;
 use crate::request::visitor::Visitor;
@@ -44,6 +50,14 @@ pub struct DocumentRights {
     can_comment: bool,
     /// Another version of the file waits in the conflict list. Always false for those who cannot resolve it.
     has_conflict: bool,
+    /// For an editor who cannot resolve conflicts: the `version` of each that holds their own text, for `/content`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    own_conflicts: Option<Vec<u64>>,
+    /// The lock that keeps you from editing. A public link's visitors are not told.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    lock: Option<HeldLock>,
 }
 
 /// Edits a text file with others, over a WebSocket that speaks y-protocols. Without an upgrade, returns your rights.
@@ -66,10 +80,18 @@ pub async fn connect(
     let registration = register(&app, &person).ok_or_else(Problem::sign_in)?;
     let FileAccess { namespace, entry, can_edit, can_comment, .. } = person.find_file(file).await?;
     let Ok(upgrade) = upgrade else {
-        let can_resolve = can_edit && person.link_target.is_none();
-        let has_conflict =
-            can_resolve && has_conflict(&visitor.space(namespace).namespace, file.inode).await?;
-        return Ok(Json(DocumentRights { can_edit, can_comment, has_conflict }).into_response());
+        let mut found = match can_edit {
+            true => conflicts_in(&visitor.space(namespace).namespace, Some(file.inode)).await?,
+            false => Vec::new(),
+        };
+        found.sort_by_key(|conflict| conflict.mine.changed);
+        let numbers = (!found.is_empty()).then(|| Vec::from_iter(found.iter().map(|one| one.mine.version.0)));
+        let has_conflict = numbers.is_some() && person.link_target.is_none();
+        let own_conflicts = numbers.filter(|_| !has_conflict);
+        let lock = if can_edit { None } else { find_lock(&app, &person, namespace, &entry).await? };
+        return Ok(
+            Json(DocumentRights { can_edit, can_comment, has_conflict, own_conflicts, lock }).into_response()
+        );
     };
     let permit = app.live.clone().try_acquire_owned();
     let permit = permit.map_err(|_| Problem::new(Reason::Busy, "this node has too many live connections"))?;
@@ -103,6 +125,25 @@ pub async fn connect(
         }
         drop(permit);
     }))
+}
+
+/// The node asks, since somebody who has only this file may not.
+async fn find_lock(
+    app: &App,
+    person: &Person,
+    namespace: NamespaceId,
+    file: &Entry,
+) -> Result<Option<HeldLock>> {
+    let (node, author) = (&app.config.cluster, author_of(app, person));
+    if author.starts_with("link/") {
+        return Ok(None);
+    }
+    let (namespace, path) = locate(node, namespace, file.inode).await?;
+    let locks = Namespace::of(node.clone(), namespace).list_locks(&path, false).await?.covering;
+    let is_obstacle = |lock: &FileLock| lock.terms.kind == LockKind::Program || lock.holder != author;
+    let Some(lock) = locks.into_iter().map(|(_, lock)| lock).find(is_obstacle) else { return Ok(None) };
+    let cards = Cards::load(app, vec![lock.holder.clone()]).await?;
+    Ok(Some(HeldLock::new(&cards, String::new(), lock)))
 }
 
 /// The identity that versions record. For a link, this is not its creator.

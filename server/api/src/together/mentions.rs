@@ -10,7 +10,7 @@ use axum::extract::{Path as Address, State};
 use http::StatusCode;
 use proto::accounts::login_slot;
 use proto::comments::{
-    ChangeMentions, Comment, CommentBody, FindReaders, ListMentions, Mention, MentionChange,
+    ChangeMentions, Comment, CommentBody, CommentList, FindReaders, ListMentions, Mention, MentionChange,
 };
 use proto::directory::{PeopleQuery, has_beginnings, words};
 use proto::files::FileAccess;
@@ -25,6 +25,7 @@ use utoipa::{IntoParams, ToSchema};
 use crate::app::App;
 use crate::identity::people::{Cards, NamedPerson, People, can_browse, suggest};
 use crate::problem::{Problem, Reason, Result};
+use crate::recovery::history::login_of;
 use crate::request::input::QueryParams;
 use crate::request::visitor::Visitor;
 
@@ -132,11 +133,19 @@ pub async fn people(
             app.config.cluster.find_people(Some(visitor.tenant()), PeopleQuery::Logins(logins)).await?,
         );
     }
-    let access = visitor.open_file(visitor.file(&id)?).await?;
+    let CommentList { access, comments, .. } = visitor.open_comments(visitor.file(&id)?).await?;
     let found = Vec::from_iter(found.into_iter().map(|card| card.login));
     // The directory's first suggestions may all be namesakes without access.
     let with_members = access.can_manage || may_browse;
-    let readers = find_readers(&app, &access, found.iter().cloned(), with_members).await?;
+    let mut candidates = found.clone();
+    if !with_members {
+        // Those whom the caller sees on the file anyway.
+        let owner = app.config.cluster.list_access(access.namespace).await?.owner;
+        let authors = comments.into_iter().map(|(comment, _)| comment.author);
+        let visible = BTreeSet::from_iter(authors.chain([owner]));
+        candidates.extend(visible.iter().filter_map(|who| Login::parse(&login_of(who)).ok()));
+    }
+    let readers = find_readers(&app, &access, candidates.into_iter(), with_members).await?;
     let (cards, wanted) =
         (Cards::load(&app, readers.iter().map(Login::to_string).collect()).await?, words(&q));
     let is_meant = |login: &&Login| {

@@ -64,14 +64,18 @@ impl RoomAudience {
         updates.into_iter().chain(self.has_moved.then_some(self.next_cursors)).min()
     }
 
-    /// Broadcasts what is due. Returns whether that included the cursors.
-    pub fn flush(&mut self, now: Instant) -> Result<bool> {
+    /// Broadcasts what is due. `stamp` covers only what was published. Returns whether that included the cursors.
+    pub fn flush(&mut self, now: Instant, stamp: u64) -> Result<bool> {
         let crowding = ROUND_TIME_PER_CLIENT * self.seats.len() as u32;
         if now >= self.next_updates
             && let Some(update) = join(std::mem::take(&mut self.updates))?
         {
             let message = encode(kind::UPDATE, &update);
             self.broadcast(|occupant| occupant.is_synced.then(|| message.clone()));
+            let message = encode(kind::STAMP, stamp.to_string().as_bytes());
+            self.broadcast(|occupant| {
+                (occupant.is_synced && occupant.stamp.is_some()).then(|| message.clone())
+            });
             self.next_updates = now + ROUND_TIME.max(crowding);
         }
         if !self.has_moved || now < self.next_cursors {

@@ -1,4 +1,4 @@
-//! How a room takes in what a client has typed while it was away.
+//! How a room takes in what a client has typed while it was away, or while its connection stalled.
 //!
 //! Those edits obey the rules of any save. If they may collide with what the client has missed, the room asks for its whole
 //! document, and either merges that or lists it as a conflict. Every Yjs client answers this, so none has to know of it.
@@ -35,7 +35,7 @@ impl Room {
         };
         let mut answer = None;
         if shows_all {
-            let settled = self.settle(&author, &clocks, &update).await?;
+            let settled = self.settle((seat, &author), &clocks, &update).await?;
             (update, answer) =
                 (settled.state_since(&self.replica.all_clocks()).into(), Some(settled.state_since(&clocks)));
         } else if self.may_collide(&clocks, &update).await? {
@@ -45,11 +45,7 @@ impl Room {
             return Ok(());
         }
         self.audience.seats.get_mut(&seat).ok_or(Closing::Again)?.is_synced = true;
-        self.send_when_stored(
-            seat,
-            kind::STEP_2,
-            answer.unwrap_or_else(|| self.replica.state_since(&clocks)).into(),
-        );
+        self.send_state(seat, answer.unwrap_or_else(|| self.replica.state_since(&clocks)));
         let request =
             token.zip(permit.split(0)).map(|(token, permit)| (seat, Message::Acknowledgement(token), permit));
         self.waiting.push_back((seat, Message::Update { update, is_complete: true }, permit));
@@ -96,13 +92,19 @@ impl Room {
             .is_some_and(|head| head.merge_count > self.heard.1.map_or(0, |heard| heard.merge_count))
         {
             opened.updates.iter().for_each(|update| self.recognise(&update.content));
-            self.load(&opened).await?.into_iter().for_each(|update| self.audience.publish(Some(update)));
+            let new = self.load(&opened).await?;
+            self.pass_on(new);
         }
         Ok(())
     }
 
     /// The room's document with a client's `whole` one. If they collide, its edits are undone and listed as a conflict.
-    async fn settle(&mut self, author: &str, clocks: &Clocks, whole: &Bytes) -> Result<TextReplica> {
+    async fn settle(
+        &mut self,
+        (seat, author): (SeatId, &str),
+        clocks: &Clocks,
+        whole: &Bytes,
+    ) -> Result<TextReplica> {
         UpdateOutline::read(whole).filter(|outline| outline.follows(|_| 0)).ok_or(Closing::Malformed)?;
         let (store, whole) = (self.store.clone(), whole.clone());
         let opened = store.open(self.file, self.namespace).await?;
@@ -128,6 +130,9 @@ impl Room {
                 .map_err(unreadable)?
                 .and_then(|bytes| TextFile::decode(&bytes));
             store.add_conflict(&opened, author, file.unwrap_or_default().encode(&text)).await?;
+            if self.audience.seats.get(&seat).is_some_and(|occupant| occupant.stamp.is_some()) {
+                self.audience.send(seat, kind::CONFLICT, text.as_bytes());
+            }
         }
         Ok(both)
     }

@@ -48,7 +48,7 @@ impl Room {
     }
 
     pub(super) fn round(&mut self) -> Result<()> {
-        let mut round = Round::default();
+        let (mut round, stamp) = (Round::default(), self.recent.stamp());
         while let Some((seat, message, permit)) = self.waiting.pop_front() {
             match message {
                 Message::Update { ref update, .. }
@@ -67,6 +67,11 @@ impl Room {
                 {
                     round.acknowledgements.push((seat, token));
                 }
+                Message::Stamp(named) => {
+                    if let Some(occupant) = self.audience.seats.get_mut(&seat) {
+                        occupant.stamp = Some(named);
+                    }
+                }
                 _ => {}
             }
         }
@@ -78,7 +83,7 @@ impl Room {
             }
             parts.push(edits.clone());
             let (authors, content) = (authors.into_iter().collect(), join(parts)?.unwrap_or_default().into());
-            self.append(Some(DocumentUpdate { authors, content }), Some(edits));
+            self.append(Some(DocumentUpdate { authors, content }), Some(edits), stamp);
         }
         for (seat, token) in round.acknowledgements {
             match Mutant::EditAckedEarly.is_planted() {
@@ -104,6 +109,11 @@ impl Room {
                 return Ok(());
             }
         };
+        if !is_complete && self.is_late(seat, update) {
+            // It returns with this edit and those behind it, which are judged together.
+            self.audience.close(seat, Closing::Again);
+            return Ok(());
+        }
         let occupant = self.audience.seats.get_mut(&seat).expect("the seat was found above");
         occupant.is_asked = !follows;
         if !follows {
@@ -121,6 +131,7 @@ impl Room {
             }
         };
         if let Some(new) = new {
+            self.recent.push(Some(seat), &new);
             round.size += new.len();
             round.updates.push(new);
             round.authors.insert(
@@ -128,6 +139,18 @@ impl Room {
             );
         }
         Ok(())
+    }
+
+    /// Whether an edit may collide with what its client had not received when it was made.
+    fn is_late(&self, seat: SeatId, update: &[u8]) -> bool {
+        let Some(stamp) = self.audience.seats.get(&seat).and_then(|occupant| occupant.stamp) else {
+            return false;
+        };
+        // A save that cannot be merged now meets the edits later.
+        let is_overtaken = self.heard.1.is_some_and(|head| head.is_overtaken && head.stall.is_none());
+        UpdateOutline::read(update).is_some_and(|edit| {
+            self.recent.is_late(&self.replica, (seat, stamp), (&edit, self.generation), is_overtaken)
+        })
     }
 
     /// Whether the replica has all that an acceptable update builds on.
@@ -148,12 +171,17 @@ impl Room {
         Ok(outline.follows(&clocks))
     }
 
-    pub(super) fn append(&mut self, entry: Option<DocumentUpdate<Bytes>>, edits: Option<Vec<u8>>) {
+    pub(super) fn append(
+        &mut self,
+        entry: Option<DocumentUpdate<Bytes>>,
+        edits: Option<Vec<u8>>,
+        stamp: u64,
+    ) {
         let (inode, namespace, generation) = (self.file, self.namespace, self.generation);
         let append = Append { inode, namespace, generation, base: self.base.take(), update: entry.clone() };
         let uplink = self.uplink.clone();
         self.appends.push_back(async move { uplink.append(append).await }.boxed());
-        self.sent.push_back(SentRound { began: now(), entry, edits, held: Vec::new() });
+        self.sent.push_back(SentRound { began: now(), entry, edits, stamp, held: Vec::new() });
         self.next_round = now() + ROUND_TIME.max(self.append_time / APPEND_IN_FLIGHT_MAX as u32);
     }
 
@@ -176,12 +204,20 @@ impl Room {
         self.sent.iter_mut().take(count).for_each(|sent| self.audience.publish(sent.edits.take()));
     }
 
+    /// Sends a client what it lacks of the replica, and the stamp that it then has.
+    pub(super) fn send_state(&mut self, seat: SeatId, state: Vec<u8>) {
+        self.send_when_stored(seat, kind::STEP_2, state.into());
+        if self.audience.seats.get(&seat).is_some_and(|occupant| occupant.stamp.is_some()) {
+            self.send_when_stored(seat, kind::STAMP, self.recent.stamp().to_string().into());
+        }
+    }
+
     /// Sends a message once all that the replica holds now is stored.
     pub(super) fn send_when_stored(&mut self, seat: SeatId, kind: &'static [u8], payload: Bytes) {
         match self.sent.back_mut() {
             Some(sent) => {
                 // It may be the whole document, and the newer one serves both requests.
-                if kind == kind::STEP_2 {
+                if kind == kind::STEP_2 || kind == kind::STAMP {
                     sent.held.retain(|(other, other_kind, _)| (*other, *other_kind) != (seat, kind));
                 }
                 sent.held.push((seat, kind, payload));

@@ -13,6 +13,8 @@ pub struct SentRound {
     pub entry: Option<DocumentUpdate<Bytes>>,
     /// Its own edits, until they are published.
     pub edits: Option<Vec<u8>>,
+    /// The stamp of the state before them.
+    pub stamp: u64,
     /// Messages with their kinds, for when it is stored.
     pub held: Vec<(SeatId, &'static [u8], Bytes)>,
 }

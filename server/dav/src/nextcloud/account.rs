@@ -61,7 +61,13 @@ pub async fn user(request: DavRequest) -> Result<OcsAnswer> {
         Err(e) if e.kind() == ErrorKind::Denied => Default::default(),
         account => account.map(|account| (account.name, account.email))?,
     };
-    let used = request.drive.contents(&Path::root()).await?.unwrap_or_default().totals.bytes.cast_signed();
+    let used = match visitor.cluster.stored_by(&visitor.login).await {
+        Err(e) if e.kind() == ErrorKind::Denied => {
+            request.drive.contents(&Path::root()).await?.unwrap_or_default().totals.bytes
+        }
+        used => used?,
+    };
+    let used = used.cast_signed();
     let free = room(&request, visitor.home).await?;
     let total = free.map(|free| free.saturating_add(used));
     let relative = total.map_or(0.0, |total| (10_000.0 * used as f64 / total.max(1) as f64).round() / 100.0);

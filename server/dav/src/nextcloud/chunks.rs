@@ -7,19 +7,20 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use api::extension::{Problem, Reason, Result, length_of};
+use api::extension::{Problem, Reason, Result, StatedChecksums, length_of};
 use axum::body::Body;
 use axum::response::{IntoResponse, Response};
 use client::drive::UPLOAD_NAME;
 use client::{Bucket, Keeper, Namespace};
 use front::percent;
+use futures::TryStreamExt;
 use http::StatusCode;
-use proto::buckets::{PART_IS_SPARE, Part};
+use proto::buckets::{PART_IS_SPARE, Part, Span};
 use proto::namespace::{Entry, Kind, Op};
 use proto::objects::{Details, Fields, ObjectOp};
 use proto::quotas::FetchQuota;
 use types::limits::{OBJECT_PAGE_COUNT_MAX, PART_COUNT_MAX};
-use types::{ErrorCode, ErrorKind, InodeId, Name, NamespaceId, ObjectKey, Path, VersionId};
+use types::{ErrorCode, ErrorKind, InodeId, Name, NamespaceId, ObjectKey, ObjectVersion, Path, VersionId};
 
 use crate::request::{DavRequest, unsupported};
 use crate::resource::DavResource;
@@ -228,6 +229,7 @@ impl<'a> ChunkedUpload<'a> {
         request.check(&target).await?;
         let extents = extents(&self.parts().await?, self.total)?;
         let content = bucket(request, namespace).join(&self.key, upload, &extents).await?;
+        self.verify(content.manifest.size).await?;
         // Together, the parts and the file never count against the quota twice.
         let abort = Op::Object(Box::new(ObjectOp::AbortUpload { key: self.key.clone(), upload }));
         let response = content::save(request, target, content, Some((namespace, abort))).await?;
@@ -235,6 +237,25 @@ impl<'a> ChunkedUpload<'a> {
             tracing::debug!(?problem, "a completed upload is left to expire");
         }
         Ok(response)
+    }
+
+    /// Reads the parts again if the request states a checksum. Wrong ones are dropped, or the app would resume with them.
+    async fn verify(&self, size: u64) -> Result<()> {
+        let sums = StatedChecksums::of(&self.request.headers)?;
+        if sums.is_empty() || size == 0 {
+            return Ok(sums.finish()?);
+        }
+        let (bucket, version) = (bucket(self.request, self.holder.0), ObjectVersion::Upload(self.holder.1));
+        let opened = bucket.open(&self.key, Some(version), Span::Range(0, size)).await?;
+        let mut bytes = sums.check(bucket.read(opened, None));
+        loop {
+            match bytes.try_next().await {
+                Ok(Some(_)) => {}
+                Ok(None) => return Ok(()),
+                Err(e) if e.kind() == ErrorKind::Invalid => return self.abort().await.and(Err(e.into())),
+                Err(e) => return Err(e.into()),
+            }
+        }
     }
 
     async fn abort(&self) -> Result<()> {

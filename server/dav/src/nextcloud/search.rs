@@ -137,7 +137,17 @@ pub async fn find_words(
     let query = SearchQuery::new(form.get("term").unwrap_or_default(), end);
     let results = request.drive.top().search(&Path::root(), query, false).await?;
     let site = public_url_of(request.app.config.address.as_deref(), peer, &request.headers);
-    let entries = results.hits.into_iter().skip(start as usize).filter_map(|hit| {
+    let mut hits = Vec::new();
+    for hit in results.hits.into_iter().skip(start as usize) {
+        let is_closed = match (&hit.location, hit.entry.mount()) {
+            (Some(path), Some(_)) => {
+                request.look_up(path).await?.is_some_and(|found| found.stored().is_closed())
+            }
+            _ => false,
+        };
+        hits.extend((!is_closed).then_some(hit));
+    }
+    let entries = hits.into_iter().filter_map(|hit| {
         let (path, id) = (hit.location?, hit.entry.inode.to_string());
         Some(json!({
             "title": hit.entry.name, "subline": above(&path, 1).to_string(), "rounded": false,

@@ -47,6 +47,7 @@ fn session(number: u64) -> SessionToken {
         device: DeviceId(number),
         bounds: Default::default(),
         groups: Vec::new(),
+        joined: Vec::new(),
         noticed: RevocationId(0),
         changed: RevocationId(0),
         expires: Millis(u64::MAX),

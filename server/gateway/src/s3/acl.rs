@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use access::{Acl, Grantee, Permission};
 use http::HeaderMap;
-use proto::objects::ObjectOp;
+use proto::objects::{ACL, ACL_GIVER, Fields, ObjectOp};
 use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
 use types::Login;
@@ -12,7 +12,7 @@ use types::Login;
 use super::app_state::AppState;
 use super::convert;
 use super::error::to_s3_error;
-use super::gate::{ACL, acl_of};
+use super::gate::RequestAuth;
 use super::open::open_for_metadata;
 use super::rules::Rules;
 use super::settings::{self, name};
@@ -157,28 +157,31 @@ fn owner(acl: &Acl) -> Option<Owner> {
     acl.owner.as_ref().and_then(|owner| convert::owner(owner.as_str()))
 }
 
-/// The owner and ACL field of a new object; `None` for the default.
-pub async fn for_new_object<T>(
-    app: &AppState,
-    request: &S3Request<T>,
-    rules: &Rules,
-) -> S3Result<Option<String>> {
+/// The fields that hold an object's ACL. The cluster takes them only from a manager, or from the gateway.
+fn fields_of(acl: &Acl, giver: &RequestAuth) -> Fields {
+    Fields::from([(ACL.to_owned(), acl.to_string()), (ACL_GIVER.to_owned(), giver.actor().who)])
+}
+
+/// The fields with a new object's owner and ACL; none for the default.
+pub async fn for_new_object<T>(app: &AppState, request: &S3Request<T>, rules: &Rules) -> S3Result<Fields> {
     let (auth, headers) = (app.auth(request)?, &request.headers);
     let canned = headers.get("x-amz-acl").and_then(|value| value.to_str().ok());
     if !rules.has_acls {
         let has_grants = headers.keys().any(|name| name.as_str().starts_with("x-amz-grant-"));
         return match canned {
-            None | Some("bucket-owner-full-control") if !has_grants => Ok(None),
+            None | Some("bucket-owner-full-control") if !has_grants => Ok(Fields::new()),
             _ => Err(s3_error!(AccessControlListNotSupported, "The bucket does not allow ACLs")),
         };
     }
     let (who, bucket_owner) = (auth.login(), rules.owner.as_ref());
     let goes_to_bucket_owner = canned == Some("bucket-owner-full-control") && prefers_bucket_owner(rules);
-    let owner = if goes_to_bucket_owner { bucket_owner } else { who };
+    // A member's right must end with their grant, and a file's readers are those of its folder.
+    let is_writers = auth.is_admitted() && !rules.objects.has_files && !goes_to_bucket_owner;
+    let owner = if is_writers { who } else { bucket_owner };
     let acl = from_headers(headers, owner, bucket_owner)?.unwrap_or_else(|| Acl::private(owner.cloned()));
     rules.check_acl(app.sessions.gateway(), &acl).await?;
     check_grantees_exist(app, &acl, [who, bucket_owner]).await?;
-    Ok((acl != Acl::private(bucket_owner.cloned())).then(|| acl.to_string()))
+    Ok(if acl == Acl::private(bucket_owner.cloned()) { Fields::new() } else { fields_of(&acl, auth) })
 }
 
 fn prefers_bucket_owner(rules: &Rules) -> bool {
@@ -244,7 +247,7 @@ pub async fn object(
     let rules = app.rules_of(bucket).await?;
     let (_, opened) = open_for_metadata(app, &request, (bucket, key, version_id.as_ref())).await?;
     let acl = match rules.has_acls {
-        true => acl_of(&opened.fields, rules.owner.as_ref())?,
+        true => rules.acl_of(&opened.fields)?,
         false => Acl::private(rules.owner.clone()),
     };
     let (grants, owner) = (grants(&acl), owner(&acl));
@@ -260,11 +263,12 @@ pub async fn set_object(
     check_has_acls(&rules)?;
     let version = input.version_id.as_ref();
     let (bucket, opened) = open_for_metadata(app, &request, (&input.bucket, &input.key, version)).await?;
-    let owner = acl_of(&opened.fields, rules.owner.as_ref())?.owner;
+    let owner = rules.acl_of(&opened.fields)?.owner;
     let document = input.access_control_policy.as_ref();
     let acl = requested_acl(app, &request.headers, document, owner.as_ref(), &rules).await?;
     let (key, version) = (convert::key(&input.key)?, Some(opened.entry.which()));
-    let fields = [(ACL.to_owned(), Some(acl.to_string()))].into();
+    let fields =
+        fields_of(&acl, app.auth(&request)?).into_iter().map(|(name, value)| (name, Some(value))).collect();
     let op = ObjectOp::Describe { key, version, fields, lock: None, bypass: false };
     bucket.apply(op).await.map_err(to_s3_error)?;
     Ok(S3Response::new(PutObjectAclOutput::default()))

@@ -88,6 +88,8 @@ impl Incoming {
             return Err(s3_error!(InvalidRequest, "a request can have at most one checksum"));
         }
         let trailer = text("x-amz-trailer").map(|names| names.to_lowercase()).unwrap_or_default();
+        let stated = headers.keys().map(|name| name.as_str()).chain(trailer.split(',').map(str::trim));
+        refuse_unknown(stated)?;
         let mut named = trailer.split(',').map(str::trim).filter(|name| !name.is_empty());
         let expected_trailer = named.find_map(|name| ALGORITHMS.iter().find(|(known, _)| *known == name));
         let expected_trailer = expected_trailer.map(|(name, _)| *name);
@@ -180,9 +182,23 @@ impl Incoming {
     }
 }
 
+/// Rejects a checksum that would go unchecked, given the names of a request's headers and trailers.
+fn refuse_unknown<'a>(mut names: impl Iterator<Item = &'a str>) -> S3Result<()> {
+    let is_unknown = |name: &&str| match name.strip_prefix("x-amz-checksum-") {
+        Some("algorithm" | "mode" | "type") => false,
+        Some(_) => !ALGORITHMS.iter().any(|(known, _)| *known == *name),
+        None => matches!(*name, "digest" | "content-digest" | "repr-digest" | "oc-checksum"),
+    };
+    match names.find(is_unknown) {
+        Some(name) => Err(s3_error!(InvalidRequest, "{name} is not a supported checksum")),
+        None => Ok(()),
+    }
+}
+
 /// Verifies a request document's checksums, if it has any.
 pub async fn checked(headers: &HeaderMap, trailers: Option<&Trailers>, body: Body) -> S3Result<Body> {
     let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
+    refuse_unknown(headers.keys().map(|name| name.as_str()))?;
     let mut sums = ALGORITHMS.iter().map(|(name, _)| *name).chain(["content-md5", "x-amz-trailer"]);
     if !sums.any(|name| headers.contains_key(name)) {
         return Ok(body);

@@ -205,7 +205,11 @@ pub async fn complete(
     conflict::check(&session, (&input.bucket, &input.key), (started, &initial), &condition).await?;
     if rules.objects.has_files {
         encryption::check_multipart(&rules, &initial)?;
-        let all = initial.clone().into_iter().chain(fields.clone()).collect();
+        let mut all: Fields = initial.clone().into_iter().chain(fields.clone()).collect();
+        // An earlier release may have begun it with an ACL that does not count, and that only a manager could store.
+        if rules.acl_of(&all)? == access::Acl::private(rules.owner.clone()) {
+            all.remove(proto::objects::ACL);
+        }
         let about = Details { etag: etag.clone(), fields: all, ..Details::default() };
         let app = app.clone();
         let store = async move {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use client::{Bucket, Cipher};
 use proto::buckets::{ObjectOpened, Span};
-use proto::objects::{Condition, Content, Details, Fields, INHERITED, ObjectOp, WITHHELD};
+use proto::objects::{ACL_GIVER, Condition, Content, Details, Fields, INHERITED, ObjectOp, WITHHELD};
 use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
 use types::{ObjectKey, Result};
@@ -138,7 +138,8 @@ pub async fn object(
     let mut about =
         Details { etag: opened.entry.etag.clone(), fields: opened.fields.clone(), lock: declared.lock };
     // The ACL, encryption, legal hold and redirect are not copied.
-    let is_new = |name: &str| [gate::ACL, metadata::REDIRECT, lock::HOLD, WITHHELD].contains(&name);
+    let is_new =
+        |name: &str| [gate::ACL, ACL_GIVER, metadata::REDIRECT, lock::HOLD, WITHHELD].contains(&name);
     about.fields.retain(|name, _| !is_new(name) && !encryption::is_encryption_field(name));
     let redirect =
         declared.fields.get(metadata::REDIRECT).map(|to| (metadata::REDIRECT.to_owned(), to.clone()));
@@ -155,7 +156,8 @@ pub async fn object(
     }
     let is_checksum = |name: &str| name.starts_with("x-amz-checksum-");
     if replaces_all {
-        let kept = |name: &str| is_checksum(name) || [TAGGING, INHERITED, gate::ACL].contains(&name);
+        let kept =
+            |name: &str| is_checksum(name) || [TAGGING, INHERITED, gate::ACL, ACL_GIVER].contains(&name);
         about.fields.retain(|name, _| kept(name) || encryption::is_encryption_field(name));
         let declared = declared.fields.iter().filter(|(name, _)| *name != TAGGING);
         about.fields.extend(declared.map(|(name, value)| (name.clone(), value.clone())));

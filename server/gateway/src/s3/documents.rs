@@ -7,14 +7,14 @@ use s3s::{S3Result, s3_error};
 
 /// The names of settings.
 pub mod name {
-    pub const ACL: &str = "acl";
-    pub const BLOCK: &str = "public-access-block";
+    pub const ACL: &str = proto::objects::ACL;
+    pub const BLOCK: &str = proto::objects::PUBLIC_ACCESS_BLOCK;
     pub const CORS: &str = "cors";
     pub const ENCRYPTION: &str = "encryption";
     pub const LIFECYCLE: &str = "lifecycle";
     pub const LOGGING: &str = "logging";
     pub const NOTIFICATION: &str = "notification";
-    pub const OWNERSHIP: &str = "ownership";
+    pub const OWNERSHIP: &str = proto::objects::OWNERSHIP;
     pub const POLICY: &str = proto::objects::POLICY;
     pub const RETENTION: &str = "retention";
     pub const WEBSITE: &str = "website";

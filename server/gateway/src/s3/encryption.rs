@@ -21,6 +21,8 @@ pub const CUSTOMER: &str = "x-amz-server-side-encryption-customer-";
 pub const SOURCE: &str = "x-amz-copy-source-server-side-encryption-customer-";
 /// The default key name.
 const DEFAULT_KEY: &str = "aws/s3";
+/// A file must stay readable outside S3.
+const NO_NAMED_KEYS: &str = "folder buckets use the cluster's key: choose AES256, or an object bucket";
 
 fn text<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
     headers.get(name).and_then(|value| value.to_str().ok())
@@ -59,6 +61,9 @@ pub fn for_new_object(
     rules: &Rules,
 ) -> S3Result<(Fields, Option<Cipher>)> {
     let (kind, kms_key_id) = (text(headers, SSE_HEADER), text(headers, KMS_KEY_HEADER));
+    if headers.contains_key("x-amz-server-side-encryption-context") {
+        return Err(s3_error!(NotImplemented, "an encryption context is not implemented: leave it out"));
+    }
     if let Some((key, md5)) = customer_key(headers, CUSTOMER)? {
         if kind.is_some() || kms_key_id.is_some() {
             return Err(s3_error!(
@@ -70,13 +75,16 @@ pub fn for_new_object(
             .map(|(name, value)| (format!("{CUSTOMER}{name}"), value));
         return Ok((fields.into(), Some(Cipher::new(key))));
     }
+    if rules.objects.has_files && kind == Some(ServerSideEncryption::AWS_KMS) {
+        return Err(s3_error!(NotImplemented, "{NO_NAMED_KEYS}"));
+    }
     let (kind, kms_key_id) = match (kind, kms_key_id) {
         (None, None) => bucket_default(rules)?,
         (kind, kms_key_id) => (kind.map(str::to_owned), kms_key_id.map(str::to_owned)),
     };
     match (kind.as_deref(), kms_key_id) {
         (None | Some(ServerSideEncryption::AES256), None) => Ok((Fields::new(), None)),
-        // A file must stay readable outside S3. The cluster's own key encrypts it, and the response says so.
+        // A default that an earlier release stored. The cluster's own key encrypts the file, and the response says so.
         (Some(ServerSideEncryption::AWS_KMS), _) if rules.objects.has_files => Ok((Fields::new(), None)),
         (Some(ServerSideEncryption::AWS_KMS), kms_key_id) => {
             let kms_key_id = kms_key_id.unwrap_or_else(|| DEFAULT_KEY.to_owned());
@@ -278,10 +286,7 @@ pub async fn set(
         if rules.objects.has_files
             && bucket_default(&rules)?.0.as_deref() != Some(ServerSideEncryption::AWS_KMS)
         {
-            return Err(s3_error!(
-                NotImplemented,
-                "folder buckets use the cluster's key: choose AES256, or an object bucket"
-            ));
+            return Err(s3_error!(NotImplemented, "{NO_NAMED_KEYS}"));
         }
     }
     settings::set(app, &request, bucket, name::ENCRYPTION, Some(settings::write(wanted)?)).await?;

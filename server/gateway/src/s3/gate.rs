@@ -5,7 +5,7 @@
 
 use std::sync::{Arc, OnceLock};
 
-use access::{Acl, Facts, Permission, PolicyDecision, PolicyRequest};
+use access::{Facts, Permission, PolicyDecision, PolicyRequest};
 use http::{HeaderMap, Uri};
 use net::HttpPeer;
 use proto::audit::Actor;
@@ -74,13 +74,18 @@ impl RequestAuth {
         self.caller.as_ref().and_then(|caller| caller.login.as_ref())
     }
 
+    /// Whether the request has the gateway's rights, since a policy or an ACL has admitted it.
+    pub fn is_admitted(&self) -> bool {
+        self.session.as_ref().is_some_and(|session| session.is_admitted())
+    }
+
     /// The condition keys whose values the gateway cannot find out.
     fn unknown_keys(&self) -> &'static [&'static str] {
         if self.from.is_none_or(|from| from.is_relayed) { &[SOURCE_IP] } else { &[] }
     }
 
     /// The caller, as journals and the audit log name them.
-    fn actor(&self) -> Actor {
+    pub fn actor(&self) -> Actor {
         let who = self.login().map_or(Identity::Anonymous, |login| Identity::User(login.to_string()));
         Actor { who: who.to_string(), from: self.from.map(|from| from.address.ip().to_canonical()) }
     }
@@ -127,8 +132,8 @@ impl AppState {
         }
     }
 
-    /// Authorizes the additional actions of an upload. The owner and members may perform all of them unless
-    /// the policy denies it.
+    /// Authorizes the additional actions of an upload. For the owner and members the cluster decides, unless the
+    /// policy denies them.
     pub async fn admit_implied<T>(
         &self,
         request: &S3Request<T>,
@@ -136,9 +141,10 @@ impl AppState {
         (bucket, key): (&str, &str),
     ) -> S3Result<()> {
         let (auth, headers, uri) = (self.auth(request)?, &request.headers, &request.uri);
-        let is_admitted = auth.session.as_ref().is_some_and(|session| session.is_admitted());
-        let is_granted = has_grant(rules, auth.login(), "s3:PutObject");
+        let (is_admitted, may_write) = (auth.is_admitted(), has_grant(rules, auth.login(), "s3:PutObject"));
         for action in implied_actions(headers) {
+            // Whoever writes a file does not own it, and so does not say who reads it.
+            let is_granted = may_write && !(rules.objects.has_files && action == "s3:PutObjectAcl");
             let access = AccessRequest { action, bucket, key: Some(key), version: None, headers, uri };
             match self.evaluate_policy(rules, auth, &access).await? {
                 PolicyDecision::Allowed => {}
@@ -341,7 +347,7 @@ impl AppState {
         match open_with(self.sessions.gateway(), (access.bucket, key, version.as_ref()), Span::Nothing).await
         {
             Ok((_, found)) => {
-                let acl = acl_of(&found.fields, rules.owner.as_ref())?;
+                let acl = rules.acl_of(&found.fields)?;
                 let is_own = auth.login().is_some() && auth.login() == acl.owner.as_ref();
                 Ok(is_own || rules.effective_acl(acl).allows(auth.login(), permission))
             }
@@ -378,14 +384,6 @@ fn is_missing(error: &S3Error) -> bool {
         error.code(),
         S3ErrorCode::NoSuchKey | S3ErrorCode::NoSuchVersion | S3ErrorCode::MethodNotAllowed
     )
-}
-
-/// An object's owner and ACL; defaults to the bucket owner.
-pub fn acl_of(fields: &Fields, owner: Option<&Login>) -> S3Result<Acl> {
-    match fields.get(ACL) {
-        Some(text) => text.parse().map_err(to_s3_error),
-        None => Ok(Acl::private(owner.cloned())),
-    }
 }
 
 /// Checks the expected bucket owner, if one is given.

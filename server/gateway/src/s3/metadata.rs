@@ -11,7 +11,7 @@ use s3s::{S3Request, S3Result, s3_error};
 use types::Millis;
 
 use super::app_state::AppState;
-use super::{acl, encryption, gate, retention};
+use super::{acl, encryption, retention};
 
 /// Prefix of user-defined metadata.
 const USER_METADATA_PREFIX: &str = "x-amz-meta-";
@@ -135,8 +135,7 @@ pub async fn prepare<T>(
 ) -> S3Result<Option<Cipher>> {
     let rules = app.rules_of(bucket).await?;
     app.admit_implied(request, &rules, (bucket, key)).await?;
-    let acl = acl::for_new_object(app, request, &rules).await?;
-    about.fields.extend(acl.map(|acl| (gate::ACL.to_owned(), acl)));
+    about.fields.extend(acl::for_new_object(app, request, &rules).await?);
     if about.lock.until == Millis(0) {
         let held = retention::bucket_default(&rules, app.sessions.config().env.clock.wall())?;
         about.lock = Lock { is_held: about.lock.is_held, ..held };

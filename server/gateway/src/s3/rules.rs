@@ -8,6 +8,7 @@ use env::time::{Instant, now};
 use proto::accounts::login_slot;
 use proto::buckets::{BucketInfo, ObjectBucket};
 use proto::expiry::{EXPIRY, ExpiryRule, decode_rules};
+use proto::objects::Fields;
 use proto::organisation::MayPublish;
 use s3s::dto::*;
 use s3s::{S3Result, s3_error};
@@ -59,10 +60,7 @@ impl Rules {
         let text = |name: &str| objects.settings.get(name).map(|text| String::from_utf8_lossy(text));
         // An unparsable policy allows nothing.
         let policy = text(name::POLICY).map(|text| Policy::parse(&text)).transpose().map_err(to_s3_error)?;
-        let acl = match text(name::ACL) {
-            Some(text) => text.parse().map_err(to_s3_error)?,
-            None => Acl::private(owner.clone()),
-        };
+        let acl = Acl::of_bucket(&objects, owner.as_ref()).map_err(to_s3_error)?;
         let block = documents::read(&objects, name::BLOCK)?.unwrap_or_default();
         let ownership: Option<OwnershipControls> = documents::read(&objects, name::OWNERSHIP)?;
         let rules = ownership.iter().flat_map(|controls| &controls.rules);
@@ -87,6 +85,11 @@ impl Rules {
             logging,
             may_publish: OnceCell::new(),
         })
+    }
+
+    /// An object's owner and ACL.
+    pub fn acl_of(&self, fields: &Fields) -> S3Result<Acl> {
+        Acl::of_object(fields, &self.objects, self.owner.as_ref()).map_err(to_s3_error)
     }
 
     /// Removes the grants that this bucket ignores.

@@ -11,7 +11,6 @@ use super::app_state::{AppState, bucket_name};
 use super::body::{self, ALGORITHMS, Incoming};
 use super::encryption::{self, encrypted};
 use super::error::to_s3_error;
-use super::gate::acl_of;
 use super::key_encoding::KeyEncoding;
 use super::metadata::{self, CHECKSUM_TYPE, details_of};
 use super::rules::Rules;
@@ -139,7 +138,7 @@ fn initiator(owner: Option<Owner>) -> Option<Initiator> {
 
 /// The future object's owner.
 fn owner(rules: &Rules, upload: &Upload) -> Option<Owner> {
-    let acl = acl_of(&upload.fields, rules.owner.as_ref()).ok()?;
+    let acl = rules.acl_of(&upload.fields).ok()?;
     acl.owner.and_then(|owner| convert::owner(owner.as_str()))
 }
 

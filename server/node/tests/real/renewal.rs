@@ -143,7 +143,9 @@ async fn a_node_remembers_revoked_certificates() {
     bench.start(false).await.unwrap();
     let cluster = bench.connect().await.unwrap();
     let which = Which::Of(Identity::Admin("admin".into()));
-    cluster.ask_root(&RevokeCertificates { which, own: None, force: true }).await.unwrap();
+    // It may cut off its own answer.
+    let revoked = cluster.ask_root(&RevokeCertificates { which, own: None, force: true }).await;
+    assert!(revoked.as_ref().err().is_none_or(|e| e.kind() == ErrorKind::Denied), "{revoked:?}");
     // The revocation arrives with the first heartbeat after the command. A connection that is open at that
     // moment closes without a reason.
     let denied = |e: &Error| e.kind() == ErrorKind::Denied;

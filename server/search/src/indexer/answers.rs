@@ -30,11 +30,12 @@ use crate::view::BucketView;
 impl Indexer {
     pub async fn query_index(
         &self,
-        QueryIndex { query, scopes, folder_names }: QueryIndex,
+        QueryIndex { query, scopes, folder_names, shared_files }: QueryIndex,
     ) -> Result<IndexMatches> {
         let cache = self.context.jobs.deriver.cache.clone();
         let lag_max = if query.is_listing() { 0 } else { LAG_REPORTED };
         self.read(scopes, folder_names, lag_max, move |views, progress| {
+            views.iter_mut().for_each(|view| view.set_shared_files(&shared_files));
             let (matches, notes) = find(views, &query, &cache)?;
             Ok(IndexMatches { matches, progress, notes })
         })
@@ -55,7 +56,7 @@ impl Indexer {
     ) -> Result<Vec<(u32, IndexedFile)>> {
         self.read(scopes, Vec::new(), 0, move |views, _| {
             let mut found = Vec::new();
-            for view in views {
+            for view in views.iter() {
                 for (at, (name, content_root)) in (0..).zip(&files) {
                     found.extend(view.find_copy(name, content_root)?.map(|file| (at, file)));
                 }
@@ -78,7 +79,7 @@ impl Indexer {
         scopes: Vec<SearchScope>,
         folder_names: Vec<(NamespaceId, String)>,
         lag_max: u64,
-        query: impl FnOnce(&[BucketView], IndexProgress) -> Result<T> + Send + 'static,
+        query: impl FnOnce(&mut [BucketView], IndexProgress) -> Result<T> + Send + 'static,
     ) -> Result<T> {
         let mut by_bucket: BTreeMap<BucketId, Vec<SearchScope>> = BTreeMap::new();
         scopes.into_iter().for_each(|scope| {
@@ -114,11 +115,11 @@ impl Indexer {
             let view = |(tenant, shards, scopes): &(_, Shards, Vec<_>)| {
                 BucketView::new(*tenant, shards, scopes, &folder_names)
             };
-            let views = parts.iter().map(view).collect::<Result<Vec<_>>>()?;
+            let mut views = parts.iter().map(view).collect::<Result<Vec<_>>>()?;
             if progress.percent().is_some() {
                 progress.done = views.iter().map(BucketView::read_count).sum::<Result<u64>>()?;
             }
-            query(&views, progress)
+            query(&mut views, progress)
         };
         blocking(run)
             .await

@@ -1,9 +1,11 @@
 """Giving and ending access: shares, closed folders, links, the group and teams."""
 
+from collections.abc import Set
+
 from harness.readers.observer import Spot
-from harness.readers.people import GROUP, GUEST, MEMBERS, WITNESS, Reader
+from harness.readers.people import GROUP, GUEST, MEMBERS, STRANGER, WITNESS, Reader
 from harness.readers.rules import End, Gift
-from harness.readers.turn import FOLDER_NAMES, MANAGERS, Impossible, Turn, steps
+from harness.readers.turn import EDITORS, FOLDER_NAMES, MANAGERS, Impossible, Turn, steps
 from harness.web_api import Json, link_prefix
 
 THE_GROUP = f"group/{GROUP}"
@@ -36,17 +38,37 @@ def grants_of(spot: Spot) -> list[str]:
     return sorted(grant["who"] for grant in grants)
 
 
-def give(turn: Turn, spot: Spot, who: str, role: str) -> None:
-    readers, atlas = meant_by(turn, who), turn.world.atlas
+def give(turn: Turn, spot: Spot, who: str) -> None:
+    readers = meant_by(turn, who)
     turn.concerned |= readers
     turn.claim.gifts.append(Gift(turn.shown(spot), readers))
-    if atlas.is_teams(spot.place) and role != "viewer" and spot.place not in atlas.parents:
-        turn.claim.gifts.append(Gift(atlas.past_below(spot.place), readers - {GUEST}, with_past=True))
+    atlas, spaces = turn.world.atlas, {root: ns for ns, root in turn.world.observer.roots.items()}
+    team = spaces.get(atlas.chain(spot.place)[-1]) if atlas.is_teams(spot.place) else None
+    # A team's manager also shares what is closed to them.
+    if spot.place in atlas.closed and team and spot.reader.ask("/entry", ns=team, path="/").get("role") in MANAGERS:
+        inside = {write for place, write in atlas.current.items() if spot.place in atlas.open_chain(place)}
+        turn.claim.gifts.append(Gift(inside, readers))
+    # The new role may be a lesser one.
+    turn.claim.narrows = True
+
+
+def give_teams_past(turn: Turn, readers: set[str], given: Set[str] = frozenset()) -> None:
+    """A team's editors read the past of its folder, and of the closed ones in it that they edit or are `given`."""
+    world, atlas = turn.world, turn.world.atlas
+    spaces = {root: ns for ns, root in world.observer.roots.items() if atlas.is_teams(root)}
+    for person in world.people.persons:
+        if person.name in readers - {GUEST}:
+            edited = {
+                root for root, ns in spaces.items() if person.ask("/entry", ns=ns, path="/").get("role") in EDITORS
+            }
+            for root in (root for root in edited | given if atlas.chain(root)[-1] in edited):
+                turn.claim.gifts.append(Gift(atlas.past_below(root), {person.name}, with_past=True))
 
 
 def share(turn: Turn) -> None:
     is_closing = turn.claim.operation == "share and close"
-    takes_files = turn.how in ("share", "POST /links") and not is_closing
+    with_history = turn.claim.operation == "share with history"
+    takes_files = turn.how in ("share", "POST /links") and turn.claim.operation == "share"
 
     def fits(spot: Spot) -> bool:
         if turn.how == "access grant":
@@ -57,23 +79,30 @@ def share(turn: Turn) -> None:
     who = turn.one_of([who for who in (*MEMBERS, GUEST, *[THE_GROUP] * spot.is_folder) if who != spot.reader.name])
     role = turn.one_of([role for role in ROLES if spot.is_folder or role != "manager"])
     turn.say(turn.name(spot), who, role)
-    give(turn, spot, who, role)
+    give(turn, spot, who)
+    if with_history:
+        past, traces = turn.world.atlas.past_below(spot.place), turn.world.atlas.ever_below(spot.place)
+        turn.claim.gifts.append(Gift(past, meant_by(turn, who), with_past=True, traces=traces))
     match turn.how:
         case "share":
-            turn.run(spot.reader, spot.top, spot.path, who, "--role", role, *["--only"] * is_closing)
+            options = ["--only"] * is_closing + ["--history"] * with_history
+            turn.run(spot.reader, spot.top, spot.path, who, "--role", role, *options)
         case "access grant":
             turn.run(spot.reader, spot.ns, role, who)
         case "POST /links":
             turn.call(spot.reader, {"ns": spot.top, "path": spot.path, "role": role, "with": who})
         case _:
-            closed = {"closed": True} if is_closing else {}
-            turn.call(spot.reader, {"ns": namespace_of(turn, spot), "changes": [{"who": who, "role": role}], **closed})
+            more = {"closed": True} if is_closing else {"with_history": with_history}
+            turn.call(spot.reader, {"ns": namespace_of(turn, spot), "changes": [{"who": who, "role": role}], **more})
+    if turn.world.atlas.is_teams(spot.place):
+        give_teams_past(turn, meant_by(turn, who), {spot.place} if role in EDITORS else set())
     if is_closing:
         end_inherited(turn, spot)
 
 
 def end_inherited(turn: Turn, spot: Spot) -> None:
     """A closed folder opens only to its owner and to those whom it names."""
+    turn.claim.narrows = True
     ns = spot.reader.ask("/entry", ns=spot.top, path=spot.path).get("ns")
     if access := ns and spot.reader.ask("/access", ns=ns):
         named = {name for grant in access["grants"] for name in meant_by(turn, grant["who"])}
@@ -99,9 +128,8 @@ def close_or_open(turn: Turn) -> None:
         end_inherited(turn, spot)
     else:
         turn.claim.gifts.append(Gift(turn.shown(spot), places={atlas.parents[spot.place]}))
-        if atlas.is_teams(spot.place):
-            past = atlas.past_below(spot.place)
-            turn.claim.gifts.append(Gift(past, places={atlas.chain(spot.place)[-1]}, with_past=True))
+        # An ACL in a closed folder counts once that is open.
+        turn.claim.gifts.append(Gift(turn.shown(spot) & {*atlas.published.values()}, {STRANGER}))
 
 
 def end(turn: Turn, spot: Spot, readers: set[str], places: set[str]) -> None:
@@ -109,6 +137,7 @@ def end(turn: Turn, spot: Spot, readers: set[str], places: set[str]) -> None:
     world = turn.world
     atlas, sights = world.atlas, world.judge.sights
     turn.concerned |= readers
+    turn.claim.narrows = True
     turn.claim.abandons = atlas.is_teams(spot.place)
     outer = {place for place in atlas.open_chain(spot.place) if place != spot.place}
     for reader in sorted(readers - {atlas.owners[spot.place]}):
@@ -123,7 +152,7 @@ def unshare(turn: Turn) -> None:
     spot = turn.pick(lambda spot: spot.is_namespace and is_shareable(spot), MANAGERS)
     who = turn.one_of([who for who in grants_of(spot) if who != THE_GROUP])
     places, people = turn.world.atlas.below(spot.place), turn.world.people
-    if turn.world.atlas.owners[spot.place] == spot.reader.name and turn.chance(0.3):
+    if turn.world.atlas.owners[spot.place] == spot.reader.name and not turn.is_route and turn.chance(0.3):
         turn.say(turn.name(spot), "from everybody")
         end(turn, spot, {person.name for person in people.persons}, places)
         turn.claim.ends.append(End({link.name for link in people.links if link.target in places}, places))
@@ -131,11 +160,15 @@ def unshare(turn: Turn) -> None:
     else:
         turn.say(turn.name(spot), who)
         end(turn, spot, {who}, places)
-        turn.run(spot.reader, spot.top, spot.path, who)
+        if turn.is_route:
+            left = turn.call(spot.reader, ns=spot.top, path=spot.path, who=who)
+            turn.claim.is_done &= not (left.get("remaining") or left.get("unknown"))
+        else:
+            turn.run(spot.reader, spot.top, spot.path, who)
 
 
 def revoke(turn: Turn) -> None:
-    """It ends one grant. If that is the membership of a team, all in the team's folder goes with it."""
+    """It ends one grant. If that is the membership of a team, all that was given to the member there goes with it."""
     atlas = turn.world.atlas
     spot = turn.pick(lambda spot: spot.is_namespace and is_shareable(spot), MANAGERS)
     reader = spot.reader
@@ -144,11 +177,12 @@ def revoke(turn: Turn) -> None:
     turn.say(turn.name(spot), who)
     if who == THE_GROUP:
         turn.concerned |= meant_by(turn, who)
+        turn.claim.narrows = True
         turn.claim.abandons = atlas.is_teams(spot.place)
         if not any(WITNESS in atlas.readers[place] for place in [*atlas.open_chain(spot.place)][1:]):
             turn.claim.ends.append(End({WITNESS}, {spot.place}))
     elif atlas.is_teams(spot.place) and spot.place not in atlas.parents:
-        end(turn, spot, {who}, atlas.below(spot.place))
+        end(turn, spot, {who}, {spot.place} if who in atlas.outsiders[spot.place] else atlas.below(spot.place))
     else:
         person = next(person for person in turn.world.people.persons if person.name == who)
         singly = {file["item"] for file in person.ask("/shared")["files"]}
@@ -217,7 +251,7 @@ def remove_link(turn: Turn) -> None:
 
 def change_group(turn: Turn) -> None:
     world, is_joining = turn.world, turn.claim.operation == "join the group"
-    people, atlas, witnessed = world.people, world.atlas, world.judge.sights[WITNESS]
+    people, witnessed = world.people, world.judge.sights[WITNESS]
     manager, *others = people.members
     member = turn.one_of([member for member in others if (member.name in people.in_group) != is_joining])
     turn.claim.actor = manager.name
@@ -225,11 +259,9 @@ def change_group(turn: Turn) -> None:
     turn.places |= witnessed.places
     turn.say(member.name)
     if is_joining:
-        turn.claim.gifts.append(Gift(witnessed.current, {member.name}))
-        for team in (place for place in witnessed.places if atlas.is_teams(place) and place not in atlas.parents):
-            turn.claim.gifts.append(Gift(atlas.past_below(team), {member.name}, with_past=True))
+        turn.claim.gifts.append(Gift(witnessed.current, {member.name}, traces={it.write for it in witnessed.seen}))
     else:
-        turn.claim.abandons = True
+        turn.claim.abandons = turn.claim.narrows = True
         for ns, root in world.observer.roots.items():
             reasons = member.ask("/access/why", ns=ns, who=member.name) if root in witnessed.places else {}
             if {reason["who"] for reason in reasons.get("reasons", [])} == {THE_GROUP}:
@@ -240,6 +272,8 @@ def change_group(turn: Turn) -> None:
         turn.run(manager, "", GROUP, member.name)
     if turn.claim.is_done:
         people.in_group ^= {member.name}
+    if is_joining:
+        give_teams_past(turn, {member.name})
 
 
 def create_team(turn: Turn) -> None:
@@ -259,10 +293,11 @@ def create_team(turn: Turn) -> None:
 
 STEPS = [
     *steps("share", share, {"POST /access": 8, "share": 1.5, "access grant": 0.5, "POST /links": 0.7}),
+    *steps("share with history", share, {"POST /access": 0.7, "share": 0.7}),
     *steps("share and close", share, {"POST /access": 2, "share": 1.5}),
     *steps("close", close_or_open, {"POST /access": 3, "access close": 0.5}),
     *steps("open", close_or_open, {"POST /access": 0.5, "access open": 0.2}),
-    *steps("unshare", unshare, {"unshare": 3}),
+    *steps("unshare", unshare, {"unshare": 2, "DELETE /routes": 1}),
     *steps(
         "revoke", revoke, {"POST /access": 3, "access revoke": 0.5, "DELETE /shared/{ns}": 0.4, "shared leave": 0.2}
     ),

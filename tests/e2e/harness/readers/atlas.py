@@ -17,6 +17,12 @@ class Atlas:
         self.readers: dict[str, set[str]] = {}
         self.current: dict[str, int] = {}
         self.held: dict[str, set[int]] = defaultdict(set)
+        # The losing writes of the conflicts that were ever listed in each folder.
+        self.conflicts: dict[str, set[int]] = defaultdict(set)
+        # The write in each file that a manager has made public through S3.
+        self.published: dict[str, int] = {}
+        # For each team's folder, who opened something in it when they last were no member.
+        self.outsiders: dict[str, set[str]] = defaultdict(set)
 
     def note(self, sights: Sights) -> None:
         readers = defaultdict(set)
@@ -32,6 +38,9 @@ class Atlas:
         self.live = set(readers)
         for place in self.live:
             self.ever_around[place].update(self.chain(place))
+        for team in (place for place in self.live if self.is_teams(place) and place not in self.parents):
+            inside = {reader for place in self.below(team) for reader in readers[place]}
+            self.outsiders[team] = (self.outsiders[team] & readers[team]) | (inside - readers[team])
 
     def chain(self, place: str) -> list[str]:
         """The place and the folders around it, innermost first."""
@@ -55,8 +64,13 @@ class Atlas:
         return {place for place in self.live if top in self.chain(place)}
 
     def past_below(self, top: str) -> set[int]:
-        """All that was ever in a folder's files, except in closed folders inside it."""
-        return {write for place, writes in self.held.items() if top in self.open_chain(place) for write in writes}
+        """All that was ever in a folder's files and conflicts, except in closed folders inside it."""
+        holders = (*self.held.items(), *self.conflicts.items())
+        return {write for place, writes in holders if top in self.open_chain(place) for write in writes}
+
+    def ever_below(self, top: str) -> set[int]:
+        """All that was in files which have lain in a folder at some time."""
+        return {write for place, writes in self.held.items() if top in self.ever_around[place] for write in writes}
 
     def is_teams(self, place: str) -> bool:
         return self.owners.get(place, "").startswith("team-")

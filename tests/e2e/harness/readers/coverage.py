@@ -14,7 +14,8 @@ EXEMPT = {
     """,
     "It changes nothing in the cluster": """
         cat, completions, doctor, du, export, extract, find, get, history, locks, ls, man, shared, stat, top, version
-        watch, whoami, access explain|list|reach, alarm list, device list, group list|members, key list, link list|log
+        watch, whoami, access explain|list|reach|who, alarm list, group list|members, key list, link list|log
+        device list|waiting
         policy preview|show, support bundle, sync conflicts|list|why, sync menu copy-link|history, token list
         trash list, webhook list, admin audit|jobs|plan|verify, admin archive audit|points|report|status|verify
         admin audit verify, admin backup list|verify, admin bloom|cluster|directory|gc|heal status, admin gc explain
@@ -41,7 +42,7 @@ EXEMPT = {
     "It touches no file's bytes and nobody's access": """
         ln, lock, unlock, pin, unpin, alarm dismiss, group rename, sync app|limit|pause|quit, admin user quota
         sync menu install|lock|remove|unlock, admin hold lift|set, admin protection audit-reads|release|window
-        POST /changes pin, POST /groups|/inbox|/locks|/marks|/profile|/shared/seen, PUT /push
+        POST /changes pin, POST /folders|/groups|/inbox|/locks|/marks|/profile|/shared/seen, PUT /push
         DELETE /alarms/{device}|/locks|/mentions|/push
     """,
     "It takes a whole cluster back in time, which a run's history cannot follow": """

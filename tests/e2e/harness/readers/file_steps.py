@@ -184,6 +184,8 @@ def publish(turn: Turn) -> None:
     elif role in MANAGERS:
         turn.claim.gifts.append(Gift({spot.write}, {STRANGER}))
     s3(turn, spot, "PUT", spot.path, query="?acl=", x_amz_acl=acl)
+    if turn.claim.is_done:
+        turn.world.atlas.published[spot.place] = spot.write if acl != "private" and role in MANAGERS else 0
 
 
 WRITES = {"PUT /content": 7, "POST /content/batch": 0.5, "POST /uploads": 0.5, "put": 0.5, "WebDAV PUT": 1}

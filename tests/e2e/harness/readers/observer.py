@@ -308,7 +308,13 @@ class Observer:
             state = self._answers[person.name].get(("/trash", ns, "/"), (state,))[0]
         self._read_trash(look, self._ask(person, state, "/trash", ns=ns, path="/"))
         if self.has_conflicts or self._reach == Reach.SWEEP:
-            self._read_conflicts(look, self._ask(person, state, "/conflicts", ns=ns))
+            answer = self._ask(person, state, "/conflicts", ns=ns)
+            self._read_conflicts(look, answer)
+            folders = [spot for spot in look.spots if spot.is_folder and (spot.top or person.home) == ns]
+            for conflict in answer.get("conflicts", []):
+                around = (spot for spot in folders if conflict["path"].startswith(child(spot.path, "")))
+                nearest = max(around, key=lambda spot: len(spot.path))
+                self.atlas.conflicts[nearest.place].add(write_of(conflict["mine"]["size"]))
 
     def _read_trash(self, look: Look, answer: Json) -> None:
         for row in answer.get("removed", []):

@@ -2,13 +2,14 @@
 
 from collections.abc import Callable, Set
 
-from harness.readers.observer import HIDDEN, Spot
+from harness.readers.observer import HIDDEN, Reach, Spot
+from harness.readers.people import WITNESS
 from harness.readers.rules import Gift
 from harness.readers.turn import EDITORS, FILE_NAMES, FOLDER_NAMES, MANAGERS, Impossible, Turn, World, steps
 from harness.readers.writes import write_of
 from harness.twins import child
 from harness.waiting import eventually
-from harness.web_api import Json
+from harness.web_api import Json, expect
 
 # How many steps back a rewind goes, at most.
 REWIND_STEPS_MAX = 15
@@ -91,7 +92,9 @@ def rewind(turn: Turn) -> None:
     is_everyone = turn.chance(0.7)
     turn.say(turn.name(spot), "to after step", len(world.moments) - back + 1, "for everyone" * is_everyone)
     turn.claim.is_piecemeal = turn.claim.may_hide = True
-    give_back(turn, lambda place: {write for write in world.atlas.held[place] if write <= write_count})
+    # Undoing only one's own changes returns to what others have written since.
+    newest = write_count if is_everyone else world.write_count
+    give_back(turn, lambda place: {write for write in world.atlas.held[place] if write <= newest})
     where = {"ns": spot.top, "path": spot.path}
     if turn.how == "rewind":
         turn.run(spot.reader, spot.top, spot.path, "--to", time, "--yes", *["--everyone"] * is_everyone)
@@ -115,6 +118,8 @@ def purge(turn: Turn) -> None:
         else:
             turn.run(folder.reader, folder.top, folder.path, "--yes")
     turn.claim.destroys = True
+    # It empties a deleted shared folder without a record in that folder's journal.
+    turn.reach = Reach.SWEEP
 
 
 def resolve(turn: Turn) -> None:
@@ -134,16 +139,40 @@ def resolve(turn: Turn) -> None:
         turn.run(top.reader, "", conflict["id"], f"--{keep}")
 
 
+def open_every_past(world: World, opened: set[str]) -> bool:
+    """A manager opens each shared folder's past to the witness. False if all are `opened` already."""
+    people, roots = world.people, world.observer.roots
+    homes = {member.home for member in people.members}
+    before = len(opened)
+    for ns in [ns for ns in roots if ns not in opened | homes]:
+        grant = {"ns": ns, "changes": [{"who": WITNESS, "role": "manager"}], "with_history": True}
+        if any(person.web.post("/access", grant).status == 200 for person in people.persons):
+            opened.add(ns)
+        # One that nobody opens may be in a trash, or a closed one that has lost its last member.
+        elif roots[ns] in world.atlas.live:
+            people.cluster.admin("--namespace", f"id:{ns}", "access", "grant", "manager", WITNESS)
+            expect(people.witness.web.post("/access", grant), 200)
+            opened.add(ns)
+    return len(opened) > before
+
+
 def restore_everything(world: World) -> bool:
     """Everybody brings back what they find in a trash, each row under a new name. False if nothing came back."""
     has_restored = False
-    for top in (spot for spot in world.spots() if spot.is_namespace and not spot.reader.prefix):
-        if top.reader.ask("/entry", ns=top.ns, path="/").get("role") not in EDITORS:
+    tops = [(spot.reader, spot.ns) for spot in world.spots() if spot.is_namespace and not spot.reader.prefix]
+    # Once every past is open, the witness is also the manager who may restore a team's closed folders.
+    for reader, ns in [*tops, *((world.people.witness, ns) for ns in world.observer.roots)]:
+        if reader.ask("/entry", ns=ns, path="/").get("role") not in EDITORS:
             continue
-        for row in top.reader.ask("/trash", ns=top.ns, path="/").get("removed", []):
-            change = {"op": "restore_removed", "removed": row["removed"], "to": f"/back-{row['time']}-{row['removed']}"}
-            response = top.reader.web.post("/changes", {"changes": [change], "ns": top.ns})
-            has_restored |= response.status == 200 and response.json()["results"][0]["ok"]
+        for row in reader.ask("/trash", ns=ns, path="/").get("removed", []):
+            # What was deleted in a closed folder returns only into it.
+            for folder in ("", row["path"].rpartition("/")[0], None):
+                to = {} if folder is None else {"to": f"{folder}/back-{row['time']}-{row['removed']}"}
+                change = {"op": "restore_removed", "removed": row["removed"], **to}
+                response = reader.web.post("/changes", {"changes": [change], "ns": ns})
+                if response.status == 200 and response.json()["results"][0]["ok"]:
+                    has_restored = True
+                    break
     return has_restored
 
 

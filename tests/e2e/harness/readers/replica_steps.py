@@ -2,6 +2,7 @@
 
 import copy
 import shutil
+from pathlib import PurePosixPath
 
 from harness.dav import NextcloudClient
 from harness.devices import Device
@@ -11,6 +12,7 @@ from harness.readers.rules import Gift, Route
 from harness.readers.turn import DEPTH_MAX, FILE_NAMES, FOLDER_NAMES, Impossible, Turn, World, steps
 from harness.readers.writes import content
 from harness.twins import child
+from harness.web_api import expect
 
 # With more, each would sync too seldom. The oldest is then given up.
 REPLICA_COUNT_MAX = 3
@@ -124,6 +126,27 @@ def sync(turn: Turn) -> None:
     exchange(turn, replica)
 
 
+def allow(turn: Turn) -> None:
+    """Its owner lets Nextcloud's app send what it has in a folder to the one that is at that path now."""
+    replica = turn.one_of([replica for replica in turn.world.replicas if isinstance(replica.app, NextcloudClient)])
+    owner = replica.owner
+    assert owner.cli
+    waiting = turn.one_of(owner.cli.json("device", "waiting"))
+    device, path = waiting["device"], waiting["path"]
+    turn.claim.actor, turn.reach = owner.name, Reach.NOTHING
+    turn.say(path, "for", replica.name)
+    if turn.how == "device allow":
+        owner.cli("device", "allow", str(device), path)
+    else:
+        expect(owner.web.post("/inbox/allow", {"device": str(device), "folder": path}), 204)
+    spots = {spot.path: spot for spot in turn.world.spots(owner) if not spot.top}
+    place = next(spots[at].place for at in map(str, (PurePosixPath(path), *PurePosixPath(path).parents)) if at in spots)
+    # All of a person's apps have one password here.
+    for app in turn.world.replicas:
+        if app.owner is owner and isinstance(app.app, NextcloudClient):
+            app.allowed[path] = place
+
+
 def exchange(turn: Turn, replica: Replica) -> None:
     world, claim = turn.world, turn.claim
     atlas, is_ours = world.atlas, isinstance(replica.app, Device)
@@ -140,7 +163,15 @@ def exchange(turn: Turn, replica: Replica) -> None:
             inside = {write for place, write in atlas.current.items() if change.subjects & {*atlas.open_chain(place)}}
             claim.gifts.append(atlas.gift_into(change.writes | inside, change.places))
             claim.gifts.append(atlas.gift_into(change.writes - stored, change.places, with_past=True))
+            if not is_ours:
+                # It sends a move before the edits in what it has moved, and the server cannot know that they follow.
+                claim.gifts.append(atlas.gift_into(inside, change.places, with_past=True))
     before = replica.tree()
+    for top, place in replica.allowed.items():
+        writes = {write for path, write in before.items() if write and is_within(path, top)}
+        if writes and place in atlas.live:
+            turn.places.add(place)
+            claim.gifts.append(atlas.gift_into(writes, {place}, with_past=True))
     # It has them already, and may keep them where nobody else reads.
     claim.gifts.append(Gift(set(before.values()), {claim.actor}, with_past=True))
     if (code := replica.sync()) == GUARDED:
@@ -186,5 +217,6 @@ STEPS = [
     *steps("write offline", write, {"local write": 8}),
     *steps("remove offline", remove, {"local remove": 2}),
     *steps("move offline", move, {"local move": 2}),
+    *steps("allow an app", allow, {"device allow": 1, "POST /inbox/allow": 1}),
     *steps("sync", sync, {"sync": 8, "nextcloudcmd": 3}),
 ]

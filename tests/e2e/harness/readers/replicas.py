@@ -1,7 +1,5 @@
 """Local folders that are offline except while they sync, and what each one knew of the cluster."""
 
-import contextlib
-import sqlite3
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -38,6 +36,8 @@ class Replica:
     # The write that each file had after the last sync, unless it was touched since.
     had: dict[str, int] = field(default_factory=dict)
     changes: list[Change] = field(default_factory=list)
+    # The place for which its owner has approved each path.
+    allowed: dict[str, str] = field(default_factory=dict)
 
     def local(self, path: str) -> Path:
         return self.app.folder / path[1:]
@@ -70,11 +70,7 @@ class Replica:
         """Returns the exit code."""
         if isinstance(self.app, Device):
             return self.app.sync.attempt("--once", self.app.folder).code
-        # As "Retry all uploads" does. Otherwise the time since an error decides what is sent.
-        for journal in self.app.folder.glob(".sync_*.db"):
-            with contextlib.closing(sqlite3.connect(journal)) as database, database:
-                database.execute("DELETE FROM blacklist")
-        return min(self.app.sync().code, 1)
+        return min(self.app.retry().code, 1)
 
     def answer_guard(self) -> int:
         """Takes the way forward that sync names. Returns the exit code of the sync after that."""

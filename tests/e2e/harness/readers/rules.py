@@ -61,6 +61,8 @@ class Gift:
     places: Set[str] = frozenset()
     # Without it, they may arrive only as the current content of a file.
     with_past: bool = False
+    # Writes that a folder's activity may tell of.
+    traces: Set[int] = frozenset()
 
 
 @dataclass(frozen=True)
@@ -88,6 +90,8 @@ class Claim:
     destroys: bool = False
     # It may end the access of a folder's last reader. Their trash goes with it.
     abandons: bool = False
+    # It may end the access of an old version's last reader. A manager must be able to open that past again.
+    narrows: bool = False
     # The places of which the actor's device still has a copy.
     on_device: set[str] = field(default_factory=set)
     # Places that the actor's device deleted under an access that has ended.
@@ -122,7 +126,7 @@ class Judge:
         # What each reader was ever given.
         self.ever: dict[str, set[int]] = defaultdict(set)
         self._traced: dict[str, set[int]] = defaultdict(set)
-        # The writes that must be in some trash, with the operation that put them there.
+        # The writes that must be in some trash or in a past that nobody reads, with the operation that put them there.
         self._hidden: dict[int, str] = {}
 
     def step(self, claim: Claim, after: Sights) -> list[Violation]:
@@ -132,7 +136,7 @@ class Judge:
         return found
 
     def finish(self) -> list[Violation]:
-        """Call it once everybody has restored all of their trash."""
+        """Call it once every past is open, and everybody has restored all of their trash."""
         return [Violation("loss", operation, "not in a trash", write=n) for n, operation in self._hidden.items()]
 
     def _leaks(self, claim: Claim, after: Sights) -> Iterator[Violation]:
@@ -142,6 +146,7 @@ class Judge:
             for gift in claim.gifts if counts or reader == claim.actor else ():
                 if reader in gift.readers or gift.places & places:
                     given |= gift.writes if gift.with_past else gift.writes & sight.current
+                    self._traced[reader] |= gift.traces
             self.ever[reader] |= given
             for write, route, place in sorted(sight.seen, key=lambda seen: (seen.route in TRACES, seen)):
                 if write in given or (route in TRACES and write in self.ever[reader] | self._traced[reader]):
@@ -167,8 +172,9 @@ class Judge:
         for write in sorted(claim.stores - readable):
             yield Violation("loss", claim.operation, "not stored", write=write)
         gives_up = claim.destroys or (claim.abandons and not all_places(self.sights) <= all_places(after))
+        current = {write for sight in self.sights.values() for write in sight.current}
         for write in sorted(all_writes(self.sights) - readable):
-            if claim.may_hide or gives_up:
+            if claim.may_hide or gives_up or (claim.narrows and write not in current):
                 self._hidden[write] = claim.operation
             else:
                 yield Violation("loss", claim.operation, "gone", write=write)

@@ -1,4 +1,4 @@
-"""A seeded run: it takes steps, records and forgives each violation, and tells the history behind it."""
+"""A seeded run: it takes steps, records each violation, and tells the history behind it."""
 
 import contextlib
 import random
@@ -9,7 +9,7 @@ from harness.cluster import Cluster
 from harness.readers import access_steps, file_steps, past_steps, replica_steps
 from harness.readers.file_steps import now
 from harness.readers.observer import Reach
-from harness.readers.people import People
+from harness.readers.people import WITNESS, People
 from harness.readers.rules import Claim, Gift, Violation
 from harness.readers.turn import Impossible, Step, Turn, World
 from harness.waiting import eventually
@@ -53,15 +53,22 @@ class Run:
         self._sweep()
 
     def play(self, step_count: int) -> "Run":
-        """Ends by restoring every trash, which shows what was lost."""
+        """Ends by restoring every trash and opening every past, which shows what was lost."""
         for number in range(1, step_count + 1):
             self._step(number)
             if number % SWEEP_PERIOD == 0 or number == step_count:
                 self._sweep()
         world = self.world
         everything = Gift(set(range(world.write_count + 1)), world.people.names, with_past=True)
-        while past_steps.restore_everything(world):
-            self._judge(self._turn(Claim("restore everything", gifts=[everything], may_hide=True)))
+        opened: set[str] = set()
+        while past_steps.restore_everything(world) or (
+            world.judge.finish() and past_steps.open_every_past(world, opened)
+        ):
+            turn = self._turn(Claim("restore everything", gifts=[everything], may_hide=True))
+            world.observer.has_conflicts = True
+            if opened:
+                turn.concerned, turn.places = {WITNESS}, set(world.observer.roots.values())
+            self._judge(turn)
         self._record(world.judge.finish())
         return self
 

@@ -11,10 +11,10 @@ use crate::testing::Personality::Ext4;
 use crate::testing::cloud::SHARED;
 use crate::{Guard, GuardAnswer, Remote};
 
-const TEAM: &str = "team/ team/plan:1";
+pub(super) const TEAM: &str = "team/ team/plan:1";
 
 /// Mounts a shared folder with one file as `team`.
-async fn share(pair: &Pair) {
+pub(super) async fn share(pair: &Pair) {
     let (remote, attributes) = (|path| Path::parse(path).unwrap(), Attributes::at(Nanos(0)));
     let create = |path, content| Op::CommitVersion {
         path: remote(path),
@@ -32,7 +32,7 @@ async fn share(pair: &Pair) {
     pair.expect(TEAM).await;
 }
 
-fn members_have_their_file(pair: &Pair) -> bool {
+pub(super) fn members_have_their_file(pair: &Pair) -> bool {
     pair.cloud.tree().find(&Path::parse("/shared/plan").unwrap()).is_some()
 }
 

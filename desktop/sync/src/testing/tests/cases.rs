@@ -48,7 +48,7 @@ fn every_way_of_saving_makes_one_version_of_the_same_file() {
         settle().await;
         pair.a.write("f", "4");
         settle().await;
-        assert_eq!((&*pair.b.listing(), pair.version_count("f")), ("f:4 f.bak:3", 4));
+        assert_eq!((&*pair.b.listing(), pair.version_count("f")), ("f:4 f.bak:3 f~:2", 4));
         assert_eq!(pair.b.trash(), ["1", "2", "3"]);
         assert!(pair.a.folder().why(".f.swp").await.reason.contains("ignore rule"));
     });

@@ -154,6 +154,25 @@ fn the_trash_keeps_and_reports_a_file_that_was_written_there() {
 }
 
 #[test]
+fn no_name_makes_a_file_junk() {
+    with_pair(Ext4, async |pair| {
+        pair.a.mkdir("d");
+        ["a", "b", "gear.part"].iter().for_each(|name| pair.a.write(name, "1"));
+        pair.a.write("d/.x.swp", "only copy");
+        settle().await;
+        pair.a.rename("a", "a~");
+        pair.a.rename("b", "b.crdownload");
+        pair.b.remove("d");
+        pair.expect("a~:1 b.crdownload:1 gear.part:1").await;
+        pair.a.kill().await;
+        pair.a.env.clock.jump(40 * 86_400_000);
+        pair.a.start().await;
+        settle().await;
+        assert_eq!(pair.a.trash(), ["only copy"]);
+    });
+}
+
+#[test]
 fn a_new_file_in_an_excluded_directory_is_uploaded() {
     with_pair(Ext4, async |pair| {
         pair.a.mkdir("d");

@@ -27,7 +27,18 @@ pub fn bucket_of(state: &dyn Read, id: NamespaceId) -> Result<Option<BucketRow>,
 
 /// Looks up a bucket by name; `NotFound` if it does not exist.
 pub fn fetch_bucket(state: &dyn Read, name: &NamespaceName) -> Result<BucketInfo> {
-    let id = find_namespace(state, name)?;
+    describe(state, find_namespace(state, name)?)
+}
+
+/// A namespace as a bucket, with its name; `None` if it has no name that S3 could use.
+pub fn find_bucket(state: &dyn Read, id: NamespaceId) -> Result<Option<(NamespaceName, BucketInfo)>> {
+    match NamespaceName::parse(&client_read(|| namespace_row(state, id))?.name) {
+        Ok(name) => Ok(Some((name, describe(state, id)?))),
+        Err(_) => Ok(None),
+    }
+}
+
+fn describe(state: &dyn Read, id: NamespaceId) -> Result<BucketInfo> {
     client_read(|| {
         let row = namespace_row(state, id)?;
         let bucket = bucket_of(state, id)?;

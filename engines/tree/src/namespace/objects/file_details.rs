@@ -11,7 +11,8 @@ use types::{ChunkId, VersionId};
 
 use crate::namespace::row::{DirentRow, VersionRow};
 
-const S3_XATTR: &str = "user.s3";
+/// The extended attribute.
+pub const S3_XATTR: &str = "user.s3";
 /// The field that maps to a file's media type.
 const MEDIA_TYPE: &str = "content-type";
 /// Marks fields that were changed in the version's own row. Before level 16, changes went only to the entry.
@@ -36,6 +37,12 @@ pub fn with_details(mut attributes: Attributes, about: Details, content: ChunkId
     attributes.media_type = fields.remove(MEDIA_TYPE).unwrap_or_default();
     attributes.xattrs.insert(S3_XATTR.to_owned(), proto::encode(&S3Metadata { content, etag, fields }));
     attributes
+}
+
+/// The attribute's value without its ACL; `None` if it has none.
+pub fn without_acl(value: &[u8]) -> Option<bytes::Bytes> {
+    let mut metadata: S3Metadata = proto::decode(value).ok()?;
+    metadata.fields.remove(ACL).map(|_| proto::encode(&metadata))
 }
 
 /// Changes a version's fields, whatever its entry says now or later.

@@ -10,7 +10,7 @@ use super::bucket::bucket_of;
 use super::key;
 use super::row::{PartRow, UploadRow};
 use crate::limits::IDLE_UPLOAD_COUNT_MAX;
-use crate::namespace::new::id_floor;
+use crate::namespace::new::{UNJOURNALED_UPLOAD_ID_MIN, id_floor};
 use crate::namespace::origin::device_at;
 use crate::namespace::read::client_read;
 use crate::namespace::row::bad_key;
@@ -23,7 +23,7 @@ pub struct IdleUpload {
     pub ids: Vec<VersionId>,
     /// Their sender's identity in text form.
     pub author: String,
-    /// The device that began the newest, if the journal knows it.
+    /// The device that began the newest, if that is known.
     pub device: Option<DeviceId>,
     /// The size of their parts.
     pub bytes: u64,
@@ -47,13 +47,15 @@ pub fn idle_uploads(
             all.ids.push(upload);
             (all.bytes, all.changed) = (all.bytes + row.bytes, all.changed.max(row.begun));
             all.author = row.author;
+            all.device = row.about.fields.get(UploadRow::DEVICE).and_then(|id| id.parse().ok()).map(DeviceId);
             Ok(())
         })?;
         found.retain(|_, all| all.bytes > 0 && all.changed < since);
         let floor = id_floor(state)?;
         for IdleUpload { ids, changed, device, .. } in found.values_mut() {
-            // An id follows the journal position, unless it is from before a restore.
-            if let Some(seq) = ids.iter().max().and_then(|newest| newest.0.checked_sub(floor)) {
+            // Below level 17 an id follows the journal position, unless it is from before a restore.
+            let journaled = ids.iter().max().filter(|newest| newest.0 < UNJOURNALED_UPLOAD_ID_MIN);
+            if let Some(seq) = journaled.and_then(|newest| newest.0.checked_sub(floor)) {
                 *device = device_at(state, id, Seq(seq))?;
             }
             for (start, end) in ids.iter().map(|upload| key::parts(id, *upload, 0)) {

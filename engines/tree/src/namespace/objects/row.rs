@@ -108,6 +108,11 @@ pub struct UploadRow {
     pub bytes: u64,
 }
 
+impl UploadRow {
+    /// The field that names the device which began a resumable upload.
+    pub const DEVICE: &str = "cloudsync.device";
+}
+
 /// A part of an upload, or of the object that it has become.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PartRow {

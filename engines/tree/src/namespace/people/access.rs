@@ -1,20 +1,22 @@
 //! Namespace grants and quotas.
 
 use kv::{Order, Read};
-use proto::command::{LEVEL_PEOPLE, LEVEL_TEAMS};
+use proto::command::{LEVEL_NEWEST, LEVEL_PEOPLE, LEVEL_TEAMS};
 use proto::people::PeopleChanged;
 use proto::revocations::About;
 use proto::shares::{AccessGrant, AccessList, AccessRole, ReachPage, ReachedNamespace};
-use types::{Error, Millis, NamespaceId, Principal, Result};
+use types::{Error, InodeId, Login, Millis, NamespaceId, Principal, Result};
 
 use super::key;
-use super::row::AccessRow;
+use super::row::{AccessRow, GrantHistory};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse, split_refusal};
 use crate::limits::{ACCESS_COUNT_MAX, REACH_PAGE_COUNT_MAX};
 use crate::namespace::read::{below, client_read, namespace_row};
 use crate::namespace::row::{NamespaceRow, Pointer, bad_key};
-use crate::namespace::sharing::row::RootRow;
+use crate::namespace::sharing::key::of_tie;
+use crate::namespace::sharing::past;
+use crate::namespace::sharing::row::{RootRow, TieRow};
 use crate::row::{decode, load, scan_page};
 
 /// The grants of these principals on a namespace. One lookup each, regardless of other grants.
@@ -39,11 +41,15 @@ pub fn list_access(state: &dyn Read, namespace: NamespaceId) -> Result<AccessLis
 }
 
 fn all(state: &dyn Read, namespace: NamespaceId) -> Result<Vec<AccessGrant>, Halt> {
+    Ok(rows(state, namespace)?.into_iter().map(|(who, row)| row.grant(who)).collect())
+}
+
+fn rows(state: &dyn Read, namespace: NamespaceId) -> Result<Vec<(Principal, AccessRow)>, Halt> {
     let (start, end) = key::accesses(namespace);
     let mut grants = Vec::new();
     scan_page(state, (&start, &end, Order::Forward), ACCESS_COUNT_MAX, |key, value| {
         let who = key::last_name(key).and_then(|name| Principal::parse(name).ok());
-        grants.push(decode::<AccessRow>(value)?.grant(who.ok_or_else(bad_key::<AccessRow>)?));
+        grants.push((who.ok_or_else(bad_key::<AccessRow>)?, decode(value)?));
         Ok(())
     })?;
     Ok(grants)
@@ -87,8 +93,13 @@ pub(super) fn detail(changes: &[(Principal, Option<AccessRole>)]) -> String {
         Some(role) => format!("{who}={role}"),
         None => format!("{who}=none"),
     };
-    let lines: Vec<String> = changes.iter().take(10).map(line).collect();
-    let more = changes.len().saturating_sub(lines.len());
+    listed(changes.iter().map(line))
+}
+
+/// The first few of some words.
+pub(super) fn listed(all: impl ExactSizeIterator<Item = String>) -> String {
+    let (count, lines) = (all.len(), Vec::from_iter(all.take(10)));
+    let more = count - lines.len();
     lines.join(" ") + &if more > 0 { format!(" and {more} more") } else { String::new() }
 }
 
@@ -111,7 +122,7 @@ pub(super) fn change(
             ))),
             (false, None) => revoke(draft, namespace, &who, &mut count),
             (false, Some(role)) => {
-                let new = AccessRow { role, by: by.to_owned(), since: draft.at.time, until };
+                let new = AccessRow { role, by: by.to_owned(), since: draft.at.time, until, history: None };
                 grant(draft, namespace, &who, new, &mut count)
             }
         };
@@ -185,10 +196,87 @@ fn grant(
     // A manager's links last as long as the grant does, so renewing it must not make it a new one.
     let is_renewal =
         |old: &AccessRow| old.role == new.role && old.until.is_none_or(|until| new.since <= until);
-    let since =
-        old.filter(|old| draft.at.level >= LEVEL_TEAMS && is_renewal(old)).map_or(new.since, |old| old.since);
-    draft.put(key, &AccessRow { since, ..new });
+    let renewed = old.as_ref().filter(|old| draft.at.level >= LEVEL_TEAMS && is_renewal(old));
+    let since = renewed.map_or(new.since, |old| old.since);
+    let history = history_of(draft, namespace, old.as_ref(), &new)?;
+    draft.put(key, &AccessRow { since, history, ..new });
     Ok(reduces_access)
+}
+
+/// A new grant reaches no earlier change, whatever its date. One that continues another reaches what that did.
+fn history_of(
+    draft: &Draft<'_>,
+    namespace: NamespaceId,
+    old: Option<&AccessRow>,
+    new: &AccessRow,
+) -> Result<Option<GrantHistory>, Halt> {
+    if draft.at.level < LEVEL_NEWEST {
+        return Ok(None);
+    }
+    let reads = |row: &AccessRow| row.role != AccessRole::Uploader;
+    let continued =
+        old.filter(|old| reads(old) == reads(new) && old.until.is_none_or(|until| draft.at.time <= until));
+    let kept = continued.map(|old| old.history.unwrap_or(GrantHistory { began: old.since, opened: None }));
+    let began = past::stamp(draft, namespace.slot())?;
+    Ok(Some(new.history.or(kept).unwrap_or(GrantHistory { began, opened: None })))
+}
+
+/// Lets those of these principals that have a grant read all of a namespace's past.
+pub(super) fn open_history(
+    draft: &mut Draft<'_>,
+    namespace: NamespaceId,
+    who: &[Principal],
+) -> Result<(), Halt> {
+    let opened = Some(past::stamp(draft, namespace.slot())?);
+    for key in who.iter().map(|who| key::of_access(namespace, who)) {
+        if let Some(row) = load::<AccessRow>(draft, &key)? {
+            draft.put(key, &AccessRow { history: Some(GrantHistory { began: row.began(), opened }), ..row });
+        }
+    }
+    Ok(())
+}
+
+/// Gives an empty shared folder the grants of another, each given with its root. They end when those would.
+pub(in crate::namespace) fn copy_members(
+    draft: &mut Draft<'_>,
+    (from, from_root): (NamespaceId, InodeId),
+    (to, to_root): (NamespaceId, InodeId),
+) -> Result<(), Halt> {
+    let rows = rows(draft, from)?;
+    draft.put(key::of_access_count(to), &(rows.len() as u64));
+    for (who, row) in rows {
+        draft.put(key::of_access(to, &who), &row);
+        add_reach(draft, &who.to_string(), to);
+        if let Principal::User(login) = &who
+            && let Some(tie) = load::<TieRow>(draft, &of_tie(from_root, login))?
+        {
+            draft.put(of_tie(to_root, login), &tie);
+        }
+    }
+    Ok(())
+}
+
+/// Lets somebody fill the closed folder that they have just made.
+pub(in crate::namespace) fn admit_maker(
+    draft: &mut Draft<'_>,
+    id: NamespaceId,
+    maker: &Login,
+) -> Result<(), Halt> {
+    let who = Principal::User(maker.clone());
+    let old: Option<AccessRow> = load(draft, &key::of_access(id, &who))?;
+    let count = count(draft, id)? + u64::from(old.is_none());
+    let (role, until) =
+        old.map_or((AccessRole::Editor, None), |old| (old.role.max(AccessRole::Editor), old.until));
+    let row = AccessRow { role, by: who.to_string(), since: draft.at.time, until, history: None };
+    draft.put(key::of_access(id, &who), &row);
+    draft.put(key::of_access_count(id), &count);
+    add_reach(draft, &who.to_string(), id);
+    Ok(())
+}
+
+/// The number of grants on a namespace.
+pub(in crate::namespace) fn count(state: &dyn Read, namespace: NamespaceId) -> Result<u64, Halt> {
+    Ok(load(state, &key::of_access_count(namespace))?.unwrap_or(0))
 }
 
 /// Adds a namespace to a principal's index of accessible namespaces.
@@ -211,19 +299,24 @@ pub(in crate::namespace) fn keep_access(
     draft: &mut Draft<'_>,
     namespace: NamespaceId,
     above: &[NamespaceId],
-    mut kept: Vec<AccessGrant>,
+    others: Vec<AccessGrant>,
 ) -> Result<(), Failure> {
     let (owner, count_key) = (namespace_row(draft, namespace)?.owner, key::of_access_count(namespace));
     let mut count: u64 = load(draft, &count_key)?.unwrap_or(0);
+    let other = |AccessGrant { who, role, by, since, until }| {
+        (who, AccessRow { role, by, since, until, history: None })
+    };
+    let mut kept = Vec::from_iter(others.into_iter().map(other));
     for outer in above {
-        kept.extend(all(draft, *outer)?);
+        kept.extend(rows(draft, *outer)?);
     }
-    for AccessGrant { who, role, by, since, until } in kept {
+    for (who, row) in kept {
         let old: Option<AccessRow> = load(draft, &key::of_access(namespace, &who))?;
         if who.to_string() != owner
-            && old.is_none_or(|old| old.role < role && (until.is_none() || old.until.is_some()))
+            && old.is_none_or(|old| old.role < row.role && (row.until.is_none() || old.until.is_some()))
         {
-            grant(draft, namespace, &who, AccessRow { role, by, since, until }, &mut count)?;
+            let history = row.history.or(Some(GrantHistory { began: row.since, opened: None }));
+            grant(draft, namespace, &who, AccessRow { history, ..row }, &mut count)?;
             draft.put(count_key.clone(), &count);
         }
     }
@@ -238,12 +331,12 @@ pub(in crate::namespace) fn copy_access(
     to: NamespaceId,
 ) -> Result<(), Halt> {
     add_reach(draft, owner, to);
-    let grants = all(draft, from)?;
+    let grants = rows(draft, from)?;
     if !grants.is_empty() {
         draft.put(key::of_access_count(to), &(grants.len() as u64));
     }
-    for AccessGrant { who, role, by, since, until } in grants {
-        draft.put(key::of_access(to, &who), &AccessRow { role, by, since, until });
+    for (who, row) in grants {
+        draft.put(key::of_access(to, &who), &row);
         add_reach(draft, &who.to_string(), to);
     }
     Ok(())

@@ -256,8 +256,13 @@ pub(super) fn edit(
                 if matches!(state, AccountState::Deleted(_)) {
                     gate::clear(draft, Loss::Account(login))?;
                 }
+                let is_back = row.state != AccountState::Active && state == AccountState::Active;
                 row.state = state;
-                link::forget_suspension(draft, login)?;
+                let was_suspended = link::forget_suspension(draft, login)?;
+                if is_back && !was_suspended && draft.at.level >= proto::command::LEVEL_NEWEST {
+                    let now = draft.at.time.0;
+                    draft.put(key::of_returned(login), &now);
+                }
                 change_profile(draft, login, |profile| profile.is_disabled_by_source = false)?;
                 if state != AccountState::Active {
                     changed.about.push(About::Account(login.clone()));

@@ -31,7 +31,7 @@ pub struct Device {
 /// Loads a device; `NotFound` if it is unknown or revoked.
 pub fn device(state: &dyn Read, id: DeviceId) -> Result<Device> {
     client_read(|| match load::<DeviceRow>(state, &key::of_device(id))? {
-        Some(row) => Ok(Device { login: row.login.clone(), hash: row.hash, info: describe(id, row) }),
+        Some(row) => Ok(Device { login: row.login.clone(), hash: row.hash, info: describe(state, id, row)? }),
         None => refuse(Error::not_found(format!("there is no device {id}"))),
     })
 }
@@ -40,17 +40,20 @@ pub fn device(state: &dyn Read, id: DeviceId) -> Result<Device> {
 pub fn list_devices(state: &dyn Read, login: &Login) -> Result<DeviceList> {
     client_read(|| {
         AccountRow::find(state, login)?;
-        let rows = ids(state, login)?.into_iter().map(|id| Ok((id, load(state, &key::of_device(id))?)));
-        let rows: Vec<(DeviceId, Option<DeviceRow>)> = rows.collect::<Result<_, Halt>>()?;
-        Ok(DeviceList {
-            devices: rows.into_iter().filter_map(|(id, row)| Some(describe(id, row?))).collect(),
-        })
+        let mut devices = Vec::new();
+        for id in ids(state, login)? {
+            let Some(row) = load::<DeviceRow>(state, &key::of_device(id))? else { continue };
+            devices.push(describe(state, id, row)?);
+        }
+        Ok(DeviceList { devices })
     })
 }
 
-fn describe(id: DeviceId, row: DeviceRow) -> DeviceInfo {
+pub(super) fn describe(state: &dyn Read, id: DeviceId, row: DeviceRow) -> Result<DeviceInfo, Halt> {
     let DeviceRow { kind, name, bounds, created, used, expires, .. } = row;
-    DeviceInfo { id, kind, name, bounds, created, used, expires }
+    let is_app_password = kind == DeviceKind::Token && origins::of(state, id)?.is_app;
+    let kind = if is_app_password { DeviceKind::AppPassword } else { kind };
+    Ok(DeviceInfo { id, kind, name, bounds, created, used, expires })
 }
 
 pub(super) fn ids(state: &dyn Read, login: &Login) -> Result<Vec<DeviceId>, Halt> {
@@ -116,6 +119,7 @@ pub(super) fn remove(
         let about = remove_others(draft, login, None)?;
         return Ok(PeopleChanged { about, ..PeopleChanged::default() });
     };
+    shared_link::keep_arrival(draft, login, id)?;
     let about = match shared_link::remove(draft, login, id)? {
         Some(link) => vec![link],
         None => {
@@ -221,5 +225,8 @@ fn forget(draft: &mut Draft<'_>, login: &Login, id: DeviceId) -> About {
     draft.delete(key::of_credential(id));
     draft.delete(key::of_device_of(login, id));
     draft.delete(key::of_subscription(login, id));
+    if draft.at.level >= proto::command::LEVEL_NEWEST {
+        draft.delete(key::of_known(id));
+    }
     About::Device(id)
 }

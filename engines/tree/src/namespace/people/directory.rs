@@ -143,7 +143,8 @@ fn card(state: &dyn Read, login: Login, account: AccountRow) -> Result<PersonCar
     let standing: StandingRow = load(state, &key::of_standing(&login))?.unwrap_or_default();
     let is_email_proved = standing.has_proved(&account.email);
     let StandingRow { invited_by, is_pending, .. } = standing;
-    Ok(PersonCard { login, name: account.name, invited_by, is_pending, is_email_proved })
+    let is_guest = load::<Pointer>(state, &key::of_guest(&login))?.is_some();
+    Ok(PersonCard { login, name: account.name, invited_by, is_pending, is_email_proved, is_guest })
 }
 
 fn logins_under(state: &dyn Read, prefix: &[u8]) -> Result<Vec<Login>, Halt> {

@@ -338,3 +338,13 @@ pub fn offers(tenant: TenantId, who: Option<&Principal>) -> Vec<u8> {
     let who = who.map(|who| [who.to_string().as_bytes(), END].concat());
     of_tenant(tenant, Table::Offer, &[&who.unwrap_or_default()])
 }
+
+/// Key of the folders that a credential's app has known.
+pub fn of_known(id: DeviceId) -> Vec<u8> {
+    key(id.slot(), Table::Known, &[&id.0.to_be_bytes()])
+}
+
+/// Key of the time at which an account was last enabled again.
+pub fn of_returned(login: &Login) -> Vec<u8> {
+    key(login_slot(login), Table::Returned, &[login.as_str().as_bytes()])
+}

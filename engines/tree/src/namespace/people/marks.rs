@@ -9,7 +9,7 @@ use super::key;
 use super::row::AccountRow;
 use crate::draft::Draft;
 use crate::failure::{Failure, refuse};
-use crate::limits::{NOTICED_COUNT_MAX, RECENT_COUNT_MAX};
+use crate::limits::{LOST_PLACE_COUNT_MAX, NOTICED_COUNT_MAX, RECENT_COUNT_MAX};
 use crate::namespace::read::client_read;
 use crate::row::load;
 
@@ -42,7 +42,14 @@ pub(super) fn change(draft: &mut Draft<'_>, request: ChangeMarks) -> Result<(), 
         MarkChange::Notice(mut noticed) => {
             noticed.folders.truncate(NOTICED_COUNT_MAX);
             noticed.files.truncate(NOTICED_COUNT_MAX);
-            marks.noticed = noticed;
+            (marks.noticed, marks.noticed_at) = (noticed, draft.at.time);
+        }
+        MarkChange::Lost(folder, place) => {
+            marks.lost.retain(|(other, _)| *other != folder);
+            if let Some(place) = place {
+                marks.lost.insert(0, (folder, place));
+                marks.lost.truncate(LOST_PLACE_COUNT_MAX);
+            }
         }
     }
     draft.put(key, &marks);

@@ -168,15 +168,26 @@ pub(super) fn set_limit(draft: &mut Draft<'_>, login: &Login, limit: Option<u64>
 
 /// Computes an account's usage in a slot.
 fn used_bytes(state: &dyn Read, slot: Slot, login: &Login) -> Result<u64, Halt> {
-    owned(state, slot, login)?.iter().map(|(id, row)| counted_bytes(state, *id, row)).sum()
+    owned(state, Some(slot), login)?.iter().map(|(id, row)| counted_bytes(state, *id, row)).sum()
+}
+
+/// The sum of an account's usage in all slots of the partition, with or without a quota.
+pub fn stored_bytes(state: &dyn Read, login: &Login) -> Result<u64> {
+    client_read(|| {
+        owned(state, None, login)?.iter().map(|(id, row)| Ok(counted_bytes(state, *id, row)?)).sum()
+    })
 }
 
 /// The namespaces of a slot that count against an account's quota.
 pub fn charged_namespaces(state: &dyn Read, slot: Slot, login: &Login) -> Result<Vec<NamespaceId>> {
-    client_read(|| Ok(owned(state, slot, login)?.into_iter().map(|(id, _)| id).collect()))
+    client_read(|| Ok(owned(state, Some(slot), login)?.into_iter().map(|(id, _)| id).collect()))
 }
 
-fn owned(state: &dyn Read, slot: Slot, login: &Login) -> Result<Vec<(NamespaceId, NamespaceRow)>, Halt> {
+fn owned(
+    state: &dyn Read,
+    slot: Option<Slot>,
+    login: &Login,
+) -> Result<Vec<(NamespaceId, NamespaceRow)>, Halt> {
     let owner = Principal::User(login.clone()).to_string();
     let (start, end) = key::reach(&owner, None);
     let mut found: Vec<NamespaceId> = Vec::new();
@@ -185,7 +196,7 @@ fn owned(state: &dyn Read, slot: Slot, login: &Login) -> Result<Vec<(NamespaceId
         Ok(())
     })?;
     let mut owned = Vec::new();
-    for id in found.into_iter().filter(|id| id.slot() == slot) {
+    for id in found.into_iter().filter(|id| slot.is_none_or(|slot| id.slot() == slot)) {
         // Deleted namespaces do not count.
         if let Ok(row) = split_refusal(namespace_row(state, id))?
             && row.owner == owner

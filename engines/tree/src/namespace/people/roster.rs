@@ -40,6 +40,7 @@ fn record(state: &dyn Read, login: &Login, row: AccountRow) -> Result<PersonReco
     (record.invited_by, record.is_pending) = (standing.invited_by, standing.is_pending);
     let link: LinkRow = load(state, &of_link(login))?.unwrap_or_default();
     (record.is_linked, record.is_suspended) = (link.subject.is_some(), link.is_suspended);
+    record.returned = types::Millis(load(state, &key::of_returned(login))?.unwrap_or(0));
     Ok(record)
 }
 

@@ -6,6 +6,7 @@ use proto::audit::AuditEvent;
 use proto::command::LEVEL_NEWEST;
 use proto::handouts::NotedHandout;
 use proto::inbox::InboxState;
+use proto::known::KnownFolders;
 use proto::links::{LinkTerms, LinkUse};
 use proto::marks::Marks;
 use proto::organisation::{OrganisationRules, RemovalCount};
@@ -225,12 +226,29 @@ pub struct AccessRow {
     pub since: Millis,
     /// Expiry time.
     pub until: Option<Millis>,
+    /// How much of the past it reaches. Level 17.
+    #[serde(with = "crate::trailing")]
+    pub history: Option<GrantHistory>,
+}
+
+/// How much of a namespace's past a grant reaches.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GrantHistory {
+    /// Unlike the grant's own date, it outlasts a change from one reading role to another.
+    pub began: Millis,
+    /// When a manager opened all that was earlier to it.
+    pub opened: Option<Millis>,
 }
 
 impl AccessRow {
+    /// Since when its holder has had access without a break.
+    pub fn began(&self) -> Millis {
+        self.history.map_or(self.since, |history| history.began)
+    }
+
     /// Converts to the form returned to clients.
     pub fn grant(self, who: Principal) -> AccessGrant {
-        let Self { role, by, since, until } = self;
+        let Self { role, by, since, until, history: _ } = self;
         AccessGrant { who, role, by, since, until }
     }
 }
@@ -251,6 +269,30 @@ pub struct QuotaLeaseRow {
 /// The hash of the chain up to an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AuditHashRow(pub proto::audit_chain::AuditHash);
+
+impl Row for Marks {
+    const NAME: &'static str = "marks";
+    const VERSION: u8 = 2;
+
+    fn version_at(level: FeatureLevel) -> u8 {
+        if level < LEVEL_NEWEST { 1 } else { 2 }
+    }
+
+    fn to_plain(&self, version: u8) -> Vec<u8> {
+        match version {
+            1 => proto::encode_plain(&(&self.favourites, &self.recent, &self.noticed)),
+            _ => proto::encode_plain(self),
+        }
+    }
+
+    fn from_plain(version: u8, plain: &[u8]) -> types::Result<Self> {
+        if version > 1 {
+            return proto::decode_plain(plain);
+        }
+        let (favourites, recent, noticed) = proto::decode_plain(plain)?;
+        Ok(Self { favourites, recent, noticed, ..Self::default() })
+    }
+}
 
 rows! {
     "audit hashes" = AuditHashRow;
@@ -291,7 +333,7 @@ rows! {
     "inboxes" = InboxState;
     "accounts" = AccountRow;
     "standing" = StandingRow;
-    "marks" = Marks;
+    "known folders" = KnownFolders;
     "terms of links" = LinkTermsRow;
     "devices" = DeviceRow;
     "handouts" = NotedHandout;
@@ -317,6 +359,8 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Option<Res
         Table::Account => canonical::<AccountRow>,
         Table::Standing => canonical::<StandingRow>,
         Table::Marks => canonical::<Marks>,
+        Table::Known => canonical::<KnownFolders>,
+        Table::Returned => canonical::<u64>,
         Table::LinkTerms => canonical::<LinkTermsRow>,
         Table::Device => canonical::<DeviceRow>,
         Table::Handout => canonical::<NotedHandout>,

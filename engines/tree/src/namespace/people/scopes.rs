@@ -64,7 +64,7 @@ pub fn account_scopes(state: &dyn Read, login: &Login, now: Millis) -> Result<Ac
 
 /// A token opens only files unless more was asked for. Before level 17 nobody could ask, so of those tokens only a
 /// service account's open more: that account has just the powers that an administrator gave it for them.
-fn scope_of(state: &dyn Read, id: DeviceId) -> Result<CredentialScope, Halt> {
+pub(super) fn scope_of(state: &dyn Read, id: DeviceId) -> Result<CredentialScope, Halt> {
     let (row, mut scope) = (origins::of(state, id)?, CredentialScope::default());
     if let Some(device) = load::<DeviceRow>(state, &key::of_device(id))?
         && !row.is_app
@@ -73,7 +73,7 @@ fn scope_of(state: &dyn Read, id: DeviceId) -> Result<CredentialScope, Halt> {
         scope.is_narrowed = match device.kind {
             DeviceKind::Token => roster::profile(state, &device.login)?.kind != AccountKind::Service,
             DeviceKind::Device => APP_MARKS.iter().any(|mark| device.name.contains(mark)),
-            DeviceKind::Key => false,
+            DeviceKind::Key | DeviceKind::AppPassword => false,
         };
     }
     scope.opens_only_files = row.is_app || row.opens_account == Some(false) || scope.is_narrowed;

@@ -2,10 +2,12 @@
 
 use kv::{Order, Read};
 use proto::accounts::{AccountState, login_slot};
-use proto::command::LEVEL_TEAMS;
+use proto::command::{LEVEL_NEWEST, LEVEL_TEAMS};
 use proto::links::{LinkAction, LinkEdit, LinkInfo, LinkScope, LinkTarget, LinkUse, UseLink};
+use proto::marks::{Arrival, Marks};
 use proto::people::{NewSharedLink, PeopleChanged};
 use proto::revocations::About;
+use proto::shares::AccessRole;
 use types::{DeviceId, Error, Login, Millis, Result, Slot};
 
 use super::device_id::next_device;
@@ -14,7 +16,8 @@ use super::{key, origins};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 use crate::limits::{
-    COLLECTED_LINK_COUNT_MAX, LINK_PAGE_COUNT_MAX, LINK_USE_COUNT_MAX, SHARED_LINK_COUNT_MAX,
+    COLLECTED_LINK_COUNT_MAX, ENDED_REQUEST_COUNT_MAX, LINK_PAGE_COUNT_MAX, LINK_USE_COUNT_MAX,
+    SHARED_LINK_COUNT_MAX,
 };
 use crate::namespace::key::{owner_of, start_of};
 use crate::namespace::read::{client_read, first_in_table};
@@ -166,6 +169,13 @@ pub(super) fn edit(
     let Some(mut row) = load::<SharedLinkRow>(draft, &key::of_shared_link(id))? else {
         return refuse(Error::not_found(format!("there is no link {id}")));
     };
+    // All who have sent files hold its address, and were told that nobody else sees them.
+    if draft.at.level >= LEVEL_NEWEST
+        && row.target.role == AccessRole::Uploader
+        && edit.role.is_some_and(|role| role != AccessRole::Uploader)
+    {
+        return refuse(Error::invalid("a file request cannot show its folder: create another link for that"));
+    }
     let new = LinkTermsRow { granted: draft.at.time, ..LinkTermsRow::default() };
     let mut more = unindex(draft, id, row.target)?.unwrap_or(new);
     let LinkEdit { role, password, expires, download_limit, message, target } = edit;
@@ -253,6 +263,24 @@ pub fn list_link_uses(state: &dyn Read, login: &Login, id: DeviceId) -> Result<V
         return Err(Error::not_found(format!("{login} has no link {id}: see `cloudsync link list`")));
     }
     client_read(|| Ok(load(state, &key::of_link_uses(id))?.unwrap_or_default()))
+}
+
+/// Notes what a user's file request has brought, for their inbox. Call it before the request is removed.
+pub(super) fn keep_arrival(draft: &mut Draft<'_>, login: &Login, id: DeviceId) -> Result<(), Halt> {
+    if draft.at.level < LEVEL_NEWEST {
+        return Ok(());
+    }
+    let row: Option<SharedLinkRow> = load(draft, &key::of_shared_link(id))?;
+    let Some(row) = row.filter(|row| row.login == *login && row.target.role == AccessRole::Uploader) else {
+        return Ok(());
+    };
+    let uses: Vec<LinkUse> = load(draft, &key::of_link_uses(id))?.unwrap_or_default();
+    let Some(arrival) = Arrival::of(row.name, row.target.inode, uses) else { return Ok(()) };
+    let mut marks: Marks = load(draft, &key::of_marks(login))?.unwrap_or_default();
+    marks.arrivals.insert(0, arrival);
+    marks.arrivals.truncate(ENDED_REQUEST_COUNT_MAX);
+    draft.put(key::of_marks(login), &marks);
+    Ok(())
 }
 
 /// Revokes a link; `None` unless it belongs to this user.

@@ -30,6 +30,10 @@ pub fn fetch_rules(state: &dyn Read, tenant: TenantId) -> Result<(OrganisationRu
 /// A principal's groups, with all else that a sign-in needs from this slot.
 pub fn affiliation(state: &dyn Read, tenant: TenantId, who: &Principal) -> Result<Affiliation> {
     let groups = Vec::from_iter(group::memberships(state, tenant, who)?.into_iter().map(|found| found.group));
+    let dates = if groups.is_empty() { Vec::new() } else { group::membership_dates(state, tenant, who)? };
+    let dates = std::collections::BTreeMap::from_iter(dates);
+    let joined =
+        groups.iter().map(|group| dates.get(group).copied().unwrap_or(types::Millis(u64::MAX))).collect();
     client_read(|| {
         let (all, mut offers) = (key::offers(tenant, None), BTreeSet::new());
         if first_key(state, &all, &kv::prefix_end(&all))?.is_some() {
@@ -47,7 +51,7 @@ pub fn affiliation(state: &dyn Read, tenant: TenantId, who: &Principal) -> Resul
             }
         }
         let offers = offers.into_iter().take(OFFER_COUNT_MAX).collect();
-        Ok(Affiliation { groups, rules: row(state, tenant)?.rules, offers })
+        Ok(Affiliation { groups, joined, rules: row(state, tenant)?.rules, offers })
     })
 }
 

@@ -248,6 +248,37 @@ fn a_device_takes_along_its_credentials_and_pauses_its_links() {
 }
 
 #[test]
+fn the_audit_log_calls_things_what_they_are_from_level_17() {
+    let actions = |level| {
+        let mut bench = Bench::at_level(level);
+        bench.create("ann").unwrap();
+        let (namespace, inode) = (NamespaceId(7), types::InodeId(5));
+        let target = LinkTarget { namespace, inode, is_file: true, role: AccessRole::Viewer };
+        let PeopleChange::AddLink { link, .. } = add_link(target, None) else { unreachable!() };
+        let terms = proto::links::LinkTerms { message: String::new(), recipient: Some(login("bob")) };
+        for change in [
+            PeopleChange::AddApp(login("ann"), new_device(DeviceKind::Token)),
+            PeopleChange::AddDevice { login: login("ann"), device: new_device(DeviceKind::Key), code: None },
+            add_link(target, None),
+            PeopleChange::AddLinkWith { login: login("ann"), link, terms, salt: 1, granted: Millis(2) },
+        ] {
+            let device = bench.at(2, change).unwrap().device;
+            bench.at(3, PeopleChange::RemoveDevice { login: login("ann"), device }).unwrap();
+        }
+        let events = list_audit_events(&bench.kv, 0).unwrap().events;
+        Vec::from_iter(events.into_iter().skip(1).map(|(_, event)| event.action)).join(" ")
+    };
+    assert_eq!(
+        actions(16),
+        "device.add device.remove device.add device.remove link.create device.remove link.create device.remove"
+    );
+    assert_eq!(
+        actions(17),
+        "app-password.create app-password.revoke key.create key.revoke link.create link.revoke share.create share.end"
+    );
+}
+
+#[test]
 fn link_uses_are_counted() {
     let mut bench = Bench::at_level(6);
     bench.create("ann").unwrap();
@@ -434,7 +465,13 @@ fn rows() -> Vec<GoldenRow> {
         expires: Some(Millis(3)),
     };
     let by = || "user/ann".to_owned();
-    let access = AccessRow { role: AccessRole::Editor, by: by(), since: Millis(1), until: Some(Millis(2)) };
+    let access = AccessRow {
+        role: AccessRole::Editor,
+        by: by(),
+        since: Millis(1),
+        until: Some(Millis(2)),
+        history: None,
+    };
     let event = AuditEvent {
         time: Millis(1),
         actor: Actor { who: by(), from: Some("10.0.0.1".parse().unwrap()) },

@@ -42,6 +42,8 @@ pub enum Loss<'a> {
     Account(&'a Login),
     /// What an erasure was cleared to destroy, and a restore has brought back.
     Repeated,
+    /// Rows whose content a migration has put into others.
+    Converted,
 }
 
 /// What stands in the way.
@@ -109,7 +111,7 @@ pub fn hindrance(state: &dyn Read, loss: Loss<'_>, now: Millis) -> Result<Option
             legal(is_file_held || legal_hold::held_person(state, author)?.is_some())
         }
         Loss::Account(login) => legal(legal_hold::is_on_account(state, login)?),
-        Loss::Repeated => None,
+        Loss::Repeated | Loss::Converted => None,
     })
 }
 

@@ -121,7 +121,7 @@ fn owned_in(state: &dyn Read, slot: Slot, owner: &str) -> Result<Owned, Halt> {
     Ok(owned)
 }
 
-/// Visits the versions of files that are live, or all others.
+/// Visits the versions of files that are live, or all others and the conflicts.
 fn each_version(
     state: &dyn Read,
     (slot, owned): (Slot, &Owned),
@@ -136,6 +136,17 @@ fn each_version(
                 .into_iter()
                 .map(|(top, stage)| (top, Some((stage, Scope::of(row.tenant))))),
         );
+    }
+    if !are_live {
+        each_in(state, key::table_range(slot, Table::Conflict), |key, value| {
+            let holder = key::file_of(key).ok_or_else(bad_key::<VersionRow>)?;
+            if let Some((stage, scope)) = place_of(state, &mut known, holder)?
+                && let Some(manifest) = manifest_in(Table::Conflict, value)?
+            {
+                visit(stage.max(Stage::Former), scope, &manifest);
+            }
+            Ok(())
+        })?;
     }
     let mut last = None;
     each_in(state, key::table_range(slot, Table::Version), |key, value| {

@@ -14,7 +14,7 @@ use crate::namespace::objects::row::{ObjectRow, UploadRow};
 use crate::namespace::people::key::{last_name, last_number, of_hooked, of_reach};
 use crate::namespace::protection::gate::Clearance;
 use crate::namespace::released::release;
-use crate::namespace::row::{DirentRow, NamespaceRow, Pointer, RemovedRow, VersionRow, bad_key};
+use crate::namespace::row::{ConflictRow, DirentRow, NamespaceRow, Pointer, RemovedRow, VersionRow, bad_key};
 use crate::namespace::sharing::key::of_root;
 use crate::namespace::sharing::trashed;
 use crate::namespace::table::{OnErasure, Table};
@@ -125,6 +125,7 @@ fn unlink(
         Table::Dirent => children.push(PendingErase::Inode(decode::<DirentRow>(value)?.inode)),
         Table::Trash => children.push(PendingErase::Inode(decode::<RemovedRow>(value)?.dirent.inode)),
         Table::Version => release(draft, decode::<VersionRow>(value)?.content.stored())?,
+        Table::Conflict => release(draft, decode::<ConflictRow>(value)?.manifest.size)?,
         Table::Object => release(draft, decode::<ObjectRow>(value)?.size)?,
         Table::Upload => release(draft, decode::<UploadRow>(value)?.bytes)?,
         Table::Document => documents::forget(draft, inode_in(key, &[table]).ok_or_else(bad_key::<Pointer>)?),

@@ -117,7 +117,9 @@ fn happenings(record: Record) -> Result<Vec<(InodeId, Happening)>, Halt> {
         Change::Moved { source, .. } => Happening::MovedFrom(source),
         Change::Versioned { base, .. } => Happening::Replaced(base),
         Change::Attributed { .. } => Happening::Attributed,
-        Change::Split { .. } | Change::Base { .. } | Change::Object { .. } => return Ok(Vec::new()),
+        Change::Split { .. } | Change::Base { .. } | Change::Object { .. } | Change::Conflicted { .. } => {
+            return Ok(Vec::new());
+        }
     };
     Ok(vec![(record.inode, what)])
 }

@@ -16,6 +16,8 @@ use crate::namespace::key::{of_dirent, of_inode};
 use crate::namespace::read::namespace_row;
 use crate::namespace::row::{DirentRow, InodeRow, trash_of};
 use crate::namespace::sharing::key::of_root;
+use crate::namespace::sharing::nesting::nested_at;
+use crate::namespace::sharing::past::fence;
 use crate::namespace::sharing::row::RootRow;
 use crate::row::{damaged, load};
 
@@ -46,6 +48,8 @@ pub struct Layout<'a> {
     roots: BTreeMap<InodeId, InodeId>,
     /// The same roots.
     open: BTreeSet<InodeId>,
+    /// The root of the nearest closed folder around the top.
+    fence: Option<InodeId>,
     /// Each inode's node, and that node's stored spot.
     stored: RefCell<BTreeMap<InodeId, (InodeId, Spot)>>,
     moved: BTreeMap<InodeId, Spot>,
@@ -61,12 +65,24 @@ impl<'a> Layout<'a> {
             roots.extend(mount.map(|mount| (mount, row.root)));
         }
         let (open, stored) = (roots.values().copied().collect(), RefCell::default());
-        Ok(Self { state, top, roots, open, stored, moved: BTreeMap::new(), names: BTreeMap::new() })
+        let fence = fence(state, top, scope.request.namespace)?;
+        Ok(Self { state, top, roots, open, fence, stored, moved: BTreeMap::new(), names: BTreeMap::new() })
     }
 
     /// The node that stands for an inode.
     pub fn node_of(&self, inode: InodeId) -> Result<InodeId, Halt> {
         Ok(self.stored(inode)?.0)
+    }
+
+    /// Whether a closed folder's root lies below the top, and the rewind may not change it.
+    pub fn is_shut(&self, root: InodeId) -> bool {
+        root != self.top && !self.open.contains(&root) && Some(root) != self.fence
+    }
+
+    /// Whether a node is the mount of such a folder.
+    pub fn is_shut_mount(&self, node: InodeId) -> Result<bool, Halt> {
+        let Some(target) = self.stored_entry(node)?.and_then(|row| row.mount()) else { return Ok(false) };
+        Ok(nested_at(self.state, node, target)?.is_some_and(|it| it.is_closed && self.is_shut(it.row.root)))
     }
 
     /// The directory that holds the entries of a node.

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
+use env::mutant::Mutant;
 use kv::Read;
 use proto::namespace::{Kind, Place};
 use proto::rewind::{RewindAction, RewindScope, RewindStep, Undoing};
@@ -21,7 +22,12 @@ use crate::namespace::protection::hidden::{self, Hidden, HiddenRow};
 use crate::namespace::read::client_read;
 use crate::namespace::row::RemovedRow;
 use crate::namespace::sharing::nesting::{mounts_below, origins};
+use crate::namespace::sharing::past::fence;
+use crate::namespace::sharing::trashed::held_by;
 use crate::row::load;
+
+const WOULD_OPEN: &str =
+    "it is in a closed folder now, and more people could read it there: move it yourself if they may";
 
 /// Plans a rewind, or what is left of a job.
 pub fn plan_rewind(state: &dyn Read, scope: &RewindScope, job: Option<u64>) -> Result<RewindPlan> {
@@ -39,6 +45,7 @@ pub fn plan_rewind(state: &dyn Read, scope: &RewindScope, job: Option<u64>) -> R
         let mut planner =
             Planner { scope, layout, history, goals, chosen, recovered, plan: RewindPlan::default() };
         planner.choose()?;
+        planner.keep_closed()?;
         planner.keep_others_work()?;
         while planner.drop_impossible()? {}
         planner.order()?;
@@ -186,6 +193,53 @@ impl Planner<'_> {
             })?;
         }
         Ok(is_allowed)
+    }
+
+    /// Gives up the goals that would take something out of a closed folder, and leaves alone what is closed to the caller.
+    fn keep_closed(&mut self) -> Result<(), Halt> {
+        if Mutant::RewindWidens.is_planted() {
+            return Ok(());
+        }
+        let (state, top, mut fences) = (self.layout.state, self.scope.request.namespace, BTreeMap::new());
+        let mut fence_of = |dir: InodeId| match fences.get(&dir) {
+            Some(fence) => Ok::<_, Halt>(*fence),
+            None => fence(state, dir, top).map(|found| *fences.entry(dir).or_insert(found)),
+        };
+        for (node, goal) in self.goals.clone() {
+            let (Goal::At(place) | Goal::Absent(place)) = &goal;
+            let removal = self.history.outcomes.get(&node).and_then(|outcome| outcome.removal.as_ref());
+            let dir = match (self.layout.spot(node)?, removal) {
+                (Spot::At(at), _) => at.dir,
+                (Spot::Trash, Some((.., at))) => at.dir,
+                _ => place.dir,
+            };
+            let (now, then) = (fence_of(dir)?, fence_of(place.dir)?);
+            let is_foreign = |root: Option<InodeId>| root.is_some_and(|root| self.layout.is_shut(root));
+            let mut holds_shut = false;
+            if let (Spot::Trash, Some((volume, seq, _))) = (self.layout.spot(node)?, removal) {
+                holds_shut = held_by(state, *volume, Some(*seq))?.iter().any(|(id, _, it)| {
+                    it.is_closed && self.scope.volumes.iter().all(|volume| volume.id != *id)
+                });
+            }
+            if holds_shut {
+                self.report_node(
+                    RewindAction::Skip,
+                    node,
+                    "it holds a folder that is closed to you: ask its owner",
+                )?;
+                self.goals.remove(&node);
+            } else if (is_foreign(now) && now == then) || self.layout.is_shut_mount(node)? {
+                self.goals.remove(&node);
+                self.chosen.remove(&node);
+            } else if let (Goal::At(_), Some(now)) = (&goal, now.filter(|now| Some(*now) != then))
+                && !is_foreign(Some(now))
+                && !self.goal_chain(node)?.nodes.contains(&self.layout.node_of(now)?)
+            {
+                self.report_node(RewindAction::Skip, node, WOULD_OPEN)?;
+                self.goals.remove(&node);
+            }
+        }
+        Ok(())
     }
 
     /// Keeps the later folders that hold somebody else's work, or a shared folder that the caller may not change.

@@ -1,27 +1,27 @@
 //! Finds the namespaces of a drive and where their journals were at a time.
 
 use kv::Read;
-use proto::namespace::Record;
 use proto::objects::Versioning;
 use proto::rewind::{CountChanges, RewindRequest, RewindScope, RewindVolume, Undoing};
 use types::{Error, Millis, NamespaceId, Result, Seq};
 
 use super::job;
-use crate::failure::{Failure, Halt};
+use crate::failure::Failure;
 use crate::limits::{CHANGE_PERIOD_COUNT_MAX, REWIND_RECORD_COUNT_MAX};
 use crate::namespace::drive::{MaySee, volumes_within};
-use crate::namespace::key::of_record;
 use crate::namespace::objects::bucket_of;
 use crate::namespace::read::{client_read, namespace_row};
 use crate::namespace::row::NamespaceRow;
-use crate::row::load;
+use crate::namespace::sharing::veil::last_until;
 
-/// What a rewind covers now. `own` is the identity that [`Undoing::Own`] means.
+/// What a rewind covers now. `own` is the identity that [`Undoing::Own`] means. It goes back no further than the
+/// caller reads history.
 pub fn rewind_scope(
     state: &dyn Read,
     (mut request, own): (RewindRequest, String),
     may_edit: MaySee<'_>,
     may_recover: MaySee<'_>,
+    history_since: &dyn Fn(NamespaceId) -> Result<Millis>,
 ) -> Result<RewindScope> {
     let bucket = client_read(|| Ok(bucket_of(state, request.namespace)?))?;
     if bucket.is_some_and(|bucket| bucket.versioning == Versioning::Never) {
@@ -45,6 +45,18 @@ pub fn rewind_scope(
             Some(volume) => volume.head,
             None => client_read(|| Ok(last_until(state, id, &row, request.time)?))?,
         };
+        let since = history_since(id)?;
+        let hidden = if since > request.time {
+            client_read(|| Ok(last_until(state, id, &row, since)?))?
+        } else {
+            after
+        };
+        if hidden > after && id == request.namespace {
+            return Err(Error::denied(
+                "you had no access to this folder at that time: choose a later one, or ask its owner",
+            ));
+        }
+        let after = after.max(hidden);
         if after <= row.floor && row.floor > Seq(0) {
             return Err(Error::invalid("history does not reach back to that time: choose a later one"));
         }
@@ -83,21 +95,4 @@ pub fn count_changes(state: &dyn Read, request: CountChanges, may_see: MaySee<'_
         })?;
     }
     Ok(counts)
-}
-
-/// The last record at or before a time, or else the floor.
-pub fn last_until(state: &dyn Read, id: NamespaceId, row: &NamespaceRow, time: Millis) -> Result<Seq, Halt> {
-    let is_later = |seq| {
-        Ok::<_, Halt>(load::<Record>(state, &of_record(id, Seq(seq)))?.is_some_and(|found| found.time > time))
-    };
-    let (mut low, mut high) = (row.floor.0, row.seq.0);
-    // Most periods of a chart are empty.
-    if low == high || is_later(low + 1)? {
-        return Ok(row.floor);
-    }
-    while low < high {
-        let middle = low + (high - low).div_ceil(2);
-        if is_later(middle)? { high = middle - 1 } else { low = middle }
-    }
-    Ok(Seq(low))
 }

@@ -135,6 +135,7 @@ impl<'a> Stepper<'a> {
         change: impl FnOnce(&mut Tree<'_, '_>) -> Result<Done, Failure>,
     ) -> Result<bool, Failure> {
         let mut tree = Tree::open(draft, id, self.by, self.clean)?;
+        tree.borrowed_ms = crate::limits::REWIND_BORROWED_MS_MAX;
         let done = change(&mut tree)?;
         tree.close()?;
         Ok(done.namespace.is_some())

@@ -4,6 +4,7 @@
 use expect_test::expect;
 use proptest::prelude::*;
 use proto::command::LEVEL_DRIVES;
+use proto::known::{KnownFolder, KnownFolders};
 use proto::links::{LinkAction, LinkScope, LinkTarget, LinkTerms, LinkUse};
 use proto::marks::{Marks, Noticed};
 use proto::namespace::Attributes;
@@ -12,10 +13,11 @@ use proto::shares::AccessRole;
 use types::{DeviceId, InodeId, Login, Millis, NamespaceId, Path, Seq, Slot};
 
 use super::key;
-use super::row::{RootRow, TrashedRow};
+use super::row::{ClockRow, PastRow, Return, RootRow, Source, TeamRow, TieRow, TrashedRow};
 use crate::golden::{self, GoldenRow, row};
 use crate::namespace::NamespaceMachine;
 use crate::namespace::people::key::{of_link_uses, of_shared_link, of_shared_link_of, of_subscription};
+use crate::namespace::people::row::{AccessRow, GrantHistory};
 use crate::namespace::people::{LinkTermsRow, SharedLinkRow, StandingRow, key as people_key};
 use crate::namespace::row::{DirentRow, Pointer, RemovedRow};
 use crate::row::{decode, encode};
@@ -59,6 +61,56 @@ fn rows() -> Vec<GoldenRow> {
         row("mount", key::of_mount(id, NamespaceId(0x0301), InodeId(300)), &Pointer),
         row("push subscription", of_subscription(&link.login, device), &subscription),
     ]
+}
+
+#[test]
+fn rows_about_readers_are_frozen() {
+    let slot = Slot::new(0x0102).unwrap();
+    let (inode, id, ann) = (InodeId::new(slot, 5), NamespaceId::new(slot, 7), Login::parse("ann").unwrap());
+    let sources = [
+        Source::Private,
+        Source::Folder(NamespaceId(1)),
+        Source::Mover("m".into()),
+        Source::Trash(Millis(1)),
+    ];
+    let past = PastRow {
+        arrivals: sources.map(|source| (source, Millis(2))).into(),
+        settled: Millis(3),
+        deleted_from: Some(InodeId(4)),
+        returned: Some(Return { by: "r".into(), time: Millis(5), deleted: Millis(6) }),
+        dated: Some(Millis(7)),
+    };
+    let history = Some(GrantHistory { began: Millis(2), opened: Some(Millis(3)) });
+    let grant =
+        AccessRow { role: AccessRole::Viewer, by: "b".into(), since: Millis(1), until: None, history };
+    let folders = [(Path::parse("/a").unwrap(), KnownFolder::Doubtful)].into();
+    let rows = [
+        row("past", key::of_past(inode), &past),
+        row(
+            "clock",
+            key::of_clock(slot),
+            &ClockRow { latest: Millis(1), has_arrivals: true, returned: Millis(2) },
+        ),
+        row("team", key::of_team(id), &TeamRow { owner: "t".into(), founded: Millis(1) }),
+        row("tie", key::of_tie(inode, &ann), &TieRow(NamespaceId(1))),
+        row("grant", people_key::of_access(id, &types::Principal::User(ann)), &grant),
+        row(
+            "known",
+            people_key::of_known(DeviceId::new(slot, 5)),
+            &KnownFolders { folders, awaits_migration: true },
+        ),
+    ];
+    golden::check::<NamespaceMachine>(
+        &rows,
+        expect![[r#"
+        past: 010214000000000005 = 01010004000201010202016d0203010203010401017205060107
+        clock: 010215 = 010100010102
+        team: 010216000000000007 = 010100017401
+        tie: 010217000000000005616e6e = 01010001
+        grant: 01027800000000000700757365722f616e6e = 0101000001620100020103
+        known: 0102180102000000000005 = 010100010101610201
+    "#]],
+    );
 }
 
 #[test]
@@ -111,7 +163,8 @@ fn team_rows_are_frozen() {
     let standing = StandingRow { proved: "a@b".into(), invited_by: Some(login.clone()), is_pending: true };
     let terms = LinkTerms { message: "m".into(), recipient: Some(login.clone()) };
     let noticed = Noticed { folders: vec![id], files: vec![link] };
-    let marks = Marks { favourites: vec![inode], recent: vec![(inode, Millis(5))], noticed };
+    let marks =
+        Marks { favourites: vec![inode], recent: vec![(inode, Millis(5))], noticed, ..Marks::default() };
     let linked = |scope| [people_key::linked(&scope), link.0.to_be_bytes().to_vec()].concat();
     let entry = |prefix: Vec<u8>| people_key::of_entry(&prefix, Some(&login));
     let rows = [

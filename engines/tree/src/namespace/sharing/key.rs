@@ -1,8 +1,8 @@
 //! Row keys for shared folders.
 
-use types::{InodeId, NamespaceId, Seq};
+use types::{InodeId, Login, NamespaceId, Seq, Slot};
 
-use crate::namespace::key::{inode, namespace, rows_of, split};
+use crate::namespace::key::{inode, namespace, rows_of, split, start_of};
 use crate::namespace::table::Table;
 
 /// Key of a [`RootRow`](super::row::RootRow), by the root directory.
@@ -49,4 +49,24 @@ pub fn trashed_by(holder: NamespaceId, removed: Option<Seq>) -> (Vec<u8>, Vec<u8
 /// The shared folder in such an index key.
 pub fn trashed_of(key: &[u8]) -> Option<NamespaceId> {
     key.last_chunk().map(|bytes| NamespaceId(u64::from_be_bytes(*bytes)))
+}
+
+/// Key of a [`PastRow`](super::row::PastRow).
+pub fn of_past(id: InodeId) -> Vec<u8> {
+    inode(id, Table::Past, &[])
+}
+
+/// Key of a slot's [`ClockRow`](super::row::ClockRow).
+pub fn of_clock(slot: Slot) -> Vec<u8> {
+    start_of(slot, Table::Clock)
+}
+
+/// Key of a [`TeamRow`](super::row::TeamRow).
+pub fn of_team(id: NamespaceId) -> Vec<u8> {
+    namespace(id, Table::Team, &[])
+}
+
+/// Key of a [`TieRow`](super::row::TieRow), by the file or the shared folder's root.
+pub fn of_tie(item: InodeId, login: &Login) -> Vec<u8> {
+    inode(item, Table::Tie, &[login.as_str().as_bytes()])
 }

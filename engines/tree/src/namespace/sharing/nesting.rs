@@ -4,17 +4,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kv::Read;
+use kv::{Order, Read};
 use types::limits::MOUNT_DEPTH_MAX;
 use types::{InodeId, Name, NamespaceId, Path};
 
-use super::key::of_root;
-use super::mounts_created_in;
+use super::key::{self, of_root};
 use super::row::RootRow;
 use crate::failure::Halt;
 use crate::namespace::key::{of_dirent, of_inode, of_namespace};
-use crate::namespace::row::{DirentRow, InodeRow, NamespaceRow};
-use crate::row::{damaged, load};
+use crate::namespace::row::{DirentRow, InodeRow, NamespaceRow, Pointer, bad_key};
+use crate::row::{damaged, load, scan_page};
 
 /// The root above an entry, and the entry's names below it. Unlike a [`Path`], they may be of any length.
 type Position = (InodeId, Vec<Name>);
@@ -169,4 +168,19 @@ impl MountIndex<'_> {
         }
         Ok(())
     }
+}
+
+/// The targets and inodes of the mounts that were ever made in a namespace.
+pub(super) fn mounts_created_in(
+    state: &dyn Read,
+    namespace: NamespaceId,
+    limit: usize,
+) -> Result<Vec<(NamespaceId, InodeId)>, Halt> {
+    let (start, end) = key::mounts(namespace);
+    let mut known = Vec::new();
+    scan_page(state, (&start, &end, Order::Forward), limit, |key, _| {
+        known.push(key::mount_of(key).ok_or_else(bad_key::<Pointer>)?);
+        Ok(())
+    })?;
+    Ok(known)
 }

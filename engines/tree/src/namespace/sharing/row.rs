@@ -1,5 +1,7 @@
 //! Rows of shared folders. Format: `docs/internals/formats/metadata-rows.md`.
 
+use std::collections::BTreeMap;
+
 use kv::Read;
 use serde::{Deserialize, Serialize};
 use types::{FeatureLevel, InodeId, Millis, NamespaceId, Path, Result, Seq};
@@ -62,7 +64,74 @@ pub struct ForwardRow(pub Vec<InodeId>);
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct WithdrawnRow(pub Millis);
 
+/// Where an entry was before others could read it.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Source {
+    /// Where only its owner counts as having read it.
+    Private,
+    /// In another namespace of its owner.
+    Folder(NamespaceId),
+    /// With another owner, from where this identity has copied its versions.
+    Mover(String),
+    /// In the trash since this time. Its past is that of those who had access before.
+    Trash(Millis),
+}
+
+/// What decides who reads the past of an entry, and of all below it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PastRow {
+    /// When it last came from each place.
+    pub arrivals: BTreeMap<Source, Millis>,
+    /// It was not in its present folder before this time, so that folder's earlier arrivals are not its own.
+    pub settled: Millis,
+    /// For a folder, the directory that it was last deleted from.
+    pub deleted_from: Option<InodeId>,
+    /// Its last return from the trash.
+    pub returned: Option<Return>,
+    /// It is in the trash, and counts as deleted at this earlier time, since it only passed through the tree.
+    pub dated: Option<Millis>,
+}
+
+/// A return from the trash.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Return {
+    /// The restorer's identity in text form.
+    pub by: String,
+    /// By the leader's clock.
+    pub time: Millis,
+    /// When the entry had been deleted.
+    pub deleted: Millis,
+}
+
+/// What a slot remembers about the dates in it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClockRow {
+    /// No change to its files is dated later.
+    pub latest: Millis,
+    /// Some [`PastRow`] has had an arrival.
+    pub has_arrivals: bool,
+    /// When an entry last returned from the trash.
+    pub returned: Millis,
+}
+
+/// Marks a team's folder.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TeamRow {
+    /// The team's identity in text form. The mark means nothing once the folder has another owner.
+    pub owner: String,
+    /// Its editors count as members since then.
+    pub founded: Millis,
+}
+
+/// The folder of the team with whose membership a grant or a file's share ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TieRow(pub NamespaceId);
+
 rows! {
+    "entries' pasts" = PastRow;
+    "slots' clocks" = ClockRow;
+    "teams" = TeamRow;
+    "ties" = TieRow;
     "forwarding addresses" = ForwardRow;
     "roots" = RootRow;
     "shared folders in the trash" = TrashedRow;
@@ -73,6 +142,10 @@ rows! {
 pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Option<Result<Vec<u8>, Halt>> {
     let canonical = match table_of(key)? {
         Table::Forward => canonical::<ForwardRow>,
+        Table::Past => canonical::<PastRow>,
+        Table::Clock => canonical::<ClockRow>,
+        Table::Team => canonical::<TeamRow>,
+        Table::Tie => canonical::<TieRow>,
         Table::Root => canonical::<RootRow>,
         Table::Trashed => canonical::<TrashedRow>,
         Table::Withdrawn => canonical::<WithdrawnRow>,

@@ -227,7 +227,10 @@ fn a_preview_knows_that_nothing_is_rewound_out_of_a_hold() {
     case.place(held, "A");
     let request = RewindRequest { namespace: NS, path: p("/"), time: Millis(1500), undoing: Undoing::Own };
     let state = &case.0.kv;
-    let scope = rewind_scope(state, (request, "user/ann".into()), &|_| Ok(true), &|_| Ok(true)).unwrap();
+    let scope = rewind_scope(state, (request, "user/ann".into()), &|_| Ok(true), &|_| Ok(true), &|_| {
+        Ok(Default::default())
+    })
+    .unwrap();
     let plan = plan_rewind(state, &scope, None).unwrap();
     let preview = plan.foresee(state, &scope, ("user/ann", Millis(3000))).unwrap();
     assert_eq!((preview.tally.change_count(), preview.tally.of(RewindAction::Skip)), (0, 1));

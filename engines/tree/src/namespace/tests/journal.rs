@@ -29,7 +29,9 @@ fn the_journal_is_dense_and_records_every_change() {
         Change::Removed { entry, .. } => format!("removed {} of {} bytes", entry.name, entry.size),
         Change::Returned { entry, removed, .. } => format!("version {} back from {removed}", entry.version),
         Change::Split { entry, .. } => format!("split {}", entry.name),
-        Change::Base { .. } | Change::Object { .. } => unreachable!("this journal has no such records"),
+        Change::Base { .. } | Change::Object { .. } | Change::Conflicted { .. } => {
+            unreachable!("this journal has no such records")
+        }
     };
     let lines: Vec<String> = changes(&bench).iter().map(kind).collect();
     assert_eq!(

@@ -26,7 +26,9 @@ enum Job {
 
 fn job_of(command: &NamespaceCommand) -> Job {
     match command {
-        NamespaceCommand::OnDevice(_, inner) | NamespaceCommand::Audited(_, inner) => job_of(inner),
+        NamespaceCommand::OnDevice(_, inner)
+        | NamespaceCommand::AsAccessor(_, inner)
+        | NamespaceCommand::Audited(_, inner) => job_of(inner),
         NamespaceCommand::Rewind(..) => Job::Rewind,
         NamespaceCommand::People(inner) if matches!(inner.change, PeopleChange::Erase(..)) => {
             Job::ErasePerson

@@ -100,7 +100,10 @@ impl Timed {
     /// Rewinds in batches of a size, planning anew for each, as a new leader would.
     fn rewind(&mut self, path: &str, time: Millis, undoing: Undoing, batch: usize) -> (u64, RewindPreview) {
         let request = RewindRequest { namespace: NS, path: p(path), time, undoing };
-        let scope = rewind_scope(&self.0.kv, (request, ANN.0.into()), &|_| Ok(true), &|_| Ok(true)).unwrap();
+        let scope = rewind_scope(&self.0.kv, (request, ANN.0.into()), &|_| Ok(true), &|_| Ok(true), &|_| {
+            Ok(Default::default())
+        })
+        .unwrap();
         let preview = plan_rewind(&self.0.kv, &scope, None).unwrap().preview;
         let begin = RewindCommand::Begin {
             scope: scope.clone(),
@@ -260,7 +263,10 @@ fn a_purge_during_a_rewind_does_not_defeat_it() {
         RewindRequest { namespace: NS, path: Path::root(), time: drive.now(), undoing: Undoing::Own };
     drive.write(ANN, save("/changed", Expect::Any, "22"));
     drive.write(ANN, rm("/removed", false));
-    let scope = rewind_scope(&drive.0.kv, (request, ANN.0.into()), &|_| Ok(true), &|_| Ok(true)).unwrap();
+    let scope = rewind_scope(&drive.0.kv, (request, ANN.0.into()), &|_| Ok(true), &|_| Ok(true), &|_| {
+        Ok(Default::default())
+    })
+    .unwrap();
     let begin = RewindCommand::Begin {
         scope: scope.clone(),
         request: drive.request(),

@@ -4,7 +4,7 @@ use super::*;
 use crate::limits::CONTENT_PAGE_COUNT;
 
 #[test]
-fn every_version_outside_the_trash_is_listed_once() {
+fn every_version_is_listed_once() {
     let mut bench = Bench::new();
     bench.ok(mkdir("/d"));
     let many = (0..CONTENT_PAGE_COUNT).map(|number| save(&format!("/{number}"), Expect::Absent, "x"));
@@ -22,6 +22,10 @@ fn every_version_outside_the_trash_is_listed_once() {
     let rest = list_stored(&bench.kv, NS.slot(), first.next, &open).unwrap();
     let found =
         rest.versions.iter().map(|v| (v.namespace, &*v.path, v.version.0, v.is_newest, v.problem.as_deref()));
-    assert_eq!(Vec::from_iter(found), [(NS, "/d/a", 2, true, Some("no key")), (NS, "/d/a", 1, false, None)]);
+    assert_eq!(
+        Vec::from_iter(found),
+        [(NS, "/d/a", 2, true, Some("no key")), (NS, "/d/a", 1, false, None), (NS, "gone", 1, true, None)]
+    );
+    assert_eq!(Vec::from_iter(rest.versions.iter().map(|v| v.is_removed)), [false, false, true]);
     assert_eq!(rest.next, None);
 }

@@ -16,7 +16,8 @@ use crate::namespace::replication;
 use crate::namespace::row::{DirentRow, Pointer};
 use crate::namespace::sharing::key::of_mount;
 use crate::namespace::sharing::nesting::{enclosing, is_below, mounts_below, origins};
-use crate::namespace::sharing::trashed;
+use crate::namespace::sharing::row::Source;
+use crate::namespace::sharing::{past, trashed};
 
 /// Whether entries can move between two namespaces in one command.
 pub fn can_move(state: &dyn Read, source: NamespaceId, target: NamespaceId) -> Result<bool> {
@@ -68,6 +69,7 @@ impl<'b> Tree<'_, 'b> {
         let replaced = old.as_ref().map(|_| self.remove(&target, Expect::Any, true)).transpose()?;
         self.sums.flush(self.state)?;
         let mut source = self.open_source(from)?;
+        past::settle(source.state, row.inode, at.dir)?;
         let below = source.unlink(&at, &row)?;
         let entry = row.clone().entry(at.name.as_str());
         source.record(row.inode, &path, Change::Removed { dir: at.dir, entry });
@@ -117,9 +119,10 @@ impl<'b> Tree<'_, 'b> {
     }
 
     /// Makes an entry that has just arrived, and the mounts below it, findable from here. Its shared folders come
-    /// under the legal holds of this namespace.
+    /// under the legal holds of this namespace, and its past stays with those who read where it was.
     pub(super) fn adopt(&mut self, from: NamespaceId, path: &Path, row: &DirentRow) -> Result<(), Failure> {
         self.ensure_root_row()?;
+        past::arrive(self.state, row.inode, Source::Folder(from))?;
         if !self.may_hold_mounts(row)? {
             return Ok(());
         }

@@ -12,7 +12,7 @@ use types::limits::LABEL_SIZE_MAX;
 use types::{Error, Nanos, Path, Result, Seq, VersionId};
 
 use super::{Tree, check_expect};
-use crate::failure::{Failure, Halt, refuse};
+use crate::failure::{Failure, Halt, refuse, split_refusal};
 use crate::limits::VERSION_PIN_COUNT_MAX;
 use crate::namespace::new::{next_inode, next_version};
 use crate::namespace::objects::file_details::{details_at, in_place_of, keep_closed, revise};
@@ -20,6 +20,8 @@ use crate::namespace::read::missing_version;
 use crate::namespace::retention::key::of_pin;
 use crate::namespace::retention::{PinRow, pins};
 use crate::namespace::row::{DirentRow, VersionContent, VersionRow};
+use crate::namespace::sharing::past;
+use crate::namespace::sharing::row::Source;
 use crate::namespace::withdrawn;
 use crate::namespace::{documents, key};
 use crate::row::load;
@@ -95,7 +97,14 @@ impl Tree<'_, '_> {
             };
             keep_closed(&mut old, current.map(details).transpose()?);
         }
-        self.commit_version(path, expect, old.content, old.attributes, FileTags::Keep)
+        let replaced = current.cloned().or(split_refusal(self.find(path))?.ok().flatten());
+        let done = self.commit_version(path, expect, old.content, old.attributes, FileTags::Keep)?;
+        if let Some(file) = replaced
+            && let Some(deleted) = past::borrowed(self.state, &file, (self.author, self.borrowed_ms))?
+        {
+            past::arrive(self.state, file.inode, Source::Trash(deleted))?;
+        }
+        Ok(done)
     }
 
     pub(super) fn commit_version(
@@ -303,7 +312,8 @@ impl Tree<'_, '_> {
             return refuse(Error::invalid(format!("{path} is a directory, which has no versions")));
         }
         let version = version.unwrap_or(row.version);
-        load(self.state, &key::of_version(row.inode, version))?.ok_or_else(|| missing_version(path, version))
+        self.visible(self.namespace, &key::of_version(row.inode, version))?
+            .ok_or_else(|| missing_version(path, version))
     }
 }
 

@@ -132,13 +132,15 @@ impl Tree<'_, '_> {
         obstacle.map_or(Ok(()), |lock| Err(locked(path, "is", lock)))
     }
 
-    /// Refuses to take an entry out of its directory if either is locked, or anything in the entry.
+    /// Refuses to take an entry out of its directory if either is locked, or anything in the entry, or if it is closed to
+    /// the author.
     pub(super) fn check_free_to_leave(
         &self,
         path: &Path,
         dir: InodeId,
         row: &DirentRow,
     ) -> Result<(), Failure> {
+        self.check_not_closed(path, row)?;
         self.check_unlocked(path, dir)?;
         for inode in self.locked_within(row)? {
             let all = locks::on(self.state, inode, self.time)?;

@@ -1,6 +1,6 @@
 //! What a change means for the shared folders below its entry: they go to the trash and return with it.
 
-use proto::command::{LEVEL_DRIVES, LEVEL_KEEP};
+use proto::command::{LEVEL_DRIVES, LEVEL_KEEP, LEVEL_NEWEST};
 use proto::namespace::Kind;
 use types::{Name, NamespaceId, Path, Seq};
 
@@ -75,7 +75,7 @@ impl Tree<'_, '_> {
     }
 
     /// Sends the shared folders at or below an entry to the trash with it, and returns one of them. A folder that
-    /// belongs to someone else, or is closed to the author, only loses its mount.
+    /// belongs to someone else only loses its mount. Below level 17, so does one that is closed to the author.
     pub(super) fn suspend(&mut self, path: &Path, row: &DirentRow) -> Result<Option<NamespaceId>, Halt> {
         let (holder, removed) = (self.namespace, self.row.seq.next());
         let mut closed = std::collections::BTreeMap::from([(holder, false)]);
@@ -85,7 +85,9 @@ impl Tree<'_, '_> {
         for mount in mounts {
             let (Some(nested), Some(outer)) = (mount.nested, closed.get(&mount.holder)) else { continue };
             let is_closed = *outer || nested.is_closed;
-            if nested.row.owner != self.row.owner || (is_closed && nested.row.owner != self.author) {
+            let is_spared =
+                is_closed && nested.row.owner != self.author && self.state.at.level < LEVEL_NEWEST;
+            if nested.row.owner != self.row.owner || is_spared {
                 continue;
             }
             let path = Path::try_from(mount.names).unwrap_or_else(|_| path.clone());

@@ -387,7 +387,7 @@ impl Tree<'_, '_> {
         if self.clean.has(self.namespace) {
             return Ok(());
         }
-        let mut budget = PART_CLEAR_COUNT * self.recorded as usize;
+        let mut budget = PART_CLEAR_COUNT * (self.recorded + self.unrecorded) as usize;
         while budget > 0 {
             let (start, end) = key::gone(self.namespace);
             let mut gone = None;

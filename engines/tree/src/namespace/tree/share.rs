@@ -48,11 +48,7 @@ impl Tree<'_, '_> {
         if let Some(id) = row.mount() {
             return Ok(Done { namespace: Some(id), ..self.done(&row, Seq(0)) });
         }
-        if sharing::above(self.state, self.namespace)?.len() + 1 >= MOUNT_DEPTH_MAX {
-            return refuse(Error::invalid(format!(
-                "{path} is inside {MOUNT_DEPTH_MAX} nested shared folders: share one of those"
-            )));
-        }
+        self.check_depth(&path)?;
         self.check_unlocked(&path, at.dir)?;
         let id = self.split_off(&path, &at, &row)?;
         people::access::add_reach(self.state, &self.row.owner, id);
@@ -68,6 +64,31 @@ impl Tree<'_, '_> {
         self.put_root_row(row.inode, RootRow { mount: Some(mount.inode), name, ..RootRow::of(id) });
         self.ensure_root_row()?;
         Ok(Done { namespace: Some(id), ..self.done(&row, self.row.seq) })
+    }
+
+    /// Refuses a path at which a new directory could not be shared.
+    pub(super) fn check_splittable(&self, path: &Path) -> Result<(), Failure> {
+        self.check_depth(path)?;
+        self.check_no_quota()
+    }
+
+    fn check_depth(&self, path: &Path) -> Result<(), Failure> {
+        if sharing::above(self.state, self.namespace)?.len() + 1 >= MOUNT_DEPTH_MAX {
+            return refuse(Error::invalid(format!(
+                "{path} is inside {MOUNT_DEPTH_MAX} nested shared folders: share one of those"
+            )));
+        }
+        Ok(())
+    }
+
+    fn check_no_quota(&self) -> Result<(), Failure> {
+        if people::quota(self.state, self.namespace)?.is_some() {
+            return refuse(Error::conflict(
+                "it has a quota, which would not cover the split-off folder: an administrator has to lift \
+                 it first",
+            ));
+        }
+        Ok(())
     }
 
     /// Makes this namespace known by its root, so that it can be found from any entry in it.
@@ -109,13 +130,9 @@ impl Tree<'_, '_> {
                 at.name
             )));
         }
-        if people::quota(self.state, self.namespace)?.is_some() {
-            return refuse(Error::conflict(
-                "it has a quota, which would not cover the split-off folder: an administrator has to lift \
-                 it first",
-            ));
-        }
+        self.check_no_quota()?;
         self.sums.flush(self.state)?;
+        sharing::past::settle(self.state, row.inode, at.dir)?;
         let below = self.unlink(at, row)?;
         self.count_elsewhere(below.map_or(0, |below| below.contents.totals.bytes));
         let root = InodeRow { parent: row.inode, name: String::new(), kind: Kind::Dir, below };

@@ -7,14 +7,14 @@ use types::{Error, NamespaceId, Nanos, Path, Result, Seq};
 
 use super::Tree;
 use crate::failure::{Failure, Halt, refuse};
-use crate::namespace::key;
 use crate::namespace::objects::file_details::keep_closed;
 use crate::namespace::protection::legal_hold;
 use crate::namespace::read::{below, not_a_directory};
 use crate::namespace::row::VersionRow;
 use crate::namespace::row::{DirentRow, InodeRow, Pointer, RemovedRow, trash_of};
 use crate::namespace::sharing::row::TrashedRow;
-use crate::namespace::sharing::trashed;
+use crate::namespace::sharing::{control, past, trashed};
+use crate::namespace::{conflicts, key};
 use crate::row::{damaged, first_key, load};
 
 impl Tree<'_, '_> {
@@ -24,6 +24,7 @@ impl Tree<'_, '_> {
             return refuse(Error::invalid(format!("{path} is not empty: remove it recursively (-r)")));
         }
         self.check_free_to_leave(path, at.dir, &row)?;
+        self.check_none_closed(path, &row)?;
         self.sums.flush(self.state)?;
         let namespace = self.discard(&at, path, &row)?;
         let entry = row.clone().entry(at.name.as_str());
@@ -42,12 +43,16 @@ impl Tree<'_, '_> {
         if row.kind != Kind::File {
             self.drop_locks(row)?;
         }
+        let dated = past::borrowed(self.state, row, (self.author, self.borrowed_ms))?;
+        past::note_deletion(self.state, row, at.dir, dated)?;
+        past::settle(self.state, row.inode, at.dir)?;
         let shared = self.suspend(path, row)?;
         let below = self.unlink(at, row)?;
         let (seq, path) = (self.row.seq.next(), path.to_string());
         let name = at.name.as_str().to_owned();
         let inode = InodeRow { parent: trash_of(row.inode), name, kind: row.kind, below };
         self.state.put(key::of_inode(row.inode), &inode);
+        conflicts::leave(self.state, row, at)?;
         if row.kind == Kind::File {
             // A program may delete a file in order to save it, so its user's lock returns with it.
             self.move_locks(row, Vec::new())?;
@@ -64,12 +69,12 @@ impl Tree<'_, '_> {
         self.check_free(&at, path)?;
         let (start, end) = key::removed_from(self.namespace, &path.to_string());
         let newest = first_key(self.state, &start, &end)?.and_then(|key| key::removed_path_of(&key));
-        let Some(seq) = newest else {
+        let removed = newest.map_or(Ok(None), |seq| self.removed(self.namespace, seq))?;
+        let Some((seq, removed)) = newest.zip(removed) else {
             return refuse(Error::not_found(format!("the trash has no entry removed from {path}")));
         };
-        let removed = self
-            .removed(self.namespace, seq)?
-            .ok_or_else(|| damaged::<RemovedRow>("the path index points to a missing entry"))?;
+        self.check_stays_closed(self.namespace, &removed)?;
+        control::check_removed(self.state, self.namespace, seq)?;
         self.check_path_limits(&removed.dirent, path)?;
         self.check_fits((self.namespace, seq), &removed.dirent)?;
         self.restore_entry((self.namespace, seq), removed, &at, path)
@@ -87,6 +92,8 @@ impl Tree<'_, '_> {
                 "the trash has no entry removed at position {seq}: list it again"
             )));
         };
+        self.check_stays_closed(from, &removed)?;
+        control::check_removed(self.state, from, seq)?;
         let path = match target {
             Some(target) => target,
             None => self.restore_path(&removed)?,
@@ -133,7 +140,10 @@ impl Tree<'_, '_> {
         self.sums.flush(self.state)?;
         self.close_if_succeeded((from, seq), &removed)?;
         let below = self.inode(removed.dirent.inode)?.below;
-        let row = DirentRow { changed: self.time, ..removed.dirent };
+        past::note_return(self.state, &removed, self.author)?;
+        conflicts::take_back(self.state, &removed.dirent, removed.dir)?;
+        let flags = removed.dirent.flags & !DirentRow::IS_DISCARDED;
+        let row = DirentRow { changed: self.time, flags, ..removed.dirent };
         self.state.delete(key::of_removed(from, seq));
         self.state.delete(key::of_removed_path(from, &removed.path, seq));
         self.link(at, &row, below);
@@ -191,7 +201,7 @@ impl Tree<'_, '_> {
     }
 
     fn removed(&self, from: NamespaceId, seq: Seq) -> Result<Option<RemovedRow>, Halt> {
-        load(self.state, &key::of_removed(from, seq))
+        self.visible(from, &key::of_removed(from, seq))
     }
 
     fn check_free(&self, at: &Place, path: &Path) -> Result<(), Failure> {

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use chunk::manifest::Manifest;
 use kv::Order;
-use proto::buckets::PART_IS_SPARE;
-use proto::command::LEVEL_KEEP;
+use proto::buckets::{PART_IS_SPARE, RESUMABLE_PREFIX};
+use proto::command::{LEVEL_KEEP, LEVEL_NEWEST};
 use proto::namespace::{Done, ObjectAction};
 use proto::objects::{Condition, Content, Details, NO_PART, NO_UPLOAD, PART_IS_SMALL};
 use types::limits::{FILE_SIZE_MAX, PART_COUNT_MAX};
@@ -14,6 +14,7 @@ use types::{Error, ErrorCode, ObjectKey, Result, VersionId};
 use super::Tree;
 use super::objects::check_condition;
 use crate::failure::{Failure, Halt, refuse};
+use crate::namespace::new::next_upload;
 use crate::namespace::objects::key;
 use crate::namespace::objects::read::{body, newest};
 use crate::namespace::objects::row::{Body, BucketRow, PartRow, UploadRow};
@@ -26,12 +27,37 @@ use crate::row::{decode, load, scan_page};
 type Sizes = Vec<(u32, u64)>;
 
 impl Tree<'_, '_> {
-    pub(super) fn begin_upload(&mut self, key: &ObjectKey, about: Details) -> Result<Done, Failure> {
+    /// An unfinished upload is an event of a bucket, but no change to a tree of files.
+    fn journals_uploads(&self) -> bool {
+        self.bucket.is_some() || self.state.at.level < LEVEL_NEWEST
+    }
+
+    fn record_upload(
+        &mut self,
+        key: &ObjectKey,
+        action: ObjectAction,
+        upload: VersionId,
+        what: (u64, String),
+    ) {
+        match self.journals_uploads() {
+            true => self.record_object(key, action, upload, what),
+            false => self.unrecorded += 1,
+        }
+    }
+
+    pub(super) fn begin_upload(&mut self, key: &ObjectKey, mut about: Details) -> Result<Done, Failure> {
         about.check().map_err(Failure::Refused)?;
-        let upload = self.next_object_id()?;
+        if !self.journals_uploads() && key.as_str().starts_with(RESUMABLE_PREFIX) {
+            let device = self.state.device.map(|device| device.0.to_string());
+            about.fields.insert(UploadRow::DEVICE.to_owned(), device.unwrap_or_default());
+        }
+        let upload = match self.journals_uploads() {
+            true => self.next_object_id()?,
+            false => next_upload(self.state, self.namespace.slot())?,
+        };
         let row = UploadRow { begun: self.time, author: self.author.to_owned(), about, bytes: 0 };
         self.state.put(key::of_upload(self.namespace, key.as_str(), upload), &row);
-        self.record_object(key, ObjectAction::UploadBegun, upload, Default::default());
+        self.record_upload(key, ObjectAction::UploadBegun, upload, Default::default());
         Ok(self.done_object(Some(upload)))
     }
 
@@ -60,7 +86,7 @@ impl Tree<'_, '_> {
         self.state.put(key::of_upload(self.namespace, key.as_str(), upload), &UploadRow { bytes, ..row });
         let Details { etag, fields, .. } = about;
         self.state.put(at, &PartRow { etag: etag.clone(), modified: self.time, fields, manifest });
-        self.record_object(key, ObjectAction::PartStored, upload, (size, etag));
+        self.record_upload(key, ObjectAction::PartStored, upload, (size, etag));
         Ok(self.done_object(Some(upload)))
     }
 
@@ -153,7 +179,7 @@ impl Tree<'_, '_> {
         release(self.state, row.bytes)?;
         self.state.delete(at);
         self.orphan_parts(upload);
-        self.record_object(key, ObjectAction::UploadAborted, upload, Default::default());
+        self.record_upload(key, ObjectAction::UploadAborted, upload, Default::default());
         Ok(self.done_object(None))
     }
 

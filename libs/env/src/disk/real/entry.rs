@@ -44,6 +44,7 @@ pub(super) fn describe(found: &fs::Metadata) -> Metadata {
         kind: FileKind::of(found.file_type()),
         size: found.len(),
         modified: Nanos(modified),
+        changed: Nanos(found.ctime().saturating_mul(NANOS_PER_SECOND).saturating_add(found.ctime_nsec())),
         mode: Some((found.mode() & 0o7777) as u16),
         stamp: (modified as u64, found.ino()),
         device: found.dev(),

@@ -103,6 +103,7 @@ impl State {
             kind,
             size: content.map_or(0, |content| content.len()),
             modified: set.map_or(counted, |(time, _)| time),
+            changed: Nanos(0),
             mode: attributes.mode,
             stamp: (changes, inode.0),
             device: 0,

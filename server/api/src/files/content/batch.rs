@@ -4,16 +4,20 @@ use axum::Json;
 use axum::body::Body;
 use bytes::{Buf, Bytes, BytesMut};
 use client::has_bytes;
+use front::Unmet;
 use futures::stream::{self, BoxStream, StreamExt, TryStreamExt};
+use http::HeaderMap;
 use serde::{Deserialize, Serialize};
 use types::{Error, Path};
 use utoipa::ToSchema;
 
-use super::{UploadMetadata, put_bytes, upload_bytes};
+use super::{UploadMetadata, put_bytes, refusal, upload_bytes};
+use crate::files::entries::etag;
 use crate::limits::{
     WEB_BATCH_FILE_COUNT_MAX, WEB_BATCH_FILE_SIZE_MAX, WEB_BATCH_IN_FLIGHT_MAX, WEB_JSON_SIZE_MAX,
 };
 use crate::problem::{Problem, Reason, Result};
+use crate::request::checksums::StatedChecksums;
 use crate::request::person::Space;
 use crate::request::visitor::Visitor;
 
@@ -29,6 +33,8 @@ pub struct FileBatch {
 /// One file of a batch.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 pub struct BatchFile {
+    /// Namespace id or anchor, in place of the batch's.
+    ns: Option<String>,
     /// Absolute path; the folder must exist.
     path: String,
     /// Bytes, at most 262,144.
@@ -41,6 +47,8 @@ pub struct BatchFile {
     /// Whether an existing file gets a new version. If `false`, it is kept and this file fails.
     #[serde(default = "default_true")]
     replace: bool,
+    /// Replaces only the content with this ETag, like `If-Match`.
+    etag: Option<String>,
 }
 
 fn default_true() -> bool {
@@ -75,7 +83,8 @@ pub struct StoredFiles {
     request_body(content = Vec<u8>, content_type = "application/octet-stream"),
     responses((status = 200, body = StoredFiles), Problem)
 )]
-pub async fn write(visitor: Visitor, body: Body) -> Result<Json<StoredFiles>> {
+pub async fn write(visitor: Visitor, headers: HeaderMap, body: Body) -> Result<Json<StoredFiles>> {
+    StatedChecksums::refuse(&headers)?;
     Ok(Json(StoredFiles { results: store_all(&visitor, upload_bytes(body)).await? }))
 }
 
@@ -118,7 +127,7 @@ fn check(files: &[BatchFile]) -> Result<()> {
 }
 
 async fn store(visitor: &Visitor, ns: Option<&str>, file: BatchFile, bytes: Bytes) -> Result<StoredFile> {
-    let (space, path) = visitor.person.find(ns, Some(&file.path)).await?;
+    let (space, path) = visitor.resolve(file.ns.as_deref().or(ns), Some(&file.path)).await?;
     let sent = Path::parse(&file.path)?;
     store_at(visitor, (&space, &path), file, bytes).await.map_err(|problem| problem.naming(&path, &sent))
 }
@@ -131,15 +140,17 @@ async fn store_at(
 ) -> Result<StoredFile> {
     let existing = space.namespace.look_for(path).await?;
     let size = bytes.len() as u64;
-    let version = match existing {
-        Some(existing) if !file.replace => {
-            // A retry finds the content that it already stored.
-            if !has_bytes(&existing, bytes) {
-                return Err(Problem::new(Reason::Exists, format!("{path} exists")));
-            }
-            existing.version
-        }
-        existing => {
+    let unmet = if existing.is_some() && !file.replace {
+        Some(Unmet::Unchanged)
+    } else {
+        let found = existing.as_ref().map(|entry| etag(&entry.content_root));
+        (file.etag.is_some() && file.etag != found).then_some(Unmet::Changed)
+    };
+    let version = match (unmet, existing) {
+        // A retry finds the content that it already stored.
+        (Some(_), Some(existing)) if has_bytes(&existing, bytes.clone()) => existing.version,
+        (Some(unmet), existing) => return Err(refusal(unmet, path, existing.as_ref())),
+        (None, existing) => {
             let declared =
                 UploadMetadata { modified: file.modified, media_type: &file.media_type, size: Some(size) };
             put_bytes(visitor, (space, path), existing, declared, stream::iter([Ok(bytes)])).await?.version
@@ -221,6 +232,8 @@ mod tests {
     #[test]
     fn oversized_files_and_batches_are_refused() {
         let file = |size| BatchFile {
+            ns: None,
+            etag: None,
             path: "/a".into(),
             size,
             modified: None,

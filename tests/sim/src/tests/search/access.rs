@@ -58,6 +58,7 @@ fn nothing_is_found_or_shown_without_access() {
                 query: SearchQuery::new("merger", 9),
                 scopes: vec![scope],
                 folder_names: Vec::new(),
+                shared_files: Vec::new(),
             },
             Bytes::new(),
         );

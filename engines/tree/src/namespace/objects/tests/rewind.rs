@@ -36,7 +36,10 @@ fn go_back(bench: &mut Bench, path: &str, time: Millis, undoing: Undoing) -> Rew
     let namespace = bench.id;
     let command = |command| NamespaceCommand::Rewind(namespace, Box::new(command));
     let request = RewindRequest { namespace, path: Path::parse(path).unwrap(), time, undoing };
-    let scope = rewind_scope(&bench.kv, (request, ANN.into()), &|_| Ok(true), &|_| Ok(true)).unwrap();
+    let scope = rewind_scope(&bench.kv, (request, ANN.into()), &|_| Ok(true), &|_| Ok(true), &|_| {
+        Ok(Default::default())
+    })
+    .unwrap();
     let plan = plan_rewind(&bench.kv, &scope, None).unwrap();
     let preview = plan.clone().foresee(&bench.kv, &scope, (ANN, Millis(bench.time))).unwrap();
     let (request, by) = (RequestId([bench.index as u8; 16]), Actor { who: ANN.into(), from: None });

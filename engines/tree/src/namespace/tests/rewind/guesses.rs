@@ -90,7 +90,10 @@ fn a_preview_counts_what_a_lock_will_refuse() {
         drive.write(BOB, Op::Lock { path: p(path), op: LockOp::Take(terms, 1000) });
     }
     let request = RewindRequest { namespace: NS, path: Path::root(), time: states[0].0, undoing: by(BOB) };
-    let scope = rewind_scope(&drive.0.kv, (request, ANN.0.into()), &|_| Ok(true), &|_| Ok(true)).unwrap();
+    let scope = rewind_scope(&drive.0.kv, (request, ANN.0.into()), &|_| Ok(true), &|_| Ok(true), &|_| {
+        Ok(Default::default())
+    })
+    .unwrap();
     for (who, ms, want) in [(ANN, 0, vec!["/f", "/d"]), (BOB, 0, vec![]), (ANN, 2000, vec![])] {
         let plan = plan_rewind(&drive.0.kv, &scope, None).unwrap();
         let preview = plan.foresee(&drive.0.kv, &scope, (who.0, drive.now().plus(ms))).unwrap();
