@@ -1,6 +1,9 @@
 import hooks from 'eslint-plugin-react-hooks';
 import tseslint from 'typescript-eslint';
 
+/** These never reject: a query keeps its failure for the view to show. */
+const RELOADS = '/^(invalidateQueries|refetch|fetchNextPage|refresh|refreshFolders)$/';
+
 export default tseslint.config(
   { ignores: ['dist', 'eslint.config.js', 'src/api/schema.ts'] },
   tseslint.configs.strictTypeChecked,
@@ -12,7 +15,6 @@ export default tseslint.config(
         'error',
         { ignoreArrowShorthand: true, ignoreVoidReturningFunctions: true },
       ],
-      '@typescript-eslint/no-misused-promises': ['error', { checksVoidReturn: { attributes: false } }],
       '@typescript-eslint/restrict-template-expressions': ['error', { allowNumber: true }],
       '@typescript-eslint/no-unused-vars': [
         'error',
@@ -23,7 +25,7 @@ export default tseslint.config(
     },
   },
   {
-    files: ['src/**/*.tsx'],
+    files: ['src/**/*.tsx', 'src/{ui,views}/**/*.ts'],
     ignores: ['src/ui/Input.tsx'],
     rules: {
       'no-restricted-syntax': [
@@ -32,6 +34,15 @@ export default tseslint.config(
           selector:
             'JSXOpeningElement[name.name=/^(input|textarea)$/]:not(:has(JSXAttribute[name.name="type"][value.value=/^(checkbox|radio|range|hidden)$/]))',
           message: 'Use Input or TextArea of ui/Input, whose text the browser does not save.',
+        },
+        {
+          selector: `UnaryExpression[operator="void"]:not([argument.callee.name=${RELOADS}], [argument.callee.property.name=${RELOADS}])`,
+          message: 'This would drop a failure. Use `act` of state/act, which shows it.',
+        },
+        {
+          selector:
+            'ExpressionStatement > CallExpression[callee.property.name=/^(catch|then)$/] > ArrowFunctionExpression[body.type="Identifier"][body.name="undefined"]',
+          message: 'This would drop a failure. Use `act` of state/act, or `quietly` if that is meant.',
         },
       ],
     },

@@ -83,7 +83,10 @@ export interface Change {
     | 'kept-both'
     | 'sharing-ended'
     | 'sharing-unknown'
-    | 'set-aside';
+    | 'set-aside'
+    | 'access-ended'
+    | 'unsent'
+    | 'kept-apart';
 }
 
 export type Guard =

@@ -86,6 +86,9 @@ export const ACTIVITY = {
   'sharing-ended': 'Moved here, which ended links or shares',
   'sharing-unknown': 'Moved here, which ends any links and shares that others had made',
   'set-aside': 'Renamed, since somebody else wrote this Git hook or setting',
+  'access-ended': 'Removed from this computer, since your access has ended',
+  unsent: 'Not sent, and only on this computer',
+  'kept-apart': 'Kept apart from the shared folder of the same name',
 };
 
 const MISMATCHES = {
@@ -112,7 +115,7 @@ export function guardWords(guard) {
   if (typeof guard === 'string') {
     return {
       title: MISMATCHES[guard],
-      text: 'Sync has stopped. Combining this folder with the server’s files deletes nothing on either side.',
+      text: 'Sync has stopped. Combining this folder with the server’s files deletes nothing on the server, and none of your changes.',
       restore: 'Combine both sides',
     };
   }

@@ -6,7 +6,7 @@ import { Api } from '../tests/support/api';
 import { waitForHits } from '../tests/support/background';
 import { dropPaths, openPage, screenshot, signIn } from '../tests/support/browser';
 import { png } from '../tests/support/samples';
-import { shareWith } from '../tests/support/sharing';
+import { removeLink, shareWith } from '../tests/support/sharing';
 import { browser, cluster, files, page, setUpStory } from '../tests/support/stage';
 
 /** A story with two new users and a link guest. The gate runs it. */
@@ -175,7 +175,7 @@ test('a link with a password opens in a private window', async () => {
 });
 
 test('revoked access ends at once', async () => {
-  await ann.getByRole('button', { name: 'Remove this link' }).click();
+  await removeLink(ann.getByRole('button', { name: 'Remove this link' }));
   await expect.poll(() => ann.getByRole('button', { name: 'Remove this link' }).count()).toBe(0);
   await guest.getByText(/has (ended|expired)/i).waitFor();
   await ann.getByRole('button', { name: `Remove ${accounts.bob.login}` }).click();

@@ -4,27 +4,32 @@ import { createRoot } from 'react-dom/client';
 import { App } from './App';
 import { loadKeptItems } from './kept/items';
 import { BASE } from './places/base';
+import { quietly, showUncaughtErrors } from './state/act';
 import { createClient } from './state/client';
 import { useIsDrawn } from './state/drawn';
 import type { LastSeen } from './state/last-seen';
 import { registerServiceWorker } from './state/offline';
 import { saveNotificationTexts } from './state/push';
 import { followSignOut } from './state/session';
+import { Confirmation } from './ui/Confirmation';
 import { ErrorBoundary } from './ui/ErrorBoundary';
 import { guardForeignFields } from './ui/Input';
+import { Notices } from './ui/Notices';
+import { TakenNameDialog } from './views/files/TakenNameDialog';
 import { loadLaterViews } from './views/later';
 
 /** By then the first screen has its data. */
 const LATER_MS = 2000;
 
 export function start(root: HTMLElement, lastSeen: LastSeen | undefined) {
+  showUncaughtErrors();
   registerServiceWorker();
   loadKeptItems();
   guardForeignFields();
   // The language may have changed. If storage is unavailable, the previous texts remain in use.
-  saveNotificationTexts().catch(() => undefined);
+  quietly(saveNotificationTexts());
   // A view that is opened reports a failure.
-  setTimeout(() => void loadLaterViews().catch(() => undefined), LATER_MS);
+  setTimeout(() => quietly(loadLaterViews()), LATER_MS);
   const client = createClient(lastSeen);
   followSignOut(client);
   createRoot(root).render(
@@ -34,6 +39,9 @@ export function start(root: HTMLElement, lastSeen: LastSeen | undefined) {
           <ListFirst hasList={lastSeen?.home !== undefined && location.pathname === `${BASE}/files`}>
             <App />
           </ListFirst>
+          <TakenNameDialog />
+          <Confirmation />
+          <Notices />
         </QueryClientProvider>
       </ErrorBoundary>
     </StrictMode>,

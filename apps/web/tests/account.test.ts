@@ -82,6 +82,7 @@ test('an S3 key and an API token are shown once, with commands to paste', async 
   expect(answer.status).toBe(200);
   await page.keyboard.press('Escape');
   await page.getByRole('button', { name: 'Revoke “Nightly”' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Revoke' }).click();
   await expect.poll(() => deviceNames()).not.toContain('Nightly');
   await screenshot(page, 'keys');
 });

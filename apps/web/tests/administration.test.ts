@@ -64,6 +64,7 @@ test('the cluster overview shows problems and pending work', async () => {
   isBroken = true;
   await page.getByRole('heading', { name: '2 problems' }).waitFor();
   await page.getByText('silent for 12 s').waitFor();
+  expect(await page.getByText(/Nothing to repair|100% of the data/).count()).toBe(0);
   await screenshot(page, 'cluster-problems');
   await expectAccessible(page);
   await page.setViewportSize({ width: 390, height: 844 });

@@ -92,8 +92,8 @@ test('the sides can be downloaded and compared', async () => {
   await screenshot(page, 'sync-conflicts-phone');
 });
 
-test('the file list hides the directory of conflict records', async () => {
-  expect(await ann.home.names('/')).toContain('.cloudsync');
+test('conflicts are no files', async () => {
+  expect(await ann.home.names('/')).not.toContain('.cloudsync');
   await page.goto('/files');
   await signIn(page, ann.login);
   await page.getByText(NAME).waitFor();

@@ -275,6 +275,8 @@ test('old versions and deleted files can be restored', async () => {
   await home.write('/notes.md', 'another');
   await page.getByRole('button', { name: 'Restore', exact: true }).click();
   // Its name is taken, so it can be restored to another folder.
+  await page.getByRole('button', { name: 'Skip' }).click();
+  await page.getByRole('button', { name: 'Restore to…' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Plans' }).click();
   await page.getByRole('button', { name: 'Restore here' }).click();
   await page.getByText('“notes.md” restored.').waitFor();
@@ -363,4 +365,22 @@ test('it looks good in the dark theme and on a phone', async () => {
   await row(/notes/).locator('[data-check]').click();
   await screenshot(page, 'phone-selected');
   expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(390);
+});
+
+test('a double click restores a version once, and is confirmed with its time', async () => {
+  for (const text of ['second', 'third']) await home.write('/notes.md', text);
+  await open();
+  await row(/notes/).click({ button: 'right' });
+  await page.getByRole('menuitem', { name: 'Versions' }).click();
+  const restore = page.getByRole('button', { name: 'Restore' }).first();
+  await restore.click();
+  await page.getByText(/The version of .* is the current one again/).waitFor();
+  // The first half of the double click has been answered by the time of the second.
+  await restore.dispatchEvent('click', { detail: 2 });
+  await page.getByRole('button', { name: 'Keep forever' }).first().click();
+  expect(await home.versions('/notes.md')).toHaveLength(4);
+  // Of four versions in a few seconds, two share a minute.
+  expect(await page.getByRole('dialog').locator('time').allTextContents()).toContainEqual(
+    expect.stringMatching(/\d:\d\d:\d\d$/),
+  );
 });

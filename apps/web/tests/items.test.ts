@@ -2,6 +2,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { dropPaths, expectAccessible, screenshot } from './support/browser';
+import { markTime } from './support/clock';
 import type { Person } from './support/cluster';
 import { LiveLine } from './support/live';
 import { png } from './support/samples';
@@ -272,4 +273,43 @@ test('the account lists unfinished uploads, and discards them', async () => {
   await button('Discard them').click();
   await button('Discard them').waitFor({ state: 'detached' });
   expect((await ann.api.session()).used).toBe(10);
+});
+
+test('a name that would hide an item is refused', async () => {
+  await page.goto('/files/Plans');
+  for (const [item, name, reason] of [
+    [/roof/, '   ', 'needs a visible character'],
+    [/roof/, '\u200b', 'needs a visible character'],
+    [/roof/, 'Thumbs.db', 'would hide the item'],
+    [/Garden/, '.cloudsync', 'would hide the item'],
+  ] as const) {
+    await row(item).click();
+    await page.keyboard.press('F2');
+    await page.getByRole('textbox', { name: 'Name' }).fill(name);
+    await page.keyboard.press('Enter');
+    await page.getByText(reason).waitFor();
+    await page.keyboard.press('Escape');
+  }
+  expect(await home.names('/Plans')).toEqual(['Garden', 'roof.txt']);
+});
+
+test('a file opens at the address that it would have as a folder', async () => {
+  await page.goto('/files/Plans/roof.txt');
+  await page.getByRole('dialog', { name: 'roof.txt' }).getByText('tiles').waitFor();
+});
+
+test('folder history opens an unchanged file, downloads an earlier version, and explains the rest', async () => {
+  await home.write('/Plans/walls.txt', 'bricks');
+  await home.write('/Plans/gone.txt', 'soon');
+  const time = await markTime();
+  await home.write('/Plans/walls.txt', 'stone');
+  await home.remove('/Plans/gone.txt');
+  await page.goto(`/past/${time}/files/Plans`);
+  await page.getByRole('button', { name: 'Select changed items (2)' }).waitFor();
+  await row(/gone/).dblclick();
+  await page.getByText('“gone.txt” is no longer here.').waitFor();
+  const [saved] = await Promise.all([page.waitForEvent('download'), row(/walls/).dblclick()]);
+  expect(readFileSync(await saved.path(), 'utf8')).toBe('bricks');
+  await row(/roof/).dblclick();
+  await page.getByRole('dialog', { name: 'roof.txt' }).getByText('tiles').waitFor();
 });

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { expectAccessible, pageErrors, screenshot, signIn } from './support/browser';
 import { pdf } from './support/pdf';
 import { openInstalled, PHONE } from './support/phone';
-import { heic, office, png, wav } from './support/samples';
+import { film, heic, office, png, wav } from './support/samples';
 import { privateValues } from './support/sign-out';
 import { cluster, files, page, setUpStage, startOwnCluster } from './support/stage';
 
@@ -75,6 +75,8 @@ test('a kept Office file has its preview without the server', async () => {
   await page.goto('/offline');
   await link(/plan.docx/).tap();
   await page.getByText('The lighthouse').waitFor();
+  await page.getByRole('button', { name: 'Back to the list' }).tap();
+  await page.waitForURL('/offline');
   expect(pageErrors.splice(0).filter((each) => !each.includes('Failed to fetch'))).toEqual([]);
 });
 
@@ -237,4 +239,27 @@ test('a copy goes with its access while data is being saved', async () => {
   await page.getByText('Available offline: “Rules” (5 B)').waitFor();
   await ann.api.post('/access', { ns, changes: [{ who: bob.login, role: null }] });
   await expect.poll(copyCount).toBe(0);
+});
+
+test('a kept video that needs conversion plays without the server, also after a rename', async () => {
+  const server = await startOwnCluster();
+  const { api, home } = await cluster.addPerson('ann');
+  await home.write('/Ferry.mkv', film('-c:v', 'mpeg4'));
+  await openInstalled(page, api);
+  await keepOffline('Ferry.mkv');
+  await page.getByText('Available offline: “Ferry.mkv”').waitFor({ timeout: 0 });
+  await home.move('/Ferry.mkv', '/Boat & sea.mkv');
+  await page.goto('/offline');
+  await page.getByRole('button', { name: 'Update now' }).tap();
+  await link(/Boat & sea/).waitFor();
+  await page.getByRole('button', { name: 'Update now', disabled: false }).waitFor();
+  await server.stop();
+  await link(/Boat & sea/).tap();
+  const player = page.locator('video');
+  await expect.poll(() => player.evaluate((video: HTMLVideoElement) => video.videoWidth)).toBe(320);
+  await player.evaluate((video: HTMLVideoElement) =>
+    Object.assign(video, { muted: true, currentTime: 7 }).play(),
+  );
+  await expect.poll(() => player.evaluate((video: HTMLVideoElement) => video.ended)).toBe(true);
+  expect(pageErrors.splice(0).filter((each) => !each.includes('Failed to fetch'))).toEqual([]);
 });

@@ -4,7 +4,7 @@ import type { BrowserContextOptions } from 'playwright-core';
 import { beforeEach, expect, test } from 'vitest';
 import { dropPaths, expectAccessible, openPage, screenshot, signIn } from './support/browser';
 import type { Person } from './support/cluster';
-import { copyWith, shareWith } from './support/sharing';
+import { copyWith, removeLink, shareWith } from './support/sharing';
 import { browser, cluster, files, page, reopen, setUpStage } from './support/stage';
 import { Tree } from './support/tree';
 
@@ -79,7 +79,7 @@ test('the owner sees and revokes the link of a manager, and sees where each link
   await row.getByRole('link', { name: 'attic.txt' }).click();
   await page.locator('.preview').getByText('tiles').waitFor();
   await page.goBack();
-  await row.getByRole('button', { name: 'Remove this link' }).click();
+  await removeLink(row.getByRole('button', { name: 'Remove this link' }));
   await row.waitFor({ state: 'detached' });
   await (await visit(link)).getByText('Link unavailable').waitFor();
 });
@@ -92,7 +92,7 @@ test('the link of a removed manager can only be removed', async () => {
   await bob.api.post('/access', { ns, changes: [{ who: ann.login, role: null }] });
   await page.goto('/links');
   await page.getByText('This link no longer works').waitFor();
-  await page.locator('.link-row').getByRole('button').click();
+  await removeLink(page.locator('.link-row').getByRole('button'));
   await page.getByText('No links yet').waitFor();
 });
 

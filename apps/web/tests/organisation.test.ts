@@ -76,7 +76,7 @@ async function openSharing(each: Page, name: string) {
 async function createLink(folder: string, password: string): Promise<string> {
   await openSharing(ann, folder);
   await button(ann, 'Create a public link').click();
-  await ann.getByLabel('Password (optional)').fill(password);
+  await ann.getByLabel(/^Password \((optional|required)\)/).fill(password);
   const created = ann.waitForResponse((each) => each.url().endsWith('/links') && each.ok());
   await button(ann, 'Create public link').click();
   return new URL(((await (await created).json()) as { url: string }).url).pathname;

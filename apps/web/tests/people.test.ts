@@ -7,7 +7,7 @@ import type { Person } from './support/cluster';
 import { authenticator } from './support/codes';
 import { LiveLine } from './support/live';
 import { logRequests } from './support/routes';
-import { shareWith } from './support/sharing';
+import { removeLink, shareWith } from './support/sharing';
 import { signOutDuringNext } from './support/sign-out';
 import { browser, cluster, page, setUpStage, startOwnCluster } from './support/stage';
 
@@ -236,7 +236,7 @@ test('a link with a password opens in a private window, until it is removed', as
   await guest.getByRole('row', { name: /^a / }).waitFor();
   expect(await owner.home.text('/Plans/a')).toBe('hello');
 
-  await ann.getByRole('button', { name: 'Remove this link' }).click();
+  await removeLink(ann.getByRole('button', { name: 'Remove this link' }));
   await expect.poll(() => owner.home.links('/Plans')).toEqual([]);
   await guest.getByText(/this link has (ended|expired)/i).waitFor();
 });

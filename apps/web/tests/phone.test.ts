@@ -184,3 +184,16 @@ test('a page from before an upgrade reloads once when a part of it is gone', asy
   await page.getByRole('img', { name: 'a.png' }).waitFor();
   expect(pageErrors.splice(0).filter((each) => !each.includes('dynamically imported'))).toEqual([]);
 });
+
+test('a tap in the trash selects, and restores nothing', async () => {
+  const { api, home } = await cluster.addPerson('ann');
+  await home.write('/old.txt', 'gone');
+  await home.remove('/old.txt');
+  await api.lendTo(page);
+  await page.goto('/trash');
+  await page.getByRole('row', { name: 'old.txt' }).tap();
+  await page.getByRole('row', { name: 'old.txt', selected: true }).waitFor();
+  expect(await home.names('/')).toEqual([]);
+  await page.getByRole('button', { name: 'Restore', exact: true }).tap();
+  await page.getByText('“old.txt” restored.').waitFor();
+});

@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { expectAccessible, screenshot } from './support/browser';
 import { openInstalled, PHONE, pinch, swipe, waitForDates } from './support/phone';
+import { holdNext } from './support/routes';
 import { dated, png } from './support/samples';
-import { cluster, files, page, setUpStage } from './support/stage';
+import { cluster, files, page, reopen, setUpStage } from './support/stage';
 
 setUpStage(PHONE);
 
@@ -140,4 +141,22 @@ test('a backup that the closing of the app interrupts is reported at the next st
   await page.close();
   await next.goto('/files');
   await next.getByText('2 files not backed up: choose them again').waitFor();
+});
+
+test('without a connection the timeline says so, also while it tries again, and then returns', async () => {
+  const { api, home } = await cluster.addPerson('ann');
+  await home.write('/coast.png', photo('2025-03-20'));
+  await waitForDates(api);
+  await reopen({ ...PHONE, serviceWorkers: 'block' });
+  await api.lendTo(page);
+  await page.route('**/api/v1/photos?*', (route) => route.abort());
+  await page.goto('/photos');
+  const failure = page.getByRole('alert').getByText('The server cannot be reached.');
+  await failure.waitFor();
+  const { held } = await holdNext(page, /^GET \/photos/);
+  const request = await held;
+  expect(await failure.count()).toBe(1);
+  await request.abort();
+  await page.unrouteAll();
+  await tile('coast.png').waitFor();
 });

@@ -305,3 +305,11 @@ test('the cluster page shows the protection window, the archive and its drills',
   );
   expect(await section.getByRole('listitem').last().textContent()).toMatch(/Faileda chunk is missing$/);
 });
+
+test('a time before the history is explained', async () => {
+  await ann.home.write('/plan.txt', 'tiles');
+  await open('/files');
+  await openDialog();
+  await page.getByLabel('Go back to').fill('2020-01-01T12:00');
+  await text('The history covers the last 90 days.');
+});

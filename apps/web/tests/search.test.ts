@@ -214,3 +214,24 @@ test('partial matches, unread files and the trash are explained', async () => {
   await expect.poll(() => ann.home.names('/')).toContain('Phone');
   expect(await ann.home.text('/Phone/zebra.txt')).toBe('stripes');
 });
+
+test('a preview steps through the results, and closes to them', async () => {
+  await ann.home.write('/Letters/harbour.txt', 'dues');
+  await ann.home.write('/Letters/other.txt', 'nothing');
+  await ann.home.write('/Phone/notes.txt', 'the harbour');
+  await waitForHits(ann.api, 'harbour', 2);
+  await visit('/search?q=harbour');
+  await expect.poll(hits).toEqual(['harbour.txt', 'notes.txt']);
+  await page.getByRole('link', { name: 'harbour.txt' }).click();
+  await page.getByRole('button', { name: 'Next file' }).click();
+  await page.getByRole('dialog', { name: 'notes.txt' }).getByText('2 of 2').waitFor();
+  await page.getByRole('button', { name: 'Back to the results' }).click();
+  await page.getByRole('dialog').waitFor({ state: 'detached' });
+  expect([await box().inputValue(), await hits()]).toEqual(['harbour', ['harbour.txt', 'notes.txt']]);
+
+  await page.getByRole('link', { name: 'Recent' }).click();
+  await page.getByRole('list', { name: 'Recent' }).getByRole('link', { name: 'harbour.txt' }).click();
+  await page.getByRole('dialog', { name: 'harbour.txt' }).waitFor();
+  await page.keyboard.press('Escape');
+  await page.waitForURL('/recent');
+});

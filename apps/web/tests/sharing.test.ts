@@ -5,7 +5,7 @@ import { expectAccessible, screenshot, signIn } from './support/browser';
 import type { Person } from './support/cluster';
 import { logRequests } from './support/routes';
 import { png, webm } from './support/samples';
-import { shareWith } from './support/sharing';
+import { removeLink, shareWith } from './support/sharing';
 import { cluster, page, reopen, setUpStage } from './support/stage';
 
 const PHONE = { width: 390, height: 844 };
@@ -226,11 +226,54 @@ test('inherited access is offered only below a shared folder', async () => {
   await openDialog('/files/Plans/Garden');
   await inherit.click();
   await expect.poll(async () => (await ann.api.get<Access>('/access', { ns })).closed).toBe(true);
-  const answered = page.waitForResponse('**/access?ns=home');
   await openDialog();
-  await answered;
   await page.getByLabel(`Access level for ${login}`).waitFor();
   expect(await inherit.count()).toBe(0);
+});
+
+test('a plain subfolder lists who inherits access, and is closed without adding anybody', async () => {
+  const bob = await cluster.addAccount('bob', { name: 'Bob Ray' });
+  await ann.home.share('/Plans', { [bob.login]: 'editor' });
+  await openDialog('/files/Plans/Garden');
+  const row = page
+    .getByRole('list', { name: 'People with access' })
+    .getByRole('listitem')
+    .filter({ hasText: 'Bob Ray' });
+  await row.getByText('Through “Plans”').waitFor();
+  await expectAccessible(page);
+  await page.getByLabel('Everyone with access to the parent folder').click();
+  await row.waitFor({ state: 'detached' });
+  const { ns } = await ann.home.entry('/Plans/Garden');
+  expect(await ann.api.get<Access>('/access', { ns })).toMatchObject({ closed: true, grants: [] });
+});
+
+test('adding a member again asks before their role changes, and a removal names what remains', async () => {
+  const { login } = await cluster.addAccount('vera', { name: 'Vera Day' });
+  await ann.home.share('/Plans', { [login]: 'viewer' });
+  await ann.home.share('/Plans/Garden', { [login]: 'viewer' });
+  await openDialog('/files/Plans/Garden');
+  await shareWith(page, login);
+  await page.getByText('Vera Day already has access').waitFor();
+  const level = page.getByLabel('Access level for Vera Day');
+  expect(await level.inputValue()).toBe('viewer');
+  await button('Change to “Can edit”').click();
+  await expect.poll(() => level.inputValue()).toBe('editor');
+  await button('Remove Vera Day').click();
+  await page.getByText('Vera Day still has access through “Plans”.').waitFor();
+});
+
+test('a guest is marked, and is not offered to share', async () => {
+  const email = `${cluster.unique('gina')}@example.org`;
+  await openDialog();
+  await page.getByLabel('Names').fill(email);
+  await page.keyboard.press('Enter');
+  await page.getByLabel('Permission').selectOption('manager');
+  await button('Share').click();
+  await button('Invite').click();
+  const level = page.getByLabel(`Access level for ${email}`);
+  expect(await level.inputValue()).toBe('editor');
+  expect(await level.getByRole('option').allTextContents()).not.toContain('Can edit and share');
+  await page.getByRole('list', { name: 'People with access' }).getByText('guest').waitFor();
 });
 
 test('a link expires at the end of a chosen day, and all links are listed and removed on one page', async () => {
@@ -249,7 +292,7 @@ test('a link expires at the end of a chosen day, and all links are listed and re
   const links = page.getByRole('list', { name: 'My links' });
   await expect.poll(() => links.locator('strong').allTextContents()).toEqual(['Plans', 'roof.txt']);
   await screenshot(page, 'my-links');
-  await button('Remove this link').first().click();
+  await removeLink(button('Remove this link').first());
   await expect.poll(() => links.locator('strong').allTextContents()).toEqual(['roof.txt']);
   expect(await ann.home.links('/Plans')).toEqual([]);
 });

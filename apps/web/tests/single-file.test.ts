@@ -89,3 +89,33 @@ test('search finds the file, and nothing beside it', async () => {
   await page.getByRole('link', { name: 'notes.txt' }).click();
   await expectShown(page, 'We meet at the pier');
 });
+
+test('an editor changes her own comments only, and is told who has locked the file', async () => {
+  const { id } = await ann.home.entry(FILE);
+  await ann.api.post(`/comments/${id}`, { text: 'Is it right?' });
+  await ann.api.post('/locks', { path: FILE });
+  const forDee = await openText(dee.api, await share('editor'));
+  await forDee.locator('.live-state', { hasText: /^Locked by Ann Lee/ }).waitFor();
+  await dee.api.post(`/comments/${id}`, { text: 'It is.' });
+  expect(await dee.api.get(`/comments/${id}`)).toMatchObject({
+    threads: [false, true].map((can) => ({ comments: [{ can_change: can, can_remove: can }] })),
+  });
+});
+
+test('Post takes the first click while people are suggested, and a double click once', async () => {
+  const { id } = await ann.home.entry(FILE);
+  const forDee = await openText(dee.api, await share('commenter'));
+  await forDee.getByRole('button', { name: /^Comments/ }).click();
+  await forDee.getByRole('textbox', { name: 'Write a comment' }).pressSequentially('Too high @An');
+  await forDee.getByRole('option', { name: /Ann Lee/ }).waitFor();
+  const post = forDee.getByRole('button', { name: 'Post' });
+  await post.click();
+  await forDee.getByRole('article').getByText('Too high').waitFor();
+  await forDee.getByRole('textbox', { name: 'Write a comment' }).fill('Once');
+  await post.evaluate((button: HTMLElement) => {
+    button.click();
+    button.click();
+  });
+  await forDee.getByRole('article').getByText('Once').waitFor();
+  expect(await ann.api.get(`/comments/${id}`)).toMatchObject({ threads: { length: 2 } });
+});

@@ -5,7 +5,7 @@ import type { Audit, PersonDetails, RuleSet } from '../src/api/schema';
 import { API, Api } from './support/api';
 import { expectAccessible, PASSWORD, screenshot } from './support/browser';
 import { ADMINISTRATORS, type Person } from './support/cluster';
-import { refuseNext } from './support/routes';
+import { logRequests, refuseNext } from './support/routes';
 import { cluster, page, setUpStage, startOwnCluster } from './support/stage';
 
 let bob: Person;
@@ -175,7 +175,11 @@ test('a service account gets a token that is shown once, and loses it', async ()
   expect(await page.content()).not.toContain(token);
   await screenshot(page, 'service');
   await expectAccessible(page);
+  await text(/API token · .*since .*\d:\d\d/);
   await button('Revoke “Report”').click();
+  await text('Programs that use it stop working.');
+  expect(await status()).toBe(200);
+  await button('Revoke').click();
   await expect.poll(status).toBe(401);
 });
 
@@ -295,4 +299,28 @@ test('the CSV of the audit log has every page, or is not saved', async () => {
   await button('Save as CSV').click();
   await text('The server is temporarily unavailable.');
   expect((await download('Save as CSV')).toString().match(/account\.quota/g)?.length).toBe(1010);
+});
+
+test('a double click imports once, and a reload asks before it loses the passwords', async () => {
+  await open('people');
+  await button('Import').click();
+  await preview(['login', cluster.unique('dee')]);
+  await text('To create: 1 account');
+  const requests = logRequests(page);
+  await button('Import').dblclick();
+  await button('Download passwords').waitFor();
+  expect(requests.filter((line) => line.startsWith('POST /organisation/import'))).toHaveLength(1);
+  const asked = page.waitForEvent('dialog');
+  await page.evaluate(() => void setTimeout(() => location.reload()));
+  await (await asked).dismiss();
+  expect((await download('Download passwords')).toString()).toContain(cluster.unique('dee'));
+});
+
+test('a second import shows the details that it would replace', async () => {
+  const cy = cluster.unique('cy');
+  await cluster.program.run(['admin', 'user', 'import', '-'], `login,name,quota\n${cy},Cy Young,5GB\n`);
+  await open('people');
+  await button('Import').click();
+  await preview(['login,name,quota', `${cy},Cy Young,1GB`]);
+  await text(`${cy}, now: Cy Young · storage limit 5 GB`);
 });

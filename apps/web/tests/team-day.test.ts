@@ -8,6 +8,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { openPage, screenshot, signIn } from './support/browser';
 import { Mailbox } from './support/mail';
 import { Nginx } from './support/nginx';
+import { removeLink } from './support/sharing';
 import { browser, cluster, files, setUpStory, startOwnCluster } from './support/stage';
 
 const CAROL = 'carol@example.org';
@@ -218,7 +219,7 @@ test('in the evening Ann revokes Carol and both links, and Bob keeps his access'
   await ann.getByRole('link', { name: 'My links' }).click();
   for (const count of [2, 1]) {
     await expect.poll(() => button(ann, 'Remove this link').count()).toBe(count);
-    await button(ann, 'Remove this link').first().click();
+    await removeLink(button(ann, 'Remove this link').first());
   }
   await expect.poll(() => button(ann, 'Remove this link').count()).toBe(0);
   for (const address of [offerLink, requestLink]) {

@@ -172,3 +172,33 @@ test('leaving asks for confirmation if it would end an upload', async () => {
   await answer('Replace');
   await page.getByText('1 file uploaded').waitFor();
 });
+
+test('the last row can be scrolled clear of the panel, which is folded on a phone', async () => {
+  const many = Array.from({ length: 30 }, (_, at) => ({
+    name: `${10 + at}.txt`,
+    mimeType: 'text/plain',
+    buffer: Buffer.from('a'),
+  }));
+  const panel = page.getByRole('region', { name: 'Uploads' });
+  await page.getByLabel('Files to upload').setInputFiles(many);
+  await panel.getByText('30 files uploaded').waitFor();
+  await page.locator('[role=grid][aria-rowcount="31"]').waitFor();
+  await page.getByRole('grid').evaluate((grid) => grid.scrollTo(0, grid.scrollHeight));
+  const last = await page.getByRole('row', { name: '39.txt' }).boundingBox();
+  expect((last?.y ?? Infinity) + (last?.height ?? 0)).toBeLessThanOrEqual(
+    (await panel.boundingBox())?.y ?? 0,
+  );
+  await page.setViewportSize({ width: 390, height: 844 });
+  await page.reload();
+  await page
+    .getByLabel('Files to upload')
+    .setInputFiles({ name: 'one.txt', mimeType: 'text/plain', buffer: Buffer.from('a') });
+  await panel.getByRole('button', { name: 'Show list' }).waitFor();
+});
+
+test('choosing a folder says that its empty folders are left out', async () => {
+  mkdirSync(join(files, 'Roll/Empty'), { recursive: true });
+  writeFileSync(join(files, 'Roll/a.txt'), 'a');
+  await page.getByLabel('Folder to upload').setInputFiles(join(files, 'Roll'));
+  await page.getByText('Empty folders are left out.').waitFor();
+});

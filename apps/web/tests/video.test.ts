@@ -1,8 +1,9 @@
-import { execFileSync } from 'node:child_process';
 import { beforeEach, expect, test } from 'vitest';
 import { expectAccessible, screenshot } from './support/browser';
 import type { Person } from './support/cluster';
-import { cluster, page, setUpStage } from './support/stage';
+import { PHONE, swipe, touch } from './support/phone';
+import { film } from './support/samples';
+import { cluster, page, reopen, setUpStage } from './support/stage';
 
 let ann: Person;
 
@@ -11,13 +12,6 @@ beforeEach(async () => {
   ann = await cluster.addPerson('ann');
   await ann.api.lendTo(page);
 });
-
-/** Nine seconds with sound, in Matroska. */
-function film(...options: string[]): Buffer {
-  const sources = ['testsrc2=320x180:25:9', 'sine=d=9'].flatMap((source) => ['-f', 'lavfi', '-i', source]);
-  const output = ['-g', '25', '-c:a', 'aac', '-f', 'matroska', '-'];
-  return execFileSync('ffmpeg', [...sources, ...options, ...output], { stdio: 'pipe', maxBuffer: 1e8 });
-}
 
 const player = () => page.locator('video');
 const isConverted = () =>
@@ -78,4 +72,18 @@ test('a damaged video says why, and can be downloaded', async () => {
   await page.goto('/look/files/Ferry.mp4');
   await page.getByText(/^This video cannot be shown here: damaged or unsupported video/).waitFor();
   await page.locator('.plain-file').getByRole('button', { name: 'Download' }).waitFor();
+});
+
+test('a swipe passes a video, except on its seek bar', async () => {
+  await ann.home.write('/a.mkv', film('-c:v', 'libx264', '-preset', 'ultrafast'));
+  await ann.home.write('/b.txt', 'next');
+  await reopen({ ...PHONE, serviceWorkers: 'block' });
+  await ann.api.lendTo(page);
+  await page.goto('/look/files/a.mkv');
+  await expect.poll(() => player().evaluate((video: HTMLVideoElement) => video.videoWidth)).toBe(320);
+  const bar = ((await player().boundingBox())?.height ?? 0) / 2 - 20;
+  await touch(player(), [[[100, bar]], [[0, bar]], [[-100, bar]]]);
+  expect(page.url()).toContain('a.mkv');
+  await swipe(player(), -200);
+  await page.getByRole('dialog', { name: 'b.txt' }).waitFor();
 });

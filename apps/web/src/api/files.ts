@@ -2,6 +2,7 @@ import { KEPT_PARAMETER } from '../kept/copy';
 import { isKept } from '../kept/items';
 import type { Place } from '../places/place';
 import { t } from '../words/words';
+import { learnHolders } from './holders';
 import { Problem, toProblem } from './problem';
 import { API, callApi, withQuery } from './request';
 import type {
@@ -9,9 +10,11 @@ import type {
   Details,
   Emptied,
   Entry,
+  FolderAnchor,
   Listing,
   MoveLosses,
   Outcome,
+  PreparedFolder,
   TrashListing,
   Versions,
 } from './schema';
@@ -53,7 +56,11 @@ export async function fetchEntries(
 }
 
 export function withoutSyncRecords(page: Listing): Listing {
-  return { ...page, entries: page.entries.filter((entry) => entry.name !== SYNC_DIR || !isFolder(entry)) };
+  return { ...page, entries: page.entries.filter((entry) => !isSyncRecords(entry)) };
+}
+
+export function isSyncRecords(entry: Pick<Entry, 'name' | 'kind'>): boolean {
+  return entry.name === SYNC_DIR && isFolder(entry);
 }
 
 export function fetchEntry(place: Place, signal?: AbortSignal): Promise<Details> {
@@ -99,7 +106,39 @@ export async function makeChanges(place: Place, changes: readonly Change[]): Pro
     });
     results.push(...done.results);
   }
+  await learnHolders(results.map(({ problem }) => problem?.detail).join('\n'));
   return results;
+}
+
+/** Like `makeChanges`, but a request that fails is a problem of its changes and the later ones, not of those before. */
+export async function tryChanges(place: Place, changes: readonly Change[]): Promise<(Outcome | Problem)[]> {
+  const results: (Outcome | Problem)[] = [];
+  try {
+    for (let start = 0; start < changes.length; start += CHANGE_COUNT_MAX) {
+      const outcomes = await makeChanges(place, changes.slice(start, start + CHANGE_COUNT_MAX));
+      results.push(...outcomes.map((outcome) => (outcome.problem ? new Problem(outcome.problem) : outcome)));
+    }
+  } catch (error) {
+    return changes.map((_, index) => results[index] ?? toProblem(error));
+  }
+  return results;
+}
+
+/** Creates the missing ones of some folders below `top`, and returns each one's anchor or error. */
+export async function prepareFolders(
+  top: Place,
+  paths: readonly string[][],
+): Promise<(FolderAnchor | Problem)[]> {
+  const results: PreparedFolder[] = [];
+  for (let start = 0; start < paths.length; start += CHANGE_COUNT_MAX) {
+    const folders = paths.slice(start, start + CHANGE_COUNT_MAX).map((names) => `/${names.join('/')}`);
+    const body = { ns: top.ns, path: top.path, folders };
+    results.push(...(await callApi('post', '/folders', { baseUrl: apiBaseOf(top), body })).results);
+  }
+  await learnHolders(results.map(({ problem }) => problem?.detail).join('\n'));
+  return results.map(({ folder, problem }) =>
+    problem ? new Problem(problem) : (folder ?? toProblem(t('The server returned an empty response.'))),
+  );
 }
 
 /** Applies one change; throws if it is rejected. */

@@ -1,5 +1,5 @@
 import { callApi } from './request';
-import type { Inbox, InboxUpdate } from './schema';
+import type { AppLeave, Inbox, InboxUpdate } from './schema';
 
 export function fetchInbox(): Promise<Inbox> {
   return callApi('get', '/inbox');
@@ -7,4 +7,8 @@ export function fetchInbox(): Promise<Inbox> {
 
 export function changeInbox(body: InboxUpdate): Promise<void> {
   return callApi('post', '/inbox', { body });
+}
+
+export function allowApp(body: AppLeave): Promise<void> {
+  return callApi('post', '/inbox/allow', { body });
 }

@@ -4,7 +4,7 @@ import type * as schema from './schema';
 
 /** The server's error document, or one for a failure in the browser. */
 export interface ProblemDocument extends Omit<schema.Problem, 'type' | 'code'> {
-  code: schema.Reason | 'offline' | 'unreadable';
+  code: schema.Reason | 'offline' | 'unreadable' | 'unsent';
 }
 
 /** An API error or a network failure. */
@@ -17,6 +17,10 @@ export class Problem extends Error {
   readonly retryAfter: number | undefined;
   /** The token of the link through which the user can open what was asked for. */
   readonly link: string | undefined;
+  /** The content that stands in an upload's way. */
+  readonly etag: string | undefined;
+  /** The user no longer reaches a shared folder. */
+  readonly isAccessEnded: boolean;
 
   /** `text` is the localized message. */
   constructor(document: ProblemDocument, text = explain(document)) {
@@ -26,6 +30,8 @@ export class Problem extends Error {
     this.status = document.status;
     this.detail = document.detail;
     this.link = document.link;
+    this.etag = document.etag;
+    this.isAccessEnded = document.is_access_ended ?? false;
     this.retryAfter = document.retry_after_ms;
   }
 

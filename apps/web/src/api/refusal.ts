@@ -1,5 +1,6 @@
 import { formatSize, quoted } from '../text/text';
 import { t, type Words } from '../words/words';
+import { nameOfHolder } from './holders';
 import type { ProblemDocument } from './problem';
 import type { Reason } from './schema';
 
@@ -56,6 +57,7 @@ const DETAILS: [RegExp, Words][] = [
     'This address belongs to another account. Enter a different one.',
   ],
   [/^the folder (?<name>.+) is closed to you/s, 'You have no access to {name}. Ask its owner to delete it.'],
+  [/^the folder that this was meant for is gone/, 'Its folder is gone. Add it to another one.'],
   [/^this shared folder has moved/, 'This folder has moved to another owner. Look for it under “Shared”.'],
   [/^this shared folder was deleted/, 'This folder was deleted. Ask its owner to restore it.'],
   [/^what this link led to was deleted/, 'What this link led to was deleted. Ask the sender.'],
@@ -223,7 +225,7 @@ const CODES: Record<Reason, Words> = {
 };
 
 /** Puts an error in the user's terms and language. The server's own text is meant for programmers. */
-export function explain({ code, title, detail }: ProblemDocument): string {
+export function explain({ code, title, detail, is_access_ended }: ProblemDocument): string {
   if (!(code in CODES)) return detail || title;
   for (const [pattern, words] of DETAILS) {
     const found = pattern.exec(detail);
@@ -233,10 +235,13 @@ export function explain({ code, title, detail }: ProblemDocument): string {
     );
     return t(words, Object.fromEntries(values));
   }
+  if (is_access_ended) return t('You do not have access to this folder. Ask its owner for access.');
   return t(CODES[code as Reason]);
 }
 
 function present(key: string, text: string): string {
+  const holder = key === 'who' ? nameOfHolder(text) : undefined;
+  if (holder !== undefined) return quoted(holder);
   if (key === 'name' || key === 'who') return quoted(text.split('/').at(-1) ?? '');
   return key.endsWith('Size') ? formatSize(Number(text)) : text;
 }

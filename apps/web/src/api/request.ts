@@ -1,5 +1,6 @@
 import createClient, { type FetchOptions, type FetchResponse } from 'openapi-fetch';
 import { BASE } from '../places/base';
+import { learnHolders } from './holders';
 import { offline, parseProblem } from './problem';
 import type { paths } from './schema';
 
@@ -22,8 +23,10 @@ export async function send(request: Request): Promise<Response> {
   const response = await fetch(request).catch((error: unknown) => {
     throw request.signal.aborted ? error : offline();
   });
-  if (!response.ok) throw parseProblem(response.status, await response.text());
-  return response;
+  if (response.ok) return response;
+  const text = await response.text();
+  await learnHolders(text);
+  throw parseProblem(response.status, text);
 }
 
 /** The documented paths without their prefix, since a shared link has a different one. */

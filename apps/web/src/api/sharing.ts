@@ -5,15 +5,19 @@ import type {
   AccessChanged,
   AccessChanges,
   AccessReason,
+  Invitation,
   Invited,
   Link,
   LinkAccess,
   LinkChanges,
+  LinkDemands,
   LinkParameters,
   NewAddress,
   Opened,
   OwnShare,
   RoleChange,
+  Routes,
+  RoutesLeft,
   Shared,
   SharedFolder,
 } from './schema';
@@ -44,10 +48,24 @@ export function fetchAccess(ns: string): Promise<Access> {
   return callApi('get', '/access', { params: { query: { ns } } });
 }
 
+/** Who reaches a file or folder, and by which route. */
+export function fetchRoutes({ ns, path }: Place): Promise<Routes> {
+  return callApi('get', '/routes', { params: { query: { ns, path } } });
+}
+
+/** Ends somebody's own access to an item and to all inside it. */
+export function endRoutes({ ns, path }: Place, who: string): Promise<RoutesLeft> {
+  return callApi('delete', '/routes', { params: { query: { ns, path, who } } });
+}
+
+export function fetchLinkDemands(): Promise<LinkDemands> {
+  return callApi('get', '/link-rules');
+}
+
 export function changeAccess(
   ns: string,
   changes: readonly RoleChange[],
-  terms: Pick<AccessChanges, 'allow_unconfirmed' | 'message'>,
+  terms: Pick<AccessChanges, 'allow_unconfirmed' | 'message' | 'only_new' | 'with_history'>,
 ): Promise<AccessChanged> {
   return callApi('post', '/access', { body: { ns, changes: [...changes], ...terms } });
 }
@@ -79,8 +97,8 @@ export async function fetchLinkLog(id: string): Promise<LinkAccess[]> {
 }
 
 /** Creates an account for an invitee. */
-export function invite(email: string): Promise<Invited> {
-  return callApi('post', '/invitations', { body: { email } });
+export function invite(body: Invitation): Promise<Invited> {
+  return callApi('post', '/invitations', { body });
 }
 
 export function removeLink(id: string): Promise<void> {

@@ -8,6 +8,9 @@ import * as Y from 'yjs';
 import type { Message } from './messages';
 import { Replica } from './Replica';
 
+/** The stamp of a state from before the connection. */
+const EARLIER = '0';
+
 /** One history of a document, with the people in it. It speaks the protocol through `send`, and does no I/O. */
 export class Generation {
   readonly replica: Replica;
@@ -17,6 +20,10 @@ export class Generation {
   #send: ((message: Message) => void) | undefined;
   /** Whether this connection has carried all edits so far. Only then does an acknowledgement cover them. */
   #isCaughtUp = false;
+  /** Whether this connection has brought the whole document. Only then does a stamp describe it. */
+  #isSynced = false;
+  /** The state on screen, and the last one that the server was told of. */
+  #stamps = { shown: EARLIER, named: EARLIER };
 
   constructor(onEdit: () => void) {
     this.replica = new Replica((bytes) => {
@@ -36,7 +43,10 @@ export class Generation {
   connect(send: (message: Message) => void) {
     this.#send = send;
     this.#isCaughtUp = !this.replica.hasUnsent;
-    send({ type: 'step1', bytes: Y.encodeStateVector(this.replica.doc) });
+    this.#isSynced = false;
+    this.#stamps = { shown: EARLIER, named: EARLIER };
+    send({ type: 'stamp', stamp: EARLIER });
+    send({ type: 'step1', bytes: Y.encodeStateVector(this.replica.unmixed()) });
     send({ type: 'query' });
     const own = this.awareness.getLocalState();
     if (own) this.awareness.setLocalState(own);
@@ -59,12 +69,17 @@ export class Generation {
       case 'step1':
         this.#isCaughtUp = true;
         {
-          this.#sendEdits('step2', Y.encodeStateAsUpdate(this.replica.doc, message.bytes));
+          this.#sendEdits('step2', Y.encodeStateAsUpdate(this.replica.unmixed(), message.bytes));
           return;
         }
       case 'step2':
       case 'update': {
+        this.#isSynced ||= message.type === 'step2';
         this.replica.receive(message.bytes);
+        return;
+      }
+      case 'stamp': {
+        if (this.#isSynced) this.#stamps.shown = message.stamp;
         return;
       }
       case 'acknowledgement': {
@@ -81,6 +96,9 @@ export class Generation {
   }
 
   #sendEdits(type: 'step2' | 'update', bytes: Uint8Array) {
+    const { shown, named } = this.#stamps;
+    if (shown !== named) this.#send?.({ type: 'stamp', stamp: shown });
+    this.#stamps.named = shown;
     this.#send?.({ type, bytes });
     if (this.replica.hasUnsent) this.#send?.({ type: 'acknowledgement', count: this.replica.editCount });
   }

@@ -54,6 +54,8 @@ export class LiveDocument {
   #isStarting = false;
   #isResting = false;
   #wasHeard = false;
+  /** The edits that await their acknowledgement have lost a conflict. */
+  #hasLost = false;
   #reachedCount = 0;
   #failureCount = 0;
   #silenceCount = 0;
@@ -203,6 +205,9 @@ export class LiveDocument {
       const { generation: id, can_edit: canEdit, problem } = message.status;
       generation.id = id;
       this.#set({ canEdit, problem });
+    } else if (message.type === 'conflict') {
+      this.#hasLost = true;
+      this.#onConflict(message.text);
     } else if (message.type !== 'denied') generation.receive(message);
     const isDenied = message.type === 'denied' || !this.#state.canEdit;
     if (isDenied && generation.replica.hasUnsent) {
@@ -223,11 +228,13 @@ export class LiveDocument {
   }
 
   #onSaved() {
-    if (!this.#isEntered && this.#state.saving === 'late')
+    const saving = this.#hasLost ? 'untouched' : 'saved';
+    this.#hasLost = false;
+    if (!this.#isEntered && this.#state.saving === 'late' && saving === 'saved')
       notify(t('Your offline changes to {name} were saved.', { name: quoted(this.file.name) }));
     this.#cancel('keep');
     void this.#run?.keeper.replace();
-    this.#set({ saving: 'saved', keeping: 'kept' });
+    this.#set({ saving, keeping: 'kept' });
     this.#restIfHidden();
     this.#closeIfDone();
   }
@@ -283,17 +290,27 @@ export class LiveDocument {
 
   async #merge({ replica }: Generation): Promise<'merged' | 'conflict' | 'later' | Stranded['reason']> {
     try {
-      if (!(await mergeText(this.file, replica.base, replica.text.toJSON())).isConflict) return 'merged';
-      notify(
-        t('{name} was changed in the meantime. Your version is kept under “Conflicts”.', {
-          name: quoted(this.file.name),
-        }),
-      );
+      const text = replica.unmixed().getText('content').toJSON();
+      if (!(await mergeText(this.file, replica.base, text)).isConflict) return 'merged';
+      this.#onConflict(text);
       return 'conflict';
     } catch (error) {
       const problem = toProblem(error);
       return problem.isTransient || problem.code === 'sign_in_needed' ? 'later' : problem;
     }
+  }
+
+  /** Whoever has come by a link or a file's share has no page of conflicts, and gets the text itself. */
+  #onConflict(text: string) {
+    const { file } = this;
+    if (file.link === undefined) {
+      const name = quoted(file.name);
+      notify(t('{name} was changed in the meantime. Your version is kept under “Conflicts”.', { name }));
+      return;
+    }
+    const keeper = new Keeper();
+    void keeper.replace({ file, text });
+    addStranded({ file, text, reason: 'conflict', discard: () => keeper.replace() });
   }
 
   #retry() {

@@ -12,9 +12,11 @@ export interface Snapshot {
 export class Replica {
   readonly doc = new Y.Doc();
   readonly text = this.doc.getText('content');
-  /** The document without the unacknowledged edits. */
+  /** The document on which the oldest unacknowledged edit was made. */
   readonly #stored = new Y.Doc();
-  readonly #unsent: Uint8Array[] = [];
+  /** That edit, and all that was typed or received since. */
+  readonly #since: { update: Uint8Array; isOwn: boolean }[] = [];
+  #editCount = 0;
   #unsentSize = 0;
   #acknowledgedCount = 0;
 
@@ -28,11 +30,11 @@ export class Replica {
 
   /** The number of edits made here so far. */
   get editCount(): number {
-    return this.#acknowledgedCount + this.#unsent.length;
+    return this.#editCount;
   }
 
   get hasUnsent(): boolean {
-    return this.#unsent.length > 0;
+    return this.#since.length > 0;
   }
 
   /** The bytes of the unacknowledged edits. */
@@ -40,30 +42,53 @@ export class Replica {
     return this.#unsentSize;
   }
 
-  /** The last text known to be stored. */
+  /** The stored text on which the unacknowledged edits were made. */
   get base(): string {
     return this.#stored.getText('content').toJSON();
   }
 
   /** Applies an update that the server has stored. */
   receive(update: Uint8Array) {
-    Y.applyUpdate(this.#stored, update);
+    if (this.hasUnsent) this.#since.push({ update, isOwn: false });
+    else Y.applyUpdate(this.#stored, update);
     Y.applyUpdate(this.doc, update, this);
+  }
+
+  /**
+   * The document as its user wrote it, for the server to judge. What has arrived since is left out, unless an edit
+   * builds on it: on screen it may be spliced with edits that the server has not accepted.
+   */
+  unmixed(): Y.Doc {
+    const received = this.#since.filter(({ isOwn }) => !isOwn);
+    if (received.length === 0) return this.doc;
+    const doc = new Y.Doc();
+    Y.applyUpdate(doc, Y.encodeStateAsUpdate(this.#stored));
+    for (const { update, isOwn } of this.#since) if (isOwn) Y.applyUpdate(doc, update);
+    for (const { update } of received) {
+      if (doc.store.pendingStructs === null && doc.store.pendingDs === null) break;
+      Y.applyUpdate(doc, update);
+    }
+    return doc;
   }
 
   /** Notes that the first `count` edits are stored. */
   acknowledge(count: number) {
-    for (const update of this.#unsent.splice(0, count - this.#acknowledgedCount)) {
+    let done = 0;
+    for (const { update, isOwn } of this.#since) {
+      if (isOwn && this.#acknowledgedCount >= count) break;
       Y.applyUpdate(this.#stored, update);
+      done += 1;
+      if (!isOwn) continue;
       this.#unsentSize -= update.length;
       this.#acknowledgedCount += 1;
     }
+    this.#since.splice(0, done);
   }
 
   snapshot(): Snapshot {
     return {
       stored: Y.encodeStateAsUpdate(this.#stored),
-      edits: Y.encodeStateAsUpdate(this.doc, Y.encodeStateVector(this.#stored)),
+      edits: Y.encodeStateAsUpdate(this.unmixed(), Y.encodeStateVector(this.#stored)),
       text: this.text.toJSON(),
     };
   }
@@ -76,7 +101,8 @@ export class Replica {
   }
 
   #add(update: Uint8Array) {
-    this.#unsent.push(update);
+    this.#since.push({ update, isOwn: true });
+    this.#editCount += 1;
     this.#unsentSize += update.length;
   }
 }

@@ -14,11 +14,20 @@ export type Message =
   | { type: 'step1' | 'step2' | 'update' | 'awareness'; bytes: Uint8Array }
   /** `count` is the number of edits that the client had made when it asked. */
   | { type: 'acknowledgement'; count: number }
+  /** Names a state of the document: from the server the one just sent, from the client the one that it types on. */
+  | { type: 'stamp'; stamp: string }
   | { type: 'query' };
 
-export type ServerMessage = Message | { type: 'status'; status: Status } | { type: 'denied' };
+export type ServerMessage =
+  | Message
+  | { type: 'status'; status: Status }
+  | { type: 'denied' }
+  /** This text of the client's could not be merged, and is in the conflict list. */
+  | { type: 'conflict'; text: string };
 
-const [SYNC, AWARENESS, AUTH, QUERY, ACKNOWLEDGEMENT, STATUS] = [0, 1, 2, 3, 102, 103];
+const [SYNC, AWARENESS, AUTH, QUERY, ACKNOWLEDGEMENT, STATUS, STAMP, CONFLICT] = [
+  0, 1, 2, 3, 102, 103, 104, 105,
+];
 const SYNC_STEPS = ['step1', 'step2', 'update'] as const;
 
 export function encodeMessage(message: Message): Uint8Array<ArrayBuffer> {
@@ -35,6 +44,8 @@ export function encodeMessage(message: Message): Uint8Array<ArrayBuffer> {
       return write([AWARENESS], message.bytes);
     case 'acknowledgement':
       return write([ACKNOWLEDGEMENT], new TextEncoder().encode(String(message.count)));
+    case 'stamp':
+      return write([STAMP], new TextEncoder().encode(message.stamp));
     default:
       return write([SYNC, SYNC_STEPS.indexOf(message.type)], message.bytes);
   }
@@ -58,6 +69,10 @@ export function decodeMessage(data: Uint8Array): ServerMessage | undefined {
       return { type: 'acknowledgement', count: Number(decoding.readVarString(decoder)) };
     case STATUS:
       return { type: 'status', status: JSON.parse(decoding.readVarString(decoder)) as Status };
+    case STAMP:
+      return { type: 'stamp', stamp: decoding.readVarString(decoder) };
+    case CONFLICT:
+      return { type: 'conflict', text: decoding.readVarString(decoder) };
     default:
       return undefined;
   }

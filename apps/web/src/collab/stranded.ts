@@ -7,8 +7,8 @@ import type { LiveFile } from './unsent';
 export interface Stranded {
   file: LiveFile;
   text: string;
-  reason: Refusal | Problem;
-  /** Removes the text from the browser. Otherwise the next page load tries to send it again. */
+  reason: Refusal | 'conflict' | Problem;
+  /** Removes the text from the browser. Otherwise the next page load sends or offers it again. */
   discard: () => Promise<unknown>;
 }
 

@@ -17,6 +17,14 @@ export interface Unsent extends Snapshot {
   generation: string | undefined;
 }
 
+/** A text that has lost a conflict, for somebody who has no list of conflicts. It is never sent again. */
+interface SetAside {
+  file: LiveFile;
+  text: string;
+}
+
+type Kept = Unsent | SetAside;
+
 type Key = [owner: string, file: string, tab: string, number: number];
 
 const STORE = 'edits';
@@ -47,13 +55,13 @@ export class Keeper {
     const keys = await abandonedKeys([owner, id]);
     const store = (await begin()).objectStore(STORE);
     const found = await Promise.all(
-      keys.map((key) => result(store.get(key) as IDBRequest<Unsent | undefined>)),
+      keys.map((key) => result(store.get(key) as IDBRequest<Kept | undefined>)),
     );
     const records: Unsent[] = [];
     keys.forEach((key, index) => {
       const record = found[index];
-      if (!record || claimed.has(key.join()) || record.generation !== (records[0] ?? record).generation)
-        return;
+      if (!record || !('edits' in record) || claimed.has(key.join())) return;
+      if (record.generation !== (records[0] ?? record).generation) return;
       claimed.add(key.join());
       this.#keys.add(key);
       records.push(record);
@@ -62,7 +70,7 @@ export class Keeper {
   }
 
   /** Replaces the records, or removes them. Returns false if the browser's storage is full or forbidden. */
-  async replace(record?: Unsent): Promise<boolean> {
+  async replace(record?: Kept): Promise<boolean> {
     const old = [...this.#keys];
     if (old.length === 0 && record === undefined) return true;
     const key: Key | undefined = record && [record.file.owner, record.file.id, THIS_TAB, ++recordCount];
@@ -80,20 +88,31 @@ export class Keeper {
   }
 }
 
-/** The files for which closed tabs have left edits. */
-export async function abandonedFiles(owner: string): Promise<LiveFile[]> {
-  const keys = new Map((await abandonedKeys([owner])).map((key) => [key[1], key]));
+/** What closed tabs have left: the files with edits to send, and the texts to offer, which this tab takes over. */
+export async function abandoned(owner: string) {
+  const keys = await abandonedKeys([owner]);
   const store = (await begin()).objectStore(STORE);
-  const read = (key: Key) => result(store.get(key) as IDBRequest<Unsent | undefined>);
-  return (await Promise.all([...keys.values()].map(read))).flatMap((record) => record?.file ?? []);
+  const read = async (key: Key) =>
+    [key, await result(store.get(key) as IDBRequest<Kept | undefined>)] as const;
+  const files = new Map<string, LiveFile>();
+  const texts: (SetAside & { discard: () => Promise<unknown> })[] = [];
+  for (const [key, record] of await Promise.all(keys.map(read))) {
+    if (record === undefined || claimed.has(key.join())) continue;
+    if ('edits' in record) files.set(record.file.id, record.file);
+    else {
+      claimed.add(key.join());
+      texts.push({ ...record, discard: () => change((all) => all.delete(key)).catch(() => undefined) });
+    }
+  }
+  return { files: [...files.values()], texts };
 }
 
 /** The names of the files with edits that no tab has had acknowledged. */
 export async function unsentEdits(owner: string): Promise<string[]> {
   await Promise.all([...running].map((each) => each.keep()));
   const store = (await begin()).objectStore(STORE);
-  const records = await result(store.getAll(rangeOf([owner])) as IDBRequest<Unsent[]>);
-  return records.map(({ file }) => file.name);
+  const records = await result(store.getAll(rangeOf([owner])) as IDBRequest<Kept[]>);
+  return records.flatMap((record) => ('edits' in record ? record.file.name : []));
 }
 
 export async function ownersOfEdits(): Promise<string[]> {

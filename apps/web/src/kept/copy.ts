@@ -25,8 +25,8 @@ export interface KeptIndex<Entry extends KeptEntry = KeptEntry> {
   path: string;
   entry: Entry;
   role: string;
-  /** Absent from the copies of earlier releases, which lack the PDFs of Office files. */
-  hasPreviews?: true;
+  /** Absent from the copies of earlier releases, which lack the PDFs of Office files or the conversions of videos. */
+  hasConversions?: true;
   /** The entries of each folder, by its path. */
   folders: Record<string, Entry[]>;
   /** The journal positions of the folder and of the shared folders in it. */
@@ -41,8 +41,19 @@ export function indexKey(id: string): string {
 export const PARTS = { content: 'file', thumbnail: 'rendering', preview: 'preview' } as const;
 export type Part = (typeof PARTS)[keyof typeof PARTS];
 
-export function contentKey({ etag, media_type }: KeptEntry, what: Part): string {
+export function contentKey({ etag, media_type }: KeptEntry, what: Part | 'conversion'): string {
   return `/kept/${what}/${etag}/${encodeURIComponent(media_type)}`;
+}
+
+/**
+ * A piece of the conversion that is kept of a video which this browser cannot play. `checked` is written last, also
+ * for a video that needs none.
+ */
+export function conversionKey(
+  entry: KeptEntry,
+  piece: 'checked' | 'video' | 'playlist' | `${string}-${string}`,
+): string {
+  return `${contentKey(entry, 'conversion')}/${piece}`;
 }
 
 export async function readIndex<Entry extends KeptEntry>(cache: Cache, key: string | Request) {

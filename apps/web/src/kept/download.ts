@@ -7,9 +7,10 @@ import { childOf, type Place } from '../places/place';
 import { TaskLimiter } from '../state/limiter';
 import { formatSize } from '../text/text';
 import { counted, t } from '../words/words';
-import { contentKey, indexKey, readIndex, type KeptIndex, type Part } from './copy';
+import { contentKey, conversionKey, indexKey, readIndex, type KeptIndex, type Part } from './copy';
 import type { KeptItem } from './items';
 import { fetchContent, fetchPage, findEntry, findItem, ignoreMissing } from './requests';
+import { isVideo, storeConversion } from './videos';
 
 /** An item's index is read whole for each request that it answers. */
 const FILE_COUNT_MAX = 20_000;
@@ -38,7 +39,7 @@ export async function locate(
 /** Stores what has changed, and then the new index. Until then, the old copy stays usable. */
 export async function download(id: string, place: Place, details: Details, job: Job): Promise<Index> {
   const old = await readIndex<Entry>(job.cache, indexKey(id));
-  if (old?.hasPreviews && (await isCurrent(old, place, details, job.signal))) return old;
+  if (old?.hasConversions && (await isCurrent(old, place, details, job.signal))) return old;
   if ((details.files ?? 0) > FILE_COUNT_MAX)
     throw new Error(
       t('A folder that is kept offline can have {files}. Choose its subfolders instead.', {
@@ -51,7 +52,7 @@ export async function download(id: string, place: Place, details: Details, job: 
     path: place.path,
     entry,
     role,
-    hasPreviews: true,
+    hasConversions: true,
     folders: {},
     positions: [],
   };
@@ -123,8 +124,9 @@ async function storeContents(index: Index, { cache, signal, onProgress }: Job) {
   const stored = new Set((await cache.keys()).map(({ url }) => new URL(url).pathname));
   const byKey = new Map(filesOf(index).map((file) => [contentKey(file[1], 'file'), file]));
   const lacks = (entry: Entry, part: Part) => !stored.has(contentKey(entry, part));
-  const missing = [...byKey.values()].filter((file) =>
-    partsOf(...file).some(([part]) => lacks(file[1], part)),
+  const isUnchecked = (entry: Entry) => isVideo(entry) && !stored.has(conversionKey(entry, 'checked'));
+  const missing = [...byKey.values()].filter(
+    (file) => isUnchecked(file[1]) || partsOf(...file).some(([part]) => lacks(file[1], part)),
   );
   const sizeToFetch = (entry: Entry) => (lacks(entry, 'file') ? entry.size : 0);
   const total = missing.reduce((sum, [, entry]) => sum + sizeToFetch(entry), 0);
@@ -148,6 +150,7 @@ async function storeContents(index: Index, { cache, signal, onProgress }: Job) {
       const response = await (part === 'file' ? fetching : fetching.catch(ignoreMissing));
       if (response) await cache.put(contentKey(entry, part), response);
     }
+    if (isUnchecked(entry)) await storeConversion(cache, stored, place, entry, either);
     if (total > 0) onProgress((done += sizeToFetch(entry)), total);
   };
   if (total > 0) onProgress(0, total);

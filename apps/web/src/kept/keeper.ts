@@ -143,10 +143,13 @@ async function sweep(cache: Cache) {
     if (index === undefined && copy) changeItem(id, { copy: undefined });
     needed.add(indexKey(id));
     for (const [, entry] of index ? filesOf(index) : [])
-      for (const part of Object.values(PARTS)) needed.add(contentKey(entry, part));
+      for (const part of [...Object.values(PARTS), 'conversion' as const])
+        needed.add(contentKey(entry, part));
   }
   await writeList(cache);
   for (const request of await cache.keys()) {
-    if (!needed.has(new URL(request.url).pathname)) await cache.delete(request);
+    const key = new URL(request.url).pathname;
+    // The pieces of a conversion lie below its key.
+    if (!needed.has(key) && !needed.has(key.slice(0, key.lastIndexOf('/')))) await cache.delete(request);
   }
 }

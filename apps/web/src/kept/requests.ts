@@ -2,7 +2,7 @@
 import { withoutSyncRecords } from '../api/files';
 import { toProblem } from '../api/problem';
 import { callApi, send } from '../api/request';
-import type { Details, Item, Listing } from '../api/schema';
+import type { Details, Entry, Item, Listing, Video } from '../api/schema';
 import type { Place } from '../places/place';
 import { UNCACHED_HEADER } from './copy';
 
@@ -28,6 +28,16 @@ export function findEntry({ ns, path }: Place, signal: AbortSignal): Promise<Det
 
 export function findItem(id: string, signal: AbortSignal): Promise<Item | undefined> {
   return callApi('get', '/items/{id}', { params: { path: { id } }, ...options(signal) }).catch(ignoreMissing);
+}
+
+export function findVideo(
+  { ns, path }: Place,
+  { etag }: Entry,
+  signal: AbortSignal,
+): Promise<Video | undefined> {
+  return callApi('get', '/video', { params: { query: { ns, path, etag } }, ...options(signal) }).catch(
+    ignoreMissing,
+  );
 }
 
 export async function fetchPage(

@@ -1,9 +1,11 @@
 /** After the server was restored from a backup, a kept copy may be the only one. */
+import { prepareFolders } from '../api/files';
+import { Problem } from '../api/problem';
 import type { Entry } from '../api/schema';
 import { childOf, HOME, namesOf, type Place } from '../places/place';
 import { notify } from '../state/notices';
 import { quoted } from '../text/text';
-import { createFolders, sendFiles } from '../upload/send';
+import { sendFiles } from '../upload/send';
 import { counted, t } from '../words/words';
 import { contentKey, indexKey, readIndex } from './copy';
 import { filesOf } from './download';
@@ -26,10 +28,9 @@ export async function rescue(cache: Cache, item: KeptItem, signal: AbortSignal) 
       type: entry.media_type,
       lastModified: entry.modified,
     });
-    const [refusal] = await createFolders(HOME, [names.slice(0, -1)]);
-    const [problem] = refusal
-      ? [refusal]
-      : await sendFiles([{ file, to, isNew: false, begun: {} }], () => undefined, signal);
+    const [parent] = await prepareFolders(HOME, [names.slice(0, -1)]);
+    if (parent instanceof Problem) throw parent;
+    const [problem] = await sendFiles([{ file, to, isNew: false, begun: {} }], () => undefined, signal);
     if (problem) throw problem;
     count += 1;
   }

@@ -1,6 +1,7 @@
 /** Answers from the copies that are kept offline, when the server cannot. */
 import {
   contentKey,
+  conversionKey,
   covers,
   KEPT_CACHE,
   KEPT_PARAMETER,
@@ -8,6 +9,7 @@ import {
   PARTS,
   PATIENCE_MS,
   readIndex,
+  type KeptEntry,
   type KeptPlace,
 } from '../kept/copy';
 
@@ -63,11 +65,32 @@ async function findKept(request: Request, endpoint: string): Promise<Response | 
       return entries && Response.json({ seq: 0, count: entries.length, entries, next: null });
     }
     if (Number(query.get('version') ?? entry.version) !== entry.version) continue;
+    const converted = await findConverted(cache, entry, endpoint, query);
+    if (converted) return converted;
     const part = Object.entries(PARTS).find(([name]) => name === endpoint)?.[1];
     const stored = part && (await cache.match(contentKey(entry, part), { ignoreVary: true }));
     if (stored) return inRange(stored, request.headers.get('Range'));
   }
   return undefined;
+}
+
+async function findConverted(
+  cache: Cache,
+  entry: KeptEntry,
+  endpoint: string,
+  query: URLSearchParams,
+): Promise<Response | undefined> {
+  const find = (piece: Parameters<typeof conversionKey>[1]) =>
+    cache.match(conversionKey(entry, piece), { ignoreVary: true });
+  if (query.get('etag') !== entry.etag) return undefined;
+  if (endpoint === 'video') return find('video');
+  if (endpoint === 'segment.ts') return find(`${query.get('side') ?? ''}-${query.get('number') ?? ''}`);
+  const playlist = endpoint === 'playlist.m3u8' ? await (await find('playlist'))?.text() : undefined;
+  if (playlist === undefined) return undefined;
+  const file = new URLSearchParams(query);
+  file.delete('side');
+  const headers = { 'Content-Type': 'application/vnd.apple.mpegurl' };
+  return new Response(playlist.replaceAll('?', `?${file.toString()}&`), { headers });
 }
 
 /** Players and the PDF viewer ask for parts of a file. */

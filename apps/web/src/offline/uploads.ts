@@ -3,13 +3,16 @@
  * is left for the next page.
  */
 import { startHeaders, TUS_VERSION } from '../upload/metadata';
-import { copyName } from '../upload/names';
 import { change, list, lockOf, SYNC_TAG, type Key } from '../upload/store';
+import { targetOf } from '../upload/target';
 import { BASE } from './base';
 
 /** The part of a saved upload that matters here. */
 interface Saved {
-  folder: { link?: string; ns?: string; path: string };
+  folder: { link?: string };
+  into?: { ns: string; path: string };
+  existing?: string;
+  refusal?: unknown;
   names: string[];
   answer?: string;
   copy: number;
@@ -23,7 +26,11 @@ const WAIT_MS = 150_000;
 const PIECE_SIZE = 1_000_000;
 
 /** The server has refused one upload, which the page will explain. */
-class Refusal extends Error {}
+class Refusal extends Error {
+  constructor(readonly problem?: { code?: string }) {
+    super();
+  }
+}
 
 self.addEventListener('sync', (event) => {
   const sync = event as ExtendableEvent & { tag: string };
@@ -60,13 +67,23 @@ async function drain(owner: string, page: string) {
   for (const [key, file] of files) {
     const saved = facts.get(key[2]);
     if (await isWanted()) return;
-    if (saved && saved.folder.link === undefined)
-      await upload(key, saved, file, isWanted).catch(ignoreRefusal);
+    if (!saved?.into || saved.refusal || saved.folder.link !== undefined) continue;
+    try {
+      saved.begun.address ??= await begin(file, targetOf(saved, saved.into));
+      await upload(key, saved, file, isWanted);
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error;
+      // The page asks about a name that is taken, and starts again if the server has forgotten the upload.
+      const isForPage = ['exists', 'changed', 'conflict', 'not_found', 'sign_in_needed'].includes(
+        error.problem?.code ?? '',
+      );
+      if (!isForPage) await change((stores) => stores.facts.put({ ...saved, refusal: error.problem }, key));
+    }
   }
 }
 
 async function upload(key: Key, saved: Saved, file: File, isWanted: () => Promise<boolean>) {
-  const address = saved.begun.address ?? (await begin(saved, file));
+  const { address = '' } = saved.begun;
   await change(({ facts }) => facts.put({ ...saved, begun: { ...saved.begun, address, isSent: true } }, key));
   const offsetAfter = async (init: RequestInit) =>
     Number((await request(address, init)).headers.get('Upload-Offset'));
@@ -82,21 +99,10 @@ async function upload(key: Key, saved: Saved, file: File, isWanted: () => Promis
   await change(({ facts, files }) => [facts.delete(key), files.delete(key)]);
 }
 
-async function begin({ folder, names, answer, copy }: Saved, file: File): Promise<string> {
-  const parent = [folder.path.replace(/\/$/, ''), ...names.slice(0, -1)].join('/');
-  if (names.length > 1) {
-    const body = JSON.stringify({ ns: folder.ns, changes: [{ op: 'mkdir', path: parent, parents: true }] });
-    await request(`${API}/changes`, {
-      method: 'POST',
-      headers: { 'Content-Type': 'application/json' },
-      body,
-    });
-  }
-  const name = names.at(-1) ?? '';
-  const to = { ns: folder.ns, path: `${parent}/${answer === 'keep-both' ? copyName(name, copy) : name}` };
+async function begin(file: File, { to, ...condition }: ReturnType<typeof targetOf>): Promise<string> {
   const response = await request(`${API}/uploads`, {
     method: 'POST',
-    headers: startHeaders(file, to, answer !== 'replace'),
+    headers: startHeaders(file, to, condition),
   });
   return response.headers.get('Location') ?? '';
 }
@@ -107,7 +113,7 @@ async function request(address: string, init?: RequestInit): Promise<Response> {
   if (response.ok) return response;
   throw [429, 502, 503, 504].includes(response.status)
     ? new Error('the server is unavailable')
-    : new Refusal();
+    : new Refusal((await response.json().catch(() => undefined)) as Refusal['problem']);
 }
 
 function ignoreRefusal(error: unknown): undefined {

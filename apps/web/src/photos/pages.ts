@@ -1,6 +1,6 @@
 /** The parts of a timeline that are on the screen. */
-import { useQueries, useQuery, useQueryClient, type UseQueryResult } from '@tanstack/react-query';
-import { useEffect } from 'react';
+import { useQueries, useQuery, useQueryClient } from '@tanstack/react-query';
+import { useEffect, useState } from 'react';
 import { fetchPhotos } from '../api/photos';
 import { toProblem } from '../api/problem';
 import type { Photo, PhotoPage } from '../api/schema';
@@ -27,13 +27,17 @@ function partQuery(folder: Place, offset: number, limit: number) {
 }
 
 /** The months of a timeline, kept up to date. */
-export function useMonths(folder: Place): UseQueryResult<PhotoPage> {
+export function useMonths(folder: Place) {
   const client = useQueryClient();
   const update = useWatch(folder);
   useEffect(() => {
     if (update) void client.invalidateQueries({ queryKey: keys.allPhotos }, { cancelRefetch: false });
   }, [client, update]);
-  return useQuery(partQuery(folder, 0, 0));
+  const { data, error, refetch } = useQuery(partQuery(folder, 0, 0));
+  // A query without data forgets its failure whenever it asks again, which this one does all the time.
+  const [lastError, setLastError] = useState(error);
+  if (error !== null && error !== lastError) setLastError(error);
+  return { data, error: data === undefined ? (error ?? lastError) : error, refetch };
 }
 
 /**

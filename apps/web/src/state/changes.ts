@@ -1,28 +1,25 @@
 import { useQueryClient, type QueryClient } from '@tanstack/react-query';
 import { useMemo } from 'react';
-import { makeChange, makeChanges, previewMove } from '../api/files';
-import { Problem, toProblem } from '../api/problem';
+import { makeChange, makeChanges, previewMove, tryChanges } from '../api/files';
+import { Problem } from '../api/problem';
 import type { Change, Entry, MoveLosses, Outcome, Removed, SharedFolder } from '../api/schema';
 import { storeBytes } from '../api/text';
-import { childOf, HOME, nameOf, type Place } from '../places/place';
+import { childOf, HOME, isSame, nameOf, type Place } from '../places/place';
 import { quoted } from '../text/text';
-import { counted, t } from '../words/words';
+import { counted, t, type Words } from '../words/words';
+import { COPIES_MAX, deliver, type Arrival, type Arrived, type Refusal } from './arrivals';
 import { findExposed } from './exposure';
 import { patchFolder, refreshFolders } from './folder';
 import { Spellings } from './names';
 import { notify, notifyProblem } from './notices';
 import { confirm } from './questions';
 import { findTree } from './tree';
-import { copyName } from '../upload/names';
 
 /** File operations with their UI feedback: the folder updates, and a toast offers undo. */
 export function useChanges() {
   const client = useQueryClient();
   return useMemo(() => new Changes(client), [client]);
 }
-
-/** Maximum number of numbered copies of one name in a folder. */
-const COPIES_MAX = 100;
 
 export class Changes {
   readonly #client: QueryClient;
@@ -31,12 +28,12 @@ export class Changes {
     this.#client = client;
   }
 
-  /** Returns the new folder's id. Throws on failure, like all operations started from a dialog. */
-  async createFolder(folder: Place, name: string): Promise<string> {
-    const { path } = childOf(folder, await new Spellings(folder).ofName(name));
-    const { id = '' } = await makeChange(folder, { op: 'mkdir', path });
+  /** Returns the new folder. Throws on failure, like all operations started from a dialog. */
+  async createFolder(folder: Place, name: string): Promise<{ id: string; place: Place }> {
+    const place = childOf(folder, await new Spellings(folder).ofName(name));
+    const { id = '' } = await makeChange(folder, { op: 'mkdir', path: place.path });
     await refreshFolders(this.#client);
-    return id;
+    return { id, place };
   }
 
   /** Creates an empty file, and returns its place. */
@@ -60,42 +57,29 @@ export class Changes {
   /** Moves entries to another folder, which may be in another tree. */
   async move(folder: Place, entries: readonly Entry[], target: Place) {
     if (!(await confirmMove(folder, entries, target))) return;
-    const spelled = await spellIn(target, entries);
-    const move =
-      (from: Place, to: Place) =>
-      ({ name }: Entry): Change => {
-        const { path } = childOf(to, spelled.get(name) ?? name);
-        const change = { op: 'move' as const, path: childOf(from, name).path, to: path };
-        return from.ns === to.ns ? change : { ...change, to_ns: to.ns ?? 'home' };
-      };
-    const moved = await this.#each(folder, entries, move(folder, target));
-    if (moved.length === 0) return;
-    const names = moved.map(([entry]) => entry);
+    const { arrived, refused } = await deliver(folder, await arrivalsOf('move', folder, entries, target));
+    this.#drop(
+      folder,
+      arrived.map(({ arrival }) => arrival.entry),
+    );
+    report(refused, '{what} could not be moved.');
+    if (arrived.length === 0) return;
+    const back = arrived.map(({ arrival: { entry }, at }) =>
+      arrivalOf('move', entry, at, childOf(folder, entry.name)),
+    );
+    const undo = { label: t('Undo'), run: () => this.#undo(target, back, '{what} could not be moved.') };
     const folderName = nameOf(target) === '' ? t('the top folder') : quoted(nameOf(target));
-    const undo = () => this.#undo(this.#each(target, names, move(target, folder)));
-    notify(t('{what} moved to {folder}.', { what: describeEntries(names), folder: folderName }), {
-      label: t('Undo'),
-      run: undo,
-    });
+    const text = t('{what} moved to {folder}.', { what: describeArrived(arrived), folder: folderName });
+    // Moving it back would not bring back what it has replaced.
+    notify(text, arrived.some(({ hasReplaced }) => hasReplaced) ? undefined : undo);
   }
 
-  /** Copies entries to a folder, which may be in another tree. If a name is taken, the copy is numbered. */
-  async copy(folder: Place, files: readonly Entry[], target: Place) {
-    const to_ns = target.ns ?? 'home';
-    const spelled = await spellIn(target, files);
-    let left = files;
-    for (let number = 1; left.length > 0 && number <= COPIES_MAX; number++) {
-      const copy = ({ name }: Entry): Change => {
-        const path = childOf(folder, name).path;
-        const wanted = spelled.get(name) ?? name;
-        const to = childOf(target, number === 1 ? wanted : copyName(wanted, number)).path;
-        return { op: 'copy', path, to, ...(folder.ns !== target.ns && { to_ns }) };
-      };
-      const outcomes = await makeChanges(folder, left.map(copy));
-      throwFirst(outcomes.filter(({ problem }) => problem?.code !== 'exists'));
-      left = left.filter((_, index) => !outcomes[index]?.ok);
-    }
-    notify(t('{what} copied.', { what: describeEntries(files) }));
+  /** Copies entries to a folder, which may be in another tree. In their own folder, the copies are numbered. */
+  async copy(folder: Place, entries: readonly Entry[], target: Place) {
+    const { arrived, refused } = await deliver(folder, await arrivalsOf('copy', folder, entries, target));
+    report(refused, '{what} could not be copied.');
+    if (arrived.length > 0)
+      notify(t('{what} copied.', { what: describeEntries(arrived.map(({ arrival }) => arrival.entry)) }));
     await refreshFolders(this.#client);
   }
 
@@ -110,16 +94,28 @@ export class Changes {
       submit: t('Delete'),
     });
     if (!(await confirmEndOfAccess(findExposed(folder, entries), question))) return false;
-    const change = ({ name }: Entry): Change => ({ op: 'remove', path: childOf(folder, name).path });
-    const gone = await this.#each(folder, entries, change);
+    const results = await tryChanges(
+      folder,
+      entries.map(({ name }): Change => ({ op: 'remove', path: childOf(folder, name).path })),
+    );
+    const gone: [Entry, number][] = [];
+    const refused: Refusal[] = [];
+    entries.forEach((entry, index) => {
+      const result = results[index];
+      if (result instanceof Problem) refused.push({ name: entry.name, problem: result });
+      else if (result) gone.push([entry, result.removed ?? 0]);
+    });
+    this.#drop(
+      folder,
+      gone.map(([entry]) => entry),
+    );
+    report(refused, '{what} could not be deleted.');
     if (gone.length === 0) return false;
-    const restores = gone.map(([, { removed = 0 }]): Change => ({ op: 'restore_removed', removed }));
-    const undo = () =>
-      this.#undo(
-        findTree(folder)
-          .then((tree) => makeChanges(tree, restores))
-          .then(throwFirst),
-      );
+    const undo = async () => {
+      const tree = await findTree(folder);
+      const back = gone.map(([entry, removed]) => restoring(removed, entry, childOf(tree, entry.name)));
+      await this.#undo(tree, back, '{what} could not be restored.');
+    };
     const text = t('{what} moved to the trash.', { what: describeEntries(gone.map(([entry]) => entry)) });
     // A link does not reach the trash.
     notify(text, folder.link === undefined ? { label: t('Undo'), run: undo } : undefined);
@@ -138,14 +134,19 @@ export class Changes {
     }
   }
 
-  /** Restores an entry from the trash, into `folder` if given. */
-  async restoreRemoved(tree: Place, removed: Removed, folder?: Place) {
-    const name = nameOf({ path: removed.path });
-    const to = folder && childOf(folder, name).path;
-    const change: Change = { op: 'restore_removed', removed: removed.removed };
-    await makeChange(tree, to === undefined ? change : { ...change, to });
-    notify(t('{name} restored.', { name: quoted(name) }));
+  /** Restores entries from a tree's trash, into `folder` if given. Returns false if the only one needs another folder. */
+  async restoreRemoved(tree: Place, rows: readonly Removed[], folder?: Place): Promise<boolean> {
+    const arrivals = rows.map((row) => {
+      const entry = { name: nameOf(row), kind: row.kind };
+      const to = folder ? childOf(folder, entry.name) : { ...tree, path: row.path };
+      return restoring(row.removed, entry, to, folder !== undefined);
+    });
+    const { arrived, refused } = await deliver(tree, arrivals);
+    const isHomeless = rows.length === 1 && !folder && refused[0]?.problem.code === 'not_found';
+    if (!isHomeless) report(refused, '{what} could not be restored.');
+    if (arrived.length > 0) notify(t('{name} restored.', { name: describeArrived(arrived) }));
     await refreshFolders(this.#client);
+    return !isHomeless;
   }
 
   async restoreVersion(file: Place, version: number) {
@@ -153,34 +154,15 @@ export class Changes {
     await refreshFolders(this.#client);
   }
 
-  /** Applies a change to each entry, removes the successful ones from the list, and reports failures. */
-  async #each(folder: Place, entries: readonly Entry[], change: (entry: Entry) => Change) {
-    const done: [Entry, Outcome][] = [];
-    const refused: [Entry, Problem][] = [];
-    try {
-      const outcomes = await makeChanges(folder, entries.map(change));
-      entries.forEach((entry, index) => {
-        const outcome = outcomes[index];
-        if (outcome?.ok) done.push([entry, outcome]);
-        else if (outcome?.problem) refused.push([entry, new Problem(outcome.problem)]);
-      });
-    } catch (error) {
-      notifyProblem(error);
-    }
-    const [first] = refused;
-    if (first !== undefined) notifyProblem(summary(first, refused.length));
-    const gone = new Set(done.map(([entry]) => entry.id));
-    patchFolder(this.#client, folder, (known) => known.filter((entry) => !gone.has(entry.id)));
+  /** Takes entries that have left a folder out of its list. */
+  #drop(folder: Place, entries: readonly Arrival['entry'][]) {
+    const gone = new Set(entries.map(({ id }) => id));
+    patchFolder(this.#client, folder, (known) => known.filter(({ id }) => !gone.has(id)));
     void refreshFolders(this.#client);
-    return done;
   }
 
-  async #undo(work: Promise<unknown>) {
-    try {
-      await work;
-    } catch (error) {
-      notifyProblem(error);
-    }
+  async #undo(source: Place, arrivals: readonly Arrival[], failure: Words) {
+    report((await deliver(source, arrivals)).refused, failure);
     await refreshFolders(this.#client);
   }
 }
@@ -190,25 +172,42 @@ async function confirmEndOfAccess(
   exposed: Promise<string[]>,
   question: (what: string) => Parameters<typeof confirm>[0],
 ): Promise<boolean> {
-  let names;
-  try {
-    names = await exposed;
-  } catch (error) {
-    notifyProblem(error);
-    return false;
-  }
+  const names = await exposed;
   const [first] = names;
   if (first === undefined) return true;
   const what = names.length === 1 ? quoted(first) : counted(names.length, 'item');
   return confirm(question(what));
 }
 
-/** How a folder spells the names of entries that are about to arrive. */
-async function spellIn(target: Place, entries: readonly Entry[]): Promise<Map<string, string>> {
+/** The entries arrive under their names as the target spells them. */
+function arrivalsOf(
+  op: 'move' | 'copy',
+  folder: Place,
+  entries: readonly Entry[],
+  target: Place,
+): Promise<Arrival[]> {
   const spellings = new Spellings(target);
-  return new Map(
-    await Promise.all(entries.map(async ({ name }) => [name, await spellings.ofName(name)] as const)),
+  return Promise.all(
+    entries.map(async (entry) =>
+      arrivalOf(op, entry, childOf(folder, entry.name), childOf(target, await spellings.ofName(entry.name))),
+    ),
   );
+}
+
+function arrivalOf(op: 'move' | 'copy', entry: Arrival['entry'], from: Place, to: Place): Arrival {
+  const tree = from.ns === to.ns ? {} : { to_ns: to.ns ?? 'home' };
+  const change = (path: string): Change => ({ op, path: from.path, to: path, ...tree });
+  return { entry, to, change, isDuplicate: op === 'copy' && isSame(from, to) };
+}
+
+/** Unless it `isElsewhere`, the server knows best where the entry belongs. */
+function restoring(removed: number, entry: Arrival['entry'], to: Place, isElsewhere = false): Arrival {
+  const change = (path: string): Change => ({
+    op: 'restore_removed',
+    removed,
+    ...((isElsewhere || path !== to.path) && { to: path }),
+  });
+  return { entry, to, change };
 }
 
 function throwFirst(outcomes: Outcome[]) {
@@ -216,15 +215,22 @@ function throwFirst(outcomes: Outcome[]) {
   if (refused) throw new Problem(refused);
 }
 
-function describeEntries(entries: readonly Entry[]): string {
+function describeEntries(entries: readonly { name: string }[]): string {
   const [first] = entries;
   return entries.length === 1 && first ? quoted(first.name) : counted(entries.length, 'item');
 }
 
-function summary([entry, problem]: [Entry, Problem], count: number): Problem {
-  if (count === 1) return problem;
-  const failure = t('{what} could not be moved.', { what: counted(count, 'item') });
-  return toProblem(`${failure} ${quoted(entry.name)}: ${problem.message}`);
+/** By the names that they have now. */
+function describeArrived(arrived: readonly Arrived[]): string {
+  return describeEntries(arrived.map(({ at }) => ({ name: nameOf(at) })));
+}
+
+/** Says what was left undone. `failure` is the sentence for several entries. */
+function report(refused: readonly Refusal[], failure: Words) {
+  const [first] = refused;
+  if (first === undefined) return;
+  const several = `${t(failure, { what: counted(refused.length, 'item') })} ${quoted(first.name)}: `;
+  notifyProblem((refused.length > 1 ? several : '') + first.problem.message);
 }
 
 /** Asks before links or memberships end with a move. */

@@ -6,6 +6,7 @@ import { HOME } from '../places/place';
 import type { Folder } from './folder';
 import { keys } from './keys';
 import type { LastSeen } from './last-seen';
+import { notifyProblem } from './notices';
 import { SITE_KEY } from './site';
 
 const TRIES_MAX = 3;
@@ -18,7 +19,7 @@ export function createClient(lastSeen?: LastSeen): QueryClient {
   };
   const client: QueryClient = new QueryClient({
     queryCache: new QueryCache({ onError }),
-    mutationCache: new MutationCache({ onError }),
+    mutationCache: createMutationCache(onError),
     defaultOptions: {
       queries: {
         // Ignore the browser's online status: a local server needs no internet.
@@ -31,6 +32,22 @@ export function createClient(lastSeen?: LastSeen): QueryClient {
   });
   if (lastSeen) restore(client, lastSeen);
   return client;
+}
+
+/** A form shows the failure of its change. If it was closed meanwhile, or has sent another, a notice does. */
+function createMutationCache(onError: (error: Error) => void): MutationCache {
+  const unwatched = new WeakSet<object>();
+  const cache = new MutationCache({
+    onError: (error, _variables, _result, mutation) => {
+      onError(error);
+      if (unwatched.has(mutation) && mutation.options.onError !== notifyProblem) notifyProblem(error);
+    },
+  });
+  cache.subscribe((event) => {
+    if (event.type === 'observerRemoved') unwatched.add(event.mutation);
+    if (event.type === 'observerAdded') unwatched.delete(event.mutation);
+  });
+  return cache;
 }
 
 function restore(client: QueryClient, { session, site, home, details }: LastSeen) {

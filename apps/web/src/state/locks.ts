@@ -1,6 +1,6 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query';
 import { use } from 'react';
-import { fetchItem, placeOf } from '../api/items';
+import { checkDocument, type FileId } from '../api/collab';
 import { fetchLocks, releaseLock, takeLock } from '../api/locks';
 import type { HeldLock } from '../api/schema';
 import { childOf, type Place } from '../places/place';
@@ -28,15 +28,15 @@ export function useLock(folder: Place, name: string): HeldLock | undefined {
 }
 
 /** Names the lock that keeps the user from editing a file, if there is one. */
-export function useObstacle(file: string, isRefused: boolean): string | undefined {
-  const login = use(SessionContext)?.login;
-  const { data } = useQuery({
-    queryKey: keys.obstacle(file),
-    queryFn: async () => fetchLocks(placeOf(await fetchItem(file))),
+export function useObstacle(file: FileId, isRefused: boolean): string | undefined {
+  const { data, isSuccess, isFetchedAfterMount } = useQuery({
+    queryKey: keys.obstacle(file.id),
+    queryFn: ({ signal }) => checkDocument(file, signal),
     enabled: isRefused,
     staleTime: 0,
   });
-  const lock = data?.find(({ holder, by_program }) => by_program || holder.login !== login);
+  // An earlier answer may name a lock that has ended.
+  const lock = isSuccess && isFetchedAfterMount ? data.lock : undefined;
   return isRefused && lock ? describeLock(lock) : undefined;
 }
 

@@ -1,14 +1,25 @@
 /** Names that look the same but differ in their bytes, and files that operating systems leave behind. */
-import { fetchEntries } from '../api/files';
+import { fetchEntries, isSyncRecords } from '../api/files';
 import type { Entry } from '../api/schema';
 import { childOf, type Place } from '../places/place';
 import type { Picked } from '../upload/pick';
+import { t } from '../words/words';
 import { TaskLimiter } from './limiter';
 
 const SYSTEM_FILES = new Set(['.DS_Store', 'Thumbs.db', 'desktop.ini']);
 
 export function isSystemFile({ name, kind }: Pick<Entry, 'name' | 'kind'>): boolean {
   return kind === 'file' && SYSTEM_FILES.has(name);
+}
+
+/** Why a typed name cannot be used, if so. An entry must not vanish under the name that it is given. */
+export function faultOfName(entry: Pick<Entry, 'name' | 'kind'>): string | undefined {
+  if (entry.name.includes('/')) return t('Names cannot contain a slash.');
+  if (/^[\s\p{Cc}\p{Default_Ignorable_Code_Point}]+$/u.test(entry.name))
+    return t('A name needs a visible character.');
+  if (isSystemFile(entry) || isSyncRecords(entry))
+    return t('This name is reserved for the system, and would hide the item.');
+  return undefined;
 }
 
 /**

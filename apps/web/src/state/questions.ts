@@ -1,4 +1,7 @@
 import { useSyncExternalStore } from 'react';
+import type { Kind } from '../api/schema';
+import type { Place } from '../places/place';
+import { Store } from './store';
 
 /** A step that the user must confirm. */
 export interface Question {
@@ -37,4 +40,35 @@ export function useQuestion() {
     },
     () => open,
   );
+}
+
+/** An entry is to go to a place that is taken. */
+export interface NameQuestion {
+  place: Place;
+  /** Of the entry that arrives. */
+  kind: Kind;
+  canReplace: boolean;
+  /** How many more such questions would follow. */
+  others: number;
+}
+
+export type NameAnswer =
+  | { choice: 'replace' | 'keep-both' | 'skip'; isForAll: boolean }
+  | { choice: 'rename'; name: string; isForAll?: undefined };
+
+/** The first is shown, and the others wait. */
+export const nameQuestions = new Store<
+  readonly (NameQuestion & { id: number; answer: (answer: NameAnswer) => void })[]
+>([]);
+let count = 0;
+
+export function askAboutName(question: NameQuestion): Promise<NameAnswer> {
+  const id = ++count;
+  return new Promise((resolve) => {
+    const answer = (given: NameAnswer) => {
+      nameQuestions.set(nameQuestions.get().filter((each) => each.id !== id));
+      resolve(given);
+    };
+    nameQuestions.set([...nameQuestions.get(), { ...question, id, answer }]);
+  });
 }

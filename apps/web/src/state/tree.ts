@@ -22,6 +22,17 @@ export async function findTrees(folder: Place): Promise<Place[]> {
   return trees;
 }
 
+/** The folder on the way to a place that is closed to the user, if there is one. */
+export async function findClosed(place: Place): Promise<{ place: Place; entry: Entry } | null> {
+  let at = withPath(place, []);
+  for (const name of namesOf(place)) {
+    const entry = await findEntry(at, name);
+    at = childOf(at, name);
+    if (entry?.closed) return { place: at, entry };
+  }
+  return null;
+}
+
 async function findEntry(folder: Place, name: string): Promise<Entry | undefined> {
   const { signal } = new AbortController();
   let after: string | undefined;

@@ -2,6 +2,7 @@ import * as ContextMenu from '@radix-ui/react-context-menu';
 import * as DropdownMenu from '@radix-ui/react-dropdown-menu';
 import { EllipsisVertical, type LucideIcon } from 'lucide-react';
 import { useState, type MouseEvent, type ReactNode } from 'react';
+import { act } from '../state/act';
 import { isPhone } from '../state/device';
 import { t } from '../words/words';
 import { IconButton } from './Button';
@@ -63,7 +64,7 @@ export function Menu({ actions, onOpen, children }: MenuProps) {
                 'aria-checked': action.isChosen,
               })}
               onPointerUp={ignoreForSheet}
-              onSelect={() => void action.run()}
+              onSelect={() => act(action.run)}
             >
               <ActionText {...action} />
             </DropdownMenu.Item>
@@ -86,7 +87,7 @@ export function ContextMenuArea({ actions, children }: { actions: readonly Actio
               key={action.label}
               className={classOf(action, actions[index - 1])}
               onPointerUp={ignoreForSheet}
-              onSelect={() => void action.run()}
+              onSelect={() => act(action.run)}
             >
               <ActionText {...action} />
             </ContextMenu.Item>

@@ -1,5 +1,6 @@
 import { X } from 'lucide-react';
-import { useEffect, useState } from 'react';
+import { useEffect, useRef, useState } from 'react';
+import { act } from '../state/act';
 import { dismiss, useNotices, type Notice } from '../state/notices';
 import { IconButton } from './Button';
 import { t } from '../words/words';
@@ -9,9 +10,20 @@ const DISPLAY_TIME = 8000;
 
 /** The toast area. */
 export function Notices() {
+  const notices = useNotices();
+  const area = useRef<HTMLDivElement>(null);
+  const problem = notices.findLast(({ isProblem }) => isProblem)?.id;
+  useEffect(() => {
+    const shown = area.current;
+    if (problem === undefined || !shown || !document.querySelector('.dialog:modal')) return undefined;
+    // Only a popover is drawn above a modal dialog.
+    shown.popover = 'manual';
+    shown.showPopover();
+    return () => shown.removeAttribute('popover');
+  }, [problem]);
   return (
-    <div className="notices" role="status" aria-live="polite">
-      {useNotices().map((notice) => (
+    <div ref={area} className="notices" role="status" aria-live="polite">
+      {notices.map((notice) => (
         <NoticeLine key={notice.id} notice={notice} />
       ))}
     </div>
@@ -44,7 +56,7 @@ function NoticeLine({ notice }: { notice: Notice }) {
           className="notice-action"
           onClick={() => {
             dismiss(id);
-            void action.run();
+            act(action.run);
           }}
         >
           {action.label}

@@ -29,14 +29,15 @@ export function Empty({ icon, title, children }: { icon: ReactNode; title: strin
 
 /** Why a page or list cannot be shown. */
 export function Failed({ error, onRetry }: { error: unknown; onRetry?: () => unknown }) {
+  const { message, isAccessEnded } = toProblem(error);
   return (
     <div className="state" role="alert">
       <span className="state-icon state-problem" aria-hidden>
         <CircleAlert />
       </span>
-      <h2>{t('Unable to load')}</h2>
-      <p className="soft">{toProblem(error).message}</p>
-      {onRetry && <Button onClick={() => void onRetry()}>{t('Try again')}</Button>}
+      <h2>{isAccessEnded ? t('You no longer have access') : t('Unable to load')}</h2>
+      <p className="soft">{message}</p>
+      {onRetry && <Button onClick={() => onRetry()}>{t('Try again')}</Button>}
     </div>
   );
 }

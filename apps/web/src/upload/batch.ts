@@ -4,7 +4,7 @@ import type { StoredFiles } from '../api/schema';
 import { post, diagnoseFailure } from './post';
 import type { Sending } from './queue';
 
-/** Uploads small files to one namespace in a single request: a header line, then their content. */
+/** Uploads small files in a single request: a header line, then their content. */
 export async function sendBatch(
   files: readonly Sending[],
   onSent: (bytes: number) => void,
@@ -12,10 +12,12 @@ export async function sendBatch(
 ): Promise<(Problem | undefined)[]> {
   const [first] = files;
   if (first === undefined) return [];
-  const manifest = files.map(({ file: { size, lastModified: modified, type }, to: { path }, isNew }) => {
-    return { path, size, modified, type, replace: !isNew };
-  });
-  const line = new TextEncoder().encode(`${JSON.stringify({ ns: first.to.ns, files: manifest })}\n`);
+  const manifest = files.map(
+    ({ file: { size, lastModified: modified, type }, to: { ns, path }, isNew, etag }) => {
+      return { ns, path, size, modified, type, replace: !isNew, etag };
+    },
+  );
+  const line = new TextEncoder().encode(`${JSON.stringify({ files: manifest })}\n`);
   try {
     const response = await post({
       method: 'POST',

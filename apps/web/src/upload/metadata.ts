@@ -5,7 +5,7 @@ export const TUS_VERSION = { 'Tus-Resumable': '1.0.0' };
 export function startHeaders(
   file: File,
   { ns, path }: { ns?: string | undefined; path: string },
-  isNew: boolean,
+  { isNew, etag }: { isNew: boolean; etag?: string | undefined },
 ): Record<string, string> {
   const metadata = {
     path,
@@ -16,5 +16,10 @@ export function startHeaders(
   };
   const base64 = (text: string) => btoa(String.fromCharCode(...new TextEncoder().encode(text)));
   const pairs = Object.entries(metadata).flatMap(([name, text]) => (text ? `${name} ${base64(text)}` : []));
-  return { ...TUS_VERSION, 'Upload-Length': String(file.size), 'Upload-Metadata': pairs.join(',') };
+  return {
+    ...TUS_VERSION,
+    ...(etag !== undefined && { 'If-Match': `"${etag}"` }),
+    'Upload-Length': String(file.size),
+    'Upload-Metadata': pairs.join(','),
+  };
 }

@@ -1,3 +1,4 @@
+import { learnHolders } from '../api/holders';
 import { offline, parseProblem, Problem } from '../api/problem';
 import { t } from '../words/words';
 
@@ -19,8 +20,10 @@ export function post({ method, address, headers, body, onSent, signal }: Post): 
     for (const [name, value] of Object.entries(headers)) request.setRequestHeader(name, value);
     request.upload.onprogress = ({ loaded }) => onSent?.(loaded);
     request.onload = () => {
-      if (request.status < 300) done(request);
-      else fail(parseProblem(request.status, request.responseText));
+      void learnHolders(request.responseText).then(() => {
+        if (request.status < 300) done(request);
+        else fail(parseProblem(request.status, request.responseText));
+      });
     };
     request.onerror = () => void diagnoseFailure(body).then(fail);
     request.onabort = () => fail(offline());

@@ -3,10 +3,11 @@ import { Problem } from '../api/problem';
 import type { Place } from '../places/place';
 import type { SavedUpload } from './saved';
 import { copyName } from './names';
-import { placeOf, UploadQueue, type QueueDeps, type Sending, type Upload } from './queue';
+import { UploadQueue, type QueueDeps, type Sending, type Upload } from './queue';
 
 const FOLDER: Place = { path: '/in' };
-const refusal = (code: Problem['code']) => new Problem({ title: '', status: 0, code, detail: code });
+const refusal = (code: Problem['code'], more = {}) =>
+  new Problem({ title: '', status: 0, code, detail: code, ...more });
 
 /** A fake server that stores uploads, except those that `refuses` rejects. */
 class Server implements QueueDeps {
@@ -32,19 +33,26 @@ class Server implements QueueDeps {
     if (this.isStalled) await new Promise((done) => signal.addEventListener('abort', done));
     this.sending -= 1;
     if (signal.aborted) throw refusal('offline');
-    return files.map(({ to: { path }, isNew }) => {
+    return files.map(({ to: { path }, isNew, etag }) => {
       const code = this.refuses.get(path)?.shift();
       if (code !== undefined) return refusal(code);
-      if (isNew && this.files.includes(path)) return refusal('exists');
+      const found = String(this.files.filter((each) => each === path).length);
+      if (isNew && this.files.includes(path)) return refusal('exists', { etag: found });
+      if (!isNew && etag !== found) return refusal('changed', { etag: found });
       this.files.push(path);
       return undefined;
     });
   }
 
-  createFolders(_: Place, paths: string[][]) {
+  prepareFolders(top: Place, paths: string[][]) {
     this.folders.push(...paths.map((path) => path.join('/')));
-    return Promise.resolve(paths.map((path) => (path.includes('taken') ? refusal('exists') : undefined)));
+    const anchorOf = (names: string[]) => ({ ns: 'anchor', path: [top.path, ...names].join('/'), id: '1' });
+    return Promise.resolve(
+      paths.map((path) => (path.includes('taken') ? refusal('exists') : anchorOf(path))),
+    );
   }
+
+  findAgain = () => Promise.resolve({ ns: 'anchor', path: '/found again', id: '1' });
 }
 
 let server: Server;
@@ -78,7 +86,7 @@ const states = () => queue.uploads.map((upload) => upload.state).join(' ');
 test('folders are created first, then small files are batched', async () => {
   add('a/b/1', 'a/2', 'a/empty/', '3');
   await settled();
-  expect(server.folders).toEqual(['a/empty', 'a/b']);
+  expect(server.folders).toEqual(['a/empty', 'a/b', 'a', '']);
   expect(server.files).toEqual(['/in/a/b/1', '/in/a/2', '/in/3']);
   expect(server.requests).toEqual([3]);
   expect(queue.isBusy).toBe(false);
@@ -91,7 +99,7 @@ test('large files are sent separately from other files, five at a time', async (
   expect(server.requests).toEqual([1, 1, 1, 1, 1, 1]);
   queue.setPaused(true);
   add('a', 'b');
-  queue.add({ ns: '7', path: '/' }, { files: [{ names: ['c'], file: new File([], 'c') }], folders: [] });
+  queue.add({ link: '7', path: '/in' }, { files: [{ names: ['c'], file: new File([], 'c') }], folders: [] });
   queue.setPaused(false);
   await settled();
   expect(server.requests.slice(6)).toEqual([2, 1]);
@@ -124,7 +132,7 @@ test('a name conflict prompts the user, whose choice can apply to all', async ()
   queue.answer(a, 'keep-both', false);
   queue.answer(b, 'skip', false);
   await settled();
-  expect(placeOf(a).path).toBe('/in/a (3).txt');
+  expect(server.files.at(-1)).toBe('/in/a (3).txt');
   queue.answer(c, 'replace', true);
   await settled();
   expect(states()).toBe('done skipped done done done');
@@ -170,7 +178,14 @@ test('copies get numbered names', () => {
 });
 
 test('uploads left by a closed page resume, or are matched with the next selection', async () => {
-  const common = { folder: FOLDER, isFolder: false, modified: 7, copy: 2, begun: {} };
+  const common = {
+    folder: FOLDER,
+    into: { ns: 'anchor', path: '/' },
+    isFolder: false,
+    modified: 7,
+    copy: 2,
+    begun: {},
+  };
   const saved = (name: string, more: Partial<SavedUpload> = {}): SavedUpload => {
     return { ...common, batch: {}, names: ['a', name], size: 3, ...more };
   };
@@ -198,4 +213,47 @@ test('uploads left by a closed page resume, or are matched with the next selecti
     'changed done',
   ]);
   expect(server.discarded).toEqual(['/uploads/1']);
+});
+
+test('a retry asks again if the file has changed since it was to be replaced', async () => {
+  server.files = ['/in/a'];
+  add('a');
+  await settled();
+  const [upload] = queue.uploads as [Upload];
+  server.refuses.set('/in/a', ['locked']);
+  queue.answer(upload, 'replace', true);
+  await settled();
+  server.files.push('/in/a');
+  queue.retry();
+  await settled();
+  expect([states(), upload.hasChanged, server.files.length]).toEqual(['asking', true, 2]);
+  queue.answer(upload, 'replace', false);
+  await settled();
+  expect([states(), server.files.length]).toEqual(['done', 3]);
+});
+
+test('after a reload, only what has its folder and was never refused is sent unasked', async () => {
+  const into = { ns: 'anchor', path: '/seen', id: '1' };
+  const saved = (name: string, more: Partial<SavedUpload>): SavedUpload => {
+    const common = { folder: FOLDER, isFolder: false, modified: 7, copy: 2, begun: {}, size: 1 };
+    return { ...common, batch: { answer: 'replace' }, names: [name], file: new File(['x'], 'x'), ...more };
+  };
+  server.files = ['/seen/taken', '/in/earlier'];
+  queue.restore([
+    saved('sent', { into }),
+    saved('taken', { into }),
+    saved('locked', { into, refusal: { title: '', status: 423, code: 'locked', detail: '' } }),
+    saved('ended', {
+      into,
+      refusal: { title: '', status: 403, code: 'denied', detail: '', is_access_ended: true },
+    }),
+    saved('earlier', { answer: 'replace', begun: { address: '/uploads/1' } }),
+  ]);
+  await settled();
+  expect(states()).toBe('done asking failed failed failed');
+  expect(server.discarded).toEqual(['/uploads/1']);
+  queue.retry();
+  await settled();
+  expect(states()).toBe('done asking done done asking');
+  expect(server.files.slice(2)).toEqual(['/seen/sent', '/seen/locked', '/found again/ended']);
 });

@@ -1,8 +1,10 @@
-import { toProblem, type Problem } from '../api/problem';
+import { Problem, toProblem } from '../api/problem';
+import type { FolderAnchor } from '../api/schema';
 import { childOf, type Place } from '../places/place';
+import { t } from '../words/words';
 import type { SavedUpload } from './saved';
 import type { Picked } from './pick';
-import { copyName } from './names';
+import { targetOf } from './target';
 
 /** `missing`: the page was closed, and the file has to be chosen again. */
 export type UploadState =
@@ -29,8 +31,12 @@ export interface UploadAttempt {
 export interface Upload {
   readonly id: number;
   readonly batch: Batch;
-  /** The folder that it was dropped on. */
+  /** The folder that it was dropped on, by the path that it had then. */
   readonly folder: Place;
+  /** That folder itself, if the page knew it. */
+  from?: FolderAnchor;
+  /** The folder that holds the file. Nothing is sent without it. */
+  into?: FolderAnchor;
   /** The path from that folder to the file. */
   readonly names: readonly string[];
   /** Whether this is an empty folder rather than a file. */
@@ -44,6 +50,10 @@ export interface Upload {
   sent: number;
   problem?: Problem;
   answer?: ConflictResolution;
+  /** The ETag of the file that has its name, which is all that "replace" may replace. */
+  existing?: string;
+  /** That file has changed since the user chose to replace it. */
+  hasChanged?: boolean;
   /** The copy number for "keep both", starting at 2. */
   copy: number;
   tries: number;
@@ -71,8 +81,10 @@ export interface QueueDeps {
   ): Promise<(Problem | undefined)[]>;
   /** Discards a partial upload on the server. */
   discardUpload(address: string): void;
-  /** Creates folders with their parents and returns each one's error, if any. */
-  createFolders(folder: Place, paths: string[][]): Promise<(Problem | undefined)[]>;
+  /** Creates folders with their parents and returns each one's anchor or error. */
+  prepareFolders(top: Place, paths: string[][]): Promise<(FolderAnchor | Problem)[]>;
+  /** Returns a new anchor for the folder with this id. */
+  findAgain(id: string): Promise<FolderAnchor>;
   pause(time: number): Promise<void>;
   /** Called when the visible state changes. */
   changed(): void;
@@ -99,6 +111,9 @@ interface Group {
 /**
  * Uploads several files at a time. A failed upload does not block the others, and stays listed until it is
  * cleared.
+ *
+ * It may send long after the user has looked, so a file goes to the folder that they saw, wherever that is now, and
+ * replaces only what they were asked about. What the server has refused waits for them, also after a reload.
  */
 export class UploadQueue {
   uploads: readonly Upload[] = [];
@@ -126,13 +141,14 @@ export class UploadQueue {
   setPaused(isPaused: boolean) {
     this.#isPaused = isPaused;
     if (isPaused) this.#sending.forEach((group) => this.#stop(group));
+    if (isPaused) this.uploads.forEach(forgetReplaceAll);
     this.#pump();
   }
 
-  /** Without `answer`, the user is asked about each name that is taken. */
-  add(folder: Place, { files, folders }: Picked, answer?: ConflictResolution) {
-    const found = this.#find(folder, files);
-    const common = { batch: { answer }, folder, copy: 2 };
+  /** Without `answer`, the user is asked about each name that is taken. `from` is the folder as they see it. */
+  add(folder: Place, { files, folders }: Picked, answer?: ConflictResolution, from = anchorOfTop(folder)) {
+    const found = this.#find(folder, from, files);
+    const common = { batch: { answer }, folder, from, copy: 2 };
     const added = [
       ...folders.map((names) => ({ ...common, names, isFolder: true, size: 0, modified: 0, begun: {} })),
       ...files
@@ -146,16 +162,28 @@ export class UploadQueue {
     const isShown = ({ state }: Upload) => state === 'failed' || state === 'missing';
     this.uploads = [...(this.isBusy ? this.uploads : this.uploads.filter(isShown)), ...added];
     this.#deps.changed();
-    this.#prepare([...found.values(), ...added]);
+    this.#prepare(added);
+    void this.#resume([...found.values()]);
   }
 
   /** Resumes uploads left by a closed page. */
   restore(saved: readonly SavedUpload[]): readonly Upload[] {
     const batches = new Map<ConflictResolution | undefined, Batch>();
-    const restored = saved.map((each) => {
-      const batch = batches.get(each.batch.answer) ?? each.batch;
-      batches.set(batch.answer, batch);
-      return this.#create({ ...each, batch });
+    const restored = saved.map(({ refusal, ...each }) => {
+      // "Replace all" was said of the files as they were then.
+      const answer = each.batch.answer === 'replace' ? undefined : each.batch.answer;
+      const batch = batches.get(answer) ?? { answer };
+      batches.set(answer, batch);
+      const upload = this.#create({ ...each, batch });
+      if (upload.state === 'done') return upload;
+      if (refusal) upload.problem = new Problem(refusal, refusal.text);
+      // All that is known of its folder is a path, which may lead to another by now.
+      if (upload.into === undefined) {
+        upload.problem ??= unsent();
+        this.#forgetAttempt(upload);
+      }
+      if (upload.problem && upload.state === 'waiting') upload.state = 'failed';
+      return upload;
     });
     this.uploads = [...this.uploads, ...restored];
     this.#deps.changed();
@@ -170,7 +198,7 @@ export class UploadQueue {
   }
 
   /** Matches newly picked files to uploads whose file was missing. */
-  #find(folder: Place, files: Picked['files']): Map<File, Upload> {
+  #find(folder: Place, from: FolderAnchor | undefined, files: Picked['files']): Map<File, Upload> {
     const found = new Map<File, Upload>();
     const missing = this.uploads.filter(({ state }) => state === 'missing');
     if (missing.length === 0) return found;
@@ -179,6 +207,9 @@ export class UploadQueue {
     for (const upload of missing) {
       const file = chosen.get(keyOf(childOf(upload.folder, ...upload.names)));
       if (file === undefined) continue;
+      const isElsewhere =
+        upload.folder.path === folder.path && from?.id && upload.from?.id && from.id !== upload.from.id;
+      if (isElsewhere) continue;
       if (file.size === upload.size && file.lastModified === upload.modified) {
         found.set(file, Object.assign(upload, { file, state: 'waiting' }));
       } else {
@@ -218,11 +249,32 @@ export class UploadQueue {
 
   /** Retries failed uploads. */
   retry() {
-    const failed = this.uploads.filter(({ state }) => state === 'failed');
-    for (const upload of failed)
+    void this.#resume(this.uploads.filter(({ state }) => state === 'failed'));
+  }
+
+  /** Only the user's word lets an upload go on under a new access, or follow its folder to another owner. */
+  async #resume(uploads: readonly Upload[]) {
+    const lost = uploads.filter(({ problem }) => problem?.isAccessEnded || problem?.code === 'not_found');
+    for (const upload of uploads) {
       Object.assign(upload, { state: 'waiting', sent: 0, tries: 0, problem: undefined });
+      forgetReplaceAll(upload);
+    }
     this.#deps.changed();
-    this.#prepare(failed);
+    const found = new Map<string, FolderAnchor | undefined>();
+    for (const upload of lost) {
+      const key = upload.into ? 'into' : 'from';
+      const id = upload[key]?.id;
+      if (id === undefined || upload.folder.link !== undefined) continue;
+      if (!found.has(id)) found.set(id, await this.#deps.findAgain(id).catch(() => undefined));
+      upload[key] = found.get(id) ?? upload[key];
+      this.#forgetAttempt(upload);
+    }
+    this.#prepare(uploads);
+  }
+
+  #forgetAttempt(upload: Upload) {
+    if (upload.begun.address !== undefined) this.#deps.discardUpload(upload.begun.address);
+    upload.begun = {};
   }
 
   /** Removes all uploads that will not continue by themselves. */
@@ -233,27 +285,30 @@ export class UploadQueue {
   }
 
   #prepare(uploads: readonly Upload[]) {
-    const folders = new Map(uploads.map(({ folder }) => [JSON.stringify(folder), folder]));
-    for (const [key, folder] of folders) {
-      void this.#prepareIn(
-        folder,
-        uploads.filter((upload) => JSON.stringify(upload.folder) === key),
-      );
-    }
+    const waiting = uploads.filter(({ state }) => state === 'waiting');
+    for (const group of Map.groupBy(waiting, (upload) => JSON.stringify(topOf(upload))).values())
+      void this.#prepareIn(group);
   }
 
-  /** Creates the folders first, so that files can be uploaded in any order. */
-  async #prepareIn(folder: Place, all: readonly Upload[]) {
-    const uploads = all.filter(({ state }) => state === 'waiting');
-    const paths = leafFolders(uploads.map(folderNames));
-    const refused = await this.#createFolders(folder, paths);
+  /** Creates the folders first, so that files can be uploaded in any order. All were dropped on one folder. */
+  async #prepareIn(uploads: readonly Upload[]) {
+    const keyOf = (upload: Upload) => folderNames(upload).join('/');
+    for (const upload of uploads) if (keyOf(upload) === '') upload.into ??= upload.from;
+    const lacking = uploads.filter(({ into }) => into === undefined);
+    const keys = [...new Set(lacking.map(keyOf))];
+    const paths = keys.map((key) => (key === '' ? [] : key.split('/')));
+    const results = lacking[0]
+      ? await this.#deps
+          .prepareFolders(topOf(lacking[0]), paths)
+          .catch((error: unknown) => paths.map(() => toProblem(error)))
+      : [];
+    const folders = new Map(keys.map((key, index) => [key, results[index]]));
     const ready: Upload[] = [];
     for (const upload of uploads.filter(({ state }) => state === 'waiting')) {
-      const names = folderNames(upload);
-      const problem = refused.get(names.join('/'));
-      if (problem !== undefined) Object.assign(upload, { state: 'failed', problem });
+      const into = upload.into ?? folders.get(keyOf(upload)) ?? unsent();
+      if (into instanceof Problem) Object.assign(upload, { state: 'failed', problem: into });
       else if (upload.isFolder) upload.state = 'done';
-      else ready.push(upload);
+      else ready.push(Object.assign(upload, { into }));
     }
     // Small files first, so that they batch together and most files finish early.
     this.#waiting = [
@@ -263,19 +318,6 @@ export class UploadQueue {
     ];
     if (paths.length > 0) this.#deps.stored();
     this.#pump();
-  }
-
-  /** Returns the folders that failed, with their errors. */
-  async #createFolders(folder: Place, paths: string[][]): Promise<Map<string, Problem>> {
-    const refused = new Map<string, Problem>();
-    if (paths.length === 0) return refused;
-    const problems = await this.#deps.createFolders(folder, paths).catch((error: unknown) => {
-      return paths.map(() => toProblem(error));
-    });
-    problems.forEach((problem, index) => {
-      if (problem !== undefined) refused.set(paths[index]?.join('/') ?? '', problem);
-    });
-    return refused;
   }
 
   #pump() {
@@ -345,6 +387,7 @@ export class UploadQueue {
       } else if (problem.isTransient && (upload.tries < TRIES_MAX || problem.code === 'offline')) {
         // Retry automatically after a lost connection.
         Object.assign(upload, { state: 'waiting', sent: 0 });
+        if (problem.code === 'offline') forgetReplaceAll(upload);
         later.push(upload);
         pause = Math.max(pause, problem.retryAfter ?? 500 * 2 ** Math.min(upload.tries++, TRIES_MAX));
       } else {
@@ -358,8 +401,17 @@ export class UploadQueue {
   #handleFailure(upload: Upload, problem: Problem) {
     upload.sent = 0;
     const answer = upload.answer ?? upload.batch.answer;
-    if (problem.code !== 'exists' || upload.answer === 'replace' || upload.copy >= COPIES_MAX) {
+    const { code, etag } = problem;
+    const wasReplacing = upload.answer === 'replace';
+    // Only a file has an ETag, and nothing else can be replaced.
+    const isAskable = code === 'changed' || (code === 'exists' && !(wasReplacing && etag === undefined));
+    if (isAskable) upload.existing = etag;
+    if (!isAskable || upload.copy >= COPIES_MAX) {
       Object.assign(upload, { state: 'failed', problem });
+    } else if (wasReplacing) {
+      Object.assign(upload, { state: 'asking', answer: undefined, hasChanged: true });
+      forgetReplaceAll(upload);
+      this.#forgetAttempt(upload);
     } else if (answer === undefined) {
       upload.state = 'asking';
     } else {
@@ -376,7 +428,7 @@ export class UploadQueue {
   #applyResolution(upload: Upload, answer: ConflictResolution) {
     if (upload.answer === 'keep-both') upload.copy += 1;
     upload.answer = answer;
-    upload.begun = {};
+    this.#forgetAttempt(upload);
     upload.state = answer === 'skip' ? 'skipped' : 'waiting';
     if (answer !== 'skip') this.#waiting.unshift(upload);
   }
@@ -391,34 +443,38 @@ function isSmall({ size }: Upload): boolean {
   return size <= SMALL_SIZE_MAX;
 }
 
-/** Whether both are small and go to the same namespace. */
+/** Whether both are small and go through the same link, if any. */
 function canShareBatch(one: Upload, other: Upload): boolean {
-  const isSameTree = one.folder.ns === other.folder.ns && one.folder.link === other.folder.link;
-  return isSmall(one) && isSmall(other) && isSameTree;
+  return isSmall(one) && isSmall(other) && one.folder.link === other.folder.link;
 }
 
 function sendingOf(upload: Upload): Sending[] {
-  const { file, answer, begun } = upload;
-  return file === undefined ? [] : [{ file, to: placeOf(upload), isNew: answer !== 'replace', begun }];
+  const { file, folder, into, begun } = upload;
+  if (file === undefined || into === undefined) return [];
+  const { to, ...condition } = targetOf(upload, into);
+  return [{ file, to: { ...to, link: folder.link }, ...condition, begun }];
 }
 
-/** A file's destination, with a numbered name for "keep both". */
-export function placeOf({ folder, names, answer, copy }: Upload): Place {
-  const name = names.at(-1) ?? '';
-  return childOf(folder, ...names.slice(0, -1), answer === 'keep-both' ? copyName(name, copy) : name);
+/** The top of a home or of a link is always the same folder. */
+function anchorOfTop({ ns, path }: Place): FolderAnchor | undefined {
+  return ns === undefined && path === '/' ? { ns: 'home', path } : undefined;
+}
+
+/** The folder that an upload was dropped on. */
+function topOf({ folder, from }: Upload): Place {
+  return from ? { link: folder.link, ns: from.ns, path: from.path } : folder;
+}
+
+/** "Replace all" does not cover what others save while the queue cannot work. */
+function forgetReplaceAll({ batch }: Upload) {
+  if (batch.answer === 'replace') batch.answer = undefined;
+}
+
+function unsent(): Problem {
+  const detail = t('This was not sent before the page closed. Retry if you still want it uploaded.');
+  return new Problem({ title: 'Unsent', status: 0, code: 'unsent', detail });
 }
 
 function folderNames({ names, isFolder }: Upload): readonly string[] {
   return isFolder ? names : names.slice(0, -1);
-}
-
-/** The leaf folders. Creating them creates all the others. */
-function leafFolders(paths: readonly (readonly string[])[]): string[][] {
-  const all = new Set<string>();
-  const inner = new Set<string>();
-  for (const path of paths) {
-    all.add(path.join('/'));
-    for (let length = 0; length < path.length; length++) inner.add(path.slice(0, length).join('/'));
-  }
-  return [...all].filter((path) => path !== '' && !inner.has(path)).map((path) => path.split('/'));
 }

@@ -1,3 +1,4 @@
+import type { ProblemDocument } from '../api/problem';
 import { uploadInBackground } from '../state/offline';
 import type { Upload } from './queue';
 import { change, list, lockOf, type Key } from './store';
@@ -7,7 +8,10 @@ export type SavedUpload = Pick<
   Upload,
   'batch' | 'folder' | 'names' | 'isFolder' | 'size' | 'modified' | 'copy' | 'begun'
 > &
-  Partial<Pick<Upload, 'answer' | 'file' | 'sent'>>;
+  Partial<Pick<Upload, 'from' | 'into' | 'answer' | 'existing' | 'file' | 'sent'>> & {
+    /** Why it waits for the user. */
+    refusal?: ProblemDocument & { text?: string };
+  };
 
 /**
  * Browsers copy the files that they store, so both single and total sizes are capped. Larger files are saved
@@ -107,13 +111,12 @@ export class UploadStore {
         this.#known.delete(upload);
       }
       for (const upload of open) {
-        const { batch, folder, names, isFolder, size, modified, copy, begun, answer } = upload;
-        const snapshot = JSON.stringify([batch, copy, begun, answer]);
+        const saved = factsOf(upload);
+        const snapshot = JSON.stringify(saved);
         const known = this.#known.get(upload);
         if (known?.snapshot === snapshot) continue;
         const key: Key = known?.key ?? [this.#owner, this.#page, upload.id];
-        const saved: SavedUpload = { batch, folder, names, isFolder, size, modified, copy, begun };
-        facts.put(answer === undefined ? saved : { ...saved, answer }, key);
+        facts.put(saved, key);
         this.#known.set(upload, { key, snapshot, hasFile: known?.hasFile ?? false });
         if (known === undefined) added.push(upload);
       }
@@ -140,6 +143,15 @@ export class UploadStore {
     this.#isReady = false;
     await forgetUploads(this.#owner);
   }
+}
+
+function factsOf(upload: Upload): SavedUpload {
+  const { batch, folder, from, into, names, isFolder, size, modified, copy, begun, answer, existing } =
+    upload;
+  const facts = { batch, folder, from, into, names, isFolder, size, modified, copy, begun, answer, existing };
+  if (upload.problem === undefined) return facts;
+  const { code, status, detail, message: text, isAccessEnded } = upload.problem;
+  return { ...facts, refusal: { title: '', code, status, detail, text, is_access_ended: isAccessEnded } };
 }
 
 /** Whether an upload may still reach the server. */

@@ -1,7 +1,8 @@
-import { fetchEntry, uploadAddress, makeChanges } from '../api/files';
+import { fetchEntry, prepareFolders, uploadAddress } from '../api/files';
 import { fetchVersion } from '../api/history';
+import { fetchItem, placeOf } from '../api/items';
 import { Problem, toProblem } from '../api/problem';
-import { childOf, type Place } from '../places/place';
+import type { FolderAnchor } from '../api/schema';
 import { post } from './post';
 import type { Sending } from './queue';
 import { requestSizeMax, shrinkAfter } from './request-size';
@@ -53,12 +54,13 @@ function sizeOf(files: readonly Sending[]): number {
 }
 
 async function sendOne(sending: Sending, onSent: (bytes: number) => void, signal: AbortSignal) {
-  const { file, to, isNew, begun } = sending;
+  const { file, to, isNew, etag, begun } = sending;
   const isSmall = file.size <= Math.min(SINGLE_REQUEST_SIZE_MAX, requestSizeMax([sending]));
   if (isSmall && begun.address === undefined) {
     const headers = {
       'Content-Type': file.type || 'application/octet-stream',
       ...(isNew && { 'If-None-Match': '*' }),
+      ...(etag !== undefined && { 'If-Match': `"${etag}"` }),
     };
     const address = uploadAddress(to, file.lastModified);
     try {
@@ -87,12 +89,9 @@ async function isAlreadyStored({ file, to }: Sending, signal: AbortSignal): Prom
   }
 }
 
-export async function createFolders(folder: Place, paths: string[][]): Promise<(Problem | undefined)[]> {
-  const changes = paths.map((names) => ({
-    op: 'mkdir' as const,
-    path: childOf(folder, ...names).path,
-    parents: true,
-  }));
-  const outcomes = await makeChanges(folder, changes);
-  return outcomes.map(({ problem }) => problem && new Problem(problem));
+/** Where a folder is now, also after a move to another owner, under the access that the user has now. */
+export async function findAgain(id: string): Promise<FolderAnchor> {
+  const [found] = await prepareFolders(placeOf(await fetchItem(id)), [[]]);
+  if (found === undefined || found instanceof Problem) throw toProblem(found);
+  return found;
 }

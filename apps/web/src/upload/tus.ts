@@ -26,12 +26,12 @@ export function transportOf(
   onSent: (bytes: number) => void,
   signal: AbortSignal,
 ): UploadTransport {
-  const { file, to, isNew, etag } = sending;
+  const { file, to, isNew } = sending;
   /** Reusable data from the old version. Without it, everything is sent. */
   let previousPromise: Promise<PreviousVersion | undefined> | undefined;
   return {
     async begin() {
-      const headers = { ...startHeaders(file, to, isNew), ...(etag && { 'If-Match': `"${etag}"` }) };
+      const headers = startHeaders(file, to, sending);
       const response = await post({ method: 'POST', address: `${apiBaseOf(to)}/uploads`, headers, signal });
       return response.getResponseHeader('Location') ?? '';
     },

@@ -1,5 +1,6 @@
 import { useQueryClient, type QueryClient } from '@tanstack/react-query';
 import { createContext, use, useEffect, useState, useSyncExternalStore } from 'react';
+import { prepareFolders } from '../api/files';
 import { refreshFolders } from '../state/folder';
 import { keys } from '../state/keys';
 import { holders } from '../state/leftovers';
@@ -7,7 +8,7 @@ import { uploadInBackground } from '../state/offline';
 import { SessionContext } from '../state/session';
 import { isOpen, UploadStore, type SavedUpload } from './saved';
 import { UploadQueue, type Upload } from './queue';
-import { createFolders, sendFiles } from './send';
+import { findAgain, sendFiles } from './send';
 import { Speed } from './speed';
 import { discardUpload, fetchOffset } from './tus';
 
@@ -37,7 +38,15 @@ export class Uploads {
     const pause = (time: number) => new Promise<void>((done) => void setTimeout(done, time));
     const changed = () => this.#changed();
     const stored = () => void this.#refresh();
-    this.queue = new UploadQueue({ send: sendFiles, discardUpload, createFolders, pause, changed, stored });
+    this.queue = new UploadQueue({
+      send: sendFiles,
+      discardUpload,
+      prepareFolders,
+      findAgain,
+      pause,
+      changed,
+      stored,
+    });
   }
 
   readonly subscribe = (listener: () => void) => {

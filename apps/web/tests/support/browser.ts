@@ -45,7 +45,7 @@ export function startBrowser(): Promise<Browser> {
   return chromium.launch({ executablePath, args });
 }
 
-/** Opens a private window. Page errors and Content-Security-Policy violations fail the test. */
+/** Opens a private window. Errors and Content-Security-Policy violations in any of its tabs fail the test. */
 export async function openPage(
   browser: Browser,
   baseURL: string,
@@ -60,18 +60,27 @@ export async function openPage(
     serviceWorkers: 'block',
     ...options,
   });
+  context.on('weberror', (error) => uncaughtErrors.push(error.error().stack ?? error.error().message));
+  context.on('page', (tab) =>
+    tab.on('console', (message) => {
+      // Browsers log expected error responses as errors.
+      const isRefusal = /Failed to load resource|WebSocket connection/.test(message.text());
+      if (message.type() === 'error' && !isRefusal) pageErrors.push(message.text());
+    }),
+  );
   const page = await context.newPage();
   page.setDefaultTimeout(30_000);
-  page.on('pageerror', (error) => pageErrors.push(error.message));
-  page.on('console', (message) => {
-    // Browsers log expected error responses as errors.
-    const isRefusal = /Failed to load resource|WebSocket connection/.test(message.text());
-    if (message.type() === 'error' && !isRefusal) pageErrors.push(message.text());
-  });
   return page;
 }
 
+/** What the pages have logged as errors. A test may remove those that it expects. */
 export const pageErrors: string[] = [];
+const uncaughtErrors: string[] = [];
+
+/** Returns and forgets the errors of all tabs, including the uncaught ones, which no test can excuse. */
+export function takeErrors(): string[] {
+  return [...uncaughtErrors.splice(0), ...pageErrors.splice(0)];
+}
 
 export async function signIn(page: Page, login: string, password = PASSWORD) {
   // This selector works in any language.

@@ -120,3 +120,10 @@ export function webm(): Buffer {
   const input = ['-f', 'lavfi', '-i', 'testsrc=duration=2:size=320x180:rate=5'];
   return execFileSync('ffmpeg', [...input, '-c:v', 'libvpx', '-f', 'webm', '-'], { stdio: 'pipe' });
 }
+
+/** Nine seconds with sound, in Matroska. */
+export function film(...options: string[]): Buffer {
+  const sources = ['testsrc2=320x180:25:9', 'sine=d=9'].flatMap((source) => ['-f', 'lavfi', '-i', source]);
+  const output = ['-g', '25', '-c:a', 'aac', '-f', 'matroska', '-'];
+  return execFileSync('ffmpeg', [...sources, ...options, ...output], { stdio: 'pipe', maxBuffer: 1e8 });
+}

@@ -15,3 +15,11 @@ export async function copyWith(button: Locator): Promise<string> {
   await page.getByText('Copied').first().waitFor({ state: 'attached' });
   return page.evaluate(() => navigator.clipboard.readText());
 }
+
+/** Presses a link's button for removing it, and confirms. */
+export async function removeLink(button: Locator) {
+  await button.click();
+  const question = button.page().getByRole('dialog', { name: 'Remove this link?' });
+  await question.getByRole('button', { name: 'Revoke' }).click();
+  await question.waitFor({ state: 'detached' });
+}

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, inject, type TestContext } from 'vitest';
-import { openPage, pageErrors, screenshot, startBrowser } from './browser';
+import { openPage, screenshot, startBrowser, takeErrors } from './browser';
 import { Cluster } from './cluster';
 import { Server } from './server';
 
@@ -88,7 +88,7 @@ async function describeFailure(task: TestContext['task']) {
 }
 
 function expectNoPageErrors() {
-  expect(pageErrors.splice(0)).toEqual([]);
+  expect(takeErrors()).toEqual([]);
 }
 
 async function end() {

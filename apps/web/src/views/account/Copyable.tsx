@@ -16,7 +16,7 @@ export function Copyable({ label, text }: { label: string; text: string }) {
     <div className="copyable">
       <div className="copyable-head">
         <span id={id}>{label}</span>
-        <Button variant="quiet" onClick={() => void copy()} aria-describedby={id}>
+        <Button variant="quiet" onClick={copy} aria-describedby={id}>
           {isCopied ? <Check aria-hidden /> : <Copy aria-hidden />}
           <span aria-live="polite">{isCopied ? t('Copied') : t('Copy')}</span>
         </Button>

@@ -4,15 +4,16 @@ import { useState } from 'react';
 import { removeDevice, type Removal } from '../../api/account';
 import type { Device } from '../../api/schema';
 import { keys } from '../../state/keys';
-import { formatTime, quoted } from '../../text/text';
+import { confirm } from '../../state/questions';
+import { formatFullTime, formatTime, quoted } from '../../text/text';
 import { IconButton } from '../../ui/Button';
 import { Name } from '../../ui/Name';
 import { ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
 import { EndMade } from './EndMade';
 
-const ICONS = { device: Monitor, token: Terminal, key: KeyRound };
-const KINDS = { device: '', token: t('API token'), key: t('S3 key') };
+const ICONS = { device: Monitor, token: Terminal, key: KeyRound, app_password: KeyRound };
+const KINDS = { device: '', token: t('API token'), key: t('S3 key'), app_password: t('App password') };
 
 interface Props {
   devices: Device[];
@@ -30,6 +31,17 @@ export function DeviceRows({ devices, label, onRemove = removeDevice }: Props) {
     onSuccess: () => ask(undefined),
     onSettled: () => client.invalidateQueries({ queryKey: keys.devices }),
   });
+  const end = async (device: Device) => {
+    const { id, name, kind, made } = device;
+    const question = {
+      title: t('Revoke {name}', { name: quoted(name) }),
+      text: t('Programs that use it stop working. This cannot be undone.'),
+      submit: t('Revoke'),
+    };
+    if (made.length > 0) ask(device);
+    // A device can sign in again.
+    else if (kind === 'device' || (await confirm(question))) remove.mutate({ id, removal: {} });
+  };
   if (devices.length === 0) return null;
   return (
     <>
@@ -52,7 +64,7 @@ export function DeviceRows({ devices, label, onRemove = removeDevice }: Props) {
               {!is_this && (
                 <IconButton
                   label={signOutLabel || t('Revoke {name}', { name: quoted(name) })}
-                  onClick={() => (device.made.length > 0 ? ask(device) : remove.mutate({ id, removal: {} }))}
+                  onClick={() => end(device)}
                   disabled={remove.isPending}
                 >
                   <RemoveIcon />
@@ -84,13 +96,14 @@ function isToday(time: number): boolean {
   return Math.floor(time / DAY) === Math.floor(Date.now() / DAY);
 }
 
-function describe({ kind, used, expires, is_this, is_app_password, opens_account }: Device): string {
+function describe({ kind, created, used, expires, is_this, is_app_password, opens_account }: Device): string {
   if (is_this) return t('This browser');
   return [
     is_app_password ? t('App password') : KINDS[kind],
     kind === 'token' && opens_account && t('opens your whole account'),
     isToday(used) ? t('used today') : t('used {time}', { time: formatTime(used) }),
     expires !== null && t('expires {time}', { time: formatTime(expires) }),
+    t('since {time}', { time: formatFullTime(created) }),
   ]
     .filter(Boolean)
     .join(' · ');

@@ -10,7 +10,7 @@ export function Export() {
       title={t('Your data')}
       note={t('A ZIP archive with your account data, files, older versions, trash and comments.')}
     >
-      <Button onClick={() => void downloadExport()}>{t('Download all your data')}</Button>
+      <Button onClick={() => downloadExport()}>{t('Download all your data')}</Button>
     </Section>
   );
 }

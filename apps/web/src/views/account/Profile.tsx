@@ -39,7 +39,9 @@ export function Profile() {
   return (
     <Section
       title={t('Profile')}
-      note={t('Your username is {login}. It cannot be changed.', { login: session.login })}
+      note={t('You can always sign in as {login}, also if an administrator gives you another username.', {
+        login: session.login,
+      })}
     >
       <form onSubmit={send}>
         <Field

@@ -29,7 +29,7 @@ export function Unfinished() {
         </p>
       ))}
       <div>
-        <Button onClick={() => void discard()}>{t('Discard them')}</Button>
+        <Button onClick={discard}>{t('Discard them')}</Button>
       </div>
     </>
   );

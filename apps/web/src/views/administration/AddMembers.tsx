@@ -1,4 +1,5 @@
 import { useState, type SubmitEvent } from 'react';
+import { act } from '../../state/act';
 import { Button } from '../../ui/Button';
 import { Choice } from '../../ui/Field';
 import { t } from '../../words/words';
@@ -37,7 +38,7 @@ export function AddMembers({ isBusy, onAdd }: Props) {
     }
   };
   return (
-    <form className="add-members" onSubmit={(event) => void send(event)}>
+    <form className="add-members" onSubmit={(event) => act(() => send(event))}>
       <RecipientField label={t('Add people or groups')} value={picking} onChange={setPicking} />
       <Choice label={t('As')} value={memberRole} choices={MEMBER_ROLES} onChoose={setMemberRole} />
       <Button type="submit" variant="main" disabled={isBusy || (!isTyping && picking.chosen.length === 0)}>

@@ -46,7 +46,7 @@ function Dashboard({ overview, time }: Sample) {
     <>
       <Health {...overview} />
       <Totals overview={overview} />
-      <Jobs inPlace={overview.in_place} running={overview.jobs} />
+      <Jobs overview={overview} />
       {[...regions].map(([region, nodes]) => (
         <section key={region} className="region">
           {region !== '' && (

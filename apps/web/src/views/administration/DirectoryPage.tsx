@@ -78,7 +78,7 @@ function Removals({ isPaused }: { isPaused: boolean }) {
         </p>
       )}
       <ProblemLine error={allow.error} />
-      <Button disabled={allow.isPending} onClick={() => void ask()}>
+      <Button disabled={allow.isPending} onClick={ask}>
         {t('Allow removals')}
       </Button>
     </Section>

@@ -1,7 +1,7 @@
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { fetchMaintenance } from '../../api/administration';
-import type { GcState, RunningJob } from '../../api/schema';
+import type { GcState, Overview, RunningJob } from '../../api/schema';
 import { keys } from '../../state/keys';
 import { formatDuration, formatSize, formatTime } from '../../text/text';
 import { language, t, type Words } from '../../words/words';
@@ -38,7 +38,7 @@ function progress({ done, tasks, left_ms, problem }: RunningJob): string {
 }
 
 /** Repair, garbage collection, backups, and whatever else is running. */
-export function Jobs({ inPlace, running }: { inPlace: number; running: RunningJob[] }) {
+export function Jobs({ overview: { in_place: inPlace, jobs: running, nodes } }: { overview: Overview }) {
   const { data, isError } = useQuery({
     queryKey: keys.maintenance,
     queryFn: fetchMaintenance,
@@ -46,12 +46,18 @@ export function Jobs({ inPlace, running }: { inPlace: number; running: RunningJo
   });
   const unknown = isError ? t('Unknown') : '…';
   const percent = inPlace.toLocaleString(language(), { style: 'percent', roundingMode: 'floor' });
+  // Shards count as in place until their disk is given up.
+  const isDoubtful =
+    inPlace >= 1 && nodes.some(({ is_up, disks }) => !is_up || disks.some(({ problem }) => problem !== null));
   const collection = running.find((job) => job.name === 'garbage collection');
   const gc = collection ? 'running' : data?.gc;
   return (
     <dl className="jobs">
-      <Job name={t('Repair')} state={inPlace < 1 ? t('Not finished') : t('Nothing to repair')}>
-        {t('{percent} of the data is in place', { percent })}
+      <Job
+        name={t('Repair')}
+        state={inPlace < 1 ? t('Not finished') : isDoubtful ? t('Not running') : t('Nothing to repair')}
+      >
+        {isDoubtful ? t('See the problems above') : t('{percent} of the data is in place', { percent })}
       </Job>
       <Job name={t('Garbage collection')} state={gc ? t(GC_STATES[gc]) : unknown}>
         {collection ? (

@@ -1,6 +1,6 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { File, Folder, Link2Off } from 'lucide-react';
-import type { LinkLine } from '../../api/schema';
+import type { LinkLine, StoppingRule } from '../../api/schema';
 import { removeLink } from '../../api/sharing';
 import { keys } from '../../state/keys';
 import { notify, notifyProblem } from '../../state/notices';
@@ -40,11 +40,11 @@ export function LinkRows({ links }: { links: readonly LinkLine[] }) {
             <Name>{link.name}</Name>
             <span className="soft">{describe(link)}</span>
           </span>
-          {link.has_ended && <span className="soft">{t('Ended')}</span>}
+          <span className="soft">{stateOf(link)}</span>
           <IconButton
             label={t('Revoke {name}', { name: quoted(link.name) })}
             disabled={revoke.isPending}
-            onClick={() => void ask(link)}
+            onClick={() => ask(link)}
           >
             <Link2Off />
           </IconButton>
@@ -52,6 +52,18 @@ export function LinkRows({ links }: { links: readonly LinkLine[] }) {
       ))}
     </ul>
   );
+}
+
+const STOPS: Record<StoppingRule, string> = {
+  password: t('Stopped by a rule until it has a password'),
+  age: t('Stopped by a rule: too old'),
+  makers: t('Stopped by a rule: its creator may have no links'),
+};
+
+function stateOf({ has_ended, stopped_by, is_paused }: LinkLine): string {
+  if (has_ended) return t('Ended');
+  if (stopped_by) return STOPS[stopped_by];
+  return is_paused ? t('Does not work for now') : '';
 }
 
 function describe(link: LinkLine): string {

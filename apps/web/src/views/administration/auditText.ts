@@ -15,6 +15,11 @@ export function describeDetail(action: string, detail: string): string {
     const describe = (_: string, who: string, role: string) => `${who}: ${GRANTS[role] ?? role}`;
     return detail.replace(/(=\w+) (?=[^\s,=]+=)/g, '$1, ').replace(/(?:user\/)?([^\s,=]+)=(\w+)/g, describe);
   }
+  if (/^(link|share)\./.test(action)) {
+    const describe = (_: string, who: string | undefined, role: string) =>
+      ` · ${who ?? t('Anyone with the link')}: ${GRANTS[role] ?? role}`;
+    return withoutIds(detail).replace(/ (?:user\/(\S+)|link\/\d+)=(\w+)$/, describe);
+  }
   if (action === 'account.quota' || action === 'quota.set') {
     if (/^\d+$/.test(detail)) return formatSize(Number(detail));
     if (detail === 'none') return t('No limit');

@@ -3,6 +3,7 @@ import { Check, Pencil, Reply, RotateCcw, Trash2 } from 'lucide-react';
 import { useEffect, useRef, useState } from 'react';
 import { addComment, changeComment, clearMentions, removeComment } from '../../api/comments';
 import type { CommentPassage, CommentThread, FileComment } from '../../api/schema';
+import { quietly } from '../../state/act';
 import { keys } from '../../state/keys';
 import { notify, notifyProblem } from '../../state/notices';
 import { confirm } from '../../state/questions';
@@ -26,7 +27,7 @@ export function Comments({ topic: { file, thread: current, passage }, onTopic }:
   const { data, error } = useComments(file);
   const { post } = useWrites(file);
   // A notice that stays does no harm.
-  useEffect(() => void clearMentions(file).catch(() => undefined), [file]);
+  useEffect(() => quietly(clearMentions(file)), [file]);
   if (data === undefined) return error ? <ProblemLine error={error} /> : <Loading />;
   return (
     <div className="comments">
@@ -92,7 +93,8 @@ function ThreadCard(props: {
   const toggle = () => changeComment(file, id, { is_resolved: !resolved }).then(refresh, notifyProblem);
   return (
     <article ref={card} className="thread" aria-current={isCurrent} data-resolved={resolved ? '' : undefined}>
-      {passage && (
+      {passage?.quote === '' && <p className="soft">{t('About a passage from before you had access')}</p>}
+      {passage?.quote && (
         <button type="button" className="thread-quote" dir="auto" onClick={onChoose}>
           {passage.quote}
         </button>

@@ -48,7 +48,21 @@ export function Composer(props: Props) {
   };
   const [typed, setTyped] = useState<string>();
   const [index, setIndex] = useState(0);
-  const send = useMutation({ mutationFn: onSend, onSuccess: () => setText('') });
+  // A second click can come before the button is drawn as disabled.
+  const isSending = useRef(false);
+  const send = useMutation({
+    mutationFn: onSend,
+    onSuccess: () => setText(''),
+    onSettled: () => {
+      isSending.current = false;
+    },
+  });
+  const post = () => {
+    if (isSending.current) return;
+    isSending.current = true;
+    setTyped(undefined);
+    send.mutate(text.trim());
+  };
   const found = useQuery({
     queryKey: keys.mentionable(file, typed),
     queryFn: () => findMentionable(file, typed ?? ''),
@@ -67,7 +81,7 @@ export function Composer(props: Props) {
   const onKeyDown = (event: KeyboardEvent) => {
     const { key } = event;
     if (event.nativeEvent.isComposing) return;
-    if (key === 'Enter' && (event.ctrlKey || event.metaKey) && canSend) send.mutate(text.trim());
+    if (key === 'Enter' && (event.ctrlKey || event.metaKey) && canSend) post();
     else if (chosen && key === 'Enter') choose(chosen.login);
     else if (chosen && key === 'ArrowDown') setIndex((index + 1) % people.length);
     else if (chosen && key === 'ArrowUp') setIndex((index + people.length - 1) % people.length);
@@ -114,7 +128,8 @@ export function Composer(props: Props) {
         </ul>
       )}
       <ProblemLine error={send.error} />
-      <div className="dialog-footer">
+      {/* The field keeps the focus: without it the suggestions would close, and move the button from under the pointer. */}
+      <div className="dialog-footer" onMouseDown={(event) => event.preventDefault()}>
         {onCancel && (
           <Button
             variant="quiet"
@@ -126,7 +141,7 @@ export function Composer(props: Props) {
             {t('Cancel')}
           </Button>
         )}
-        <Button variant="main" disabled={!canSend} onClick={() => send.mutate(text.trim())}>
+        <Button variant="main" disabled={!canSend} onClick={post}>
           {t('Post')}
         </Button>
       </div>

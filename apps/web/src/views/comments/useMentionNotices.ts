@@ -3,6 +3,7 @@ import { useEffect } from 'react';
 import { fetchMentions } from '../../api/comments';
 import type { MentionNotice } from '../../api/schema';
 import { goTo } from '../../places/router';
+import { quietly } from '../../state/act';
 import { keys } from '../../state/keys';
 import { notify } from '../../state/notices';
 import { useSession } from '../../state/session';
@@ -22,7 +23,7 @@ export function useMentionNotices() {
     const announced = sessionStorage.getItem(key)?.split(' ') ?? [];
     sessionStorage.setItem(key, data.map(({ item, comment }) => `${item}/${comment}`).join(' '));
     const fresh = data.filter(({ item, comment }) => !announced.includes(`${item}/${comment}`));
-    if (fresh.length > 0) void announce(client, fresh.toReversed());
+    if (fresh.length > 0) quietly(announce(client, fresh.toReversed()));
   }, [client, data, key]);
 }
 

@@ -4,6 +4,7 @@ import { answerApproval, fetchApproval } from '../../api/desktop';
 import { Problem } from '../../api/problem';
 import { HOME } from '../../places/place';
 import { goTo, ViewLink } from '../../places/router';
+import { act } from '../../state/act';
 import { keys } from '../../state/keys';
 import { useSession, useSignOut } from '../../state/session';
 import { formatFullTime } from '../../text/text';
@@ -100,7 +101,7 @@ function Approval({ code }: { code: string }) {
           {t('Approve')}
         </Button>
       </div>
-      <button type="button" className="gate-link" onClick={() => void signOut()}>
+      <button type="button" className="gate-link" onClick={() => act(signOut)}>
         {t('Use another account')}
       </button>
       <SigningOut />

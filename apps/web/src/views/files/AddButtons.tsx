@@ -1,6 +1,7 @@
 import { ChevronDown, FilePlus, FileUp, FolderPlus, FolderUp, Plus, Upload } from 'lucide-react';
 import { useRef, type ChangeEvent, type RefObject } from 'react';
 import type { Place } from '../../places/place';
+import { notify } from '../../state/notices';
 import { usePaletteActions } from '../../state/offers';
 import { Button } from '../../ui/Button';
 import { Input } from '../../ui/Input';
@@ -23,6 +24,9 @@ export function useAddActions(place: Place, create: Add['create']): Add {
   const folder = useRef<HTMLInputElement>(null);
   const onChosen = ({ target }: ChangeEvent<HTMLInputElement>) => {
     addUploads(place, pickChosen(target.files ?? []));
+    // The browser's chooser reports only files.
+    if (target.webkitdirectory)
+      notify(t('Empty folders are left out. To keep them, drop the folder on this page.'));
     // Reset the input, so that the same file can be chosen again.
     target.value = '';
   };

@@ -1,6 +1,8 @@
-import { ChevronRight } from 'lucide-react';
+import { ChevronRight, FolderPlus } from 'lucide-react';
 import { useState } from 'react';
 import { withPath, childOf, isSame, namesOf, type Place } from '../../places/place';
+import { act } from '../../state/act';
+import { useChanges } from '../../state/changes';
 import { useFolder } from '../../state/folder';
 import { sorted } from '../../state/sorting';
 import { Button } from '../../ui/Button';
@@ -10,6 +12,7 @@ import { EntryIcon } from '../../ui/Icons';
 import { Name } from '../../ui/Name';
 import { Failed, Loading } from '../../ui/States';
 import { t } from '../../words/words';
+import { NameDialog } from './NameDialog';
 import './chooser.css';
 
 const TREES = [
@@ -46,6 +49,20 @@ export function FolderChooser({
     isDescending: false,
   });
   const names = namesOf(place);
+  const changes = useChanges();
+  const [isCreating, setCreating] = useState(false);
+  if (isCreating) {
+    const create = async (name: string) => setPlace((await changes.createFolder(place, name)).place);
+    return (
+      <NameDialog
+        kind="dir"
+        title={t('New folder')}
+        submit={t('Create')}
+        onClose={() => setCreating(false)}
+        onName={create}
+      />
+    );
+  }
   return (
     <Dialog title={title} onClose={onClose} isWide>
       <nav className="chooser-path" aria-label={t('Path')}>
@@ -88,13 +105,17 @@ export function FolderChooser({
         ))}
       </ul>
       <div className="dialog-footer">
+        <Button className="chooser-new" disabled={data === undefined} onClick={() => setCreating(true)}>
+          <FolderPlus aria-hidden />
+          {t('New folder')}
+        </Button>
         <Button onClick={onClose}>{t('Cancel')}</Button>
         <Button
           variant="main"
           disabled={!canStay && isSame(place, start)}
           onClick={() => {
             onClose();
-            void onChoose(place);
+            act(() => onChoose(place));
           }}
         >
           {submit}

@@ -43,10 +43,18 @@ export function FolderDialogs({ folder, dialog, onOpen, onCreated, onRenamed }: 
       return null;
     case 'create': {
       const create = async (name: string) => {
-        const id = await changes.createFolder(folder, name);
+        const { id } = await changes.createFolder(folder, name);
         onCreated?.(id);
       };
-      return <NameDialog title={t('New folder')} submit={t('Create')} onClose={onClose} onName={create} />;
+      return (
+        <NameDialog
+          kind="dir"
+          title={t('New folder')}
+          submit={t('Create')}
+          onClose={onClose}
+          onName={create}
+        />
+      );
     }
     case 'create-file': {
       const create = async (name: string) => {
@@ -56,6 +64,7 @@ export function FolderDialogs({ folder, dialog, onOpen, onCreated, onRenamed }: 
       };
       return (
         <NameDialog
+          kind="file"
           title={t('New text file')}
           submit={t('Create')}
           proposal={`${t('Untitled')}.txt`}
@@ -72,6 +81,7 @@ export function FolderDialogs({ folder, dialog, onOpen, onCreated, onRenamed }: 
       };
       return (
         <NameDialog
+          kind={entry.kind}
           title={t('Rename')}
           submit={t('Rename')}
           name={entry.name}

@@ -1,12 +1,13 @@
 import { useQueryClient } from '@tanstack/react-query';
 import { FolderOpen, LayoutGrid, List, SearchX } from 'lucide-react';
-import { useEffect, useMemo, useState, type KeyboardEvent, type ReactNode } from 'react';
+import { use, useEffect, useMemo, useState, type KeyboardEvent, type ReactNode } from 'react';
 import { Problem } from '../../api/problem';
 import type { Entry, Role } from '../../api/schema';
 import { childOf, HOME, isSame, type Place } from '../../places/place';
 import { rightsOf } from '../../places/rights';
 import { goTo, ViewLink } from '../../places/router';
 import { NO_TERMS } from '../../places/terms';
+import { act } from '../../state/act';
 import { useChanges } from '../../state/changes';
 import { useIsDrawn } from '../../state/drawn';
 import { saveFirstScreen } from '../../state/first-screen';
@@ -14,6 +15,7 @@ import { loadWhole, useFolder } from '../../state/folder';
 import { notifyProblem } from '../../state/notices';
 import { usePaletteActions } from '../../state/offers';
 import { keep, NO_SELECTION, only } from '../../state/selection';
+import { SessionContext } from '../../state/session';
 import { useSizedEntries } from '../../state/sizes';
 import { sorted } from '../../state/sorting';
 import { Button, IconButton } from '../../ui/Button';
@@ -28,10 +30,12 @@ import { columnsOf } from './columns';
 import { Crumbs, type Crumb } from './Crumbs';
 import { FilterField } from './FilterField';
 import { FolderDialogs, type FolderDialogRequest } from './FolderDialogs';
+import { NoAccess } from './NoAccess';
 import { SelectionBar } from './SelectionBar';
 import { SortMenu } from './SortMenu';
 import { Summary } from './Summary';
 import { Tile } from './Tile';
+import { useControlled } from './useControlled';
 import { dragProps, useDrop } from './useDrop';
 import { useFilter } from './useFilter';
 import { useFolderActions } from './useFolderActions';
@@ -52,8 +56,12 @@ interface Props {
 
 /** A folder's listing, toolbar and actions. */
 export function FolderPane({ place, role, start, tools, dialogState }: Props) {
-  const rights = rightsOf(role);
   const folder = useFolder(place, true);
+  const isEnded = folder.error instanceof Problem && folder.error.isAccessEnded;
+  // A guest has no files of their own.
+  const isGuestHome = use(SessionContext)?.is_guest === true && isSame(place, HOME);
+  const granted = rightsOf(isEnded ? 'viewer' : role);
+  const rights = { ...granted, canAdd: granted.canAdd && !isGuestHome };
   const client = useQueryClient();
   const changes = useChanges();
   const addUploads = useAddUploads();
@@ -73,18 +81,20 @@ export function FolderPane({ place, role, start, tools, dialogState }: Props) {
   useFirstScreen(
     isSame(place, HOME) && folder.isFetchedAfterMount && folder.isSuccess && !isOn ? entries : undefined,
   );
-  const actionsOf = useFolderActions(place, rights, openDialog);
+  const controlled = useControlled(place, entries, rights.canShare);
+  const isBarred = ({ closed, name }: Entry) => closed === true && !controlled.includes(name);
+  const actionsOf = useFolderActions(place, rights, openDialog, isBarred);
   usePaletteActions(
     chosen.length === 1 ? (chosen[0]?.name ?? '') : counted(chosen.length, 'item'),
     actionsOf(chosen),
   );
   const add = useAddActions(place, (what) => openDialog({ what }));
   const dropProps = useDrop({
-    canAdd: rights.canAdd,
+    canAdd: rights.canAdd && (isAccessible || !rights.canSee),
     onFiles: (target, data) => {
       pickDropped(data).then((files) => addUploads(target, files), notifyProblem);
     },
-    onEntries: (from, moved, to) => void changes.move(from, moved, to),
+    onEntries: (from, moved, to) => act(() => changes.move(from, moved, to)),
   });
 
   const open = (entry: Entry) => {
@@ -93,17 +103,20 @@ export function FolderPane({ place, role, start, tools, dialogState }: Props) {
   };
   const searchBelow = () =>
     goTo({ view: 'search', folder: place, terms: { ...NO_TERMS, q: text, scope: 'folder' } });
+  const hasBarred = chosen.some(isBarred);
   const onKey = (event: KeyboardEvent) => {
     const [entry] = chosen;
-    if (!rights.canChange || entry === undefined) return;
-    if (event.key === 'Delete') void changes.remove(place, chosen);
+    if (!rights.canChange || entry === undefined || hasBarred) return;
+    if (event.key === 'Delete') act(() => changes.remove(place, chosen));
     if (event.key === 'F2' && chosen.length === 1) openDialog({ what: 'rename', entry });
   };
   const rowProps = (entry: Entry) => {
     const isChosen = selection.chosen.has(entry.id);
     return {
-      ...(rights.canChange && dragProps(place, () => (isChosen ? chosen : [entry]))),
-      ...(entry.kind === 'dir' && dropProps(childOf(place, entry.name))),
+      ...(rights.canChange &&
+        !(isChosen ? hasBarred : isBarred(entry)) &&
+        dragProps(place, () => (isChosen ? chosen : [entry]))),
+      ...(entry.kind === 'dir' && !entry.closed && dropProps(childOf(place, entry.name))),
     };
   };
 
@@ -150,6 +163,10 @@ export function FolderPane({ place, role, start, tools, dialogState }: Props) {
             'Drop files and folders on this page, or use the button. Only the owner can see what is in this folder.',
           )}
         </Empty>
+      ) : isEnded ? (
+        <NoAccess place={place} openDialog={openDialog}>
+          <Failed error={folder.error} onRetry={folder.refetch} />
+        </NoAccess>
       ) : (
         <>
           {chosen.length > 0 ? (
@@ -160,7 +177,7 @@ export function FolderPane({ place, role, start, tools, dialogState }: Props) {
             />
           ) : (
             <div className="pane-bar">
-              <Summary folder={folder.data} />
+              <Summary folder={isAccessible ? folder.data : undefined} />
               {entries.length > 0 && <FilterField text={text} onText={setText} />}
               {hasControls && <SortMenu order={order} onOrder={setOrder} />}
               {hasControls && <LayoutButtons layout={layout} onChoose={setLayout} />}
@@ -197,7 +214,7 @@ export function FolderPane({ place, role, start, tools, dialogState }: Props) {
                 <Grid
                   {...list}
                   className="files"
-                  columns={columnsOf(place, isDrawn)}
+                  columns={columnsOf(place, isDrawn, isBarred)}
                   order={order}
                   onOrder={orderBy}
                 />

@@ -1,10 +1,10 @@
 import { useQuery } from '@tanstack/react-query';
 import { CalendarClock, EllipsisVertical, Images, Info, Rewind, ScrollText, Share2 } from 'lucide-react';
-import { useState } from 'react';
+import { useEffect, useState } from 'react';
 import { fetchShared } from '../../api/sharing';
 import { withPath, nameOf, type Place } from '../../places/place';
 import { rightsOf } from '../../places/rights';
-import { goTo } from '../../places/router';
+import { goTo, replaceView } from '../../places/router';
 import { useDetails } from '../../state/folder';
 import { keys } from '../../state/keys';
 import { notifyProblem } from '../../state/notices';
@@ -28,6 +28,10 @@ function Folder({ place }: { place: Place }) {
   const isTop = place.path === '/';
   const shared = useQuery({ queryKey: keys.shared, queryFn: fetchShared, enabled: !isOwn });
   const details = useDetails(place);
+  const isFile = details.data?.kind === 'file' && details.isFetchedAfterMount && details.isSuccess;
+  useEffect(() => {
+    if (isFile) replaceView({ view: 'preview', place });
+  }, [isFile, place]);
   const keepAction = useKeepAction();
   const [dialog, openDialog] = useState<FolderDialogRequest>();
   const top = shared.data?.find(({ ns }) => ns === place.ns);

@@ -30,7 +30,7 @@ export function SelectionBar({
       </IconButton>
       <strong aria-live="polite">{counted(count, 'item')}</strong>
       {shown.map(({ label, icon: Icon, run }) => (
-        <Button key={label} variant="quiet" onClick={() => void run()} aria-label={label} title={label}>
+        <Button key={label} variant="quiet" onClick={() => run()} aria-label={label} title={label}>
           <Icon aria-hidden />
           <span>{label}</span>
         </Button>

@@ -5,6 +5,7 @@ import { Problem } from '../../api/problem';
 import { fetchImage, hasThumbnail, thumbnailAddress } from '../../api/thumbnails';
 import type { Entry } from '../../api/schema';
 import type { Place } from '../../places/place';
+import { quietly } from '../../state/act';
 import { isSavingData } from '../../state/device';
 import { TaskLimiter } from '../../state/limiter';
 import { keepImage, recentImage } from '../../state/recent-images';
@@ -83,7 +84,7 @@ export function useImageInView(address: string, original: string | undefined) {
       const result = recentImage(address) ?? (await fetchInTurn().catch((error: unknown) => error));
       if (signal.aborted) return;
       if (result instanceof Problem && result.isTransient && attempt < ATTEMPT_COUNT) {
-        const retry = () => (signal.aborted ? undefined : void load(signal, attempt + 1));
+        const retry = () => (signal.aborted ? undefined : quietly(load(signal, attempt + 1)));
         setTimeout(retry, RETRY_PAUSE_MS * attempt);
         return;
       }
@@ -97,7 +98,7 @@ export function useImageInView(address: string, original: string | undefined) {
     const observer = new IntersectionObserver((changes) => {
       request?.abort();
       request = new AbortController();
-      if (changes.at(-1)?.isIntersecting) void load(request.signal);
+      if (changes.at(-1)?.isIntersecting) quietly(load(request.signal));
     });
     if (frame.current) observer.observe(frame.current);
     return () => {

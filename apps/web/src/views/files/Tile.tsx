@@ -17,7 +17,7 @@ export function Tile({ folder, entry }: { folder: Place; entry: Entry }) {
       <span className="tile-text">
         <Name>{name}</Name>
         {kind !== 'dir' && <span className="soft">{formatTime(modified)}</span>}
-        <LockBadge folder={folder} name={name} />
+        <LockBadge folder={folder} entry={entry} />
         <KeptBadge id={entry.id} />
       </span>
     </>

@@ -15,6 +15,7 @@ import { t } from '../../words/words';
 import { Burst } from '../history/Burst';
 import { burstsOf } from '../history/bursts';
 import { CompareDialog } from '../history/CompareDialog';
+import { formatDayAndClock } from '../history/moment';
 import { VersionRow } from '../history/VersionRow';
 
 /** A file's versions, each of which can be restored. */
@@ -33,7 +34,7 @@ export function VersionsDialog({ file, onClose }: { file: Place; onClose: () => 
   });
   const onSuccess = () => client.invalidateQueries({ queryKey });
   const restore = useMutation({
-    mutationFn: (version: number) => changes.restoreVersion(file, version),
+    mutationFn: ({ version }: FileVersion) => changes.restoreVersion(file, version),
     onSuccess,
   });
   const pin = useMutation({
@@ -42,6 +43,9 @@ export function VersionsDialog({ file, onClose }: { file: Place; onClose: () => 
     onSuccess,
   });
   const all = versions.data?.pages.flatMap((page) => page.versions) ?? [];
+  const minutes = Map.groupBy(all, minuteOf);
+  const labelOf = (version: FileVersion) =>
+    formatDayAndClock(version.committed, (minutes.get(minuteOf(version))?.length ?? 0) > 1);
   const canChange = rightsOf(details.data?.role ?? 'viewer').canChange;
   if (compared) {
     return (
@@ -59,10 +63,11 @@ export function VersionsDialog({ file, onClose }: { file: Place; onClose: () => 
       key={version.version}
       file={file}
       version={version}
+      label={labelOf(version)}
       isNewest={version === all[0]}
       canChange={canChange}
       isBusy={restore.isPending || pin.isPending}
-      onRestore={() => restore.mutate(version.version)}
+      onRestore={() => restore.mutate(version)}
       onPin={(name) => pin.mutateAsync({ version: version.version, name })}
       onCompare={all.length > 1 ? () => compare(version) : undefined}
     />
@@ -71,6 +76,11 @@ export function VersionsDialog({ file, onClose }: { file: Place; onClose: () => 
     <Dialog title={t('Versions of {name}', { name: quoted(nameOf(file)) })} onClose={onClose} isWide>
       {versions.isPending && <Loading />}
       {versions.error && <Failed error={versions.error} onRetry={versions.refetch} />}
+      {restore.isSuccess && (
+        <p role="status">
+          {t('The version of {time} is the current one again.', { time: labelOf(restore.variables) })}
+        </p>
+      )}
       <ProblemLine error={restore.error ?? pin.error} />
       <ul className="rows versions" aria-label={t('Versions')}>
         {burstsOf(all).map(([last, ...earlier]) => (
@@ -87,4 +97,8 @@ export function VersionsDialog({ file, onClose }: { file: Place; onClose: () => 
       )}
     </Dialog>
   );
+}
+
+function minuteOf({ committed }: FileVersion): number {
+  return Math.floor(committed / 60_000);
 }

@@ -13,7 +13,11 @@ import { LockBadge } from './LockBadge';
 import { Thumbnail } from './Thumbnail';
 
 /** The columns of a folder. Until the app `isDrawn`, they lack what has yet to be fetched, or is not seen at once. */
-export function columnsOf(folder: Place, isDrawn: boolean): Column<Entry>[] {
+export function columnsOf(
+  folder: Place,
+  isDrawn: boolean,
+  isBarred: (entry: Entry) => boolean,
+): Column<Entry>[] {
   return [
     {
       key: 'name',
@@ -39,7 +43,7 @@ export function columnsOf(folder: Place, isDrawn: boolean): Column<Entry>[] {
       key: 'more',
       title: t('Actions'),
       isTitleHidden: true,
-      cell: () => <MoreButton />,
+      cell: (entry) => !isBarred(entry) && <MoreButton />,
     },
   ];
 }
@@ -83,13 +87,14 @@ function NameCell({ folder, entry, isDrawn }: CellProps) {
           {formatTime(modified)}
         </span>
       </span>
-      {isDrawn && <LockBadge folder={folder} name={name} />}
+      {isDrawn && <LockBadge folder={folder} entry={entry} />}
       <KeptBadge id={entry.id} />
     </span>
   );
 }
 
 function Size({ folder, entry, isDrawn, after = '' }: CellProps & { after?: string }) {
+  if (entry.closed) return null;
   if (entry.kind === 'dir') return isDrawn && <FolderSize folder={folder} name={entry.name} after={after} />;
   return entry.kind === 'file' && formatSize(entry.size) + after;
 }

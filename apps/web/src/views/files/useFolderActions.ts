@@ -36,6 +36,7 @@ export function useFolderActions(
   folder: Place,
   rights: Rights,
   openDialog: (dialog: FolderDialogRequest) => void,
+  isBarred = ({ closed }: Entry) => closed === true,
 ) {
   const changes = useChanges();
   const favourites = useFavourites();
@@ -43,7 +44,9 @@ export function useFolderActions(
   const keepAction = useKeepAction();
   return (entries: readonly Entry[]): Action[] => {
     const [entry] = entries;
-    if (entry === undefined) return [];
+    if (entry === undefined || entries.some(isBarred)) return [];
+    // A team's manager arranges and shares a closed folder without reading it.
+    const isOpen = !entries.some(({ closed }) => closed);
     const isOne = entries.length === 1;
     const isGuest = folder.link !== undefined;
     const place = childOf(folder, entry.name);
@@ -53,7 +56,7 @@ export function useFolderActions(
       isOne && !isGuest && (locks.isForeign(entry.name) ? rights.canShare : isLocked || rights.canChange);
     const action = (isOffered: boolean, offered: Action) => (isOffered ? [offered] : []);
     const pass = [
-      ...action(rights.canSee, {
+      ...action(isOpen && rights.canSee, {
         label: t('Download'),
         icon: Download,
         run: () => download(folder, entries),
@@ -63,7 +66,7 @@ export function useFolderActions(
         icon: Share2,
         run: () => openDialog({ what: 'share', place: childOf(folder, entry.name), entry }),
       }),
-      ...action(isOne && !isGuest && rights.canSee, {
+      ...action(isOpen && isOne && !isGuest && rights.canSee, {
         label: t('Copy link'),
         icon: Link,
         isMinor: true,
@@ -82,7 +85,7 @@ export function useFolderActions(
         icon: FolderInput,
         run: () => openDialog({ what: 'move', entries }),
       }),
-      ...action(rights.canChange && entries.every(({ kind }) => kind !== 'link'), {
+      ...action(isOpen && rights.canChange && entries.every(({ kind }) => kind !== 'link'), {
         label: t('Copy'),
         icon: Copy,
         run: () => openDialog({ what: 'copy', entries }),
@@ -130,8 +133,8 @@ export function useFolderActions(
       isDangerous: true,
       run: () => changes.remove(folder, entries),
     });
-    return Object.entries({ pass, arrange, mark, inspect, remove }).flatMap(([group, actions]) =>
-      actions.map((each) => ({ ...each, group })),
+    return Object.entries({ pass, arrange, ...(isOpen && { mark, inspect }), remove }).flatMap(
+      ([group, actions]) => actions.map((each) => ({ ...each, group })),
     );
   };
 }

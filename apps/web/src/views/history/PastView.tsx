@@ -7,11 +7,14 @@ import type { Entry, PastFolder } from '../../api/schema';
 import { withPath, childOf, namesOf, type Place } from '../../places/place';
 import { rightsOf } from '../../places/rights';
 import { goTo } from '../../places/router';
+import { act } from '../../state/act';
 import { downloadFile } from '../../state/downloads';
 import { useDetails, useFolder } from '../../state/folder';
 import { keys } from '../../state/keys';
+import { notify } from '../../state/notices';
 import { keep, NO_SELECTION } from '../../state/selection';
 import { sorted } from '../../state/sorting';
+import { quoted } from '../../text/text';
 import { Button } from '../../ui/Button';
 import { Grid } from '../../ui/grid/Grid';
 import type { Action } from '../../ui/Menu';
@@ -51,6 +54,15 @@ function PastPane({ place, time }: { place: Place; time: number }) {
   const different = entries.filter(({ id }) => (since.get(id) ?? 'same') !== 'same');
   const sinceOf = ({ id }: Entry) => since.get(id);
   const goToTime = (newTime: number) => goTo({ view: 'past', place, time: newTime });
+  const open = (entry: Entry) => {
+    const [download] = downloadOf(place, [entry], sinceOf);
+    if (entry.kind === 'dir') goTo({ view: 'past', place: childOf(place, entry.name), time });
+    else if (entry.kind === 'file' && sinceOf(entry) === 'same')
+      goTo({ view: 'preview', place: childOf(place, entry.name) });
+    else if (download) act(download.run);
+    else if (sinceOf(entry) !== undefined)
+      notify(t('{name} is no longer here. It opens once it is restored.', { name: quoted(entry.name) }));
+  };
   const actions = [
     ...(canChange
       ? [{ label: t('Restore'), icon: RotateCcw, run: () => restoreEntries.mutate(chosen) }]
@@ -111,9 +123,7 @@ function PastPane({ place, time }: { place: Place; time: number }) {
             onOrder={orderBy}
             selection={selection}
             onSelect={select}
-            onOpen={(entry) => {
-              if (entry.kind === 'dir') goTo({ view: 'past', place: childOf(place, entry.name), time });
-            }}
+            onOpen={open}
             actions={chosen.length > 0 ? actions : []}
           />
         }

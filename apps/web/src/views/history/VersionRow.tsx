@@ -2,6 +2,7 @@ import { Download, Columns2, Pin, PinOff, RotateCcw } from 'lucide-react';
 import { useState, type SubmitEvent } from 'react';
 import type { FileVersion } from '../../api/schema';
 import { nameOf, type Place } from '../../places/place';
+import { quietly } from '../../state/act';
 import { downloadFile } from '../../state/downloads';
 import { formatSize, initialOf } from '../../text/text';
 import { Button, IconButton } from '../../ui/Button';
@@ -9,13 +10,15 @@ import { Input } from '../../ui/Input';
 import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
 import { useNames } from '../sharing/useNames';
-import { formatDayAndClock, formatMoment } from './moment';
+import { formatMoment } from './moment';
 import { useName } from './useName';
 import './versions.css';
 
 interface Props {
   file: Place;
   version: FileVersion;
+  /** Its time, as exactly as it takes to tell it from the others. */
+  label: string;
   isNewest: boolean;
   canChange: boolean;
   isBusy: boolean;
@@ -27,7 +30,7 @@ interface Props {
 }
 
 export function VersionRow(props: Props) {
-  const { file, version, isNewest, canChange, isBusy, onRestore, onPin, onCompare } = props;
+  const { file, version, label, isNewest, canChange, isBusy, onRestore, onPin, onCompare } = props;
   const author = useName(version.author);
   const [isNaming, setNaming] = useState(false);
   return (
@@ -35,7 +38,7 @@ export function VersionRow(props: Props) {
       <span className="avatar" aria-hidden>
         {initialOf(author)}
       </span>
-      <VersionDetails version={version} isNewest={isNewest} />
+      <VersionDetails version={version} label={label} isNewest={isNewest} />
       <div className="version-actions">
         {canChange && !isNewest && (
           <Button disabled={isBusy} onClick={onRestore} aria-label={t('Restore')} title={t('Restore')}>
@@ -62,7 +65,7 @@ export function VersionRow(props: Props) {
           <IconButton
             label={t('Stop keeping forever')}
             disabled={isBusy}
-            onClick={() => void onPin(null).catch(() => undefined)}
+            onClick={() => quietly(onPin(null))}
           >
             <PinOff />
           </IconButton>
@@ -79,13 +82,13 @@ export function VersionRow(props: Props) {
   );
 }
 
-function VersionDetails({ version, isNewest }: { version: FileVersion; isNewest: boolean }) {
+function VersionDetails({ version, label, isNewest }: Pick<Props, 'version' | 'label' | 'isNewest'>) {
   const { committed, size, pin, contributors } = version;
   const logins = contributors.length > 0 ? contributors : [version.author];
   const author = [...new Set(logins.map(useNames(logins)))].join(', ');
   return (
     <div className="rows-text">
-      <time title={formatMoment(committed)}>{formatDayAndClock(committed)}</time>
+      <time title={formatMoment(committed)}>{label}</time>
       <span className="soft">
         {author} · {formatSize(size)}
       </span>
@@ -110,7 +113,7 @@ function PinForm({ onPin, onDone }: Pick<Props, 'onPin'> & { onDone: () => void 
   const send = (event: SubmitEvent) => {
     event.preventDefault();
     // On failure the error appears above the list and the field keeps its value.
-    void onPin(name.trim()).then(onDone, () => undefined);
+    quietly(onPin(name.trim()).then(onDone));
   };
   return (
     <form className="version-pin field" onSubmit={send}>

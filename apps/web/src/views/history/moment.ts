@@ -11,6 +11,7 @@ const locale = navigator.languages.find((each) => each.startsWith(language())) ?
 const DAYS = once(() => new Intl.DateTimeFormat(locale, { dateStyle: 'full' }));
 const MOMENTS = once(() => new Intl.DateTimeFormat(locale, { dateStyle: 'full', timeStyle: 'short' }));
 const CLOCK = once(() => new Intl.DateTimeFormat(locale, { timeStyle: 'short' }));
+const EXACT_CLOCK = once(() => new Intl.DateTimeFormat(locale, { timeStyle: 'medium' }));
 const AGO = once(() => new Intl.RelativeTimeFormat(locale, { numeric: 'auto' }));
 
 /** `Friday, 3 October 2026 at 14:05`. */
@@ -30,8 +31,8 @@ export function formatDay(time: number, now = Date.now()): string {
 }
 
 /** `Yesterday, 14:05`. */
-export function formatDayAndClock(time: number): string {
-  return `${formatDay(time)}, ${formatClock(time)}`;
+export function formatDayAndClock(time: number, hasSeconds = false): string {
+  return `${formatDay(time)}, ${hasSeconds ? EXACT_CLOCK().format(time) : formatClock(time)}`;
 }
 
 /** `3 days ago`. */

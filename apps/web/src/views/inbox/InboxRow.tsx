@@ -1,9 +1,14 @@
-import { AtSign, FileDown, Reply, Share2, TriangleAlert, type LucideIcon } from 'lucide-react';
-import type { InboxItem, InboxKind } from '../../api/schema';
+import { useMutation, useQueryClient } from '@tanstack/react-query';
+import { AtSign, FileDown, FolderSync, Reply, Share2, TriangleAlert, type LucideIcon } from 'lucide-react';
+import { allowApp } from '../../api/inbox';
+import type { AppLeave, InboxItem, InboxKind } from '../../api/schema';
 import { viewOf } from '../../places/address';
 import { BASE } from '../../places/base';
 import { ViewLink } from '../../places/router';
+import { keys } from '../../state/keys';
+import { notifyProblem } from '../../state/notices';
 import { formatFullTime, formatTime, quoted } from '../../text/text';
+import { Button } from '../../ui/Button';
 import { Name } from '../../ui/Name';
 import { counted, t, type Words } from '../../words/words';
 import { nameOfPerson } from '../sharing/useNames';
@@ -14,10 +19,12 @@ const KINDS: Record<InboxKind, [LucideIcon, Words]> = {
   answered: [Reply, '{who} answered you in {name}.'],
   received: [FileDown, 'Your request has brought files to {name}.'],
   alarm: [TriangleAlert, 'A device of {who} has overwritten or deleted {files}, such as {name}.'],
+  app_waits: [FolderSync, 'An app wants to send changes to {name}, which other people may read.'],
+  app_outdated: [TriangleAlert, 'An app may have changes for {name} from before your access to it ended.'],
 };
 
 export function InboxRow({ item }: { item: InboxItem }) {
-  const { kind, time, is_new, by, name, count, path } = item;
+  const { kind, time, is_new, by, name, count, path, device } = item;
   const [Icon, sentence] = KINDS[kind];
   const who = by ? nameOfPerson(by) : t('Someone');
   const { pathname, search } = new URL(BASE + path, location.origin);
@@ -38,7 +45,22 @@ export function InboxRow({ item }: { item: InboxItem }) {
           {formatTime(time)}
         </time>
       </ViewLink>
+      {device !== null && <AllowButton device={device} folder={name} />}
     </li>
+  );
+}
+
+function AllowButton(leave: AppLeave) {
+  const client = useQueryClient();
+  const allow = useMutation({
+    mutationFn: () => allowApp(leave),
+    onError: notifyProblem,
+    onSettled: () => client.invalidateQueries({ queryKey: keys.inbox }),
+  });
+  return (
+    <Button disabled={allow.isPending} onClick={() => allow.mutate()}>
+      {t('Allow')}
+    </Button>
   );
 }
 

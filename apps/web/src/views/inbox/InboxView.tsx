@@ -3,6 +3,7 @@ import { Inbox } from 'lucide-react';
 import { useEffect, useState } from 'react';
 import { changeInbox } from '../../api/inbox';
 import type { InboxItem } from '../../api/schema';
+import { quietly } from '../../state/act';
 import { keys } from '../../state/keys';
 import { useTitle } from '../../state/site';
 import { Empty, Failed, Loading } from '../../ui/States';
@@ -12,7 +13,8 @@ import { MailChoice } from './MailChoice';
 import { INBOX } from './useInbox';
 import './inbox.css';
 
-const idOf = ({ kind, path, time }: InboxItem) => `${kind} ${path} ${time}`;
+const idOf = ({ kind, path, time, name, device }: InboxItem) =>
+  `${kind} ${path} ${time} ${device === null ? '' : device + name}`;
 
 /** What others have done that concerns the user. */
 export function InboxView() {
@@ -51,10 +53,7 @@ function useNews(items: readonly InboxItem[] | undefined): ReadonlyMap<string, I
   const read = items?.find(({ is_new }) => is_new)?.time;
   useEffect(() => {
     if (read === undefined) return;
-    changeInbox({ read }).then(
-      () => client.invalidateQueries({ queryKey: keys.inbox }),
-      () => undefined,
-    );
+    quietly(changeInbox({ read }).then(() => client.invalidateQueries({ queryKey: keys.inbox })));
   }, [client, read]);
   return news;
 }

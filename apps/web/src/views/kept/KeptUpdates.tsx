@@ -5,6 +5,7 @@ import { keptItems } from '../../kept/items';
 import { stopKeeping, update } from '../../kept/keeper';
 import { useWatch } from '../../live/useWatch';
 import { parentOf, type Place } from '../../places/place';
+import { quietly } from '../../state/act';
 import { isSavingData } from '../../state/device';
 import { useSession } from '../../state/session';
 import { useStore } from '../../state/store';
@@ -23,7 +24,7 @@ export function KeptUpdates() {
     .map(({ id }) => id)
     .join();
   useEffect(() => {
-    if (others !== '') stopKeeping(others.split(',')).catch(() => undefined);
+    if (others !== '') quietly(stopKeeping(others.split(',')));
   }, [others]);
   const own = () =>
     keptItems
@@ -31,7 +32,7 @@ export function KeptUpdates() {
       .filter(({ owner }) => owner === home)
       .map(({ id }) => id);
   const onChange = useThrottled(() => update(own(), !document.hidden && !isSavingData()));
-  const onRefusal = useEffectEvent(() => void update(own(), false).catch(() => undefined));
+  const onRefusal = useEffectEvent(() => quietly(update(own(), false)));
   const queries = useQueryClient().getQueryCache();
   useEffect(
     () =>
@@ -75,5 +76,5 @@ function useThrottled(run: () => Promise<void>): () => void {
     }
     state.current.isBusy = false;
   };
-  return () => void call();
+  return () => quietly(call());
 }

@@ -4,6 +4,7 @@ import { keptItems, type KeptItem } from '../../kept/items';
 import { canKeep, progress, stopKeeping, update } from '../../kept/keeper';
 import { viewOfItem } from '../../places/address';
 import { ViewLink } from '../../places/router';
+import { useListedFiles } from '../../state/listed';
 import { notifyProblem } from '../../state/notices';
 import { useTitle } from '../../state/site';
 import { useStore } from '../../state/store';
@@ -20,6 +21,7 @@ export function KeptView() {
   const items = useStore(keptItems);
   const [isUpdating, setUpdating] = useState(false);
   useTitle(t('Offline files'));
+  useListedFiles(items.filter(({ kind }) => kind === 'file').map(({ place }) => place));
   const size = items.reduce((sum, { copy }) => sum + (copy?.size ?? 0), 0);
   const updateAll = async () => {
     setUpdating(true);
@@ -38,7 +40,7 @@ export function KeptView() {
       ) : (
         <div className="kept-bar">
           <p className="soft">{t('{size} on this device', { size: formatSize(size) })}</p>
-          <Button onClick={() => void updateAll()} disabled={isUpdating}>
+          <Button onClick={updateAll} disabled={isUpdating}>
             <RefreshCw aria-hidden />
             {t('Update now')}
           </Button>
@@ -48,10 +50,7 @@ export function KeptView() {
         {items.map((item) => (
           <li key={item.id}>
             <Line item={item} />
-            <IconButton
-              label={t('Remove from this device')}
-              onClick={() => void stopKeeping([item.id]).catch(notifyProblem)}
-            >
+            <IconButton label={t('Remove from this device')} onClick={() => stopKeeping([item.id])}>
               <X />
             </IconButton>
           </li>

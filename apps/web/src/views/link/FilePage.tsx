@@ -12,7 +12,6 @@ import { Brand } from '../../ui/Brand';
 import { Button } from '../../ui/Button';
 import { EntryIcon } from '../../ui/Icons';
 import { Name } from '../../ui/Name';
-import { Notices } from '../../ui/Notices';
 import { Loading } from '../../ui/States';
 import { t } from '../../words/words';
 import { Thumbnail } from '../files/Thumbnail';
@@ -73,7 +72,6 @@ export function FilePage({ place, target }: { place: Place; target: Opened }) {
         <Brand />
         {session && <ViewLink to={{ view: 'shared' }}>{t('Shared with me')}</ViewLink>}
       </footer>
-      <Notices />
     </main>
   );
 }

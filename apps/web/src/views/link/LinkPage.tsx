@@ -16,7 +16,6 @@ import { useTitle } from '../../state/site';
 import { Brand } from '../../ui/Brand';
 import { Button } from '../../ui/Button';
 import { PasswordField } from '../../ui/PasswordField';
-import { Notices } from '../../ui/Notices';
 import { Failed, Loading } from '../../ui/States';
 import { t } from '../../words/words';
 import { UploadsContext, useNewUploads } from '../../upload/useUploads';
@@ -109,7 +108,6 @@ function SomebodyElse() {
       </p>
       <Button onClick={signOut}>{t('Sign in with another account')}</Button>
       <SigningOut />
-      <Notices />
     </ClosedGate>
   );
 }
@@ -171,7 +169,6 @@ function SharedFolder({ place, target, file }: { place: Place; target: Opened; f
           </main>
           {file && <PreviewView place={file} role={target.role} />}
           <UploadPanel />
-          <Notices />
         </div>
       </UploadsContext>
     </LiveContext>

@@ -3,7 +3,6 @@ import type { Opened } from '../../api/schema';
 import type { Place } from '../../places/place';
 import { useDetails } from '../../state/folder';
 import { useSession } from '../../state/session';
-import { Confirmation } from '../../ui/Confirmation';
 import { PreviewView } from '../preview/lazy';
 import type { Siblings } from '../preview/useSiblings';
 import { UnsentEdits } from '../shell/UnsentEdits';
@@ -29,7 +28,6 @@ export function PersonalFile({ place, target }: { place: Place; target: Opened }
     <>
       <PreviewView place={place} role={target.role} siblings={siblings} share={target} />
       <UnsentEdits owner={login} />
-      <Confirmation />
     </>
   );
 }

@@ -2,13 +2,12 @@ import { FileUp, FolderUp, Upload } from 'lucide-react';
 import { useRef, useState, type ChangeEvent, type SubmitEvent } from 'react';
 import type { Opened } from '../../api/schema';
 import type { Place } from '../../places/place';
-import { notifyProblem } from '../../state/notices';
+import { act } from '../../state/act';
 import { Brand } from '../../ui/Brand';
 import { Button } from '../../ui/Button';
 import { Field } from '../../ui/Field';
 import { Input } from '../../ui/Input';
 import { Name } from '../../ui/Name';
-import { Notices } from '../../ui/Notices';
 import { signedName } from '../../upload/names';
 import { merge, pickChosen, pickDropped, type Picked } from '../../upload/pick';
 import { UploadsContext, useNewUploads } from '../../upload/useUploads';
@@ -34,7 +33,6 @@ export function RequestPage(props: Props) {
     <UploadsContext value={useNewUploads()}>
       <RequestForm {...props} />
       <UploadPanel />
-      <Notices />
     </UploadsContext>
   );
 }
@@ -65,7 +63,7 @@ function RequestForm({ place, target }: Props) {
   };
   const dropProps = useDrop({
     canAdd: true,
-    onFiles: (_, data) => void pickDropped(data).then((picked) => add([picked]), notifyProblem),
+    onFiles: (_, data) => act(async () => add([await pickDropped(data)])),
     onEntries: () => undefined,
   });
   const send = (event: SubmitEvent) => {

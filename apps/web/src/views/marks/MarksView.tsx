@@ -4,6 +4,7 @@ import { placeOf } from '../../api/items';
 import type { Item } from '../../api/schema';
 import { viewOfItem } from '../../places/address';
 import { ViewLink } from '../../places/router';
+import { useListedFiles } from '../../state/listed';
 import { removeMark, useMarks, type MarkKind } from '../../state/marks';
 import { useTitle } from '../../state/site';
 import { formatFullTime, formatTime } from '../../text/text';
@@ -36,6 +37,7 @@ export function MarksView({ kind }: { kind: MarkKind }) {
   const client = useQueryClient();
   const { title, icon, nothing, advice } = TEXTS[kind];
   useTitle(title);
+  useListedFiles(data?.[kind].filter((item) => item.kind === 'file').map(placeOf) ?? []);
   return (
     <div className="page">
       <h1>{title}</h1>

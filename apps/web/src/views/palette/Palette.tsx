@@ -21,6 +21,7 @@ import { childOf, HOME, namesOf, parentOf, type Place } from '../../places/place
 import { goTo, useView } from '../../places/router';
 import { searchFrom, type View } from '../../places/address';
 import { NO_TERMS } from '../../places/terms';
+import { act } from '../../state/act';
 import type { Folder as FolderListing } from '../../state/folder';
 import { keys } from '../../state/keys';
 import { useMarks } from '../../state/marks';
@@ -88,7 +89,7 @@ function Palette({ onClose }: { onClose: () => void }) {
   const run = (item: Item | undefined) => {
     if (item === undefined) return;
     onClose();
-    void item.run();
+    act(item.run);
   };
   const onKeyDown = (event: KeyboardEvent) => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];

@@ -3,6 +3,7 @@ import { useRef, type ChangeEvent } from 'react';
 import { backUp } from '../../photos/backup';
 import { backup, forgetBackup, whileChecking } from '../../photos/progress';
 import type { Place } from '../../places/place';
+import { act } from '../../state/act';
 import { isSavingData } from '../../state/device';
 import { confirm } from '../../state/questions';
 import { useStore } from '../../state/store';
@@ -51,7 +52,7 @@ export function BackupButton({ folder }: { folder: Place }) {
         accept={ACCEPTED}
         multiple
         hidden
-        onChange={(event) => void onChosen(event)}
+        onChange={(event) => act(() => onChosen(event))}
         aria-label={t('Photos to back up')}
       />
     </div>

@@ -23,9 +23,9 @@ export function PhotosView({ folder, shown }: { folder: Place; shown: string | u
   const name = nameOf(folder) || details?.name;
   const title = isHome || !name ? t('Photos') : t('Photos in {folder}', { folder: name });
   useTitle(title);
-  const isLost = error !== null && (data === undefined || !toProblem(error).isTransient);
   const count = data?.months.reduce((sum, month) => sum + month.count, 0) ?? 0;
   const isIndexing = typeof data?.indexing === 'number';
+  const isLost = error !== null && (count === 0 || !toProblem(error).isTransient);
   return (
     <section className="pane photos">
       <header className="pane-head">

@@ -1,5 +1,6 @@
 import { useEffect } from 'react';
 import { backup, takeInterrupted } from '../../photos/progress';
+import { quietly } from '../../state/act';
 import { notifyProblem } from '../../state/notices';
 import { counted, t } from '../../words/words';
 
@@ -11,6 +12,6 @@ export function useInterruptedBackup() {
       backup.set({ total: left, skipped: 0, queued: 0 });
       notifyProblem(t('{files} not backed up: choose them again', { files: counted(left, 'file') }));
     };
-    takeInterrupted().then(report, () => undefined);
+    quietly(takeInterrupted().then(report));
   }, []);
 }

@@ -37,7 +37,7 @@ export function PreviewActions({ place, entry, rights, siblings }: Props) {
   const offers: [boolean, Action][] = [
     [canShare, { label: t('Share'), icon: Share2, run: share }],
     [
-      siblings.origin.view === 'photos',
+      siblings.origin.view !== 'folder',
       { label: t('Open its folder'), icon: FolderOpen, run: () => goTo({ view: 'folder', place: folder }) },
     ],
     ...keepAction([[place, entry]]).map((action): [boolean, Action] => [true, action]),

@@ -16,6 +16,10 @@ const TAKEN = new Intl.DateTimeFormat(undefined, {
 
 const BACK: Partial<Record<View['view'], string>> = {
   photos: t('Back to photos'),
+  search: t('Back to the results'),
+  offline: t('Back to the list'),
+  favourites: t('Back to the list'),
+  recent: t('Back to the list'),
   shared: t('Shared with me'),
 };
 

@@ -25,7 +25,13 @@ import { LostText } from './text/LostText';
 import { ToolsSlot } from './Tools';
 import { useFollowedFile } from './useFollowedFile';
 import { useKeys } from './useKeys';
-import { usePreloadPicture, useSiblings, type Sibling, type Siblings } from './useSiblings';
+import {
+  useListedSiblings,
+  usePreloadPicture,
+  useSiblings,
+  type Sibling,
+  type Siblings,
+} from './useSiblings';
 import { useSwipe } from './useSwipe';
 
 interface Props {
@@ -33,13 +39,20 @@ interface Props {
   role?: Role;
   /** Defaults to the other files in the folder. */
   siblings?: Siblings;
+  /** The list that it was opened from, unless that is its folder. */
+  list?: View | undefined;
   /** Set for a file that is shared with the user by itself. Its place has no name and no folder. */
   share?: Opened;
 }
 
 /** A file preview, overlaid on the list that it was opened from. */
-export default function PreviewView({ siblings, ...props }: Props) {
+export default function PreviewView({ siblings, list, ...props }: Props) {
+  if (list) return <ListPreview {...props} list={list} />;
   return siblings ? <Preview {...props} siblings={siblings} /> : <FolderPreview {...props} />;
+}
+
+function ListPreview({ list, ...props }: Props & { list: View }) {
+  return <Preview {...props} siblings={useListedSiblings(props.place, list)} />;
 }
 
 function FolderPreview(props: Props) {

@@ -1,10 +1,14 @@
-import { useEffect, useMemo } from 'react';
+import { useQueryClient } from '@tanstack/react-query';
+import { useEffect, useMemo, useState } from 'react';
 import { fetchImage, pictureAddress } from '../../api/thumbnails';
 import type { Entry } from '../../api/schema';
 import type { View } from '../../places/address';
-import { parentOf, childOf, nameOf, type Place } from '../../places/place';
+import { childOf, isSame, nameOf, parentOf, type Place } from '../../places/place';
+import { quietly } from '../../state/act';
 import { isSavingData } from '../../state/device';
 import { useFolder } from '../../state/folder';
+import { keys } from '../../state/keys';
+import { listedFiles } from '../../state/listed';
 import { isSystemFile } from '../../state/names';
 import { keepImage, recentImage } from '../../state/recent-images';
 import { sorted } from '../../state/sorting';
@@ -13,7 +17,7 @@ import { viewerOf } from './kind';
 
 export interface Sibling {
   place: Place;
-  entry: Entry;
+  entry?: Entry;
 }
 
 /** The files that a preview steps through. */
@@ -55,19 +59,35 @@ export function useSiblings(place: Place): Siblings {
   };
 }
 
+/** A file's neighbours in a list, as that was when the preview opened: *Recent* changes with every step. */
+export function useListedSiblings(place: Place, origin: View): Siblings {
+  const client = useQueryClient();
+  const [files] = useState(listedFiles);
+  useEffect(
+    // The preview may have renamed or deleted some of them.
+    () => () =>
+      [keys.allSearches, keys.marks].forEach((queryKey) => void client.invalidateQueries({ queryKey })),
+    [client],
+  );
+  const index = files.findIndex((file) => isSame(file, place));
+  const near = index < 0 ? [] : [files[index - 1], files[index + 1]];
+  const [previous, next] = near.map((file) => file && { place: file });
+  const viewOf = (file: Place): View => ({ view: 'preview', place: file });
+  return { entry: undefined, index, count: files.length, previous, next, origin, viewOf };
+}
+
 /** Preloads an image, except through a share link, where every download is counted. */
 export function usePreloadPicture(file: Sibling | undefined) {
+  const { place, entry } = file ?? {};
   const isWanted =
-    file && file.place.link === undefined && viewerOf(file.entry) === 'picture' && !isSavingData();
-  const address = isWanted ? pictureAddress(file.place, file.entry) : undefined;
-  const etag = file?.entry.etag ?? '';
+    place && entry && place.link === undefined && viewerOf(entry) === 'picture' && !isSavingData();
+  const address = isWanted ? pictureAddress(place, entry) : undefined;
+  const etag = entry?.etag ?? '';
   useEffect(() => {
     if (address === undefined || recentImage(address + etag) !== undefined) return undefined;
     const stop = new AbortController();
     // The viewer reports a failure when it asks again.
-    fetchImage(address, stop.signal)
-      .then((image) => keepImage(address + etag, image))
-      .catch(() => undefined);
+    quietly(fetchImage(address, stop.signal).then((image) => keepImage(address + etag, image)));
     return () => stop.abort();
   }, [address, etag]);
 }

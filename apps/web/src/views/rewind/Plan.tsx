@@ -1,5 +1,6 @@
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
+import { toProblem } from '../../api/problem';
 import { previewRewind } from '../../api/rewinds';
 import type { RewindOrder } from '../../api/schema';
 import type { Place } from '../../places/place';
@@ -8,7 +9,7 @@ import { keys } from '../../state/keys';
 import { Button } from '../../ui/Button';
 import { Field } from '../../ui/Field';
 import { ProblemLine } from '../../ui/States';
-import { t } from '../../words/words';
+import { counted, t } from '../../words/words';
 import { toField } from '../history/moment';
 import { Chart } from './Chart';
 import { Effects } from './Effects';
@@ -17,6 +18,9 @@ import { orderOf, WhoseChoice, type Whose } from './WhoseChoice';
 
 /** A preview is costly for the server, so moving along the chart must not ask for one per bar. */
 const PREVIEW_DELAY_MS = 250;
+/** The server may keep more, so an earlier time is still tried. */
+const HISTORY_DAYS = 90;
+const DAY = 86_400_000;
 
 interface Props {
   place: Place;
@@ -39,7 +43,16 @@ export function Plan({ place, time: proposed, suspect, isStarting, error, onStar
     queryKey: keys.rewindPreview(order),
     queryFn: async ({ signal }) => {
       await pause(PREVIEW_DELAY_MS);
-      return previewRewind(order, signal);
+      return previewRewind(order, signal).catch((error: unknown) => {
+        const isTooEarly =
+          toProblem(error).code === 'invalid' && Date.now() - (time ?? 0) > HISTORY_DAYS * DAY;
+        if (!isTooEarly) throw error;
+        throw toProblem(
+          t('The history covers the last {days}. Choose a later time.', {
+            days: counted(HISTORY_DAYS, 'day'),
+          }),
+        );
+      });
     },
     enabled: time !== undefined,
     // Nobody should confirm an old preview.

@@ -6,7 +6,7 @@ import type { RewindOrder, StartedRewind } from '../../api/schema';
 import type { Place } from '../../places/place';
 import { refreshFolders } from '../../state/folder';
 import { keys } from '../../state/keys';
-import { notify, notifyProblem } from '../../state/notices';
+import { notify } from '../../state/notices';
 import { counted, t } from '../../words/words';
 import { pause } from './pause';
 
@@ -57,9 +57,6 @@ export function useRewind(place: Place, onRewound: (() => void) | undefined) {
     onSuccess: (ended) => {
       if (!ended.isUndo) onRewound?.();
       if (!isShown.current) notify(describeOutcome(ended));
-    },
-    onError: (problem) => {
-      if (!isShown.current) notifyProblem(problem);
     },
     onSettled: () => {
       void refreshFolders(client);

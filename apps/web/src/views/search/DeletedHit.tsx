@@ -1,7 +1,10 @@
 import { useMutation } from '@tanstack/react-query';
+import { fetchTrash } from '../../api/files';
+import { toProblem } from '../../api/problem';
 import { bringBack } from '../../api/search';
 import type { DeletedMatch } from '../../api/schema';
 import { namesOf, parentOf, type Place } from '../../places/place';
+import { useChanges } from '../../state/changes';
 import { notify, notifyProblem } from '../../state/notices';
 import { formatFullTime, formatTime, quoted } from '../../text/text';
 import { Button } from '../../ui/Button';
@@ -18,9 +21,23 @@ interface Props {
 /** A search result in the trash. */
 export function DeletedHit({ match: { path, entry, time }, ns }: Props) {
   const place: Place = ns === undefined ? { path } : { ns, path };
+  const changes = useChanges();
   const restore = useMutation({
-    mutationFn: () => bringBack(place),
-    onSuccess: () => notify(t('Restored: {items}.', { items: quoted(entry.name) })),
+    mutationFn: async () => {
+      try {
+        await bringBack(place);
+      } catch (error) {
+        if (toProblem(error).code !== 'exists') throw error;
+        // Only a row of the trash can take another name, and not an entry inside a deleted folder.
+        const row = (await fetchTrash(place)).removed.find((each) => each.path === path);
+        if (row && (await changes.restoreRemoved({ ...place, path: '/' }, [row]))) return false;
+        throw toProblem(
+          t('Something else is now called {name}. Rename or move it first.', { name: quoted(entry.name) }),
+        );
+      }
+      notify(t('Restored: {items}.', { items: quoted(entry.name) }));
+      return true;
+    },
     onError: notifyProblem,
   });
   return (
@@ -35,7 +52,7 @@ export function DeletedHit({ match: { path, entry, time }, ns }: Props) {
           <time title={formatFullTime(time)}>{formatTime(time)}</time>
         </p>
       </div>
-      <Button disabled={restore.isPending || restore.isSuccess} onClick={() => restore.mutate()}>
+      <Button disabled={restore.isPending || restore.data} onClick={() => restore.mutate()}>
         {t('Restore')}
       </Button>
     </li>

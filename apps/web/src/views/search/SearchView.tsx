@@ -8,6 +8,7 @@ import type { Place } from '../../places/place';
 import { replaceView } from '../../places/router';
 import { hasFilter, writeTerms, type Terms } from '../../places/terms';
 import { keys } from '../../state/keys';
+import { useListedFiles } from '../../state/listed';
 import { useTitle } from '../../state/site';
 import { Button } from '../../ui/Button';
 import { Input } from '../../ui/Input';
@@ -44,6 +45,10 @@ export function SearchView({ terms, folder }: { terms: Terms; folder: Place }) {
   useTitle(t('Search'));
   const { matches, showMore } = useMatches(terms, folder);
   const found = matches.error ? undefined : matches.data;
+  const files = [...(found?.hits ?? []), ...(found?.partial ?? [])].filter(
+    ({ entry }) => entry.kind === 'file',
+  );
+  useListedFiles(files.map(({ ns, path }) => ({ ns, path })));
   const isInTrash = IN_TRASH.test(terms.q);
   const isEmpty =
     found && found.hits.length + found.partial.length + found.trash.length + found.shared_files.length === 0;

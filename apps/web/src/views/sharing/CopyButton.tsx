@@ -1,6 +1,7 @@
 import { Check, Copy, Link } from 'lucide-react';
 import { useEffect, useState } from 'react';
 import { addressOf } from '../../places/address';
+import { act } from '../../state/act';
 import { Button, IconButton } from '../../ui/Button';
 import { Field } from '../../ui/Field';
 import { t } from '../../words/words';
@@ -33,7 +34,7 @@ export function CopyButton({ address, label, look }: Props) {
       />
     );
   }
-  const copy = () => void copyText(address).then(setCopied);
+  const copy = () => act(() => copyText(address).then(setCopied));
   const Icon = isCopied ? Check : look === 'link' ? Link : Copy;
   return look === 'icon' ? (
     <IconButton label={label} onClick={copy}>

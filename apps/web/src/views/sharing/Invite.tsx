@@ -2,6 +2,7 @@ import { useState, type SubmitEvent } from 'react';
 import type { Role } from '../../api/schema';
 import type { Place } from '../../places/place';
 import { ROLES } from '../../places/rights';
+import { act } from '../../state/act';
 import { useSession } from '../../state/session';
 import { Button } from '../../ui/Button';
 import { Choice } from '../../ui/Field';
@@ -11,14 +12,29 @@ import { MessageField } from './MessageField';
 import { RecipientField } from './RecipientField';
 import { takeList } from './recipients';
 import { Refusals } from './Refusals';
-import { FILE_ROLE_DESCRIPTIONS, FILE_ROLES, GRANTABLE_ROLES, ROLE_DESCRIPTIONS } from './roles';
+import { FILE_ROLE_DESCRIPTIONS, ROLE_DESCRIPTIONS, rolesFor } from './roles';
 import { useDraft } from './useDraft';
 import { remedyFor, type Grants } from './useGrants';
+import { useAccountsOf } from './useNames';
+
+interface Props {
+  place: Place;
+  /** The item's name. */
+  name: string;
+  isFolder: boolean;
+  grants: Grants;
+}
 
 /** Grants access to the recipients on display, and to no one else. Rejected names stay in the field. */
-export function Invite({ place, isFolder, grants }: { place: Place; isFolder: boolean; grants: Grants }) {
+export function Invite({ place, name, isFolder, grants }: Props) {
   const [draft, setDraft] = useDraft(`${useSession().login} ${place.ns ?? ''} ${place.path}`);
-  const [role, setRole] = useState<Role>(isFolder ? 'editor' : 'viewer');
+  const [wanted, setRole] = useState<Role>(isFolder ? 'editor' : 'viewer');
+  const [isHistoryShown, setHistoryShown] = useState(false);
+  const logins = draft.chosen.map(({ who }) => who);
+  const hasGuests = useAccountsOf(logins).some(({ login, is_guest }) => is_guest && logins.includes(login));
+  const roles = rolesFor(isFolder, hasGuests);
+  const role = roles.includes(wanted) ? wanted : 'editor';
+  const hasHistory = isFolder && role !== 'uploader';
   const isTyping = draft.text.trim() !== '';
   const hasRecipients = draft.chosen.length > 0;
   const send = async (event: SubmitEvent<HTMLFormElement>) => {
@@ -33,8 +49,13 @@ export function Invite({ place, isFolder, grants }: { place: Place; isFolder: bo
     try {
       const message = draft.message.trim();
       const changes = draft.chosen.map(({ who }) => ({ who, role }));
-      const refused = await grants.apply(changes, message === '' ? {} : { message });
+      const refused = await grants.apply(changes, {
+        only_new: true,
+        ...(message !== '' && { message }),
+        ...(hasHistory && isHistoryShown && { with_history: true }),
+      });
       const mistyped = refused.filter((each) => !remedyFor(each)).map(({ who }) => who);
+      if (mistyped.length === 0) setHistoryShown(false);
       setDraft({ chosen: [], text: mistyped.join(', '), message: mistyped.length > 0 ? message : '' });
     } catch {
       // The error appears below, and the field keeps its value.
@@ -42,7 +63,7 @@ export function Invite({ place, isFolder, grants }: { place: Place; isFolder: bo
   };
   return (
     <>
-      <form className="invite" onSubmit={(event) => void send(event)}>
+      <form className="invite" onSubmit={(event) => act(() => send(event))}>
         <RecipientField label={t('Names')} value={draft} onChange={setDraft} hasGroups={isFolder} />
         {hasRecipients && (
           <MessageField
@@ -51,6 +72,16 @@ export function Invite({ place, isFolder, grants }: { place: Place; isFolder: bo
             onChange={(message) => setDraft({ message })}
           />
         )}
+        {hasRecipients && hasHistory && (
+          <label className="closed">
+            <input
+              type="checkbox"
+              checked={isHistoryShown}
+              onChange={(event) => setHistoryShown(event.target.checked)}
+            />
+            {t('Show them earlier versions')}
+          </label>
+        )}
         {/* Until somebody is named, the room belongs to the list of members. */}
         {(hasRecipients || isTyping) && (
           <div className="invite-send">
@@ -58,7 +89,7 @@ export function Invite({ place, isFolder, grants }: { place: Place; isFolder: bo
               label={t('Permission')}
               isLabelVisible={false}
               value={role}
-              choices={(isFolder ? GRANTABLE_ROLES : FILE_ROLES).map((each) => [each, ROLES[each]] as const)}
+              choices={roles.map((each) => [each, ROLES[each]] as const)}
               onChoose={setRole}
             />
             <p className="soft">{(isFolder ? ROLE_DESCRIPTIONS : FILE_ROLE_DESCRIPTIONS)[role]}</p>
@@ -69,7 +100,7 @@ export function Invite({ place, isFolder, grants }: { place: Place; isFolder: bo
         )}
       </form>
       <ProblemLine error={grants.error} />
-      <Refusals grants={grants} />
+      <Refusals name={name} grants={grants} />
     </>
   );
 }

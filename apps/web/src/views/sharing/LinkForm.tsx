@@ -1,13 +1,13 @@
-import { useMutation, useQueryClient } from '@tanstack/react-query';
+import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
 import { useEffect, useRef, useState, type SubmitEvent } from 'react';
 import type { Link, LinkChanges, Role } from '../../api/schema';
-import { changeLink } from '../../api/sharing';
+import { changeLink, fetchLinkDemands } from '../../api/sharing';
 import { ROLES } from '../../places/rights';
 import { keys } from '../../state/keys';
 import { Button } from '../../ui/Button';
 import { Choice, Field } from '../../ui/Field';
 import { ProblemLine } from '../../ui/States';
-import { t } from '../../words/words';
+import { counted, t } from '../../words/words';
 import { toField } from '../history/moment';
 import { MessageField } from './MessageField';
 import { ROLE_DESCRIPTIONS } from './roles';
@@ -63,7 +63,17 @@ export function LinkForm({ isFolder, start, submit, error, isBusy, onCancel, onS
   const [isPasswordRemoved, setPasswordRemoved] = useState(false);
   const [limit, setLimit] = useState(String(start.download_limit ?? ''));
   const [message, setMessage] = useState(start.message ?? '');
-  const roles: Role[] = isFolder ? ['viewer', 'uploader', 'editor'] : ['viewer'];
+  const roles = rolesOf(start, isFolder);
+  const demands = useQuery({ queryKey: keys.linkDemands, queryFn: fetchLinkDemands, staleTime: 0 }).data;
+  const needsPassword = demands?.needs_password === true || start.stopped_by === 'password';
+  const firstPassword = needsPassword ? t('Password (required)') : t('Password (optional)');
+  const days = demands?.days_max ?? undefined;
+  const expiries = EXPIRY_CHOICES.flatMap(([value, label]): (readonly [string, string])[] => {
+    if (days === undefined || value === 'date') return [[value, label]];
+    if (value === '')
+      return [[value, t('After {days}, by your organisation’s rule', { days: counted(days, 'day') })]];
+    return Number(value) <= days * DAY ? [[value, label]] : [];
+  });
   const send = (event: SubmitEvent) => {
     event.preventDefault();
     onSubmit({
@@ -82,7 +92,7 @@ export function LinkForm({ isFolder, start, submit, error, isBusy, onCancel, onS
         choices={roles.map((each) => [each, ROLES[each]] as const)}
         onChoose={setRole}
       />
-      <Choice label={t('Expires')} value={expiry} choices={EXPIRY_CHOICES} onChoose={setExpiry} />
+      <Choice label={t('Expires')} value={expiry} choices={expiries} onChoose={setExpiry} />
       {isFolder && <p className="soft link-meaning">{ROLE_DESCRIPTIONS[role]}</p>}
       {expiry === 'date' && (
         <div className="link-fields">
@@ -99,7 +109,7 @@ export function LinkForm({ isFolder, start, submit, error, isBusy, onCancel, onS
       )}
       <div className="link-fields">
         <Field
-          label={start.has_password ? t('New password') : t('Password (optional)')}
+          label={start.has_password ? t('New password') : firstPassword}
           type="password"
           value={password}
           placeholder={start.has_password && !isPasswordRemoved ? t('Unchanged') : undefined}
@@ -118,7 +128,7 @@ export function LinkForm({ isFolder, start, submit, error, isBusy, onCancel, onS
           />
         )}
       </div>
-      {start.has_password && (
+      {start.has_password && !needsPassword && (
         <label className="closed">
           <input
             type="checkbox"
@@ -142,6 +152,13 @@ export function LinkForm({ isFolder, start, submit, error, isBusy, onCancel, onS
       </div>
     </form>
   );
+}
+
+/** A link that exists stays what it is: whoever has sent files holds a file request's address. */
+function rolesOf({ kind }: Partial<Link>, isFolder: boolean): Role[] {
+  if (!isFolder) return ['viewer'];
+  if (kind === undefined) return ['viewer', 'uploader', 'editor'];
+  return kind === 'file_request' ? ['uploader'] : ['viewer', 'editor'];
 }
 
 /** Moves the focus into the form, and back when it closes. */

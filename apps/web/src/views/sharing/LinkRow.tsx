@@ -1,9 +1,10 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { Link2Off, Pencil } from 'lucide-react';
 import { useState, type ReactNode } from 'react';
-import type { Link } from '../../api/schema';
+import type { Link, StoppingRule } from '../../api/schema';
 import { changeLink, removeLink } from '../../api/sharing';
 import { keys } from '../../state/keys';
+import { confirm } from '../../state/questions';
 import { useSession } from '../../state/session';
 import { formatTime } from '../../text/text';
 import { Button, IconButton } from '../../ui/Button';
@@ -14,10 +15,26 @@ import { LinkLog } from './LinkLog';
 import { roleInSentence } from './roles';
 import { nameOfPerson } from './useNames';
 
-export function useRemoveLink({ id }: Link) {
+/** Why a rule stops a link, and what to do about it. */
+const STOPS: Record<StoppingRule, string> = {
+  password: t('This link does not work, because your organisation requires a password. Edit it to set one.'),
+  age: t('This link does not work, because it is older than your organisation allows. Create a new one.'),
+  makers: t(
+    'This link does not work, because your organisation does not allow its creator public links. Share with people instead.',
+  ),
+};
+
+function useRemoveLink({ id }: Link) {
   const client = useQueryClient();
   return useMutation({
-    mutationFn: () => removeLink(id),
+    mutationFn: async () => {
+      const question = {
+        title: t('Remove this link?'),
+        text: t('It stops working at once, also on pages that are open. This cannot be undone.'),
+        submit: t('Revoke'),
+      };
+      if (await confirm(question)) await removeLink(id);
+    },
     onSuccess: () => client.invalidateQueries({ queryKey: keys.allLinks }),
   });
 }
@@ -50,20 +67,21 @@ export function LinkRow({
             {t('This link no longer works, because your right to share this item ended.')}
           </span>
         )}
+        {link.stopped_by && <span>{STOPS[link.stopped_by]}</span>}
         {!link.is_lapsed && link.is_paused && <Paused link={link} isOwn={link.by.login === login} />}
         {!link.is_lapsed && link.url === null && <NoAddress link={link} />}
         {!link.is_lapsed && <LinkLog link={link} />}
         <ProblemLine error={remove.error} />
       </div>
       <div className="link-actions">
-        {!link.is_lapsed && link.url !== null && (
+        {!link.is_lapsed && !link.stopped_by && link.url !== null && (
           <CopyButton
             address={link.url}
-            label={link.with === null ? t('Copy this public link') : t('Copy this link')}
+            label={link.kind === 'file_share' ? t('Copy this link') : t('Copy this public link')}
             look="icon"
           />
         )}
-        {!link.is_lapsed && link.with === null && (
+        {!link.is_lapsed && link.kind !== 'file_share' && (
           <IconButton label={t('Edit this link')} onClick={onEdit}>
             <Pencil />
           </IconButton>
@@ -88,7 +106,7 @@ function factsOf(link: Link, login: string, now: number): string[] {
       ? t('never expires')
       : t(expires < now ? 'expired {time}' : 'expires {time}', { time: formatTime(expires) }),
     ...(link.has_password ? [t('password required')] : []),
-    ...(link.role === 'uploader' ? [] : [use]),
+    ...(link.kind === 'file_request' ? [] : [use]),
   ];
 }
 

@@ -35,7 +35,9 @@ export function Links({ place, isFolder }: { place: Place; isFolder: boolean }) 
     create.reset();
     setForm({ role });
   };
-  const shown = links.data?.filter((link) => link.with === null).toSorted((a, b) => b.created - a.created);
+  const shown = links.data
+    ?.filter((link) => link.kind !== 'file_share')
+    .toSorted((a, b) => b.created - a.created);
   return (
     <section className="sharing links" aria-labelledby="links-title">
       <h3 id="links-title">{form && 'link' in form ? t('Edit link') : t('Links')}</h3>

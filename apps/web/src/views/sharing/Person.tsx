@@ -1,52 +1,56 @@
 import { ChevronDown, UserMinus } from 'lucide-react';
 import { useState } from 'react';
-import type { AccessLine, Role } from '../../api/schema';
+import type { Role, RouteLine } from '../../api/schema';
 import { ROLES } from '../../places/rights';
-import { formatTime } from '../../text/text';
 import { IconButton } from '../../ui/Button';
 import { Choice } from '../../ui/Field';
 import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
 import { Avatar, GROUP } from './Avatar';
 import { Reasons } from './Reasons';
-import { GRANTABLE_ROLES } from './roles';
-import { notesOn } from './useNames';
+import { rolesFor } from './roles';
+import { nameOfHolder, notesOnRoute } from './routes';
 
 interface Props {
-  ns: string;
-  grant: AccessLine;
+  route: RouteLine;
   isBusy: boolean;
-  /** `null` removes access. */
-  onRole: (role: Role | null) => void;
+  onRole: (role: Role) => void;
+  onRemove: () => void;
 }
 
-/** One member and their role, with the reason for their access on demand. */
-export function Person({ ns, grant, isBusy, onRole }: Props) {
-  const { role, until } = grant;
-  const isGroup = GROUP.test(grant.who);
-  const who = grant.name || grant.who.replace(GROUP, '');
+/** Somebody with a role on the item itself, and the reason for a member's access on demand. */
+export function Person({ route, isBusy, onRole, onRemove }: Props) {
+  const { kind, role, ns } = route;
+  const { login, is_guest } = route.who;
+  const who = nameOfHolder(route.who);
   const [isOpen, setOpen] = useState(false);
-  const roles = GRANTABLE_ROLES.includes(role) ? GRANTABLE_ROLES : [...GRANTABLE_ROLES, role];
-  const more = [
-    ...(isGroup ? [t('Group')] : notesOn(grant.who, grant.name, grant.invited_by)),
-    ...(until === null ? [] : [t('Until {time}', { time: formatTime(until) })]),
-  ];
+  const offered = rolesFor(kind === 'member', is_guest === true);
+  const roles = offered.includes(role) ? offered : [...offered, role];
+  const notes = notesOnRoute(route);
+  const more = notes.length > 0 && <span className="soft">{notes.join(' · ')}</span>;
   return (
     <li className="person">
-      <Avatar who={isGroup ? grant.who : who} />
-      <button
-        type="button"
-        className="rows-text person-name"
-        aria-expanded={isOpen}
-        title={t('Why {who} has access', { who })}
-        onClick={() => setOpen(!isOpen)}
-      >
-        <span>
+      <Avatar who={GROUP.test(login) ? login : who} />
+      {kind === 'member' ? (
+        <button
+          type="button"
+          className="rows-text person-name"
+          aria-expanded={isOpen}
+          title={t('Why {who} has access', { who })}
+          onClick={() => setOpen(!isOpen)}
+        >
+          <span>
+            <Name>{who}</Name>
+            <ChevronDown aria-hidden />
+          </span>
+          {more}
+        </button>
+      ) : (
+        <span className="rows-text">
           <Name>{who}</Name>
-          <ChevronDown aria-hidden />
+          {more}
         </span>
-        {more.length > 0 && <span className="soft">{more.join(' · ')}</span>}
-      </button>
+      )}
       <span className="person-actions">
         <Choice
           label={t('Access level for {who}', { who })}
@@ -56,11 +60,11 @@ export function Person({ ns, grant, isBusy, onRole }: Props) {
           onChoose={onRole}
           disabled={isBusy}
         />
-        <IconButton label={t('Remove {who}', { who })} disabled={isBusy} onClick={() => onRole(null)}>
+        <IconButton label={t('Remove {who}', { who })} disabled={isBusy} onClick={onRemove}>
           <UserMinus />
         </IconButton>
       </span>
-      {isOpen && <Reasons ns={ns} who={grant.who} />}
+      {isOpen && <Reasons ns={ns} who={login} />}
     </li>
   );
 }

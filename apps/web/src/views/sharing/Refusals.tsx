@@ -1,19 +1,31 @@
+import { ROLES } from '../../places/rights';
+import { quietly } from '../../state/act';
 import { Button } from '../../ui/Button';
 import { t } from '../../words/words';
 import { Invitee } from './Invitee';
 import { remedyFor, type Grants, type Refused } from './useGrants';
-import { useAccountsOf } from './useNames';
+import { useAccountsOf, useNames } from './useNames';
 
 /** Those who were not given access, each with the reason or the step that is missing. */
-export function Refusals({ grants }: { grants: Grants }) {
+export function Refusals({ name, grants }: { name: string; grants: Grants }) {
   if (grants.refused.length === 0) return null;
   const describe = (refused: Refused) => {
     const { who, role, problem, terms } = refused;
     switch (remedyFor(refused)) {
       case 'invite':
         return (
-          <Invitee email={who} onInvited={(login) => grants.applyToInvited({ who: login, role }, terms)} />
+          <>
+            <Invitee
+              invitation={{ email: who, item: name, message: terms.message }}
+              onInvited={(login) =>
+                grants.applyToInvited({ who: login, role: role === 'manager' ? 'editor' : role }, terms)
+              }
+            />
+            {role === 'manager' && <p className="soft">{t('As a guest they can edit, but not share.')}</p>}
+          </>
         );
+      case 'change':
+        return <Member refused={refused} grants={grants} />;
       case 'confirm':
         return <Unconfirmed refused={refused} grants={grants} />;
       case undefined:
@@ -33,6 +45,23 @@ export function Refusals({ grants }: { grants: Grants }) {
   );
 }
 
+/** Somebody who was added again, with another role than they have. */
+function Member({ refused: { who, role, terms }, grants }: { refused: Refused; grants: Grants }) {
+  const nameOf = useNames([who]);
+  return (
+    <div className="stranger">
+      <p>{t('{who} already has access, which was not changed.', { who: nameOf(who) })}</p>
+      <Button onClick={() => grants.dismiss(who)}>{t('Leave it')}</Button>
+      <Button
+        disabled={grants.isBusy}
+        onClick={() => quietly(grants.apply([{ who, role }], { ...terms, only_new: false }))}
+      >
+        {t('Change to “{role}”', { role: ROLES[role ?? 'viewer'] })}
+      </Button>
+    </div>
+  );
+}
+
 function Unconfirmed({ refused: { who, role, terms }, grants }: { refused: Refused; grants: Grants }) {
   const inviter = useAccountsOf([who])[0]?.invited_by ?? t('Someone');
   return (
@@ -47,9 +76,7 @@ function Unconfirmed({ refused: { who, role, terms }, grants }: { refused: Refus
       <Button
         variant="danger"
         disabled={grants.isBusy}
-        onClick={() =>
-          void grants.apply([{ who, role }], { ...terms, allow_unconfirmed: true }).catch(() => undefined)
-        }
+        onClick={() => quietly(grants.apply([{ who, role }], { ...terms, allow_unconfirmed: true }))}
       >
         {t('Share anyway')}
       </Button>

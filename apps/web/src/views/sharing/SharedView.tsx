@@ -5,6 +5,7 @@ import { fetchBuckets } from '../../api/buckets';
 import type { Shared, SharedFile, SharedFolder } from '../../api/schema';
 import { markSharedSeen } from '../../api/sharing';
 import { ViewLink } from '../../places/router';
+import { quietly } from '../../state/act';
 import { useChanges } from '../../state/changes';
 import { keys } from '../../state/keys';
 import { notifyProblem } from '../../state/notices';
@@ -94,7 +95,7 @@ export function SharedView() {
             {folder.places.length === 0 && (
               <IconButton
                 label={t('Add {name} to My files', { name: folder.name })}
-                onClick={() => void add(folder)}
+                onClick={() => add(folder)}
               >
                 <FolderPlus />
               </IconButton>
@@ -146,10 +147,7 @@ function useNews(received: Shared | undefined): string[] {
   if (fresh.length > 0) setNews([...news, ...fresh]);
   useEffect(() => {
     if (newIn(received).length === 0) return;
-    markSharedSeen().then(
-      () => client.invalidateQueries({ queryKey: keys.received }),
-      () => undefined,
-    );
+    quietly(markSharedSeen().then(() => client.invalidateQueries({ queryKey: keys.received })));
   }, [client, received]);
   return news;
 }

@@ -6,7 +6,12 @@ import { t } from '../../words/words';
 export const GRANTABLE_ROLES: readonly Role[] = ['viewer', 'commenter', 'uploader', 'editor', 'manager'];
 
 /** The roles that a single file can be shared with. */
-export const FILE_ROLES: readonly Role[] = ['viewer', 'commenter', 'editor'];
+const FILE_ROLES: readonly Role[] = ['viewer', 'commenter', 'editor'];
+
+/** The roles on offer. A guest shares with nobody. */
+export function rolesFor(isFolder: boolean, isGuest: boolean): readonly Role[] {
+  return isFolder ? GRANTABLE_ROLES.filter((role) => !isGuest || role !== 'manager') : FILE_ROLES;
+}
 
 export const FILE_ROLE_DESCRIPTIONS: Partial<Record<Role, string>> = {
   viewer: t('They sign in to open and download this file.'),

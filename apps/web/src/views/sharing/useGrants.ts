@@ -7,7 +7,8 @@ import type * as schema from '../../api/schema';
 export type RoleChange = Required<schema.RoleChange>;
 
 /** What applies to all the changes of a request. */
-export type Terms = Pick<schema.LinkParameters, 'allow_unconfirmed' | 'message'>;
+export type Terms = Pick<schema.LinkParameters, 'allow_unconfirmed' | 'message' | 'only_new'> &
+  Pick<schema.AccessChanges, 'with_history'>;
 
 export interface Refused extends RoleChange {
   problem: Problem;
@@ -21,7 +22,8 @@ export type SendChanges = (changes: readonly RoleChange[], terms: Terms) => Prom
 export type Grants = ReturnType<typeof useGrants>;
 
 /** The second step that can overcome a refusal. */
-export function remedyFor({ who, problem }: Refused): 'invite' | 'confirm' | undefined {
+export function remedyFor({ who, problem }: Refused): 'invite' | 'confirm' | 'change' | undefined {
+  if (problem.code === 'exists') return 'change';
   if (problem.code === 'unconfirmed') return 'confirm';
   return problem.code === 'not_found' && who.includes('@') && !who.includes('/') ? 'invite' : undefined;
 }

@@ -1,33 +1,20 @@
-import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
-import { useState } from 'react';
+import { useMutation } from '@tanstack/react-query';
 import { Problem } from '../../api/problem';
-import { changeAccess, closeFolder, fetchAccess, makeShareable } from '../../api/sharing';
+import { changeAccess, closeFolder, makeShareable } from '../../api/sharing';
 import type { Place } from '../../places/place';
-import { refreshFolders } from '../../state/folder';
-import { keys } from '../../state/keys';
 import { useGrants } from './useGrants';
+import { useRoutes } from './useRoutes';
 
-/** A folder's members. The first grant turns it into a shared folder. */
+/** Who reaches a folder. The first grant, or closing it, turns it into a shared folder. */
 export function usePeople(folder: Place, initialNs: string | undefined) {
-  const client = useQueryClient();
-  const [ns, setNs] = useState(initialNs);
-  const access = useQuery({
-    queryKey: keys.access(ns),
-    queryFn: () => fetchAccess(ns ?? ''),
-    enabled: ns !== undefined,
-  });
+  const routing = useRoutes(folder);
+  const shared = async () => routing.routes.data?.ns ?? initialNs ?? makeShareable(folder);
   const grants = useGrants(async (changes, terms) => {
-    const shared = ns ?? (await makeShareable(folder));
-    // Order matters: an earlier request would not see the change.
-    const { results } = await changeAccess(shared, changes, terms).finally(() => setNs(shared));
-    await client.invalidateQueries({ queryKey: keys.access(shared) });
-    void client.invalidateQueries({ queryKey: keys.allReasons(shared) });
-    void refreshFolders(client);
+    const { results } = await changeAccess(await shared(), changes, terms).finally(routing.refresh);
     return results.map(({ problem }) => problem && new Problem(problem));
   });
   const close = useMutation({
-    mutationFn: ({ ns, closed }: { ns: string; closed: boolean }) => closeFolder(ns, closed),
-    onSuccess: () => client.invalidateQueries({ queryKey: keys.access(ns) }),
+    mutationFn: async (closed: boolean) => closeFolder(await shared(), closed).finally(routing.refresh),
   });
-  return { ns, access, grants, close };
+  return { routing, grants, close };
 }

@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'react';
 import { HOME } from '../../places/place';
-import { takeIncoming } from '../../state/offline';
+import { act, quietly } from '../../state/act';
+import { hasIncoming, takeIncoming } from '../../state/offline';
 import { pickChosen } from '../../upload/pick';
 import { counted, t } from '../../words/words';
 import { FolderChooser } from '../files/FolderChooser';
@@ -11,7 +12,11 @@ export function Incoming() {
   const addUploads = useAddUploads();
   const [files, setFiles] = useState<File[]>([]);
   useEffect(() => {
-    takeIncoming().then(setFiles, () => undefined);
+    const take = (isWaiting: boolean) => {
+      if (isWaiting) act(() => takeIncoming().then(setFiles));
+    };
+    // Without storage, nothing can have been shared with the app.
+    quietly(hasIncoming().then(take));
   }, []);
   if (files.length === 0) return null;
   return (

@@ -47,6 +47,7 @@ function Unavailable() {
 
 async function locate(id: string, guess?: PlaceView): Promise<{ view: View; isNamesake?: boolean } | null> {
   let isNamesake = false;
+  let isClosed = false;
   if (guess !== undefined) {
     try {
       if ((await fetchEntry(guess.place)).id === id) return { view: guess };
@@ -54,10 +55,13 @@ async function locate(id: string, guess?: PlaceView): Promise<{ view: View; isNa
     } catch (error) {
       // The folder may still open from the offline cache.
       if (toProblem(error).code === 'offline') return { view: guess };
+      isClosed = guess.view === 'folder' && toProblem(error).isAccessEnded;
     }
   }
   const view = await findView(id);
   if (view !== undefined) return { view };
+  // The folder's page says why it does not open, and whom to ask.
+  if (guess && isClosed) return { view: guess };
   // The preview of a deleted file offers the draft that this browser may hold.
   return guess && (isNamesake || guess.view === 'preview') ? { view: guess, isNamesake } : null;
 }

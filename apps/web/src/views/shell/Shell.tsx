@@ -7,10 +7,9 @@ import { useView } from '../../places/router';
 import type { View } from '../../places/address';
 import { useIsDrawn } from '../../state/drawn';
 import { keys } from '../../state/keys';
+import { useList } from '../../state/listed';
 import { useStoredMarks } from '../../state/marks';
 import { useSession } from '../../state/session';
-import { Confirmation } from '../../ui/Confirmation';
-import { Notices } from '../../ui/Notices';
 import { Loading } from '../../ui/States';
 import { UploadsContext, useNewUploads } from '../../upload/useUploads';
 import { useMentionNotices } from '../comments/useMentionNotices';
@@ -60,6 +59,7 @@ export function Shell() {
   const isDrawn = useIsDrawn();
   useStrayDrops();
   const view = useView();
+  const list = useList(view);
   useVisits(view);
   useSearchKey(view);
   const [hasChecklist, dismissChecklist] = useChecklist();
@@ -74,15 +74,13 @@ export function Shell() {
             {isDrawn && <Alarms />}
             {hasChecklist && isAtHome && <Checklist onDismiss={dismissChecklist} />}
             <Suspense fallback={<Loading />}>
-              <CurrentView view={view} />
+              <CurrentView view={list ?? view} />
             </Suspense>
           </main>
-          {view.view === 'preview' && <PreviewView place={view.place} />}
+          {view.view === 'preview' && <PreviewView place={view.place} list={list} />}
           <PaletteKey />
           {isDrawn && <Background />}
-          <Confirmation />
           <SigningOut />
-          <Notices />
         </div>
       </UploadsContext>
     </LiveContext>

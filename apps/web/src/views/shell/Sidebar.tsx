@@ -183,7 +183,8 @@ export function Sidebar({ view }: { view: View }) {
 
 /** The user's storage usage, with a bar if there is a quota. */
 function Quota() {
-  const { used, quota } = useSession();
+  const { used, quota, is_guest } = useSession();
+  if (is_guest) return null;
   if (quota === null) return <p className="quota">{t('{size} stored', { size: formatSize(used) })}</p>;
   const isFull = used > quota * 0.9;
   return (

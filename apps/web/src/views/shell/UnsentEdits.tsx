@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'react';
-import { removeStranded, useStranded, type Stranded } from '../../collab/stranded';
-import { abandonedFiles } from '../../collab/unsent';
+import { addStranded, removeStranded, useStranded, type Stranded } from '../../collab/stranded';
+import { abandoned } from '../../collab/unsent';
+import { quietly } from '../../state/act';
 import { useObstacle } from '../../state/locks';
 import { quoted } from '../../text/text';
 import { Button } from '../../ui/Button';
@@ -18,6 +19,9 @@ const REASONS = {
   denied: t('You can no longer edit this file. Ask its owner for access.'),
   large: t('This file is too large to edit here. Download it to edit it.'),
   binary: t('This file is not plain text, so it cannot be edited here.'),
+  conflict: t(
+    'Somebody else has changed the same text meanwhile. Your version is below, and the owner has it too.',
+  ),
   malformed: t('The server could not read your changes.'),
 };
 
@@ -26,11 +30,13 @@ export function UnsentEdits({ owner }: { owner: string }) {
   const stranded = useStranded(owner);
   useEffect(() => {
     const send = async () => {
-      for (const file of await abandonedFiles(owner))
-        void new (await import('../../collab/LiveDocument')).LiveDocument(file).start();
+      const { files, texts } = await abandoned(owner);
+      for (const text of texts) addStranded({ ...text, reason: 'conflict' });
+      for (const file of files)
+        quietly(new (await import('../../collab/LiveDocument')).LiveDocument(file).start());
     };
     // The next attempt may find the storage, or the network, available.
-    const attempt = () => void send().catch(() => undefined);
+    const attempt = () => quietly(send());
     const timer = setInterval(attempt, PERIOD);
     attempt();
     return () => clearInterval(timer);
@@ -42,7 +48,7 @@ function Rescue({ stranded }: { stranded: Stranded }) {
   const { file, text, reason, discard } = stranded;
   const [isCopied, setCopied] = useState(false);
   const isDenied = (typeof reason === 'string' ? reason : reason.code) === 'denied';
-  const lock = useObstacle(file.id, isDenied && file.link === undefined);
+  const lock = useObstacle(file, isDenied);
   const close = () => removeStranded(stranded);
   return (
     <Dialog
@@ -53,10 +59,8 @@ function Rescue({ stranded }: { stranded: Stranded }) {
       <p>{lock ?? (typeof reason === 'string' ? REASONS[reason] : reason.message)}</p>
       <TextArea aria-label={t('Your text, to copy')} rows={10} value={text} readOnly data-first />
       <div className="dialog-footer">
-        <Button onClick={() => void discard().then(close)}>{t('Discard changes')}</Button>
-        <Button onClick={() => void copyText(text).then(setCopied)}>
-          {isCopied ? t('Copied') : t('Copy')}
-        </Button>
+        <Button onClick={() => discard().then(close)}>{t('Discard changes')}</Button>
+        <Button onClick={() => copyText(text).then(setCopied)}>{isCopied ? t('Copied') : t('Copy')}</Button>
         <Button variant="main" onClick={() => saveText(file.name, 'text/plain', text)}>
           {t('Download')}
         </Button>

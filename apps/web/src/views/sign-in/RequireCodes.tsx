@@ -1,6 +1,5 @@
 import { useSignOut } from '../../state/session';
 import { Button } from '../../ui/Button';
-import { Notices } from '../../ui/Notices';
 import { t } from '../../words/words';
 import { NewCodes } from '../account/NewCodes';
 import { SigningOut } from './SigningOut';
@@ -28,7 +27,6 @@ export function RequireCodes({ isEnrolling, onEnrolling }: Props) {
       <Button onClick={signOut}>{t('Sign out')}</Button>
       {isEnrolling && <NewCodes onClose={() => onEnrolling(false)} />}
       <SigningOut />
-      <Notices />
     </ClosedGate>
   );
 }

@@ -42,7 +42,7 @@ const COLUMNS: Column<TrashRow>[] = [
   { key: 'by', title: t('By'), cell: ({ by }) => <Deleter login={by} /> },
 ];
 
-/** Deleted entries, newest first. They are restored to their original path, or elsewhere if it is taken. */
+/** Deleted entries, newest first. They are restored to their original path, or to a chosen folder. */
 export function TrashView({ tree }: { tree: Place }) {
   const client = useQueryClient();
   const changes = useChanges();
@@ -65,14 +65,9 @@ export function TrashView({ tree }: { tree: Place }) {
   const chosen = shown.filter((removed) => selection.chosen.has(idOf(removed)));
 
   const restore = async (some: readonly TrashRow[]) => {
-    for (const removed of some) {
-      try {
-        await changes.restoreRemoved(removed.source.tree, removed);
-      } catch (error) {
-        const needsDestination = error instanceof Problem && ['exists', 'not_found'].includes(error.code);
-        if (needsDestination && some.length === 1) setDisplaced(removed);
-        else notifyProblem(error);
-      }
+    for (const rows of Map.groupBy(some, ({ source }) => source.tree.ns).values()) {
+      const [first] = rows;
+      if (first && !(await changes.restoreRemoved(first.source.tree, rows))) setDisplaced(first);
     }
   };
   const purge = async (what: string, work: () => Promise<ProblemBody | undefined>, note = '') => {
@@ -124,9 +119,7 @@ export function TrashView({ tree }: { tree: Place }) {
     <section className="pane">
       <header className="pane-head">
         <h1>{top?.name ? t('Trash of {name}', { name: quoted(top.name) }) : t('Trash')}</h1>
-        {canPurge && !all.every(isReceived) && (
-          <Button onClick={() => void empty()}>{t('Empty trash')}</Button>
-        )}
+        {canPurge && !all.every(isReceived) && <Button onClick={empty}>{t('Empty trash')}</Button>}
       </header>
       {chosen.length > 0 ? (
         <SelectionBar count={chosen.length} actions={actions} onClear={() => select(NO_SELECTION)} />
@@ -158,7 +151,6 @@ export function TrashView({ tree }: { tree: Place }) {
           textOf={({ path }) => nameOf({ path })}
           selection={selection}
           onSelect={select}
-          onOpen={(removed) => void restore([removed])}
           actions={chosen.length > 0 ? actions : []}
         />
       )}
@@ -166,7 +158,7 @@ export function TrashView({ tree }: { tree: Place }) {
         <p className="pane-cut">{t('Earlier deletions have not been searched yet.')}</p>
       )}
       {trash.hasMore && (
-        <Button disabled={trash.isLoadingMore} onClick={() => void trash.loadMore()}>
+        <Button disabled={trash.isLoadingMore} onClick={() => trash.loadMore()}>
           {t('Show earlier')}
         </Button>
       )}
@@ -177,9 +169,7 @@ export function TrashView({ tree }: { tree: Place }) {
           start={displaced.source.tree}
           canStay
           onClose={() => setDisplaced(undefined)}
-          onChoose={(folder) =>
-            changes.restoreRemoved(displaced.source.tree, displaced, folder).catch(notifyProblem)
-          }
+          onChoose={(folder) => changes.restoreRemoved(displaced.source.tree, [displaced], folder)}
         />
       )}
     </section>

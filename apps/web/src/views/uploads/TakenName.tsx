@@ -21,9 +21,11 @@ export function TakenName({ upload, others, queue }: Props) {
   return (
     <div className="taken" role="group" aria-label={t('Name already in use')}>
       <p>
-        {where === ''
-          ? t('{name} already exists in this folder.', { name })
-          : t('{name} already exists in {folder}.', { name, folder: quoted(where) })}
+        {upload.hasChanged
+          ? t('{name} has changed since you chose to replace it.', { name })
+          : where === ''
+            ? t('{name} already exists in this folder.', { name })
+            : t('{name} already exists in {folder}.', { name, folder: quoted(where) })}
       </p>
       <div className="taken-answers">
         <Button

@@ -2,6 +2,7 @@ import { useVirtualizer } from '@tanstack/react-virtual';
 import { ChevronDown, ChevronUp, CircleCheck, Pause, Play, X } from 'lucide-react';
 import { useRef, useState } from 'react';
 import { childOf } from '../../places/place';
+import { isPhone } from '../../state/device';
 import { formatDuration, formatSize, quoted } from '../../text/text';
 import { Input } from '../../ui/Input';
 import { counted, t } from '../../words/words';
@@ -20,14 +21,16 @@ const ROW_HEIGHT = 48;
 export function UploadPanel() {
   const { queue } = useUploads();
   const { uploads, isBusy, isPaused, speed } = useUploadsView();
-  const [isOpen, setOpen] = useState(true);
+  const [isWanted, setOpen] = useState<boolean>();
   if (uploads.length === 0) return null;
   const asking = uploads.filter(({ state }) => state === 'asking');
   const failed = uploads.filter(({ state }) => state === 'failed').length;
   const missing = uploads.filter(({ state }) => state === 'missing').length;
   const [first] = asking;
+  // On a phone the list would cover half the page.
+  const isOpen = isWanted ?? (!isPhone.get() || failed + missing > 0);
   return (
-    <section className="uploads" aria-label={t('Uploads')}>
+    <section ref={makeRoom} className="uploads" aria-label={t('Uploads')}>
       <header>
         <div role="status">
           <h2>{isPaused ? t('Paused') : headline(uploads, isBusy, failed, missing)}</h2>
@@ -62,6 +65,17 @@ export function UploadPanel() {
       )}
     </section>
   );
+}
+
+/** Tells the lists beneath the panel how far their last rows must be able to scroll up. */
+function makeRoom(panel: HTMLElement) {
+  const { style } = document.documentElement;
+  const observer = new ResizeObserver(() => style.setProperty('--uploads-height', `${panel.offsetHeight}px`));
+  observer.observe(panel);
+  return () => {
+    observer.disconnect();
+    style.removeProperty('--uploads-height');
+  };
 }
 
 function headline(uploads: readonly Upload[], isBusy: boolean, failed: number, missing: number): string {
@@ -149,7 +163,7 @@ function List({ uploads, onCancel }: { uploads: readonly Upload[]; onCancel: (up
  * Requests the file again, because browsers do not let a page persist large files. Dropping it on the same
  * folder also works.
  */
-function ChooseAgain({ upload: { folder, names } }: { upload: Upload }) {
+function ChooseAgain({ upload: { folder, names, into } }: { upload: Upload }) {
   const { queue } = useUploads();
   const input = useRef<HTMLInputElement>(null);
   const stored = names.at(-1) ?? '';
@@ -158,7 +172,7 @@ function ChooseAgain({ upload: { folder, names } }: { upload: Upload }) {
     if (file === undefined) return;
     // A file request puts the sender's name in front.
     const files = [{ names: [stored.endsWith(` - ${file.name}`) ? stored : file.name], file }];
-    queue.add(childOf(folder, ...names.slice(0, -1)), { files, folders: [] });
+    queue.add(childOf(folder, ...names.slice(0, -1)), { files, folders: [] }, undefined, into);
   };
   return (
     <>
@@ -175,7 +189,13 @@ function State({ upload: { state, sent, size, problem } }: { upload: Upload }) {
     case 'sending':
       return <progress aria-label={t('Uploaded')} max={Math.max(size, 1)} value={sent} />;
     case 'failed':
-      return <span className="upload-problem">{problem?.message}</span>;
+      return (
+        <span className="upload-problem">
+          {problem?.isAccessEnded
+            ? t('Your access to its folder has ended since. Retry if you have it again.')
+            : problem?.message}
+        </span>
+      );
     case 'missing':
       return (
         <span className="soft">

@@ -4,8 +4,8 @@ export default {
   'Third-party licences': 'In CloudSync steckt auch die Arbeit anderer',
 
   Profile: 'Profil',
-  'Your username is {login}. It cannot be changed.':
-    'Du meldest dich als {login} an. Dieser Name bleibt für immer.',
+  'You can always sign in as {login}, also if an administrator gives you another username.':
+    'Du kannst dich immer als {login} anmelden, auch wenn du von der Verwaltung einen anderen Benutzernamen bekommst.',
   'Full name': 'Vollständiger Name',
   Email: 'E-Mail',
   'Profile saved.': 'Dein Profil ist gespeichert.',
@@ -220,4 +220,6 @@ export default {
   'Your organisation requires a code from your phone as well as your password. Your files are waiting until you have set that up.':
     'Deine Organisation verlangt neben dem Passwort einen Code von deinem Telefon. Deine Dateien warten, bis du das eingerichtet hast.',
   'Set up an authenticator': 'Authenticator einrichten',
+  'Programs that use it stop working. This cannot be undone.':
+    'Programme, die diesen Zugang nutzen, funktionieren dann nicht mehr. Das lässt sich nicht rückgängig machen.',
 };

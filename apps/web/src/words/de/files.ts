@@ -1,4 +1,13 @@
 export default {
+  'Closed to you': 'Für dich geschlossen',
+  'You no longer have access': 'Du hast keinen Zugriff mehr',
+  '{name} has changed since you chose to replace it.':
+    '{name} wurde geändert, seit du „Ersetzen“ gewählt hast.',
+  'Its folder is gone. Add it to another one.': 'Der Zielordner ist nicht mehr da. Wähle einen anderen.',
+  'Your access to its folder has ended since. Retry if you have it again.':
+    'Dein Zugriff auf den Zielordner hat inzwischen geendet. Versuch es erneut, falls du ihn wieder hast.',
+  'This was not sent before the page closed. Retry if you still want it uploaded.':
+    'Das war noch nicht gesendet, als die Seite geschlossen wurde. Versuch es erneut, falls es noch hochgeladen werden soll.',
   Conflicts: 'Konflikte',
   'No conflicts': 'Keine Konflikte',
   'If two devices change the same file and the changes cannot be merged, you choose here.':
@@ -61,7 +70,7 @@ export default {
   '{what} moved to the trash.': '{what} in den Papierkorb gelegt.',
   '{what} copied.': '{what} kopiert.',
   '{what} could not be moved.': 'Nicht verschoben: {what}.',
-  '{name} restored.': '{name} ist wieder da.',
+  '{name} restored.': 'Wieder da: {name}.',
   Uploads: 'Uploads',
   'Hide list': 'Liste ausblenden',
   'Show list': 'Liste zeigen',
@@ -142,4 +151,18 @@ export default {
   'Copy link': 'Link kopieren',
   'Find in the trash': 'Im Papierkorb suchen',
   'Earlier deletions have not been searched yet.': 'Früher Gelöschtes wurde noch nicht durchsucht.',
+  '{what} could not be copied.': 'Nicht kopiert: {what}.',
+  '{what} could not be deleted.': 'Nicht gelöscht: {what}.',
+  '{what} could not be restored.': 'Nicht wiederhergestellt: {what}.',
+  '{name} was not replaced, and {copy} is beside it.':
+    '{name} wurde nicht ersetzt, und {copy} liegt daneben.',
+  'Replace {what}?': '{what} ersetzen?',
+  'Another name': 'Anderer Name',
+  'Use this name': 'Diesen Namen verwenden',
+  'Replacing it moves it to the trash.': 'Beim Ersetzen kommt die vorhandene Datei in den Papierkorb.',
+  'A name needs a visible character.': 'Ein Name braucht ein sichtbares Zeichen.',
+  'This name is reserved for the system, and would hide the item.':
+    'Dieser Name ist dem System vorbehalten und würde das Element verbergen.',
+  'Empty folders are left out. To keep them, drop the folder on this page.':
+    'Leere Ordner werden ausgelassen. Zieh den Ordner auf diese Seite, um sie zu behalten.',
 };

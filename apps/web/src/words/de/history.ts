@@ -92,4 +92,7 @@ export default {
   'Versions of {name}': 'Versionen von {name}',
   'A guest': 'Ein Gast',
   '{versions} just before, by {names}': '{versions} kurz davor, von {names}',
+  'The version of {time} is the current one again.': 'Diese Version ist wieder die aktuelle: {time}.',
+  '{name} is no longer here. It opens once it is restored.':
+    '{name} ist nicht mehr hier und lässt sich erst nach dem Wiederherstellen öffnen.',
 };

@@ -92,7 +92,11 @@ export default {
   'This list changes nothing.': 'Diese Liste ändert nichts.',
   'To create and welcome by email: {accounts}': 'Zu erstellen und per E-Mail zu begrüßen: {accounts}',
   'To create: {accounts}': 'Zu erstellen: {accounts}',
-  'To update: {accounts}': 'Zu aktualisieren: {accounts}',
+  'To update, replacing their details with those in the list: {accounts}':
+    'Zu aktualisieren, wobei die Liste ihre Angaben ersetzt: {accounts}',
+  '{login}, now: {details}': '{login}, bisher: {details}',
+  'no storage limit': 'keine Speichergrenze',
+  'storage limit {size}': 'Speichergrenze {size}',
   'To disable and sign out: {accounts}': 'Zu deaktivieren und abzumelden: {accounts}',
   'Check these first:': 'Das sollte zuerst geprüft werden:',
   'These will be left out:': 'Das wird ausgelassen:',

@@ -59,4 +59,6 @@ export default {
   'Previous match': 'Vorheriger Treffer',
   'Next match': 'Nächster Treffer',
   'Close search': 'Suche schließen',
+  'Back to the results': 'Zurück zu den Ergebnissen',
+  'Back to the list': 'Zurück zur Liste',
 };

@@ -86,4 +86,6 @@ export default {
   'an unknown person': 'einer unbekannten Person',
   'Only the changes by {who}': 'Nur die Änderungen von {who}',
   'Everyone else’s changes stay.': 'Die Änderungen aller anderen bleiben.',
+  'The history covers the last {days}. Choose a later time.':
+    'Der Verlauf umfasst die letzten {days}. Wähle einen späteren Zeitpunkt.',
 };

@@ -115,8 +115,6 @@ export default {
   'Name or email': 'Name oder E-Mail-Adresse',
   'They sign in to open and download this file.':
     'Nach dem Anmelden können sie die Datei öffnen und herunterladen.',
-  'Everyone with access to its folder can open it too.':
-    'Wer Zugriff auf den Ordner hat, kann sie ebenfalls öffnen.',
   'Groups can be given folders, but not single files.':
     'Mit Gruppen lassen sich nur Ordner teilen, keine einzelnen Dateien.',
   'Sign in to open the file that was shared with you.':
@@ -164,4 +162,37 @@ export default {
     'Nach der Anmeldung können sie die Datei öffnen und kommentieren.',
   'They sign in to open and change this file.': 'Nach der Anmeldung können sie die Datei öffnen und ändern.',
   'Find by name or owner': 'Name oder Eigentümer',
+  'all files of {who}': 'alle Dateien von {who}',
+  'Through {folder}': 'Über {folder}',
+  'Does not work for now': 'Funktioniert zurzeit nicht',
+  'this item': 'dieses Element',
+  '{who} still has access through {folder}.': '{who} hat weiterhin Zugriff über {folder}.',
+  '{who} still has access through {folder}, in the group {group}.':
+    '{who} hat weiterhin Zugriff über {folder}, in der Gruppe {group}.',
+  '{folder} is closed to you, so {who} may still have access there.':
+    '{folder} ist für dich geschlossen. Dort hat {who} vielleicht weiterhin Zugriff.',
+  'Access only to something inside ({count})': 'Zugriff nur auf etwas darin ({count})',
+  'This folder is closed': 'Dieser Ordner ist geschlossen',
+  'Only its members can open {folder}.': 'Nur Mitglieder können {folder} öffnen.',
+  'Ask {who} for access.': 'Bitte {who} um Zugriff.',
+  'Ask whoever shared it with you for access.': 'Bitte die Person um Zugriff, die ihn mit dir geteilt hat.',
+  'You can choose its members, and add yourself.':
+    'Du kannst die Mitglieder wählen und dich selbst hinzufügen.',
+  'Add me': 'Mich hinzufügen',
+  'Show them earlier versions': 'Frühere Versionen zeigen',
+  'As a guest they can edit, but not share.': 'Gäste können bearbeiten, aber nicht teilen.',
+  '{who} already has access, which was not changed.': '{who} hat bereits Zugriff. Er wurde nicht geändert.',
+  'Leave it': 'So lassen',
+  'Change to “{role}”': 'Zu „{role}“ ändern',
+  'The email could not be sent. Send them the address yourself.':
+    'Die E-Mail konnte nicht gesendet werden. Schick die Adresse selbst.',
+  'Password (required)': 'Passwort (erforderlich)',
+  'After {days}, by your organisation’s rule': 'Laut Regel deiner Organisation: {days}',
+  'Remove this link?': 'Diesen Link entfernen?',
+  'This link does not work, because your organisation requires a password. Edit it to set one.':
+    'Dieser Link funktioniert nicht, weil deine Organisation ein Passwort verlangt. Bearbeite ihn, um eines festzulegen.',
+  'This link does not work, because it is older than your organisation allows. Create a new one.':
+    'Dieser Link funktioniert nicht, weil er älter ist, als deine Organisation erlaubt. Erstelle einen neuen.',
+  'This link does not work, because your organisation does not allow its creator public links. Share with people instead.':
+    'Dieser Link funktioniert nicht, weil deine Organisation der Person, die ihn erstellt hat, keine öffentlichen Links erlaubt. Teile stattdessen mit Personen.',
 };

@@ -1,4 +1,5 @@
 export default {
+  'About a passage from before you had access': 'Zu einer Textstelle aus der Zeit vor deinem Zugriff',
   Comments: 'Kommentare',
   'No comments yet': 'Noch keine Kommentare',
   'Write a comment. Type @ to mention someone.': 'Schreib einen Kommentar. Mit @ erwähnst du jemanden.',
@@ -18,6 +19,9 @@ export default {
   '{who} mentioned you in a comment': '{who} hat dich in einem Kommentar erwähnt',
   'Two changes to this file could not be merged. The other version is kept.':
     'Zwei Änderungen an dieser Datei ließen sich nicht zusammenführen. Die andere Version bleibt erhalten.',
+  'Your changes could not be merged. They are kept until the owner decides.':
+    'Deine Änderungen ließen sich nicht zusammenführen. Sie bleiben erhalten, bis der Eigentümer entscheidet.',
+  'Download your text': 'Deinen Text herunterladen',
   'Compare them': 'Vergleichen',
   'Saving…': 'Wird gespeichert …',
   'Reading view': 'Leseansicht',
@@ -80,6 +84,8 @@ export default {
     'Eine kommentierte Stelle steht nicht mehr im Text: {quotes}',
   'Commented passages are no longer in the text: {quotes}':
     'Kommentierte Stellen stehen nicht mehr im Text: {quotes}',
+  'Somebody else has changed the same text meanwhile. Your version is below, and the owner has it too.':
+    'Jemand hat inzwischen dieselbe Stelle geändert. Deine Fassung steht unten, und der Eigentümer hat sie auch.',
   Outline: 'Gliederung',
   'No headings yet': 'Noch keine Überschriften',
   '{name} does not fit into the text, and was stored beside it. Move or share the two together.':

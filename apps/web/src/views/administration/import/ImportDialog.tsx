@@ -11,6 +11,7 @@ import { ImportPreview } from './ImportPreview';
 import { ImportProblem } from './ImportProblem';
 import { ImportResult } from './ImportResult';
 import { ListField, type List } from './ListField';
+import { useLeaveWarning } from './useLeaveWarning';
 
 /** Imports a list of people: first as a preview, and then exactly the list that was previewed. */
 export function ImportDialog({ onClose }: { onClose: () => void }) {
@@ -31,6 +32,7 @@ export function ImportDialog({ onClose }: { onClose: () => void }) {
     onSettled: () => void refresh(),
     gcTime: 0,
   });
+  useLeaveWarning(apply.isPending);
   if (apply.data) return <ImportResult result={apply.data} isWelcoming={options.welcome} onClose={onClose} />;
   const send = (event: SubmitEvent) => {
     event.preventDefault();

@@ -1,8 +1,10 @@
 import type { Imported } from '../../../api/schema';
+import { formatSize } from '../../../text/text';
 import { Button } from '../../../ui/Button';
 import { ProblemLine } from '../../../ui/States';
 import { counted, t } from '../../../words/words';
 import { NameList } from '../NameList';
+import { useAccounts } from '../useAccounts';
 
 interface Props {
   plan: Imported;
@@ -29,7 +31,7 @@ export function ImportPreview({ plan, isWelcoming, isBusy, error, onApply, onBac
         }
         names={created.map(({ login }) => login)}
       />
-      <NameList title={t('To update: {accounts}', count(changed))} names={changed} />
+      {changed.length > 0 && <Changed logins={changed} />}
       <NameList title={t('To disable and sign out: {accounts}', count(disabled))} names={disabled} />
       <NameList title={t('These will be left out:')} names={problems} />
       <NameList title={t('Check these first:')} names={warnings} />
@@ -48,5 +50,27 @@ export function ImportPreview({ plan, isWelcoming, isBusy, error, onApply, onBac
         </Button>
       </div>
     </>
+  );
+}
+
+/** The server names only the accounts, so each is shown with the details that the list may overwrite. */
+function Changed({ logins }: { logins: readonly string[] }) {
+  const { accounts = [] } = useAccounts({ kind: 'person' }, Infinity);
+  const byLogin = new Map(accounts.map((account) => [account.login, account]));
+  const describe = (login: string) => {
+    const account = byLogin.get(login);
+    if (account === undefined) return login;
+    const { name, email, quota } = account;
+    const limit =
+      quota === null ? t('no storage limit') : t('storage limit {size}', { size: formatSize(quota) });
+    return t('{login}, now: {details}', { login, details: [name, email, limit].filter(Boolean).join(' · ') });
+  };
+  return (
+    <NameList
+      title={t('To update, replacing their details with those in the list: {accounts}', {
+        accounts: counted(logins.length, 'account'),
+      })}
+      names={logins.map(describe)}
+    />
   );
 }

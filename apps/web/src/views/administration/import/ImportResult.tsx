@@ -2,12 +2,14 @@ import { Download } from 'lucide-react';
 import { useState } from 'react';
 import type { Imported } from '../../../api/schema';
 import { BASE } from '../../../places/base';
+import { act } from '../../../state/act';
 import { confirm } from '../../../state/questions';
 import { Button } from '../../../ui/Button';
 import { Dialog } from '../../../ui/Dialog';
 import { counted, t } from '../../../words/words';
 import { NameList } from '../NameList';
 import { saveCsv } from '../saveCsv';
+import { useLeaveWarning } from './useLeaveWarning';
 
 interface Props {
   result: Imported;
@@ -26,6 +28,7 @@ export function ImportResult({
     password === null ? [] : [[login, password, `${location.origin}${BASE}/join#${login}:${password}`]],
   );
   const isWaiting = rows.length > 0 && !isTaken;
+  useLeaveWarning(isWaiting);
   const download = () => {
     saveCsv('first-passwords.csv', [['login', 'password', 'link'], ...rows]);
     setTaken(true);
@@ -40,7 +43,7 @@ export function ImportResult({
   };
   const counts = { created: created.length, changed: changed.length, disabled: disabled.length };
   return (
-    <Dialog title={t('Import finished')} onClose={() => void close()} isWide>
+    <Dialog title={t('Import finished')} onClose={() => act(close)} isWide>
       <p>{t('Created: {created}. Updated: {changed}. Disabled: {disabled}.', counts)}</p>
       {isWelcoming && created.length > 0 && (
         <p>{t('Welcome emails sent: {count}.', { count: created.length - rows.length })}</p>
@@ -63,7 +66,7 @@ export function ImportResult({
             {t('Download passwords')}
           </Button>
         )}
-        <Button variant={isWaiting ? 'plain' : 'main'} onClick={() => void close()}>
+        <Button variant={isWaiting ? 'plain' : 'main'} onClick={close}>
           {t('Done')}
         </Button>
       </div>

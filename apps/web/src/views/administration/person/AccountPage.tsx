@@ -41,7 +41,7 @@ function Account({ person, devices, groups, owned, reached, shared_files, links,
           title={t('Members')}
           note={t('The folder appears in their files. Those who can edit and share are its managers.')}
         >
-          <People folder={{ ns: person.folder, path: '/' }} initialNs={person.folder} />
+          <People name={person.name} folder={{ ns: person.folder, path: '/' }} initialNs={person.folder} />
         </Section>
       ) : (
         <>

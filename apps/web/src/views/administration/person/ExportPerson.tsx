@@ -1,4 +1,5 @@
 import { useState } from 'react';
+import { act } from '../../../state/act';
 import { downloadExport } from '../../../state/downloads';
 import { t } from '../../../words/words';
 import { ConfirmDialog } from '../../account/ConfirmDialog';
@@ -12,7 +13,7 @@ export function ExportPerson({ account, onClose }: AccountDialogProps) {
   const [reason, setReason] = useState('');
   const open = useAction(account.login, () => {
     onClose();
-    void downloadExport(account.login);
+    act(() => downloadExport(account.login));
   });
   return (
     <ConfirmDialog

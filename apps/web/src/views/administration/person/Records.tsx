@@ -42,7 +42,7 @@ export function Records({ account, holds, onAsk }: Props) {
                   <Name>{hold.reason}</Name>
                   <span className="soft">{t('since {time}', { time: formatTime(hold.since) })}</span>
                 </span>
-                <Button variant="quiet" disabled={lift.isPending} onClick={() => void askToLift(hold)}>
+                <Button variant="quiet" disabled={lift.isPending} onClick={() => askToLift(hold)}>
                   {t('Lift')}
                 </Button>
               </li>

@@ -49,7 +49,7 @@ function RulesForm({ saved }: { saved: RuleSet }) {
         {draft && (
           <div className="rules-foot">
             <p className="soft">{t('Not saved yet')}</p>
-            <Button onClick={() => void discard()}>{t('Cancel')}</Button>
+            <Button onClick={discard}>{t('Cancel')}</Button>
             <Button type="submit" variant="main">
               {t('Review and save')}
             </Button>

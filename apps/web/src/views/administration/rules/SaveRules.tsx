@@ -18,7 +18,7 @@ interface Props {
   onDone: () => Promise<void>;
 }
 
-/** Shows what new rules would stop, and then saves them. */
+/** Shows what new rules would stop or reopen, and then saves them. */
 export function SaveRules({ rules, onBack, onDone }: Props) {
   const client = useQueryClient();
   const preview = useQuery({
@@ -58,6 +58,9 @@ function Effects(effects: RuleEffects) {
   const lists: [Words, string[]][] = [
     ['Links that stop working at once: {count}', named(effects.stopped_links)],
     ['Links that end sooner: {count}', named(effects.shortened_links)],
+    ['Links that work again: {count}', named(effects.reopened_links)],
+    ['Links that end later: {count}', named(effects.lengthened_links)],
+    ['Buckets that are public again: {count}', effects.reopened_buckets],
     ['People whose devices stop until they set up an authenticator: {count}', effects.without_codes],
     ['People whose devices stop until they use single sign-on: {count}', effects.without_provider],
     ['People who can no longer invite guests: {count}', effects.former_inviters],

@@ -9,6 +9,7 @@ import type { CommentPassage } from '../../../api/schema';
 import type { Generation } from '../../../collab/Generation';
 import { UNSENT_SIZE_MAX } from '../../../collab/limits';
 import { parentOf, type Place } from '../../../places/place';
+import { act } from '../../../state/act';
 import { notifyProblem } from '../../../state/notices';
 import { formatSize } from '../../../text/text';
 import { t } from '../../../words/words';
@@ -127,8 +128,8 @@ export class LiveEditor {
   }
 
   addImages(images: File[], at = this.#view.state.selection.main.to) {
-    if (this.#bound && this.#settings)
-      void addImages(this.#view, this.#bound.generation.replica.text, this.#settings.place, images, at);
+    const [text, place] = [this.#bound?.generation.replica.text, this.#settings?.place];
+    if (text && place) act(() => addImages(this.#view, text, place, images, at));
   }
 
   selectedPassage(): CommentPassage | undefined {

@@ -96,7 +96,7 @@ function Pane(props: Props & { state: LiveState; shown: Generation }) {
   const { link, ns, path } = place;
   // A file that is shared by itself has no path.
   const name = nameOf(place) || props.entry.name;
-  const lock = useObstacle(props.entry.id, !state.canEdit && link === undefined);
+  const lock = useObstacle({ id: props.entry.id, link }, !state.canEdit);
   const { file, comments, topic, setTopic } = use(DiscussionContext) ?? {};
   const comment = () => {
     if (file !== undefined && comments?.can_comment)
@@ -166,7 +166,7 @@ function Pane(props: Props & { state: LiveState; shown: Generation }) {
       </Tools>
       {isMarkdown && state.canEdit && !isReading && <Toolbar editor={editor} />}
       <Trouble state={state} />
-      {state.canEdit && link === undefined && <ConflictNote file={props.entry.id} />}
+      {state.canEdit && <ConflictNote place={place} entry={props.entry} />}
       {topic && comments && <LostPassages replica={shown.replica} threads={comments.threads} />}
       <div ref={host} className="code" data-moves hidden={isReading} />
       {comments?.can_comment && hasSelection && !isReading && !isCommenting && (

@@ -9,7 +9,7 @@ import { usePlainText } from './usePlainText';
 export function LostPassages({ replica, threads }: { replica: Replica; threads: readonly CommentThread[] }) {
   const plain = usePlainText(replica.text);
   const quotes = threads.flatMap(({ passage, resolved }) =>
-    passage && !resolved && !locate(replica.doc, passage, () => plain) ? quoted(passage.quote) : [],
+    passage?.quote && !resolved && !locate(replica.doc, passage, () => plain) ? quoted(passage.quote) : [],
   );
   if (quotes.length === 0) return null;
   const values = { quotes: quotes.join(', ') };

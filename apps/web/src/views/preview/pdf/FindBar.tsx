@@ -1,6 +1,7 @@
 import { ChevronDown, ChevronUp, X } from 'lucide-react';
 import type { PDFDocumentProxy } from 'pdfjs-dist';
 import { useEffect, useEffectEvent, useState, type KeyboardEvent, type Ref } from 'react';
+import { act } from '../../../state/act';
 import { IconButton } from '../../../ui/Button';
 import { Input } from '../../../ui/Input';
 import { t } from '../../../words/words';
@@ -33,9 +34,11 @@ export function FindBar({ document, onMatch, onClose, ref }: Props) {
   });
   useEffect(() => {
     const stop = new AbortController();
-    void findAll(document, query, stop.signal).then((matches) => {
-      if (!stop.signal.aborted) finish(matches);
-    });
+    act(() =>
+      findAll(document, query, stop.signal).then((matches) => {
+        if (!stop.signal.aborted) finish(matches);
+      }),
+    );
     return () => stop.abort();
   }, [document, query]);
 

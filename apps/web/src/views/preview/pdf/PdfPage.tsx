@@ -1,5 +1,6 @@
 import { TextLayer, type PDFDocumentProxy, type PDFPageProxy } from 'pdfjs-dist';
 import { useEffect, useEffectEvent, useRef, useState, type CSSProperties } from 'react';
+import { quietly } from '../../../state/act';
 import type { Match } from './FindBar';
 import { markAll } from './marks';
 
@@ -38,11 +39,11 @@ export function PdfPage({ document, number, scale, size, onSize, match, onMarked
   });
   useEffect(() => {
     let isCurrent = true;
-    document.getPage(number).then(
-      (found) => {
+    // If this fails, the page stays blank.
+    quietly(
+      document.getPage(number).then((found) => {
         if (isCurrent) show(found);
-      },
-      () => undefined, // The page stays blank.
+      }),
     );
     return () => {
       isCurrent = false;
@@ -58,10 +59,7 @@ export function PdfPage({ document, number, scale, size, onSize, match, onMarked
     [canvas.width, canvas.height] = [Math.round(viewport.width), Math.round(viewport.height)];
     const task = page.render({ canvas, viewport });
     // Keep the previous rendering until this one is ready.
-    task.promise.then(
-      () => canvasHost.current?.replaceChildren(canvas),
-      () => undefined,
-    );
+    quietly(task.promise.then(() => canvasHost.current?.replaceChildren(canvas)));
     return () => task.cancel();
   }, [page, scale]);
 
@@ -74,10 +72,7 @@ export function PdfPage({ document, number, scale, size, onSize, match, onMarked
       // The scale only affects measuring. At exactly 30 pixels, pdf.js measures with the wrong font.
       viewport: page.getViewport({ scale: 1.001 }),
     });
-    layer.render().then(
-      () => setHasText(true),
-      () => undefined,
-    );
+    quietly(layer.render().then(() => setHasText(true)));
     return () => {
       layer.cancel();
       container.replaceChildren();

@@ -1,5 +1,6 @@
 import type { PDFDocumentProxy } from 'pdfjs-dist';
 import { useEffect, useEffectEvent, useState } from 'react';
+import { quietly } from '../../../state/act';
 import { openDocument } from './open';
 import type { Size } from './PdfPage';
 
@@ -25,7 +26,7 @@ export function useDocument(address: string, onFail: () => void): State | undefi
     open().catch(() => {
       if (!task.destroyed) fail();
     });
-    return () => void task.destroy();
+    return () => quietly(task.destroy());
   }, [address]);
   return state;
 }

@@ -6,6 +6,7 @@ import type { Entry } from '../../../api/schema';
 import { nameOf, parentOf, type Place } from '../../../places/place';
 import { goTo } from '../../../places/router';
 import { fetchEntry } from '../../../api/files';
+import { act } from '../../../state/act';
 import { patchFolder, refreshFolders } from '../../../state/folder';
 import { keys } from '../../../state/keys';
 import { notify, notifyProblem } from '../../../state/notices';
@@ -165,7 +166,7 @@ export function EditPane({ place, entry, original, draftKey, draft, onEnd }: Pro
         <Conflict
           place={place}
           isBusy={save.isPending || copy.isPending}
-          onCompare={() => void compare()}
+          onCompare={() => act(compare)}
           onCopy={() => copy.mutate()}
           onReplace={() => save.mutate('any')}
           onClose={() => save.reset()}

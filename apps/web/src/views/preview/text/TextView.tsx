@@ -94,7 +94,7 @@ export default function TextView(props: Props) {
   }
   return (
     <div className="stored-text">
-      {ending === 'binary' && place.link === undefined && <ConflictNote file={entry.id} />}
+      {ending === 'binary' && canChange && <ConflictNote place={place} entry={entry} />}
       {ending && canChange && (
         <p className="edit-note" role="status">
           {NOTES[ending]}

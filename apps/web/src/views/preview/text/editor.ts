@@ -8,6 +8,7 @@ import { languages } from '@codemirror/language-data';
 import { Compartment, EditorState, type Extension } from '@codemirror/state';
 import { ViewPlugin } from '@codemirror/view';
 import { basicSetup, EditorView } from 'codemirror';
+import { quietly } from '../../../state/act';
 
 interface Options {
   name: string;
@@ -48,10 +49,8 @@ export function languageOf(name: string): Extension {
   const language = new Compartment();
   const loader = ViewPlugin.define((view) => {
     // Highlighting is optional: the text is readable without it.
-    void LanguageDescription.matchFilename(languages, name)
-      ?.load()
-      .then((found) => view.dispatch({ effects: language.reconfigure(found) }))
-      .catch(() => undefined);
+    const loading = LanguageDescription.matchFilename(languages, name)?.load();
+    if (loading) quietly(loading.then((found) => view.dispatch({ effects: language.reconfigure(found) })));
     return {};
   });
   return [language.of([]), loader, isProse(name) ? EditorView.lineWrapping : []];

@@ -4,7 +4,7 @@ import { contentAddress } from '../../../api/files';
 import { toProblem } from '../../../api/problem';
 import type { Entry } from '../../../api/schema';
 import { thumbnailAddress } from '../../../api/thumbnails';
-import { fetchVideo, playlistAddress } from '../../../api/videos';
+import { canPlay, fetchVideo, playlistAddress } from '../../../api/videos';
 import type { Place } from '../../../places/place';
 import { isSavingData } from '../../../state/device';
 import { keys } from '../../../state/keys';
@@ -39,7 +39,7 @@ export function VideoView({ place, entry, onUnreadable }: Props) {
     retry: false,
     staleTime: Infinity,
   });
-  const isKnown = data === undefined || document.createElement('video').canPlayType(data.media_type) !== '';
+  const isKnown = data === undefined || canPlay(data);
   const isPlayable = isKnown && fault === undefined;
   const source = sourceOf({
     quality,

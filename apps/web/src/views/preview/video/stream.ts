@@ -2,6 +2,7 @@
 import Hls from 'hls.js/light';
 import { Problem } from '../../../api/problem';
 import { send } from '../../../api/request';
+import { act } from '../../../state/act';
 import { t } from '../../../words/words';
 
 interface Options {
@@ -42,7 +43,7 @@ export function stream(video: HTMLVideoElement, address: string, options: Option
     const status = response?.code ?? 0;
     if (!fatal && (status < 400 || status >= 500 || status === 429)) return;
     hls.stopLoad();
-    void reasonOf(frag?.url ?? url ?? address).then(onFailure);
+    act(() => reasonOf(frag?.url ?? url ?? address).then(onFailure));
   });
   hls.loadSource(address);
   hls.attachMedia(video);

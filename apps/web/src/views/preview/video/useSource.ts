@@ -1,4 +1,5 @@
 import { useEffect, useEffectEvent, useRef, type RefObject } from 'react';
+import { quietly } from '../../../state/act';
 
 export interface Source {
   address: string;
@@ -20,7 +21,9 @@ export function useSource(
     const { position } = last.current;
     // The play button may have been pressed before there was a source.
     const isPlaying = last.current.isPlaying || !video.paused;
-    const resume = () => void (isPlaying && video.play().catch(() => undefined));
+    const resume = () => {
+      if (isPlaying) quietly(video.play());
+    };
     const ended = new AbortController();
     if (isStream) {
       import('./stream').then(({ stream }) => {
@@ -31,7 +34,7 @@ export function useSource(
           'abort',
           stream(video, address, { position, waitsForPlay, onFailure: fail }),
         );
-        if (isWanted) video.play().catch(() => undefined);
+        if (isWanted) quietly(video.play());
       }, fail);
     } else {
       Object.assign(video, { src: address, currentTime: position });
