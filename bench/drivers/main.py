@@ -23,6 +23,7 @@ import large_file
 import many_files
 import moving_in
 import office
+import readers
 import recovery
 import relevance
 import s3
@@ -62,6 +63,7 @@ DRIVERS = {
     "phone": lambda: browser.run("phone"),
     "video": lambda: browser.run("video"),
     "builds": builds.run,
+    "readers": readers.run,
     "units": units.run,
     "devices": devices.run,
     "crowd": devices.run_crowd,

@@ -1,0 +1,54 @@
+"""What the rules for readers cost: the measured program and the one that BEFORE_BIN names take turns.
+
+RUNS sets the number of turns (21).
+"""
+
+import contextlib
+import os
+import statistics
+from pathlib import Path
+
+from harness import Cluster, binary
+from measuring import print_load, private_network, scratch, setting, timed
+
+PEOPLE_COUNT, FILE_COUNT = 1000, 10_000
+DEEP = "/a/b/c/d/e"
+
+
+class Office:
+    """A node on which a member reads a deep folder through a share of its top."""
+
+    def __init__(self, cluster: Cluster, files: Path) -> None:
+        cluster.up("--no-search")
+        self.owner, self.member = cluster.user("owner"), cluster.user("member")
+        self.people = [cluster.create_account(f"user{number}").login for number in range(PEOPLE_COUNT)]
+        self.owner("mkdir", "-p", DEEP.rpartition("/")[0])
+        self.owner("put", files, DEEP)
+        self.folder = f"id:{self.owner.json('share', '/a', 'member')['namespace']}"
+
+    def turn(self) -> dict[str, float]:
+        owner, people, inner = self.owner, self.people, DEEP.removeprefix("/a")
+        times = {f"`share` with {PEOPLE_COUNT:,} people": timed(owner, "share", "/a", *people)}
+        times["`access revoke` them"] = timed(owner, "--namespace", self.folder, "access", "revoke", *people)
+        owner("share", "/a", *people)
+        times["`unshare` them"] = timed(owner, "unshare", "/a", *people)
+        listing = timed(self.member, "--namespace", self.folder, "ls", inner)
+        return times | {f"A member lists {FILE_COUNT:,} files, five folders deep": listing}
+
+
+def run() -> None:
+    builds = Path(os.environ["BEFORE_BIN"]), binary()
+    with private_network(), contextlib.ExitStack() as stack:
+        files, offices = stack.enter_context(scratch()).directory, []
+        for number in range(FILE_COUNT):
+            (files / str(number)).write_text(str(number))
+        for build in builds:
+            cluster = Cluster(stack.enter_context(scratch()))
+            cluster.cloudsync = cluster.sandbox.program(build)
+            offices.append(Office(cluster, files))
+        print_load()
+        turns = [[office.turn() for office in offices] for _ in range(setting("RUNS", 21))]
+    print("\n| | Before | Now | Ratio |\n|---|--:|--:|--:|")
+    for name in turns[0][0]:
+        before, now = (statistics.median(turn[side][name] for turn in turns) for side in (0, 1))
+        print(f"| {name} | {before * 1000:.0f} ms | {now * 1000:.0f} ms | {now / before:.2f} |")
