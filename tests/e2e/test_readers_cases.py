@@ -213,6 +213,10 @@ def test_the_copy_of_a_closed_folder_is_closed(people, top, closed):
     assert ann.web.names(f"{top}/2028") == ["plan"]
 
 
+def test_one_file_is_not_said_to_be_closed(people, top, closed):
+    assert "only a folder can be closed" in people[0].cli.refusal("share", f"{top}/2026/plan", "dee", "--only")
+
+
 def test_an_outsider_leaves_a_closed_folder_where_it_is(people, top, closed):
     bob, hr = people[1], f"{top}/2026/hr"
     for command in (["mv", hr, f"{hr}2"], ["mv", hr, top], ["rm", "-r", f"{top}/2026"], ["cp", "-r", hr, f"{hr}2"]):

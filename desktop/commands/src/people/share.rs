@@ -43,6 +43,10 @@ pub async fn share(session: &Session, request: ShareRequest) -> exit::Result<Out
                 Error::invalid("a file's share shows only its present version: share its folder").into()
             );
         }
+        if only {
+            let advice = "only a folder can be closed: move the file into one, and share that with --only";
+            return Err(Error::invalid(advice).into());
+        }
         return share_file(session, new, &who, message).await;
     }
     let shared = at_path(session, &path, async |session, path| {
