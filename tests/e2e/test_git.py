@@ -349,6 +349,27 @@ def test_a_repository_that_is_deleted_stays_for_work_that_only_one_device_sees(
     assert not (a.folder / "code/other").exists(), "nothing else comes back"
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("places", [("sync", "mount")], indirect=True, ids="-".join)
+def test_a_mount_names_a_repository_that_a_full_quota_keeps_in_the_trash(cluster, places):
+    a, b = places
+    set_quota = cluster.admin.with_options("admin", "user", "quota", "ann")
+    with b.offline():
+        b.git("tag", "kept")
+        a.cloudsync("rm", "-r", "/box/code")
+        a.settle()
+        set_quota("1")
+
+    def refused():
+        return [it["path"] for it in b.status()["changes"] if "cannot come back from the trash" in it["detail"]]
+
+    eventually(lambda: "/box/code/.git" in refused())
+    set_quota("1GB")
+    eventually(lambda: not refused())
+    exchange(b, a)
+    assert [(tips(place.git), place.git("tag").text) for place in places] == [(["start"], "kept\n")] * 2
+
+
 def add_submodule(a, b, work):
     a.git("clone", "-q", "--no-hardlinks", ".", work / "lib")
     a.git("-c", "protocol.file.allow=always", "submodule", "-q", "add", f"file://{work}/lib", "lib")

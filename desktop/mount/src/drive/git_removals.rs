@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use proto::namespace::{Kind, Mode, Op, Removed};
 use rules::git::{self, DeletedBy, INDEX, IndexBase};
+use rules::refusal::{Refusal, ends_access};
 use types::limits::BATCH_OP_COUNT_MAX;
-use types::{ErrorKind, Path, Result, Seq};
+use types::{Error, ErrorKind, Path, Result, Seq};
 
 use super::MountedDrive;
 use super::git::MountedGit;
@@ -48,32 +49,46 @@ impl MountedDrive {
     /// Brings back from the trash what other devices have removed from repositories, if it is needed here.
     pub(super) async fn restore_repositories(self: &Arc<Self>) -> Result<()> {
         while let Some((dir, deleted)) = self.with(|overlay| overlay.deleted_repository()) {
-            self.unless_transient(dir, Box::pin(self.restore_deleted(dir, &deleted)).await)?;
-            self.change(|overlay| overlay.repository_restored(dir, &deleted));
+            if self.ends_restore(dir, Box::pin(self.restore_deleted(dir, &deleted)).await)? {
+                self.change(|overlay| overlay.repository_restored(dir, &deleted));
+            }
         }
         while let Some((dir, first)) = self.with(|overlay| overlay.take_removal()) {
-            self.unless_transient(dir, Box::pin(self.restore_objects(dir, first)).await)
-                .inspect_err(|_| self.with(|overlay| overlay.keep_removal(dir, first)))?;
+            let has_ended = self.ends_restore(dir, Box::pin(self.restore_objects(dir, first)).await);
+            if has_ended != Ok(true) {
+                self.with(|overlay| overlay.keep_removal(dir, first));
+            }
+            has_ended?;
         }
         Ok(())
     }
 
-    fn unless_transient(&self, dir: Ino, restored: Result<()>) -> Result<()> {
-        match restored {
-            Err(error) if !error.is_transient() => {
-                tracing::warn!("cannot restore the repository {}: {error}", self.with(|o| o.describe(dir)));
-                Ok(())
+    /// Whether an attempt was the last. One that the cluster has refused is shown in the status, and made again.
+    fn ends_restore(&self, dir: Ino, restored: Result<()>) -> Result<bool> {
+        self.with(|overlay| {
+            let is_here = overlay.get(dir).is_some_and(|inode| inode.at.is_some());
+            match restored {
+                Err(error) if is_obstacle(&error) && is_here => {
+                    let why = format!("it cannot come back from the trash: {}", error.message());
+                    if overlay.failed(dir) == 0 {
+                        tracing::warn!("{} is incomplete, and {why}", overlay.describe(dir));
+                    }
+                    overlay.set_refusal(dir, Some(why));
+                    return Ok(false);
+                }
+                Err(error) if error.is_transient() => return Err(error),
+                Err(error) => {
+                    tracing::warn!("cannot restore the repository {}: {error}", overlay.describe(dir));
+                }
+                Ok(()) => {}
             }
-            restored => restored,
-        }
+            overlay.set_refusal(dir, None);
+            Ok(true)
+        })
     }
 
     async fn restore_deleted(self: &Arc<Self>, dir: Ino, deleted: &DeletedRepository) -> Result<()> {
         let Some(volume) = self.with(|overlay| overlay.volume_of(dir)) else { return Ok(()) };
-        tracing::warn!(
-            "{} was deleted elsewhere, and comes back for the work in it here",
-            self.with(|o| o.describe(dir))
-        );
         if let Some((removed, seq)) = &deleted.removal {
             let namespace = self.namespace(volume).await?;
             let mut restored = namespace.bring_back_from(&deleted.path, removed, *seq).await;
@@ -81,7 +96,7 @@ impl MountedDrive {
             if restored.as_ref().is_err_and(|error| error.kind() == ErrorKind::NotFound) {
                 restored = namespace.bring_back(&deleted.path).await;
             }
-            restored.map(drop).or_else(|error| if error.is_transient() { Err(error) } else { Ok(()) })?;
+            unless_gone(restored)?;
             self.catch_up(volume).await?;
         }
         let (files, top, mut missing) = (MountedGit(self.clone(), dir), deleted.path.to_string(), Vec::new());
@@ -92,7 +107,10 @@ impl MountedDrive {
                 |ino| self.with(|o| o.get(ino).is_some_and(|it| it.kind() == Kind::File && it.is_edited()));
             missing.extend((!here.is_some_and(is_edited)).then_some(removed.seq));
         }
-        self.restore(volume, &missing).await
+        self.restore(volume, &missing).await?;
+        let shown = types::printable(&top);
+        tracing::warn!("{shown} was deleted elsewhere, and comes back for the work in it here");
+        Ok(())
     }
 
     async fn restore_objects(self: &Arc<Self>, dir: Ino, first: Seq) -> Result<()> {
@@ -124,8 +142,22 @@ impl MountedDrive {
         let namespace = self.namespace(volume).await?;
         for removals in removals.chunks(BATCH_OP_COUNT_MAX) {
             let ops = removals.iter().map(|removed| Op::RestoreRemoved { removed: *removed, target: None });
-            namespace.apply_all(Mode::PerItem, ops.collect()).await?;
+            let results = namespace.apply_all(Mode::PerItem, ops.collect()).await?;
+            results.into_iter().try_for_each(unless_gone)?;
         }
         self.catch_up(volume).await
+    }
+}
+
+/// Whether a restore can succeed once somebody has made room, unlocked something or given a right.
+fn is_obstacle(error: &Error) -> bool {
+    matches!(Refusal::of(error), Refusal::NoRoom | Refusal::Locked | Refusal::Denied) && !ends_access(error)
+}
+
+/// Passes over what is back already, or is no longer in the trash.
+fn unless_gone<T>(restored: Result<T>) -> Result<()> {
+    match restored {
+        Err(error) if error.is_transient() || is_obstacle(&error) => Err(error),
+        _ => Ok(()),
     }
 }

@@ -90,7 +90,8 @@ impl MountedDrive {
         // An intent must be durable before its change is sent.
         let saved = self.save(true).await;
         let is_idle = round.steps.is_empty() && round.uncounted.is_empty();
-        let wait = if is_idle { round.wait.into_iter().chain(renewal).min() } else { Some(Duration::ZERO) };
+        let waits = [round.wait, renewal, self.with(|overlay| overlay.restore_pause())];
+        let wait = if is_idle { waits.into_iter().flatten().min() } else { Some(Duration::ZERO) };
         let (mut batches, mut unlistable) = (BTreeMap::<Ino, Vec<(Ino, Op)>>::new(), BTreeSet::new());
         let mut checked = BTreeMap::new();
         let mut held = Box::pin(self.closed_copies(&round.steps)).await?;

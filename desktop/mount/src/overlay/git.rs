@@ -164,7 +164,8 @@ impl Overlay {
         let is_due = |dir: &Ino| {
             self.get(*dir).is_none_or(|inode| inode.at.is_none()) || self.git_target(*dir, "HEAD").is_some()
         };
-        let dir = self.local.saved.removals.keys().copied().find(is_due)?;
+        let dir =
+            self.local.saved.removals.keys().copied().find(|dir| is_due(dir) && self.is_restore_due(*dir))?;
         self.local.saved.removals.remove_entry(&dir)
     }
 

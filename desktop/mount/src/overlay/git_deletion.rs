@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 use std::iter::successors;
+use std::time::Duration;
 
 use proto::namespace::{Kind, Op};
 use rules::git::{GOES_WITH_HEAD, Stage};
@@ -13,6 +14,7 @@ use super::Overlay;
 use super::local_state::DeletedRepository;
 use super::plan::expect;
 use crate::inode::{Dentry, Ino};
+use crate::limits::RETRY_TIME_MIN;
 
 impl Overlay {
     /// Notes that a program has changed a repository. That counts as work until it is examined.
@@ -118,7 +120,25 @@ impl Overlay {
     }
 
     pub fn deleted_repository(&self) -> Option<(Ino, DeletedRepository)> {
-        self.local.saved.deleted.first_key_value().map(|(dir, deleted)| (*dir, deleted.clone()))
+        let due = self.local.saved.deleted.iter().find(|(dir, _)| self.is_restore_due(**dir));
+        due.map(|(dir, deleted)| (*dir, deleted.clone()))
+    }
+
+    /// The Git directories that lack something which the cluster has refused to restore.
+    pub(super) fn unrestored(&self) -> BTreeSet<Ino> {
+        let noted = self.local.saved.deleted.keys().chain(self.local.saved.removals.keys()).copied();
+        noted.filter(|dir| self.verdicts.refused.contains_key(dir) && self.get(*dir).is_some()).collect()
+    }
+
+    pub(super) fn is_restore_due(&self, dir: Ino) -> bool {
+        !self.verdicts.refused.contains_key(&dir)
+            || self.get(dir).is_none_or(|inode| inode.live.retry <= self.now)
+    }
+
+    /// How long it is until a refused restore is tried again.
+    pub fn restore_pause(&self) -> Option<Duration> {
+        let retry = self.unrestored().iter().map(|dir| self.inodes[dir].live.retry).min()?;
+        Some(retry.saturating_sub(self.now).max(RETRY_TIME_MIN))
     }
 
     /// Ends the note of a deleted repository, unless its directory was removed meanwhile.

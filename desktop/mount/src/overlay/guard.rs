@@ -122,12 +122,12 @@ impl Overlay {
     pub fn prune_verdicts(&mut self) {
         self.prune_rules();
         self.prune_access();
-        let groups = self.unjudged();
+        let (groups, unrestored) = (self.unjudged(), self.unrestored());
         let Self { verdicts, inodes, pending, guard, .. } = self;
         guard.bursts.retain(|group, _| groups.contains_key(group));
         verdicts.held.retain(|group, _| groups.contains_key(group));
         verdicts.approved.retain(|ino| pending.contains(ino));
-        verdicts.refused.retain(|ino, _| pending.contains(ino));
+        verdicts.refused.retain(|ino, _| pending.contains(ino) || unrestored.contains(ino));
         verdicts.nested.retain(|ino| inodes.contains_key(ino));
         verdicts.read_only.retain(|ino| inodes.contains_key(ino));
     }

@@ -22,7 +22,9 @@ impl Overlay {
             }
             _ => false,
         };
-        self.pending.iter().copied().chain(self.local.kept.iter().copied().filter(is_unsent)).collect()
+        let kept = self.local.kept.iter().copied().filter(is_unsent);
+        let unrestored = self.unrestored().into_iter().filter(|dir| !self.pending.contains(dir));
+        self.pending.iter().copied().chain(kept).chain(unrestored).collect()
     }
 
     /// The number of files and links that only this computer has because they are ignored.
@@ -54,6 +56,7 @@ impl Overlay {
             _ if inode.is_emptied() => UnsentKind::Emptied,
             _ if inode.is_edited() => UnsentKind::Edited,
             (Some(at), Some(remote)) if *at != remote.at => UnsentKind::Moved,
+            _ if self.unrestored().contains(&ino) => UnsentKind::Created,
             _ => UnsentKind::Attributes,
         };
         let volume = inode.at.as_ref().and_then(|at| self.volume_of(at.dir));
@@ -89,6 +92,11 @@ impl Overlay {
 
     /// Shows the cluster's state instead of these entries' changes. Files that are open for writing are left alone.
     pub fn drop_changes(&mut self, mut inos: Vec<Ino>) {
+        for dir in self.unrestored().into_iter().filter(|dir| inos.contains(dir)) {
+            self.local.saved.deleted.remove(&dir);
+            self.local.saved.removals.remove(&dir);
+            self.set_refusal(dir, None);
+        }
         // New files free their names first, and a new directory goes last, once its entries have left it.
         inos.sort_by_cached_key(|ino| {
             let (is_stored, is_dir) = (self.remote(*ino).is_some(), self.inodes[ino].kind() == Kind::Dir);
