@@ -122,7 +122,7 @@ export function guardWords(guard) {
   if ('mass-deletion' in guard) {
     return {
       title: `${counted(guard['mass-deletion'].count, 'file')} have vanished from this folder`,
-      text: 'They are still on the server and on your other devices.',
+      text: 'They are still on the server and on your other devices. If a whole team folder or received folder has vanished, deleting only takes it out of your own files.',
       restore: 'Bring them back',
       remove: 'Delete them everywhere',
     };

@@ -191,6 +191,7 @@ fn advice(guard: &Guard) -> &'static [&'static str] {
         Guard::MassDeletion { .. } => &[
             "to bring them back: cloudsync sync resume --restore DIR",
             "to delete them everywhere: cloudsync sync resume --delete DIR",
+            "if a whole team folder or received folder has vanished, that only takes it out of your own files",
         ],
         Guard::MassEmptying { .. } => &[
             "to bring their content back: cloudsync sync resume --restore DIR",

@@ -166,6 +166,7 @@ mod tests {
               1200 files have vanished from the folder
               to bring them back: cloudsync sync resume --restore '/ann'"'"'s files'
               to delete them everywhere: cloudsync sync resume --delete '/ann'"'"'s files'
+              if a whole team folder or received folder has vanished, that only takes it out of your own files
               a\nb: permission denied
               further problems: 2
         "#]]
