@@ -242,23 +242,18 @@ fn invitation(session: &Session) -> Result<String> {
 async fn create(session: &Session, new: CreateAccount, out: Option<PathBuf>) -> exit::Result<Outcome> {
     let login = new.login.clone();
     let line = session.connection_string()?;
-    let mut shown = line.clone();
+    let mut file = None;
     if let Some(out) = out {
         // Write the file first, because account creation cannot be repeated.
         let written = session.env.disk.write_atomic(&out, format!("{line}\n").as_bytes());
         written.map_err(|e| Error::from(e).context(out.display()))?;
-        shown = out.display().to_string();
+        file = Some(out.display().to_string());
     }
     let created = session.cluster.create_account(new).await?;
     let password =
         created.password.as_deref().map(|password| format!("\npassword: {password}")).unwrap_or_default();
-    let by_address = format!(
-        "With the web app, this is shorter and passes firewalls: cloudsync login {}",
-        session.web_address().unwrap_or("WEB-ADDRESS")
-    );
-    let text = format!(
-        "created {login}. They sign in with\ncloudsync login {login} --cluster {shown}{password}\n{by_address}"
-    );
+    let ways = ways_to_sign_in(&login, session.web_address(), file.as_deref(), &line);
+    let text = format!("created {login}{password}\n{ways}");
     let alike: Vec<&str> = created.alike.iter().map(Login::as_str).collect();
     let json = json!({
         "login": login.as_str(),
@@ -275,6 +270,22 @@ async fn create(session: &Session, new: CreateAccount, out: Option<PathBuf>) -> 
         ));
     }
     Ok(outcome)
+}
+
+/// The connection string is long, so it is shown only if there is neither an address nor a file that holds it.
+fn ways_to_sign_in(login: &Login, web: Option<&str>, file: Option<&str>, line: &str) -> String {
+    let by_address = match web {
+        Some(web) => format!("They sign in at {web}, and on a computer with: cloudsync login {web}"),
+        None => {
+            "They sign in to the web app, and on a computer with `cloudsync login` and its address".to_owned()
+        }
+    };
+    match file.or(web.is_none().then_some(line)) {
+        Some(cluster) => {
+            format!("{by_address}\nWithout the web app: cloudsync login {login} --cluster {cluster}")
+        }
+        None => by_address,
+    }
 }
 
 /// Runs an `admin tenant` subcommand.
@@ -342,4 +353,18 @@ pub async fn break_glass(session: &Session, request: BreakGlassRequest) -> exit:
         valid_ms / 60_000
     );
     Ok(Outcome::ok(text, json!({ "namespace": namespace.0, "valid_seconds": valid.as_secs() })))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_known_address_replaces_the_connection_string() {
+        let (ann, web) = (Login::parse("ann").unwrap(), Some("https://files.test"));
+        let ways = |web, file| ways_to_sign_in(&ann, web, file, "LINE");
+        assert!(ways(web, None).ends_with("cloudsync login https://files.test"));
+        assert!(ways(web, Some("FILE")).ends_with("cloudsync login ann --cluster FILE"));
+        assert!(ways(None, None).ends_with("cloudsync login ann --cluster LINE"));
+    }
 }
