@@ -17,7 +17,7 @@ pub fn file(bytes: &[u8]) {
     let size = bytes.len() as u64;
     let cues = cues(&Input::whole("a.mkv", bytes.to_vec().into())).unwrap_or_default();
     assert!(cues.iter().all(|(_, offset)| *offset <= size));
-    if let Ok(tracks) = Tracks::parse(&text) {
+    if let Ok(tracks) = Tracks::parse(&text, &text) {
         let packets =
             if cues.is_empty() { tracks.packets(&text).unwrap_or_default() } else { tracks.clusters(&cues) };
         let first = tracks.plan(packets, size, true).ok().and_then(|plan| plan.segment(360, 0));

@@ -47,7 +47,8 @@ pub(crate) fn plan(input: &Input) -> Result<Option<VideoPlan>, ExtractError> {
     let entries = "format=format_name,duration,start_time:stream_side_data=rotation:stream_disposition=attached_pic:\
                    stream=index,codec_type,codec_name,width,height,pix_fmt,sample_aspect_ratio,avg_frame_rate,color_transfer,\
                    color_space";
-    let tracks = Tracks::parse(&probe(&file, if is_indexed { BRIEFLY } else { "" }, entries)?)?;
+    let (text, warnings) = probe(&file, "warning", if is_indexed { BRIEFLY } else { "" }, entries)?;
+    let tracks = Tracks::parse(&text, &warnings)?;
     let packets = match cues {
         Some(cues) => tracks.clusters(&cues),
         None => {
@@ -55,7 +56,7 @@ pub(crate) fn plan(input: &Input) -> Result<Option<VideoPlan>, ExtractError> {
             let options =
                 if is_movie { format!("{BRIEFLY} -fflags +noparse+nofillin") } else { String::new() };
             let entries = "packet=stream_index,pts_time,dts_time,duration_time,size,pos,flags";
-            tracks.packets(&probe(&file, &options, entries)?)?
+            tracks.packets(&probe(&file, "error", &options, entries)?.0)?
         }
     };
     tracks.plan(packets, input.size, is_indexed).map(Some)
@@ -72,11 +73,18 @@ fn has_sample_tables(head: &[u8], tail: &[u8]) -> bool {
         && !is_fragmented(tail)
 }
 
-fn probe(file: &MemoryFile, options: &str, entries: &str) -> Result<String, ExtractError> {
-    let args = format!("-v error {} {options} -of compact -show_entries {entries} {INPUT_PATH}", confined());
+/// The entries, and the complaints of this `level` or worse.
+fn probe(
+    file: &MemoryFile,
+    level: &str,
+    options: &str,
+    entries: &str,
+) -> Result<(String, String), ExtractError> {
+    let args =
+        format!("-v {level} {} {options} -of compact -show_entries {entries} {INPUT_PATH}", confined());
     let converted = FFPROBE.run(&Vec::from_iter(args.split_whitespace()), file, DECODED_SIZE_MAX)?;
     match converted.status.success() {
-        true => Ok(String::from_utf8_lossy(&converted.output).into_owned()),
+        true => Ok((String::from_utf8_lossy(&converted.output).into_owned(), converted.complaints)),
         false => Err(refusal("video", &converted)),
     }
 }
@@ -134,8 +142,9 @@ fn arguments(segment: VideoSegment) -> String {
     let count = ((end_ms - start_ms) * AUDIO_KHZ).div_ceil(AUDIO_FRAME);
     // The encoder adds a frame in front. Silence after the end of the sound has no times of its own.
     let (end, skipped) = ((count + 2 * AUDIO_MARGIN) * AUDIO_FRAME, AUDIO_MARGIN + 1);
+    let track = segment.audio_number.saturating_sub(1);
     let sound = format!(
-        "-map 0:a:0 -af aresample={AUDIO_KHZ}000,aresample=async=1:min_hard_comp=0.01:first_pts={first},apad,\
+        "-map 0:a:{track} -af aresample={AUDIO_KHZ}000,aresample=async=1:min_hard_comp=0.01:first_pts={first},apad,\
          atrim=end_sample={end},asetpts=N+({first}) -c:a aac -ac 2 -b:a {AUDIO_BIT_RATE} -bsf:a noise=amount=0:drop=lt(n\\,{skipped})+gte(n\\,{})",
         skipped + count
     );
@@ -143,6 +152,6 @@ fn arguments(segment: VideoSegment) -> String {
         "-nostdin -v error -max_error_rate 1 -filter_threads 1 {} {briefly} -copyts -start_at_zero {seek} -i {INPUT_PATH} \
          {picture} {} -threads 1 -map_metadata -1 -muxdelay 0 -output_ts_offset 1 -f mpegts pipe:1",
         confined(),
-        if segment.has_audio { &sound } else { "" }
+        if segment.audio_number > 0 { &sound } else { "" }
     )
 }

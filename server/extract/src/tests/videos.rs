@@ -111,6 +111,24 @@ fn a_track_that_ends_early_is_held_or_silent() {
 }
 
 #[test]
+fn a_track_without_a_decoder_is_not_taken_for_damage() {
+    let mut file = film(3, "-preset ultrafast -map 0 -map 1 -map 1 -c:a:0 ac3 -c:a:1 aac -f matroska");
+    let spoil = |file: &mut [u8], codec: &str| {
+        let at = memchr::memmem::find(file, codec.as_bytes()).unwrap();
+        file[at + 2..at + 5].copy_from_slice(b"XYZ");
+    };
+    for (codec, has_sound) in [("A_AC3", true), ("A_AAC", false)] {
+        spoil(&mut file, codec);
+        let entries = format!("-v error -show_entries stream=codec_type -of csv=p=0 {INPUT_PATH}");
+        let found =
+            String::from_utf8(program("ffprobe", &entries, &converted(&file, &plan(&file), 0..1))).unwrap();
+        assert_eq!((found.contains("video"), found.contains("audio")), (true, has_sound), "{codec}");
+    }
+    spoil(&mut file, "V_MPEG4/ISO/AVC");
+    check_refused(Task::Video, "a.mp4", &file[..], "no decoder");
+}
+
+#[test]
 fn a_phones_video_is_upright_and_tone_mapped() {
     let hdr = "-an -pix_fmt yuv420p10le -color_primaries bt2020 -color_trc arib-std-b67 -colorspace bt2020nc";
     let lying = film(1, &format!("{hdr} -preset ultrafast -f mov"));

@@ -28,7 +28,8 @@ pub struct VideoPlan {
     pub height: u32,
     frame_rate_milli: u32,
     colours: Colours,
-    has_audio: bool,
+    /// The first sound track that ffmpeg can decode, counted from 1; 0 if there is none.
+    audio_number: u32,
     /// For each segment, the time to seek to and its packets. Without an index it has none, and needs the whole file.
     parts: Vec<(u32, Vec<Range<u64>>)>,
     /// What opening the file reads.
@@ -68,7 +69,7 @@ pub struct VideoSegment {
     pub(super) end_ms: u32,
     pub(super) frame_rate_milli: u32,
     pub(super) colours: Colours,
-    pub(super) has_audio: bool,
+    pub(super) audio_number: u32,
     pub(super) is_indexed: bool,
 }
 
@@ -100,7 +101,7 @@ impl VideoPlan {
 
     /// A segment and the bytes that it needs, in ascending order; `None` if the video has no such segment.
     pub fn segment(&self, side: u32, number: u32) -> Option<(VideoSegment, Vec<Range<u64>>)> {
-        let Self { frame_rate_milli, colours, has_audio, .. } = *self;
+        let Self { frame_rate_milli, colours, audio_number, .. } = *self;
         let rendition = self.renditions().into_iter().find(|it| it.side == side)?;
         let (seek_ms, own) = self.parts.get(number as usize)?.clone();
         let end_ms =
@@ -113,7 +114,7 @@ impl VideoPlan {
             end_ms,
             frame_rate_milli,
             colours,
-            has_audio,
+            audio_number,
             is_indexed,
         };
         Some((segment, merged([own, self.skeleton.clone()].concat())))
@@ -188,16 +189,23 @@ fn number(line: &str, key: &str) -> Option<f64> {
 }
 
 impl Tracks {
-    pub(crate) fn parse(text: &str) -> Result<Self, ExtractError> {
-        let track = |kind| {
+    /// Only its `warnings` name the tracks for which it has no decoder.
+    pub(crate) fn parse(text: &str, warnings: &str) -> Result<Self, ExtractError> {
+        let [videos, audios] = ["video", "audio"].map(|kind| {
             let is_wanted = |line: &&str| {
                 field(line, "codec_type") == Some(kind) && field(line, "attached_pic") != Some("1")
             };
-            text.lines().filter(|line| line.starts_with("stream|")).find(is_wanted)
-        };
-        let video = track("video").ok_or_else(|| ExtractError::refused("the file has no video track"))?;
-        let (audio, format) =
-            (track("audio"), text.lines().find(|line| line.starts_with("format|")).unwrap_or_default());
+            Vec::from_iter(text.lines().filter(|line| line.starts_with("stream|")).filter(is_wanted))
+        });
+        let unsupported = warnings.lines().filter(|line| line.contains("Unsupported codec with id"));
+        let unsupported = Vec::from_iter(unsupported.map(|line| line.split_whitespace().next_back()));
+        let has_decoder = |line: &str| unsupported.iter().all(|index| *index != field(line, "index"));
+        let video = *videos.first().ok_or_else(|| ExtractError::refused("the file has no video track"))?;
+        if !has_decoder(video) {
+            return Err(ExtractError::refused("the server's ffmpeg has no decoder for the video's picture"));
+        }
+        let audio = audios.iter().copied().zip(1_u32..).find(|(line, _)| has_decoder(line));
+        let format = text.lines().find(|line| line.starts_with("format|")).unwrap_or_default();
         let [width, height] = ["width", "height"].map(|key| number(video, key).unwrap_or(0.0));
         if width.min(height) < 1.0 {
             return Err(ExtractError::refused("the video's picture cannot be decoded"));
@@ -216,7 +224,7 @@ impl Tracks {
         let container =
             field(format, "format_name").and_then(|names| names.split(',').next()).unwrap_or_default();
         let plan = VideoPlan {
-            media_type: media_type(container, [Some(video), audio]),
+            media_type: media_type(container, [Some(video), audios.first().copied()]),
             width,
             height,
             frame_rate_milli,
@@ -225,7 +233,7 @@ impl Tracks {
                 (_, Some("unknown")) if width.min(height) > 576 => Colours::UntaggedHd,
                 _ => Colours::Standard,
             },
-            has_audio: audio.is_some(),
+            audio_number: audio.map_or(0, |(_, number)| number),
             ..VideoPlan::default()
         };
         let start = number(format, "start_time").unwrap_or(0.0);
@@ -236,7 +244,8 @@ impl Tracks {
             _ => None,
         });
         Ok(Self {
-            indexes: [Some(video), audio].map(|line| field(line?, "index").map(str::to_owned)),
+            indexes: [Some(video), audio.map(|(line, _)| line)]
+                .map(|line| field(line?, "index").map(str::to_owned)),
             start,
             duration,
             plan,
