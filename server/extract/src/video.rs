@@ -20,6 +20,8 @@ pub(crate) const TONE_MAP: &str =
     "zscale=t=linear:npl=203,format=gbrpf32le,zscale=p=bt709,tonemap=mobius:desat=0";
 /// Looking further into the file would run into a part that was not fetched.
 const BRIEFLY: &str = "-analyzeduration 100000";
+/// Each segment counts its packets from 0, which a reader would otherwise take for a loss.
+const MARK_JUMP: &str = "-mpegts_flags initial_discontinuity";
 
 /// The samples in a frame of AAC, and in a millisecond.
 const AUDIO_FRAME: u32 = 1024;
@@ -150,7 +152,7 @@ fn arguments(segment: VideoSegment) -> String {
     );
     format!(
         "-nostdin -v error -max_error_rate 1 -filter_threads 1 {} {briefly} -copyts -start_at_zero {seek} -i {INPUT_PATH} \
-         {picture} {} -threads 1 -map_metadata -1 -muxdelay 0 -output_ts_offset 1 -f mpegts pipe:1",
+         {picture} {} -threads 1 -map_metadata -1 -muxdelay 0 -output_ts_offset 1 {MARK_JUMP} -f mpegts pipe:1",
         confined(),
         if segment.audio_number > 0 { &sound } else { "" }
     )

@@ -92,6 +92,13 @@ fn segments_join_without_a_lost_frame_or_a_click() {
 }
 
 #[test]
+fn no_packet_seems_lost_where_segments_join() {
+    let file = film(7, "-preset ultrafast -c:a aac -f mp4");
+    // With this option, a packet that seems corrupt fails the run.
+    program("ffmpeg", &format!("-xerror -i {INPUT_PATH} -f null -"), &converted(&file, &plan(&file), 0..3));
+}
+
+#[test]
 fn a_track_that_ends_early_is_held_or_silent() {
     for args in [
         "-af atrim=end=1 -f mp4",
