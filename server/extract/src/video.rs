@@ -6,7 +6,10 @@ mod plan;
 use env::converter::{Converted, INPUT_PATH, MemoryFile};
 
 use crate::job::{ExtractError, Input};
-use crate::limits::{AUDIO_BIT_RATE, DECODED_SIZE_MAX, FRAME_PIXEL_COUNT_MAX, SEGMENT_MS, SEGMENT_SIZE_MAX};
+use crate::limits::{
+    AUDIO_BIT_RATE, DECODED_SIZE_MAX, FRAME_PIXEL_COUNT_MAX, SEGMENT_MS, SEGMENT_SIZE_MAX,
+    UNIFORM_SEGMENT_SIZE_MAX,
+};
 use crate::tools::{self, FFMPEG, FFPROBE, refusal};
 pub(crate) use cues::cues;
 use plan::Colours;
@@ -22,6 +25,8 @@ pub(crate) const TONE_MAP: &str =
 const BRIEFLY: &str = "-analyzeduration 100000";
 /// Each segment counts its packets from 0, which a reader would otherwise take for a loss.
 const MARK_JUMP: &str = "-mpegts_flags initial_discontinuity";
+/// How far a segment's clock is ahead of the video's, so that none of its times is negative.
+const CLOCK_LEAD_MS: u32 = 1000;
 
 /// The samples in a frame of AAC, and in a millisecond.
 const AUDIO_FRAME: u32 = 1024;
@@ -94,15 +99,11 @@ fn probe(
 /// H.264 and AAC in an MPEG transport stream, with the times that they have in the whole video.
 pub(crate) fn convert(input: &Input, segment: VideoSegment) -> Result<Vec<u8>, ExtractError> {
     let file = tools::sparse(input)?;
-    let run = |segment| {
-        let args = arguments(segment);
-        FFMPEG.run(&Vec::from_iter(args.split_whitespace()), &file, SEGMENT_SIZE_MAX as u64)
-    };
     let has_picture = |converted: &Converted| converted.status.success() && has_keyframe(&converted.output);
-    let mut converted = run(segment)?;
+    let mut converted = encode(&file, segment)?;
     // Not every build of ffmpeg has the filters for HDR.
     if segment.colours == Colours::Hdr && !has_picture(&converted) {
-        converted = run(VideoSegment { colours: Colours::Standard, ..segment })?;
+        converted = encode(&file, VideoSegment { colours: Colours::Standard, ..segment })?;
     }
     if converted.complaints.contains("Unknown encoder") {
         return Err(ExtractError::MissingTool(
@@ -122,38 +123,72 @@ fn has_keyframe(stream: &[u8]) -> bool {
     crate::formats::contains(stream, b"\0\0\0\x01\x67")
 }
 
-fn arguments(segment: VideoSegment) -> String {
-    let VideoSegment { rendition: Rendition { width, height, bit_rate, .. }, seek_ms, end_ms, .. } = segment;
+/// Runs ffmpeg once, or twice if the sound changes its channels or its rate.
+fn encode(file: &MemoryFile, segment: VideoSegment) -> Result<Converted, ExtractError> {
+    let run = |file: &MemoryFile, (reading, writing): (&str, &str), size_max: u64| {
+        let args = format!(
+            "-nostdin -v error -max_error_rate 1 -filter_threads 1 {} -copyts {reading} -i {INPUT_PATH} {writing} \
+             -threads 1 -map_metadata -1 -muxdelay 0 {MARK_JUMP} -f mpegts pipe:1",
+            confined()
+        );
+        FFMPEG.run(&Vec::from_iter(args.split_whitespace()), file, size_max)
+    };
+    let VideoSegment { seek_ms, end_ms, audio_number, .. } = segment;
+    let seek = if seek_ms > 0 { format!("-noaccurate_seek -ss {seek_ms}ms") } else { String::new() };
+    let reading = format!("{} -start_at_zero {seek}", if segment.is_indexed { BRIEFLY } else { "" });
+    let picture = format!("{} -output_ts_offset {CLOCK_LEAD_MS}ms", picture_options(segment));
+    let size_max = SEGMENT_SIZE_MAX as u64;
+    let Some(track) = audio_number.checked_sub(1) else { return run(file, (&reading, &picture), size_max) };
+
+    // Filters that are rebuilt for other sound would count its samples from the start again, so this run fails instead.
+    let strictly = format!("{reading} -reinit_filter:a 0");
+    let both = format!("{picture} -map 0:a:{track} {}", sound_options(segment, 0));
+    let direct = run(file, (&strictly, &both), size_max)?;
+    if direct.status.success() {
+        return Ok(direct);
+    }
+    // These filters count nothing. The transport stream's only plain sound is SMPTE 302M.
+    let plain = format!(
+        "{picture} -map 0:a:{track} -af aresample={AUDIO_KHZ}000,atrim=end={}ms -c:a s302m -sample_fmt s16 -ac 2 \
+         -strict experimental",
+        end_ms + (AUDIO_MARGIN * AUDIO_FRAME).div_ceil(AUDIO_KHZ)
+    );
+    let uniform = run(file, (&reading, &plain), UNIFORM_SEGMENT_SIZE_MAX)?;
+    if !uniform.status.success() {
+        return Ok(uniform);
+    }
+    let again = format!("-map 0:V:0 -c:v copy -map 0:a:0 {}", sound_options(segment, CLOCK_LEAD_MS));
+    run(&tools::in_memory(&uniform.output)?, ("", &again), size_max)
+}
+
+fn picture_options(segment: VideoSegment) -> String {
+    let VideoSegment { rendition: Rendition { width, height, bit_rate, .. }, end_ms, .. } = segment;
     let (start_ms, frame_rate, rate) =
         (segment.start_ms(), segment.frame_rate_milli, bit_rate - AUDIO_BIT_RATE);
-    let seek = if seek_ms > 0 { format!("-noaccurate_seek -ss {seek_ms}ms") } else { String::new() };
-    let briefly = if segment.is_indexed { BRIEFLY } else { "" };
     let colours = match segment.colours {
         Colours::Hdr => format!(",{TONE_MAP},zscale=t=bt709:m=bt709:r=tv"),
         Colours::UntaggedHd => ":in_color_matrix=bt709:out_color_matrix=bt709:out_range=tv".to_owned(),
         Colours::Standard => ":out_color_matrix=bt709:out_range=tv".to_owned(),
     };
     // Each segment takes its frames from one grid. A picture that is missing or ends early is held.
-    let picture = format!(
+    format!(
         "-map 0:V:0 -vf yadif=deint=interlaced,fps={frame_rate}/1000:eof_action=pass,tpad=stop=-1:stop_mode=clone,\
          fps={frame_rate}/1000:start_time={},trim=end={end_ms}ms,scale={width}:{height}{colours},setsar=1,format=yuv420p -c:v libx264 -preset veryfast -crf 23 \
          -maxrate {rate} -bufsize {rate} -colorspace bt709 -color_primaries bt709 -color_trc bt709",
         f64::from(start_ms) / 1000.0
-    );
-    let first = i64::from(start_ms) * i64::from(AUDIO_KHZ) - i64::from(AUDIO_MARGIN * AUDIO_FRAME);
+    )
+}
+
+/// `lead_ms` is how far the clock of the input is ahead of the video's.
+fn sound_options(segment: VideoSegment, lead_ms: u32) -> String {
+    let (start_ms, end_ms) = (segment.start_ms(), segment.end_ms);
+    let first = i64::from(start_ms + lead_ms) * i64::from(AUDIO_KHZ) - i64::from(AUDIO_MARGIN * AUDIO_FRAME);
     let count = ((end_ms - start_ms) * AUDIO_KHZ).div_ceil(AUDIO_FRAME);
     // The encoder adds a frame in front. Silence after the end of the sound has no times of its own.
     let (end, skipped) = ((count + 2 * AUDIO_MARGIN) * AUDIO_FRAME, AUDIO_MARGIN + 1);
-    let track = segment.audio_number.saturating_sub(1);
-    let sound = format!(
-        "-map 0:a:{track} -af aresample={AUDIO_KHZ}000,aresample=async=1:min_hard_comp=0.01:first_pts={first},apad,\
+    format!(
+        "-af aresample={AUDIO_KHZ}000,aresample=async=1:min_hard_comp=0.01:first_pts={first},apad,\
          atrim=end_sample={end},asetpts=N+({first}) -c:a aac -ac 2 -b:a {AUDIO_BIT_RATE} -bsf:a noise=amount=0:drop=lt(n\\,{skipped})+gte(n\\,{})",
         skipped + count
-    );
-    format!(
-        "-nostdin -v error -max_error_rate 1 -filter_threads 1 {} {briefly} -copyts -start_at_zero {seek} -i {INPUT_PATH} \
-         {picture} {} -threads 1 -map_metadata -1 -muxdelay 0 -output_ts_offset 1 {MARK_JUMP} -f mpegts pipe:1",
-        confined(),
-        if segment.audio_number > 0 { &sound } else { "" }
     )
 }

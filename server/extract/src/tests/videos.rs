@@ -118,6 +118,19 @@ fn a_track_that_ends_early_is_held_or_silent() {
 }
 
 #[test]
+fn sound_that_changes_its_channels_keeps_its_times() {
+    let stereo = film(3, "-preset ultrafast -c:a ac3 -ac 2 -f mpegts");
+    let file =
+        [stereo, film(4, "-preset ultrafast -c:a ac3 -ac 6 -output_ts_offset 3.01 -f mpegts")].concat();
+    let entries = format!("-v error -show_entries stream=start_time,duration -of csv=p=0 {INPUT_PATH}");
+    let found =
+        String::from_utf8(program("ffprobe", &entries, &converted(&file, &plan(&file), 1..2))).unwrap();
+    let times =
+        Vec::from_iter(found.split([',', '\n']).filter_map(|time| time.parse::<f64>().ok()).map(f64::round));
+    assert_eq!(times[..4], [3.0, 2.0, 3.0, 2.0]);
+}
+
+#[test]
 fn a_track_without_a_decoder_is_not_taken_for_damage() {
     let mut file = film(3, "-preset ultrafast -map 0 -map 1 -map 1 -c:a:0 ac3 -c:a:1 aac -f matroska");
     let spoil = |file: &mut [u8], codec: &str| {
