@@ -42,4 +42,4 @@ pub use slot::Slot;
 pub use stamp::{Stamp, Start};
 pub use text::{counted, escape_control_chars, hex, parse_size, printable};
 pub use text_gap::TextGap;
-pub use time::{Millis, Nanos};
+pub use time::{Millis, Nanos, civil_date};

@@ -47,6 +47,18 @@ impl From<Millis> for Nanos {
 
 const NANOS_PER_MILLI: i64 = 1_000_000;
 
+/// Converts days since 1970 to a Gregorian date. Years start in March, so the leap day comes last.
+pub fn civil_date(days: i64) -> (i64, u16, u16) {
+    let days = days + 719_468;
+    let (era, day_of_era) = (days.div_euclid(146_097), days.rem_euclid(146_097));
+    let year = (day_of_era - day_of_era / 1460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
+    let day_of_year = day_of_era - (365 * year + year / 4 - year / 100);
+    let month = (5 * day_of_year + 2) / 153;
+    let day = day_of_year - (153 * month + 2) / 5 + 1;
+    let month = if month < 10 { month + 3 } else { month - 9 };
+    (year + era * 400 + i64::from(month <= 2), month as u16, day as u16)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -5,6 +5,7 @@
 //! the end of each file. Zip64 is used for files of 4 GiB or more, or for more than 65,535 files.
 
 use crc32fast::Hasher;
+use types::civil_date;
 
 /// Files of this size or more need zip64, allowing for block overhead.
 const LARGE_SIZE_MIN: u64 = 0xFFF0_0000;
@@ -187,24 +188,12 @@ fn extra_fields(large: &[u64], modified: i64) -> Vec<u8> {
 fn dos_time(seconds: i64) -> [u8; 4] {
     let seconds = seconds.clamp(315_532_800, 4_354_819_198);
     let (days, second) = (seconds.div_euclid(86_400), seconds.rem_euclid(86_400));
-    let (year, month, day) = civil(days);
+    let (year, month, day) = civil_date(days);
     let date = ((year - 1980) as u16) << 9 | month << 5 | day;
     let time = (second / 3600) << 11 | (second / 60 % 60) << 5 | (second % 60 / 2);
     let time = u16::try_from(time).expect("an hour has five bits");
     let (time, date) = (time.to_le_bytes(), date.to_le_bytes());
     [time[0], time[1], date[0], date[1]]
-}
-
-/// Converts days since 1970 to a Gregorian date. Years start in March, so the leap day comes last.
-fn civil(days: i64) -> (i64, u16, u16) {
-    let days = days + 719_468;
-    let (era, day_of_era) = (days.div_euclid(146_097), days.rem_euclid(146_097));
-    let year = (day_of_era - day_of_era / 1460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
-    let day_of_year = day_of_era - (365 * year + year / 4 - year / 100);
-    let month = (5 * day_of_year + 2) / 153;
-    let day = day_of_year - (153 * month + 2) / 5 + 1;
-    let month = if month < 10 { month + 3 } else { month - 9 };
-    (year + era * 400 + i64::from(month <= 2), month as u16, day as u16)
 }
 
 #[cfg(test)]
@@ -219,7 +208,7 @@ mod tests {
             (1_766_275_200, (2025, 12, 21)),
             (4_102_444_800, (2100, 1, 1)),
         ] {
-            assert_eq!(civil(seconds / 86_400), want);
+            assert_eq!(civil_date(seconds / 86_400), want);
         }
         assert_eq!(dos_time(0), dos_time(315_532_800), "1980 is the first year");
         let noon = u16::from_le_bytes([dos_time(1_766_318_400)[0], dos_time(1_766_318_400)[1]]);

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use kv::Read;
 use proto::accounts::AccountState;
 use proto::objects::Fields;
-use types::{Millis, Result};
+use types::{Millis, Result, civil_date};
 
 use super::trees::{Trees, member_of};
 use crate::carried::{AccessDifference, BucketNarrowing};
@@ -126,12 +126,20 @@ fn when(is_so: bool, text: &str) -> String {
 }
 
 fn until(end: Option<Millis>) -> String {
-    end.map(|end| format!(" until @{}", end.0 / 1000)).unwrap_or_default()
+    let Some(seconds) = end.map(|end| end.0 / 1000) else { return String::new() };
+    let (year, month, day) = civil_date((seconds / 86_400) as i64);
+    let (hour, minute, second) = (seconds / 3600 % 24, seconds / 60 % 60, seconds % 60);
+    format!(" until {year}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02} UTC")
 }
 
 /// Tells salted hashes apart.
 fn mark(hash: &str) -> String {
     types::hex(&blake3::hash(hash.as_bytes()).as_bytes()[..2])
+}
+
+/// Names a secret by its mark, or says that there is none.
+fn marked(what: &str, secret: &str) -> String {
+    if secret.is_empty() { format!("no {what}") } else { format!("{what} #{}", mark(secret)) }
 }
 
 fn name_in(key: &[u8]) -> &str {
@@ -149,9 +157,9 @@ fn account(_: &dyn Read, key: &[u8], value: &[u8]) -> Result<Fact, Halt> {
     let said = match state {
         // The address itself may be that of somebody who has been erased.
         AccountState::Active => format!(
-            "password #{}, address #{}{}",
-            mark(&password),
-            mark(&email),
+            "{}, {}{}",
+            marked("password", &password),
+            marked("address", &email),
             when(codes.is_some(), ", second factor")
         ),
         AccountState::Disabled => "disabled".to_owned(),
@@ -235,4 +243,16 @@ fn file(rows: &dyn Read, key: &[u8], row: &VersionRow, narrowing: BucketNarrowin
 
 fn access_in(fields: &Fields, narrowing: BucketNarrowing) -> Vec<String> {
     narrowing.access_fields.iter().filter_map(|name| Some(format!("{name} {}", fields.get(*name)?))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_report_has_dates_and_no_mark_for_what_is_missing() {
+        assert_eq!(until(Some(Millis(1_830_301_323_000))), " until 2028-01-01 01:02:03 UTC");
+        assert_eq!(marked("password", ""), "no password");
+        assert!(marked("password", "hash").starts_with("password #"));
+    }
 }
