@@ -273,6 +273,15 @@ def test_the_audit_log_names_whom_a_bucket_admits(request, module_cluster, gatew
     }
 
 
+@pytest.mark.slow
+def test_the_audit_log_says_how_a_bucket_was_changed(module_cluster, s3):
+    bucket = new_bucket(s3)
+    s3.put_bucket_versioning(Bucket=bucket, VersioningConfiguration={"Status": "Enabled"})
+    events = module_cluster.admin.json("admin", "audit")
+    changes = [event["target"] for event in events if event["action"] == "bucket.change"]
+    assert any(change.endswith(f" {bucket}: versioning on") for change in changes), changes
+
+
 def test_a_default_key_that_files_would_not_get_is_refused(s3, folders):
     rules = {"Rules": [{"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms"}}]}
     assert 501 in refusal(s3.put_bucket_encryption, Bucket=folders, ServerSideEncryptionConfiguration=rules)

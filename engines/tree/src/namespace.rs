@@ -75,7 +75,7 @@ pub use locks::{HeldLock, has_locks, held_locks, is_locked_against, list_locks};
 pub use machine::NamespaceMachine;
 pub use manifests::{FoundManifest, VersionBelow, list_manifests, list_versions_below};
 pub use moves::TreeRows;
-pub use names::label_of_row;
+pub use names::{label_of_namespace, label_of_row};
 pub use notices::{NoticeReader, changed_alarms, folder_notices};
 pub use objects::find_bucket;
 pub use objects::{

@@ -11,6 +11,7 @@ use proto::audit::{Actor, AuditMatches, DeliverAudit, NoteReads, Remember, Searc
 use proto::audit_chain::{ChainPage, FetchAuditChain};
 use proto::command::{NamespaceCommand, RootCommand};
 use proto::map::ROOT;
+use proto::objects::{BucketChange, Versioning};
 use proto::people::PeopleChange;
 use raft::State;
 use serde::de::DeserializeOwned;
@@ -74,6 +75,28 @@ impl AuditLog {
         let command = Self::audited(caller, what, command);
         let partition = self.server.map().tree_partition(slot);
         self.server.propose(partition, command).await
+    }
+
+    /// Commits changes to a bucket, with an entry that names them. The values of settings are left out.
+    pub(super) async fn change_bucket(
+        &self,
+        caller: &Caller,
+        id: NamespaceId,
+        changes: Vec<BucketChange>,
+    ) -> Result<()> {
+        let describe = |change: &BucketChange| match change {
+            BucketChange::Versioning(Versioning::On) => "versioning on".to_owned(),
+            BucketChange::Versioning(Versioning::Suspended) => "versioning suspended".to_owned(),
+            BucketChange::Versioning(Versioning::Never) => "versioning off".to_owned(),
+            BucketChange::Lockable => "Object Lock on".to_owned(),
+            BucketChange::Set(name, Some(_)) => format!("{name} set"),
+            BucketChange::Set(name, None) => format!("{name} removed"),
+        };
+        let partition = self.server.partition_of(id);
+        let label = self.server.group(partition)?.read(|state| namespace::label_of_namespace(state, id))?;
+        let target = format!("id:{id} {label}: {}", Vec::from_iter(changes.iter().map(describe)).join(", "));
+        let command = NamespaceCommand::ChangeBucket { namespace: id, changes };
+        self.commit(caller, ("bucket.change", target), id.slot(), command).await
     }
 
     /// Commits a command of the root with its entry.

@@ -126,11 +126,7 @@ pub(super) async fn import(services: &Services, caller: &Caller, request: Import
         }
         ImportStep::Settings(changes) => {
             covered_bucket(server, &permit, home).await?;
-            let (what, command) = (
-                ("bucket.change", format!("id:{home}")),
-                NamespaceCommand::ChangeBucket { namespace: home, changes },
-            );
-            let () = services.base.audit_log.commit(caller, what, home.slot(), command).await?;
+            services.base.audit_log.change_bucket(caller, home, changes).await?;
         }
         ImportStep::Password(hash, note) => set_password(server, caller, &permit, hash, note).await?,
     }

@@ -86,10 +86,7 @@ impl Buckets {
     pub(super) async fn change_bucket(&self, caller: &Caller, request: ChangeBucket) -> Result<()> {
         let ChangeBucket { namespace, changes } = request;
         self.server.authorize_newest(caller, namespace, Privilege::Manage).await?;
-        let command = NamespaceCommand::ChangeBucket { namespace, changes };
-        self.audit_log
-            .commit(caller, ("bucket.change", format!("id:{namespace}")), namespace.slot(), command)
-            .await
+        self.audit_log.change_bucket(caller, namespace, changes).await
     }
 
     /// Reads a bucket as if none of its folders were shared (I-DRIVE). A node asks for those whom the bucket's policy

@@ -42,6 +42,11 @@ pub fn label_of(state: &dyn Read, id: NamespaceId) -> Result<String, Halt> {
     })
 }
 
+/// What the audit log calls a namespace.
+pub fn label_of_namespace(state: &dyn Read, id: NamespaceId) -> Result<String> {
+    label_of(state, id).map_err(Halt::into_error)
+}
+
 /// The file or object whose content is in a row.
 pub fn label_of_row(state: &dyn Read, key: &[u8]) -> Result<String> {
     let Some(id) = namespace_of_row(state, key).map_err(Halt::into_error)? else {
