@@ -163,11 +163,16 @@ fn clock(now: Millis, status: Option<&ClusterStatus>) -> Finding {
     walls.sort_unstable();
     let remedy =
         "set the clock, preferably with NTP: a wrong clock causes certificates and tickets to be rejected";
+    let skew_max = CLOCK_SKEW_WARNING_MS.unsigned_abs();
     match walls.get(walls.len() / 2) {
         _ if now < PLAUSIBLE_TIME => Finding::bad("clock", format!("it is {} here", time(now)), remedy),
-        Some(theirs) if now.0.abs_diff(theirs.0) > CLOCK_SKEW_WARNING_MS.unsigned_abs() => {
+        Some(theirs) if now.0.abs_diff(theirs.0) > skew_max => {
             let found = format!("it is {} here and {} in the cluster", time(now), time(*theirs));
             Finding::bad("clock", found, remedy)
+        }
+        // Which node is wrong is for the check of the cluster to say.
+        Some(theirs) if walls.iter().any(|wall| wall.0.abs_diff(theirs.0) > skew_max) => {
+            Finding::good("clock", "this machine agrees with most nodes, but not with all")
         }
         Some(_) => Finding::good("clock", "in sync with the cluster"),
         None => Finding::good("clock", format!("{}, not compared with the cluster", time(now))),

@@ -34,6 +34,18 @@ fn limits_and_clocks() {
 }
 
 #[test]
+fn a_clock_is_not_in_sync_with_nodes_that_disagree() {
+    for (ahead_ms, want) in [(0, "in sync with the cluster"), (3_600_000, "but not with all")] {
+        let mut status = client::testing::status(3);
+        for (node, ahead_ms) in status.nodes.values_mut().zip([0, 0, ahead_ms]) {
+            node.last.as_mut().unwrap().wall = PLAUSIBLE_TIME.plus(ahead_ms);
+            node.silent_ms = Some(0);
+        }
+        assert!(clock(PLAUSIBLE_TIME, Some(&status)).found.ends_with(want));
+    }
+}
+
+#[test]
 fn a_node_of_another_protocol_is_an_unfinished_upgrade() {
     let mut status = client::testing::status(2);
     assert_eq!(versions(&status).remedy, None);
