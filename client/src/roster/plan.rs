@@ -1,5 +1,5 @@
 //! The differences between what a directory says and what the cluster has. Pure, and linear in both, except that
-//! a new membership of a group is checked against the groups below it.
+//! a new membership of a group is checked against the groups below it or those above, whichever are fewer.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -385,21 +385,34 @@ fn closing_edges(
     let edges = groups.iter().flat_map(|group| group.members.iter().map(|member| (&group.id, member)));
     let mut edges = Vec::from_iter(edges.filter(|(_, member)| below.contains_key(member)));
     edges.sort_by_cached_key(|&(group, member)| (!stands(group, member), group, member));
-    let mut closing = BTreeSet::new();
+    let (mut closing, mut above) = (BTreeSet::new(), below.clone());
     for (group, member) in edges {
-        let (mut seen, mut waiting) =
-            (BTreeSet::new(), Vec::from_iter((!stands(group, member)).then_some(member)));
-        while let Some(next) = waiting.pop() {
-            if seen.insert(next) {
-                waiting.extend(&below[next]);
-            }
-        }
-        match seen.contains(group) {
-            true => drop(closing.insert((group, member))),
-            false => below.entry(group).or_default().push(member),
+        // Either walk would find a circle, so the shorter decides. One alone would be quadratic in a chain of groups.
+        let closes = !stands(group, member)
+            && walk(&below, member)
+                .zip(walk(&above, group))
+                .any(|(low, high)| low == group || high == member);
+        if closes {
+            closing.insert((group, member));
+        } else {
+            below.entry(group).or_default().push(member);
+            above.entry(member).or_default().push(group);
         }
     }
     closing
+}
+
+/// A group, and once each all that `next` leads to from it.
+fn walk<'a>(
+    next: &'a BTreeMap<&'a String, Vec<&'a String>>,
+    first: &'a String,
+) -> impl Iterator<Item = &'a String> {
+    let (mut seen, mut waiting) = (BTreeSet::from([first]), vec![first]);
+    std::iter::from_fn(move || {
+        let group = waiting.pop()?;
+        waiting.extend(next[group].iter().copied().filter(|other| seen.insert(*other)));
+        Some(group)
+    })
 }
 
 #[cfg(test)]

@@ -226,6 +226,20 @@ fn a_circle_costs_no_membership_that_stands() {
 }
 
 #[test]
+fn a_circle_of_very_many_groups_loses_one_membership() {
+    let (count, id) = (20_000, |number: usize| format!("{number:05}"));
+    for step in [1, count - 1] {
+        let group = |at: usize| RosterGroup {
+            id: id(at),
+            members: vec![id((at + step) % count)],
+            ..RosterGroup::default()
+        };
+        let groups = Vec::from_iter((0..count).map(group));
+        assert_eq!(closing_edges(&groups, |_, _| false).len(), 1);
+    }
+}
+
+#[test]
 fn losing_more_than_half_is_a_mass_removal() {
     let people = |count: usize| String::from_iter((0..count).map(|id| format!("{id}=p{id} ")));
     let count = |before: &str, after: &str| {
