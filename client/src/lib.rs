@@ -96,7 +96,7 @@ pub use listing::{list_tree, list_whole_tree};
 pub use mirror::Mirror;
 pub use mounts::mount_of;
 pub use moves::{LeavingShares, SharingLoss};
-pub use named_file::read_named_file;
+pub use named_file::{read_named_file, read_piped_file};
 pub use names::{NameRules, cluster_name, local_name, loose_key};
 pub use namespace::Namespace;
 pub use past::Past;

@@ -297,6 +297,10 @@ pub const ROSTER_IN_FLIGHT_MAX: usize = 32;
 pub const LIST_IN_FLIGHT_MAX: usize = 2;
 /// Entries in one read of a directory or one account list.
 pub const ROSTER_ENTRY_COUNT_MAX: usize = 1_000_000;
+/// Characters in a row of an account list: a spreadsheet's 16,384 columns, and a cell of remarks as long as it allows.
+pub const LIST_ROW_LENGTH_MAX: usize = 1 << 16;
+/// Invalid lines of an account list after which the rest is not checked.
+pub const LIST_ERROR_COUNT_MAX: usize = 1000;
 /// From this many on, losing half of a directory's people is a mass removal.
 pub const MASS_PEOPLE_COUNT_MIN: usize = 3;
 /// From this many on, losing half of its memberships is.

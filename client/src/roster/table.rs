@@ -10,6 +10,7 @@ use proto::roster::{DirectoryFeed, folded};
 use types::{Error, Login, Result, TenantId, parse_size};
 
 use super::entries::{Roster, RosterPerson, RosterScope, check};
+use crate::limits::{LIST_ERROR_COUNT_MAX, LIST_ROW_LENGTH_MAX, ROSTER_ENTRY_COUNT_MAX};
 
 /// Columns in output order. Input can use any order.
 const COLUMNS: [&str; 6] = ["login", "name", "email", "tenant", "quota", "state"];
@@ -62,15 +63,24 @@ pub fn to_csv(accounts: &[AccountInfo]) -> Result<String> {
     String::from_utf8(bytes).map_err(|e| Error::internal(format!("writing CSV: {e}")))
 }
 
-/// Parses an account list into a roster for each tenant, and reports every invalid line.
+/// Parses an account list into a roster for each tenant, and reports the invalid lines.
 pub fn from_csv(text: &str, scope: RosterScope) -> Result<Vec<Roster>> {
     let (mut header, mut errors): (Option<Header>, _) = (None, Vec::new());
     let (mut rosters, mut lines) = (BTreeMap::new(), BTreeMap::new());
-    for record in records(text) {
+    for record in records(text)? {
         let record = record.map_err(|e| Error::invalid(format!("invalid CSV: {e}")))?;
         let line = record.position().map_or(0, |position| position.line());
         if record.iter().all(|cell| cell.trim().is_empty()) {
             continue;
+        }
+        if errors.len() >= LIST_ERROR_COUNT_MAX {
+            errors.push(format!("from line {line} on, nothing was checked"));
+            break;
+        }
+        if lines.len() >= ROSTER_ENTRY_COUNT_MAX {
+            return Err(Error::invalid(format!(
+                "the list has more than {ROSTER_ENTRY_COUNT_MAX} people: split it"
+            )));
         }
         let Some(columns) = header.as_ref() else {
             header = Header::read(&record).map_err(|e| e.context(format!("line {line}")))?;
@@ -102,30 +112,42 @@ pub fn from_csv(text: &str, scope: RosterScope) -> Result<Vec<Roster>> {
 }
 
 /// Splits rows with the header's delimiter.
-fn records(text: &str) -> impl Iterator<Item = csv::Result<StringRecord>> + use<> {
+fn records(text: &str) -> Result<impl Iterator<Item = csv::Result<StringRecord>> + use<>> {
     let names = text.lines().find(|line| is_header(line)).unwrap_or_default();
     let count = |delimiter: &u8| names.bytes().filter(|byte| byte == delimiter).count();
     let delimiter = DELIMITERS.into_iter().rev().max_by_key(count).unwrap_or(b',');
     let mut reader = ReaderBuilder::new();
     reader.has_headers(false).flexible(true).delimiter(delimiter);
     // Normalise line endings so that line numbers are correct.
-    let text = without_indents(&text.replace("\r\n", "\n"), delimiter.into());
-    reader.from_reader(std::io::Cursor::new(text)).into_records()
+    let text = without_indents(&text.replace("\r\n", "\n"), delimiter.into())?;
+    Ok(reader.from_reader(std::io::Cursor::new(text)).into_records())
 }
 
-/// Drops the spaces at the start of each cell. The parser would take a quote after them for text.
-fn without_indents(text: &str, delimiter: char) -> String {
+/// Drops the spaces at the start of each cell. The parser would take a quote after them for text. Refuses a row that is
+/// too long, since the parser takes many bytes for each cell.
+fn without_indents(text: &str, delimiter: char) -> Result<String> {
     let (mut is_start, mut is_quoted, mut is_open) = (true, false, false);
-    let keep = |c: &char| {
-        if is_start && *c == ' ' {
-            return false;
+    let (mut kept, mut row_start, mut row_length) = (String::new(), 0, 0);
+    for c in text.chars() {
+        if is_start && c == ' ' {
+            continue;
         }
-        is_quoted = if is_start { *c == '"' } else { is_quoted };
-        is_open ^= is_quoted && *c == '"';
-        is_start = !is_open && [delimiter, '\n', '\r'].contains(c);
-        true
-    };
-    text.chars().filter(keep).collect()
+        // The parser takes a quote for text once the quoted part of its cell has ended.
+        is_quoted = if is_start { c == '"' } else { is_quoted && (is_open || c == '"') };
+        is_open ^= is_quoted && c == '"';
+        is_start = !is_open && [delimiter, '\n', '\r'].contains(&c);
+        kept.push(c);
+        row_length += 1;
+        if is_start && c != delimiter {
+            (row_start, row_length) = (kept.len(), 0);
+        } else if row_length > LIST_ROW_LENGTH_MAX {
+            return Err(Error::invalid(format!(
+                "line {}: its row has more than {LIST_ROW_LENGTH_MAX} characters: check that every quote is closed",
+                kept[..row_start].matches('\n').count() + 1
+            )));
+        }
+    }
+    Ok(kept)
 }
 
 fn is_header(line: &str) -> bool {
@@ -309,6 +331,17 @@ mod tests {
         assert!(from_csv("ann,,,1,,").unwrap_err().message().contains("first line"));
         assert!(from_csv("login,phone\nann,1").unwrap_err().message().contains("\"phone\" is not one of"));
         assert!(from_csv("login,name,Name\nann,1,2").unwrap_err().message().contains("twice"));
+    }
+
+    #[test]
+    fn what_is_read_is_bounded() {
+        for cell in [",", "\"\n\","] {
+            let error =
+                from_csv(&format!("login\nann\nbob,{}", cell.repeat(LIST_ROW_LENGTH_MAX))).unwrap_err();
+            assert!(error.message().starts_with("line 3: its row has more than"), "{error}");
+        }
+        let error = from_csv(&format!("login\n{}", "a b\n".repeat(2 * LIST_ERROR_COUNT_MAX))).unwrap_err();
+        assert!(error.message().ends_with("from line 1002 on, nothing was checked"));
     }
 
     #[test]

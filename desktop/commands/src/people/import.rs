@@ -1,10 +1,9 @@
 //! `admin user import`: feeds the reconciler from an account list.
 
-use std::io::Read;
 use std::path::Path;
 
-use client::read_named_file;
 use client::roster::{RosterScope, from_csv};
+use client::{read_named_file, read_piped_file};
 use device::Session;
 use serde_json::json;
 use types::{Error, Login, counted, decode_text_file};
@@ -17,9 +16,7 @@ use crate::output::Outcome;
 pub async fn import(session: &Session, request: ImportRequest) -> exit::Result<Outcome> {
     let ImportRequest { file, update, complete, welcome, dry_run } = request;
     let bytes = if file == Path::new("-") {
-        let mut bytes = Vec::new();
-        std::io::stdin().read_to_end(&mut bytes).map_err(|e| Error::from(e).context("standard input"))?;
-        bytes
+        read_piped_file(std::io::stdin()).map_err(|e| Error::from(e).context("standard input"))?
     } else {
         read_named_file(&*session.env.disk, &file).map_err(|e| Error::from(e).context(file.display()))?
     };
