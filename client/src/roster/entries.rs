@@ -19,12 +19,14 @@ pub struct Roster {
     pub people: Vec<RosterPerson>,
     /// Each with all its members.
     pub groups: Vec<RosterGroup>,
+    /// What its reader has left out, for the report.
+    pub warnings: Vec<String>,
 }
 
 impl Roster {
     /// Without people and groups.
     pub fn new(feed: DirectoryFeed, tenant: TenantId, scope: RosterScope) -> Self {
-        Self { feed, tenant, scope, people: Vec::new(), groups: Vec::new() }
+        Self { feed, tenant, scope, people: Vec::new(), groups: Vec::new(), warnings: Vec::new() }
     }
 }
 

@@ -56,7 +56,7 @@ impl RosterPlan {
         let mut plan =
             Self { feed, tenant, removal_count: 0, people, groups, principals, problems, warnings };
         let enabled = plan.add_people(roster, known);
-        plan.warnings = doubtful_addresses(&plan.people, known);
+        plan.warnings = [roster.warnings.clone(), doubtful_addresses(&plan.people, known)].concat();
         let (members, removed) = plan.add_groups(roster, known);
         let disabled = plan.people.iter().filter(|step| step.disables).count();
         let is_mass = (disabled >= MASS_PEOPLE_COUNT_MIN && disabled * 2 > enabled)

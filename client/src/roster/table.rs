@@ -14,6 +14,15 @@ use crate::limits::{LIST_ERROR_COUNT_MAX, LIST_ROW_LENGTH_MAX, ROSTER_ENTRY_COUN
 
 /// Columns in output order. Input can use any order.
 const COLUMNS: [&str; 6] = ["login", "name", "email", "tenant", "quota", "state"];
+/// For each column, the parts of other headings that may mean it.
+const LOOKALIKES: [&[&str]; 6] = [
+    &[],
+    &["name"],
+    &["mail"],
+    &["tenant"],
+    &["quota"],
+    &["state", "status", "active", "enabled", "disabled", "deleted", "locked", "suspended"],
+];
 /// Spreadsheets choose the delimiter by locale.
 const DELIMITERS: [u8; 3] = *b",;\t";
 
@@ -98,9 +107,15 @@ pub fn from_csv(text: &str, scope: RosterScope) -> Result<Vec<Roster>> {
             Err(e) => errors.push(format!("line {line}: {}", e.message())),
         }
     }
-    if header.is_none() {
+    let Some(header) = header else {
         let text = format!("the first line must name the columns: {}", COLUMNS.join(","));
         return Err(Error::invalid(text));
+    };
+    if let Some(first) = rosters.values_mut().next() {
+        let warn = |heading: &String| {
+            format!("column {heading:?} is ignored: it is not one of {}", COLUMNS.join(", "))
+        };
+        first.warnings = header.ignored.values().map(warn).collect();
     }
     if errors.is_empty() && rosters.is_empty() && scope == RosterScope::Complete {
         Err(Error::invalid("the list names nobody, so it cannot be complete"))
@@ -159,8 +174,13 @@ fn column_name(cell: &str) -> String {
     cell.trim().to_lowercase().replace(['-', ' ', '_'], "")
 }
 
-/// Maps each cell to an index in [`COLUMNS`]; `None` for an unnamed column.
-struct Header(Vec<Option<usize>>);
+/// What the cells of a row mean.
+struct Header {
+    /// For each cell, its index in [`COLUMNS`] if it has one.
+    columns: Vec<Option<usize>>,
+    /// By their positions, the headings of the other cells that have one.
+    ignored: BTreeMap<usize, String>,
+}
 
 impl Header {
     /// `None` for a row above the header, such as a title.
@@ -169,28 +189,37 @@ impl Header {
         if !names.iter().any(|name| name == COLUMNS[0]) {
             return Ok(None);
         }
-        let mut columns = Vec::new();
+        let (mut columns, mut ignored) = (Vec::new(), BTreeMap::new());
         for (name, shown) in names.iter().zip(record) {
             let column = COLUMNS.iter().position(|column| column == name);
             if column.is_none() && !name.is_empty() {
-                let known = COLUMNS.join(", ");
-                return Err(Error::invalid(format!("column {shown:?} is not one of {known}: remove it")));
+                // To ignore a misnamed state would let leavers in.
+                let meant = COLUMNS.into_iter().zip(LOOKALIKES).find(|(known, parts)| {
+                    parts.iter().any(|part| name.contains(*part))
+                        && !names.iter().any(|other| other == *known)
+                });
+                if let Some((known, _)) = meant {
+                    return Err(Error::invalid(format!(
+                        "column {shown:?} may mean {known}: call it that, or remove it"
+                    )));
+                }
+                ignored.insert(columns.len(), shown.trim().to_owned());
             }
             if column.is_some() && columns.contains(&column) {
                 return Err(Error::invalid(format!("column {shown:?} appears twice")));
             }
             columns.push(column);
         }
-        Ok(Some(Self(columns)))
+        Ok(Some(Self { columns, ignored }))
     }
 
     /// Missing trailing cells count as empty, because some spreadsheets omit them.
     fn account(&self, record: &StringRecord) -> Result<(TenantId, RosterPerson)> {
         let mut cells = [""; COLUMNS.len()];
         for (index, cell) in record.iter().map(str::trim).enumerate() {
-            match self.0.get(index).copied().flatten() {
+            match self.columns.get(index).copied().flatten() {
                 Some(column) => cells[column] = cell,
-                None if cell.is_empty() => {}
+                None if cell.is_empty() || self.ignored.contains_key(&index) => {}
                 None => return Err(Error::invalid(format!("{cell:?} is in a column without a name"))),
             }
         }
@@ -309,6 +338,18 @@ mod tests {
     }
 
     #[test]
+    fn another_column_is_ignored_unless_it_may_be_a_misnamed_one() {
+        let text = "login,Remarks,name,Nickname\nann,\"new, from May\",Lee,Annie\n";
+        assert_eq!(read(text), read("login,name\nann,Lee\n"));
+        let warnings = from_csv(text).unwrap().remove(0).warnings;
+        assert!(
+            warnings.len() == 2 && warnings[0].starts_with("column \"Remarks\" is ignored"),
+            "{warnings:?}"
+        );
+        assert!(from_csv("login,Status\nann,disabled").unwrap_err().message().contains("may mean state"));
+    }
+
+    #[test]
     fn a_total_row_is_not_an_account() {
         for row in ["Total,,,500", "TOTAL:,1,1,500", "Summe,,,", "Grand total,,,500"] {
             let error =
@@ -329,7 +370,6 @@ mod tests {
         let named: Vec<&str> = error.message().split("; ").map(|line| &line[..7]).collect();
         assert_eq!(named, ["line 2:", "line 3:", "line 4:", "line 5:", "line 6:", "line 7:"], "{error}");
         assert!(from_csv("ann,,,1,,").unwrap_err().message().contains("first line"));
-        assert!(from_csv("login,phone\nann,1").unwrap_err().message().contains("\"phone\" is not one of"));
         assert!(from_csv("login,name,Name\nann,1,2").unwrap_err().message().contains("twice"));
     }
 
