@@ -92,6 +92,9 @@ def test_a_rewind_or_an_import_that_leaves_something_fails(cluster, work):
     rewind = ann.with_options("rewind", "/team", "--to", then)
     codes = [rewind.attempt().code, rewind.attempt("--yes").code, move_in.attempt("--into", "/team").code]
     assert (codes, ann("cat", "/team/f").text) == ([1, 1, 1], "spoilt")
+    ann("put", "-", "/team/f", stdin="spoilt, and edited")
+    left = rewind.attempt("--by", "bob", "--yes")
+    assert (left.code, "/team/f" in left) == (1, True), "Bob's change lies under Ann's"
     rewind("--everyone", "--yes")
     assert ann("cat", "/team/f").text == "good"
 

@@ -70,8 +70,12 @@ async fn run(session: &Session, path: &Path, args: &RewindArgs) -> Result<Outcom
         _ if args.everyone => Undoing::Everyone,
         _ => Undoing::Own,
     };
-    // What other people changed is no part of undoing one person, device or rewind.
-    let is_for_all = matches!(undoing, Undoing::Own | Undoing::Everyone);
+    let remedy = match undoing {
+        Undoing::Own | Undoing::Everyone => "To undo other people's changes too, use --everyone or --by.\n",
+        _ => {
+            "What is kept was not undone, since others have worked on it: restore its versions, or use --everyone.\n"
+        }
+    };
     let me = login.map_or_else(|| session.principal(), |login| Ok(Principal::User(login)))?;
     let (rewind, path) = (drive.rewind(path, at, undoing, &me.to_string()).await?, shown);
     let effects = if rewind.is_of_bucket() { BUCKET_EFFECTS } else { EFFECTS };
@@ -84,7 +88,7 @@ async fn run(session: &Session, path: &Path, args: &RewindArgs) -> Result<Outcom
             changes(&preview.tally)
         );
         let outcome = Outcome::ok(describe(&title, &preview, effects), as_json(&path, at, &preview));
-        return Ok(if args.dry_run { outcome } else { with_verdict(outcome, &preview.tally, is_for_all) });
+        return Ok(if args.dry_run { outcome } else { with_verdict(outcome, &preview.tally, remedy) });
     }
     let jobs = rewind.start().await?.finish(&session.cluster).await?;
     let (summary, id) = (jobs.summary(), jobs.first().id);
@@ -95,14 +99,14 @@ async fn run(session: &Session, path: &Path, args: &RewindArgs) -> Result<Outcom
         text +=
             &format!("To take it back, run this command with `--undo {id} --yes` in place of the time.\n");
     }
-    Ok(with_verdict(Outcome::ok(text, job_json(&jobs)), &summary.tally, is_for_all))
+    Ok(with_verdict(Outcome::ok(text, job_json(&jobs)), &summary.tally, remedy))
 }
 
 /// Fails a rewind that leaves anything otherwise than it was.
-fn with_verdict(mut outcome: Outcome, tally: &RewindTally, is_for_all: bool) -> Outcome {
-    let kept = if is_for_all { tally.of(RewindAction::Keep) } else { 0 };
+fn with_verdict(mut outcome: Outcome, tally: &RewindTally, remedy: &str) -> Outcome {
+    let kept = tally.of(RewindAction::Keep);
     if kept > 0 {
-        outcome.text += "To undo other people's changes too, use --everyone or --by.\n";
+        outcome.text += remedy;
     }
     if kept + tally.of(RewindAction::Skip) + tally.of(RewindAction::RevertOlder) > 0 {
         outcome.exit = Exit::Error;

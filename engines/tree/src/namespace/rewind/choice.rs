@@ -5,6 +5,7 @@
 //! Knows nothing of: what a change does.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::rc::Rc;
 
 use proto::rewind::{RewindScope, RewindVolume, Undoing};
@@ -30,6 +31,8 @@ pub struct Undone {
     pub first: Option<usize>,
     /// Somebody else's change, which stays with all before it.
     pub kept: Option<usize>,
+    /// That leaves a part of the rewind undone.
+    pub falls_short: bool,
 }
 
 /// One rewind among the others of a drive.
@@ -46,6 +49,11 @@ impl<'a> Chooser<'a> {
     /// The other rewind that made a change.
     pub fn rewind_behind(&self, change: &Authorship) -> Option<&'a RewindScope> {
         self.others.get(&change.device?)
+    }
+
+    /// Whether it undoes one person, device or rewind, so that what others have changed is no part of it.
+    fn is_selective(&self) -> bool {
+        !matches!(self.scope.request.undoing, Undoing::Own | Undoing::Everyone)
     }
 
     /// Takes changes of which each replaces the one before, oldest first. Where other rewinds are among them, the list
@@ -72,7 +80,8 @@ impl<'a> Chooser<'a> {
             } else if let Some(target) = target_before(at) {
                 at = target;
             } else {
-                return Undone { first, kept: Some(at - 1) };
+                let falls_short = !self.is_selective() || self.has_concern(changes, targets, start..at);
+                return Undone { first, kept: Some(at - 1), falls_short };
             }
         }
         // Another rewind may have gone further back. This one goes forward again if the difference is its concern.
@@ -84,7 +93,29 @@ impl<'a> Chooser<'a> {
                 Undoing::Rewind(_) => changes[start..].iter().any(|change| self.undoes(change)),
                 _ => self.undoes(changes[reached.max(wanted) - 1]),
             };
-        Undone { first: if goes_forward { Some(start) } else { first }, kept: None }
+        Undone { first: if goes_forward { Some(start) } else { first }, kept: None, falls_short: false }
+    }
+
+    /// Whether one of these changes is to be undone, and no other rewind has done that.
+    fn has_concern(
+        &self,
+        changes: &[&Authorship],
+        targets: &[Option<usize>],
+        mut among: Range<usize>,
+    ) -> bool {
+        while let Some(at) = among.next_back() {
+            let (change, target) = (changes[at], targets.get(at).copied().flatten());
+            let is_concern = match self.scope.request.undoing {
+                Undoing::Rewind(id) => change.device == Some(DeviceId(id)),
+                // Nobody knows whose typing a joint change holds.
+                _ => target.is_none() && (change.is_joint || self.undoes(change)),
+            };
+            if is_concern {
+                return true;
+            }
+            among.end = target.unwrap_or(at);
+        }
+        false
     }
 
     fn volume_of(&self, change: &Authorship) -> Option<&'a RewindVolume> {

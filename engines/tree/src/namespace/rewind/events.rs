@@ -34,6 +34,8 @@ pub struct Outcome {
     pub has_old_attributes: bool,
     /// Somebody else has created, edited or moved it.
     pub is_kept: bool,
+    /// So a change that the rewind is about stays too.
+    pub falls_short: bool,
     /// Its latest removal.
     pub removal: Option<(NamespaceId, Seq, Place)>,
 }
@@ -142,13 +144,13 @@ fn undo(chooser: Chooser<'_>, events: &[Event]) -> Outcome {
     let undo_among = |is_among: fn(&Happening) -> bool| {
         let among = events.iter().enumerate().filter(|(_, event)| is_among(&event.what));
         let (indexes, changes): (Vec<_>, Vec<_>) = among.map(|(at, event)| (at, &event.made)).unzip();
-        let Undone { first, kept } = chooser.undo(&changes);
-        (first.map(|at| &events[indexes[at]].what), kept.map(|at| indexes[at]))
+        let Undone { first, kept, falls_short } = chooser.undo(&changes);
+        (first.map(|at| &events[indexes[at]].what), kept.map(|at| indexes[at]), falls_short)
     };
-    let (moved, kept_move) =
+    let (moved, kept_move, leaves_move) =
         undo_among(|what| !matches!(what, Happening::Replaced(_) | Happening::Attributed));
-    let (replaced, kept_edit) = undo_among(|what| matches!(what, Happening::Replaced(_)));
-    let (attributed, _) = undo_among(|what| matches!(what, Happening::Attributed));
+    let (replaced, kept_edit, leaves_edit) = undo_among(|what| matches!(what, Happening::Replaced(_)));
+    let (attributed, ..) = undo_among(|what| matches!(what, Happening::Attributed));
     let last_attributed = events.iter().rposition(|event| matches!(event.what, Happening::Attributed));
     Outcome {
         goal: match moved {
@@ -161,6 +163,9 @@ fn undo(chooser: Chooser<'_>, events: &[Event]) -> Outcome {
         version: if let Some(Happening::Replaced(base)) = replaced { Some(*base) } else { None },
         has_old_attributes: attributed.is_some() && last_attributed > kept_edit,
         is_kept: kept_move.is_some() || kept_edit.is_some(),
+        falls_short: leaves_move
+            || leaves_edit
+            || (matches!(moved, Some(Happening::Appeared(_))) && kept_edit.is_some()),
         removal: events.iter().rev().find_map(|Event { made, what }| match what {
             Happening::Left(place) => Some((made.volume, made.seq, place.clone())),
             _ => None,

@@ -59,7 +59,7 @@ pub fn plan_bucket(state: &dyn Read, chooser: Chooser<'_>) -> Result<RewindPlan,
         let (current, before) = (rows.keys().next_back().copied(), history.replaced_versions(&rows));
         let undone = chooser.undo(&Vec::from_iter(before.iter().map(|(made, _)| *made)));
         let wanted = undone.first.map_or(current, |first| before[first].1);
-        if undone.kept.is_some() {
+        if undone.falls_short {
             plan.note(RewindAction::Keep, &name, "");
         }
         let mut planner = KeyPlanner { state, bucket: volume.id, key, history, rows };

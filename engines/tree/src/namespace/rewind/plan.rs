@@ -259,7 +259,7 @@ impl Planner<'_> {
                     self.goals.insert(node, Goal::At(place.clone()));
                 }
             }
-            if is_work && self.chosen.contains(&node) {
+            if is_work && self.history.outcomes[&node].falls_short && self.chosen.contains(&node) {
                 self.report_node(RewindAction::Keep, node, "")?;
             }
         }

@@ -229,6 +229,33 @@ fn only_the_changes_that_were_asked_for_are_undone() {
 }
 
 #[test]
+fn a_rewind_of_one_author_names_only_what_is_left_of_theirs() {
+    for (undoing, want) in [
+        (Undoing::Device(DeviceId(ANN.1)), &["/d/b"][..]),
+        (Undoing::Device(DeviceId(ANNS_PHONE.1)), &[][..]),
+        (Undoing::Person(BOB.0.into()), &[][..]),
+    ] {
+        let (mut drive, time) = damaged();
+        let (_, preview) = drive.rewind("/d", time, undoing.clone(), 1000);
+        let kept = preview.items.iter().filter(|item| item.action == RewindAction::Keep);
+        assert_eq!(Vec::from_iter(kept.map(|item| item.path.as_str())), want, "{undoing:?}");
+    }
+}
+
+#[test]
+fn what_was_undone_before_a_colleagues_edit_is_not_left() {
+    let (mut drive, bob) = (Timed::new(), Undoing::Person(BOB.0.into()));
+    drive.write(ANN, save("/f", Expect::Any, "1"));
+    let time = drive.now();
+    drive.write(BOB, save("/f", Expect::Any, "22"));
+    let (id, _) = drive.rewind("/", time, bob.clone(), 1000);
+    drive.write(ANN, save("/f", Expect::Any, "333"));
+    let kept =
+        [bob, Undoing::Rewind(id)].map(|it| drive.rewind("/", time, it, 1000).1.tally.of(RewindAction::Keep));
+    assert_eq!(kept, [0, 1]);
+}
+
+#[test]
 fn a_folder_that_holds_a_colleagues_work_stays() {
     let mut drive = Timed::new();
     let time = drive.now();
