@@ -850,3 +850,13 @@ def test_a_directory_arrives_through_kills_and_is_never_written_to(cluster, work
     source.mkdir()
     assert "not mounted" in report(admin, *arguments, "--yes", code=4)["pending"]
     assert ann("cat", "/in/1/1").text == "changed"
+
+
+@pytest.mark.slow
+def test_a_dry_run_names_the_folder_that_lies_too_deep(cluster):
+    cluster.up("--no-search")
+    old = OldSystem(cluster, "ann")
+    for depth in range(1, 301):
+        old.folder(f"d{depth}", f"d{depth - 1}" if depth > 1 else None)
+    found = old.run("--dry-run", code=1)
+    assert (found["folders"], "d257: its path of 257 components" in found["failed"]) == (256, True)

@@ -113,6 +113,7 @@ impl Transfer<'_> {
             },
             (Ok(parent), None, _) if pass.applies() => return self.create(&parent, left).await,
             (_, None, _) => {
+                self.item.path_length()?;
                 pass.count(Count::Files, subject, "this file is missing");
                 left.iter().for_each(|version| self.count(version));
                 return Ok(());

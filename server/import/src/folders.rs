@@ -77,8 +77,9 @@ async fn place(item: &Item<'_>, folder: &Folder) -> Result<FolderState> {
             FolderState::Settled
         }
         (_, None) => {
+            let length = item.path_length()?;
             pass.count(Count::Folders, item.subject, "this folder is missing");
-            FolderState::Coming
+            FolderState::Coming(length)
         }
     })
 }

@@ -13,7 +13,7 @@ use crate::keys::NoteKind;
 use crate::ledger::{Known, noted};
 use crate::limits::NAME_NUMBER_MAX;
 use crate::pass::Pass;
-use crate::plan::{Placement, fit, place_of, place_stamp, placement};
+use crate::plan::{PathLength, Placement, fit, place_of, place_stamp, placement};
 use crate::record::Id;
 use crate::report::{Count, FindingKind};
 
@@ -22,7 +22,7 @@ use crate::report::{Count, FindingKind};
 pub enum FolderState {
     Settled,
     /// A preview has counted it.
-    Coming,
+    Coming(PathLength),
     /// It was deleted here.
     Gone,
     /// It is missing or in the wrong place, so nothing may go into it.
@@ -101,6 +101,16 @@ impl<'a> Item<'a> {
         })
     }
 
+    /// For a preview of a new item, how long its path would be. `Invalid` if that is too long.
+    pub fn path_length(&self) -> Result<PathLength> {
+        let above = match &self.parent {
+            Ok(Ok(parent)) => PathLength::of(&parent.path),
+            Ok(Err(FolderState::Coming(length))) => *length,
+            _ => PathLength::default(),
+        };
+        above.join(&fit(self.name))
+    }
+
     /// Says so if it has not kept its name.
     pub fn arrived(&self, path: &Path) {
         let name = path.names().last().map_or("", Name::as_str);
@@ -136,7 +146,7 @@ impl<'a> Item<'a> {
         let (pass, subject, at) = (self.pass, self.subject, place_of(&here));
         let parent = match self.parent.as_ref().map_err(Error::clone)? {
             Ok(parent) => parent,
-            Err(FolderState::Coming) => {
+            Err(FolderState::Coming(_)) => {
                 pass.count(Count::Moved, subject, "it is in another folder");
                 return Ok(Some((note, here)));
             }
@@ -267,7 +277,7 @@ fn parent_of(
 ) -> Result<Result<Parent, FolderState>> {
     let Some(id) = id else {
         let top = |(_, namespace)| Parent { namespace, path: Path::root(), inode: InodeId(0) };
-        return Ok(home.account().map(top).ok_or(FolderState::Coming));
+        return Ok(home.account().map(top).ok_or(FolderState::Coming(PathLength::default())));
     };
     let state = home
         .state_of(id)

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use proto::import::{ImportKey, ImportNote, ImportStamp, Whereabouts};
 use proto::namespace::HIDDEN_DIR;
-use types::limits::NAME_SIZE_MAX;
-use types::{InodeId, Name};
+use types::limits::{NAME_SIZE_MAX, PATH_DEPTH_MAX, PATH_SIZE_MAX};
+use types::{Error, InodeId, Name, Path, Result};
 
 use crate::record::{Folder, Id, SourceVersion};
 
@@ -65,6 +65,33 @@ pub fn fit(name: &str) -> Name {
         name.pop();
     }
     Name::parse(&(name + &extension)).expect("every flaw was mended")
+}
+
+/// How long a path is, which is all that a preview keeps of a folder that it has not made.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct PathLength {
+    depth: usize,
+    size: usize,
+}
+
+impl PathLength {
+    pub fn of(path: &Path) -> Self {
+        Self {
+            depth: path.names().len(),
+            size: path.names().iter().map(|name| name.as_str().len() + 1).sum(),
+        }
+    }
+
+    /// `Invalid` where [`Path::join`] would be.
+    pub fn join(self, name: &Name) -> Result<Self> {
+        let (depth, size) = (self.depth + 1, self.size + name.as_str().len() + 1);
+        if depth > PATH_DEPTH_MAX || size > PATH_SIZE_MAX {
+            return Err(Error::invalid(format!(
+                "its path of {depth} components and {size} bytes is over the limit of {PATH_DEPTH_MAX} and {PATH_SIZE_MAX}"
+            )));
+        }
+        Ok(Self { depth, size })
+    }
 }
 
 /// The folders' indexes by depth, and those that lie in a circle or below one. A folder whose parent is unknown is at the top.
@@ -132,6 +159,18 @@ mod tests {
         let all = [("c", "b"), ("b", "a"), ("a", ""), ("x", "y"), ("y", "x"), ("z", "y"), ("o", "unknown")]
             .map(folder);
         assert_eq!(levels(all.iter()), (vec![vec![2, 6], vec![1], vec![0]], vec![4, 3, 5]));
+    }
+
+    #[test]
+    fn a_preview_refuses_the_paths_that_a_pass_would() {
+        for name in [fit("a"), fit(&"a".repeat(NAME_SIZE_MAX))] {
+            let mut path = Path::root();
+            while let Ok(longer) = path.join(name.clone()) {
+                assert_eq!(PathLength::of(&path).join(&name), Ok(PathLength::of(&longer)));
+                path = longer;
+            }
+            assert!(PathLength::of(&path).join(&name).is_err());
+        }
     }
 
     #[test]
