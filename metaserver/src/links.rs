@@ -44,6 +44,8 @@ pub struct Connected {
     pub post: Option<Arc<dyn Post>>,
     /// `None` unless an LDAP server is configured.
     pub directory: Option<Arc<dyn Directory>>,
+    /// The web app's address, if it is configured.
+    pub web_address: Option<String>,
 }
 
 /// Sends emails.

@@ -27,6 +27,15 @@ def bob(cluster, admin):
     return cluster.user("bob")
 
 
+@pytest.mark.slow
+def test_a_new_account_is_told_the_web_address(cluster, admin):
+    cluster.stop()
+    cluster.serve('web.address = "https://files.test"')
+    cluster.wait_until_healthy()
+    said = admin("admin", "user", "create", "ann").text
+    assert ("cloudsync login https://files.test" in said, "--cluster" in said) == (True, False)
+
+
 def test_accounts_sign_in_and_out(cluster, admin):
     account = cluster.create_account("ann")
     assert account, "accounts are created"

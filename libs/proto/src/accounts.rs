@@ -137,6 +137,8 @@ pub struct AccountCreated {
     pub password: Option<String>,
     /// Existing accounts with confusable names.
     pub alike: Vec<Login>,
+    /// Where the person signs in, if the node has `web.address`.
+    pub web_address: Option<String>,
 }
 
 impl std::fmt::Debug for CreateAccount {

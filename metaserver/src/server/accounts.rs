@@ -54,6 +54,7 @@ pub(super) struct Accounts {
     revoker: Arc<Revoker>,
     passwords: Arc<Passwords>,
     sign_ins: Arc<SignIns>,
+    web_address: Option<String>,
 }
 
 impl Accounts {
@@ -64,8 +65,9 @@ impl Accounts {
         revoker: Arc<Revoker>,
         passwords: Arc<Passwords>,
         sign_ins: Arc<SignIns>,
+        web_address: Option<String>,
     ) -> Self {
-        Self { server, keys, quotas, revoker, passwords, sign_ins }
+        Self { server, keys, quotas, revoker, passwords, sign_ins, web_address }
     }
 
     pub(super) async fn create_account(
@@ -99,7 +101,12 @@ impl Accounts {
         };
         let changed = self.server.change_people(partition, by, change).await?;
         let home = changed.home.ok_or_else(|| Error::internal("an account was created without a home"))?;
-        Ok(AccountCreated { home, password: generated, alike: changed.alike })
+        Ok(AccountCreated {
+            home,
+            password: generated,
+            alike: changed.alike,
+            web_address: self.web_address.clone(),
+        })
     }
 
     /// Creates an account for an invited user.

@@ -364,6 +364,7 @@ impl People {
                 revoker.clone(),
                 passwords.clone(),
                 sign_ins.clone(),
+                connected.web_address,
             ),
             addresses: Addresses::new(server.clone(), revoker.clone(), passwords.clone()),
             approvals: Approvals::new(server.clone()),

@@ -45,11 +45,11 @@ pub fn open(env: &Env, config: &NodeConfig, cluster: &Arc<Cluster>) -> Result<Co
     };
     let post = mailer.map(|mailer| {
         let (mailer, site_name) = (mailer.of(cluster.clone()), config.web.name.clone());
-        Arc::new(OwnPost { mailer, web_address, site_name }) as Arc<dyn Post>
+        Arc::new(OwnPost { mailer, web_address: web_address.clone(), site_name }) as Arc<dyn Post>
     });
     let directory = config.ldap.open(env, &config.authorities(env)?)?.map(|(server, password)| {
         let (config, cluster) = (config.ldap.clone(), cluster.clone());
         Arc::new(OwnDirectory { config, server, password, cluster }) as Arc<dyn Directory>
     });
-    Ok(Connected { post, directory })
+    Ok(Connected { post, directory, web_address: (!web_address.is_empty()).then_some(web_address) })
 }

@@ -252,7 +252,8 @@ async fn create(session: &Session, new: CreateAccount, out: Option<PathBuf>) -> 
     let created = session.cluster.create_account(new).await?;
     let password =
         created.password.as_deref().map(|password| format!("\npassword: {password}")).unwrap_or_default();
-    let ways = ways_to_sign_in(&login, session.web_address(), file.as_deref(), &line);
+    let web = created.web_address.as_deref().or(session.web_address());
+    let ways = ways_to_sign_in(&login, web, file.as_deref(), &line);
     let text = format!("created {login}{password}\n{ways}");
     let alike: Vec<&str> = created.alike.iter().map(Login::as_str).collect();
     let json = json!({
