@@ -16,6 +16,7 @@ mod download_crowd;
 mod download_schedule;
 mod duplicates;
 mod excerpt;
+mod exposure;
 mod fetch;
 mod gather;
 mod heal;

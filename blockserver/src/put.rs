@@ -2,7 +2,7 @@
 //! (I-ACK).
 //!
 //! A chunk is acknowledged once all its shards are durable on distinct disks: `n` shards, or `m + 1` replicas
-//! starting at slot 0. If too few disks accept writes, fewer suffice, but never fewer than `k + 1` shards or
+//! starting at slot 0. If too many disks are away, fewer suffice, but never fewer than `k + 1` shards or
 //! two replicas, and the index records the missing ones.
 
 use access::{Action, authorize};

@@ -2,7 +2,7 @@
 //!
 //! A shard whose disk is down, full or slow goes to a spare, preferably one that satisfies the placement
 //! rules. The index records this, and the slot's owner later moves it back. If no spare is left, the index
-//! records the shard as missing.
+//! records the shard as missing. The write is refused if the result would survive less than the status says.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, MutexGuard};
@@ -21,6 +21,7 @@ use types::limits::{DISK_FULL_RETRY_MS, SHARD_READ_TIMEOUT};
 use types::{Advice, DiskId, Error, Profile, Result};
 
 use crate::detours::Detours;
+use crate::exposure::fatal_loss;
 use crate::limits::{DISK_SUSPECT_TIME, SHARD_STRAGGLER_TIMEOUT, SHARD_WRITE_HEDGE_MIN, SHARD_WRITE_TIMEOUT};
 use crate::server::Blockserver;
 
@@ -38,9 +39,52 @@ struct Scatter {
     durable: BTreeMap<u8, DiskId>,
     /// Disks whose write failed.
     failed: BTreeSet<DiskId>,
+    /// Disks that count as away: they failed for another reason than space, or have long been waited for.
+    silent: BTreeSet<DiskId>,
+    /// The disks of the chunk's group.
+    slots: Vec<DiskId>,
+    /// Number of shards that a read takes.
+    read_count: usize,
 }
 
 impl Scatter {
+    fn new(map: &ClusterMap, layout: Layout, parts: &[Part], suspects: BTreeSet<DiskId>) -> Result<Self> {
+        let first = parts.first().expect("a chunk has at least two parts");
+        let slots = map.slots(map.pg(&first.key.chunk.id))?.iter().map(|slot| slot.disk).collect();
+        let read_count = match layout {
+            Layout::Shard { k, .. } => usize::from(k),
+            Layout::Replica => 1,
+        };
+        let (tried, durable) = (BTreeMap::new(), BTreeMap::new());
+        Ok(Self { tried, durable, failed: suspects.clone(), silent: suspects, slots, read_count })
+    }
+
+    /// The promised loss that the durable shards would not survive.
+    fn exposure(&self, map: &ClusterMap) -> Option<String> {
+        if Mutant::AckAtK.is_planted() {
+            return None;
+        }
+        let holders = Vec::from_iter(self.durable.values().copied());
+        fatal_loss(map, (&self.slots, &self.silent), &holders, self.read_count)
+    }
+
+    /// Records a durable shard. Its own disk is preferred to a spare that was faster.
+    fn note_durable(&mut self, part: &Part, disk: DiskId) {
+        if disk == part.home || !self.durable.contains_key(&part.key.slot) {
+            self.durable.insert(part.key.slot, disk);
+        }
+    }
+
+    /// Counts the disks as away that have yet to answer for their own shards.
+    fn note_silence(&mut self, parts: &[Part]) {
+        for Part { home, key, .. } in parts {
+            let is_pending = self.tried[&key.slot].contains(home) && !self.failed.contains(home);
+            if is_pending && self.durable.get(&key.slot) != Some(home) {
+                self.silent.insert(*home);
+            }
+        }
+    }
+
     /// Disks with a completed or pending write.
     fn held(&self) -> BTreeSet<DiskId> {
         self.tried.values().flatten().filter(|disk| !self.failed.contains(disk)).copied().collect()
@@ -54,7 +98,7 @@ impl Scatter {
 }
 
 impl Blockserver {
-    /// Writes the shards and returns the disk of each durable one: at least as many as an acknowledgement
+    /// Writes the shards and returns the disk of each durable one: as many, and as far apart, as an acknowledgement
     /// requires.
     pub(crate) async fn scatter(
         &self,
@@ -67,8 +111,7 @@ impl Blockserver {
             true => usize::from(map.profile.k),
             false => durable_min(map.profile, meta.layout),
         };
-        let mut scatter =
-            Scatter { tried: BTreeMap::new(), durable: BTreeMap::new(), failed: self.suspects() };
+        let mut scatter = Scatter::new(map, meta.layout, &parts, self.suspects())?;
         let homes: BTreeSet<DiskId> = parts.iter().map(|part| part.home).collect();
         let by_slot: BTreeMap<u8, &Part> = parts.iter().map(|part| (part.key.slot, part)).collect();
         let mut writes = FuturesUnordered::new();
@@ -92,7 +135,7 @@ impl Blockserver {
         let mut is_full = parts.iter().any(|part| map.state(part.home) == Some(DiskState::Full));
         let mut hedge_delay =
             self.detours().hedge_timer.limit(SHARD_WRITE_HEDGE_MIN, SHARD_STRAGGLER_TIMEOUT);
-        while scatter.durable.len() < count {
+        while scatter.durable.len() < count || scatter.exposure(map).is_some() {
             if Mutant::AckAtK.is_planted() && scatter.durable.len() >= need {
                 break;
             }
@@ -100,7 +143,7 @@ impl Blockserver {
                 Ok(None) => break,
                 Ok(Some((slot, disk, Ok(took)))) => {
                     self.detours().hedge_timer.record(took);
-                    scatter.durable.entry(slot).or_insert(disk);
+                    scatter.note_durable(by_slot[&slot], disk);
                     continue;
                 }
                 Ok(Some((slot, disk, Err(e)))) => {
@@ -108,7 +151,10 @@ impl Blockserver {
                     scatter.failed.insert(disk);
                     match e.advice() == Advice::Retry(DISK_FULL_RETRY_MS.into()) {
                         true => is_full = true,
-                        false => self.suspect(disk, &e),
+                        false => {
+                            scatter.silent.insert(disk);
+                            self.suspect(disk, &e);
+                        }
                     }
                     error = e;
                     if scatter.durable.contains_key(&slot) { Vec::new() } else { vec![slot] }
@@ -121,8 +167,10 @@ impl Blockserver {
                 }
                 // They may never complete: hedge all of them.
                 Err(_) => {
+                    scatter.note_silence(&parts);
                     let waiting = scatter.waiting();
-                    if waiting.is_empty() && scatter.durable.len() >= need {
+                    if waiting.is_empty() && scatter.durable.len() >= need && scatter.exposure(map).is_none()
+                    {
                         break;
                     }
                     waiting
@@ -136,15 +184,20 @@ impl Blockserver {
             }
         }
         let durable = scatter.durable.len();
-        if durable < need {
-            self.links.refresh_map().await;
-            let what = format!("{durable} of {count} shards are durable, {need} are needed: {error}");
-            return Err(match is_full {
-                true => Error::busy(format!("no space: {what}"), DISK_FULL_RETRY_MS),
-                false => Error::unavailable(what),
-            });
-        }
-        Ok(scatter.durable.into_iter().collect())
+        let what = match scatter.exposure(map) {
+            _ if durable < need => {
+                format!("{durable} of {count} shards are durable, {need} are needed: {error}")
+            }
+            Some(loss) => format!(
+                "on the disks that take it, the chunk would not survive the loss of {loss}: free some space or add disks"
+            ),
+            None => return Ok(scatter.durable.into_iter().collect()),
+        };
+        self.links.refresh_map().await;
+        Err(match is_full {
+            true => Error::busy(format!("no space: {what}"), DISK_FULL_RETRY_MS),
+            false => Error::unavailable(what),
+        })
     }
 
     /// Durably writes one shard to a local or remote disk.
@@ -186,8 +239,12 @@ impl Blockserver {
         let spare_selector = self.spare_selector(map);
         // The other shards' disks are reserved for them while writable.
         let others = homes.iter().filter(|disk| map.is_live(**disk) && !scatter.failed.contains(disk));
-        let held = scatter.held().into_iter().chain(others.copied()).collect();
-        let spare = spare_selector.next(map.pg(&part.key.chunk.id), part.key.slot, &held, &scatter.failed)?;
+        // The spare replaces the disks that were asked for this shard, so they leave room in their node and zone.
+        let mut tried = scatter.failed.clone();
+        tried.extend(scatter.tried.get(&part.key.slot).into_iter().flatten().copied());
+        let held =
+            scatter.held().into_iter().chain(others.copied()).filter(|disk| !tried.contains(disk)).collect();
+        let spare = spare_selector.next(map.pg(&part.key.chunk.id), part.key.slot, &held, &tried)?;
         debug!(disk = %spare.disk, is_clean = spare.is_clean, slot = part.key.slot, "redirecting a shard to a spare disk");
         Some(spare.disk)
     }

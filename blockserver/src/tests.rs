@@ -46,6 +46,7 @@ use crate::task::Task;
 
 mod bench;
 mod cold;
+mod exposure;
 mod recoding;
 mod repair;
 mod restore;

@@ -12,6 +12,8 @@ use crate::topology::{Limits, Topology};
 #[derive(Clone, Debug)]
 pub struct SpareSelector {
     limits: Limits,
+    /// The most shards that a chunk can lose.
+    parity_count: usize,
     disks: BTreeMap<DiskId, Domains>,
 }
 
@@ -45,7 +47,8 @@ impl SpareSelector {
                 Domains { node: map.node_of[at], rack: map.rack_of[at], zone: map.zone_of[at], is_eligible },
             )
         };
-        Self { limits: map.limits, disks: map.disks.iter().enumerate().map(domains).collect() }
+        let disks = map.disks.iter().enumerate().map(domains).collect();
+        Self { limits: map.limits, parity_count: profile.m.into(), disks }
     }
 
     /// The next spare for a slot, preferring one that satisfies the rules; `None` if none is left. `held`
@@ -60,19 +63,23 @@ impl SpareSelector {
     ) -> Option<Spare> {
         let held_domains: Vec<Domains> =
             held.iter().filter_map(|disk| self.disks.get(disk)).copied().collect();
-        let is_clean = |domains: &Domains| {
+        // The limits give way to full disks and to nodes that are down, so an emptier node or zone counts beyond them.
+        let crowding = |domains: &Domains| {
             let on_node = held_domains.iter().filter(|held| held.node == domains.node).count();
             let in_zone = held_domains.iter().filter(|held| held.zone == domains.zone).count();
             let in_rack = held_domains.iter().filter(|held| held.rack == domains.rack).count();
-            on_node < self.limits.node && in_rack < self.limits.rack && in_zone < self.limits.zone
+            let is_clean =
+                on_node < self.limits.node && in_rack < self.limits.rack && in_zone < self.limits.zone;
+            (!is_clean, on_node, in_zone >= self.parity_count)
         };
         let order = |disk: DiskId| spread((pg.0.into(), slot.into()), disk.0 as usize);
         let free = self
             .disks
             .iter()
             .filter(|(disk, domains)| domains.is_eligible && !held.contains(disk) && !tried.contains(disk));
-        let spares = free.map(|(disk, domains)| Spare { disk: *disk, is_clean: is_clean(domains) });
-        spares.min_by_key(|spare| (!spare.is_clean, order(spare.disk)))
+        let ((breaks_rule, ..), _, disk) =
+            free.map(|(disk, domains)| (crowding(domains), order(*disk), *disk)).min()?;
+        Some(Spare { disk, is_clean: !breaks_rule })
     }
 }
 

@@ -88,7 +88,7 @@ def test_the_chart_installs_joins_and_grows(sandbox, work):
         kubernetes.project(pod, "secrets", work / "secrets")
         variables = {each["name"]: each.get("value", name) for each in pod["spec"]["containers"][0]["env"]}
         assert (work / variables.pop("CLOUDSYNC_MAIL__PASSWORD_FILE").lstrip("/")).read_text() == "secret"
-        del variables["CLOUDSYNC_DISKS"]
+        assert variables.pop("CLOUDSYNC_DISKS").count("/disks/") == 3, "two nodes have the five disks that 4+2 needs"
         processes[number] = (
             entry_point(sandbox, name, f"127.0.0.{number + 2}")
             .with_env(

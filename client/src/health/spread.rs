@@ -13,7 +13,9 @@ pub(super) fn judge(map: &ClusterMap, problems: &mut Vec<String>, notes: &mut Ve
     let nodes = BTreeSet::from_iter(map.disks.values().map(|disk| disk.node));
     let zone_of = |node| map.location(node).zone;
     let zones = BTreeSet::from_iter(nodes.iter().copied().map(zone_of));
-    if nodes.len() == 1 && map.relaxed_count > 0 {
+    // A disk that is away has used up a part of what may fail.
+    let is_whole = map.placement_groups().flatten().all(|slot| !map.will_not_write(slot.disk));
+    if nodes.len() == 1 && map.relaxed_count > 0 && is_whole {
         notes.push(format!("one node holds all data: any {m} of its disks may fail, but not the node"));
     }
     if nodes.len() < 2 || map.table.is_none() {
@@ -32,7 +34,7 @@ pub(super) fn judge(map: &ClusterMap, problems: &mut Vec<String>, notes: &mut Ve
         ));
         return;
     }
-    if let Some(most) = groups().map(|slots| on_node(slots)).max().filter(|most| *most > 1) {
+    if let Some(most) = groups().map(|slots| on_node(slots)).max().filter(|most| *most > 1 && is_whole) {
         notes.push(format!(
             "a node holds up to {most} shards of a chunk: any {} of the nodes may fail",
             m / most

@@ -235,6 +235,11 @@ fn too_few_disks() {
 
 /// A `4+2` cluster of nodes with these zones and numbers of shards of every chunk.
 fn spread(nodes: &[(&str, u32)]) -> Health {
+    spread_with(nodes, DiskState::Healthy)
+}
+
+/// The same, with its first disk in this state.
+fn spread_with(nodes: &[(&str, u32)], state: DiskState) -> Health {
     let mut status = status(nodes.len() as u8);
     let (map, mut slots) = (&mut status.map, Vec::new());
     for (node, (zone, count)) in (1..).map(NodeId).zip(nodes) {
@@ -244,6 +249,7 @@ fn spread(nodes: &[(&str, u32)]) -> Health {
             slots.push(placement::PgSlot::serving(disk));
         }
     }
+    map.disks.get_mut(&DiskId(1)).unwrap().state = state;
     (map.profile, map.relaxed_count) = (types::Profile { k: 4, m: 2 }, 2);
     map.table = Some(placement::Table { pgs: vec![slots; 2] });
     let mut health = Health::default();
@@ -269,6 +275,14 @@ fn placement_is_a_problem_only_if_one_of_several_nodes_or_zones_must_not_fail() 
     let want = "2 of 2 placement groups have too many shards on one node or in one zone: add nodes or zones";
     for nodes in [&[("a", 3); 2][..], &[("a", 4), ("a", 1), ("a", 1)], &[("a", 2), ("a", 2), ("b", 2)]] {
         assert_eq!(spread(nodes).problems, [want], "{nodes:?}");
+    }
+}
+
+#[test]
+fn no_further_failure_is_promised_while_a_disk_is_away() {
+    for nodes in [&[("a", 6)][..], &[("a", 2); 3]] {
+        let promises = |state| spread_with(nodes, state).notes.iter().any(|note| note.contains("may fail"));
+        assert!(promises(DiskState::Full) && !promises(DiskState::Failed), "{nodes:?}");
     }
 }
 

@@ -19,7 +19,8 @@ data:
   size: 20Gi
   storageClass: ""  # the default one
 disks:
-  count: 2
+  # With two on each of three nodes, 4+2 cannot store larger files while a pod is down.
+  count: 3
   size: 100Gi
   storageClass: ""
 
