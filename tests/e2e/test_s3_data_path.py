@@ -115,7 +115,7 @@ def test_stalled_downloads_stay_within_the_memory_budget_and_stop_nobody(cluster
             assert stalled.enter_context(connection.getresponse()).read(MIB) == data[start : start + MIB]
         assert read(s3, bucket, "k") == data
         s3.put_object(Bucket=bucket, Key="other", Body=chance.randbytes(16 * MIB))
-        assert counter(cluster.server, "status", "VmHWM") * 1024 < (512 + 200) * MIB
+        assert counter(cluster.server, "status", "VmHWM") * 1024 < 512 * MIB
 
 
 @pytest.mark.release

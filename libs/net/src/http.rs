@@ -83,6 +83,17 @@ impl HttpCounters {
     }
 }
 
+/// Ends the connection of a request, with all that it has yet to send. Each request has one among its extensions.
+#[derive(Clone, Debug, Default)]
+pub struct Hangup(Arc<Notify>);
+
+impl Hangup {
+    /// Returns at once, and does nothing if the connection has ended.
+    pub fn hang_up(&self) {
+        self.0.notify_one();
+    }
+}
+
 /// What the clients of a port may take.
 #[derive(Clone, Copy, Debug)]
 pub struct HttpLimits {
@@ -248,7 +259,10 @@ impl Port {
             && plain::is_sheltered(self.address, peer.address, service.proxies());
         let usage = Arc::new(Usage::default());
         let weak_usage = Arc::downgrade(&usage);
-        let answer = hyper::service::service_fn(move |request: Request<Incoming>| {
+        let hung_up = Arc::new(Notify::new());
+        let hangup = Hangup(hung_up.clone());
+        let answer = hyper::service::service_fn(move |mut request: Request<Incoming>| {
+            request.extensions_mut().insert(hangup.clone());
             let refusal =
                 if service.has_secrets() { plain::refusal(peer, may_be_plain, &request) } else { None };
             if keeps_connections && refusal.is_none() {
@@ -277,11 +291,15 @@ impl Port {
         let (mut connection, mut is_stopping) = (std::pin::pin!(connection), self.is_stopping.subscribe());
         tokio::select! {
             _ = connection.as_mut() => return,
+            () = hung_up.notified() => return,
             _ = is_stopping.wait_for(|stop| *stop) => {}
             () = usage.idle() => {}
         }
         connection.as_mut().graceful_shutdown();
-        let _ = connection.await;
+        tokio::select! {
+            _ = connection => {}
+            () = hung_up.notified() => {}
+        }
     }
 }
 

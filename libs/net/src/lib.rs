@@ -83,7 +83,7 @@ pub use client::{Client, ClientConfig, DELAYS_VARIABLE, NetworkPath, Roaming};
 pub use client_identity::ClientIdentity;
 pub use counters::{BusyReason, Counters, LaneTraffic, Traffic};
 pub use explain::is_certificate_rejection;
-pub use http::{HttpBody, HttpCounters, HttpLimits, HttpPeer, HttpServer, HttpService};
+pub use http::{Hangup, HttpBody, HttpCounters, HttpLimits, HttpPeer, HttpServer, HttpService};
 pub use http_certificate::{AcmeChallenges, HttpCertificate};
 pub use lane::Lane;
 pub use ldap::{LdapAnswer, LdapConnection, LdapEntry, LdapServer};

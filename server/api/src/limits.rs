@@ -93,8 +93,8 @@ pub const LIVE_RETRY_PAUSE: Duration = Duration::from_secs(1);
 pub const ARCHIVE_ENTRY_COUNT_MAX: usize = 200_000;
 /// Size of the form that lists an archive's selection: about 20,000 ordinary paths.
 pub const ARCHIVE_FORM_SIZE_MAX: usize = 1024 * KIB;
-/// Maximum number of archive buffers queued for the client.
-pub const ARCHIVE_QUEUE_COUNT_MAX: usize = 4;
+/// Maximum number of archive buffers queued for the client. Each may be a chunk, which a stalled download keeps.
+pub const ARCHIVE_QUEUE_COUNT_MAX: usize = 1;
 /// Number of activity events per page.
 pub const ACTIVITY_PAGE_COUNT: usize = 100;
 /// Read buffer size of a live connection. Browsers send only short messages.

@@ -1,8 +1,9 @@
-//! Concurrency limits: in total, per user, per access key and per session. A caller over its limit is told to retry,
-//! without affecting others.
+//! Concurrency limits: in total, per user, per access key, per session and per address. A caller over its limit is told
+//! to retry, without affecting others.
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::net::{IpAddr, Ipv6Addr};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use net::HttpCounters;
@@ -10,7 +11,9 @@ use proto::accounts::AccessKey;
 use types::limits::GATEWAY_REQUEST_COUNT_MAX;
 use types::{DeviceId, Login};
 
-use crate::limits::{KEY_REQUEST_COUNT_MAX, SESSION_REQUEST_COUNT_MAX, USER_REQUEST_COUNT_MAX};
+use crate::limits::{
+    ADDRESS_REQUEST_COUNT_MAX, KEY_REQUEST_COUNT_MAX, SESSION_REQUEST_COUNT_MAX, USER_REQUEST_COUNT_MAX,
+};
 
 /// The permits in use. Clones share state.
 #[derive(Clone, Debug)]
@@ -36,6 +39,23 @@ pub enum LimitKey {
     AllVisitors,
     /// One browser, token or link, and whose it is.
     Session(DeviceId, Login),
+    /// The anonymous and presigned requests from one place; see [`LimitKey::address`].
+    Address(IpAddr),
+}
+
+impl LimitKey {
+    /// The key of an address, which it shares with those that its holder can take at will.
+    pub fn address(address: IpAddr) -> Self {
+        Self::Address(network_of(address))
+    }
+}
+
+/// An IPv4 address, or the first 64 bits of an IPv6 address: one subscriber has all that follow.
+pub(crate) fn network_of(address: IpAddr) -> IpAddr {
+    match address.to_canonical() {
+        IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() & (u128::MAX << 64)).into(),
+        address => address,
+    }
 }
 
 impl fmt::Display for LimitKey {
@@ -47,6 +67,7 @@ impl fmt::Display for LimitKey {
             Self::Key(key) => write!(f, "key {key}"),
             Self::Visitors(key) => write!(f, "presigned URLs of key {key}"),
             Self::AllVisitors => f.write_str("presigned URLs"),
+            Self::Address(_) => f.write_str("public S3 requests from one address"),
         }
     }
 }
@@ -77,6 +98,7 @@ impl ConcurrencyLimiter {
             LimitKey::All => GATEWAY_REQUEST_COUNT_MAX,
             LimitKey::Key(_) | LimitKey::Visitors(_) => KEY_REQUEST_COUNT_MAX,
             LimitKey::Session(..) => SESSION_REQUEST_COUNT_MAX,
+            LimitKey::Address(_) => ADDRESS_REQUEST_COUNT_MAX,
             LimitKey::Anonymous | LimitKey::AllVisitors | LimitKey::Person(_) => USER_REQUEST_COUNT_MAX,
         };
         let mut taken = self.lock();
@@ -108,6 +130,15 @@ impl Drop for Permit {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_subscriber_is_one_address() {
+        let key = |text: &str| LimitKey::address(text.parse().unwrap());
+        assert_eq!(key("2001:db8::1"), key("2001:db8::2:3"));
+        assert_ne!(key("2001:db8::1"), key("2001:db8:0:1::1"));
+        assert_eq!(key("::ffff:192.0.2.1"), key("192.0.2.1"));
+        assert_ne!(key("::ffff:192.0.2.1"), key("::ffff:192.0.2.2"));
+    }
 
     #[test]
     fn a_busy_client_leaves_capacity_for_others() {

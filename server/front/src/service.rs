@@ -12,6 +12,7 @@ use types::limits::GATEWAY_HEAD_SIZE_MAX;
 
 use crate::body::{Remainder, RequestBody};
 use crate::limits::REFUSAL_TIME_MIN;
+use crate::readers::HttpReader;
 
 /// A protocol on top of HTTP.
 #[async_trait]
@@ -42,12 +43,15 @@ pub struct Front<P> {
 impl<P: Protocol> HttpService for Front<P> {
     async fn answer(&self, from: HttpPeer, request: Request<Incoming>) -> Option<Response<HttpBody>> {
         let (started, from) = (env::time::now(), from.behind(&self.proxies, request.headers()));
-        let (head, body) = request.into_parts();
+        let (mut head, body) = request.into_parts();
+        let reader = HttpReader::new(from, &head.extensions, self.counters.clone());
+        head.extensions.insert(reader.clone());
         // Omit the query string, which holds a presigned URL's signature.
         let (method, path) = (head.method.clone(), head.uri.path().to_owned());
         let (version, is_waiting) = (head.version, head.headers.contains_key(header::EXPECT));
         let (body, mut unread) = RequestBody::new(body);
         let mut response = self.protocol.respond(from, Request::from_parts(head, body)).await?;
+        response = reader.attach(response);
 
         let (status, time) = (response.status(), started.elapsed());
         self.counters.count(status, time);

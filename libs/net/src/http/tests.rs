@@ -20,7 +20,10 @@ impl HttpService for Echo {
         let frame = |bytes: &'static [u8]| Ok(Frame::data(Bytes::from_static(bytes)));
         match request.uri().path() {
             "/none" => return None,
-            "/endless" => {
+            path @ ("/endless" | "/hang-up") => {
+                if path == "/hang-up" {
+                    request.extensions().get::<Hangup>()?.hang_up();
+                }
                 let frames = stream::repeat_with(move || frame(&[0; 1 << 16]));
                 return Some(Response::new(StreamBody::new(frames).boxed_unsync()));
             }
@@ -56,6 +59,12 @@ async fn requests_are_answered() {
     let post = b"POST / HTTP/1.1\r\nhost: x\r\nconnection: close\r\ncontent-length: 2\r\n\r\nhi";
     assert!(exchange(&server, post).await.ends_with("\r\n\r\nhi plain"));
     assert_eq!(exchange(&server, b"GET /none HTTP/1.1\r\nhost: x\r\n\r\n").await, "");
+}
+
+#[tokio::test]
+async fn a_hangup_ends_an_endless_response() {
+    let answer = exchange(&server().await, b"GET /hang-up HTTP/1.1\r\nhost: x\r\n\r\n").await;
+    assert!(!answer.ends_with("\r\n0\r\n\r\n"), "it does not look complete");
 }
 
 #[tokio::test]

@@ -38,5 +38,6 @@ pub async fn read(
     let fetch = async { Ok(visitor.cluster.fetch_preview(space.namespace.id(), entry.inode).await?) };
     let (content, pdf) =
         visitor.view(counted.as_deref(), fetch, |(content, _): &(ChunkId, _)| *content).await?;
+    visitor.reader.admit(front::Payload::Whole(pdf.len())).await?;
     Ok((validator(&content), [(header::CONTENT_TYPE, "application/pdf")], pdf).into_response())
 }

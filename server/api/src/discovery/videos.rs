@@ -91,6 +91,7 @@ pub async fn segment(
         params.side.zip(params.number).ok_or_else(|| Problem::invalid("give a `side` and a `number`"))?;
     let is_sent = method != Method::HEAD;
     let (info, bytes) = fetch(&visitor, &params, Some(part), is_sent).await?;
+    visitor.reader.admit(front::Payload::Whole(bytes.len())).await?;
     let mut response = ([(header::CONTENT_TYPE, "video/mp2t")], bytes.clone()).into_response();
     if is_sent && edge::name_by_digest(&headers, Scope::of(info.tenant), &bytes, response.headers_mut()) {
         *response.body_mut() = Default::default();

@@ -13,6 +13,7 @@ use axum::response::Response;
 use bytes::Bytes;
 use client::drive::{DriveEntry, EntryKind};
 use client::{Blocks, Drive};
+use front::Payload;
 use futures::stream::{self, BoxStream, StreamExt};
 use serde::Deserialize;
 use tokio::sync::mpsc;
@@ -105,6 +106,7 @@ async fn respond(app: &App, visitor: Visitor, form: &[u8]) -> problem::Result<Re
         return Err(Problem::invalid("name at least one 'path'"));
     }
     let more = if paths.len() > 1 { format!(" and {} more", paths.len() - 1) } else { String::new() };
+    visitor.reader.admit(Payload::Archive).await?;
     visitor.count_download(&format!("{}{more}", paths[0])).await?;
     let (archive, response) = ZipStream::begin(&visitor, drive, &name);
     env::task::spawn(archive.run(selection));

@@ -147,6 +147,10 @@ pub async fn read(
     if opened.entry.version != entry.version {
         return Err(changed(&key));
     }
+    visitor
+        .reader
+        .admit(front::Payload::Streamed { size: range.end - range.start, file_size: entry.size })
+        .await?;
     let mut response = Response::new(Body::from_stream(bucket.read(opened, None)));
     let (headers, name) = (response.headers_mut(), key.as_str().rsplit('/').find(|it| !it.is_empty()));
     serve_safely(headers, name.unwrap_or("object"), "", true);

@@ -15,14 +15,13 @@ use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use client::{Blocks, Download, FileState, PlanSource, Uploaded};
 use front::download::{disposition, inline_media_type};
-use front::{Conditions, Unmet, Validators};
+use front::{Conditions, Payload, Unmet, Validators};
 use futures::stream::{self, BoxStream, Stream, StreamExt, TryStreamExt};
 use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use proto::files::FileRef;
 use proto::namespace::{Attributes, Entry as FileEntry, Kind, Opened, Version};
 use serde::Deserialize;
 use tokio::sync::mpsc;
-use types::limits::DOWNLOAD_CHUNK_COUNT_MAX;
 use types::{Error, ErrorKind, InodeId, Name, Nanos, Path, VersionId};
 use utoipa::IntoParams;
 
@@ -146,6 +145,7 @@ pub async fn serve(
     };
     response.headers_mut().insert(header::CONTENT_LENGTH, HeaderValue::from(range.end - range.start));
     if method != Method::HEAD {
+        visitor.reader.admit(Payload::Streamed { size: range.end - range.start, file_size: size }).await?;
         let allowed = allowance(&path, size);
         let sent_max = if span.is_some() { allowed } else { 0 };
         let metered = visitor.begin_download(&path, opened.version.content_root, sent_max).await?;
@@ -217,13 +217,14 @@ pub async fn bytes_of(
     range: Range<u64>,
 ) -> Result<impl Stream<Item = Result<Bytes, Error>> + Send + 'static, Error> {
     let download = Download::open(blocks, opened, range.clone()).await?;
-    let (sender, mut receiver) = mpsc::channel(DOWNLOAD_CHUNK_COUNT_MAX);
+    // The download reads ahead by itself, within the memory budget. What waits here is outside that.
+    let (sender, mut receiver) = mpsc::channel(1);
     env::task::spawn(async move {
         let mut bytes = std::pin::pin!(download.read(range));
-        while let Some(bytes) = bytes.next().await {
-            if sender.send(bytes).await.is_err() {
-                return; // The receiver is gone.
-            }
+        while let Ok(room) = sender.reserve().await
+            && let Some(next) = bytes.next().await
+        {
+            room.send(next);
         }
     });
     Ok(stream::poll_fn(move |context| receiver.poll_recv(context)))

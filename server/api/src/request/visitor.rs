@@ -5,7 +5,7 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 use axum::extract::FromRequestParts;
-use front::{LimitKey, Permit};
+use front::{HttpReader, LimitKey, Permit};
 use http::request::Parts;
 use net::HttpPeer;
 use proto::accounts::Proof;
@@ -31,6 +31,8 @@ pub struct Visitor {
     pub person: Arc<Person>,
     /// Where a path of this request has led.
     pub followed: Followed,
+    /// Admits a response that holds content while it is read.
+    pub reader: HttpReader,
     app: Arc<App>,
     from: IpAddr,
     holder: DownloadHolder,
@@ -60,7 +62,16 @@ impl FromRequestParts<Arc<App>> for Visitor {
         let followed = head.extensions.get().cloned().unwrap_or_default();
         let ticket = head.extensions.get::<DownloadTicket>().copied();
         let holder = ticket.map_or(DownloadHolder::Device(person.device), DownloadHolder::Guest);
-        Ok(Self { person, followed, app: app.clone(), from: peer.address.ip(), holder, _permit: permit })
+        let reader = HttpReader::of(&head.extensions)?;
+        Ok(Self {
+            person,
+            followed,
+            reader,
+            app: app.clone(),
+            from: peer.address.ip(),
+            holder,
+            _permit: permit,
+        })
     }
 }
 

@@ -1,7 +1,7 @@
 //! Storing and reading objects.
 
 use client::PlanSource;
-use front::Conditions;
+use front::{Conditions, HttpReader, Payload};
 use futures::StreamExt;
 use proto::buckets::{ObjectOpened, Span};
 use proto::namespace::Done;
@@ -222,6 +222,10 @@ pub async fn get(
     output.parts_count =
         (matches!(span, Some(Span::Part(_))) && opened.part_count > 0).then_some(opened.part_count as i32);
     let mut headers: http::HeaderMap = metadata::verbatim_headers(&opened.fields).collect();
+    let file_size = opened.entry.size;
+    let payload = Payload::Streamed { size: range.map_or(file_size, |(start, end)| end - start), file_size };
+    let reader = HttpReader::of(&request.extensions).map_err(to_s3_error)?;
+    reader.admit(payload).await.map_err(to_s3_error)?;
     let edges = &app.sessions.config().edges;
     // Edges get no keys, so an object with its own encryption key passes through uncached.
     let mut bytes = match edges.wants_plan(&request.headers).filter(|_| cipher.is_none()) {
@@ -240,6 +244,7 @@ pub async fn get(
     let first = bytes.next().await.transpose().map_err(to_s3_error)?;
     let bytes = futures::stream::iter(first.map(Ok)).chain(bytes).boxed();
     output.body = convert::body(bytes);
+    RequestContext::of(&request.extensions).release_if_anonymous();
     let mut response = S3Response::new(output);
     response.headers.extend(headers);
     Ok(response)

@@ -54,8 +54,21 @@ impl RequestContext {
         };
         self.take(limiter, holder)?;
         key.map(|key| self.take(limiter, key)).transpose()?;
+        let (_, from) = self.origin();
+        if let Some(from) = from.filter(|_| who.is_none() || signer.is_presigned()) {
+            self.take(limiter, LimitKey::address(from))?;
+        }
         self.lock().who = who.cloned();
         Ok(())
+    }
+
+    /// Gives up an anonymous caller's permits once its download has been charged. All strangers share them, so none may
+    /// keep them by reading slowly.
+    pub fn release_if_anonymous(&self) {
+        let mut details = self.lock();
+        if details.who.is_none() {
+            details.permits.clear();
+        }
     }
 
     /// Holds a permit until the response has been sent; `SlowDown` over the limit.

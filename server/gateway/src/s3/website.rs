@@ -1,6 +1,7 @@
 //! Static website hosting for buckets, on separate host names.
 
 use bytes::Bytes;
+use front::HttpReader;
 use front::percent::{decode_path, encode_path};
 use http::request::Parts;
 use http::{HeaderValue, Method, Request, Response, StatusCode, header};
@@ -106,6 +107,9 @@ pub async fn serve(
         // The request is anonymous, so only public objects are served.
         request.extensions_mut().insert(from);
         request.extensions_mut().insert(RequestContext::of(&head.extensions));
+        if let Some(reader) = head.extensions.get::<HttpReader>() {
+            request.extensions_mut().insert(reader.clone());
+        }
         signed::answer(service, request).await
     };
     let key = if path.is_empty() || path.ends_with('/') { format!("{path}{index}") } else { path.to_owned() };

@@ -33,6 +33,7 @@ pub async fn download(
         account(&visitor, &login).await?,
         Export::of(&visitor.cluster, visitor.blocks().clone(), &login).await?,
     );
+    visitor.reader.admit(front::Payload::Archive).await?;
     let now = (visitor.cluster.env.clock.wall().0 / 1000) as i64;
     let (mut archive, response) =
         ZipStream::begin(&visitor, visitor.drive(None)?, &format!("cloudsync-{login}.zip"));
