@@ -1,6 +1,8 @@
 //! Request routing: the cluster map, partition leaders, and retries up to a deadline.
 
 mod admitted;
+#[cfg(test)]
+mod connect_tests;
 mod leaders;
 mod node_calls;
 mod reads;
@@ -95,9 +97,21 @@ impl Cluster {
             let map = reply.answer::<FetchMap>()?.map;
             map.ok_or_else(|| Error::unavailable(format!("{address} has no map of the cluster yet")))
         };
-        let (map, _) = watch::channel(Arc::new(seeds::race(&endpoints.addresses, ask).await?));
-        let cluster =
-            Self { retries: RetryPolicy::of_client(), ..Self::new(env, dial, endpoints, map, deadline) };
+        let (retries, end, mut attempt) = (RetryPolicy::of_client(), env::time::now() + deadline, 0);
+        let first = loop {
+            // A cluster that cannot be reached is reported at once, and a busy one is waited for.
+            let error = match seeds::race(&endpoints.addresses, ask).await {
+                Err(e) if delay_of(&e).is_some() => e,
+                outcome => break outcome?,
+            };
+            match retries.pause(&error, attempt, end, &env.random) {
+                Some(pause) => env::time::sleep(pause).await,
+                None => return Err(error.context("the cluster is busy")),
+            }
+            attempt += 1;
+        };
+        let (map, _) = watch::channel(Arc::new(first));
+        let cluster = Self { retries, ..Self::new(env, dial, endpoints, map, deadline) };
         let region = cluster.nearest_region().await.unwrap_or(FIRST_REGION);
         Ok(Arc::new(cluster.with_region(region)))
     }

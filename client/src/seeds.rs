@@ -13,6 +13,7 @@ use types::limits::LEADER_ATTEMPT_TIMEOUT;
 use types::{Epoch, Error, ErrorKind, RegionId, Result};
 
 use crate::limits::{KNOWN_NODE_COUNT_MAX, NETWORK_PATH_COUNT, SEED_HEAD_START};
+use crate::retry::delay_of;
 
 /// The cheapest request that every node answers.
 pub(crate) fn ping() -> Request {
@@ -64,8 +65,8 @@ pub(crate) fn merge(given: &[SocketAddr], current: &[SocketAddr]) -> Vec<SocketA
     seeds
 }
 
-/// Returns the first success, or else the last error, unless one says what to install. Each address is tried once
-/// the previous one has failed or had its head start.
+/// Returns the first success, or else the last error, unless one says what to install or when to return. Each address
+/// is tried once the previous one has failed or had its head start.
 pub(crate) async fn race<T, F: Future<Output = Result<T>>>(
     addresses: &[SocketAddr],
     ask: impl Fn(SocketAddr) -> F,
@@ -77,7 +78,8 @@ pub(crate) async fn race<T, F: Future<Output = Result<T>>>(
         match env::time::timeout(SEED_HEAD_START, running.next()).await {
             // A credential error applies to every address and is more useful than "unreachable".
             Ok(Some(Err(e))) if e.kind() != ErrorKind::Denied => {
-                error = if error.is_other_protocol() { error } else { e };
+                let is_kept = error.is_other_protocol() || delay_of(&error).is_some();
+                error = if is_kept { error } else { e };
             }
             Ok(Some(outcome)) => return outcome,
             Ok(None) => return Err(error),
@@ -112,7 +114,7 @@ pub async fn first_live(
     let ask = |address| async move {
         let target = Target { transport, address, node: None };
         match call_on_any_path(dial, &target, &ping(), LEADER_ATTEMPT_TIMEOUT).await {
-            Err(e) if e.is_transient() => Err(e),
+            Err(e) if e.is_transient() && delay_of(&e).is_none() => Err(e),
             _ => Ok(address),
         }
     };
