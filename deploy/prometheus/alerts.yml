@@ -185,6 +185,14 @@ groups:
         annotations:
           summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: "A node renews its own certificate, and its log says why that fails. Replace the files of a web or S3 certificate, or if it comes by ACME, see `cloudsync doctor --config FILE`."
+      - alert: CloudSyncCertificateOrderFailing
+        expr: max(cloudsync_acme_failed_orders) > 0
+        for: 2h
+        labels:
+          severity: ticket
+        annotations:
+          summary: "The cluster cannot get its certificate by ACME"
+          description: "`cloudsync doctor --config FILE` gives the reason, and the time of the next attempt."
       - alert: CloudSyncOverloaded
         expr: cloudsync_slowed_recently and on (instance, reason) rate(cloudsync_slowed_total[2m]) > 1
         for: 2m

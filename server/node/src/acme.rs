@@ -21,6 +21,7 @@ use tracing::{info, warn};
 use types::{ErrorKind, Result};
 
 use self::record::{Record, Secrets};
+use crate::certificate::Certificates;
 use crate::config::NodeConfig;
 use crate::home::Home;
 use crate::limits::{ACME_CHALLENGE_PAUSE, ACME_CHECK_PERIOD_MAX, ACME_CHECK_PERIOD_MIN, ACME_START_TIMEOUT};
@@ -83,14 +84,17 @@ impl Acme {
     }
 
     /// Spawns the task that follows the cluster's certificate, and orders one when it is due.
-    pub fn keep(mut self) -> JoinHandle<()> {
+    pub fn keep(mut self, certificates: Certificates) -> JoinHandle<()> {
         env::task::spawn(async move {
             if self.cluster.map().nodes.len() > 1 {
                 time::sleep(ACME_START_TIMEOUT).await;
             }
             loop {
                 let (pause, problem) = match self.step().await {
-                    Ok(state) => (pause_for(&state, self.cluster.env.clock.agreed()), state.problem),
+                    Ok(state) => {
+                        certificates.note_failed_orders(state.failure_count);
+                        (pause_for(&state, self.cluster.env.clock.agreed()), state.problem)
+                    }
                     Err(e) if e.kind() == ErrorKind::Conflict => {
                         (ACME_CHECK_PERIOD_MIN, self.problem.clone())
                     }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 
 use env::Env;
@@ -15,19 +16,31 @@ use crate::limits::WEB_CERTIFICATE_CHECK_PERIOD;
 
 /// The certificates of a node's front ends, by front end. Clones share state.
 #[derive(Clone, Debug, Default)]
-pub struct Certificates(Arc<Mutex<BTreeMap<&'static str, HttpCertificate>>>);
+pub struct Certificates {
+    shown: Arc<Mutex<BTreeMap<&'static str, HttpCertificate>>>,
+    failed_order_count: Arc<AtomicU32>,
+}
 
 impl Certificates {
     /// Records a front end's certificate, if it has one.
     pub(crate) fn add(&self, front_end: &'static str, certificate: Option<&HttpCertificate>) {
         let shown = certificate.map(|certificate| (front_end, certificate.clone()));
-        self.0.lock().expect("lock poisoned").extend(shown);
+        self.shown.lock().expect("lock poisoned").extend(shown);
     }
 
     /// When each expires.
     pub(crate) fn expiries(&self) -> Vec<(&'static str, Millis)> {
-        let all = self.0.lock().expect("lock poisoned");
+        let all = self.shown.lock().expect("lock poisoned");
         all.iter().filter_map(|(front_end, shown)| Some((*front_end, shown.expires()?))).collect()
+    }
+
+    /// Records how many orders by ACME have failed since the last certificate.
+    pub(crate) fn note_failed_orders(&self, count: u32) {
+        self.failed_order_count.store(count, Relaxed);
+    }
+
+    pub(crate) fn failed_order_count(&self) -> u32 {
+        self.failed_order_count.load(Relaxed)
     }
 }
 

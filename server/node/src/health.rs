@@ -53,6 +53,8 @@ pub struct Health {
     pub protection: Protection,
     /// Time until each of its certificates expires.
     pub certificates: BTreeMap<&'static str, Duration>,
+    /// Orders by ACME that have failed since the last certificate.
+    pub failed_order_count: u32,
     /// Progress of search and thumbnails, if the node indexes.
     pub jobs: Option<NodeJobs>,
     /// S3 response counters.
@@ -119,6 +121,12 @@ impl Health {
         disks::add_chunks(&mut text, &self.indexes);
         protection::add(&mut text, &self.protection);
         protection::add_certificates(&mut text, &self.certificates);
+        text.family(
+            "acme_failed_orders",
+            "gauge",
+            "Orders by ACME that have failed since the last certificate",
+        )
+        .add("", self.failed_order_count.into());
         self.jobs.iter().for_each(|jobs| add_jobs(&mut text, jobs));
         add_traffic(&mut text, counters);
         add_slowdowns(&mut text, counters.slowdowns());
@@ -314,6 +322,7 @@ mod tests {
             polls_woken: 9,
             protection: protection(),
             certificates: [("web", Duration::from_secs(86_400))].into(),
+            failed_order_count: 3,
             jobs: None,
             s3_responses: Arc::default(),
             web_responses: Arc::default(),
@@ -380,6 +389,7 @@ mod tests {
             "cloudsync_copy_lag_namespaces 2",
             "cloudsync_copy_lag_seconds 7",
             "cloudsync_certificate_expiry_seconds{certificate=\"web\"} 86400",
+            "cloudsync_acme_failed_orders 3",
             "cloudsync_requests_total{transport=\"quic\"} 0",
             "cloudsync_lane_bytes_total{lane=\"consensus\",direction=\"sent\"} 0",
             "cloudsync_refused_total{lane=\"clients\",reason=\"share\"} 0",

@@ -178,8 +178,9 @@ pub const ACME_CHALLENGE_PAUSE: Duration = Duration::from_millis(200);
 pub const ACME_TURN_MS: u64 = 60_000;
 /// How often a node asks for the authority's verdict, and then for the certificate.
 pub const ACME_POLL_COUNT_MAX: u32 = 180;
-/// The pause after a failed order, which doubles. The longest is below Let's Encrypt's five failures an hour.
-pub const ACME_BACKOFF_MS: std::ops::RangeInclusive<u64> = 60_000..=900_000;
+/// The pause after a failed order, which doubles. Let's Encrypt blocks a name after 1,152 failures in a row, which
+/// takes over nine months with the longest.
+pub const ACME_BACKOFF_MS: std::ops::RangeInclusive<u64> = 60_000..=6 * 3_600_000;
 /// The longest pause that an authority can ask for.
 pub const ACME_RETRY_AFTER_MAX_MS: u64 = 86_400_000;
 /// Characters that are kept of its reason.

@@ -71,7 +71,7 @@ impl Listeners {
         view: View,
     ) -> Result<Self> {
         let acme = Acme::open(config, (&view.cluster, &view.home), &secret).await?;
-        let ordered = acme.as_ref().map(Acme::for_ports);
+        let (ordered, certificates) = (acme.as_ref().map(Acme::for_ports), view.certificates.clone());
         let mut listeners =
             Self { s3: None, web: None, ordered, own: load_own(env, config)?, renewals: Vec::new() };
         if let Some(listen) = config.web.listen {
@@ -81,7 +81,7 @@ impl Listeners {
         if let Some(listen) = config.s3.listen {
             listeners.open_s3(env, config, listen, credentials, secret, view).await?;
         }
-        listeners.renewals.extend(acme.map(Acme::keep));
+        listeners.renewals.extend(acme.map(|acme| acme.keep(certificates)));
         Ok(listeners)
     }
 

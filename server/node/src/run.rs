@@ -235,6 +235,7 @@ impl Node {
                 certificates: expiries
                     .map(|(name, end)| (name, Duration::from_millis(end.since(now))))
                     .collect(),
+                failed_order_count: certificates.failed_order_count(),
                 jobs: service.search.get().and_then(SearchService::figures),
                 s3_responses: responses.s3.clone(),
                 web_responses: responses.web.clone(),

@@ -158,7 +158,7 @@ mod tests {
     #[test]
     fn the_pause_doubles_and_obeys_the_authority() {
         let minutes = |count, asked: u64| backoff_ms(count, asked.saturating_mul(60_000)) / 60_000;
-        assert_eq!([1, 2, 3, 4, 5, 1000].map(|count| minutes(count, 0)), [1, 2, 4, 8, 15, 15]);
+        assert_eq!([1, 2, 3, 4, 5, 1000].map(|count| minutes(count, 0)), [1, 2, 4, 8, 16, 6 * 60]);
         assert_eq!([minutes(1, 180), minutes(1, u64::MAX)], [180, 24 * 60]);
     }
 }
