@@ -71,6 +71,9 @@ def test_the_chart_installs_joins_and_grows(sandbox, work):
     )
     unnamed = kubernetes.helm("template", "store", ROOT / "deploy/helm/cloudsync", f"--set={settings[0]}")
     assert "nginx.ingress.kubernetes.io/backend-protocol: HTTPS" in unnamed, "a controller that is not named uses TLS"
+    (work / "values.yaml").write_text("env: { WHOLE: 2592000, PART: 0.5, WORD: 1e3x }")
+    numbers = kubernetes.helm("template", "store", ROOT / "deploy/helm/cloudsync", "--values", work / "values.yaml")
+    assert all(f'value: "{value}"' in numbers for value in ("2592000", "0.5", "1e3x")), "values stay as written"
     assert "https://files.example.org" in kubernetes.install("store", *settings)
     rules = kubernetes.get("ingress", "store")["spec"]["rules"]
     backends = {rule["host"]: rule["http"]["paths"][0]["backend"]["service"]["port"]["name"] for rule in rules}

@@ -12,6 +12,11 @@ haproxy-ingress.github.io/backend-protocol: h1-ssl
 alb.ingress.kubernetes.io/backend-protocol: HTTPS
 {{- end }}
 
+{{- /* A variable's value. Helm reads every number in a file as a float, and would write a large one as 2.592e+06. */}}
+{{- define "cloudsync.text" -}}
+{{- if and (kindIs "float64" .) (eq (floor .) .) }}{{ int64 . | quote }}{{ else }}{{ quote . }}{{ end }}
+{{- end }}
+
 {{- define "cloudsync.claim" -}}
 accessModes: [ReadWriteOnce]
 {{- with .storageClass }}

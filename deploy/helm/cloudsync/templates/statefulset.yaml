@@ -68,7 +68,7 @@ spec:
             - { name: CLOUDSYNC_DISKS, value: "{{ range $number := until (int .Values.disks.count) }}/disks/{{ $number }}/disk,{{ end }}" }
             - { name: CLOUDSYNC_CLUSTER__PROFILE, value: {{ .Values.profile | quote }} }
             - { name: FIRST_HOST, value: "{{ .Release.Name }}-0" }
-            - { name: FIRST_LOGIN, value: {{ .Values.firstLogin | quote }} }
+            - { name: FIRST_LOGIN, value: {{ include "cloudsync.text" .Values.firstLogin }} }
             - { name: CLUSTER_SECRET, value: "{{ .Release.Name }}-cluster" }
             {{- if not .Values.env.CLOUDSYNC_HTTPS_NAMES }}
             {{- $service := printf "%s.%s" .Release.Name .Release.Namespace }}
@@ -87,7 +87,7 @@ spec:
             - { name: {{ $name }}, value: /secrets/{{ $name }} }
             {{- end }}
             {{- range $name, $value := .Values.env }}
-            - { name: {{ $name }}, value: {{ $value | quote }} }
+            - { name: {{ $name }}, value: {{ include "cloudsync.text" $value }} }
             {{- end }}
           ports:
             - { name: native, containerPort: 7400, protocol: TCP }
