@@ -11,7 +11,7 @@ use client::{ADMIN_FILE, Cluster, KnownNodes, StoredCredentials};
 use env::Env;
 use net::{Credentials, KeyPair, Roaming};
 use proto::certificates::IssueCertificate;
-use types::{Error, Identity, Millis, Result, counted, printable};
+use types::{Error, ErrorKind, Identity, Millis, Result, counted, printable};
 
 use crate::limits::CREDENTIALS_WARN_BEFORE;
 use crate::options::SessionOptions;
@@ -122,7 +122,7 @@ fn missing_hint(is_installed: bool) -> String {
 
 /// Adds the credential file to a connection error, since the user may have expected a different file.
 pub fn with_credential_hint(error: Error, path: &Path) -> Error {
-    if !error.is_transient() || error.is_other_protocol() {
+    if !error.is_transient() || error.is_other_protocol() || error.kind() == ErrorKind::Busy {
         return error;
     }
     let text = format!(
