@@ -95,6 +95,8 @@ pub const ARCHIVE_ENTRY_COUNT_MAX: usize = 200_000;
 pub const ARCHIVE_FORM_SIZE_MAX: usize = 1024 * KIB;
 /// Maximum number of archive buffers queued for the client. Each may be a chunk, which a stalled download keeps.
 pub const ARCHIVE_QUEUE_COUNT_MAX: usize = 1;
+/// Chunks of a file queued for the client. A download reads ahead within the memory budget, and these are outside it.
+pub const DOWNLOAD_QUEUE_COUNT_MAX: usize = 1;
 /// Number of activity events per page.
 pub const ACTIVITY_PAGE_COUNT: usize = 100;
 /// Read buffer size of a live connection. Browsers send only short messages.

@@ -92,6 +92,8 @@ pub const FRAME_RATE_MIN: f64 = 5.0;
 pub const SEGMENT_SIZE_MAX: usize = 4 << 20;
 /// The same while its sound is not compressed. That starts at the keyframe before it, which may lie four minutes back.
 pub const UNIFORM_SEGMENT_SIZE_MAX: u64 = 64 << 20;
+/// How far a segment's clock is ahead of the video's, so that none of its times is negative.
+pub const CLOCK_LEAD_MS: u32 = 1000;
 /// Maximum length of a video that is converted. Its playlist has 21,000 segments.
 pub const VIDEO_MS_MAX: u32 = 12 * 3_600_000;
 /// A video whose packets end this much earlier than it says is cut off.

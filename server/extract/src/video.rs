@@ -7,7 +7,7 @@ use env::converter::{Converted, INPUT_PATH, MemoryFile};
 
 use crate::job::{ExtractError, Input};
 use crate::limits::{
-    AUDIO_BIT_RATE, DECODED_SIZE_MAX, FRAME_PIXEL_COUNT_MAX, SEGMENT_MS, SEGMENT_SIZE_MAX,
+    AUDIO_BIT_RATE, CLOCK_LEAD_MS, DECODED_SIZE_MAX, FRAME_PIXEL_COUNT_MAX, SEGMENT_MS, SEGMENT_SIZE_MAX,
     UNIFORM_SEGMENT_SIZE_MAX,
 };
 use crate::tools::{self, FFMPEG, FFPROBE, refusal};
@@ -25,8 +25,6 @@ pub(crate) const TONE_MAP: &str =
 const BRIEFLY: &str = "-analyzeduration 100000";
 /// Each segment counts its packets from 0, which a reader would otherwise take for a loss.
 const MARK_JUMP: &str = "-mpegts_flags initial_discontinuity";
-/// How far a segment's clock is ahead of the video's, so that none of its times is negative.
-const CLOCK_LEAD_MS: u32 = 1000;
 
 /// The samples in a frame of AAC, and in a millisecond.
 const AUDIO_FRAME: u32 = 1024;

@@ -27,7 +27,7 @@ use utoipa::IntoParams;
 
 use crate::app::App;
 use crate::files::entries::{Entry, etag};
-use crate::limits::WEB_ANCHORED_SIZE_MAX;
+use crate::limits::{DOWNLOAD_QUEUE_COUNT_MAX, WEB_ANCHORED_SIZE_MAX};
 use crate::problem::{Problem, Reason, Result};
 use crate::request::anchor::Anchor;
 use crate::request::checksums::mismatch_in;
@@ -217,8 +217,7 @@ pub async fn bytes_of(
     range: Range<u64>,
 ) -> Result<impl Stream<Item = Result<Bytes, Error>> + Send + 'static, Error> {
     let download = Download::open(blocks, opened, range.clone()).await?;
-    // The download reads ahead by itself, within the memory budget. What waits here is outside that.
-    let (sender, mut receiver) = mpsc::channel(1);
+    let (sender, mut receiver) = mpsc::channel(DOWNLOAD_QUEUE_COUNT_MAX);
     env::task::spawn(async move {
         let mut bytes = std::pin::pin!(download.read(range));
         while let Ok(room) = sender.reserve().await
