@@ -345,7 +345,7 @@ def test_what_two_typed_together_is_not_for_one_to_rewind(ann, bob, top):
         one.type("a").save()
         other.type("b").save()
     left = ann.cli.attempt("rewind", top, "--ago", "1h", "--by", "bob", "--yes")
-    assert (left.code, f"{top}/a.txt" in left) == (1, True)
+    assert (left.code, f"{top}/a.txt" in left) == (1, True), repr(left)
     assert ann.web.get(f"{top}/a.txt").text.count("a") == 4
 
 

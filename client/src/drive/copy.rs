@@ -73,7 +73,7 @@ impl Drive {
                 return Err(e);
             }
         }
-        let (top, mut count, mut failures) = (made[0].top.clone(), 0, Vec::new());
+        let (top, mut count, mut failures) = (made[0].top, 0, Vec::new());
         for part in made {
             count += part.folder_count;
             for result in self.copy_files(part).await? {

@@ -91,7 +91,13 @@ async fn run(session: &Session, path: &Path, args: &RewindArgs) -> Result<Outcom
         return Ok(if args.dry_run { outcome } else { with_verdict(outcome, &preview.tally, remedy) });
     }
     let jobs = rewind.start().await?.finish(&session.cluster).await?;
-    let (summary, id) = (jobs.summary(), jobs.first().id);
+    let (mut summary, id) = (jobs.summary(), jobs.first().id);
+    // A job only counts what it keeps. Without the names, the count and the exit code still say so.
+    if summary.tally.of(RewindAction::Keep) > 0
+        && let Ok(left) = rewind.preview().await
+    {
+        summary.items.extend(left.items.into_iter().filter(|item| item.action == RewindAction::Keep));
+    }
     let title =
         format!("rewound {} to {}: {}", printable(path.to_string()), time(at), changes(&summary.tally));
     let mut text = describe(&title, &summary, effects);
