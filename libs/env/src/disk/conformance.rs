@@ -220,13 +220,15 @@ fn links_and_modes(disk: &dyn Disk, root: &Path) {
     }
     assert!(disk.open(&at("l"), OpenMode::ReadEntry).is_err(), "a link is not followed");
 
-    let target = disk.metadata(&at("f")).unwrap();
+    let written = disk.metadata(&at("f")).unwrap().modified;
     for time in [Nanos(-1_500_000_001), Nanos(0), Nanos(4_102_444_800_123_456_789)] {
         for name in ["d", "f", "l"] {
             disk.set_attributes(&at(name), None, Some(time)).unwrap();
             assert_eq!(disk.metadata(&at(name)).unwrap().modified, time, "{name}");
         }
-        disk.set_attributes(&at("f"), None, Some(target.modified)).unwrap();
+        disk.set_attributes(&at("f"), None, Some(written)).unwrap();
+        let target = disk.metadata(&at("f")).unwrap();
+        assert_eq!(target.modified, written);
         disk.set_attributes(&at("l"), Some(0o600), Some(time)).unwrap();
         assert_eq!(disk.metadata(&at("f")).unwrap(), target, "a link is changed, not its target");
     }
