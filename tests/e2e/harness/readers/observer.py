@@ -226,19 +226,22 @@ class Observer:
 
     def _look(self, person: Reader, was_open: Set[str]) -> Look:
         look, opened = Look(), self._open[person.name]
-        inner = {item.entry.get("ns") for ns in opened for item in self._spaces[ns].items}
-        tops = tuple(ns for ns in opened if ns not in inner)
-        shared = self._ask(person, tops, "/shared")["namespaces"] if set(tops) - {person.home} else []
-        for ns in tops:
-            top = "" if ns == person.home else ns
-            if top and not any(row["ns"] == ns for row in shared):
-                deleted = Look()
-                self._walk(deleted, person, top, "/", ns, lambda ns, _: ns in opened)
-                look.seen |= {seen._replace(route=Route.DELETED) for seen in deleted.seen}
-                continue
-            reached = self._walk(look, person, top, "/", ns, lambda ns, _: ns in opened)
-            state = tuple((ns, self._spaces[ns].position) for ns in reached)
-            self._read_past(look, person, ns, state)
+        # A received folder whose place lies in a deleted one is still reached under *Shared*.
+        left = list(opened)
+        while tops := self._outermost(left):
+            shared = self._ask(person, tops, "/shared")["namespaces"] if set(tops) - {person.home} else []
+            left = [ns for ns in left if ns not in tops]
+            for ns in tops:
+                top = "" if ns == person.home else ns
+                if top and not any(row["ns"] == ns for row in shared):
+                    deleted = Look()
+                    self._walk(deleted, person, top, "/", ns, lambda ns, _: ns in opened)
+                    look.seen |= {seen._replace(route=Route.DELETED) for seen in deleted.seen}
+                    continue
+                reached = self._walk(look, person, top, "/", ns, lambda ns, _: ns in opened)
+                left = [ns for ns in left if ns not in reached]
+                state = tuple((ns, self._spaces[ns].position) for ns in reached)
+                self._read_past(look, person, ns, state)
         for ns in opened:
             self._read_activity(look, self._ask(person, None, "/activity", ns=ns, path="/"))
         for ns in set(self.namespaces) - set(opened):
@@ -253,6 +256,10 @@ class Observer:
             for hit in person.ask("/search", q=WORD, limit=1000).get("hits", []):
                 look.add(hit["entry"]["size"], Route.SEARCH, hit["entry"]["id"])
         return look
+
+    def _outermost(self, namespaces: Collection[str]) -> tuple[str, ...]:
+        inner = {item.entry.get("ns") for ns in namespaces for item in self._spaces[ns].items}
+        return tuple(ns for ns in namespaces if ns not in inner)
 
     def _walk(
         self, look: Look, reader: Reader, top: str, base: str, ns: str, opens: Callable[[str, str], bool]
