@@ -100,6 +100,8 @@ test('favourites and recent items follow a rename, and reach another browser', a
   await attic.click();
   await other.locator('.preview').getByText('tiles').waitFor();
   await other.keyboard.press('Escape');
+  await other.waitForURL('/favourites');
+  await other.goto('/files/House');
   await row('Garden', other).click({ button: 'right' });
   await other.getByRole('menuitem', { name: 'Unfavourite' }).click();
   await other.getByRole('link', { name: 'Favourites' }).click();

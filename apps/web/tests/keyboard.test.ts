@@ -90,6 +90,7 @@ test('remove and restore', async () => {
   await tabTo(/^grid Trash/);
   await press('Home');
   await page.getByRole('toolbar').waitFor();
+  await tabTo(/^button Restore$/);
   await press('Enter');
   await page.getByText('“list.txt” restored.').waitFor();
 });

@@ -53,7 +53,7 @@ test.for([
   ['saved from outside', save900],
 ] as const)('250 is not spliced with a 900 that was %s', async ([, change]) => {
   await stall(await asMember(), change);
-  await page.getByText('Your version is kept under “Conflicts”').waitFor();
+  await page.getByRole('dialog').getByText('Your version is kept under “Conflicts”').waitFor();
   await expectShown(page, priced(900));
   await expectFile(priced(900));
   expect((await conflicts()).map(({ mine }) => mine.size)).toEqual([priced(250).length]);
