@@ -203,7 +203,7 @@ def run_rewind() -> None:
         noticed = timed(until, lambda: phone.attempt("alarm", "list").code == 3, 0.1)
         print(f"alarm after {noticed:.1f} s", flush=True)
         attack.join()
-        until(lambda: laptop.sync.attempt("status", "--wait"), 1)
+        until(lambda: laptop.try_sync("status", "--wait") == 0, 1)
         laptop.quit()
         ages = [word for age in ("--every", "--hourly", "--daily", "--weekly") for word in (age, "0h")]
         laptop.cloudsync("policy", "set", *ages, "--newest", 1, "--yes")

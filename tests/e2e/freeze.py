@@ -183,7 +183,7 @@ class Freezer:
         self.write(other / "conflict", "theirs")
         self.write(box / "conflict", "mine")
         desktop("sync", "--once", other, "/box")
-        laptop("sync", "--once", box, "/box")
+        assert "synced, 1 conflict to resolve" in laptop.refusal("sync", "--once", box, "/box")
         self.write(box / "edited", "edited offline")
         (box / "deleted").unlink()
         desktop("put", "-", "/box/arrived", stdin=content("from the desktop"))

@@ -394,7 +394,8 @@ def check_synced_folder(node):
     assert "folder-restored" in laptop.attempt("-o", "json", *sync), "its state knows that it was copied"
     assert adopt(box), "the copy takes the original's place"
     kept = laptop.json("stat", "/box/docs/kept")
-    assert laptop.json(*sync)["folders"][0]["state"] == "synced", "sync resumes"
+    resumed = laptop.attempt("-o", "json", *sync)
+    assert (resumed.json()["folders"][0]["state"], resumed.code) == ("synced", 1), "sync resumes, with its conflict"
     assert laptop.json("stat", "/box/docs/kept") == kept, "an unchanged file is left alone"
     assert (box / "docs/kept").read_bytes() == content("docs/kept"), "and is still here"
     assert has(laptop, "/box/edited", "edited offline"), "an offline edit is sent"

@@ -202,6 +202,7 @@ def test_an_alarm_holds_the_suspect_changes_back(cluster, ann, answer):
     laptop.settle()
     [alarm] = eventually(lambda: ann.cli.attempt("-o", "json", "alarm", "list").json())
     assert alarm["device_name"] == "a"
+    assert eventually(lambda: laptop.cloudsync.attempt("sync", "--once", laptop.folder).code == 4), "nothing is held"
     ann.cli("put", "-", "/box/harmless", stdin="meanwhile")
     desk.start()
     assert eventually(lambda: desk.cloudsync.attempt("sync", "status", "--wait").code == 4)

@@ -127,7 +127,7 @@ def test_a_first_sync_keeps_both_of_two_differing_files(cluster):
     write(a.folder / "thesis.txt", "old")
     write(b.folder / "thesis.txt", "new")
     a.once()
-    first = b.once()
+    first = b.sync("--once", b.folder, "/box")
     [copy] = b.folder.glob("thesis (conflict, b, *).txt")
     assert copy.name in first, "the command names the second file"
     a.once()
@@ -140,11 +140,13 @@ def test_a_conflict_shows_on_every_device_until_it_is_resolved(pair):
     a, b = pair
     edit_on_both(a, b, "one", "two")
     b.quit()
-    assert b.sync.attempt("--once", "--strict", b.folder).code == 1, "--once --strict fails"
-    assert "synced, 2 conflicts to resolve" in b.once(), "without it, the conflicts are only reported"
+    for options in ((), ("--strict",)):
+        once = b.sync.attempt("--once", *options, b.folder)
+        assert (once.code, "synced, 2 conflicts to resolve" in once) == (1, True), repr(once)
     b.launch()
     for device in pair:
-        assert "synced, 2 conflicts to resolve" in device.settle(), "the status counts them, also after a restart"
+        status = device.sync.refusal("status", "--wait")
+        assert "synced, 2 conflicts to resolve" in status, "the status counts them, also after a restart"
         assert device.sync.attempt("status", "--strict").code == 1
     a.sync("resolve", "--theirs", "/box/one.bin")
     assert eventually(lambda: b.status()["open_conflicts"] == 1), "the count follows another device's decision"
@@ -172,7 +174,7 @@ def test_only_safe_formats_are_merged_and_merges_are_named(cluster):
         write(a.folder / name, first + base)
         write(b.folder / name, base + last)
     a.once()
-    status = b.once()
+    status = b.sync.refusal("--once", b.folder)
     merged = {"notes.txt", "fine.toml"}
     for name, (first, last) in edits.items():
         assert (b.folder / name).read_bytes() == first + base + (last if name in merged else b""), name

@@ -29,7 +29,7 @@ def test_directories_are_chosen_before_the_first_download(pair, work):
     options = ("--exclude", "./videos/", "--exclude", b.folder / "work/old")
     add(*options)
     assert "videos, work/old" in b.sync("list"), "the list shows them"
-    assert "excluded: videos" in b.once(*options), "the options can be repeated"
+    assert "excluded: videos" in b.sync("--once", b.folder, "/box", *options), "the options can be repeated"
     assert set(snapshot(b.folder)) == {"work", "work/new"}
     assert not list(b.folder.rglob("film")), "they were never downloaded, not even into the local trash"
     assert "sync exclude" in add.refusal("--exclude", "work"), "later, the option says what to use instead"

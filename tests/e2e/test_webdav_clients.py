@@ -230,7 +230,7 @@ def test_two_nextcloud_clients_and_sync_converge(cluster):
         cluster.acting_as(login)("policy", "set", "--hold")
     clients = [NextcloudClient(cluster.sandbox, Dav(url, "ann", tokens[0]), url[-5:], REMOTE) for url in urls[:2]]
     ours, rng = Device.join(cluster, "ann", "ours"), random.Random(int(os.environ.get("SEED", 1)))
-    syncs = [*(client.sync for client in clients), lambda: ours.sync.attempt("--once", ours.folder, REMOTE)]
+    syncs = [*(client.sync for client in clients), lambda: ours.try_sync("--once", ours.folder, REMOTE) == 0]
     assert all(sync() for sync in syncs)
     for folder in shared_folders:
         write(clients[0].folder / folder.removeprefix(f"{REMOTE}/") / "first", "allowed")

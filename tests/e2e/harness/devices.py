@@ -48,13 +48,22 @@ class Device:
         assert self.daemon.stop(signal.SIGTERM) == 0, self.daemon.output[-4000:]
         return True
 
-    def settle(self) -> Result:
+    def settle(self) -> bool:
         """Waits until the daemon has nothing left to do; fails if it has a problem."""
-        return self.sync("status", "--wait")
+        return self._catch_up("status", "--wait")
 
-    def once(self, *options: Argument) -> Result:
+    def once(self, *options: Argument) -> bool:
         """Syncs the folder with /box; fails if it has a problem."""
-        return self.sync("--once", self.folder, "/box", *options)
+        return self._catch_up("--once", self.folder, "/box", *options)
+
+    def try_sync(self, *arguments: Argument) -> int:
+        """Runs `--once` or `status --wait`, and returns its `transfer_code`."""
+        return transfer_code(self.cloudsync.attempt("-o", "json", "sync", *arguments))
+
+    def _catch_up(self, *arguments: Argument) -> bool:
+        result = self.cloudsync.attempt("-o", "json", "sync", *arguments)
+        assert transfer_code(result) == 0, repr(result)
+        return True
 
     def problems(self) -> dict[str, str]:
         """Syncs the folder, which must have problems, and returns their messages by path."""
@@ -74,6 +83,23 @@ class Device:
 
     def conflicts(self) -> Any:
         return self.cloudsync.json("sync", "conflicts")
+
+
+def transfer_code(result: Result) -> int:
+    """A sync's exit code apart from conflicts and alarms that hold nothing back, which the real one must count."""
+    folders = result.json()["folders"] if result.stdout else []
+    if not any(folder.get("alarms") or folder.get("open_conflicts") for folder in folders):
+        return result.code
+    needs_answer = any(folder["alarms"] or folder["guard"] for folder in folders)
+    assert result.code == (4 if needs_answer else 1), repr(result)
+
+    def code(folder: Any) -> int:
+        if folder["guard"] or (folder["alarms"] and folder["pending"]):
+            return 4
+        at_rest = "attention" if folder["alarms"] else "synced"
+        return int(bool(folder["state"] != at_rest or folder["error"] or folder["problem_count"]))
+
+    return max(map(code, folders))
 
 
 def losing_side(conflict: Any) -> list[Argument]:

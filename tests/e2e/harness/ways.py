@@ -184,7 +184,7 @@ class Sync(OnDisk):
         self.device.sync("--once", self.folder, self.top)
 
     def settle(self) -> bool:
-        return bool(self.device.sync.attempt("--once", self.folder, self.top))
+        return self.device.try_sync("--once", self.folder, self.top) == 0
 
 
 class Mounted(OnDisk):

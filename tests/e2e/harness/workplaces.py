@@ -78,7 +78,7 @@ class SyncedPlace(Workplace):
         return self.device.sync("status").text
 
     def settle(self) -> bool:
-        return bool(self.device.sync.attempt("status", "--wait"))
+        return self.device.try_sync("status", "--wait") == 0
 
 
 class MountedPlace(Workplace):

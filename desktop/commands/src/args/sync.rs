@@ -59,12 +59,12 @@ pub struct SyncArgs {
     /// What the directory is synced with.
     #[command(flatten)]
     pub binding: FolderBinding,
-    /// Sync until nothing is left to do, then exit; exit code 1 if anything is not synced, 4 if a safety
-    /// guard needs an answer
+    /// Sync until nothing is left to do, then exit; exit code 1 if anything is not synced or a conflict is
+    /// unresolved, 4 if a safety guard or an alarm needs an answer
     #[arg(long, requires = "dir")]
     pub once: bool,
-    /// With --once, also exit with 1 while a conflict is unresolved
-    #[arg(long, requires = "once")]
+    /// Has no effect; scripts for earlier releases pass it
+    #[arg(long, requires = "once", hide = true)]
     pub strict: bool,
     /// LAN peers.
     #[command(flatten)]
@@ -174,8 +174,7 @@ pub enum SyncCommand {
         /// First sync everything that has changed so far; exit codes as for `sync --once`
         #[arg(long)]
         wait: bool,
-        /// Exit with 1 if a conflict is unresolved or a file is held back or unsent, and with 4 if a safety guard
-        /// needs an answer
+        /// Use those exit codes without waiting
         #[arg(long)]
         strict: bool,
         /// Also list the latest changes

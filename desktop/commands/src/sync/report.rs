@@ -1,7 +1,7 @@
 //! Output of the `sync` commands. Pure.
 
 use ::sync::{Direction, FolderState, FolderStatus};
-use daemon::report::{DaemonReport, FolderReport, NO_FOLDERS};
+use daemon::report::{DaemonReport, NO_FOLDERS};
 use daemon::settings::{FolderEntry, SyncLimits};
 use serde_json::{Value, json};
 use types::printable;
@@ -12,9 +12,9 @@ use crate::output::{Outcome, Table, describe, size};
 /// What a command wants to know about the status.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct StatusView {
-    /// Sync has done what it can, so the exit code says whether everything is synced.
+    /// Sync has done what it can, so the exit code says whether anything is left.
     pub waits: bool,
-    /// The exit code says so in any case, and an open conflict counts against it.
+    /// The exit code says so even without waiting.
     pub is_strict: bool,
     /// The text lists the latest changes.
     pub has_recent: bool,
@@ -22,29 +22,19 @@ pub struct StatusView {
 
 /// The result of `sync status` and `sync --once`.
 pub fn status_outcome(report: &DaemonReport, view: StatusView) -> Outcome {
-    let exits = report
-        .folders
-        .iter()
-        .chain(report.mount.iter().filter(|_| view.is_strict))
-        .map(|folder| exit_for(folder, view.is_strict));
+    let exits = report.folders.iter().chain(&report.mount).map(|folder| exit_for(&folder.status));
     let exit = exits.max().filter(|_| view.waits || view.is_strict).unwrap_or_default();
     Outcome { exit, ..Outcome::ok(report.text(view.has_recent), json!(report)) }
 }
 
-fn exit_for(folder: &FolderReport, is_strict: bool) -> Exit {
-    let FolderStatus { open_conflicts, pending, held, problem_count, .. } = folder.status;
-    match &folder.status {
-        FolderStatus { guard: Some(_), .. } => Exit::Unsafe,
-        FolderStatus { alarms, .. } if !alarms.is_empty() && (is_strict || pending > 0) => Exit::Unsafe,
-        // The alarm holds nothing back here.
-        FolderStatus { alarms, state: FolderState::Attention, error: None, .. }
-            if !alarms.is_empty() && held + problem_count == 0 =>
-        {
-            Exit::Ok
-        }
-        _ if is_strict && [open_conflicts, pending, held, problem_count] != [0; 4] => Exit::Error,
-        FolderStatus { state: FolderState::Synced, .. } => Exit::Ok,
-        _ => Exit::Error,
+fn exit_for(status: &FolderStatus) -> Exit {
+    let left = [status.open_conflicts, status.pending, status.held, status.problem_count];
+    if status.guard.is_some() || !status.alarms.is_empty() {
+        Exit::Unsafe
+    } else if status.state == FolderState::Synced && left == [0; 4] {
+        Exit::Ok
+    } else {
+        Exit::Error
     }
 }
 
@@ -115,6 +105,7 @@ pub fn limits_outcome(limits: SyncLimits) -> Outcome {
 #[cfg(test)]
 mod tests {
     use ::sync::{ActiveTransfer, ActivityKind, Guard, RecentChange, SyncProblem};
+    use daemon::report::FolderReport;
     use expect_test::expect;
 
     use super::*;
@@ -153,7 +144,7 @@ mod tests {
               merged: a.txt
         "#]]
         .assert_eq(&status_outcome(&report, StatusView::default()).text);
-        assert_eq!([exit(&report, true, false), exit(&report, true, true)], [Exit::Ok, Exit::Error]);
+        assert_eq!([exit(&report, true, false), exit(&report, true, true)], [Exit::Error; 2]);
     }
 
     #[test]

@@ -67,9 +67,9 @@ class Replica:
         return {path.removeprefix(top): self.knew.pop(path) for path in list(self.knew) if is_within(path, top)}
 
     def sync(self) -> int:
-        """Returns the exit code."""
+        """Returns the exit code, apart from open conflicts."""
         if isinstance(self.app, Device):
-            return self.app.sync.attempt("--once", self.app.folder).code
+            return self.app.try_sync("--once", self.app.folder)
         return min(self.app.retry().code, 1)
 
     def answer_guard(self) -> int:
@@ -78,7 +78,7 @@ class Replica:
         self.app.launch("daemon", "--page", "off", "--no-tray")
         self.app.sync.attempt("status", "--wait")
         self.app.sync.attempt("resume", "--restore", self.app.folder)
-        code = self.app.sync.attempt("status", "--wait").code
+        code = self.app.try_sync("status", "--wait")
         self.app.quit()
         return code
 
