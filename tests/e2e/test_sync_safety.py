@@ -77,6 +77,8 @@ def test_ignore_rules_arrive_before_the_first_upload(cluster):
 
 def test_a_program_keeps_the_file_that_it_writes(cluster):
     a, b = synced_pair(cluster)
+    write(a.folder / "log", "")
+    a.settle()
     with (a.folder / "log").open("ab", buffering=0) as log:
         log.write(b"a\n")
         assert eventually(lambda: (b.folder / "log").read_text() == "a\n"), "an open file is uploaded"
@@ -102,6 +104,8 @@ def test_a_program_keeps_the_file_that_it_writes(cluster):
 @pytest.mark.parametrize("is_stopped", [False, True], ids=["running", "stopped"])
 def test_writes_through_a_mapping_arrive(cluster, is_stopped):
     a, b = synced_pair(cluster)
+    write(a.folder / "mapped", "")
+    a.settle()
     with write(a.folder / "mapped", bytes(64 << 10)).open("r+b") as file, mmap.mmap(file.fileno(), 0) as memory:
         memory[:5] = b"FIRST"
         assert eventually(lambda: (b.folder / "mapped").read_bytes()[:5] == b"FIRST")

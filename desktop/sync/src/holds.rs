@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use client::LeavingShares;
 use env::time::Instant;
 use rules::closed_copies::CopyFinder;
-use types::{NamespaceId, Result};
+use types::{NamespaceId, Nanos, Result};
 
 use crate::git_steps::GitSteps;
 use crate::item::ItemId;
@@ -18,6 +18,8 @@ use crate::remote::LinkedItems;
 pub struct Holds {
     /// The items that wait for a program or the user, each with the directory in which that would show.
     pub blocked: BTreeMap<ItemId, PathBuf>,
+    /// Since when programs have been writing new files. It stands in for a birth time that is not recorded.
+    pub writing_since: BTreeMap<ItemId, Nanos>,
     /// The ignore files that may be newer in the cluster.
     pub rule_files: BTreeSet<ItemId>,
     /// An ignore file has been downloaded since the last scan.
@@ -79,6 +81,7 @@ impl Holds {
     /// Drops the state kept for an item.
     pub fn forget(&mut self, id: ItemId) {
         self.blocked.remove(&id);
+        self.writing_since.remove(&id);
         self.surveys.remove(&id);
         self.moved.remove(&id);
         self.git.forget(id);

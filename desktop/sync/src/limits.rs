@@ -14,8 +14,12 @@ pub const HINT_COUNT_MAX: usize = 50_000;
 pub const WRITE_QUIET_TIME: Duration = Duration::from_secs(2);
 /// or after this long if the writes go on.
 pub const WRITE_WAIT_MAX: Duration = Duration::from_secs(30);
-/// A partial file that is still open has rested after this long, which outlasts a download's stalls.
+/// A new or partial file that is still open has rested after this long, which outlasts the stalls of a copy or a download.
 pub const OPEN_REST_TIME: Duration = Duration::from_secs(60);
+/// A new file that has grown by fewer bytes per second is taken for a log, and not for a copy that will end.
+pub const COPY_SPEED_MIN: u64 = 10_000;
+/// So is one that is still growing after this long.
+pub const COPY_TIME_MAX: Duration = Duration::from_secs(24 * 3600);
 /// A program's working file that nobody has touched for this long was left behind, and is reported.
 pub const ABANDONED_TIME: Duration = Duration::from_secs(24 * 3600);
 /// Timestamp resolution of most file systems: two kernel ticks at 100 Hz.

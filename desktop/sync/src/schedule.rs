@@ -159,6 +159,13 @@ impl Schedule {
         self.retries.entry(id).or_default().is_blocked = true;
     }
 
+    /// Ends the report of what an item was blocked by. Other failures keep their delay.
+    pub fn unblock(&mut self, id: ItemId) {
+        if self.retries.get(&id).is_some_and(|retry| retry.is_blocked) {
+            self.succeed(id);
+        }
+    }
+
     /// Forgets an item's failures.
     pub fn succeed(&mut self, id: ItemId) {
         self.set_due(id, None);

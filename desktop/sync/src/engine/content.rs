@@ -7,6 +7,7 @@ use std::sync::atomic::AtomicU64;
 use client::{Outline, Previous, StoredFile};
 use env::OpenMode;
 use env::mutant::Mutant;
+use env::time::Duration;
 use futures::future::{BoxFuture, FutureExt};
 use proto::namespace::Kind;
 use types::limits::INLINE_SIZE_MAX;
@@ -18,8 +19,9 @@ use crate::database::{is_database, side_file};
 use crate::failure::{StepFailure, StepResult, disk_is_full};
 use crate::item::{Data, Fingerprint, Item, ItemId, Side};
 use crate::limits::{
-    EMPTY_FILE_DELAY, FREE_SPACE_MIN, LARGE_TRANSFER_COUNT_MAX, SINGLE_SYNC_COUNT_MAX, SMALL_FILE_SIZE_MAX,
-    SMALL_TRANSFER_COUNT_MAX, SPACE_RETRY_DELAY, TORN_READ_COUNT_MAX, WRITE_QUIET_TIME, WRITE_WAIT_MAX,
+    COPY_SPEED_MIN, COPY_TIME_MAX, EMPTY_FILE_DELAY, FREE_SPACE_MIN, LARGE_TRANSFER_COUNT_MAX,
+    OPEN_REST_TIME, SINGLE_SYNC_COUNT_MAX, SMALL_FILE_SIZE_MAX, SMALL_TRANSFER_COUNT_MAX, SPACE_RETRY_DELAY,
+    TORN_READ_COUNT_MAX, WRITE_QUIET_TIME, WRITE_WAIT_MAX,
 };
 use crate::schedule::WaitReason;
 use crate::status::ActivityKind;
@@ -102,8 +104,10 @@ impl Engine {
         {
             return Ok(Some(stored));
         }
+        self.check_complete(id, item)?;
         let keeps_changing = self.keeps_changing(id)?;
         let source = self.source(id, item, keeps_changing)?;
+        self.schedule.unblock(id);
         let Fingerprint { size, modified, .. } = source.fingerprint;
         if size <= INLINE_SIZE_MAX as u64 && !keeps_changing {
             let Some(stored) = self.read_in_step(|| source.inline())? else {
@@ -260,6 +264,29 @@ impl Engine {
 
     fn note_torn_read(&mut self, id: ItemId) {
         self.torn_reads.entry(id).or_insert((0, self.now)).0 += 1;
+    }
+
+    /// Fails while a new file is probably being copied here: other devices would get a part of it under its real name.
+    fn check_complete(&mut self, id: ItemId, item: &Item) -> StepResult {
+        let Some(Fingerprint { born, size, modified, changed, .. }) =
+            item.fingerprint.filter(|_| item.remote.is_none())
+        else {
+            return Ok(());
+        };
+        let now = Nanos::from(self.env.clock.wall());
+        let age = |time: Nanos| Duration::from_nanos(now.0.abs_diff(time.0));
+        if age(modified).min(age(changed)) >= OPEN_REST_TIME
+            || !self.folder.volume.has_writer(&self.folder.path(&self.store, id)?)
+        {
+            return Ok(());
+        }
+        let since = if born == Nanos(0) { *self.holds.writing_since.entry(id).or_insert(now) } else { born };
+        if age(since) >= Duration::from_secs(size / COPY_SPEED_MIN).clamp(OPEN_REST_TIME, COPY_TIME_MAX) {
+            return Ok(());
+        }
+        let text =
+            "a program is still writing this new file: it waits for that program to close it or to pause";
+        Err(StepFailure::Blocked(text.to_owned()))
     }
 
     /// Whether a file never rests, so that what it has so far should be uploaded.

@@ -3,7 +3,7 @@
 use chunk::manifest::Manifest;
 use env::Disk;
 use env::time::{Duration, sleep};
-use env::volume::Volume;
+use env::volume::{Hint, Volume};
 use proto::namespace::{Attributes, Expect, NewContent, Op};
 use rules::limits::GIT_FINISH_TIME;
 use types::Nanos;
@@ -11,7 +11,8 @@ use types::Nanos;
 use super::pair::{path, settle, with_pair};
 use crate::FolderState::{Attention, Synced};
 use crate::status::ActivityKind;
-use crate::testing::Personality::Ext4;
+use crate::testing::Personality::{Ext4, Ntfs};
+use crate::testing::SimDevice;
 
 const DATABASE: &str = "SQLite format 3\0";
 const GIT_CONFIG: &str = "[core]\n\trepositoryformatversion = 0\n\tnote = secret\n";
@@ -21,6 +22,7 @@ fn an_open_file_is_neither_replaced_nor_deleted() {
     for is_deleted in [false, true] {
         with_pair(Ext4, async |pair| {
             pair.a.write("log", "a");
+            settle().await;
             let inode = pair.a.open("log");
             settle().await;
             if is_deleted {
@@ -45,10 +47,66 @@ fn an_open_file_is_neither_replaced_nor_deleted() {
     }
 }
 
+/// Writes to a file without closing it.
+fn append(device: &SimDevice, relative: &str, size: usize) {
+    device.user(|files| {
+        let inode = files.lookup(&path(relative))?;
+        files.inode(inode).bytes.extend(std::iter::repeat_n(b'.', size));
+        files.touch(inode, true);
+        files.hint(&path(relative), Hint::Writing);
+        Ok(())
+    });
+}
+
+#[test]
+fn a_new_file_waits_for_the_end_of_a_slow_copy() {
+    for personality in [Ext4, Ntfs] {
+        with_pair(personality, async |pair| {
+            pair.b.write("film", "");
+            pair.b.open("film");
+            for second in 1..=120 {
+                append(&pair.b, "film", 40_000);
+                sleep(Duration::from_secs(if second % 40 == 0 { 20 } else { 1 })).await;
+                assert!(pair.a.snapshot().is_empty(), "{personality:?} after {second} writes");
+            }
+            assert!(
+                pair.b.problems().starts_with("film: a program is still writing"),
+                "{}",
+                pair.b.problems()
+            );
+            pair.b.close("film");
+            settle().await;
+            assert_eq!(pair.a.snapshot()["film"].1.len(), 120 * 40_000);
+            assert_eq!((pair.version_count("film"), pair.b.status().state), (1, Synced));
+        });
+    }
+}
+
+#[test]
+fn a_new_log_is_synced_while_it_stays_open() {
+    for (personality, line_count) in [(Ext4, 1_usize), (Ext4, 120), (Ntfs, 1), (Ntfs, 120)] {
+        with_pair(personality, async |pair| {
+            pair.b.write("log", "");
+            pair.b.open("log");
+            for line in 0..120 {
+                if line < line_count {
+                    append(&pair.b, "log", 1);
+                }
+                sleep(Duration::from_secs(5)).await;
+            }
+            let half = format!("log:{}", ".".repeat(line_count.div_ceil(2)));
+            assert!(pair.a.listing().starts_with(&half), "{personality:?}: {}", pair.a.listing());
+            assert_eq!(pair.b.problems(), "");
+        });
+    }
+}
+
 #[test]
 fn a_write_through_a_mapping_arrives_even_if_its_close_goes_unseen() {
     for case in ["event", "no event", "not running", "asked"] {
         with_pair(Ext4, async |pair| {
+            pair.a.write("f", "START");
+            settle().await;
             pair.a.write("f", "FIRST");
             pair.a.open("f");
             pair.expect("f:FIRST").await;
@@ -91,7 +149,7 @@ fn a_database_waits_for_its_log_and_never_meets_another_devices() {
 fn two_commits_on_one_branch_both_stay_reachable() {
     with_pair(Ext4, async |pair| {
         [".git", ".git/logs", ".git/refs", ".git/refs/heads"].iter().for_each(|dir| pair.a.mkdir(dir));
-        let commit = |device: &crate::testing::SimDevice, tip: &str| {
+        let commit = |device: &SimDevice, tip: &str| {
             device.write(".git/refs/heads/main", &format!("{}\n", tip.repeat(40)));
             device.write(
                 ".git/logs/HEAD",
