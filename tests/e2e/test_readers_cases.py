@@ -209,7 +209,7 @@ def test_the_copy_of_a_closed_folder_is_closed(people, top, closed):
     assert reads(dee, namespace_of(ann, f"{top}/2027/hr"), "/s") == "salaries"
     ann.cli("cp", "-r", f"{top}/2026", f"{top}-own")
     assert reads(dee, namespace_of(ann, f"{top}-own/hr"), "/s") is None
-    assert "closed to you" in bob.cli("cp", "-r", f"{top}/2026", f"{top}/2028")
+    assert "closed to you" in bob.cli.refusal("cp", "-r", f"{top}/2026", f"{top}/2028")
     assert ann.web.names(f"{top}/2028") == ["plan"]
 
 

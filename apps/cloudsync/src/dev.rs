@@ -138,6 +138,7 @@ async fn status(cluster: &DevCluster) -> Result<Outcome> {
             json: json!({ "processes": values, "cluster": Value::Null }),
             warnings: vec![format!("the cluster does not answer: {}", e.message())],
             exit: Exit::Error,
+            left: Vec::new(),
         },
     })
 }

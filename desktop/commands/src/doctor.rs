@@ -68,7 +68,7 @@ pub fn report(findings: &[Finding]) -> Outcome {
     }
     let wrong = findings.iter().filter(|finding| finding.remedy.is_some()).count();
     let exit = if wrong == 0 { Exit::Ok } else { Exit::Degraded };
-    Outcome { text, json: values(findings), warnings: Vec::new(), exit }
+    Outcome { text, json: values(findings), warnings: Vec::new(), exit, left: Vec::new() }
 }
 
 fn values(findings: &[Finding]) -> Value {

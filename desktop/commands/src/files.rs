@@ -44,7 +44,7 @@ use serde_json::{Value, json};
 use types::{Error, ErrorKind, Path, Result, counted, printable};
 
 use crate::args::Remote;
-use crate::exit::{Exit, kind_name};
+use crate::exit::kind_name;
 use crate::output::{self, Outcome};
 
 /// Maximum number of failures listed per reason in text output. JSON output lists all of them.
@@ -163,8 +163,10 @@ fn transfer_outcome<const N: usize>(
         "more_failures": report.more_failures,
     });
     more.iter().for_each(|(name, value)| json[name] = json!(value));
-    let exit = if failure_count == 0 { Exit::Ok } else { Exit::Error };
-    Outcome { text, json, warnings: warnings(what, report), exit }
+    let skipped =
+        report.skipped.iter().map(|(path, why)| format!("{} is {why}: not stored", printable(path)));
+    let warnings = truncate_lines(skipped.collect(), "skipped");
+    Outcome { warnings, ..Outcome::ok(text, json) }.leaving(left_out(what, report))
 }
 
 /// A local path for JSON, exact if it is valid UTF-8.
@@ -185,11 +187,8 @@ fn by_kind(report: &TreeReport) -> String {
 }
 
 /// Lists the first failures of each kind and counts the rest.
-fn warnings(what: &str, report: &TreeReport) -> Vec<String> {
-    let mut lines = Vec::new();
-    let skipped =
-        report.skipped.iter().map(|(path, why)| format!("{} is {why}: not stored", printable(path)));
-    lines.extend(truncate_lines(skipped.collect(), "skipped"));
+fn left_out(what: &str, report: &TreeReport) -> Vec<Error> {
+    let mut left = Vec::new();
     for kind in ErrorKind::ALL {
         let of_kind = report.failures.iter().filter(|(_, e)| e.kind() == kind);
         let (mut named, mut last) = (Vec::new(), None);
@@ -198,12 +197,12 @@ fn warnings(what: &str, report: &TreeReport) -> Vec<String> {
             let why = if is_same { "the same" } else { error.message() };
             named.push(format!("{what} {}: {why}", printable(path)));
         }
-        lines.extend(truncate_lines(named, &kind.to_string()));
+        left.extend(truncate_lines(named, &kind.to_string()).into_iter().map(|line| Error::new(kind, line)));
     }
     if report.more_failures > 0 {
-        lines.push(format!("and {} more", report.more_failures));
+        left.push(Error::invalid(format!("and {} more", report.more_failures)));
     }
-    lines
+    left
 }
 
 /// An error message without its numbers, for grouping similar failures.
@@ -272,6 +271,6 @@ mod tests {
             "put b: the same",
             "put c: another version is there",
         ];
-        assert_eq!(warnings("put", &report), want);
+        assert_eq!(Outcome::default().leaving(left_out("put", &report)).reasons(), want);
     }
 }

@@ -10,7 +10,7 @@ use types::{Error, Result, escape_control_chars, printable};
 pub use device::text::{day, file_time, length, size, span, time};
 pub use json::with_strings;
 
-use crate::exit::Exit;
+use crate::exit::{self, Exit, Failure};
 
 /// How a command prints its result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -21,23 +21,42 @@ pub enum Format {
     Json,
 }
 
-/// A command's result.
+/// What a command has done, and what it has left. Its output and its exit code come from nothing else.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Outcome {
     /// Text for standard output; may be empty. Names in it are [`printable`].
     pub text: String,
     /// JSON for standard output; `Null` prints nothing.
     pub json: Value,
-    /// Non-fatal errors, for standard error.
+    /// What was asked for and not done. Each goes to standard error in either format, and fails the command.
+    pub left: Vec<Failure>,
+    /// Remarks for people, on standard error.
     pub warnings: Vec<String>,
-    /// The exit code of the process.
+    /// The exit code if nothing is left; see [`Outcome::code`].
     pub exit: Exit,
 }
 
 impl Outcome {
     /// A success without warnings.
     pub fn ok(text: impl Into<String>, json: Value) -> Self {
-        Self { text: text.into(), json, warnings: Vec::new(), exit: Exit::Ok }
+        Self { text: text.into(), json, ..Self::default() }
+    }
+
+    /// Adds the reasons for which parts of the work were not done.
+    #[must_use]
+    pub fn leaving(mut self, reasons: impl IntoIterator<Item = Error>) -> Self {
+        self.left.extend(reasons.into_iter().map(Failure::from));
+        self
+    }
+
+    /// The exit code of the process.
+    pub fn code(&self) -> Exit {
+        self.left.iter().map(|failure| failure.exit).fold(self.exit, Exit::max)
+    }
+
+    #[cfg(test)]
+    pub(crate) fn reasons(&self) -> Vec<&str> {
+        self.left.iter().map(|failure| failure.error.message()).collect()
     }
 
     /// Marks the result as possibly stale, on standard error and in each JSON value.
@@ -68,7 +87,7 @@ impl Outcome {
             }
         };
         write_out(text.as_bytes())?;
-        // JSON output already includes the errors.
+        self.left.iter().for_each(|failure| print_error(format, &failure.error));
         if format == Format::Table {
             for complaint in &self.warnings {
                 // There is nowhere to report a closed standard error.
@@ -77,6 +96,16 @@ impl Outcome {
         }
         Ok(())
     }
+}
+
+/// Writes one line to standard error.
+pub(crate) fn print_error(format: Format, error: &Error) {
+    let line = match format {
+        Format::Table => exit::as_line(error),
+        Format::Json => exit::as_json(error),
+    };
+    // There is nowhere to report a closed standard error.
+    let _ = writeln!(io::stderr(), "{line}");
 }
 
 /// One value of `-o json`, with its newline.
@@ -201,6 +230,14 @@ mod tests {
     fn descriptions_line_up() {
         let text = describe(&[("path", "/a".to_owned()), ("modified", "now".to_owned())]);
         assert_eq!(text, "path      /a\nmodified  now\n");
+    }
+
+    #[test]
+    fn whatever_is_left_fails_the_command() {
+        let done = Outcome::ok("stored", Value::Null);
+        let partly = done.clone().leaving([Error::denied("no")]);
+        let refused = Outcome { exit: Exit::Unsafe, ..partly.clone() };
+        assert_eq!([done.code(), partly.code(), refused.code()], [Exit::Ok, Exit::Error, Exit::Unsafe]);
     }
 
     #[test]

@@ -14,7 +14,7 @@ use crate::exit::{self, Exit};
 use crate::invocation::{Invocation, Program};
 use crate::limits::CLIENT_BLOCKING_THREAD_COUNT_MAX;
 use crate::log::{self, Logging};
-use crate::output::{Format, Outcome};
+use crate::output::{Format, Outcome, print_error};
 use crate::sync;
 
 /// Parses the arguments, starts the log and the runtime, calls `run` and prints its outcome.
@@ -53,7 +53,7 @@ pub fn main(
         Ok(outcome)
     });
     match outcome {
-        Ok(outcome) => ExitCode::from(outcome.exit as u8),
+        Ok(outcome) => ExitCode::from(outcome.code() as u8),
         Err(failure) => {
             print_error(format, &namespace.named(resolved.get().copied(), failure.error));
             if let Some(signal) = failure.exit.signal() {
@@ -64,19 +64,10 @@ pub fn main(
     }
 }
 
-fn print_error(format: Format, error: &Error) {
-    let line = match format {
-        Format::Table => exit::as_line(error),
-        Format::Json => exit::as_json(error),
-    };
-    // There is nowhere to report a closed standard error.
-    let _ = writeln!(std::io::stderr(), "{line}");
-}
-
 /// Prints help as a success, and other parser output as a usage error.
 fn explain_usage(error: clap::Error) -> ExitCode {
     if !error.use_stderr() {
-        let _ = error.print(); // As above.
+        let _ = error.print(); // There is nowhere to report a closed output.
         return ExitCode::from(Exit::Ok as u8);
     }
     let args: Vec<OsString> = std::env::args_os().collect();

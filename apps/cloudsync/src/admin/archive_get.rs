@@ -4,7 +4,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use backup::archive::{ArchivedEntry, ArchivedFiles, RecoveryGoal, ScratchSpace, Timeline};
-use commands::exit::Exit;
 use commands::output::{Outcome, size, time};
 use device::NamespaceRef;
 use env::Env;
@@ -46,11 +45,13 @@ pub async fn get(
     let top = (dest, files.folder_attributes(id, path)?);
     let report = Box::pin(client::download_walk(env, entries, top, ARCHIVE_FILES_IN_FLIGHT)).await?;
 
-    let failure = |(path, e): &(PathBuf, Error)| {
-        format!("{}: {}", printable(path.strip_prefix(dest).unwrap_or(path)), e.message())
-    };
-    let mut failures = Vec::from_iter(report.failures.iter().map(failure));
-    failures.extend((report.more_failures > 0).then(|| format!("and {} more", report.more_failures)));
+    let failure =
+        |(path, e): &(PathBuf, Error)| e.clone().context(printable(path.strip_prefix(dest).unwrap_or(path)));
+    let mut left = Vec::from_iter(report.failures.iter().map(failure));
+    left.extend(
+        (report.more_failures > 0).then(|| Error::invalid(format!("and {} more", report.more_failures))),
+    );
+    let failures = Vec::from_iter(left.iter().map(|e| e.message().to_owned()));
     let then = files.recovery().then.time;
     let text = format!(
         "read {} ({}) of {} into {}, {} unchanged",
@@ -67,7 +68,6 @@ pub async fn get(
         "bytes": report.bytes,
         "failures": failures,
     });
-    let exit = if failures.is_empty() { Exit::Ok } else { Exit::Error };
-    failures.extend(files.recovery().damage.iter().map(|e| e.message().to_owned()));
-    Ok(Outcome { text, json, warnings: failures, exit })
+    let warnings = Vec::from_iter(files.recovery().damage.iter().map(|e| e.message().to_owned()));
+    Ok(Outcome { warnings, ..Outcome::ok(text, json) }.leaving(left))
 }

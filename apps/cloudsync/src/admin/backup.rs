@@ -61,7 +61,7 @@ pub async fn run(
                 json!({ "place": place, "name": name, "rows": record.row_count(), "size": record.size() });
             let warnings = passed_over(damaged, &name);
             let exit = if warnings.is_empty() { Exit::Ok } else { Exit::Degraded };
-            Ok(Outcome { text, json, warnings, exit })
+            Ok(Outcome { text, json, warnings, exit, left: Vec::new() })
         }
         AdminBackup::Restore(request) => run_restore(env, request).await,
     }
@@ -127,7 +127,7 @@ async fn list_automatic(session: &Session) -> exit::Result<Outcome> {
     let listed = listing(found);
     warnings.extend(listed.warnings);
     let exit = if warnings.is_empty() { Exit::Ok } else { Exit::Degraded };
-    Ok(Outcome { warnings, exit, text: listed.text, json: listed.json })
+    Ok(Outcome { warnings, exit, text: listed.text, json: listed.json, left: Vec::new() })
 }
 
 fn listing(found: Vec<(String, BackupInfo)>) -> Outcome {
@@ -150,7 +150,7 @@ fn listing(found: Vec<(String, BackupInfo)>) -> Outcome {
     }
     let exit = if warnings.is_empty() { Exit::Ok } else { Exit::Degraded };
     let json = found.iter().map(|(place, info)| as_json(place, info)).collect();
-    Outcome { text: table.render(), json, warnings, exit }
+    Outcome { text: table.render(), json, warnings, exit, left: Vec::new() }
 }
 
 /// A valid backup always has rows.

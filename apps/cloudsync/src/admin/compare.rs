@@ -166,7 +166,7 @@ fn outcome(found: &[Comparison]) -> Outcome {
     let problems: Vec<String> = found.iter().flat_map(Comparison::problems).collect();
     problems.iter().for_each(|problem| text.push_str(&format!("! {problem}\n")));
     let exit = if problems.is_empty() { Exit::Ok } else { Exit::Degraded };
-    Outcome { text, json: Value::Array(values), warnings: Vec::new(), exit }
+    Outcome { text, json: Value::Array(values), warnings: Vec::new(), exit, left: Vec::new() }
 }
 
 #[cfg(test)]

@@ -118,5 +118,5 @@ pub async fn scrub(session: &Session, order: ScrubAction, disk: Option<DiskId>) 
         }
     }
     let (text, json) = (table.render(), serde_json::Value::Array(values));
-    Ok(Outcome { text, json, warnings: Vec::new(), exit: Exit::Ok })
+    Ok(Outcome { text, json, warnings: Vec::new(), exit: Exit::Ok, left: Vec::new() })
 }

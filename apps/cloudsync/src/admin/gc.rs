@@ -107,7 +107,7 @@ fn describe(status: &GcStatus) -> Outcome {
         "excess": ledger.excess,
         "cycles": ledger.cycles.iter().map(as_json).collect::<Vec<_>>(),
     });
-    Outcome { text, json, warnings, exit }
+    Outcome { text, json, warnings, exit, left: Vec::new() }
 }
 
 fn row(done: &GcCycle) -> [String; 7] {

@@ -78,7 +78,7 @@ fn describe(reports: &[NodeHealing], storm: Option<&str>) -> Outcome {
     };
     let exit = if is_complete { Exit::Ok } else { Exit::Degraded };
     let json = json!({ "disks": values, "slots": slots, "aside": aside, "storm": storm });
-    Outcome { text, json, warnings, exit }
+    Outcome { text, json, warnings, exit, left: Vec::new() }
 }
 
 fn row(disk: DiskId, node: NodeId, healing: &DiskHealing) -> [String; 10] {

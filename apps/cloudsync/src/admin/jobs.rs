@@ -91,7 +91,7 @@ fn report(cluster: &ClusterJobs) -> Outcome {
     }
     let json = json!({ "nodes": cluster.nodes.iter().map(node_json).collect::<Vec<_>>() });
     let exit = if warnings.is_empty() { Exit::Ok } else { Exit::Degraded };
-    Outcome { text, json, warnings, exit }
+    Outcome { text, json, warnings, exit, left: Vec::new() }
 }
 
 fn row(node: NodeId, jobs: &NodeJobs) -> [String; 10] {

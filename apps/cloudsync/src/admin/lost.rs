@@ -82,7 +82,7 @@ fn with_missing(listed: Outcome, missing: Option<String>) -> Outcome {
     } else {
         listed.text
     };
-    Outcome { text, json: listed.json, warnings: vec![missing], exit: Exit::Degraded }
+    Outcome { text, json: listed.json, warnings: vec![missing], exit: Exit::Degraded, left: Vec::new() }
 }
 
 fn outcome(lost: &BTreeSet<ChunkId>, versions: &[LostVersion], unchecked: u64) -> Outcome {
@@ -136,7 +136,7 @@ fn outcome(lost: &BTreeSet<ChunkId>, versions: &[LostVersion], unchecked: u64) -
         "unnamed": unnamed,
         "unchecked_groups": unchecked,
     });
-    Outcome { text, json, warnings: Vec::new(), exit: Exit::Degraded }
+    Outcome { text, json, warnings: Vec::new(), exit: Exit::Degraded, left: Vec::new() }
 }
 
 fn as_json(version: &LostVersion) -> Value {

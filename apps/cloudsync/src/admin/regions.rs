@@ -179,6 +179,7 @@ fn list(status: &ClusterStatus) -> Outcome {
         json: values.into(),
         warnings: missing_chunks(map).into_iter().collect(),
         exit,
+        left: Vec::new(),
     }
 }
 

@@ -56,6 +56,7 @@ pub fn recover(env: &Env, config: &Path, lost: &[u64], yes: bool) -> exit::Resul
             json: json!({ "recovered": false, "partitions": values }),
             warnings: vec![format!("{DATA_LOSS_WARNING} Add --yes to do it.")],
             exit: Exit::Unsafe,
+            left: Vec::new(),
         });
     }
     let lost = if lost.is_empty() { stopped.others() } else { lost.iter().copied().map(NodeId).collect() };

@@ -88,7 +88,7 @@ pub fn cluster_with_archive(
         "problems": health.problems,
         "notes": health.notes,
     });
-    Outcome { text, json, warnings: Vec::new(), exit }
+    Outcome { text, json, warnings: Vec::new(), exit, left: Vec::new() }
 }
 
 /// The age of the newest automatic backup, in words.
@@ -216,7 +216,7 @@ pub fn nodes(status: &ClusterStatus) -> Outcome {
             "problem": problem,
         }));
     }
-    Outcome { text: table.render(), json: Value::Array(values), warnings: Vec::new(), exit }
+    Outcome { text: table.render(), json: Value::Array(values), warnings: Vec::new(), exit, left: Vec::new() }
 }
 
 fn led_by(heartbeat: Option<&Heartbeat>) -> Vec<PartitionId> {
@@ -246,7 +246,7 @@ pub fn disks(status: &ClusterStatus) -> Outcome {
     if !warnings.is_empty() {
         exit = Exit::Degraded;
     }
-    Outcome { text: table.render(), json: Value::Array(values), warnings, exit }
+    Outcome { text: table.render(), json: Value::Array(values), warnings, exit, left: Vec::new() }
 }
 
 fn disk(status: &ClusterStatus, id: DiskId) -> ([String; 13], Value, bool) {

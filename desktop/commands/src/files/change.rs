@@ -7,10 +7,10 @@ use device::Session;
 use proto::namespace::{Attributes, Entry, Expect, NewContent, Op};
 use proto::retention::RetentionFound;
 use serde_json::{Value, json};
-use types::{Error, Millis, Name, Nanos, Path, VersionId, escape_control_chars, printable};
+use types::{Error, Millis, Name, Nanos, Path, VersionId, counted, escape_control_chars, printable};
 
 use crate::args::{PathList, Remote};
-use crate::exit::{Exit, Failure, Result};
+use crate::exit::{Failure, Result};
 use crate::output::{Outcome, size, time};
 
 /// Creates a directory.
@@ -29,7 +29,7 @@ pub async fn mv(session: &Session, paths: &PathList<Remote>, force: bool) -> Res
     for source in &paths.sources {
         done.push(move_one(&drive, &source.path, &into, force).await);
     }
-    combine(done)
+    combine("mv", &paths.sources, done)
 }
 
 async fn move_one(drive: &Drive, source: &Path, into: &Remote, force: bool) -> Result<Outcome> {
@@ -71,7 +71,7 @@ pub async fn cp(
     for source in &paths.sources {
         done.push(copy_one(&drive, &source.path, &into, (version, recursive)).await);
     }
-    combine(done)
+    combine("cp", &paths.sources, done)
 }
 
 async fn copy_one(
@@ -93,14 +93,16 @@ async fn copy_one(
         return Err(Failure::from(Error::invalid(text)));
     }
     let copied = drive.copy_folder(folder, drive, &target).await?;
-    let mut warnings = Vec::from_iter(copied.failures.iter().map(|e| e.message().to_owned()));
+    let failures = Vec::from_iter(copied.failures.iter().map(|e| e.message().to_owned()));
     let closed = Vec::from_iter(copied.closed.iter().map(Path::to_string));
-    let json = json!({ "path": shown, "entries": copied.count, "failures": warnings, "closed": closed });
-    let exit = if warnings.is_empty() { Exit::Ok } else { Exit::Error };
-    warnings.extend(
-        closed.iter().map(|path| format!("{} is closed to you, and was left out", types::printable(path))),
-    );
-    Ok(Outcome { text: String::new(), json, warnings, exit })
+    let json = json!({ "path": shown, "entries": copied.count, "failures": failures, "closed": closed });
+    let text = match failures.len() + closed.len() {
+        0 => String::new(),
+        left => format!("copied {} to {}; {left} left out", counted(copied.count, "item"), printable(&shown)),
+    };
+    let left_out =
+        |path: &String| Error::denied(format!("{} is closed to you, and was left out", printable(path)));
+    Ok(Outcome::ok(text, json).leaving(copied.failures).leaving(closed.iter().map(left_out)))
 }
 
 /// The destination, marked as a directory if it is one. Multiple sources require an existing directory.
@@ -125,17 +127,17 @@ fn target_of(into: &Remote, name: &Name) -> types::Result<Path> {
 }
 
 /// Combines per-source results. A failure is reported without affecting the other sources.
-pub(super) fn combine(mut done: Vec<Result<Outcome>>) -> Result<Outcome> {
+fn combine(verb: &str, sources: &[Remote], mut done: Vec<Result<Outcome>>) -> Result<Outcome> {
     if done.len() == 1 {
         return done.pop().expect("the length was just checked");
     }
     let (mut all, mut texts, mut values) = (Outcome::default(), Vec::new(), Vec::new());
-    for one in done {
-        let Outcome { text, json, warnings, exit } = one.unwrap_or_else(|failure| Outcome {
-            warnings: vec![failure.error.message().to_owned()],
-            exit: failure.exit,
-            ..Outcome::default()
+    for (source, one) in sources.iter().zip(done) {
+        let Outcome { text, json, left, warnings, exit } = one.unwrap_or_else(|Failure { exit, error }| {
+            let error = error.context(format!("{verb} {}", source.path));
+            Outcome { left: vec![Failure { exit, error }], ..Outcome::default() }
         });
+        all.left.extend(left);
         texts.extend(Some(text).filter(|text| !text.is_empty()));
         values.extend(Some(json).filter(|json| !json.is_null()));
         all.warnings.extend(warnings);
@@ -158,7 +160,7 @@ pub async fn rm(session: &Session, paths: &[Remote], recursive: bool) -> Result<
     for path in paths {
         done.push(remove_one(session, &path.path, recursive).await);
     }
-    combine(done)
+    combine("rm", paths, done)
 }
 
 async fn remove_one(session: &Session, path: &Path, recursive: bool) -> Result<Outcome> {
@@ -253,6 +255,7 @@ mod tests {
     use proto::retention::Retention;
 
     use super::*;
+    use crate::exit::Exit;
 
     #[test]
     fn the_output_says_when_space_is_freed() {
@@ -272,6 +275,9 @@ mod tests {
     #[test]
     fn sources_fail_independently() {
         let done = |name: &str| Ok(Outcome::ok(format!("removed {name}"), json!({ "path": name })));
+        let sources =
+            ["/a", "/b", "/d", "/c"].map(|text| Remote { path: Path::parse(text).unwrap(), is_dir: false });
+        let combine = |done| combine("rm", &sources, done);
         assert_eq!(
             combine(vec![done("/a")]).unwrap().json["path"],
             "/a",
@@ -280,8 +286,8 @@ mod tests {
         let missing = Failure::from(Error::not_found("/b does not exist"));
         let full = Failure::refused("/c is not empty");
         let all = combine(vec![done("/a"), Err(missing.clone()), done("/d"), Err(full)]).unwrap();
-        assert_eq!((all.text.as_str(), all.exit), ("removed /a\nremoved /d", Exit::Unsafe));
-        assert_eq!(all.warnings, ["/b does not exist", "/c is not empty"]);
+        assert_eq!((all.text.as_str(), all.code()), ("removed /a\nremoved /d", Exit::Unsafe));
+        assert_eq!(all.reasons(), ["rm /b: /b does not exist", "rm /c: /c is not empty"]);
         assert_eq!(all.json, json!([{ "path": "/a" }, { "path": "/d" }]));
         assert_eq!(combine(vec![Err(missing.clone())]), Err(missing));
     }

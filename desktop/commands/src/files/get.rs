@@ -169,7 +169,7 @@ mod tests {
         let report = TreeReport { files: 2, unchanged: 1, bytes: 7, failures, ..TreeReport::default() };
         let outcome = download_outcome(&report, false, 2000, 0.5);
         assert_eq!(outcome.text, "fetched 2 files, 7 B, 1 unchanged; received 2.0 kB in 0.5 s; 1 left out");
-        assert_eq!(outcome.warnings, ["get d/f: no node answers"]);
-        assert_eq!(outcome.exit, Exit::Error);
+        assert_eq!(outcome.reasons(), ["get d/f: no node answers"]);
+        assert_eq!(outcome.code(), Exit::Error);
     }
 }

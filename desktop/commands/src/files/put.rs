@@ -200,7 +200,7 @@ mod tests {
         expect!["stored 2 files, 1.5 MB, 1 unchanged; sent 20 kB in 1.2 s"].assert_eq(&outcome.text);
         expect![[r#"{"bytes":1500000,"bytes_sent":20000,"dirs":1,"failures":[],"files":2,"items":[],"links":0,"more_failures":0,"removed":0,"seconds":1.25,"skipped":[],"unchanged":1}"#]]
             .assert_eq(&outcome.json.to_string());
-        assert_eq!(outcome.exit, Exit::Ok);
+        assert_eq!(outcome.code(), Exit::Ok);
     }
 
     #[test]
@@ -222,8 +222,8 @@ mod tests {
     fn every_failure_is_named() {
         let failures = vec![(PathBuf::from("d/a\nb"), Error::invalid("it is a pipe"))];
         let outcome = outcome(&TreeReport { failures, ..TreeReport::default() }, false, 0, 0.0);
-        assert_eq!(outcome.exit, Exit::Error);
-        assert_eq!(outcome.warnings, [r"put d/a\nb: it is a pipe"]);
+        assert_eq!(outcome.code(), Exit::Error);
+        assert_eq!(outcome.reasons(), [r"put d/a\nb: it is a pipe"]);
         assert!(outcome.text.ends_with("; 1 left out"), "{}", outcome.text);
         assert_eq!(outcome.json["failures"][0]["kind"], "invalid");
         assert_eq!(outcome.json["failures"][0]["path"], "d/a\nb");
@@ -238,9 +238,10 @@ mod tests {
         }
         report.skip(PathBuf::from("s"), "a socket");
         let outcome = outcome(&report, false, 0, 0.0);
-        let lines = &outcome.warnings;
-        assert_eq!((lines.len(), lines[0].as_str()), (1 + 21 + 21 + 1, "s is a socket: not stored"));
-        assert_eq!([&lines[21], &lines[43]], ["and 4980 more of this kind (denied)", "and 2000 more"]);
+        assert_eq!(outcome.warnings, ["s is a socket: not stored"]);
+        let lines = outcome.reasons();
+        assert_eq!(lines.len(), 21 + 21 + 1);
+        assert_eq!([lines[20], lines[42]], ["and 4980 more of this kind (denied)", "and 2000 more"]);
         assert!(outcome.text.ends_with("; 12000 left out (5000 denied, 5000 invalid)"), "{}", outcome.text);
     }
 
@@ -249,7 +250,7 @@ mod tests {
         let mut report = TreeReport::default();
         report.skip(PathBuf::from("s"), "a socket");
         let outcome = outcome(&report, false, 0, 0.0);
-        assert_eq!((outcome.exit, outcome.warnings.len()), (Exit::Ok, 1));
+        assert_eq!((outcome.code(), outcome.warnings.len()), (Exit::Ok, 1));
     }
 
     #[test]

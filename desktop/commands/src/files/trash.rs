@@ -8,7 +8,7 @@ use types::{Path, Result, counted, printable};
 
 use super::{SHARED, entry_json, kind_word};
 use crate::args::Trash;
-use crate::exit::{self, Exit, Failure};
+use crate::exit::{self, Failure};
 use crate::output::{Outcome, Table, length, size, time};
 
 /// Runs a `trash` subcommand.
@@ -68,13 +68,12 @@ async fn empty(session: &Session, drive: &Drive, under: &Path, yes: bool) -> exi
     }
     let results = drive.purge(&removed).await?;
     let failed = removed.iter().zip(&results).filter_map(|(one, result)| Some((one, result.as_ref().err()?)));
-    let warnings: Vec<String> =
-        failed.map(|(one, e)| format!("{}: {}", printable(one.path.to_string()), e.message())).collect();
+    let left = Vec::from_iter(failed.map(|(one, e)| e.clone().context(printable(one.path.to_string()))));
     let purged = removed.iter().zip(&results).filter(|(_, result)| result.is_ok());
-    let (count, sum) = (removed.len() - warnings.len(), purged.map(|(one, _)| one.bytes()).sum::<u64>());
+    let (count, sum) = (removed.len() - left.len(), purged.map(|(one, _)| one.bytes()).sum::<u64>());
     let what = describe(count, sum);
-    let json = json!({ "removed": count, "bytes": sum, "failures": warnings });
-    let exit = if warnings.is_empty() { Exit::Ok } else { Exit::Error };
+    let failures = Vec::from_iter(left.iter().map(|e| e.message().to_owned()));
+    let json = json!({ "removed": count, "bytes": sum, "failures": failures });
     let text = match (removed.len(), session.cluster.protection_window().await.unwrap_or(0)) {
         (0, _) => "the trash is empty".to_owned(),
         _ if count == 0 => "nothing was removed".to_owned(),
@@ -83,5 +82,5 @@ async fn empty(session: &Session, drive: &Drive, under: &Path, yes: bool) -> exi
             format!("removed {what}: `cloudsync rewind` can undo this for {}", length(window_ms))
         }
     };
-    Ok(Outcome { text, json, warnings, exit })
+    Ok(Outcome::ok(text, json).leaving(left))
 }

@@ -7,7 +7,7 @@ use types::{Error, NamespaceId, Principal, Result, counted};
 
 use super::report::enforcement_json;
 use crate::args::AccessCommand;
-use crate::exit::{self, Exit, Failure, kind_name};
+use crate::exit::{self, Failure, kind_name};
 use crate::output::{Outcome, Table, time};
 
 /// Runs an `access` subcommand on the session's namespace.
@@ -177,18 +177,14 @@ pub fn report_results(
         _ if done > 1 => format!("each of {done} names {what}"),
         _ => format!("{} {what}", counted(done as u64, "name")),
     };
-    let mut outcome = Outcome::ok(text, json);
     if let [(_, error)] = failed[..]
         && who.len() == 1
     {
         return Err(Failure::from(error.clone()));
     }
-    outcome.warnings = failed.iter().map(|(who, e)| format!("{who}: {}", e.message())).collect();
-    if !failed.is_empty() {
-        outcome.exit = Exit::Error;
-        if !partly {
-            outcome.warnings.push("nothing was changed: add --partly to do the rest".to_owned());
-        }
+    let mut outcome = Outcome::ok(text, json).leaving(failed.iter().map(|&(who, e)| e.clone().context(who)));
+    if !failed.is_empty() && !partly {
+        outcome.warnings.push("nothing was changed: add --partly to do the rest".to_owned());
     }
     Ok(outcome)
 }

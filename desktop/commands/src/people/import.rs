@@ -9,7 +9,7 @@ use serde_json::json;
 use types::{Error, Login, counted, decode_text_file};
 
 use crate::args::ImportRequest;
-use crate::exit::{self, Exit, Failure};
+use crate::exit::{self, Failure};
 use crate::output::Outcome;
 
 /// Applies a list, or says what that would do.
@@ -55,14 +55,9 @@ pub async fn import(session: &Session, request: ImportRequest) -> exit::Result<O
     let failures = Vec::from_iter(report.problems.iter().map(|e| e.message().to_owned()));
     let json = json!({ "created": Vec::from_iter(created), "changed": changed, "disabled": disabled, "failures": failures });
     let mut outcome = Outcome::ok(lines.join("\n"), json);
-    outcome.warnings = [failures, report.warnings].concat();
-    match report.problems.iter().find(|e| e.is_transient()) {
-        Some(e) => {
-            outcome.warnings.push("run the import again; existing accounts are kept".to_owned());
-            outcome.exit = Failure::from(e.clone()).exit;
-        }
-        None if !report.problems.is_empty() => outcome.exit = Exit::Error,
-        None => {}
+    outcome.warnings = report.warnings;
+    if report.problems.iter().any(Error::is_transient) {
+        outcome.warnings.push("run the import again; existing accounts are kept".to_owned());
     }
-    Ok(outcome)
+    Ok(outcome.leaving(report.problems))
 }

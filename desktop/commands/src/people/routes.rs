@@ -8,7 +8,7 @@ use types::{Error, Path, counted, printable};
 
 use super::report::enforcement_json;
 use crate::args::UnshareRequest;
-use crate::exit::{self, Exit};
+use crate::exit;
 use crate::output::{Outcome, Table, time};
 
 /// Lists the routes to an item and to what is inside it.
@@ -70,19 +70,16 @@ pub async fn unshare(session: &Session, request: UnshareRequest) -> exit::Result
         "remaining": remaining.iter().map(|(_, route)| route_json(path, route)).collect::<Vec<_>>(),
         "told": enforcement_json(told),
     });
-    let mut outcome = Outcome::ok(text, json);
+    let mut left = Vec::new();
     for (who, route) in &remaining {
         let (role, place, holder) = (route.role, place(path, route), route.who.to_string());
-        outcome.warnings.push(match who.as_ref().map(ToString::to_string).filter(|who| *who != holder) {
+        left.push(match who.as_ref().map(ToString::to_string).filter(|who| *who != holder) {
             Some(who) => format!("{who} still has access as {role}, because of {holder} on {place}"),
             None => format!("{holder} still has access as {role}, because of {place}"),
         });
     }
-    outcome.warnings.extend(closed.iter().map(|below| unknown(path, below)));
-    if !is_whole {
-        outcome.exit = Exit::Error;
-    }
-    Ok(outcome)
+    left.extend(closed.iter().map(|below| unknown(path, below)));
+    Ok(Outcome::ok(text, json).leaving(left.into_iter().map(Error::conflict)))
 }
 
 fn inside(item: &Path, below: &Path) -> String {

@@ -129,7 +129,9 @@ def carry(turn: Turn) -> None:
     turn.claim.may_hide = True
     match turn.how:
         case "mv" | "cp":
-            turn.run(reader, source.top, "-f" if is_move else "-r", source.path, path)
+            result = turn.run(reader, source.top, "-f" if is_move else "-r", source.path, path)
+            # A copy without a closed folder fails, and says how far it came.
+            turn.claim.is_piecemeal = result.text.startswith("copied ")
         case "WebDAV MOVE" | "WebDAV COPY":
             turn.claim.is_done = reader.dav.move(source.path, path, turn.how.split()[1]).status in (201, 204)
         case "S3 CopyObject":
