@@ -99,7 +99,7 @@ pub use moves::{LeavingShares, SharingLoss};
 pub use named_file::{read_named_file, read_piped_file};
 pub use names::{NameRules, cluster_name, local_name, loose_key};
 pub use namespace::Namespace;
-pub use past::Past;
+pub use past::{Past, PastRestored};
 pub use plan_source::PlanSource;
 pub use route::Route;
 pub use routes::RoutesEnded;

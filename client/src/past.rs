@@ -40,6 +40,16 @@ pub struct Past {
     /// Position of the last change included.
     seq: Seq,
     time: Millis,
+    restored: PastRestored,
+}
+
+/// How far a restore to an earlier time has come.
+#[derive(Debug, Default)]
+pub struct PastRestored {
+    /// The number of entries that have come back, or have got an earlier version.
+    pub change_count: u64,
+    /// Why others have not.
+    pub failures: Vec<Error>,
 }
 
 impl Past {
@@ -237,24 +247,57 @@ impl Past {
         let (mut left, mut done) = (PAST_ENTRY_COUNT_MAX, Vec::new());
         for name in names {
             let entry = entries.iter().find(|entry| entry.name == name.as_str()).cloned();
-            done.push(self.restore_named((dir, entry), folder.join(name.clone())?, &mut left).await);
+            let result = self.restore_named((dir, entry), folder.join(name.clone())?, &mut left).await;
+            let first = std::mem::take(&mut self.restored).failures.into_iter().next();
+            done.push(first.map_or(result, Err));
         }
         Ok(done)
     }
 
-    /// Restores as much as it can of all that a folder held, and returns the first failure.
-    pub async fn restore_all(&mut self, folder: &Path) -> Result<()> {
-        let (dir, entries) = self.prepare(folder).await?;
-        let (mut left, mut outcome) = (PAST_ENTRY_COUNT_MAX, Ok(()));
+    /// Like [`Past::restore`] for one entry, or without a name for all that the folder held, with every failure.
+    pub async fn restore_path(&mut self, folder: &Path, name: Option<&Name>) -> Result<PastRestored> {
+        let result = match name {
+            Some(name) => {
+                let (dir, entries) = self.prepare(folder).await?;
+                let entry = entries.into_iter().find(|entry| entry.name == name.as_str());
+                let mut left = PAST_ENTRY_COUNT_MAX;
+                self.restore_named((dir, entry), folder.join(name.clone())?, &mut left).await
+            }
+            None => self.restore_all(folder).await,
+        };
+        let mut restored = std::mem::take(&mut self.restored);
+        match result {
+            Err(e) if restored.change_count == 0 && restored.failures.is_empty() => return Err(e),
+            result => restored.failures.extend(result.err()),
+        }
+        Ok(restored)
+    }
+
+    async fn restore_all(&mut self, folder: &Path) -> Result<()> {
+        let (dir, mut entries) = self.prepare(folder).await?;
+        // Resolved conflicts stay resolved.
+        entries.retain(|entry| entry.name != HIDDEN_DIR);
+        let mut left = PAST_ENTRY_COUNT_MAX;
+        self.restore_children((dir, entries), folder, &mut left).await
+    }
+
+    /// An entry that is refused is noted, and stops no other. It fails only if the others would fail too.
+    async fn restore_children(
+        &mut self,
+        (dir, entries): (InodeId, Vec<Entry>),
+        folder: &Path,
+        left: &mut usize,
+    ) -> Result<()> {
         for entry in entries {
-            // Resolved conflicts stay resolved.
-            if entry.name != HIDDEN_DIR {
-                let target = folder.join(Name::parse(&entry.name)?)?;
-                let done = self.restore_entry((dir, entry), target, &mut left).await;
-                outcome = outcome.and(done);
+            let target = folder.join(Name::parse(&entry.name)?)?;
+            let result = self.restore_entry((dir, entry), target.clone(), left).await;
+            match result {
+                Err(e) if e.is_transient() || *left == 0 => return Err(e),
+                Err(e) => self.restored.failures.push(e.context(target)),
+                Ok(()) => {}
             }
         }
-        outcome
+        Ok(())
     }
 
     async fn restore_named(
@@ -278,7 +321,10 @@ impl Past {
             }
         }
         let (mut received, top) = self.drive.past(&target, self.time).await?;
-        received.restore_all(&top).await
+        let result = received.restore_all(&top).await;
+        self.restored.change_count += received.restored.change_count;
+        self.restored.failures.append(&mut received.restored.failures);
+        result
     }
 
     /// Makes a folder exist again, and returns its directory and entries at that time.
@@ -309,6 +355,7 @@ impl Past {
                 EntryLocation::Trash(removed, path) if path.is_root() => {
                     self.clear_target(&target, &entry).await?;
                     self.drive.restore(removed.0, Some(target.clone())).await.map_err(out_of_reach)?;
+                    self.restored.change_count += 1;
                     self.since.bring_back(dir, &entry.name, entry.inode);
                     if entry.is_dir() {
                         // `dir` may have moved since, so the folder may have returned to another volume.
@@ -325,26 +372,26 @@ impl Past {
                     // The current content remains as an older version.
                     let (source, expect) = (path.ok_or_else(missing)?, Expect::Any);
                     self.check_stays_closed(&source, &target)?;
-                    return self
-                        .apply(Op::Copy { source, version: Some(entry.version), target, expect })
-                        .await;
+                    self.apply(Op::Copy { source, version: Some(entry.version), target, expect }).await?;
+                    self.restored.change_count += 1;
+                    return Ok(());
                 }
                 EntryLocation::Tree(_) => {}
             }
             if entry.is_dir() {
                 self.check_stands_for(&target, entry.inode)?;
                 self.mkdir(&target).await?;
-                for child in self.list_dir(entry.inode).await? {
-                    let path = target.join(Name::parse(&child.name)?)?;
-                    self.restore_entry((entry.inode, child), path, left).await?;
-                }
-                return Ok(());
+                let children = self.list_dir(entry.inode).await?;
+                return self.restore_children((entry.inode, children), &target, left).await;
             }
             let now = self.drive.stat(&target).await?;
             if now.is_some_and(|now| now.stored().version == entry.version) {
                 return Ok(());
             }
-            self.apply(Op::RestoreVersion { path: target, expect: Expect::Any, version: entry.version }).await
+            self.apply(Op::RestoreVersion { path: target, expect: Expect::Any, version: entry.version })
+                .await?;
+            self.restored.change_count += 1;
+            Ok(())
         })
     }
 
@@ -440,6 +487,7 @@ impl Drive {
             since: RecentChanges::default(),
             seq,
             time,
+            restored: PastRestored::default(),
         };
         past.catch_up().await?;
         Ok((past, path))

@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use client::drive::reword;
-use client::{Namespace, Usage, mount_of};
+use client::{Namespace, PastRestored, Usage, mount_of};
 use device::Session;
 use proto::index::IndexStats;
 use proto::namespace::{DirRef, Entry, Kind, OrderBy};
 use serde_json::json;
 use types::limits::LIST_PAGE_COUNT_MAX;
-use types::{Error, ErrorKind, Millis, Name, Path, Result, printable};
+use types::{Error, ErrorKind, Millis, Name, Path, Result, counted, printable};
 
 use super::{SHARED, entry, entry_json, kind_word};
 use crate::args::SortBy;
@@ -68,14 +68,13 @@ pub async fn restore_past(session: &Session, path: &Path, ago: Duration) -> Resu
     let (parent, name) = path.split_last().unzip();
     let drive = session.drive().await?;
     let (mut past, parent) = drive.past(&parent.unwrap_or_default(), time_ago(session, ago)).await?;
-    match name {
-        Some(name) => {
-            past.restore(&parent, std::slice::from_ref(name)).await?.into_iter().collect::<Result<()>>()?;
-        }
-        None => past.restore_all(&parent).await?,
-    }
-    let text = format!("restored {} to its earlier state", printable(path.to_string()));
-    Ok(Outcome::ok(text, json!({ "path": path.to_string() })))
+    let PastRestored { change_count, failures } = past.restore_path(&parent, name).await?;
+    let shown = printable(path.to_string());
+    let text = match failures.is_empty() {
+        true => format!("restored {shown} to its earlier state"),
+        false => format!("restored {shown} only in part, with {}", counted(change_count, "change")),
+    };
+    Ok(Outcome::ok(text, json!({ "path": path.to_string(), "changes": change_count })).leaving(failures))
 }
 
 async fn list_dir(
