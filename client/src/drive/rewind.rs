@@ -187,17 +187,22 @@ impl DriveRewind<'_> {
         let (request, mut jobs) = (RequestId(self.cluster.env.random.bytes()), Vec::new());
         for (at, (top, rewind)) in self.parts.iter().enumerate() {
             let slot = rewind.namespace.slot();
-            // Other people's folders get no record of a rewind that has nothing to do there.
+            let partly = |e: Error| match at {
+                0 => e,
+                _ => e.context(format!("the rewind has begun, but not in {top}")),
+            };
+            // Other people's folders get no record of a rewind that has nothing to do or to report there.
             if at > 0 {
                 let preview =
                     unless_closed(self.cluster.ask_slowly(slot, &PreviewRewind(rewind.clone())).await);
-                if preview.map_err(|e| e.context(top))?.is_none_or(|preview| {
-                    preview.tally.change_count() + preview.tally.of(RewindAction::Skip) == 0
+                if preview.map_err(partly)?.is_none_or(|RewindPreview { tally, .. }| {
+                    tally.change_count() + tally.of(RewindAction::Skip) + tally.of(RewindAction::Keep) == 0
                 }) {
                     continue;
                 }
             }
-            jobs.push((top.clone(), self.cluster.ask(slot, &StartRewind(rewind.clone(), request)).await?));
+            let job = self.cluster.ask(slot, &StartRewind(rewind.clone(), request)).await.map_err(partly)?;
+            jobs.push((top.clone(), job));
         }
         Ok(RewindJobs(jobs))
     }

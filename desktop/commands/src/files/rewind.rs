@@ -90,8 +90,11 @@ async fn run(session: &Session, path: &Path, args: &RewindArgs) -> Result<Outcom
         let outcome = Outcome::ok(describe(&title, &preview, effects), as_json(&path, at, &preview));
         return Ok(if args.dry_run { outcome } else { with_verdict(outcome, &preview.tally, remedy) });
     }
-    let jobs = rewind.start().await?.finish(&session.cluster).await?;
-    let (mut summary, id) = (jobs.summary(), jobs.first().id);
+    let started = rewind.start().await?;
+    let id = started.first().id;
+    let goes_on = |e: Error| e.context(format!("rewind {id} has begun, see `cloudsync rewind --list`"));
+    let jobs = started.finish(&session.cluster).await.map_err(goes_on)?;
+    let mut summary = jobs.summary();
     // A job only counts what it keeps. Without the names, the count and the exit code still say so.
     if summary.tally.of(RewindAction::Keep) > 0
         && let Ok(left) = rewind.preview().await
