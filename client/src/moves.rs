@@ -144,7 +144,14 @@ impl Namespace {
     ) -> Result<Done> {
         source.check_removable(path).await?;
         let cargo = Cargo::survey(source, path).await?;
-        let done = self.carry(blocks, (source, path), &cargo, (target, replace)).await?;
+        let interrupted = |e: Error| match e.is_transient() {
+            true => {
+                e.context(format!("the move may have left a copy at {target}, or beside it as {MOVING}*"))
+            }
+            false => e,
+        };
+        let done =
+            self.carry(blocks, (source, path), &cargo, (target, replace)).await.map_err(interrupted)?;
         let left = "it was moved, but not all of its links and members followed";
         cargo.share_again(self, target).await.map(|()| done).map_err(|e| e.context(left))
     }

@@ -76,7 +76,8 @@ impl Drive {
         let (top, mut count, mut failures) = (made[0].top, 0, Vec::new());
         for part in made {
             count += part.folder_count;
-            for result in self.copy_files(part).await? {
+            let partly = |e: Error| e.context(format!("{target} is only partly copied, so remove it first"));
+            for result in self.copy_files(part).await.map_err(partly)? {
                 match result {
                     Ok(_) => count += 1,
                     Err(e) => failures.push(e),

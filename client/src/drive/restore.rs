@@ -176,11 +176,18 @@ impl TrashRestorer<'_> {
         Ok(Routed::new(volume, op, paths))
     }
 
-    /// Restores a row and then its parts, one level at a time, since a part may be a shared folder.
+    /// Restores a row and then its parts.
     async fn restore_row(&self, row: &TrashRow, target: &Path) -> Result<Done> {
         let drive = self.drive;
         let done =
             drive.send_one(self.route_to(row, drive.resolve_entry(target).await?, target).await?).await?;
+        let partly = format!("{target} is only partly restored, and the rest is still in the trash");
+        self.restore_parts(row, target).await.map(|()| done).map_err(|e| e.context(partly))
+    }
+
+    /// It takes one level at a time, since a part may be a shared folder.
+    async fn restore_parts(&self, row: &TrashRow, target: &Path) -> Result<()> {
+        let drive = self.drive;
         let mut levels = BTreeMap::<usize, BTreeMap<Path, Vec<(&TrashRow, Name)>>>::new();
         for part in &row.parts {
             let path = target.concat(&part.path.below(&row.path).expect("a part is below its row"))?;
@@ -201,14 +208,9 @@ impl TrashRestorer<'_> {
                     changes.push(self.route_to(part, (volume.clone(), inner), &path).await?);
                 }
             }
-            let failure = drive.send_all(changes).await?.into_iter().find_map(Result::err);
-            if let Some(e) = failure {
-                return Err(e.context(format!(
-                    "{target} is only partly restored, and the rest is still in the trash"
-                )));
-            }
+            drive.send_all(changes).await?.into_iter().try_for_each(|result| result.map(drop))?;
         }
-        Ok(done)
+        Ok(())
     }
 
     /// Whether a deleted folder has an entry that was at a path.
@@ -262,11 +264,18 @@ impl TrashRestorer<'_> {
         for op in drive.top.extraction(path, &row.path, row.removed.seq, occupant.is_some())? {
             let change = match op {
                 Op::RestoreRemoved { .. } => {
-                    self.route_to(row, (volume.clone(), inner.clone()), &row.path).await?
+                    self.route_to(row, (volume.clone(), inner.clone()), &row.path).await
                 }
-                op => drive.route(op, drive).await?,
+                op => drive.route(op, drive).await,
             };
-            last = Some(drive.send_one(change).await?);
+            let has_begun = last.is_some();
+            let partly = |e: Error| match has_begun {
+                true => {
+                    e.context(format!("the restore has stopped halfway, so look at and beside {}", row.path))
+                }
+                false => e,
+            };
+            last = Some(drive.send_one(change.map_err(partly)?).await.map_err(partly)?);
         }
         Ok(last.expect("an extraction has several steps"))
     }

@@ -4,7 +4,7 @@ use client::Drive;
 use client::drive::TrashRow;
 use device::Session;
 use serde_json::{Value, json};
-use types::{Path, Result, counted, printable};
+use types::{Error, Path, Result, counted, printable};
 
 use super::{SHARED, entry_json, kind_word};
 use crate::args::Trash;
@@ -66,7 +66,11 @@ async fn empty(session: &Session, drive: &Drive, under: &Path, yes: bool) -> exi
         let what = describe(removed.len(), removed.iter().map(TrashRow::bytes).sum());
         return Err(Failure::refused(format!("this would permanently delete {what}: add --yes to do it")));
     }
-    let results = drive.purge(&removed).await?;
+    let partly = |e: Error| match e.is_transient() {
+        true => e.context("a part may be removed, so run it again"),
+        false => e,
+    };
+    let results = drive.purge(&removed).await.map_err(partly)?;
     let failed = removed.iter().zip(&results).filter_map(|(one, result)| Some((one, result.as_ref().err()?)));
     let left = Vec::from_iter(failed.map(|(one, e)| e.clone().context(printable(one.path.to_string()))));
     let purged = removed.iter().zip(&results).filter(|(_, result)| result.is_ok());

@@ -131,7 +131,8 @@ pub async fn hand_over(session: &Session, login: &Login, heir: &Login, yes: bool
     if cluster.fetch_account(login).await?.state == AccountState::Active {
         cluster.change_account(login, AccountChange::Disable).await?;
     }
-    let count = cluster.hand_over(login, heir).await?;
+    let partly = |e: Error| e.context(format!("{login} is disabled, but the hand-over has to be run again"));
+    let count = cluster.hand_over(login, heir).await.map_err(partly)?;
     let text = format!(
         "{login} cannot sign in any more, and {heir} has taken over {}",
         counted(count as u64, "folder")
