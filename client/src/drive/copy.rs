@@ -5,11 +5,13 @@ use std::sync::Arc;
 use env::mutant::Mutant;
 use futures::stream::{self, StreamExt};
 use proto::namespace::{Done, Expect, Op};
+use proto::quotas::FetchQuota;
 use types::{Error, NamespaceId, Path, Result};
 
 use super::{Drive, DriveEntry, EntryKind, Routed, reword};
 use crate::limits::COPY_FILE_COUNT_MAX;
 use crate::namespace::Namespace;
+use crate::upload::quota_exceeded;
 
 /// The result of copying a folder.
 #[derive(Debug)]
@@ -85,6 +87,21 @@ impl Drive {
             }
         }
         Ok(Copied { top, count, failures, closed: closed.into_iter().map(|entry| entry.path).collect() })
+    }
+
+    /// Refuses a copy of a folder that the target's quota has no room for. Any other failure is left to the copy.
+    pub async fn check_room(&self, source: &Path, target: &Path) -> Result<()> {
+        let (Ok(Some(contents)), Ok((volume, _))) =
+            (self.contents(source).await, self.resolve_entry(target).await)
+        else {
+            return Ok(());
+        };
+        let (namespace, needed) = (volume.id(), contents.totals.bytes);
+        let room = volume.cluster().ask(namespace.slot(), &FetchQuota { namespace, wanted: 0 }).await;
+        match room.ok().and_then(|room| room.bytes) {
+            Some(left) if left < needed => Err(quota_exceeded(needed, left)),
+            _ => Ok(()),
+        }
     }
 
     /// Outer parts come first.
