@@ -100,10 +100,9 @@ pub async fn erase(session: &Session, login: &Login, yes: bool) -> exit::Result<
             counted(days.into(), "more day")
         );
     }
-    Ok(Outcome::ok(
-        text,
-        json!({ "login": login.as_str(), "namespaces": namespaces, "comments": comments, "held_comments": kept, "archive_days": days }),
-    ))
+    let json = json!({ "login": login.as_str(), "namespaces": namespaces, "comments": comments, "held_comments": kept, "archive_days": days });
+    let left = (kept > 0).then(|| Error::conflict(format!("a hold has kept {}", counted(kept, "comment"))));
+    Ok(Outcome::ok(text, json).leaving(left))
 }
 
 /// Checks the audit log's hash chains, and moves the anchor on if they hold.

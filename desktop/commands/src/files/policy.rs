@@ -68,21 +68,34 @@ pub async fn run(session: &Session, command: PolicyCommand) -> exit::Result<Outc
                     )));
                 }
             }
-            // Set a hold before changing the policy, and release it afterwards.
+            let mut left = Vec::new();
             for (id, _) in namespaces {
-                if hold {
-                    cluster.set_retention(id, RetentionChange::Hold(true)).await?;
-                }
-                if own != found.own && following.contains(&id) {
-                    cluster.set_retention(id, RetentionChange::Policy(own)).await?;
-                }
-                if release {
-                    cluster.set_retention(id, RetentionChange::Hold(false)).await?;
+                // Set a hold before changing the policy, and release it afterwards.
+                let changes = [
+                    hold.then_some(RetentionChange::Hold(true)),
+                    (own != found.own && following.contains(&id)).then_some(RetentionChange::Policy(own)),
+                    release.then_some(RetentionChange::Hold(false)),
+                ];
+                match change_all(session, id, changes).await {
+                    Err(e) if id == namespace => return Err(e.into()),
+                    Err(e) => left.push(e.context(format!("repeat this with --namespace id:{id}"))),
+                    Ok(()) => {}
                 }
             }
-            Ok(policy_outcome(&after, Some((own.is_some(), is_held))))
+            Ok(policy_outcome(&after, Some((own.is_some(), is_held))).leaving(left))
         }
     }
+}
+
+async fn change_all(
+    session: &Session,
+    id: NamespaceId,
+    changes: [Option<RetentionChange>; 3],
+) -> types::Result<()> {
+    for change in changes.into_iter().flatten() {
+        session.cluster.set_retention(id, change).await?;
+    }
+    Ok(())
 }
 
 /// What a policy would purge in all of these namespaces.

@@ -90,10 +90,24 @@ pub async fn token(session: &Session, command: TokenCommand) -> exit::Result<Out
     let Some(out) = out else {
         return Ok(Outcome::ok(token.clone(), json!({ "token": token, "device": id.0 })));
     };
-    let file = session.credentials_for(session.credentials.identity.clone(), Some(token));
-    file.save(&*session.env.disk, &out)?;
+    save_token(session, &login, (id, token), &out).await?;
     let shown = out.display().to_string();
     Ok(Outcome::ok(format!("wrote {shown}"), json!({ "credentials": shown, "device": id.0 })))
+}
+
+/// Writes a credential file for a new token or link. One that cannot be saved is ended, since nobody has its secret.
+pub async fn save_token(
+    session: &Session,
+    login: &Login,
+    (id, token): (DeviceId, String),
+    out: &std::path::Path,
+) -> types::Result<()> {
+    let file = session.credentials_for(session.credentials.identity.clone(), Some(token));
+    let Err(error) = file.save(&*session.env.disk, out) else { return Ok(()) };
+    Err(match session.cluster.remove_device(login, Some(id)).await {
+        Ok(_) => error.context("nothing was created"),
+        Err(_) => error.context(format!("{id} was created but not saved, so end it")),
+    })
 }
 
 /// Lists a user's devices, tokens or keys.

@@ -40,10 +40,12 @@ pub async fn key(session: &Session, command: KeyCommand) -> exit::Result<Outcome
             let valid_ms = old.expires.map(|end| end.0.saturating_sub(old.created.0));
             let new = CreateKey { name: old.name, bounds: old.bounds, valid_ms };
             let created = session.cluster.create_key(&login, new).await?;
-            let expiry = expire(session, &login, old.id, after).await?;
-            let mut outcome = key_outcome(&created);
-            outcome.warnings.push(expiry.text);
-            Ok(outcome)
+            let outcome = key_outcome(&created);
+            let remedy = format!("key {id} is still valid, so run `cloudsync key expire {id}`");
+            Ok(match expire(session, &login, old.id, after).await {
+                Ok(expiry) => Outcome { warnings: vec![expiry.text], ..outcome },
+                Err(failure) => outcome.leaving([failure.error.context(remedy)]),
+            })
         }
     }
 }
@@ -90,7 +92,9 @@ pub async fn create_aliased(
         match cluster.remove_device(&holder, Some(device)).await {
             Ok(_) => outcome.warnings.push(format!("key {device} of {holder} had this id, and has ended")),
             Err(e) if e.kind() == ErrorKind::NotFound => {}
-            Err(e) => outcome.warnings.push(format!("key {device} of {holder} had this id: remove it ({e})")),
+            Err(e) => outcome
+                .left
+                .push(e.context(format!("key {device} of {holder} had this id: remove it")).into()),
         }
     }
     Ok(outcome)

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use types::{DeviceId, Error, Login};
 
 use super::ask::{prompt_hidden, read_password};
-use super::devices::remove;
+use super::devices::{remove, save_token};
 use crate::args::{LinkCommand, PasswordArgs};
 use crate::exit;
 use crate::output::{Outcome, Table, time};
@@ -70,8 +70,7 @@ pub async fn link(session: &Session, command: LinkCommand) -> exit::Result<Outco
         outcome.warnings.push(format!("created {created}"));
         return Ok(outcome);
     };
-    let file = session.credentials_for(session.credentials.identity.clone(), Some(token));
-    file.save(&*session.env.disk, &out)?;
+    save_token(session, &login, (id, token), &out).await?;
     let shown = out.display().to_string();
     Ok(Outcome::ok(format!("wrote {shown}: {created}"), json!({ "credentials": shown, "link": id.0 })))
 }

@@ -197,7 +197,8 @@ pub async fn directory(session: &Session, command: AdminDirectory) -> exit::Resu
         "removal_count": removals.count,
     });
     let mut outcome = Outcome::ok(describe(&lines), json);
-    if removals.is_paused || status.failure.is_some() {
+    let has_left_out = command == AdminDirectory::Sync && !status.problems.is_empty();
+    if removals.is_paused || status.failure.is_some() || has_left_out {
         outcome.exit = Exit::Degraded;
     }
     Ok(outcome)
