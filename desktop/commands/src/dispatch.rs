@@ -8,7 +8,7 @@ use types::Error;
 
 use crate::args::{Command, LinkCommand, ReadArgs, RemoteOrLocal, ShareRequest};
 use crate::exit::{self, Failure};
-use crate::interrupt::until_stopped;
+use crate::interrupt::{RESUMABLE, advice_if_stopped, until_stopped};
 use crate::invocation::Invocation;
 use crate::known::known_files;
 use crate::output::Outcome;
@@ -16,8 +16,13 @@ use crate::{doctor, files, manual, people, sync};
 
 /// Runs a command that the desktop client has too.
 pub fn run(invocation: &Invocation, command: Command) -> LocalBoxFuture<'_, exit::Result<Outcome>> {
+    let advice = advice_if_stopped(&command);
     // Boxed, so that it is compiled here and not in each program.
-    Box::pin(dispatch(invocation, command))
+    let work: LocalBoxFuture<'_, exit::Result<Outcome>> = Box::pin(dispatch(invocation, command));
+    match advice {
+        Some(advice) => Box::pin(until_stopped(advice, work)),
+        None => work,
+    }
 }
 
 async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Outcome> {
@@ -52,7 +57,7 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
             refuse_stale_delete(&options, read)?;
             let fetch = files::Fetch { path: path.path, version, allow_empty, options };
             let get = async { files::get(&patient(reader(read).await?), fetch, &dest).await };
-            let done = until_stopped(get).await;
+            let done = until_stopped(RESUMABLE, get).await;
             known.save(&*env.disk, done.is_ok());
             done?
         }
@@ -113,10 +118,6 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
         Command::Completions { shell } => manual::completions(program.offered(), program.name(), shell)?,
         Command::Man { dir } => manual::pages(env, program.offered(), &dir)?,
         Command::Version { licenses } => version(licenses.then_some(program.licences)),
-        // Export downloads files, so it needs the same cleanup as `get`.
-        command @ Command::Export { .. } => {
-            until_stopped(async { people::run(&session().await?, command).await }).await?
-        }
         command => people::run(&session().await?, command).await?,
     })
 }
