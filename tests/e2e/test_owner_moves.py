@@ -5,6 +5,7 @@ import uuid
 import pytest
 
 from harness.dav import Dav, share
+from harness.devices import transfer_code
 from harness.mounts import Mount
 from harness.twins import Person, link
 from harness.web_api import Browser, expect
@@ -139,7 +140,7 @@ def test_members_keep_the_folder_where_they_have_it(module_cluster, people, plac
         ann.cli("put", "-", f"{target}/sub/a", stdin=target)
         assert {member("cat", "/mine/sub/a").text for member in members.values()} == {target}
         assert Browser(ann.web.url).request("GET", f"{prefix}/content?path=/sub/a").text == target
-        eve.cli("sync", "--once", laptop, box)
+        assert transfer_code(eve.cli.attempt("-o", "json", "sync", "--once", laptop, box)) == 0
         assert ((laptop / "mine/sub/a").read_text(), ann.web.names(target)) == (target, ["sub"])
     assert (laptop / "Unsent/mine/draft").read_text() == "unsent"
 

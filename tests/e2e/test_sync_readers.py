@@ -61,7 +61,7 @@ def test_a_closed_folder_that_has_gone_does_not_return_open(ann, top, laptop, re
     else:
         (pay / work).write_text("secret")
     ann.cli("rm", "-r", f"{top}/team/pay")
-    laptop.sync("--once", laptop.folder)
+    assert laptop.sync.attempt("--once", laptop.folder).code == (0 if work == "rename" else 1)
     assert ann.web.names(f"{top}/team") == []
     assert set_aside(laptop.folder) == ({} if work == "rename" else {f"pay/{work}": "secret"})
     ann.cli("restore", f"{top}/team/pay")
@@ -74,7 +74,7 @@ def test_a_new_first_sync_does_not_send_what_was_withheld(ann, top, laptop):
     laptop.sync("--once", laptop.folder, top)
     (laptop.folder / "team/pay/new").write_text("secret")
     ann.cli("rm", "-r", f"{top}/team/pay")
-    assert "Unsent/pay" in laptop.sync("--once", laptop.folder).output
+    assert "Unsent/pay" in laptop.sync.refusal("--once", laptop.folder)
     laptop.sync("remove", laptop.folder)
     laptop.sync("--once", laptop.folder, top)
     assert (ann.web.names(top), ann.web.names(f"{top}/team")) == (["team"], [])
@@ -85,7 +85,7 @@ def test_it_is_not_made_again_where_nobody_else_reads_either(ann, top, laptop):
     laptop.sync("--once", laptop.folder, top)
     (laptop.folder / "team/pay/new").write_text("secret")
     ann.cli("rm", "-r", f"{top}/team/pay")
-    laptop.sync("--once", laptop.folder)
+    assert ": synced" in laptop.sync.refusal("--once", laptop.folder)
     assert (ann.web.names(f"{top}/team"), set_aside(laptop.folder)) == ([], {"pay/new": "secret"})
 
 
@@ -122,7 +122,7 @@ def test_no_move_to_another_owner_opens_a_closed_folder(ann, bob, top, laptop, t
         laptop.sync("remove", laptop.folder)
     else:
         (laptop.folder / "bobs/team/pay").rename(laptop.folder / "pay")
-    laptop.sync("--once", laptop.folder, top)
+    assert laptop.try_sync("--once", laptop.folder, top) == 0
     # A first sync joins nothing to a shared folder.
     assert bob.web.names(top if then == "forget" else f"{top}/team") == []
     assert (ann.web.get(f"{top}/pay/old").text == "one") == (then == "move out")
@@ -164,10 +164,10 @@ def test_nothing_is_replayed_after_a_loss_of_access(ann, bob, top, member, notic
     ann.cli("unshare", f"{top}/team", "bob")
     (member.folder / "team/docs/plan").unlink()
     if notices:
-        assert "your access has ended" in member.sync("--once", member.folder).output
+        assert "your access has ended" in member.sync.refusal("--once", member.folder)
         assert not (member.folder / "team").exists()
     ann.cli("share", f"{top}/team", "bob", "--role", "editor")
-    member.sync("--once", member.folder)
+    assert member.sync.attempt("--once", member.folder).code == (0 if notices else 1), "only that run fails"
     assert (ann.web.names(f"{top}/team"), ann.web.names(f"{top}/team/docs")) == (["docs", "pay"], ["plan"])
     assert set_aside(member.folder) == {"team/draft": "unsent"}
 
@@ -191,7 +191,7 @@ def test_a_closed_folder_is_normal_on_an_outsiders_devices(ann, bob, top, member
 def test_work_does_not_return_to_where_its_folder_was_moved_from(ann, top, member):
     (member.folder / "team/docs/new").write_text("secret")
     ann.cli("mv", f"{top}/team/docs", f"{top}/team/pay/docs")
-    member.sync("--once", member.folder)
+    assert ": synced" in member.sync.refusal("--once", member.folder)
     assert (ann.web.names(f"{top}/team"), set_aside(member.folder)) == (["pay"], {"docs/new": "secret"})
     assert list((member.folder / "team").iterdir()) == []
 
@@ -331,7 +331,7 @@ def test_a_teams_manager_closes_a_local_copy(module_cluster, ann, bob):
     assert "a copy of the closed folder hr" in laptop.problems()["hr copy/pay"]
     assert bob.web.names(f"/{team}/hr copy") == []
     ann.cli("share", f"/{team}/hr copy", "ann", "--only", "--role", "editor")
-    laptop.sync("--once", laptop.folder)
+    assert ": synced" in laptop.sync.refusal("--once", laptop.folder)
     (laptop.folder / "Unsent/hr copy/pay").rename(copy / "pay")
     laptop.sync("--once", laptop.folder)
     assert ann.web.get(f"/{team}/hr copy/pay").text == "secret"

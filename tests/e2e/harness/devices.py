@@ -86,12 +86,13 @@ class Device:
 
 
 def transfer_code(result: Result) -> int:
-    """A sync's exit code apart from conflicts and alarms that hold nothing back, which the real one must count."""
+    """A sync's exit code apart from conflicts, work that it has set aside, and alarms that hold nothing back."""
     folders = result.json()["folders"] if result.stdout else []
-    if not any(folder.get("alarms") or folder.get("open_conflicts") for folder in folders):
+    if any(folder.get("alarms") or folder.get("open_conflicts") for folder in folders):
+        needs_answer = any(folder["alarms"] or folder["guard"] for folder in folders)
+        assert result.code == (4 if needs_answer else 1), f"the real exit code counts them: {result!r}"
+    elif not any(change["kind"] == "unsent" for folder in folders for change in folder.get("recent", [])):
         return result.code
-    needs_answer = any(folder["alarms"] or folder["guard"] for folder in folders)
-    assert result.code == (4 if needs_answer else 1), repr(result)
 
     def code(folder: Any) -> int:
         if folder["guard"] or (folder["alarms"] and folder["pending"]):
