@@ -113,8 +113,7 @@ pub(super) fn reword_all(error: Error, paths: &[(Path, Path)]) -> Error {
     let whole = paths.iter().map(|(_, path)| (path.clone(), path.clone()));
     let names = paths.iter().cloned().chain(above).chain(whole);
     let names = Vec::from_iter(names.map(|(inner, path)| (inner.to_string(), path.to_string())));
-    let message = replace_words(error.message(), &names);
-    error.reworded(message)
+    error.edited(|text| replace_words(text, &names))
 }
 
 /// Replaces whole words in one pass. The longest match wins, and among equals the first.

@@ -154,6 +154,7 @@ impl Frame {
         header.put_u8(kind_number(error.kind()));
         header.put_u32_le(error.detail());
         header.put_slice(&message.as_bytes()[..end.unwrap_or(0)]);
+        header.put_slice(error.encoded_reason().as_bytes());
         let cause = error.finer_cause().map(|cause| Bytes::copy_from_slice(&cause.number().to_le_bytes()));
         Self::new(Kind::Error, id, header.freeze(), cause.unwrap_or_default())
     }

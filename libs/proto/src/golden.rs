@@ -381,6 +381,13 @@ fn error_codes_share_the_field_of_the_retry_delay() {
     }
 }
 
+#[test]
+fn a_reason_shares_the_field_of_the_message() {
+    let error = Error::conflict("a").because(types::reason::locked(&"al"));
+    assert_eq!(crate::encode_plain(&error), b"\x02\x0ba\0locked\0al\0");
+    assert_eq!(decode::<Error>(&encode(&error)), Ok(error));
+}
+
 /// An answer that was cached without its code is recognised by these messages.
 #[test]
 fn error_messages_that_stand_for_a_code_are_frozen() {

@@ -1,5 +1,6 @@
 //! The system's error type. The kind tells a caller how to react; the optional code identifies the exact
-//! condition. The message is for humans, and no logic depends on its wording.
+//! condition. The message is for humans, and no logic depends on its wording. The optional reason lets an app
+//! use words of its own.
 
 use std::fmt;
 
@@ -9,6 +10,7 @@ use crate::error_cause::ErrorCause;
 use crate::error_code::{ErrorCode, released_code};
 use crate::error_kind::ErrorKind;
 use crate::limits::{DISK_FULL_RETRY_MS, LOG_FULL_RETRY_MS};
+use crate::reason::{self, ErrorReason};
 
 /// How a caller should react to an error. Derived from the kind, never from the message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,16 +30,18 @@ pub enum Advice {
 #[serde(from = "WireError", into = "WireError")]
 pub struct Error {
     kind: ErrorKind,
-    message: String,
+    message: Box<str>,
     retry_after_ms: u32,
     code: Option<ErrorCode>,
     cause: Option<ErrorCause>,
+    reason: Option<Box<ErrorReason>>,
 }
 
 /// The serialized form of an error, used in messages and rows.
 #[derive(Serialize, Deserialize)]
 struct WireError {
     kind: ErrorKind,
+    /// Followed by [`Error::encoded_reason`].
     message: String,
     detail: u32,
 }
@@ -77,7 +81,13 @@ constructors! {
 impl Error {
     /// An error of `kind`; the message says what happened and what to do.
     pub fn new(kind: ErrorKind, message: impl Into<String>) -> Self {
-        Self { kind, message: message.into(), retry_after_ms: 0, code: None, cause: None }
+        let message: String = message.into();
+        Self { kind, message: message.into(), retry_after_ms: 0, code: None, cause: None, reason: None }
+    }
+
+    /// Nothing is at this path.
+    pub fn missing(path: &impl fmt::Display) -> Self {
+        Self::not_found(format!("{path} does not exist")).because(reason::missing(path))
     }
 
     /// A [`ErrorKind::Busy`] error that asks the caller to come back after `retry_after_ms`.
@@ -100,10 +110,13 @@ impl Error {
         self.cause == Some(ErrorCause::OtherProtocol)
     }
 
-    /// Reconstructs an error that was sent or stored with this [`Error::detail`]. An error that was
-    /// stored without its code gets it from the message; no other place may do that.
-    pub fn received(kind: ErrorKind, message: impl Into<String>, detail: u32) -> Self {
-        let error = Self::new(kind, message);
+    /// Reconstructs an error that was sent or stored with this [`Error::detail`]. The text is its message
+    /// and any [`Error::encoded_reason`]. An error that was stored without its code gets it from the message; no
+    /// other place may do that.
+    pub fn received(kind: ErrorKind, text: impl Into<String>, detail: u32) -> Self {
+        let text: String = text.into();
+        let (message, reason) = ErrorReason::split_off(&text);
+        let error = Self::new(kind, message).because(reason);
         let (code, cause) = match kind {
             ErrorKind::Busy => (None, None),
             _ => (ErrorCode::from_number(detail), ErrorCause::from_number(detail)),
@@ -139,6 +152,22 @@ impl Error {
         Self { cause: cause.into(), ..self }
     }
 
+    /// What an app explains it by.
+    pub fn reason(&self) -> Option<&ErrorReason> {
+        self.reason.as_deref()
+    }
+
+    /// Sets or clears the reason.
+    #[must_use]
+    pub fn because(self, reason: impl Into<Option<ErrorReason>>) -> Self {
+        Self { reason: reason.into().map(Box::new), ..self }
+    }
+
+    /// What is sent and stored behind the message. Without a reason it is empty, as in earlier releases.
+    pub fn encoded_reason(&self) -> String {
+        self.reason().map(ErrorReason::encode).unwrap_or_default()
+    }
+
     /// The answer to a request that the program does not serve.
     pub fn unknown_method(number: u16) -> Self {
         Self::invalid(format!("this node does not serve method {number}"))
@@ -161,14 +190,24 @@ impl Error {
     /// Prefixes the message with what was being done: `put a.txt: no quorum …`.
     #[must_use]
     pub fn context(mut self, what: impl fmt::Display) -> Self {
-        self.message = format!("{what}: {}", self.message);
+        self.message = format!("{what}: {}", self.message).into();
         self
     }
 
-    /// Replaces the message.
+    /// Replaces the message. The reason goes too, since it would still tell what the old one did.
     #[must_use]
     pub fn reworded(self, message: String) -> Self {
-        Self { message, ..self }
+        Self { message: message.into(), reason: None, ..self }
+    }
+
+    /// Edits the message and the reason's values alike, as when a path gets another name.
+    #[must_use]
+    pub fn edited(mut self, edit: impl Fn(&str) -> String) -> Self {
+        self.message = edit(&self.message).into();
+        if let Some(reason) = &mut self.reason {
+            reason.edit_values(edit);
+        }
+        self
     }
 
     /// What the caller should do.
@@ -227,7 +266,8 @@ impl From<WireError> for Error {
 
 impl From<Error> for WireError {
     fn from(error: Error) -> Self {
-        Self { kind: error.kind, detail: error.detail(), message: error.message }
+        let message = format!("{}{}", error.message, error.encoded_reason());
+        Self { kind: error.kind, detail: error.detail(), message }
     }
 }
 
@@ -276,6 +316,16 @@ mod tests {
         ] {
             assert_eq!(Error::received(sent.kind(), sent.message(), sent.detail()), sent);
         }
+    }
+
+    #[test]
+    fn a_reason_follows_its_message() {
+        let error = Error::missing(&"/a").context("put");
+        assert_eq!(error.reason(), Some(&reason::missing(&"/a")));
+        assert_eq!(Error::from(WireError::from(error.clone())), error);
+        let renamed = error.clone().edited(|text| text.replace("/a", "/Team/a"));
+        assert_eq!(renamed, Error::missing(&"/Team/a").context("put"));
+        assert_eq!(error.reworded("ask its owner".to_owned()).reason(), None);
     }
 
     #[test]

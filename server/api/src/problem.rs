@@ -5,7 +5,7 @@ use axum::response::{IntoResponse, Response};
 use client::drive::reword;
 use http::{HeaderValue, StatusCode, header};
 use serde::Serialize;
-use types::{Advice, Error, ErrorCause, ErrorCode, ErrorKind, Path};
+use types::{Advice, Error, ErrorCause, ErrorCode, ErrorKind, ErrorReason, Path, reason};
 use utoipa::ToSchema;
 
 /// A handler's result.
@@ -99,14 +99,18 @@ pub struct Problem {
     code: Reason,
     /// A human-readable description and remedy.
     detail: String,
+    /// A finer cause than the code, for words of your own: its `id`, and values such as `path` or `who`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, value_type = Option<std::collections::BTreeMap<String, String>>)]
+    reason: Option<Box<ErrorReason>>,
     /// When to try again.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     retry_after_ms: Option<u64>,
     /// For a file that is shared with you by itself, the token of the link that opens it.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    link: Option<String>,
+    #[schema(nullable = false, value_type = Option<String>)]
+    link: Option<Box<str>>,
     /// With `exists` and `changed`, the ETag of the file that stands in an upload's way.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, value_type = Option<String>)]
@@ -127,11 +131,22 @@ impl Problem {
             status,
             code,
             detail: detail.into(),
+            reason: None,
             retry_after_ms: None,
             link: None,
             etag: None,
             is_access_ended: None,
         }
+    }
+
+    /// An error's message and reason under another code than its own.
+    pub fn recoded(code: Reason, error: &Error) -> Self {
+        Self::new(code, error.message()).because(error.reason().cloned())
+    }
+
+    /// Nothing is at this path.
+    pub fn missing(path: &impl std::fmt::Display) -> Self {
+        Error::missing(path).into()
     }
 
     /// For a request that can never succeed.
@@ -151,17 +166,23 @@ impl Problem {
 
     /// What a link's guest is told instead, where the details would reveal figures or people.
     pub fn for_guest(code: Reason) -> Option<Self> {
-        let detail = match code {
-            Reason::NoRoom => "this folder's owner has no room for it: tell the sender of this link",
-            Reason::Locked => "somebody has locked this: try again later, or tell the sender of this link",
-            _ => return None,
-        };
-        Some(Self::new(code, detail))
+        let full = "this folder's owner has no room for it: tell the sender of this link";
+        let locked = "somebody has locked this: try again later, or tell the sender of this link";
+        match code {
+            Reason::NoRoom => Some(Self::new(code, full).because(reason::link_owner_full())),
+            Reason::Locked => Some(Self::new(code, locked)),
+            _ => None,
+        }
+    }
+
+    /// Lets the web app explain it in its user's language.
+    pub fn because(self, reason: impl Into<Option<ErrorReason>>) -> Self {
+        Self { reason: reason.into().map(Box::new), ..self }
     }
 
     /// Names the link that leads to what was asked for.
     pub fn with_link(self, token: String) -> Self {
-        Self { link: Some(token), ..self }
+        Self { link: Some(token.into_boxed_str()), ..self }
     }
 
     /// Names the content that a caller would have to replace.
@@ -176,8 +197,9 @@ impl Problem {
 
     /// Names a path as the request did, instead of as its shared folder does.
     pub fn naming(self, inner: &Path, path: &Path) -> Self {
-        let detail = reword(Error::invalid(self.detail), inner, path).message().to_owned();
-        Self { detail, ..self }
+        let error = Error::invalid(self.detail.as_str()).because(self.reason.as_deref().cloned());
+        let named = reword(error, inner, path);
+        Self { detail: named.message().to_owned(), ..self }.because(named.reason().cloned())
     }
 
     /// What a program reacts to.
@@ -226,7 +248,7 @@ impl From<Error> for Problem {
             Advice::AskUser | Advice::GiveUp => None,
         };
         let is_access_ended = (error.finer_cause() == Some(ErrorCause::AccessEnded)).then_some(true);
-        Self { retry_after_ms, is_access_ended, ..Self::new(code, error.message()) }
+        Self { retry_after_ms, is_access_ended, ..Self::recoded(code, &error) }
     }
 }
 
@@ -268,5 +290,14 @@ mod tests {
         let response = Problem::from(Error::busy("full", 5001)).into_response();
         assert_eq!(response.headers()[header::RETRY_AFTER], "6");
         assert_eq!(response.headers()[header::CONTENT_TYPE], "application/problem+json");
+    }
+
+    #[test]
+    fn a_reason_names_the_path_of_the_request() {
+        let (inner, path) = (Path::parse("/a b").unwrap(), Path::parse("/Team/a b").unwrap());
+        let json = serde_json::to_value(Problem::missing(&inner).naming(&inner, &path)).unwrap();
+        assert_eq!(json["reason"], serde_json::json!({ "id": "missing", "path": "/Team/a b" }));
+        assert_eq!(json["detail"], "/Team/a b does not exist");
+        assert_eq!(serde_json::to_value(Problem::invalid("no")).unwrap().get("reason"), None);
     }
 }

@@ -68,6 +68,18 @@ fn cause_bytes() {
 }
 
 #[test]
+fn reason_bytes() {
+    let error = Error::conflict("no").because(types::reason::locked(&"al"));
+    golden(
+        &Frame::error(7, &error),
+        "25000000 04 00 0000 0700000000000000 00000000 11000000 03 00000000 6e6f 006c6f636b6564 00616c",
+    );
+    assert_eq!(Frame::error(7, &error).into_result(), Err(error.clone()));
+    let long = Frame::error(7, &error.clone().context("x".repeat(5000))).into_result().unwrap_err();
+    assert_eq!(long.reason(), error.reason(), "only the message is cut short");
+}
+
+#[test]
 fn an_error_with_an_unknown_or_damaged_cause_is_read_without_it() {
     for body in [&[99, 0, 0, 0][..], &[101, 0]] {
         let frame = Frame { body: Bytes::copy_from_slice(body), ..Frame::error(7, &Error::denied("no")) };
