@@ -62,7 +62,7 @@ impl Drive {
 
     /// Like [`Drive::stat`], but `NotFound` if there is none.
     pub async fn entry(&self, path: &Path) -> Result<DriveEntry> {
-        self.stat(path).await?.ok_or_else(|| Error::not_found(format!("{path} does not exist")))
+        self.stat(path).await?.ok_or_else(|| Error::missing(&path))
     }
 
     /// The path with each name in the Unicode normal form in which it exists, preferably the given one.
@@ -127,7 +127,7 @@ impl Drive {
     pub async fn contents(&self, path: &Path) -> Result<Option<Contents>> {
         let (volume, inner) = self.resolve(path).await?;
         let found = volume.describe(&inner).await.map_err(|e| reword(e, &inner, path))?;
-        match found.ok_or_else(|| Error::not_found(format!("{path} does not exist")))?.contents {
+        match found.ok_or_else(|| Error::missing(&path))?.contents {
             Some(own) => self.totals(volume.id(), &inner, own).await.map(Some),
             None => Ok(None),
         }

@@ -231,7 +231,8 @@ impl Namespace {
         (target, replace): (&Path, Expect),
     ) -> Result<Path> {
         if replace == Expect::Absent && self.stat(target).await?.is_some() {
-            return Err(Error::exists(format!("{target} exists: choose another name")));
+            return Err(Error::exists(format!("{target} exists: choose another name"))
+                .because(types::reason::name_taken(&target)));
         }
         let (parent, _) = target.split_last().ok_or_else(|| Error::exists("/ is there already"))?;
         let name = format!("{MOVING}{:016x}", self.env().random.u64());

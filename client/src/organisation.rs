@@ -56,7 +56,10 @@ impl Cluster {
     /// One account; `NotFound` if there is none.
     pub async fn fetch_person(&self, login: &Login) -> Result<PersonRecord> {
         let found = self.fetch_people(std::slice::from_ref(login)).await?.pop();
-        found.ok_or_else(|| Error::not_found(format!("there is no account {login}")))
+        found.ok_or_else(|| {
+            Error::not_found(format!("there is no account {login}"))
+                .because(types::reason::unknown_name(&login))
+        })
     }
 
     /// The accounts that pass a filter, by login: as many as its limit, or else all. For nodes and administrators.

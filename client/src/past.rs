@@ -431,7 +431,8 @@ impl Past {
         match self.drive.stat(target).await? {
             None => Ok(()),
             Some(now) if now.stored().is_folder() || entry.is_dir() => {
-                Err(Error::exists(format!("another entry is now at {target}: move it away first")))
+                Err(Error::exists(format!("another entry is now at {target}: move it away first"))
+                    .because(types::reason::place_taken(&target)))
             }
             Some(_) => {
                 let path = target.clone();
@@ -463,7 +464,8 @@ impl Drive {
                     }
                     match last_until(&namespace, time, (history.floor, history.head)).await? {
                         seq if seq == history.floor && seq > Seq(0) && !history.begins_with_access => Err(
-                            Error::not_found("history does not reach back to that time: choose a later one"),
+                            Error::not_found("history does not reach back to that time: choose a later one")
+                                .because(types::reason::before_history()),
                         ),
                         seq => Ok((id, seq)),
                     }
@@ -476,7 +478,8 @@ impl Drive {
         {
             return Err(Error::invalid(format!(
                 "more than {PAST_RECORD_COUNT_MAX} changes were made since then: choose a later time"
-            )));
+            ))
+            .because(types::reason::too_many_changes()));
         }
         let seq = cursors[&volumes.top().id];
         let mut past = Past {

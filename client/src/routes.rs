@@ -30,8 +30,7 @@ impl Namespace {
     pub async fn item_at(self: &std::sync::Arc<Self>, path: &Path) -> Result<RouteItem> {
         let (volume, inner) =
             if path.is_root() { (self.clone(), Path::root()) } else { self.follow_to_entry(path).await? };
-        let entry =
-            volume.stat(&inner).await?.ok_or_else(|| Error::not_found(format!("{path} does not exist")))?;
+        let entry = volume.stat(&inner).await?.ok_or_else(|| Error::missing(&path))?;
         Ok(match entry.mount().filter(|id| id.slot() != volume.id().slot()) {
             Some(id) => {
                 RouteItem { namespace: id, inode: volume.for_namespace(id).fetch_namespace().await?.root }

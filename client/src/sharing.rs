@@ -109,7 +109,7 @@ impl Cluster {
         self.list_access(target.namespace).await?;
         let earlier = match &terms.recipient {
             Some(recipient) if recipient == login => {
-                return Err(Error::invalid("you have this file already"));
+                return Err(Error::invalid("you have this file already").because(types::reason::has_access()));
             }
             Some(_) => self.find_links(LinkScope::Item(target.namespace, inode)).await?,
             None => Vec::new(),

@@ -87,7 +87,10 @@ impl Cluster {
                     message: String::new(),
                 })
                 .await?;
-            let refused = |e: Error| e.context("the team folder stands, but lacks a member");
+            let refused = |e: Error| {
+                e.context("the team folder stands, but lacks a member")
+                    .because(types::reason::team_lacks_member())
+            };
             return changed
                 .results
                 .into_iter()
@@ -194,7 +197,8 @@ impl Cluster {
         match is_member && next.info.state == AccountState::Active && login != heir {
             true => Ok(next.info.login),
             false => {
-                Err(Error::invalid(format!("{heir} cannot take over: choose another member who can sign in")))
+                Err(Error::invalid(format!("{heir} cannot take over: choose another member who can sign in"))
+                    .because(types::reason::unfit_successor(&heir)))
             }
         }
     }

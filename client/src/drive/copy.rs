@@ -46,14 +46,17 @@ impl Drive {
     pub async fn copy_folder(&self, source: DriveEntry, to: &Drive, target: &Path) -> Result<Copied> {
         let top = source.path.clone();
         if self.top.id() == to.top.id() && target.is_within(&top) {
-            return Err(Error::invalid(format!("{top} cannot be copied into itself ({target})")));
+            return Err(Error::invalid(format!("{top} cannot be copied into itself ({target})"))
+                .because(types::reason::into_itself()));
         }
         if source.stored().is_closed() {
-            return Err(Error::denied(format!("{top} is closed to you: ask its members for a copy")));
+            return Err(Error::denied(format!("{top} is closed to you: ask its members for a copy"))
+                .because(types::reason::closed(&top)));
         }
         let (volume, inner) = to.resolve_entry(target).await?;
         if volume.look_for(&inner).await.map_err(|e| reword(e, &inner, target))?.is_some() {
-            return Err(Error::exists(format!("{target} exists: choose another name")));
+            return Err(Error::exists(format!("{target} exists: choose another name"))
+                .because(types::reason::name_taken(&target)));
         }
         let (closed, open): (Vec<_>, _) = self
             .walk(source)

@@ -103,7 +103,9 @@ pub(super) fn reword_all(error: Error, paths: &[(Path, Path)]) -> Error {
     if error.kind() == ErrorKind::Exists {
         paths.reverse();
         if let Some((_, path)) = paths.first().filter(|(inner, path)| inner.is_root() && inner != path) {
-            return error.reworded(format!("{path} already exists"));
+            return error
+                .reworded(format!("{path} already exists"))
+                .because(types::reason::name_taken(&path));
         }
     }
     let parents = |(inner, path): &(Path, Path)| {

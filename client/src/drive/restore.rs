@@ -40,7 +40,8 @@ impl Drive {
             found.volume.fetch_namespace().await?;
             return Err(Error::exists(format!(
                 "{path} exists: move it away before restoring the removed entry"
-            )));
+            ))
+            .because(types::reason::place_taken(&path)));
         }
         let restorer = TrashRestorer { drive: self, sources: self.trash_sources(&parent).await? };
         let (mut merge, mut holders) = (Merge::open(self, &restorer.sources[..1], None).await?, Vec::new());
@@ -171,7 +172,7 @@ impl TrashRestorer<'_> {
             return Err(Error::conflict(format!(
                 "{} cannot be restored to {path}, which is in another shared folder: restore it elsewhere, then move it",
                 row.path
-            )));
+            )).because(types::reason::restore_elsewhere()));
         };
         Ok(Routed::new(volume, op, paths))
     }

@@ -46,7 +46,7 @@ pub struct Cargo {
 impl Cargo {
     pub async fn survey(source: &Namespace, top: &Path) -> Result<Self> {
         let source = Arc::new(source.for_namespace(source.id()));
-        let missing = || Error::not_found(format!("{top} does not exist"));
+        let missing = || Error::missing(&top);
         let entry = source.stat(top).await?.ok_or_else(missing)?;
         let (pieces, totals, folders, links, ids) = Default::default();
         let mut cargo = Self { top: entry, pieces, totals, folders, links, ids };
@@ -216,8 +216,7 @@ async fn target_at(top: &Arc<Namespace>, path: &Path, is_file: bool) -> Result<(
         top.share(DirRef::Path(path.clone())).await?;
     }
     let (volume, inner) = top.follow(path).await?;
-    let entry =
-        volume.stat(&inner).await?.ok_or_else(|| Error::not_found(format!("{path} does not exist")))?;
+    let entry = volume.stat(&inner).await?.ok_or_else(|| Error::missing(&path))?;
     Ok((volume.id(), entry.inode))
 }
 

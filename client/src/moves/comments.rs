@@ -33,7 +33,8 @@ impl FileComments {
                         true => "the edits may be waiting for room, so free some of its owner's quota",
                         false => "move it again when the typing has stopped",
                     };
-                Err(Error::conflict(format!("{path} is being edited, and was not moved: {remedy}")))
+                Err(Error::conflict(format!("{path} is being edited, and was not moved: {remedy}"))
+                    .because(types::reason::being_edited(&path)))
             }
             Ok(list) => Ok(Self(list.comments)),
             // A link's visitor sees none, and a file that is gone has none.

@@ -89,7 +89,8 @@ pub fn from_csv(text: &str, scope: RosterScope) -> Result<Vec<Roster>> {
         if lines.len() >= ROSTER_ENTRY_COUNT_MAX {
             return Err(Error::invalid(format!(
                 "the list has more than {ROSTER_ENTRY_COUNT_MAX} people: split it"
-            )));
+            ))
+            .because(types::reason::list_too_long(&ROSTER_ENTRY_COUNT_MAX)));
         }
         let Some(columns) = header.as_ref() else {
             header = Header::read(&record).map_err(|e| e.context(format!("line {line}")))?;
@@ -122,7 +123,7 @@ pub fn from_csv(text: &str, scope: RosterScope) -> Result<Vec<Roster>> {
     } else if errors.is_empty() {
         Ok(rosters.into_values().collect())
     } else {
-        Err(Error::invalid(errors.join("; ")))
+        Err(Error::invalid(errors.join("; ")).because(types::reason::bad_lines(&errors.join("\n"))))
     }
 }
 

@@ -30,7 +30,8 @@ impl FileState {
             Some(entry) if entry.kind == Kind::Symlink => Err(Error::exists(format!(
                 "{path} is a symbolic link and cannot become a file: remove it first"
             ))),
-            Some(_) => Err(Error::exists(format!("{path} is a directory; a file cannot replace it"))),
+            Some(_) => Err(Error::exists(format!("{path} is a directory; a file cannot replace it"))
+                .because(types::reason::is_folder(&path))),
         }
     }
 }

@@ -82,6 +82,6 @@ impl QuotaFound {
 pub(crate) fn quota_exceeded(bytes: u64, quota: u64) -> Error {
     Error::conflict(format!(
         "the quota leaves {quota} bytes, and this needs {bytes}: remove something, or ask an administrator for more"
-    ))
+    )).because(types::reason::quota_short(&quota, &bytes))
     .with_code(ErrorCode::NoRoom)
 }
