@@ -57,7 +57,8 @@ impl Failures {
             return Ok(());
         }
         let seconds = left.div_ceil(1000);
-        Err(Error::busy(format!("too many wrong passwords: try again in {seconds} s"), left as u32))
+        Err(Error::busy(format!("too many wrong passwords: try again in {seconds} s"), left as u32)
+            .because(types::reason::too_many_attempts(&seconds)))
     }
 }
 
@@ -77,7 +78,11 @@ impl Passwords {
         if !(PASSWORD_SIZE_MIN..=PASSWORD_SIZE_MAX).contains(&size) {
             return Err(Error::invalid(format!(
                 "a password must have {PASSWORD_SIZE_MIN} to {PASSWORD_SIZE_MAX} bytes, this one has {size}"
-            )));
+            ))
+            .because(match size < PASSWORD_SIZE_MIN {
+                true => types::reason::password_too_short(&PASSWORD_SIZE_MIN),
+                false => types::reason::password_too_long(),
+            }));
         }
         self.run_limited(move || {
             Ok(hasher()?.hash_password_with_salt(password.as_bytes(), &salt).map_err(hash_error)?.to_string())
@@ -128,7 +133,8 @@ impl Passwords {
         match from.and_then(|from| guesses.get(&from)) {
             Some((since, count)) if *count >= GUESS_COUNT_MAX && since.elapsed() < GUESS_PERIOD => {
                 let wait = (GUESS_PERIOD - since.elapsed()).as_millis() as u32;
-                Err(Error::busy("too many wrong passwords from this address: try again in a minute", wait))
+                Err(Error::busy("too many wrong passwords from this address: try again in a minute", wait)
+                    .because(types::reason::too_many_attempts_from_address()))
             }
             _ => Ok(()),
         }

@@ -114,7 +114,9 @@ impl Accounts {
         authorize(caller.who(), Action::ActAsNode)?;
         let Invite { login, by } = request;
         let tenant = people::tenant_of(&self.server, &by).await?;
-        let tenant = tenant.ok_or_else(|| Error::not_found(format!("there is no account {by}")))?;
+        let tenant = tenant.ok_or_else(|| {
+            Error::not_found(format!("there is no account {by}")).because(types::reason::unknown_name(&by))
+        })?;
         let found = people::affiliation_of(&self.server, tenant, &Principal::User(by.clone())).await?;
         Ruling::of(&found.rules, &found.groups).invite()?;
         let (name, email) = (String::new(), login.to_string());
@@ -221,7 +223,8 @@ impl Accounts {
                 match self.sign_ins.authority_of(&person) {
                     Some(authority) => Err(Error::conflict(format!(
                         "the password of {login} comes from {authority}: change it there"
-                    ))),
+                    ))
+                    .because(types::reason::from_directory())),
                     None => Ok(()),
                 }
             }
@@ -231,7 +234,8 @@ impl Accounts {
             {
                 Err(Error::conflict(format!(
                     "the name and address of {login} come from {feed}: change them there"
-                )))
+                ))
+                .because(types::reason::from_directory()))
             }
             (AccountChange::DropCodes { .. }, _) => {
                 let found =
@@ -240,7 +244,8 @@ impl Accounts {
                 match Ruling::of(&found.rules, &found.groups).needs_codes(&person) {
                     true => Err(Error::denied(
                         "your organisation requires two-factor authentication, so it stays on",
-                    )),
+                    )
+                    .because(types::reason::codes_stay_on())),
                     false => Ok(()),
                 }
             }
@@ -321,7 +326,8 @@ impl Accounts {
                 let Some(CodeUsed::Step(used)) =
                     code_used(&secret, &[], &code, self.server.env.clock.agreed())?
                 else {
-                    return Err(Error::denied("wrong code: check the authenticator and its clock"));
+                    return Err(Error::denied("wrong code: check the authenticator and its clock")
+                        .because(types::reason::wrong_code()));
                 };
                 let codes = recovery_codes(|| self.server.env.random.bytes());
                 let (shown, recovery) = codes.into_iter().unzip();
@@ -354,12 +360,15 @@ impl Accounts {
             )));
         }
         if is_temporary && self.passwords.check(Some(known.clone()), new.to_owned()).await? {
-            return Err(Error::invalid("somebody else knows the temporary password: choose another"));
+            return Err(Error::invalid("somebody else knows the temporary password: choose another")
+                .because(types::reason::temporary_password()));
         }
         // This may be a retry after a lost response, with the password already changed.
         let is_retry = !self.passwords.check(Some(known.clone()), old.to_owned()).await?;
         if is_retry && !self.passwords.check(Some(known), new.to_owned()).await? {
-            return Err(Error::denied("the old password is wrong").with_code(ErrorCode::WrongPassword));
+            return Err(Error::denied("the old password is wrong")
+                .because(types::reason::wrong_old_password())
+                .with_code(ErrorCode::WrongPassword));
         }
         Ok(if is_temporary || is_retry {
             AccountEdit::SignOutSinceReset { keep }

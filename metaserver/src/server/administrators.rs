@@ -41,7 +41,8 @@ pub(super) async fn keep_one(
     };
     let any = |_| std::future::ready(Ok(true));
     if is_concerned && !has_one(server, stays, any).await? && has_one(server, |_, _| true, any).await? {
-        return Err(Error::conflict("this would remove the last administrator: appoint another one first"));
+        return Err(Error::conflict("this would remove the last administrator: appoint another one first")
+            .because(types::reason::last_administrator()));
     }
     Ok(())
 }

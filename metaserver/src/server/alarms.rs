@@ -194,7 +194,8 @@ impl Alarms {
             alarm.ok_or_else(|| Error::not_found(format!("there is no alarm about device {device}")))?;
         let is_accused = caller.pass.as_ref().is_some_and(|pass| pass.device == device);
         if is_accused && alarm.kind == AlarmKind::Encryption {
-            return Err(Error::denied("the alarm is about this device: dismiss it on another one"));
+            return Err(Error::denied("the alarm is about this device: dismiss it on another one")
+                .because(types::reason::own_alarm()));
         }
         let change = match authorize(caller.who(), Action::AdministerCluster) {
             Ok(()) if !is_accused => AlarmChange::End(device),

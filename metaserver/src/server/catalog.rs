@@ -125,7 +125,8 @@ impl Catalog {
         else {
             return Err(Error::invalid(format!(
                 "{heir} is not a member who can sign in: choose another successor"
-            )));
+            ))
+            .because(types::reason::unfit_successor(&heir)));
         };
         let read = move |state: &State| {
             let is_bucket = namespace::is_bucket(state, id)?;

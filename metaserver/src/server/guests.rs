@@ -18,7 +18,7 @@ pub(super) fn link_of(caller: &Caller) -> Option<LinkTarget> {
 /// `NotFound` for a path that guests do not see.
 pub(super) fn check_path(path: &Path) -> Result<()> {
     match path.names().iter().any(|name| name.as_str() == HIDDEN_DIR) {
-        true => Err(Error::not_found(format!("{path} does not exist"))),
+        true => Err(Error::missing(&path)),
         false => Ok(()),
     }
 }

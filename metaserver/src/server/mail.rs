@@ -80,7 +80,8 @@ impl Postman {
             return Err(Error::conflict("the account is disabled: enable it first"));
         }
         if !person.is_email_proved {
-            return Err(Error::invalid("the account has no confirmed email address"));
+            return Err(Error::invalid("the account has no confirmed email address")
+                .because(types::reason::no_confirmed_address()));
         }
         let (url, site, valid_ms) =
             (post.web_address(), post.site_name(), WELCOME_LETTER_TIME.as_millis() as u64);
@@ -120,7 +121,8 @@ impl Postman {
         if change == InboxChange::Choose(MailChoice::Daily) && self.post.is_none() {
             return Err(Error::conflict(
                 "this service sends no digests: ask an administrator to set up mail on its meta nodes",
-            ));
+            )
+            .because(types::reason::no_digests()));
         }
         self.commit(actor(caller), login, change).await
     }

@@ -92,7 +92,8 @@ pub(super) async fn require_unused(server: &Metaserver, login: &Login) -> Result
         && holder != *login
         && tenant_of(server, &holder).await?.is_some()
     {
-        return Err(Error::exists(format!("somebody else signs in as {login}: choose another name")));
+        return Err(Error::exists(format!("somebody else signs in as {login}: choose another name"))
+            .because(types::reason::login_taken()));
     }
     Ok(())
 }
@@ -183,7 +184,7 @@ async fn find_unknown(
     for (logins, tenants) in futures::future::try_join_all(pending).await? {
         let others = logins.into_iter().zip(tenants).filter(|(_, found)| *found != Some(tenant));
         unknown.extend(others.map(|(login, _)| {
-            let error = missing(&format!("account {login}"));
+            let error = missing(&format!("account {login}")).because(types::reason::unknown_name(&login));
             (Principal::User(login), error)
         }));
     }
@@ -192,7 +193,7 @@ async fn find_unknown(
         let found = server.ask_slot(group_slot(tenant), &question).await?;
         let others = groups.into_iter().zip(found.are_there).filter(|(_, is_there)| !is_there);
         unknown.extend(others.map(|(group, _)| {
-            let error = missing(&format!("group {group}"));
+            let error = missing(&format!("group {group}")).because(types::reason::unknown_name(&group));
             (Principal::Group(group), error)
         }));
     }

@@ -109,7 +109,8 @@ impl Rewinder {
     async fn scope(&self, caller: &Caller, request: RewindRequest) -> Result<RewindScope> {
         let (id, now) = (request.namespace, self.server.env.clock.agreed());
         if request.time > now {
-            return Err(Error::invalid("that time is in the future: choose an earlier one"));
+            return Err(Error::invalid("that time is in the future: choose an earlier one")
+                .because(types::reason::in_future()));
         }
         let (own, is_for_owner) = match self.server.authorize_newest(caller, id, Privilege::Edit).await {
             Ok(_) => (caller.identity.to_string(), false),

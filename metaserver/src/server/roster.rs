@@ -175,7 +175,8 @@ impl Provisioning {
             && (directory.is_none()
                 || people::tenant_of(&self.server, &holder).await?.is_some_and(|it| Some(it) != directory))
         {
-            return Err(Error::conflict(format!("somebody else signs in as {name}: choose another name")));
+            return Err(Error::conflict(format!("somebody else signs in as {name}: choose another name"))
+                .because(types::reason::login_taken()));
         }
         let subject = name_subject(name);
         self.server

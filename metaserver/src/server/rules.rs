@@ -78,7 +78,8 @@ async fn check_way_in(
     if !has_provider {
         return Err(Error::conflict(
             "nobody could sign in, since single sign-on is not set up: configure [sign_in] first",
-        ));
+        )
+        .because(types::reason::no_provider()));
     }
     let gets_in = |person: PersonRecord| async move {
         let groups = people::groups_of(server, tenant, &Principal::User(person.info.login.clone())).await?;
@@ -90,7 +91,7 @@ async fn check_way_in(
     {
         return Err(Error::conflict(
             "this would lock out every administrator: link one's account to the provider first, or exempt their group",
-        ));
+        ).because(types::reason::administrators_locked_out()));
     }
     Ok(())
 }

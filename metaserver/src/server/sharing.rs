@@ -164,7 +164,8 @@ impl ShareLinks {
         if edit.target.is_none() {
             let now = tenures(&self.server, vec![TenureQuestion::from(&link)]).await?;
             if has_lapsed(link.granted, now.into_iter().next().flatten()) {
-                return Err(Error::conflict("this link has ended: create a new one"));
+                return Err(Error::conflict("this link has ended: create a new one")
+                    .because(types::reason::own_link_expired()));
             }
         }
         let has_recipient = link.terms.recipient.is_some();

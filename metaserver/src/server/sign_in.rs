@@ -258,7 +258,9 @@ impl SignIns {
         let Some(account) = account.filter(|_| is_right) else {
             self.passwords.count_guess(from);
             self.count_failure(partition, &actor, login).await?;
-            return Err(Error::denied("wrong name or password").with_code(ErrorCode::WrongPassword));
+            return Err(Error::denied("wrong name or password")
+                .because(types::reason::wrong_login())
+                .with_code(ErrorCode::WrongPassword));
         };
         self.check_password_rule(&login).await?;
         let code = match self.check_code(&account, code)? {
@@ -349,10 +351,11 @@ impl SignIns {
         let used = code_used(&secret, &codes.recovery, &code, self.server.env.clock.agreed())?;
         Ok(match used {
             Some(CodeUsed::Step(step)) if step <= codes.used => {
-                Err(Error::denied("the code was used already: wait for the next one"))
+                Err(Error::denied("the code was used already: wait for the next one")
+                    .because(types::reason::code_used()))
             }
             Some(used) => Ok(Some(used)),
-            None => Err(Error::denied("wrong code")),
+            None => Err(Error::denied("wrong code").because(types::reason::wrong_code())),
         })
     }
 
@@ -421,7 +424,8 @@ fn require_active(person: &PersonRecord) -> Result<()> {
             "the account {login} is suspended until the identity provider confirms it: sign in through the provider \
              once, in the web app or with `cloudsync login`, and all your devices continue"
         ))),
-        _ => Err(Error::denied(format!("the account {login} is disabled: ask an administrator"))),
+        _ => Err(Error::denied(format!("the account {login} is disabled: ask an administrator"))
+            .because(types::reason::account_disabled())),
     }
 }
 

@@ -339,7 +339,8 @@ fn permit_in_trash(
 ) -> Result<Permit> {
     if link_of(caller).is_some() {
         return Ok(Permit {
-            allowed: Err(Error::not_found("what this link led to was deleted")),
+            allowed: Err(Error::not_found("what this link led to was deleted")
+                .because(types::reason::link_target_deleted())),
             is_shared: false,
         });
     }
@@ -366,12 +367,14 @@ fn permit_in_trash(
 }
 
 fn deleted(state: &dyn kv::Read, namespace: NamespaceId) -> Error {
-    Error::denied(match namespace::forward_of_folder(state, namespace) {
-        Ok(Some(_)) => {
-            "this shared folder has moved to another owner: remove it, and add it again if it is still shared with you"
-        }
-        _ => "this shared folder was deleted by its owner: ask them for it, or remove it",
-    })
+    match namespace::forward_of_folder(state, namespace) {
+        Ok(Some(_)) => Error::denied(
+            "this shared folder has moved to another owner: remove it, and add it again if it is still shared with you",
+        )
+        .because(types::reason::folder_moved()),
+        _ => Error::denied("this shared folder was deleted by its owner: ask them for it, or remove it")
+            .because(types::reason::folder_deleted()),
+    }
     .with_cause(ErrorCause::AccessEnded)
 }
 

@@ -24,7 +24,10 @@ pub fn list_dir(state: &dyn Read, request: &ListDir) -> Result<Listing> {
             DirRef::Path(path) => {
                 let found = resolve(state, request.view.namespace, path)?;
                 if found.kind != Kind::Dir {
-                    return refuse(Error::invalid(format!("{path} is a file, not a directory")));
+                    return refuse(
+                        Error::invalid(format!("{path} is a file, not a directory"))
+                            .because(types::reason::is_file(&path)),
+                    );
                 }
                 found.inode
             }

@@ -126,7 +126,9 @@ fn entry_of(
 ) -> Result<(DirentRow, String), Failure> {
     let root = tree_row(state, namespace)?.root;
     if inode != root && is_hidden(state, namespace)? {
-        return refuse(Error::not_found("this shared folder was deleted"));
+        return refuse(
+            Error::not_found("this shared folder was deleted").because(types::reason::folder_deleted()),
+        );
     }
     if inode == root {
         return Ok((entry_of_root(root), String::new()));
@@ -322,7 +324,7 @@ pub(super) fn resolve(state: &dyn Read, namespace: NamespaceId, path: &Path) -> 
     let is_shown = path.is_root() || !is_hidden(state, namespace)?;
     resolve_below(state, entry_of_root(root), path)?
         .filter(|_| is_shown)
-        .ok_or_else(|| Failure::Refused(Error::not_found(format!("{path} does not exist"))))
+        .ok_or_else(|| Failure::Refused(Error::missing(&path)))
 }
 
 /// A file or link, with its path for error messages.
@@ -347,7 +349,9 @@ pub(super) fn resolve_file(
 ) -> Result<DirentRow, Failure> {
     let found = resolve(state, namespace, path)?;
     if found.kind == Kind::Dir {
-        return refuse(Error::invalid(format!("{path} is a directory")));
+        return refuse(
+            Error::invalid(format!("{path} is a directory")).because(types::reason::is_folder(&path)),
+        );
     }
     Ok(found)
 }

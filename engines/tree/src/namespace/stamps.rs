@@ -38,7 +38,9 @@ pub fn stamp_folders(
     if dir.kind != Kind::Dir {
         return Err(Error::not_found(format!("there is no folder {path}")));
     }
-    let rights = rights_in(id)?.ok_or_else(|| Error::denied("you may not look into this folder"))?;
+    let rights = rights_in(id)?.ok_or_else(|| {
+        Error::denied("you may not look into this folder").because(types::reason::no_access())
+    })?;
     let found =
         client_read(|| Ok(mounts_below(state, (id, row.root), path, &origins(state, id, row.root)?)?))?;
     let (mut mounts, mut visible) = (BTreeMap::<Name, Vec<MountStamp>>::new(), BTreeSet::from([id]));

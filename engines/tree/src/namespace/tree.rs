@@ -271,7 +271,10 @@ impl<'a, 'b> Tree<'a, 'b> {
             dir = match found {
                 Some(row) if row.kind != Kind::Dir => return Err(not_a_directory(path)),
                 Some(_) if last && !parents => {
-                    return refuse(Error::exists(format!("{path} already exists")));
+                    return refuse(
+                        Error::exists(format!("{path} already exists"))
+                            .because(types::reason::name_taken(&path)),
+                    );
                 }
                 Some(row) => row.inode,
                 None if !last && !parents => {
@@ -313,7 +316,10 @@ impl<'a, 'b> Tree<'a, 'b> {
         replace: Expect,
     ) -> Result<Done, Failure> {
         if target.is_within(source) && target != source {
-            return refuse(Error::invalid(format!("{source} cannot be moved into itself ({target})")));
+            return refuse(
+                Error::invalid(format!("{source} cannot be moved into itself ({target})"))
+                    .because(types::reason::into_itself()),
+            );
         }
         let (from, row) = self.expect_entry(source, expect)?;
         let to = self.place(target)?;
@@ -355,15 +361,20 @@ impl<'a, 'b> Tree<'a, 'b> {
     fn check_replaced(&self, target: &Path, new: &DirentRow, old: &DirentRow) -> Result<(), Failure> {
         match (self.visible_kind(new), self.visible_kind(old)) {
             (Kind::Dir, Kind::Dir) if self.is_empty_folder(old)? => Ok(()),
-            (Kind::Dir, Kind::Dir) => refuse(Error::exists(format!(
-                "{target} is a directory that is not empty: move its contents, or choose another name"
-            ))),
-            (Kind::Dir, _) => {
-                refuse(Error::exists(format!("{target} is not a directory: a directory cannot replace it")))
-            }
-            (_, Kind::Dir) => {
-                refuse(Error::exists(format!("{target} is a directory: a file cannot replace it")))
-            }
+            (Kind::Dir, Kind::Dir) => refuse(
+                Error::exists(format!(
+                    "{target} is a directory that is not empty: move its contents, or choose another name"
+                ))
+                .because(types::reason::is_folder(&target)),
+            ),
+            (Kind::Dir, _) => refuse(
+                Error::exists(format!("{target} is not a directory: a directory cannot replace it"))
+                    .because(types::reason::name_taken(&target)),
+            ),
+            (_, Kind::Dir) => refuse(
+                Error::exists(format!("{target} is a directory: a file cannot replace it"))
+                    .because(types::reason::is_folder(&target)),
+            ),
             _ => Ok(()),
         }
     }
@@ -453,13 +464,16 @@ fn check_expect(path: &Path, expect: Expect, found: Option<&DirentRow>) -> Resul
         (Expect::Inode(_) | Expect::Version(..), None) => refuse(Error::conflict(format!(
             "{path} was removed or moved since the version this change is based on"
         ))),
-        (Expect::Absent, Some(row)) => refuse(Error::exists(match row.kind {
-            Kind::Dir => format!("{path} is a directory; a file cannot replace it"),
-            _ => format!("{path} already exists: remove it first or choose another name"),
-        })),
+        (Expect::Absent, Some(row)) => refuse(
+            Error::exists(match row.kind {
+                Kind::Dir => format!("{path} is a directory; a file cannot replace it"),
+                _ => format!("{path} already exists: remove it first or choose another name"),
+            })
+            .because(types::reason::name_taken(&path)),
+        ),
     }
 }
 
 fn missing(path: &Path) -> Failure {
-    Failure::Refused(Error::not_found(format!("{path} does not exist")))
+    Failure::Refused(Error::missing(&path))
 }

@@ -38,11 +38,15 @@ impl SignIns {
             (hash == link.hash || second.is_some_and(|second| hash == blake3::hash(&second)))
                 && link.expires.is_none_or(|expires| now <= expires)
         };
-        let ended = || Error::denied("this link has expired or was revoked: ask the sender for a new one");
+        let ended = || {
+            Error::denied("this link has expired or was revoked: ask the sender for a new one")
+                .because(types::reason::link_expired())
+        };
         let (link, more) = match self.server.read_newest(&group, read).await {
             Ok((link, more, false)) if is_good(&link, more.as_ref()) => (link, more),
             Ok((link, more, true)) if is_good(&link, more.as_ref()) => {
                 return Err(Error::denied("this link is paused: ask the sender to resume it")
+                    .because(types::reason::link_paused())
                     .with_cause(types::ErrorCause::LinkIsPaused));
             }
             Err(e) if e.kind() != ErrorKind::NotFound => return Err(e),
@@ -85,7 +89,8 @@ impl SignIns {
         from: Option<IpAddr>,
     ) -> Result<()> {
         let Some(password) = password else {
-            return Err(Error::conflict("this link asks for a password"));
+            return Err(Error::conflict("this link asks for a password")
+                .because(types::reason::link_needs_password()));
         };
         self.passwords.admit(from)?;
         let (known_as, now) = (format!("link {id}"), self.server.env.clock.wall());

@@ -35,7 +35,8 @@ impl SignIns {
                     true => Ok(None),
                     false => Err(Error::denied(format!(
                         "the account {recipient} is disabled: ask an administrator"
-                    ))),
+                    ))
+                    .because(types::reason::account_disabled())),
                 };
             }
             Means::Password | Means::Provider => Some(now),
@@ -45,7 +46,7 @@ impl SignIns {
         if ruling.needs_codes(person) && !person.info.has_codes {
             // A device that has been working is signed out instead, or it would take its folders for lost.
             if scope.is_app || signed_in.is_none_or(|at| now.since(at) > ENROLMENT_MS_MAX) {
-                return Err(ruled(Error::denied(NEEDS_CODES)));
+                return Err(ruled(Error::denied(NEEDS_CODES).because(types::reason::codes_required())));
             }
             scope.needs_codes = true;
         } else if person.profile.kind != AccountKind::Team {

@@ -184,10 +184,13 @@ fn grant(
     let old: Option<AccessRow> = load(draft, &key)?;
     if old.is_none() {
         if *count >= ACCESS_COUNT_MAX as u64 {
-            return refuse(Error::conflict(format!(
-                "{ACCESS_COUNT_MAX} users and groups have access, which is the limit: give access to a \
+            return refuse(
+                Error::conflict(format!(
+                    "{ACCESS_COUNT_MAX} users and groups have access, which is the limit: give access to a \
                  group"
-            )));
+                ))
+                .because(types::reason::too_many_members()),
+            );
         }
         *count += 1;
         add_reach(draft, &who.to_string(), namespace);

@@ -100,9 +100,12 @@ pub(super) fn create(
 ) -> Result<PeopleChanged, Failure> {
     let NewAccount { login, tenant, name, email, password, quota } = new;
     if load::<AccountRow>(draft, &key::of_account(&login))?.is_some() {
-        return refuse(Error::exists(format!(
-            "the name {login} has already been used, and names are never given twice: choose another"
-        )));
+        return refuse(
+            Error::exists(format!(
+                "the name {login} has already been used, and names are never given twice: choose another"
+            ))
+            .because(types::reason::login_used_before()),
+        );
     }
     let (start, end) = key::accounts_like(&login);
     let mut alike = Vec::new();
@@ -249,9 +252,10 @@ pub(super) fn edit(
                 if let AccountState::Deleted(until) = row.state
                     && until < draft.at.time
                 {
-                    return refuse(Error::conflict(format!(
-                        "{login} was permanently deleted: create another account"
-                    )));
+                    return refuse(
+                        Error::conflict(format!("{login} was permanently deleted: create another account"))
+                            .because(types::reason::account_deleted()),
+                    );
                 }
                 if matches!(state, AccountState::Deleted(_)) {
                     gate::clear(draft, Loss::Account(login))?;

@@ -74,12 +74,18 @@ pub(super) fn add(
 ) -> Result<PeopleChanged, Failure> {
     let mut account = AccountRow::find(draft, login)?;
     if account.state != AccountState::Active {
-        return refuse(Error::denied(format!("the account {login} is disabled: ask an administrator")));
+        return refuse(
+            Error::denied(format!("the account {login} is disabled: ask an administrator"))
+                .because(types::reason::account_disabled()),
+        );
     }
     if ids(draft, login)?.len() >= DEVICE_COUNT_MAX {
-        return refuse(Error::conflict(format!(
-            "{login} has {DEVICE_COUNT_MAX} devices and tokens: remove one with `cloudsync device remove`"
-        )));
+        return refuse(
+            Error::conflict(format!(
+                "{login} has {DEVICE_COUNT_MAX} devices and tokens: remove one with `cloudsync device remove`"
+            ))
+            .because(types::reason::too_many_devices()),
+        );
     }
     if let Some(code) = code {
         account.use_code(code)?;

@@ -182,7 +182,10 @@ pub(super) fn find_group(
 fn group_row(state: &dyn Read, tenant: TenantId, group: &GroupName) -> Result<GroupRow, Failure> {
     match find_group(state, tenant, group)? {
         Some(row) => Ok(row),
-        None => refuse(Error::not_found(format!("there is no group {group}: see `cloudsync group list`"))),
+        None => refuse(
+            Error::not_found(format!("there is no group {group}: see `cloudsync group list`"))
+                .because(types::reason::unknown_name(&group)),
+        ),
     }
 }
 
@@ -224,7 +227,7 @@ fn create(draft: &mut Draft<'_>, tenant: TenantId, group: &GroupName) -> Result<
     if load::<GroupRow>(draft, &key)?.is_some() {
         return refuse(Error::exists(format!(
             "the group name {group} has already been used, and names are never given twice: choose another"
-        )));
+        )).because(types::reason::login_used_before()));
     }
     draft.put(key, &GroupRow { created: draft.at.time, deleted: None, member_count: 0 });
     Ok(PeopleChanged::default())
@@ -286,9 +289,10 @@ fn add(
                     .iter()
                     .any(|above| above.group == *below);
             if forms_cycle {
-                return refuse(Error::invalid(format!(
-                    "{group} is in {below}: a group cannot contain itself"
-                )));
+                return refuse(
+                    Error::invalid(format!("{group} is in {below}: a group cannot contain itself"))
+                        .because(types::reason::group_in_itself()),
+                );
             }
         }
         Principal::User(_) => {

@@ -211,10 +211,10 @@ pub(super) fn edit_profile(
     match edit {
         ProfileEdit::Rename(name) => {
             if let Some(source) = profile.source.as_ref().filter(|it| it.feed != DirectoryFeed::List) {
-                return refuse(Error::conflict(format!(
-                    "{login} comes from {}: rename them there",
-                    source.feed
-                )));
+                return refuse(
+                    Error::conflict(format!("{login} comes from {}: rename them there", source.feed))
+                        .because(types::reason::from_directory()),
+                );
             }
             deed = Some(("account.rename", name.clone()));
             profile.user_name = if name == login.as_str() { String::new() } else { name };
@@ -256,6 +256,7 @@ pub(super) fn provision_group(
         return refuse(match old.source {
             Some(source) => {
                 Error::conflict(format!("the group {name} comes from {}: change it there", source.feed))
+                    .because(types::reason::from_directory())
             }
             None => Error::not_found(format!("there is no such group {name}")),
         });

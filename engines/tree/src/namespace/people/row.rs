@@ -62,13 +62,19 @@ impl AccountRow {
     pub fn find(state: &dyn Read, login: &Login) -> Result<Self, Failure> {
         match load(state, &key::of_account(login))? {
             Some(row) => Ok(row),
-            None => refuse(Error::not_found(format!("there is no account {login}"))),
+            None => refuse(
+                Error::not_found(format!("there is no account {login}"))
+                    .because(types::reason::unknown_name(&login)),
+            ),
         }
     }
 
     /// Consumes a code, so that it cannot be replayed.
     pub fn use_code(&mut self, code: CodeUsed) -> Result<(), Failure> {
-        let used = || Error::denied("the code was used already: wait for the next one");
+        let used = || {
+            Error::denied("the code was used already: wait for the next one")
+                .because(types::reason::code_used())
+        };
         let Some(codes) = &mut self.codes else {
             return refuse(Error::conflict("this account does not use one-time codes"));
         };

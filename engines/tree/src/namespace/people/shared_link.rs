@@ -201,12 +201,18 @@ pub(super) fn add(
     more: LinkTermsRow,
 ) -> Result<PeopleChanged, Failure> {
     if AccountRow::find(draft, login)?.state != AccountState::Active {
-        return refuse(Error::denied(format!("the account {login} is disabled: ask an administrator")));
+        return refuse(
+            Error::denied(format!("the account {login} is disabled: ask an administrator"))
+                .because(types::reason::account_disabled()),
+        );
     }
     if ids(draft, login)?.len() >= SHARED_LINK_COUNT_MAX {
-        return refuse(Error::conflict(format!(
-            "{login} has {SHARED_LINK_COUNT_MAX} links: remove one with `cloudsync link remove`"
-        )));
+        return refuse(
+            Error::conflict(format!(
+                "{login} has {SHARED_LINK_COUNT_MAX} links: remove one with `cloudsync link remove`"
+            ))
+            .because(types::reason::too_many_links()),
+        );
     }
     let id = next_device(draft, login_slot(login))?;
     let NewSharedLink { hash, target, password, name, expires, download_limit } = link;

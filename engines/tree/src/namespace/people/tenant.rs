@@ -68,7 +68,10 @@ pub(super) fn set_rules(
         return Ok(PeopleChanged { about, ..PeopleChanged::default() });
     }
     if base != old.rules.changed {
-        return refuse(Error::conflict("somebody has changed the rules meanwhile: look at them again"));
+        return refuse(
+            Error::conflict("somebody has changed the rules meanwhile: look at them again")
+                .because(types::reason::rules_changed()),
+        );
     }
     rules.changed = draft.at.time.max(base.plus(1));
     let about = proto::organisation::concerned(&rules, &old.rules, tenant);
@@ -91,7 +94,7 @@ pub(super) fn count_removals(
     let too_many = Err(Error::conflict(format!(
         "this looks like a mass removal, so nothing was changed: the limit is {limit} people an hour, and half of the \
          people or memberships at once. If it is meant, run `cloudsync admin directory allow-removals`"
-    )));
+    )).because(types::reason::mass_removal()));
     if removals.is_paused || count > limit {
         return Ok(too_many);
     }

@@ -140,7 +140,7 @@ impl Hindrance {
             ),
             Self::OwnersHold(id) => Error::denied(format!(
                 "namespace {id} is on hold: nothing in it can be purged until `cloudsync policy set --release`"
-            )),
+            )).because(types::reason::on_hold()),
             Self::Alarm => {
                 Error::denied("an alarm keeps its history: rewind the files, or dismiss the alarm")
             }

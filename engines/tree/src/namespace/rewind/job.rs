@@ -107,7 +107,10 @@ fn begin(
         return Ok(job.clone());
     }
     if earlier.iter().any(|job| job.ended.is_none()) {
-        return refuse(Error::conflict("another rewind of these files is running: wait until it has ended"));
+        return refuse(
+            Error::conflict("another rewind of these files is running: wait until it has ended")
+                .because(types::reason::rewind_running()),
+        );
     }
     earlier.iter().skip(count - 1).for_each(|old| draft.delete(key_of(namespace, old.id)));
     let (DeviceId(id), started) = (next_device(draft, namespace.slot())?, draft.at.time);

@@ -104,7 +104,10 @@ impl Planner<'_> {
         let path = &self.scope.request.path;
         let (now, then) = (self.find(path, false)?, self.find(path, true)?);
         if now.is_none() && then.is_none() {
-            return refuse(Error::not_found(format!("{path} does not exist, and did not at that time")));
+            return refuse(
+                Error::not_found(format!("{path} does not exist, and did not at that time"))
+                    .because(types::reason::missing(&path)),
+            );
         }
         let is_inside = |this: &Self, node| -> Result<bool, Halt> {
             let has_top = |chain: Chain| chain.nodes.iter().any(|node| [now, then].contains(&Some(*node)));

@@ -58,7 +58,8 @@ pub fn rewind_scope(
         }
         let after = after.max(hidden);
         if after <= row.floor && row.floor > Seq(0) {
-            return Err(Error::invalid("history does not reach back to that time: choose a later one"));
+            return Err(Error::invalid("history does not reach back to that time: choose a later one")
+                .because(types::reason::before_history()));
         }
         volumes.push(RewindVolume { id, after, head: row.seq, may_recover: may_recover(id)? });
     }
@@ -66,7 +67,7 @@ pub fn rewind_scope(
         return Err(Error::invalid(format!(
             "more than {REWIND_RECORD_COUNT_MAX} changes were made since then: choose a later time, or ask an \
              administrator to recover the files from the archive"
-        )));
+        )).because(types::reason::too_many_changes()));
     }
     Ok(RewindScope { request, own, volumes })
 }

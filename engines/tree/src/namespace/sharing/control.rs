@@ -20,7 +20,10 @@ pub fn check_control(
         return Ok(());
     }
     let name = path.names().last().map_or("", |name| name.as_str());
-    refuse(Error::denied(format!("the folder {name} is closed to you: ask its owner to do that")))
+    refuse(
+        Error::denied(format!("the folder {name} is closed to you: ask its owner to do that"))
+            .because(types::reason::closed(&name)),
+    )
 }
 
 /// Refuses to restore or purge a trash entry with a closed folder that the command's author does not control.

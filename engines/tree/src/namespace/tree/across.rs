@@ -98,7 +98,10 @@ impl<'b> Tree<'_, 'b> {
     /// Refuses an entry that holds this namespace, or whose shared folders would be nested too deeply here.
     pub(super) fn check_nesting(&self, row: &DirentRow, depth: usize, target: &Path) -> Result<(), Failure> {
         if is_below(self.state, self.row.root, row.inode)? {
-            return refuse(Error::invalid(format!("a folder cannot be moved into itself ({target})")));
+            return refuse(
+                Error::invalid(format!("a folder cannot be moved into itself ({target})"))
+                    .because(types::reason::into_itself()),
+            );
         }
         if depth > 0 && enclosing(self.state, self.row.root)?.len() + depth >= MOUNT_DEPTH_MAX {
             return refuse(Error::invalid(format!(

@@ -290,13 +290,19 @@ impl Tree<'_, '_> {
             return Ok(Done { version: Some(version), ..self.done(&row, Seq(0)) });
         };
         if name.len() > LABEL_SIZE_MAX {
-            return refuse(Error::invalid(format!("a pin label must be at most {LABEL_SIZE_MAX} bytes")));
+            return refuse(
+                Error::invalid(format!("a pin label must be at most {LABEL_SIZE_MAX} bytes"))
+                    .because(types::reason::name_too_long()),
+            );
         }
         let others = pins(self.state, row.inode)?;
         if others.len() >= VERSION_PIN_COUNT_MAX && others.iter().all(|pin| pin.version != version) {
-            return refuse(Error::conflict(format!(
-                "{VERSION_PIN_COUNT_MAX} versions of {path} are pinned: unpin one first"
-            )));
+            return refuse(
+                Error::conflict(format!(
+                    "{VERSION_PIN_COUNT_MAX} versions of {path} are pinned: unpin one first"
+                ))
+                .because(types::reason::too_many_pins()),
+            );
         }
         self.state.put(at, &PinRow { name, author: self.author.to_owned(), time: self.time });
         Ok(Done { version: Some(version), ..self.done(&row, Seq(0)) })
@@ -309,7 +315,10 @@ impl Tree<'_, '_> {
         version: Option<VersionId>,
     ) -> Result<VersionRow, Failure> {
         if row.kind == Kind::Dir {
-            return refuse(Error::invalid(format!("{path} is a directory, which has no versions")));
+            return refuse(
+                Error::invalid(format!("{path} is a directory, which has no versions"))
+                    .because(types::reason::is_folder(&path)),
+            );
         }
         let version = version.unwrap_or(row.version);
         self.visible(self.namespace, &key::of_version(row.inode, version))?
@@ -320,7 +329,10 @@ impl Tree<'_, '_> {
 /// A new version must not change the entry's kind.
 fn check_kind(path: &Path, old: Kind, new: Kind) -> Result<(), Failure> {
     match (old, new) {
-        (Kind::Dir, _) => refuse(Error::exists(format!("{path} is a directory; a file cannot replace it"))),
+        (Kind::Dir, _) => refuse(
+            Error::exists(format!("{path} is a directory; a file cannot replace it"))
+                .because(types::reason::is_folder(&path)),
+        ),
         (Kind::Symlink, Kind::File) => refuse(Error::exists(format!(
             "{path} is a symbolic link and cannot become a file: remove it first"
         ))),

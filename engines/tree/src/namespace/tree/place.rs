@@ -52,7 +52,10 @@ impl Tree<'_, '_> {
         };
         let name = name.clone();
         let found = self.find(&parent)?.ok_or_else(|| {
-            Failure::Refused(Error::not_found(format!("the directory {parent} does not exist")))
+            Failure::Refused(
+                Error::not_found(format!("the directory {parent} does not exist"))
+                    .because(types::reason::missing(&parent)),
+            )
         })?;
         if found.kind != Kind::Dir {
             return Err(not_a_directory(path));
@@ -132,10 +135,13 @@ impl Tree<'_, '_> {
         let mut budget = REACH_ENTRY_COUNT_MAX;
         match self.exact_reach(row.inode, &mut budget)? {
             Some(reach) if fits(reach) => Ok(()),
-            _ => refuse(Error::invalid(format!(
-                "paths below {target} would exceed {PATH_SIZE_MAX} bytes or {PATH_DEPTH_MAX} components: \
+            _ => refuse(
+                Error::invalid(format!(
+                    "paths below {target} would exceed {PATH_SIZE_MAX} bytes or {PATH_DEPTH_MAX} components: \
                  choose a shorter destination"
-            ))),
+                ))
+                .because(types::reason::name_too_long()),
+            ),
         }
     }
 

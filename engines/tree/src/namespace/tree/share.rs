@@ -86,7 +86,7 @@ impl Tree<'_, '_> {
             return refuse(Error::conflict(
                 "it has a quota, which would not cover the split-off folder: an administrator has to lift \
                  it first",
-            ));
+            ).because(types::reason::quota_prevents_sharing()));
         }
         Ok(())
     }

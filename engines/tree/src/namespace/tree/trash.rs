@@ -222,4 +222,5 @@ impl Tree<'_, '_> {
 
 fn exists(path: &Path) -> Error {
     Error::exists(format!("{path} exists: move it away before restoring the removed entry"))
+        .because(types::reason::place_taken(&path))
 }
