@@ -19,7 +19,9 @@ mod tests;
 
 use proto::Method;
 use proto::roster::DirectoryFeed;
-use types::{Error, Identity, InodeId, Login, NodeId, Principal, Result, Scope, TenantId};
+use types::{
+    Error, ErrorReason, Identity, InodeId, Login, NodeId, Principal, Result, Scope, TenantId, reason,
+};
 
 pub use acl::{Acl, Grantee, Permission};
 pub use duties::{AuditDuty, HoldDuty, duties_of};
@@ -114,7 +116,7 @@ pub fn authorize<'a>(who: impl Into<AuthSubject<'a>>, action: Action<'_>) -> Res
         }
         (Identity::User(_), _) => false,
     };
-    if allowed { Ok(()) } else { Err(Error::denied(refusal(who, action))) }
+    if allowed { Ok(()) } else { Err(Error::denied(refusal(who, action)).because(reason_for(who, action))) }
 }
 
 /// The name under which the index remembers the chunks that the caller has sent. Those who share a name learn what
@@ -160,6 +162,15 @@ pub fn principals<'a>(who: impl Into<AuthSubject<'a>>) -> Vec<Principal> {
     };
     let groups = who.pass.iter().flat_map(|pass| pass.groups.iter().cloned().map(Principal::Group));
     own.into_iter().chain(groups).collect()
+}
+
+fn reason_for(who: AuthSubject<'_>, action: Action<'_>) -> Option<ErrorReason> {
+    match action {
+        Action::UseNamespace(..) if links::link_target(who).is_some() => Some(reason::link_forbids()),
+        _ if who.scope().needs_codes => Some(reason::codes_required()),
+        Action::UseNamespace(Privilege::See, _) => Some(reason::no_access()),
+        _ => None,
+    }
 }
 
 fn refusal(who: AuthSubject<'_>, action: Action<'_>) -> String {

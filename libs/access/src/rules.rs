@@ -4,7 +4,7 @@ use proto::links::{LinkInfo, LinkRule};
 use proto::organisation::OrganisationRules;
 use proto::roster::{AccountKind, DirectoryFeed, PersonRecord};
 use types::limits::DAY_MS;
-use types::{Error, GroupName, Millis, Result, counted};
+use types::{Error, GroupName, Millis, Result, counted, reason};
 
 /// A tenant's rules, as they apply to one account.
 #[derive(Clone, Debug)]
@@ -77,9 +77,11 @@ impl<'a> Ruling<'a> {
             (None, end) => Ok(end),
             (Some(LinkRule::Makers), _) => Err(Error::denied(
                 "your organisation does not allow you public links: share with people instead",
-            )),
+            )
+            .because(reason::links_forbidden())),
             (Some(LinkRule::Password), _) => {
-                Err(Error::denied("your organisation requires a password for public links: set one"))
+                Err(Error::denied("your organisation requires a password for public links: set one")
+                    .because(reason::link_password_required()))
             }
             (Some(LinkRule::Age), _) => Err(too_long(self.link_days_max().unwrap_or_default())),
         }
@@ -101,7 +103,8 @@ impl<'a> Ruling<'a> {
             true => Ok(()),
             false => Err(Error::denied(
                 "your organisation does not allow you to invite guests: ask an administrator",
-            )),
+            )
+            .because(reason::guests_forbidden())),
         }
     }
 
@@ -119,7 +122,8 @@ impl<'a> Ruling<'a> {
     /// `Denied` if the person may not sign in this way. Their devices work only once the provider knows them.
     pub fn sign_in(&self, person: &PersonRecord, is_by_password: bool) -> Result<()> {
         match self.is_provider_only(person) && (is_by_password || !person.is_linked) {
-            true => Err(Error::denied("your organisation allows only single sign-on: sign in that way")),
+            true => Err(Error::denied("your organisation allows only single sign-on: sign in that way")
+                .because(reason::provider_required())),
             false => Ok(()),
         }
     }
@@ -144,8 +148,8 @@ impl<'a> Ruling<'a> {
 }
 
 fn too_long(days: u32) -> Error {
-    let days = counted(days.into(), "day");
+    let time = counted(days.into(), "day");
     Error::denied(format!(
-        "your organisation lets a public link last {days} from when it was made: choose an earlier end, or make a new one"
-    ))
+        "your organisation lets a public link last {time} from when it was made: choose an earlier end, or make a new one"
+    )).because(reason::link_lasts_too_long(&days))
 }

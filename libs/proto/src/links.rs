@@ -84,7 +84,8 @@ pub fn check_download_limit(limit: Option<u32>, count: u32) -> types::Result<()>
     match limit.is_some_and(|limit| count >= limit) {
         true => Err(types::Error::denied(
             "this link has reached its download limit: ask the sender for a new one",
-        )),
+        )
+        .because(types::reason::link_used_up())),
         false => Ok(()),
     }
 }

@@ -3,7 +3,7 @@
 //! [`FileLock`] and [`LockOp`] are also persisted.
 
 use serde::{Deserialize, Serialize};
-use types::{Error, ErrorCode, Millis, Path};
+use types::{Error, ErrorCode, Millis, Path, reason};
 
 pub use crate::limits::{LOCK_OWNER_SIZE_MAX, MANUAL_LOCK_MS_MAX, PROGRAM_LOCK_MS_MAX};
 use crate::namespace::View;
@@ -73,13 +73,14 @@ impl FileLock {
     /// The error for a change at a path that this lock forbids. `relation` leads from the path to "locked".
     pub fn refusal(&self, path: &Path, relation: &str) -> Error {
         let who = self.holder.strip_prefix("user/").unwrap_or(&self.holder);
-        let remedy = match self.terms.kind {
-            LockKind::Manual => "ask them to unlock it",
-            LockKind::Program => "wait until they close it",
+        let (remedy, why) = match self.terms.kind {
+            LockKind::Manual => ("ask them to unlock it", reason::locked(&who)),
+            LockKind::Program => ("wait until they close it", reason::open_in_program(&who)),
         };
         Error::conflict(format!(
             "{path} {relation} locked by {who}: {remedy}, or have a manager of the folder end the lock"
         ))
+        .because(why)
         .with_code(ErrorCode::FileIsLocked)
     }
 }

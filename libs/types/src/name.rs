@@ -5,7 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::limits::{NAME_SIZE_MAX, PATH_DEPTH_MAX, PATH_SIZE_MAX};
-use crate::{Error, Result, printable};
+use crate::{Error, Result, printable, reason};
 
 /// One component of a path: UTF-8, 1 to 255 bytes, no `/`, no NUL, not `.` or `..`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -32,7 +32,9 @@ impl Name {
         } else {
             return Ok(());
         };
-        Err(Error::invalid(format!("name {} {problem}", shorten(text))))
+        let why =
+            if text.len() > NAME_SIZE_MAX { reason::name_too_long() } else { reason::name_not_allowed() };
+        Err(Error::invalid(format!("name {} {problem}", shorten(text))).because(why))
     }
 
     /// Checks a name from the operating system; `Invalid` also when it is not UTF-8.
@@ -88,7 +90,8 @@ impl Path {
             return Err(Error::invalid(format!(
                 "path {} is longer than {PATH_SIZE_MAX} bytes",
                 shorten(text)
-            )));
+            ))
+            .because(reason::name_too_long()));
         }
         let names: Vec<Name> = text
             .split('/')
@@ -146,7 +149,7 @@ impl TryFrom<Vec<Name>> for Path {
             return Err(Error::invalid(format!(
                 "path of {} components and {size} bytes is over the limit of {PATH_DEPTH_MAX} and {PATH_SIZE_MAX}",
                 names.len()
-            )));
+            )).because(reason::name_too_long()));
         }
         Ok(Self(names))
     }

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use unicode_normalization::UnicodeNormalization;
 
 use crate::limits::IDENTITY_NAME_SIZE_MAX;
-use crate::{Error, Result};
+use crate::{Error, Result, reason};
 
 macro_rules! principal_names {
     ($($(#[$doc:meta])* $name:ident = $what:literal),* $(,)?) => {$(
@@ -96,7 +96,7 @@ fn parse(text: &str, what: &str) -> Result<String> {
     let shown: String = text.chars().take(80).collect();
     Err(Error::invalid(format!(
         "{what} {shown:?} must be 1 to {IDENTITY_NAME_SIZE_MAX} of a-z 0-9 - _ . @ + and begin with a letter or digit"
-    )))
+    )).because(reason::login_not_allowed()))
 }
 
 /// A grantee of access to a namespace. The text form is `user/ann`, `group/design` or `admin/root`, matching
@@ -123,7 +123,8 @@ impl Principal {
                 crate::Identity::Admin(name.to_owned()).check().map(|()| Self::Admin(name.to_owned()))
             }
             Some(_) => {
-                Err(Error::invalid(format!("{text:?} is not NAME, user/NAME, group/NAME or admin/NAME")))
+                Err(Error::invalid(format!("{text:?} is not NAME, user/NAME, group/NAME or admin/NAME"))
+                    .because(reason::not_a_name()))
             }
         }
     }

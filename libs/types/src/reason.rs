@@ -1,7 +1,7 @@
 //! The reasons of refusals, by which an app explains an error in its user's terms and language.
 //!
 //! Owns: the table of reasons with their fields, and how one travels behind a message.
-//! Knows nothing of: their wording. No server acts on a reason; that is what codes and causes are for.
+//! Knows nothing of: their wording. What a program must do about an error follows from its kind, code and cause.
 
 use std::fmt::Display;
 
@@ -126,11 +126,6 @@ reasons! {
 }
 
 impl ErrorReason {
-    /// Its name in the table.
-    pub fn id(&self) -> &'static str {
-        self.id
-    }
-
     /// What follows the message.
     pub(crate) fn encode(&self) -> String {
         let values = self.fields.iter().map(|(_, value)| value.as_str());

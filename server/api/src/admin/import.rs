@@ -8,7 +8,7 @@ use axum::extract::State;
 use client::roster::{RosterScope, from_csv};
 use http::{HeaderMap, header};
 use serde::{Deserialize, Serialize};
-use types::{Login, decode_text_file};
+use types::{Login, decode_text_file, reason};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::app::App;
@@ -85,7 +85,9 @@ pub async fn import(
         let text = format!(
             "the list has more than {WEB_IMPORT_COUNT_MAX} people: split it, or use `cloudsync admin user import`"
         );
-        return Err(Problem::new(Reason::TooLarge, text));
+        return Err(
+            Problem::new(Reason::TooLarge, text).because(reason::list_too_long(&WEB_IMPORT_COUNT_MAX))
+        );
     }
     // It goes on if the browser leaves, so that nobody is created without their welcome.
     let task = env::task::spawn(async move {

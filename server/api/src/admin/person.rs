@@ -14,7 +14,7 @@ use proto::rewind::{PreviewRewind, RewindRequest, StartRewind, Undoing};
 use proto::roster::PersonRecord;
 use proto::shares::ReachedNamespace;
 use serde::{Deserialize, Serialize};
-use types::{DeviceId, Login, Millis, Principal, RequestId};
+use types::{DeviceId, Login, Millis, Principal, RequestId, reason};
 use utoipa::ToSchema;
 
 use crate::admin::links::{self, LinkLine};
@@ -207,7 +207,8 @@ pub async fn act(
             if login == visitor.login {
                 return Err(Problem::invalid(
                     "you would be signed out before the end: ask another administrator",
-                ));
+                )
+                .because(reason::own_account()));
             }
             if record.info.state == AccountState::Active {
                 cluster.change_account(&login, AccountChange::Disable).await?;
@@ -258,7 +259,8 @@ pub async fn act(
 async fn erase(visitor: &Visitor, record: &PersonRecord, apply: bool) -> Result<ActionDone> {
     let (cluster, login) = (&visitor.cluster, &record.info.login);
     if *login == visitor.login {
-        return Err(Problem::invalid("you would be signed out before the end: ask another administrator"));
+        return Err(Problem::invalid("you would be signed out before the end: ask another administrator")
+            .because(reason::own_account()));
     }
     let found = cluster.erase_person(login, record.info.tenant, !apply).await?;
     if !found.held.is_empty() {
@@ -266,7 +268,8 @@ async fn erase(visitor: &Visitor, record: &PersonRecord, apply: bool) -> Result<
         return Err(Problem::new(
             Reason::Conflict,
             format!("{login} cannot be erased while data is held: {why}"),
-        ));
+        )
+        .because(reason::account_held()));
     }
     Ok(ActionDone {
         count: found.namespaces,

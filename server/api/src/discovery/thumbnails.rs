@@ -45,7 +45,7 @@ pub async fn read(
 ) -> Result<Response> {
     let (space, path) = visitor.find(params.ns.as_deref(), Some(&params.path)).await?;
     let found = visitor.describe_file(&space, path.clone()).await?;
-    let entry = found.ok_or_else(|| Problem::not_found(format!("{} does not exist", params.path)))?.entry;
+    let entry = found.ok_or_else(|| Problem::missing(&params.path))?.entry;
     if entry.is_dir() {
         return Err(Problem::not_found("a folder has no thumbnail"));
     }

@@ -22,7 +22,7 @@ use proto::files::FileRef;
 use proto::namespace::{Attributes, Entry as FileEntry, Kind, Opened, Version};
 use serde::Deserialize;
 use tokio::sync::mpsc;
-use types::{Error, ErrorKind, InodeId, Name, Nanos, Path, VersionId};
+use types::{Error, ErrorKind, InodeId, Name, Nanos, Path, VersionId, reason};
 use utoipa::IntoParams;
 
 use crate::app::App;
@@ -418,7 +418,7 @@ pub async fn check_quota(space: &Space, state: &FileState, size: u64) -> Result<
         FileState::Absent => 0,
     };
     space.uploader.check_quota(size, free).await.map_err(|e| match e.kind() {
-        ErrorKind::Conflict => Problem::new(Reason::NoRoom, e.message()),
+        ErrorKind::Conflict => Problem::recoded(Reason::NoRoom, &e),
         _ => e.into(),
     })
 }
@@ -441,7 +441,9 @@ fn check_conditions(headers: &HeaderMap, path: &Path, existing: Option<&FileEntr
 /// Why an upload may not replace what is there.
 fn refusal(unmet: Unmet, path: &Path, existing: Option<&FileEntry>) -> Problem {
     let problem = match unmet {
-        Unmet::Unchanged => Problem::new(Reason::Exists, format!("{path} exists")),
+        Unmet::Unchanged => {
+            Problem::new(Reason::Exists, format!("{path} exists")).because(reason::name_taken(&path))
+        }
         Unmet::Changed => changed(path),
     };
     problem

@@ -314,7 +314,7 @@ pub async fn show(
     // The root of a shared folder or of another user's namespace.
     let mounted = (inner.is_root() && namespace != visitor.home).then(|| namespace.to_string());
     let found = visitor.describe_file(&space, inner.clone()).await?;
-    let mut found = found.ok_or_else(|| Problem::not_found(format!("{path} does not exist")))?;
+    let mut found = found.ok_or_else(|| Problem::missing(&path))?;
     let mut anchor = None;
     if let Some(own) = found.contents {
         let drive = visitor.drive(place.ns.as_deref())?;

@@ -6,7 +6,7 @@ use axum::Json;
 use futures::stream::{self, StreamExt};
 use proto::namespace::{Attributes, Kind, Op};
 use serde::{Deserialize, Serialize};
-use types::Path;
+use types::{Path, reason};
 use utoipa::ToSchema;
 
 use crate::limits::{WEB_BATCH_IN_FLIGHT_MAX, WEB_CHANGE_COUNT_MAX};
@@ -72,7 +72,9 @@ pub async fn prepare(
     let (space, top) = visitor.resolve(ns.as_deref(), Some(&path)).await?;
     // It is not made again by its name.
     if matches!(space.namespace.stat(&top).await, Ok(None)) {
-        return Err(Problem::not_found(format!("the folder {path} does not exist")));
+        return Err(
+            Problem::not_found(format!("the folder {path} does not exist")).because(reason::missing(&path))
+        );
     }
     let (visitor, space, top) = (&visitor, &space, &top);
     let prepare = move |below: String| async move {
@@ -109,7 +111,9 @@ async fn prepare_one(
         }
         entry => entry?.filter(|entry| entry.kind == Kind::Dir),
     };
-    let entry = entry.ok_or_else(|| Problem::not_found(format!("the folder {path} does not exist")))?;
+    let entry = entry.ok_or_else(|| {
+        Problem::not_found(format!("the folder {path} does not exist")).because(reason::missing(&path))
+    })?;
     let anchor = Anchor::of(visitor, namespace.id(), entry.inode).await?;
     Ok(FolderAnchor {
         ns: anchor.to_string(),

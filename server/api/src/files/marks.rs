@@ -75,7 +75,7 @@ pub async fn change(
 ) -> Result<StatusCode> {
     let (space, inner) = visitor.find(ns.as_deref(), Some(&path)).await?;
     let entry = space.namespace.stat(&inner).await?;
-    let id = entry.ok_or_else(|| Problem::not_found(format!("{path} does not exist")))?.inode;
+    let id = entry.ok_or_else(|| Problem::missing(&path))?.inode;
     match op {
         MarkOperation::Favourite => set_favourite(&visitor, id, true).await?,
         MarkOperation::Unfavourite => set_favourite(&visitor, id, false).await?,

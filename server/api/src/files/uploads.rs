@@ -24,7 +24,7 @@ use http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
 use proto::objects::Content;
 use serde::{Deserialize, Serialize};
 use types::limits::RESUMABLE_TIME_MAX;
-use types::{Error, ErrorKind, Millis, NamespaceId, Path, VersionId};
+use types::{Error, ErrorKind, Millis, NamespaceId, Path, VersionId, reason};
 use utoipa::ToSchema;
 
 use crate::app::App;
@@ -192,7 +192,8 @@ async fn create(app: &App, visitor: &Visitor, headers: &HeaderMap) -> Result<Upl
 async fn check_folder(space: &Space, path: &Path) -> Result<()> {
     let Some((folder, _)) = path.split_last() else { return Ok(()) };
     match space.namespace.stat(&folder).await {
-        Ok(None) => Err(Problem::not_found(format!("the folder {folder} does not exist"))),
+        Ok(None) => Err(Problem::not_found(format!("the folder {folder} does not exist"))
+            .because(reason::missing(&folder))),
         Err(e) if e.kind() != ErrorKind::Denied => Err(e.into()),
         _ => Ok(()),
     }

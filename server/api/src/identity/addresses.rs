@@ -6,7 +6,7 @@ use axum::extract::State;
 use http::StatusCode;
 use proto::directory::{LetterPurpose, PeopleQuery, ProofStep};
 use serde::Deserialize;
-use types::{ErrorKind, Login};
+use types::{ErrorKind, Login, reason};
 use utoipa::ToSchema;
 
 use crate::app::App;
@@ -73,7 +73,8 @@ async fn must_own_address_alone(visitor: &Visitor) -> Result<()> {
         false => Err(Problem::new(
             Reason::Exists,
             "this address belongs to another account: enter a different one",
-        )),
+        )
+        .because(reason::address_taken())),
     }
 }
 

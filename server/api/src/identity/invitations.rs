@@ -8,8 +8,8 @@ use http::HeaderMap;
 use net::HttpPeer;
 use proto::directory::{LetterPurpose, PeopleQuery, ProofStep};
 use serde::{Deserialize, Serialize};
-use types::Login;
 use types::limits::LINK_MESSAGE_SIZE_MAX;
+use types::{Login, reason};
 use utoipa::ToSchema;
 
 use crate::app::App;
@@ -64,7 +64,8 @@ pub async fn invite(
         return Err(Problem::new(
             Reason::Denied,
             "invitations are disabled: ask an administrator to create the account",
-        ));
+        )
+        .because(reason::no_invitations()));
     }
     if !app.session_claims(&visitor).is_some_and(|claims| claims.is_whole()) {
         return Err(Problem::new(

@@ -94,17 +94,13 @@ pub async fn sign_in(
     let (token, person) =
         app.sessions.sign_in(proof, peer.address.ip()).await.map_err(|e| match e.kind() {
             ErrorKind::Denied if e.finer_cause() != Some(types::ErrorCause::AgainstRules) => {
-                wrong_password(e.message())
+                Problem::recoded(Reason::WrongPassword, &e)
             }
             _ => e.into(),
         })?;
     let cookie = cookie::set(&app.cookie_name(), &line::token_line(&token), is_secure(peer, &headers));
     let session = person.describe(&app).await?;
     Ok(([(header::SET_COOKIE, cookie)], Json(session)).into_response())
-}
-
-fn wrong_password(detail: &str) -> Problem {
-    Problem::new(Reason::WrongPassword, detail)
 }
 
 /// Returns the current session.

@@ -332,6 +332,6 @@ async fn resolve_watch(person: &Person, wanted: &WatchRequest) -> Result<Arc<Spa
     let (space, path) = person.find(wanted.ns.as_deref(), wanted.path.as_deref()).await?;
     let found = space.namespace.stat(&path).await?;
     let sent = wanted.path.as_deref().unwrap_or("/");
-    found.ok_or_else(|| Problem::not_found(format!("{sent} does not exist")))?;
+    found.ok_or_else(|| Problem::missing(&sent))?;
     Ok(space)
 }

@@ -15,7 +15,7 @@ use lettre::transport::smtp::extension::ClientId;
 use lettre::transport::smtp::{self, SMTP_PORT, SUBMISSION_PORT, SUBMISSIONS_PORT};
 use lettre::{Address, Message};
 use net::ServerTrust;
-use types::{Error, Result};
+use types::{Error, Result, reason};
 
 use crate::limits::MAIL_TIMEOUT;
 
@@ -145,7 +145,10 @@ impl Mailer {
 
 /// Parses an email address, such as `ann@example.org`.
 pub fn read_address(text: &str) -> Result<Address> {
-    text.parse().map_err(|e| Error::invalid(format!("{text:?} is not a valid email address: {e}")))
+    text.parse().map_err(|e| {
+        Error::invalid(format!("{text:?} is not a valid email address: {e}"))
+            .because(reason::address_not_valid())
+    })
 }
 
 #[cfg(test)]

@@ -12,7 +12,7 @@ use proto::drive::Locate;
 use proto::files::FileRef;
 use proto::namespace::{Freshness, Kind, View};
 use proto::seen::{ConfirmAccess, Seen};
-use types::{ErrorKind, InodeId, Millis, NamespaceId, Path};
+use types::{ErrorKind, InodeId, Millis, NamespaceId, Path, reason};
 
 use crate::problem::{Problem, Result};
 use crate::request::person::{Person, Space};
@@ -53,7 +53,10 @@ impl Anchor {
 
     /// Where the folder is now. `node` asks for that, since a link may not.
     pub async fn find(self, node: &Cluster, person: &Person) -> Result<(Arc<Space>, Path)> {
-        let gone = || Problem::not_found("the folder that this was meant for is gone: choose another");
+        let gone = || {
+            Problem::not_found("the folder that this was meant for is gone: choose another")
+                .because(reason::upload_folder_gone())
+        };
         let (namespace, path) = match locate(node, self.namespace, self.folder).await {
             Err(e) if e.kind() == ErrorKind::NotFound => return Err(gone()),
             found => found?,

@@ -12,7 +12,7 @@ use http::{HeaderMap, Uri};
 use net::HttpPeer;
 use proto::accounts::{DeviceToken, Proof};
 use proto::links::LinkScope;
-use types::{ErrorCode, ErrorKind, Login};
+use types::{ErrorCode, ErrorKind, Login, reason};
 
 use crate::app::App;
 use crate::problem::{Problem, Reason, Result};
@@ -165,16 +165,19 @@ pub fn link_problem(error: types::Error, is_typed: bool) -> Problem {
         _ if error.finer_cause() == Some(types::ErrorCause::AgainstRules) => {
             Problem::not_found("the sender's organisation no longer allows this link: ask them for a new one")
         }
-        ErrorKind::Conflict => Problem::new(Reason::WrongPassword, error.message()),
+        ErrorKind::Conflict => Problem::recoded(Reason::WrongPassword, &error),
         _ if error.finer_cause() == Some(types::ErrorCause::LinkIsPaused) => {
             Problem::not_found("this link is paused: ask the sender to resume it")
+                .because(reason::link_paused())
         }
-        _ if error.code() == Some(ErrorCode::WrongPassword) => Problem::new(
-            Reason::WrongPassword,
-            if is_typed { error.message() } else { "this link asks for a password" },
-        ),
+        _ if error.code() == Some(ErrorCode::WrongPassword) => match is_typed {
+            true => Problem::recoded(Reason::WrongPassword, &error),
+            false => Problem::new(Reason::WrongPassword, "this link asks for a password")
+                .because(reason::link_needs_password()),
+        },
         ErrorKind::Denied => {
             Problem::not_found("this link has expired or was revoked: ask the sender for a new one")
+                .because(reason::link_expired())
         }
         _ => error.into(),
     }
@@ -182,9 +185,9 @@ pub fn link_problem(error: types::Error, is_typed: bool) -> Problem {
 
 pub fn read_token(text: &str) -> Result<DeviceToken> {
     // The command line prints a link's token with a prefix.
-    line::from_line("", text)
-        .or_else(|_| line::token_of(text))
-        .map_err(|_| Problem::not_found("this link is incomplete: copy the whole URL"))
+    line::from_line("", text).or_else(|_| line::token_of(text)).map_err(|_| {
+        Problem::not_found("this link is incomplete: copy the whole URL").because(reason::link_incomplete())
+    })
 }
 
 pub fn cookie_name(token: &DeviceToken) -> String {

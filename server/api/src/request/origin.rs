@@ -3,6 +3,7 @@
 use http::request::Parts;
 use http::{HeaderMap, Method, header};
 use net::HttpPeer;
+use types::reason;
 
 use crate::problem::{Problem, Reason, Result};
 
@@ -20,7 +21,7 @@ pub fn check(head: &Parts, public_url: Option<&str>) -> Result<()> {
         return Ok(());
     }
     let text = "cross-site requests are not allowed; behind a proxy, set `web.address` to the address in the browser";
-    Err(Problem::new(Reason::Denied, text))
+    Err(Problem::new(Reason::Denied, text).because(reason::foreign_origin()))
 }
 
 fn is_own(headers: &HeaderMap, public_url: Option<&str>) -> bool {

@@ -12,6 +12,7 @@ use net::HttpPeer;
 use proto::accounts::Proof;
 use proto::links::LinkScope;
 use serde::{Deserialize, Serialize};
+use types::reason;
 use utoipa::ToSchema;
 
 use crate::app::App;
@@ -64,7 +65,8 @@ pub async fn show(
         (name_of(&app, person.home, root).await.unwrap_or_default(), Kind::Dir)
     } else {
         let found = person.describe_file(&space, types::Path::root()).await?;
-        (found.ok_or_else(|| Problem::not_found("what this link led to was deleted"))?.entry.name, Kind::File)
+        let gone = || Problem::not_found("what this link led to was deleted");
+        (found.ok_or_else(|| gone().because(reason::link_target_deleted()))?.entry.name, Kind::File)
     };
     let link = app.config.cluster.find_links(LinkScope::Id(person.device)).await?.pop();
     let downloads_left = link

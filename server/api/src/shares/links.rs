@@ -72,7 +72,7 @@ pub async fn create(
 ) -> Result<Json<NewAddress>> {
     let (space, path) = visitor.find(params.ns.as_deref(), Some(&params.path)).await?;
     let entry = space.namespace.stat(&path).await?;
-    let entry = entry.ok_or_else(|| Problem::not_found(format!("{} does not exist", params.path)))?;
+    let entry = entry.ok_or_else(|| Problem::missing(&params.path))?;
     let name = match params.path.rsplit('/').find(|name| !name.is_empty()) {
         Some(name) => name.to_owned(),
         None => visitor

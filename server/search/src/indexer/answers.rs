@@ -144,7 +144,8 @@ impl Indexer {
         let RenderPreview { namespace, tenant, entry } = request;
         match self.context.jobs.render(SourceFile::new(tenant, namespace, entry), Task::Preview).await? {
             Derived::Preview(pdf) => Ok(((), pdf)),
-            Derived::Failed(reason) => Err(Error::not_found(format!("the file has no preview: {reason}"))),
+            Derived::Failed(reason) => Err(Error::not_found(format!("the file has no preview: {reason}"))
+                .because(types::reason::no_preview(&reason))),
             _ => Err(Error::internal("the cache has something else in place of a preview")),
         }
     }
