@@ -106,7 +106,7 @@ export async function makeChanges(place: Place, changes: readonly Change[]): Pro
     });
     results.push(...done.results);
   }
-  await learnHolders(results.map(({ problem }) => problem?.detail).join('\n'));
+  await learnHolders(results.map(({ problem }) => problem));
   return results;
 }
 
@@ -135,7 +135,7 @@ export async function prepareFolders(
     const body = { ns: top.ns, path: top.path, folders };
     results.push(...(await callApi('post', '/folders', { baseUrl: apiBaseOf(top), body })).results);
   }
-  await learnHolders(results.map(({ problem }) => problem?.detail).join('\n'));
+  await learnHolders(results.map(({ problem }) => problem));
   return results.map(({ folder, problem }) =>
     problem ? new Problem(problem) : (folder ?? toProblem(t('The server returned an empty response.'))),
   );

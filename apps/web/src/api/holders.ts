@@ -1,16 +1,22 @@
 /** The server's refusals name a lock's holder by login, and people know each other by name. */
 import { BASE } from '../places/base';
-import type { People } from './schema';
+import type { People, Problem } from './schema';
 
 /** A refusal does not wait longer for its wording. */
 const LOOKUP_TIME_MAX = 3000;
 
 const names = new Map<string, string>();
 
-/** Looks up the holders that an answer names, before its refusals are put into words. */
-export async function learnHolders(answer: string): Promise<void> {
-  const named = [...answer.matchAll(/ is locked by ([\w.@+-]+):/g)].map(([, login = '']) => login);
-  const logins = [...new Set(named)].filter((login) => !names.has(login)).join(',');
+interface Refusal {
+  code?: string;
+  reason?: Problem['reason'];
+}
+
+/** Looks up the holders that refusals name, before those are put into words. */
+export async function learnHolders(refusals: readonly (Refusal | null | undefined)[]): Promise<void> {
+  const named = refusals.flatMap((each) => (each?.code === 'locked' ? (each.reason?.who ?? []) : []));
+  // A holder such as `admin/ann` has no account.
+  const logins = [...new Set(named)].filter((who) => !names.has(who) && !who.includes('/')).join(',');
   if (logins === '') return;
   try {
     const address = `${BASE}/api/v1/people?${new URLSearchParams({ logins })}`;

@@ -1,5 +1,6 @@
 import { t } from '../words/words';
-import { explain } from './refusal';
+import { learnHolders } from './holders';
+import { explain, isReason, type ReasonId } from './refusal';
 import type * as schema from './schema';
 
 /** The server's error document, or one for a failure in the browser. */
@@ -13,6 +14,10 @@ export class Problem extends Error {
   readonly status: number;
   /** The server's own explanation, in English. */
   readonly detail: string;
+  /** What tells it from other errors of its code. */
+  readonly reason: ReasonId | undefined;
+  /** The values of its reason. */
+  readonly fields: Readonly<Record<string, string>>;
   /** The server's retry delay. */
   readonly retryAfter: number | undefined;
   /** The token of the link through which the user can open what was asked for. */
@@ -29,6 +34,9 @@ export class Problem extends Error {
     this.code = document.code;
     this.status = document.status;
     this.detail = document.detail;
+    this.fields = document.reason ?? {};
+    const { id } = this.fields;
+    this.reason = isReason(id) ? id : undefined;
     this.link = document.link;
     this.etag = document.etag;
     this.isAccessEnded = document.is_access_ended ?? false;
@@ -48,10 +56,11 @@ export function offline(): Problem {
 }
 
 /** Parses an error response, which may be a proxy's own error page. */
-export function parseProblem(status: number, text: string): Problem {
+export async function parseProblem(status: number, text: string): Promise<Problem> {
   try {
     const document = JSON.parse(text) as Partial<ProblemDocument>;
     if (typeof document.code === 'string') {
+      await learnHolders([document]);
       return new Problem({ title: 'Refused', detail: '', ...document, code: document.code, status });
     }
   } catch {

@@ -1,35 +1,33 @@
 import { expect, test } from 'vitest';
 import { toProblem } from './problem';
-import { explain } from './refusal';
+import { REASON_FIELDS } from './reason-table';
+import { explain, REASONS, type ReasonId } from './refusal';
 import type { Reason } from './schema';
 
-test.each<[Reason, string, string]>([
-  ['denied', 'user/me may not look into namespace 4129: ask its owner for access', 'You do not have access'],
-  ['denied', 'the folder Pay is closed to you: ask its owner to delete it', 'no access to “Pay”.'],
-  ['conflict', 'this link has ended: create a new one', 'Create a new one.'],
-  ['exists', '/Plans/Photos already exists', '“Photos” already exists.'],
-  ['not_found', 'namespace 4129 does not exist', 'This item does not exist'],
-  ['not_found', 'the target of this link no longer exists', 'This item does not exist'],
-  ['not_found', 'there is no account nobody in tenant 1', 'No one called “nobody” was found.'],
-  ['not_found', 'there is no group crew: see `cloudsync group list`', 'No one called “crew” was found.'],
-  ['not_found', '/Plans/10:30 link has expired does not exist', '“10:30 link has expired” does not exist'],
-  [
-    'invalid',
-    'a password must have 8 to 1024 bytes, this one has 3',
-    'Passwords must be at least 8 characters.',
-  ],
-  ['invalid', 'a password must have 8 to 1024 bytes, this one has 2000', 'This password is too long.'],
-  ['invalid', 'invalid JSON in the request: invalid value: integer `-1`, expected u64', 'could not process'],
-  ['invalid', 'path "/aaa"…: name "aaa"… is longer than 255 bytes', 'This name is too long.'],
-  [
-    'no_room',
-    'the quota leaves 2000000 bytes, and this needs 6000000000: remove something',
-    'leaves 2 MB, and this needs 6 GB.',
-  ],
-])('%s: %s', (code, detail, sentence) => {
-  const text = explain({ code, detail, title: '', status: 400 });
+test('every reason of the server has a sentence, which names only its fields', () => {
+  expect(Object.keys(REASONS)).toEqual(Object.keys(REASON_FIELDS));
+  for (const [id, fields] of Object.entries<readonly string[]>(REASON_FIELDS)) {
+    const named = [...REASONS[id as ReasonId].matchAll(/\{(\w+)\}/g)].map(([, name]) => name);
+    expect(fields, id).toEqual(expect.arrayContaining(named));
+  }
+});
+
+test.each<[Reason, Record<string, string> | undefined, string]>([
+  ['denied', { id: 'no_access' }, 'You do not have access'],
+  ['denied', { id: 'closed', path: 'Pay' }, 'no access to “Pay”.'],
+  ['exists', { id: 'name_taken', path: '/Plans/Photos' }, '“Photos” already exists.'],
+  ['not_found', { id: 'unknown_name', who: 'crew' }, 'No one called “crew” was found.'],
+  ['not_found', { id: 'missing', path: '/Plans/10:30 {who}' }, '“10:30 {who}” does not exist'],
+  ['invalid', { id: 'password_too_short', least: '8' }, 'Passwords must be at least 8 characters.'],
+  ['no_room', { id: 'quota_short', free_size: '2000000', needed_size: '6000000000' }, '2 MB, and this'],
+  ['not_found', { id: 'missing', path: '/' }, 'This item does not exist'],
+  ['not_found', { id: 'of_a_later_release' }, 'This item does not exist'],
+  ['invalid', undefined, 'could not process'],
+])('%s: %j', (code, reason, sentence) => {
+  const detail = 'namespace 4129: this link has expired';
+  const text = explain({ code, reason, detail, title: '', status: 400 });
   expect(text).toContain(sentence);
-  expect(text).not.toMatch(/namespace|tenant|bytes|u64|`/);
+  expect(text).not.toMatch(/namespace|expired/);
 });
 
 test('a page in place of JSON does not show the parser error', async () => {

@@ -1,6 +1,5 @@
 import createClient, { type FetchOptions, type FetchResponse } from 'openapi-fetch';
 import { BASE } from '../places/base';
-import { learnHolders } from './holders';
 import { offline, parseProblem } from './problem';
 import type { paths } from './schema';
 
@@ -24,9 +23,7 @@ export async function send(request: Request): Promise<Response> {
     throw request.signal.aborted ? error : offline();
   });
   if (response.ok) return response;
-  const text = await response.text();
-  await learnHolders(text);
-  throw parseProblem(response.status, text);
+  throw await parseProblem(response.status, await response.text());
 }
 
 /** The documented paths without their prefix, since a shared link has a different one. */

@@ -1,7 +1,6 @@
 import { MutationCache, QueryCache, QueryClient } from '@tanstack/react-query';
 import { withoutSyncRecords } from '../api/files';
 import { Problem } from '../api/problem';
-import { NEEDS_CODES } from '../api/refusal';
 import { HOME } from '../places/place';
 import type { Folder } from './folder';
 import { keys } from './keys';
@@ -14,7 +13,7 @@ const TRIES_MAX = 3;
 /** Creates the query cache. An error may show that the user has to sign in again, or to set up a second factor. */
 export function createClient(lastSeen?: LastSeen): QueryClient {
   const onError = (error: Error) => {
-    if (error instanceof Problem && (error.code === 'sign_in_needed' || NEEDS_CODES.test(error.detail)))
+    if (error instanceof Problem && (error.code === 'sign_in_needed' || error.reason === 'codes_required'))
       void client.invalidateQueries({ queryKey: keys.session });
   };
   const client: QueryClient = new QueryClient({

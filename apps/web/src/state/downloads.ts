@@ -2,7 +2,7 @@
 import { EXPORT_ADDRESS } from '../api/account';
 import { contentAddress, fetchEntry, zipRequest, type Source } from '../api/files';
 import { Problem } from '../api/problem';
-import { USED_UP } from '../api/refusal';
+import { REASONS } from '../api/refusal';
 import { send, withQuery } from '../api/request';
 import type { Entry } from '../api/schema';
 import { fetchLinkTarget } from '../api/sharing';
@@ -66,7 +66,7 @@ async function deliver(place: Place, source: Source) {
     await checkContent(source.address, source.form);
   } else {
     // A trial request would count as a download.
-    if ((await fetchLinkTarget(place.link)).downloads_left === 0) throw new Error(t(USED_UP));
+    if ((await fetchLinkTarget(place.link)).downloads_left === 0) throw new Error(t(REASONS.link_used_up));
     await fetchEntry(place);
   }
   if (needsShareSheet()) await saveResponse(await send(requestOf(source, {})));

@@ -1,4 +1,5 @@
 import { apiBaseOf } from '../api/files';
+import { learnHolders } from '../api/holders';
 import { Problem, toProblem } from '../api/problem';
 import type { StoredFiles } from '../api/schema';
 import { post, diagnoseFailure } from './post';
@@ -28,6 +29,7 @@ export async function sendBatch(
       signal,
     });
     const { results } = JSON.parse(response.responseText) as StoredFiles;
+    await learnHolders(results.map(({ problem }) => problem));
     return results.map(({ problem }) => problem && new Problem(problem));
   } catch (error) {
     // An unreadable file would block the rest of the batch forever.

@@ -1,4 +1,3 @@
-import { learnHolders } from '../api/holders';
 import { offline, parseProblem, Problem } from '../api/problem';
 import { t } from '../words/words';
 
@@ -20,10 +19,8 @@ export function post({ method, address, headers, body, onSent, signal }: Post): 
     for (const [name, value] of Object.entries(headers)) request.setRequestHeader(name, value);
     request.upload.onprogress = ({ loaded }) => onSent?.(loaded);
     request.onload = () => {
-      void learnHolders(request.responseText).then(() => {
-        if (request.status < 300) done(request);
-        else fail(parseProblem(request.status, request.responseText));
-      });
+      if (request.status < 300) done(request);
+      else void parseProblem(request.status, request.responseText).then(fail);
     };
     request.onerror = () => void diagnoseFailure(body).then(fail);
     request.onabort = () => fail(offline());

@@ -3,7 +3,6 @@ import { Download } from 'lucide-react';
 import { use, useEffect, useState } from 'react';
 import { apiBaseOf } from '../../api/files';
 import { toProblem } from '../../api/problem';
-import { IS_PAUSED } from '../../api/refusal';
 import { fetchLinkTarget, openLink } from '../../api/sharing';
 import type { Opened } from '../../api/schema';
 import { ownerOf } from '../../collab/unsent';
@@ -71,7 +70,7 @@ function Target({ token, place, isOpen, onPersonal }: Props & { onPersonal: (isP
     const gone = t('This link has expired or does not exist. Ask the sender for a new one.');
     return (
       <ClosedGate title={t('Link unavailable')}>
-        <p>{IS_PAUSED.test(toProblem(error).detail) ? error.message : gone}</p>
+        <p>{toProblem(error).reason === 'link_paused' ? error.message : gone}</p>
       </ClosedGate>
     );
   }

@@ -32,7 +32,7 @@ export function DeletedHit({ match: { path, entry, time }, ns }: Props) {
         const row = (await fetchTrash(place)).removed.find((each) => each.path === path);
         if (row && (await changes.restoreRemoved({ ...place, path: '/' }, [row]))) return false;
         throw toProblem(
-          t('Something else is now called {name}. Rename or move it first.', { name: quoted(entry.name) }),
+          t('Something else is now called {path}. Rename or move it first.', { path: quoted(entry.name) }),
         );
       }
       notify(t('Restored: {items}.', { items: quoted(entry.name) }));

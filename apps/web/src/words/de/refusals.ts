@@ -35,8 +35,8 @@ export default {
     'Dieser Link ist pausiert. Bitte die Person, die ihn geschickt hat, ihn wieder zu aktivieren.',
   'This link has reached its download limit. Contact the sender.':
     'Dieser Link hat sein Download-Limit erreicht. Lass dir einen neuen schicken.',
-  '{name} already exists. Choose another name.': '{name} gibt es schon. Wähle einen anderen Namen.',
-  '{name} does not exist or has been removed.': '{name} gibt es nicht oder nicht mehr.',
+  '{path} already exists. Choose another name.': '{path} gibt es schon. Wähle einen anderen Namen.',
+  '{path} does not exist or has been removed.': '{path} gibt es nicht oder nicht mehr.',
 
   'You are signed out. Sign in again.': 'Du bist abgemeldet. Melde dich wieder an.',
   'This person has not confirmed their email address yet.':
@@ -49,8 +49,6 @@ export default {
   'You already have access to this file.': 'Du hast schon Zugriff auf diese Datei.',
   'This address belongs to another account. Enter a different one.':
     'Diese Adresse gehört zu einem anderen Konto. Gib eine andere ein.',
-  'You have no access to {name}. Ask its owner to delete it.':
-    'Auf {name} hast du keinen Zugriff. Bitte die Person, der der Ordner gehört, ihn zu löschen.',
   'Incorrect password.': 'Dieses Passwort stimmt nicht.',
   'This account also requires a verification code.': 'Dieses Konto verlangt zusätzlich einen Code.',
   'You do not have permission to do that. Ask the folder owner or an administrator.':
@@ -73,13 +71,11 @@ export default {
   'Something went wrong on the server. Try again, or tell an administrator.':
     'Auf dem Server ist etwas schiefgegangen. Versuche es noch einmal oder sage der Verwaltung Bescheid.',
   'The server returned an empty response.': 'Die Antwort des Servers ist leer.',
-  'Something else is now called {name}. Rename or move it first.':
-    'Inzwischen heißt ein anderes Element {name}. Benenne es zuerst um oder verschiebe es.',
-  '{name} is a folder. Choose another name.': '{name} ist ein Ordner. Wähle einen anderen Namen.',
-  '{name} is a file, not a folder.': '{name} ist eine Datei, kein Ordner.',
+  'Something else is now called {path}. Rename or move it first.':
+    'Inzwischen heißt ein anderes Element {path}. Benenne es zuerst um oder verschiebe es.',
+  '{path} is a folder. Choose another name.': '{path} ist ein Ordner. Wähle einen anderen Namen.',
+  '{path} is a file, not a folder.': '{path} ist eine Datei, kein Ordner.',
   'A folder cannot be put inside itself.': 'Ein Ordner kann nicht in sich selbst abgelegt werden.',
-  '{name} is a shared folder and cannot be moved there.':
-    '{name} ist ein geteilter Ordner und lässt sich nicht dorthin verschieben.',
   'This name is too long. Choose a shorter one.': 'Dieser Name ist zu lang. Wähle einen kürzeren.',
   'This name is not allowed. Choose another.': 'Dieser Name ist nicht erlaubt. Wähle einen anderen.',
   'This password is too long. Choose a shorter one.': 'Dieses Passwort ist zu lang. Wähle ein kürzeres.',
@@ -93,8 +89,8 @@ export default {
   'This is not a valid email address.': 'Das ist keine gültige E-Mail-Adresse.',
   'The server does not recognise this address as its own. Behind a proxy, an administrator must set web.address.':
     'Der Server erkennt diese Adresse nicht als seine eigene. Hinter einem Proxy muss die Verwaltung web.address setzen.',
-  'The quota leaves {freeSize}, and this needs {neededSize}. Free up space or ask an administrator for more.':
-    'Es sind noch {freeSize} frei, benötigt werden {neededSize}. Schaffe Platz oder bitte die Verwaltung um mehr Speicher.',
+  'The quota leaves {free_size}, and this needs {needed_size}. Free up space or ask an administrator for more.':
+    'Es sind noch {free_size} frei, benötigt werden {needed_size}. Schaffe Platz oder bitte die Verwaltung um mehr Speicher.',
   'A group cannot contain itself.': 'Eine Gruppe kann sich nicht selbst enthalten.',
   'This account was permanently deleted. Create a new one.':
     'Dieses Konto wurde endgültig gelöscht. Lege ein neues an.',
@@ -123,8 +119,6 @@ export default {
   '{who} has locked this. Ask them to unlock it.': '{who} hat dies gesperrt und kann es wieder entsperren.',
   '{who} has this open in a program. Wait until they close it.':
     '{who} hat dies in einem Programm geöffnet. Warte, bis es geschlossen ist.',
-  'The latest changes to {name} are not in the file yet. Free up space, and try again.':
-    'Die letzten Änderungen an {name} sind noch nicht in der Datei. Schaffe Platz und versuch es noch einmal.',
   'Somebody has locked this. Try again later.': 'Jemand hat dies gesperrt. Versuch es später noch einmal.',
   'This would remove the last administrator. Appoint another one first.':
     'Danach gäbe es niemanden mehr in der Verwaltung. Ernenne zuerst eine weitere Person.',
@@ -167,4 +161,8 @@ export default {
     'Deine Organisation verlangt die Anmeldung mit Codes. Richte sie zuerst ein.',
   'Your organisation requires two-factor authentication, so it stays on.':
     'Deine Organisation verlangt die Anmeldung mit Codes, daher bleibt sie eingeschaltet.',
+  '{path} has changes that are not in the file yet. Wait until the typing has stopped, or free up space.':
+    '{path} hat Änderungen, die noch nicht in der Datei sind. Warte, bis niemand mehr tippt, oder schaffe Platz.',
+  'You have no access to {path}. Ask its owner to do that.':
+    'Auf {path} hast du keinen Zugriff. Bitte die Person darum, der der Ordner gehört.',
 };

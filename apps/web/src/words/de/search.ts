@@ -25,7 +25,7 @@ export default {
     'Diese Datei hat keine Textebene. Nur ihr Name ist durchsuchbar.',
   'This file is encrypted, damaged or unsupported, so only its name is searchable.':
     'Diese Datei ist verschlüsselt, beschädigt oder wird nicht unterstützt. Nur ihr Name ist durchsuchbar.',
-  'There is no preview of this file: {reason}': 'Für diese Datei gibt es keine Vorschau: {reason}',
+  'There is no preview of this file: {why}': 'Für diese Datei gibt es keine Vorschau: {why}',
   'Show more': 'Mehr anzeigen',
   'Shared by {who}': 'Geteilt von {who}',
 

@@ -11,7 +11,7 @@ export function ImportProblem({ error }: { error: unknown }) {
     <div role="alert">
       <NameList
         title={t('Nothing was imported. Correct the list and try again:')}
-        names={error.detail.split(/; (?=line \d+: )/)}
+        names={error.fields.lines?.split('\n') ?? [error.detail]}
       />
     </div>
   );

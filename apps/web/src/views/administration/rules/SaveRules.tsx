@@ -36,7 +36,7 @@ export function SaveRules({ rules, onBack, onDone }: Props) {
     },
   });
   const error = save.error ?? preview.error;
-  const isOutdated = error instanceof Problem && error.detail.startsWith('somebody has changed the rules');
+  const isOutdated = error instanceof Problem && error.reason === 'rules_changed';
   return (
     <ConfirmDialog
       title={t('Save these rules?')}

@@ -26,9 +26,7 @@ export default function OfficeView({ place, entry, onUnreadable }: Props) {
   });
   if (isPending) return <Loading />;
   if (error instanceof Problem && error.code === 'not_found') {
-    const note = t('There is no preview of this file: {reason}', {
-      reason: error.detail.replace(/^[^:]*: /, ''),
-    });
+    const note = t('There is no preview of this file: {why}', { why: error.fields.why ?? error.detail });
     return <PlainFile place={place} entry={entry} note={note} />;
   }
   if (error) return <Failed error={error} onRetry={refetch} />;
