@@ -1,12 +1,12 @@
 /** What an administrator does about one account, a list or the whole organisation, and how each can go wrong. */
 import { readFileSync } from 'node:fs';
 import { beforeEach, expect, test } from 'vitest';
-import type { Audit, PersonDetails, RuleSet } from '../src/api/schema';
+import type { Audit, PersonDetails, RuleSet, TrashListing } from '../src/api/schema';
 import { API, Api } from './support/api';
 import { expectAccessible, PASSWORD, screenshot } from './support/browser';
 import { ADMINISTRATORS, type Person } from './support/cluster';
 import { logRequests, refuseNext } from './support/routes';
-import { cluster, page, setUpStage, startOwnCluster } from './support/stage';
+import { cluster, page, reopen, setUpStage, startOwnCluster } from './support/stage';
 
 let bob: Person;
 
@@ -118,6 +118,25 @@ test('a person is erased only without a hold, and with their name typed', async 
   await text(`Erased “${bob.login}”.`);
   await page.getByLabel('Search people').waitFor();
   await expect(Api.signIn(cluster.address, bob.login, PASSWORD)).rejects.toThrow();
+});
+
+test('a hold is named when it keeps an account or a file from being deleted', async () => {
+  await bob.home.write('/contract.txt', 'signed');
+  await bob.home.remove('/contract.txt');
+  await cluster.admin.post(`/organisation/people/${bob.login}`, { action: 'hold', reason: 'Case 8' });
+  await open(`people/${bob.login}`);
+  await manage('Delete');
+  await button('Delete').click();
+  await text('This is under a legal hold.');
+  expect((await detailsOf(bob.login)).person.state).toBe('active');
+  await reopen({});
+  await bob.api.lendTo(page);
+  await page.goto('/trash');
+  await page.getByRole('row', { name: 'contract.txt' }).click();
+  await button('Delete forever').click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Delete forever' }).click();
+  await text('This is under a legal hold.');
+  expect((await bob.api.get<TrashListing>('/trash')).removed).toHaveLength(1);
 });
 
 test('a successor who is only typed is not passed over, and one who cannot sign in is refused', async () => {

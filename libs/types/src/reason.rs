@@ -57,6 +57,9 @@ reasons! {
     restore_elsewhere();
     too_many_pins();
     on_hold();
+    legal_hold();
+    leaves_legal_hold();
+    kept_by_alarm();
     // Sharing
     no_access();
     closed(path);

@@ -33,6 +33,10 @@ export const REASONS: Record<ReasonId, Words> = {
   restore_elsewhere: 'This cannot be restored there. Restore it to another folder, then move it.',
   too_many_pins: 'Too many versions are kept forever. Release one first.',
   on_hold: 'Nothing here can be deleted forever while it is on hold.',
+  legal_hold:
+    'This is under a legal hold. It cannot be deleted forever until an administrator lifts the hold.',
+  leaves_legal_hold: 'This cannot leave a folder that is under a legal hold. Copy it instead.',
+  kept_by_alarm: 'An alarm keeps this. Rewind the files, or dismiss the alarm.',
   no_access: 'You do not have access to this folder. Ask its owner for access.',
   closed: 'You have no access to {path}. Ask its owner to do that.',
   folder_moved: 'This folder has moved to another owner. Look for it under “Shared”.',

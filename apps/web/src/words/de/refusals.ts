@@ -165,4 +165,10 @@ export default {
     '{path} hat Änderungen, die noch nicht in der Datei sind. Warte, bis niemand mehr tippt, oder schaffe Platz.',
   'You have no access to {path}. Ask its owner to do that.':
     'Auf {path} hast du keinen Zugriff. Bitte die Person darum, der der Ordner gehört.',
+  'This is under a legal hold. It cannot be deleted forever until an administrator lifts the hold.':
+    'Hierfür gilt eine rechtliche Sperre. Es lässt sich erst endgültig löschen, wenn die Verwaltung sie aufhebt.',
+  'This cannot leave a folder that is under a legal hold. Copy it instead.':
+    'Das kann einen Ordner mit rechtlicher Sperre nicht verlassen. Kopiere es stattdessen.',
+  'An alarm keeps this. Rewind the files, or dismiss the alarm.':
+    'Ein Alarm bewahrt das auf. Spule die Dateien zurück oder schließe den Alarm.',
 };

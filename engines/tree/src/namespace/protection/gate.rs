@@ -123,9 +123,10 @@ pub fn check_move(state: &dyn Read, source: NamespaceId, target: NamespaceId) ->
         || (has_names && !legal_hold::lacking(state, source, target)?.is_empty());
     match found {
         _ if !escapes => Ok(()),
-        Hindrance::LegalHold if has_names => {
-            refuse(Error::denied("it cannot leave a folder that is under a legal hold: copy it instead"))
-        }
+        Hindrance::LegalHold if has_names => refuse(
+            Error::denied("it cannot leave a folder that is under a legal hold: copy it instead")
+                .because(types::reason::leaves_legal_hold()),
+        ),
         _ => refuse(found.refusal()),
     }
 }
@@ -137,12 +138,12 @@ impl Hindrance {
         match self {
             Self::LegalHold => Error::denied(
                 "it is under a legal hold: nothing of it can be deleted or replaced for good until an administrator lifts that",
-            ),
+            ).because(types::reason::legal_hold()),
             Self::OwnersHold(id) => Error::denied(format!(
                 "namespace {id} is on hold: nothing in it can be purged until `cloudsync policy set --release`"
             )).because(types::reason::on_hold()),
             Self::Alarm => {
-                Error::denied("an alarm keeps its history: rewind the files, or dismiss the alarm")
+                Error::denied("an alarm keeps its history: rewind the files, or dismiss the alarm").because(types::reason::kept_by_alarm())
             }
             Self::Lock => locked(OBJECT_IS_LOCKED.to_owned()),
             Self::LockWithin(key) => locked(format!(
