@@ -139,6 +139,25 @@ test('a hold is named when it keeps an account or a file from being deleted', as
   expect((await bob.api.get<TrashListing>('/trash')).removed).toHaveLength(1);
 });
 
+test('a successor without room is refused before anything changes', async () => {
+  const cy = await cluster.addPerson('cy');
+  await cy.home.write('/own.txt', 'x'.repeat(1000));
+  await cluster.admin.post(`/accounts/${cy.login}`, { change: 'quota', limit: 3000 });
+  await bob.home.write('/report.txt', 'x'.repeat(3000));
+  await open(`people/${bob.login}`);
+  await manage('Disable');
+  await page.getByRole('combobox', { name: 'Successor' }).fill(cy.login);
+  await button('Choose').click();
+  await button('Disable and hand over').click();
+  await text(`“${cy.login}” has 2 kB left, and these files need 3 kB. Nothing was changed.`);
+  expect(await bob.home.names('/')).toEqual(['report.txt']);
+  expect((await cluster.admin.get<Audit>('/audit', { q: `hand-over ${bob.login}` })).lines).toEqual([]);
+  await cluster.admin.post(`/accounts/${cy.login}`, { change: 'quota', limit: 4000 });
+  await button('Disable and hand over').click();
+  await text('Handed over to');
+  expect(await cy.home.names(`/Files of ${bob.login}`)).toEqual(['report.txt']);
+});
+
 test('a successor who is only typed is not passed over, and one who cannot sign in is refused', async () => {
   const cy = await cluster.addAccount('cy');
   await cluster.admin.post(`/accounts/${cy.login}`, { change: 'disable' });

@@ -110,6 +110,8 @@ reasons! {
     last_administrator();
     own_account();
     unfit_successor(who);
+    successor_lacks_room(who, free_size, needed_size);
+    hand_over_unfinished(who, why);
     account_held();
     team_lacks_member();
     bad_lines(lines);

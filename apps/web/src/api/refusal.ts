@@ -84,6 +84,10 @@ export const REASONS: Record<ReasonId, Words> = {
   last_administrator: 'This would remove the last administrator. Appoint another one first.',
   own_account: 'You cannot do this to your own account. Ask another administrator.',
   unfit_successor: '{who} cannot take over. Choose a member who can sign in.',
+  successor_lacks_room:
+    '{who} has {free_size} left, and these files need {needed_size}. Nothing was changed. Raise the storage limit, or choose another successor.',
+  hand_over_unfinished:
+    '{who} is disabled, but the hand-over has stopped: {why}. Some files may have moved already. Repeat it to finish.',
   account_held:
     'This account cannot be erased while its data is held. Lift the hold, or wait until its retention ends.',
   team_lacks_member:

@@ -203,17 +203,7 @@ pub async fn act(
     let (home, top) = (record.info.home, record.profile.folder.unwrap_or(record.info.home));
     match action {
         PersonAction::HandOver { to } => {
-            let heir = cluster.check_successor(&login, &Login::parse(&to)?).await?;
-            if login == visitor.login {
-                return Err(Problem::invalid(
-                    "you would be signed out before the end: ask another administrator",
-                )
-                .because(reason::own_account()));
-            }
-            if record.info.state == AccountState::Active {
-                cluster.change_account(&login, AccountChange::Disable).await?;
-            }
-            done.count = cluster.hand_over(&login, &heir).await? as u64;
+            done.count = hand_over(&visitor, &record, &Login::parse(&to)?).await?
         }
         PersonAction::Rename { user_name } => cluster.rename_person(&login, &user_name).await?,
         PersonAction::SignOut { device, with_made, keep_made } => {
@@ -256,12 +246,41 @@ pub async fn act(
     Ok(Json(done))
 }
 
+/// Checks what it can before the first change. An error after that says that there was one.
+async fn hand_over(visitor: &Visitor, record: &PersonRecord, heir: &Login) -> Result<u64> {
+    let (cluster, login) = (&visitor.cluster, &record.info.login);
+    let heir = cluster.check_successor(login, heir).await?;
+    require_other(visitor, login)?;
+    if let Some(quota) = cluster.fetch_person(&heir).await?.info.quota {
+        let free = quota.saturating_sub(cluster.stored_by(&heir).await?);
+        let needed = cluster.stored_by(login).await?;
+        if needed > free {
+            let text = format!("the quota of {heir} leaves {free} bytes, and this needs {needed}");
+            let problem = Problem::new(Reason::NoRoom, format!("{text}: raise it. Nothing was changed"));
+            return Err(problem.because(reason::successor_lacks_room(&heir, &free, &needed)));
+        }
+    }
+    if record.info.state == AccountState::Active {
+        cluster.change_account(login, AccountChange::Disable).await?;
+    }
+    let count = cluster.hand_over(login, &heir).await.map_err(|e| {
+        let unfinished = reason::hand_over_unfinished(login, &e.message());
+        e.context(format!("{login} is disabled, and the hand-over must be repeated")).because(unfinished)
+    })?;
+    Ok(count as u64)
+}
+
+fn require_other(visitor: &Visitor, login: &Login) -> Result<()> {
+    let text = "you would be signed out before the end: ask another administrator";
+    match *login == visitor.login {
+        true => Err(Problem::invalid(text).because(reason::own_account())),
+        false => Ok(()),
+    }
+}
+
 async fn erase(visitor: &Visitor, record: &PersonRecord, apply: bool) -> Result<ActionDone> {
     let (cluster, login) = (&visitor.cluster, &record.info.login);
-    if *login == visitor.login {
-        return Err(Problem::invalid("you would be signed out before the end: ask another administrator")
-            .because(reason::own_account()));
-    }
+    require_other(visitor, login)?;
     let found = cluster.erase_person(login, record.info.tenant, !apply).await?;
     if !found.held.is_empty() {
         let why = cluster.find_obstacles(&Destruction::Person(login.clone())).await?.join("; ");

@@ -171,4 +171,8 @@ export default {
     'Das kann einen Ordner mit rechtlicher Sperre nicht verlassen. Kopiere es stattdessen.',
   'An alarm keeps this. Rewind the files, or dismiss the alarm.':
     'Ein Alarm bewahrt das auf. Spule die Dateien zurück oder schließe den Alarm.',
+  '{who} has {free_size} left, and these files need {needed_size}. Nothing was changed. Raise the storage limit, or choose another successor.':
+    '{who} hat noch {free_size} frei, und diese Dateien brauchen {needed_size}. Es wurde nichts geändert. Erhöhe die Speichergrenze oder wähle jemand anderen.',
+  '{who} is disabled, but the hand-over has stopped: {why}. Some files may have moved already. Repeat it to finish.':
+    '{who} ist deaktiviert, aber die Übergabe wurde abgebrochen: {why}. Manche Dateien sind vielleicht schon verschoben. Wiederhole sie, um sie abzuschließen.',
 };
