@@ -2,6 +2,7 @@
 
 import io
 import zipfile
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -114,6 +115,20 @@ def test_creating_something_twice_opens_nothing(module_cluster, boss, admin):
     admin("admin", "user", "disable", "later")
     exported = admin("admin", "user", "export").text
     assert admin.json("admin", "user", "import", "-", "--update", "--dry-run", stdin=exported)["changed"] == []
+
+
+@pytest.mark.slow
+def test_a_list_that_is_sent_twice_at_once_is_imported_once(boss):
+    rows = "login,email\n" + "".join(f"Jürgen Müller {at},jm{at}@example.org\n" for at in range(6))
+
+    def send(_):
+        done = boss.web.request("POST", "/organisation/import?apply=true", rows.encode(), content_type="text/csv")
+        return expect(done, 200).json()
+
+    with ThreadPoolExecutor(2) as pool:
+        answers = list(pool.map(send, range(2)))
+    assert sorted(len(answer["created"]) for answer in answers) == [0, 6]
+    assert [answer["problems"] for answer in answers] == [[], []]
 
 
 def test_nobody_loses_access_when_a_folder_changes_hands(module_cluster, boss, admin):

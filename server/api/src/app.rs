@@ -10,7 +10,7 @@ use env::budget::scaled_count;
 use front::ConcurrencyLimiter;
 use net::{HttpCounters, RevocationCache};
 use proto::session_token::SessionToken;
-use tokio::sync::Semaphore;
+use tokio::sync::{Mutex, Semaphore};
 
 use crate::brand::Brand;
 use crate::files::uploads::UploadLocks;
@@ -104,6 +104,8 @@ pub struct App {
     pub keeper: Keeper,
     /// Serializes appends to each upload on this node.
     pub upload_locks: UploadLocks,
+    /// Held while an account list is applied. Two at once would each create the people that both find missing.
+    pub importing: Mutex<()>,
     /// Recent downloads through shared links.
     pub recent_downloads: RecentDownloads,
     /// Limits invitations, by inviter.
@@ -139,6 +141,7 @@ impl App {
             limiter,
             keeper,
             upload_locks,
+            importing: Mutex::new(()),
             recent_downloads,
             invitations,
             letters,

@@ -91,7 +91,9 @@ pub async fn import(
     }
     // It goes on if the browser leaves, so that nobody is created without their welcome.
     let task = env::task::spawn(async move {
+        let turn = if params.apply { Some(app.importing.lock().await) } else { None };
         let mut report = visitor.cluster.import_accounts(&rosters, params.apply).await?;
+        drop(turn);
         if params.apply && params.welcome {
             visitor.cluster.welcome_created(&mut report).await;
         }
