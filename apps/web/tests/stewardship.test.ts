@@ -354,11 +354,17 @@ test('a double click imports once, and a reload asks before it loses the passwor
   expect((await download('Download passwords')).toString()).toContain(cluster.unique('dee'));
 });
 
-test('a second import shows the details that it would replace', async () => {
-  const cy = cluster.unique('cy');
+test('the preview of an import shows each value that changes, old and new', async () => {
+  const [cy, dee] = [cluster.unique('cy'), cluster.unique('dee')];
   await cluster.program.run(['admin', 'user', 'import', '-'], `login,name,quota\n${cy},Cy Young,5GB\n`);
+  await cluster.admin.post(`/organisation/people/${cy}`, { action: 'rename', user_name: `${cy}.old` });
   await open('people');
   await button('Import').click();
-  await preview(['login,name,quota', `${cy},Cy Young,1GB`]);
-  await text(`${cy}, now: Cy Young · storage limit 5 GB`);
+  await preview(['login,name,quota', `${cy},,1GB`, `${bob.login},Bob Berg,`, `${dee},,10`]);
+  await text('To update: 2 accounts');
+  expect((await page.getByRole('dialog').getByRole('listitem').allTextContents()).sort()).toEqual([
+    `${bob.login}: Bob Ray → Bob Berg`,
+    `${cy}: storage limit 5 GB → storage limit 1 GB`,
+    `${dee}: storage limit 10 B`,
+  ]);
 });

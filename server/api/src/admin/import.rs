@@ -1,12 +1,15 @@
 //! Imports an account list, and welcomes its people by email.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use axum::Json;
 use axum::body::Body;
 use axum::extract::State;
-use client::roster::{RosterScope, from_csv};
+use client::roster::{Roster, RosterPerson, RosterReport, RosterScope, from_csv};
 use http::{HeaderMap, header};
+use proto::accounts::AccountState;
+use proto::roster::{PersonRecord, folded};
 use serde::{Deserialize, Serialize};
 use types::{Login, decode_text_file, reason};
 use utoipa::{IntoParams, ToSchema};
@@ -41,6 +44,51 @@ pub struct ImportedPerson {
     password: Option<String>,
 }
 
+/// What a list can set in an account.
+#[derive(Serialize, ToSchema)]
+pub struct ListedValues {
+    name: String,
+    email: String,
+    /// In bytes.
+    #[schema(required = true)]
+    quota: Option<u64>,
+    is_active: bool,
+}
+
+/// An account before and after its line is applied.
+#[derive(Serialize, ToSchema)]
+pub struct ListedChange {
+    login: String,
+    /// Absent for a new account.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    old: Option<ListedValues>,
+    new: ListedValues,
+}
+
+impl ListedChange {
+    fn creating(login: &Login, line: &RosterPerson) -> Self {
+        let (name, email) = (line.name.clone(), line.email.clone());
+        let new = ListedValues { name, email, quota: line.quota, is_active: true };
+        Self { login: login.to_string(), old: None, new }
+    }
+
+    fn updating(record: &PersonRecord, line: &RosterPerson) -> Self {
+        let (info, is_active) = (&record.info, record.info.state == AccountState::Active);
+        // An empty cell leaves the value as it is.
+        let kept = |new: &str, old: &str| (if new.is_empty() { old } else { new }).to_owned();
+        let new = ListedValues {
+            name: kept(&line.name, &info.name),
+            email: kept(&line.email, &info.email),
+            quota: line.quota.or(info.quota),
+            is_active: !line.is_disabled && (is_active || record.profile.is_disabled_by_source),
+        };
+        let old =
+            ListedValues { name: info.name.clone(), email: info.email.clone(), quota: info.quota, is_active };
+        Self { login: info.login.to_string(), old: Some(old), new }
+    }
+}
+
 /// What an import has done, or would do.
 #[derive(Serialize, ToSchema)]
 pub struct Imported {
@@ -53,6 +101,8 @@ pub struct Imported {
     problems: Vec<String>,
     /// What was done as the list says, but may be a mistake.
     warnings: Vec<String>,
+    /// In a preview, the values of each account that a line creates or changes.
+    values: Vec<ListedChange>,
 }
 
 /// Creates and updates accounts from CSV with a header row, as `admin user import --update` does. If any line is invalid,
@@ -97,6 +147,13 @@ pub async fn import(
         if params.apply && params.welcome {
             visitor.cluster.welcome_created(&mut report).await;
         }
+        let values = match params.apply {
+            true => Vec::new(),
+            false => {
+                let logins = [&report.changed[..], &report.disabled[..]].concat();
+                compare(&rosters, &report, &visitor.cluster.fetch_people(&logins).await?)
+            }
+        };
         let texts = |logins: Vec<Login>| Vec::from_iter(logins.iter().map(Login::to_string));
         let problems = Vec::from_iter(report.problems.iter().map(|e| e.message().to_owned()));
         let created = report.created.into_iter();
@@ -108,7 +165,34 @@ pub async fn import(
             disabled: texts(report.disabled),
             problems,
             warnings: report.warnings,
+            values,
         }))
     });
     task.await.map_err(|_| Problem::new(Reason::Unavailable, "the import was interrupted: repeat it"))?
+}
+
+/// Pairs each line with the account that it creates, or with the one of `records` that it changes.
+fn compare(rosters: &[Roster], report: &RosterReport, records: &[PersonRecord]) -> Vec<ListedChange> {
+    let created = BTreeSet::from_iter(report.created.iter().map(|(login, _)| login));
+    let named =
+        BTreeMap::from_iter(records.iter().flat_map(|record| {
+            [(record.info.login.to_string(), record), (folded(record.user_name()), record)]
+        }));
+    // Somebody who was renamed here is still listed under their first name, with which the list's id for them begins.
+    let renamed = BTreeMap::from_iter(
+        records
+            .iter()
+            .filter_map(|record| Some((record.profile.source.as_ref()?.id.lines().next()?, record))),
+    );
+    let change = |line: &RosterPerson| {
+        let (name, login) = (folded(&line.user_name), Login::derived(&line.user_name, 0));
+        let former = renamed
+            .get(name.as_str())
+            .filter(|record| line.email.is_empty() || record.info.email.eq_ignore_ascii_case(&line.email));
+        match named.get(&name).or(former) {
+            Some(record) => Some(ListedChange::updating(record, line)),
+            None => created.contains(&login).then(|| ListedChange::creating(&login, line)),
+        }
+    };
+    rosters.iter().flat_map(|roster| &roster.people).filter_map(change).collect()
 }

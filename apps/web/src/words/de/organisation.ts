@@ -92,9 +92,6 @@ export default {
   'This list changes nothing.': 'Diese Liste ändert nichts.',
   'To create and welcome by email: {accounts}': 'Zu erstellen und per E-Mail zu begrüßen: {accounts}',
   'To create: {accounts}': 'Zu erstellen: {accounts}',
-  'To update, replacing their details with those in the list: {accounts}':
-    'Zu aktualisieren, wobei die Liste ihre Angaben ersetzt: {accounts}',
-  '{login}, now: {details}': '{login}, bisher: {details}',
   'no storage limit': 'keine Speichergrenze',
   'storage limit {size}': 'Speichergrenze {size}',
   'To disable and sign out: {accounts}': 'Zu deaktivieren und abzumelden: {accounts}',
@@ -283,4 +280,9 @@ export default {
     'Zurzeit ist kein Link, kein Bucket und keine Person betroffen.',
   'You are one of them, so this page stops working until you have done so.':
     'Du gehörst dazu. Diese Seite funktioniert erst wieder, wenn du das erledigt hast.',
+  'To update: {accounts}': 'Zu aktualisieren: {accounts}',
+  'no name': 'kein Name',
+  'no email address': 'keine E-Mail-Adresse',
+  'can sign in': 'kann sich anmelden',
+  'cannot sign in': 'kann sich nicht anmelden',
 };

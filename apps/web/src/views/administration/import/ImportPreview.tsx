@@ -1,10 +1,11 @@
-import type { Imported } from '../../../api/schema';
+import type { Imported, ListedChange, ListedValues } from '../../../api/schema';
 import { formatSize } from '../../../text/text';
 import { Button } from '../../../ui/Button';
 import { ProblemLine } from '../../../ui/States';
 import { counted, t } from '../../../words/words';
 import { NameList } from '../NameList';
-import { useAccounts } from '../useAccounts';
+
+const BLANK: ListedValues = { name: '', email: '', quota: null, is_active: true };
 
 interface Props {
   plan: Imported;
@@ -17,7 +18,9 @@ interface Props {
 
 /** What an import would do. */
 export function ImportPreview({ plan, isWelcoming, isBusy, error, onApply, onBack }: Props) {
-  const { created, changed, disabled, problems, warnings } = plan;
+  const { created, changed, disabled, problems, warnings, values } = plan;
+  const updates = new Map(values.filter(({ old }) => old).map((each) => [each.login, describe(each)]));
+  const withValues = (login: string) => updates.get(login) ?? login;
   const count = ({ length }: readonly unknown[]) => ({ accounts: counted(length, 'account') });
   const isIdle = created.length + changed.length + disabled.length === 0;
   return (
@@ -29,10 +32,13 @@ export function ImportPreview({ plan, isWelcoming, isBusy, error, onApply, onBac
             ? t('To create and welcome by email: {accounts}', count(created))
             : t('To create: {accounts}', count(created))
         }
-        names={created.map(({ login }) => login)}
+        names={values.filter(({ old }) => !old).map(describe)}
       />
-      {changed.length > 0 && <Changed logins={changed} />}
-      <NameList title={t('To disable and sign out: {accounts}', count(disabled))} names={disabled} />
+      <NameList title={t('To update: {accounts}', count(changed))} names={changed.map(withValues)} />
+      <NameList
+        title={t('To disable and sign out: {accounts}', count(disabled))}
+        names={disabled.map(withValues)}
+      />
       <NameList title={t('These will be left out:')} names={problems} />
       <NameList title={t('Check these first:')} names={warnings} />
       {isBusy && <p role="status">{t('Importing… Keep this page open.')}</p>}
@@ -53,24 +59,21 @@ export function ImportPreview({ plan, isWelcoming, isBusy, error, onApply, onBac
   );
 }
 
-/** The server names only the accounts, so each is shown with the details that the list may overwrite. */
-function Changed({ logins }: { logins: readonly string[] }) {
-  const { accounts = [] } = useAccounts({ kind: 'person' }, Infinity);
-  const byLogin = new Map(accounts.map((account) => [account.login, account]));
-  const describe = (login: string) => {
-    const account = byLogin.get(login);
-    if (account === undefined) return login;
-    const { name, email, quota } = account;
-    const limit =
-      quota === null ? t('no storage limit') : t('storage limit {size}', { size: formatSize(quota) });
-    return t('{login}, now: {details}', { login, details: [name, email, limit].filter(Boolean).join(' · ') });
-  };
-  return (
-    <NameList
-      title={t('To update, replacing their details with those in the list: {accounts}', {
-        accounts: counted(logins.length, 'account'),
-      })}
-      names={logins.map(describe)}
-    />
-  );
+/** Each value that a line changes, with the old one. For a new account, those that it gets. */
+function describe({ login, old, new: next }: ListedChange): string {
+  const before = old && textsOf(old);
+  const changes = textsOf(next).flatMap((text, at) => {
+    if (before === undefined) return text === textsOf(BLANK)[at] ? [] : [text];
+    return text === before[at] ? [] : [`${before[at] ?? ''} → ${text}`];
+  });
+  return changes.length === 0 ? login : `${login}: ${changes.join(' · ')}`;
+}
+
+function textsOf({ name, email, quota, is_active }: ListedValues): string[] {
+  return [
+    name || t('no name'),
+    email || t('no email address'),
+    quota === null ? t('no storage limit') : t('storage limit {size}', { size: formatSize(quota) }),
+    is_active ? t('can sign in') : t('cannot sign in'),
+  ];
 }
