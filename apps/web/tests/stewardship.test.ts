@@ -5,7 +5,7 @@ import type { Audit, PersonDetails, RuleSet, TrashListing } from '../src/api/sch
 import { API, Api } from './support/api';
 import { expectAccessible, PASSWORD, screenshot } from './support/browser';
 import { ADMINISTRATORS, type Person } from './support/cluster';
-import { logRequests, refuseNext } from './support/routes';
+import { holdNext, logRequests, refuseNext } from './support/routes';
 import { cluster, page, reopen, setUpStage, startOwnCluster } from './support/stage';
 
 let bob: Person;
@@ -318,6 +318,21 @@ test('rules that would lock everybody out are refused, and those of another admi
   await text('Somebody else has changed the rules meanwhile.');
   await button('Cancel').click();
   await expect.poll(() => page.getByLabel('Days that a link lasts').inputValue()).toBe('7');
+});
+
+test('an open page says that a required second factor has signed it out', async () => {
+  await startOwnCluster();
+  const cy = await cluster.addPerson('cy');
+  await cy.api.lendTo(page);
+  await page.goto('/files');
+  await button('New folder').click();
+  await page.getByRole('textbox', { name: 'Name' }).fill('Work');
+  const { held } = await holdNext(page, /^POST \/changes/);
+  await button('Create').click();
+  const request = await held;
+  await cluster.program.run(['admin', 'rules', 'set', '--second-factor', 'required', '--yes']);
+  await request.continue();
+  await text('Your organisation now requires two-factor authentication.');
 });
 
 test('the CSV of the audit log has every page, or is not saved', async () => {

@@ -164,6 +164,11 @@ impl Problem {
         Self::new(Reason::SignInNeeded, "sign in to see this")
     }
 
+    /// For a session that was refused for this reason. Only a rule that the person can meet is named.
+    pub fn signed_out(why: Option<&ErrorReason>) -> Self {
+        Self::sign_in().because(why.filter(|why| **why == reason::codes_required()).cloned())
+    }
+
     /// What a link's guest is told instead, where the details would reveal figures or people.
     pub fn for_guest(code: Reason) -> Option<Self> {
         let full = "this folder's owner has no room for it: tell the sender of this link";
@@ -258,6 +263,9 @@ impl IntoResponse for Problem {
         let retry = self.retry_after_ms.map(|ms| HeaderValue::from(ms.div_ceil(1000).max(1)));
         let code = self.code;
         let mut response = (status, Json(&self)).into_response();
+        if let Some(reason) = self.reason.as_deref() {
+            response.extensions_mut().insert(reason.clone());
+        }
         response.extensions_mut().insert(self);
         response.extensions_mut().insert(code);
         let headers = response.headers_mut();

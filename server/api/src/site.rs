@@ -83,13 +83,16 @@ impl Site {
         let response = self.router.clone().call(Request::from_parts(head, body)).await;
         let mut response = response.unwrap_or_else(|never| match never {});
         if response.extensions().get() == Some(&Reason::Denied) && self.is_signed_out(&headers) {
-            response = Problem::sign_in().into_response();
+            response = Problem::signed_out(response.extensions().get()).into_response();
         }
         let reason = response.extensions().get::<Reason>().filter(|_| is_guest);
         if let Some(problem) = reason.and_then(|reason| Problem::for_guest(*reason)) {
             response = problem.into_response();
         }
-        if response.extensions().get() == Some(&Reason::SignInNeeded) && headers.contains_key(header::COOKIE)
+        // A session that a rule has stopped keeps its cookie, or only its first request would learn why.
+        if response.extensions().get() == Some(&Reason::SignInNeeded)
+            && response.extensions().get::<types::ErrorReason>().is_none()
+            && headers.contains_key(header::COOKIE)
         {
             let cleared = cookie::clear(&self.app.cookie_name(), origin::is_secure(from, &headers));
             response.headers_mut().insert(header::SET_COOKIE, cleared);

@@ -19,12 +19,16 @@ import type {
 export const EXPORT_ADDRESS = `${API}/export`;
 
 /** The current session; `null` if signed out. */
-export async function fetchSession(signal?: AbortSignal): Promise<Session | null> {
+export async function fetchSession(
+  signal?: AbortSignal,
+  onSignedOut?: (refusal: Problem) => void,
+): Promise<Session | null> {
   try {
     return await callApi('get', '/session', { signal });
   } catch (error) {
-    if (error instanceof Problem && error.code === 'sign_in_needed') return null;
-    throw error;
+    if (!(error instanceof Problem && error.code === 'sign_in_needed')) throw error;
+    onSignedOut?.(error);
+    return null;
   }
 }
 

@@ -24,10 +24,10 @@ import { awaitedWork, waitForUnsent } from './unsent-work';
 const SIGN_OUT_CHANNEL = 'cloudsync.sign-out';
 
 /**
- * `isExpired` means that the page is waiting for the user to sign in again, and `isRestored` that the server has not
- * confirmed the session yet.
+ * `isExpired` means that the page is waiting for the user to sign in again, `lacksCodes` that a required second
+ * factor is why, and `isRestored` that the server has not confirmed the session yet.
  */
-type CachedSession = Session & { isExpired?: boolean; isRestored?: boolean };
+type CachedSession = Session & { isExpired?: boolean; lacksCodes?: boolean; isRestored?: boolean };
 
 /** Storage that is erased during a request may never answer it, but has nothing left to remove either. */
 const REMOVAL_WAIT_MS = 3000;
@@ -44,7 +44,8 @@ export function useSessionQuery() {
   const query = useQuery({
     queryKey: keys.session,
     queryFn: async ({ signal }): Promise<CachedSession | null> => {
-      const session = await fetchSession(signal);
+      let lacksCodes = false;
+      const session = await fetchSession(signal, ({ reason }) => (lacksCodes = reason === 'codes_required'));
       const cached = client.getQueryData<CachedSession | null>(keys.session);
       if (session === null) forgetFiles().catch(() => undefined);
       if (cached?.isRestored && cached.home !== session?.home) {
@@ -52,7 +53,7 @@ export function useSessionQuery() {
         client.removeQueries({ predicate: isUserQuery });
         return session;
       }
-      return session ?? (cached ? { ...cached, isExpired: true } : null);
+      return session ?? (cached ? { ...cached, isExpired: true, lacksCodes } : null);
     },
     staleTime: 10_000,
     // The user may sign in from another tab.

@@ -154,7 +154,7 @@ async fn recipient_of<'a>(app: &App, guest: &'a Person) -> Result<Option<&'a Log
 pub async fn signed_in(app: &App, peer: HttpPeer, headers: &HeaderMap) -> Result<Arc<Person>> {
     let token = cookie::token_in(headers, &app.cookie_name()).ok_or_else(Problem::sign_in)?;
     app.sessions.find(Proof::Token(token), peer.address.ip()).await.map_err(|e| match e.kind() {
-        ErrorKind::Denied | ErrorKind::NotFound => Problem::sign_in(),
+        ErrorKind::Denied | ErrorKind::NotFound => Problem::signed_out(e.reason()),
         _ => e.into(),
     })
 }

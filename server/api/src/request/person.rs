@@ -87,7 +87,8 @@ impl SessionCache {
             && let Err(e) = session.renew(&session.pass()).await
         {
             let text = "your session or token is no longer valid: get a new token, or sign in again";
-            found = Err(if e.is_transient() { e } else { Error::not_found(text) });
+            found =
+                Err(if e.is_transient() { e } else { Error::not_found(text).because(e.reason().cloned()) });
         }
         if found.as_ref().is_err_and(|e| [ErrorKind::Denied, ErrorKind::NotFound].contains(&e.kind())) {
             self.sessions.remove(&key);

@@ -24,7 +24,7 @@ export function SignedIn({ note, children }: { note?: string | undefined; childr
       ) : (
         children
       )}
-      {session.isExpired && <SignInAgain onSignedIn={setTyped} />}
+      {session.isExpired && <SignInAgain lacksCodes={session.lacksCodes} onSignedIn={setTyped} />}
     </SessionContext>
   );
 }

@@ -3,8 +3,13 @@ import { useSession } from '../../state/session';
 import { t } from '../../words/words';
 import { SignIn } from './SignIn';
 
+interface Props {
+  lacksCodes: boolean | undefined;
+  onSignedIn: (password: string) => void;
+}
+
 /** Hides the page after the session ends, without losing unsaved input. */
-export function SignInAgain({ onSignedIn }: { onSignedIn: (password: string) => void }) {
+export function SignInAgain({ lacksCodes, onSignedIn }: Props) {
   const { login } = useSession();
   const cover = useRef<HTMLDialogElement>(null);
   useEffect(() => {
@@ -28,7 +33,11 @@ export function SignInAgain({ onSignedIn }: { onSignedIn: (password: string) => 
     >
       <SignIn
         expected={login}
-        note={t('You were signed out. Your unsaved changes are still here.')}
+        note={
+          lacksCodes
+            ? t('Your organisation now requires two-factor authentication. Sign in again to set it up.')
+            : t('You were signed out. Your unsaved changes are still here.')
+        }
         onSignedIn={onSignedIn}
       />
     </dialog>

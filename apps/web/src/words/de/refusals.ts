@@ -175,4 +175,6 @@ export default {
     '{who} hat noch {free_size} frei, und diese Dateien brauchen {needed_size}. Es wurde nichts geändert. Erhöhe die Speichergrenze oder wähle jemand anderen.',
   '{who} is disabled, but the hand-over has stopped: {why}. Some files may have moved already. Repeat it to finish.':
     '{who} ist deaktiviert, aber die Übergabe wurde abgebrochen: {why}. Manche Dateien sind vielleicht schon verschoben. Wiederhole sie, um sie abzuschließen.',
+  'Your organisation now requires two-factor authentication. Sign in again to set it up.':
+    'Deine Organisation verlangt jetzt die Anmeldung mit Codes. Melde dich wieder an, um sie einzurichten.',
 };
