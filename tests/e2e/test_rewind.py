@@ -188,6 +188,25 @@ def test_a_key_cannot_destroy_the_versions_of_a_bucket(cluster):
     assert read(s3, bucket, "key") == b"kept" * 5000
 
 
+@pytest.mark.slow
+def test_the_window_covers_a_bucket_without_versioning(cluster):
+    cluster.up("--no-search")
+    ann = cluster.user("ann")
+    s3 = announced_gateway(cluster, ann).client()
+    bucket, bodies = new_bucket(s3), {key: os.urandom(20_000) for key in ("deleted", "spoilt")}
+    for key, body in bodies.items():
+        s3.put_object(Bucket=bucket, Key=key, Body=body)
+    then = now()
+    s3.delete_object(Bucket=bucket, Key="deleted")
+    for key in ("spoilt", "new"):
+        s3.put_object(Bucket=bucket, Key=key, Body=b"junk")
+    for _ in range(3):
+        cluster.admin("admin", "gc", "start", "--now", "--wait")
+    ann("--namespace", bucket, "rewind", "--to", then, "--yes")
+    keys = [entry["Key"] for entry in s3.list_objects_v2(Bucket=bucket)["Contents"]]
+    assert {key: read(s3, bucket, key) for key in keys} == bodies
+
+
 def test_a_cluster_without_a_window_is_told_to_set_one(cluster):
     cluster.cloudsync = cluster.cloudsync.with_env(CLOUDSYNC_CLUSTER__PROTECTION_WINDOW=0)
     cluster.up("--no-search")

@@ -8,6 +8,7 @@ mod expiry;
 pub mod file_details;
 pub mod files;
 mod golden;
+pub mod horizon;
 mod idle;
 pub mod imported;
 pub mod key;

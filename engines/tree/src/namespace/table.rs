@@ -261,6 +261,7 @@ tables! {
     Tie = 0x17:            Ignored,  InSlot,      Past,      Spared,  Free, InFile(8);
     Known          = 0x18:  Ignored,     InSlot,       Derived,     Spared,   Free,  ByRule;
     Returned       = 0x19:  Ignored,     InSlot,       Past,        Spared,   Free,  WithLogin;
+    Horizon = 0x1a:        Ignored,  InSlot,      Past,      Spared,  Free, InSpace(0);
 }
 
 impl Table {

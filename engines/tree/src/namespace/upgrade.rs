@@ -1,11 +1,13 @@
-//! Notes, when level 17 is reached, which of a partition's credentials and ACLs are from before it.
+//! Notes, when level 17 is reached, which of a partition's credentials, ACLs and changes of objects are from before it.
 
 use kv::Read;
+use proto::namespace::Record;
 use proto::objects::EARLIER_ACLS;
-use types::{NamespaceId, NamespaceName, Slot};
+use types::{Millis, NamespaceId, NamespaceName, Slot};
 
-use super::key::namespace_of;
+use super::key::{namespace_of, of_record};
 use super::moves::TreeRows;
+use super::objects::horizon::{is_unversioned, note_loss};
 use super::objects::key::of_setting;
 use super::objects::row::SettingRow;
 use super::people::key::of_access_count;
@@ -27,7 +29,27 @@ pub fn note_earlier(draft: &mut Draft<'_>) -> Result<(), Halt> {
     for id in buckets_without_members(draft)? {
         write_in(draft, id.slot(), |draft| draft.put(of_setting(id, EARLIER_ACLS), &SettingRow(Vec::new())))?;
     }
+    for (id, changed) in unversioned_buckets(draft)? {
+        admit_to::<TreeRows>(draft, [id.slot()], |draft| {
+            answer::of(note_loss(draft, id, changed).map_err(Failure::Halted))
+        })?;
+    }
     Ok(())
+}
+
+/// Each with the time of its last change, which may have been an overwrite that nothing has hidden.
+fn unversioned_buckets(state: &dyn Read) -> Result<Vec<(NamespaceId, Millis)>, Halt> {
+    let mut found = Vec::new();
+    each_in_table(state, Table::Namespace, |key, value| {
+        if let Some(id) = namespace_of(key)
+            && is_unversioned(state, id)?
+            && let Some(last) = load::<Record>(state, &of_record(id, decode::<NamespaceRow>(value)?.seq))?
+        {
+            found.push((id, last.time));
+        }
+        Ok(())
+    })?;
+    Ok(found)
 }
 
 fn write_in(draft: &mut Draft<'_>, slot: Slot, write: impl Fn(&mut Draft<'_>)) -> Result<(), Halt> {

@@ -75,6 +75,12 @@ pub enum Body {
 }
 
 impl Body {
+    /// Whether this is what a hidden object was before an append. It has no parts of its own: its content is the
+    /// beginning of its upload, which belongs to its successor.
+    pub fn is_prefix(&self) -> bool {
+        matches!(self, Self::Parts { parts, .. } if parts.is_empty())
+    }
+
     /// Resolves the requested byte range.
     pub fn range(&self, size: u64, span: Span) -> Result<(u64, u64), Failure> {
         Ok(match (span, self) {
@@ -153,6 +159,7 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Option<Res
         Table::Upload => canonical::<UploadRow>,
         Table::Part => canonical::<PartRow>,
         Table::Gone => canonical::<Pointer>,
+        Table::Horizon => canonical::<u64>,
         _ => return None,
     };
     Some(canonical(value, level))

@@ -28,7 +28,7 @@ use crate::row::{decode, load, scan_page};
 pub enum Loss<'a> {
     /// Old versions, trash entries or journal records.
     History(NamespaceId),
-    /// A version of an object. Only in a bucket that `has_history` can it come back.
+    /// A version of an object. It can come back if its bucket `has_history`, as all have from level 17 on.
     Object { bucket: NamespaceId, lock: Lock, bypass: bool, has_history: bool },
     /// What a purge has hidden.
     Hidden(NamespaceId),

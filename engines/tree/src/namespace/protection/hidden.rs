@@ -6,12 +6,13 @@ use kv::{Order, Read};
 use types::{Error, Millis, NamespaceId, Result, Slot};
 
 use super::gate::{self, Clearance, Loss, hindrance};
-pub use super::hidden_row::{Hidden, HiddenRow, of_removed, of_version};
+pub use super::hidden_row::{Hidden, HiddenRow, of_object, of_removed, of_version};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse, split_refusal};
 use crate::limits::HIDDEN_PAGE_ROW_COUNT;
 use crate::namespace::drive::holder_of;
 use crate::namespace::key;
+use crate::namespace::objects::horizon::note_loss;
 use crate::namespace::objects::key::of_part;
 use crate::namespace::objects::row::Body;
 use crate::namespace::read::{client_read, first_in_table};
@@ -26,10 +27,7 @@ pub fn hide(draft: &mut Draft<'_>, namespace: NamespaceId, bytes: u64, item: Hid
     let key = match &item {
         Hidden::Version(file, version, _) => of_version(*file, *version),
         Hidden::Removed(seq, _) => of_removed(namespace, *seq),
-        Hidden::Object(_, version, ..) => {
-            let id = key::without_slot(namespace.0);
-            key::key(namespace.slot(), Table::Hidden, &[&[2], &id, &version.0.to_be_bytes()])
-        }
+        Hidden::Object(_, version, ..) => of_object(namespace, *version),
     };
     draft.put(key, &HiddenRow { since: draft.at.time, namespace, bytes, item });
 }
@@ -77,6 +75,7 @@ pub fn release_rows(draft: &mut Draft<'_>, slot: Slot, rows: Vec<(Bytes, Millis)
                         clearance.delete(draft, of_part(row.namespace, upload, number))
                     });
                 }
+                note_loss(draft, row.namespace, since)?;
                 release(draft, row.bytes)?;
             }
         }

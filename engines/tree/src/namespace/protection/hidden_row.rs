@@ -69,3 +69,8 @@ pub fn of_removed(id: NamespaceId, seq: Seq) -> Vec<u8> {
 pub fn removed_from(id: NamespaceId) -> (Vec<u8>, Vec<u8>) {
     (of_removed(id, Seq(0)), of_removed(id, Seq(u64::MAX)))
 }
+
+/// Key of a hidden object.
+pub fn of_object(id: NamespaceId, version: VersionId) -> Vec<u8> {
+    key::key(id.slot(), Table::Hidden, &[&[2], &key::without_slot(id.0), &version.0.to_be_bytes()])
+}

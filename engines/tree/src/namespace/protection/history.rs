@@ -189,8 +189,11 @@ fn each_hidden(state: &dyn Read, (slot, owned): (Slot, &Owned), visit: Visit<'_>
             return Ok(());
         };
         row.item.manifest().into_iter().for_each(|manifest| visit(Stage::Hidden, scope, manifest));
-        if let Hidden::Object(.., BodyRow { content: Body::Parts { upload, .. }, .. }) = row.item {
-            ranges.push((Table::Part, parts(row.namespace, upload, 0), scope));
+        if let Hidden::Object(.., BodyRow { content, .. }) = &row.item
+            && !content.is_prefix()
+            && let Body::Parts { upload, .. } = content
+        {
+            ranges.push((Table::Part, parts(row.namespace, *upload, 0), scope));
         }
         Ok(())
     })?;

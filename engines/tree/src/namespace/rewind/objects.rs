@@ -1,5 +1,5 @@
 //! Plans the rewind of a bucket. Each key gets a copy of the version that was current at the time, or a delete marker, on
-//! top of all its versions.
+//! top of all its versions. Without versioning, the copy is that of a hidden object, and takes the present one's place.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,12 +8,14 @@ use kv::{Order, Read};
 use proto::namespace::{Change, ObjectAction, Record};
 use proto::objects::ACL;
 use proto::rewind::{RewindAction, RewindStep, RewindVolume, Undoing};
-use types::{Error, NamespaceId, ObjectKey, VersionId};
+use types::limits::PART_COUNT_MAX;
+use types::{Error, Millis, NamespaceId, ObjectKey, VersionId};
 
 use super::choice::{Authorship, Chooser};
 use super::journal::{each_earlier, each_later};
 use super::preview::RewindPlan;
 use crate::failure::{Failure, Halt, refuse};
+use crate::namespace::objects::horizon::is_unversioned;
 use crate::namespace::objects::key;
 use crate::namespace::objects::read::body;
 use crate::namespace::objects::row::{Body, BodyRow, ObjectRow};
@@ -33,6 +35,8 @@ struct VersionEvent {
 #[derive(Default)]
 struct KeyHistory {
     events: Vec<VersionEvent>,
+    /// The earliest date among its changes since the time.
+    changed: Option<Millis>,
     /// The versions that were purged since the time, each with the key of its hidden row.
     purged: BTreeMap<VersionId, (Bytes, ObjectRow, BodyRow)>,
 }
@@ -42,7 +46,8 @@ pub fn plan_bucket(state: &dyn Read, chooser: Chooser<'_>) -> Result<RewindPlan,
     let (request, volume) = (&chooser.scope.request, &chooser.scope.volumes[0]);
     let path = request.path.to_string();
     let top = path.trim_start_matches('/');
-    let histories = read_histories(state, chooser, volume, top)?;
+    let has_versions = !is_unversioned(state, volume.id)?;
+    let histories = read_histories(state, chooser, volume, top, has_versions)?;
     let has_rows = |(start, end): (Vec<u8>, Vec<u8>)| first_key(state, &start, &end).map(|key| key.is_some());
     let exists = top.is_empty()
         || !histories.is_empty()
@@ -56,17 +61,24 @@ pub fn plan_bucket(state: &dyn Read, chooser: Chooser<'_>) -> Result<RewindPlan,
     for (name, history) in histories {
         let key = ObjectKey::parse(&name).map_err(|e| damaged::<Record>(e.message()))?;
         let rows = stored_versions(state, volume.id, &key)?;
-        let (current, before) = (rows.keys().next_back().copied(), history.replaced_versions(&rows));
+        let mut current = rows.keys().next_back().copied();
+        let before =
+            if has_versions { history.replaced_versions(&rows) } else { history.overwritten_objects() };
         let undone = chooser.undo(&Vec::from_iter(before.iter().map(|(made, _)| *made)));
         let wanted = undone.first.map_or(current, |first| before[first].1);
         if undone.falls_short {
             plan.note(RewindAction::Keep, &name, "");
         }
         let mut planner = KeyPlanner { state, bucket: volume.id, key, history, rows };
-        if may_recover {
+        if !has_versions {
+            planner
+                .rows
+                .extend(planner.history.purged.iter().map(|(version, (_, row, _))| (*version, row.clone())));
+        } else if may_recover {
             planner.recover(&mut plan);
+            current = planner.rows.keys().next_back().copied();
         }
-        planner.make_current(wanted, &mut plan)?;
+        planner.make_current(current, wanted, &mut plan)?;
     }
     Ok(plan)
 }
@@ -76,6 +88,7 @@ fn read_histories(
     chooser: Chooser<'_>,
     volume: &RewindVolume,
     top: &str,
+    has_versions: bool,
 ) -> Result<BTreeMap<String, KeyHistory>, Halt> {
     let is_inside = |key: &str| {
         top.is_empty() || key.strip_prefix(top).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
@@ -83,7 +96,9 @@ fn read_histories(
     let mut histories = BTreeMap::<String, KeyHistory>::new();
     each_later(state, volume, |made, record| {
         if let Some(event) = event_of(made, &record).filter(|_| is_inside(&record.path)) {
-            histories.entry(record.path).or_default().events.push(event);
+            let history = histories.entry(record.path).or_default();
+            history.changed = Some(history.changed.map_or(record.time, |time| time.min(record.time)));
+            history.events.push(event);
         }
         Ok(())
     })?;
@@ -96,12 +111,18 @@ fn read_histories(
     histories.values_mut().for_each(|history| history.events.sort_by_key(|event| event.made.seq));
     hidden::each_in_slot(state, volume.id.slot(), |at, row| {
         if row.namespace == volume.id
-            && row.since > chooser.scope.request.time
             && let Hidden::Object(key, version, object, body) = row.item
             && is_inside(key.as_str())
         {
-            let history = histories.entry(key.to_string()).or_default();
-            history.purged.insert(version, (Bytes::copy_from_slice(at), object, body));
+            let changed = histories.get(key.as_str()).and_then(|history| history.changed);
+            let is_needed = match has_versions {
+                true => row.since > chooser.scope.request.time && !body.content.is_prefix(),
+                false => changed.is_some_and(|changed| row.since >= changed),
+            };
+            if is_needed {
+                let history = histories.entry(key.to_string()).or_default();
+                history.purged.insert(version, (Bytes::copy_from_slice(at), object, body));
+            }
         }
         Ok(())
     })?;
@@ -163,6 +184,21 @@ impl KeyHistory {
         }
         changes
     }
+
+    /// The same without versioning, where every change ends the object before it. That is known only since the time.
+    fn overwritten_objects(&self) -> Vec<(&Authorship, Option<VersionId>)> {
+        let (mut changes, mut is_deleted) = (Vec::new(), false);
+        for event in &self.events {
+            let before = match event.is_added {
+                true if is_deleted => None,
+                true => self.purged.range(..event.version).next_back().map(|(version, _)| *version),
+                false => Some(event.version),
+            };
+            changes.push((&event.made, before));
+            is_deleted = !event.is_added;
+        }
+        changes
+    }
 }
 
 struct KeyPlanner<'a> {
@@ -170,7 +206,7 @@ struct KeyPlanner<'a> {
     bucket: NamespaceId,
     key: ObjectKey,
     history: KeyHistory,
-    /// The key's versions after the steps so far.
+    /// The key's versions that a step can copy, after the steps so far.
     rows: BTreeMap<VersionId, ObjectRow>,
 }
 
@@ -184,10 +220,15 @@ impl KeyPlanner<'_> {
         }
     }
 
-    fn make_current(&self, wanted: Option<VersionId>, plan: &mut RewindPlan) -> Result<(), Halt> {
+    fn make_current(
+        &self,
+        current: Option<VersionId>,
+        wanted: Option<VersionId>,
+        plan: &mut RewindPlan,
+    ) -> Result<(), Halt> {
         let (name, newest) = (self.key.as_str(), self.rows.keys().next_back().copied());
         let [current, wanted] =
-            [newest, wanted].map(|found| found.filter(|version| !self.is_marker(*version)));
+            [current, wanted].map(|found| found.filter(|version| !self.is_marker(*version)));
         let version = wanted.and_then(|wanted| self.content_until(wanted));
         if wanted.is_some() && version.is_none() {
             plan.note(RewindAction::Skip, name, "its earlier versions were deleted for good");
@@ -207,8 +248,9 @@ impl KeyPlanner<'_> {
             if source.fields.get(ACL) != self.body(latest)?.fields.get(ACL) {
                 detail = "private, since its ACL has changed";
             }
-            if let Body::Parts { parts, .. } = source.content {
-                plan.part_counts.insert(plan.steps.len(), parts.len());
+            if let Body::Parts { parts, .. } = &source.content {
+                let count = if source.content.is_prefix() { PART_COUNT_MAX } else { parts.len() };
+                plan.part_counts.insert(plan.steps.len(), count);
             }
         }
         plan.note(action, name, detail);
@@ -235,13 +277,17 @@ impl KeyPlanner<'_> {
 
     /// Whether two versions differ in nothing that a rewind brings back.
     fn is_same(&self, one: VersionId, other: VersionId) -> Result<bool, Halt> {
+        let has_prefix = self.body(one)?.content.is_prefix();
         let essence = |version: VersionId| {
             let BodyRow { mut fields, mut content, .. } = self.body(version)?;
             fields.remove(ACL);
-            if let Body::Parts { upload, .. } = &mut content {
+            if let Body::Parts { upload, parts } = &mut content {
                 *upload = VersionId(0);
+                if has_prefix {
+                    parts.clear();
+                }
             }
-            Ok::<_, Halt>((fields, content))
+            Ok::<_, Halt>((self.rows[&version].size, fields, content))
         };
         Ok(self.rows[&one].etag == self.rows[&other].etag && essence(one)? == essence(other)?)
     }

@@ -1,7 +1,6 @@
 //! Finds the namespaces of a drive and where their journals were at a time.
 
 use kv::Read;
-use proto::objects::Versioning;
 use proto::rewind::{CountChanges, RewindRequest, RewindScope, RewindVolume, Undoing};
 use types::{Error, Millis, NamespaceId, Result, Seq};
 
@@ -9,7 +8,8 @@ use super::job;
 use crate::failure::Failure;
 use crate::limits::{CHANGE_PERIOD_COUNT_MAX, REWIND_RECORD_COUNT_MAX};
 use crate::namespace::drive::{MaySee, volumes_within};
-use crate::namespace::objects::bucket_of;
+use crate::namespace::objects::horizon::{horizon, is_unversioned};
+use crate::namespace::protection::partition_rules;
 use crate::namespace::read::{client_read, namespace_row};
 use crate::namespace::row::NamespaceRow;
 use crate::namespace::sharing::veil::last_until;
@@ -23,17 +23,14 @@ pub fn rewind_scope(
     may_recover: MaySee<'_>,
     history_since: &dyn Fn(NamespaceId) -> Result<Millis>,
 ) -> Result<RewindScope> {
-    let bucket = client_read(|| Ok(bucket_of(state, request.namespace)?))?;
-    if bucket.is_some_and(|bucket| bucket.versioning == Versioning::Never) {
-        return Err(Error::invalid(
-            "this bucket has no versioning, so it keeps no history: ask an administrator to recover it from the archive",
-        ));
-    }
     let earlier = match request.undoing {
         Undoing::Rewind(id) => Some(client_read(|| job::find(state, request.namespace, id))?),
         _ => None,
     };
     request.time = earlier.as_ref().map_or(request.time, |job| job.started);
+    if client_read(|| Ok(is_unversioned(state, request.namespace)?))? {
+        check_unversioned(state, &request, may_recover)?;
+    }
     let mut volumes = Vec::new();
     for id in client_read(|| volumes_within(state, request.namespace))? {
         if id != request.namespace && !may_edit(id)? {
@@ -70,6 +67,28 @@ pub fn rewind_scope(
         )).because(types::reason::too_many_changes()));
     }
     Ok(RewindScope { request, own, volumes })
+}
+
+/// All the past that a bucket without versioning has is what the protection window hides.
+fn check_unversioned(state: &dyn Read, request: &RewindRequest, may_recover: MaySee<'_>) -> Result<()> {
+    let advice = "ask an administrator to recover it from the archive";
+    if !partition_rules(state)?.is_protected {
+        return Err(Error::invalid(format!(
+            "this bucket has no versioning, and the cluster no protection window, so it keeps no history: {advice}"
+        )));
+    }
+    if !may_recover(request.namespace)? {
+        return Err(Error::denied("this bucket has no versioning, so only a manager can rewind it"));
+    }
+    let earliest = client_read(|| Ok(horizon(state, request.namespace)?))?;
+    if request.time < earliest {
+        return Err(Error::invalid(format!(
+            "this bucket has no versioning, and the protection window reaches back only to Unix time {}: choose a \
+             later time, or {advice}",
+            earliest.0.div_ceil(1000)
+        )));
+    }
+    Ok(())
 }
 
 /// The number of changes in each period, in the namespaces of a drive that the caller may see.

@@ -21,11 +21,12 @@ use super::sums::ObjectTotals;
 use crate::failure::{Failure, Halt, refuse};
 use crate::limits::PART_CLEAR_COUNT;
 use crate::namespace::new::id_floor;
+use crate::namespace::objects::horizon::note_loss;
 use crate::namespace::objects::imported::{self, VersionNameRow};
 use crate::namespace::objects::key;
 use crate::namespace::objects::read::{body, find, newest};
 use crate::namespace::objects::row::{Body, BodyRow, BucketRow, ObjectRow};
-use crate::namespace::protection::gate::{self, Loss};
+use crate::namespace::protection::gate::{self, Clearance, Loss};
 use crate::namespace::protection::hidden::{self, Hidden};
 use crate::namespace::released::release;
 use crate::namespace::row::{Pointer, bad_key};
@@ -167,9 +168,7 @@ impl Tree<'_, '_> {
     fn drop_version(&mut self, key: &ObjectKey, (version, row): Found, bypass: bool) -> Result<(), Failure> {
         let found = if row.is_marker { None } else { Some(body(self.state, self.namespace, key, version)?) };
         let lock = found.as_ref().map(|body| body.lock).unwrap_or_default();
-        let has_history = self.bucket.is_some_and(|bucket| bucket.versioning != Versioning::Never);
-        let clearance =
-            gate::clear(self.state, Loss::Object { bucket: self.namespace, lock, bypass, has_history })?;
+        let clearance = self.clear_object(lock, bypass)?;
         self.delete_rows(key, version, &row);
         match found {
             Some(body) if clearance.hides() => {
@@ -184,7 +183,14 @@ impl Tree<'_, '_> {
             Some(BodyRow { content: Body::Parts { upload, .. }, .. }) => self.orphan_parts(upload),
             _ => {}
         }
+        note_loss(self.state, self.namespace, self.time)?;
         Ok(release(self.state, row.size)?)
+    }
+
+    pub(super) fn clear_object(&self, lock: Lock, bypass: bool) -> Result<Clearance, Failure> {
+        let has_history = self.state.at.level >= LEVEL_NEWEST
+            || self.bucket.is_some_and(|bucket| bucket.versioning != Versioning::Never);
+        gate::clear(self.state, Loss::Object { bucket: self.namespace, lock, bypass, has_history })
     }
 
     /// Stores a purged version under its old id. A null version gets that id too, since there may be another by now.
@@ -299,18 +305,25 @@ impl Tree<'_, '_> {
         if let Some(replaced) = replaced {
             self.drop_version(target, replaced, false)?;
         }
-        let body = body(self.state, self.namespace, source, version)?;
-        self.delete_rows(source, version, &row);
+        let mut body = body(self.state, self.namespace, source, version)?;
+        if self.state.at.level < LEVEL_NEWEST {
+            self.delete_rows(source, version, &row);
+        } else {
+            // To a rewind, this is a deletion and a copy.
+            self.drop_version(source, (version, row.clone()), false)?;
+            self.record_object(source, ObjectAction::Removed, version, (row.size, row.etag.clone()));
+            self.copy_parts(&mut body.content)?;
+        }
         Ok(self.add_version(target, row, Some(&body), ObjectAction::Renamed)?)
     }
 
-    /// An append or a rename leaves nothing of an object's former state or key. Its bucket has no versions or locks.
-    fn check_alterable(&self) -> Result<(), Failure> {
+    /// An append or a rename ends an object's former state or key. Its bucket has no versions or locks. Returns whether
+    /// that state must be hidden.
+    fn check_alterable(&self) -> Result<bool, Failure> {
         if self.state.at.level < LEVEL_KEEP {
-            return Ok(());
+            return Ok(false);
         }
-        let (bucket, lock) = (self.namespace, Lock::default());
-        gate::clear(self.state, Loss::Object { bucket, lock, bypass: false, has_history: false }).map(drop)
+        Ok(self.clear_object(Lock::default(), false)?.hides())
     }
 
     /// Existing single-part content becomes the first part.
@@ -333,16 +346,30 @@ impl Tree<'_, '_> {
         let Some((version, row)) = found else {
             return self.store_object(bucket, key, about, (Body::Whole(content.manifest), more, 0));
         };
-        self.check_alterable()?;
-        let BodyRow { content: before, fields: old, .. } = body(self.state, self.namespace, key, version)?;
+        let hides = self.check_alterable()?;
+        let mut earlier = body(self.state, self.namespace, key, version)?;
         let Details { etag, mut fields, lock } = about;
         if self.state.at.level >= LEVEL_NEWEST {
-            fields = fields_after_append(old, fields).map_err(Failure::Refused)?;
+            fields = fields_after_append(earlier.fields.clone(), fields).map_err(Failure::Refused)?;
         }
-        let parts = self.check_append(&before)?;
+        let parts = self.check_append(&earlier.content)?;
         self.check_quota(more, 0)?;
-        let content = self.add_part(before, parts, content.manifest);
+        let content = self.add_part(earlier.content.clone(), parts, content.manifest);
         self.delete_rows(key, version, &row);
+        if hides {
+            // Its content lives on in the successor, so its release frees neither parts nor bytes.
+            if let Body::Parts { parts, .. } = &mut earlier.content {
+                parts.clear();
+            }
+            hidden::hide(
+                self.state,
+                self.namespace,
+                0,
+                Hidden::Object(key.clone(), version, row.clone(), earlier),
+            );
+        } else {
+            note_loss(self.state, self.namespace, self.time)?;
+        }
         let row = ObjectRow { size: size + more, modified: self.time, etag, ..row };
         let body = BodyRow { author: self.author.to_owned(), fields, lock, content };
         Ok(self.add_version(key, row, Some(&body), ObjectAction::Stored)?)

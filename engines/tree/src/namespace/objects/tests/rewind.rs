@@ -3,10 +3,12 @@
 use proto::audit::Actor;
 use proto::command::{LEVEL_KEEP, Logged};
 use proto::protection::PartitionRules;
-use proto::rewind::{RewindAction, RewindCommand, RewindJob, RewindPreview, RewindRequest, Undoing};
+use proto::rewind::{
+    RewindAction, RewindCommand, RewindJob, RewindPreview, RewindRequest, RewindScope, Undoing,
+};
 
 use super::*;
-use crate::namespace::{plan_rewind, rewind_scope};
+use crate::namespace::{plan_rewind, rewind_scope, scan_hidden};
 
 const ANN: &str = "user/ann";
 
@@ -31,15 +33,16 @@ fn run(bench: &mut Bench, ops: impl IntoIterator<Item = ObjectOp>) -> Millis {
     Millis(bench.time - 1)
 }
 
+fn scope_of(bench: &Bench, path: &str, time: Millis, undoing: Undoing) -> Result<RewindScope> {
+    let request = RewindRequest { namespace: bench.id, path: Path::parse(path).unwrap(), time, undoing };
+    rewind_scope(&bench.kv, (request, ANN.into()), &|_| Ok(true), &|_| Ok(true), &|_| Ok(Default::default()))
+}
+
 /// Also checks that the preview was right, and that a new leader would find nothing left to do.
 fn go_back(bench: &mut Bench, path: &str, time: Millis, undoing: Undoing) -> RewindJob {
     let namespace = bench.id;
     let command = |command| NamespaceCommand::Rewind(namespace, Box::new(command));
-    let request = RewindRequest { namespace, path: Path::parse(path).unwrap(), time, undoing };
-    let scope = rewind_scope(&bench.kv, (request, ANN.into()), &|_| Ok(true), &|_| Ok(true), &|_| {
-        Ok(Default::default())
-    })
-    .unwrap();
+    let scope = scope_of(bench, path, time, undoing).unwrap();
     let plan = plan_rewind(&bench.kv, &scope, None).unwrap();
     let preview = plan.clone().foresee(&bench.kv, &scope, (ANN, Millis(bench.time))).unwrap();
     let (request, by) = (RequestId([bench.index as u8; 16]), Actor { who: ANN.into(), from: None });
@@ -128,4 +131,89 @@ fn tags_that_a_policy_looks_at_do_not_return() {
         go_back(&mut bench, "/", time, Undoing::Own);
         assert_eq!(current(&bench), want);
     }
+}
+
+fn set_window(bench: &mut Bench, is_protected: bool) {
+    let rules = PartitionRules { version: 1, is_protected, audits_reads: false };
+    bench.ask::<()>(NamespaceCommand::Protect(rules)).unwrap();
+}
+
+fn unversioned() -> Bench {
+    let mut bench = Bench::new(Vec::new());
+    let _: Result<()> = bench.log(&Logged::set_level(LEVEL_NEWEST));
+    set_window(&mut bench, true);
+    bench
+}
+
+fn append(object: &str, offset: u64, text: &str) -> ObjectOp {
+    ObjectOp::Append { key: key(object), offset, content: content(text), about: about(text) }
+}
+
+/// Deletes for good what was hidden until this time.
+fn release_until(bench: &mut Bench, time: Millis) {
+    let page = scan_hidden(&bench.kv, b"", |since| since <= time).unwrap();
+    let command = RetentionCommand::Release { slot: page.slot, rows: page.expired };
+    bench.ask::<Purged>(NamespaceCommand::Retention(command)).unwrap();
+}
+
+/// Each key with the manifests of its content.
+fn contents(bench: &Bench) -> Vec<(String, Vec<Manifest>)> {
+    let manifests = |name: String| {
+        let pieces = bench.open(&name, None, Span::Range(0, 100)).unwrap().pieces;
+        (name, Vec::from_iter(pieces.into_iter().map(|piece| piece.manifest)))
+    };
+    bench.names("", "").into_iter().map(manifests).collect()
+}
+
+#[test]
+fn the_window_undoes_every_change_in_a_bucket_without_versioning() {
+    let mut bench = unversioned();
+    let names = ["changed", "deleted", "early", "grown", "log", "moved", "replaced"];
+    run(&mut bench, names.map(|name| put(name, "1")));
+    let before = [put("early", "2"), delete("early", None), append("log", 1, "2"), append("moved", 1, "2")];
+    let (time, good) = (run(&mut bench, before), contents(&bench));
+    let (condition, replace) = (Condition::default(), Condition::default());
+    run(&mut bench, [ObjectOp::Rename { source: key("moved"), condition, target: key("replaced"), replace }]);
+    run(&mut bench, [put("changed", "2"), put("changed", "3"), delete("deleted", None), put("early", "3")]);
+    run(&mut bench, [append("grown", 1, "2"), append("log", 2, "3"), delete("log", None), put("new", "1")]);
+    let spoilt = contents(&bench);
+    let job = go_back(&mut bench, "/", time, Undoing::Own);
+    assert_eq!(contents(&bench), good);
+    assert_eq!(bench.list("", "", true, 100).len(), good.len(), "no version or marker shows");
+    go_back(&mut bench, "/", time, Undoing::Rewind(job.id));
+    assert_eq!(contents(&bench), spoilt);
+    release_until(&mut bench, Millis(u64::MAX));
+    assert_eq!(contents(&bench), spoilt, "a hidden object shares no part with a present one");
+}
+
+#[test]
+fn a_bucket_without_versioning_is_not_rewound_past_what_it_has_lost() {
+    let refusal = |bench: &Bench, time| scope_of(bench, "/", time, Undoing::Own).unwrap_err().to_string();
+    for cause in ["the upgrade", "no window", "the window's end"] {
+        let mut bench = if cause == "the upgrade" { Bench::new(Vec::new()) } else { unversioned() };
+        if cause == "no window" {
+            set_window(&mut bench, false);
+        }
+        let times = ["1", "2"].map(|text| run(&mut bench, [put("k", text)]));
+        match cause {
+            "the upgrade" => drop(bench.log::<()>(&Logged::set_level(LEVEL_NEWEST))),
+            "no window" => assert!(refusal(&bench, times[1]).contains("no protection window")),
+            _ => release_until(&mut bench, times[1]),
+        }
+        set_window(&mut bench, true);
+        run(&mut bench, [put("k", "3")]);
+        assert!(refusal(&bench, times[0]).contains("reaches back only"), "{cause}");
+        go_back(&mut bench, "/", times[1], Undoing::Own);
+        assert_eq!(current(&bench), "k=2", "{cause}");
+    }
+}
+
+#[test]
+fn a_deleted_object_returns_no_more_open_than_it_last_was() {
+    let mut bench = unversioned();
+    let time = run(&mut bench, [put_with("k", "1", ACL, "public")]);
+    run(&mut bench, [put("k", "2"), delete("k", None)]);
+    go_back(&mut bench, "/", time, Undoing::Own);
+    assert_eq!(current(&bench), "k=1");
+    assert_eq!(bench.open("k", None, Span::Nothing).unwrap().fields.get(ACL), None);
 }
