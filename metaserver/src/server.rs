@@ -166,7 +166,7 @@ pub struct Config {
     pub archives: Option<Arc<dyn Archives>>,
     /// Where the jobs that this node drives report their progress, also those of `backups` and `archives`.
     pub jobs: jobs::JobBoard,
-    /// The protection window that a new cluster begins with.
+    /// The protection window that a new cluster begins with. Zero also keeps an upgrade from adding one.
     pub first_window: Duration,
     /// The identity provider and its HTTP client.
     pub provider: Option<(ProviderConfig, Arc<dyn Web>)>,

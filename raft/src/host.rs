@@ -197,6 +197,12 @@ impl Host {
         self.shared.log.headroom() < Headroom::Everything
     }
 
+    /// Whether less than twice the reserve is free, so that it will soon be short of space.
+    pub fn is_filling_up(&self) -> bool {
+        let space = self.shared.log.space();
+        Headroom::of(space.free / 2, space.total) < Headroom::Everything
+    }
+
     /// Stops all groups and flushes their state, so that the next start has nothing to replay.
     #[boxed]
     pub async fn shutdown(&self) {

@@ -275,6 +275,10 @@ impl Machine for RootMachine {
         }
     }
 
+    fn raised(&self, draft: &mut Draft<'_>, _from: FeatureLevel) -> Result<(), Halt> {
+        protection::add_window(draft)
+    }
+
     fn canonical(key: &[u8], value: &[u8], level: FeatureLevel) -> Result<Vec<u8>, Halt> {
         row::canonical_of(key, value, level)
     }

@@ -39,6 +39,6 @@ impl HistorySpace {
 }
 
 /// Deletes for good what the window hides of a person in one slot, unless it is held. Needs an administrator's
-/// certificate.
+/// certificate, or that of a meta node while the window is one that an upgrade has added.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReleaseHidden(pub Login, pub Slot);

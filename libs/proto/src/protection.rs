@@ -13,13 +13,35 @@ pub struct ProtectionSettings {
     pub version: u64,
     /// How long purged history stays recoverable, in milliseconds; 0 for not at all.
     pub window_ms: u64,
-    /// A longer window that was set before, and the time until which it still applies.
+    /// A longer window that was set before, and the time until which it still applies. If the cluster has set its window
+    /// itself, this is the empty one that it had before the upgrade.
     pub earlier: Option<(u64, Millis)>,
     /// Every read of content is audited.
     pub audits_reads: bool,
 }
 
+/// What [`ProtectionSettings::earlier`] holds from an upgrade until somebody sets a window.
+const NEVER_CHOSEN: Option<(u64, Millis)> = Some((0, Millis(0)));
+
 impl ProtectionSettings {
+    /// The settings with which a cluster of an earlier release goes on; `None` if somebody may have chosen its window.
+    pub fn upgraded(&self) -> Option<Self> {
+        // Turning the audit of reads on is the only other change.
+        let is_untouched = self.window_ms == 0 && self.version == u64::from(self.audits_reads);
+        let window_ms = PROTECTION_WINDOW_DEFAULT.as_millis() as u64;
+        is_untouched.then_some(Self { version: self.version + 1, window_ms, earlier: NEVER_CHOSEN, ..*self })
+    }
+
+    /// Whether an upgrade has added the window. Nobody has planned its space, so it must not stop writes.
+    pub fn is_added(&self) -> bool {
+        self.earlier == NEVER_CHOSEN && self.window_ms > 0
+    }
+
+    /// Whether such a window has ended for lack of space.
+    pub fn has_yielded(&self) -> bool {
+        self.earlier == NEVER_CHOSEN && self.window_ms == 0
+    }
+
     /// The window that applies at a time.
     pub fn window_at(&self, now: Millis) -> u64 {
         self.earlier.filter(|(_, until)| now < *until).map_or(self.window_ms, |(window_ms, _)| window_ms)
@@ -70,6 +92,20 @@ pub enum ControlProtection {
     },
     /// Turns the audit of reads on or off.
     AuditReads(bool),
+    /// Ends the window at once, if an upgrade has added it. Meta nodes only.
+    EndAdded {
+        /// What is running out of space; `None` if the node is configured to have no window.
+        shortage: Option<Shortfall>,
+    },
+}
+
+/// Why a window that an upgrade has added yields.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Shortfall {
+    /// A disk with content is nearly full.
+    Data,
+    /// The caller's metadata disk is.
+    Metadata,
 }
 
 /// Makes a tree partition follow the root's settings now. Meta nodes only.
@@ -252,5 +288,16 @@ mod tests {
         assert_eq!(at(set(day, 0, 1001), [1699, 1700]), [700, 0], "nor does a second step shorten it");
         assert_eq!(at(set(day, 0, 1690), [1789, 1790]), [700, 0]);
         assert_eq!(at(set(day, 900, 1001), [1001, 9000]), [900, 900]);
+    }
+
+    #[test]
+    fn an_added_window_always_applies_and_becomes_an_ordinary_one_when_it_is_set() {
+        let added = ProtectionSettings::default().upgraded().unwrap();
+        assert!(added.is_added() && added.window_at(Millis(0)) == added.window_ms);
+        for window_ms in [0, 1, added.window_ms] {
+            let chosen = added.with_window(window_ms, Millis(5), |ms| ms);
+            assert!(!chosen.is_added() && !chosen.has_yielded(), "{window_ms}");
+            assert_eq!(chosen.window_at(Millis(6)), added.window_ms);
+        }
     }
 }

@@ -112,6 +112,7 @@ impl Services {
             gc,
             (config.backups, config.archives),
             config.expiry_day,
+            !config.first_window.is_zero(),
         );
         Self { base, cluster, data, people, space }
     }
@@ -413,10 +414,16 @@ impl Space {
         gc: Arc<Gc>,
         (backups, archives): (Arc<dyn Backups>, Option<Arc<dyn Archives>>),
         expiry_day: Duration,
+        wants_window: bool,
     ) -> Self {
         let Base { server, audit_log, keys, map_changes, indexes, quotas, copier, .. } = base;
-        let protector =
-            Arc::new(Protector::new(server.clone(), audit_log.clone(), quotas.clone(), expiry_day));
+        let protector = Arc::new(Protector::new(
+            server.clone(),
+            audit_log.clone(),
+            quotas.clone(),
+            expiry_day,
+            wants_window,
+        ));
         let captures = Arc::new(Captures::default());
         let backup_scheduler = Arc::new(BackupScheduler::new(server.clone(), backups.clone()));
         let collector = Arc::new(Collector::new(

@@ -63,7 +63,6 @@ async fn propose_bootstrap(
     Ok(())
 }
 
-/// Only a new cluster gets a window unasked.
 async fn protect(server: &Metaserver, window: Duration) -> Result<()> {
     let settings =
         ProtectionSettings { version: 1, window_ms: window.as_millis() as u64, ..Default::default() };

@@ -3,19 +3,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
-use access::{Action, authorize};
+use access::{Action, acting_node, authorize};
 use bytes::Bytes;
 use chunk::manifest::parse_node;
 use net::{Caller, Request};
 use proto::accounts::login_slot;
 use proto::command::NamespaceCommand;
 use proto::history::{HistorySpace, MeasureHistory, ReleaseHidden};
+use proto::map::ROOT;
 use proto::people::PeopleChange;
-use proto::protection::AlarmChange;
-use proto::retention::Purged;
+use proto::protection::{AlarmChange, ControlProtection};
+use proto::retention::{Purged, RetentionCommand};
 use raft::{Group, State};
 use tokio::sync::Semaphore;
-use tracing::debug;
+use tracing::{debug, warn};
 use tree::namespace::{self, HistoryContent};
 use types::{Login, Principal, Result, Slot};
 
@@ -50,7 +51,7 @@ impl Histories {
         if self.with_meter(&login, |meter| meter.begin(lease.limit, self.server.now_ms())) {
             let (histories, login) = (self.clone(), login.clone());
             let measured = env::task::spawn(async move {
-                let found = histories.measure_all(&login).await;
+                let found = histories.measure_or_release(&login).await;
                 let found = found.inspect_err(|e| debug!(%login, "history will be measured again: {e}")).ok();
                 histories.with_meter(&login, |meter| meter.finish(found, histories.server.now_ms()));
             });
@@ -80,19 +81,24 @@ impl Histories {
         Ok(space)
     }
 
-    /// It cannot be undone, so it needs an administrator's certificate.
+    /// It cannot be undone, so it needs an administrator's certificate. A meta node may release only what a window keeps
+    /// that an upgrade has added.
     pub(super) async fn release_hidden(
         &self,
         caller: &Caller,
         ReleaseHidden(login, slot): ReleaseHidden,
     ) -> Result<()> {
-        authorize(&caller.identity, Action::AdministerCluster)?;
+        let is_yielding = acting_node(&caller.identity).is_ok() && self.is_window_added().await?;
+        match is_yielding {
+            true => self.server.require_meta_node(acting_node(&caller.identity)?)?,
+            false => authorize(&caller.identity, Action::AdministerCluster)?,
+        }
         let (group, owner, now) =
             (self.group_of(slot)?, Principal::User(login.clone()).to_string(), self.server.env.clock.wall());
         let who = owner.clone();
         let mut alarms =
             self.server.read_newest(&group, move |state| namespace::alarms_about(state, slot, &who)).await?;
-        alarms.retain(|alarm| alarm.is_dismissed);
+        alarms.retain(|alarm| alarm.is_dismissed && !is_yielding);
         for alarm in alarms {
             let end = PeopleChange::ChangeAlarm {
                 slot,
@@ -101,7 +107,10 @@ impl Histories {
             };
             self.server.change_people(group.id(), actor(caller), end).await?;
         }
-        for command in self.scan(slot, move |state| namespace::releases(state, slot, &owner, now)).await? {
+        let mut commands =
+            self.scan(slot, move |state| namespace::releases(state, slot, &owner, now)).await?;
+        commands.retain(|command| !is_yielding || matches!(command, RetentionCommand::Release { .. }));
+        for command in commands {
             let what = ("protection.release", login.to_string());
             let _: Purged =
                 self.audit_log.commit(caller, what, slot, NamespaceCommand::Retention(command)).await?;
@@ -109,9 +118,27 @@ impl Histories {
         Ok(())
     }
 
+    async fn is_window_added(&self) -> Result<bool> {
+        Ok(self.server.ask_partition(ROOT, &ControlProtection::Show).await?.is_added())
+    }
+
+    /// A window that an upgrade has added gives up what it keeps of a person, rather than stop their uploads.
+    async fn measure_or_release(&self, login: &Login) -> Result<HistorySpace> {
+        let found = self.measure_all(login).await?;
+        if !found.is_full() || found.hidden == 0 || !self.is_window_added().await? {
+            return Ok(found);
+        }
+        warn!(%login, "the protection window that the upgrade added releases this person's history, which is at its bound");
+        for slot in found.slots.into_iter().chain([login_slot(login)]) {
+            let request = Request::of(&ReleaseHidden(login.clone(), slot), Bytes::new());
+            self.server.links.ask_slot(slot, request, SURVEY_TIMEOUT).await?.answer::<ReleaseHidden>()?;
+        }
+        self.measure_all(login).await
+    }
+
     async fn measure_all(&self, login: &Login) -> Result<HistorySpace> {
         let mut sum = self.measure_in(login, login_slot(login)).await?;
-        for slot in std::mem::take(&mut sum.slots) {
+        for slot in sum.slots.clone() {
             sum.include(&self.measure_in(login, slot).await?);
         }
         Ok(sum)

@@ -1,6 +1,7 @@
 //! The protection window (I-WINDOW).
 //!
-//! Owns: bringing the root's settings to every tree partition, and releasing what purges have hidden once its time is up.
+//! Owns: bringing the root's settings to every tree partition, releasing what purges have hidden once its time is up, and
+//! ending a window that an upgrade has added before it fills a disk.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -17,11 +18,11 @@ use proto::map::{PartitionKind, ROOT};
 use proto::people::PeopleChange;
 use proto::protection::{
     ALARM_HOLD_TIME, AlarmChange, ControlProtection, FollowProtection, HiddenSpace, MeasureHidden,
-    PROTECTION_WINDOW_MAX, ProtectionSettings, UndeleteNamespace,
+    PROTECTION_WINDOW_MAX, ProtectionSettings, Shortfall, UndeleteNamespace,
 };
 use proto::retention::{Purged, RetentionCommand, policy_time};
 use raft::Group;
-use tracing::debug;
+use tracing::{debug, warn};
 use tree::namespace::{self, HiddenPage};
 use tree::root;
 use types::limits::DAY_MS;
@@ -41,6 +42,8 @@ pub(super) struct Protector {
     quotas: Arc<Quotas>,
     /// How long a day lasts, in milliseconds.
     day_ms: u64,
+    /// False if this node is configured to have no window.
+    wants_window: bool,
     /// Something hidden may be due whatever the clock says.
     pub wants_release: AtomicBool,
 }
@@ -51,12 +54,14 @@ impl Protector {
         audit_log: Arc<AuditLog>,
         quotas: Arc<Quotas>,
         day: Duration,
+        wants_window: bool,
     ) -> Self {
         Self {
             server,
             audit_log,
             quotas,
             day_ms: day.as_millis() as u64,
+            wants_window,
             wants_release: AtomicBool::new(false),
         }
     }
@@ -71,12 +76,30 @@ impl Protector {
         caller: &Caller,
         request: ControlProtection,
     ) -> Result<ProtectionSettings> {
-        let is_change = request != ControlProtection::Show;
-        authorize(caller.who(), if is_change { Action::AdministerCluster } else { Action::ViewCluster })?;
+        match request {
+            ControlProtection::Show => authorize(caller.who(), Action::ViewCluster)?,
+            ControlProtection::EndAdded { .. } => {
+                self.server.require_meta_node(acting_node(&caller.identity)?)?
+            }
+            _ => authorize(caller.who(), Action::AdministerCluster)?,
+        }
         let old = self.server.read_newest(&self.server.root()?, |state| root::protection(state)).await?;
         let now = self.server.env.clock.agreed();
         let (new, target) = match request {
             ControlProtection::Show => return Ok(old),
+            ControlProtection::EndAdded { .. } if !old.is_added() => return Ok(old),
+            ControlProtection::EndAdded { shortage } => {
+                let reason = match shortage {
+                    Some(Shortfall::Data) => "a disk is nearly full",
+                    Some(Shortfall::Metadata) => "a metadata disk is nearly full",
+                    None => "`cluster.protection_window` is 0",
+                };
+                warn!("the protection window that the upgrade added ends, because {reason}");
+                (
+                    ProtectionSettings { window_ms: 0, earlier: shortage.and(old.earlier), ..old },
+                    format!("window 0 ms at once, because {reason}"),
+                )
+            }
             ControlProtection::AuditReads(audits_reads) => (
                 ProtectionSettings { audits_reads, ..old },
                 format!("audit of reads {}", if audits_reads { "on" } else { "off" }),
@@ -104,10 +127,17 @@ impl Protector {
         let new = ProtectionSettings { version: old.version + 1, ..new };
         let () =
             self.audit_log.commit_root(caller, ("protection.set", target), RootCommand::Protect(new)).await?;
+        self.spread()
+            .await
+            .map(|()| new)
+            .map_err(|e| e.context("it is set, but does not apply to all files yet"))
+    }
+
+    /// Makes every tree partition follow the root's settings now.
+    async fn spread(&self) -> Result<()> {
         let follow = |id| async move { self.server.ask_partition(id, &FollowProtection(id)).await };
-        let followed =
-            try_join_all(Vec::from_iter(self.server.map().of_kind(PartitionKind::Tree).map(follow))).await;
-        followed.map(|_| new).map_err(|e| e.context("it is set, but does not apply to all files yet"))
+        let all = Vec::from_iter(self.server.map().of_kind(PartitionKind::Tree).map(follow));
+        try_join_all(all).await.map(drop)
     }
 
     pub(super) async fn follow_protection(&self, caller: &Caller, request: FollowProtection) -> Result<()> {
@@ -120,13 +150,19 @@ impl Protector {
 
     /// Catches up with a change that a partition has missed, or a window that has run out.
     pub(super) async fn keep_rules(self: Arc<Self>) {
-        let mut due = env::time::now() + PROTECTION_CHECK_PERIOD;
+        let (mut due, mut has_begun) = (env::time::now() + PROTECTION_CHECK_PERIOD, false);
         while !self.server.is_retired() {
             env::time::sleep(NODE_WATCH_PERIOD).await;
+            if !has_begun && self.leads_added_window() {
+                has_begun = self.begin_added_window().await.is_ok();
+            }
             if env::time::now() < due {
                 continue;
             }
             due = env::time::now() + PROTECTION_CHECK_PERIOD;
+            if let Err(e) = self.yield_if_short().await {
+                debug!("the protection window will be checked again: {e}");
+            }
             let led = self.server.led_trees();
             let follow_all = async {
                 let settings = self.settings().await?;
@@ -138,6 +174,31 @@ impl Protector {
                 debug!("the protection settings will be checked again: {e}");
             }
         }
+    }
+
+    fn leads_added_window(&self) -> bool {
+        let root = self.server.host.group(ROOT).filter(|root| root.is_leader());
+        root.is_some_and(|root| root.read(|state| root::protection(state)).is_ok_and(|it| it.is_added()))
+    }
+
+    /// The command that adds it knows no configuration, and reaches no other partition.
+    async fn begin_added_window(&self) -> Result<()> {
+        if self.wants_window { self.spread().await } else { self.end_added_window(None).await }
+    }
+
+    async fn yield_if_short(&self) -> Result<()> {
+        if self.wants_window && self.server.host.is_filling_up() {
+            return self.end_added_window(Some(Shortfall::Metadata)).await;
+        }
+        let is_nearly_full = self.server.map().disks.values().any(|disk| disk.state.is_nearly_full());
+        if is_nearly_full && self.leads_added_window() {
+            return self.end_added_window(Some(Shortfall::Data)).await;
+        }
+        Ok(())
+    }
+
+    async fn end_added_window(&self, shortage: Option<Shortfall>) -> Result<()> {
+        self.server.ask_partition(ROOT, &ControlProtection::EndAdded { shortage }).await.map(drop)
     }
 
     async fn follow(&self, group: &Group, settings: ProtectionSettings) -> Result<()> {

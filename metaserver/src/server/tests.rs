@@ -39,5 +39,6 @@ mod slots;
 mod spread;
 mod streaming;
 mod upkeep;
+mod window;
 mod world;
 mod write;

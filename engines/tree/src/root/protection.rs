@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use kv::Read;
 use proto::archive::{ArchiveChange, ArchiveLedger};
+use proto::command::LEVEL_NEWEST;
 use proto::holds::{HeldPeople, ObstacleList};
 use proto::keys::KeyRing;
 use proto::map::{ClusterMap, PartitionKind};
@@ -64,6 +65,18 @@ pub(super) fn protect(draft: &mut Draft<'_>, next: ProtectionSettings) -> Result
         return refuse(Error::conflict("the protection settings have just been changed: try again"));
     }
     draft.put(row::PROTECTION, &next);
+    Ok(())
+}
+
+/// Gives a cluster that has just reached level 17 the default window, unless it has had one. A new cluster reaches that
+/// level before it has a map.
+pub(super) fn add_window(draft: &mut Draft<'_>) -> Result<(), Halt> {
+    if draft.at.level == LEVEL_NEWEST
+        && load::<ClusterMap>(draft, row::MAP)?.is_some()
+        && let Some(next) = load::<ProtectionSettings>(draft, row::PROTECTION)?.unwrap_or_default().upgraded()
+    {
+        draft.put(row::PROTECTION, &next);
+    }
     Ok(())
 }
 

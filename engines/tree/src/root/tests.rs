@@ -20,6 +20,7 @@ mod entry;
 mod growth;
 mod regions;
 mod restore;
+mod window;
 
 /// The state machine's rows, checked after every command, and its log.
 struct Bench(MemKv, RefCell<Vec<Bytes>>);

@@ -63,6 +63,8 @@ pub struct World {
     /// The recorded webhook deliveries.
     pub webhook_receiver: Arc<WebhookReceiver>,
     pub push_service: Arc<PushService>,
+    /// The protection window in the configuration of nodes started from now on.
+    pub first_window: Duration,
 }
 
 /// The length of a day for lifecycle rules and for version and trash retention.
@@ -123,6 +125,7 @@ impl World {
             provider,
             webhook_receiver,
             push_service,
+            first_window: Duration::ZERO,
         };
         world.add(1, map).await;
         assert_eq!(world.create_namespace("ann", &ann()).await, ANN_HOME);
@@ -217,7 +220,7 @@ impl World {
             backups: self.backups.clone(),
             archives: None,
             jobs: Default::default(),
-            first_window: Duration::ZERO,
+            first_window: self.first_window,
             connected: Default::default(),
             provider: self.provider.clone(),
             web: self.webhook_receiver.clone(),
