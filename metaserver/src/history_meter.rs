@@ -1,15 +1,24 @@
-//! When one person's history is measured, and whether their uploads wait. Pure.
+//! When one person's history and metadata are measured, and whether their writes wait. Pure.
 //!
-//! Only uploads make what a person stores grow, so it is enough to measure after every so many bytes.
+//! Only their writes make either grow, so it is enough to measure after every so many bytes.
 
 use proto::history::HistorySpace;
 use types::{Error, ErrorCode, Login, Result};
 
-use crate::limits::{HISTORY_BOUND_MIN, HISTORY_CHECK_COUNT, HISTORY_QUOTA_COUNT, HISTORY_REST_FACTOR};
+use crate::limits::{
+    HISTORY_BOUND_MIN, HISTORY_CHECK_COUNT, HISTORY_QUOTA_COUNT, HISTORY_REST_FACTOR, METADATA_BOUND_MIN,
+    METADATA_MENDING_FACTOR, METADATA_QUOTA_COUNT, METADATA_RETRY_MS,
+};
+use crate::metadata_growth::MetadataGrowth;
 
 /// The bound on the history of somebody with this quota.
 pub fn bound_of(quota: u64) -> u64 {
     quota.saturating_mul(HISTORY_QUOTA_COUNT).max(HISTORY_BOUND_MIN)
+}
+
+/// The bound on the metadata of somebody with this quota.
+pub fn metadata_bound_of(quota: u64) -> u64 {
+    quota.saturating_mul(METADATA_QUOTA_COUNT).saturating_add(METADATA_BOUND_MIN)
 }
 
 /// What a node knows of one person.
@@ -18,6 +27,8 @@ pub struct HistoryMeter {
     last: HistorySpace,
     /// Bytes since the last measurement began.
     uploaded: u64,
+    /// By how much the metadata may have grown since then.
+    grown: u64,
     /// When the running measurement began.
     began_ms: Option<u64>,
     rests_until_ms: u64,
@@ -26,33 +37,80 @@ pub struct HistoryMeter {
 impl HistoryMeter {
     /// Whether the caller must measure now. `lease` stands in for the quota until that is known.
     pub fn begin(&mut self, lease: u64, now_ms: u64) -> bool {
-        let is_due = match self.is_full() {
+        let is_due = match self.last.is_full() {
             true => now_ms >= self.rests_until_ms,
             false => self.uploaded >= self.last.bound.unwrap_or(bound_of(lease)) / HISTORY_CHECK_COUNT,
         };
-        if !is_due || self.began_ms.is_some() {
+        is_due && self.start(now_ms)
+    }
+
+    /// Like [`Self::begin`], before a command that adds metadata. Much room makes for few measurements.
+    pub fn begin_for_metadata(&mut self, lease: u64, now_ms: u64) -> bool {
+        let room = self.last.metadata_bound.map_or(0, |bound| bound.saturating_sub(self.last.metadata));
+        let is_due = match self.last.is_metadata_full() {
+            true => now_ms >= self.rests_until_ms,
+            false => self.grown >= (self.metadata_bound(lease) / HISTORY_CHECK_COUNT).max(room / 2),
+        };
+        is_due && self.start(now_ms)
+    }
+
+    fn start(&mut self, now_ms: u64) -> bool {
+        if self.began_ms.is_some() {
             return false;
         }
-        (self.began_ms, self.uploaded) = (Some(now_ms), 0);
+        (self.began_ms, self.uploaded, self.grown) = (Some(now_ms), 0, 0);
         true
     }
 
-    /// Takes the result. After a failure, the one before stands.
-    pub fn finish(&mut self, found: Option<HistorySpace>, now_ms: u64) {
+    fn metadata_bound(&self, lease: u64) -> u64 {
+        self.last.metadata_bound.unwrap_or(metadata_bound_of(lease))
+    }
+
+    /// Takes the result. After a failure, the one before stands. Returns whether the metadata has just reached its bound.
+    pub fn finish(&mut self, found: Option<HistorySpace>, now_ms: u64) -> bool {
+        let had_room = !self.last.is_metadata_full();
         let took_ms = self.began_ms.take().map_or(0, |began_ms| now_ms.saturating_sub(began_ms));
         self.rests_until_ms = now_ms + took_ms * u64::from(HISTORY_REST_FACTOR);
         if let Some(found) = found {
             self.last = found;
         }
+        had_room && self.last.is_metadata_full()
     }
 
+    /// Whether either bound is reached.
     pub fn is_full(&self) -> bool {
-        self.last.is_full()
+        self.last.is_full() || self.last.is_metadata_full()
+    }
+
+    /// Counts a command, or refuses it as a quota does.
+    pub fn admit_metadata(&mut self, login: &Login, lease: u64, growth: MetadataGrowth) -> Result<()> {
+        let bound = self.metadata_bound(lease);
+        let limit = if growth.is_new { bound } else { bound.saturating_mul(METADATA_MENDING_FACTOR) };
+        let [taken, allowed] = [self.last.metadata, bound].map(|bytes| bytes as f64 / 1e6);
+        let refusal = if self.last.metadata >= limit {
+            format!(
+                "the metadata of {login} has reached the {allowed:.1} MB that the quota allows: {} files, folders, links \
+                 and objects take {taken:.1} MB with their attributes, comments and history. Delete and purge what is not \
+                 needed, and ask an administrator to release it or to raise the quota",
+                self.last.entries
+            )
+        } else if growth.bytes > limit {
+            format!(
+                "these changes could take more metadata than the quota of {login} allows: send fewer at once"
+            )
+        } else if self.began_ms.is_some() && self.grown >= bound / 2 {
+            let wait = format!("the metadata of {login} is being measured: try again shortly");
+            return Err(Error::busy(wait, METADATA_RETRY_MS));
+        } else {
+            self.grown = self.grown.saturating_add(growth.bytes);
+            return Ok(());
+        };
+        Err(Error::conflict(refusal).with_code(ErrorCode::NoRoom))
     }
 
     /// Counts an upload, or refuses it as a quota does, so that devices keep the file and try again.
     pub fn admit(&mut self, login: &Login, size: u64) -> Result<()> {
-        if !self.is_full() {
+        if !self.last.is_full() {
             self.uploaded = self.uploaded.saturating_add(size);
             return Ok(());
         }
@@ -93,5 +151,28 @@ mod tests {
         assert!(meter.is_full() && meter.begin(QUOTA, 40));
         meter.finish(Some(measured(2 * QUOTA - 1)), 40);
         meter.admit(&ann, 1).unwrap();
+    }
+
+    #[test]
+    fn writes_do_not_outrun_the_measurement_of_metadata() {
+        let (mut meter, ann) = (HistoryMeter::default(), Login::parse("ann").unwrap());
+        let bound = metadata_bound_of(QUOTA);
+        let admit = |meter: &mut HistoryMeter, bytes, is_new| {
+            meter.admit_metadata(&ann, QUOTA, MetadataGrowth { bytes, is_new }).err().map(|e| e.kind())
+        };
+        let weighed = |metadata| {
+            let mut space = HistorySpace::default();
+            (space.metadata, space.metadata_bound) = (metadata, Some(bound));
+            Some(space)
+        };
+        let (busy, full) = (Some(types::ErrorKind::Busy), Some(types::ErrorKind::Conflict));
+        assert_eq!([admit(&mut meter, bound + 1, true), admit(&mut meter, bound / 8, true)], [full, None]);
+        assert!(meter.begin_for_metadata(QUOTA, 0));
+        assert_eq!([admit(&mut meter, bound / 2, true), admit(&mut meter, 1, true)], [None, busy]);
+        assert!(meter.finish(weighed(bound), 0));
+        assert_eq!([admit(&mut meter, 1, true), admit(&mut meter, 1, false)], [full, None]);
+        meter.admit(&ann, 1).unwrap();
+        assert!(!meter.finish(weighed(2 * bound), 0));
+        assert_eq!(admit(&mut meter, 1, false), full);
     }
 }

@@ -26,6 +26,7 @@ mod limits;
 mod links;
 mod liveness;
 mod machine;
+mod metadata_growth;
 mod meter;
 mod passwords;
 mod polls;

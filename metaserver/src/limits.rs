@@ -393,7 +393,23 @@ pub const HISTORY_REST_FACTOR: u32 = 3;
 pub const HISTORY_SCAN_COUNT_MAX: usize = 2;
 /// People whose uploads a node counts. Beyond that, it forgets those who are below their bound.
 pub const HISTORY_PERSON_COUNT_MAX: usize = 100_000;
+/// A person's metadata may take this many quotas beyond the least bound. Small files are stored in it, and so are their
+/// old versions.
+pub const METADATA_QUOTA_COUNT: u64 = 2;
+/// The bound on the metadata of somebody with no quota to speak of: about 60,000 ordinary entries.
+pub const METADATA_BOUND_MIN: u64 = 32 * MIB as u64;
+/// Restoring and deleting add rows too. They go on until a person's metadata takes its bound this many times.
+pub const METADATA_MENDING_FACTOR: u64 = 2;
+/// What one operation can add: an entry with the longest path, target and attributes, in its folder, its version and the
+/// journal; or an object with all its fields.
+pub const OP_METADATA_SIZE_MAX: u64 = 48 * KIB as u64;
+/// What a folder's or a part's rows take, beyond their path or content.
+pub const ROW_OVERHEAD_SIZE: u64 = 512;
+/// When to repeat a write that has outrun the measurement of its owner's metadata.
+pub const METADATA_RETRY_MS: u32 = 200;
 
+/// The largest ordinary batch fits every bound.
+const _: () = assert!(types::limits::BATCH_OP_COUNT_MAX as u64 * OP_METADATA_SIZE_MAX < METADATA_BOUND_MIN);
 const _: () = assert!(AUDIT_WAIT.as_millis() * 2 < LEADER_ATTEMPT_TIMEOUT.as_millis());
 const _: () = assert!(HISTORY_WAIT.as_millis() * 2 < LEADER_ATTEMPT_TIMEOUT.as_millis());
 /// How long a node may take to read its next unlock key, which it may have to derive from a passphrase.

@@ -104,8 +104,9 @@ pub use people::{
 pub use people::{known_folders, unmigrated_apps, waiting_apps};
 pub(crate) use protection::restored::erase_again as erase_person_again;
 pub use protection::{
-    HiddenPage, HistoryContent, alarms_about, correct_held_people, expired_alarms, find_obstacles,
-    held_people, history_content, is_home, list_alarms, list_holds, partition_rules, releases, scan_hidden,
+    HiddenPage, HistoryContent, MetadataSize, alarms_about, correct_held_people, expired_alarms,
+    find_obstacles, held_people, history_content, is_home, list_alarms, list_holds, metadata_size,
+    partition_rules, releases, scan_hidden,
 };
 pub use read::{
     Head, changed, fetch_namespace, head, list_file_versions, list_trash, list_versions, locate, open_file,

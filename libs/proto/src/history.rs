@@ -1,4 +1,4 @@
-//! The space that a person's history takes beside their quota: old versions, the trash, and what the window hides.
+//! The space that a person takes beside their quota: old versions, the trash, what the window hides, and metadata.
 
 use serde::{Deserialize, Serialize};
 use types::{Login, Slot};
@@ -19,12 +19,19 @@ pub struct HistorySpace {
     pub bound: Option<u64>,
     /// The other slots in which they may own something. Only the account's slot tells them.
     pub slots: Vec<Slot>,
+    /// Files, folders, symbolic links and versions of objects, also deleted ones that are still kept.
+    pub entries: u64,
+    /// Bytes of all rows of what they own: entries with their attributes, versions, comments, journals and settings.
+    pub metadata: u64,
+    /// The size of that at which they can add nothing; `None` without a quota. Only the account's slot tells it.
+    pub metadata_bound: Option<u64>,
 }
 
 impl HistorySpace {
     /// Adds the bytes of another slot.
     pub fn include(&mut self, other: &Self) {
         (self.visible, self.hidden) = (self.visible + other.visible, self.hidden + other.hidden);
+        (self.entries, self.metadata) = (self.entries + other.entries, self.metadata + other.metadata);
     }
 
     /// The bytes that count towards the bound.
@@ -35,6 +42,11 @@ impl HistorySpace {
     /// Whether the person's uploads wait.
     pub fn is_full(&self) -> bool {
         self.bound.is_some_and(|bound| self.total() >= bound)
+    }
+
+    /// Whether their metadata has reached its bound.
+    pub fn is_metadata_full(&self) -> bool {
+        self.metadata_bound.is_some_and(|bound| self.metadata >= bound)
     }
 }
 

@@ -373,7 +373,13 @@ impl People {
             shares: Shares::new(server.clone(), revoker.clone(), push_backlog, postman.clone()),
             announcer: Announcer::new(server.clone()),
             webhooks: Arc::new(Webhooks::new(server.clone(), web)),
-            comments: Comments::new(server.clone(), audit_log.clone(), keys.clone(), notifier.clone()),
+            comments: Comments::new(
+                server.clone(),
+                audit_log.clone(),
+                keys.clone(),
+                notifier.clone(),
+                quotas.histories.clone(),
+            ),
             provisioning: Provisioning {
                 server: server.clone(),
                 keys: keys.clone(),

@@ -22,12 +22,14 @@ use super::accessors;
 use super::audit::{AuditLog, author};
 use super::core::Metaserver;
 use super::forwards::Forwards;
+use super::history::Histories;
 use super::holder::read_file;
 use super::index::check_count;
 use super::keys::ClusterKeys;
 use super::link_rows::collect_everywhere;
 use super::people::groups_of;
 use super::push::Notifier;
+use crate::metadata_growth::MetadataGrowth;
 
 /// Keeps comments, and tells people of mentions.
 #[derive(Debug)]
@@ -36,6 +38,7 @@ pub(super) struct Comments {
     audit_log: Arc<AuditLog>,
     keys: Arc<ClusterKeys>,
     notifier: Arc<Notifier>,
+    histories: Arc<Histories>,
 }
 
 impl Comments {
@@ -44,8 +47,9 @@ impl Comments {
         audit_log: Arc<AuditLog>,
         keys: Arc<ClusterKeys>,
         notifier: Arc<Notifier>,
+        histories: Arc<Histories>,
     ) -> Self {
-        Self { server, audit_log, keys, notifier }
+        Self { server, audit_log, keys, notifier, histories }
     }
 
     pub(super) async fn list_comments(
@@ -137,6 +141,7 @@ impl Comments {
             CommentCommand { file, id, actor: author(caller), can_manage: access.can_manage, change };
         let (command, target) =
             (NamespaceCommand::Comment(Box::new(command)), format!("id:{} file {}", file.hint, file.inode));
+        self.histories.admit_metadata(&head.owner, file.hint.slot(), MetadataGrowth::of(&command)).await?;
         match action {
             Some(action) => self.audit_log.commit(caller, (action, target), file.hint.slot(), command).await,
             None => self.server.propose(self.server.partition_of(file.hint), command).await,

@@ -1,4 +1,4 @@
-//! Measures and bounds each person's history, and releases what is hidden of it for an administrator (I-WINDOW).
+//! Measures and bounds each person's history and metadata, and releases what is hidden for an administrator (I-WINDOW).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -24,10 +24,11 @@ use super::audit::{AuditLog, actor};
 use super::core::Metaserver;
 use super::served::served;
 use crate::copier::Copier;
-use crate::history_meter::{HistoryMeter, bound_of};
+use crate::history_meter::{HistoryMeter, bound_of, metadata_bound_of};
 use crate::limits::{HISTORY_PERSON_COUNT_MAX, HISTORY_SCAN_COUNT_MAX, HISTORY_WAIT, SURVEY_TIMEOUT};
+use crate::metadata_growth::MetadataGrowth;
 
-/// Keeps one person's history from filling everybody's disks.
+/// Keeps one person's history or metadata from filling everybody's disks.
 #[derive(Debug)]
 pub(super) struct Histories {
     server: Arc<Metaserver>,
@@ -45,19 +46,48 @@ impl Histories {
 
     /// Counts bytes that are uploaded to an owner's files, unless their history has reached its bound.
     pub(super) async fn admit(self: &Arc<Self>, owner: &str, slot: Slot, size: u64) -> Result<()> {
-        let Ok(Principal::User(login)) = Principal::parse(owner) else { return Ok(()) };
-        let lease = self.group_of(slot)?.read(|state| namespace::quota_lease(state, slot, &login))?;
-        let Some(lease) = lease.filter(|lease| lease.limit < u64::MAX) else { return Ok(()) };
-        if self.with_meter(&login, |meter| meter.begin(lease.limit, self.server.now_ms())) {
-            let (histories, login) = (self.clone(), login.clone());
-            let measured = env::task::spawn(async move {
-                let found = histories.measure_or_release(&login).await;
-                let found = found.inspect_err(|e| debug!(%login, "history will be measured again: {e}")).ok();
-                histories.with_meter(&login, |meter| meter.finish(found, histories.server.now_ms()));
-            });
-            let _ = env::time::timeout(HISTORY_WAIT, measured).await;
+        let Some((login, lease)) = self.lease_of(owner, slot)? else { return Ok(()) };
+        if self.with_meter(&login, |meter| meter.begin(lease, self.server.now_ms())) {
+            self.measure_soon(login.clone()).await;
         }
         self.with_meter(&login, |meter| meter.admit(&login, size))
+    }
+
+    /// Counts a command that is about to add rows to what an owner has, unless those have reached their bound.
+    pub(super) async fn admit_metadata(
+        self: &Arc<Self>,
+        owner: &str,
+        slot: Slot,
+        growth: MetadataGrowth,
+    ) -> Result<()> {
+        if growth.bytes == 0 {
+            return Ok(());
+        }
+        let Some((login, lease)) = self.lease_of(owner, slot)? else { return Ok(()) };
+        if self.with_meter(&login, |meter| meter.begin_for_metadata(lease, self.server.now_ms())) {
+            self.measure_soon(login.clone()).await;
+        }
+        self.with_meter(&login, |meter| meter.admit_metadata(&login, lease, growth))
+    }
+
+    /// An owner who has a quota, and the slot's part of it.
+    fn lease_of(&self, owner: &str, slot: Slot) -> Result<Option<(Login, u64)>> {
+        let Ok(Principal::User(login)) = Principal::parse(owner) else { return Ok(None) };
+        let lease = self.group_of(slot)?.read(|state| namespace::quota_lease(state, slot, &login))?;
+        Ok(lease.filter(|lease| lease.limit < u64::MAX).map(|lease| (login, lease.limit)))
+    }
+
+    /// Starts the measurement that a meter has begun, and waits a little for it.
+    async fn measure_soon(self: &Arc<Self>, login: Login) {
+        let histories = self.clone();
+        let measured = env::task::spawn(async move {
+            let found = histories.measure_or_release(&login).await;
+            let found = found.inspect_err(|e| debug!(%login, "history will be measured again: {e}")).ok();
+            if histories.with_meter(&login, |meter| meter.finish(found, histories.server.now_ms())) {
+                warn!(%login, "this person's metadata has reached its bound: see `cloudsync admin protection usage`");
+            }
+        });
+        let _ = env::time::timeout(HISTORY_WAIT, measured).await;
     }
 
     pub(super) async fn measure_history(
@@ -70,10 +100,14 @@ impl Histories {
         let read = move |state: &State| {
             let mut space = HistorySpace::default();
             if slot == login_slot(&login) {
-                space.bound = namespace::quota_lease(state, slot, &login)?.map(|lease| bound_of(lease.limit));
+                let quota = namespace::quota_lease(state, slot, &login)?.map(|lease| lease.limit);
+                (space.bound, space.metadata_bound) = (quota.map(bound_of), quota.map(metadata_bound_of));
                 space.slots = namespace::allotted(state, &login)?.into_iter().map(|(slot, _)| slot).collect();
             }
-            Ok((space, namespace::history_content(state, slot, &Principal::User(login).to_string())?))
+            let owner = Principal::User(login).to_string();
+            let size = namespace::metadata_size(state, slot, &owner)?;
+            (space.entries, space.metadata) = (size.entries, size.bytes);
+            Ok((space, namespace::history_content(state, slot, &owner)?))
         };
         let (mut space, mut content) = self.scan(slot, read).await?;
         self.expand(&mut content).await?;
@@ -110,6 +144,9 @@ impl Histories {
         let mut commands =
             self.scan(slot, move |state| namespace::releases(state, slot, &owner, now)).await?;
         commands.retain(|command| !is_yielding || matches!(command, RetentionCommand::Release { .. }));
+        if is_yielding && !commands.is_empty() {
+            warn!(%login, "the protection window that the upgrade added releases the history of somebody at their bound");
+        }
         for command in commands {
             let what = ("protection.release", login.to_string());
             let _: Purged =
@@ -125,10 +162,10 @@ impl Histories {
     /// A window that an upgrade has added gives up what it keeps of a person, rather than stop their uploads.
     async fn measure_or_release(&self, login: &Login) -> Result<HistorySpace> {
         let found = self.measure_all(login).await?;
-        if !found.is_full() || found.hidden == 0 || !self.is_window_added().await? {
+        let may_gain = found.is_metadata_full() || (found.is_full() && found.hidden > 0);
+        if !may_gain || !self.is_window_added().await? {
             return Ok(found);
         }
-        warn!(%login, "the protection window that the upgrade added releases this person's history, which is at its bound");
         for slot in found.slots.into_iter().chain([login_slot(login)]) {
             let request = Request::of(&ReleaseHidden(login.clone(), slot), Bytes::new());
             self.server.links.ask_slot(slot, request, SURVEY_TIMEOUT).await?.answer::<ReleaseHidden>()?;

@@ -23,6 +23,7 @@ use super::namespace::listed_chunks;
 use super::quotas::Quotas;
 use super::served::served;
 use super::view::may;
+use crate::metadata_growth::MetadataGrowth;
 
 /// Creates buckets and reads their objects.
 #[derive(Debug)]
@@ -85,7 +86,11 @@ impl Buckets {
 
     pub(super) async fn change_bucket(&self, caller: &Caller, request: ChangeBucket) -> Result<()> {
         let ChangeBucket { namespace, changes } = request;
-        self.server.authorize_newest(caller, namespace, Privilege::Manage).await?;
+        let owner = self.server.authorize_newest(caller, namespace, Privilege::Manage).await?.owner;
+        self.quotas
+            .histories
+            .admit_metadata(&owner, namespace.slot(), MetadataGrowth::of_settings(&changes))
+            .await?;
         self.audit_log.change_bucket(caller, namespace, changes).await
     }
 

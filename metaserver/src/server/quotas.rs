@@ -27,6 +27,7 @@ use super::history::Histories;
 use super::idle_uploads::{IdleUploads, ends_upload};
 use super::served::served;
 use crate::limits::{LEASE_TRANSFER_COUNT_MAX, LEASE_TRANSFER_WAIT_MAX, QUOTA_LEASE_TRY_COUNT_MAX};
+use crate::metadata_growth::MetadataGrowth;
 
 /// Moves quota between the slots of an account.
 #[derive(Debug)]
@@ -62,6 +63,8 @@ impl Quotas {
             self.make_room(&login, slot, more, ops).await?;
         }
         for _ in 0..QUOTA_LEASE_TRY_COUNT_MAX {
+            // Each time, since a new slot learns of the quota only with its lease.
+            self.histories.admit_metadata(owner, slot, MetadataGrowth::of(&command)).await?;
             match self.server.propose(partition, command.clone()).await {
                 Err(e) if e.code() == Some(ErrorCode::AllotmentIsShort) => {}
                 done => return done,

@@ -25,6 +25,7 @@ mod lanes;
 mod late;
 mod links;
 mod malformed;
+mod metadata;
 mod objects;
 mod organisation;
 mod people;

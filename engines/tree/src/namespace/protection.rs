@@ -26,7 +26,7 @@ use crate::namespace::table::Table;
 use crate::row::{canonical, rows};
 pub use alarm::{alarms_about, expired_alarms, list_alarms};
 pub use hidden::{HiddenPage, scan_hidden};
-pub use history::{HistoryContent, history_content, releases};
+pub use history::{HistoryContent, MetadataSize, history_content, metadata_size, releases};
 pub use legal_hold::{correct_held_people, held_people, is_home, list_holds};
 pub use obstacles::find_obstacles;
 pub use rules::partition_rules;

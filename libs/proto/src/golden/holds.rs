@@ -63,7 +63,7 @@ fn holds_and_audited_commands_are_frozen() {
         find 0100010302
         found 010001016f
         measure 010003616e6e00
-        measured 010000000000
+        measured 010000000000000000
         release 010003616e6e00
         event 010004050177000161017400
     "#]]

@@ -1,4 +1,4 @@
-//! The content that only a person's history needs, which no quota counts.
+//! What no quota counts: the content that only a person's history needs, and their metadata.
 //!
 //! It is measured rather than counted along, because versions share most of their chunks: their lengths say little.
 
@@ -11,7 +11,7 @@ use proto::retention::RetentionCommand;
 use types::{ChunkId, InodeId, Millis, NamespaceId, Result, Scope, Slot};
 
 use super::gate::{Loss, hindrance};
-use super::hidden::{self, Hidden};
+use super::hidden::{self, Hidden, HiddenRow};
 use super::tops::{Stage, each_in, namespaces_in, top_of, tops};
 use crate::failure::Halt;
 use crate::limits::HIDDEN_PAGE_ROW_COUNT;
@@ -22,8 +22,8 @@ use crate::namespace::read::client_read;
 use crate::namespace::references::manifest_in;
 use crate::namespace::retention::key::{PendingErase, of_pending_erase};
 use crate::namespace::row::{InodeRow, NamespaceRow, Pointer, VersionRow, bad_key};
-use crate::namespace::table::Table;
-use crate::row::load;
+use crate::namespace::table::{OnErasure, Table};
+use crate::row::{decode, load};
 
 type Owned = BTreeMap<NamespaceId, NamespaceRow>;
 type Visit<'a> = &'a mut dyn FnMut(Stage, Scope, &Manifest);
@@ -77,6 +77,68 @@ pub fn history_content(state: &dyn Read, slot: Slot, owner: &str) -> Result<Hist
         }
         Ok(found)
     })
+}
+
+/// An owner's rows in one slot.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct MetadataSize {
+    /// Inodes and versions of objects, wherever they are kept.
+    pub entries: u64,
+    /// The size of the keys and values.
+    pub bytes: u64,
+}
+
+/// Counts the rows that an erasure of the owner's namespaces would delete, so a new table counts without being named here.
+pub fn metadata_size(state: &dyn Read, slot: Slot, owner: &str) -> Result<MetadataSize> {
+    client_read(|| {
+        let (owned, mut found) = (owned_in(state, slot, owner)?, MetadataSize::default());
+        if owned.is_empty() {
+            return Ok(found);
+        }
+        let inodes = inodes_of(state, slot, &owned)?;
+        for table in Table::all() {
+            let is_owned = |key: &[u8], value: &[u8]| -> Result<bool, Halt> {
+                Ok(match table.life().erasure {
+                    OnErasure::InFile(_) | OnErasure::WithFile => {
+                        key::inode_in(key, &[table]).is_some_and(|inode| inodes.binary_search(&inode).is_ok())
+                    }
+                    _ if table == Table::Hidden => owned.contains_key(&decode::<HiddenRow>(value)?.namespace),
+                    _ => true,
+                })
+            };
+            let ranges = match table.life().erasure {
+                OnErasure::InSpace(_) | OnErasure::WithSpace => {
+                    Vec::from_iter(owned.keys().map(|id| key::rows_of(*id, table)))
+                }
+                OnErasure::InFile(_) | OnErasure::WithFile => vec![key::table_range(slot, table)],
+                _ => Vec::from_iter((table == Table::Hidden).then(|| key::table_range(slot, table))),
+            };
+            for range in ranges {
+                each_in(state, range, |key, value| {
+                    if is_owned(key, value)? {
+                        found.entries += u64::from(matches!(table, Table::Inode | Table::Object));
+                        found.bytes += (key.len() + value.len()) as u64;
+                    }
+                    Ok(())
+                })?;
+            }
+        }
+        Ok(found)
+    })
+}
+
+/// In ascending order.
+fn inodes_of(state: &dyn Read, slot: Slot, owned: &Owned) -> Result<Vec<InodeId>, Halt> {
+    let (mut known, mut inodes) = (BTreeMap::<InodeId, Option<Stage>>::new(), Vec::new());
+    for (id, row) in owned {
+        known.extend(tops(state, *id, row)?.into_iter().map(|(top, stage)| (top, Some(stage))));
+    }
+    each_in(state, key::table_range(slot, Table::Inode), |key, _| {
+        let inode = key::inode_in(key, &[Table::Inode]).ok_or_else(bad_key::<InodeRow>)?;
+        inodes.extend(place_of(state, &mut known, inode)?.map(|_| inode));
+        Ok(())
+    })?;
+    Ok(inodes)
 }
 
 /// The commands that delete for good what is hidden of an owner in a slot, as far as nothing stands in the way.
