@@ -235,6 +235,13 @@ pub const MAIL_QUIET_TIME: Duration = Duration::from_secs(600);
 pub const MAIL_MEMORY_COUNT_MAX: usize = 100_000;
 /// Emails that a node hands to the mail server at once.
 pub const MAIL_IN_FLIGHT_MAX: usize = 4;
+/// Minimum and maximum pause before an email is offered again.
+pub const MAIL_RETRY_RANGE: std::ops::RangeInclusive<Duration> =
+    Duration::from_secs(2)..=Duration::from_secs(300);
+/// How long an email waits for the mail server, as RFC 5321 suggests.
+pub const MAIL_WAIT_MS_MAX: u64 = 5 * DAY_MS;
+/// The largest email in an outbox: a digest, or a comment with its link.
+pub const MAIL_SIZE_MAX: usize = 64 * KIB;
 /// Announcements by email that a node has waiting. Further ones are only in the inbox.
 pub const MAIL_WAITING_COUNT_MAX: usize = 10_000;
 /// How often digests are looked for, as a part of a day.

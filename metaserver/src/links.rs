@@ -57,7 +57,7 @@ pub trait Post: Send + Sync + std::fmt::Debug + 'static {
     /// What the organisation calls the service.
     fn site_name(&self) -> &str;
 
-    /// Returns once the mail server has accepted it.
+    /// Returns once the mail server has accepted it. `Invalid` if it never will.
     async fn send(&self, to: &str, subject: &str, text: String) -> Result<()>;
 }
 

@@ -70,6 +70,7 @@ mod namespace;
 mod notices;
 mod objects;
 mod origin;
+mod outbox;
 mod outside_routes;
 mod people;
 mod privilege;

@@ -128,6 +128,10 @@ pub const AUDIT_SCAN_COUNT_MAX: usize = 20_000;
 pub const OFFER_COUNT_MAX: usize = 500;
 /// Notices in a digest. The inbox has the rest.
 pub const DIGEST_COUNT_MAX: usize = 50;
+/// Emails that wait for one person. They share a row, and the inbox has all that they tell.
+pub const OUTBOX_COUNT_MAX: usize = 100;
+/// Urgent ones may wait beyond that, up to this many in all.
+pub const URGENT_OUTBOX_COUNT_MAX: usize = 120;
 /// The period in which a directory's removals are counted, and how long an administrator's consent to more lasts.
 pub const REMOVAL_PERIOD_MS: u64 = 3600 * 1000;
 /// Entries per page of a user's accessible namespaces.

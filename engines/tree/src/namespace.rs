@@ -100,6 +100,7 @@ pub use people::{
 };
 pub use people::{
     affiliation, due_digests, fetch_inbox, fetch_rules, list_all_links, list_people, person, search_audit,
+    waiting_outboxes,
 };
 pub use people::{known_folders, unmigrated_apps, waiting_apps};
 pub(crate) use protection::restored::erase_again as erase_person_again;

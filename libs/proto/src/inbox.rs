@@ -1,5 +1,7 @@
-//! What a person's inbox has to store: how far it was read, and how it is mailed (decision 0081). Level 16.
+//! What a person's inbox has to store: how far it was read, how it is mailed, and the emails that wait (decision 0081).
+//! Level 16.
 
+use chunk::manifest::Manifest;
 use serde::{Deserialize, Serialize};
 use types::{Login, Millis};
 
@@ -26,7 +28,49 @@ pub struct InboxState {
     pub read: Millis,
     /// What the next digest will say, oldest first.
     pub digest: Vec<MailNotice>,
-    reserved: crate::Reserved,
+    /// The emails that the mail server has yet to accept, oldest first. Level 17; before that, its length was a reserved byte.
+    pub outbox: Vec<QueuedMail>,
+}
+
+/// An email to an account.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OutgoingMail {
+    /// The address that a token in it was made for; `None` for the account's confirmed one at the time of sending.
+    pub to: Option<String>,
+    /// One line.
+    pub subject: String,
+    /// Plain text.
+    pub text: String,
+    /// When a token in it expires, after which it is not sent.
+    pub expires: Option<Millis>,
+    /// Other emails leave room for it in the outbox.
+    pub is_urgent: bool,
+}
+
+/// An email in an outbox.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct QueuedMail {
+    /// Chosen at random.
+    pub id: u64,
+    /// When it is given up.
+    pub expires: Millis,
+    /// As in [`OutgoingMail::is_urgent`].
+    pub is_urgent: bool,
+    /// The [`OutgoingMail`], encrypted like a comment, since it may hold somebody's words or a token.
+    pub sealed: Manifest,
+}
+
+/// Why an email leaves its outbox. Variants may only be appended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum MailFate {
+    /// The mail server has it.
+    Accepted,
+    /// The mail server will never take it.
+    Refused,
+    /// It has waited too long.
+    Expired,
+    /// The account is disabled, or has no confirmed address any more.
+    Unreachable,
 }
 
 /// One thing that an email tells.
@@ -52,7 +96,7 @@ impl MailNotice {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FetchInbox(pub Login);
 
-/// Changes an inbox. For its owner; only nodes change its digest.
+/// Changes an inbox. For its owner; only nodes change its digest and its outbox.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChangeInbox(pub Login, pub InboxChange);
 
@@ -68,6 +112,12 @@ pub enum InboxChange {
     Keep(MailNotice),
     /// Drops the notices up to this time, which were mailed.
     Mailed(Millis),
+    /// Has an email sent as soon as the mail server accepts it. It is logged as [`Self::Queue`].
+    Post(OutgoingMail),
+    /// Adds to the outbox. `Conflict` if that is full. Level 17.
+    Queue(QueuedMail),
+    /// Takes the email with this id out of it. Level 17.
+    Dequeue(u64, MailFate),
 }
 
 /// Tells a person by email, as they have chosen. Meta nodes only.

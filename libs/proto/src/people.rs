@@ -13,6 +13,7 @@ use crate::groups::GroupChange;
 use crate::handouts::NoteHandouts;
 use crate::holds::ChangeHold;
 use crate::hooks::HookChange;
+use crate::inbox::InboxChange;
 use crate::level::{
     LEVEL_BUCKETS, LEVEL_KEEP, LEVEL_NEWEST, LEVEL_PEOPLE, LEVEL_PROVIDERS, LEVEL_PUSH, LEVEL_REWIND,
     LEVEL_SHARING, LEVEL_TEAMS,
@@ -239,7 +240,10 @@ impl PeopleChange {
     /// The feature level that this requires.
     pub fn level(&self) -> FeatureLevel {
         match self {
-            Self::Organise(OrganisationChange::NoteRemovals(..))
+            Self::Organise(
+                OrganisationChange::NoteRemovals(..)
+                | OrganisationChange::Inbox(_, InboxChange::Queue(_) | InboxChange::Dequeue(..)),
+            )
             | Self::Provider(ProviderChange::Confirm { .. } | ProviderChange::Suspend { .. }) => LEVEL_NEWEST,
             Self::ChangeMarks(request) if matches!(request.change, crate::marks::MarkChange::Lost(..)) => {
                 LEVEL_NEWEST

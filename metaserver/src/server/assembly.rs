@@ -157,7 +157,8 @@ impl Services {
         spawn(space.grower.clone().run());
         spawn(base.audit_log.clone().run());
         spawn(keep_held_people(base.server.clone()));
-        if people.postman.is_configured() {
+        if let Some(outbox) = &people.postman.outbox {
+            spawn(outbox.clone().run());
             spawn(people.postman.clone().send_digests());
         }
         if people.directory_reader.is_configured() {
@@ -345,7 +346,7 @@ impl People {
         let Base { server, audit_log, keys, feeds, quotas, revoker, .. } = base;
         let passwords = Arc::new(Passwords::default());
         let push_backlog = Arc::new(Backlog::default());
-        let postman = Arc::new(Postman::new(server.clone(), connected.post, day));
+        let postman = Arc::new(Postman::new(server.clone(), keys.clone(), connected.post, day));
         let teams = Arc::new(Teams::new(server.clone(), keys.clone(), revoker.clone()));
         let sign_ins = Arc::new(SignIns::new(
             server.clone(),

@@ -1,6 +1,6 @@
 //! Emails about what enters an inbox, at once or as a daily digest (decision 0081).
 //!
-//! An announcement waits in memory, so a crash can lose its email, but never its place in the inbox.
+//! An announcement is in memory only until its groups are expanded. Each email then waits in `outbox`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -13,7 +13,8 @@ use proto::accounts::{AccountState, login_slot};
 use proto::audit::Actor;
 use proto::directory::{Letter, LetterPurpose};
 use proto::inbox::{
-    ChangeInbox, FetchInbox, InboxChange, InboxState, MailChoice, MailNotice, Notify, SendWelcome,
+    ChangeInbox, FetchInbox, InboxChange, InboxState, MailChoice, MailNotice, Notify, OutgoingMail,
+    SendWelcome,
 };
 use proto::organisation::OrganisationChange;
 use proto::people::PeopleChange;
@@ -24,10 +25,12 @@ use types::{Error, Login, Millis, Principal, Result, TenantId};
 
 use super::audit::actor;
 use super::core::Metaserver;
+use super::keys::ClusterKeys;
+use super::outbox::Outbox;
 use super::{addresses, people};
 use crate::limits::{
-    DIGEST_CHECK_COUNT, MAIL_IN_FLIGHT_MAX, MAIL_MEMORY_COUNT_MAX, MAIL_QUIET_TIME, MAIL_WAITING_COUNT_MAX,
-    NODE_WATCH_PERIOD, WELCOME_LETTER_TIME,
+    DIGEST_CHECK_COUNT, MAIL_MEMORY_COUNT_MAX, MAIL_QUIET_TIME, MAIL_WAITING_COUNT_MAX, NODE_WATCH_PERIOD,
+    WELCOME_LETTER_TIME,
 };
 use crate::links::Post;
 
@@ -53,14 +56,20 @@ pub(super) struct Postman {
     /// When each person was last told each sentence.
     told: Mutex<BTreeMap<(Login, String, String), Instant>>,
     waiting: Arc<Semaphore>,
-    sending: Arc<Semaphore>,
+    /// Present with `post`.
+    pub outbox: Option<Arc<Outbox>>,
 }
 
 impl Postman {
-    pub(super) fn new(server: Arc<Metaserver>, post: Option<Arc<dyn Post>>, day: Duration) -> Self {
-        let [waiting, sending] =
-            [MAIL_WAITING_COUNT_MAX, MAIL_IN_FLIGHT_MAX].map(|count| Arc::new(Semaphore::new(count)));
-        Self { server, post, day, told: Mutex::default(), waiting, sending }
+    pub(super) fn new(
+        server: Arc<Metaserver>,
+        keys: Arc<ClusterKeys>,
+        post: Option<Arc<dyn Post>>,
+        day: Duration,
+    ) -> Self {
+        let waiting = Arc::new(Semaphore::new(MAIL_WAITING_COUNT_MAX));
+        let outbox = post.clone().map(|post| Arc::new(Outbox::new(server.clone(), keys, post)));
+        Self { server, post, day, told: Mutex::default(), waiting, outbox }
     }
 
     pub(super) fn is_configured(&self) -> bool {
@@ -72,10 +81,7 @@ impl Postman {
         authorize(caller.who(), Action::AdministerCluster)?;
         let (group, name) = (self.server.group(self.server.login_partition(&login))?, login.clone());
         let person = self.server.read_newest(&group, move |state| namespace::person(state, &name)).await?;
-        let none = || {
-            Error::conflict("this service sends no email: set up [mail] and `web.address` on its meta nodes")
-        };
-        let post = self.post.as_ref().ok_or_else(none)?;
+        let post = self.post.as_ref().ok_or_else(no_post)?;
         if person.info.state != AccountState::Active {
             return Err(Error::conflict("the account is disabled: enable it first"));
         }
@@ -105,7 +111,9 @@ impl Postman {
 
     pub(super) async fn fetch(&self, caller: &Caller, FetchInbox(login): FetchInbox) -> Result<InboxState> {
         authorize(caller.who(), Action::ActForAccount(&login))?;
-        Ok(self.read(&login).await?.0)
+        let mut inbox = self.read(&login).await?.0;
+        inbox.outbox.clear();
+        Ok(inbox)
     }
 
     pub(super) async fn change(
@@ -124,7 +132,17 @@ impl Postman {
             )
             .because(types::reason::no_digests()));
         }
-        self.commit(actor(caller), login, change).await
+        match change {
+            InboxChange::Post(mail) => self.queue(&login, mail).await,
+            InboxChange::Queue(_) | InboxChange::Dequeue(..) => {
+                Err(Error::invalid("only an account's leader changes its outbox"))
+            }
+            change => self.commit(actor(caller), login, change).await,
+        }
+    }
+
+    async fn queue(&self, login: &Login, mail: OutgoingMail) -> Result<()> {
+        self.outbox.as_ref().ok_or_else(no_post)?.queue(login, mail).await
     }
 
     async fn commit(&self, by: Actor, login: Login, change: InboxChange) -> Result<()> {
@@ -162,27 +180,27 @@ impl Postman {
     pub(super) async fn notify(&self, caller: &Caller, request: Notify) -> Result<()> {
         self.server.require_meta_node(acting_node(&caller.identity)?)?;
         let Notify { login, notice, message, is_urgent, .. } = request;
-        let (Some(post), (inbox, Some(address))) = (self.post.clone(), self.read(&login).await?) else {
+        let (Some(post), (inbox, Some(_))) = (&self.post, self.read(&login).await?) else {
             return Ok(());
         };
         if (inbox.mail == MailChoice::Never && !is_urgent) || !self.is_news(&login, &notice) {
             return Ok(());
         }
-        if inbox.mail == MailChoice::Daily && !is_urgent {
-            return self.commit(actor(caller), login, InboxChange::Keep(notice)).await;
-        }
-        // The caller waits for a free connection, so that a large group does not pile up here.
-        let turn = net::without_permit(self.sending.clone().acquire_owned()).await?;
-        env::task::spawn(async move {
+        let key = (login.clone(), notice.sentence.clone(), notice.path.clone());
+        let kept = if inbox.mail == MailChoice::Daily && !is_urgent {
+            self.commit(actor(caller), login, InboxChange::Keep(notice)).await
+        } else {
             let (MailNotice { sentence, path, .. }, url) = (notice, post.web_address());
             let message = if message.is_empty() { message } else { format!("{message}\n\n") };
             let text = format!("{sentence}.\n\n{message}  {url}{path}\n\n{}", footer(url));
-            if let Err(e) = post.send(&address, &sentence, text).await {
-                warn!(%login, "a notice was not mailed: {e}");
-            }
-            drop(turn);
-        });
-        Ok(())
+            self.queue(&login, OutgoingMail { to: None, subject: sentence, text, expires: None, is_urgent })
+                .await
+        };
+        if kept.is_err() {
+            // So that the caller's next attempt is news again.
+            self.told.lock().expect("lock poisoned").remove(&key);
+        }
+        kept
     }
 
     fn is_news(&self, login: &Login, notice: &MailNotice) -> bool {
@@ -227,12 +245,18 @@ impl Postman {
         let lines = String::from_iter(
             unread.map(|notice| format!("{}.\n  {url}{}\n\n", notice.sentence, notice.path)),
         );
-        if let Some(address) = address.filter(|_| !lines.is_empty()) {
-            post.send(&address, "News in your inbox", lines + &footer(url)).await?;
+        if address.is_some() && !lines.is_empty() {
+            let (subject, text) = ("News in your inbox".to_owned(), lines + &footer(url));
+            self.queue(login, OutgoingMail { to: None, subject, text, expires: None, is_urgent: false })
+                .await?;
         }
         let by = Actor { who: format!("node/{}", self.server.node), from: None };
         self.commit(by, login.clone(), InboxChange::Mailed(newest)).await
     }
+}
+
+fn no_post() -> Error {
+    Error::conflict("this service sends no email: set up [mail] and `web.address` on its meta nodes")
 }
 
 fn footer(url: &str) -> String {

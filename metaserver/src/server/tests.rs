@@ -24,6 +24,7 @@ mod keys;
 mod lanes;
 mod late;
 mod links;
+mod mail;
 mod malformed;
 mod metadata;
 mod objects;

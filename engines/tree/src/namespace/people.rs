@@ -71,7 +71,7 @@ pub use group::{
 };
 pub use handouts::list_handouts;
 pub use hook::{DueHook, HookId, due_hooks, list_hooks};
-pub use inbox::{due_digests, fetch_inbox};
+pub use inbox::{due_digests, fetch_inbox, waiting_outboxes};
 pub use known::{known_folders, unmigrated_apps, waiting_apps};
 pub use link::LinkRow;
 pub use marks::marks;

@@ -32,7 +32,7 @@ impl World {
     }
 
     /// True when these bytes are in a row or in the log of a node.
-    fn has_stored(&self, id: u64, bytes: &[u8]) -> bool {
+    pub(super) fn has_stored(&self, id: u64, bytes: &[u8]) -> bool {
         let has = |stored: &[u8]| stored.windows(bytes.len()).any(|run| run == bytes);
         let mut found = false;
         let mut visit = |_: &[u8], value: &[u8]| {

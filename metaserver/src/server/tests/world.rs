@@ -65,6 +65,8 @@ pub struct World {
     pub push_service: Arc<PushService>,
     /// The protection window in the configuration of nodes started from now on.
     pub first_window: Duration,
+    /// Their mail server.
+    pub connected: crate::Connected,
 }
 
 /// The length of a day for lifecycle rules and for version and trash retention.
@@ -126,6 +128,7 @@ impl World {
             webhook_receiver,
             push_service,
             first_window: Duration::ZERO,
+            connected: Default::default(),
         };
         world.add(1, map).await;
         assert_eq!(world.create_namespace("ann", &ann()).await, ANN_HOME);
@@ -221,7 +224,7 @@ impl World {
             archives: None,
             jobs: Default::default(),
             first_window: self.first_window,
-            connected: Default::default(),
+            connected: self.connected.clone(),
             provider: self.provider.clone(),
             web: self.webhook_receiver.clone(),
             push: crate::PushConfig { services: vec!["push.test".into()], web: self.push_service.clone() },

@@ -62,7 +62,8 @@ pub(super) fn apply(
             None
         }
         OrganisationChange::Inbox(login, change) => {
-            inbox::change(&mut attempt, &login, change).map(|()| None)?
+            let dropped = inbox::change(&mut attempt, &login, change)?;
+            dropped.map(|reason| (login.to_string(), ("mail.drop", reason.to_owned())))
         }
     };
     if let Some((target, (action, detail))) = event {
