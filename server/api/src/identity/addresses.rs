@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::extract::State;
 use http::StatusCode;
 use proto::directory::{LetterPurpose, PeopleQuery, ProofStep};
+use proto::inbox::OutgoingMail;
 use serde::Deserialize;
 use types::{ErrorKind, Login, reason};
 use utoipa::ToSchema;
@@ -116,14 +117,18 @@ pub async fn forgot(
 
 async fn send_reset(app: &App, login: &Login) -> Result<()> {
     let ((mailer, url), site) = (app.mail().ok_or_else(no_mail)?, &app.config.brand.name);
-    let issue = ProofStep::Issue(LetterPurpose::Reset, RESET_LETTER_TIME.as_millis() as u64);
+    let valid_ms = RESET_LETTER_TIME.as_millis() as u64;
+    let expires = Some(app.config.env.clock.agreed().plus(valid_ms));
+    let issue = ProofStep::Issue(LetterPurpose::Reset, valid_ms);
     let Some(letter) = app.config.cluster.prove_address(login, issue).await? else { return Ok(()) };
     let text = format!(
         "To choose a new password for {login} on {site}, open this link within an hour:\n\n  {url}/reset#{login}:{}\n\n\
          If you did not ask for this, ignore this email. Your password stays as it is.\n",
         letter.token
     );
-    Ok(mailer.send(&letter.address, &format!("Reset your password for {site}"), text).await?)
+    let (to, subject) = (Some(letter.address), format!("Reset your password for {site}"));
+    let mail = OutgoingMail { to, subject, text, expires, is_urgent: true };
+    Ok(mailer.send_or_queue(&app.config.cluster, login, mail).await?)
 }
 
 /// A new password, and the proof that it may be set.

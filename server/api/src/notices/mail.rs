@@ -15,7 +15,8 @@ use lettre::transport::smtp::extension::ClientId;
 use lettre::transport::smtp::{self, SMTP_PORT, SUBMISSION_PORT, SUBMISSIONS_PORT};
 use lettre::{Address, Message};
 use net::ServerTrust;
-use types::{Error, Result, reason};
+use proto::inbox::{InboxChange, OutgoingMail};
+use types::{Error, ErrorKind, Login, Result, reason};
 
 use crate::limits::MAIL_TIMEOUT;
 
@@ -98,7 +99,21 @@ impl Mailer {
         Self { cluster: Some(cluster), ..self }
     }
 
-    /// Sends an email. `Invalid` for a malformed address; `Unavailable` if the server rejects it.
+    /// Sends an email that nobody waits for. If the server cannot take it now, the account's outbox keeps it.
+    pub async fn send_or_queue(&self, cluster: &Cluster, login: &Login, mail: OutgoingMail) -> Result<()> {
+        if let Some(to) = &mail.to {
+            match self.send(to, &mail.subject, mail.text.clone()).await {
+                Err(e) if e.kind() != ErrorKind::Invalid => {
+                    tracing::debug!(%login, "an email is queued: {e}")
+                }
+                done => return done,
+            }
+        }
+        cluster.change_inbox(login, InboxChange::Post(mail)).await
+    }
+
+    /// Sends an email. `Invalid` for a malformed address, or if the server refuses this email for good; `Unavailable` if
+    /// another attempt may succeed.
     pub async fn send(&self, to: &str, subject: &str, text: String) -> Result<()> {
         let to = Mailbox::new(None, read_address(to)?);
         if let Some(cluster) = &self.cluster {
@@ -137,7 +152,10 @@ impl Mailer {
         if let Some(login) = &self.login {
             connection.auth(DEFAULT_MECHANISMS, login).await.map_err(refused)?;
         }
-        connection.send(email.envelope(), &email.formatted()).await.map_err(refused)?;
+        connection.send(email.envelope(), &email.formatted()).await.map_err(|e| match e.is_permanent() {
+            true => Error::invalid(format!("the mail server refused the email: {e}")),
+            false => refused(e),
+        })?;
         connection.abort().await;
         Ok(())
     }
@@ -155,7 +173,6 @@ pub fn read_address(text: &str) -> Result<Address> {
 mod tests {
     use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
     use tokio::net::TcpListener;
-    use types::ErrorKind;
 
     use super::*;
 
@@ -199,6 +216,8 @@ mod tests {
             let answer = match &line[..] {
                 "DATA" => "354 go on\r\n",
                 "QUIT" => break,
+                "RCPT TO:<gone@example.org>" => "550 no such user\r\n",
+                "RCPT TO:<busy@example.org>" => "451 try later\r\n",
                 _ if is_data => "",
                 _ => "250 yes\r\n",
             };
@@ -229,6 +248,19 @@ mod tests {
         }
         let error = mailer.send("ann@example.org>\r\nRCPT TO:<bob@example.org", "a", String::new()).await;
         assert_eq!(error.unwrap_err().kind(), ErrorKind::Invalid);
+    }
+
+    #[tokio::test]
+    async fn only_a_permanent_refusal_is_final() {
+        for (to, want) in
+            [("gone@example.org", ErrorKind::Invalid), ("busy@example.org", ErrorKind::Unavailable)]
+        {
+            let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+            let mailer = mailer(server(&format!("smtp://{}", listener.local_addr().unwrap()))).unwrap();
+            let server_task = env::task::spawn(receive_email(listener));
+            assert_eq!(mailer.send(to, "a", String::new()).await.unwrap_err().kind(), want);
+            server_task.await.unwrap();
+        }
     }
 
     #[tokio::test(start_paused = true)]

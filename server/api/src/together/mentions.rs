@@ -14,7 +14,7 @@ use proto::comments::{
 };
 use proto::directory::{PeopleQuery, has_beginnings, words};
 use proto::files::FileAccess;
-use proto::inbox::{InboxChange, MailNotice};
+use proto::inbox::{InboxChange, MailNotice, OutgoingMail};
 use proto::links::LinkScope;
 use serde::{Deserialize, Serialize};
 use tracing::warn;
@@ -91,7 +91,11 @@ pub async fn notify(
                 format!("{subject}:\n\n{}\n\nTo answer, open this link:\n\n  {url}{path}\n", body.text);
             let notice = MailNotice::new(app.config.env.clock.wall(), subject.clone(), path.clone());
             let done = match address {
-                Some(address) => mailer.send(&address, &subject, text).await,
+                Some(address) => {
+                    let mail =
+                        OutgoingMail { to: Some(address), subject, text, expires: None, is_urgent: false };
+                    mailer.send_or_queue(&app.config.cluster, &login, mail).await
+                }
                 None => app.config.cluster.change_inbox(&login, InboxChange::Keep(notice)).await,
             };
             if let Err(e) = done {
