@@ -124,6 +124,8 @@ pub const PEOPLE_SCAN_COUNT_MAX: usize = 5_000;
 pub const PEOPLE_MATCH_COUNT_MAX: usize = 1_000_000;
 /// Audit events that one request looks at.
 pub const AUDIT_SCAN_COUNT_MAX: usize = 20_000;
+/// Audit events that one command drops.
+pub const AUDIT_TRIM_COUNT: u64 = 512;
 /// Team folders that are put in one home. Further ones are listed among its shares.
 pub const OFFER_COUNT_MAX: usize = 500;
 /// Notices in a digest. The inbox has the rest.

@@ -227,6 +227,14 @@ impl ArchiveStatus {
         self.drills.iter().rfind(|drill| drill.problem.is_none())
     }
 
+    /// The time up to which audit events are in the archive for years, and old enough to leave the cluster. The first
+    /// point of each month is kept, and the one before a drill has all that were this old by then.
+    pub fn audit_kept_until(&self) -> Option<Millis> {
+        self.target.as_ref().filter(|(_, retention)| retention.years > 0)?;
+        let age_ms = crate::limits::AUDIT_KEEP_TIME.as_millis() as u64;
+        self.last_passed()?.target.0.checked_sub(age_ms).map(Millis)
+    }
+
     /// What an administrator has to look at.
     pub fn problems(&self) -> Vec<String> {
         use crate::limits::{ARCHIVE_LAG_MAX, DRILL_AGE_MAX};
@@ -319,4 +327,31 @@ pub struct ReferencePage {
     pub nodes: Vec<ChunkId>,
     /// Where to continue; `None` at the end.
     pub next: Option<Bytes>,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn audit_events_leave_only_for_a_lasting_archive_that_a_drill_has_proved() {
+        let target = Millis(crate::limits::AUDIT_KEEP_TIME.as_millis() as u64 + 5);
+        let drill = |problem: Option<&str>| DrillReport {
+            target,
+            problem: problem.map(str::to_owned),
+            ..Default::default()
+        };
+        for (years, drills, want) in [
+            (None, vec![drill(None)], None),
+            (Some(0), vec![drill(None)], None),
+            (Some(7), vec![], None),
+            (Some(7), vec![drill(Some("damaged"))], None),
+            (Some(7), vec![drill(None)], Some(Millis(5))),
+        ] {
+            let target =
+                years.map(|years| ("l".to_owned(), ArchiveRetention { years, ..Default::default() }));
+            let status = ArchiveStatus { target, drills, ..Default::default() };
+            assert_eq!(status.audit_kept_until(), want, "{status:?}");
+        }
+    }
 }

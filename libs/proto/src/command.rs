@@ -477,6 +477,8 @@ pub enum NamespaceCommand {
     NoteImport(NamespaceId, NoteChange),
     /// Applies a write as far as its author reaches the past and the closed folders that it names. Level 17.
     AsAccessor(crate::sharing::Accessor, Box<NamespaceCommand>),
+    /// Drops some of the oldest audit events up to this time, which an archive has. Level 17.
+    TrimAudit(Millis),
 }
 
 impl Command for RootCommand {
@@ -560,7 +562,7 @@ impl Command for NamespaceCommand {
             Self::Mentions(ChangeMentions { change: MentionChange::Answer(_), .. }) => LEVEL_KEEP,
             Self::Append(_) | Self::SaveDocument(_) | Self::Comment(_) | Self::Mentions(_) => LEVEL_DOCUMENTS,
             Self::Split(_) => LEVEL_GROWTH,
-            Self::AsAccessor(..) => LEVEL_NEWEST,
+            Self::AsAccessor(..) | Self::TrimAudit(_) => LEVEL_NEWEST,
         }
     }
 }

@@ -102,7 +102,7 @@ pub const ARCHIVE_LAG_MAX: Duration = Duration::from_secs(60);
 pub const DRILL_AGE_MAX: Duration = Duration::from_secs(2 * 24 * 3600);
 /// Audit events that a partition keeps whatever their age, so a shorter log that lacks its first has been tampered with.
 pub const AUDIT_EVENT_COUNT_MAX: u64 = 1_000_000;
-/// It keeps all that are younger than this: a year, and a month to audit it.
+/// It keeps all that are younger than this: a year, and a month to audit it. Older ones go only once an archive has them.
 pub const AUDIT_KEEP_TIME: Duration = Duration::from_secs(400 * 24 * 3600);
 /// But never more than this many, about 20 GB, so that audited requests cannot fill a meta node.
 pub const AUDIT_YOUNG_COUNT_MAX: u64 = 100_000_000;

@@ -74,6 +74,7 @@ impl SpaceUse for NamespaceCommand {
             | Self::Mentions(_)
             | Self::Protect(_)
             | Self::DeliverAudit(..)
+            | Self::TrimAudit(_)
             | Self::EndLocks(_)
             | Self::HoldPeople(_) => false,
         }

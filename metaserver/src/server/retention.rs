@@ -1,4 +1,4 @@
-//! Enforces retention for old versions, the trash and journals. Each partition's leader purges expired data
+//! Enforces retention for old versions, the trash, journals and the audit log. Each partition's leader purges expired data
 //! in small batches. Also handles requests for policies and holds.
 
 use std::sync::Arc;
@@ -7,6 +7,8 @@ use std::time::Duration;
 
 use access::{Action, Privilege, authorize};
 use net::Caller;
+use proto::archive::ControlArchive;
+use proto::audit_chain::AUDIT_KEEP_TIME;
 use proto::command::{NamespaceCommand, RootCommand};
 use proto::map::ROOT;
 use proto::retention::{
@@ -18,7 +20,7 @@ use tracing::{debug, info, warn};
 use tree::namespace::{self, RetentionScanParams};
 use tree::root;
 use types::limits::PURGE_COUNT_MAX;
-use types::{NamespaceId, Result, Seq};
+use types::{Millis, NamespaceId, Result, Seq};
 
 use super::audit::AuditLog;
 use super::core::Metaserver;
@@ -88,7 +90,24 @@ impl Pruner {
         self.thin_versions(group, terms).await?;
         self.clear_namespaces(group, terms).await?;
         self.protector.release(group, Some(terms.now)).await?;
-        self.erase_in(group).await
+        self.erase_in(group).await?;
+        self.trim_audit(group, terms.now).await
+    }
+
+    /// Drops the old audit events that the archive keeps. Without one, they stay.
+    async fn trim_audit(&self, group: &Group, now: Millis) -> Result<()> {
+        let has_surplus = |until| group.read(|state| namespace::has_audit_surplus(state, until));
+        let old = Millis(now.0.saturating_sub(AUDIT_KEEP_TIME.as_millis() as u64));
+        if !has_surplus(old)? {
+            return Ok(());
+        }
+        let archive = self.server.ask_partition(ROOT, &ControlArchive::Show).await?;
+        let Some(until) = archive.audit_kept_until().map(|until| until.min(old)) else { return Ok(()) };
+        while has_surplus(until)? {
+            let () = self.server.propose(group.id(), NamespaceCommand::TrimAudit(until)).await?;
+            env::time::sleep(EXPIRY_PAUSE).await;
+        }
+        Ok(())
     }
 
     /// Erases purged rows promptly, since a user may be waiting for the space.

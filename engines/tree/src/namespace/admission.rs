@@ -58,7 +58,13 @@ fn slot_of(command: &NamespaceCommand) -> Option<Slot> {
         C::SaveDocument(save) => save.inode.slot(),
         C::Comment(command) => command.file.inode.slot(),
         C::Mentions(request) => login_slot(&request.login),
-        C::Fence(_) | C::Transfer(_) | C::Split(_) | C::Append(_) | C::Protect(_) | C::HoldPeople(_) => {
+        C::Fence(_)
+        | C::Transfer(_)
+        | C::Split(_)
+        | C::Append(_)
+        | C::Protect(_)
+        | C::HoldPeople(_)
+        | C::TrimAudit(_) => {
             return None;
         }
     })

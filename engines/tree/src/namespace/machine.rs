@@ -292,6 +292,7 @@ impl NamespaceMachine {
             NamespaceCommand::DeliverAudit(number, event) => {
                 answer::of(people::deliver_audit_event(draft, number, *event).map_err(Failure::Halted))
             }
+            NamespaceCommand::TrimAudit(until) => answer::of(people::trim_audit(draft, until)),
             NamespaceCommand::HoldPeople(held) => {
                 answer::of(protection::legal_hold::set_people(draft, &held))
             }

@@ -5,15 +5,15 @@ use proto::audit::{AuditEvent, AuditMatches, AuditPage, SearchAudit};
 use proto::audit_chain::{
     AUDIT_EVENT_COUNT_MAX, AUDIT_KEEP_TIME, AUDIT_YOUNG_COUNT_MAX, ChainEnds, ChainPage, chained,
 };
-use proto::command::{LEVEL_KEEP, LEVEL_REWIND};
+use proto::command::{LEVEL_KEEP, LEVEL_NEWEST, LEVEL_REWIND};
 use types::limits::AUDIT_PAGE_COUNT_MAX;
 use types::{Millis, Result};
 
 use super::key;
 use super::row::{AuditHashRow, AuditRangeRow, DeliveredRow};
 use crate::draft::Draft;
-use crate::failure::Halt;
-use crate::limits::AUDIT_SCAN_COUNT_MAX;
+use crate::failure::{Failure, Halt};
+use crate::limits::{AUDIT_SCAN_COUNT_MAX, AUDIT_TRIM_COUNT};
 use crate::namespace::read::client_read;
 use crate::namespace::row::bad_key;
 use crate::namespace::table::Table;
@@ -28,33 +28,66 @@ fn hash_key(number: u64) -> Vec<u8> {
 /// Appends to the audit log, and evicts the oldest events if they have expired.
 pub fn append_audit_event(draft: &mut Draft<'_>, event: AuditEvent) -> Result<(), Halt> {
     let mut events: AuditRangeRow = load(draft, &key::of_audit_range())?.unwrap_or_default();
-    let expired = events.first..events.first + count_expired(draft, &events, event.time)?;
+    let expired_count = count_expired(draft, &events, event.time)?;
     if draft.at.level >= LEVEL_REWIND {
         let mut ends =
             load(draft, &CHAIN)?.unwrap_or(ChainEnds { start: events.next, ..ChainEnds::default() });
         ends.head = chained(&ends.head, events.next, &event);
         draft.put(hash_key(events.next), &AuditHashRow(ends.head));
-        for number in expired.clone() {
-            if let Some(AuditHashRow(base)) = load(draft, &hash_key(number))? {
-                (ends.start, ends.base) = (number + 1, base);
-                draft.delete(hash_key(number));
-            }
-        }
         draft.put(CHAIN, &ends);
     }
     draft.put(key::of_audit_event(events.next), &event);
-    (events.first, events.next) = (expired.end, events.next + 1);
-    expired.for_each(|number| draft.delete(key::of_audit_event(number)));
-    draft.put(key::of_audit_range(), &events);
+    events.next += 1;
+    evict(draft, events, expired_count)
+}
+
+/// Drops some of the oldest events up to a time, but none of those that a partition always keeps.
+pub fn trim_audit(draft: &mut Draft<'_>, until: Millis) -> Result<(), Failure> {
+    let (events, count) = surplus_until(draft, until, AUDIT_TRIM_COUNT)?;
+    Ok(evict(draft, events, count)?)
+}
+
+/// Whether [`trim_audit`] would drop any.
+pub fn has_audit_surplus(state: &dyn Read, until: Millis) -> Result<bool> {
+    client_read(|| Ok(surplus_until(state, until, 1)?.1 > 0))
+}
+
+fn surplus_until(state: &dyn Read, until: Millis, count_max: u64) -> Result<(AuditRangeRow, u64), Halt> {
+    let events: AuditRangeRow = load(state, &key::of_audit_range())?.unwrap_or_default();
+    let surplus = (events.next - events.first).saturating_sub(AUDIT_EVENT_COUNT_MAX).min(count_max);
+    for count in 0..surplus {
+        let oldest: Option<AuditEvent> = load(state, &key::of_audit_event(events.first + count))?;
+        if oldest.is_none_or(|oldest| oldest.time > until) {
+            return Ok((events, count));
+        }
+    }
+    Ok((events, surplus))
+}
+
+/// Stores the log's range without its oldest events. The chain then begins with the hash of the last of those.
+fn evict(draft: &mut Draft<'_>, events: AuditRangeRow, count: u64) -> Result<(), Halt> {
+    for number in events.first..events.first + count {
+        if let Some(AuditHashRow(base)) = load(draft, &hash_key(number))? {
+            let ends: ChainEnds = load(draft, &CHAIN)?.unwrap_or_default();
+            draft.put(CHAIN, &ChainEnds { start: number + 1, base, ..ends });
+            draft.delete(hash_key(number));
+        }
+        draft.delete(key::of_audit_event(number));
+    }
+    draft.put(key::of_audit_range(), &AuditRangeRow { first: events.first + count, next: events.next });
     Ok(())
 }
 
-/// How many events make way for a new one: at most two, so that the log shrinks again after a busy year.
+/// How many events make way for a new one: at most two, so that the log shrinks again after a busy year. From level 17,
+/// age alone evicts none: that is left to [`trim_audit`].
 fn count_expired(draft: &Draft<'_>, events: &AuditRangeRow, now: Millis) -> Result<u64, Halt> {
     let count = events.next - events.first + 1;
     let surplus = count.saturating_sub(AUDIT_EVENT_COUNT_MAX);
     if draft.at.level < LEVEL_KEEP {
         return Ok(surplus.min(1));
+    }
+    if draft.at.level >= LEVEL_NEWEST {
+        return Ok(count.saturating_sub(AUDIT_YOUNG_COUNT_MAX).min(2));
     }
     for expired in 0..surplus.min(2) {
         let oldest: Option<AuditEvent> = load(draft, &key::of_audit_event(events.first + expired))?;
@@ -130,4 +163,38 @@ pub fn search_audit(state: &dyn Read, request: &SearchAudit) -> Result<AuditMatc
         }
         Ok(found)
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use kv::MemKv;
+    use proto::audit::Actor;
+    use proto::audit_chain::ChainCheck;
+
+    use super::*;
+    use crate::draft::At;
+
+    #[test]
+    fn a_trim_drops_only_the_surplus_up_to_its_time() {
+        for (surplus, until, want) in [(0, 9, 0), (3, 0, 0), (3, 2, 2), (1, 9, 1)] {
+            let kv = MemKv::new(0);
+            let mut draft = Draft::new(&kv, At { index: 1, time: Millis(9), level: LEVEL_NEWEST });
+            for time in (1..=4).map(Millis) {
+                let actor = Actor { who: "w".into(), from: None };
+                let [action, target, detail] = ["a", "t", "d"].map(str::to_owned);
+                append_audit_event(&mut draft, AuditEvent { time, actor, action, target, detail }).unwrap();
+            }
+            // The events between the fourth and the newest do not matter.
+            draft.put(
+                key::of_audit_range(),
+                &AuditRangeRow { first: 0, next: AUDIT_EVENT_COUNT_MAX + surplus },
+            );
+            assert_eq!(has_audit_surplus(&draft, Millis(until)), Ok(want > 0));
+            trim_audit(&mut draft, Millis(until)).unwrap();
+            assert_eq!(has_audit_surplus(&draft, Millis(until)), Ok(false));
+            let page = ChainPage { more: true, ..fetch_audit_chain(&draft, 0).unwrap() };
+            assert_eq!((page.range.0, page.events[0].0), (want, want));
+            ChainCheck::begin(&page, None).unwrap().add(&page).unwrap();
+        }
+    }
 }
