@@ -106,6 +106,7 @@ pub fn carry_forward(
     let mut noted = Vec::new();
     let changes = changing(then.states[&partition], |draft| {
         draft.at.time = now;
+        draft.guard();
         carry(draft, (partition, then), (later, hindsight), narrowing).map(|found| noted = found)
     })?;
     Ok((changes, noted))
@@ -120,6 +121,7 @@ pub fn erase_again(
 ) -> Result<Changes> {
     changing(trees.states[&partition], |draft| {
         draft.at.time = now;
+        draft.guard();
         let has_slot = |slot| trees.owners.partition(slot) == partition;
         people
             .iter()

@@ -7,6 +7,8 @@ use kv::{Changes, Order, Overlay, Read, Visit};
 use proto::sharing::Accessor;
 use types::{DeviceId, FeatureLevel, Millis, Result};
 
+use crate::namespace::DeletePermit;
+use crate::namespace::key::split;
 use crate::row::{self, Row};
 
 /// A command's inputs apart from the state. They come from the log, so they are equal on every replica
@@ -24,6 +26,8 @@ pub struct At {
 /// Partition state overlaid with one command's changes. Dropping it discards them.
 pub struct Draft<'a> {
     rows: Overlay<'a>,
+    /// These are a tree's rows, so only the gate deletes those of kept tables.
+    is_guarded: bool,
     /// The command's context.
     pub at: At,
     /// The device that the command came from, if it says so.
@@ -35,12 +39,18 @@ pub struct Draft<'a> {
 impl<'a> Draft<'a> {
     /// Creates a draft without changes.
     pub fn new(state: &'a dyn Read, at: At) -> Self {
-        Self { rows: Overlay::new(state), at, device: None, accessor: None }
+        Self { rows: Overlay::new(state), is_guarded: false, at, device: None, accessor: None }
     }
 
     /// Starts a nested draft, for work that may be rolled back.
     pub fn attempt(&self) -> Draft<'_> {
-        Draft { device: self.device, accessor: self.accessor.clone(), ..Draft::new(self, self.at) }
+        let (is_guarded, device, accessor) = (self.is_guarded, self.device, self.accessor.clone());
+        Draft { is_guarded, device, accessor, ..Draft::new(self, self.at) }
+    }
+
+    /// Makes this draft and its nested ones keep what needs the gate's permit. It cannot be undone.
+    pub(crate) fn guard(&mut self) {
+        self.is_guarded = true;
     }
 
     /// Merges the changes of a nested draft.
@@ -68,8 +78,15 @@ impl<'a> Draft<'a> {
         self.rows.changed_keys()
     }
 
-    /// Removes a row.
+    /// Removes a row. Panics rather than remove kept data (I-HOLD).
     pub fn delete(&mut self, key: impl AsRef<[u8]>) {
+        let is_kept = self.is_guarded && split(key.as_ref()).is_some_and(|(_, table, _)| table.is_kept());
+        assert!(!is_kept, "{} is deleted without a clearance (I-HOLD)", key.as_ref().escape_ascii());
+        self.rows.delete(key);
+    }
+
+    /// Removes any row.
+    pub(crate) fn delete_kept(&mut self, key: &[u8], _: DeletePermit) {
         self.rows.delete(key);
     }
 

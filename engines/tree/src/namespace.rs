@@ -103,6 +103,7 @@ pub use people::{
     waiting_outboxes,
 };
 pub use people::{known_folders, unmigrated_apps, waiting_apps};
+pub(crate) use protection::DeletePermit;
 pub(crate) use protection::restored::erase_again as erase_person_again;
 pub use protection::{
     HiddenPage, HistoryContent, MetadataSize, alarms_about, correct_held_people, expired_alarms,

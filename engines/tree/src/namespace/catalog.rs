@@ -166,8 +166,9 @@ fn mark_deleted(
     id: NamespaceId,
     row: NamespaceRow,
 ) -> Result<(), Failure> {
+    clearance.check(draft, &key::of_namespace(id))?;
     if let Ok(name) = NamespaceName::parse(&row.name) {
-        clearance.delete(draft, key::of_name(name_slot(&name), &name));
+        draft.delete(key::of_name(name_slot(&name), &name));
     }
     let bytes = counted_bytes(draft, id, &row)?;
     quota_lease::credit(draft, id.slot(), &row.owner, bytes)?;
@@ -214,8 +215,8 @@ pub(super) fn destroy(
     id: NamespaceId,
     row: NamespaceRow,
 ) -> Result<(), Failure> {
-    queue_erase(draft, clearance, PendingErase::Namespace(id));
-    queue_erase(draft, clearance, PendingErase::Inode(row.root));
+    queue_erase(draft, clearance, PendingErase::Namespace(id))?;
+    queue_erase(draft, clearance, PendingErase::Inode(row.root))?;
     draft.delete(of_retention(id));
     if row.deleted.is_none() { mark_deleted(draft, clearance, id, row) } else { Ok(()) }
 }

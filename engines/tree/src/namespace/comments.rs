@@ -76,19 +76,19 @@ pub fn change(draft: &mut Draft<'_>, command: CommentCommand) -> Result<(), Fail
             Comment { resolved: is_resolved.then_some((actor, now)), ..old }
         }
         (CommentChange::Edit(body), Some(old)) if old.author == actor => {
-            gate::clear(draft, Loss::Comment(Some(file.hint), &old.author))?;
+            gate::clear(draft, Loss::Comment(file.inode, Some(file.hint), &old.author))?;
             Comment { edited: Some(now), body, ..old }
         }
         (CommentChange::Remove, Some(old)) if old.author == actor || can_manage => {
             let removed = comments.iter().filter(|comment| comment.id == id || comment.thread == id);
             let clear = |comment: &Comment<Manifest>| {
-                gate::clear(draft, Loss::Comment(Some(file.hint), &comment.author))
+                gate::clear(draft, Loss::Comment(file.inode, Some(file.hint), &comment.author))
                     .map(|cleared| (comment.id, cleared))
             };
             let cleared = removed.map(clear).collect::<Result<Vec<_>, Failure>>()?;
-            cleared
-                .into_iter()
-                .for_each(|(id, clearance)| clearance.delete(draft, of_comment(file.inode, id)));
+            for (id, clearance) in cleared {
+                clearance.delete(draft, of_comment(file.inode, id))?;
+            }
             return Ok(());
         }
         (_, Some(_)) => return refuse(Error::denied("this is somebody else's comment: answer it instead")),
@@ -112,13 +112,13 @@ pub(super) fn erase(
     let (theirs, others): (Vec<_>, Vec<_>) =
         all(draft, file)?.into_iter().partition(|comment| comment.author == author);
     for gone in theirs {
-        clearance.delete(draft, of_comment(file, gone.id));
+        clearance.delete(draft, of_comment(file, gone.id))?;
         let (mut first, mut resolved) = (None, gone.resolved);
         for answer in others.iter().filter(|answer| answer.thread == gone.id) {
             let (key, thread) = (of_comment(file, answer.id), *first.get_or_insert(answer.id));
             match keeps_answers {
                 true => draft.put(key, &Comment { thread, resolved: resolved.take(), ..answer.clone() }),
-                false => clearance.delete(draft, key),
+                false => clearance.delete(draft, key)?,
             }
         }
     }

@@ -14,6 +14,7 @@ use types::limits::CONFLICT_LIST_COUNT_MAX;
 use types::{Error, ErrorKind, InodeId, NamespaceId, Path, Result, VersionId};
 
 use super::key;
+use super::protection::gate;
 use super::read::{client_read, locate, stat, stat_file, tree_row};
 use super::row::{ConflictRow, DirentRow, InodeRow, bad_key};
 use super::table::Table;
@@ -186,8 +187,10 @@ fn hand_on(
         Ok(())
     })?;
     for (number, row) in moved {
-        draft.delete(key::of_conflict(from, number));
         draft.put(key::of_conflict(to, number), &row);
+        if from != to {
+            gate::delete_moved(draft, &key::of_conflict(from, number), &key::of_conflict(to, number))?;
+        }
     }
     Ok(())
 }

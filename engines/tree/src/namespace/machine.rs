@@ -318,6 +318,10 @@ impl Machine for NamespaceMachine {
     type Command = NamespaceCommand;
 
     fn carry_out(&self, draft: &mut Draft<'_>, command: NamespaceCommand) -> Result<Bytes, Halt> {
+        // A slot's rows go only once another partition has them, which its digest proves (I-SLOT).
+        if !matches!(command, NamespaceCommand::Transfer(_) | NamespaceCommand::Split(_)) {
+            draft.guard();
+        }
         let apply = |draft: &mut Draft<'_>, command| self.dispatch(draft, command);
         #[cfg(test)]
         let apply = |draft: &mut Draft<'_>, command| super::tests::life::checked(draft, command, apply);
@@ -325,6 +329,7 @@ impl Machine for NamespaceMachine {
     }
 
     fn raised(&self, draft: &mut Draft<'_>, from: FeatureLevel) -> Result<(), Halt> {
+        draft.guard();
         if from < proto::command::LEVEL_NEWEST && draft.at.level >= proto::command::LEVEL_NEWEST {
             super::upgrade::note_earlier(draft)?;
         }

@@ -37,12 +37,11 @@ pub fn note(draft: &mut Draft<'_>, id: NamespaceId, first: Seq) -> Result<(), Ha
     Ok(())
 }
 
-/// Forgets the runs that end at or before a journal's new floor.
-pub fn trim(draft: &mut Draft<'_>, id: NamespaceId, floor: Seq) -> Result<(), Halt> {
-    let mut runs = read(draft, id, (Seq(1), Seq(floor.0 + 2), Order::Forward), usize::MAX)?;
+/// The keys of the runs that end at or before a journal's new floor.
+pub fn ended_by(state: &dyn Read, id: NamespaceId, floor: Seq) -> Result<Vec<Vec<u8>>, Halt> {
+    let mut runs = read(state, id, (Seq(1), Seq(floor.0 + 2), Order::Forward), usize::MAX)?;
     runs.pop_last();
-    runs.into_keys().for_each(|seq| draft.delete(key_of(id, seq)));
-    Ok(())
+    Ok(runs.into_keys().map(|seq| key_of(id, seq)).collect())
 }
 
 /// The devices behind a journal's records after some position.

@@ -25,6 +25,7 @@ use crate::failure::Halt;
 use crate::namespace::table::Table;
 use crate::row::{canonical, rows};
 pub use alarm::{alarms_about, expired_alarms, list_alarms};
+pub(crate) use gate::DeletePermit;
 pub use hidden::{HiddenPage, scan_hidden};
 pub use history::{HistoryContent, MetadataSize, history_content, metadata_size, releases};
 pub use legal_hold::{correct_held_people, held_people, is_home, list_holds};

@@ -160,7 +160,7 @@ fn purge_version(
     if load::<PinRow>(draft, &key::of_pin(inode, version))?.is_some() {
         return refuse(Error::conflict(format!("version {version} is pinned: unpin it first")));
     }
-    clearance.delete(draft, at);
+    clearance.delete(draft, at)?;
     if clearance.hides() {
         hidden::hide(draft, namespace, row.content.stored(), Hidden::Version(inode, version, row));
         return Ok(());
@@ -196,7 +196,7 @@ fn purge_removed(
     } else {
         discard_removed(draft, clearance, namespace, seq, &removed)?;
     }
-    clearance.delete(draft, at);
+    clearance.delete(draft, at)?;
     draft.delete(by_path);
     Ok(())
 }
@@ -215,10 +215,10 @@ pub(super) fn discard_removed(
         .map(|(id, ..)| gate::clear(draft, Loss::History(*id)))
         .collect::<Result<Vec<_>, Failure>>()?;
     for ((id, row, found), clearance) in folders.into_iter().zip(clearances) {
-        queue_erase(draft, &clearance, key::PendingErase::Inode(row.root));
+        queue_erase(draft, &clearance, key::PendingErase::Inode(row.root))?;
         trashed::purge(draft, id, row, found)?;
     }
-    queue_erase(draft, clearance, key::PendingErase::Inode(removed.dirent.inode));
+    queue_erase(draft, clearance, key::PendingErase::Inode(removed.dirent.inode))?;
     Ok(())
 }
 
@@ -232,8 +232,8 @@ fn purge_deleted(draft: &mut Draft<'_>, namespace: NamespaceId) -> Result<(), Fa
     if row.deleted.is_none() {
         draft.put(of_namespace(namespace), &NamespaceRow { deleted: Some(draft.at.time), ..row.clone() });
     }
-    queue_erase(draft, &clearance, key::PendingErase::Namespace(namespace));
-    queue_erase(draft, &clearance, key::PendingErase::Inode(row.root));
+    queue_erase(draft, &clearance, key::PendingErase::Namespace(namespace))?;
+    queue_erase(draft, &clearance, key::PendingErase::Inode(row.root))?;
     Ok(())
 }
 
@@ -249,9 +249,11 @@ fn cut_journal(draft: &mut Draft<'_>, namespace: NamespaceId, floor: Seq) -> Res
         )));
     }
     for seq in row.floor.0 + 1..=floor.0 {
-        clearance.delete(draft, of_record(namespace, Seq(seq)));
+        clearance.delete(draft, of_record(namespace, Seq(seq)))?;
     }
-    origin::trim(draft, namespace, floor)?;
+    for run in origin::ended_by(draft, namespace, floor)? {
+        clearance.delete(draft, run)?;
+    }
     draft.put(of_namespace(namespace), &NamespaceRow { floor, ..row });
     Ok(())
 }

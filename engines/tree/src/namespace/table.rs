@@ -269,6 +269,13 @@ impl Table {
         self as u8
     }
 
+    /// Whether a row is somebody's data or its history, which only the gate deletes (I-HOLD).
+    pub const fn is_kept(self) -> bool {
+        use Table as T;
+        matches!(self, T::Namespace | T::Inode | T::Version | T::Conflict | T::Comment | T::Trash | T::Hidden)
+            || matches!(self, T::Journal | T::Origin | T::Bucket | T::Object | T::Body | T::Account)
+    }
+
     /// All tables, in key order.
     pub fn all() -> impl Iterator<Item = Self> {
         (0..=u8::MAX).filter_map(Self::from_tag)
@@ -282,5 +289,11 @@ mod tests {
     #[test]
     fn no_table_has_a_tag_of_slot_moves() {
         assert_eq!(crate::moving::custody::table::ALL.map(Table::from_tag), [None; 5]);
+    }
+
+    #[test]
+    fn only_the_gate_deletes_what_a_hold_keeps() {
+        let is_open = |table: &Table| table.life().hold == OnHold::Kept && !table.is_kept();
+        assert_eq!(Vec::from_iter(Table::all().filter(is_open)), [Table::Name], "a name is only an index");
     }
 }

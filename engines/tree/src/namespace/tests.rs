@@ -25,6 +25,7 @@ mod changes;
 mod conflicts;
 mod documents;
 mod drive;
+mod gate;
 mod holds;
 mod imports;
 mod journal;

@@ -39,7 +39,7 @@ pub enum Occasion {
 
 impl Occasion {
     fn clear(self, draft: &Draft<'_>, loss: Loss<'_>) -> Result<Clearance, Failure> {
-        gate::clear(draft, if self == Self::Restore { Loss::Repeated } else { loss })
+        gate::clear(draft, if self == Self::Restore { Loss::Repeated(&loss) } else { loss })
     }
 }
 
@@ -149,7 +149,7 @@ fn erase_account(draft: &mut Draft<'_>, login: &Login, occasion: Occasion) -> Re
         clearance.delete(
             draft,
             crate::namespace::key::key(login_slot(login), table, &[login.as_str().as_bytes()]),
-        );
+        )?;
     }
     let (name, email, password) = (String::new(), String::new(), String::new());
     let state = AccountState::Deleted(Millis(0));
@@ -187,8 +187,8 @@ fn erase_comments(draft: &mut Draft<'_>, who: &str, file: InodeId, occasion: Occ
     let loss = match is_old {
         true => drive::holder_of(draft, file)
             .map_err(Halt::new)?
-            .map_or(Loss::Comment(None, who), Loss::Everything),
-        false => Loss::Comment(legal_hold::held_around(draft, file)?, who),
+            .map_or(Loss::Comment(file, None, who), Loss::Everything),
+        false => Loss::Comment(file, legal_hold::held_around(draft, file)?, who),
     };
     let Ok(clearance) = split_refusal(gate::clear(draft, loss))? else { return Ok(()) };
     comments::erase(draft, &clearance, (file, who), !is_old)

@@ -1,27 +1,34 @@
 //! The one gate for destruction (I-HOLD, I-WINDOW).
 //!
 //! Owns: what stands in the way of each kind of loss, and whether a purge only hides. Whatever makes data unreadable for
-//! good takes a [`Clearance`], which only [`clear`] gives out. Scans and previews ask [`hindrance`], as it does.
+//! good takes a [`Clearance`] for that very namespace, file or account: a draft deletes no kept row without one. Scans and
+//! previews ask [`hindrance`], as [`clear`] does.
 //! Knows nothing of: who asks, and the window's length, which only the proposer of a release needs.
 
+mod permit;
+
 use kv::{Order, Read};
-use proto::command::LEVEL_KEEP;
+use proto::command::{LEVEL_KEEP, LEVEL_NEWEST};
 use proto::objects::{Lock, OBJECT_IS_LOCKED};
-use types::{Error, ErrorCode, Login, Millis, NamespaceId};
+use types::{Error, ErrorCode, InodeId, Login, Millis, NamespaceId};
 
 use super::alarm::is_alarmed;
+use super::hidden_row::HiddenRow;
 use super::legal_hold;
 use super::rules::rules;
+use super::tops::top_of;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 use crate::limits::LOCK_SCAN_COUNT_MAX;
-use crate::namespace::key::rows_of;
+use crate::namespace::key::{inode_in, of_inode, of_namespace, owner_of, rows_of, split};
 use crate::namespace::objects::key::{object_of, of_bucket};
 use crate::namespace::objects::row::{BodyRow, BucketRow};
 use crate::namespace::retention::RetentionRow;
-use crate::namespace::retention::key::of_retention;
-use crate::namespace::table::Table;
+use crate::namespace::retention::key::{PendingErase, of_pending_erase, of_retention};
+use crate::namespace::row::{InodeRow, NamespaceRow};
+use crate::namespace::table::{OnErasure, Table};
 use crate::row::{decode, load, scan_page};
+pub use permit::DeletePermit;
 
 /// What would be lost.
 #[derive(Clone, Copy, Debug)]
@@ -30,20 +37,74 @@ pub enum Loss<'a> {
     History(NamespaceId),
     /// A version of an object. It can come back if its bucket `has_history`, as all have from level 17 on.
     Object { bucket: NamespaceId, lock: Lock, bypass: bool, has_history: bool },
+    /// An object's key or state before a rename or an append, in a bucket without versions or locks.
+    Altered(NamespaceId),
     /// What a purge has hidden.
     Hidden(NamespaceId),
     /// A namespace, by its deletion or the purge that follows.
     Namespace(NamespaceId),
     /// A namespace, whatever its owner has set and whatever the window: by an erasure, or with its keys.
     Everything(NamespaceId),
-    /// The words of a comment, given its file's namespace and its author.
-    Comment(Option<NamespaceId>, &'a str),
+    /// The words of a comment, given its file, that file's namespace, and its author.
+    Comment(InodeId, Option<NamespaceId>, &'a str),
     /// An account of this partition.
     Account(&'a Login),
     /// What an erasure was cleared to destroy, and a restore has brought back.
-    Repeated,
+    Repeated(&'a Loss<'a>),
     /// Rows whose content a migration has put into others.
-    Converted,
+    Converted(NamespaceId),
+}
+
+/// Whose rows a clearance is for.
+#[derive(Debug)]
+enum Subject {
+    Namespace(NamespaceId),
+    File(InodeId),
+    Account(Login),
+}
+
+impl Subject {
+    fn of(loss: Loss<'_>) -> Self {
+        match loss {
+            Loss::History(id)
+            | Loss::Object { bucket: id, .. }
+            | Loss::Altered(id)
+            | Loss::Hidden(id)
+            | Loss::Namespace(id)
+            | Loss::Everything(id)
+            | Loss::Converted(id) => Self::Namespace(id),
+            Loss::Comment(file, ..) => Self::File(file),
+            Loss::Account(login) => Self::Account(login.clone()),
+            Loss::Repeated(loss) => Self::of(*loss),
+        }
+    }
+
+    fn has_row(&self, state: &dyn Read, key: &[u8]) -> Result<bool, Halt> {
+        let Some((_, table, rest)) = split(key) else { return Ok(false) };
+        Ok(match (self, table.life().erasure) {
+            (Self::Namespace(id), OnErasure::InSpace(_) | OnErasure::WithSpace) => owner_of(key) == Some(*id),
+            (Self::Namespace(id), OnErasure::InFile(_) | OnErasure::WithFile) => {
+                inode_in(key, &[table]).map_or(Ok(false), |inode| may_contain(state, *id, inode))?
+            }
+            (Self::Namespace(id), _) if table == Table::Hidden => {
+                load::<HiddenRow>(state, key)?.is_some_and(|row| row.namespace == *id)
+            }
+            (Self::File(file), OnErasure::InFile(_) | OnErasure::WithFile) => {
+                inode_in(key, &[table]) == Some(*file)
+            }
+            (Self::Account(login), OnErasure::WithLogin) => rest == login.as_str().as_bytes(),
+            _ => false,
+        })
+    }
+}
+
+/// Whether an inode is in a namespace's slot, and below no other one's root. What is in a trash leads to no root; there,
+/// the entry's own row is what names the namespace.
+fn may_contain(state: &dyn Read, id: NamespaceId, inode: InodeId) -> Result<bool, Halt> {
+    let top = top_of(state, inode)?;
+    let is_root = load::<InodeRow>(state, &of_inode(top))?.is_some_and(|row| row.parent == top);
+    let is_own = load::<NamespaceRow>(state, &of_namespace(id))?.is_some_and(|row| row.root == top);
+    Ok(inode.slot() == id.slot() && (is_own || !is_root))
 }
 
 /// What stands in the way.
@@ -60,9 +121,10 @@ pub enum Hindrance {
     Unchecked,
 }
 
-/// Proof that nothing stands in the way.
+/// Proof that nothing stands in the way of one loss.
 #[derive(Debug)]
 pub struct Clearance {
+    subject: Subject,
     hides: bool,
 }
 
@@ -72,27 +134,57 @@ impl Clearance {
         self.hides
     }
 
-    /// Deletes a row of what was cleared.
-    pub fn delete(&self, draft: &mut Draft<'_>, key: impl AsRef<[u8]>) {
-        draft.delete(key);
+    /// Panics unless a row belongs to what was cleared.
+    pub fn check(&self, state: &dyn Read, key: &[u8]) -> Result<(), Halt> {
+        let (subject, name) = (&self.subject, key.escape_ascii());
+        assert!(subject.has_row(state, key)?, "the clearance for {subject:?} is not for {name} (I-HOLD)");
+        Ok(())
     }
+
+    /// Deletes a row of what was cleared.
+    pub fn delete(&self, draft: &mut Draft<'_>, key: impl AsRef<[u8]>) -> Result<(), Halt> {
+        self.check(draft, key.as_ref())?;
+        draft.delete_kept(key.as_ref(), DeletePermit(()));
+        Ok(())
+    }
+}
+
+/// The clearance with which something was queued for erasure.
+pub fn clear_queued(state: &dyn Read, what: PendingErase) -> Result<Clearance, Halt> {
+    assert!(
+        state.get(&of_pending_erase(what)).map_err(Halt::new)?.is_some(),
+        "{what:?} is not queued (I-HOLD)"
+    );
+    let subject = match what {
+        PendingErase::Inode(inode) => Subject::File(inode),
+        PendingErase::Namespace(id) => Subject::Namespace(id),
+    };
+    Ok(Clearance { subject, hides: false })
+}
+
+/// Deletes a row whose content the caller has just put into another, so that nothing is lost.
+pub fn delete_moved(draft: &mut Draft<'_>, key: &[u8], successor: &[u8]) -> Result<(), Halt> {
+    let has_successor = key != successor && draft.get(successor).map_err(Halt::new)?.is_some();
+    assert!(has_successor, "{} has not moved (I-HOLD)", key.escape_ascii());
+    draft.delete_kept(key, DeletePermit(()));
+    Ok(())
 }
 
 /// Allows a loss, or refuses it.
 pub fn clear(draft: &Draft<'_>, loss: Loss<'_>) -> Result<Clearance, Failure> {
     let found = hindrance(draft, loss, draft.at.time)?;
-    let is_new_rule = matches!(loss, Loss::Comment(..) | Loss::Account(_))
+    let is_new_rule = matches!(loss, Loss::Comment(..) | Loss::Account(_) | Loss::Altered(_))
         || matches!(found, Some(Hindrance::LockWithin(_) | Hindrance::Unchecked));
     if let Some(found) = found.filter(|_| !is_new_rule || draft.at.level >= LEVEL_KEEP) {
         return refuse(found.refusal());
     }
+    let is_protected = |id| Ok::<_, Halt>(rules(draft)?.is_protected || is_alarmed(draft, id)?);
     let hides = match loss {
-        Loss::History(id) | Loss::Object { bucket: id, has_history: true, .. } => {
-            rules(draft)?.is_protected || is_alarmed(draft, id)?
-        }
+        Loss::History(id) | Loss::Object { bucket: id, has_history: true, .. } => is_protected(id)?,
+        Loss::Altered(id) => draft.at.level >= LEVEL_NEWEST && is_protected(id)?,
         _ => false,
     };
-    Ok(Clearance { hides })
+    Ok(Clearance { subject: Subject::of(loss), hides })
 }
 
 /// The first thing that stands in the way at a time. The time matters only to Object Lock.
@@ -102,16 +194,16 @@ pub fn hindrance(state: &dyn Read, loss: Loss<'_>, now: Millis) -> Result<Option
         |found: Option<Hindrance>, id| if found.is_some() { Ok(found) } else { lock_within(state, id, now) };
     Ok(match loss {
         Loss::Object { lock, bypass, .. } if is_locked(lock, now, bypass) => Some(Hindrance::Lock),
-        Loss::History(id) | Loss::Object { bucket: id, .. } => any_hold(state, id)?,
+        Loss::History(id) | Loss::Object { bucket: id, .. } | Loss::Altered(id) => any_hold(state, id)?,
         Loss::Hidden(id) => any_hold(state, id)?.or(is_alarmed(state, id)?.then_some(Hindrance::Alarm)),
         Loss::Namespace(id) => or_lock(any_hold(state, id)?, id)?,
         Loss::Everything(id) => or_lock(legal(legal_hold::applies(state, id)?), id)?,
-        Loss::Comment(id, author) => {
+        Loss::Comment(_, id, author) => {
             let is_file_held = id.map_or(Ok(false), |id| legal_hold::applies(state, id))?;
             legal(is_file_held || legal_hold::held_person(state, author)?.is_some())
         }
         Loss::Account(login) => legal(legal_hold::is_on_account(state, login)?),
-        Loss::Repeated | Loss::Converted => None,
+        Loss::Repeated(_) | Loss::Converted(_) => None,
     })
 }
 

@@ -37,23 +37,25 @@ pub fn find(state: &dyn Read, slot: Slot, key: &[u8]) -> Result<Option<HiddenRow
     if key.starts_with(&key::start_of(slot, Table::Hidden)) { load(state, key) } else { Ok(None) }
 }
 
-/// Puts a version or trash entry back. Objects count in their bucket's totals, so they are returned to the caller.
+/// Puts a version or trash entry back. Objects count in their bucket's totals, so they are returned to the caller, who
+/// also deletes their hidden row.
 pub fn reveal(draft: &mut Draft<'_>, key: &[u8], row: HiddenRow) -> Result<Option<Hidden>, Failure> {
-    match row.item {
+    let successor = match row.item {
         Hidden::Version(file, ..) if load::<InodeRow>(draft, &key::of_inode(file))?.is_none() => {
             return refuse(Error::not_found("its file was deleted for good"));
         }
-        Hidden::Version(file, version, found) => draft.put(key::of_version(file, version), &found),
+        Hidden::Version(file, version, found) => {
+            draft.put(key::of_version(file, version), &found);
+            key::of_version(file, version)
+        }
         Hidden::Removed(seq, found) => {
             draft.put(key::of_removed_path(row.namespace, &found.path, seq), &Pointer);
             draft.put(key::of_removed(row.namespace, seq), &found);
+            key::of_removed(row.namespace, seq)
         }
-        object @ Hidden::Object(..) => {
-            draft.delete(key);
-            return Ok(Some(object));
-        }
-    }
-    draft.delete(key);
+        object @ Hidden::Object(..) => return Ok(Some(object)),
+    };
+    gate::delete_moved(draft, key, &successor)?;
     Ok(None)
 }
 
@@ -71,15 +73,15 @@ pub fn release_rows(draft: &mut Draft<'_>, slot: Slot, rows: Vec<(Bytes, Millis)
             }
             Hidden::Object(.., body) => {
                 if let Body::Parts { upload, parts } = body.content {
-                    parts.into_iter().for_each(|(number, _)| {
-                        clearance.delete(draft, of_part(row.namespace, upload, number))
-                    });
+                    for (number, _) in parts {
+                        clearance.delete(draft, of_part(row.namespace, upload, number))?;
+                    }
                 }
                 note_loss(draft, row.namespace, since)?;
                 release(draft, row.bytes)?;
             }
         }
-        clearance.delete(draft, key);
+        clearance.delete(draft, key)?;
     }
     Ok(())
 }

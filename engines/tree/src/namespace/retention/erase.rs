@@ -9,10 +9,12 @@ use types::{InodeId, NamespaceId, Result, Slot};
 use super::key::{self, PendingErase};
 use crate::draft::Draft;
 use crate::failure::Halt;
-use crate::namespace::key::{inode_in, of_namespace, owner_of, rows_of, rows_of_inode, table_range};
+use crate::namespace::key::{
+    inode_in, of_inode, of_namespace, owner_of, rows_of, rows_of_inode, table_range,
+};
 use crate::namespace::objects::row::{ObjectRow, UploadRow};
 use crate::namespace::people::key::{last_name, last_number, of_hooked, of_reach};
-use crate::namespace::protection::gate::Clearance;
+use crate::namespace::protection::gate::{self, Clearance};
 use crate::namespace::released::release;
 use crate::namespace::row::{ConflictRow, DirentRow, NamespaceRow, Pointer, RemovedRow, VersionRow, bad_key};
 use crate::namespace::sharing::key::of_root;
@@ -29,8 +31,14 @@ static IN_ORDER: LazyLock<Vec<(OnErasure, Table)>> = LazyLock::new(|| {
 });
 
 /// Queues an unreachable item for [`erase`].
-pub fn queue_erase(draft: &mut Draft<'_>, _: &Clearance, what: PendingErase) {
+pub fn queue_erase(draft: &mut Draft<'_>, clearance: &Clearance, what: PendingErase) -> Result<(), Halt> {
+    let own_row = match what {
+        PendingErase::Inode(inode) => of_inode(inode),
+        PendingErase::Namespace(id) => of_namespace(id),
+    };
+    clearance.check(draft, &own_row)?;
     draft.put(key::of_pending_erase(what), &Pointer);
+    Ok(())
 }
 
 /// Erases roughly the given number of purged rows in a slot, in key order.
@@ -47,11 +55,11 @@ pub fn erase(draft: &mut Draft<'_>, slot: Slot, count: u32) -> Result<(), Halt> 
     while left > 0
         && let Some((key, what)) = waiting.pop_first()
     {
-        let mut children = Vec::new();
+        let (clearance, mut children) = (gate::clear_queued(draft, what)?, Vec::new());
         let is_gone = match what {
-            PendingErase::Inode(inode) => erase_inode(draft, inode, &mut left, &mut children)?,
+            PendingErase::Inode(inode) => erase_inode(draft, &clearance, inode, &mut left, &mut children)?,
             PendingErase::Namespace(namespace) => {
-                erase_namespace(draft, namespace, &mut left, &mut children)?
+                erase_namespace(draft, &clearance, namespace, &mut left, &mut children)?
             }
         };
         if is_gone {
@@ -72,29 +80,32 @@ pub fn erase(draft: &mut Draft<'_>, slot: Slot, count: u32) -> Result<(), Halt> 
 /// Returns true once the inode is fully erased. A directory's children go to `children`.
 fn erase_inode(
     draft: &mut Draft<'_>,
+    clearance: &Clearance,
     inode: InodeId,
     left: &mut usize,
     children: &mut Vec<PendingErase>,
 ) -> Result<bool, Halt> {
     for &(_, table) in IN_ORDER.iter().filter(|(rule, _)| matches!(rule, OnErasure::InFile(_))) {
-        if !clear(draft, table, rows_of_inode(inode, table), left, children)? {
+        if !clear(draft, clearance, table, rows_of_inode(inode, table), left, children)? {
             return Ok(false);
         }
     }
     locks::store(draft, inode, Vec::new())?;
-    erased(OnErasure::WithFile).for_each(|table| draft.delete(rows_of_inode(inode, table).0));
+    erased(OnErasure::WithFile)
+        .try_for_each(|table| clearance.delete(draft, rows_of_inode(inode, table).0))?;
     Ok(true)
 }
 
 /// Erases a namespace and its trash. Returns true when done.
 fn erase_namespace(
     draft: &mut Draft<'_>,
+    clearance: &Clearance,
     id: NamespaceId,
     left: &mut usize,
     children: &mut Vec<PendingErase>,
 ) -> Result<bool, Halt> {
     for &(_, table) in IN_ORDER.iter().filter(|(rule, _)| matches!(rule, OnErasure::InSpace(_))) {
-        if !clear(draft, table, rows_of(id, table), left, children)? {
+        if !clear(draft, clearance, table, rows_of(id, table), left, children)? {
             return Ok(false);
         }
     }
@@ -105,7 +116,7 @@ fn erase_namespace(
     if let Some(row) = trashed::row_of(draft, id)? {
         trashed::unmark(draft, id, &row);
     }
-    erased(OnErasure::WithSpace).for_each(|table| draft.delete(rows_of(id, table).0));
+    erased(OnErasure::WithSpace).try_for_each(|table| clearance.delete(draft, rows_of(id, table).0))?;
     Ok(true)
 }
 
@@ -139,6 +150,7 @@ fn unlink(
 /// Deletes up to `left` rows of a range. Returns true if none remain.
 fn clear(
     draft: &mut Draft<'_>,
+    clearance: &Clearance,
     table: Table,
     (start, end): (Vec<u8>, Vec<u8>),
     left: &mut usize,
@@ -155,7 +167,7 @@ fn clear(
     *left -= rows.len();
     for (key, value) in rows {
         unlink(draft, table, (&key[..], &value[..]), children)?;
-        draft.delete(key);
+        clearance.delete(draft, key)?;
     }
     Ok(!more)
 }

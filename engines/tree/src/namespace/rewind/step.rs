@@ -12,6 +12,8 @@ use types::{Error, InodeId, NamespaceId, Path, VersionId};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse, split_refusal};
 use crate::namespace::clean::CleanNamespaces;
+use crate::namespace::objects::key::of_body;
+use crate::namespace::protection::gate;
 use crate::namespace::protection::hidden::{self, Hidden};
 use crate::namespace::read::namespace_row;
 use crate::namespace::sharing::nesting::position;
@@ -112,18 +114,19 @@ impl<'a> Stepper<'a> {
         Ok(split_refusal(found)?.map(|(_, path)| path.to_string()).unwrap_or_default())
     }
 
-    fn recover(&self, draft: &mut Draft<'_>, key: &[u8]) -> Result<(), Failure> {
-        let Some(row) = hidden::find(draft, self.top.slot(), key)? else {
+    fn recover(&self, draft: &mut Draft<'_>, at: &[u8]) -> Result<(), Failure> {
+        let Some(row) = hidden::find(draft, self.top.slot(), at)? else {
             return refuse(Error::not_found("it has just been deleted for good"));
         };
         let (id, level) = (row.namespace, draft.at.level);
-        if let Some(Hidden::Object(key, version, object, mut body)) = hidden::reveal(draft, key, row)? {
+        if let Some(Hidden::Object(key, version, object, mut body)) = hidden::reveal(draft, at, row)? {
             self.change(draft, id, |tree| {
                 if level >= LEVEL_KEEP {
                     tree.keep_closed(&key, &mut body.fields)?;
                 }
                 tree.put_back(&key, (version, object), &body)
             })?;
+            gate::delete_moved(draft, at, &of_body(id, key.as_str(), version))?;
         }
         Ok(())
     }

@@ -150,14 +150,14 @@ impl<'a, 'b> Tree<'a, 'b> {
     /// Removes an entry without a trash entry, which would show it to the readers of the whole namespace.
     fn drop_converted(&mut self, path: &Path) -> Result<(), Failure> {
         let (at, row) = self.expect_entry(path, proto::namespace::Expect::Any)?;
-        let clearance = gate::clear(self.state, Loss::Converted)?;
+        let clearance = gate::clear(self.state, Loss::Converted(self.namespace))?;
         self.drop_locks(&row)?;
         self.sums.flush(self.state)?;
         let below = self.unlink(&at, &row)?;
         let inode =
             InodeRow { parent: trash_of(row.inode), name: at.name.to_string(), kind: row.kind, below };
         self.state.put(key::of_inode(row.inode), &inode);
-        queue_erase(self.state, &clearance, PendingErase::Inode(row.inode));
+        queue_erase(self.state, &clearance, PendingErase::Inode(row.inode))?;
         let entry = row.clone().entry(at.name.as_str());
         self.record(row.inode, path, Change::Removed { dir: at.dir, entry });
         self.last_dir = None;

@@ -10,6 +10,7 @@ use super::{Tree, check_expect};
 use crate::failure::{Failure, refuse};
 use crate::namespace::key;
 use crate::namespace::new::next_inode;
+use crate::namespace::protection::gate;
 use crate::namespace::read::root_above;
 use crate::namespace::row::{ConflictRow, DirentRow, VersionContent};
 use crate::row::load;
@@ -77,7 +78,8 @@ impl Tree<'_, '_> {
             Some(expect) => self.upload(path, expect, VersionContent::File(row.manifest), row.attributes)?,
             None => self.discard_conflict(path, row)?,
         };
-        self.state.delete(key::of_conflict(holder, number));
+        let version = key::of_version(done.inode, done.version.unwrap_or_default());
+        gate::delete_moved(self.state, &key::of_conflict(holder, number), &version)?;
         self.note_conflict(path, (holder, number));
         Ok(Done { seq: self.row.seq, ..done })
     }

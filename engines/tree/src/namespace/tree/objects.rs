@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use kv::Order;
-use proto::command::{LEVEL_KEEP, LEVEL_NEWEST};
+use proto::command::LEVEL_NEWEST;
 use proto::expiry::TAGGING;
 use proto::import::Provenance;
 use proto::namespace::{Change, Done, ObjectAction, Record};
@@ -169,7 +169,7 @@ impl Tree<'_, '_> {
         let found = if row.is_marker { None } else { Some(body(self.state, self.namespace, key, version)?) };
         let lock = found.as_ref().map(|body| body.lock).unwrap_or_default();
         let clearance = self.clear_object(lock, bypass)?;
-        self.delete_rows(key, version, &row);
+        self.delete_rows(&clearance, key, version, &row)?;
         match found {
             Some(body) if clearance.hides() => {
                 hidden::hide(
@@ -205,11 +205,17 @@ impl Tree<'_, '_> {
         Ok(self.put_version(key, (version, row), Some(body), ObjectAction::Stored))
     }
 
-    fn delete_rows(&mut self, key: &ObjectKey, version: VersionId, row: &ObjectRow) {
+    fn delete_rows(
+        &mut self,
+        clearance: &Clearance,
+        key: &ObjectKey,
+        version: VersionId,
+        row: &ObjectRow,
+    ) -> Result<(), Halt> {
         let at = key::of_object(self.namespace, key.as_str(), version);
         self.sums.discount(self.row.root, &ObjectTotals::object(&at, row));
-        self.state.delete(at);
-        self.state.delete(key::of_body(self.namespace, key.as_str(), version));
+        clearance.delete(self.state, at)?;
+        clearance.delete(self.state, key::of_body(self.namespace, key.as_str(), version))
     }
 
     fn delete_object(
@@ -301,13 +307,13 @@ impl Tree<'_, '_> {
         if source == target {
             return Ok(self.done_object(self.shown(version, row.is_null)));
         }
-        self.check_alterable()?;
+        let clearance = gate::clear(self.state, Loss::Altered(self.namespace))?;
         if let Some(replaced) = replaced {
             self.drop_version(target, replaced, false)?;
         }
         let mut body = body(self.state, self.namespace, source, version)?;
         if self.state.at.level < LEVEL_NEWEST {
-            self.delete_rows(source, version, &row);
+            self.delete_rows(&clearance, source, version, &row)?;
         } else {
             // To a rewind, this is a deletion and a copy.
             self.drop_version(source, (version, row.clone()), false)?;
@@ -315,15 +321,6 @@ impl Tree<'_, '_> {
             self.copy_parts(&mut body.content)?;
         }
         Ok(self.add_version(target, row, Some(&body), ObjectAction::Renamed)?)
-    }
-
-    /// An append or a rename ends an object's former state or key. Its bucket has no versions or locks. Returns whether
-    /// that state must be hidden.
-    fn check_alterable(&self) -> Result<bool, Failure> {
-        if self.state.at.level < LEVEL_KEEP {
-            return Ok(false);
-        }
-        Ok(self.clear_object(Lock::default(), false)?.hides())
     }
 
     /// Existing single-part content becomes the first part.
@@ -346,7 +343,7 @@ impl Tree<'_, '_> {
         let Some((version, row)) = found else {
             return self.store_object(bucket, key, about, (Body::Whole(content.manifest), more, 0));
         };
-        let hides = self.check_alterable()?;
+        let clearance = gate::clear(self.state, Loss::Altered(self.namespace))?;
         let mut earlier = body(self.state, self.namespace, key, version)?;
         let Details { etag, mut fields, lock } = about;
         if self.state.at.level >= LEVEL_NEWEST {
@@ -355,8 +352,8 @@ impl Tree<'_, '_> {
         let parts = self.check_append(&earlier.content)?;
         self.check_quota(more, 0)?;
         let content = self.add_part(earlier.content.clone(), parts, content.manifest);
-        self.delete_rows(key, version, &row);
-        if hides {
+        self.delete_rows(&clearance, key, version, &row)?;
+        if clearance.hides() {
             // Its content lives on in the successor, so its release frees neither parts nor bytes.
             if let Body::Parts { parts, .. } = &mut earlier.content {
                 parts.clear();

@@ -8,7 +8,7 @@ use types::{Error, NamespaceId, Nanos, Path, Result, Seq};
 use super::Tree;
 use crate::failure::{Failure, Halt, refuse};
 use crate::namespace::objects::file_details::keep_closed;
-use crate::namespace::protection::legal_hold;
+use crate::namespace::protection::{gate, legal_hold};
 use crate::namespace::read::{below, not_a_directory};
 use crate::namespace::row::VersionRow;
 use crate::namespace::row::{DirentRow, InodeRow, Pointer, RemovedRow, trash_of};
@@ -144,9 +144,13 @@ impl Tree<'_, '_> {
         conflicts::take_back(self.state, &removed.dirent, removed.dir)?;
         let flags = removed.dirent.flags & !DirentRow::IS_DISCARDED;
         let row = DirentRow { changed: self.time, flags, ..removed.dirent };
-        self.state.delete(key::of_removed(from, seq));
         self.state.delete(key::of_removed_path(from, &removed.path, seq));
         self.link(at, &row, below);
+        gate::delete_moved(
+            self.state,
+            &key::of_removed(from, seq),
+            &key::of_dirent(at.dir, at.name.as_str()),
+        )?;
         self.resume(from, seq)?;
         self.move_locks(&row, Vec::new())?;
         if from != self.namespace {
