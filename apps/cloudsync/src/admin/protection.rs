@@ -39,8 +39,13 @@ pub async fn run(session: &Session, command: AdminProtection) -> exit::Result<Ou
     let later = until
         .map(|until| format!(" until {}, then {}", time(until), shown(settings.window_ms)))
         .unwrap_or_default();
+    let origin = match (settings.is_added(), settings.has_yielded()) {
+        (true, _) => " (added by an upgrade; it yields when space runs short, until you set it)",
+        (_, true) => " (the window that an upgrade added has yielded for lack of space)",
+        _ => "",
+    };
     let text = describe(&[
-        ("window", shown(window_ms) + &later),
+        ("window", shown(window_ms) + &later + origin),
         ("keeps", format!("{}, at most {}", counted(hidden.count, "purged item"), size(hidden.bytes))),
         ("by person", "see `cloudsync admin protection usage`".to_owned()),
         ("audit of reads", if settings.audits_reads { "on" } else { "off" }.to_owned()),
@@ -49,6 +54,8 @@ pub async fn run(session: &Session, command: AdminProtection) -> exit::Result<Ou
         "window_ms": window_ms,
         "next_window_ms": until.map(|_| settings.window_ms),
         "until_ms": until.map(|until| until.0),
+        "added_by_upgrade": settings.is_added(),
+        "yielded": settings.has_yielded(),
         "kept": hidden.count,
         "kept_bytes": hidden.bytes,
         "audit_reads": settings.audits_reads,

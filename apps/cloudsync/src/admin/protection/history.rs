@@ -7,7 +7,7 @@ use proto::holds::Destruction;
 use serde_json::{Value, json};
 use types::{Login, Result};
 
-/// Lists people by the space that their history takes.
+/// Lists people by the space that their history and their metadata take.
 pub async fn usage(session: &Session, only: Option<Login>) -> Result<Outcome> {
     let accounts = match only {
         Some(login) => vec![session.cluster.fetch_account(&login).await?],
@@ -17,19 +17,40 @@ pub async fn usage(session: &Session, only: Option<Login>) -> Result<Outcome> {
     for account in accounts {
         found.push((session.cluster.measure_history(&account.login).await?, account.login));
     }
-    found.sort_by_key(|(space, _)| std::cmp::Reverse(space.total()));
-    let (mut table, mut lines) =
-        (Table::new(&["login", ">versions and trash", ">hidden", ">bound", "uploads"]), Vec::new());
+    found.sort_by_key(|(space, _)| std::cmp::Reverse(space.total() + space.metadata));
+    let mut table = Table::new(&[
+        "login",
+        ">versions and trash",
+        ">hidden",
+        ">bound",
+        ">entries",
+        ">metadata",
+        ">bound",
+        "uploads",
+    ]);
+    let mut lines = Vec::new();
     for (space, login) in &found {
-        let (bound, uploads) =
-            (space.bound.map(size).unwrap_or_default(), if space.is_full() { "wait" } else { "" });
-        table.row([login.to_string(), size(space.visible), size(space.hidden), bound, uploads.to_owned()]);
+        let uploads = if space.is_full() || space.is_metadata_full() { "wait" } else { "" };
+        table.row([
+            login.to_string(),
+            size(space.visible),
+            size(space.hidden),
+            space.bound.map(size).unwrap_or_default(),
+            space.entries.to_string(),
+            size(space.metadata),
+            space.metadata_bound.map(size).unwrap_or_default(),
+            uploads.to_owned(),
+        ]);
         lines.push(json!({
             "login": login.as_str(),
             "visible_bytes": space.visible,
             "hidden_bytes": space.hidden,
             "bound_bytes": space.bound,
             "full": space.is_full(),
+            "entries": space.entries,
+            "metadata_bytes": space.metadata,
+            "metadata_bound_bytes": space.metadata_bound,
+            "metadata_full": space.is_metadata_full(),
         }));
     }
     let advice = "People purge their own versions and trash. `cloudsync admin protection release LOGIN` destroys what is hidden.";
