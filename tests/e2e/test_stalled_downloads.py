@@ -95,3 +95,19 @@ def test_two_thousand_stalled_downloads_stay_within_the_budget_and_another_addre
     peak = int(status.split("VmHWM:")[1].split()[0]) * 1024
     print(f"{statuses.count(200)} stalled, {statuses.count(503)} were refused, the peak was {peak // MIB} MiB")
     assert peak < 512 * MIB
+
+
+@pytest.mark.slow
+def test_idle_http_connections_leave_open_files_to_disks_and_native_clients(cluster, stack, work):
+    cluster.cloudsync = cluster.cloudsync.under("prlimit", "--nofile=1024")
+    cluster.up("--no-search")
+    web, descriptors = urlsplit(cluster.web), Path(f"/proc/{cluster.server.pid}/fd")
+    for _ in range(1100):
+        visitor = stack.enter_context(socket.socket())
+        visitor.setblocking(False)
+        visitor.connect_ex((web.hostname, web.port))
+
+    bob = cluster.user("bob")
+    (work / "note").write_bytes(os.urandom(1_000_000))
+    bob("put", "note", "/note")
+    assert len(list(descriptors.iterdir())) < 512

@@ -32,7 +32,7 @@ use crate::fair_queue::Party;
 use crate::http_certificate::{HttpCertificate, HttpsAcceptor};
 use crate::limits::{
     ACCEPT_PAUSE, GATEWAY_CONNECTION_COUNT_MAX, GATEWAY_HEAD_TIMEOUT, GATEWAY_IDLE_TIMEOUT,
-    GATEWAY_READ_SIZE_MAX, SILENT_CONNECTION_GRACE,
+    GATEWAY_READ_SIZE_MAX, HTTP_DESCRIPTOR_DIVISOR, SILENT_CONNECTION_GRACE,
 };
 use crate::server::bind_error;
 use crate::stall::StallGuard;
@@ -105,6 +105,13 @@ pub struct HttpLimits {
     pub keeps_connections: bool,
 }
 
+/// How many HTTP connections of some kind the process takes, if it takes `count` with the default memory budget and a high
+/// limit on open files.
+pub fn socket_count(count: usize) -> usize {
+    let descriptors = env::process::raise_descriptor_limit().map_or(usize::MAX, |limit| limit as usize);
+    env::budget::scaled_count(count).min(descriptors / HTTP_DESCRIPTOR_DIVISOR)
+}
+
 /// Handles HTTP requests.
 #[async_trait]
 pub trait HttpService: Send + Sync + 'static {
@@ -124,7 +131,7 @@ pub trait HttpService: Send + Sync + 'static {
     /// The limits of its port.
     fn limits(&self) -> HttpLimits {
         let (connection_count_max, head_size_max) =
-            (env::budget::scaled_count(GATEWAY_CONNECTION_COUNT_MAX), GATEWAY_HEAD_SIZE_MAX);
+            (socket_count(GATEWAY_CONNECTION_COUNT_MAX), GATEWAY_HEAD_SIZE_MAX);
         HttpLimits { connection_count_max, head_size_max, keeps_connections: true }
     }
 }
@@ -293,7 +300,7 @@ impl Port {
             _ = connection.as_mut() => return,
             () = hung_up.notified() => return,
             _ = is_stopping.wait_for(|stop| *stop) => {}
-            () = usage.idle() => {}
+            () = usage.idle(self.is_full.subscribe()) => {}
         }
         connection.as_mut().graceful_shutdown();
         tokio::select! {
@@ -323,10 +330,14 @@ struct Usage {
 }
 
 impl Usage {
-    /// Completes after a whole period without a request.
-    async fn idle(self: &Arc<Self>) {
+    /// Completes after a whole period without a request. The period is short while the port is full.
+    async fn idle(self: &Arc<Self>, mut is_full: watch::Receiver<bool>) {
         loop {
-            time::sleep(GATEWAY_IDLE_TIMEOUT).await;
+            let is_in_the_way = async {
+                let _ = is_full.wait_for(|is_full| *is_full).await;
+                time::sleep(SILENT_CONNECTION_GRACE).await;
+            };
+            let _ = time::timeout(GATEWAY_IDLE_TIMEOUT, is_in_the_way).await;
             let is_in_use = Arc::strong_count(self) > 1;
             if !self.was_used.swap(is_in_use, Ordering::Relaxed) && !is_in_use {
                 return;

@@ -11,6 +11,11 @@ use crate::fair_queue::Pace;
 
 /// Maximum number of connections per gateway with the default memory budget.
 pub const GATEWAY_CONNECTION_COUNT_MAX: usize = 4096;
+/// Each HTTP port and each kind of WebSocket may take one in this many of the process's file descriptors. Two ports, tabs,
+/// and tunnels with two sockets each then leave three eighths to disks and native clients.
+pub const HTTP_DESCRIPTOR_DIVISOR: usize = 8;
+/// The limit on open files from which an HTTP port takes all its connections.
+pub const HTTP_DESCRIPTOR_COUNT: usize = HTTP_DESCRIPTOR_DIVISOR * GATEWAY_CONNECTION_COUNT_MAX;
 /// Timeout for receiving the request headers.
 pub const GATEWAY_HEAD_TIMEOUT: Duration = Duration::from_secs(30);
 /// An HTTP/2 connection is closed once it has carried no request for this long, or at most twice as long.
@@ -127,7 +132,7 @@ pub const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 pub const SERVER_SILENCE_MAX: Duration = Duration::from_millis(PEER_SILENCE_MS_MAX * 4);
 /// A peer that reads nothing for this long is disconnected.
 pub const PEER_STALL_MAX: Duration = Duration::from_secs(10);
-/// How long a new HTTP connection may stay silent while the port is full: enough for a TLS handshake and a request.
+/// How long an HTTP connection may stay silent while the port is full: enough for a TLS handshake and a request.
 pub const SILENT_CONNECTION_GRACE: Duration = Duration::from_millis(750);
 /// Capacity of a channel that signals only by closing.
 pub const LATCH_COUNT: usize = 1;

@@ -136,7 +136,7 @@ async fn in_no_time<T>(future: impl Future<Output = T>) -> T {
 /// Waits until the server holds no connection.
 async fn expect_all_closed(server: &HttpServer) {
     // The listener holds one slot for its next connection.
-    let all = server.port.slots.acquire_many(GATEWAY_CONNECTION_COUNT_MAX as u32 - 1);
+    let all = server.port.slots.acquire_many(server.port.limits.connection_count_max as u32 - 1);
     assert!(time::timeout(GATEWAY_STALL_TIMEOUT * 10, all).await.is_ok(), "a connection is still open");
 }
 
@@ -192,4 +192,31 @@ async fn a_slow_download_outlasts_every_deadline() {
     let (_sender, response) = ask_http2(&server, "/slow", None).await;
     let size = response.into_body().collect().await.unwrap().to_bytes().len();
     assert_eq!(size as u64, SLOW_SECONDS);
+}
+
+struct ThreeSlots;
+
+#[async_trait]
+impl HttpService for ThreeSlots {
+    async fn answer(&self, from: HttpPeer, request: Request<Incoming>) -> Option<Response<HttpBody>> {
+        Echo.answer(from, request).await
+    }
+
+    fn limits(&self) -> HttpLimits {
+        HttpLimits { connection_count_max: 3, ..Echo.limits() }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_full_port_closes_unused_connections_and_keeps_busy_ones() {
+    let server = HttpServer::start("127.0.0.1:0".parse().unwrap(), None, Arc::new(ThreeSlots)).await.unwrap();
+    let mut open = Vec::new();
+    for path in ["/", "/", "/slow"] {
+        let mut socket = in_no_time(TcpStream::connect(server.address())).await.unwrap();
+        socket.write_all(format!("GET {path} HTTP/1.1\r\nhost: x\r\n\r\n").as_bytes()).await.unwrap();
+        assert_eq!(in_no_time(socket.read_u8()).await.unwrap(), b'H');
+        open.push(socket);
+    }
+    time::sleep(GATEWAY_IDLE_TIMEOUT / 2).await;
+    assert_eq!(server.port.slots.available_permits(), 1, "the download and the listener hold the others");
 }
