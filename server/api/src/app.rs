@@ -6,9 +6,8 @@ use std::sync::Arc;
 use client::{Cluster, Keeper};
 use collab::Rooms;
 use env::Env;
-use env::budget::scaled_count;
 use front::ConcurrencyLimiter;
-use net::{HttpCounters, RevocationCache};
+use net::{HttpCounters, RevocationCache, socket_count};
 use proto::session_token::SessionToken;
 use tokio::sync::{Mutex, Semaphore};
 
@@ -128,7 +127,7 @@ impl App {
     pub(crate) fn new(config: Config) -> Self {
         let sessions = SessionCache::new(config.cluster.clone());
         let keeper = Keeper::new(config.cluster.clone());
-        let live = Arc::new(Semaphore::new(scaled_count(LIVE_CLIENT_COUNT_MAX)));
+        let live = Arc::new(Semaphore::new(socket_count(LIVE_CLIENT_COUNT_MAX)));
         let limiter = ConcurrencyLimiter::new(config.counters.clone());
         let (upload_locks, recent_downloads) = Default::default();
         let (invitations, letters) =
@@ -147,7 +146,7 @@ impl App {
             letters,
             live,
             new_tunnels: net::Pacer::default(),
-            tunnels: Arc::new(Semaphore::new(scaled_count(TUNNEL_COUNT_MAX))),
+            tunnels: Arc::new(Semaphore::new(socket_count(TUNNEL_COUNT_MAX))),
         }
     }
 
