@@ -11,7 +11,7 @@ pub const COMPARE_PAUSE: Duration = Duration::from_millis(100);
 /// Number of busy slots that `admin slot list` names per partition: as many as fit on a line.
 pub const BUSY_SLOT_COUNT: usize = 3;
 
-/// Number of file descriptors that a busy node needs for connections and metadata.
+/// Number of file descriptors that a busy node needs for metadata and for other nodes.
 pub const DESCRIPTOR_COUNT_MIN: u64 = 1024;
 /// Additional file descriptors per disk: half for segments, half for the index.
 pub const DESCRIPTOR_COUNT_PER_DISK: u64 = 2 * SEGMENT_OPEN_COUNT_MAX as u64;

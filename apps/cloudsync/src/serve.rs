@@ -191,9 +191,8 @@ async fn renew_offline_credentials(env: &Env, data: &Path) {
 /// Starts a node, which may wait indefinitely for peers. A stop signal during startup exits the process here: nothing
 /// has been acknowledged yet, and opening a large store could delay shutdown.
 async fn start(env: &Env, platform: RealPlatform, config: NodeConfig, mut stop: Stop) -> Result<Node> {
-    let wanted = DESCRIPTOR_COUNT_MIN + DESCRIPTOR_COUNT_PER_DISK * config.disks.len() as u64;
     if let Ok(limit) = env::process::raise_descriptor_limit()
-        && limit < wanted
+        && let Some(wanted) = descriptors_wanted(limit, config.disks.len() as u64)
     {
         warn!(
             "this process can open only {limit} files, but its disks and clients may need {wanted}: raise the limit \
@@ -210,6 +209,13 @@ async fn start(env: &Env, platform: RealPlatform, config: NodeConfig, mut stop: 
             env::process::exit_now(0)
         }
     }
+}
+
+/// If busy clients could leave the disks too few open files: the limit that does for both.
+fn descriptors_wanted(limit: u64, disk_count: u64) -> Option<u64> {
+    let own = DESCRIPTOR_COUNT_MIN + DESCRIPTOR_COUNT_PER_DISK * disk_count;
+    let least = own * node::DESCRIPTOR_RESERVE_DIVISOR as u64;
+    (limit < least).then_some(least.max(net::HTTP_DESCRIPTOR_COUNT as u64))
 }
 
 /// Serves until signalled, then shuts down gracefully.
@@ -397,4 +403,18 @@ fn load_new(env: &Env, path: &Path) -> Result<NodeConfig> {
 /// Loads a node's configuration.
 pub fn load(env: &Env, path: &Path) -> Result<NodeConfig> {
     NodeConfig::load(&*env.disk, path, &variables())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::descriptors_wanted;
+
+    #[test]
+    fn the_limit_that_a_node_asks_for_covers_its_disks_and_its_connections() {
+        assert_eq!(
+            [1024, 2048, 10_240].map(|limit| descriptors_wanted(limit, 2)),
+            [Some(32_768), Some(32_768), None]
+        );
+        assert_eq!(descriptors_wanted(65_536, 24), Some(66_560));
+    }
 }

@@ -48,6 +48,7 @@ mod up;
 
 pub use certificate::{Certificate, Certificates};
 pub use gateway::find_policy_flaw;
+pub use limits::DESCRIPTOR_RESERVE_DIVISOR;
 pub use platform::{CredentialStatus, Listener, Platform, Presence, RealPlatform};
 pub use run::Node;
 pub use setup::{init, join, renew};
