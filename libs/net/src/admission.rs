@@ -20,11 +20,11 @@ use crate::counters::{BusyReason, Counters};
 use crate::fair_queue::{FairQueue, Party};
 use crate::lane::Lane;
 use crate::limits::{
-    CONNECTION_READ_COUNT_MAX, CONNECTION_REQUEST_COUNT_MAX, CONSENSUS_REQUEST_BYTES_MAX,
-    CONSENSUS_REQUEST_COUNT_MAX, CONTENT_PACE, CONTROL_REQUEST_BYTES_MAX, CONTROL_REQUEST_COUNT_MAX,
-    HELD_REFUSAL_COUNT_MAX, METADATA_PACE, NODE_REQUEST_BYTES_MAX, QUIC_CLIENT_COUNT_DEFAULT,
-    REFUSAL_HOLD_MAX, REFUSED_TIME, REQUEST_RETRY_MS, RUNNING_COUNT_MIN, TCP_CLIENT_COUNT_DEFAULT,
-    TIGHT_READ_COUNT_MAX,
+    CONNECTION_READ_COUNT_MAX, CONNECTION_REQUEST_COUNT_MAX, CONNECTION_STREAM_COUNT_MAX,
+    CONSENSUS_REQUEST_BYTES_MAX, CONSENSUS_REQUEST_COUNT_MAX, CONTENT_PACE, CONTROL_REQUEST_BYTES_MAX,
+    CONTROL_REQUEST_COUNT_MAX, HELD_REFUSAL_COUNT_MAX, METADATA_PACE, NODE_REQUEST_BYTES_MAX,
+    QUIC_CLIENT_COUNT_DEFAULT, REFUSAL_HOLD_MAX, REFUSED_STREAM_COUNT, REFUSED_TIME, REQUEST_RETRY_MS,
+    RUNNING_COUNT_MIN, TCP_CLIENT_COUNT_DEFAULT, TIGHT_READ_COUNT_MAX,
 };
 
 /// A number of in-flight requests and their total size.
@@ -230,6 +230,21 @@ impl ConnectionQuota {
             return None;
         }
         Some(self.0.requests.load(Relaxed) + held_count)
+    }
+
+    /// Refuses a client's request for which QUIC would have no stream, beside `open` unanswered ones.
+    pub(crate) fn check_streams(&self, lane: Lane, open: usize) -> Result<()> {
+        let ConnectionState { admission, identity, requests, .. } = &*self.0;
+        let is_throttled = lane == Lane::Clients
+            && requests.load(Relaxed) >= REFUSED_STREAM_COUNT
+            && self.0.refused().as_ref().is_some_and(|(last, _)| last.elapsed() < REFUSED_TIME);
+        if open < CONNECTION_STREAM_COUNT_MAX as usize && !(is_throttled && admission.metadata.has_line()) {
+            return Ok(());
+        }
+        admission.counters.count_refusal(lane, BusyReason::Connection);
+        admission.counters.slowdowns().count(Shortage::Requests, Party::Person(identity.clone()));
+        let full = format!("this connection has {open} unanswered requests; try again shortly");
+        Err(Error::busy(full, REQUEST_RETRY_MS))
     }
 
     /// Admits a request of `bytes` before it is read, or reports the limit reached.

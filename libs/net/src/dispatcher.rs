@@ -17,8 +17,8 @@ use crate::announced_tunnels::AnnouncedTunnels;
 use crate::fair_queue::Party;
 use crate::frame::{Frame, Hello, Prefix};
 use crate::limits::{
-    FINAL_FLUSH_TIMEOUT, HANDSHAKE_LINE_COUNT_MAX, HANDSHAKE_LINE_TIME_MAX, REQUEST_DEADLINE_MS_DEFAULT,
-    REQUEST_DEADLINE_MS_MAX,
+    CONNECTION_STREAM_COUNT_MAX, FINAL_FLUSH_TIMEOUT, HANDSHAKE_LINE_COUNT_MAX, HANDSHAKE_LINE_TIME_MAX,
+    REQUEST_DEADLINE_MS_DEFAULT, REQUEST_DEADLINE_MS_MAX,
 };
 use crate::permit_slot::PermitSlot;
 use crate::{Caller, Counters, Guest, Lane, Pacer, Request, Service, hello};
@@ -165,6 +165,17 @@ impl Dispatcher {
         quota: &ConnectionQuota,
         prefix: &Prefix,
     ) -> Result<Admitted, Refusal> {
+        self.admit_beside(caller, quota, prefix, None)
+    }
+
+    /// A transport that has no streams to withhold says how many of a client's requests are `open`.
+    pub(crate) fn admit_beside(
+        &self,
+        caller: &Caller,
+        quota: &ConnectionQuota,
+        prefix: &Prefix,
+        open: Option<usize>,
+    ) -> Result<Admitted, Refusal> {
         let tally = self.counters.tally(caller.transport);
         tally.count_request();
         let ms = match prefix.deadline_ms {
@@ -172,12 +183,16 @@ impl Dispatcher {
             ms => ms.min(REQUEST_DEADLINE_MS_MAX),
         };
         let timeout = Duration::from_millis(u64::from(ms));
-        let permit = quota.admit(prefix.method, prefix.payload_size()).map_err(|e| {
-            tally.count_error();
-            let is_client = Lane::of(&caller.identity, prefix.method) == Lane::Clients;
-            let hold = if is_client { quota.hold_refusal(timeout, timeout) } else { None };
-            Refusal { frame: Frame::error(prefix.id, &e), hold: hold.map(FutureExt::boxed) }
-        })?;
+        let lane = Lane::of(&caller.identity, prefix.method);
+        let checked = open.map_or(Ok(()), |open| quota.check_streams(lane, open));
+        let permit =
+            checked.and_then(|()| quota.admit(prefix.method, prefix.payload_size())).map_err(|e| {
+                tally.count_error();
+                let may_hold = lane == Lane::Clients
+                    && open.is_none_or(|open| open < CONNECTION_STREAM_COUNT_MAX as usize);
+                let hold = if may_hold { quota.hold_refusal(timeout, timeout) } else { None };
+                Refusal { frame: Frame::error(prefix.id, &e), hold: hold.map(FutureExt::boxed) }
+            })?;
         self.counters.count_admitted(permit.lane(), prefix.payload_size());
         Ok(Admitted { id: prefix.id, deadline: time::now() + timeout, timeout, permit })
     }

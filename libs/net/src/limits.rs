@@ -42,6 +42,9 @@ pub const WEB_RETRY_MS: u32 = 1_000;
 
 /// Maximum number of in-flight requests per connection before the server returns `Busy`.
 pub const CONNECTION_REQUEST_COUNT_MAX: u32 = 1024;
+/// Maximum number of a connection's unanswered requests, with long waits and held refusals. It is higher, so that excess
+/// requests get `Busy` instead of silence.
+pub const CONNECTION_STREAM_COUNT_MAX: u32 = 2 * CONNECTION_REQUEST_COUNT_MAX;
 /// Maximum total size of the requests in flight on a node.
 pub const NODE_REQUEST_BYTES_MAX: usize = 512 * MIB;
 /// Maximum number of in-flight Raft messages and heartbeats per node: several per group and peer.
@@ -232,7 +235,7 @@ pub const OVERLOAD_RETRY_MS: u32 = 700;
 pub const REFUSAL_HOLD_MAX: Duration = Duration::from_millis(1200);
 /// A connection counts as refused until the node has had no line for this long: two of its client's attempts.
 pub const REFUSED_TIME: Duration = Duration::from_secs(3);
-/// Streams of a refused connection, beside its long waits. Its other requests then wait in the client, and cost the node nothing.
+/// Streams of a refused connection, beside its long waits. Over QUIC, its other requests wait in the client.
 pub const REFUSED_STREAM_COUNT: usize = 32;
 /// How often the limit of such a connection is reconsidered.
 pub const THROTTLE_PERIOD: Duration = Duration::from_millis(250);

@@ -22,7 +22,7 @@ use crate::client_identity::RevocationWatcher;
 use crate::dispatcher::{Dispatcher, ResponseSink};
 use crate::frame::{Frame, Kind};
 use crate::grpc::{FirstFailure, FrameCodec, MESSAGE_SIZE_MAX, SERVICE, WINDOW, Watched};
-use crate::limits::{CONNECTION_REQUEST_COUNT_MAX, HEARTBEAT_MS, PEER_SILENCE_MS_MAX};
+use crate::limits::{CONNECTION_STREAM_COUNT_MAX, HEARTBEAT_MS, PEER_SILENCE_MS_MAX};
 use crate::socket::Socket;
 
 /// Maximum number of connections waiting to be handed to the HTTP/2 server.
@@ -54,7 +54,7 @@ pub(super) async fn serve(acceptor: Acceptor, dispatcher: Arc<Dispatcher>) {
     let http = tonic::transport::Server::builder()
         .initial_stream_window_size(WINDOW)
         .initial_connection_window_size(WINDOW)
-        .max_concurrent_streams(2 * CONNECTION_REQUEST_COUNT_MAX)
+        .max_concurrent_streams(CONNECTION_STREAM_COUNT_MAX)
         .http2_keepalive_interval(Some(Duration::from_millis(HEARTBEAT_MS * 10)))
         .http2_keepalive_timeout(Some(Duration::from_millis(PEER_SILENCE_MS_MAX)))
         .add_service(Control { dispatcher })

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use env::time::{Duration, Instant};
 
 use crate::limits::{
-    BACKLOG_GAP_MAX, BACKLOG_PAUSE, BACKLOG_STREAM_COUNT, BACKLOG_TIME, CONNECTION_REQUEST_COUNT_MAX,
+    BACKLOG_GAP_MAX, BACKLOG_PAUSE, BACKLOG_STREAM_COUNT, BACKLOG_TIME, CONNECTION_STREAM_COUNT_MAX,
     REFUSED_STREAM_COUNT,
 };
 
@@ -99,8 +99,7 @@ fn stream_limit(present: usize, open: usize, demand: Option<usize>) -> usize {
         // As many again are on their way, or not yet known to be free.
         None => (3 * open).next_power_of_two().max(present).max(INITIAL_STREAM_COUNT as usize),
     };
-    // More streams than requests, so that excess requests get `Busy` instead of silence.
-    wanted.min(2 * CONNECTION_REQUEST_COUNT_MAX as usize)
+    wanted.min(CONNECTION_STREAM_COUNT_MAX as usize)
 }
 
 #[cfg(test)]

@@ -148,6 +148,8 @@ async fn receive<R: AsyncRead + Unpin>(
     queue: mpsc::Sender<Frame>,
 ) -> Result<()> {
     let ConnectionPeer { caller, quota, .. } = peer;
+    // Each unanswered request holds one more sender.
+    let idle_count = queue.strong_count();
     while let Some(prefix) = reader.prefix().await? {
         if prefix.kind != Kind::Request {
             return Err(Error::invalid(format!("expected a request but got {:?}", prefix.kind)));
@@ -156,7 +158,8 @@ async fn receive<R: AsyncRead + Unpin>(
         if !caller.identity.is_node() && queue.reserve().await.is_err() {
             break;
         }
-        match dispatcher.admit(caller, quota, &prefix) {
+        let open = (!caller.identity.is_node()).then(|| queue.strong_count().saturating_sub(idle_count));
+        match dispatcher.admit_beside(caller, quota, &prefix, open) {
             Ok(admission) => {
                 let request = reader.payload(prefix).await?.into_request();
                 let admission = if peer.is_roaming { admission.starting_now() } else { admission };
@@ -185,3 +188,6 @@ impl ResponseSink for Queue {
         let _ = self.0.send(answer).await;
     }
 }
+
+#[cfg(test)]
+mod tests;
