@@ -72,7 +72,7 @@ def new_sandbox() -> Iterator[Sandbox]:
             f"{log}: {line}"
             for log in logs(sandbox)
             for line in log.read_text(errors="replace").splitlines()
-            if "panicked at" in line
+            if "panicked at" in line or "deleted without a clearance" in line
         ]
         if not (panics or sandbox in failed_sandboxes or os.environ.get("KEEP_WORK")):
             shutil.rmtree(sandbox.directory, ignore_errors=True)

@@ -152,7 +152,10 @@ fn whole(table: u8) -> Vec<u8> {
 fn changing(state: &dyn Read, change: impl FnOnce(&mut Draft<'_>) -> Result<(), Halt>) -> Result<Changes> {
     let mut draft = Draft::new(state, At { index: 0, time: Millis(0), level: crate::level(state)? });
     change(&mut draft).map_err(Halt::into_error)?;
-    Ok(draft.into_changes())
+    match draft.breach() {
+        Some(breach) => Err(breach),
+        None => Ok(draft.into_changes()),
+    }
 }
 
 /// A logged command; `None` for a change of level, or one that was skipped.

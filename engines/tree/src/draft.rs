@@ -1,11 +1,11 @@
 //! The uncommitted changes of one command.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use kv::{Changes, Order, Overlay, Read, Visit};
 use proto::sharing::Accessor;
-use types::{DeviceId, FeatureLevel, Millis, Result};
+use types::{DeviceId, Error, FeatureLevel, Millis, Result};
 
 use crate::namespace::DeletePermit;
 use crate::namespace::key::split;
@@ -28,6 +28,8 @@ pub struct Draft<'a> {
     rows: Overlay<'a>,
     /// These are a tree's rows, so only the gate deletes those of kept tables.
     is_guarded: bool,
+    /// The first deletion that lacked its clearance. Nested drafts share it, so that no rollback hides it.
+    breach: Arc<OnceLock<Error>>,
     /// The command's context.
     pub at: At,
     /// The device that the command came from, if it says so.
@@ -39,18 +41,35 @@ pub struct Draft<'a> {
 impl<'a> Draft<'a> {
     /// Creates a draft without changes.
     pub fn new(state: &'a dyn Read, at: At) -> Self {
-        Self { rows: Overlay::new(state), is_guarded: false, at, device: None, accessor: None }
+        let (rows, breach) = (Overlay::new(state), Arc::default());
+        Self { rows, is_guarded: false, breach, at, device: None, accessor: None }
     }
 
     /// Starts a nested draft, for work that may be rolled back.
     pub fn attempt(&self) -> Draft<'_> {
-        let (is_guarded, device, accessor) = (self.is_guarded, self.device, self.accessor.clone());
-        Draft { is_guarded, device, accessor, ..Draft::new(self, self.at) }
+        let (breach, accessor) = (self.breach.clone(), self.accessor.clone());
+        let Self { is_guarded, at, device, .. } = *self;
+        Draft { rows: Overlay::new(self), is_guarded, breach, at, device, accessor }
     }
 
     /// Makes this draft and its nested ones keep what needs the gate's permit. It cannot be undone.
     pub(crate) fn guard(&mut self) {
         self.is_guarded = true;
+    }
+
+    /// Notes that code tried to destroy a row without its clearance, which makes all changes void (I-HOLD).
+    pub(crate) fn note_breach(&self, key: &[u8]) {
+        self.breach.get_or_init(|| {
+            Error::internal(format!(
+                "nothing was changed, because row {} would have been deleted without a clearance: report this bug",
+                key.escape_ascii()
+            ))
+        });
+    }
+
+    /// Why the changes must be dropped, if they must.
+    pub(crate) fn breach(&self) -> Option<Error> {
+        self.breach.get().cloned()
     }
 
     /// Merges the changes of a nested draft.
@@ -78,11 +97,14 @@ impl<'a> Draft<'a> {
         self.rows.changed_keys()
     }
 
-    /// Removes a row. Panics rather than remove kept data (I-HOLD).
+    /// Removes a row. One of a kept table stays, and makes the command fail (I-HOLD).
     pub fn delete(&mut self, key: impl AsRef<[u8]>) {
         let is_kept = self.is_guarded && split(key.as_ref()).is_some_and(|(_, table, _)| table.is_kept());
-        assert!(!is_kept, "{} is deleted without a clearance (I-HOLD)", key.as_ref().escape_ascii());
-        self.rows.delete(key);
+        if is_kept {
+            self.note_breach(key.as_ref());
+        } else {
+            self.rows.delete(key);
+        }
     }
 
     /// Removes any row.

@@ -88,7 +88,7 @@ impl<M: Machine> Replica<M> {
                     draft.at.level = reached;
                     self.machine.raised(&mut draft, level)?;
                 }
-                Ok((draft.into_changes(), answer::encode(&Ok(reached))))
+                self.conclude(state, draft, answer::encode(&Ok(reached)))
             }
             // No build proposes this. Builds reject it alike whether or not they know the command.
             Logged::Command { level: needed, .. } if needed > level => {
@@ -105,9 +105,24 @@ impl<M: Machine> Replica<M> {
                 }
                 let mut draft = Draft::new(state, At { time: stamped.time, ..at });
                 let answer = self.machine.carry_out(&mut draft, stamped.command)?;
-                Ok((draft.into_changes(), answer))
+                self.conclude(state, draft, answer)
             }
         }
+    }
+
+    /// Refuses a command that tried to delete kept data without a clearance. A halt would stop every replica, and again
+    /// at each start.
+    fn conclude(
+        &self,
+        state: &dyn Read,
+        mut draft: Draft<'_>,
+        answer: Bytes,
+    ) -> Result<(kv::Changes, Bytes), Halt> {
+        let Some(breach) = draft.breach() else { return Ok((draft.into_changes(), answer)) };
+        draft.clear();
+        // What the machine remembers may stem from the dropped changes.
+        self.machine.restored(state)?;
+        Ok((draft.into_changes(), answer::encode::<()>(&Err(breach))))
     }
 
     /// Rebuilds in-memory state after the state was opened or replaced. Halts if this build is too old or

@@ -269,7 +269,11 @@ impl Metaserver {
         }
         self.raise_level(&group).await?;
         super::attempts::check(&group)?;
-        tree::decode_answer(&group.propose(bytes).await?.reply)
+        tree::decode_answer(&group.propose(bytes).await?.reply).inspect_err(|e| {
+            if e.kind() == types::ErrorKind::Internal {
+                tracing::error!(%partition, "a command has failed: {e}");
+            }
+        })
     }
 
     /// Adds a device, token, key or link, and records which credential has made it (I-SCOPE).

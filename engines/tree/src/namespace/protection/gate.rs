@@ -1,8 +1,8 @@
 //! The one gate for destruction (I-HOLD, I-WINDOW).
 //!
 //! Owns: what stands in the way of each kind of loss, and whether a purge only hides. Whatever makes data unreadable for
-//! good takes a [`Clearance`] for that very namespace, file or account: a draft deletes no kept row without one. Scans and
-//! previews ask [`hindrance`], as [`clear`] does.
+//! good takes a [`Clearance`] for that very namespace, file or account: a command that deletes a kept row without one is
+//! refused. Scans and previews ask [`hindrance`], as [`clear`] does.
 //! Knows nothing of: who asks, and the window's length, which only the proposer of a release needs.
 
 mod permit;
@@ -134,10 +134,11 @@ impl Clearance {
         self.hides
     }
 
-    /// Panics unless a row belongs to what was cleared.
-    pub fn check(&self, state: &dyn Read, key: &[u8]) -> Result<(), Halt> {
-        let (subject, name) = (&self.subject, key.escape_ascii());
-        assert!(subject.has_row(state, key)?, "the clearance for {subject:?} is not for {name} (I-HOLD)");
+    /// Makes the command fail unless a row belongs to what was cleared.
+    pub fn check(&self, draft: &Draft<'_>, key: &[u8]) -> Result<(), Halt> {
+        if !self.subject.has_row(draft, key)? {
+            draft.note_breach(key);
+        }
         Ok(())
     }
 
@@ -150,11 +151,11 @@ impl Clearance {
 }
 
 /// The clearance with which something was queued for erasure.
-pub fn clear_queued(state: &dyn Read, what: PendingErase) -> Result<Clearance, Halt> {
-    assert!(
-        state.get(&of_pending_erase(what)).map_err(Halt::new)?.is_some(),
-        "{what:?} is not queued (I-HOLD)"
-    );
+pub fn clear_queued(draft: &Draft<'_>, what: PendingErase) -> Result<Clearance, Halt> {
+    let key = of_pending_erase(what);
+    if draft.get(&key).map_err(Halt::new)?.is_none() {
+        draft.note_breach(&key);
+    }
     let subject = match what {
         PendingErase::Inode(inode) => Subject::File(inode),
         PendingErase::Namespace(id) => Subject::Namespace(id),
@@ -164,8 +165,9 @@ pub fn clear_queued(state: &dyn Read, what: PendingErase) -> Result<Clearance, H
 
 /// Deletes a row whose content the caller has just put into another, so that nothing is lost.
 pub fn delete_moved(draft: &mut Draft<'_>, key: &[u8], successor: &[u8]) -> Result<(), Halt> {
-    let has_successor = key != successor && draft.get(successor).map_err(Halt::new)?.is_some();
-    assert!(has_successor, "{} has not moved (I-HOLD)", key.escape_ascii());
+    if key == successor || draft.get(successor).map_err(Halt::new)?.is_none() {
+        draft.note_breach(key);
+    }
     draft.delete_kept(key, DeletePermit(()));
     Ok(())
 }

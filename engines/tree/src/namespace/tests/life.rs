@@ -47,6 +47,7 @@ pub fn checked(
 ) -> Result<Bytes, Halt> {
     let (job, mut after) = (job_of(&command), draft.attempt());
     let reply = apply(&mut after, command)?;
+    assert_eq!(after.breach(), None, "only the gate deletes kept rows");
     let mut growth = BTreeMap::<(Option<Slot>, Table), i64>::new();
     for (key, table) in after.changed_keys().filter_map(|key| Some((key, table_of(key)?))) {
         let (old, new) = (draft.get(key).map_err(Halt::new)?, after.get(key).map_err(Halt::new)?);
