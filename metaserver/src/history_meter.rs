@@ -21,6 +21,16 @@ pub fn metadata_bound_of(quota: u64) -> u64 {
     quota.saturating_mul(METADATA_QUOTA_COUNT).saturating_add(METADATA_BOUND_MIN)
 }
 
+/// What bounds a person's metadata at the moment.
+#[derive(Clone, Copy, Debug)]
+pub struct MetadataLimits {
+    /// The slot's part of their quota, which stands in for the whole until that is known; `u64::MAX` without one.
+    pub lease: u64,
+    /// What the metadata disk can still take, if that is little. Nobody who has more may add to it, so that those
+    /// with little go on working.
+    pub disk_room: Option<u64>,
+}
+
 /// What a node knows of one person.
 #[derive(Debug, Default)]
 pub struct HistoryMeter {
@@ -45,11 +55,12 @@ impl HistoryMeter {
     }
 
     /// Like [`Self::begin`], before a command that adds metadata. Much room makes for few measurements.
-    pub fn begin_for_metadata(&mut self, lease: u64, now_ms: u64) -> bool {
-        let room = self.last.metadata_bound.map_or(0, |bound| bound.saturating_sub(self.last.metadata));
-        let is_due = match self.last.is_metadata_full() {
+    pub fn begin_for_metadata(&mut self, limits: MetadataLimits, now_ms: u64) -> bool {
+        let bound = self.metadata_bound(limits);
+        let room = self.last.metadata_bound.map_or(0, |_| bound.saturating_sub(self.last.metadata));
+        let is_due = match self.last.metadata >= bound {
             true => now_ms >= self.rests_until_ms,
-            false => self.grown >= (self.metadata_bound(lease) / HISTORY_CHECK_COUNT).max(room / 2),
+            false => self.grown >= (bound / HISTORY_CHECK_COUNT).max(room / 2),
         };
         is_due && self.start(now_ms)
     }
@@ -62,8 +73,12 @@ impl HistoryMeter {
         true
     }
 
-    fn metadata_bound(&self, lease: u64) -> u64 {
+    fn quota_bound(&self, lease: u64) -> u64 {
         self.last.metadata_bound.unwrap_or(metadata_bound_of(lease))
+    }
+
+    fn metadata_bound(&self, limits: MetadataLimits) -> u64 {
+        self.quota_bound(limits.lease).min(limits.disk_room.unwrap_or(u64::MAX).max(METADATA_BOUND_MIN))
     }
 
     /// Takes the result. After a failure, the one before stands. Returns whether the metadata has just reached its bound.
@@ -83,11 +98,23 @@ impl HistoryMeter {
     }
 
     /// Counts a command, or refuses it as a quota does.
-    pub fn admit_metadata(&mut self, login: &Login, lease: u64, growth: MetadataGrowth) -> Result<()> {
-        let bound = self.metadata_bound(lease);
+    pub fn admit_metadata(
+        &mut self,
+        login: &Login,
+        limits: MetadataLimits,
+        growth: MetadataGrowth,
+    ) -> Result<()> {
+        let bound = self.metadata_bound(limits);
         let limit = if growth.is_new { bound } else { bound.saturating_mul(METADATA_MENDING_FACTOR) };
         let [taken, allowed] = [self.last.metadata, bound].map(|bytes| bytes as f64 / 1e6);
-        let refusal = if self.last.metadata >= limit {
+        let refusal = if self.last.metadata >= limit && bound < self.quota_bound(limits.lease) {
+            format!(
+                "the metadata disk is nearly full, and the metadata of {login} takes more than is left of it: {} files, \
+                 folders, links and objects take {taken:.1} MB. Delete and purge what is not needed, or ask an \
+                 administrator for a larger disk",
+                self.last.entries
+            )
+        } else if self.last.metadata >= limit {
             format!(
                 "the metadata of {login} has reached the {allowed:.1} MB that the quota allows: {} files, folders, links \
                  and objects take {taken:.1} MB with their attributes, comments and history. Delete and purge what is not \
@@ -95,9 +122,7 @@ impl HistoryMeter {
                 self.last.entries
             )
         } else if growth.bytes > limit {
-            format!(
-                "these changes could take more metadata than the quota of {login} allows: send fewer at once"
-            )
+            format!("these changes could take more metadata than {login} may have: send fewer at once")
         } else if self.began_ms.is_some() && self.grown >= bound / 2 {
             let wait = format!("the metadata of {login} is being measured: try again shortly");
             return Err(Error::busy(wait, METADATA_RETRY_MS));
@@ -156,9 +181,9 @@ mod tests {
     #[test]
     fn writes_do_not_outrun_the_measurement_of_metadata() {
         let (mut meter, ann) = (HistoryMeter::default(), Login::parse("ann").unwrap());
-        let bound = metadata_bound_of(QUOTA);
+        let (bound, limits) = (metadata_bound_of(QUOTA), MetadataLimits { lease: QUOTA, disk_room: None });
         let admit = |meter: &mut HistoryMeter, bytes, is_new| {
-            meter.admit_metadata(&ann, QUOTA, MetadataGrowth { bytes, is_new }).err().map(|e| e.kind())
+            meter.admit_metadata(&ann, limits, MetadataGrowth { bytes, is_new }).err().map(|e| e.kind())
         };
         let weighed = |metadata| {
             let mut space = HistorySpace::default();
@@ -167,12 +192,34 @@ mod tests {
         };
         let (busy, full) = (Some(types::ErrorKind::Busy), Some(types::ErrorKind::Conflict));
         assert_eq!([admit(&mut meter, bound + 1, true), admit(&mut meter, bound / 8, true)], [full, None]);
-        assert!(meter.begin_for_metadata(QUOTA, 0));
+        assert!(meter.begin_for_metadata(limits, 0));
         assert_eq!([admit(&mut meter, bound / 2, true), admit(&mut meter, 1, true)], [None, busy]);
         assert!(meter.finish(weighed(bound), 0));
         assert_eq!([admit(&mut meter, 1, true), admit(&mut meter, 1, false)], [full, None]);
         meter.admit(&ann, 1).unwrap();
         assert!(!meter.finish(weighed(2 * bound), 0));
         assert_eq!(admit(&mut meter, 1, false), full);
+    }
+
+    #[test]
+    fn a_nearly_full_disk_stops_only_who_has_more_than_is_left() {
+        const LEAST: u64 = METADATA_BOUND_MIN;
+        let ann = Login::parse("ann").unwrap();
+        for (metadata, room, is_refused) in [
+            (4 * LEAST, 4 * LEAST, true),
+            (3 * LEAST, 4 * LEAST, false),
+            (LEAST, 1, true),
+            (LEAST - 1, 1, false),
+        ] {
+            let mut meter = HistoryMeter::default();
+            let limits = MetadataLimits { lease: u64::MAX, disk_room: Some(room) };
+            let growth = MetadataGrowth { bytes: LEAST / 2, is_new: true };
+            meter.admit_metadata(&ann, limits, growth).unwrap();
+            assert!(meter.begin_for_metadata(limits, 0));
+            meter.finish(Some(HistorySpace { metadata, ..HistorySpace::default() }), 0);
+            let refusal = meter.admit_metadata(&ann, limits, growth).err();
+            assert_eq!(refusal.map(|e| e.message().contains("nearly full")), is_refused.then_some(true));
+            meter.admit_metadata(&ann, MetadataLimits { disk_room: None, ..limits }, growth).unwrap();
+        }
     }
 }

@@ -203,6 +203,12 @@ impl Host {
         Headroom::of(space.free / 2, space.total) < Headroom::Everything
     }
 
+    /// The bytes that it can still store, once they are less than a tenth of its disk.
+    pub fn scarce_room(&self) -> Option<u64> {
+        let space = self.shared.log.space();
+        Headroom::scarce_room(space.free, space.total)
+    }
+
     /// Stops all groups and flushes their state, so that the next start has nothing to replay.
     #[boxed]
     pub async fn shutdown(&self) {

@@ -24,7 +24,7 @@ use super::audit::{AuditLog, actor};
 use super::core::Metaserver;
 use super::served::served;
 use crate::copier::Copier;
-use crate::history_meter::{HistoryMeter, bound_of, metadata_bound_of};
+use crate::history_meter::{HistoryMeter, MetadataLimits, bound_of, metadata_bound_of};
 use crate::limits::{HISTORY_PERSON_COUNT_MAX, HISTORY_SCAN_COUNT_MAX, HISTORY_WAIT, SURVEY_TIMEOUT};
 use crate::metadata_growth::MetadataGrowth;
 
@@ -46,7 +46,8 @@ impl Histories {
 
     /// Counts bytes that are uploaded to an owner's files, unless their history has reached its bound.
     pub(super) async fn admit(self: &Arc<Self>, owner: &str, slot: Slot, size: u64) -> Result<()> {
-        let Some((login, lease)) = self.lease_of(owner, slot)? else { return Ok(()) };
+        let Ok(Principal::User(login)) = Principal::parse(owner) else { return Ok(()) };
+        let Some(lease) = self.lease_of(&login, slot)? else { return Ok(()) };
         if self.with_meter(&login, |meter| meter.begin(lease, self.server.now_ms())) {
             self.measure_soon(login.clone()).await;
         }
@@ -60,21 +61,24 @@ impl Histories {
         slot: Slot,
         growth: MetadataGrowth,
     ) -> Result<()> {
-        if growth.bytes == 0 {
+        let Ok(Principal::User(login)) = Principal::parse(owner) else { return Ok(()) };
+        // A disk that has no room at all refuses everybody by itself.
+        let disk_room = self.server.host.scarce_room().filter(|room| growth.is_new && *room > 0);
+        let lease = self.lease_of(&login, slot)?;
+        if growth.bytes == 0 || (lease.is_none() && disk_room.is_none()) {
             return Ok(());
         }
-        let Some((login, lease)) = self.lease_of(owner, slot)? else { return Ok(()) };
-        if self.with_meter(&login, |meter| meter.begin_for_metadata(lease, self.server.now_ms())) {
+        let limits = MetadataLimits { lease: lease.unwrap_or(u64::MAX), disk_room };
+        if self.with_meter(&login, |meter| meter.begin_for_metadata(limits, self.server.now_ms())) {
             self.measure_soon(login.clone()).await;
         }
-        self.with_meter(&login, |meter| meter.admit_metadata(&login, lease, growth))
+        self.with_meter(&login, |meter| meter.admit_metadata(&login, limits, growth))
     }
 
-    /// An owner who has a quota, and the slot's part of it.
-    fn lease_of(&self, owner: &str, slot: Slot) -> Result<Option<(Login, u64)>> {
-        let Ok(Principal::User(login)) = Principal::parse(owner) else { return Ok(None) };
-        let lease = self.group_of(slot)?.read(|state| namespace::quota_lease(state, slot, &login))?;
-        Ok(lease.filter(|lease| lease.limit < u64::MAX).map(|lease| (login, lease.limit)))
+    /// A slot's part of a person's quota, if they have one.
+    fn lease_of(&self, login: &Login, slot: Slot) -> Result<Option<u64>> {
+        let lease = self.group_of(slot)?.read(|state| namespace::quota_lease(state, slot, login))?;
+        Ok(lease.map(|lease| lease.limit).filter(|limit| *limit < u64::MAX))
     }
 
     /// Starts the measurement that a meter has begun, and waits a little for it.

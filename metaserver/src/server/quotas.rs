@@ -57,6 +57,9 @@ impl Quotas {
             return self.server.propose(partition, command).await;
         };
         if login_slot(&login) == slot && self.quota_lease(partition, slot, &login)?.is_none() {
+            if self.server.host.scarce_room().is_some() {
+                self.histories.admit_metadata(owner, slot, MetadataGrowth::of(&command)).await?;
+            }
             return self.server.propose(partition, command).await;
         }
         if let Some(ops) = ops_of(&command).filter(|ops| !ends_upload(ops)) {

@@ -25,6 +25,11 @@ impl Headroom {
         }
     }
 
+    /// The bytes that can still be stored, once they are less than a tenth of the disk.
+    pub fn scarce_room(free: u64, total: u64) -> Option<u64> {
+        Some(free.saturating_sub(reserve(total))).filter(|room| *room < total / LOG_RESERVE_SHARE)
+    }
+
     /// The size of ballast to hold; `None` to leave it as it is. Dropping it turns a disk that other writers have
     /// filled into one that allows freeing, but no more.
     pub fn ballast(free: u64, total: u64) -> Option<u64> {
@@ -44,6 +49,20 @@ mod tests {
     use types::limits::GIB;
 
     use super::*;
+
+    #[test]
+    fn room_is_scarce_in_the_last_tenth_above_the_reserve() {
+        for (free, total, want) in [
+            (200, 1000, None),
+            (199, 1000, Some(99)),
+            (50, 1000, Some(0)),
+            (101 * GIB, 1000 * GIB, None),
+            (GIB + LOG_RESERVE_SIZE_MAX, 1000 * GIB, Some(GIB)),
+            (0, 0, None),
+        ] {
+            assert_eq!(Headroom::scarce_room(free, total), want, "{free} of {total}");
+        }
+    }
 
     #[test]
     fn dropping_the_ballast_allows_freeing_and_no_more() {
