@@ -49,6 +49,7 @@ impl Health {
         let mut health = Self::default();
         health.problems.extend(map.nodes.keys().filter_map(|id| node_problem(status, *id)));
         health.problems.extend(map.nodes.keys().flat_map(|id| meta_problems(status, *id)));
+        health.notes.extend(map.nodes.keys().flat_map(|id| meta_notes(status, *id)));
         health.problems.extend(groups::problems(status));
         health.problems.extend(clock_problems(status));
         health.problems.extend(map.nodes.keys().flat_map(|id| node_disk_problems(status, *id)));
@@ -310,6 +311,11 @@ pub fn meta_problems(status: &ClusterStatus, id: NodeId) -> Vec<String> {
     let store = (!last.store_problem.is_empty())
         .then(|| format!("the metadata store of node {id} {}", last.store_problem));
     store.into_iter().chain(silent).collect()
+}
+
+fn meta_notes(status: &ClusterStatus, id: NodeId) -> Vec<String> {
+    let last = status.nodes.get(&id).and_then(|node| node.last.as_ref());
+    last.iter().flat_map(|last| &last.store_notes).map(|note| format!("node {id}: {note}")).collect()
 }
 
 #[cfg(test)]

@@ -34,6 +34,7 @@ fn heartbeat(id: u8, native: SocketAddr) -> Heartbeat {
         disk_problems: Vec::new(),
         stamp: None,
         store_problem: String::new(),
+        store_notes: Vec::new(),
         partitions: (0..=2).map(|partition| report(PartitionId(partition), id == 1)).collect(),
         revoked_version: 0,
         syncing_slots: 0,

@@ -92,6 +92,11 @@ impl HistoryMeter {
         had_room && self.last.is_metadata_full()
     }
 
+    /// The number of entries and the bytes of metadata, if those have reached their bound.
+    pub fn excess(&self, limits: MetadataLimits) -> Option<(u64, u64)> {
+        (self.last.metadata >= self.metadata_bound(limits)).then_some((self.last.entries, self.last.metadata))
+    }
+
     /// Whether either bound is reached.
     pub fn is_full(&self) -> bool {
         self.last.is_full() || self.last.is_metadata_full()

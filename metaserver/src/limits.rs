@@ -414,6 +414,10 @@ pub const OP_METADATA_SIZE_MAX: u64 = 48 * KIB as u64;
 pub const ROW_OVERHEAD_SIZE: u64 = 512;
 /// When to repeat a write that has outrun the measurement of its owner's metadata.
 pub const METADATA_RETRY_MS: u32 = 200;
+/// How long the status names somebody after their metadata has stopped a write.
+pub const METADATA_NOTE_MS: u64 = 3600 * 1000;
+/// People whom a node names for that. Each heartbeat carries them.
+pub const METADATA_NOTE_COUNT_MAX: usize = 10;
 
 /// The largest ordinary batch fits every bound.
 const _: () = assert!(types::limits::BATCH_OP_COUNT_MAX as u64 * OP_METADATA_SIZE_MAX < METADATA_BOUND_MIN);

@@ -142,6 +142,14 @@ fn metadata_problems() {
     assert_eq!(meta_problems(&status, NodeId(2)), [""; 0], "a down node's last report is ignored");
 }
 
+#[test]
+fn what_fills_a_metadata_store_is_only_a_note() {
+    let mut status = status(3);
+    last(&mut status, 2).store_notes = vec!["much".to_owned()];
+    check(&status, &[]);
+    assert_eq!(Health::of(&status).notes, ["node 2: much"]);
+}
+
 /// Three nodes that all vote in the only partition; the first leads.
 fn three_voters() -> ClusterStatus {
     let mut status = status(3);

@@ -111,6 +111,8 @@ pub struct Heartbeat {
     pub stamp: Option<Stamp>,
     /// Description of any problem with its metadata store, or empty.
     pub store_problem: String,
+    /// What takes much of that store. It names people, so only those who may see totals get it.
+    pub store_notes: Vec<String>,
     /// State of each of its replicas.
     pub partitions: Vec<PartitionReport>,
     /// Version of its certificate revocation list.

@@ -62,6 +62,7 @@ fn reporting(node: u64, disks: &[(u32, DiskState)]) -> Heartbeat {
         disks: disks.iter().map(|(id, state)| (DiskId(*id), report(*state))).collect(),
         stamp: None,
         store_problem: String::new(),
+        store_notes: Vec::new(),
         partitions: Vec::new(),
         revoked_version: 0,
         syncing_slots: 0,

@@ -158,6 +158,7 @@ impl FailureDetector {
                 last.iter_mut().for_each(|own| self.refresh(own));
             }
             if authorize(caller.who(), Action::ViewTotals).is_err() {
+                last.iter_mut().for_each(|last| last.store_notes.clear());
                 for disk in last.iter_mut().flat_map(|last| last.disks.values_mut()) {
                     (disk.used_bytes, disk.free_bytes, disk.records) = (0, 0, 0);
                 }

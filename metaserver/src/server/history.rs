@@ -1,7 +1,7 @@
 //! Measures and bounds each person's history and metadata, and releases what is hidden for an administrator (I-WINDOW).
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use access::{Action, acting_node, authorize};
 use bytes::Bytes;
@@ -25,7 +25,10 @@ use super::core::Metaserver;
 use super::served::served;
 use crate::copier::Copier;
 use crate::history_meter::{HistoryMeter, MetadataLimits, bound_of, metadata_bound_of};
-use crate::limits::{HISTORY_PERSON_COUNT_MAX, HISTORY_SCAN_COUNT_MAX, HISTORY_WAIT, SURVEY_TIMEOUT};
+use crate::limits::{
+    HISTORY_PERSON_COUNT_MAX, HISTORY_SCAN_COUNT_MAX, HISTORY_WAIT, METADATA_NOTE_COUNT_MAX,
+    METADATA_NOTE_MS, SURVEY_TIMEOUT,
+};
 use crate::metadata_growth::MetadataGrowth;
 
 /// Keeps one person's history or metadata from filling everybody's disks.
@@ -35,13 +38,15 @@ pub(super) struct Histories {
     audit_log: Arc<AuditLog>,
     copier: Copier,
     meters: Mutex<BTreeMap<Login, HistoryMeter>>,
+    /// When each person's metadata last stopped a write, and what the status says of it.
+    refusals: Mutex<BTreeMap<Login, (u64, String)>>,
     scanning: Arc<Semaphore>,
 }
 
 impl Histories {
     pub(super) fn new(server: Arc<Metaserver>, audit_log: Arc<AuditLog>, copier: Copier) -> Self {
         let scanning = Arc::new(Semaphore::new(HISTORY_SCAN_COUNT_MAX));
-        Self { server, audit_log, copier, meters: Mutex::default(), scanning }
+        Self { server, audit_log, copier, meters: Mutex::default(), refusals: Mutex::default(), scanning }
     }
 
     /// Counts bytes that are uploaded to an owner's files, unless their history has reached its bound.
@@ -72,7 +77,35 @@ impl Histories {
         if self.with_meter(&login, |meter| meter.begin_for_metadata(limits, self.server.now_ms())) {
             self.measure_soon(login.clone()).await;
         }
-        self.with_meter(&login, |meter| meter.admit_metadata(&login, limits, growth))
+        let (admitted, excess) = self
+            .with_meter(&login, |meter| (meter.admit_metadata(&login, limits, growth), meter.excess(limits)));
+        if let Some(excess) = excess.filter(|_| admitted.is_err()) {
+            self.note_refusal(login, excess);
+        }
+        admitted
+    }
+
+    /// Names the people whose metadata has lately stopped a write.
+    pub(super) fn recent_refusals(&self) -> Vec<String> {
+        self.refusals().values().map(|(_, note)| note.clone()).collect()
+    }
+
+    fn note_refusal(&self, login: Login, (entries, bytes): (u64, u64)) {
+        let mut refusals = self.refusals();
+        if refusals.len() < METADATA_NOTE_COUNT_MAX || refusals.contains_key(&login) {
+            let note = format!(
+                "writes were refused in the last hour because {login} has {entries} entries with {:.1} MB of metadata: see \
+                 `cloudsync admin protection usage`",
+                bytes as f64 / 1e6
+            );
+            refusals.insert(login, (self.server.now_ms(), note));
+        }
+    }
+
+    fn refusals(&self) -> MutexGuard<'_, BTreeMap<Login, (u64, String)>> {
+        let (mut refusals, now_ms) = (self.refusals.lock().expect("lock poisoned"), self.server.now_ms());
+        refusals.retain(|_, (at_ms, _)| now_ms.saturating_sub(*at_ms) < METADATA_NOTE_MS);
+        refusals
     }
 
     /// A slot's part of a person's quota, if they have one.

@@ -98,6 +98,11 @@ impl MetaService {
         self.server().host.is_short_of_space()
     }
 
+    /// What takes much of the metadata store.
+    pub fn store_notes(&self) -> Vec<String> {
+        self.services.base.quotas.histories.recent_refusals()
+    }
+
     /// Status of the local replicas.
     pub fn partitions(&self) -> BTreeMap<PartitionId, GroupStatus> {
         status::partitions(self.server())

@@ -159,6 +159,7 @@ impl Reporter {
             disk_problems,
             stamp: meta.as_ref().map(|meta| meta.stamp()),
             store_problem: self.service.store_problem(),
+            store_notes: meta.as_ref().map(|meta| meta.store_notes()).unwrap_or_default(),
             partitions: meta.map(|meta| meta.partition_reports()).unwrap_or_default(),
             revoked_version: self.revoked_certificates.version(),
             syncing_slots: block.map_or(0, |block| block.syncing_slots()),

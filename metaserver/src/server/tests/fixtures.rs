@@ -143,6 +143,7 @@ pub fn heartbeat(id: u64) -> Heartbeat {
         disk_problems: Vec::new(),
         stamp: Some(Stamp { replica: replica(id), start: start(id), mark: 0 }),
         store_problem: String::new(),
+        store_notes: Vec::new(),
         partitions: Vec::new(),
         revoked_version: 0,
         syncing_slots: 0,

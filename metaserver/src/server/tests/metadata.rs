@@ -55,6 +55,8 @@ async fn copies_of_a_symbolic_link_stop_at_the_bound_until_they_are_purged() {
         }
     }
     assert_eq!(refusal.and_then(|e| e.code()), Some(ErrorCode::NoRoom));
+    let notes = cluster.0.server(1).store_notes();
+    assert!(notes.len() == 1 && notes[0].contains("because eve has"), "{notes:?}");
     let measure = async |name, id: NamespaceId| {
         cluster.administer(&MeasureHistory(login(name), id.slot())).await.unwrap()
     };
