@@ -414,6 +414,8 @@ pub const OP_METADATA_SIZE_MAX: u64 = 48 * KIB as u64;
 pub const ROW_OVERHEAD_SIZE: u64 = 512;
 /// When to repeat a write that has outrun the measurement of its owner's metadata.
 pub const METADATA_RETRY_MS: u32 = 200;
+/// From this many events on, the status says that an audit log may lose its oldest.
+pub const AUDIT_NOTE_COUNT_MIN: u64 = proto::audit_chain::AUDIT_YOUNG_COUNT_MAX / 2;
 /// How long the status names somebody after their metadata has stopped a write.
 pub const METADATA_NOTE_MS: u64 = 3600 * 1000;
 /// People whom a node names for that. Each heartbeat carries them.

@@ -95,8 +95,8 @@ pub use people::{
     remaining_quota, shared_link, standing,
 };
 pub use people::{
-    Erased, Hindsight, Trees, account_scopes, erased, erasure_steps, fetch_audit_chain, has_audit_surplus,
-    is_erased, is_link_paused, list_handouts, session_scope,
+    Erased, Hindsight, Trees, account_scopes, count_audit_events, erased, erasure_steps, fetch_audit_chain,
+    has_audit_surplus, is_erased, is_link_paused, list_handouts, session_scope,
 };
 pub use people::{
     affiliation, due_digests, fetch_inbox, fetch_rules, list_all_links, list_people, person, search_audit,

@@ -477,7 +477,7 @@ pub enum NamespaceCommand {
     NoteImport(NamespaceId, NoteChange),
     /// Applies a write as far as its author reaches the past and the closed folders that it names. Level 17.
     AsAccessor(crate::sharing::Accessor, Box<NamespaceCommand>),
-    /// Drops some of the oldest audit events up to this time, which an archive has. Level 17.
+    /// Drops some of the oldest audit events up to this time: an archive has them, or the disk is full of them. Level 17.
     TrimAudit(Millis),
 }
 

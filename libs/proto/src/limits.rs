@@ -104,7 +104,7 @@ pub const DRILL_AGE_MAX: Duration = Duration::from_secs(2 * 24 * 3600);
 pub const AUDIT_EVENT_COUNT_MAX: u64 = 1_000_000;
 /// It keeps all that are younger than this: a year, and a month to audit it. Older ones go only once an archive has them.
 pub const AUDIT_KEEP_TIME: Duration = Duration::from_secs(400 * 24 * 3600);
-/// But never more than this many, about 20 GB, so that audited requests cannot fill a meta node.
+/// A nearly full metadata disk keeps no more than this many, about 20 GB, so that audited requests cannot stop a meta node.
 pub const AUDIT_YOUNG_COUNT_MAX: u64 = 100_000_000;
 
 /// How long a program's lock lasts unless it is refreshed, and so how long a crashed program keeps others out.

@@ -8,7 +8,7 @@ use std::time::Duration;
 use access::{Action, Privilege, authorize};
 use net::Caller;
 use proto::archive::ControlArchive;
-use proto::audit_chain::AUDIT_KEEP_TIME;
+use proto::audit_chain::{AUDIT_KEEP_TIME, AUDIT_YOUNG_COUNT_MAX};
 use proto::command::{NamespaceCommand, RootCommand};
 use proto::map::ROOT;
 use proto::retention::{
@@ -66,6 +66,9 @@ impl Pruner {
             if self.has_purged.swap(false, Ordering::Relaxed) || wants_release {
                 self.erase_purged(wants_release).await;
             }
+            if let Err(e) = self.shed_audit().await {
+                debug!("the audit log will be shortened later: {e}");
+            }
             let now = self.server.clocks();
             if now.0.saturating_sub(last_check) < period {
                 continue;
@@ -106,6 +109,25 @@ impl Pruner {
         while has_surplus(until)? {
             let () = self.server.propose(group.id(), NamespaceCommand::TrimAudit(until)).await?;
             env::time::sleep(EXPIRY_PAUSE).await;
+        }
+        Ok(())
+    }
+
+    /// Drops the oldest events of an enormous audit log, archived or not, rather than let it stop all writes.
+    async fn shed_audit(&self) -> Result<()> {
+        if self.server.host.scarce_room().is_none() {
+            return Ok(());
+        }
+        for group in self.server.led_trees() {
+            let count = || group.read(|state| namespace::count_audit_events(state));
+            let before = count()?;
+            while count()? > AUDIT_YOUNG_COUNT_MAX && !self.server.is_retired() {
+                let () =
+                    self.server.propose(group.id(), NamespaceCommand::TrimAudit(Millis(u64::MAX))).await?;
+            }
+            if before > AUDIT_YOUNG_COUNT_MAX {
+                warn!(partition = %group.id(), before, "the metadata disk is nearly full, so the oldest audit entries were dropped");
+            }
         }
         Ok(())
     }

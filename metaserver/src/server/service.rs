@@ -100,7 +100,7 @@ impl MetaService {
 
     /// What takes much of the metadata store.
     pub fn store_notes(&self) -> Vec<String> {
-        self.services.base.quotas.histories.recent_refusals()
+        [self.services.base.quotas.histories.recent_refusals(), status::audit_notes(self.server())].concat()
     }
 
     /// Status of the local replicas.

@@ -1,14 +1,17 @@
 //! Status reporting for this node's partitions.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
+use proto::audit_chain::AUDIT_YOUNG_COUNT_MAX;
 use proto::backup::BackupStatus;
 use proto::cluster::PartitionReport;
-use raft::GroupStatus;
+use raft::{Group, GroupStatus};
 use types::{FeatureLevel, PartitionId};
 
 use super::core::Metaserver;
+use crate::limits::AUDIT_NOTE_COUNT_MIN;
 
 /// The state of what protects the data. Only the root leader has the optional parts.
 #[derive(Clone, Debug, Default)]
@@ -82,6 +85,21 @@ pub(super) fn partition_reports(server: &Metaserver) -> Vec<PartitionReport> {
         })
     };
     ids.filter_map(report).collect()
+}
+
+/// Warns of the audit logs that this node leads and that grow towards what a nearly full disk keeps.
+pub(super) fn audit_notes(server: &Metaserver) -> Vec<String> {
+    let note = |group: &Group| {
+        let count = group.read(|state| tree::namespace::count_audit_events(state)).ok()?;
+        (count >= AUDIT_NOTE_COUNT_MIN).then(|| {
+            format!(
+                "partition {} has {count} audit entries, and those beyond {AUDIT_YOUNG_COUNT_MAX} are dropped whenever the \
+                 metadata disk is nearly full: keep room on it, set up an archive, or export the log",
+                group.id()
+            )
+        })
+    };
+    server.led_trees().iter().map(Arc::as_ref).filter_map(note).collect()
 }
 
 /// The jobs that the root leader is driving.

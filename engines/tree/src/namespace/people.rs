@@ -58,8 +58,8 @@ pub(super) use access::{copy_access, keep_access, move_reach};
 pub use access::{grants, list_access, list_reach, quota, remaining_quota};
 pub use account::{Account, account, find_tenant, list_accounts};
 pub use audit::{
-    append_audit_event, deliver_audit_event, fetch_audit_chain, has_audit_surplus, list_audit_events,
-    search_audit, trim_audit,
+    append_audit_event, count_audit_events, deliver_audit_event, fetch_audit_chain, has_audit_surplus,
+    list_audit_events, search_audit, trim_audit,
 };
 pub use carry::{Erased, Hindsight, Trees, carry, erased};
 use deeds::Step;

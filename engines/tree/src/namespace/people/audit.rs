@@ -47,6 +47,14 @@ pub fn trim_audit(draft: &mut Draft<'_>, until: Millis) -> Result<(), Failure> {
     Ok(evict(draft, events, count)?)
 }
 
+/// How many events the log has.
+pub fn count_audit_events(state: &dyn Read) -> Result<u64> {
+    client_read(|| {
+        let events: AuditRangeRow = load(state, &key::of_audit_range())?.unwrap_or_default();
+        Ok(events.next - events.first)
+    })
+}
+
 /// Whether [`trim_audit`] would drop any.
 pub fn has_audit_surplus(state: &dyn Read, until: Millis) -> Result<bool> {
     client_read(|| Ok(surplus_until(state, until, 1)?.1 > 0))
@@ -79,7 +87,7 @@ fn evict(draft: &mut Draft<'_>, events: AuditRangeRow, count: u64) -> Result<(),
 }
 
 /// How many events make way for a new one: at most two, so that the log shrinks again after a busy year. From level 17,
-/// age alone evicts none: that is left to [`trim_audit`].
+/// none does: that is left to [`trim_audit`].
 fn count_expired(draft: &Draft<'_>, events: &AuditRangeRow, now: Millis) -> Result<u64, Halt> {
     let count = events.next - events.first + 1;
     let surplus = count.saturating_sub(AUDIT_EVENT_COUNT_MAX);
@@ -87,7 +95,7 @@ fn count_expired(draft: &Draft<'_>, events: &AuditRangeRow, now: Millis) -> Resu
         return Ok(surplus.min(1));
     }
     if draft.at.level >= LEVEL_NEWEST {
-        return Ok(count.saturating_sub(AUDIT_YOUNG_COUNT_MAX).min(2));
+        return Ok(0);
     }
     for expired in 0..surplus.min(2) {
         let oldest: Option<AuditEvent> = load(draft, &key::of_audit_event(events.first + expired))?;
@@ -192,6 +200,7 @@ mod tests {
             assert_eq!(has_audit_surplus(&draft, Millis(until)), Ok(want > 0));
             trim_audit(&mut draft, Millis(until)).unwrap();
             assert_eq!(has_audit_surplus(&draft, Millis(until)), Ok(false));
+            assert_eq!(count_audit_events(&draft), Ok(AUDIT_EVENT_COUNT_MAX + surplus - want));
             let page = ChainPage { more: true, ..fetch_audit_chain(&draft, 0).unwrap() };
             assert_eq!((page.range.0, page.events[0].0), (want, want));
             ChainCheck::begin(&page, None).unwrap().add(&page).unwrap();

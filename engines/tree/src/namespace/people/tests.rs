@@ -561,7 +561,7 @@ fn the_audit_log_keeps_what_is_young_and_shrinks_again() {
         (16, AUDIT_YOUNG_COUNT_MAX, 1000, 1),
         (15, AUDIT_EVENT_COUNT_MAX, 1000, 1),
         (17, AUDIT_EVENT_COUNT_MAX + 5, old, 0),
-        (17, AUDIT_YOUNG_COUNT_MAX, 1000, 1),
+        (17, AUDIT_YOUNG_COUNT_MAX, 1000, 0),
     ] {
         let mut bench = Bench::at_level(level);
         let home = bench.create("ann").unwrap().home.unwrap();
