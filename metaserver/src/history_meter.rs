@@ -221,7 +221,9 @@ mod tests {
             let growth = MetadataGrowth { bytes: LEAST / 2, is_new: true };
             meter.admit_metadata(&ann, limits, growth).unwrap();
             assert!(meter.begin_for_metadata(limits, 0));
-            meter.finish(Some(HistorySpace { metadata, ..HistorySpace::default() }), 0);
+            let mut found = HistorySpace::default();
+            (found.entries, found.metadata) = (1, metadata);
+            meter.finish(Some(found), 0);
             let refusal = meter.admit_metadata(&ann, limits, growth).err();
             assert_eq!(refusal.map(|e| e.message().contains("nearly full")), is_refused.then_some(true));
             meter.admit_metadata(&ann, MetadataLimits { disk_room: None, ..limits }, growth).unwrap();
