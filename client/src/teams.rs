@@ -5,7 +5,7 @@ use proto::drive::Locate;
 use proto::namespace::{FetchNamespace, Freshness, View};
 use proto::roster::{AccountKind, CreateOwner, CreateServiceKey, GatherHome, GiveFolder, folded};
 use proto::shares::{AccessRole, ChangeAccess, ReachedNamespace};
-use types::{Error, ErrorKind, Login, NamespaceId, Principal, Result, TenantId};
+use types::{Error, ErrorCode, ErrorKind, Login, NamespaceId, Principal, Result, TenantId, reason};
 
 use crate::cluster::Cluster;
 use crate::limits::DERIVED_NAME_TRY_COUNT_MAX;
@@ -88,8 +88,7 @@ impl Cluster {
                 })
                 .await?;
             let refused = |e: Error| {
-                e.context("the team folder stands, but lacks a member")
-                    .because(types::reason::team_lacks_member())
+                e.context("the team folder stands, but lacks a member").because(reason::team_lacks_member())
             };
             return changed
                 .results
@@ -189,17 +188,26 @@ impl Cluster {
         Ok(count)
     }
 
-    /// `Invalid` unless somebody can take over what this account owns. Administrators only.
+    /// `Invalid` unless somebody can take over what this account owns, and `Conflict` unless it fits their quota.
+    /// Administrators only.
     pub async fn check_successor(&self, login: &Login, heir: &Login) -> Result<Login> {
         let (own, next) = (self.fetch_person(login).await?, self.fetch_person(heir).await?);
         let is_member =
             next.profile.kind == AccountKind::Person && !next.is_guest && next.info.tenant == own.info.tenant;
-        match is_member && next.info.state == AccountState::Active && login != heir {
-            true => Ok(next.info.login),
-            false => {
-                Err(Error::invalid(format!("{heir} cannot take over: choose another member who can sign in"))
-                    .because(types::reason::unfit_successor(&heir)))
+        if !is_member || next.info.state != AccountState::Active || login == heir {
+            let text = format!("{heir} cannot take over: choose another member who can sign in");
+            return Err(Error::invalid(text).because(reason::unfit_successor(heir)));
+        }
+        if let Some(quota) = next.info.quota {
+            let free = quota.saturating_sub(self.stored_by(heir).await?);
+            let needed = self.stored_by(login).await?;
+            if needed > free {
+                let text =
+                    format!("the quota of {heir} leaves {free} bytes, and this needs {needed}: raise it");
+                let why = reason::successor_lacks_room(heir, &free, &needed);
+                return Err(Error::conflict(text).because(why).with_code(ErrorCode::NoRoom));
             }
         }
+        Ok(next.info.login)
     }
 }

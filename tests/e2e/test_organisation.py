@@ -88,6 +88,20 @@ def test_a_leaver_is_handed_over_in_one_step(module_cluster, boss, admin):
     assert eli.web.get("/Files of dee/project/inner/plan").text == "/project/inner/plan"
 
 
+@pytest.mark.slow
+def test_a_successor_without_room_is_refused_before_the_leaver_is_disabled(module_cluster, boss, admin):
+    leaver, heir = (Person.join(module_cluster, login) for login in ("leaver", "heir"))
+    expect(leaver.web.put("/report", b"x" * 3000), 200)
+    admin("admin", "user", "quota", "heir", "2999")
+    command = ("admin", "user", "hand-over", "leaver", "--to", "heir", "--yes")
+    assert "leaves 2999 bytes, and this needs 3000" in admin.refusal(*command)
+    expect(act(boss, "leaver", "hand_over", to="heir"), 507)
+    assert leaver.web.names("/") == ["report"]
+    admin("admin", "user", "quota", "heir", "4000")
+    admin(*command)
+    assert heir.web.names("/Files of leaver") == ["report"]
+
+
 def test_creating_something_twice_opens_nothing(module_cluster, boss, admin):
     ida, jon = (Person.join(module_cluster, login) for login in ("ida", "jon"))
     assert "typo" in admin.refusal("admin", "team", "create", "Legal", "--viewer", "typo")

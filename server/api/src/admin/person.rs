@@ -251,15 +251,6 @@ async fn hand_over(visitor: &Visitor, record: &PersonRecord, heir: &Login) -> Re
     let (cluster, login) = (&visitor.cluster, &record.info.login);
     let heir = cluster.check_successor(login, heir).await?;
     require_other(visitor, login)?;
-    if let Some(quota) = cluster.fetch_person(&heir).await?.info.quota {
-        let free = quota.saturating_sub(cluster.stored_by(&heir).await?);
-        let needed = cluster.stored_by(login).await?;
-        if needed > free {
-            let text = format!("the quota of {heir} leaves {free} bytes, and this needs {needed}");
-            let problem = Problem::new(Reason::NoRoom, format!("{text}: raise it. Nothing was changed"));
-            return Err(problem.because(reason::successor_lacks_room(&heir, &free, &needed)));
-        }
-    }
     if record.info.state == AccountState::Active {
         cluster.change_account(login, AccountChange::Disable).await?;
     }
