@@ -102,6 +102,19 @@ def test_a_successor_without_room_is_refused_before_the_leaver_is_disabled(modul
     assert heir.web.names("/Files of leaver") == ["report"]
 
 
+@pytest.mark.slow
+def test_a_copy_of_a_folder_without_room_leaves_nothing(module_cluster, admin):
+    person = Person.join(module_cluster, "copier")
+    person.web.mkdir("/folder")
+    for name in ("a", "b"):
+        expect(person.web.put(f"/folder/{name}", b"x" * 1000), 200)
+    admin("admin", "user", "quota", "copier", "3500")
+    assert "this needs 2000" in person.cli.refusal("cp", "-r", "/folder", "/copy")
+    [result] = person.web.change({"op": "copy", "path": "/folder", "to": "/copy"})
+    assert not result["ok"], result
+    assert person.web.names("/") == ["folder"]
+
+
 def test_creating_something_twice_opens_nothing(module_cluster, boss, admin):
     ida, jon = (Person.join(module_cluster, login) for login in ("ida", "jon"))
     assert "typo" in admin.refusal("admin", "team", "create", "Legal", "--viewer", "typo")

@@ -42,7 +42,8 @@ struct Made {
 }
 
 impl Drive {
-    /// Copies a folder to a path of `to` that must be free. A folder in it that is closed to the caller is left out.
+    /// Copies a folder to a path of `to` that must be free, and whose quota must have room for it.
+    /// A folder in it that is closed to the caller is left out.
     pub async fn copy_folder(&self, source: DriveEntry, to: &Drive, target: &Path) -> Result<Copied> {
         let top = source.path.clone();
         if self.top.id() == to.top.id() && target.is_within(&top) {
@@ -58,13 +59,14 @@ impl Drive {
             return Err(Error::exists(format!("{target} exists: choose another name"))
                 .because(types::reason::name_taken(&target)));
         }
-        let (closed, open): (Vec<_>, _) = self
+        let (closed, open): (Vec<_>, Vec<_>) = self
             .walk(source)
             .without_hidden()
             .collect()
             .await?
             .into_iter()
             .partition(|it| it.stored().is_closed());
+        check_room(&volume, &open).await?;
         // All folders come first, so that one which is refused leaves no file with the target's readers.
         let mut made = Vec::<Made>::new();
         for part in self.parts_of(open).await? {
@@ -90,21 +92,6 @@ impl Drive {
             }
         }
         Ok(Copied { top, count, failures, closed: closed.into_iter().map(|entry| entry.path).collect() })
-    }
-
-    /// Refuses a copy of a folder that the target's quota has no room for. Any other failure is left to the copy.
-    pub async fn check_room(&self, source: &Path, target: &Path) -> Result<()> {
-        let (Ok(Some(contents)), Ok((volume, _))) =
-            (self.contents(source).await, self.resolve_entry(target).await)
-        else {
-            return Ok(());
-        };
-        let (namespace, needed) = (volume.id(), contents.totals.bytes);
-        let room = volume.cluster().ask(namespace.slot(), &FetchQuota { namespace, wanted: 0 }).await;
-        match room.ok().and_then(|room| room.bytes) {
-            Some(left) if left < needed => Err(quota_exceeded(needed, left)),
-            _ => Ok(()),
-        }
     }
 
     /// Outer parts come first.
@@ -181,5 +168,19 @@ impl Drive {
         });
         results.extend(copies.buffer_unordered(COPY_FILE_COUNT_MAX).collect::<Vec<_>>().await);
         Ok(results)
+    }
+}
+
+/// Refuses files that a volume's quota has no room for. Any other failure is left to the copy.
+async fn check_room(volume: &Namespace, entries: &[DriveEntry]) -> Result<()> {
+    let files = entries.iter().filter(|entry| entry.kind() == EntryKind::File);
+    let (namespace, wanted) = (volume.id(), files.map(|file| file.stored().size).sum::<u64>());
+    if wanted == 0 {
+        return Ok(());
+    }
+    let room = volume.cluster().ask(namespace.slot(), &FetchQuota { namespace, wanted }).await;
+    match room.ok().and_then(|room| room.bytes) {
+        Some(left) if left < wanted => Err(quota_exceeded(wanted, left)),
+        _ => Ok(()),
     }
 }

@@ -92,7 +92,6 @@ async fn copy_one(
         let text = format!("{source} is a directory: to copy all of it, use -r");
         return Err(Failure::from(Error::invalid(text)));
     }
-    drive.check_room(source, &target).await?;
     let copied = drive.copy_folder(folder, drive, &target).await?;
     let failures = Vec::from_iter(copied.failures.iter().map(|e| e.message().to_owned()));
     let closed = Vec::from_iter(copied.closed.iter().map(Path::to_string));
