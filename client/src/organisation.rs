@@ -228,6 +228,7 @@ impl Cluster {
             all.disabled.extend(report.disabled);
             all.problems.extend(report.problems);
             all.warnings.extend(report.warnings);
+            all.values.extend(report.values);
         }
         Ok(all)
     }

@@ -10,6 +10,8 @@ mod plan;
 mod steps;
 mod table;
 
-pub use entries::{KnownRoster, Roster, RosterGroup, RosterPerson, RosterReport, RosterScope};
+pub use entries::{
+    KnownRoster, Roster, RosterChange, RosterGroup, RosterPerson, RosterReport, RosterScope, RosterValues,
+};
 pub use plan::RosterPlan;
 pub use table::{from_csv, to_csv};

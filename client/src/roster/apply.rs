@@ -76,7 +76,8 @@ impl Cluster {
             let applied =
                 Vec::from_iter(steps.iter().map(|step| self.apply_person(tenant, step.entry.clone())));
             let applied: Vec<_> = stream::iter(applied).buffered(width).collect().await;
-            for (PersonStep { entry, place, disables, is_silent }, done) in steps.into_iter().zip(applied) {
+            for (PersonStep { entry, place, disables, is_silent, .. }, done) in steps.into_iter().zip(applied)
+            {
                 let Some((login, password)) = report.note(done, &place) else { continue };
                 principals.insert(entry.source.id, Principal::User(login.clone()));
                 match (entry.is_new, disables) {

@@ -98,6 +98,30 @@ pub struct KnownRoster {
     pub groups: Vec<(GroupName, GroupProfile, Vec<GroupMember>)>,
 }
 
+/// What a directory can set in an account.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RosterValues {
+    /// Display name.
+    pub name: String,
+    /// May be empty.
+    pub email: String,
+    /// In bytes; `None` for no limit.
+    pub quota: Option<u64>,
+    /// They can sign in.
+    pub is_active: bool,
+}
+
+/// An account before and after its entry is applied.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RosterChange {
+    /// For a new account, the first that would be tried.
+    pub login: Login,
+    /// `None` for a new account.
+    pub old: Option<RosterValues>,
+    /// With the old values where the entry has none.
+    pub new: RosterValues,
+}
+
 /// What was done.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
@@ -114,6 +138,8 @@ pub struct RosterReport {
     pub problems: Vec<Error>,
     /// What was done as it was asked for, but may be a mistake.
     pub warnings: Vec<String>,
+    /// Only in a preview: the values of each account that is created, changed or disabled.
+    pub values: Vec<RosterChange>,
 }
 
 impl RosterReport {

@@ -78,6 +78,7 @@ impl RosterPlan {
             groups: self.groups.iter().map(|step| step.entry.group.clone()).collect(),
             problems: self.problems.clone(),
             warnings: self.warnings.clone(),
+            values: self.people.iter().filter(|step| !step.is_silent).map(PersonStep::change).collect(),
         }
     }
 
@@ -235,6 +236,7 @@ impl RosterPlan {
                 place,
                 disables: false,
                 is_silent: false,
+                old: None,
             }));
         };
         let (info, old) = (&record.info, self.source(record));
@@ -256,7 +258,13 @@ impl RosterPlan {
             is_list && is_same && !disables && (is_disabled || info.state == AccountState::Active);
         let entry =
             PersonEntry { login: info.login.clone(), is_new: false, user_name, name, email, quota, source };
-        self.people.push(PersonStep { entry, place, disables, is_silent });
+        self.people.push(PersonStep {
+            entry,
+            place,
+            disables,
+            is_silent,
+            old: Some(Box::new(record.clone())),
+        });
     }
 
     fn add_leaver(&mut self, record: &PersonRecord, is_gone: bool) {
@@ -273,7 +281,8 @@ impl RosterPlan {
         let user_name = record.user_name().to_owned();
         let (place, login, name, email) = (user_name.clone(), info.login, info.name, info.email);
         let entry = PersonEntry { login, is_new: false, user_name, name, email, quota: None, source };
-        self.people.push(PersonStep { entry, place, disables, is_silent: false });
+        let old = Some(Box::new(record.clone()));
+        self.people.push(PersonStep { entry, place, disables, is_silent: false, old });
     }
 
     /// Returns how many memberships the directory has granted, and how many of them end.

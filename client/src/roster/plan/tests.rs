@@ -178,6 +178,27 @@ fn a_list_tells_somebody_who_returns_from_their_namesake() {
 }
 
 #[test]
+fn a_preview_has_the_values_before_and_after() {
+    let mut list =
+        Roster { feed: DirectoryFeed::List, scope: RosterScope::Changes, ..directory("1=ann 2=bob") };
+    (list.people[0].name, list.people[0].email) = ("Ann Lee".to_owned(), String::new());
+    let mut ann = account(Login::parse("ann").unwrap(), "ann@x.org");
+    ann.info.quota = Some(5);
+    let known = KnownRoster { people: vec![ann], ..Default::default() };
+    let values = RosterPlan::new(&list, &known).unwrap().preview().values;
+    let shown = |it: &crate::roster::RosterValues| {
+        format!("{}, {}, {:?}, {}", it.name, it.email, it.quota, it.is_active)
+    };
+    let lines =
+        values.iter().map(|it| format!("{}: {:?} {}", it.login, it.old.as_ref().map(shown), shown(&it.new)));
+    let want = [
+        r#"ann: Some(", ann@x.org, Some(5), true") Ann Lee, ann@x.org, Some(5), true"#,
+        "bob: None , 2@x.org, None, true",
+    ];
+    assert_eq!(Vec::from_iter(lines), want);
+}
+
+#[test]
 fn an_address_that_could_be_a_mistake_is_named() {
     let plan = |name: &str, accounts: &[(&str, &str, &str)]| {
         let mut list = Roster { feed: DirectoryFeed::List, ..directory("1=ann") };

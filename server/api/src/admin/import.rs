@@ -1,15 +1,12 @@
 //! Imports an account list, and welcomes its people by email.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use axum::Json;
 use axum::body::Body;
 use axum::extract::State;
-use client::roster::{Roster, RosterPerson, RosterReport, RosterScope, from_csv};
+use client::roster::{RosterChange, RosterScope, RosterValues, from_csv};
 use http::{HeaderMap, header};
-use proto::accounts::AccountState;
-use proto::roster::{PersonRecord, folded};
 use serde::{Deserialize, Serialize};
 use types::{Login, decode_text_file, reason};
 use utoipa::{IntoParams, ToSchema};
@@ -66,26 +63,11 @@ pub struct ListedChange {
     new: ListedValues,
 }
 
-impl ListedChange {
-    fn creating(login: &Login, line: &RosterPerson) -> Self {
-        let (name, email) = (line.name.clone(), line.email.clone());
-        let new = ListedValues { name, email, quota: line.quota, is_active: true };
-        Self { login: login.to_string(), old: None, new }
-    }
-
-    fn updating(record: &PersonRecord, line: &RosterPerson) -> Self {
-        let (info, is_active) = (&record.info, record.info.state == AccountState::Active);
-        // An empty cell leaves the value as it is.
-        let kept = |new: &str, old: &str| (if new.is_empty() { old } else { new }).to_owned();
-        let new = ListedValues {
-            name: kept(&line.name, &info.name),
-            email: kept(&line.email, &info.email),
-            quota: line.quota.or(info.quota),
-            is_active: !line.is_disabled && (is_active || record.profile.is_disabled_by_source),
-        };
-        let old =
-            ListedValues { name: info.name.clone(), email: info.email.clone(), quota: info.quota, is_active };
-        Self { login: info.login.to_string(), old: Some(old), new }
+impl From<RosterChange> for ListedChange {
+    fn from(RosterChange { login, old, new }: RosterChange) -> Self {
+        let listed =
+            |RosterValues { name, email, quota, is_active }| ListedValues { name, email, quota, is_active };
+        Self { login: login.to_string(), old: old.map(listed), new: listed(new) }
     }
 }
 
@@ -147,13 +129,6 @@ pub async fn import(
         if params.apply && params.welcome {
             visitor.cluster.welcome_created(&mut report).await;
         }
-        let values = match params.apply {
-            true => Vec::new(),
-            false => {
-                let logins = [&report.changed[..], &report.disabled[..]].concat();
-                compare(&rosters, &report, &visitor.cluster.fetch_people(&logins).await?)
-            }
-        };
         let texts = |logins: Vec<Login>| Vec::from_iter(logins.iter().map(Login::to_string));
         let problems = Vec::from_iter(report.problems.iter().map(|e| e.message().to_owned()));
         let created = report.created.into_iter();
@@ -165,34 +140,8 @@ pub async fn import(
             disabled: texts(report.disabled),
             problems,
             warnings: report.warnings,
-            values,
+            values: report.values.into_iter().map(ListedChange::from).collect(),
         }))
     });
     task.await.map_err(|_| Problem::new(Reason::Unavailable, "the import was interrupted: repeat it"))?
-}
-
-/// Pairs each line with the account that it creates, or with the one of `records` that it changes.
-fn compare(rosters: &[Roster], report: &RosterReport, records: &[PersonRecord]) -> Vec<ListedChange> {
-    let created = BTreeSet::from_iter(report.created.iter().map(|(login, _)| login));
-    let named =
-        BTreeMap::from_iter(records.iter().flat_map(|record| {
-            [(record.info.login.to_string(), record), (folded(record.user_name()), record)]
-        }));
-    // Somebody who was renamed here is still listed under their first name, with which the list's id for them begins.
-    let renamed = BTreeMap::from_iter(
-        records
-            .iter()
-            .filter_map(|record| Some((record.profile.source.as_ref()?.id.lines().next()?, record))),
-    );
-    let change = |line: &RosterPerson| {
-        let (name, login) = (folded(&line.user_name), Login::derived(&line.user_name, 0));
-        let former = renamed
-            .get(name.as_str())
-            .filter(|record| line.email.is_empty() || record.info.email.eq_ignore_ascii_case(&line.email));
-        match named.get(&name).or(former) {
-            Some(record) => Some(ListedChange::updating(record, line)),
-            None => created.contains(&login).then(|| ListedChange::creating(&login, line)),
-        }
-    };
-    rosters.iter().flat_map(|roster| &roster.people).filter_map(change).collect()
 }
