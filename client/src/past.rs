@@ -52,6 +52,14 @@ pub struct PastRestored {
     pub failures: Vec<Error>,
 }
 
+/// A directory at that time.
+struct PastDir {
+    inode: InodeId,
+    entries: Vec<Entry>,
+    /// The names of the files that were replaced since, and have left the trash.
+    lost: Vec<String>,
+}
+
 impl Past {
     /// Opens the view of a namespace and its nested shared folders at a given time. `NotFound` if a journal no longer
     /// reaches back that far; `Invalid` if too much has changed since. Before the caller's access, it shows what they were given.
@@ -102,7 +110,7 @@ impl Past {
     /// Lists a folder as it was, by name; `NotFound` if it did not exist.
     pub async fn list(&mut self, path: &Path) -> Result<Vec<Entry>> {
         let dir = self.find_dir(path).await?;
-        let entries = self.list_dir(dir).await?;
+        let entries = self.list_dir(dir).await?.entries;
         Ok(entries.into_iter().map(|entry| one_tree::as_stored(entry, &self.volumes)).collect())
     }
 
@@ -130,13 +138,22 @@ impl Past {
         Ok(dirs)
     }
 
-    async fn list_dir(&mut self, dir: InodeId) -> Result<Vec<Entry>> {
-        let previous = self.past_entries(dir).await?;
+    async fn list_dir(&mut self, inode: InodeId) -> Result<PastDir> {
+        let previous = self.past_entries(inode).await?;
+        let names = Vec::from_iter(previous.keys().cloned());
         let known = stream::iter(previous).map(|(name, previous)| self.resolve(name, previous));
         let known: Vec<Option<Entry>> = known.buffered(PAST_LOOKUP_COUNT_MAX).try_collect().await?;
-        let entries: Vec<Entry> = known.into_iter().flatten().collect();
-        entries.iter().for_each(|entry| self.since.note(dir, &entry.name, entry.inode));
-        Ok(entries)
+        let mut dir = PastDir { inode, entries: Vec::new(), lost: Vec::new() };
+        for (name, entry) in names.into_iter().zip(known) {
+            match entry {
+                Some(entry) => {
+                    self.since.note(inode, &entry.name, entry.inode);
+                    dir.entries.push(entry);
+                }
+                None => dir.lost.push(name),
+            }
+        }
+        Ok(dir)
     }
 
     /// Resolves a past entry in full; `None` if it has been purged.
@@ -243,11 +260,10 @@ impl Past {
     /// except that a file occupying the name of a restored one moves to the trash. A received folder's content is
     /// restored only if it is named, since that changes it for all its members.
     pub async fn restore(&mut self, folder: &Path, names: &[Name]) -> Result<Vec<Result<()>>> {
-        let (dir, entries) = self.prepare(folder).await?;
+        let dir = self.prepare(folder).await?;
         let (mut left, mut done) = (PAST_ENTRY_COUNT_MAX, Vec::new());
         for name in names {
-            let entry = entries.iter().find(|entry| entry.name == name.as_str()).cloned();
-            let result = self.restore_named((dir, entry), folder.join(name.clone())?, &mut left).await;
+            let result = self.restore_named(&dir, folder.join(name.clone())?, &mut left).await;
             let first = std::mem::take(&mut self.restored).failures.into_iter().next();
             done.push(first.map_or(result, Err));
         }
@@ -258,10 +274,8 @@ impl Past {
     pub async fn restore_path(&mut self, folder: &Path, name: Option<&Name>) -> Result<PastRestored> {
         let result = match name {
             Some(name) => {
-                let (dir, entries) = self.prepare(folder).await?;
-                let entry = entries.into_iter().find(|entry| entry.name == name.as_str());
-                let mut left = PAST_ENTRY_COUNT_MAX;
-                self.restore_named((dir, entry), folder.join(name.clone())?, &mut left).await
+                let (dir, mut left) = (self.prepare(folder).await?, PAST_ENTRY_COUNT_MAX);
+                self.restore_named(&dir, folder.join(name.clone())?, &mut left).await
             }
             None => self.restore_all(folder).await,
         };
@@ -274,23 +288,21 @@ impl Past {
     }
 
     async fn restore_all(&mut self, folder: &Path) -> Result<()> {
-        let (dir, mut entries) = self.prepare(folder).await?;
+        let mut dir = self.prepare(folder).await?;
         // Resolved conflicts stay resolved.
-        entries.retain(|entry| entry.name != HIDDEN_DIR);
+        dir.entries.retain(|entry| entry.name != HIDDEN_DIR);
         let mut left = PAST_ENTRY_COUNT_MAX;
-        self.restore_children((dir, entries), folder, &mut left).await
+        self.restore_children(dir, folder, &mut left).await
     }
 
     /// An entry that is refused is noted, and stops no other. It fails only if the others would fail too.
-    async fn restore_children(
-        &mut self,
-        (dir, entries): (InodeId, Vec<Entry>),
-        folder: &Path,
-        left: &mut usize,
-    ) -> Result<()> {
-        for entry in entries {
+    async fn restore_children(&mut self, dir: PastDir, folder: &Path, left: &mut usize) -> Result<()> {
+        for name in &dir.lost {
+            self.restored.failures.push(replaced_for_good(&folder.join(Name::parse(name)?)?));
+        }
+        for entry in dir.entries {
             let target = folder.join(Name::parse(&entry.name)?)?;
-            let result = self.restore_entry((dir, entry), target.clone(), left).await;
+            let result = self.restore_entry((dir.inode, entry), target.clone(), left).await;
             match result {
                 Err(e) if e.is_transient() || *left == 0 => return Err(e),
                 Err(e) => self.restored.failures.push(e.context(target)),
@@ -300,15 +312,15 @@ impl Past {
         Ok(())
     }
 
-    async fn restore_named(
-        &mut self,
-        (dir, entry): (InodeId, Option<Entry>),
-        target: Path,
-        left: &mut usize,
-    ) -> Result<()> {
+    async fn restore_named(&mut self, dir: &PastDir, target: Path, left: &mut usize) -> Result<()> {
+        let name = target.names().last().map_or("", |name| name.as_str());
+        if dir.lost.iter().any(|lost| lost == name) {
+            return Err(replaced_for_good(&target));
+        }
+        let entry = dir.entries.iter().find(|entry| entry.name == name).cloned();
         if let Some(entry) = entry {
             let is_received = !entry.is_dir() && entry.mount().is_some();
-            self.restore_entry((dir, entry), target.clone(), left).await?;
+            self.restore_entry((dir.inode, entry), target.clone(), left).await?;
             if !is_received {
                 return Ok(());
             }
@@ -316,7 +328,6 @@ impl Past {
             // A received folder is older than its place in this drive.
             let mount = self.drive.stat(&target).await?.and_then(|now| now.stored().mount());
             if mount.is_none_or(|id| self.volumes.get(id).is_some()) {
-                let name = target.names().last().map_or("", |name| name.as_str());
                 return Err(Error::not_found(format!("there was no {name} at that time")));
             }
         }
@@ -327,18 +338,18 @@ impl Past {
         result
     }
 
-    /// Makes a folder exist again, and returns its directory and entries at that time.
-    async fn prepare(&mut self, folder: &Path) -> Result<(InodeId, Vec<Entry>)> {
+    /// Makes a folder exist again, and returns it as it was.
+    async fn prepare(&mut self, folder: &Path) -> Result<PastDir> {
         let (mut dir, mut path) = (self.root(), Path::root());
         for (inner, name) in self.find_dirs(folder).await?.into_iter().zip(folder.names()) {
             (dir, path) = (inner, path.join(name.clone())?);
             self.check_stands_for(&path, dir)?;
         }
-        let entries = self.list_dir(dir).await?;
+        let listed = self.list_dir(dir).await?;
         if !folder.is_root() {
             self.mkdir(folder).await?;
         }
-        Ok((dir, entries))
+        Ok(listed)
     }
 
     fn restore_entry<'a>(
@@ -382,7 +393,7 @@ impl Past {
                 self.check_stands_for(&target, entry.inode)?;
                 self.mkdir(&target).await?;
                 let children = self.list_dir(entry.inode).await?;
-                return self.restore_children((entry.inode, children), &target, left).await;
+                return self.restore_children(children, &target, left).await;
             }
             let now = self.drive.stat(&target).await?;
             if now.is_some_and(|now| now.stored().version == entry.version) {
@@ -514,6 +525,10 @@ pub(crate) async fn last_until(
         }
     }
     Ok(low)
+}
+
+fn replaced_for_good(path: &Path) -> Error {
+    Error::not_found(format!("{path} was replaced, and the earlier file is no longer in the trash"))
 }
 
 /// An entry that has left the drive looks as if it had been removed, but is not in its trash.

@@ -119,3 +119,17 @@ def test_a_received_folder_is_restored_by_its_name_to_how_it_was_given(people, t
     assert ann.cli("cat", f"{top}/f").text == "edited by Bob", "only a received folder that is named is entered"
     bob.cli("restore", top, "--ago", "1h")
     assert ann.cli("cat", f"{top}/f").text == "given"
+
+
+def test_a_replaced_file_that_has_left_the_trash_is_named(people, top):
+    ann, bob, _ = people
+    for name in ("lost", "edited"):
+        put(ann, f"{top}/{name}", "given")
+    give(ann, top, bob)
+    for name in ("new", "edited"):
+        put(ann, f"{top}/{name}", "later")
+    ann.cli("mv", "-f", f"{top}/new", f"{top}/lost")
+    ann.cli("trash", "empty", top, "--yes")
+    for path in (top, f"{top}/lost"):
+        assert "lost was replaced" in bob.cli.refusal("restore", path, "--ago", "1h")
+    assert [ann.cli("cat", f"{top}/{name}").text for name in ("lost", "edited")] == ["later", "given"]
