@@ -104,7 +104,7 @@ def test_a_versioned_bucket_is_rewound(cluster):
     after, history = objects(), versions()
 
     rewind = ann.with_options("--namespace", bucket, "rewind")
-    assert "1 hidden by a delete marker" in rewind("--to", then, "--dry-run")
+    assert "1 deleted, as it was not there then" in rewind("--to", then, "--dry-run")
     assert rewind.json("/d", "--to", then, "--dry-run")["changes"] == 1
     job = rewind.json("--to", then, "--yes")
     assert (objects(), versions() > history) == (before, True)

@@ -24,11 +24,11 @@ const EFFECTS: [&str; 8] = [
     "cannot be brought back",
 ];
 
-/// The same in a bucket, which has delete markers instead of a trash.
+/// The same in a bucket, which has no trash.
 const BUCKET_EFFECTS: [&str; 8] = {
     let mut effects = EFFECTS;
     effects[RewindAction::Restore as usize] = "back from being deleted";
-    effects[RewindAction::Trash as usize] = "hidden by a delete marker";
+    effects[RewindAction::Trash as usize] = "deleted, as it was not there then";
     effects
 };
 
