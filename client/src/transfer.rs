@@ -106,7 +106,7 @@ pub struct TreeReport {
     pub bytes: u64,
     /// The changes found by a dry run; otherwise empty.
     pub items: Vec<Item>,
-    /// Entries skipped without counting as failures, such as sockets and CloudSync's data directories.
+    /// Entries skipped without counting as failures, since they hold nothing to keep: sockets and partial downloads.
     pub skipped: Vec<(PathBuf, &'static str)>,
     /// Failed entries by local path, with their errors; see [`TreeReport::fail`].
     pub failures: Vec<(PathBuf, Error)>,

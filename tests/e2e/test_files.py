@@ -168,7 +168,8 @@ def test_put_skips_a_data_directory(running_cluster, admin, work):
     write(work / "home/data/SUPER.a", (running_cluster.data / "disk1/SUPER.a").read_bytes())
     put = admin.attempt("put", "home", "/home")
     assert "a CloudSync data directory" in put, "a CloudSync data directory is skipped with a message"
-    assert put, "skipping it does not fail the put"
+    assert (put.code, admin("cat", "/home/f").text) == (1, "mine"), "the put fails, and stores the rest"
+    assert admin("put", "--exclude", "data", "home", "/home"), "unless it is excluded"
     assert "does not exist" in admin.refusal("stat", "/home/data"), "the data directory is not stored"
 
 

@@ -209,7 +209,9 @@ pub(super) fn examine(
 ) -> Result<Found> {
     let link = match metadata.kind {
         FileKind::File => String::new(),
-        FileKind::Dir if is_data_dir(disk, &path) => return Ok(Found::Skipped("a CloudSync data directory")),
+        FileKind::Dir if is_data_dir(disk, &path) => {
+            return Err(Error::invalid("it is a CloudSync data directory, which is not stored: exclude it"));
+        }
         FileKind::Dir => String::new(),
         FileKind::Symlink => link_text(disk, &path)?,
         FileKind::Socket => return Ok(Found::Skipped("a socket")),

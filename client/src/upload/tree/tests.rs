@@ -311,13 +311,14 @@ async fn unstorable_files_are_reported_and_the_rest_is_stored() {
         /top/bad: corrupt: Input/output error (os error 5)
         /top/device: invalid: it is a device, which has no content
         /top/link: invalid: it is a symbolic link to /top/\xfe, which is not UTF-8
+        /top/own: invalid: it is a CloudSync data directory, which is not stored: exclude it
         /top/pipe: invalid: it is a named pipe, which has no content
     "#]]
     .assert_eq(&failures(&report));
     let mut skipped: Vec<String> =
         report.skipped.iter().map(|(p, why)| format!("{} {why}", p.display())).collect();
     assert!(skipped.remove(0).starts_with("/top/.cloudsync-"));
-    assert_eq!(skipped, ["/top/own a CloudSync data directory", "/top/socket a socket"]);
+    assert_eq!(skipped, ["/top/socket a socket"]);
     assert_eq!(counts(&report), [3, 0, 2, 0, 0]);
 }
 
