@@ -171,6 +171,8 @@ def test_a_hold_covers_a_folder_that_was_given_away_and_names_a_mount(cluster):
     assert "legal hold" in bob.refusal("--namespace", inner, "trash", "empty", "--yes")
     assert "case A" in admin.refusal("user", "erase", "bob", "--yes")
     assert beside in admin("hold", "set", "~ann", "--reason", "case B").stderr.decode()
+    uncovered = admin.json("hold", "set", "~ann", "--reason", "case C")["uncovered"]
+    assert [(each["path"], f"id:{each['namespace']}") for each in uncovered] == [("/x", beside)]
     bob("--namespace", beside, "trash", "empty", "--yes")
 
 

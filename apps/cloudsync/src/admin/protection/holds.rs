@@ -19,10 +19,18 @@ pub async fn hold(session: &Session, command: AdminHold) -> Result<Outcome> {
             let ids = covered(session, &what).await?;
             session.cluster.place_hold(ids[0], name.as_deref(), &reason).await?;
             let json = changed(true, &name.unwrap_or(reason), &ids);
-            let warnings = unheld_mounts(session, ids[0])
-                .await
-                .unwrap_or_else(|e| vec![format!("the folders in it could not be listed: {}", e.message())]);
-            Ok(Outcome { warnings, ..Outcome::ok(format!("{what} is under a legal hold"), json) })
+            let mut outcome = Outcome::ok(format!("{what} is under a legal hold"), json);
+            let unheld = match unheld_mounts(session, ids[0]).await {
+                Ok(unheld) => unheld,
+                Err(e) => return Ok(outcome.leaving([e.context("the folders in it could not be listed")])),
+            };
+            // They were not asked for, since they belong to somebody else.
+            outcome.json["uncovered"] =
+                unheld.iter().map(|(path, id)| json!({ "path": path, "namespace": id.0 })).collect();
+            outcome.warnings.extend(unheld.iter().map(|(path, id)| {
+                format!("{path:?} leads to a folder that is not covered: to keep it, hold id:{id} too")
+            }));
+            Ok(outcome)
         }
         AdminHold::Lift { what, name } => {
             let ids = covered(session, &what).await?;
@@ -52,26 +60,21 @@ pub async fn hold(session: &Session, command: AdminHold) -> Result<Outcome> {
     }
 }
 
-/// A sentence for each folder that shows in a namespace, and is under no hold.
-async fn unheld_mounts(session: &Session, namespace: NamespaceId) -> Result<Vec<String>> {
+/// The folders that show in a namespace and are under no hold, with their paths.
+async fn unheld_mounts(session: &Session, namespace: NamespaceId) -> Result<Vec<(String, NamespaceId)>> {
     let view = View { namespace, freshness: Freshness::Linearizable };
     let mut request = ListVolumes { view, under: Path::root(), with_history: false, after: None };
-    let (holds, mut sentences) = (list(session).await?, Vec::new());
+    let (holds, mut unheld) = (list(session).await?, Vec::new());
     loop {
         let page = match session.cluster.ask(namespace.slot(), &request).await {
             // A bucket has no folders.
-            Err(e) if e.kind() == ErrorKind::Invalid => return Ok(sentences),
+            Err(e) if e.kind() == ErrorKind::Invalid => return Ok(unheld),
             page => page?,
         };
-        for mount in page.mounts.iter().filter(|mount| holds.iter().all(|hold| hold.held.id != mount.target))
-        {
-            let (path, id) = (mount.path.to_string(), mount.target);
-            sentences.push(format!(
-                "{path:?} leads to a folder that is not covered: to keep it, hold id:{id} too"
-            ));
-        }
+        let others = page.mounts.iter().filter(|mount| holds.iter().all(|hold| hold.held.id != mount.target));
+        unheld.extend(others.map(|mount| (mount.path.to_string(), mount.target)));
         if page.next <= request.after {
-            return Ok(sentences);
+            return Ok(unheld);
         }
         request.after = page.next;
     }
