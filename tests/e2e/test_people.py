@@ -98,7 +98,7 @@ def test_a_quota_and_an_export_cover_all_namespaces_of_a_user(admin, ann, work):
     plans = ann.with_options("--namespace", "plans")
     assert "quota" in plans.refusal("put", "large", "/large"), "her quota covers that namespace too"
     assert plans("put", "file", "/file"), "a file within the quota is stored"
-    assert ann("export", "export"), "ann exports her data"
+    assert ann.json("export", "export")["audit_log"] is False, "ann exports her data, and learns what it lacks"
     exported = [(work / "export/files" / namespace / "file").read_bytes() for namespace in ("~ann", "plans")]
     assert exported == [CONTENT, CONTENT], "the export contains her files and metadata"
     assert "Ann Lee" in (work / "export/account.json").read_text()

@@ -39,17 +39,15 @@ pub async fn export(session: &Session, dir: &LocalPath, user: Option<Login>) -> 
         ("access.json", reached.iter().map(reached_json).collect()),
         ("links.json", cluster.list_links(&login).await?.iter().map(link_json).collect()),
     ];
-    let mut warnings = Vec::new();
-    match cluster.list_audit_events().await {
+    let audit_refusal = match cluster.list_audit_events().await {
         Ok(events) => {
             let events = events.iter().filter(|event| concerns(event, &login));
             documents.push(("audit.json", events.map(audit_event_json).collect()));
+            None
         }
-        Err(e) if e.kind() == ErrorKind::Denied => {
-            warnings.push("ask an administrator to export your audit log entries".to_owned());
-        }
+        Err(e) if e.kind() == ErrorKind::Denied => Some(e),
         Err(e) => return Err(e.into()),
-    }
+    };
     let disk = &session.env.disk;
     let with_dir = |e: std::io::Error| Error::from(e).context(dir.display());
     disk.create_dir_all(dir).map_err(with_dir)?;
@@ -70,8 +68,13 @@ pub async fn export(session: &Session, dir: &LocalPath, user: Option<Login>) -> 
         download_outcome(&report, false, session.received_bytes(), start.elapsed().as_secs_f64());
     let documents = counted(documents.len() as u64, "file");
     outcome.text = format!("exported {login}: account data in {documents}; {}", outcome.text);
-    outcome.warnings.extend(warnings);
-    Ok(outcome)
+    outcome.json["audit_log"] = audit_refusal.is_none().into();
+    // The audit log is the organisation's, so it is no part of what people export for themselves.
+    if audit_refusal.is_some() && session.login().is_ok_and(|own| *own == login) {
+        outcome.warnings.push("ask an administrator to export your audit log entries".to_owned());
+        return Ok(outcome);
+    }
+    Ok(outcome.leaving(audit_refusal.map(|e| e.context("the audit log"))))
 }
 
 /// Downloads older versions, the trash, comments and objects. Whatever is left out is a failure in the report.
