@@ -195,6 +195,8 @@ def test_rights_are_checked_when_the_write_happens(ann, bob, sandbox, work):
         assert eventually(lambda: failure(os.pwrite, file.fileno(), b"!", 0) == errno.EACCES), "so is a revocation"
     assert eventually(lambda: mount.status()["pending"] == 0 and not team.exists()), "the folder leaves"
     assert (mount.state / "Unsent/team/a").read_text().startswith("a mine"), "the edit is set aside"
+    said = mount.cloudsync.refusal("mount", "status", "--state", mount.state)
+    assert "mounted, unsent files were set aside" in said
     assert mount.stop() == 0
 
 

@@ -206,8 +206,9 @@ pub(crate) fn serve(
     }
     let rescued = Some(state.rescue_dir()).filter(|dir| disk.exists(dir)).map(printable);
     let is_used = |dir: &PathBuf| disk.read_dir(dir).is_ok_and(|names| !names.is_empty());
-    let set_aside = Some(state.unsent_dir()).filter(is_used).map(printable);
+    // Files are set aside before their changes end. In this order, one of the two looks finds them.
     let status = summarize(&lock(), &request.only);
+    let set_aside = Some(state.unsent_dir()).filter(is_used).map(printable);
     Ok(MountStatus {
         exported,
         affected,

@@ -9,6 +9,9 @@ import pytest
 from harness.programs import Argument, Process, Program, Sandbox
 from harness.waiting import eventually
 
+# The fields of a status that make `mount status` fail.
+NEEDS_USER = ("refused", "set_aside", "is_denied", "held", "alarms", "cluster_restored")
+
 
 class Mount:
     """`cloudsync mount` at WORK/NAME, with its state in WORK/NAME.state. Nothing runs until `start`."""
@@ -43,7 +46,10 @@ class Mount:
 
     def status(self, *arguments: Argument) -> Any:
         """What `cloudsync mount status` reports for it, whether or not it is running."""
-        [status] = self.cloudsync.json("mount", "status", "--state", self.state, *arguments)["mounts"]
+        result = self.cloudsync.attempt("-o", "json", "mount", "status", "--state", self.state, *arguments)
+        [status] = result.json()["mounts"]
+        needs_user = any(status[name] for name in NEEDS_USER)
+        assert bool(result) == bool(arguments or not needs_user), f"the exit code agrees: {result!r}"
         return status
 
     def _detach(self) -> None:

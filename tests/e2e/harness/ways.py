@@ -197,7 +197,8 @@ class Mounted(OnDisk):
 
     def settle(self) -> bool:
         eventually(lambda: not self.mount.status()["waiting"])
-        return not self.mount.status()["pending"]
+        status = self.mount.status()
+        return not (status["pending"] or status["set_aside"])
 
 
 WAYS: list[Callable[[Place], Way]] = [Commands, Web, Link, Live, WebDav, Nextcloud, S3, Sync, Mounted]

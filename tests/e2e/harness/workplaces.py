@@ -97,7 +97,7 @@ class MountedPlace(Workplace):
         return self.mount.status()
 
     def text(self) -> str:
-        return self.cloudsync("mount", "status", "--state", self.mount.state).text
+        return self.cloudsync.attempt("mount", "status", "--state", self.mount.state).text
 
     def settle(self) -> bool:
         """It has caught up once it shows a new text in /box/clock, since it applies the journal in order."""

@@ -64,7 +64,7 @@ pub struct MountArgs {
 /// What `cloudsync mount status` does.
 #[derive(Debug, Args)]
 pub struct MountStatusArgs {
-    /// Exit with 1 if any change is unsent or the device was signed out, and with 4 if changes are held, an alarm is open or the cluster was restored
+    /// Exit with 1 for any unsent change. Without it, a listing exits with 1 only if work was refused or set aside or the device was signed out, and with 4 if changes are held, an alarm is open or the cluster was restored
     #[arg(long, help_heading = STATUS_HEADING)]
     pub strict: bool,
     /// Only list and act on changes at or below this remote path; repeatable

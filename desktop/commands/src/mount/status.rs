@@ -30,6 +30,7 @@ pub async fn run(env: &Env, options: &SessionOptions, args: MountArgs) -> Result
         Some(state) => vec![absolute(state).map_err(Error::from)?],
         None => find_states(env, options, dir.as_deref())?,
     };
+    let acts = request.export.is_some() || request.action.is_some() || request.acknowledges;
     if states.len() != 1 && (request.export.is_some() || request.action.is_some()) {
         return Err(Failure::usage(Error::invalid("name the mount: give its mount point or its --state")));
     }
@@ -48,9 +49,8 @@ pub async fn run(env: &Env, options: &SessionOptions, args: MountArgs) -> Result
         };
         let name = printable(dir.as_ref().unwrap_or(state));
         texts.push(describe(&name, state, &status, is_running, &request));
-        let needs_answer = status.held > 0 || status.cluster_restored || !status.alarms.is_empty();
-        if asked.strict && (needs_answer || status.is_denied || status.pending > 0) {
-            outcome.exit = outcome.exit.max(if needs_answer { Exit::Unsafe } else { Exit::Error });
+        if asked.strict || !acts {
+            outcome.exit = outcome.exit.max(exit_for(&status, asked.strict));
         }
         let mut mount = json!(status);
         mount["dir"] = json!(dir.map(printable));
@@ -62,6 +62,18 @@ pub async fn run(env: &Env, options: &SessionOptions, args: MountArgs) -> Result
     }
     let json = json!({ "mounts": mounts, "errors": outcome.warnings });
     Ok(Outcome { text: texts.join("\n\n"), json, ..outcome })
+}
+
+/// Fails for work that will not be sent unless the user acts, and if `is_strict` also for what may yet be.
+fn exit_for(status: &MountStatus, is_strict: bool) -> Exit {
+    let is_stuck = status.is_denied || status.refused > 0 || status.set_aside.is_some();
+    if status.held > 0 || status.cluster_restored || !status.alarms.is_empty() {
+        Exit::Unsafe
+    } else if is_stuck || (is_strict && status.pending > 0) {
+        Exit::Error
+    } else {
+        Exit::Ok
+    }
 }
 
 /// One line for a restore and for each kind of unsent change, which says what to do about it.
@@ -177,7 +189,11 @@ fn describe(
     }));
     let running = if is_running { "mounted" } else { "not mounted" };
     let scope = if request.only.is_empty() { "" } else { " in the given paths" };
-    lines.push(format!("{name}: {running}, {}{scope}", counted(status.pending, "unsent change")));
+    let unsent = match (status.pending, &status.set_aside) {
+        (0, Some(_)) => "unsent files were set aside".to_owned(),
+        (count, _) => format!("{}{scope}", counted(count, "unsent change")),
+    };
+    lines.push(format!("{name}: {running}, {unsent}"));
     if status.pending > 0 {
         let mut table = Table::new(&["PATH", "CHANGE", "SIZE", "REASON"]);
         status.changes.iter().for_each(|change| table.row(cells(change)));
@@ -225,4 +241,20 @@ fn quoted(path: &Path) -> String {
     let text = printable(path);
     let is_plain = text.chars().all(|c| c.is_alphanumeric() || "/._-".contains(c));
     if is_plain { text } else { format!("'{}'", text.replace('\'', r"'\''")) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_work_that_waits_passes_and_not_if_strict() {
+        let exits = |status: MountStatus| [false, true].map(|is_strict| exit_for(&status, is_strict));
+        let none = MountStatus::default;
+        assert_eq!(exits(none()), [Exit::Ok; 2]);
+        assert_eq!(exits(MountStatus { pending: 1, waiting: 1, ..none() }), [Exit::Ok, Exit::Error]);
+        assert_eq!(exits(MountStatus { pending: 1, refused: 1, ..none() }), [Exit::Error; 2]);
+        assert_eq!(exits(MountStatus { set_aside: Some("Unsent".to_owned()), ..none() }), [Exit::Error; 2]);
+        assert_eq!(exits(MountStatus { pending: 1, held: 1, ..none() }), [Exit::Unsafe; 2]);
+    }
 }
