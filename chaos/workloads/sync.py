@@ -7,8 +7,8 @@ from random import Random
 
 from chaos.checks import ABSENT
 from chaos.workloads.base import FOLDER, Workload, digest, new_content
-from harness import Process
-from harness.devices import Device
+from harness import Process, Program
+from harness.devices import Device, transfer_code
 
 # The exit code of a sync that waits for its user.
 GUARDED = 4
@@ -16,6 +16,10 @@ GUARDED = 4
 
 def value_of(file: Path) -> str:
     return digest(file.read_bytes()) if file.exists() else ABSENT
+
+
+def catching_up(device: Device) -> Program:
+    return device.cloudsync.under("timeout", 60).with_options("-o", "json", "sync", "status", "--wait")
 
 
 class Sync(Workload):
@@ -63,12 +67,12 @@ class Sync(Workload):
 
     def after_restore(self) -> None:
         for device in self._devices:
-            if device.sync.under("timeout", 60).attempt("status", "--wait").code == GUARDED:
+            if transfer_code(catching_up(device).attempt()) == GUARDED:
                 device.sync("resume", "--restore", device.folder)
             self._settle(device)
 
     def _settle(self, device: Device) -> None:
-        self.fleet.insist(device.sync.under("timeout", 60), "status", "--wait")
+        self.fleet.insist(catching_up(device), passes=lambda result: transfer_code(result) == 0)
 
     def _launch(self, device: Device) -> Process:
         return self.fleet.site.spawn(device.name, device.sync.with_options("daemon"))

@@ -3,6 +3,7 @@
 import shutil
 import threading
 import time
+from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -73,16 +74,18 @@ class Fleet:
         """Repeats an `admin` command until it succeeds, as a patient operator would, and returns its JSON."""
         return self.insist(self.cluster.admin, "-o", "json", "admin", *command).json()
 
-    def insist(self, program: Program, *command: Argument, unless: str | None = None) -> Result:
+    def insist(
+        self, program: Program, *command: Argument, unless: str | None = None, passes: Callable[[Result], bool] = bool
+    ) -> Result:
         """`unless` is the refusal which shows that an unanswered attempt has succeeded."""
 
         def attempt() -> list[Result]:
             result = program.under("timeout", "--verbose", PATIENCE_SECONDS).attempt(*command)
-            assert result or (unless and unless in result) or self.has_deaths(), repr(result)
+            assert passes(result) or (unless and unless in result) or self.has_deaths(), repr(result)
             return [result]
 
         (result,) = eventually(attempt, PATIENCE_SECONDS, longest_pause=1)
-        assert result or not self.has_deaths(), repr(result)
+        assert passes(result) or not self.has_deaths(), repr(result)
         return result
 
     def has_deaths(self) -> bool:
