@@ -10,7 +10,7 @@ use crate::error_cause::ErrorCause;
 use crate::error_code::{ErrorCode, released_code};
 use crate::error_kind::ErrorKind;
 use crate::limits::{DISK_FULL_RETRY_MS, LOG_FULL_RETRY_MS};
-use crate::reason::{self, ErrorReason};
+use crate::reason::{self, ErrorReason, without_marks};
 
 /// How a caller should react to an error. Derived from the kind, never from the message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -81,8 +81,8 @@ constructors! {
 impl Error {
     /// An error of `kind`; the message says what happened and what to do.
     pub fn new(kind: ErrorKind, message: impl Into<String>) -> Self {
-        let message: String = message.into();
-        Self { kind, message: message.into(), retry_after_ms: 0, code: None, cause: None, reason: None }
+        let message = without_marks(message.into());
+        Self { kind, message, retry_after_ms: 0, code: None, cause: None, reason: None }
     }
 
     /// Nothing is at this path.
@@ -190,20 +190,20 @@ impl Error {
     /// Prefixes the message with what was being done: `put a.txt: no quorum …`.
     #[must_use]
     pub fn context(mut self, what: impl fmt::Display) -> Self {
-        self.message = format!("{what}: {}", self.message).into();
+        self.message = without_marks(format!("{what}: {}", self.message));
         self
     }
 
     /// Replaces the message. The reason goes too, since it would still tell what the old one did.
     #[must_use]
     pub fn reworded(self, message: String) -> Self {
-        Self { message: message.into(), reason: None, ..self }
+        Self { message: without_marks(message), reason: None, ..self }
     }
 
     /// Edits the message and the reason's values alike, as when a path gets another name.
     #[must_use]
     pub fn edited(mut self, edit: impl Fn(&str) -> String) -> Self {
-        self.message = edit(&self.message).into();
+        self.message = without_marks(edit(&self.message));
         if let Some(reason) = &mut self.reason {
             reason.edit_values(edit);
         }
@@ -326,6 +326,21 @@ mod tests {
         let renamed = error.clone().edited(|text| text.replace("/a", "/Team/a"));
         assert_eq!(renamed, Error::missing(&"/Team/a").context("put"));
         assert_eq!(error.reworded("ask its owner".to_owned()).reason(), None);
+    }
+
+    #[test]
+    fn quoted_text_neither_forges_nor_breaks_a_reason() {
+        let (text, real) = ("a\0locked\0eve", Error::missing(&"/a"));
+        for error in [
+            Error::invalid(text),
+            Error::missing(&text),
+            real.clone().context(text),
+            real.clone().reworded(text.to_owned()),
+            real.edited(|_| text.to_owned()),
+        ] {
+            assert!(error.message().contains(r"a\0locked\0eve"), "{error:?}");
+            assert_eq!(Error::from(WireError::from(error.clone())), error);
+        }
     }
 
     #[test]

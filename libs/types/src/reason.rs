@@ -10,11 +10,16 @@ use serde::{Serialize, Serializer};
 /// Ends an encoded error's message, and parts what follows it.
 const MARK: char = '\0';
 
+/// Escapes each [`MARK`], so that text which an error quotes cannot pass for a reason.
+pub(crate) fn without_marks(text: String) -> Box<str> {
+    if text.contains(MARK) { text.replace(MARK, r"\0").into() } else { text.into() }
+}
+
 /// Why a request was refused, with the values that a sentence about it needs. They reveal no more than the message does.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ErrorReason {
     id: &'static str,
-    fields: Vec<(&'static str, String)>,
+    fields: Vec<(&'static str, Box<str>)>,
 }
 
 macro_rules! reasons {
@@ -24,7 +29,7 @@ macro_rules! reasons {
         $(
             #[doc = concat!("The reason `", stringify!($id), "`.")]
             pub fn $id($($field: &impl Display),*) -> ErrorReason {
-                let fields = vec![$((stringify!($field), $field.to_string().replace(MARK, " "))),*];
+                let fields = vec![$((stringify!($field), without_marks($field.to_string()))),*];
                 ErrorReason { id: stringify!($id), fields }
             }
         )*
@@ -133,7 +138,7 @@ reasons! {
 impl ErrorReason {
     /// What follows the message.
     pub(crate) fn encode(&self) -> String {
-        let values = self.fields.iter().map(|(_, value)| value.as_str());
+        let values = self.fields.iter().map(|(_, value)| &**value);
         [self.id].into_iter().chain(values).fold(String::new(), |text, part| format!("{text}{MARK}{part}"))
     }
 
@@ -141,14 +146,14 @@ impl ErrorReason {
     pub(crate) fn split_off(text: &str) -> (&str, Option<Self>) {
         let mut parts = text.split(MARK);
         let (message, id) = (parts.next().unwrap_or_default(), parts.next());
-        let values = Vec::from_iter(parts.map(str::to_owned));
+        let values = Vec::from_iter(parts.map(Box::<str>::from));
         let found = TABLE.iter().find(|(known, names)| Some(*known) == id && names.len() == values.len());
         (message, found.map(|&(id, names)| Self { id, fields: names.iter().copied().zip(values).collect() }))
     }
 
     pub(crate) fn edit_values(&mut self, edit: impl Fn(&str) -> String) {
         for (_, value) in &mut self.fields {
-            *value = edit(value);
+            *value = without_marks(edit(value));
         }
     }
 }
@@ -156,7 +161,7 @@ impl ErrorReason {
 impl Serialize for ErrorReason {
     /// As the HTTP API shows it: `id` beside the fields.
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let fields = self.fields.iter().map(|(name, value)| (*name, value.as_str()));
+        let fields = self.fields.iter().map(|(name, value)| (*name, &**value));
         serializer.collect_map([("id", self.id)].into_iter().chain(fields))
     }
 }
