@@ -28,7 +28,7 @@ beforeEach(async () => {
     writeFileSync(join(folder, name), 'mine');
     await ann.home.write(`/${name}`, 'theirs');
   }
-  await laptop.run(['sync', '--once', folder]);
+  await expect(laptop.run(['sync', '--once', folder])).rejects.toMatchObject({ code: 1 });
   await ann.home.remove('/gone.bin');
 });
 
