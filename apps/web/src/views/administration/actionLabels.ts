@@ -76,6 +76,7 @@ const ACTION_LABELS: Record<string, string> = {
   'link.create': t('Created a link'),
   'link.revoke': t('Revoked a link'),
   'lock.break': t('Ended a lock of somebody else'),
+  'mail.drop': t('Gave up sending an email'),
   'namespace.create': t('Created a shared folder'),
   'namespace.delete': t('Deleted a shared folder'),
   'namespace.owner': t('Transferred ownership of a folder'),

@@ -260,6 +260,7 @@ export default {
   'Changed protection settings': 'Hat Schutzeinstellungen geändert',
   'Started a rewind': 'Hat Dateien zurückgespult',
   'Ended a lock of somebody else': 'Hat eine fremde Sperre aufgehoben',
+  'Gave up sending an email': 'Hat den Versand einer E-Mail aufgegeben',
   'Showed earlier versions to members': 'Mitgliedern frühere Versionen gezeigt',
   'Created an API token': 'API-Token erstellt',
   'Revoked an API token': 'API-Token widerrufen',
