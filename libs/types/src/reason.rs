@@ -51,8 +51,14 @@ reasons! {
     open_in_program(who);
     being_edited(path);
     quota_short(free_size, needed_size);
+    history_full();
+    metadata_full();
+    too_many_at_once();
     upload_folder_gone();
     no_preview(why);
+    partly_copied(path);
+    move_interrupted();
+    moved_without_shares();
     // History
     before_history();
     in_future();
@@ -60,6 +66,8 @@ reasons! {
     rewind_running();
     own_alarm();
     restore_elsewhere();
+    partly_restored(path);
+    partly_rewound(path);
     too_many_pins();
     on_hold();
     legal_hold();
@@ -105,6 +113,7 @@ reasons! {
     login_taken();
     address_not_valid();
     address_taken();
+    mail_refused();
     no_confirmed_address();
     no_digests();
     no_invitations();

@@ -8,7 +8,7 @@ test('every reason of the server has a sentence, which names only its fields', (
   expect(Object.keys(REASONS)).toEqual(Object.keys(REASON_FIELDS));
   for (const [id, fields] of Object.entries<readonly string[]>(REASON_FIELDS)) {
     const named = [...REASONS[id as ReasonId].matchAll(/\{(\w+)\}/g)].map(([, name]) => name);
-    expect(fields, id).toEqual(expect.arrayContaining(named));
+    expect([...fields, 'cause'], id).toEqual(expect.arrayContaining(named));
   }
 });
 
@@ -20,6 +20,8 @@ test.each<[Reason, Record<string, string> | undefined, string]>([
   ['not_found', { id: 'missing', path: '/Plans/10:30 {who}' }, '“10:30 {who}” does not exist'],
   ['invalid', { id: 'password_too_short', least: '8' }, 'Passwords must be at least 8 characters.'],
   ['no_room', { id: 'quota_short', free_size: '2000000', needed_size: '6000000000' }, '2 MB, and this'],
+  ['no_room', { id: 'metadata_full' }, 'too many files, folders'],
+  ['no_room', { id: 'partly_copied', path: '/a' }, 'before you try again. Not enough storage.'],
   ['not_found', { id: 'missing', path: '/' }, 'This item does not exist'],
   ['not_found', { id: 'of_a_later_release' }, 'This item does not exist'],
   ['invalid', undefined, 'could not process'],

@@ -7,7 +7,10 @@ import type { Reason } from './schema';
 
 export type ReasonId = keyof typeof REASON_FIELDS;
 
-/** The advice shown for each reason, which is more specific than a code. It may name the reason's fields. */
+/**
+ * The advice shown for each reason, which is more specific than a code. It may name the reason's fields.
+ * Where a reason says how far a change came, `{cause}` is the advice for its code.
+ */
 export const REASONS: Record<ReasonId, Words> = {
   missing: '{path} does not exist or has been removed.',
   name_taken: '{path} already exists. Choose another name.',
@@ -23,14 +26,24 @@ export const REASONS: Record<ReasonId, Words> = {
     '{path} has changes that are not in the file yet. Wait until the typing has stopped, or free up space.',
   quota_short:
     'The quota leaves {free_size}, and this needs {needed_size}. Free up space or ask an administrator for more.',
+  history_full:
+    'Old versions and the trash have reached their limit. Delete some forever, and ask an administrator to release them or to raise the storage limit.',
+  metadata_full:
+    'There are too many files, folders, versions and comments for the storage limit. Delete some forever, and ask an administrator to release them or to raise the limit.',
+  too_many_at_once: 'The storage limit does not allow so many changes at once. Choose fewer items.',
   upload_folder_gone: 'Its folder is gone. Add it to another one.',
   no_preview: 'There is no preview of this file: {why}',
+  partly_copied: '{path} was only partly copied. Delete that copy before you try again. {cause}',
+  move_interrupted: 'The move was interrupted, and may have left a copy in the target folder. {cause}',
+  moved_without_shares: 'It was moved, but not all of its links and members followed. Check who has access.',
   before_history: 'The history does not go back that far. Choose a later time.',
   in_future: 'This time is in the future. Choose an earlier one.',
   too_many_changes: 'Too much has changed since then. Choose a later time, or ask an administrator.',
   rewind_running: 'Another rewind is running. Wait until it has finished.',
   own_alarm: 'This alarm is about this browser. Dismiss it on another device.',
   restore_elsewhere: 'This cannot be restored there. Restore it to another folder, then move it.',
+  partly_restored: '{path} was only partly restored. Look for the rest in the trash. {cause}',
+  partly_rewound: 'The rewind has begun, but not in {path}. {cause}',
   too_many_pins: 'Too many versions are kept forever. Release one first.',
   on_hold: 'Nothing here can be deleted forever while it is on hold.',
   legal_hold:
@@ -75,6 +88,7 @@ export const REASONS: Record<ReasonId, Words> = {
   login_taken: 'Somebody else signs in with this name. Choose another.',
   address_not_valid: 'This is not a valid email address.',
   address_taken: 'This address belongs to another account. Enter a different one.',
+  mail_refused: 'The mail server has refused this email. Check the address, or ask an administrator.',
   no_confirmed_address: 'This account has no confirmed email address. Add or confirm one first.',
   no_digests: 'This server cannot send a daily email. Ask an administrator.',
   no_invitations: 'Only administrators can invite people. Ask one to create the account.',
@@ -139,13 +153,14 @@ export function isReason(id: string | undefined): id is ReasonId {
 /** Puts an error in the user's terms and language. The server's own text is meant for programmers. */
 export function explain({ code, title, detail, reason, is_access_ended }: ProblemDocument): string {
   if (!(code in CODES)) return detail || title;
+  const cause = t(is_access_ended ? REASONS.no_access : CODES[code as Reason]);
   // The top folder has no name for a sentence.
   if (reason !== undefined && reason.path !== '/') {
     const { id, ...fields } = reason;
     const values = Object.entries(fields).map(([key, text]) => [key, present(key, text)] as const);
-    if (isReason(id)) return t(REASONS[id], Object.fromEntries(values));
+    if (isReason(id)) return t(REASONS[id], { cause, ...Object.fromEntries(values) });
   }
-  return t(is_access_ended ? REASONS.no_access : CODES[code as Reason]);
+  return cause;
 }
 
 function present(key: string, text: string): string {

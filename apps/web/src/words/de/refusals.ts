@@ -177,4 +177,22 @@ export default {
     '{who} ist deaktiviert, aber die Übergabe wurde abgebrochen: {why}. Manche Dateien sind vielleicht schon verschoben. Wiederhole sie, um sie abzuschließen.',
   'Your organisation now requires two-factor authentication. Sign in again to set it up.':
     'Deine Organisation verlangt jetzt die Anmeldung mit Codes. Melde dich wieder an, um sie einzurichten.',
+  'Old versions and the trash have reached their limit. Delete some forever, and ask an administrator to release them or to raise the storage limit.':
+    'Alte Versionen und der Papierkorb haben ihre Grenze erreicht. Lösche einiges endgültig und bitte die Verwaltung, es freizugeben oder die Speichergrenze zu erhöhen.',
+  'There are too many files, folders, versions and comments for the storage limit. Delete some forever, and ask an administrator to release them or to raise the limit.':
+    'Es gibt zu viele Dateien, Ordner, Versionen und Kommentare für die Speichergrenze. Lösche einiges endgültig und bitte die Verwaltung, es freizugeben oder die Grenze zu erhöhen.',
+  'The storage limit does not allow so many changes at once. Choose fewer items.':
+    'Die Speichergrenze erlaubt nicht so viele Änderungen auf einmal. Wähle weniger Elemente.',
+  '{path} was only partly copied. Delete that copy before you try again. {cause}':
+    '{path} wurde nur teilweise kopiert. Lösche diese Kopie, bevor du es noch einmal versuchst. {cause}',
+  'The move was interrupted, and may have left a copy in the target folder. {cause}':
+    'Das Verschieben wurde unterbrochen und hat vielleicht eine Kopie im Zielordner hinterlassen. {cause}',
+  'It was moved, but not all of its links and members followed. Check who has access.':
+    'Es wurde verschoben, aber nicht alle Links und Mitglieder sind gefolgt. Prüfe, wer Zugriff hat.',
+  '{path} was only partly restored. Look for the rest in the trash. {cause}':
+    '{path} wurde nur teilweise wiederhergestellt. Suche den Rest im Papierkorb. {cause}',
+  'The rewind has begun, but not in {path}. {cause}':
+    'Das Zurückspulen hat begonnen, aber nicht in {path}. {cause}',
+  'The mail server has refused this email. Check the address, or ask an administrator.':
+    'Der Mailserver hat diese E-Mail abgelehnt. Prüfe die Adresse oder frage die Verwaltung.',
 };
