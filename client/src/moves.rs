@@ -145,15 +145,16 @@ impl Namespace {
         source.check_removable(path).await?;
         let cargo = Cargo::survey(source, path).await?;
         let interrupted = |e: Error| match e.is_transient() {
-            true => {
-                e.context(format!("the move may have left a copy at {target}, or beside it as {MOVING}*"))
-            }
+            true => e
+                .context(format!("the move may have left a copy at {target}, or beside it as {MOVING}*"))
+                .because(types::reason::move_interrupted()),
             false => e,
         };
         let done =
             self.carry(blocks, (source, path), &cargo, (target, replace)).await.map_err(interrupted)?;
         let left = "it was moved, but not all of its links and members followed";
-        cargo.share_again(self, target).await.map(|()| done).map_err(|e| e.context(left))
+        let shared = cargo.share_again(self, target).await;
+        shared.map(|()| done).map_err(|e| e.context(left).because(types::reason::moved_without_shares()))
     }
 
     /// Fails if rights or locks would keep the caller from removing an entry. It changes nothing, since its batch ends

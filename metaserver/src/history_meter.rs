@@ -3,7 +3,7 @@
 //! Only their writes make either grow, so it is enough to measure after every so many bytes.
 
 use proto::history::HistorySpace;
-use types::{Error, ErrorCode, Login, Result};
+use types::{Error, ErrorCode, Login, Result, reason};
 
 use crate::limits::{
     HISTORY_BOUND_MIN, HISTORY_CHECK_COUNT, HISTORY_QUOTA_COUNT, HISTORY_REST_FACTOR, METADATA_BOUND_MIN,
@@ -113,21 +113,24 @@ impl HistoryMeter {
         let limit = if growth.is_new { bound } else { bound.saturating_mul(METADATA_MENDING_FACTOR) };
         let [taken, allowed] = [self.last.metadata, bound].map(|bytes| bytes as f64 / 1e6);
         let refusal = if self.last.metadata >= limit && bound < self.quota_bound(limits.lease) {
-            format!(
+            Error::conflict(format!(
                 "the metadata disk is nearly full, and the metadata of {login} takes more than is left of it: {} files, \
                  folders, links and objects take {taken:.1} MB. Delete and purge what is not needed, or ask an \
                  administrator for a larger disk",
                 self.last.entries
-            )
+            ))
+            .because(reason::metadata_full())
         } else if self.last.metadata >= limit {
-            format!(
+            Error::conflict(format!(
                 "the metadata of {login} has reached the {allowed:.1} MB that the quota allows: {} files, folders, links \
                  and objects take {taken:.1} MB with their attributes, comments and history. Delete and purge what is not \
                  needed, and ask an administrator to release it or to raise the quota",
                 self.last.entries
-            )
+            ))
+            .because(reason::metadata_full())
         } else if growth.bytes > limit {
-            format!("these changes could take more metadata than {login} may have: send fewer at once")
+            let text = format!("these changes could take more metadata than {login} may have: send fewer at once");
+            Error::conflict(text).because(reason::too_many_at_once())
         } else if self.began_ms.is_some() && self.grown >= bound / 2 {
             let wait = format!("the metadata of {login} is being measured: try again shortly");
             return Err(Error::busy(wait, METADATA_RETRY_MS));
@@ -135,7 +138,7 @@ impl HistoryMeter {
             self.grown = self.grown.saturating_add(growth.bytes);
             return Ok(());
         };
-        Err(Error::conflict(refusal).with_code(ErrorCode::NoRoom))
+        Err(refusal.with_code(ErrorCode::NoRoom))
     }
 
     /// Counts an upload, or refuses it as a quota does, so that devices keep the file and try again.
@@ -151,7 +154,7 @@ impl HistoryMeter {
              {visible:.1} MB, and the protection window keeps {hidden:.1} MB that were purged. Uploads wait until some of it \
              expires: purge what is not needed, and ask an administrator to release it or to raise the quota"
         );
-        Err(Error::conflict(message).with_code(ErrorCode::NoRoom))
+        Err(Error::conflict(message).because(reason::history_full()).with_code(ErrorCode::NoRoom))
     }
 }
 

@@ -83,7 +83,10 @@ impl Drive {
         let (top, mut count, mut failures) = (made[0].top, 0, Vec::new());
         for part in made {
             count += part.folder_count;
-            let partly = |e: Error| e.context(format!("{target} is only partly copied, so remove it first"));
+            let partly = |e: Error| {
+                e.context(format!("{target} is only partly copied, so remove it first"))
+                    .because(types::reason::partly_copied(target))
+            };
             for result in self.copy_files(part).await.map_err(partly)? {
                 match result {
                     Ok(_) => count += 1,

@@ -182,8 +182,11 @@ impl TrashRestorer<'_> {
         let drive = self.drive;
         let done =
             drive.send_one(self.route_to(row, drive.resolve_entry(target).await?, target).await?).await?;
-        let partly = format!("{target} is only partly restored, and the rest is still in the trash");
-        self.restore_parts(row, target).await.map(|()| done).map_err(|e| e.context(partly))
+        let partly = |e: Error| {
+            e.context(format!("{target} is only partly restored, and the rest is still in the trash"))
+                .because(types::reason::partly_restored(target))
+        };
+        self.restore_parts(row, target).await.map(|()| done).map_err(partly)
     }
 
     /// It takes one level at a time, since a part may be a shared folder.
@@ -271,9 +274,9 @@ impl TrashRestorer<'_> {
             };
             let has_begun = last.is_some();
             let partly = |e: Error| match has_begun {
-                true => {
-                    e.context(format!("the restore has stopped halfway, so look at and beside {}", row.path))
-                }
+                true => e
+                    .context(format!("the restore has stopped halfway, so look at and beside {}", row.path))
+                    .because(types::reason::partly_restored(&row.path)),
                 false => e,
             };
             last = Some(drive.send_one(change.map_err(partly)?).await.map_err(partly)?);

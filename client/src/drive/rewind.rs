@@ -189,7 +189,9 @@ impl DriveRewind<'_> {
             let slot = rewind.namespace.slot();
             let partly = |e: Error| match at {
                 0 => e,
-                _ => e.context(format!("the rewind has begun, but not in {top}")),
+                _ => e
+                    .context(format!("the rewind has begun, but not in {top}"))
+                    .because(types::reason::partly_rewound(&top)),
             };
             // Other people's folders get no record of a rewind that has nothing to do or to report there.
             if at > 0 {

@@ -153,7 +153,8 @@ impl Mailer {
             connection.auth(DEFAULT_MECHANISMS, login).await.map_err(refused)?;
         }
         connection.send(email.envelope(), &email.formatted()).await.map_err(|e| match e.is_permanent() {
-            true => Error::invalid(format!("the mail server refused the email: {e}")),
+            true => Error::invalid(format!("the mail server refused the email: {e}"))
+                .because(reason::mail_refused()),
             false => refused(e),
         })?;
         connection.abort().await;

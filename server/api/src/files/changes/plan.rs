@@ -175,7 +175,10 @@ impl<'a> Planner<'a> {
             Task::CopyFolder(folder, to, target) => {
                 let copied = self.drive.copy_folder(*folder, &to, &target).await?;
                 match copied.failures.first() {
-                    Some(e) => Err(e.clone().context(format!("{target} is incomplete")).into()),
+                    Some(e) => {
+                        let partly = e.clone().context(format!("{target} is incomplete"));
+                        Err(partly.because(types::reason::partly_copied(&target)).into())
+                    }
                     None => Ok(Some(copied.top)),
                 }
             }
