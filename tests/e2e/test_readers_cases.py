@@ -213,6 +213,14 @@ def test_the_copy_of_a_closed_folder_is_closed(people, top, closed):
     assert ann.web.names(f"{top}/2028") == ["plan"]
 
 
+def test_the_api_says_that_a_copy_lacks_a_closed_folder(people, top, closed):
+    ann, bob, _, _ = people
+    [result] = bob.web.change({"op": "copy", "path": f"{top}/2026", "to": f"{top}/2027"})
+    assert not result["ok"]
+    assert result["problem"]["reason"] == {"id": "copied_without_closed", "path": f"{top}/2026/hr"}
+    assert ann.web.names(f"{top}/2027") == ["plan"]
+
+
 def test_one_file_is_not_said_to_be_closed(people, top, closed):
     assert "only a folder can be closed" in people[0].cli.refusal("share", f"{top}/2026/plan", "dee", "--only")
 

@@ -57,6 +57,7 @@ reasons! {
     upload_folder_gone();
     no_preview(why);
     partly_copied(path);
+    copied_without_closed(path);
     move_interrupted();
     moved_without_shares();
     // History

@@ -21,6 +21,7 @@ export const REASON_FIELDS = {
   upload_folder_gone: [],
   no_preview: ['why'],
   partly_copied: ['path'],
+  copied_without_closed: ['path'],
   move_interrupted: [],
   moved_without_shares: [],
   before_history: [],

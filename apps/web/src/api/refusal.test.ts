@@ -22,6 +22,7 @@ test.each<[Reason, Record<string, string> | undefined, string]>([
   ['no_room', { id: 'quota_short', free_size: '2000000', needed_size: '6000000000' }, '2 MB, and this'],
   ['no_room', { id: 'metadata_full' }, 'too many files, folders'],
   ['no_room', { id: 'partly_copied', path: '/a' }, 'before you try again. Not enough storage.'],
+  ['denied', { id: 'copied_without_closed', path: '/a/hr' }, 'The rest was copied.'],
   ['not_found', { id: 'missing', path: '/' }, 'This item does not exist'],
   ['not_found', { id: 'of_a_later_release' }, 'This item does not exist'],
   ['invalid', undefined, 'could not process'],

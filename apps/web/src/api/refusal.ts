@@ -34,6 +34,8 @@ export const REASONS: Record<ReasonId, Words> = {
   upload_folder_gone: 'Its folder is gone. Add it to another one.',
   no_preview: 'There is no preview of this file: {why}',
   partly_copied: '{path} was only partly copied. Delete that copy before you try again. {cause}',
+  copied_without_closed:
+    'The copy lacks the folders that are closed to you, such as {path}. The rest was copied.',
   move_interrupted: 'The move was interrupted, and may have left a copy in the target folder. {cause}',
   moved_without_shares: 'It was moved, but not all of its links and members followed. Check who has access.',
   before_history: 'The history does not go back that far. Choose a later time.',

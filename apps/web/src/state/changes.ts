@@ -77,7 +77,8 @@ export class Changes {
   /** Copies entries to a folder, which may be in another tree. In their own folder, the copies are numbered. */
   async copy(folder: Place, entries: readonly Entry[], target: Place) {
     const { arrived, refused } = await deliver(folder, await arrivalsOf('copy', folder, entries, target));
-    report(refused, '{what} could not be copied.');
+    const isPartial = refused.some(({ problem }) => problem.reason === 'copied_without_closed');
+    report(refused, isPartial ? '{what} could not be copied in full.' : '{what} could not be copied.');
     if (arrived.length > 0)
       notify(t('{what} copied.', { what: describeEntries(arrived.map(({ arrival }) => arrival.entry)) }));
     await refreshFolders(this.#client);

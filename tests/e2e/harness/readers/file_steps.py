@@ -142,7 +142,9 @@ def carry(turn: Turn) -> None:
         case _:
             to_ns = "" if folder.top == source.top else folder.top or reader.home
             more = {"replace": True} if is_move else {}
-            turn.call(reader, {"ns": source.top, "path": source.path, "to": path, "to_ns": to_ns, **more})
+            answer = turn.call(reader, {"ns": source.top, "path": source.path, "to": path, "to_ns": to_ns, **more})
+            reasons = [done.get("problem", {}).get("reason", {}).get("id") for done in answer.get("results", [])]
+            turn.claim.is_piecemeal = "copied_without_closed" in reasons
 
 
 def remove(turn: Turn) -> None:

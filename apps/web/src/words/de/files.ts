@@ -152,6 +152,7 @@ export default {
   'Find in the trash': 'Im Papierkorb suchen',
   'Earlier deletions have not been searched yet.': 'Früher Gelöschtes wurde noch nicht durchsucht.',
   '{what} could not be copied.': 'Nicht kopiert: {what}.',
+  '{what} could not be copied in full.': 'Nicht vollständig kopiert: {what}.',
   '{what} could not be deleted.': 'Nicht gelöscht: {what}.',
   '{what} could not be restored.': 'Nicht wiederhergestellt: {what}.',
   '{name} was not replaced, and {copy} is beside it.':

@@ -185,6 +185,8 @@ export default {
     'Die Speichergrenze erlaubt nicht so viele Änderungen auf einmal. Wähle weniger Elemente.',
   '{path} was only partly copied. Delete that copy before you try again. {cause}':
     '{path} wurde nur teilweise kopiert. Lösche diese Kopie, bevor du es noch einmal versuchst. {cause}',
+  'The copy lacks the folders that are closed to you, such as {path}. The rest was copied.':
+    'In der Kopie fehlen die Ordner, die für dich geschlossen sind, etwa {path}. Der Rest wurde kopiert.',
   'The move was interrupted, and may have left a copy in the target folder. {cause}':
     'Das Verschieben wurde unterbrochen und hat vielleicht eine Kopie im Zielordner hinterlassen. {cause}',
   'It was moved, but not all of its links and members followed. Check who has access.':

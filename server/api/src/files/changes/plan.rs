@@ -5,7 +5,7 @@ use client::drive::{DriveEntry, EntryKind, Routed, TrashRestorer};
 use proto::namespace::{Attributes, Done, Expect, NewContent, Op, mount_target};
 use serde::Deserialize;
 use tokio::sync::OnceCell;
-use types::{Path, VersionId};
+use types::{Error, Path, VersionId};
 use utoipa::ToSchema;
 
 use crate::problem::Result;
@@ -174,12 +174,17 @@ impl<'a> Planner<'a> {
         match task {
             Task::CopyFolder(folder, to, target) => {
                 let copied = self.drive.copy_folder(*folder, &to, &target).await?;
-                match copied.failures.first() {
-                    Some(e) => {
+                match (copied.failures.first(), copied.closed.first()) {
+                    (Some(e), _) => {
                         let partly = e.clone().context(format!("{target} is incomplete"));
                         Err(partly.because(types::reason::partly_copied(&target)).into())
                     }
-                    None => Ok(Some(copied.top)),
+                    (None, Some(closed)) => {
+                        let text =
+                            format!("{target} lacks the folders that are closed to you, such as {closed}");
+                        Err(Error::denied(text).because(types::reason::copied_without_closed(closed)).into())
+                    }
+                    (None, None) => Ok(Some(copied.top)),
                 }
             }
             Task::RestoreTree(id, target) => Ok(Some(self.restorer().await?.restore(id, target).await?)),
