@@ -20,6 +20,8 @@ pub struct Holds {
     pub blocked: BTreeMap<ItemId, PathBuf>,
     /// Since when programs have been writing new files. It stands in for a birth time that is not recorded.
     pub writing_since: BTreeMap<ItemId, Nanos>,
+    /// The size and time with which new files were first seen, where their writers cannot be.
+    pub first_seen: BTreeMap<ItemId, (u64, Nanos)>,
     /// The ignore files that may be newer in the cluster.
     pub rule_files: BTreeSet<ItemId>,
     /// An ignore file has been downloaded since the last scan.
@@ -82,6 +84,7 @@ impl Holds {
     pub fn forget(&mut self, id: ItemId) {
         self.blocked.remove(&id);
         self.writing_since.remove(&id);
+        self.first_seen.remove(&id);
         self.surveys.remove(&id);
         self.moved.remove(&id);
         self.git.forget(id);

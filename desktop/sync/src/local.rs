@@ -133,6 +133,13 @@ impl LocalFolder {
         self.is_coarse() || !self.guarantees.keeps_ids
     }
 
+    /// Whether a file may have a writer that [`Volume::has_writer`] does not know of.
+    pub fn may_hide_writer(&self, path: &Path) -> bool {
+        cfg!(target_os = "macos")
+            || !self.guarantees.reports_changes
+            || (cfg!(unix) && !self.volume.metadata(path).is_ok_and(|found| found.is_own))
+    }
+
     /// Whether a write at `now` could leave a timestamp at `time`.
     pub fn is_within_tick(&self, time: Nanos, now: Nanos) -> bool {
         u128::from(time.0.abs_diff(now.0)) <= self.tick.as_nanos()

@@ -267,22 +267,38 @@ impl Engine {
     }
 
     /// Fails while a new file is probably being copied here: other devices would get a part of it under its real name.
+    /// Where a writer cannot be seen, a file that was seen to change counts as open.
     fn check_complete(&mut self, id: ItemId, item: &Item) -> StepResult {
-        let Some(Fingerprint { born, size, modified, changed, .. }) =
-            item.fingerprint.filter(|_| item.remote.is_none())
-        else {
-            return Ok(());
-        };
+        let Some(mut found) = item.fingerprint.filter(|_| item.remote.is_none()) else { return Ok(()) };
+        if self.holds.first_seen.contains_key(&id) {
+            // On a network share, the next scan may be minutes away.
+            found = Fingerprint::from(&self.folder.volume.stat(&self.folder.path(&self.store, id)?)?);
+        }
+        let Fingerprint { born, size, modified, changed, .. } = found;
         let now = Nanos::from(self.env.clock.wall());
         let age = |time: Nanos| Duration::from_nanos(now.0.abs_diff(time.0));
-        if age(modified).min(age(changed)) >= OPEN_REST_TIME
-            || !self.folder.volume.has_writer(&self.folder.path(&self.store, id)?)
-        {
+        let rest = age(modified).min(age(changed));
+        if rest >= OPEN_REST_TIME {
             return Ok(());
+        }
+        let path = self.folder.path(&self.store, id)?;
+        let has_writer = self.folder.volume.has_writer(&path);
+        let look_again = Err(StepFailure::Later(self.now + WRITE_QUIET_TIME));
+        if !has_writer {
+            if !self.folder.may_hide_writer(&path) {
+                return Ok(());
+            }
+            // Every file begins empty, so growing from that is no sign of a copy.
+            if size == 0 || *self.holds.first_seen.entry(id).or_insert((size, modified)) == (size, modified) {
+                return if rest < WRITE_QUIET_TIME { look_again } else { Ok(()) };
+            }
         }
         let since = if born == Nanos(0) { *self.holds.writing_since.entry(id).or_insert(now) } else { born };
         if age(since) >= Duration::from_secs(size / COPY_SPEED_MIN).clamp(OPEN_REST_TIME, COPY_TIME_MAX) {
             return Ok(());
+        }
+        if !has_writer {
+            return look_again;
         }
         let text =
             "a program is still writing this new file: it waits for that program to close it or to pause";

@@ -1,6 +1,7 @@
 //! File systems whose inode numbers, timestamps or events cannot be trusted.
 
 use env::Random;
+use env::time::{Duration, sleep};
 
 use super::pair::{Pair, settle, with_pair};
 use crate::FolderState::Synced;
@@ -109,5 +110,23 @@ fn a_network_share_is_scanned_without_events() {
         settle().await;
         pair.b.write("f", "1");
         pair.expect("f:1").await;
+    });
+}
+
+#[test]
+fn a_slow_copy_to_a_network_share_is_awaited_although_its_writer_is_unseen() {
+    with_pair(Ext4, async |pair| {
+        pair.b.volume.machine().files.is_remote = true;
+        remount(pair, 0, |_| ()).await;
+        settle().await;
+        for count in 1..=100_usize {
+            pair.b.write("film", &".".repeat(count * 40_000));
+            sleep(Duration::from_secs(if count == 70 { 40 } else { 1 })).await;
+            assert!(pair.a.snapshot().is_empty(), "after {count} writes");
+        }
+        settle().await;
+        settle().await;
+        assert_eq!(pair.a.snapshot()["film"].1.len(), 100 * 40_000);
+        assert_eq!((pair.version_count("film"), pair.b.status().state), (1, Synced));
     });
 }
