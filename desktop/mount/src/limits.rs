@@ -10,6 +10,8 @@ pub const SETTLE_TIME: Duration = Duration::from_millis(250);
 pub const VACATE_TIME: Duration = Duration::from_secs(1);
 /// Deletions in a received folder wait until there has been none for this long, since the folder itself may go next.
 pub const RECEIVED_DELETION_DELAY: Duration = Duration::from_secs(5);
+/// Deletions in a received folder count towards holding later ones for this long, so that pauses hide no removal.
+pub const RECEIVED_DELETION_MEMORY: Duration = Duration::from_secs(3600);
 /// The pause between passes over the waiting deletions.
 pub const REVIEW_PAUSE: Duration = Duration::from_millis(250);
 /// How long calls rely on the rights and quota that the cluster last reported.

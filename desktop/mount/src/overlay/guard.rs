@@ -16,7 +16,7 @@ use super::Overlay;
 use super::local_state::SavedRules;
 use super::verdicts::{Burst, HoldReason, Verdicts};
 use crate::inode::{Binding, Dentry, Ino, MountInode, TOP};
-use crate::limits::{RECEIVED_DELETION_DELAY, REVIEW_PAUSE};
+use crate::limits::{RECEIVED_DELETION_DELAY, RECEIVED_DELETION_MEMORY, REVIEW_PAUSE};
 
 /// What a review is waiting for.
 #[derive(Debug, Default)]
@@ -84,6 +84,9 @@ impl Overlay {
             Some(_) if deletes => {
                 self.verdicts.approved.insert(ino);
                 self.local.confirmed = Some(self.now);
+                if let Some(group) = self.remote(ino).map(|remote| self.group_of(remote.volume)) {
+                    self.guard.recent.remove(&group);
+                }
             }
             Some(_) if self.inodes[&ino].is_emptied() => self.drop_changes(vec![ino]),
             Some(_) => self.undo(ino),
@@ -192,19 +195,36 @@ impl Overlay {
         let count = deletions.iter().filter(|ino| self.counts(**ino)).count();
         let is_removed = |ino: &&Ino| self.inodes[*ino].at.is_none() && self.counts(**ino);
         let removed_count = deletions.iter().filter(is_removed).count();
-        let is_aimed_at_all = burst.is_from_walk || self.children(group).next().is_none();
-        let hold = match needs_consent(count, burst.file_count.map(|count| count as usize)) {
+        let earlier = if count > 0 { self.recent_count(group) } else { 0 };
+        let is_emptied = removed_count > 0 && self.children(group).next().is_none();
+        let is_aimed_at_all =
+            (burst.is_from_walk && removed_count > 1) || (is_emptied && earlier + removed_count > 1);
+        let file_count = burst.file_count.map(|left| earlier + left as usize);
+        let hold = match needs_consent(earlier + count, file_count) {
             _ if self.guard.is_off => None,
-            _ if group != TOP && removed_count > 1 && is_aimed_at_all => Some(HoldReason::Received),
+            _ if group != TOP && is_aimed_at_all => Some(HoldReason::Received),
             Some(is_mass) => is_mass.then_some(HoldReason::Mass),
             None => return false,
         };
         self.guard.bursts.remove(&group);
+        if hold.is_none() && group != TOP && count > 0 {
+            self.guard.recent.entry(group).or_default().push((self.now, count));
+        }
         match hold {
             Some(hold) => drop(self.verdicts.held.insert(group, hold)),
             None => self.verdicts.approved.extend(deletions),
         }
         true
+    }
+
+    /// The number of a received folder's files that were lately deleted unasked. Forgets older deletions.
+    fn recent_count(&mut self, group: Ino) -> usize {
+        let now = self.now;
+        self.guard.recent.retain(|_, bursts| {
+            bursts.retain(|(time, _)| now < *time + RECEIVED_DELETION_MEMORY);
+            !bursts.is_empty()
+        });
+        self.guard.recent.get(&group).into_iter().flatten().map(|(_, count)| count).sum()
     }
 
     /// Git deletes thousands of its own files when it packs them.

@@ -65,9 +65,7 @@ impl Overlay {
             self.ancestors(ino).take_while(|above| *above == ino || self.remote(*above).is_none());
         let (reason, detail) =
             match (self.hold(ino), new_dirs.find_map(|above| self.verdicts.refused.get(&above))) {
-                (Some(HoldReason::Mass), _) => {
-                    (UnsentReason::Held, "many files were deleted or emptied at once")
-                }
+                (Some(HoldReason::Mass), _) => (UnsentReason::Held, "many files were deleted or emptied"),
                 (Some(HoldReason::Received), _) => {
                     (UnsentReason::Held, "this would delete it for every member of the shared folder")
                 }

@@ -37,6 +37,8 @@ pub(super) struct DeletionGuard {
     /// The mounted directory, once there is one.
     pub(super) root: Option<Ino>,
     pub(super) bursts: BTreeMap<Ino, Burst>,
+    /// By received folder, when bursts were approved unasked, and their numbers of files.
+    pub(super) recent: BTreeMap<Ino, Vec<(Duration, usize)>>,
     /// By handle, the volumes in which an open directory continues a walk from the volume's top.
     pub(super) walks: BTreeMap<u64, Vec<Ino>>,
     pub(super) next_review: Duration,

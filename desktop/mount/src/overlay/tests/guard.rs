@@ -86,6 +86,38 @@ fn single_files_of_a_received_folder_are_deleted() {
     assert_eq!(sent(&mut overlay, 1, true), ["/team/0"]);
 }
 
+/// Deletes a file, and lets that be judged after a pause, when the cluster has `file_count` files in its folder.
+fn unlink_and_pause(overlay: &mut Overlay, at: &Dentry, seconds: u64, file_count: u64) {
+    overlay.unlink(at, false).unwrap();
+    overlay.set_time(Nanos(0), overlay.now + Duration::from_secs(seconds));
+    overlay.review(false).uncounted.into_iter().for_each(|(group, _)| overlay.counted(group, file_count));
+    overlay.review(false);
+}
+
+#[test]
+fn pauses_do_not_hide_the_removal_of_a_received_folder() {
+    for (file_count, deleted, seconds, want) in
+        [(3, 3, 10, 1), (3, 3, 3600, 0), (60, 55, 10, 6), (60, 55, 100, 0), (200, 55, 10, 0)]
+    {
+        let (mut overlay, team) = home(file_count);
+        for number in 0..deleted {
+            unlink_and_pause(&mut overlay, &at(team, number), seconds, file_count - number);
+        }
+        assert_eq!(held(&overlay), want, "{deleted} of {file_count}, every {seconds} s");
+    }
+}
+
+#[test]
+fn confirmed_deletions_do_not_count_again() {
+    let (mut overlay, team) = home(60);
+    (0..50).for_each(|number| unlink_and_pause(&mut overlay, &at(team, number), 10, 60 - number));
+    assert_eq!(held(&overlay), 1);
+    overlay.unsent().into_iter().for_each(|ino| overlay.answer(ino, true));
+    overlay.prune_verdicts();
+    unlink_and_pause(&mut overlay, &at(team, 50), 10, 10);
+    assert_eq!(held(&overlay), 0);
+}
+
 #[test]
 fn an_unfinished_removal_of_a_received_folder_is_held() {
     for end in ["rm dies", "mount dies", "unmount", "no rmdir"] {
