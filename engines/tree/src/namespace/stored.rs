@@ -14,10 +14,11 @@ use super::moves::TreeRows;
 use super::objects::key::{object_of, of_object, part_of, parts, versions_of};
 use super::objects::row::{Body, BodyRow, ObjectRow, PartRow};
 use super::protection::hidden::{Hidden, HiddenRow};
-use super::protection::tops::{top_of, tops};
+use super::protection::tops::{namespaces_in, top_of, tops};
 use super::read::client_read;
 use super::references::scan;
-use super::row::{ConflictRow, InodeRow, NamespaceRow, VersionContent, VersionRow, bad_key};
+use super::retention::key::{PendingErase, of_pending_erase};
+use super::row::{ConflictRow, InodeRow, NamespaceRow, Pointer, VersionContent, VersionRow, bad_key};
 use crate::failure::{Failure, Halt};
 use crate::limits::CONTENT_PAGE_COUNT;
 use crate::moving::custody::must_serve;
@@ -53,41 +54,35 @@ pub fn list_stored(
         };
         for (at, key, value) in rows {
             let after = if key == start { part } else { 0 };
-            match at {
-                Table::Version => page.add_file(&key, decode(&value)?, false)?,
-                Table::Conflict => {
-                    page.add_file(&key, decode::<ConflictRow>(&value)?.into_version(), false)?
-                }
-                Table::Hidden => {
-                    if let Hidden::Version(file, version, row) = decode::<HiddenRow>(&value)?.item {
-                        page.add_file(&key::of_version(file, version), row, true)?;
-                    }
-                }
-                Table::Body => {
-                    if let Some(part) = page.add_object(&key, decode(&value)?, after)? {
-                        return Ok(StoredPage {
-                            versions: page.versions,
-                            next: Some(StoredCursor { row: key, part }),
-                        });
-                    }
-                }
+            let stopped_at = match at {
+                Table::Version => page.add_file(&key, decode(&value)?, false).map(|()| None)?,
+                Table::Conflict => page
+                    .add_file(&key, decode::<ConflictRow>(&value)?.into_version(), false)
+                    .map(|()| None)?,
+                Table::Hidden => page.add_hidden(decode(&value)?, after)?,
+                Table::Body => page.add_object(&key, decode(&value)?, after)?,
                 // Parts are listed with their object.
-                _ => {}
+                _ => None,
+            };
+            if let Some(part) = stopped_at {
+                return Ok(StoredPage {
+                    versions: page.versions,
+                    next: Some(StoredCursor { row: key, part }),
+                });
             }
         }
         Ok(StoredPage { versions: page.versions, next: next.map(|row| StoredCursor { row, part: 0 }) })
     })
 }
 
-/// The namespaces of a slot that have not been deleted.
+/// The namespaces of a slot that exist or can be undeleted.
 fn namespaces(state: &dyn Read, slot: Slot) -> Result<BTreeMap<NamespaceId, NamespaceRow>, Halt> {
-    let ((start, end), mut found) = (key::table_range(slot, Table::Namespace), BTreeMap::new());
-    scan_page(state, (&start, &end, Order::Forward), usize::MAX, |key, value| {
-        let (id, row) =
-            (key::namespace_of(key).ok_or_else(bad_key::<NamespaceRow>)?, decode::<NamespaceRow>(value)?);
-        found.extend(row.deleted.is_none().then_some((id, row)));
-        Ok(())
-    })?;
+    let mut found = BTreeMap::new();
+    for (id, row) in namespaces_in(state, slot)? {
+        if load::<Pointer>(state, &of_pending_erase(PendingErase::Namespace(id)))?.is_none() {
+            found.insert(id, row);
+        }
+    }
     Ok(found)
 }
 
@@ -141,7 +136,24 @@ impl Page<'_> {
         Ok(self.removed.as_ref().and_then(|removed| removed.get(&top)).copied())
     }
 
-    /// Adds an object with its parts after the given one. Returns the last part added if the page is full.
+    /// Adds what the protection window keeps. The files of a trash entry are listed from their own rows, and what an
+    /// object was before an append is part of its successor.
+    fn add_hidden(&mut self, row: HiddenRow, after: u32) -> Result<Option<u32>, Failure> {
+        let id = row.namespace;
+        match row.item {
+            Hidden::Version(file, version, found) => {
+                self.add_file(&key::of_version(file, version), found, true).map(|()| None)
+            }
+            Hidden::Object(name, version, object, body)
+                if self.namespaces.contains_key(&id) && !body.content.is_prefix() =>
+            {
+                self.begin(id, name.as_str().to_owned(), (version, false, true), object.size);
+                self.add_body(id, body.content, after)
+            }
+            Hidden::Object(..) | Hidden::Removed(..) => Ok(None),
+        }
+    }
+
     fn add_object(&mut self, key: &[u8], row: BodyRow, after: u32) -> Result<Option<u32>, Failure> {
         let (id, (name, version)) = key::owner_of(key).zip(object_of(key)).ok_or_else(bad_key::<BodyRow>)?;
         let at = of_object(id, name, version);
@@ -150,7 +162,12 @@ impl Page<'_> {
         let (start, end) = versions_of(id, name);
         let is_newest = first_key(self.state, &start, &end)? == Some(at);
         self.begin(id, name.to_owned(), (version, is_newest, false), size);
-        let upload = match row.content {
+        self.add_body(id, row.content, after)
+    }
+
+    /// Adds an object's content, or its parts after the given one. Returns the last part added if the page is full.
+    fn add_body(&mut self, id: NamespaceId, body: Body, after: u32) -> Result<Option<u32>, Failure> {
+        let upload = match body {
             Body::Whole(manifest) => return self.add_content(manifest).map(|()| None),
             Body::Parts { upload, .. } => upload,
         };
@@ -173,7 +190,9 @@ impl Page<'_> {
         (version, is_newest, is_removed): (VersionId, bool, bool),
         size: u64,
     ) {
-        let (scope, chunks) = (Scope::of(self.namespaces[&namespace].tenant), Vec::new());
+        let row = &self.namespaces[&namespace];
+        let (scope, chunks) = (Scope::of(row.tenant), Vec::new());
+        let is_removed = is_removed || row.deleted.is_some();
         self.versions.push(StoredVersion {
             namespace,
             path,

@@ -29,3 +29,18 @@ fn every_version_is_listed_once() {
     assert_eq!(Vec::from_iter(rest.versions.iter().map(|v| v.is_removed)), [false, false, true]);
     assert_eq!(rest.next, None);
 }
+
+#[test]
+fn a_deleted_namespace_is_listed_until_it_is_purged() {
+    let mut bench = Bench::new();
+    bench.raise();
+    bench.ok(save("/f", Expect::Absent, "1"));
+    let listed = |bench: &Bench| {
+        let page = list_stored(&bench.kv, NS.slot(), None, &|_| Ok(None)).unwrap();
+        Vec::from_iter(page.versions.into_iter().map(|v| (v.path, v.is_removed)))
+    };
+    bench.ask::<()>(NamespaceCommand::Delete { namespace: NS, force: true }).unwrap();
+    assert_eq!(listed(&bench), [("/f".to_owned(), true)]);
+    bench.retain(RetentionCommand::PurgeDeleted(NS)).unwrap();
+    assert!(listed(&bench).is_empty());
+}

@@ -2,6 +2,7 @@
 
 use chunk::manifest::{ChunkRef, Content as ManifestContent};
 use proto::command::{LEVEL_GC, Logged};
+use proto::protection::PartitionRules;
 use types::ChunkId;
 
 use super::*;
@@ -69,4 +70,35 @@ fn objects_parts_and_pending_deletions_are_referenced() {
     let upload = bench.upload_of("given up", &[8]);
     bench.apply(ObjectOp::AbortUpload { key: key("given up"), upload }).unwrap();
     assert_eq!(released(&bench.kv), Ok(30));
+}
+
+#[test]
+fn what_the_window_keeps_of_objects_is_listed_for_verification() {
+    let mut bench = Bench::new(Vec::new());
+    let _: Result<()> = bench.log(&Logged::set_level(LEVEL_NEWEST));
+    let rules = PartitionRules { version: 1, is_protected: true, audits_reads: false };
+    bench.ask::<()>(NamespaceCommand::Protect(rules)).unwrap();
+    bench.store("replaced", 1);
+    bench.store("replaced", 2);
+    bench.store("log", 3);
+    for (offset, n) in [(10, 4), (20, 5)] {
+        let append = ObjectOp::Append { key: key("log"), offset, content: ten_bytes(n), about: about("x") };
+        bench.apply(append).unwrap();
+    }
+    bench.apply(delete("log", None)).unwrap();
+    let page = namespace::list_stored(&bench.kv, bench.id.slot(), None, &|_| Ok(None)).unwrap();
+    let mut found = Vec::from_iter(page.versions.iter().map(|version| {
+        let chunks = Vec::from_iter(version.chunks.iter().map(|(id, _)| id.0[0]));
+        (version.path.as_str(), version.is_removed, chunks)
+    }));
+    found.sort();
+    assert_eq!(
+        found,
+        [
+            ("log", true, vec![3]),
+            ("log", true, vec![3, 4, 5]),
+            ("replaced", false, vec![2]),
+            ("replaced", true, vec![1])
+        ]
+    );
 }
