@@ -163,6 +163,9 @@ def test_presigned_headers_travel_in_the_query(gateway, s3, bucket):
     # The JavaScript SDK includes a checksum computed before the body is known.
     assert put("new", {"x-amz-meta-a": "1 2", "x-amz-checksum-crc32": "AAAAAA=="}, b"x") == 200
     assert s3.head_object(Bucket=bucket, Key="new")["Metadata"] == {"a": "1 2"}
+    of_hello = {"x-amz-checksum-crc32": "NhCmhg=="}
+    assert (put("summed", of_hello, b"hello"), put("summed", of_hello, b"other")) == (200, 400)
+    assert read(s3, bucket, "summed") == b"hello"
     repeated = gateway.presign("PUT", f"/{bucket}/twice", {"x-amz-meta-a": "1"})
     assert gateway.fetch(repeated, "PUT", {"x-amz-meta-a": "1"}, b"x").status == 200
     assert gateway.fetch(repeated, "PUT", {"x-amz-meta-a": "2"}, b"x").status == 403

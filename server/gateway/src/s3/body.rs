@@ -296,6 +296,14 @@ pub fn hasher(wanted: Option<&str>) -> S3Result<ChecksumHasher> {
     Ok(hasher)
 }
 
+/// Whether a header is a checksum with the value that an empty body has.
+pub fn is_checksum_of_nothing(name: &str, value: &[u8]) -> bool {
+    ALGORITHMS.iter().filter(|(known, _)| *known == name).any(|(_, sum)| {
+        hasher(Some(name))
+            .is_ok_and(|empty| sum(&empty.finalize()).as_deref().map(str::as_bytes) == Some(value))
+    })
+}
+
 /// The error for a truncated body. The library's error types are private, so they are matched by message.
 fn truncation_error(error: StdError) -> S3Error {
     let error = match error.downcast::<S3Error>() {

@@ -5,7 +5,7 @@
 use http::{HeaderMap, HeaderName, HeaderValue, Uri, header};
 use s3s::{S3Result, s3_error};
 
-use super::body::ALGORITHMS;
+use super::body::is_checksum_of_nothing;
 
 /// Parameters that belong to the signature.
 const SIGNATURE: [&str; 12] = [
@@ -100,11 +100,11 @@ pub fn remove_repeated_headers(uri: &Uri, from: &mut HeaderMap) {
     }
 }
 
-/// Copies a presigned URL's headers into the request. Ignores its checksum, which clients compute over an
-/// empty body.
+/// Copies a presigned URL's headers into the request. Ignores the checksum of an empty body, which SDKs add
+/// unasked before the body is known.
 pub fn copy_headers(uri: &Uri, to: &mut HeaderMap) {
     for (name, value) in headers(uri).iter() {
-        match ALGORITHMS.iter().any(|(sum, _)| *sum == name.as_str()) {
+        match is_checksum_of_nothing(name.as_str(), value.as_bytes()) {
             true => drop(to.remove(name)),
             false => drop(to.insert(name, value.clone())),
         }
@@ -179,7 +179,7 @@ mod tests {
 
     /// Clients put the checksum of an empty body in presigned upload URLs.
     #[test]
-    fn a_presigned_checksum_is_ignored() {
+    fn a_presigned_checksum_of_nothing_is_ignored() {
         let mut headers = HeaderMap::from_iter([(header::IF_MATCH, HeaderValue::from_static("\"1\""))]);
         headers.insert("x-amz-checksum-crc32", HeaderValue::from_static("AAAAAA=="));
         copy_headers(
@@ -189,6 +189,26 @@ mod tests {
         assert_eq!(headers.get("x-amz-checksum-crc32"), None);
         assert_eq!(headers["x-amz-sdk-checksum-algorithm"], "CRC32");
         assert_eq!(headers["if-match"], "\"2\"", "the caller must not override a signed condition");
+    }
+
+    #[test]
+    fn any_other_presigned_checksum_is_applied() {
+        for (algorithm, of_nothing) in [
+            ("crc32", "AAAAAA=="),
+            ("crc32c", "AAAAAA=="),
+            ("crc64nvme", "AAAAAAAAAAA="),
+            ("sha1", "2jmj7l5rSw0yVb/vlWAYkK/YBwk="),
+            ("sha256", "47DEQpj8HBSa%2B/TImW%2B5JCeuQeRkm5NMpJWZG3hSuFU="),
+        ] {
+            let name = format!("x-amz-checksum-{algorithm}");
+            for (value, is_applied) in
+                [(of_nothing.to_owned(), false), (format!("B{}", &of_nothing[1..]), true)]
+            {
+                let mut headers = HeaderMap::new();
+                copy_headers(&uri(&format!("{name}={value}")), &mut headers);
+                assert_eq!(headers.contains_key(name.as_str()), is_applied, "{name}={value}");
+            }
+        }
     }
 
     #[test]
