@@ -274,3 +274,7 @@ pub const BORROWED_MS_MAX: u64 = 10_000;
 
 /// The same for a rewind, which restores all its entries before it turns any back.
 pub const REWIND_BORROWED_MS_MAX: u64 = 6 * 60 * 60 * 1000;
+
+/// Usage to which a layout may not take a disk unforced. From here on, a disk's store takes no data that could go
+/// elsewhere (its `DISK_BACKFILL_FULL_PERCENT`), so a drain might never end.
+pub const LAYOUT_FULL_PERCENT: u64 = 90;

@@ -238,7 +238,7 @@ impl Cluster {
         let regions = Arc::new(Regions::new(server.clone(), map_changes.clone(), copier.clone()));
         Self {
             membership: Membership::new(server.clone(), map_changes.clone(), detector.clone()),
-            layouts: Layouts::new(server.clone(), map_changes.clone()),
+            layouts: Layouts::new(server.clone(), map_changes.clone(), detector.clone()),
             enrollment: Arc::new(Enrollment::new(
                 server.clone(),
                 audit_log.clone(),

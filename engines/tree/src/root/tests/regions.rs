@@ -1,5 +1,6 @@
 //! Regions and layout changes in the root partition.
 
+use proto::cluster::DiskReport;
 use proto::command::LEVEL_REGIONS;
 use proto::layout::{Exclusions, LayoutChange};
 use proto::regions::{CopyAudit, RegionChange};
@@ -128,7 +129,7 @@ fn a_held_disk_replaces_another_exactly_as_previewed() {
     bench.add_disk(3, 77);
     bench.change_layout(LayoutChange::Stage(Exclusions { disks: [DiskId(3)].into(), ..manual }));
     assert_eq!(bench.map().table.as_ref(), Some(&before));
-    let plan = plan_layout(&bench.map(), cluster_layout(&bench.0).unwrap());
+    let plan = plan_layout(&bench.map(), cluster_layout(&bench.0).unwrap(), &BTreeMap::new());
     assert_eq!(
         (plan.disks[&DiskId(7)].gained, plan.disks.values().map(|disk| disk.lost).sum()),
         (256, 256u64)
@@ -137,5 +138,25 @@ fn a_held_disk_replaces_another_exactly_as_previewed() {
     bench.change_layout(LayoutChange::Apply { force: false });
     for (old, new) in before.pgs.iter().flatten().zip(bench.map().placement_groups().flatten()) {
         assert_eq!(new.disk, if old.disk == DiskId(3) { DiskId(7) } else { old.disk });
+    }
+}
+
+#[test]
+fn a_layout_that_would_overfill_a_disk_is_unsafe() {
+    let bench = Bench::current(6);
+    let manual = Exclusions { holds_new_disks: true, ..Exclusions::default() };
+    bench.change_layout(LayoutChange::Stage(manual.clone()));
+    bench.change_layout(LayoutChange::Apply { force: false });
+    bench.add_disk(3, 77);
+    bench.change_layout(LayoutChange::Stage(Exclusions { disks: [DiskId(3)].into(), ..manual }));
+    let report = |used_bytes, free_bytes| DiskReport { used_bytes, free_bytes, ..DiskReport::default() };
+    // The other disks are nearly full too, but gain nothing. The drained one may have stopped reporting.
+    for silent in [0, 3] {
+        for (free, want) in [(601, ""), (600, "1 disk would be at least 90% full: add disks or free space")] {
+            let old = (1..=6).filter(|id| *id != silent).map(|id| (DiskId(id), report(500, 50)));
+            let reports = BTreeMap::from_iter(old.chain([(DiskId(7), report(0, free))]));
+            let plan = plan_layout(&bench.map(), cluster_layout(&bench.0).unwrap(), &reports);
+            assert_eq!(plan.problems.join("; "), want, "{free} bytes are free");
+        }
     }
 }
