@@ -13,11 +13,15 @@ pub const GATEWAY_BUCKET_COUNT_MAX: usize = 1024;
 /// How long a gateway caches a rejected access key, since clients retry persistently.
 pub const GATEWAY_REJECTION_CACHE_TIME: Duration = Duration::from_secs(10);
 /// Maximum number of event notifications awaiting delivery.
-pub const EVENT_QUEUE_COUNT_MAX: usize = 10_000;
-/// Maximum number of delivery attempts per event.
-pub const EVENT_ATTEMPT_COUNT: usize = 5;
-/// Delay between delivery attempts.
+pub const EVENT_QUEUE_COUNT_MAX: usize = 20_000;
+/// Their maximum total size. An event has about 700 bytes, but users choose its key and configuration id.
+pub const EVENT_QUEUE_SIZE_MAX: usize = 16 * MIB;
+/// How often the webhook may reject an event as invalid before it is dropped, so that later ones get through.
+pub const EVENT_REJECTION_COUNT_MAX: usize = 5;
+/// Delay after an event's first failed delivery. It doubles with each further one.
 pub const EVENT_PAUSE: Duration = Duration::from_secs(2);
+/// The longest such delay, so that a webhook that is back soon gets its events.
+pub const EVENT_PAUSE_MAX: Duration = Duration::from_secs(30);
 /// Maximum total size of buffered access log lines.
 pub const ACCESS_LOG_SIZE_MAX: usize = 64 * MIB;
 /// Buffer size that triggers an immediate access log flush.

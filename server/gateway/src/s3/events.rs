@@ -1,7 +1,7 @@
 //! Sends S3 event notifications to the operator's webhook.
 //!
-//! Delivery is at least once while the gateway runs, but queued events die with it. Consumers that need every
-//! event should follow the journal.
+//! Delivery is at least once while the gateway runs and its queue has room, but queued events die with it.
+//! Consumers that need every event should follow the journal.
 
 use proto::namespace::Done;
 use s3s::dto::*;
