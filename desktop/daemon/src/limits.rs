@@ -46,6 +46,9 @@ pub const SYNC_CHOICE_SIZED_COUNT_MAX: usize = 200;
 pub const SYNC_SOCKET_TABLE_SIZE_MAX: usize = 16 * MIB;
 /// How long a one-time address of the app's page is valid: enough for a browser to start.
 pub const SYNC_TICKET_LIFE: Duration = Duration::from_secs(60);
+/// How often the app looks whether the user has emptied its mount's `Unsent` directory, which nothing watches.
+#[cfg(target_os = "linux")]
+pub const MOUNT_UNSENT_PERIOD: Duration = Duration::from_secs(5);
 /// The size of a mount's cache, unless another is given.
 #[cfg(target_os = "linux")]
 pub const MOUNT_CACHE_SIZE: u64 = 10_000_000_000;

@@ -10,7 +10,7 @@ use sync::{FolderState, FolderStatus, Guard, GuardAnswer, SyncProblem};
 use tokio::sync::{mpsc, watch};
 use types::{Error, ErrorKind, Path, Result};
 
-use crate::limits::{MOUNT_CACHE_SIZE, SYNC_DISPLAY_PAUSE, SYNC_RETRY_PAUSE_MAX};
+use crate::limits::{MOUNT_CACHE_SIZE, MOUNT_UNSENT_PERIOD, SYNC_DISPLAY_PAUSE, SYNC_RETRY_PAUSE_MAX};
 use crate::mount::{places, start};
 use crate::report::FolderReport;
 
@@ -70,8 +70,11 @@ async fn follow(mount: &mut Mount, show: &impl Fn(FolderStatus), answers: &mut A
     let mut changes = control.changes();
     loop {
         changes.mark_unchanged();
-        show(as_folder(control.serve(std::mem::take(&mut request)).await?));
+        let status = control.serve(std::mem::take(&mut request)).await?;
+        let has_set_aside = status.set_aside.is_some();
+        show(as_folder(status));
         tokio::select! {
+            () = time::sleep(MOUNT_UNSENT_PERIOD), if has_set_aside => {}
             _ = changes.changed() => time::sleep(SYNC_DISPLAY_PAUSE).await,
             () = mount.unmounted() => return Err(Error::conflict("another program has unmounted it: it is mounted again shortly")),
             answer = answers.recv() => match answer {
@@ -95,11 +98,16 @@ fn as_folder(mount: MountStatus) -> FolderStatus {
         };
         Some(SyncProblem { path: change.path.trim_start_matches('/').to_owned(), message })
     });
-    let problems = Vec::from_iter(problems);
+    let set_aside = mount.set_aside.map(|dir| SyncProblem {
+        path: "Unsent".to_owned(),
+        message: format!("work that could not be sent is in {dir}: move it out, or delete it"),
+    });
+    let stuck = mount.refused + u64::from(set_aside.is_some());
+    let problems = Vec::from_iter(set_aside.into_iter().chain(problems));
     let held = (mount.held > 0).then_some(Guard::MassDeletion { count: mount.held });
     let guard = held.or(mount.cluster_restored.then_some(Guard::ClusterRestored));
     let state = match () {
-        () if guard.is_some() || mount.is_denied || mount.refused > 0 || !mount.alarms.is_empty() => {
+        () if guard.is_some() || mount.is_denied || stuck > 0 || !mount.alarms.is_empty() => {
             FolderState::Attention
         }
         () if mount.is_offline => FolderState::Offline,
@@ -109,7 +117,7 @@ fn as_folder(mount: MountStatus) -> FolderStatus {
     FolderStatus {
         state,
         pending: mount.pending - mount.local_name,
-        problem_count: (mount.refused + mount.local_name).max(problems.len() as u64),
+        problem_count: (stuck + mount.local_name).max(problems.len() as u64),
         problems,
         guard,
         alarms: mount.alarms,
@@ -117,5 +125,19 @@ fn as_folder(mount: MountStatus) -> FolderStatus {
         error: mount.is_denied.then(|| "this device was signed out, or has lost its access".to_owned()),
         is_denied: mount.is_denied,
         ..FolderStatus::default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn work_that_was_set_aside_needs_attention() {
+        assert_eq!(as_folder(MountStatus::default()).state, FolderState::Synced);
+        let set_aside = Some("/state/Unsent".to_owned());
+        let status = as_folder(MountStatus { set_aside, ..MountStatus::default() });
+        assert_eq!((status.state, status.problem_count), (FolderState::Attention, 1));
+        assert!(status.problems[0].message.contains("/state/Unsent"));
     }
 }
