@@ -7,7 +7,7 @@ use proto::catalog::{
 };
 use proto::quotas::FetchUse;
 use types::limits::{ACCESS_CHANGE_COUNT_MAX, NAMESPACE_PAGE_COUNT_MAX};
-use types::{Login, NamespaceId, NamespaceName, Result};
+use types::{Login, NamespaceId, NamespaceName, Result, Slot};
 
 use crate::cluster::Cluster;
 
@@ -46,6 +46,22 @@ impl Cluster {
         let mut found = self.list_trees(list).await?;
         found.sort_by(|a, b| (&a.name, a.id).cmp(&(&b.name, b.id)));
         Ok(found)
+    }
+
+    /// The slots that hold a namespace, also a deleted one. Listings leave those out, but their cursor names them.
+    pub(crate) async fn namespace_slots(&self) -> Result<Vec<Slot>> {
+        let list = |partition| async move {
+            let (mut found, mut after) = (Vec::new(), None);
+            loop {
+                let page = self.ask(partition, &ListNamespaces { partition, after, limit: 1 }).await?;
+                let Some(id) = page.next else { return Ok(found) };
+                found.push(id.slot());
+                let Some(next) = Slot::new(id.slot().number() + 1) else { return Ok(found) };
+                // A slot's ids count from 1.
+                after = Some(NamespaceId::new(next, 0));
+            }
+        };
+        self.list_between_moves(|| self.list_trees(list)).await
     }
 
     /// The bytes that count against each account's quota, in all that it owns.

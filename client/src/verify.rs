@@ -24,7 +24,7 @@ use crate::limits::{VERIFY_MEMORY_COUNT_MAX, VERIFY_READ_COUNT_MAX, VERIFY_ROUND
 /// The result of a verification.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Verified {
-    /// All namespaces.
+    /// All namespaces but the deleted ones.
     pub namespaces: BTreeMap<NamespaceId, NamespaceInfo>,
     /// Number of versions of files and objects, also in the trash.
     pub total: u64,
@@ -48,7 +48,7 @@ pub async fn verify_by_index(cluster: &Arc<Cluster>, lost: BTreeSet<ChunkKey>) -
 
 async fn check_versions(cluster: &Arc<Cluster>, sample: Option<usize>, reader: Reader) -> Result<Verified> {
     let namespaces = cluster.list_namespaces().await?;
-    let slots = BTreeSet::from_iter(namespaces.iter().map(|info| info.id.slot()));
+    let slots = BTreeSet::from_iter(cluster.namespace_slots().await?);
     let namespaces = namespaces.into_iter().map(|info| (info.id, info)).collect();
     let mut verified = Verified { namespaces, ..Verified::default() };
     let mut chosen = Vec::new();

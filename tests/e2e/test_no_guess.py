@@ -99,6 +99,14 @@ def test_a_rewind_or_an_import_that_leaves_something_fails(cluster, work):
     assert ann("cat", "/team/f").text == "good"
 
 
+def test_verify_reads_a_deleted_namespace(cluster):
+    cluster.up("--no-search")
+    cluster.admin("admin", "namespace", "create", "spare")
+    cluster.admin("--namespace", "spare", "put", "-", "/f", stdin=os.urandom(100_000))
+    cluster.admin("admin", "namespace", "delete", "spare", "--yes")
+    assert cluster.admin.json("admin", "verify")["bytes"] == 100_000
+
+
 def test_verify_reads_the_trash(cluster):
     cluster.up("--no-search")
     cluster.admin("put", "-", "/f", stdin=os.urandom(1_000_000))
