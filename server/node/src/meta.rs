@@ -171,10 +171,9 @@ impl MetaKeeper {
                 Ok(Err(_)) => return StoreFailure::Log(Error::unavailable("its Raft host has stopped")),
                 Err(_) => {
                     self.save_progress(server.stamp().mark).await;
-                    if is_alone(server)
-                        && let Some(rival) = self.rival().await
-                    {
-                        return StoreFailure::Refused(rival);
+                    let why = if is_alone(server) { self.rival().await } else { self.disowned().await };
+                    if let Some(why) = why {
+                        return StoreFailure::Refused(why);
                     }
                 }
             }
@@ -207,6 +206,24 @@ impl MetaKeeper {
     async fn rival(&self) -> Option<Error> {
         let history = *self.history.lock().expect("lock poisoned");
         rivals::rival(&self.cluster, self.membership.node, history?).await
+    }
+
+    /// Why this store has no place in the cluster, if it was registered with a restore that has since yielded. No peer
+    /// would ever address it, and so none would refuse it.
+    async fn disowned(&self) -> Option<Error> {
+        let (node, own) = (self.membership.node, self.record().uuid);
+        let names_another = |map: &ClusterMap| {
+            let store = map.nodes.get(&node).and_then(|node| node.store);
+            rivals::may_have_rival(map, node) && store.is_some_and(|store| store.uuid != own)
+        };
+        if !names_another(&self.cluster.map()) {
+            return None;
+        }
+        // This node's map may be out of date.
+        let deadline = env::time::now() + LEADER_ATTEMPT_TIMEOUT;
+        let status = self.cluster.ask_until(ROOT, &FetchStatus {}, LEADER_ATTEMPT_TIMEOUT, deadline).await.ok()?;
+        let why = "it was registered with a restore of the cluster that has given way to another";
+        names_another(&status.map).then(|| Error::conflict(why))
     }
 
     async fn close(&self, server: Arc<MetaService>, why: &Error) {
