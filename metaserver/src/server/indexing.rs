@@ -26,7 +26,7 @@ use super::audit::AuditLog;
 use super::catalog::Catalog;
 use super::core::Metaserver;
 use super::guests::{self, link_of};
-use super::link_rows::{collect_everywhere, judge};
+use super::link_rows::{collect_everywhere, judge, refuse_lapsed};
 use super::tenure::holder;
 use super::view::permit;
 use crate::limits::WORKER_LEASE;
@@ -87,7 +87,7 @@ impl Indexing {
         request: CheckNamespaces,
     ) -> Result<Vec<Option<VisibleNamespace>>> {
         let CheckNamespaces { partition, requestor, namespaces, with_links } = request;
-        let (check, ids) = (self.check(caller, requestor, namespaces.len())?, namespaces.clone());
+        let (check, ids) = (self.check(caller, requestor, namespaces.len()).await?, namespaces.clone());
         let read = move |state: &State| check.namespaces(state, &ids);
         let found = self.server.read_newest(&self.server.tree_group(partition)?, read).await?;
         match with_links {
@@ -152,7 +152,7 @@ impl Indexing {
         request: CheckFiles,
     ) -> Result<Vec<Option<VisibleFile>>> {
         let CheckFiles { partition, requestor, files } = request;
-        let check = self.check(caller, requestor, files.len())?;
+        let check = self.check(caller, requestor, files.len()).await?;
         let (reader, ids) = (check.caller.clone(), Vec::from_iter(files.iter().map(|(id, _)| *id)));
         let read = move |state: &State| check.files(state, &files);
         let found: Vec<Option<VisibleFile>> =
@@ -169,7 +169,7 @@ impl Indexing {
         Ok(found)
     }
 
-    fn check(&self, node: &Caller, requestor: Requestor, count: usize) -> Result<Check> {
+    async fn check(&self, node: &Caller, requestor: Requestor, count: usize) -> Result<Check> {
         authorize(node.who(), Action::ActAsNode)?;
         if count > SEARCH_NAMESPACE_COUNT_MAX {
             return Err(Error::invalid(format!(
@@ -178,6 +178,7 @@ impl Indexing {
         }
         let (identity, pass) = requestor.into_parts();
         let caller = Caller { identity, pass: pass.map(Arc::new), ..node.clone() };
+        refuse_lapsed(&self.server, &caller).await?;
         Ok(Check { caller, now: self.server.env.clock.agreed() })
     }
 }

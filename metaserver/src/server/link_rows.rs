@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use access::Ruling;
+use net::Caller;
 use proto::accounts::DeviceToken;
 use proto::links::{CollectLinks, LinkDetails, LinkInfo, LinkScope, TenureQuestion};
 use proto::map::PartitionKind;
@@ -13,7 +14,7 @@ use types::{Login, PartitionId, Principal, Result};
 
 use super::core::Metaserver;
 use super::people;
-use super::tenure::{has_lapsed, tenures};
+use super::tenure::{has_lapsed, link_ended, tenures};
 use crate::limits::{FOUND_LINK_COUNT_MAX, LINK_MAKER_IN_FLIGHT_MAX};
 
 pub(super) async fn collect(
@@ -52,10 +53,25 @@ pub(super) async fn collect_everywhere(
     Ok(links.into_values().take(FOUND_LINK_COUNT_MAX).collect())
 }
 
-/// Sets `is_lapsed`, and what the rules say: `stopped_by` and `until`.
-pub(super) async fn judge(server: &Metaserver, links: &mut [LinkDetails]) -> Result<()> {
+/// Refuses the session of a link that has lapsed. A move or a restore can do that, and revokes no session.
+pub(super) async fn refuse_lapsed(server: &Metaserver, caller: &Caller) -> Result<()> {
+    let Some(pass) = caller.pass.as_ref().filter(|pass| pass.bounds.opened.is_some()) else { return Ok(()) };
+    let partition = server.map().tree_partition(pass.device.slot());
+    let question = CollectLinks { partition, scopes: vec![LinkScope::Id(pass.device)] };
+    let mut links = server.ask_partition(partition, &question).await?;
+    mark_lapsed(server, &mut links).await?;
+    if links.first().is_none_or(|link| link.is_lapsed) { Err(link_ended()) } else { Ok(()) }
+}
+
+async fn mark_lapsed(server: &Metaserver, links: &mut [LinkDetails]) -> Result<()> {
     let since = tenures(server, links.iter().map(TenureQuestion::from).collect()).await?;
     links.iter_mut().zip(since).for_each(|(link, since)| link.is_lapsed = has_lapsed(link.granted, since));
+    Ok(())
+}
+
+/// Sets `is_lapsed`, and what the rules say: `stopped_by` and `until`.
+pub(super) async fn judge(server: &Metaserver, links: &mut [LinkDetails]) -> Result<()> {
+    mark_lapsed(server, links).await?;
     let is_ruled = |link: &LinkDetails| !link.is_lapsed && link.kind().is_public();
     let makers = BTreeSet::from_iter(links.iter().filter(|link| is_ruled(link)).map(|link| link.by.clone()));
     let (makers, mut known) = (Vec::from_iter(makers), BTreeMap::<Login, Affiliation>::new());

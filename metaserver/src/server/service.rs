@@ -20,8 +20,9 @@ use types::{Error, PartitionId, Result, Stamp};
 use super::assembly::Services;
 use super::attempts::OpenAttempts;
 use super::core::Metaserver;
+use super::guests::link_of;
 use super::routes::routes;
-use super::{Config, Protection, duty, handover, status};
+use super::{Config, Protection, duty, handover, link_rows, status};
 use crate::limits::AUDIT_WAIT;
 
 /// A running metaserver with all its services.
@@ -157,6 +158,10 @@ impl Service for MetaService {
         let method =
             Method::from_number(request.method).ok_or_else(|| Error::unknown_method(request.method))?;
         access::authorize(caller.who(), access::Action::Ask(method))?;
+        // A sign-in judges the link itself, and pinned chunks are in no file until a commit.
+        if link_of(caller).is_some() && !matches!(method, Method::SignIn | Method::Pin | Method::PinLocal) {
+            Box::pin(link_rows::refuse_lapsed(self.server(), caller)).await?;
+        }
         let (audit, _) = access::duties_of(method);
         let root = if matches!(audit, AuditDuty::Entries(_)) { self.server().root().ok() } else { None };
         let before = root.as_ref().map(|root| root.applied());

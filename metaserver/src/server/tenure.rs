@@ -38,6 +38,12 @@ pub(super) fn has_lapsed(granted: Option<Millis>, since: Option<Millis>) -> bool
     since.is_none_or(|since| granted.is_some_and(|granted| since > granted))
 }
 
+/// The refusal of a link that has lapsed, has expired or is gone.
+pub(super) fn link_ended() -> Error {
+    Error::denied("this link has expired or was revoked: ask the sender for a new one")
+        .because(types::reason::link_expired())
+}
+
 /// The namespace that a link's target is in now. A file may have moved.
 pub(super) fn holder(state: &State, target: LinkTarget) -> Result<NamespaceId> {
     let may_have_moved = target.is_file && target.inode.slot() == target.namespace.slot();

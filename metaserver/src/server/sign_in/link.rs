@@ -13,7 +13,7 @@ use tree::namespace::{self, LinkTermsRow, SharedLinkRow};
 use types::{DeviceId, Error, ErrorCode, ErrorKind, PartitionId, Result};
 
 use super::{Authenticated, Means, SignIns};
-use crate::server::tenure::{has_lapsed, tenures};
+use crate::server::tenure::{has_lapsed, link_ended, tenures};
 
 impl SignIns {
     /// Verifies a link's secret and any password. A link with a download limit or a recipient works only
@@ -38,10 +38,6 @@ impl SignIns {
             (hash == link.hash || second.is_some_and(|second| hash == blake3::hash(&second)))
                 && link.expires.is_none_or(|expires| now <= expires)
         };
-        let ended = || {
-            Error::denied("this link has expired or was revoked: ask the sender for a new one")
-                .because(types::reason::link_expired())
-        };
         let (link, more) = match self.server.read_newest(&group, read).await {
             Ok((link, more, false)) if is_good(&link, more.as_ref()) => (link, more),
             Ok((link, more, true)) if is_good(&link, more.as_ref()) => {
@@ -50,13 +46,13 @@ impl SignIns {
                     .with_cause(types::ErrorCause::LinkIsPaused));
             }
             Err(e) if e.kind() != ErrorKind::NotFound => return Err(e),
-            _ => return Err(ended()),
+            _ => return Err(link_ended()),
         };
         if let Some(more) = &more {
             let (manager, recipient) = (link.login.clone(), more.terms.recipient.clone());
             let question = TenureQuestion { manager, target: link.target, created: link.created, recipient };
             if has_lapsed(Some(more.granted), tenures(&self.server, vec![question]).await?.pop().flatten()) {
-                return Err(ended());
+                return Err(link_ended());
             }
         }
         if link.download_limit.is_some() && !is_counted {

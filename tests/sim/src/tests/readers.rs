@@ -239,6 +239,34 @@ fn a_files_share_is_listed_after_it_has_left_a_deleted_folder() {
 }
 
 #[test]
+fn a_session_from_while_a_file_was_deleted_ends_with_its_share() {
+    let steps = [
+        ("bob", Act::Write, "/blue/b/a/b"),
+        ("bob", Act::Share("dee", Viewer, How::Plain), "/blue/b/a/b"),
+        ("bob", Act::Share("cy", Editor, How::Only), "/blue/b"),
+        ("bob", Act::Delete, "/blue/b/a/b"),
+        ("bob", Act::Restore, "/blue/b/a/b"),
+    ];
+    check(&steps, 0);
+}
+
+#[test]
+fn a_move_that_ends_a_link_ends_its_sessions() {
+    let steps = [
+        ("bob", Act::Write, "/blue/a"),
+        ("bob", Act::Write, "/blue/b/d"),
+        ("bob", Act::Write, "/blue/c/d"),
+        ("bob", Act::Open, "/blue/c"),
+        ("bob", Act::Link, "/blue/a"),
+        ("bob", Act::Link, "/blue/c"),
+        ("bob", Act::Close, "/blue/b"),
+        ("bob", Act::Move("/blue/b/a".to_owned()), "/blue/a"),
+        ("bob", Act::Move("/blue/b/c".to_owned()), "/blue/c"),
+    ];
+    check(&steps, 0);
+}
+
+#[test]
 fn a_replica_sends_nothing_from_before_a_gap_in_its_access() {
     let steps = [
         ("cy", Act::GoOffline, "/red"),
