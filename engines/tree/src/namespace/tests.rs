@@ -22,6 +22,7 @@ use crate::{Halt, Replica, answer};
 
 mod catalog;
 mod changes;
+mod closed;
 mod conflicts;
 mod documents;
 mod drive;

@@ -10,12 +10,14 @@ use super::Tree;
 use crate::failure::{Failure, Halt, refuse, split_refusal};
 use crate::namespace::objects::file_details::{S3_XATTR, without_acl};
 use crate::namespace::people::access;
+use crate::namespace::people::key::of_access;
+use crate::namespace::people::row::AccessRow;
 use crate::namespace::read::namespace_row;
 use crate::namespace::row::{DirentRow, RemovedRow};
 use crate::namespace::sharing::control::check_control;
 use crate::namespace::sharing::nesting::{enclosing, is_below, mounts_below, nested_at, origins};
 use crate::namespace::sharing::reach::ReachJudge;
-use crate::namespace::sharing::row::Source;
+use crate::namespace::sharing::row::{RootRow, Source};
 use crate::namespace::sharing::veil::Veil;
 use crate::namespace::sharing::{self, past, teams};
 use crate::row::{Row, load};
@@ -65,22 +67,36 @@ impl Tree<'_, '_> {
         self.reach().filter(|reach| reach.who.is_confined || !reach.who.is(&self.row.owner))
     }
 
-    /// What was deleted in a closed folder returns into that folder, or to where only its owner reads it.
+    /// What was deleted in a closed folder returns into that folder, or to where nobody new reads it.
     pub(super) fn check_stays_closed(&self, from: NamespaceId, removed: &RemovedRow) -> Result<(), Failure> {
         if self.state.at.level < LEVEL_NEWEST || Mutant::RestoreByName.is_planted() {
             return Ok(());
         }
         let Some(fence) = past::fence(self.state, removed.dir, from)? else { return Ok(()) };
-        if is_below(self.state, self.row.root, fence)?
-            || (self.is_home() && access::count(self.state, self.namespace)? == 0)
-        {
+        if is_below(self.state, self.row.root, fence)? || self.is_private()? {
             return Ok(());
         }
         refuse(Error::conflict(format!(
-            "{} was deleted in a closed folder, and others could read it here: restore it into that folder, after \
-             restoring the folder if it is deleted too",
+            "{} was deleted in a closed folder, and others could read it here: restore it into that folder, \
+             wherever it is now, or into a closed folder that has no member but you",
             removed.path
         )))
+    }
+
+    /// Whether only the owner reads here or, in a team, only the author. A team has no home to restore into when the
+    /// folder that something was deleted in is purged or out of reach.
+    fn is_private(&self) -> Result<bool, Halt> {
+        let count = access::count(self.state, self.namespace)?;
+        if self.is_home() {
+            return Ok(count == 0);
+        }
+        if RootRow::inheritance_disabled(self.state, self.row.root)? != Some(true) {
+            return Ok(false);
+        }
+        let Ok(author) = Principal::parse(self.author) else { return Ok(false) };
+        let own = load::<AccessRow>(self.state, &of_access(self.namespace, &author))?;
+        Ok(count == u64::from(own.is_some())
+            && (self.author == self.row.owner || teams::team_around(self.state, self.namespace)?.is_some()))
     }
 
     /// Makes the empty copy of a closed folder. Beside its original it has the same members, and elsewhere only its maker.
