@@ -129,7 +129,8 @@ impl HistoryMeter {
             ))
             .because(reason::metadata_full())
         } else if growth.bytes > limit {
-            let text = format!("these changes could take more metadata than {login} may have: send fewer at once");
+            let text =
+                format!("these changes could take more metadata than {login} may have: send fewer at once");
             Error::conflict(text).because(reason::too_many_at_once())
         } else if self.began_ms.is_some() && self.grown >= bound / 2 {
             let wait = format!("the metadata of {login} is being measured: try again shortly");

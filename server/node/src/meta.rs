@@ -221,7 +221,8 @@ impl MetaKeeper {
         }
         // This node's map may be out of date.
         let deadline = env::time::now() + LEADER_ATTEMPT_TIMEOUT;
-        let status = self.cluster.ask_until(ROOT, &FetchStatus {}, LEADER_ATTEMPT_TIMEOUT, deadline).await.ok()?;
+        let status =
+            self.cluster.ask_until(ROOT, &FetchStatus {}, LEADER_ATTEMPT_TIMEOUT, deadline).await.ok()?;
         let why = "it was registered with a restore of the cluster that has given way to another";
         names_another(&status.map).then(|| Error::conflict(why))
     }
