@@ -13,6 +13,7 @@ import archive_memory
 import archive_rate
 import browser
 import builds
+import certainty
 import devices
 import directory
 import distance
@@ -64,6 +65,7 @@ DRIVERS = {
     "video": lambda: browser.run("video"),
     "builds": builds.run,
     "readers": readers.run,
+    "certainty": certainty.run,
     "units": units.run,
     "devices": devices.run,
     "crowd": devices.run_crowd,

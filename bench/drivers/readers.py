@@ -3,13 +3,11 @@
 RUNS sets the number of turns (21).
 """
 
-import contextlib
-import os
-import statistics
 from pathlib import Path
 
-from harness import Cluster, binary
-from measuring import print_load, private_network, scratch, setting, timed
+from harness import Cluster
+from measuring import timed
+from turns import compare
 
 PEOPLE_COUNT, FILE_COUNT = 1000, 10_000
 DEEP = "/a/b/c/d/e"
@@ -19,7 +17,6 @@ class Office:
     """A node on which a member reads a deep folder through a share of its top."""
 
     def __init__(self, cluster: Cluster, files: Path) -> None:
-        cluster.up("--no-search")
         self.owner, self.member = cluster.user("owner"), cluster.user("member")
         self.people = [cluster.create_account(f"user{number}").login for number in range(PEOPLE_COUNT)]
         self.owner("mkdir", "-p", DEEP.rpartition("/")[0])
@@ -36,19 +33,10 @@ class Office:
         return times | {f"A member lists {FILE_COUNT:,} files, five folders deep": listing}
 
 
+def make_input(files: Path) -> None:
+    for number in range(FILE_COUNT):
+        (files / str(number)).write_text(str(number))
+
+
 def run() -> None:
-    builds = Path(os.environ["BEFORE_BIN"]), binary()
-    with private_network(), contextlib.ExitStack() as stack:
-        files, offices = stack.enter_context(scratch()).directory, []
-        for number in range(FILE_COUNT):
-            (files / str(number)).write_text(str(number))
-        for build in builds:
-            cluster = Cluster(stack.enter_context(scratch()))
-            cluster.cloudsync = cluster.sandbox.program(build)
-            offices.append(Office(cluster, files))
-        print_load()
-        turns = [[office.turn() for office in offices] for _ in range(setting("RUNS", 21))]
-    print("\n| | Before | Now | Ratio |\n|---|--:|--:|--:|")
-    for name in turns[0][0]:
-        before, now = (statistics.median(turn[side][name] for turn in turns) for side in (0, 1))
-        print(f"| {name} | {before * 1000:.0f} ms | {now * 1000:.0f} ms | {now / before:.2f} |")
+    compare(make_input, lambda cluster, files: Office(cluster, files).turn, 21)
