@@ -1,6 +1,7 @@
 //! Request routing: the cluster map, partition leaders, and retries up to a deadline.
 
 mod admitted;
+mod changes;
 #[cfg(test)]
 mod connect_tests;
 mod leaders;
@@ -36,6 +37,7 @@ use crate::mounts::KnownMounts;
 use crate::retry::{RetryPolicy, delay_of};
 use crate::route::{Route, is_elsewhere};
 use crate::seeds;
+use changes::ChangeAttempts;
 use leaders::Leaders;
 pub(crate) use wait_state::Waited;
 use wait_state::Waits;
@@ -221,7 +223,7 @@ impl Cluster {
         }
     }
 
-    /// Calls a partition's leader, following leadership changes. The request must be idempotent.
+    /// Calls a partition's leader, following leadership changes. The request must be idempotent, or an audited change.
     pub async fn ask<Q: Call>(&self, route: impl Into<Route>, question: &Q) -> Result<Q::Answer> {
         self.ask_until(route, question, LEADER_ATTEMPT_TIMEOUT, self.deadline()).await
     }
@@ -275,12 +277,13 @@ impl Cluster {
     async fn send_in_rounds(
         &self,
         route: Route,
-        request: Request,
+        mut request: Request,
         (attempt, deadline): (Duration, Instant),
         round_count: usize,
     ) -> Result<Reply> {
         let started = env::time::now();
         let is_local = self.map().has_regions() && reads::suits_any_replica(&request);
+        let mut attempts = ChangeAttempts::begin(&mut request, &self.env.random);
         let mut reason: Option<Error> = None;
         for round in 0.. {
             let partition = route.partition(&self.map());
@@ -296,12 +299,13 @@ impl Cluster {
                         self.retries.note_success();
                         return Ok(reply);
                     }
-                    Err(e) if !e.is_transient() => return Err(e),
+                    Err(e) if !e.is_transient() => return Err(attempts.explain(e)),
                     Err(e) if is_elsewhere(&e) && route == Route::Partition(partition) => return Err(e),
                     // A voter with free disk space would have taken over by now.
                     Err(e) if e.is_log_full() && started.elapsed() >= LOG_FULL_TIMEOUT => return Err(e),
                     Err(e) => {
                         tracing::debug!(%partition, %node, method = request.method, "an attempt failed: {e}");
+                        attempts.note_failure(&e);
                         // The others would only say that they do not lead, or take on a share of the overload.
                         let is_busy = delay_of(&e).is_some();
                         is_settled = is_busy && (is_local || self.leaders().is_known(partition, node));

@@ -382,6 +382,12 @@ pub const NAMESPACE_UPLOAD_COUNT_MAX: usize = 8;
 
 /// How long a change to the root waits for its entry to show in the audit log. Its client must not try again meanwhile.
 pub const AUDIT_WAIT: Duration = Duration::from_millis(500);
+/// How long the reply to an audited change is kept for a retry: far longer than a client tries by default.
+pub const KEPT_REPLY_TIME: Duration = Duration::from_secs(600);
+/// Maximum size of those replies together. The oldest go first.
+pub const KEPT_REPLIES_SIZE_MAX: usize = 4 * MIB;
+/// What each counts besides its message, so that a search among them stays short.
+pub const KEPT_REPLY_OVERHEAD: usize = KIB;
 /// Attempts to update the root's list of held people, while other partitions do so too.
 pub const HOLD_RELAY_TRY_COUNT_MAX: u32 = 5;
 /// Time for another partition to read all its namespaces, or all versions of a slot.

@@ -80,6 +80,7 @@ mod quotas;
 mod regions;
 mod remount;
 mod replicator;
+mod replies;
 mod restore;
 mod retention;
 mod revocations;

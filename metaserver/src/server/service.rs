@@ -21,6 +21,7 @@ use super::assembly::Services;
 use super::attempts::OpenAttempts;
 use super::core::Metaserver;
 use super::guests::link_of;
+use super::replies::KeptReplies;
 use super::routes::routes;
 use super::{Config, Protection, duty, handover, link_rows, status};
 use crate::limits::AUDIT_WAIT;
@@ -31,6 +32,7 @@ pub struct MetaService {
     pub(super) services: Services,
     routes: Routes<Services>,
     attempts: OpenAttempts,
+    replies: KeptReplies,
 }
 
 impl MetaService {
@@ -47,6 +49,7 @@ impl MetaService {
             services: Services::new(env, config, map),
             routes: routes(),
             attempts: OpenAttempts::default(),
+            replies: KeptReplies::default(),
         });
         if let Err(e) = service.services.open(bootstrap).await {
             // Release the store so that it can be reopened.
@@ -169,13 +172,8 @@ impl Service for MetaService {
         // Equal sign-ins are common, and each one counts.
         let reply = match matches!(audit, AuditDuty::Entries(_)) && method != Method::SignIn {
             true => {
-                Box::pin(self.attempts.serve(
-                    &self.server().host.groups(),
-                    caller,
-                    &request,
-                    serve(request.clone()),
-                ))
-                .await?
+                let work = Box::pin(self.replies.once(caller, &request, serve(request.clone())));
+                Box::pin(self.attempts.serve(&self.server().host.groups(), caller, &request, work)).await?
             }
             false => serve(request).await?,
         };

@@ -34,6 +34,7 @@ mod provider;
 mod push;
 mod read;
 mod retention;
+mod retries;
 mod revokes;
 mod samples;
 mod sharing;
