@@ -283,6 +283,36 @@ def test_a_restore_takes_nothing_out_of_a_closed_folder(people, top, closed):
     assert [reads(it, closed, "/2026/hr/earlier") for it in (ann, bob)] == ["earlier", None]
 
 
+@pytest.fixture
+def left(people, top, team):
+    """`f` and `g` were deleted from a team's old/d, which is now hr/d. Bob edits the closed hr, and Cy views it."""
+    ann = people[0]
+    for name in ("old/d/f", "old/d/g", "hr/s"):
+        put(ann, f"{top}/{name}", name)
+    share(ann, top, "cy", "--role", "editor")
+    old = share(ann, f"{top}/old", "dee", "--role", "editor")
+    hr = share(ann, f"{top}/hr", "bob", "--only", "--role", "editor")
+    share(ann, f"{top}/hr", "cy", "--role", "viewer")
+    moment()
+    for name in "fg":
+        ann.cli("rm", f"{top}/old/d/{name}")
+    ann.cli("mv", f"{top}/old/d", f"{top}/hr/d")
+    return old, hr, [row["removed"] for row in ann.web.query("/trash", ns=old[3:], path="/")["removed"]]
+
+
+def test_a_restore_follows_its_folder_into_a_closed_one_outside_the_drive(people, left):
+    ann, bob, cy, dee = people
+    old, hr, (g, f) = left
+    for person in (cy, dee):
+        assert not person.cli.attempt("--namespace", old, "trash", "restore", f)
+    bob.cli("--namespace", old, "trash", "restore", f)
+    change = {"op": "restore_removed", "removed": g}
+    assert expect(ann.web.post("/changes", {"ns": old[3:], "changes": [change]}), 200).json()["results"][0]["ok"]
+    for name in "fg":
+        assert [reads(it, hr, f"/d/{name}") for it in (bob, dee)] == [f"old/d/{name}", None]
+    assert (trash(ann, old), ann.web.query("/entries", ns=old[3:], path="/")["entries"]) == ([], [])
+
+
 def test_a_rewind_takes_nothing_out_of_a_closed_folder(people, top, closed):
     ann, bob, _, _ = people
     before = moment()

@@ -21,11 +21,13 @@ pub struct Routed {
     copies_from: Option<Arc<Namespace>>,
     /// Each path in the volume with its path in the drive, for errors.
     paths: Vec<(Path, Path)>,
+    /// The id of the trash row that it restores, if no target was named.
+    pub(super) returning: Option<u64>,
 }
 
 impl Routed {
     pub(super) fn new(volume: Arc<Namespace>, op: Op, paths: Vec<(Path, Path)>) -> Self {
-        Self { volume, op, copies_from: None, paths }
+        Self { volume, op, copies_from: None, paths, returning: None }
     }
 
     /// Whether two changes can be one request.

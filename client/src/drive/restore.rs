@@ -13,6 +13,13 @@ use super::volumes::{is_plain_id, is_tree_id};
 use super::{Drive, Routed, TrashRow};
 use crate::namespace::Namespace;
 
+/// Whether the server has refused a whole restore because its place is outside the closed folder that it belongs in.
+fn is_kept_closed(error: &Error) -> bool {
+    error.kind() == ErrorKind::Conflict
+        && error.reason().is_none()
+        && error.message().contains("was deleted in a closed folder")
+}
+
 /// Finds the rows of a drive's trash by their ids.
 #[derive(Debug)]
 pub struct TrashRestorer<'a> {
@@ -29,6 +36,15 @@ impl Drive {
     /// Restores the row with an id: to `target`, or into the folder that it was in, wherever that is now.
     pub async fn restore(&self, id: u64, target: Option<Path>) -> Result<Done> {
         self.restorer().await?.restore(id, target).await
+    }
+
+    /// Takes the result of a change that was sent. If that was a restore which only a closed folder outside the drive
+    /// may take, it is made there. Any other result is returned as it is.
+    pub async fn finish_restore(&self, change: &Routed, done: Result<Done>) -> Result<Done> {
+        match (change.returning, done) {
+            (Some(id), Err(e)) if is_kept_closed(&e) => Box::pin(self.restorer().await?.follow(id, e)).await,
+            (_, done) => done,
+        }
     }
 
     /// Restores what was last deleted from a path, on its own or with a folder above it. `NotFound` if it is not in the
@@ -96,6 +112,14 @@ impl TrashRestorer<'_> {
 
     /// Restores the row with an id, like [`Drive::restore`].
     pub async fn restore(&self, id: u64, target: Option<Path>) -> Result<Done> {
+        let is_returning = target.is_none();
+        match self.restore_in_drive(id, target).await {
+            Err(e) if is_returning && is_kept_closed(&e) => Box::pin(self.follow(id, e)).await,
+            done => done,
+        }
+    }
+
+    async fn restore_in_drive(&self, id: u64, target: Option<Path>) -> Result<Done> {
         if let Some(change) = self.route(id, target.clone()).await? {
             return self.drive.send_one(change).await;
         }
@@ -107,11 +131,40 @@ impl TrashRestorer<'_> {
         self.restore_row(&row, &target).await
     }
 
-    /// The one change that restores the row with an id; `None` if it is a tree, which takes several.
+    /// Restores a row into its folder, which has left the drive for a closed one, or returns the `refusal` of its old
+    /// place. A folder that has left for an open one is not followed: whoever restores does not expect its readers.
+    async fn follow(&self, id: u64, refusal: Error) -> Result<Done> {
+        let row = self.row(id).await?;
+        let source = self.sources.iter().find(|source| source.volumes.get(row.volume).is_some());
+        let (Some(source), Some(dir), Some((_, name))) = (source, row.dir, row.path.split_last()) else {
+            return Err(refusal);
+        };
+        let Some(found) = self.drive.at(source.volumes.top().id).locate(dir).await? else {
+            return Err(refusal);
+        };
+        let drive = self.drive.at(found.namespace);
+        let Some(folder) = drive.locate(dir).await?.and_then(|found| found.path) else { return Err(refusal) };
+        if !drive.top.can_take_from(&drive.handle(row.volume)).await? {
+            return Err(refusal);
+        }
+        let target = folder.join(name.clone())?;
+        let there = TrashRestorer { drive: &drive, sources: Vec::new() };
+        there.restore_row(&row, &target).await
+    }
+
+    /// The one change that restores the row with an id; `None` if it is a tree, which takes several. Pass its result
+    /// to [`Drive::finish_restore`].
     pub async fn route(&self, id: u64, target: Option<Path>) -> Result<Option<Routed>> {
         if is_tree_id(id) {
             return Ok(None);
         }
+        let returning = target.is_none().then_some(id);
+        let mut change = self.route_row(id, target).await?;
+        change.returning = returning;
+        Ok(Some(change))
+    }
+
+    async fn route_row(&self, id: u64, target: Option<Path>) -> Result<Routed> {
         let is_plain = self.sources.len() == 1 && self.sources[0].volumes.is_plain();
         let row = match is_plain && is_plain_id(id) && target.is_none() {
             true => None,
@@ -123,7 +176,7 @@ impl TrashRestorer<'_> {
         };
         let Some(row) = row else {
             let op = Op::RestoreRemoved { removed: Seq(id), target };
-            return Ok(Some(Routed::new(self.drive.top.clone(), op, Vec::new())));
+            return Ok(Routed::new(self.drive.top.clone(), op, Vec::new()));
         };
         let path = match &target {
             Some(target) => target.clone(),
@@ -135,9 +188,9 @@ impl TrashRestorer<'_> {
             && (row.dir.is_none() || row.volume == self.drive.top.id())
         {
             let op = Op::RestoreRemoved { removed: row.removed.seq, target: None };
-            return Ok(Some(Routed::new(volume, op, vec![(inner, path)])));
+            return Ok(Routed::new(volume, op, vec![(inner, path)]));
         }
-        self.route_to(&row, (volume, inner), &path).await.map(Some)
+        self.route_to(&row, (volume, inner), &path).await
     }
 
     /// Where a row returns to: into the folder that it was in, or to its old path if that folder is gone.

@@ -164,7 +164,9 @@ impl Batch<'_> {
             BatchMode::All => drive.send_together(changes, request).await?,
             BatchMode::Each => drive.send(changes, Mode::PerItem, request).await?,
         };
+        let is_atomic = self.mode == BatchMode::All && pending.len() > 1;
         for ((index, routed, is_removal), done) in pending.into_iter().zip(done) {
+            let done = if is_atomic { done } else { drive.finish_restore(&routed, done).await };
             let seq = done.as_ref().ok().map(|done| done.seq);
             self.seq = self.seq.max(seq.unwrap_or_default());
             let removed = seq.filter(|_| is_removal).map(|seq| drive.id_of(routed.volume.id(), seq));
