@@ -1,9 +1,10 @@
 """Bringing back the past, and destroying it: versions, the trash, rewinds and conflicts."""
 
+import uuid
 from collections.abc import Callable, Set
 
 from harness.readers.observer import HIDDEN, Reach, Spot
-from harness.readers.people import WITNESS
+from harness.readers.people import WITNESS, Reader
 from harness.readers.rules import Gift
 from harness.readers.turn import EDITORS, FILE_NAMES, FOLDER_NAMES, MANAGERS, Impossible, Turn, World, steps
 from harness.readers.writes import write_of
@@ -156,23 +157,40 @@ def open_every_past(world: World, opened: set[str]) -> bool:
     return len(opened) > before
 
 
-def restore_everything(world: World) -> bool:
-    """Everybody brings back what they find in a trash, each row under a new name. False if nothing came back."""
+def try_restore(reader: Reader, ns: str, row: Json, folder: str | None) -> bool:
+    """Restores a row into a folder under a new name, or without a target."""
+    to = {} if folder is None else {"to": f"{folder}/back-{row['time']}-{row['removed']}"}
+    change = {"op": "restore_removed", "removed": row["removed"], **to}
+    response = reader.web.post("/changes", {"changes": [change], "ns": ns})
+    return bool(response.status == 200 and response.json()["results"][0]["ok"])
+
+
+def make_private_folder(reader: Reader, ns: str) -> str:
+    """A new folder at the top, which has no member but the reader if they may close it."""
+    path = f"/alone-{uuid.uuid4().hex}"
+    reader.web.post("/changes", {"changes": [{"op": "mkdir", "path": path}], "ns": ns})
+    if (shared := reader.web.post("/shares", {"ns": ns, "path": path})).status == 200:
+        reader.web.post("/access", {"ns": shared.json()["ns"], "changes": [], "closed": True})
+    return path
+
+
+def restore_everything(world: World, is_last_resort: bool = False) -> bool:
+    """Everybody brings back what they find in a trash, each row under a new name. False if nothing came back.
+
+    The last resort is for rows whose closed folder is purged or out of reach: a closed folder of the restorer's own.
+    """
     has_restored = False
     tops = [(spot.reader, spot.ns) for spot in world.spots() if spot.is_namespace and not spot.reader.prefix]
     # Once every past is open, the witness is also the manager who may restore a team's closed folders.
     for reader, ns in [*tops, *((world.people.witness, ns) for ns in world.observer.roots)]:
-        if reader.ask("/entry", ns=ns, path="/").get("role") not in EDITORS:
+        if reader.ask("/entry", ns=ns, path="/").get("role") not in (MANAGERS if is_last_resort else EDITORS):
             continue
-        for row in reader.ask("/trash", ns=ns, path="/").get("removed", []):
+        rows = reader.ask("/trash", ns=ns, path="/").get("removed", [])
+        private = make_private_folder(reader, ns) if rows and is_last_resort else ""
+        for row in rows:
             # What was deleted in a closed folder returns only into it.
-            for folder in ("", row["path"].rpartition("/")[0], None):
-                to = {} if folder is None else {"to": f"{folder}/back-{row['time']}-{row['removed']}"}
-                change = {"op": "restore_removed", "removed": row["removed"], **to}
-                response = reader.web.post("/changes", {"changes": [change], "ns": ns})
-                if response.status == 200 and response.json()["results"][0]["ok"]:
-                    has_restored = True
-                    break
+            folders = (private,) if private else ("", row["path"].rpartition("/")[0], None)
+            has_restored |= any(try_restore(reader, ns, row, folder) for folder in folders)
     return has_restored
 
 

@@ -62,7 +62,8 @@ class Run:
         everything = Gift(set(range(world.write_count + 1)), world.people.names, with_past=True)
         opened: set[str] = set()
         while past_steps.restore_everything(world) or (
-            world.judge.finish() and past_steps.open_every_past(world, opened)
+            world.judge.finish()
+            and (past_steps.open_every_past(world, opened) or past_steps.restore_everything(world, is_last_resort=True))
         ):
             turn = self._turn(Claim("restore everything", gifts=[everything], may_hide=True))
             world.observer.has_conflicts = True
