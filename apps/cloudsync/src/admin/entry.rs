@@ -79,7 +79,8 @@ pub async fn cert(session: &Session, command: AdminCert) -> exit::Result<Outcome
 }
 
 async fn revoke(session: &Session, which: Which, force: bool) -> exit::Result<Outcome> {
-    let own = Some(session.credentials.credentials()?.serial());
+    // Somebody who has signed in has no certificate.
+    let own = session.credentials.credentials().ok().map(|own| own.serial());
     let question = RevokeCertificates { which, own, force };
     let revoked = session.cluster.ask_root(&question).await.map_err(|error| match error.kind() {
         ErrorKind::Conflict => Failure { exit: Exit::Unsafe, error },
