@@ -59,7 +59,10 @@ async fn run(invocation: &Invocation, command: Command) -> exit::Result<Outcome>
         Command::Admin(Admin::Archive(AdminArchive::Offline(command))) => {
             admin::offline_archive(env, &options.namespace, command).await?
         }
-        Command::Admin(command) => admin::run(&session().await?, command, invocation.format).await?,
+        Command::Admin(command) => {
+            let (advice, session) = (commands::advice_if_unfinished(&command), session().await?);
+            commands::with_advice(advice, Box::pin(admin::run(&session, command, invocation.format))).await?
+        }
         command => commands::run(invocation, command).await?,
     })
 }

@@ -4,7 +4,7 @@ use env::StopSignals;
 use env::process::{self, Signal};
 use types::Error;
 
-use crate::args::{Command, RetainCommand, Trash};
+use crate::args::{Admin, AdminCert, AdminTeam, AdminUser, Command, RetainCommand, Trash};
 use crate::exit::{Exit, Failure, Result};
 
 /// What holds after a transfer was stopped.
@@ -27,6 +27,43 @@ pub fn advice_if_stopped(command: &Command) -> Option<&'static str> {
         Command::Rewind(_) => Some("a rewind that has begun goes on; see `cloudsync rewind --list`"),
         _ => None,
     }
+}
+
+/// What to tell an administrator whose command of several steps has not come to its end.
+pub fn advice_if_unfinished(command: &Admin) -> Option<&'static str> {
+    match command {
+        Admin::Import(_)
+        | Admin::User(AdminUser::HandOver { yes: true, .. } | AdminUser::Erase { yes: true, .. }) => {
+            Some("a part may be done; run the same command again")
+        }
+        // A handled signal could not end the wait for standard input.
+        Admin::User(AdminUser::Import(list)) if list.file.as_os_str() != "-" => Some(
+            "some accounts may have been created; see `cloudsync admin user list`, and reset their passwords",
+        ),
+        Admin::Cert(AdminCert::Issue { .. }) => {
+            Some("a certificate may have been issued without its file; run the same command again")
+        }
+        Admin::Team(AdminTeam::Create { .. }) => {
+            Some("the team folder may exist without its members; see `cloudsync admin team list`")
+        }
+        _ => None,
+    }
+}
+
+/// Runs a command, and gives the advice, if any, when a signal or an unreachable cluster ends it.
+pub async fn with_advice<T>(
+    advice: Option<&'static str>,
+    command: impl Future<Output = Result<T>>,
+) -> Result<T> {
+    let Some(advice) = advice else { return command.await };
+    let advise = |Failure { exit, error }: Failure| match error.is_transient() {
+        true => {
+            let message = format!("{}; {advice}", error.message());
+            Failure { exit, error: error.reworded(message) }
+        }
+        false => Failure { exit, error },
+    };
+    until_stopped(advice, async { command.await.map_err(advise) }).await
 }
 
 /// Runs a command until it completes or a signal drops it, which cleans up unfinished work. A second signal exits

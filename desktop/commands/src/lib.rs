@@ -27,5 +27,6 @@ mod program;
 mod sync;
 
 pub use dispatch::run;
+pub use interrupt::{advice_if_unfinished, with_advice};
 pub use invocation::{Invocation, Program};
 pub use program::main;
