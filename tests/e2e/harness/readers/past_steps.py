@@ -142,15 +142,15 @@ def resolve(turn: Turn) -> None:
 
 def open_every_past(world: World, opened: set[str]) -> bool:
     """A manager opens each shared folder's past to the witness. False if all are `opened` already."""
-    people, roots = world.people, world.observer.roots
+    people, atlas, roots = world.people, world.atlas, world.observer.roots
     homes = {member.home for member in people.members}
     before = len(opened)
     for ns in [ns for ns in roots if ns not in opened | homes]:
         grant = {"ns": ns, "changes": [{"who": WITNESS, "role": "manager"}], "with_history": True}
         if any(person.web.post("/access", grant).status == 200 for person in people.persons):
             opened.add(ns)
-        # One that nobody opens may be in a trash, or a closed one that has lost its last member.
-        elif roots[ns] in world.atlas.live:
+        # One that nobody opens may be in a trash, or a closed one or a team that has lost its last member.
+        elif roots[ns] in atlas.live or (atlas.is_teams(roots[ns]) and roots[ns] not in atlas.parents):
             people.cluster.admin("--namespace", f"id:{ns}", "access", "grant", "manager", WITNESS)
             expect(people.witness.web.post("/access", grant), 200)
             opened.add(ns)
