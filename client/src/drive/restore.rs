@@ -15,9 +15,7 @@ use crate::namespace::Namespace;
 
 /// Whether the server has refused a whole restore because its place is outside the closed folder that it belongs in.
 fn is_kept_closed(error: &Error) -> bool {
-    error.kind() == ErrorKind::Conflict
-        && error.reason().is_none()
-        && error.message().contains("was deleted in a closed folder")
+    error.reason().is_some_and(|reason| reason.id() == types::reason::deleted_in_closed(&"").id())
 }
 
 /// Finds the rows of a drive's trash by their ids.

@@ -67,6 +67,7 @@ reasons! {
     rewind_running();
     own_alarm();
     restore_elsewhere();
+    deleted_in_closed(path);
     partly_restored(path);
     partly_rewound(path);
     too_many_pins();
@@ -146,6 +147,11 @@ reasons! {
 }
 
 impl ErrorReason {
+    /// The name of the function that has made it.
+    pub fn id(&self) -> &'static str {
+        self.id
+    }
+
     /// What follows the message.
     pub(crate) fn encode(&self) -> String {
         let values = self.fields.iter().map(|(_, value)| &**value);

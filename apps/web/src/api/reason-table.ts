@@ -30,6 +30,7 @@ export const REASON_FIELDS = {
   rewind_running: [],
   own_alarm: [],
   restore_elsewhere: [],
+  deleted_in_closed: ['path'],
   partly_restored: ['path'],
   partly_rewound: ['path'],
   too_many_pins: [],

@@ -44,6 +44,8 @@ export const REASONS: Record<ReasonId, Words> = {
   rewind_running: 'Another rewind is running. Wait until it has finished.',
   own_alarm: 'This alarm is about this browser. Dismiss it on another device.',
   restore_elsewhere: 'This cannot be restored there. Restore it to another folder, then move it.',
+  deleted_in_closed:
+    '{path} was deleted in a closed folder. Restore it into that folder, or into a closed one with no other member.',
   partly_restored: '{path} was only partly restored. Look for the rest in the trash. {cause}',
   partly_rewound: 'The rewind has begun, but not in {path}. {cause}',
   too_many_pins: 'Too many versions are kept forever. Release one first.',

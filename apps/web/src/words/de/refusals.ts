@@ -7,6 +7,8 @@ export default {
     'Das Ziel dieses Links wurde gelöscht. Frag die Person, die ihn geschickt hat.',
   'Nothing here can be deleted forever while it is on hold.':
     'Solange die Löschsperre gilt, lässt sich hier nichts endgültig löschen.',
+  '{path} was deleted in a closed folder. Restore it into that folder, or into a closed one with no other member.':
+    '{path} wurde in einem geschlossenen Ordner gelöscht. Stelle es dort wieder her oder in einem geschlossenen Ordner ohne weitere Mitglieder.',
   'This cannot be restored there. Restore it to another folder, then move it.':
     'Dorthin lässt sich das nicht wiederherstellen. Wähle einen anderen Ordner und verschiebe es danach.',
   'Incorrect username or password.': 'Der Name oder das Passwort stimmt nicht.',

@@ -80,7 +80,7 @@ impl Tree<'_, '_> {
             "{} was deleted in a closed folder, and others could read it here: restore it into that folder, \
              wherever it is now, or into a closed folder that has no member but you",
             removed.path
-        )))
+        )).because(types::reason::deleted_in_closed(&removed.path)))
     }
 
     /// Whether only the owner reads here or, in a team, only the author. A team has no home to restore into when the
