@@ -52,7 +52,7 @@ struct Shared {
     session: watch::Sender<Option<Arc<Session>>>,
     refilled: AtomicU64,
     task: Mutex<Option<Task>>,
-    /// When the last task got its result.
+    /// When the last task got its result, until the only command that can be waiting has fetched it.
     ended: Mutex<Option<Instant>>,
     /// See [`Archiver::note_waiting`].
     waiting: Notify,
@@ -113,6 +113,9 @@ impl Archiver {
     /// A command has asked for the task's result, or may have: it does not say which task it waits for.
     pub fn note_waiting(&self) {
         self.shared.waiting.notify_waiters();
+        if !self.is_awaited {
+            *self.shared.ended.lock().expect("lock poisoned") = None;
+        }
     }
 
     /// Makes a base that serves as a backup.
@@ -136,11 +139,12 @@ impl Archiver {
     /// Whether a task has yet to be started. `Busy` during another.
     pub fn admit_task(&mut self, id: u64) -> Result<bool> {
         self.place()?;
+        let task = self.shared.task.lock().expect("lock poisoned");
         let ended = *self.shared.ended.lock().expect("lock poisoned");
         let is_fresh = ended.is_some_and(|at| at.elapsed() < TASK_RESULT_TIME);
-        match &*self.shared.task.lock().expect("lock poisoned") {
+        match &*task {
             Some((known, _)) if *known == id => Ok(false),
-            Some((_, done)) if done.is_none() || (self.is_awaited && is_fresh) => {
+            Some((_, done)) if done.is_none() || is_fresh => {
                 self.is_awaited = true;
                 Err(Error::busy("another drill or recovery is running", 1000))
             }
@@ -158,8 +162,9 @@ impl Archiver {
         (*shared.task.lock().expect("lock poisoned"), self.is_awaited) = (Some((id, None)), false);
         self.tasks.spawn(async move {
             let done = shared.carry_out(&place, task).await;
+            let mut task = shared.task.lock().expect("lock poisoned");
             *shared.ended.lock().expect("lock poisoned") = Some(env::time::now());
-            *shared.task.lock().expect("lock poisoned") = Some((id, Some(done)));
+            *task = Some((id, Some(done)));
         });
         Ok(())
     }
