@@ -50,7 +50,8 @@ impl Person {
         let endpoints = Endpoints { addresses, transport: Transport::Quic };
         let dial = dialers(Some(signed.pass.clone()));
         let cluster =
-            Cluster::connect(Env::simulated(number), dial, endpoints, Duration::from_secs(30)).await?;
+            Cluster::connect(Env::simulated(world.random.u64()), dial, endpoints, Duration::from_secs(30))
+                .await?;
         Ok(Self { signed, cluster })
     }
 
