@@ -4,8 +4,9 @@ use net::Caller;
 use proto::accounts::{AccountChange, ChangeAccount};
 use proto::comments::{ChangeComment, CommentBody, CommentChange};
 use proto::files::FindFile;
-use proto::history::MeasureHistory;
+use proto::history::{MeasureHistory, ReleaseHidden};
 use proto::namespace::{Attributes, Expect, Mode, NewContent, Op, WriteNamespace, Written};
+use proto::protection::{DismissAlarm, ListAlarms};
 use proto::quotas::FetchQuota;
 use proto::retention::{Purge, PurgeItem};
 use types::{ErrorCode, ErrorKind, NamespaceId, Result};
@@ -24,7 +25,7 @@ async fn write(cluster: &UserCluster, who: &Caller, namespace: NamespaceId, ops:
 }
 
 #[tokio::test(start_paused = true)]
-async fn copies_of_a_symbolic_link_stop_at_the_bound_until_they_are_purged() {
+async fn copies_of_a_symbolic_link_stop_at_the_bound_until_they_are_released() {
     let cluster = UserCluster::one().await;
     let (home, other) = (cluster.create("eve").await, cluster.create("bob").await);
     let quota = ChangeAccount { login: login("eve"), change: AccountChange::SetQuota(Some(QUOTA)) };
@@ -76,6 +77,12 @@ async fn copies_of_a_symbolic_link_stop_at_the_bound_until_they_are_purged() {
     let remove = Op::Remove { path: p("/d"), expect: Expect::Any, recursive: true };
     let items = vec![PurgeItem::Removed(write(&cluster, &eve, home, vec![remove]).await.unwrap().seq)];
     refused(write(&cluster, &eve, home, vec![mkdir("/e")]).await, ErrorKind::Conflict, "the metadata of eve");
+    // So large a deletion raises an alarm, which keeps what is purged until an administrator releases it.
+    let first_alarm = async || cluster.ask_any(&eve, &ListAlarms(home)).await.unwrap().pop();
+    let device = eventually("alarm", first_alarm).await.device;
     cluster.ask_any(&eve, &Purge { namespace: home, items }).await.unwrap().results.remove(0).unwrap();
+    assert!(measure("eve", home).await.metadata >= bound);
+    cluster.administer(&DismissAlarm { namespace: home, device }).await.unwrap();
+    cluster.administer(&ReleaseHidden(login("eve"), home.slot())).await.unwrap();
     eventually("room", async || write(&cluster, &eve, home, vec![mkdir("/e")]).await.ok()).await;
 }
