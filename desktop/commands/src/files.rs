@@ -36,7 +36,7 @@ use std::path::Path as LocalPath;
 use std::sync::Arc;
 
 use client::drive::reword;
-use client::{Change, Item, Namespace, TreeReport, mount_of};
+use client::{Change, Drive, Item, Namespace, TreeReport, mount_of};
 use device::Session;
 use env::Disk;
 use proto::namespace::{Entry, Kind};
@@ -74,6 +74,15 @@ fn rebase(requested: &Path, at: &Path, found: &Path) -> Result<Path> {
 /// The entry at a path.
 async fn entry(namespace: &Namespace, path: &Path) -> Result<Entry> {
     namespace.stat(path).await?.ok_or_else(|| Error::not_found(format!("{path} does not exist")))
+}
+
+/// For a command that has found nothing to do at a path: a mistyped or lost one must not pass for done. A bucket has no
+/// folders to look for.
+async fn refuse_missing(drive: &Drive, path: &Path) -> Result<()> {
+    match drive.stat(path).await {
+        Err(e) if e.kind() == ErrorKind::Invalid => Ok(()),
+        found => found?.map(drop).ok_or_else(|| Error::missing(path)),
+    }
 }
 
 /// The destination for `name`: inside `target` if that is, or is written as, a directory; otherwise `target` itself.

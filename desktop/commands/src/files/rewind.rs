@@ -8,6 +8,7 @@ use proto::rewind::{RewindAction, RewindPreview, RewindTally, Undoing};
 use serde_json::{Value, json};
 use types::{DeviceId, Error, Login, Millis, Path, Principal, Result, counted, printable};
 
+use super::refuse_missing;
 use crate::args::{AlarmCommand, RewindArgs};
 use crate::exit::{self, Exit};
 use crate::output::{Outcome, Table, time};
@@ -79,8 +80,14 @@ async fn run(session: &Session, path: &Path, args: &RewindArgs) -> Result<Outcom
     let me = login.map_or_else(|| session.principal(), |login| Ok(Principal::User(login)))?;
     let (rewind, path) = (drive.rewind(path, at, undoing, &me.to_string()).await?, shown);
     let effects = if rewind.is_of_bucket() { BUCKET_EFFECTS } else { EFFECTS };
+    let refuse_if_idle =
+        async |tally: &RewindTally| match *tally == RewindTally::default() && !rewind.is_of_bucket() {
+            true => refuse_missing(&drive, &path).await,
+            false => Ok(()),
+        };
     if args.dry_run || !args.yes {
         let preview = rewind.preview().await?;
+        refuse_if_idle(&preview.tally).await?;
         let title = format!(
             "rewinding {} to {} would make {}",
             printable(path.to_string()),
@@ -95,6 +102,7 @@ async fn run(session: &Session, path: &Path, args: &RewindArgs) -> Result<Outcom
     let goes_on = |e: Error| e.context(format!("rewind {id} has begun, see `cloudsync rewind --list`"));
     let jobs = started.finish(&session.cluster).await.map_err(goes_on)?;
     let mut summary = jobs.summary();
+    refuse_if_idle(&summary.tally).await?;
     // A job only counts what it keeps. Without the names, the count and the exit code still say so.
     if summary.tally.of(RewindAction::Keep) > 0
         && let Ok(left) = rewind.preview().await
@@ -108,7 +116,7 @@ async fn run(session: &Session, path: &Path, args: &RewindArgs) -> Result<Outcom
         text +=
             &format!("To take it back, run this command with `--undo {id} --yes` in place of the time.\n");
     }
-    Ok(with_verdict(Outcome::ok(text, job_json(&jobs)), &summary.tally, remedy))
+    Ok(with_verdict(Outcome::ok(text, job_json(&jobs, &summary)), &summary.tally, remedy))
 }
 
 /// Fails a rewind that leaves anything otherwise than it was.
@@ -186,9 +194,9 @@ fn as_json(path: &Path, at: Millis, preview: &RewindPreview) -> Value {
     json!({ "path": path, "time_ms": at.0, "changes": preview.tally.change_count(), "counts": counts, "items": items })
 }
 
-fn job_json(jobs: &RewindJobs) -> Value {
+fn job_json(jobs: &RewindJobs, summary: &RewindPreview) -> Value {
     let job = jobs.first();
-    let mut json = as_json(&jobs.path(), job.scope.request.time, &jobs.summary());
+    let mut json = as_json(&jobs.path(), job.scope.request.time, summary);
     (json["id"], json["by"], json["started_ms"]) =
         (job.id.into(), job.by.as_str().into(), job.started.0.into());
     json["done"] = jobs.has_ended().into();
@@ -210,7 +218,7 @@ fn listing(all: &[RewindJobs]) -> Outcome {
             jobs.path().to_string(),
         ]);
     }
-    Outcome::ok(table.render(), all.iter().map(job_json).collect())
+    Outcome::ok(table.render(), all.iter().map(|jobs| job_json(jobs, &jobs.summary())).collect())
 }
 
 /// Runs an `alarm` subcommand.

@@ -4,9 +4,9 @@ use client::Drive;
 use client::drive::TrashRow;
 use device::Session;
 use serde_json::{Value, json};
-use types::{Error, Path, Result, counted, printable};
+use types::{Error, ErrorKind, Path, Result, counted, printable};
 
-use super::{SHARED, entry_json, kind_word};
+use super::{SHARED, entry_json, kind_word, refuse_missing};
 use crate::args::Trash;
 use crate::exit::{self, Failure};
 use crate::output::{Outcome, Table, length, size, time};
@@ -51,7 +51,15 @@ fn row_json(TrashRow { id, path, removed, .. }: &TrashRow) -> Value {
 
 /// Restores an entry to `target` or to its original location.
 async fn restore(drive: &Drive, id: u64, target: Option<Path>) -> Result<Outcome> {
-    let done = drive.restore(id, target).await?;
+    let explain = |e: Error| match e.kind() == ErrorKind::NotFound && e.reason().is_none() {
+        true => {
+            let text =
+                format!("{}; it may be restored or purged, or your access to it has ended", e.message());
+            e.reworded(text)
+        }
+        false => e,
+    };
+    let done = drive.restore(id, target).await.map_err(explain)?;
     let json = json!({ "id": id, "inode": done.inode.0, "version": done.version.map(|v| v.0) });
     Ok(Outcome::ok(format!("{id} is back"), json))
 }
@@ -59,6 +67,9 @@ async fn restore(drive: &Drive, id: u64, target: Option<Path>) -> Result<Outcome
 /// Purges the entries listed now, but neither entries deleted concurrently nor those of other people's folders.
 async fn empty(session: &Session, drive: &Drive, under: &Path, yes: bool) -> exit::Result<Outcome> {
     let mut removed = drive.trash(under, None, usize::MAX).await?.rows;
+    if removed.is_empty() && !under.is_root() {
+        refuse_missing(drive, under).await?;
+    }
     removed.retain(|row| !row.is_received);
     let describe =
         |count: usize, sum: u64| format!("{} in the trash, {}", counted(count as u64, "thing"), size(sum));
