@@ -61,6 +61,27 @@ def test_a_lost_team_folder_leaves_the_home_and_returns_to_its_place(site):
     assert cy.web.names("/") == ["jobs"]
 
 
+def test_commands_say_that_access_has_ended_and_put_nothing_in_the_folders_place(ann, bob, top, work):
+    bob.cli("shared", "add", f"id:{share(ann, top, 'bob')}", top)
+    ann.cli("unshare", top, "bob")
+    eventually(lambda: top[1:] not in bob.web.names("/"))
+    (work / "report").write_text("for the team")
+    bob.cli("put", work / "report", "/report")
+    for command in (
+        ("ls", top),
+        ("rm", f"{top}/a", f"{top}/b"),
+        ("trash", "empty", top, "--yes"),
+        ("put", work / "report", f"{top}/"),
+        ("mv", "/report", top),
+        ("mkdir", "-p", f"{top}/sub"),
+    ):
+        assert f"your access to {top} has ended" in bob.cli.refusal(*command)
+    assert top[1:] not in bob.web.names("/")
+    bob.cli("mkdir", top)
+    bob.cli("mv", "/report", top)
+    assert "access" not in bob.cli.refusal("ls", f"{top}/a")
+
+
 def test_a_folder_in_its_owners_trash_keeps_its_mount(site, ann, top):
     dee = Person.join(site, "dee")
     dee.cli("shared", "add", f"id:{share(ann, top, 'dee')}", "/from ann")

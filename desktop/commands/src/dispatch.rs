@@ -4,21 +4,22 @@ use client::TransferOptions;
 use device::Session;
 use futures::future::LocalBoxFuture;
 use serde_json::{Value, json};
-use types::Error;
+use types::{Error, Path};
 
-use crate::args::{Command, LinkCommand, ReadArgs, RemoteOrLocal, ShareRequest};
+use crate::args::{Command, LinkCommand, ReadArgs, Remote, RemoteOrLocal, ShareRequest};
 use crate::exit::{self, Failure};
 use crate::interrupt::{RESUMABLE, advice_if_stopped, until_stopped};
 use crate::invocation::Invocation;
 use crate::known::known_files;
 use crate::output::Outcome;
-use crate::{doctor, files, manual, people, sync};
+use crate::{doctor, ended, files, manual, people, sync};
 
 /// Runs a command that the desktop client has too.
 pub fn run(invocation: &Invocation, command: Command) -> LocalBoxFuture<'_, exit::Result<Outcome>> {
-    let advice = advice_if_stopped(&command);
+    let (advice, sought) = (advice_if_stopped(&command), ended::sought_paths(&command));
+    let work = async move { ended::explain(invocation, &sought, dispatch(invocation, command).await).await };
     // Boxed, so that it is compiled here and not in each program.
-    let work: LocalBoxFuture<'_, exit::Result<Outcome>> = Box::pin(dispatch(invocation, command));
+    let work: LocalBoxFuture<'_, exit::Result<Outcome>> = Box::pin(work);
     match advice {
         Some(advice) => Box::pin(until_stopped(advice, work)),
         None => work,
@@ -28,6 +29,10 @@ pub fn run(invocation: &Invocation, command: Command) -> LocalBoxFuture<'_, exit
 async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Outcome> {
     let Invocation { program, env, options, .. } = invocation;
     let session = async || invocation.session().await.map(patient);
+    let writer = async |target: &Path| {
+        let session = session().await?;
+        ended::check_target(&session, target).await.map(|()| session)
+    };
     let reader = async |read| invocation.reader(read).await;
     if let Some(path) = local_path(&command) {
         sync::check_path(env, options, path)?;
@@ -46,7 +51,7 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
             let options = transfer.options().map_err(Failure::usage)?;
             let known = paths.sources.first().map(|first| known_files(env, first)).unwrap_or_default();
             let options = TransferOptions { known, one_file_system, follow_links, allow_growing, ..options };
-            let done = files::put(&session().await?, &paths, &options).await;
+            let done = files::put(&writer(&paths.target.path).await?, &paths, &options).await;
             options.known.save(&*env.disk, done.is_ok());
             done?
         }
@@ -75,8 +80,11 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
         Command::Cat { version, range, path, read } => {
             files::cat(&reader(read).await?, &path.path, version, range).await?
         }
-        Command::Mkdir { parents, path } => files::mkdir(&session().await?, &path.path, parents).await?,
-        Command::Mv { force, paths } => files::mv(&session().await?, &paths, force).await?,
+        Command::Mkdir { parents, path: Remote { path, .. } } => {
+            let above = path.split_last().map(|(above, _)| above).unwrap_or_default();
+            files::mkdir(&writer(&above).await?, &path, parents).await?
+        }
+        Command::Mv { force, paths } => files::mv(&writer(&paths.target.path).await?, &paths, force).await?,
         Command::Rm { recursive, paths } => files::rm(&session().await?, &paths, recursive).await?,
         Command::History { path, read } => sync::at_path(&reader(read).await?, &path, files::history).await?,
         Command::Restore { version, ago: None, path } => {
@@ -90,9 +98,9 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
         Command::Rewind(args) => files::rewind(&session().await?, &args).await?,
         Command::Alarm(command) => files::alarm(&session().await?, command).await?,
         Command::Cp { recursive, version, paths } => {
-            files::cp(&session().await?, &paths, version, recursive).await?
+            files::cp(&writer(&paths.target.path).await?, &paths, version, recursive).await?
         }
-        Command::Ln { text, path } => files::ln(&session().await?, &text, &path.path).await?,
+        Command::Ln { text, path } => files::ln(&writer(&path.path).await?, &text, &path.path).await?,
         Command::Locking(command) => {
             sync::at_path(&session().await?, command.path(), async |s, path| {
                 files::lock(s, &command, path).await

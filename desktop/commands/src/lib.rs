@@ -14,6 +14,7 @@ pub mod people;
 pub mod progress;
 
 mod dispatch;
+mod ended;
 mod files;
 mod interrupt;
 mod invocation;

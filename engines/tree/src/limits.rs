@@ -92,7 +92,7 @@ pub const DIRECTORY_SCAN_COUNT_MAX: usize = 2_000;
 pub const RECENT_COUNT_MAX: usize = 50;
 /// Number of removed file requests that stay in an inbox. Each takes under 1 KiB of a row that is often read.
 pub const ENDED_REQUEST_COUNT_MAX: usize = 20;
-/// Number of lost team folders whose places are remembered. Any others return to the top of the home.
+/// Number of lost folders whose places are remembered. Any other team folders return to the top of the home.
 pub const LOST_PLACE_COUNT_MAX: usize = 50;
 /// Number of folders, and of files, that are remembered as noticed. Any others stay new.
 pub const NOTICED_COUNT_MAX: usize = 10_000;

@@ -16,7 +16,7 @@ pub struct Marks {
     pub noticed: Noticed,
     /// When those were recorded; 0 if that is not known. This and the rest are of level 17.
     pub noticed_at: Millis,
-    /// Where the team folders were that left the home with the person's access, newest first.
+    /// Where the shared folders were that left the home with the person's access, newest first.
     pub lost: Vec<(NamespaceId, Path)>,
     /// What the file requests have brought that were removed since, newest first.
     pub arrivals: Vec<Arrival>,
@@ -82,6 +82,6 @@ pub enum MarkChange {
     Notice(Noticed),
     /// Removes an item from the recent ones.
     Forget(InodeId),
-    /// Notes where a team folder was when access to it ended, or forgets that. Level 17.
+    /// Notes where a shared folder was when access to it ended, or forgets that. Level 17.
     Lost(NamespaceId, Option<Path>),
 }

@@ -291,9 +291,7 @@ impl Teams {
         let losses = homes::losses(server, &who, &folders).await;
         for (folder, path) in &mounts {
             if losses.get(folder) == Some(&true) {
-                if person.profile.placed.contains(folder) {
-                    self.note_lost(login, *folder, Some(path.clone())).await?;
-                }
+                self.note_lost(login, *folder, Some(path.clone())).await?;
                 match self.unmount(home, *folder, path).await {
                     Err(e) if !e.is_transient() => warn!(%login, %folder, "a dead mount stays: {e}"),
                     done => done?,

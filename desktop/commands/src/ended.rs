@@ -1,0 +1,100 @@
+//! Paths in a shared folder that has left the caller's files, because their access to it has ended.
+
+use client::Namespace;
+use device::Session;
+use types::{Error, ErrorKind, Path, Result, printable};
+
+use crate::args::{Command, LinkCommand, Remote, RetainCommand, ShareRequest, Trash, UnshareRequest};
+use crate::exit;
+use crate::invocation::Invocation;
+use crate::output::Outcome;
+
+/// The paths in the cluster at which a command expects to find something.
+pub fn sought_paths(command: &Command) -> Vec<Path> {
+    let all = |paths: &[Remote]| Vec::from_iter(paths.iter().map(|remote| remote.path.clone()));
+    match command {
+        Command::Get { path, .. }
+        | Command::Ls { path, .. }
+        | Command::Cat { path, .. }
+        | Command::Du { path, .. }
+        | Command::Watch { path, .. }
+        | Command::Unshare(UnshareRequest { path, .. })
+        | Command::Retain(
+            RetainCommand::Pin { path, .. }
+            | RetainCommand::Unpin { path, .. }
+            | RetainCommand::Trash(Trash::List { path } | Trash::Empty { path, .. }),
+        ) => vec![path.path.clone()],
+        Command::Stat { path, .. }
+        | Command::History { path, .. }
+        | Command::Restore { path, .. }
+        | Command::Share(ShareRequest { path, .. })
+        | Command::Link(LinkCommand::Create { path, .. }) => Vec::from_iter(path.remote.clone()),
+        Command::Rewind(args) => Vec::from_iter(args.path.remote.clone()),
+        Command::Locking(command) => Vec::from_iter(command.path().remote.clone()),
+        Command::Mv { paths, .. } | Command::Cp { paths, .. } => all(&paths.sources),
+        Command::Rm { paths, .. } => all(paths),
+        _ => Vec::new(),
+    }
+}
+
+/// Adds the cause to a command's complaints that something is missing.
+pub async fn explain(
+    invocation: &Invocation,
+    sought: &[Path],
+    mut done: exit::Result<Outcome>,
+) -> exit::Result<Outcome> {
+    let failures = match &mut done {
+        Ok(outcome) => &mut outcome.left[..],
+        Err(failure) => std::slice::from_mut(failure),
+    };
+    let is_missing = |failure: &exit::Failure| failure.error.kind() == ErrorKind::NotFound;
+    if sought.is_empty() || !failures.iter().any(is_missing) {
+        return done;
+    }
+    let find = async { former_place(&invocation.session().await?, sought).await };
+    if let Ok(Some(place)) = find.await {
+        for failure in failures.iter_mut().filter(|failure| is_missing(failure)) {
+            let text = format!("{}; {}", failure.error.message(), has_ended(&place));
+            failure.error = failure.error.clone().reworded(text);
+        }
+    }
+    done
+}
+
+/// Refuses to create something where such a folder was: nobody else would get what is meant for its members.
+pub async fn check_target(session: &Session, target: &Path) -> Result<()> {
+    let Some(place) = former_place(session, std::slice::from_ref(target)).await? else { return Ok(()) };
+    Err(Error::denied(format!(
+        "{}: ask its owner, or make a private folder of that name with `cloudsync mkdir`",
+        has_ended(&place)
+    )))
+}
+
+fn has_ended(place: &Path) -> String {
+    format!("your access to {} has ended", printable(place.to_string()))
+}
+
+/// Where a folder was that held one of the paths, if nothing has taken its place and it is still out of reach.
+async fn former_place(session: &Session, paths: &[Path]) -> Result<Option<Path>> {
+    if !session.is_own_home() {
+        return Ok(None);
+    }
+    let lost = match session.cluster.fetch_marks(session.login()?).await {
+        // A narrow credential may not ask.
+        Err(e) if !e.is_transient() => return Ok(None),
+        marks => marks?.lost,
+    };
+    for (folder, place) in
+        lost.into_iter().filter(|(_, place)| paths.iter().any(|path| path.is_within(place)))
+    {
+        if session.drive().await?.stat(&place).await?.is_some() {
+            continue;
+        }
+        match Namespace::of(session.cluster.clone(), folder).fetch_namespace().await {
+            Err(e) if e.is_transient() => return Err(e),
+            Err(_) => return Ok(Some(place)),
+            Ok(_) => {}
+        }
+    }
+    Ok(None)
+}
