@@ -29,27 +29,31 @@ lu[0-9]*.tmp
 
 /// The other files that make no sense on another computer.
 const LITTER: &str = "\
-!*.part/
-!*~/
 .\\#*
-*.moved-away
 .nfs*
 .fuse_hidden*
 .DS_Store
 Thumbs.db
 desktop.ini
+**/.git/**/*.lock
+**/.git/**/*_EDITMSG
+";
+
+/// The only patterns that match directories: the first line takes back what those above say about them.
+const DIRECTORIES: &str = "\
+!*/
+*.moved-away
 .Trash-*/
 .cloudsync-check-*/
 /lost+found/
-**/.git/**/*.lock
-**/.git/**/*_EDITMSG
 **/.git/objects/**/tmp_*
 ";
 
 static UNFINISHED_RULES: LazyLock<IgnoreFiles> =
     LazyLock::new(|| IgnoreFiles::default().with("", UNFINISHED).expect("the built-in patterns are valid"));
-static DEFAULT_RULES: LazyLock<IgnoreFiles> =
-    LazyLock::new(|| UNFINISHED_RULES.with("", LITTER).expect("the built-in patterns are valid"));
+static DEFAULT_RULES: LazyLock<IgnoreFiles> = LazyLock::new(|| {
+    UNFINISHED_RULES.with("", &[LITTER, DIRECTORIES].concat()).expect("the built-in patterns are valid")
+});
 
 /// The built-in rules, which an ignore file can override with `!`.
 pub fn default_rules() -> IgnoreFiles {
@@ -122,6 +126,21 @@ mod tests {
         assert!(rules.takes("engine.part", true) && rules.takes("lunch.tmp", false));
         assert!(["gear.part", "a.txt~"].into_iter().all(|name| waiting_rules().takes(name, false)));
         assert!(stays_synced_as("~$a.docx") && !stays_synced_as(".nfs0001"));
+    }
+
+    #[test]
+    fn a_pattern_for_files_matches_no_directory() {
+        for pattern in UNFINISHED.lines().chain(LITTER.lines()) {
+            let path = [("**/", ""), ("[0-9]", "1"), ("[a-px]", "p"), ("\\", ""), ("*", "x")]
+                .into_iter()
+                .fold(pattern.to_owned(), |path, (token, text)| path.replace(token, text));
+            assert!(is_junk(&path), "{path}");
+            assert!(default_rules().takes(&path, true) && waiting_rules().takes(&path, true), "{path}");
+        }
+        for path in [".Trash-1000", "lost+found", "d.moved-away", "d/.git/objects/tmp_objdir-incoming-a"] {
+            assert!(!default_rules().takes(path, true), "{path}");
+        }
+        assert!(!default_rules().with("", "\\#*#").unwrap().takes("#dir#", true), "the user's patterns do");
     }
 
     #[test]

@@ -56,7 +56,8 @@ impl Scan<'_> {
                 self.note_gits(at, dir.as_deref(), repository);
                 continue;
             }
-            self.scanner.owner_files.extend(is_owner_file(&at.name).then(|| at.clone()));
+            let is_dir = local_kind(&status) == Some(Kind::Dir);
+            self.scanner.owner_files.extend((!is_dir && is_owner_file(&at.name)).then(|| at.clone()));
             // An alias has more bytes than its name.
             let name =
                 if listed.to_str().is_some() { Name::parse(&at.name) } else { Name::parse_os(&listed) };

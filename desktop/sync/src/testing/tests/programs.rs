@@ -83,6 +83,17 @@ fn a_new_file_waits_for_the_end_of_a_slow_copy() {
 }
 
 #[test]
+fn a_directory_is_no_temporary_file_whatever_its_name() {
+    with_pair(Ext4, async |pair| {
+        pair.a.mkdir("#dir#");
+        pair.a.write("#dir#/f", "1");
+        pair.expect("#dir#/ #dir#/f:1").await;
+        pair.a.rename("#dir#", "~$dir");
+        pair.expect("~$dir/ ~$dir/f:1").await;
+    });
+}
+
+#[test]
 fn a_new_log_is_synced_while_it_stays_open() {
     for (personality, line_count) in [(Ext4, 1_usize), (Ext4, 120), (Ntfs, 1), (Ntfs, 120)] {
         with_pair(personality, async |pair| {
