@@ -101,6 +101,8 @@ pub enum Event {
     Shared(String, Result<SharingLoss>),
     /// Anything may have changed, on either side.
     Refresh,
+    /// Whatever has blocked an item may have ended.
+    Recheck,
     /// The watcher has reported.
     Hints(Hints),
     /// Whether large transfers have to wait.
@@ -340,6 +342,7 @@ impl Engine {
                 self.journal.refresh();
                 self.retry_now();
             }
+            Event::Recheck => self.wake_blocked(|_| true),
             Event::Hints(hints) => {
                 if hints.has_overflowed && !Mutant::OverflowIgnored.is_planted() {
                     self.scanner.trees.insert(ROOT);

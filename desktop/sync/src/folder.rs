@@ -211,7 +211,7 @@ impl Runner {
         let mut engine = env::task::blocking(open).await??;
         let mut jobs = JoinSet::new();
         let mut events = vec![Event::HoldLarge(self.holds_large)];
-        let (mut hints_due, mut clocks) = (None, self.clocks());
+        let (mut hints_due, mut clocks, mut has_rechecked) = (None, self.clocks(), false);
         loop {
             let (now, input) = (time::now(), std::mem::take(&mut events));
             let step = move || Ok((engine.step(now, input), engine));
@@ -220,8 +220,14 @@ impl Runner {
             let output = output?;
             output.jobs.into_iter().for_each(|job| jobs.spawn(job));
             self.publish(output.status.clone());
-            if output.is_idle {
-                flushes.drain(..).for_each(|reply| drop(reply.send(output.status.clone())));
+            if output.is_idle && !flushes.is_empty() {
+                // A program may have closed a file during the wait, which not every system reports.
+                has_rechecked = !has_rechecked && output.status.problem_count > 0;
+                if has_rechecked {
+                    events.push(Event::Recheck);
+                } else {
+                    flushes.drain(..).for_each(|reply| drop(reply.send(output.status.clone())));
+                }
             }
             while events.is_empty() {
                 tokio::select! {

@@ -39,6 +39,8 @@ struct Retry {
     /// A quota caused the latest failure.
     lacks_room: bool,
     is_blocked: bool,
+    /// Its delay was ended early, so the problem may be gone.
+    is_doubted: bool,
 }
 
 /// The items that need attention, by what they wait for.
@@ -71,7 +73,7 @@ impl Schedule {
 
     /// Like [`Schedule::wake`], for changes by users, which also end a retry delay.
     pub fn wake_changed(&mut self, ids: &[ItemId]) {
-        ids.iter().for_each(|id| self.set_due(*id, None));
+        ids.iter().for_each(|id| self.end_delay(*id));
         self.wake(ids);
     }
 
@@ -131,9 +133,12 @@ impl Schedule {
         queue.extend(std::iter::from_fn(|| held.pop_first()).take(count));
     }
 
-    /// Parks an item until `due`.
+    /// Parks an item until `due`. A problem that may be gone is not reported until it shows again.
     pub fn postpone(&mut self, id: ItemId, due: Instant) {
-        self.retries.entry(id).or_default();
+        let retry = self.retries.entry(id).or_default();
+        if retry.is_doubted {
+            retry.problem = None;
+        }
         self.set_due(id, Some(due));
     }
 
@@ -142,6 +147,7 @@ impl Schedule {
         let retry = self.retries.entry(id).or_default();
         // The time that an item has waited for something else does not lengthen its next delays.
         retry.failures = if std::mem::take(&mut retry.is_blocked) { 1 } else { retry.failures + 1 };
+        retry.is_doubted = false;
         let refusal = Refusal::of(error);
         let (is_quiet, is_locked) = (refusal.is_passing(), refusal == Refusal::Locked);
         retry.lacks_room = refusal == Refusal::NoRoom;
@@ -175,7 +181,7 @@ impl Schedule {
     /// Ends all retry delays.
     pub fn retry_now(&mut self) {
         while let Some((_, id)) = self.timers.first().copied() {
-            self.set_due(id, None);
+            self.end_delay(id);
             self.backlog.insert(id);
         }
     }
@@ -216,6 +222,11 @@ impl Schedule {
         self.urgent.len() + self.backlog.len() + self.waiting.len() + held + self.timers.len()
     }
 
+    fn end_delay(&mut self, id: ItemId) {
+        self.retries.entry(id).and_modify(|retry| retry.is_doubted = true);
+        self.set_due(id, None);
+    }
+
     fn set_due(&mut self, id: ItemId, due: Option<Instant>) {
         let Some(retry) = self.retries.get_mut(&id) else { return };
         if let Some(old) = std::mem::replace(&mut retry.due, due) {
@@ -241,6 +252,20 @@ mod tests {
         schedule.wake_changed(&[ItemId(5000)]);
         let next = [false, false, true].map(|takes_backlog| schedule.next(now, takes_backlog));
         assert_eq!(next, [Some(ItemId(5000)), None, Some(ItemId(1))]);
+    }
+
+    #[test]
+    fn a_problem_that_may_be_gone_is_waited_for_until_it_shows_again() {
+        let (mut schedule, now, id) = (Schedule::default(), env::time::now(), ItemId(1));
+        let state = |schedule: &Schedule| (schedule.has_problem(id), schedule.has_quiet_delays());
+        (0..=QUIET_RETRY_COUNT_MAX).for_each(|_| schedule.block(id, now, "it is open".to_owned()));
+        schedule.postpone(id, now);
+        assert_eq!(state(&schedule), (true, false));
+        schedule.retry_now();
+        schedule.postpone(id, now);
+        assert_eq!(state(&schedule), (false, true));
+        schedule.block(id, now, "it is open".to_owned());
+        assert_eq!(state(&schedule), (true, false));
     }
 
     #[test]

@@ -83,6 +83,29 @@ fn a_new_file_waits_for_the_end_of_a_slow_copy() {
 }
 
 #[test]
+fn a_wait_sends_the_file_that_was_closed_just_before() {
+    for is_reported in [true, false] {
+        with_pair(Ext4, async |pair| {
+            pair.b.write("film", "");
+            pair.b.open("film");
+            append(&pair.b, "film", 40_000);
+            sleep(Duration::from_secs(20)).await;
+            assert_eq!(pair.b.folder().flush().await.state, Attention);
+            assert!(pair.b.problems().contains("still writing"), "{}", pair.b.problems());
+            append(&pair.b, "film", 40_000);
+            if is_reported {
+                pair.b.close("film");
+            } else {
+                pair.b.volume.machine().files.writers.clear();
+            }
+            let status = pair.b.folder().flush().await;
+            assert_eq!(status.state, Synced, "{status:?}");
+            assert_eq!(pair.version_count("film"), 1);
+        });
+    }
+}
+
+#[test]
 fn a_directory_is_no_temporary_file_whatever_its_name() {
     with_pair(Ext4, async |pair| {
         pair.a.mkdir("#dir#");
