@@ -65,7 +65,7 @@ def test_a_closed_folder_that_has_gone_does_not_return_open(ann, top, laptop, re
     assert ann.web.names(f"{top}/team") == []
     assert set_aside(laptop.folder) == ({} if work == "rename" else {f"pay/{work}": "secret"})
     ann.cli("restore", f"{top}/team/pay")
-    laptop.sync("--once", laptop.folder)
+    assert laptop.try_sync("--once", laptop.folder) == 0
     assert (ann.web.names(f"{top}/team/pay"), (pay / "old").read_text()) == (["old"], "one")
 
 
@@ -76,7 +76,7 @@ def test_a_new_first_sync_does_not_send_what_was_withheld(ann, top, laptop):
     ann.cli("rm", "-r", f"{top}/team/pay")
     assert "Unsent/pay" in laptop.sync.refusal("--once", laptop.folder)
     laptop.sync("remove", laptop.folder)
-    laptop.sync("--once", laptop.folder, top)
+    assert "Unsent/pay" in laptop.sync.refusal("--once", laptop.folder, top)
     assert (ann.web.names(top), ann.web.names(f"{top}/team")) == (["team"], [])
     assert set_aside(laptop.folder) == {"pay/new": "secret"}
 
@@ -85,8 +85,11 @@ def test_it_is_not_made_again_where_nobody_else_reads_either(ann, top, laptop):
     laptop.sync("--once", laptop.folder, top)
     (laptop.folder / "team/pay/new").write_text("secret")
     ann.cli("rm", "-r", f"{top}/team/pay")
-    assert ": synced" in laptop.sync.refusal("--once", laptop.folder)
+    for _ in range(2):
+        assert list(laptop.problems()) == ["Unsent/pay"], "every run reports it"
     assert (ann.web.names(f"{top}/team"), set_aside(laptop.folder)) == ([], {"pay/new": "secret"})
+    (laptop.folder / "Unsent/pay/new").unlink()
+    assert ": synced" in laptop.sync("--once", laptop.folder)
 
 
 @pytest.mark.parametrize("sync", ["later", "first", "join"])
@@ -167,7 +170,7 @@ def test_nothing_is_replayed_after_a_loss_of_access(ann, bob, top, member, notic
         assert "your access has ended" in member.sync.refusal("--once", member.folder)
         assert not (member.folder / "team").exists()
     ann.cli("share", f"{top}/team", "bob", "--role", "editor")
-    assert member.sync.attempt("--once", member.folder).code == (0 if notices else 1), "only that run fails"
+    assert list(member.problems()) == ["Unsent/team"]
     assert (ann.web.names(f"{top}/team"), ann.web.names(f"{top}/team/docs")) == (["docs", "pay"], ["plan"])
     assert set_aside(member.folder) == {"team/draft": "unsent"}
 
@@ -191,7 +194,7 @@ def test_a_closed_folder_is_normal_on_an_outsiders_devices(ann, bob, top, member
 def test_work_does_not_return_to_where_its_folder_was_moved_from(ann, top, member):
     (member.folder / "team/docs/new").write_text("secret")
     ann.cli("mv", f"{top}/team/docs", f"{top}/team/pay/docs")
-    assert ": synced" in member.sync.refusal("--once", member.folder)
+    assert list(member.problems()) == ["Unsent/docs"]
     assert (ann.web.names(f"{top}/team"), set_aside(member.folder)) == (["pay"], {"docs/new": "secret"})
     assert list((member.folder / "team").iterdir()) == []
 
@@ -331,7 +334,7 @@ def test_a_teams_manager_closes_a_local_copy(module_cluster, ann, bob):
     assert "a copy of the closed folder hr" in laptop.problems()["hr copy/pay"]
     assert bob.web.names(f"/{team}/hr copy") == []
     ann.cli("share", f"/{team}/hr copy", "ann", "--only", "--role", "editor")
-    assert ": synced" in laptop.sync.refusal("--once", laptop.folder)
+    assert list(laptop.problems()) == ["Unsent/hr copy"]
     (laptop.folder / "Unsent/hr copy/pay").rename(copy / "pay")
     laptop.sync("--once", laptop.folder)
     assert ann.web.get(f"/{team}/hr copy/pay").text == "secret"

@@ -168,6 +168,9 @@ def test_the_nextcloud_desktop_app_signs_in_and_syncs(ann, sandbox, work):
     assert eventually(lambda: ann.get("/local").text == "local")
 
 
+UNSENT_MARK = ".cloudsync-unsent"
+
+
 class NextcloudUser(RandomUser):
     """Nextcloud's client has no modes, and dates files by the second. The shared folders stay where they are."""
 
@@ -179,9 +182,9 @@ class NextcloudUser(RandomUser):
         os.utime(path, (time, time))
 
     def file(self):
-        """Never the database of Nextcloud's client."""
+        """Never the database of Nextcloud's client, nor the mark of the folder in which sync sets work aside."""
         path = super().file()
-        if path.name.startswith(".sync_"):
+        if path.name.startswith(".sync_") or path.name == UNSENT_MARK:
             raise PermissionError(path)
         return path
 
@@ -204,6 +207,18 @@ class NextcloudUser(RandomUser):
 def tree_of(folder):
     """Without the database of Nextcloud's client."""
     return {path: value for path, value in snapshot(folder, has_modes=False).items() if not path.startswith(".sync_")}
+
+
+def hand_in_unsent(device):
+    """Moves the work that sync has set aside back into the folder, as its status asks. It must name all of it."""
+    for mark in list(device.folder.glob(f"*/{UNSENT_MARK}")):
+        files = [path for path in mark.parent.rglob("*") if path.is_file() and path != mark]
+        entries = {"/".join(path.relative_to(device.folder).parts[:2]) for path in files}
+        (status,) = device.cloudsync.attempt("-o", "json", "sync", "--once", device.folder).json()["folders"]
+        assert entries <= {problem["path"] for problem in status["problems"]}
+        for path in files:
+            path.rename(device.folder / f"handed in {next(NextcloudUser.seconds)}")
+        shutil.rmtree(mark.parent)
 
 
 def check_etags(dav, folder, known):
@@ -260,6 +275,7 @@ def test_two_nextcloud_clients_and_sync_converge(cluster):
         for folder in check_etags(dav, REMOTE, listings):
             dav("PUT", f"{folder}/nudge", str(next(NextcloudUser.seconds)).encode())
         allow_apps(ann)
+        hand_in_unsent(ours)
         results = [sync() for sync in syncs * 2][len(syncs) :]
         assert all(results), results
         assert tree_of(users[0].root) == tree_of(users[1].root) == tree_of(users[2].root)

@@ -57,9 +57,9 @@ pub async fn run(env: &Env, options: &SessionOptions, args: SyncArgs) -> exit::R
             usage(format!("{dir} is neither a command nor a directory: write ./{dir} to create it"))
         }
         (Some(dir), None) => {
-            let (profile, since) = (SyncProfile::open(env, options)?, Some(env.clock.wall()));
+            let profile = SyncProfile::open(env, options)?;
             let dir = folders::add(&profile, options, &dir, args.binding.into()).await?.dir;
-            let view = StatusView { waits: args.once, is_strict: args.strict, has_recent: false, since };
+            let view = StatusView { waits: args.once, is_strict: args.strict, has_recent: false };
             Ok(foreground(&profile, options, dir, view).await?)
         }
         _ => usage("give either a directory or a command: see `cloudsync sync --help`".to_owned()),
@@ -98,7 +98,7 @@ async fn run_command(
         SyncCommand::Remove { dir } => change::remove(profile, &dir).await,
         SyncCommand::List => Ok(report::list_outcome(&profile.load()?.folders)),
         SyncCommand::Status { dir, wait, strict, recent } => {
-            let view = StatusView { waits: wait, is_strict: strict, has_recent: recent, since: None };
+            let view = StatusView { waits: wait, is_strict: strict, has_recent: recent };
             status(profile, folder_of(profile, dir.as_deref())?, view).await
         }
         SyncCommand::Pause { dir } => change::pause(profile, folder_of(profile, dir.as_deref())?).await,

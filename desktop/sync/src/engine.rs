@@ -56,7 +56,7 @@ use crate::hints::{Debouncer, Hints};
 use crate::holds::{Asked, Departure, Holds};
 use crate::item::{Data, Fingerprint, ItemId, ROOT, Side};
 use crate::journal::{Journal, Query, QueryId, Reply};
-use crate::limits::{PROGRESS_PERIOD, RECONNECT_DELAY_MAX};
+use crate::limits::{PROGRESS_PERIOD, RECONNECT_DELAY_MAX, UNWATCHED_SCAN_PERIOD};
 use crate::local::LocalFolder;
 use crate::notices::Notices;
 use crate::open::{FIRST_SYNC, FirstSync, open};
@@ -185,6 +185,8 @@ pub struct Engine {
     counting: BTreeSet<ItemId>,
     /// See [`Event::Purged`]. Relative to the folder.
     late_writes: Vec<String>,
+    /// See [`crate::unsent::waiting`]. As of the last time that the engine was idle.
+    unsent: Vec<String>,
     notices: Notices,
     doubts: Doubts,
     holds: Holds,
@@ -250,6 +252,7 @@ impl Engine {
             open_conflicts: BTreeMap::new(),
             counting: BTreeSet::new(),
             late_writes: Vec::new(),
+            unsent: Vec::new(),
             doubts,
             holds: Holds::default(),
             activity: ActivityLog::default(),
@@ -501,6 +504,7 @@ impl Engine {
             self.doubts.next_scan,
             self.doubts.next_check,
             (self.transfer_counts()[1] > 0).then_some(self.now + PROGRESS_PERIOD),
+            (!self.unsent.is_empty()).then_some(self.now + UNWATCHED_SCAN_PERIOD),
             Some(self.next_purge),
         ];
         planning.chain(others).chain([has_work.then_some(self.now)]).flatten().min()

@@ -48,6 +48,8 @@ pub struct Scanner {
     pub resting: Vec<PathBuf>,
     /// The owner files of office programs that were seen. They may have gone since.
     pub owner_files: BTreeSet<Location>,
+    /// Likewise, the directories with work that was set aside.
+    pub unsent_dirs: BTreeSet<Location>,
     defaults: IgnoreFiles,
 }
 
@@ -67,6 +69,7 @@ impl Scanner {
             linked,
             owner_files,
             resting: Vec::new(),
+            unsent_dirs: BTreeSet::new(),
             defaults: waiting_rules(),
         }
     }

@@ -29,6 +29,9 @@ pub struct FolderStatus {
     pub problems: Vec<SyncProblem>,
     /// The number of all such entries.
     pub problem_count: u64,
+    /// How many of them are work that was set aside in `Unsent`.
+    #[serde(default)]
+    pub unsent_count: u64,
     /// The question that sync is waiting on.
     pub guard: Option<Guard>,
     /// The open alarms. What their devices have changed is not applied here until they are dismissed.

@@ -21,13 +21,37 @@ pub fn is_unsent_dir(folder: &LocalFolder, at: &Location) -> bool {
     at.parent == ROOT && folder.volume.exists(&folder.path_of(&at.name).join(MARK))
 }
 
-/// Renames such a directory if the cluster has an entry of its name.
-pub fn make_way(folder: &LocalFolder, at: &Location) -> io::Result<()> {
+/// The paths of the entries of such a directory that are or hold a file, or may. They are relative to the folder.
+pub fn waiting(folder: &LocalFolder, at: &Location) -> Vec<String> {
+    let dir = folder.path_of(&at.name);
+    let Ok(mut entries) = folder.volume.list(&dir) else { return vec![at.name.clone()] };
+    entries.retain(|(name, status)| {
+        name != MARK && (status.kind != FileKind::Dir || may_hold_file(folder, dir.join(name)))
+    });
+    entries.sort_by(|a, b| a.0.cmp(&b.0));
+    entries.iter().map(|(name, _)| format!("{}/{}", at.name, name.to_string_lossy())).collect()
+}
+
+fn may_hold_file(folder: &LocalFolder, top: PathBuf) -> bool {
+    let mut dirs = vec![top];
+    while let Some(dir) = dirs.pop() {
+        match folder.volume.list(&dir) {
+            Ok(entries) if entries.iter().all(|(_, status)| status.kind == FileKind::Dir) => {
+                dirs.extend(entries.iter().map(|(name, _)| dir.join(name)));
+            }
+            _ => return true,
+        }
+    }
+    false
+}
+
+/// Renames such a directory if the cluster has an entry of its name. Returns whether it has.
+pub fn make_way(folder: &LocalFolder, at: &Location) -> io::Result<bool> {
     if !is_unsent_dir(folder, at) {
-        return Ok(());
+        return Ok(false);
     }
     let name = first_free(UNSENT_DIR, |name| !folder.volume.exists(&folder.root.join(name)));
-    folder.volume.rename_new(&folder.path_of(&at.name), &folder.root.join(name))
+    folder.volume.rename_new(&folder.path_of(&at.name), &folder.root.join(name)).map(|()| true)
 }
 
 /// A free path in it for `name`, which is spelt as on disk.

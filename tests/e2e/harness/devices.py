@@ -91,14 +91,18 @@ def transfer_code(result: Result) -> int:
     if any(folder.get("alarms") or folder.get("open_conflicts") for folder in folders):
         needs_answer = any(folder["alarms"] or folder["guard"] for folder in folders)
         assert result.code == (4 if needs_answer else 1), f"the real exit code counts them: {result!r}"
-    elif not any(change["kind"] == "unsent" for folder in folders for change in folder.get("recent", [])):
+    elif any(folder.get("unsent_count") for folder in folders):
+        assert result.code in (1, 4), f"the real exit code counts it: {result!r}"
+    else:
         return result.code
 
     def code(folder: Any) -> int:
         if folder["guard"] or (folder["alarms"] and folder["pending"]):
             return 4
-        at_rest = "attention" if folder["alarms"] else "synced"
-        return int(bool(folder["state"] != at_rest or folder["error"] or folder["problem_count"]))
+        unsent_count = folder.get("unsent_count", 0)
+        at_rest = "attention" if folder["alarms"] or unsent_count else "synced"
+        is_left = folder["error"] or folder["pending"] or folder["problem_count"] > unsent_count
+        return int(bool(folder["state"] != at_rest or is_left))
 
     return max(map(code, folders))
 

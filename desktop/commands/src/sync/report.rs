@@ -1,10 +1,10 @@
 //! Output of the `sync` commands. Pure.
 
-use ::sync::{ActivityKind, Direction, FolderState, FolderStatus};
+use ::sync::{Direction, FolderState, FolderStatus};
 use daemon::report::{DaemonReport, NO_FOLDERS};
 use daemon::settings::{FolderEntry, SyncLimits};
 use serde_json::{Value, json};
-use types::{Millis, printable};
+use types::printable;
 
 use crate::exit::Exit;
 use crate::output::{Outcome, Table, describe, size};
@@ -18,24 +18,20 @@ pub struct StatusView {
     pub is_strict: bool,
     /// The text lists the latest changes.
     pub has_recent: bool,
-    /// Work that was set aside from this time on counts as left, although the folder is synced without it.
-    pub since: Option<Millis>,
 }
 
 /// The result of `sync status` and `sync --once`.
 pub fn status_outcome(report: &DaemonReport, view: StatusView) -> Outcome {
-    let exits = report.folders.iter().chain(&report.mount).map(|folder| exit_for(&folder.status, view.since));
+    let exits = report.folders.iter().chain(&report.mount).map(|folder| exit_for(&folder.status));
     let exit = exits.max().filter(|_| view.waits || view.is_strict).unwrap_or_default();
     Outcome { exit, ..Outcome::ok(report.text(view.has_recent), json!(report)) }
 }
 
-fn exit_for(status: &FolderStatus, since: Option<Millis>) -> Exit {
-    let mut unsent = status.recent.iter().filter(|change| change.kind == ActivityKind::Unsent);
-    let has_set_aside = unsent.any(|change| since.is_some_and(|since| change.time >= since));
+fn exit_for(status: &FolderStatus) -> Exit {
     let left = [status.open_conflicts, status.pending, status.held, status.problem_count];
     if status.guard.is_some() || !status.alarms.is_empty() {
         Exit::Unsafe
-    } else if status.state == FolderState::Synced && left == [0; 4] && !has_set_aside {
+    } else if status.state == FolderState::Synced && left == [0; 4] {
         Exit::Ok
     } else {
         Exit::Error
@@ -108,9 +104,10 @@ pub fn limits_outcome(limits: SyncLimits) -> Outcome {
 
 #[cfg(test)]
 mod tests {
-    use ::sync::{ActiveTransfer, Guard, RecentChange, SyncProblem};
+    use ::sync::{ActiveTransfer, ActivityKind, Guard, RecentChange, SyncProblem};
     use daemon::report::FolderReport;
     use expect_test::expect;
+    use types::Millis;
 
     use super::*;
 
@@ -149,18 +146,6 @@ mod tests {
         "#]]
         .assert_eq(&status_outcome(&report, StatusView::default()).text);
         assert_eq!([exit(&report, true, false), exit(&report, true, true)], [Exit::Error; 2]);
-    }
-
-    #[test]
-    fn the_run_that_sets_work_aside_fails() {
-        let mut report = report(FolderState::Synced, None);
-        let change =
-            RecentChange { time: Millis(5), path: "Unsent/a".to_owned(), kind: ActivityKind::Unsent };
-        report.folders[0].status.recent = vec![change];
-        let exits = [Some(Millis(5)), Some(Millis(6)), None].map(|since| {
-            status_outcome(&report, StatusView { waits: true, since, ..StatusView::default() }).exit
-        });
-        assert_eq!(exits, [Exit::Error, Exit::Ok, Exit::Ok]);
     }
 
     #[test]

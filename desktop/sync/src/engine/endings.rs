@@ -155,7 +155,10 @@ impl Engine {
             let kind = if departure.is_lost { ActivityKind::AccessEnded } else { ActivityKind::DeletedHere };
             self.note_path(if top == ROOT { self.config.name() } else { shown }, kind);
         }
-        kept.into_iter().for_each(|kept| self.note_place(&kept, ActivityKind::Unsent));
+        if let Some(kept) = kept {
+            self.note_place(&kept, ActivityKind::Unsent);
+            self.scanner.trees.insert(ROOT);
+        }
         Ok(())
     }
 

@@ -52,7 +52,9 @@ impl Engine {
     }
 
     fn check_arrival(&mut self, id: ItemId, item: &Item, at: &Location) -> StepResult {
-        unsent::make_way(&self.folder, at)?;
+        if unsent::make_way(&self.folder, at)? {
+            self.scanner.trees.insert(ROOT);
+        }
         self.check_git_arrival(id, item, at)
     }
 

@@ -11,6 +11,7 @@ use crate::limits::{TRASH_GROWTH_SIZE, TRASH_PURGE_PERIOD};
 use crate::open::FirstSync;
 use crate::schedule::WaitReason;
 use crate::trash::purge;
+use crate::unsent::{is_unsent_dir, waiting};
 
 impl Engine {
     /// Ends the first sync, clears the staging directory and purges the trash. Failures on the disk are only logged:
@@ -24,6 +25,7 @@ impl Engine {
         }
         if is_idle {
             self.expire_prefetches();
+            self.find_unsent();
         }
         let is_done = is_at_rest && self.schedule.len() == 0 && self.prefetches.is_empty();
         if is_done && std::mem::take(&mut self.has_leftovers) {
@@ -44,6 +46,16 @@ impl Engine {
             self.jobs.push(purged.boxed());
         }
         Ok(())
+    }
+
+    /// Looks at the work that was set aside, which nothing watches.
+    fn find_unsent(&mut self) {
+        if self.is_quiescent && self.unsent.is_empty() {
+            return;
+        }
+        let (folder, dirs) = (&self.folder, &mut self.scanner.unsent_dirs);
+        dirs.retain(|at| is_unsent_dir(folder, at));
+        self.unsent = dirs.iter().flat_map(|at| waiting(folder, at)).collect();
     }
 
     pub(super) fn purged(&mut self, written: &[PathBuf]) {

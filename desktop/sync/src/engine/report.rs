@@ -40,7 +40,11 @@ impl Engine {
         let text =
             "you no longer have access to this folder, so what is in it is not sent: move it elsewhere";
         let closed = self.closed_with_files()?.into_iter().map(|top| (top, "", text));
-        let mut all = unwatched.chain(mounts).chain(closed).chain(items).chain(skipped).chain(late);
+        let text = "it could not be sent, so this may be the only copy: move out what you want to keep, and delete \
+            the rest";
+        let aside = self.unsent.iter().map(|path| (ROOT, &**path, text));
+        let mut all =
+            unwatched.chain(mounts).chain(closed).chain(items).chain(skipped).chain(late).chain(aside);
         let problem = |(id, name, message): (ItemId, &str, &str)| {
             let path = [&*self.shown_path(id)?, name].join("/").trim_matches('/').to_owned();
             Ok(SyncProblem { path, message: message.to_owned() })
@@ -77,6 +81,7 @@ impl Engine {
             merged: self.merge_count,
             problem_count: (problems.len() + all.count()) as u64,
             problems,
+            unsent_count: self.unsent.len() as u64,
             guard,
             alarms,
             locks: self.shown_locks()?,

@@ -136,6 +136,7 @@ impl Scan<'_> {
     /// database's side file, or one that `is_known` from before the rules that ignore it.
     fn is_left_out(&mut self, at: &Location, path: &Path, kind: Kind, is_known: bool) -> Result<bool> {
         if kind == Kind::Dir && is_unsent_dir(self.folder, at) {
+            self.scanner.unsent_dirs.insert(at.clone());
             return Ok(true);
         }
         if let Some(side) = side_file(&*self.folder.volume, path, path) {

@@ -43,13 +43,42 @@ fn set_access(pair: &Pair, has_access: bool) {
     tree.tenure += u64::from(has_access);
 }
 
-/// Starts a device, which must come to rest, and returns its listing.
+/// Starts a device and returns its listing. It must come to rest, with no problem but what it has set aside.
 async fn synced(device: &mut SimDevice) -> String {
     device.start().await;
     settle().await;
     let status = device.folder().flush().await;
-    assert_eq!(status.state, FolderState::Synced, "{status:?}");
-    device.listing()
+    let listing = device.listing();
+    let count = u64::from(listing.contains(UNSENT));
+    let state = if count > 0 { FolderState::Attention } else { FolderState::Synced };
+    let found = (status.state, status.pending, status.problem_count, status.unsent_count);
+    assert_eq!(found, (state, 0, count, count), "{status:?}");
+    listing
+}
+
+#[test]
+fn work_that_was_set_aside_needs_attention_until_it_is_moved_out() {
+    with_pair(Ext4, async |pair| {
+        share(pair).await;
+        pair.a.kill().await;
+        pair.a.write("team/new", "2");
+        set_access(pair, false);
+        for _ in 0..2 {
+            pair.a.kill().await;
+            synced(&mut pair.a).await;
+            assert!(
+                pair.a.problems().starts_with("Unsent/team: it could not be sent"),
+                "{}",
+                pair.a.problems()
+            );
+        }
+        pair.a.rename("Unsent", "later");
+        settle().await;
+        assert!(pair.a.problems().starts_with("later/team: "), "{}", pair.a.problems());
+        pair.a.rename("later/team/new", "new");
+        settle().await;
+        assert_eq!((pair.a.status().state, has(pair, "/synced/new")), (FolderState::Synced, true));
+    });
 }
 
 #[test]
