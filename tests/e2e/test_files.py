@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from harness import eventually
+from harness.file_systems import FileSystem
 from harness.trees import entries, partial_files, set_time, write, write_random
 from harness.unprivileged import give_away, unprivileged
 
@@ -84,6 +85,40 @@ def test_put_mirrors_a_tree_with_every_kind_of_entry(admin, work):
     assert admin("stat", "/t/full/chunks"), "and does nothing"
     assert admin("put", "--delete", top, "/t"), "put --delete removes entries deleted locally"
     assert stored_listing(admin, "/t") == local_listing(top), "and the trees are equal"
+
+
+def test_two_sources_of_one_name_are_refused_before_any_change(admin, work):
+    for name in ("a/DCIM/one", "b/DCIM/two", "a/other", "a/f", "b/f"):
+        write(work / "cards" / name, name)
+    admin("put", "cards", "/cards")
+    admin("mkdir", "/cards/x")
+    before = stored_listing(admin, "/cards")
+    for *command, top in (
+        ("put", "cards"),
+        ("put", "--delete", "cards"),
+        ("mv", "/cards"),
+        ("mv", "--force", "/cards"),
+        ("cp", "-r", "/cards"),
+    ):
+        for name in ("DCIM", "f"):
+            refused = admin.attempt(*command, f"{top}/a/other", f"{top}/a/{name}", f"{top}/b/{name}", "/cards/x")
+            assert (refused.code, f"{top}/a/{name} and {top}/b/{name} " in refused) == (4, True), repr(refused)
+    assert stored_listing(admin, "/cards") == before
+
+
+@pytest.mark.slow
+@pytest.mark.root
+def test_get_tells_names_apart_as_its_disk_does(admin, sandbox):
+    card = FileSystem(sandbox, "exfat").path / "got"
+    admin("mkdir", "/case")
+    admin("put", "-", "/case/README", stdin="first")
+    write(card / "Readme", "first")
+    admin("get", "--delete", "/case", card)
+    assert [path.read_text() for path in card.iterdir()] == ["first"], "another spelling is not deleted"
+    admin("put", "-", "/case/readme", stdin="second")
+    refusal = admin.refusal("get", "/case", card)
+    assert "readme: this system cannot tell its name from another in the directory, README" in refusal
+    assert [path.read_text() for path in card.iterdir()] == ["first"]
 
 
 def test_put_leaves_out_ignored_files(admin, work):

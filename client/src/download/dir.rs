@@ -23,10 +23,10 @@ use super::file::existing_metadata;
 use super::partial::{is_partial, sweep};
 use super::remove::{ParentDir, Remover};
 use super::rules::Rules;
-use super::taken::TakenNames;
+use super::taken::{TakenNames, probe_rules};
 use super::target::{check_destination, filling_mode, modified, refill_modes};
 use crate::local::local;
-use crate::names::local_name;
+use crate::names::{NameRules, local_name};
 use crate::transfer::{Change, IGNORE_FILE, Item, TransferOptions, TreeReport, is_same_mtime};
 
 /// A directory being filled. Dropping it reverts any temporary permissions.
@@ -150,7 +150,9 @@ impl Dir {
         };
         // Read the rules first: the download may overwrite the local ignore file.
         let rules = if options.delete { self.read_rules(stored, report) } else { Rules::default() };
-        *self.state() = DirState { is_entered: true, rules, ..entered };
+        let taken =
+            if options.dry_run { TakenNames::with_rules(NameRules::NATIVE) } else { TakenNames::default() };
+        *self.state() = DirState { is_entered: true, rules, taken, ..entered };
         report.dirs += 1;
         Ok(())
     }
@@ -224,7 +226,11 @@ impl Dir {
 
     /// Reserves a local name for one entry.
     pub(super) fn take(&self, name: &str) -> Result<()> {
-        self.state().taken.take(name)
+        self.state().taken.take(name, || self.name_rules())
+    }
+
+    fn name_rules(&self) -> NameRules {
+        probe_rules(&*self.disk, &self.local_path)
     }
 
     /// Marks the source listing complete; the remaining local names are extraneous.
@@ -283,7 +289,7 @@ impl Dir {
             let (ignore_files, extraneous): (Vec<_>, Vec<_>) = state
                 .extraneous
                 .iter()
-                .filter(|name| !is_partial(name) && !state.taken.has(name))
+                .filter(|name| !is_partial(name) && !state.taken.has(name, || self.name_rules()))
                 .partition(|name| *name == IGNORE_FILE);
             removed = extraneous.into_iter().filter(|name| remover.remove(within, name)).count();
             if remover.has_kept {

@@ -13,6 +13,7 @@ mod put;
 mod retain;
 mod rewind;
 mod show;
+mod sources;
 mod stdin;
 mod trash;
 mod uploads;

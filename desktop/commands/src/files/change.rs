@@ -9,6 +9,7 @@ use proto::retention::RetentionFound;
 use serde_json::{Value, json};
 use types::{Error, Millis, Name, Nanos, Path, VersionId, counted, escape_control_chars, printable};
 
+use super::sources::refuse_namesakes;
 use crate::args::{PathList, Remote};
 use crate::exit::{Failure, Result};
 use crate::output::{Outcome, size, time};
@@ -105,8 +106,12 @@ async fn copy_one(
     Ok(Outcome::ok(text, json).leaving(copied.failures).leaving(closed.iter().map(left_out)))
 }
 
-/// The destination, marked as a directory if it is one. Multiple sources require an existing directory.
+/// The destination, marked as a directory if it is one. Multiple sources require an existing directory, and a name each.
 async fn destination(drive: &Drive, PathList { sources, target }: &PathList<Remote>) -> Result<Remote> {
+    let named = sources.iter().filter_map(|Remote { path, .. }| {
+        path.names().last().map(|name| (printable(path.to_string()), name.clone()))
+    });
+    refuse_namesakes(named, &target.path)?;
     let (namespace, at) = drive.resolve(&target.path).await?;
     let found = namespace.look_for(&at).await.map_err(|e| reword(e, &at, &target.path))?;
     let is_dir = at.is_root() || found.as_ref().is_some_and(Entry::is_dir);

@@ -10,6 +10,7 @@ use device::Session;
 use proto::namespace::{Attributes, Kind, Op};
 use types::{Error, Name, Nanos, Path, Result, counted, printable};
 
+use super::sources::refuse_namesakes;
 use super::{dry_run_summary, follow, rebase, resolve_target, seconds, stdin, summary, transfer_outcome};
 use crate::args::{PathList, Remote};
 use crate::exit::{self, Failure};
@@ -59,6 +60,9 @@ pub async fn put(
             )));
         }
         several => {
+            let named =
+                several.iter().filter_map(|source| Some((printable(source), source_name(source).ok()?)));
+            refuse_namesakes(named, &requested.path)?;
             let into = directory(session, &namespace, target, options).await.map_err(as_typed)?;
             let (_bar, mut report) = (Bar::start(0, 0, progress.clone()), TreeReport::default());
             for source in several {
