@@ -113,6 +113,6 @@ pub use teams::{Belongings, NewTeam};
 pub use transfer::{
     Change, Filter, HARD_LINK_ATTRIBUTE, IgnoreFiles, Item, KnownFiles, TransferOptions, TreeReport,
 };
-pub use upload::{FileState, Keeper, Kept, Progress, Resumed, Uploaded, Uploader, has_bytes};
+pub use upload::{FileState, Keeper, Kept, MirrorSurvey, Progress, Resumed, Uploaded, Uploader, has_bytes};
 pub use usage::{Usage, own_bytes, usage};
 pub use user_session::UserSession;

@@ -52,6 +52,7 @@ pub use resume::{Keeper, Kept, Resumed};
 pub(crate) use send::ChunkSender;
 pub(crate) use source::{open, unreadable};
 pub(crate) use store::StorePlan;
+pub use tree::MirrorSurvey;
 pub(crate) use walk::is_data_dir;
 
 /// Counters for progress and reports, shared by all transfers of a command.

@@ -121,6 +121,40 @@ def test_get_tells_names_apart_as_its_disk_does(admin, sandbox):
     assert [path.read_text() for path in card.iterdir()] == ["first"]
 
 
+def test_put_deletes_nothing_for_a_source_that_looks_unmounted(admin, work):
+    for name in ("notes/a", "notes/b", *(f"disk/photos/{number}" for number in range(60))):
+        write(work / name, name)
+    admin("put", "notes", "disk", "/mirror")
+    before = stored_listing(admin, "/mirror")
+    shutil.rmtree(work / "disk/photos")
+    write(work / "disk/stray")
+    (work / "notes/a").unlink()
+    (work / "empty/lost+found").mkdir(parents=True)
+    for arguments in (("disk", "/mirror/disk"), ("notes", "disk", "/mirror"), ("empty", "/mirror/notes")):
+        refused = admin.attempt("put", "--delete", *arguments)
+        assert (refused.code, "--allow-mass-delete" in refused) == (4, True), repr(refused)
+    assert "- /mirror/disk/photos/" in admin("put", "--delete", "-n", "disk", "/mirror/disk")
+    assert stored_listing(admin, "/mirror") == before
+    admin("put", "--delete", "--allow-mass-delete", "notes", "disk", "/mirror")
+    assert set(stored_listing(admin, "/mirror")) == {"/notes", "/notes/b", "/disk", "/disk/stray"}
+
+
+def test_put_keeps_its_rules_in_a_shared_folder(running_cluster, work):
+    ann = running_cluster.user("ann").within(work)
+    running_cluster.create_account("bob")
+    for name in ("team/plan", "team/old.o", "team/kind/f"):
+        write(work / "top" / name, name)
+    ann("put", "top", "/top")
+    ann("share", "/top/team", "bob")
+    write(work / "top/.cloudsyncignore", "*.o\n")
+    (work / "top/team/old.o").rename(work / "top/team/new.o")
+    shutil.rmtree(work / "top/team/kind")
+    write(work / "top/team/kind", "a file")
+    ann("put", "--delete", "top", "/top")
+    assert [entry["name"] for entry in ann.json("ls", "/top/team")] == ["kind", "old.o", "plan"]
+    assert ann("cat", "/top/team/kind").text == "a file"
+
+
 def test_put_leaves_out_ignored_files(admin, work):
     write(work / "i/deep/.cloudsyncignore", "*.o\n")
     for name in ("deep/a.o", "deep/a.c", "a.o"):

@@ -7,6 +7,7 @@ mod again;
 mod compare;
 mod mirror;
 mod shared;
+mod survey;
 #[cfg(test)]
 mod tests;
 
@@ -28,6 +29,8 @@ use super::walk::{Found, SourceDir, examine_top};
 use super::{FileState, Uploader};
 use crate::limits::{LOSS_CHECK_TIMEOUT, SOURCE_DIR_COUNT_MAX, SOURCE_ENTRY_COUNT_MAX, SOURCE_PAGE_COUNT};
 use crate::transfer::{Change, Item, TransferOptions, TreeReport};
+use shared::shared_folder;
+pub use survey::MirrorSurvey;
 
 /// A source directory and its target.
 struct Visit {
@@ -62,7 +65,7 @@ enum Work {
     Apply(Op, Option<Box<Visit>>),
     /// Remove a target entry that is absent from the source directory.
     Remove(Entry, SourceDir),
-    /// Remove an entry of another kind, and then store this one in its place.
+    /// Store this entry in the place of one of another kind.
     Replace(Entry, SourceDir, Box<(SourceDir, SourceEntry)>),
 }
 
@@ -82,11 +85,14 @@ enum Effect {
     Removed(bool),
     /// A conflicting target entry has been removed.
     Cleared(Path, Box<(SourceDir, SourceEntry)>),
+    /// A file of this size has taken its place.
+    Replaced(u64),
 }
 
 /// A source directory whose target is a shared folder, with the mount path and namespace.
 struct Shared {
-    source: PathBuf,
+    dir: SourceDir,
+    device: u64,
     target: Path,
     namespace: NamespaceId,
 }
@@ -123,15 +129,7 @@ impl Uploader {
         if !checksum && let Some(stored) = &existing {
             entry.is_stored = self.is_stored(&options.known, (path.as_path(), entry.metadata), stored).await;
         }
-        let mut transfer = Transfer {
-            uploader: self,
-            options,
-            device: entry.metadata.device,
-            visits: Vec::new(),
-            tasks: VecDeque::new(),
-            shared: Vec::new(),
-            report: TreeReport::default(),
-        };
+        let mut transfer = Transfer::new(self, options, entry.metadata.device);
         let dir = SourceDir::top(path, &entry.metadata);
         if target.is_root() {
             // The root has no attributes to set.
@@ -142,12 +140,7 @@ impl Uploader {
                 .map_err(|e| e.context(printable(source)))?;
             transfer.visits.extend(visits);
         }
-        let options = transfer.options.clone();
-        let (mut report, shared) = transfer.run().await?;
-        for folder in shared {
-            report.add(self.upload_shared(folder, &options).await?);
-        }
-        Ok(report)
+        transfer.complete().await
     }
 
     /// Whether some content may be lost, or stranded in a region. If so, no file counts as stored, so
@@ -213,19 +206,28 @@ impl Uploader {
                 self.namespace.apply(op, weight).await.map(|_| stored(size, false, next))
             }
             Work::Remove(entry, dir) => self.remove(options, &dir, target, entry).await.map(Effect::Removed),
-            Work::Replace(old, dir, new) => match self.remove(options, &dir, target.clone(), old).await {
-                Ok(true) => Ok(Effect::Cleared(target, new)),
-                Ok(false) => Err(Error::exists(
-                    "the destination is a directory with excluded entries: remove it first",
-                )),
-                Err(e) => Err(e),
-            },
+            Work::Replace(old, dir, new) => self.replace(options, (old, dir), target, new).boxed().await,
         };
         UploadDone { source, outcome }
     }
 }
 
-impl Transfer<'_> {
+impl<'a> Transfer<'a> {
+    fn new(uploader: &'a Uploader, options: Arc<TransferOptions>, device: u64) -> Self {
+        let (visits, tasks, shared, report) = Default::default();
+        Self { uploader, options, device, visits, tasks, shared, report }
+    }
+
+    /// Uploads everything, the shared folders last.
+    async fn complete(self) -> Result<TreeReport> {
+        let (uploader, options) = (self.uploader, self.options.clone());
+        let (mut report, shared) = self.run().await?;
+        for folder in shared {
+            report.add(uploader.upload_shared(folder, options.clone()).await?);
+        }
+        Ok(report)
+    }
+
     /// Runs to completion, scanning a bounded distance ahead of the uploads.
     async fn run(mut self) -> Result<(TreeReport, Vec<Shared>)> {
         let (uploader, options) = (self.uploader, self.options.clone());
@@ -280,8 +282,11 @@ impl Transfer<'_> {
                 Found::Entry(entry, path) => Name::parse_os(&name).and_then(|name| {
                     let dir = visit.dir.child(&name, path, &entry.metadata);
                     let target = visit.target.join(name)?;
+                    if let Some(namespace) = shared_folder(&entry, existing.as_ref()) {
+                        self.shared.push(Shared { dir, device: entry.metadata.device, target, namespace });
+                        return Ok(None);
+                    }
                     match existing {
-                        Some(old) if self.is_shared(&dir, &target, &entry, &old) => Ok(None),
                         Some(old) if self.options.delete && old.kind != entry.kind() => {
                             self.plan_replacement(visit.dir.for_rules(), (dir, entry), target, old)
                         }
@@ -373,6 +378,11 @@ impl Transfer<'_> {
         let report = &mut self.report;
         match effect {
             Effect::Removed(is_gone) => report.removed += u64::from(is_gone),
+            Effect::Replaced(size) => {
+                report.removed += 1;
+                report.files += 1;
+                report.bytes += size;
+            }
             Effect::Cleared(target, new) => {
                 report.removed += 1;
                 let (dir, entry) = *new;

@@ -91,9 +91,14 @@ impl SourceDir {
         self.path.join(name.to_str().map_or_else(|| name.to_owned(), |name| local_name(name).into()))
     }
 
+    /// Whether any rule applies to its entries.
+    pub(super) fn has_rules(&self, options: &TransferOptions) -> bool {
+        !options.filter.is_empty() || !self.ignored.is_empty()
+    }
+
     /// Whether the named entry is included.
     pub(super) fn takes(&self, name: &str, is_dir: bool, options: &TransferOptions) -> bool {
-        if options.filter.is_empty() && self.ignored.is_empty() {
+        if !self.has_rules(options) {
             return true;
         }
         let path = format!("{}{name}", self.relative_path);

@@ -228,6 +228,9 @@ pub enum Command {
         /// If a file grows during the upload, store it up to its initial size
         #[arg(long)]
         allow_growing: bool,
+        /// Allow --delete when a source is empty, or lacks very many of the stored files
+        #[arg(long, requires = "delete")]
+        allow_mass_delete: bool,
     },
     /// Download a file or directory
     #[command(after_help = GET_HELP)]

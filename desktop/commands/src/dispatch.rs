@@ -47,11 +47,12 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
             return Err(Failure::usage(Error::invalid("mount needs Linux: use `cloudsync sync` here")));
         }
         Command::Sync(args) => Box::pin(sync::run(env, options, args)).await?,
-        Command::Put { paths, transfer, one_file_system, follow_links, allow_growing } => {
+        Command::Put { paths, transfer, one_file_system, follow_links, allow_growing, allow_mass_delete } => {
             let options = transfer.options().map_err(Failure::usage)?;
             let known = paths.sources.first().map(|first| known_files(env, first)).unwrap_or_default();
             let options = TransferOptions { known, one_file_system, follow_links, allow_growing, ..options };
-            let done = files::put(&writer(&paths.target.path).await?, &paths, &options).await;
+            let done =
+                files::put(&writer(&paths.target.path).await?, &paths, &options, allow_mass_delete).await;
             options.known.save(&*env.disk, done.is_ok());
             done?
         }

@@ -1,42 +1,36 @@
 //! Uploads source directories whose target is a shared folder.
 
+use std::sync::Arc;
+
 use futures::future::{BoxFuture, FutureExt};
 use proto::namespace::{Entry, Kind};
-use types::{Path, Result};
+use types::{NamespaceId, Path, Result};
 
-use super::{Shared, Transfer};
+use super::{Shared, Transfer, Visit};
 use crate::mounts::mount_of;
 use crate::transfer::{TransferOptions, TreeReport};
 use crate::upload::Uploader;
 use crate::upload::decide::SourceEntry;
-use crate::upload::walk::SourceDir;
+use crate::upload::target_listing::TargetListing;
 
-impl Transfer<'_> {
-    /// If the directory's target is a shared folder, queues it and returns true.
-    pub(super) fn is_shared(
-        &mut self,
-        dir: &SourceDir,
-        target: &Path,
-        entry: &SourceEntry,
-        existing: &Entry,
-    ) -> bool {
-        let Some(namespace) = mount_of(existing).filter(|_| entry.kind() == Kind::Dir) else { return false };
-        self.shared.push(Shared { source: dir.path.clone(), target: target.clone(), namespace });
-        true
-    }
+/// The shared folder that a source directory goes into, if its target is one.
+pub(super) fn shared_folder(entry: &SourceEntry, existing: Option<&Entry>) -> Option<NamespaceId> {
+    existing.and_then(mount_of).filter(|_| entry.kind() == Kind::Dir)
 }
 
 impl Uploader {
-    /// Uploads a directory into a shared folder. Command-line patterns apply as if it were the top.
-    pub(super) fn upload_shared<'a>(
-        &'a self,
+    /// Uploads a directory into a shared folder, under the rules of the directories above it.
+    pub(super) fn upload_shared(
+        &self,
         folder: Shared,
-        options: &'a TransferOptions,
-    ) -> BoxFuture<'a, Result<TreeReport>> {
+        options: Arc<TransferOptions>,
+    ) -> BoxFuture<'_, Result<TreeReport>> {
         async move {
-            let Shared { source, target, namespace } = folder;
+            let Shared { dir, device, target, namespace } = folder;
             let uploader = self.for_namespace(namespace);
-            let mut report = uploader.upload_tree(&source, &Path::root(), options).await?;
+            let mut transfer = Transfer::new(&uploader, options, device);
+            transfer.visits.push(Visit { dir, target: Path::root(), listing: TargetListing::Unknown });
+            let mut report = transfer.complete().await?;
             for item in &mut report.items {
                 item.path = format!("{target}{}", item.path);
             }

@@ -1,6 +1,8 @@
 //! Goal: a tree is uploaded faithfully, a repeat costs only the changes, and failed entries are reported
 //! without stopping the rest. Method: an in-memory disk and cluster.
 
+mod mirror;
+
 use env::disk::SimDisk;
 use env::{Disk, FileKind, OpenMode};
 use expect_test::{Expect, expect};

@@ -12,7 +12,9 @@ A .cloudsyncignore file excludes entries in and below its directory, using .giti
 --include take precedence. If the file is unreadable, its directory is skipped. Entries that cannot be stored are \
 reported, the rest are stored, and the exit code is 1.
 
---delete moves entries to the trash, even if DIR is empty because its disk is not mounted.
+--delete moves entries to the trash, but none that is excluded, or that DIR has and that cannot be read or stored. If \
+DIR has no files or lacks very many, as when its disk is not mounted, nothing is changed and the exit code is 4, unless \
+you pass --allow-mass-delete.
 
 Examples:
   cloudsync put notes.txt /notes.txt

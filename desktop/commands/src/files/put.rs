@@ -5,9 +5,10 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use client::drive::reword;
-use client::{Namespace, Progress, TransferOptions, TreeReport, Uploader};
+use client::{MirrorSurvey, Namespace, Progress, TransferOptions, TreeReport, Uploader};
 use device::Session;
 use proto::namespace::{Attributes, Kind, Op};
+use rules::deletions::needs_consent;
 use types::{Error, Name, Nanos, Path, Result, counted, printable};
 
 use super::sources::refuse_namesakes;
@@ -22,6 +23,7 @@ pub async fn put(
     session: &Session,
     paths: &PathList<PathBuf>,
     options: &TransferOptions,
+    allow_mass_delete: bool,
 ) -> exit::Result<Outcome> {
     let PathList { sources, target: requested } = paths;
     let start = env::time::now();
@@ -32,6 +34,7 @@ pub async fn put(
     let progress = Arc::new(Progress::default());
     let uploader =
         Uploader::new(session.cluster.clone(), namespace.clone(), session.blocks(), progress.clone());
+    let is_guarded = options.delete && !options.dry_run && !allow_mass_delete;
     let is_input = |source: &PathBuf| source == LocalPath::new("-");
     let mut report = match &sources[..] {
         [source] if is_input(source) => {
@@ -44,6 +47,10 @@ pub async fn put(
                 Some(name) => resolve_target(&namespace, target, name).await.map_err(as_typed)?,
                 None => target.path.clone(),
             };
+            if is_guarded {
+                let survey = uploader.survey(source, &path, options).await.map_err(as_typed)?;
+                refuse_mass_deletion(source, &typed(&path)?, survey)?;
+            }
             let _bar = Bar::start(0, 0, progress.clone());
             let mut report = store(&uploader, &progress, (source, &path, &typed(&path)?), options).await?;
             // If the only file fails, the command fails.
@@ -64,6 +71,11 @@ pub async fn put(
                 several.iter().filter_map(|source| Some((printable(source), source_name(source).ok()?)));
             refuse_namesakes(named, &requested.path)?;
             let into = directory(session, &namespace, target, options).await.map_err(as_typed)?;
+            for source in several.iter().filter(|_| is_guarded) {
+                let Ok(path) = source_name(source).and_then(|name| into.join(name)) else { continue };
+                let survey = uploader.survey(source, &path, options).await.map_err(as_typed)?;
+                refuse_mass_deletion(source, &typed(&path)?, survey)?;
+            }
             let (_bar, mut report) = (Bar::start(0, 0, progress.clone()), TreeReport::default());
             for source in several {
                 let path = source_name(source).and_then(|name| into.join(name));
@@ -84,20 +96,23 @@ pub async fn put(
         let seen = Path::parse(&item.path).and_then(|path| rebase(&requested.path, &target.path, &path));
         item.path = seen.map_or(item.path.clone(), |path| path.to_string());
     }
-    let mut outcome = outcome(&report, options.dry_run, session.sent_bytes(), seconds(start));
-    if options.delete && was_source_empty(&report) {
-        let path = &requested.path;
-        let text = format!(
-            "the source is empty: the contents of {path} are in the trash, see `cloudsync trash list`"
-        );
-        outcome.warnings.push(text);
-    }
-    Ok(outcome)
+    Ok(outcome(&report, options.dry_run, session.sent_bytes(), seconds(start)))
 }
 
-/// An empty source often means an unmounted disk.
-fn was_source_empty(report: &TreeReport) -> bool {
-    report.removed > 0 && report.files + report.links == 0 && report.dirs <= 1 && report.failures.is_empty()
+/// A source that is empty or nearly so often means an unmounted disk.
+fn refuse_mass_deletion(source: &LocalPath, target: &Path, survey: MirrorSurvey) -> exit::Result<()> {
+    let MirrorSurvey { source_count, kept_count, removal_count } = survey;
+    let is_mass =
+        needs_consent(removal_count as usize, Some((removal_count + kept_count) as usize)) == Some(true);
+    if removal_count == 0 || (source_count > 0 && !is_mass) {
+        return Ok(());
+    }
+    Err(Failure::refused(format!(
+        "{} lacks {} of {}, so nothing was changed: check that its disk is mounted, or add --allow-mass-delete",
+        printable(source),
+        counted(removal_count, "file"),
+        printable(target.to_string())
+    )))
 }
 
 /// Uploads one source to a path of the namespace, which errors call `typed`. A missing source does not stop the others.
@@ -208,10 +223,19 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_source_is_noticed() {
-        let report = |files, removed| TreeReport { files, removed, dirs: 1, ..TreeReport::default() };
-        assert!(was_source_empty(&report(0, 3)));
-        assert!(!was_source_empty(&report(1, 3)) && !was_source_empty(&report(0, 0)));
+    fn an_empty_or_nearly_empty_source_is_refused() {
+        for (source_count, kept_count, removal_count, is_refused) in [
+            (0, 0, 0, false),
+            (0, 0, 1, true),
+            (1, 0, 49, false),
+            (1, 1, 50, true),
+            (50, 50, 50, false),
+            (5000, 5000, 1000, true),
+        ] {
+            let survey = MirrorSurvey { source_count, kept_count, removal_count };
+            let refusal = refuse_mass_deletion(LocalPath::new("d"), &Path::root(), survey).err();
+            assert_eq!(refusal.map(|failure| failure.exit), is_refused.then_some(Exit::Unsafe), "{survey:?}");
+        }
     }
 
     #[test]

@@ -396,6 +396,12 @@ impl FakeState {
                 self.files.retain(|other, _| !other.is_within(&path));
                 path
             }
+            Op::Rename { source, target, .. } => {
+                let (entry, manifest) = self.files.remove(&source).expect("a file to rename");
+                let entry = Entry { name: name_of(&target).to_owned(), ..entry };
+                assert!(self.files.insert(target.clone(), (entry, manifest)).is_none(), "{target} is taken");
+                target
+            }
             other => panic!("{other:?}"),
         };
         let version = self.files.get(&path).map(|(entry, _)| entry.version);
