@@ -396,14 +396,32 @@ impl Past {
                 return self.restore_children(children, &target, left).await;
             }
             let now = self.drive.stat(&target).await?;
-            if now.is_some_and(|now| now.stored().version == entry.version) {
-                return Ok(());
+            if let Some(now) = now.map(|now| now.stored().clone()).filter(|now| now.version == entry.version)
+            {
+                return self.check_mode(now, &target).await;
             }
             self.apply(Op::RestoreVersion { path: target, expect: Expect::Any, version: entry.version })
                 .await?;
             self.restored.change_count += 1;
             Ok(())
         })
+    }
+
+    /// Fails for a file that has the version of that time, but probably not the permissions.
+    async fn check_mode(&self, now: Entry, path: &Path) -> Result<()> {
+        if !self.since.was_attributed(now.inode) {
+            return Ok(());
+        }
+        let (version, mode, is_executable) = (now.version, now.attributes.mode, now.attributes.executable);
+        let saved = self.older(now, version).await?.attributes;
+        if saved.executable == is_executable && saved.mode.zip(mode).is_none_or(|(saved, mode)| saved == mode)
+        {
+            return Ok(());
+        }
+        Err(Error::conflict(format!(
+            "{path} has the content of that time, but keeps its present permissions: `cloudsync rewind` brings back \
+             the earlier ones"
+        )))
     }
 
     /// A directory's past content returns by path. That must not give it another folder's members, or open it.

@@ -7,7 +7,7 @@ mod filter;
 mod known;
 mod pattern;
 
-use std::path::PathBuf;
+use std::path::{Path as LocalPath, PathBuf};
 use std::sync::Arc;
 
 use proto::namespace::{Attributes, Kind};
@@ -96,6 +96,10 @@ pub struct TreeReport {
     pub files: u64,
     /// Number of those files that were unchanged.
     pub unchanged: u64,
+    /// For uploads: number of entries that got other permissions and no other content.
+    pub new_modes: u64,
+    /// For downloads: existing entries that keep other permissions than these stored ones.
+    pub kept_modes: Vec<(PathBuf, u16)>,
     /// Number of directories created or found.
     pub dirs: u64,
     /// Number of symbolic links created or found.
@@ -128,14 +132,27 @@ impl TreeReport {
     pub fn add(&mut self, part: TreeReport) {
         self.files += part.files;
         self.unchanged += part.unchanged;
+        self.new_modes += part.new_modes;
         self.dirs += part.dirs;
         self.links += part.links;
         self.removed += part.removed;
         self.bytes += part.bytes;
         self.more_failures += part.more_failures;
         self.items.extend(part.items);
+        self.kept_modes.extend(part.kept_modes);
+        self.kept_modes.truncate(TRANSFER_FAILURE_COUNT_MAX);
         part.skipped.into_iter().for_each(|(path, why)| self.skip(path, why));
         part.failures.into_iter().for_each(|(path, error)| self.fail(path, error));
+    }
+
+    /// Records a local entry whose permissions stay, if they differ from the stored ones.
+    pub(crate) fn keep_mode(&mut self, path: &LocalPath, local: Option<u16>, stored: Option<u16>) {
+        if let Some((local, stored)) = local.zip(stored)
+            && local & 0o777 != stored & 0o777
+            && self.kept_modes.len() < TRANSFER_FAILURE_COUNT_MAX
+        {
+            self.kept_modes.push((path.to_owned(), stored));
+        }
     }
 
     /// Records a harmlessly skipped entry.

@@ -155,6 +155,35 @@ def test_put_keeps_its_rules_in_a_shared_folder(running_cluster, work):
     assert ann("cat", "/top/team/kind").text == "a file"
 
 
+def test_a_change_of_permissions_is_made_or_named(admin, work):
+    script = write(work / "modes/run", "one", 0o644)
+    admin("put", "modes", "/modes")
+    admin("get", "/modes", "got")
+    script.chmod(0o755)
+    assert "new permissions for 1 item" in admin("put", "modes", "/modes")
+    assert "nothing new" in admin("put", "modes", "/modes")
+    assert admin.json("stat", "/modes/run")["mode"] == "0755"
+    assert "got/run keeps its own permissions: the stored ones are 0755" in admin("get", "/modes", "got")
+    admin("get", "--version", 1, "/modes/run", "newest")
+    assert stat.S_IMODE((work / "newest").stat().st_mode) == 0o755
+    script.write_text("two")
+    admin("put", "modes", "/modes")
+    assert "permissions 0644 that it was saved with instead of 0755" in admin("restore", "--version", 1, "/modes/run")
+    assert admin.json("stat", "/modes/run")["mode"] == "0644"
+
+
+def test_a_restore_to_an_earlier_time_names_the_permissions_that_it_leaves(running_cluster, work):
+    cyd, dee = (running_cluster.user(login).within(work) for login in ("cyd", "dee"))
+    script = write(work / "given/run", "one", 0o644)
+    cyd("put", "given", "/given")
+    # A member's past begins with their access.
+    folder = cyd.json("share", "/given", "dee", "--role", "editor")["namespace"]
+    dee("shared", "add", f"id:{folder}", "/given")
+    script.chmod(0o755)
+    dee("put", script, "/given/run")
+    assert "run has the content of that time, but keeps" in dee.refusal("restore", "/given", "--ago", "1h")
+
+
 def test_put_leaves_out_ignored_files(admin, work):
     write(work / "i/deep/.cloudsyncignore", "*.o\n")
     for name in ("deep/a.o", "deep/a.c", "a.o"):

@@ -70,9 +70,10 @@ def test_a_database_travels_whole_and_the_other_side_is_listed(cluster, ann, san
 def test_ignored_files_stay_on_their_device(cluster, ann, kind):
     [place] = start_places(cluster, kind)
     write(place.folder / ".cloudsyncignore", ".env\nB\u00fcro/\n")
-    for name in ("code/.env", "Bu\u0308ro/plan", "code/main.c"):
+    for name in ("code/.env", "Bu\u0308ro/plan", "code/main.c", "#dir#/plan"):
         write(place.folder / name, "text")
     exchange(place)
+    assert ann.cli("cat", "/box/#dir#/plan").text == "text", "a directory is no temporary file"
     assert [entry["path"] for entry in ann.cli.json("ls", "-R", "/box/code")] == ["/box/code/main.c"]
     assert not [name for name in ann.web.names("/box") if name.endswith("ro")]
     assert (place.folder / "code/.env").read_text() == "text"

@@ -135,7 +135,16 @@ impl Dir {
             return Ok(());
         }
         let entered = match self.existing_metadata()? {
-            Some(found) => self.open(&found, options)?,
+            Some(found) => {
+                // The top is only a container for the download.
+                let mode = refill_modes(&self.attributes, found.mode).1.or(found.mode);
+                report.keep_mode(
+                    &self.local_path,
+                    mode.filter(|_| self.parent.is_some()),
+                    self.attributes.mode,
+                );
+                self.open(&found, options)?
+            }
             None => {
                 if options.dry_run {
                     let (kind, path) = (Kind::Dir, self.local_path.display().to_string());

@@ -245,6 +245,7 @@ impl<S: Send + Sync + 'static> DownloadContext<S> {
         }
         let is_known = found.is_some_and(|found| self.options.known.has(&found, &entry.content_root));
         let step = file_step(&entry, found.as_ref(), is_known && !self.options.checksum)?;
+        page.report.keep_mode(&local_path, found.and_then(|found| found.mode), entry.attributes.mode);
         let has_more = (Xattrs::of(&self.options) != Xattrs::None && !entry.attributes.xattrs.is_empty())
             || (self.options.hard_links && hard_link_key(&entry).is_some());
         let job = FileJob {

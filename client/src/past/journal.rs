@@ -3,7 +3,7 @@
 //! Owns: past directory contents, and the current location of moved entries.
 //! Knows nothing of: how current listings are fetched.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use proto::namespace::{Change, Entry, Record};
 use types::{Error, InodeId, Name, Path, Result, Seq, VersionId};
@@ -45,6 +45,8 @@ pub struct RecentChanges {
     locations: BTreeMap<InodeId, (InodeId, String)>,
     /// Entries still in the trash, with the position of their removal.
     gone: BTreeMap<InodeId, Seq>,
+    /// Entries whose attributes were set. No record says what they were before.
+    attributed: BTreeSet<InodeId>,
 }
 
 impl RecentChanges {
@@ -52,9 +54,13 @@ impl RecentChanges {
     pub fn add(&mut self, records: Vec<Record>) -> Result<()> {
         for record in &records {
             match &record.change {
-                Change::Created { dir, entry }
-                | Change::Versioned { dir, entry, .. }
-                | Change::Attributed { dir, entry } => self.put(*dir, entry),
+                Change::Created { dir, entry } | Change::Versioned { dir, entry, .. } => {
+                    self.put(*dir, entry)
+                }
+                Change::Attributed { dir, entry } => {
+                    self.put(*dir, entry);
+                    self.attributed.insert(entry.inode);
+                }
                 Change::Moved { dir, entry, replaced, .. } => {
                     self.put(*dir, entry);
                     if let Some(replaced) = replaced {
@@ -84,6 +90,11 @@ impl RecentChanges {
     /// Number of records.
     pub fn len(&self) -> usize {
         self.records.len()
+    }
+
+    /// Whether an entry's permissions, time or extended attributes were set.
+    pub fn was_attributed(&self, inode: InodeId) -> bool {
+        self.attributed.contains(&inode)
     }
 
     fn put(&mut self, dir: InodeId, entry: &Entry) {

@@ -55,6 +55,8 @@ struct UploadTask {
     target: Path,
     kind: Kind,
     size: u64,
+    /// The target has other permissions than the source.
+    has_new_mode: bool,
     work: Work,
 }
 
@@ -72,6 +74,7 @@ enum Work {
 /// The result of a task.
 struct UploadDone {
     source: PathBuf,
+    has_new_mode: bool,
     outcome: Result<Effect>,
 }
 
@@ -192,7 +195,7 @@ impl Uploader {
     }
 
     async fn perform_task(&self, options: &TransferOptions, task: UploadTask) -> UploadDone {
-        let UploadTask { source, target, kind, size, work } = task;
+        let UploadTask { source, target, kind, size, has_new_mode, work } = task;
         let stored = |size, is_new, next| Effect::Stored { kind, size, is_new, next };
         let outcome = match work {
             Work::Upload(seen, kept) => {
@@ -208,7 +211,7 @@ impl Uploader {
             Work::Remove(entry, dir) => self.remove(options, &dir, target, entry).await.map(Effect::Removed),
             Work::Replace(old, dir, new) => self.replace(options, (old, dir), target, new).boxed().await,
         };
-        UploadDone { source, outcome }
+        UploadDone { source, has_new_mode, outcome }
     }
 }
 
@@ -250,8 +253,12 @@ impl<'a> Transfer<'a> {
                     Ok(page) => self.take_page(page),
                     Err(e) => self.fail(path, e)?,
                 },
-                Some(UploadDone { source, outcome }) = in_flight.next() => match outcome {
-                    Ok(effect) => self.count(effect),
+                Some(UploadDone { source, has_new_mode, outcome }) = in_flight.next() => match outcome {
+                    Ok(effect) => {
+                        let is_same = matches!(effect, Effect::Stored { is_new: false, .. });
+                        self.report.new_modes += u64::from(has_new_mode && is_same);
+                        self.count(effect);
+                    }
                     Err(e) => self.fail(source, e)?,
                 },
                 else => return Ok((self.report, self.shared)),
@@ -329,6 +336,8 @@ impl<'a> Transfer<'a> {
         let (source, is_new) = (dir.path.clone(), existing.is_none());
         let listing = if is_new { TargetListing::Nothing } else { TargetListing::Unknown };
         let next = is_entered.then(|| Visit { dir, target: target.clone(), listing });
+        let mode = entry.metadata.mode.filter(|_| kind != Kind::Symlink);
+        let has_new_mode = existing.as_ref().is_some_and(|old| old.attributes.mode != mode);
         let seen = existing.as_ref().map_or(Expect::Absent, expect);
         let (path, change) = (target.clone(), if is_new { Change::Create } else { Change::Replace });
         let (change, work) = match decision {
@@ -344,7 +353,7 @@ impl<'a> Transfer<'a> {
             Decision::MakeDir(attributes) if !self.options.dry_run => {
                 let work = Work::Apply(Op::Mkdir { path, parents: true, attributes }, next.map(Box::new));
                 // Run it first: a whole subtree may depend on it.
-                self.tasks.push_front(UploadTask { source, target, kind, size, work });
+                self.tasks.push_front(UploadTask { source, target, kind, size, has_new_mode, work });
                 return Ok(None);
             }
             Decision::MakeDir(attributes) => {
@@ -359,7 +368,7 @@ impl<'a> Transfer<'a> {
         if self.options.dry_run {
             self.report.items.push(Item { change, kind, path: target.to_string() });
         } else {
-            self.tasks.push_back(UploadTask { source, target, kind, size, work });
+            self.tasks.push_back(UploadTask { source, target, kind, size, has_new_mode, work });
         }
         Ok(next)
     }

@@ -122,7 +122,7 @@ impl Transfer<'_> {
         }
         let (source, kind) = (dir.path.clone(), old.kind);
         let work = Work::Replace(old, rules_dir, Box::new((dir, entry)));
-        self.tasks.push_back(UploadTask { source, target, kind, size: 0, work });
+        self.tasks.push_back(UploadTask { source, target, kind, size: 0, has_new_mode: false, work });
         Ok(None)
     }
 
@@ -143,7 +143,7 @@ impl Transfer<'_> {
             Ok(target) => {
                 let (kind, dir) = (entry.kind, visit.dir.for_rules());
                 let work = Work::Remove(entry, dir);
-                self.tasks.push_back(UploadTask { source, target, kind, size: 0, work });
+                self.tasks.push_back(UploadTask { source, target, kind, size: 0, has_new_mode: false, work });
             }
         }
     }

@@ -9,7 +9,7 @@ use device::Session;
 use proto::namespace::{Entry, Version};
 use types::{Error, Name, Path, Result, VersionId, counted, printable};
 
-use super::{cat, dry_run_summary, follow, is_local_dir, seconds, summary, transfer_outcome};
+use super::{cat, dry_run_summary, follow, is_local_dir, seconds, summary, transfer_outcome, truncate_lines};
 use crate::exit::{self, Failure};
 use crate::output::{Outcome, size};
 use crate::progress::Bar;
@@ -39,7 +39,8 @@ pub async fn get(session: &Session, fetch: Fetch, dest: &LocalPath) -> exit::Res
     let as_typed = |e| reword(e, &path, &requested);
     let found = namespace.describe(&path).await.map_err(as_typed)?;
     let mut found = found.ok_or_else(|| Error::not_found(format!("{requested} does not exist")))?;
-    if version.is_some() {
+    // The entry has the newest version's permissions as they are now.
+    if version.is_some() && (found.entry.is_dir() || version != Some(found.entry.version)) {
         found.entry =
             old_entry(found.entry, namespace.open_version(&path, version).await.map_err(as_typed)?.version);
     }
@@ -119,8 +120,15 @@ pub fn download_outcome(report: &TreeReport, is_dry_run: bool, bytes_received: u
         let (done, received) = (summary("fetched", report), size(bytes_received));
         format!("{done}, {} unchanged; received {received} in {seconds:.1} s", report.unchanged)
     };
-    let more = [("unchanged", report.unchanged), ("bytes_received", bytes_received)];
-    transfer_outcome("get", report, text, seconds, more)
+    let kept_count = report.kept_modes.len() as u64;
+    let more =
+        [("unchanged", report.unchanged), ("kept_modes", kept_count), ("bytes_received", bytes_received)];
+    let mut outcome = transfer_outcome("get", report, text, seconds, more);
+    let kept = report.kept_modes.iter().map(|(path, mode)| {
+        format!("{} keeps its own permissions: the stored ones are {mode:04o}", printable(path))
+    });
+    outcome.warnings.extend(truncate_lines(kept.collect(), "permissions"));
+    outcome
 }
 
 #[cfg(test)]

@@ -186,6 +186,12 @@ fn entry_name(disk: &dyn env::Disk, source: &LocalPath) -> Result<Option<Name>> 
 fn outcome(report: &TreeReport, is_dry_run: bool, bytes_sent: u64, seconds: f64) -> Outcome {
     let text = if is_dry_run {
         dry_run_summary(report)
+    } else if report.new_modes > 0 {
+        let (stored, items) = (summary("stored", report), counted(report.new_modes, "item"));
+        let (unchanged, sent) = (report.unchanged, size(bytes_sent));
+        format!(
+            "{stored}, {unchanged} with the same content, new permissions for {items}; sent {sent} in {seconds:.1} s"
+        )
     } else if report.files > 0 && report.files == report.unchanged && report.removed == 0 {
         let (files, bytes) = (counted(report.files, "file"), size(report.bytes));
         format!("nothing new in {files}, {bytes}; sent {} in {seconds:.1} s", size(bytes_sent))
@@ -197,7 +203,7 @@ fn outcome(report: &TreeReport, is_dry_run: bool, bytes_sent: u64, seconds: f64)
             size(bytes_sent)
         )
     };
-    let more = [("unchanged", report.unchanged), ("bytes_sent", bytes_sent)];
+    let more = [("unchanged", report.unchanged), ("new_modes", report.new_modes), ("bytes_sent", bytes_sent)];
     transfer_outcome("put", report, text, seconds, more)
 }
 
@@ -217,7 +223,7 @@ mod tests {
             TreeReport { files: 2, unchanged: 1, dirs: 1, bytes: 1_500_000, ..TreeReport::default() };
         let outcome = outcome(&report, false, 20_000, 1.25);
         expect!["stored 2 files, 1.5 MB, 1 unchanged; sent 20 kB in 1.2 s"].assert_eq(&outcome.text);
-        expect![[r#"{"bytes":1500000,"bytes_sent":20000,"dirs":1,"failures":[],"files":2,"items":[],"links":0,"more_failures":0,"removed":0,"seconds":1.25,"skipped":[],"unchanged":1}"#]]
+        expect![[r#"{"bytes":1500000,"bytes_sent":20000,"dirs":1,"failures":[],"files":2,"items":[],"links":0,"more_failures":0,"new_modes":0,"removed":0,"seconds":1.25,"skipped":[],"unchanged":1}"#]]
             .assert_eq(&outcome.json.to_string());
         assert_eq!(outcome.code(), Exit::Ok);
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use client::Namespace;
+use client::{Drive, Namespace};
 use device::Session;
 use proto::namespace::{Expect, Op, Version};
 use proto::retention::VersionPin;
@@ -109,20 +109,35 @@ pub async fn pin(
 /// Restores an old version or a deleted entry.
 pub async fn restore(session: &Session, path: &Path, version: Option<VersionId>) -> Result<Outcome> {
     let drive = session.drive().await?;
-    let done = match version {
+    let (done, modes) = match version {
         Some(version) => {
-            drive.apply(Op::RestoreVersion { path: path.clone(), expect: Expect::Any, version }).await?
+            let before = mode_at(&drive, path).await;
+            let done =
+                drive.apply(Op::RestoreVersion { path: path.clone(), expect: Expect::Any, version }).await?;
+            (done, before.zip(mode_at(&drive, path).await))
         }
-        None => drive.bring_back(path).await.map_err(|e| explain_existing_path(path, e))?,
+        None => (drive.bring_back(path).await.map_err(|e| explain_existing_path(path, e))?, None),
     };
     let shown = printable(path.to_string());
-    let text = match (version, done.version) {
+    let mut text = match (version, done.version) {
         (Some(old), Some(new)) => format!("{shown}: restored version {old} as version {new}"),
         _ => format!("{shown} is back"),
     };
-    let json =
+    let mut json =
         json!({ "path": path.to_string(), "inode": done.inode.0, "version": done.version.map(|v| v.0) });
+    // A change of permissions makes no version, so the restored ones may not be those that the user remembers.
+    if let Some((before, after)) = modes.filter(|(before, after)| before != after) {
+        text.push_str(&format!(
+            ", with the permissions {after:04o} that it was saved with instead of {before:04o}"
+        ));
+        json["mode"] = format!("{after:04o}").into();
+    }
     Ok(Outcome::ok(text, json))
+}
+
+/// A file's permissions, if they can be found out.
+async fn mode_at(drive: &Drive, path: &Path) -> Option<u16> {
+    drive.stat(path).await.ok()??.stored().attributes.mode
 }
 
 /// If the file exists, the user probably meant to restore a version.
