@@ -13,8 +13,8 @@ A .cloudsyncignore file excludes entries in and below its directory, using .giti
 reported, the rest are stored, and the exit code is 1.
 
 --delete moves entries to the trash, but none that is excluded, or that DIR has and that cannot be read or stored. If \
-DIR has no files or lacks very many, as when its disk is not mounted, nothing is changed and the exit code is 4, unless \
-you pass --allow-mass-delete.
+DIR has no files or lacks very many, as when its disk is not mounted, nothing is changed and the exit code is 4, \
+unless you pass --allow-mass-delete.
 
 Examples:
   cloudsync put notes.txt /notes.txt

@@ -106,7 +106,7 @@ async fn copy_one(
     Ok(Outcome::ok(text, json).leaving(copied.failures).leaving(closed.iter().map(left_out)))
 }
 
-/// The destination, marked as a directory if it is one. Multiple sources require an existing directory, and a name each.
+/// The destination, marked as a directory if it is one. Multiple sources need one, and a name each.
 async fn destination(drive: &Drive, PathList { sources, target }: &PathList<Remote>) -> Result<Remote> {
     let named = sources.iter().filter_map(|Remote { path, .. }| {
         path.names().last().map(|name| (printable(path.to_string()), name.clone()))
