@@ -97,7 +97,7 @@ def test_two_sources_of_one_name_are_refused_before_any_change(admin, work):
         ("put", "cards"),
         ("put", "--delete", "cards"),
         ("mv", "/cards"),
-        ("mv", "--force", "/cards"),
+        ("mv", "-f", "/cards"),
         ("cp", "-r", "/cards"),
     ):
         for name in ("DCIM", "f"):
