@@ -166,6 +166,8 @@ def test_a_change_of_permissions_is_made_or_named(admin, work):
     assert "got/run keeps its own permissions: the stored ones are 0755" in admin("get", "/modes", "got")
     admin("get", "--version", 1, "/modes/run", "newest")
     assert stat.S_IMODE((work / "newest").stat().st_mode) == 0o755
+    admin("cp", "/modes/run", "/modes-copy")
+    assert admin.json("stat", "/modes-copy")["mode"] == "0755"
     script.write_text("two")
     admin("put", "modes", "/modes")
     assert "permissions 0644 that it was saved with instead of 0755" in admin("restore", "--version", 1, "/modes/run")

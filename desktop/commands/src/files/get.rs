@@ -39,8 +39,7 @@ pub async fn get(session: &Session, fetch: Fetch, dest: &LocalPath) -> exit::Res
     let as_typed = |e| reword(e, &path, &requested);
     let found = namespace.describe(&path).await.map_err(as_typed)?;
     let mut found = found.ok_or_else(|| Error::not_found(format!("{requested} does not exist")))?;
-    // The entry has the newest version's permissions as they are now.
-    if version.is_some() && (found.entry.is_dir() || version != Some(found.entry.version)) {
+    if version.is_some() {
         found.entry =
             old_entry(found.entry, namespace.open_version(&path, version).await.map_err(as_typed)?.version);
     }

@@ -167,6 +167,7 @@ pub fn open_file(
         let id = version.unwrap_or(file.version);
         let row: VersionRow =
             load(state, &key::of_version(file.inode, id))?.ok_or_else(|| missing_version(&path, id))?;
+        let row = row.with_mode_of(id, &file);
         let described = row.describe(file.inode, id);
         let manifest = match row.content {
             VersionContent::File(manifest) => manifest,

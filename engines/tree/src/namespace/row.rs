@@ -247,6 +247,16 @@ impl VersionContent {
 }
 
 impl VersionRow {
+    /// With the permissions in force if it is the newest version of `file`: a later change of them is only in the entry.
+    #[must_use]
+    pub fn with_mode_of(mut self, id: VersionId, file: &DirentRow) -> Self {
+        if id == file.version {
+            (self.attributes.mode, self.attributes.executable) =
+                (file.attributes.mode, file.attributes.executable);
+        }
+        self
+    }
+
     /// Converts to the form returned to clients.
     pub fn describe(&self, inode: InodeId, id: VersionId) -> Version {
         Version {

@@ -241,7 +241,11 @@ impl Tree<'_, '_> {
         expect: Expect,
     ) -> Result<Done, Failure> {
         let (_, row) = self.expect_entry(source, Expect::Any)?;
-        self.commit_again(target, expect, self.version(source, &row, version)?, None)
+        let mut copied = self.version(source, &row, version)?;
+        if self.state.at.level >= LEVEL_NEWEST {
+            copied = copied.with_mode_of(version.unwrap_or(row.version), &row);
+        }
+        self.commit_again(target, expect, copied, None)
     }
 
     pub(super) fn restore_version(
